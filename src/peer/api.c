@@ -6,6 +6,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/client/client.h"
+#include "p2pdi/common/net/route.h"
 #include "p2pdi/library/companion/trust.h"
 #include "p2pdi/library/store/library.h"
 
@@ -51,6 +52,8 @@ static void look_at_servers(struct peer *p, struct peer_status *out)
         s->registered = own.registered;
         s->peer_id = own.peer_id;
         s->reachable = own.reachable;
+        out->gives = out->gives || own.gives;
+        out->allows_tunnels = own.allows_tunnels;
         out->registered_count += own.registered;
         out->rs_silent = out->rs_silent && s->is_silent;
         if (!own.registered && out->registered)
@@ -138,6 +141,11 @@ enum di_err peer_leave(struct peer *p, int64_t timeout_us)
 enum di_err peer_keepalive(struct peer *p, int64_t timeout_us)
 {
     return registrar_keepalive(p->registrar, timeout_us);
+}
+
+const char *peer_allow_tunnels(struct peer *p, bool allows)
+{
+    return registrar_allow_tunnels(p->registrar, allows);
 }
 
 bool peer_is_registered(struct peer *p)
@@ -235,7 +243,8 @@ static void report_no_index(struct peer *p, const struct addr *from, enum di_err
     char name[ADDR_TEXT_SIZE] = "every known peer";
     char why[1024];
     const char *text = di_err_text(err);
-    const char *hint = "ask for the peer list again (pquery): the peer may have left";
+    const char *hint =
+        "ask for the peer list again (pquery): the peer may have left; " DI_TUNNEL_HINT;
     if (from != NULL)
         addr_format(from, name);
     if (err == DI_ACCESS && from != NULL && from->port < PEER_PORT_MIN) {
@@ -244,12 +253,12 @@ static void report_no_index(struct peer *p, const struct addr *from, enum di_err
     } else if (err == DI_ACCESS) {
         text = "it sent what it had not announced";
         hint = "ask another one: this peer is not used any more";
-    } else if (err == DI_BUSY) {
+    } else if (err == DI_BUSY || err == DI_NO_TUNNEL) {
         hint = "ask again in a while";
     } else if (err == DI_LONG_INDEX) {
         hint = PEER_LONG_INDEX_HINT;
     } else if (err == DI_PROTOCOL) {
-        hint = "what answers there is not a peer: name one of `p2pdi peers`";
+        hint = "see the warning in the log; if it is not a peer, name one of `p2pdi peers`";
     }
     snprintf(why, sizeof(why), "%s: %s", name, text);
     if (all->count > 0)
@@ -278,6 +287,25 @@ static enum di_err ask_everyone(struct peer *p, enum rfc_scope scope,
     return err == DI_OK && late != DI_CANCELLED ? DI_OK : late;
 }
 
+bool peer_lacks_tunnel(const struct addr *other)
+{
+    return net_route_lacks_tunnel(other);
+}
+
+/* Only the server's list tells whether a tunnel leads to a peer that the user has named. */
+static enum di_err ask_named(struct peer *p, const struct addr *from,
+                             const struct call_limits *limits)
+{
+    neighbours_add_named(p->neighbours, from);
+    const enum di_err err = query_in_turn(&p->queries, from, RFC_SCOPE_ALL, limits);
+    if ((err != DI_TIMEOUT && err != DI_REFUSED && err != DI_UNREACHABLE) ||
+        !net_route_lacks_tunnel(from))
+        return err;
+    (void)!neighbours_refresh(p->neighbours, limits, true, NULL);
+    return net_route_lacks_tunnel(from) ? err
+                                        : query_in_turn(&p->queries, from, RFC_SCOPE_ALL, limits);
+}
+
 enum di_err peer_rfcquery(struct peer *p, const struct addr *from, int64_t timeout_us)
 {
     struct call_limits limits = {.deadline_us = clock_mono_us() + timeout_us,
@@ -288,8 +316,7 @@ enum di_err peer_rfcquery(struct peer *p, const struct addr *from, int64_t timeo
     enum di_err err = DI_OK;
     seeker_pause_polls(p->seeker, true); /* a peer answers one question of ours at a time */
     if (from != NULL) {
-        neighbours_add_named(p->neighbours, from);
-        err = query_in_turn(&p->queries, from, RFC_SCOPE_ALL, &limits);
+        err = ask_named(p, from, &limits);
     } else {
         err = ask_everyone(p, RFC_SCOPE_ALL, &limits);
         ev.tried = others;

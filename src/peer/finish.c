@@ -45,6 +45,7 @@ static void ask_about_held(struct peer *p, const struct numbers *held, int64_t j
     const struct query query = {.whom = {.others = ASKED_ABOUT_HELD},
                                 .few = held->count > 0 && held->count <= LOOKUP_MAX ? held : NULL,
                                 .prompt_us = wait_us,
+                                .awaits_first = held->count == 0,
                                 .scope = RFC_SCOPE_OWN,
                                 .limits = {.deadline_us = now_us + PEER_CALL_US,
                                            .first_us = now_us + wait_us,
@@ -107,7 +108,7 @@ static enum di_err compare_copies(struct peer *p, struct finish *f)
     }
     if (f->held.count > 0 || f->needs_indexes)
         ask_about_held(p, &f->held, f->joining_us);
-    if (f->needs_indexes ||
+    if (f->needs_indexes || firewalled_was_hurried(p, f->what) ||
         select_is_final(p->catalog, f->what)) /* otherwise the search has waited for all */
         ask_about_cut(p, f->what, f->start_us);
     const enum di_err err = copies_check(

@@ -1,6 +1,6 @@
 /*
- * A peer is walled if its server cannot reach it. It tells the server what it holds, so that others know
- * whether they miss anything (PROTOCOL.md, "Walled peers"). Any thread.
+ * A peer is firewalled if its server cannot reach it. It tells the server what it holds, so that others know
+ * whether they miss anything (PROTOCOL.md, "Firewalled peers"). Any thread.
  */
 #include "parts.h"
 
@@ -81,13 +81,13 @@ static void compare_range(struct peer *p, struct rfc_range held, struct comparis
 /* Returns false if that peer has told nothing that can be used. */
 static bool compare(struct peer *p, const struct addr *peer, struct comparison *c)
 {
+    const struct dealings d = neighbours_dealings(p->neighbours, peer);
     char holds[WIRE_HOLDS_MAX + 1];
     enum rfc_set_part part = RFC_SET_END;
     struct slice editions, word;
     struct rfc_range range;
 
-    if (!neighbours_dealings(p->neighbours, peer).is_firewalled ||
-        !registrar_holds(p->registrar, peer, holds))
+    if (!d.is_firewalled || !registrar_holds(p->registrar, peer, d.tunnel_tag, holds))
         return false;
     struct slice rest = slice_split(slice_of(holds), ';', &editions);
     while (!slice_equal(rest, SLICE("none")) &&
@@ -126,6 +126,18 @@ bool firewalled_has_more(struct peer *p, const struct peer_get *what, bool any)
     return has;
 }
 
+bool firewalled_was_hurried(struct peer *p, const struct peer_get *what)
+{
+    size_t count = 0;
+    struct sched_tried *silent = list_silent(p, what, &count);
+    bool was = false;
+
+    for (size_t i = 0; silent != NULL && i < count && !was; i++)
+        was = neighbours_dealings(p->neighbours, &silent[i].holder).tunnel_tag != 0;
+    free(silent);
+    return was;
+}
+
 void firewalled_sort_silent(struct peer *p, const struct peer_get *what, const struct numbers *cut,
                             struct peer_result *r)
 {
@@ -133,7 +145,10 @@ void firewalled_sort_silent(struct peer *p, const struct peer_get *what, const s
 
     for (size_t i = 0, untold = 0; silent != NULL && i < r->silent_count; i++) {
         struct comparison c = {.what = what, .cut = cut};
-        if (!compare(p, &silent[i].holder, &c)) {
+        const bool is_told =
+            compare(p, &silent[i].holder, &c) &&
+            (silent[i].why != SCHED_NO_TUNNEL || (c.lacking.count == 0 && c.companions == 0));
+        if (!is_told) {
             c.cut_rfc = cut->count > 0 ? cut->n[0] : 0;
             if (untold < PEER_SILENT_MAX)
                 r->silent[untold++] = silent[i];
@@ -144,6 +159,8 @@ void firewalled_sort_silent(struct peer *p, const struct peer_get *what, const s
             r->firewalled.range_count =
                 numbers_ranges(&c.lacking, r->firewalled.ranges, PEER_MISSING_MAX);
         }
+        r->firewalled.giving +=
+            is_told && neighbours_dealings(p->neighbours, &silent[i].holder).tunnel_tag != 0;
         if (c.cut_rfc != 0 && r->cut_count < PEER_SILENT_MAX)
             r->cut[r->cut_count++] = (struct holding){.rfc = c.cut_rfc, .holder = silent[i].holder};
         numbers_fini(&c.lacking);

@@ -3,7 +3,7 @@
  *
  * Each module has its own lock, which it does not hold during I/O or while it calls another module.
  * The exceptions, and so the order of locks: queries (a long table is decoded and merged) and
- * copies (a check is running) before all others; seeker before downloads; travel before companions.
+ * copies (a check is running) before all others; seeker before downloads; companion_sync before companions.
  * The sink's lock comes last: it is held during the callback, which must not call the peer.
  */
 #ifndef P2PDI_PEER_PARTS_H
@@ -29,7 +29,7 @@
 #include "p2pdi/peer/serve/serve.h"
 #include "p2pdi/peer/web/web.h"
 
-/* What the user of a dashboard has chosen (chosen.c). */
+/* What the user of a dashboard has chosen (saved_queue.c). */
 struct saved_queue {
     atomic_bool is_kept;
     atomic_bool
@@ -80,6 +80,8 @@ void saved_queue_remove(struct peer *p, const struct rfc_range *ranges, size_t c
 /* The file also keeps the last steps of a get, from its beginning to its end. */
 void saved_queue_begin(struct peer *p, const struct peer_get *what);
 void saved_queue_end(struct peer *p, const struct peer_get *what);
+/* Keeps which copies here the get has to compare. All are known only after the scan. */
+void saved_queue_add_held(struct peer *p, const struct peer_get *what, const struct get_wait *get);
 /* The user has cancelled everything, and so the last steps, too. */
 void saved_queue_cancel(struct peer *p);
 /* The user asks for a download, so a queue that waits for that goes on. */
@@ -94,11 +96,13 @@ void planned_remove(struct peer *p, const struct rfc_range *ranges, size_t count
 void planned_settle(struct peer *p, const struct peer_get *what, bool is_over,
                     struct peer_result *r);
 
-/* Peers that their server cannot reach (walled.c). The first two are about this peer; arg is p. */
+/* Peers that their server cannot reach (firewalled.c). The first two are about this peer; arg is p. */
 bool firewalled_may_tell(struct peer *p);
 void firewalled_write_holds(void *arg, struct buf *out);
-/* Is a walled peer silent that has more than the others? any: whatever it has. */
+/* Is a firewalled peer silent that has more than the others? any: whatever it has. */
 bool firewalled_has_more(struct peer *p, const struct peer_get *what, bool any);
+/* Has a peer that gives through tunnels had too little time to answer? */
+bool firewalled_was_hurried(struct peer *p, const struct peer_get *what);
 /* Sets all that r tells of silent peers. cut: the texts here that look cut. */
 void firewalled_sort_silent(struct peer *p, const struct peer_get *what, const struct numbers *cut,
                             struct peer_result *r);

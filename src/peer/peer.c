@@ -3,6 +3,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
+#include "p2pdi/common/net/route.h"
 #include "p2pdi/common/net/stream.h"
 #include "p2pdi/common/state/state.h"
 #include "p2pdi/library/companion/sums.h"
@@ -213,7 +214,12 @@ static size_t leave_usable(void *arg, struct holding *offers, size_t count)
 static bool may_ask(void *arg, const struct addr *peer)
 {
     struct peer *p = arg;
-    return neighbours_may_ask(p->neighbours, peer);
+    return neighbours_may_ask(p->neighbours, peer) && !net_route_is_tunnel(peer);
+}
+
+static void close_idle_tunnels(void *arg)
+{
+    downloads_close_tunnels(((struct peer *)arg)->downloads);
 }
 
 static void on_relayed(void *arg)
@@ -237,7 +243,7 @@ static size_t on_asked(void *arg, const struct addr *only, struct sched_tried *o
 static enum sched_taker judge_taker(void *arg, const struct addr *peer)
 {
     const struct dealings with = neighbours_dealings(((struct peer *)arg)->neighbours, peer);
-    if (with.failed || with.is_firewalled)
+    if (with.failed || (with.is_firewalled && with.tunnel_tag == 0))
         return SCHED_TAKER_FAILS;
     return with.has_answered ? SCHED_TAKER_ANSWERS : SCHED_TAKER_UNKNOWN;
 }
@@ -318,6 +324,8 @@ static enum di_err make_discovering(struct peer *p)
     p->relay = (struct relay){&p->env.sink, p->compressed, may_ask, on_relayed, p};
     p->env.sink.get_relayed = relay_get;
     p->env.sink.relay = &p->relay;
+    p->env.sink.close_idle_tunnels = close_idle_tunnels;
+    p->env.sink.owner = p;
     p->queries.env = &p->env;
     p->queries.catalog = p->catalog;
     p->queries.downloads = p->downloads;

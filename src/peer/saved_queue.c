@@ -26,7 +26,8 @@ static void save_locked(struct peer *p)
 void saved_queue_add(struct peer *p, const struct numbers *rfcs, const struct addr *from)
 {
     struct saved_queue *c = &p->saved_queue;
-    struct holding only = {.holder = from != NULL ? *from : (struct addr){.port = 0}};
+    const struct addr anyone = {.port = 0};
+    struct holding only = {.holder = from != NULL ? *from : anyone};
 
     if (!c->is_kept)
         return;
@@ -72,18 +73,28 @@ static bool keeps(const struct peer *p, const struct peer_get *what)
 void saved_queue_begin(struct peer *p, const struct peer_get *what)
 {
     struct saved_queue *c = &p->saved_queue;
-    struct numbers held = {0};
 
     if (!keeps(p, what))
         return;
-    if (!what->all && !what->has_from)
-        select_held(p->catalog, what, &held);
     lock_acquire(&c->lock);
     c->gets++;
     if (what->all) {
         c->queue.wants_companions = c->queue.is_changed = true;
         c->queue.compares_all |= !what->has_from;
     }
+    save_locked(p);
+    lock_release(&c->lock);
+}
+
+void saved_queue_add_held(struct peer *p, const struct peer_get *what, const struct get_wait *get)
+{
+    struct saved_queue *c = &p->saved_queue;
+    struct numbers held = {0};
+
+    if (!keeps(p, what) || what->all || what->has_from || waits_cancels(p->waits) != get->cancels)
+        return;
+    select_held(p->catalog, what, &held);
+    lock_acquire(&c->lock);
     for (size_t i = 0; i < held.count; i++)
         c->queue.is_changed |= number_set_add(&c->queue.compared, held.n[i]);
     save_locked(p);

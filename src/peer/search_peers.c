@@ -22,7 +22,7 @@ static bool pass_if_named(void *arg, const struct wire_peer_row *row)
 {
     struct search_peers *h = arg;
     const bool may_hear = neighbours_is_where_it_was(h->peer->neighbours, &row->addr) &&
-                          registrar_names(h->peer->registrar, &row->addr, h->since_us);
+                          registrar_names(h->peer->registrar, row, h->since_us);
     h->has_left_out |= !may_hear;
     return !may_hear || h->visit(h->arg, row);
 }

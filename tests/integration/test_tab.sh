@@ -39,7 +39,9 @@ types() {
     done
 }
 document other 5322
-for shell in 'bash --norc' 'zsh -f' 'fish --no-config'; do
+fish='fish --no-config'
+$fish -c true 2>/dev/null || fish=fish # that of Debian 11 lacks the option
+for shell in 'bash --norc' 'zsh -f' "$fish"; do
     name=${shell%% *}
     [[ $name != zsh ]] || echo 'bindkey -e; autoload compinit; compinit -u -D' >zsh.completion
     "$P2PDI" completion "$name" >>"$name.completion"

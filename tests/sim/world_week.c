@@ -47,12 +47,10 @@ static struct addr first_rs;
 /* ---- what the program asks the system -------------------------------------------------------- */
 
 /* The linker calls these in place of the program's functions. */
-enum di_err __real_net_surroundings_watch(net_changed_fn *changed, void *arg,
-                                          struct net_monitor **out);
-enum di_err __wrap_net_surroundings_watch(net_changed_fn *changed, void *arg,
-                                          struct net_monitor **out);
-void __real_net_surroundings_free(struct net_monitor *s);
-void __wrap_net_surroundings_free(struct net_monitor *s);
+enum di_err __real_net_monitor_watch(net_changed_fn *changed, void *arg, struct net_monitor **out);
+enum di_err __wrap_net_monitor_watch(net_changed_fn *changed, void *arg, struct net_monitor **out);
+void __real_net_monitor_free(struct net_monitor *s);
+void __wrap_net_monitor_free(struct net_monitor *s);
 bool __real_net_source(const struct addr *to, struct addr *out);
 bool __wrap_net_source(const struct addr *to, struct addr *out);
 enum di_err __wrap_net_resolve(const char *host, uint16_t port, struct addr *out, size_t max,
@@ -63,20 +61,19 @@ int __real_tethers_find_other(struct tethers *t, const struct sha256 *cookie, ui
 int __wrap_tethers_find_other(struct tethers *t, const struct sha256 *cookie, uint32_t run,
                               const struct addr *at);
 
-enum di_err __wrap_net_surroundings_watch(net_changed_fn *changed, void *arg,
-                                          struct net_monitor **out)
+enum di_err __wrap_net_monitor_watch(net_changed_fn *changed, void *arg, struct net_monitor **out)
 {
     if (!w.cfg->is_week)
-        return __real_net_surroundings_watch(changed, arg, out);
+        return __real_net_monitor_watch(changed, arg, out);
     task_proc()->changed = changed;
     task_proc()->changed_arg = arg;
     return DI_OK;
 }
 
-void __wrap_net_surroundings_free(struct net_monitor *s)
+void __wrap_net_monitor_free(struct net_monitor *s)
 {
     if (!w.cfg->is_week) {
-        __real_net_surroundings_free(s);
+        __real_net_monitor_free(s);
         return;
     }
     task_proc()->changed = NULL;

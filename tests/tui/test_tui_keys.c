@@ -163,6 +163,8 @@ static const struct vt_step a_peer_has_a_key_for_each_command[] = {
     {KEY_DO_PAUSE, "P", RUNS, "pause"},
     {0, "P", RUNS, "resume"}, /* before the peer has told of the pause */
     {KEY_DO_SYNC, "s", RUNS, "sync"},
+    {KEY_DO_TUNNEL, "T", SHOWS, "past your firewall? (y/n)"},
+    {0, "y", RUNS, "tunnel"},
     {KEY_DO_LEAVE, "L", SHOWS, "leave the RS during downloads?"},
     {0, "n", HIDES, "leave the RS"},
     {0, "Ly", RUNS, "leave"},

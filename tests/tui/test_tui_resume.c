@@ -3,6 +3,8 @@
 
 #include "programs.h"
 
+#include <signal.h>
+
 static struct vt rs, holder, v;
 
 static void shell(const char *command)
@@ -64,7 +66,8 @@ TEST_WITH(scripts_and_other_keys_leave_it_and_manual_waits, programs_prepare, NU
     shell("! ls $DIR/mine-state/*/queue");
 }
 
-TEST_WITH(from_does_not_pass_to_another_peer_at_the_same_address, programs_prepare, NULL)
+/* Resumes a queue while another peer is at the address of its chosen holder. */
+static void resume_with_another_holder(void)
 {
     choose(":get 90001 90003 from 1" ENTER);
     program_quit(&holder);
@@ -73,11 +76,31 @@ TEST_WITH(from_does_not_pass_to_another_peer_at_the_same_address, programs_prepa
     program_peer(&v, 40, 100, "mine", "");
     vt_wait(&v, "3 known, 0 here");
     vt_wait(&v, "waits for a holder");
+}
+
+TEST_WITH(from_does_not_pass_to_another_peer_at_the_same_address, programs_prepare, NULL)
+{
+    resume_with_another_holder();
     vt_send(&v, ":get 90002" ENTER);
     vt_wait(&v, "1 done 0 failed 2 queued");
     program_quit(&holder);
     start_holder("full", "");
     vt_wait(&v, "3 here");
+    end_all();
+}
+
+TEST_WITH(from_takes_an_index_that_came_before_its_holder_was_listed, programs_prepare, NULL)
+{
+    resume_with_another_holder();
+    assert_int_equal(kill(holder.child, SIGKILL), 0); /* so it stays listed */
+    vt_stop(&holder);
+    shell("echo text >$DIR/full/rfc90004.txt");
+    program_peer(&holder, 24, 100, "full", "--manual --listen $HOLDER");
+    vt_wait(&holder, "4 here");
+    vt_send(&v, "i");
+    vt_wait(&v, "4 known, 0 here");
+    vt_send(&holder, "r");
+    vt_wait(&v, "2 here");
     end_all();
 }
 

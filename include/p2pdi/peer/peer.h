@@ -115,6 +115,8 @@ enum di_err peer_get(struct peer *p, const struct peer_get *what, struct peer_re
 enum di_err peer_verify(struct peer *p, bool repair, struct copies_result *out) DI_MUST_CHECK;
 /* Neighbours that do not answer. Copies the first max, and returns how many there are. */
 size_t peer_silent(struct peer *p, struct sched_tried *out, size_t max);
+/* Would --tunnel help that other peer, if it cannot be reached? */
+bool peer_lacks_tunnel(const struct addr *other);
 /*
  * Downloads every document that appears, until peer_sync_end. Registers first if need be. If no RS
  * answers, the peer goes on asking. DI_CANCELLED.
@@ -169,6 +171,9 @@ void peer_walk_transfers(struct peer *p, bool (*visit)(void *arg, const struct p
 void peer_walk_index(struct peer *p, bool (*visit)(void *arg, const struct rfc_entry *e),
                      void *arg);
 
+/* See registrar_allow_tunnels. */
+const char *peer_allow_tunnels(struct peer *p, bool allows);
+
 /* One of the registration servers. */
 struct peer_server {
     struct addr addr; /* port 0: its name does not resolve */
@@ -188,6 +193,7 @@ struct peer_status {
     char rs_version[WIRE_VERSION_SIZE]; /* empty: unknown */
     uint32_t ttl_s;
     enum wire_reachable reachable;
+    bool allows_tunnels, gives; /* its owner has agreed; some server has, too */
     size_t peers, documents, held;
     size_t pending; /* documents that are wanted, until they are safe on the disk */
     struct stats_load load;
@@ -210,7 +216,7 @@ size_t peer_drop(struct peer *p, const struct rfc_range *ranges, size_t count);
 bool peer_hurry(struct peer *p, uint32_t rfc);
 /*
  * Pauses or resumes the downloads of RFCs. A pause ends their connections, and keeps the stored
- * bytes and all wishes. Nothing is given up meanwhile, so calls of peer_get go on waiting.
+ * bytes and all requests. Nothing is given up meanwhile, so calls of peer_get go on waiting.
  */
 void peer_pause(struct peer *p, bool on);
 bool peer_paused(struct peer *p);

@@ -273,7 +273,7 @@ static enum di_err parse_wait(struct parse *p)
     return parse_end(p);
 }
 
-static enum di_err parse_sync(struct parse *p)
+static enum di_err parse_switch(struct parse *p)
 {
     struct slice word = user_text_word(&p->rest);
     bool on = true;
@@ -318,7 +318,8 @@ static enum di_err parse_arguments(struct parse *p)
             c->from.n = 0;
         break;
     case BATCH_SYNC:
-        return parse_sync(p);
+    case BATCH_TUNNEL:
+        return parse_switch(p);
     case BATCH_LIMIT:
         return parse_limit(p);
     case BATCH_INDEX:

@@ -189,6 +189,15 @@ static enum cli_exit run_hold(struct batch_session *s)
     return ev == INPUT_TOO_LONG ? batch_input_too_long(s->events) : CLI_EXIT_OK;
 }
 
+static enum cli_exit run_tunnel(struct batch_session *s, const struct batch_command *c)
+{
+    const char *why = peer_allow_tunnels(s->peer, !c->off);
+
+    return why == NULL ? CLI_EXIT_OK
+                       : events_fail(s->events, CLI_EXIT_USAGE, "p2pdi peer --rs HOST --tunnel",
+                                     why, "this peer cannot give through tunnels");
+}
+
 static enum cli_exit run_verb(struct batch_session *s, const struct batch_command *c)
 {
     switch (c->verb) {
@@ -220,6 +229,8 @@ static enum cli_exit run_verb(struct batch_session *s, const struct batch_comman
             return code_of(peer_sync(s->peer));
         peer_sync_end(s->peer);
         break;
+    case BATCH_TUNNEL:
+        return run_tunnel(s, c);
     case BATCH_PEERS:
     case BATCH_INDEX:
     case BATCH_TRANSFERS:
@@ -260,6 +271,9 @@ static void say_done(struct batch_session *s, enum batch_verb verb, bool was_reg
         events_say(s->events, "not registered: nothing to leave");
     else if (verb == BATCH_PAUSE || verb == BATCH_RESUME)
         events_say(s->events, "downloads %s", verb == BATCH_PAUSE ? "are paused" : "go on");
+    else if (verb == BATCH_TUNNEL)
+        events_say(s->events, status.allows_tunnels ? "tunnels are allowed: T forbids them"
+                                                    : "tunnels are forbidden");
     else if (verb == BATCH_LIMIT)
         events_say(s->events, "the limit is changed");
     else if (verb == BATCH_HELP)

@@ -111,13 +111,21 @@ static enum cli_exit check_differing(const struct goal *g)
 
 /* ---- downloads that failed ------------------------------------------------------------------- */
 
+static bool was_server_full(const struct peer_result *r)
+{
+    for (size_t i = 0; i < r->silent_count - r->firewalled.count && i < PEER_SILENT_MAX; i++)
+        if (r->silent[i].why == SCHED_NO_TUNNEL)
+            return true;
+    return false;
+}
+
 /* Does nobody have anything that was asked for, not even this peer? */
 static bool has_found_nothing(const struct goal *g)
 {
     const struct peer_result *r = g->result;
     struct batch_search here = {.get = g->command, .own = true};
 
-    if (r->done > 0 || r->nobody < r->failed)
+    if (r->done > 0 || r->nobody < r->failed || was_server_full(r))
         return false;
     if (r->failed == 0 && (g->get->all || r->cancelled || r->silent_count > r->firewalled.count ||
                            r->firewalled.range_count > 0))
@@ -127,11 +135,22 @@ static bool has_found_nothing(const struct goal *g)
     return !batch_knows(g->session, here);
 }
 
+static bool has_unreached(const struct peer_result *r)
+{
+    bool has = r->firewalled.range_count > 0 && peer_lacks_tunnel(&r->firewalled.one);
+
+    for (size_t i = 0; i < r->silent_count - r->firewalled.count && i < PEER_SILENT_MAX; i++)
+        has = has ||
+              (sched_why_is_unreached(r->silent[i].why) && peer_lacks_tunnel(&r->silent[i].holder));
+    return has;
+}
+
 static enum cli_exit check_downloads(const struct goal *g)
 {
     const struct peer_result *r = g->result;
     enum cli_exit code = CLI_EXIT_INCOMPLETE;
-    const char *hint = "p2pdi peers", *why = "every holder failed, or there was none";
+    const char *hint = has_unreached(r) ? "p2pdi peers; " DI_TUNNEL_HINT : "p2pdi peers";
+    const char *why = "every holder failed, or there was none";
     char names[NAMES_SIZE] = "p2pdi ls";
 
     if (is_one_number(g->get) && r->too_large != 0)
@@ -142,7 +161,7 @@ static enum cli_exit check_downloads(const struct goal *g)
     if (has_found_nothing(g)) {
         if (is_one_number(g->get)) /* other formats are listed */
             snprintf(names, sizeof(names), "p2pdi ls %" PRIu32, g->get->ranges[0].first);
-        return events_fail(g->events, CLI_EXIT_NOBODY, names,
+        return events_fail(g->events, CLI_EXIT_NOBODY, has_unreached(r) ? hint : names,
                            g->get->has_from ? "that peer does not have it as text"
                                             : "none of the active peers that answer has it as text",
                            "nothing to download");
@@ -155,6 +174,9 @@ static enum cli_exit check_downloads(const struct goal *g)
     } else if (r->local > 0) {
         hint = "p2pdi doctor, with the same --share";
         why = "they could not be stored here";
+    } else if (was_server_full(r)) {
+        hint = LATER;
+        why = di_err_text(DI_NO_TUNNEL);
     } else if (g->get->has_from) {
         why = "that peer did not deliver";
     }
@@ -277,7 +299,7 @@ static enum cli_exit check_unheard(const struct goal *g)
     buf_append_str(&names, "no answer from ");
     for (size_t i = 0; i < named; i++) {
         if (r->silent[i].why != SCHED_LONG_INDEX)
-            hint = LATER;
+            hint = has_unreached(r) ? LATER "; " DI_TUNNEL_HINT : LATER;
         addr_format(&r->silent[i].holder, name);
         buf_printf(&names, "%s%s (%s)", i > 0 ? ", " : "", name, sched_why_text(r->silent[i].why));
     }
@@ -308,10 +330,17 @@ static enum cli_exit check_firewalled(const struct goal *g)
             why, sizeof(why), "nobody else has its RFC %s",
             name_ranges(r->firewalled.ranges, r->firewalled.range_count, (char[NAMES_SIZE]){0}));
     if (why[0] != '\0' || trust_is_on())
-        return tell_unheard(g, "p2pdi doctor on that machine, which says how it can be reached",
+        return tell_unheard(g,
+                            r->firewalled.giving == r->firewalled.count
+                                ? LATER ": that machine may sleep"
+                                : "p2pdi peer --tunnel there, or p2pdi doctor on that machine",
                             why[0] != '\0' ? why : "it may have a newer signed list",
                             slice_of(what));
-    events_say(g->events, "%s; nothing is missing because of that", what);
+    if (r->firewalled.giving < r->firewalled.count)
+        events_say(
+            g->events,
+            "%s; nothing is missing because of that (with --tunnel there it would give, too)",
+            what);
     return CLI_EXIT_OK;
 }
 
@@ -369,6 +398,8 @@ static enum cli_exit check_server(const struct goal *g)
     else if (!g->get->has_from && (!is_final || g->result->failed > 0) &&
              unheard_tell_servers(g->events, g->session->peer))
         what = UNHEARD_SERVER_HANGS;
+    else if (g->result->has_missed_server)
+        what = "a registration server did not answer in time";
     if (what == NULL || is_final)
         return CLI_EXIT_OK;
     return tell_unheard(g, "the same command again, when the server answers",

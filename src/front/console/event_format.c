@@ -103,6 +103,8 @@ static void json_peers(struct buf *out, const char *key, const struct peer_event
         json_text(out, "last_registered", when);
         json_reachable(out, "reachable", row->reachable);
         json_known_text(out, "version", row->version);
+        if (row->tunnel.is_used)
+            json_bool(out, "tunnel", true);
         json_object_end(out);
     }
     json_array_end(out);
@@ -398,9 +400,12 @@ void event_format_text(struct buf *out, const struct peer_event *ev)
         text_library(out, ev);
         break;
     case PEER_EV_REGISTERED:
-        buf_printf(out, "registered as peer %" PRIu32 " for %" PRIu32 " s, reachable: %s%s%s\n",
+        buf_printf(out, "registered as peer %" PRIu32 " for %" PRIu32 " s, reachable: %s%s%s%s\n",
                    ev->peer_id, ev->ttl_s, wire_reachable_word(ev->reachable),
-                   has_addr ? ", server " : "", has_addr ? at : "");
+                   has_addr ? ", server " : "", has_addr ? at : "",
+                   ev->tunnel && ev->reachable != WIRE_REACHABLE_YES
+                       ? "; it gives through the server"
+                       : "");
         break;
     case PEER_EV_LEFT:
         buf_printf(out, "left%s%s\n", has_addr ? " " : "", has_addr ? at : "");
@@ -465,16 +470,25 @@ void event_format_text(struct buf *out, const struct peer_event *ev)
 
 /* ---- trace ----------------------------------------------------------------------------------- */
 
-void event_append_lines(struct buf *out, const char *margin, struct slice text)
+static void append_lines(struct buf *out, const char *margin, struct slice text, bool shows_tabs)
 {
     while (text.p != NULL && text.n > 0) {
         struct slice line = slice_split(text, '\n', &text);
         if (line.n > 0 && line.p[line.n - 1] == '\r')
             line.n--;
         buf_append_str(out, line.n > 0 ? margin : "");
+        while (shows_tabs && memchr(line.p, '\t', line.n) != NULL) {
+            event_append_clean(out, slice_split(line, '\t', &line));
+            buf_append_str(out, "\\t");
+        }
         event_append_clean(out, line);
         buf_append_char(out, '\n');
     }
+}
+
+void event_append_lines(struct buf *out, const char *margin, struct slice text)
+{
+    append_lines(out, margin, text, false);
 }
 
 void event_format_trace(struct buf *out, bool received, const struct addr *remote,
@@ -484,5 +498,5 @@ void event_format_trace(struct buf *out, bool received, const struct addr *remot
 
     addr_format(remote, from);
     buf_printf(out, "%s %s\n", received ? "<-" : "->", from);
-    event_append_lines(out, "   ", (struct slice){bytes, len});
+    append_lines(out, "   ", (struct slice){bytes, len}, true);
 }

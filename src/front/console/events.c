@@ -317,6 +317,13 @@ static bool has_text(struct slice s, const char *text)
     return memmem(s.p, s.n, text, strlen(text)) != NULL;
 }
 
+/* Does it begin as a table or as news as numbers do? A broken head and the one-line form do not. */
+static bool is_list(struct slice s)
+{
+    return slice_starts_with(s, SLICE("RFC\t")) || slice_starts_with(s, SLICE("Hostname\t")) ||
+           (s.n > 0 && text_is_digit(s.p[0]));
+}
+
 /*
  * Is it an automatic request for changes, or the answer to one? Counts the requests. A body may be
  * traced after its head, by the same thread.
@@ -326,9 +333,8 @@ static bool is_polling(struct events *e, const char *bytes, size_t len)
     static _Thread_local bool is_delta;
     const char *end = memmem(bytes, len, "\r\n\r\n", 4);
 
-    if (end == NULL) /* rows have tabs, and the one-line form has none */
-        return is_delta && (memchr(bytes, '\t', len) != NULL ||
-                            !has_text((struct slice){bytes, len}, "P2P-DI"));
+    if (end == NULL)
+        return is_delta && is_list((struct slice){bytes, len});
     const struct slice head = {bytes, (size_t)(end - bytes)};
     is_delta = has_text(head, "\nDelta: ");
     if (has_text(head, "\nSince: ")) {

@@ -17,12 +17,13 @@ enum trait { STEERS = 1, LASTS = 2, FOR_SCRIPTS = 4 };
 static const unsigned traits[BATCH_VERBS] = {
     [BATCH_GET] = STEERS | LASTS, [BATCH_CANCEL] = STEERS,    [BATCH_PAUSE] = STEERS,
     [BATCH_RESUME] = STEERS,      [BATCH_LIMIT] = STEERS,     [BATCH_WAIT] = LASTS,
-    [BATCH_SYNC] = LASTS,         [BATCH_HOLD] = FOR_SCRIPTS, [BATCH_SLEEP] = FOR_SCRIPTS};
+    [BATCH_SYNC] = LASTS,         [BATCH_HOLD] = FOR_SCRIPTS, [BATCH_SLEEP] = FOR_SCRIPTS,
+    [BATCH_TUNNEL] = STEERS};
 
 struct line {
     struct line *prev, *next;
     struct screen_commands *all;
-    struct thread thread; /* of a wish */
+    struct thread thread; /* of a `get` */
     bool typed;
     bool is_planned, is_over; /* guarded by the lock */
     char text[];
@@ -167,7 +168,7 @@ static unsigned classify(struct slice text)
     return any & (each | LASTS | FOR_SCRIPTS);
 }
 
-/* Joins the wishes that are over, and starts this one. false: there is no thread for it. */
+/* Joins the jobs that are over, and starts this one. false: there is no thread for it. */
 static bool start_get_job_locked(struct screen_commands *all, struct line *get_job)
 {
     struct line *l = NULL, *next = NULL;

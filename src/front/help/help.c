@@ -124,6 +124,8 @@ static enum option_group group_of(enum option_id id)
 
     if (id == OPT_SHARE || id == OPT_RS)
         return GROUP_WHERE;
+    if (id == OPT_BELL) /* the help of peer has to fit a screen */
+        return GROUP_SHARED;
     for (enum command c = 0; c < COMMAND_COUNT; c++)
         commands += option_applies(id, c);
     if (commands == 1)
@@ -185,6 +187,8 @@ void help_settings(struct buf *out, const struct options *o)
         char environment[OPTION_ENVIRONMENT_SIZE];
 
         if (!option_info(i)->anywhere || s->value == NULL)
+            continue;
+        if (i == OPT_LISTEN && o->command == COMMAND_EXPERIMENT) /* it is no setting there */
             continue;
         /* As a setting, a file that is not there would be an error. */
         if (i == OPT_KEY && s->source == SOURCE_DEFAULT && access(s->value, F_OK) != 0)

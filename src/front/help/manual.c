@@ -324,7 +324,8 @@ static const struct section sections[] = {
      NULL, NULL},
     {"A TEAM",
      "A registration server knows which peers are active. Each peer serves its library, and "
-     "downloads from all others at once.\n"
+     "downloads from all others at once. With `--tunnel`, a peer behind NAT or a firewall serves "
+     "through the server.\n"
      "A look-up asks the peers for the RFCs that this machine lacks. It checks their texts, and "
      "does not store them; `get` does. Your search words go only to the peers of a server that "
      "runs here, has your key, or that you have named or agreed to.",
@@ -370,7 +371,8 @@ static const struct section sections[] = {
      "machine, as `localhost` or by a loopback address: that is `--web local`. A proxy on that "
      "machine makes all its visitors local. With `--web all`, the default without a key, anybody "
      "can read pages, lists and documents. With `--web off` nobody can.\n"
-     "A program with a key uses a server of its network that has the key, without asking its user.",
+     "A program with a key uses a server of its network that has the key, without asking its user. "
+     "A peer with a key gives through tunnels, unless it has `--tunnel=no`.",
      NULL, NULL},
     {"A SIGNED LIST",
      "Without a list, the holders of an RFC decide which text is right. `p2pdi sign --with KEY` "
@@ -420,7 +422,8 @@ static const struct section sections[] = {
      NULL, key_lists},
     {"ENVIRONMENT",
      "An option can also be set by `P2PDI_NAME`, such as `P2PDI_RS`, unless it is for the command "
-     "line alone. `XDG_CONFIG_HOME`, `XDG_STATE_HOME` and `HOME` say where configuration and "
+     "line alone. A server ignores `P2PDI_TUNNEL` and `P2PDI_UP`. "
+     "`XDG_CONFIG_HOME`, `XDG_STATE_HOME` and `HOME` say where configuration and "
      "state are found. A look-up without them uses the places of earlier commands. "
      "If `HOME` is not set or belongs to another user, as it may after sudo, the user's own "
      "home counts. With `P2PDI_REMEMBERED=yes`, commands that write take the remembered library "
@@ -461,7 +464,7 @@ static const struct {
       "`wait` that times out fails with 1.\n"
       "A `#` before a number is no comment behind the word RFC: `get RFC #8609`. `get` and "
       "`cancel` also take it if their first number has one: `get #8609 #8610`. In `get 8609 #8610` "
-      "it is a comment, and the peer says so. `sync` takes yes and no as options do.\n"
+      "it is a comment, and the peer says so. `sync` and `tunnel` take yes and no as options do.\n"
       "Give the commands with `-c`, or in a file: `p2pdi peer FILE` or `--batch FILE`. `--batch` "
       "alone reads standard input, and runs each line as soon as it has arrived. If you type the "
       "commands at a terminal, a failure does not end them. A file may have the encoding and the "
@@ -487,7 +490,10 @@ static const struct {
       "and starts when all are there, or on Enter. A computer that joins works in a temporary "
       "directory, offers none of its own files, and ignores all other options of the experiment. "
       "If one leaves or cannot be reached, the leader keeps what was measured and offers to repeat "
-      "without it.",
+      "without it.\n"
+      "Only the leader needs an open port, which `--listen` chooses. By joining, a computer lets "
+      "the others reach the experiment's peers through the leader. If the leader's link then "
+      "limits the peers, the report names no winner, and proposes a fair `--up`.",
       lab, NULL}},
 };
 

@@ -12,7 +12,8 @@ const char *const manual_options[OPTION_COUNT] = {
         "Sets the address and the port on which the program serves. Port 0 means any free one. "
         "Without this option a server takes port 65423, and a peer takes the port that it had last "
         "time or a free one. A peer that listens on one address also connects from there, so the "
-        "server lists that address.",
+        "server lists that address. The leader of an experiment needs only this one port, and "
+        "takes it only from the command line.",
     [OPT_SHARE] = "Names the library. A peer offers the RFCs in this directory, and downloads go "
                   "there. THE LIBRARY says which one counts without this option, and SHARED FILES "
                   "which files count.",
@@ -33,10 +34,16 @@ const char *const manual_options[OPTION_COUNT] = {
         "`--precompress=no` saves a few minutes of processor "
         "time, and up to a quarter of the library's size in the state directory.",
     [OPT_UP] = "Limits how many bytes a second a peer sends. In an experiment each peer has this "
-               "limit. VALUES says how to write a rate.",
+               "limit. For a server it limits all tunnels together, and counts only on the command "
+               "line or as `rs.up`. VALUES says how to write a rate.",
     [OPT_DOWN] = "Limits how many bytes a second the program receives.",
     [OPT_ANNOUNCE] = "Tells the server this port in place of the one on which the peer listens. "
                      "Use it if a container or router forwards an outer port to the peer.",
+    [OPT_TUNNEL] =
+        "Lets others reach this peer through its server if they cannot connect to it, as behind "
+        "NAT or a firewall. With a key that is the default. Without one it holds only for a server "
+        "that you have named or agreed to. Downloading needs no option. A server makes tunnels "
+        "unless it has `--tunnel=no`, or `rs.tunnel = no` in its configuration.",
     [OPT_KEY] = "Names the file with the network's keys. With `none` the program uses no key, even "
                 "if there is one. A NETWORK WITH A KEY says more.",
     [OPT_TRUST] = "Takes only the texts that are on the list of this signer. Give the fingerprint "

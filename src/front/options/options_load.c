@@ -237,13 +237,21 @@ static enum di_err check_arguments(const struct options *o, struct problem *p)
 
 /* ---- the environment ------------------------------------------------------------------------- */
 
+/* Do a variable, and a key that names no command, mean only peers? */
+static bool is_for_peers(enum option_id id, enum command c)
+{
+    return c == COMMAND_RS ? id == OPT_TUNNEL || id == OPT_UP
+                           : c == COMMAND_EXPERIMENT && id == OPT_LISTEN;
+}
+
 static enum di_err load_environment(struct options *o, struct problem *p)
 {
     enum di_err err = DI_OK;
 
     for (enum option_id i = 0; i < OPTION_COUNT && err == DI_OK; i++) {
         char name[OPTION_ENVIRONMENT_SIZE];
-        if (!option_applies(i, o->command) || !option_info(i)->anywhere)
+        if (!option_applies(i, o->command) || !option_info(i)->anywhere ||
+            is_for_peers(i, o->command))
             continue;
         option_environment_name(i, name);
         const char *value = getenv(name);
@@ -269,7 +277,8 @@ static bool find_key(const char *key, enum option_id *id, unsigned *commands)
     for (*id = 0; *id < OPTION_COUNT; (*id)++)
         if (option_info(*id)->anywhere &&
             slice_equal_nocase(slice_of(option_info(*id)->name), slice_of(name)))
-            return (*commands & option_info(*id)->commands) != 0;
+            return (*commands & option_info(*id)->commands) != 0 &&
+                   !(*id == OPT_LISTEN && *commands == ON(EXPERIMENT));
     return false;
 }
 
@@ -289,7 +298,7 @@ static enum di_err take_line(struct options *o, struct setting s, const char *ke
     if ((commands >> o->command & 1U) == 0 || !option_applies(id, o->command))
         return DI_OK;
     s.for_command = commands != ON_ALL;
-    return take(o, id, value, s, where, p);
+    return !s.for_command && is_for_peers(id, o->command) ? DI_OK : take(o, id, value, s, where, p);
 }
 
 static enum di_err load_file(struct options *o, enum setting_source source, const char *path,
@@ -364,6 +373,8 @@ static enum di_err set_default(struct options *o, enum option_id id, const char 
     } else if (id == OPT_RS) {
         const char *other = getenv("P2PDI_DEFAULT_RS");
         value = other != NULL && addr_parse(slice_of(other), &(struct addr){0}) ? other : value;
+    } else if (id == OPT_TUNNEL && o->command == COMMAND_RS) {
+        value = "yes";
     } else if (id == OPT_KEY) {
         value = default_key(user_file, text);
     } else if (id == OPT_STATE) {

@@ -384,7 +384,7 @@ static enum cli_exit open_peer_state(const struct where *w, const struct role *r
 }
 
 /*
- * Starts the peer. Two ports are only wishes, and any other will do if they are taken: the one that
+ * Starts the peer. Two ports are only preferred, and any other will do if they are taken: the one that
  * a peer had last time, and the one that the configuration names if the command ends by itself.
  */
 static enum di_err start_peer(const struct options *o, const struct role *role,
@@ -419,6 +419,8 @@ static struct peer_config config_of(const struct where *w, const struct role *ro
         .is_manual = options_flag(w->options, OPT_MANUAL),
         .hashes_anew = role->hashes_anew,
         .only_downloads = is_alone || !w->may_offer,
+        .may_tunnel = w->may_tunnel,
+        .tunnels = w->tunnels,
         .second_library = w->second,
         .keeps_words = is_alone || !w->may_send_words,
         .state_root = options_text(o, OPT_STATE),

@@ -153,6 +153,10 @@ struct where where_decide(const struct needs *n, const struct options *o, struct
     /* The original's RS never removes a record, and its peers crash once the list is long. */
     w.may_offer = is_chosen && use_of(&w) != LIBRARY_READ && !n->peer.is_private &&
                   (n->peer.lasts || !is_classic);
+    /* Anybody in a network can answer the search for a server, unless that takes a key. */
+    w.may_tunnel = w.may_offer && !is_classic && option_applies(OPT_TUNNEL, o->command) &&
+                   (w.source != SERVERS_FOUND || f->has_agreed || f->has_key);
+    w.tunnels = options_text(o, OPT_TUNNEL) != NULL ? options_flag(o, OPT_TUNNEL) : f->has_key;
     w.may_send_words = is_chosen && n->sends_words;
     /* What somebody looks for is nothing for strangers to know, and only a key tells who is none. */
     w.may_recall = !n->sends_words || f->has_key;

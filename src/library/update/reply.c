@@ -109,7 +109,8 @@ bool reply_read(struct reply *r, struct slice line, int64_t now_s)
     } else if (slice_starts_with(line, SLICE("curl: ")) && r->complaint[0] == '\0') {
         (void)text_clean(r->complaint, sizeof r->complaint, line);
     } else if (slice_starts_with(line, SLICE("HTTP/"))) {
-        r->head = (struct reply_head){.is_framed = !slice_starts_with(line, SLICE("HTTP/1"))};
+        r->head = (struct reply_head){0};
+        r->head.is_framed = !slice_starts_with(line, SLICE("HTTP/1"));
     } else {
         const struct slice name = slice_split(line, ':', &rest);
         if (rest.p != NULL)

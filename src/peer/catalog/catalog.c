@@ -243,6 +243,8 @@ enum sched_why catalog_why(enum di_err err)
         return SCHED_TIMEOUT;
     case DI_BUSY:
         return SCHED_BUSY;
+    case DI_NO_TUNNEL:
+        return SCHED_NO_TUNNEL;
     case DI_PROTOCOL:
         return SCHED_PROTOCOL;
     case DI_REMOTE:

@@ -43,6 +43,14 @@ static void ask_for_index(struct answers *a, const struct addr *peer)
     enum di_err err = a->query->insists
                           ? query_in_turn(a->q, peer, a->query->scope, &now)
                           : query_one(a->q, peer, a->query->scope, &now, NULL, &changed);
+    /* It tries again while it waits, since the other thread may drop its request. */
+    while (err == DI_IN_USE && a->query->awaits_first &&
+           !neighbours_dealings(a->q->neighbours, peer).asked &&
+           clock_mono_us() < now.deadline_us &&
+           stop_sleep(&a->q->env->stop, clock_mono_us() + TIMEOUT_LOOK_US) == DI_OK) {
+        const struct call_limits later = limits_of(a);
+        err = query_one(a->q, peer, a->query->scope, &later, NULL, &changed);
+    }
     /* If another thread asks it, its answer serves all. */
     if (err != DI_OK && err != DI_IN_USE) {
         int none = DI_OK;

@@ -3,6 +3,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
+#include "p2pdi/common/net/route.h"
 #include "p2pdi/peer/download/download.h"
 #include "p2pdi/peer/join/rs_client.h"
 
@@ -15,10 +16,14 @@
 
 static void begin_locked(struct neighbour *e, struct claim *out)
 {
-    out->is_silent = e->outcome == DI_TIMEOUT;
-    out->connect_us = out->hurries_firewalled && neighbour_is_firewalled(e)
-                          ? timeout_for(NULL, STAKE_NOTHING)
-                          : policy_connect_us(e);
+    out->is_silent = e->outcome == DI_TIMEOUT && !e->was_hurried;
+    out->hurries_firewalled = out->hurries_firewalled && neighbour_is_firewalled(e);
+    out->connect_us = policy_connect_us(e);
+    if (out->hurries_firewalled)
+        out->connect_us = e->is_tunnelled ? TIMEOUT_FALLBACK_US : timeout_for(NULL, STAKE_NOTHING);
+    if (out->hurries_firewalled &&
+        e->was_hurried) /* a second hurried tunnel would only cost the server */
+        out->connect_us = 0;
     out->asked_before_us = e->asked_us;
     e->asked_us = out->asked_us = clock_mono_us();
     memcpy(out->since, e->version, sizeof(out->since));
@@ -40,6 +45,9 @@ static void end_locked(struct neighbours *n, struct neighbour *e, enum di_err ou
         n->heard_us = now_us;
     e->is_awaited = e->is_awaited && outcome != DI_OK;
     e->outcome = outcome;
+    e->is_tunnelled = net_route_is_tunnel(&e->addr);
+    e->was_hurried = (outcome == DI_TIMEOUT || outcome == DI_NO_TUNNEL) &&
+                     claim->hurries_firewalled && e->row.tunnel.tag != 0;
 }
 
 enum di_err neighbours_claim(struct neighbours *n, const struct addr *a, struct claim *out)
@@ -69,6 +77,11 @@ void neighbours_unclaim(struct neighbours *n, const struct addr *a, enum di_err 
     if (e != NULL) {
         if (outcome != DI_CANCELLED) {
             was_new = neighbour_is_new(e);
+            if (outcome != DI_OK ||
+                claim->knows_polls) /* after a failure it may be another program */
+                e->futile_polls = 0;
+            else if (claim->is_futile && (!claim->is_whole || claim->rows <= e->rows))
+                e->futile_polls++;
             e->rows = claim->rows + (claim->is_whole ? 0 : e->rows);
             e->is_behind = policy_is_behind(e->rows, progress);
             if (e->index == INDEX_ASKING)
@@ -132,6 +145,16 @@ void neighbours_lookup_end(struct neighbours *n, const struct addr *a, enum di_e
     if (is_back)
         downloads_holder_back(n->with.downloads, a);
     neighbours_tell_news(n);
+}
+
+bool neighbours_may_poll(struct neighbours *n, const struct addr *a)
+{
+    enum { FUTILE_MAX = 3 }; /* a p2pdi that restarts may cause two */
+    lock_acquire(&n->lock);
+    const struct neighbour *e = neighbours_find_locked(n, a);
+    const bool may = e != NULL && e->futile_polls < FUTILE_MAX;
+    lock_release(&n->lock);
+    return may;
 }
 
 int64_t neighbours_set_polled(struct neighbours *n, const struct addr *a, bool polled)
@@ -214,7 +237,8 @@ size_t neighbours_silent(struct neighbours *n, const struct addr *only, struct s
     size_t count = 0;
     lock_acquire(&n->lock);
     for (const struct neighbour *e = n->table; e != NULL; e = e->hh.next) {
-        bool is_silent = neighbour_has_failed(e) && !neighbour_has_told(e);
+        bool is_silent =
+            neighbour_has_failed(e) && (!neighbour_has_told(e) || neighbour_is_firewalled(e));
         if (!is_silent || !neighbour_is_usable(e) || (only != NULL && !addr_equal(only, &e->addr)))
             continue;
         if (count < max)
@@ -241,8 +265,13 @@ bool neighbours_may_answer(struct neighbours *n, const struct addr *only, int64_
     for (size_t i = 0; i < rs_client_count(n->with.rs); i++)
         is_online = is_online || rs_client_is_heard(n->with.rs, i);
     lock_acquire(&n->lock);
+    int64_t newest_us = since_us;
+    for (const struct neighbour *e = n->table; e != NULL; e = e->hh.next)
+        newest_us = e->first_heard_us > newest_us ? e->first_heard_us : newest_us;
     for (struct neighbour *e = n->table; e != NULL; e = e->hh.next) {
-        int64_t left = policy_await_until_us(e, since_us, n->heard_us, is_online) - now_us;
+        const int64_t usual_us = policy_await_until_us(e, since_us, n->heard_us, is_online);
+        const int64_t tunnel_us = policy_await_tunnel_until_us(e, since_us, newest_us);
+        int64_t left = (usual_us > tunnel_us ? usual_us : tunnel_us) - now_us;
         if (left <= 0 || !neighbour_is_usable(e) || (only != NULL && !addr_equal(only, &e->addr)))
             continue;
         any = true;

@@ -56,7 +56,8 @@ enum di_err neighbours_list(struct neighbours *n, const struct whom *whom, struc
         policy_choose_partners(n->table, n->self_id, progress);
     for (const struct neighbour *e = n->table; e != NULL; e = e->hh.next) {
         bool always = e->partner || e->named ||
-                      (whom->newcomers && e->asked_us == 0 && HASH_COUNT(n->table) <= CLASS_MAX);
+                      (whom->newcomers && (e->asked_us == 0 || e->was_hurried) &&
+                       HASH_COUNT(n->table) <= CLASS_MAX);
         if (all != NULL && neighbour_is_usable(e) && fits(e, whom))
             all[found++] =
                 (struct askable){.addr = e->addr, .asked_us = always ? ALWAYS : e->asked_us};
@@ -86,6 +87,7 @@ struct neighbours_survey neighbours_survey(struct neighbours *n, int64_t since_u
         s.any_absent |=
             neighbour_has_failed(e) && e->heard_us != 0 && (e->outcome != DI_REFUSED || !e->listed);
         s.any_first_index |= is_being_asked && neighbour_is_new(e);
+        s.any_second_try |= is_being_asked && e->row.tunnel.tag != 0 && neighbour_has_failed(e);
     }
     lock_release(&n->lock);
     return s;

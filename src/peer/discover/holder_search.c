@@ -21,6 +21,7 @@ static struct policy_facts gather(const struct holder_search *s)
         return f;
     f.neighbours = neighbours_survey(q->neighbours, s->state.since_us);
     f.neighbours.any_unasked = f.neighbours.any_unasked && !s->lacks_memory;
+    f.neighbours.any_first_index |= f.neighbours.any_second_try && !s->hurries_firewalled;
     if (s->state.last == POLICY_LIST)
         f.may_answer = neighbours_may_answer(q->neighbours, s->state.only, s->needed_us);
     return f;

@@ -93,7 +93,7 @@ static enum di_err check_table(const struct merge *m, struct slice body)
     while (wire_index_rows_next(&cursor, body, &row))
         count++;
     if (cursor.fault[0] != '\0')
-        return DI_PROTOCOL;
+        return explain_answer(m->from, "table, %s", cursor.fault);
     return m->own && count > RFC_HOLDER_ENTRIES_MAX ? DI_LONG_INDEX : DI_OK;
 }
 
@@ -121,7 +121,7 @@ static enum di_err merge_rows(const struct merge *m, struct slice body)
         }
     }
     if (err == DI_OK && cursor.fault[0] != '\0')
-        err = DI_PROTOCOL;
+        err = explain_answer(m->from, "table, %s", cursor.fault);
     if (err == DI_OK)
         err = merge_some(m, entries, count);
     free(rows);
@@ -156,7 +156,8 @@ static enum di_err read_numbers(const struct merge *m, struct slice body, struct
     }
     sha256_finish(&editions, &ours);
     if (!are_numbers || !wire_numbers_end(body, &theirs))
-        return DI_PROTOCOL;
+        return explain_answer(
+            m->from, "Delta: numbers needs a number in each line, and a SHA-256 in the last");
     return are_known && sha256_equal(&ours, &theirs) ? DI_OK : DI_NOT_FOUND;
 }
 
@@ -164,7 +165,7 @@ static enum di_err merge_numbers(const struct merge *m, struct slice body)
 {
     const size_t count = wire_rows_count(body);
     if (count > WIRE_NUMBERS_MAX)
-        return DI_PROTOCOL;
+        return explain_answer(m->from, "Delta has over %zu numbers", (size_t)WIRE_NUMBERS_MAX);
     struct rfc_entry *entries = malloc((count + 1) * sizeof(*entries));
     enum di_err err = entries != NULL ? read_numbers(m, body, entries, count) : DI_NOMEM;
     for (size_t at = 0; at < count && err == DI_OK; at += ROWS_AT_ONCE)
@@ -179,8 +180,6 @@ static enum di_err merge_table(const struct merge *m, const struct reply *reply)
     struct catalog *c = m->q->catalog;
     bool full = !reply->head.delta;
     struct slice body = {buf_bytes(&reply->body), reply->body.len};
-    if (reply->head.index_version.n >= CHANGES_VERSION_SIZE)
-        return DI_PROTOCOL;
     catalog_merge_begin(c, m->from, full);
     enum di_err err = reply->head.has_only_numbers ? merge_numbers(m, body) : merge_rows(m, body);
     if (err == DI_OK)
@@ -209,6 +208,8 @@ enum di_err merge_answer(struct queries *q, const struct addr *from, bool own, s
     enum di_err err = stop_is_requested(&q->env->stop)
                           ? DI_CANCELLED
                           : reply_decode(reply, own ? OWN_TABLE_MAX : PEER_BODY_MAX);
+    if (err == DI_PROTOCOL)
+        explain_answer(from, "the index has Content-Encoding, but is not one zstd frame");
     if (err == DI_OK && is_coded)
         sink_trace(&q->env->sink, true, from, "", 0, buf_bytes(&reply->body), reply->body.len);
     if (err == DI_OK) {

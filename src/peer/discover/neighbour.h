@@ -39,7 +39,8 @@ struct neighbour {
     /* How it is asked. */
     uint32_t lot; /* random; the lowest ones become partners */
     bool partner;
-    bool polled; /* a long poll to it is open */
+    bool polled;           /* a long poll to it is open */
+    unsigned futile_polls; /* in a row: see struct claim */
     enum index_state index;
     char version[CHANGES_VERSION_SIZE]; /* of its own rows as we have them; empty: none */
     int64_t asked_us;
@@ -49,6 +50,8 @@ struct neighbour {
     size_t first_rows;      /* of the first index that it sent */
     int64_t heard_us;       /* its last answer tells what it held then; 0: none came */
     enum di_err outcome;    /* of the last question that has ended; DI_OK before the first */
+    bool is_tunnelled;      /* its last answer came through a tunnel */
+    bool was_hurried;       /* its last question failed, but had too little time for a tunnel */
     bool is_awaited;        /* the user was told that it does not answer */
 
     UT_hash_handle hh;
@@ -72,10 +75,10 @@ static inline bool neighbour_has_told(const struct neighbour *e)
     return e->index == INDEX_KNOWN || e->index == INDEX_UPDATING;
 }
 
-/* Has neither the RS nor this peer reached it, while the RS repeats what it holds? */
+/* Has neither the RS nor this peer reached it directly, while the RS repeats what it holds? */
 static inline bool neighbour_is_firewalled(const struct neighbour *e)
 {
-    return e->row.is_firewalled && !e->named && e->heard_us == 0;
+    return e->row.is_firewalled && !e->named && (e->heard_us == 0 || e->is_tunnelled);
 }
 
 /* Did its last answer not come, or was it useless? */

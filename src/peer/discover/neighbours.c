@@ -162,11 +162,13 @@ struct dealings neighbours_dealings(struct neighbours *n, const struct addr *a)
     lock_acquire(&n->lock);
     const struct neighbour *e = neighbours_find_locked(n, a);
     if (e != NULL) {
-        bool answered = e->outcome == DI_OK || e->outcome == DI_BUSY;
+        bool answered = e->outcome == DI_OK || e->outcome == DI_BUSY ||
+                        e->outcome == DI_NO_TUNNEL || e->was_hurried;
         d = (struct dealings){.asked = !neighbour_is_new(e),
                               .failed = e->distrusted || !answered,
                               .has_answered = neighbour_is_usable(e) && e->heard_us != 0,
-                              .is_firewalled = neighbour_is_firewalled(e)};
+                              .is_firewalled = neighbour_is_firewalled(e),
+                              .tunnel_tag = e->row.tunnel.tag};
     }
     lock_release(&n->lock);
     return d;

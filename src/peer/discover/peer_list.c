@@ -9,6 +9,7 @@
 #include "p2pdi/common/base/text.h"
 #include "p2pdi/common/client/originals.h"
 #include "p2pdi/common/net/monitor.h"
+#include "p2pdi/common/net/route.h"
 #include "p2pdi/common/wire/line.h"
 #include "p2pdi/peer/download/download.h"
 #include "p2pdi/peer/join/registrar.h"
@@ -20,10 +21,12 @@
 #include <string.h>
 
 #define SAMPLE 64 /* peers asked for at a time when there are too many, once LIST_MAX are known */
-/* A peer that left, or that registered anew. */
+
+enum change_kind { PEER_LEFT, PEER_REGISTERED_ANEW, PEER_HAS_NEW_ID };
+
 struct peer_change {
     struct addr addr;
-    bool gone;
+    enum change_kind kind;
 };
 
 /* What one list changed. */
@@ -34,10 +37,10 @@ struct changes_seen {
 };
 
 /* Leaves out a change that does not fit into memory: the other modules find out in time. */
-static void add_change(struct changes_seen *seen, const struct addr *a, bool gone)
+static void add_change(struct changes_seen *seen, const struct addr *a, enum change_kind kind)
 {
     if (ARRAY_ROOM(seen->list, seen->count, seen->cap))
-        seen->list[seen->count++] = (struct peer_change){.addr = *a, .gone = gone};
+        seen->list[seen->count++] = (struct peer_change){.addr = *a, .kind = kind};
 }
 
 /* ---- applying a list ------------------------------------------------------------------------ */
@@ -47,7 +50,7 @@ static void unlist_locked(struct neighbours *n, struct neighbour *e, struct chan
     lock_assert_held(&n->lock);
     if (!e->listed)
         return;
-    add_change(seen, &e->addr, true);
+    add_change(seen, &e->addr, PEER_LEFT);
     seen->changed = true;
     e->listed = false;
     e->version[0] = '\0';
@@ -68,11 +71,13 @@ static enum di_err take_row_locked(struct neighbours *n, const struct wire_peer_
     if (addr_is_any(&e->source) && n->env->cfg.search_state != NULL)
         (void)net_source(&e->addr, &e->source); /* sends nothing, and does not wait */
     if (!e->listed || e->row.peer != row->peer) {
+        if (e->listed || e->named)
+            add_change(seen, &e->addr, PEER_HAS_NEW_ID);
         n->active += e->listed ? 0 : 1;
         seen->changed = true;
     } else if (e->row.last_registered_s != row->last_registered_s ||
                e->row.registrations != row->registrations) {
-        add_change(seen, &e->addr, false);
+        add_change(seen, &e->addr, PEER_REGISTERED_ANEW);
     }
     originals_note(n->env->sink.originals, &e->addr, strcmp(row->version, WIRE_LINE_VERSION) == 0);
     e->row = *row;
@@ -139,6 +144,7 @@ static struct wire_peer_row *copy_rows(struct neighbours *n, size_t *count)
             continue;
         int64_t left_us = e->expires_us - now_us;
         rows[*count] = e->row;
+        rows[*count].tunnel.is_used = e->row.tunnel.tag != 0 && net_route_is_tunnel(&e->addr);
         rows[(*count)++].ttl_s = left_us > 0 ? (uint32_t)(left_us / CLOCK_US_PER_S) : 0;
     }
     lock_release(&n->lock);
@@ -186,6 +192,25 @@ static uint64_t take_limit(struct neighbours *n)
     return limit;
 }
 
+/* A download that waits for one peer's id has ignored the offers that came under another id. */
+static void offer_again(struct neighbours *n, const struct addr *holder)
+{
+    const struct peer_get its = {.all = true, .has_from = true, .from = *holder};
+    struct numbers rfcs = {0};
+    struct holding *offers = NULL;
+    size_t count = 0, kept = 0;
+    if (select_wanted(n->with.catalog, &its, true, &rfcs) == DI_OK &&
+        numbers_sort(&rfcs) == DI_OK &&
+        select_offers(n->with.catalog, &rfcs, &offers, &count) == DI_OK)
+        for (size_t i = 0; i < count; i++)
+            if (addr_equal(&offers[i].holder, holder))
+                offers[kept++] = offers[i];
+    if (kept > 0)
+        downloads_on_offers(n->with.downloads, offers, kept);
+    free(offers);
+    numbers_fini(&rfcs);
+}
+
 enum di_err neighbours_refresh(struct neighbours *n, const struct call_limits *limits, bool always,
                                bool *changed)
 {
@@ -199,9 +224,11 @@ enum di_err neighbours_refresh(struct neighbours *n, const struct call_limits *l
     free(list.rows);
     for (size_t i = 0; i < seen.count; i++) {
         const struct addr *a = &seen.list[i].addr;
-        if (seen.list[i].gone) {
+        if (seen.list[i].kind == PEER_LEFT) {
             catalog_drop_holder(n->with.catalog, a);
             downloads_holder_gone(n->with.downloads, a);
+        } else if (seen.list[i].kind == PEER_HAS_NEW_ID) {
+            offer_again(n, a);
         } else {
             downloads_holder_back(n->with.downloads, a);
         }

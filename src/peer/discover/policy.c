@@ -143,7 +143,7 @@ struct ring {
 
 static bool may_become_partner(const struct ring *r, const struct neighbour *e)
 {
-    return !e->partner && neighbour_is_usable(e) && !neighbour_has_failed(e) &&
+    return !e->partner && neighbour_is_usable(e) && (!neighbour_has_failed(e) || e->was_hurried) &&
            e->first_rows <= r->first_rows_max && !(r->must_keep_up && e->is_behind);
 }
 
@@ -243,6 +243,8 @@ static bool is_doubtful(const struct neighbour *e)
 
 int64_t policy_connect_us(const struct neighbour *e)
 {
+    if (e->row.tunnel.tag != 0 && (neighbour_has_failed(e) || e->heard_us != 0))
+        return CONNECT_US; /* the server's link may be full */
     if (neighbour_is_firewalled(e))
         return TIMEOUT_CONNECT_US;
     return is_doubtful(e) ? TIMEOUT_UNREACHED_US : CONNECT_US;
@@ -254,11 +256,24 @@ int64_t policy_await_until_us(const struct neighbour *e, int64_t since_us, int64
     bool is_silent = e->outcome == DI_TIMEOUT || e->outcome == DI_UNREACHABLE;
     if (e->outcome == DI_BUSY)
         return since_us + BUSY_US;
-    if (!is_silent || (is_online && is_doubtful(e)))
+    if (!is_silent || e->was_hurried || (is_online && is_doubtful(e)))
         return 0;
     if (e->heard_us >= since_us)
         return e->heard_us + SCHED_OUTAGE_US;
     return since_us + (others_us > since_us ? ABSENCE_US : SCHED_OUTAGE_US);
+}
+
+int64_t policy_await_tunnel_until_us(const struct neighbour *e, int64_t since_us, int64_t newest_us)
+{
+    if (e->row.tunnel.tag == 0 || e->heard_us >= since_us || e->was_hurried)
+        return 0;
+    if (e->outcome == DI_NO_TUNNEL)
+        return newest_us + BUSY_US;
+    /* If others took long, too, the server or its link is crowded. */
+    if (neighbour_has_failed(e) && newest_us > since_us + TIMEOUT_PROMPT_US)
+        return newest_us + ABSENCE_US;
+    /* A far peer that has just registered has no tether yet, so it gets a second try. */
+    return e->outcome == DI_TIMEOUT ? since_us + ABSENCE_US / 2 : 0;
 }
 
 int64_t policy_await_others_until_us(int64_t asked_us, int64_t heard_us, int64_t start_us)

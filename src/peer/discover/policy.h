@@ -82,6 +82,9 @@ int64_t policy_connect_us(const struct neighbour *e);
  */
 int64_t policy_await_until_us(const struct neighbour *e, int64_t since_us, int64_t others_us,
                               bool is_online);
+/* The same for a tunnel to it. newest_us: when another neighbour last answered for the first time. */
+int64_t policy_await_tunnel_until_us(const struct neighbour *e, int64_t since_us,
+                                     int64_t newest_us);
 /*
  * Until when a document waits for the first answers of other neighbours, which were asked at asked_us.
  * They get three times as long as its holder took, and at least 50 ms. heard_us: that holder's first

@@ -3,6 +3,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/thread.h"
+#include "p2pdi/common/net/route.h"
 #include "p2pdi/peer/discover/neighbours.h"
 #include "p2pdi/peer/download/download.h"
 
@@ -11,8 +12,6 @@
 #include <stdlib.h>
 
 #define POLLERS_MAX 64
-/* A partner is quiet after that long without news. One that answers sooner holds nothing back. */
-#define QUIET_US CLOCK_US_PER_S
 /* Questions are at least that far apart. The partner itself gathers its news (store/publish.c). */
 #define PAUSE_US (10 * CLOCK_US_PER_MS)
 /* A poller rests so many times as long as it took the processor to read the last answer. */
@@ -93,14 +92,15 @@ static void poll_partner(void *arg)
     struct client *kept = NULL;
     enum di_err err = DI_OK;
     int64_t asked_us = poller->asked_us;
-    while (err == DI_OK && downloads_await_need(p->with->downloads, &poller->partner,
-                                                asked_us + BUSY_PAUSE_US, &p->over)) {
+    while (err == DI_OK && neighbours_may_poll(p->with->neighbours, &poller->partner) &&
+           downloads_await_need(p->with->downloads, &poller->partner, asked_us + BUSY_PAUSE_US,
+                                &p->over)) {
         bool changed = false;
         int64_t before_us = clock_thread_us();
         asked_us = clock_mono_us();
         err = poll_once(poller, &kept, &changed);
         int64_t now_us = clock_mono_us(), rest_us = PAUSE_SHARE * (clock_thread_us() - before_us);
-        if (changed ? rest_us > REST_MAX_US : now_us - asked_us < QUIET_US)
+        if (changed ? rest_us > REST_MAX_US : now_us - asked_us < POLL_QUIET_US)
             break;
         int64_t again_us = asked_us + PAUSE_US;
         if (now_us + rest_us > again_us)
@@ -150,6 +150,10 @@ void polls_keep(struct polls *p, unsigned wait_s)
     if (neighbours_list(p->with->neighbours, &(struct whom){.kind = WHOM_KNOWN}, &partners,
                         &count) != DI_OK)
         return;
+    for (size_t i = count;
+         net_tunnels_are_scarce() && i-- > 0;) /* a poll is idle most of the time */
+        if (net_route_is_tunnel(&partners[i]))
+            partners[i] = partners[--count];
     for (size_t i = 0; i < POLLERS_MAX; i++) {
         struct poller *poller = &p->pollers[i];
         if (poller->ended)
@@ -160,7 +164,7 @@ void polls_keep(struct polls *p, unsigned wait_s)
     if (any_left || p->over) /* it may come back while its last poll is still open */
         polls_end(p);
     for (size_t i = 0; i < count && !p->is_held; i++)
-        if (!is_polled(p, &partners[i]))
+        if (!is_polled(p, &partners[i]) && neighbours_may_poll(p->with->neighbours, &partners[i]))
             begin(p, &partners[i]);
     free(partners);
 }

@@ -4,6 +4,9 @@
 
 #include "p2pdi/peer/discover/query.h"
 
+/* A partner is quiet after that long without news. One that answers sooner holds nothing back. */
+#define POLL_QUIET_US CLOCK_US_PER_S
+
 struct polls;
 
 enum di_err polls_new(struct queries *with, struct polls **out) DI_MUST_CHECK;

@@ -8,6 +8,7 @@
 #include "p2pdi/peer/download/download.h"
 
 #include "merge.h"
+#include "polls.h"
 
 #include <string.h>
 
@@ -21,6 +22,16 @@ static enum di_err connect(struct queries *q, const struct addr *to,
     int64_t first_us = limits->first_us != 0 ? limits->first_us : limits->deadline_us;
     return client_open(&q->env->sink, to, cap, limits->waker,
                        until_us < first_us ? until_us : first_us, out);
+}
+
+/* Notes what an answer with that Index-Version shows about the peer's long polls. */
+static void judge_poll(struct claim *claim, bool is_poll, const char *version)
+{
+    const bool has_changes = claim->rows > 0 && strcmp(version, claim->since) != 0;
+    const bool was_held = is_poll && clock_mono_us() - claim->asked_us >= POLL_QUIET_US;
+    const bool is_first = claim->since[0] == '\0' && version[0] != '\0';
+    claim->knows_polls = !claim->is_whole && (has_changes || was_held);
+    claim->is_futile = is_poll && !claim->knows_polls && !is_first;
 }
 
 /*
@@ -62,6 +73,7 @@ static enum di_err ask(struct queries *q, const struct addr *from, enum rfc_scop
         err = DI_CLOSED;
     }
     if (err == DI_OK) {
+        request.scope_own = own = own || client_is_tunnel(*link); /* it tells no more there */
         if (q->env->has_far_server && client_rtt_us(*link) >= RTT_FAR_US && !q->env->cfg.is_manual)
             request.has_port = false; /* a relay takes three round trips */
         err = client_call(&q->env->sink, from, &request, limits, link, &reply);
@@ -89,13 +101,13 @@ static enum di_err ask(struct queries *q, const struct addr *from, enum rfc_scop
     case 200:
         if ((reply.head.delta && request.since.p == NULL) ||
             (reply.head.has_only_numbers && !request.takes_numbers))
-            err = DI_PROTOCOL;
+            err = explain_answer(from, "the index has a Delta that was not asked for");
         else
             err = merge_answer(q, from, own, &reply, &claim->rows);
         break;
     case 304:
         if (request.since.p == NULL)
-            err = DI_PROTOCOL;
+            err = reply_unexpected(&reply, from, "GET RFC-Index without Since");
         else
             catalog_renew(q->catalog, from);
         break;
@@ -103,8 +115,11 @@ static enum di_err ask(struct queries *q, const struct addr *from, enum rfc_scop
         err = DI_BUSY;
         break;
     default:
-        err = reply.head.status == 416 && request.limit > 0 ? DI_LIMIT : reply_fault(&reply);
+        err = reply.head.status == 416 && request.limit > 0
+                  ? DI_LIMIT
+                  : reply_unexpected(&reply, from, "GET RFC-Index");
     }
+    judge_poll(claim, limits->wait_s > 0, now);
     /* Keeps only the version of its own rows: a table of all that it knows has another one. */
     if ((*changed && err != DI_OK && err != DI_NOT_FOUND) || !own)
         version[0] = '\0';

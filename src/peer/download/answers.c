@@ -4,7 +4,7 @@
  * What becomes of a transfer, step by step:
  *
  *     requested   the head of an answer comes           -> receiving, or failed if it is a refusal
- *                 the connection is closed              -> requested again (fetch.c), or failed
+ *                 the connection is closed              -> requested again (fetch_session.c), or failed
  *     receiving   all bytes are stored                  -> complete
  *                 the holder is silent, slow or wrong   -> failed; what came is kept
  *     either      other holders have brought the rest   -> complete, and the connection ends
@@ -60,6 +60,9 @@ static enum di_err wait_head(struct session *s, struct transfer *t, struct wire_
 static enum di_err wait_bytes(struct session *s, struct transfer *t, uint64_t max,
                               const char **bytes, size_t *len, int64_t deadline_us)
 {
+    if (client_is_tunnel(s->client) &&
+        net_stream_finds_direct_way(client_stream(s->client), &s->holder))
+        return DI_CLOSED; /* the next connection asks for the rest */
     enum di_err err = check_wait(s, t, deadline_us);
     while (err == DI_OK) {
         err = client_bytes(s->client, max, bytes, len, next_check_us(s, deadline_us));
@@ -158,6 +161,7 @@ static enum di_err receive_range(struct session *s, struct transfer *t,
 static enum di_err receive_document(struct session *s, struct transfer *t,
                                     const struct wire_response *head)
 {
+    const uint64_t had = t->have;
     if (head->status == 200 && t->have > 0) { /* all of it comes, not only the rest */
         enum di_err local = library_part_reset(t->part);
         t->resumed = false;
@@ -174,13 +178,22 @@ static enum di_err receive_document(struct session *s, struct transfer *t,
         session_fail_here(s, t, s->body->local);
     } else if (err != DI_OK && t->state != TRANSFER_RUNS) {
         err = end_early(s, t);
+    } else if (err == DI_CLOSED && s->answers == 1 && s->count > 0) {
+        s->asks_singly = true;
+        session_abandon(s, t);
     } else if (err != DI_OK) {
         if (err == DI_PROTOCOL && s->body->compressed) {
+            explain_answer(&s->holder,
+                           "RFC %u has Content-Encoding, but is not one zstd frame of its Size",
+                           t->request.rfc);
             /* What was decoded before the error may be wrong. */
             session_restart(s, t);
             library_part_discard(t->part);
             t->part = NULL;
         }
+        /* Any holder may leave during a body. It is a mistake if the next try gets no further. */
+        if ((err == DI_CLOSED || (err == DI_TIMEOUT && !s->late)) && had > 0 && t->have == had)
+            explain_short_body(&s->holder, had - head->range_first, head->content_length);
         session_fail(s, t, session_why(s, err), 0);
     } else if (!verify_document(s, t)) {
         session_push(s, t);
@@ -224,22 +237,35 @@ static enum di_err receive_refusal(struct session *s, struct transfer *t,
     return err;
 }
 
-/* Does the answer bring the bytes that were asked for? */
-static bool is_expected(const struct session *s, const struct transfer *t,
-                        const struct wire_response *head)
+/* Checks that the answer brings the bytes that were asked for. */
+static enum di_err check_head(const struct session *s, const struct transfer *t,
+                              const struct wire_response *head)
 {
-    uint64_t size = t->request.size_bytes;
-    uint64_t end = t->request.offset + t->request.len;
-    if (!head->has_content_length || (t->is_range && head->status != 206))
-        return false;
-    if (head->encoding != WIRE_IDENTITY)
-        return (head->encoding == WIRE_ZSTD ||
-                (head->encoding == WIRE_DICTIONARY && s->dictionary != NULL)) &&
-               head->status == 200 && t->have == 0 && head->content_length <= coding_bound(size);
-    if (head->status == 200)
-        return head->content_length == size;
-    return head->has_content_range && head->range_first == t->have && head->range_last == end - 1 &&
-           head->range_total == size && head->content_length == end - t->have;
+    const uint32_t rfc = t->request.rfc;
+    const uintmax_t size = t->request.size_bytes, length = head->content_length;
+    const uintmax_t first = t->have, end = t->request.offset + t->request.len;
+    if (!head->has_sha256 || !head->has_content_length)
+        return explain_answer(&s->holder, "RFC %u: the field %s is missing", rfc,
+                              head->has_sha256 ? "Content-Length" : "SHA-256");
+    if (t->is_range && head->status != 206)
+        return DI_PROTOCOL; /* a holder may ignore Range, but then it cannot help */
+    if (head->encoding != WIRE_IDENTITY) {
+        if ((head->encoding == WIRE_ZSTD ||
+             (head->encoding == WIRE_DICTIONARY && s->dictionary != NULL)) &&
+            head->status == 200 && first == 0 && length <= coding_bound(size))
+            return DI_OK;
+        return explain_answer(&s->holder, "RFC %u: Content-Encoding does not fit the request", rfc);
+    }
+    if (head->status == 200 && length != size)
+        return explain_answer(&s->holder,
+                              "RFC %u: Content-Length is %ju, but Size in the index is %ju", rfc,
+                              length, size);
+    if (head->status == 206 && (head->range_first != first || head->range_last != end - 1 ||
+                                head->range_total != size || length != end - first))
+        return explain_answer(
+            &s->holder, "RFC %u: expected Content-Range: bytes %ju-%ju/%ju and Content-Length: %ju",
+            rfc, first, end - 1, size, end - first);
+    return DI_OK;
 }
 
 static void tell_screen(struct session *s, const struct transfer *t, int status, enum di_err err)
@@ -259,16 +285,25 @@ enum di_err answers_receive(struct session *s)
     enum di_err err = wait_head(s, t, &head);
     tell_screen(s, t, err == DI_OK ? head.status : 0, err);
     if (err != DI_OK && t->state == TRANSFER_RUNS)
-        return err; /* t stays on the ring: fetch.c repeats the request, or lets it fail */
+        return err; /* t stays on the ring: fetch_session.c repeats the request, or lets it fail */
     (void)session_pop(s);
     if (err != DI_OK)
         return end_early(s, t);
     s->may_reconnect = true;
-    if (head.status != 200 && head.status != 206)
-        return receive_refusal(s, t, &head, why_of_status(head.status));
-    if (head.has_sha256 && !sha256_equal(&head.sha256, &t->request.edition))
+    if (++s->answers > 1)
+        s->asks_singly = false;
+    if (head.status != 200 && head.status != 206) {
+        const enum sched_why why = why_of_status(head.status);
+        if (why == SCHED_PROTOCOL)
+            explain_answer(&s->holder, "GET RFC got the status %d, not 200 or 404", head.status);
+        return receive_refusal(s, t, &head, why);
+    }
+    if (head.has_sha256 && !sha256_equal(&head.sha256, &t->request.edition)) {
+        explain_answer(&s->holder, "RFC %u: the field SHA-256 differs from that in the index",
+                       t->request.rfc);
         return receive_refusal(s, t, &head, SCHED_CHANGED);
-    if (!head.has_sha256 || !is_expected(s, t, &head))
+    }
+    if (check_head(s, t, &head) != DI_OK)
         return receive_refusal(s, t, &head, SCHED_PROTOCOL);
     if (head.has_dictionary)
         dictionary_on_offer(s, &head.dictionary);

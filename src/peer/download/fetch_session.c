@@ -18,6 +18,7 @@ static enum di_err connect_anew(struct session *s)
     client_close(s->client);
     s->client = NULL;
     s->may_reconnect = false;
+    s->answers = 0;
     enum di_err err = client_open(&env->sink, &s->holder, CLIENT_BUFFER, env->stop.waker,
                                   clock_mono_us() + CONNECT_US, &s->client);
     if (err == DI_OK)
@@ -52,8 +53,10 @@ static enum di_err run(struct session *s)
     enum di_err err = DI_OK;
     size_t asked = 0; /* requests that were in flight after the last were sent */
     while (err == DI_OK) {
+        const bool is_stale =
+            client_is_tunnel(s->client) && net_stream_is_stale(client_stream(s->client));
         /* Of many requests, several go out at once: each message wakes threads on both sides. */
-        if (!s->changes_dictionary &&
+        if (!s->changes_dictionary && !is_stale &&
             (s->is_far || s->count <= asked / 2 || asked <= FEW_REQUESTS)) {
             err = requests_fill_window(s);
             asked = s->count;

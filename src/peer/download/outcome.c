@@ -166,6 +166,7 @@ bool outcome_publish(struct pool *pool, uint32_t link, struct transfer *t)
         .done = {.kind = PEER_EV_DONE,
                  .rfc = t->request.rfc,
                  .addr = t->holder,
+                 .tunnel = t->is_tunnelled,
                  .bytes = t->request.size_bytes,
                  .sha256 = t->request.edition},
     };

@@ -4,6 +4,8 @@
  */
 #include "transfers.h"
 
+#include "p2pdi/common/net/route.h"
+
 #include <stdlib.h>
 #include <utlist.h>
 
@@ -151,9 +153,22 @@ void downloads_keep(struct downloads *d, struct client *c)
     client_close(gone);
 }
 
+void downloads_close_tunnels(struct downloads *d)
+{
+    struct client *c = NULL;
+    do {
+        lock_acquire(&d->lock);
+        c = idle_conns_take_tunnel(&d->idle_conns);
+        lock_release(&d->lock);
+        client_close(c);
+    } while (c != NULL);
+}
+
 void downloads_close_unused(struct downloads *d)
 {
     struct client *c = NULL;
+    if (net_tunnels_are_scarce())
+        downloads_close_tunnels(d);
     do {
         lock_acquire(&d->lock);
         c = d->pools == NULL ? idle_conns_expire(&d->idle_conns, INT64_MAX) : NULL;

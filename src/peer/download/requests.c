@@ -106,8 +106,8 @@ enum di_err requests_fill_window(struct session *s)
     struct buf out;
     struct sched_request r;
     buf_init(&out, (size_t)SESSION_WINDOW * WIRE_HEAD_MAX);
-    while ((s->count == 0 ||
-            (s->count < SESSION_WINDOW && library_has_part_room(s->owner->env->library))) &&
+    while ((s->count == 0 || (!s->asks_singly && s->count < SESSION_WINDOW &&
+                              library_has_part_room(s->owner->env->library))) &&
            session_next(s, &r)) {
         if (catalog_has(s->owner->with.catalog, r.rfc)) {
             session_skip(s, &r);
@@ -130,7 +130,7 @@ enum di_err requests_repeat(struct session *s)
     for (size_t left = s->count; left > 0; left--) {
         struct transfer *t = session_pop(s);
         session_check(s, t);
-        if (t->state == TRANSFER_UNWANTED)
+        if (t->state == TRANSFER_UNWANTED || (s->asks_singly && out.len > 0))
             session_abandon(s, t);
         else
             add_request(s, t, &out);

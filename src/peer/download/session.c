@@ -161,6 +161,7 @@ void session_check(struct session *s, struct transfer *t)
 void session_progress(struct session *s, struct transfer *t, size_t bytes)
 {
     lock_acquire(&s->owner->lock);
+    t->is_tunnelled = client_is_tunnel(s->client);
     t->have += bytes;
     t->received += bytes;
     sched_on_progress(s->pool->sched, s->link, t->request.id, t->have, clock_mono_us());

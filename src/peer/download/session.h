@@ -31,6 +31,12 @@ struct session {
      * nobody's failure: the requests in flight are sent again over a new one.
      */
     bool may_reconnect;
+    size_t answers; /* that have begun on this connection */
+    /*
+     * The holder seems to close after each answer, so it gets one request at a time. With unread
+     * requests its close is a reset, which loses the end of the body.
+     */
+    bool asks_singly;
     bool is_far;    /* see sched_link_rtt */
     size_t pending; /* documents that the pool wanted when the last request was chosen */
     struct compressed *dictionary; /* the one that its requests name; NULL: none */

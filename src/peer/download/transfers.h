@@ -27,6 +27,7 @@ struct transfer {
     struct sched_request request;
     struct addr holder;
     bool is_range;
+    bool is_tunnelled;
     struct library_part *part;
     struct library_ranges *ranges; /* NULL: no other holder can help */
     uint64_t have;                 /* the next byte to store, counted from the document's start */

@@ -17,6 +17,7 @@ static void blame_holder(struct session *s, struct transfer *t)
 {
     struct downloads *d = s->owner;
     STATS_ADD(&d->env->stats, mismatches_total, 1);
+    explain_sha256(&t->holder, t->request.rfc, true);
     d->events.lied(d->events.arg, &t->holder);
     library_part_discard(t->part);
     t->part = NULL;

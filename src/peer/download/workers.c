@@ -6,6 +6,8 @@
 #include "body.h"
 #include "fetch_session.h"
 
+#include "p2pdi/common/net/route.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <utlist.h>
@@ -114,6 +116,13 @@ static void pool_stop(struct pool *pool)
         thread_join(&pool->threads[i]);
 }
 
+static enum sched_way way_to(const struct addr *holder)
+{
+    if (net_route_is_tunnel(holder))
+        return SCHED_WAY_TUNNEL;
+    return net_route_is_at_server(holder) ? SCHED_WAY_AT_SERVER : SCHED_WAY_DIRECT;
+}
+
 /* Makes a pool, adds it to the list, and starts its first thread. */
 static enum di_err pool_new_locked(struct downloads *d, unsigned threads, bool serial,
                                    struct pool **out)
@@ -123,6 +132,7 @@ static enum di_err pool_new_locked(struct downloads *d, unsigned threads, bool s
         .links_per_holder_max = LINKS_PER_HOLDER,
         .serial = serial,
         .help = !serial,
+        .way_to = way_to,
     };
     struct pool *pool = calloc(1, sizeof(*pool));
     if (pool == NULL)

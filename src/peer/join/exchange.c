@@ -4,8 +4,12 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/base/text.h"
+#include "p2pdi/common/net/route.h"
+#include "p2pdi/common/net/tunnel.h"
 #include "p2pdi/common/state/state.h"
 #include "p2pdi/peer/join/rs_client.h"
+
+#define REGISTER_TRIES 4
 
 void registrar_tell_locked(struct membership *m)
 {
@@ -80,7 +84,7 @@ static enum wire_reachable reachable_of(struct slice word)
 }
 
 /* Says why the RS cannot connect to this peer, as far as can be seen here, and what helps. */
-static void tell_unreachable(const struct registrar *r)
+static void tell_unreachable(const struct registrar *r, bool has_asked, bool gives)
 {
     const struct addr *at = &r->env->addr;
     char text[ADDR_TEXT_SIZE];
@@ -92,10 +96,17 @@ static void tell_unreachable(const struct registrar *r)
                   text, at->port);
         return;
     }
+    if (gives) {
+        log_write(LOG_INFO, "other machines reach this peer through the server");
+        return;
+    }
+    const char *remedy = r->env->cfg.may_tunnel
+                             ? "With --tunnel they reach it through the server"
+                             : "`p2pdi peer --rs HOST --tunnel` gives through the server";
     log_write(LOG_WARN,
               "other machines cannot connect to port %u here: a firewall or a NAT router is in the "
-              "way. Downloads work. `p2pdi doctor` says how to be reached",
-              env_port(r->env));
+              "way. Downloads work. %s. `p2pdi doctor` says how to be reached directly",
+              env_port(r->env), has_asked ? "This server makes no tunnels" : remedy);
 }
 
 /* Writes the cookie to the disk before anyone relies on it. */
@@ -126,14 +137,23 @@ static void tell(struct membership *m, struct peer_event ev)
         emit(m->all->env, ev);
 }
 
-static enum di_err accept_registration(struct membership *m, const struct wire_response *head)
+static enum di_err accept_registration(struct membership *m, const struct wire_request *q,
+                                       const struct reply *reply)
 {
     struct registrar *r = m->all;
+    const struct wire_response *head = &reply->head;
+    const struct addr *from = client_remote(reply->client);
+    if (head->status != 200)
+        return reply_unexpected(reply, from, "REGISTER");
+    if (!head->has_cookie || !head->has_peer)
+        return explain_answer(from, "REGISTER: the field %s is missing",
+                              head->has_cookie ? "Peer" : "Cookie");
     /* A registration that runs out at once would be renewed without a pause. */
-    if (!head->has_cookie || !head->has_ttl || head->ttl_s == 0 || !head->has_peer)
-        return DI_PROTOCOL;
+    if (!head->has_ttl || head->ttl_s == 0)
+        return explain_answer(from, "REGISTER: the field TTL is missing or 0");
     keep_cookie(m, head->cookie);
     enum wire_reachable reachable = reachable_of(head->reachable);
+    const bool gives = q->tunnel && head->tunnel_tag != 0;
     bool silent = false;
     struct addr rs = rs_client_address(r->rs, m->server, &silent);
     lock_acquire(&r->lock);
@@ -144,6 +164,10 @@ static enum di_err accept_registration(struct membership *m, const struct wire_r
     m->peer_id = head->peer;
     bool was_told = m->reachable == WIRE_REACHABLE_NO;
     m->reachable = reachable;
+    m->gives = gives;
+    m->alias = m->tried;
+    if (m->server == 0)
+        r->env->alias_port = m->alias;
     wire_version(head->server, m->rs_version);
     m->registered = true;
     registrar_on_renewed_locked(m, head->ttl_s);
@@ -151,33 +175,48 @@ static enum di_err accept_registration(struct membership *m, const struct wire_r
     registrar_tell_locked(m);
     lock_release(&r->lock);
     if (reachable == WIRE_REACHABLE_NO && !was_told)
-        tell_unreachable(r);
+        tell_unreachable(r, q->tunnel, gives);
     if (has_new_id)
         r->events.numbered(r->events.arg);
     tell(m, (struct peer_event){.kind = PEER_EV_REGISTERED,
                                 .addr = rs,
                                 .peer_id = head->peer,
                                 .ttl_s = head->ttl_s,
-                                .reachable = reachable});
+                                .reachable = reachable,
+                                .tunnel = gives});
     return DI_OK;
+}
+
+/* After a 409 it keeps the alias that it has, unless that was refused. */
+static void choose_port(struct membership *m, bool is_taken)
+{
+    const uint16_t any = net_route_alias_port(random_cookie());
+    const uint16_t other = m->tried == 0 && m->alias != 0 ? m->alias : any;
+    lock_acquire(&m->all->lock);
+    m->tried = is_taken ? other : 0;
+    lock_release(&m->all->lock);
 }
 
 /* With the cookie if there is one. "Unknown cookie: 401, registers again without." */
 enum di_err exchange_register(struct membership *m, int64_t deadline_us)
 {
-    for (int i = 0; i < 2; i++) {
+    choose_port(m, false);
+    for (int i = 0; i < REGISTER_TRIES; i++) {
         struct wire_request q = {.method = WIRE_REGISTER, .nonce = slice_of(m->all->run)};
         struct reply reply;
         enum di_err err = call(m, &q, deadline_us, &reply);
         if (err != DI_OK)
             return err;
-        int status = reply.head.status;
-        err = status == 200 ? accept_registration(m, &reply.head) : reply_fault(&reply);
-        bool is_unknown = status == 401 && q.has_cookie;
+        const bool is_unknown = reply.head.status == 401 && q.has_cookie;
+        const bool is_taken = reply.head.status == 409 && q.tunnel;
         if (is_unknown)
             registrar_forget_cookie(m, q.cookie, &reply.body);
+        else if (is_taken)
+            choose_port(m, true);
+        else
+            err = accept_registration(m, &q, &reply);
         reply_fini(&reply);
-        if (!is_unknown)
+        if (!is_unknown && !is_taken)
             return err;
     }
     return DI_PROTOCOL;
@@ -198,7 +237,9 @@ enum di_err exchange_leave(struct membership *m, int64_t deadline_us)
     if (err != DI_OK)
         return err;
     /* A peer that the RS does not know has left too. */
-    err = reply.head.status == 200 || reply.head.status == 401 ? DI_OK : reply_fault(&reply);
+    err = reply.head.status == 200 || reply.head.status == 401
+              ? DI_OK
+              : reply_unexpected(&reply, client_remote(reply.client), "LEAVE");
     struct addr rs = *client_remote(reply.client);
     reply_fini(&reply);
     if (err != DI_OK)
@@ -209,13 +250,23 @@ enum di_err exchange_leave(struct membership *m, int64_t deadline_us)
 }
 
 /* Keeps the connection if the RS has said that it leaves it open. */
-static void take_tether(struct membership *m, struct reply *reply)
+static void take_tether(struct membership *m, const struct wire_request *q, struct reply *reply)
 {
-    lock_acquire(&m->all->lock);
-    m->tether_due_us = INT64_MAX;
-    lock_release(&m->all->lock);
     if (reply->head.status == 200 && slice_equal(reply->head.nonce, slice_of(m->all->run)))
         m->tether = reply_release(reply);
+    m->is_rung = m->tether != NULL && q->tunnel && reply->head.tunnel_tag != 0;
+    lock_acquire(&m->all->lock);
+    m->tether_due_us = INT64_MAX;
+    m->gives = m->is_rung;
+    lock_release(&m->all->lock);
+    if (m->is_rung)
+        net_stream_expect_rings(client_stream(m->tether), m->reachable != WIRE_REACHABLE_YES);
+}
+
+static void close_tether(struct membership *m)
+{
+    client_close(m->tether);
+    m->tether = NULL;
 }
 
 /* "Record inactive: 404, register again." */
@@ -224,8 +275,8 @@ enum di_err exchange_keepalive(struct membership *m, int64_t deadline_us)
     struct wire_request q = {.method = WIRE_KEEP_ALIVE, .nonce = slice_of(m->all->run)};
     struct reply reply;
     struct buf holds;
-    client_close(m->tether);
-    m->tether = NULL;
+    if (!m->is_rung) /* the RS makes no tunnels to a peer whose tether has closed */
+        close_tether(m);
     lock_acquire(&m->all->lock);
     m->holds_us = INT64_MAX;
     lock_release(&m->all->lock);
@@ -235,15 +286,19 @@ enum di_err exchange_keepalive(struct membership *m, int64_t deadline_us)
     q.holds = (struct slice){buf_bytes(&holds), buf_status(&holds) == DI_OK ? holds.len : 0};
     enum di_err err = call(m, &q, deadline_us, &reply);
     buf_fini(&holds);
+    close_tether(m);
     if (err != DI_OK)
         return err;
     int status = reply.head.status;
     uint32_t ttl_s = reply.head.has_ttl ? reply.head.ttl_s : WIRE_TTL_MAX_S;
     bool is_reached = reachable_of(reply.head.reachable) == WIRE_REACHABLE_YES;
-    err = reply_fault(&reply);
+    if (status == 200 && ttl_s == 0)
+        err = explain_answer(client_remote(reply.client), "KEEP-ALIVE: TTL is 0, not 1 to 7200");
+    else if (status != 200 && status != 401 && status != 404)
+        err = reply_unexpected(&reply, client_remote(reply.client), "KEEP-ALIVE");
     if (status == 401)
         registrar_forget_cookie(m, q.cookie, &reply.body);
-    take_tether(m, &reply);
+    take_tether(m, &q, &reply);
     reply_fini(&reply);
     if (status == 200 && ttl_s > 0) {
         lock_acquire(&m->all->lock);

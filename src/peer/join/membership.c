@@ -5,12 +5,14 @@
 #include "registrar_impl.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/net/tunnel.h"
 #include "p2pdi/peer/join/rs_client.h"
 
 #define BACKOFF_FIRST_US CLOCK_US_PER_S
 #define BACKOFF_LAST_US (40 * CLOCK_US_PER_S) /* so that an RS that returns knows all in 60 s */
 /* An RS that returns is asked by all of its peers, about so long after it went. */
 #define TETHER_LOST_US (10 * CLOCK_US_PER_S)
+#define RUNG_LATELY_US (600 * CLOCK_US_PER_S)
 #define LEAVE_BEFORE_US (300 * CLOCK_US_PER_MS) /* the peer ends that long after the last LEAVE */
 
 /* ---- this machine's address ------------------------------------------------------------------ */
@@ -63,6 +65,13 @@ static int64_t next_us_locked(const struct membership *m)
     return m->all->wanted ? next_due_us_locked(m) : INT64_MAX;
 }
 
+/* Do others need the server to reach this peer? Then it returns to it soon. */
+static bool is_needed_locked(const struct membership *m)
+{
+    return m->gives && (m->reachable != WIRE_REACHABLE_YES ||
+                        (m->rung_us != 0 && clock_mono_us() < m->rung_us + RUNG_LATELY_US));
+}
+
 /* Plans the next try. Gives up the lock to tell the user. */
 static void fail_locked(struct membership *m, const char *what, enum di_err err)
 {
@@ -71,7 +80,8 @@ static void fail_locked(struct membership *m, const char *what, enum di_err err)
     /* The pause grows by a quarter. If it doubled, peers with many different pauses would mix, and
      * more than three times the average would come back in one second. */
     int64_t more_us = m->backoff_us + m->backoff_us / 4;
-    if (m->backoff_us == 0)
+    if (m->backoff_us == 0 ||
+        (m->rung_us != 0 && clock_mono_us() < m->rung_us + 2 * BACKOFF_LAST_US))
         more_us = BACKOFF_FIRST_US;
     m->backoff_us = more_us < BACKOFF_LAST_US ? more_us : BACKOFF_LAST_US;
     m->due_us = clock_mono_us() + registrar_jitter_locked(r, m->backoff_us);
@@ -139,7 +149,7 @@ static void act_locked(struct membership *m, const struct addr *source)
     answer_locked(m, asked, is_done ? DI_OK : err);
 }
 
-/* Waits until then, until something changes, or until the tether ends. */
+/* Waits until then, until something changes, or until the tether rings or ends. */
 static void wait_locked(struct membership *m, int64_t until_us)
 {
     struct registrar *r = m->all;
@@ -153,9 +163,17 @@ static void wait_locked(struct membership *m, int64_t until_us)
         return;
     }
     m->has_tether = true;
+    const uint64_t cookie = m->cookie;
     lock_release(&r->lock);
-    enum di_err err = client_head(m->tether, &nothing, until_us);
+    enum di_err err = m->is_rung ? net_stream_await_ring(client_stream(m->tether), until_us)
+                                 : client_head(m->tether, &nothing, until_us);
     bool has_ended = err != DI_TIMEOUT && err != DI_CANCELLED;
+    if (err == DI_OK && m->is_rung) {
+        has_ended = false;
+        m->rung_us = clock_mono_us();
+        net_server_pick_up(r->env->server, client_remote(m->tether), client_rtt_us(m->tether),
+                           cookie);
+    }
     if (has_ended) {
         client_close(m->tether);
         m->tether = NULL;
@@ -165,7 +183,9 @@ static void wait_locked(struct membership *m, int64_t until_us)
     if (!stop_is_requested(&r->env->stop))
         net_waker_reset(m->waker);
     if (has_ended)
-        m->tether_due_us = clock_mono_us() + registrar_jitter_locked(r, TETHER_LOST_US);
+        m->tether_due_us =
+            clock_mono_us() +
+            registrar_jitter_locked(r, is_needed_locked(m) ? BACKOFF_FIRST_US : TETHER_LOST_US);
 }
 
 /* The peer ends: sends the last LEAVE. registrar_stop ends that early by the waker. */

@@ -1,19 +1,18 @@
 /*
  * Asks the servers for their lists of peers (PQUERY), keeps a copy of each up to date, and makes one
- * list of them. Servers give a peer different ids, and may see it at different addresses. Any thread.
+ * list of them. Any thread.
  */
 #include "registrar_impl.h"
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/client/at_once.h"
+#include "p2pdi/common/net/route.h"
 #include "p2pdi/peer/join/rs_client.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-/* Is added to an id that another peer has at an earlier server. */
-#define IDS 1000000
 /* Rows of a delta; instead of more the RS sends the whole list. Each costs a search of the list. */
 #define CHANGES_MAX ((size_t)1024)
 
@@ -37,16 +36,22 @@ static enum di_err read_rows(const struct reply *reply, struct rows *out)
     struct wire_peer_row row;
     while (reply->head.status == 200 && wire_peer_rows_next(&cursor, body, &row)) {
         if (reply->head.delta && out->count == CHANGES_MAX)
-            return DI_PROTOCOL;
+            return explain_answer(client_remote(reply->client), "Delta has over %zu rows",
+                                  CHANGES_MAX);
         if (!row.active && !reply->head.delta)
             continue;
         place_row(&row, client_remote(reply->client));
+        net_route_note(&row, client_remote(reply->client), reply->rtt_us);
         if (!ARRAY_ROOM(out->list, out->count, out->cap))
             return DI_NOMEM;
-        row.holds = row.is_firewalled ? strndup(cursor.holds.p, cursor.holds.n) : NULL;
+        row.holds = row.is_firewalled ? calloc(cursor.holds.n + 1, 1) : NULL;
+        if (row.holds != NULL)
+            memcpy(row.holds, cursor.holds.p, cursor.holds.n);
         out->list[out->count++] = row;
     }
-    return cursor.fault[0] != '\0' ? DI_PROTOCOL : DI_OK;
+    return cursor.fault[0] != '\0'
+               ? explain_answer(client_remote(reply->client), "table, %s", cursor.fault)
+               : DI_OK;
 }
 
 /* What is left of the peers' TTLs changes as time goes by. */
@@ -129,8 +134,6 @@ static enum di_err take_answer(struct membership *m, const struct reply *reply, 
     struct rows rows = {0};
     if (head->status == 304)
         return DI_OK;
-    if (head->index_version.n == 0 || head->index_version.n >= CHANGES_VERSION_SIZE)
-        return DI_PROTOCOL;
     enum di_err err = read_rows(reply, &rows);
     lock_acquire(&m->all->lock);
     if (err == DI_OK)
@@ -140,6 +143,23 @@ static enum di_err take_answer(struct membership *m, const struct reply *reply, 
     lock_release(&m->all->lock);
     registrar_free_rows(&rows);
     return err;
+}
+
+static bool has_own_port_locked(const struct membership *m, const struct wire_peer_row *row)
+{
+    return row->addr.port == (m->tried != 0 ? m->tried : env_port(m->all->env));
+}
+
+/* A list that was asked for without a cookie may name this peer, at the address of its router. */
+static bool may_name_self(struct membership *m)
+{
+    bool may = false;
+    lock_acquire(&m->all->lock);
+    for (size_t i = 0; i < m->roster.rows.count && !may; i++)
+        may = has_own_port_locked(m, &m->roster.rows.list[i]) &&
+              m->roster.rows.list[i].reachable != WIRE_REACHABLE_YES;
+    lock_release(&m->all->lock);
+    return may;
 }
 
 /* *unknown: the server does not know the cookie. This peer has registered anew if it should. */
@@ -176,9 +196,11 @@ static enum di_err ask_once(struct membership *m, uint64_t limit, const struct c
     } else if (*unknown) {
         registrar_forget_cookie(m, q.cookie, &reply.body);
     } else {
-        err = reply_fault(&reply);
+        err = reply_unexpected(&reply, client_remote(reply.client), "PQUERY");
     }
     reply_fini(&reply);
+    if (err == DI_OK && !q.has_cookie && may_name_self(m))
+        (void)!registrar_await_listed(m, limits->deadline_us); /* its id tells */
     return *unknown ? registrar_await_listed(m, limits->deadline_us) : err;
 }
 
@@ -330,75 +352,7 @@ static enum di_err await_news(struct registrar *r, uint64_t limit, const struct 
     return err;
 }
 
-/* ---- merging --------------------------------------------------------------------------------- */
-
-struct placed_row {
-    struct wire_peer_row row;
-    struct addr place; /* the same for all addresses of this machine */
-    size_t number;     /* in the order of the servers */
-};
-
-static int by_place(const void *a, const void *b)
-{
-    const struct placed_row *x = a, *y = b;
-    int order = addr_compare(&x->place, &y->place);
-    if (order != 0)
-        return order;
-    if (x->row.dead != y->row.dead) /* it may have returned to one server only */
-        return x->row.dead ? 1 : -1;
-    if (x->row.reachable != y->row.reachable)
-        return x->row.reachable == WIRE_REACHABLE_YES ? -1 : 1;
-    if (x->row.is_firewalled != y->row.is_firewalled)
-        return x->row.is_firewalled ? -1 : 1;
-    return (x->number > y->number) - (x->number < y->number);
-}
-
-static int by_id(const void *a, const void *b)
-{
-    const struct placed_row *x = a, *y = b;
-    if (x->row.peer != y->row.peer)
-        return x->row.peer > y->row.peer ? 1 : -1;
-    return (x->number > y->number) - (x->number < y->number);
-}
-
-/* A server on this machine may list a peer here by loopback, and another server by its address. */
-static void place_rows(struct placed_row *rows, size_t count)
-{
-    const struct addr here = addr_ipv4(127, 0, 0, 1, 0);
-    uint8_t ports[(UINT16_MAX + 1) / 8] = {0}; /* that loopback rows have */
-    for (size_t i = 0; i < count; i++)
-        if (addr_is_loopback(&rows[i].place))
-            ports[rows[i].place.port / 8] |= (uint8_t)(1U << rows[i].place.port % 8);
-    for (size_t i = 0; i < count; i++) {
-        struct addr *at = &rows[i].place;
-        if ((ports[at->port / 8] >> at->port % 8 & 1) != 0 && net_is_here(at))
-            memcpy(at->ip, here.ip, sizeof(here.ip));
-    }
-}
-
-size_t registrar_merge_rows(struct wire_peer_row *rows, size_t count)
-{
-    struct placed_row *all = calloc(count + 1, sizeof(*all));
-    size_t kept = 0;
-    if (all == NULL)
-        return count;
-    for (size_t i = 0; i < count; i++)
-        all[i] = (struct placed_row){.row = rows[i], .place = rows[i].addr, .number = i};
-    place_rows(all, count);
-    qsort(all, count, sizeof(*all), by_place);
-    for (size_t i = 0; i < count; i++)
-        if (kept == 0 || !addr_equal(&all[i].place, &all[kept - 1].place))
-            all[kept++] = all[i];
-    qsort(all, kept, sizeof(*all), by_id);
-    for (size_t i = 0; i < kept; i++) {
-        bool is_taken = i > 0 && all[i].row.peer == all[i - 1].row.peer;
-        rows[i] = all[i].row;
-        if (is_taken) /* the next server's peers have other ids then */
-            rows[i].peer = rows[i - 1].peer + IDS;
-    }
-    free(all);
-    return kept;
-}
+/* ---- one list -------------------------------------------------------------------------------- */
 
 /* All rows of the servers that answered last time. */
 static enum di_err gather_locked(struct registrar *r, struct merged_list *out)
@@ -418,6 +372,9 @@ static enum di_err gather_locked(struct registrar *r, struct merged_list *out)
         out->is_sample = out->is_sample || l->is_sample;
         out->active = l->active > out->active ? l->active : out->active;
         for (size_t k = 0; k < l->rows.count; k++) {
+            if (l->rows.list[k].peer == r->with[i].peer_id &&
+                has_own_port_locked(&r->with[i], &l->rows.list[k]))
+                continue;
             out->rows[out->count] = l->rows.list[k];
             out->rows[out->count++].holds = NULL;
         }
@@ -469,9 +426,9 @@ enum di_err registrar_ask_lists(struct registrar *r, uint64_t limit,
         return err;
     lock_acquire(&r->lock);
     err = gather_locked(r, out);
-    lock_release(&r->lock);
-    if (err == DI_OK && r->count > 1)
+    if (err == DI_OK && r->count > 1) /* under the lock, so that the newest list chooses last */
         out->count = registrar_merge_rows(out->rows, out->count);
+    lock_release(&r->lock);
     if (err == DI_OK)
         leave_out_dead(r, out);
     return err;
@@ -511,37 +468,47 @@ void registrar_want_whole_lists(struct registrar *r)
     registrar_forget_versions(r);
 }
 
-static bool names_as(struct registrar *r, const struct addr *peer, bool dead, int64_t since_us)
+/* Two servers may list different peers at one address. One of them has another port in this process. */
+static bool is_row_of(const struct wire_peer_row *row, const struct addr *peer, uint64_t tag)
+{
+    return row->tunnel.tag == tag &&
+           (tag != 0 ? addr_same_host(&row->addr, peer) : addr_equal(&row->addr, peer));
+}
+
+static bool names_as(struct registrar *r, const struct addr *peer, uint64_t tag, bool dead,
+                     int64_t since_us)
 {
     bool names = false;
     lock_acquire(&r->lock);
     for (size_t i = 0; i < r->count; i++) {
         const struct roster *l = &r->with[i].roster;
         for (size_t k = 0; k < l->rows.count && l->heard_us >= since_us && !names; k++)
-            names = l->rows.list[k].dead == dead && addr_equal(&l->rows.list[k].addr, peer);
+            names = l->rows.list[k].dead == dead && (addr_equal(&l->rows.list[k].addr, peer) ||
+                                                     is_row_of(&l->rows.list[k], peer, tag));
     }
     lock_release(&r->lock);
     return names;
 }
 
-bool registrar_names(struct registrar *r, const struct addr *peer, int64_t since_us)
+bool registrar_names(struct registrar *r, const struct wire_peer_row *peer, int64_t since_us)
 {
-    return names_as(r, peer, false, since_us);
+    return names_as(r, &peer->addr, peer->tunnel.tag, false, since_us);
 }
 
 bool registrar_names_dead(struct registrar *r, const struct addr *peer)
 {
-    return names_as(r, peer, true, 0) && !names_as(r, peer, false, 0);
+    return names_as(r, peer, 0, true, 0) && !names_as(r, peer, 0, false, 0);
 }
 
-bool registrar_holds(struct registrar *r, const struct addr *peer, char out[WIRE_HOLDS_MAX + 1])
+bool registrar_holds(struct registrar *r, const struct addr *peer, uint64_t tag,
+                     char out[WIRE_HOLDS_MAX + 1])
 {
     out[0] = '\0';
     lock_acquire(&r->lock);
     for (size_t i = 0; i < r->count; i++) {
         const struct roster *l = &r->with[i].roster;
         for (size_t k = 0; k < l->rows.count && l->err == DI_OK; k++)
-            if (l->rows.list[k].holds != NULL && addr_equal(&l->rows.list[k].addr, peer))
+            if (l->rows.list[k].holds != NULL && is_row_of(&l->rows.list[k], peer, tag))
                 (void)text_clean(out, WIRE_HOLDS_MAX + 1, slice_of(l->rows.list[k].holds));
     }
     lock_release(&r->lock);

@@ -6,6 +6,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
+#include "p2pdi/common/net/tunnel.h"
 #include "p2pdi/common/state/state.h"
 #include "p2pdi/peer/join/rs_client.h"
 
@@ -25,6 +26,10 @@ static void sign(void *arg, size_t server, struct wire_request *request)
     lock_acquire(&r->lock);
     request->has_cookie = r->with[server].has_cookie;
     request->cookie = r->with[server].cookie;
+    request->tunnel = r->tunnels && request->nonce.n > 0;
+    const uint16_t alias =
+        request->method == WIRE_REGISTER ? r->with[server].tried : r->with[server].alias;
+    request->port = alias != 0 ? alias : request->port;
     lock_release(&r->lock);
 }
 
@@ -91,6 +96,7 @@ enum di_err registrar_new(struct peer_env *env, struct rs_client *rs,
     cond_init(&r->changed);
     prng_seed(&r->prng, env->cfg.seed);
     snprintf(r->run, sizeof(r->run), "%" PRIu64, random_cookie());
+    env->tunnel_tag = wire_tunnel_tag(slice_of(r->run));
     for (size_t i = 0; i < count && err == DI_OK; i++) {
         struct membership *m = &r->with[i];
         m->all = r;
@@ -130,6 +136,31 @@ void registrar_free(struct registrar *r)
 }
 
 /* ---- what the user asks for ------------------------------------------------------------------ */
+
+static void set_wanted_locked(struct registrar *r, bool is_wanted)
+{
+    r->wanted = is_wanted;
+    if (r->env->server != NULL)
+        net_server_allow_tunnels(r->env->server, is_wanted && r->tunnels);
+}
+
+const char *registrar_allow_tunnels(struct registrar *r, bool allows)
+{
+    if (allows && addr_is_loopback(&r->env->addr))
+        return "it listens only on loopback";
+    if (allows && !r->env->cfg.may_tunnel)
+        return r->env->cfg.classic ? "the original's server makes none"
+                                   : "its server was not named with --rs";
+    lock_acquire(&r->lock);
+    for (size_t i = 0; i < r->count && r->tunnels != allows; i++) {
+        r->with[i].holds_us = r->wanted ? 0 : INT64_MAX;
+        registrar_tell_locked(&r->with[i]);
+    }
+    r->tunnels = allows;
+    set_wanted_locked(r, r->wanted);
+    lock_release(&r->lock);
+    return NULL;
+}
 
 static void ask_one_locked(struct membership *m, enum target target, int64_t deadline_us)
 {
@@ -248,7 +279,7 @@ static enum di_err carry_out(struct registrar *r, bool is_wanted, enum target ta
 {
     int64_t deadline_us = clock_mono_us() + timeout_us;
     lock_acquire(&r->lock);
-    r->wanted = is_wanted;
+    set_wanted_locked(r, is_wanted);
     for (size_t i = 0; i < r->count; i++)
         r->with[i].callers++;
     ask_locked(r, target, deadline_us);
@@ -273,7 +304,7 @@ enum di_err registrar_register(struct registrar *r, int64_t timeout_us)
 void registrar_begin(struct registrar *r)
 {
     lock_acquire(&r->lock);
-    r->wanted = true;
+    set_wanted_locked(r, true);
     ask_locked(r, TARGET_LISTED, 0);
     lock_release(&r->lock);
 }
@@ -313,6 +344,8 @@ struct registration registrar_look_at(struct registrar *r, size_t server)
         .peer_id = m->peer_id,
         .ttl_s = m->registered && gone_s < m->ttl_s ? m->ttl_s - (uint32_t)gone_s : 0,
         .reachable = m->reachable,
+        .allows_tunnels = r->tunnels,
+        .gives = m->registered && m->gives && r->tunnels,
     };
     memcpy(is.rs_version, m->rs_version, sizeof(is.rs_version));
     lock_release(&r->lock);
@@ -374,6 +407,7 @@ static void on_changed(void *arg, bool woke)
 
 enum di_err registrar_start(struct registrar *r)
 {
+    (void)registrar_allow_tunnels(r, r->env->cfg.tunnels);
     enum di_err err = net_monitor_watch(on_changed, r, &r->monitor);
     if (err != DI_OK)
         log_write(LOG_DEBUG, "changes of the network are not noticed: %s", di_err_text(err));

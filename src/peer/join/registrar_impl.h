@@ -2,7 +2,7 @@
  * This peer's registrations and the servers' lists, for the files that work on them. Only these
  * include this; each calls only those below it:
  *
- *   peer_lists.c       the peers that the servers list
+ *   peer_lists.c  the peers that the servers list
  *   registrar.c   what users ask for
  *   membership.c  the thread that keeps this peer registered with one server
  *   exchange.c    one message to a server, and what its answer changes
@@ -69,7 +69,7 @@ struct membership {
     /* Guarded by the registrar's lock. */
     bool registered;     /* the RS lists this peer, as far as is known here */
     int64_t due_us;      /* when the thread renews the registration, or tries again */
-    uint64_t asked;      /* how many wishes callers had, */
+    uint64_t asked;      /* how many requests callers made, */
     uint64_t answered;   /* and how many of them the thread has dealt with */
     enum di_err result;  /* of the last one that it dealt with */
     uint64_t told;       /* answered, when the user was last told of a result */
@@ -85,9 +85,12 @@ struct membership {
     uint64_t cookie;
     uint32_t peer_id, ttl_s;
     enum wire_reachable reachable;
+    bool gives; /* through tunnels: the RS has agreed to that */
+    uint16_t alias,
+        tried; /* its Port there if its own was taken, and that of REGISTER; 0: its own */
     char rs_version[WIRE_VERSION_SIZE];
     int64_t renewed_us; /* when the TTL started */
-    int64_t holds_us;   /* when it tells what this peer holds; INT64_MAX: nothing has changed */
+    int64_t holds_us;   /* when it tells a new Holds or Tunnel; INT64_MAX: nothing has changed */
 
     int64_t backoff_us; /* before the next try; 0: the last one succeeded */
     bool reported;      /* the user knows of the outage: it is reported once */
@@ -99,6 +102,8 @@ struct membership {
     struct client *tether;
     struct net_waker *waker; /* ends the thread's calls, and its wait for the tether's end */
     bool has_tether;         /* the thread waits there; guarded by the lock */
+    bool is_rung;            /* rings come on the tether */
+    int64_t rung_us;         /* the last one; 0: none has come */
     int64_t tether_due_us;   /* when it asks for a tether; INT64_MAX: with the next renewal */
 
     /* This machine's address when it registered or renewed; all zero: it has not. */
@@ -121,6 +126,7 @@ struct registrar {
     struct lock lock; /* guards all below; never held while waiting for a server */
     struct cond changed;
     bool wanted;    /* the user wants this peer to be registered */
+    bool tunnels;   /* and lets it give through tunnels */
     bool stop;      /* the threads end */
     bool wants_all; /* the next call for the lists waits for all servers */
     uint64_t lists; /* merged so far (peer_lists.c) */

@@ -5,6 +5,7 @@
 #include "internal.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/net/tunnel.h"
 #include "p2pdi/library/companion/trust.h"
 
 #include <stdlib.h>
@@ -146,7 +147,8 @@ void serve_companion(struct service_request *q)
     struct companion_file f;
     struct buf coded;
     struct sha256 name;
-    if (q->wire->range.kind != WIRE_RANGE_NONE && sha256_parse(q->wire->target, &name)) {
+    if (!net_conn_is_tunnel(q->conn) && q->wire->range.kind != WIRE_RANGE_NONE &&
+        sha256_parse(q->wire->target, &name)) {
         serve_relayed(q, &name);
         return;
     }

@@ -2,6 +2,7 @@
 #include "internal.h"
 
 #include "p2pdi/common/html/site.h"
+#include "p2pdi/common/net/tunnel.h"
 #include "p2pdi/rfc/cite/address.h"
 #include "p2pdi/rfc/cite/rfc_set.h"
 
@@ -105,6 +106,11 @@ void serve_http(struct service_request *q)
     struct rfc_address address;
 
     STATS_ADD(q->service->stats, http_total, 1);
+    if (net_conn_is_tunnel(q->conn)) {
+        if (!serve_page(q))
+            service_send_error(q, 404, "this is not served through a tunnel");
+        return;
+    }
     const bool is_document =
         wire_decode_percent(q->wire->target, false, room, sizeof room, &path) &&
         parse_document(path, &rfc, &format);

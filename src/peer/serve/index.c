@@ -6,6 +6,7 @@
 #include "internal.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/net/tunnel.h"
 #include "p2pdi/library/companion/trust.h"
 
 #include <string.h>
@@ -152,6 +153,7 @@ void serve_index(struct service_request *q)
     const struct addr *local = net_conn_local(q->conn);
     struct service_page *page = NULL;
     struct buf head;
+    q->wire->scope_own |= net_conn_is_tunnel(q->conn);
     struct index_query k = {
         .what = SERVE_WAIT_INDEX,
         .rows = {.kind = w->form == WIRE_LINE ? PEER_LIST_PICKLE
@@ -170,7 +172,8 @@ void serve_index(struct service_request *q)
     k.takes_numbers = w->takes_numbers && w->scope_own && k.rows.since[0] != '\0';
 
     STATS_ADD(&s->env->stats, rfcquery_total, 1);
-    s->events.reached_at(s->events.arg, local);
+    if (!net_conn_is_tunnel(q->conn))
+        s->events.reached_at(s->events.arg, local);
     if (w->limit > 0 && w->scope_own && holds_more(s, w->limit)) {
         decline(q);
         return;

@@ -4,6 +4,8 @@
  */
 #include "internal.h"
 
+#include "p2pdi/common/net/tunnel.h"
+
 #define HEAD_MAX ((size_t)2048)
 #define RELAYED_MIN ((size_t)16 << 10) /* a shorter body leaves in TCP's first flight or two */
 /* The previous peer keeps the bytes three times as long (compressed.h). */
@@ -31,7 +33,8 @@ static struct addr join_chain(struct serve *s, const struct sha256 *name, const 
 struct addr relay_client(const struct service_request *q)
 {
     struct addr peer = *net_conn_remote(q->conn);
-    peer.port = q->wire->has_port && coded_list(q) != CODING_IDENTITY ? q->wire->port : 0;
+    const bool pays = coded_list(q) != CODING_IDENTITY && !net_conn_is_tunnel(q->conn);
+    peer.port = q->wire->has_port && pays ? q->wire->port : 0;
     return peer;
 }
 

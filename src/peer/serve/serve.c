@@ -18,7 +18,7 @@ static void serve_rfc(struct service_request *q)
     serve_document(q, q->wire->rfc, LIBRARY_TXT);
 }
 
-/* With PROBE the RS finds out whether other peers can reach this one. */
+/* With PROBE the RS finds out which peer answers at a port. */
 static void serve_probe(struct service_request *q)
 {
     char nonce[128]; /* longer than wire_request_parse lets it be */
@@ -27,6 +27,8 @@ static void serve_probe(struct service_request *q)
     buf_init(&head, HEAD_MAX);
     service_head_begin(&head, q->wire, 200);
     wire_head_field(&head, "Nonce", nonce);
+    if (q->wire->tunnel)
+        wire_head_field_u64(&head, "Tunnel", serve_of(q)->env->tunnel_tag);
     wire_head_field_u64(&head, "Content-Length", 0);
     wire_head_end(&head);
     service_send(q, &head, NULL);
@@ -98,6 +100,7 @@ enum di_err serve_start(struct serve *s, char why[DI_WHY_SIZE])
     enum di_err err = service_start(&s->service, cfg, why);
     if (err == DI_OK)
         s->listening = true;
+    s->env->server = s->service.server;
     return err;
 }
 

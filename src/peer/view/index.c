@@ -82,7 +82,8 @@ static bool see_peer(void *arg, const struct wire_peer_row *row)
                              .name = h->name,
                              .asked = dealings.asked && (w->knows_all || h->documents > 0),
                              .failed = dealings.failed,
-                             .reachable = (enum snap_reachable)row->reachable,
+                             .reachable = row->tunnel.is_used ? SNAP_REACHABLE_TUNNEL
+                                                              : (enum snap_reachable)row->reachable,
                              .expires_us = w->now_us + (int64_t)row->ttl_s * CLOCK_US_PER_S,
                              .down_bps = h->bps,
                              .up_bps = h->up_bps,

@@ -124,7 +124,8 @@ static void status_locked(struct peer_view *v, struct peer *p, const struct peer
     net_keys_newest(key);
     if (strcmp(s->key, key) != 0 || s->registrations != is->registered_count ||
         s->rs_silent != is->rs_silent || s->peer != is->peer_id || s->known != is->documents ||
-        s->held != is->held || s->syncing != is->syncing ||
+        s->held != is->held || s->syncing != is->syncing || s->gives != is->gives ||
+        s->allows_tunnels != is->allows_tunnels ||
         memcmp(&s->load, &is->load, sizeof(s->load)) != 0 ||
         s->reachable != (enum snap_reachable)is->reachable)
         snap_board_touch(&v->board);
@@ -139,6 +140,8 @@ static void status_locked(struct peer_view *v, struct peer *p, const struct peer
     s->registrations = is->registered_count;
     s->rs_silent = is->rs_silent;
     s->reachable = (enum snap_reachable)is->reachable;
+    s->allows_tunnels = is->allows_tunnels;
+    s->gives = is->gives;
     s->syncing = is->syncing;
     if (llabs(s->expires_us - expires_us) >= 3 * CLOCK_US_PER_S / 2)
         s->expires_us = expires_us;

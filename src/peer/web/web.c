@@ -8,6 +8,7 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/hash.h"
 #include "p2pdi/common/html/site.h"
+#include "p2pdi/common/net/tunnel.h"
 #include "p2pdi/common/service/service.h"
 #include "p2pdi/common/system/system.h"
 #include "p2pdi/library/store/library.h"
@@ -242,6 +243,10 @@ bool web_serve(struct web *w, struct service_request *q)
     bool is_page = route_find(q->wire->target, q->wire->query, &v, &fault) &&
                    (w->with.indexer != NULL || (v.route->needs & NEEDS_ONLY_CARDS) ||
                     !((v.route->needs & NEEDS_INDEX) || v.rfcs.count > 0));
+    if (is_page && net_conn_is_tunnel(q->conn)) { /* only the questions of other peers */
+        is_page = strcmp(v.route->type, "application/json") == 0;
+        v.is_of_peer = true;
+    }
     if (is_page && fault.status == 0)
         serve_visit(w, q, &v, &fault);
     else

@@ -379,7 +379,7 @@ void rfc_definitions_find(const struct rfc_text *t, const char *title,
                           void (*visit)(void *arg, const struct rfc_definition *d), void *arg)
 {
     struct miner m = {
-        .t = t, .visit = visit, .arg = arg, .word = SLICE(""), .media_type = SLICE("")};
+        .t = t, .word = SLICE(""), .media_type = SLICE(""), .visit = visit, .arg = arg};
     bool has_begun = false;
     unsigned numbered = 7; /* a bit for this line and the next two; most words are near no number */
     choose_kinds(&m, title);

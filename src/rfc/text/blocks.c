@@ -98,7 +98,7 @@ static bool count_bytes(const char *s, size_t gap_limit, struct tally *n)
 
         letters += is_letter;
         digits += is_digit;
-        if (is_letter | is_digit | ((*s == ' ') & (s[1] != ' ')))
+        if (is_letter | is_digit | (unsigned)((*s == ' ') & (s[1] != ' ')))
             continue;
         if (*s == ' ' && strspn(s, " ") >= gap_limit)
             return false;

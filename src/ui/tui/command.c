@@ -422,6 +422,13 @@ bool command_key(struct app *a, enum key_action action)
         a->pauses_until_us = a->moment.now_us + CLOCK_US_PER_S / 2;
         command_send(a, a->pauses ? "pause" : "resume", a->pauses ? "pausing" : "resuming");
         break;
+    case KEY_DO_TUNNEL:
+        if (s->allows_tunnels)
+            command_send(a, "tunnel off", "forbidding tunnels");
+        else
+            app_ask(a, "tunnel", "allowing tunnels",
+                    "give your RFCs through the RS to all its users, past your firewall?");
+        break;
     case KEY_DO_SYNC:
         if (s->syncing)
             command_send(a, "sync off", "ending the sync");

@@ -222,7 +222,8 @@ static void computer_format(const struct moment *m, const void *row, char out[CE
     const struct row *r = row;
 
     (void)m;
-    snprintf(out, CELL_SIZE, "%s", r->is_rs ? r->demo->peer[0].computer : r->peer.computer);
+    snprintf(out, CELL_SIZE, "%s%s", r->peer.is_carried ? "~" : "",
+             r->is_rs ? r->demo->peer[0].computer : r->peer.computer);
 }
 
 /* On several computers their names take the place of the uplink's bar. */
@@ -245,6 +246,7 @@ static bool draw_peers(struct rect r, const struct moment *m, int *top)
     static const struct rows_type row_type = {.size = sizeof(struct row)};
     const struct snap_demo *d = &m->content->demo;
     char title[120], rate[TEXT_HUMAN_SIZE];
+    const char *legend = "";
     struct rows rows;
     struct grid t;
 
@@ -256,15 +258,17 @@ static bool draw_peers(struct rect r, const struct moment *m, int *top)
             *row = (struct row){.demo = d, .is_rs = true};
         else if (row != NULL)
             *row = (struct row){.demo = d, .number = i - 1, .peer = d->peer[i - 1]};
+        legend = i > 0 && d->peer[i - 1].is_carried ? "; ~: through the leader" : legend;
     }
     grid_init(&t, d->peer[0].computer[0] == '\0' ? &peers_type : &spread_type);
     grid_update(&t, &rows, m->now_us);
 
     text_human_bytes(d->up_limit_bps, rate);
     if (d->up_limit_bps > 0)
-        snprintf(title, sizeof(title), "RS and %zu peers, each sends at most %s/s", d->peers, rate);
+        snprintf(title, sizeof(title), "RS and %zu peers, each sends at most %s/s%s", d->peers,
+                 rate, legend);
     else
-        snprintf(title, sizeof(title), "RS and %zu peers", d->peers);
+        snprintf(title, sizeof(title), "RS and %zu peers%s", d->peers, legend);
 
     struct rect in = frame(r, title);
     bool more = settle(r, top, in.h - (in.h >= 3), (int)rows.count);

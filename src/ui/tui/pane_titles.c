@@ -1,4 +1,4 @@
-/* See captions.h. */
+/* See pane_titles.h. */
 #include "pane_titles.h"
 
 #include "curves.h"
@@ -109,6 +109,14 @@ static void title_log(const char *table, const struct snap_content *c, char out[
                  (unsigned long long)c->peer.polls);
 }
 
+static bool has_tunnels(const struct rows *peers)
+{
+    for (size_t i = 0; i < peers->count; i++)
+        if (((const struct snap_peer *)rows_at(peers, i))->reachable == SNAP_REACHABLE_TUNNEL)
+            return true;
+    return false;
+}
+
 void title_format(enum tui_kind kind, enum pane p, const struct grid *t, const struct moment *m,
                   int w, char out[TITLE_SIZE])
 {
@@ -122,7 +130,8 @@ void title_format(enum tui_kind kind, enum pane p, const struct grid *t, const s
     if (kind == TUI_LIBRARY)
         view_library_title(table, m->content->rfcs.count, out, TITLE_SIZE);
     else if (p == PANE_1)
-        snprintf(out, TITLE_SIZE, "1 Peer index%s (%zu)", table, peers);
+        snprintf(out, TITLE_SIZE, "1 Peer index%s (%zu)%s", table, peers,
+                 has_tunnels(&m->content->peers) ? "  ~: by tunnel" : "");
     else if (p == PANE_4)
         title_log(table, m->content, out);
     else if (kind == TUI_RS && p == PANE_2)
@@ -162,10 +171,22 @@ static void add_key(struct fitted_line *p, const char name[KEY_NAME_SIZE])
         fitted_line_add(p, 72, STYLE_GOOD, "key %.*s", KEY_NAME_SIZE - 1, name);
 }
 
+static void add_reach(struct fitted_line *p, const struct snap_peer_status *s)
+{
+    const bool may_allow = !s->allows_tunnels && !addr_is_loopback(&s->addr);
+
+    if (s->gives && s->reachable != SNAP_REACHABLE_YES)
+        fitted_line_add(p, 71, STYLE_TEXT, "reachable by tunnel");
+    else if (s->reachable == SNAP_REACHABLE_NO)
+        fitted_line_add(p, may_allow ? 84 : 60, STYLE_BAD, "reachable no%s",
+                        may_allow ? ": T allows tunnels" : "");
+    else if (s->reachable == SNAP_REACHABLE_YES)
+        fitted_line_add(p, 45, STYLE_TEXT, "reachable yes%s", s->gives ? ", also by tunnel" : "");
+}
+
 void header_draw_peer(struct rect r, const struct moment *m)
 {
     const struct snap_peer_status *s = &m->content->peer;
-    bool unreachable = s->reachable == SNAP_REACHABLE_NO;
     struct fitted_line p = {0};
     char text[FORMAT_SIZE];
 
@@ -192,9 +213,7 @@ void header_draw_peer(struct rect r, const struct moment *m)
             fitted_line_add(&p, 85, STYLE_GOOD, "registered");
         format_left(text, s->expires_us - m->now_us);
         fitted_line_add(&p, 70, STYLE_TEXT, "TTL %s", text);
-        if (s->reachable != SNAP_REACHABLE_UNKNOWN)
-            fitted_line_add(&p, unreachable ? 60 : 45, unreachable ? STYLE_BAD : STYLE_TEXT,
-                            "reachable %s", reachable_words[s->reachable]);
+        add_reach(&p, s);
     } else if (s->only_downloads) {
         fitted_line_add(&p, 85, STYLE_TEXT, "only downloads");
     } else {
@@ -278,7 +297,14 @@ void header_draw_load(struct rect r, const struct stats_load *load)
                         load->downloaders_busy, load->downloaders);
     if (load->downloaders > 0)
         add_rate(&p, g->down, load->down_bps, load->down_limit_bps, STYLE_CURVE_2);
-    add_rate(&p, g->up, load->up_bps, load->up_limit_bps, STYLE_CURVE_1);
+    add_rate(&p, g->up, load->up_bps, load->tunnels_possible > 0 ? 0 : load->up_limit_bps,
+             STYLE_CURVE_1);
+    if (load->tunnels_possible > 0) {
+        char open[FORMAT_SIZE];
+        snprintf(open, sizeof(open), "tunnels %u/%u", (unsigned)load->tunnels,
+                 (unsigned)load->tunnels_possible);
+        add_rate(&p, open, load->tunnel_bps, load->up_limit_bps, STYLE_CURVE_2);
+    }
     for (size_t i = 0; i < p.count; i++)
         cells += text_cells(p.part[i].text) + 2;
     fitted_line_draw(&p, r, cells <= r.w ? 2 : 1);

@@ -38,6 +38,15 @@ static unsigned peer_style(const void *row)
     return p->reachable == SNAP_REACHABLE_NO || p->failed ? STYLE_DIM : STYLE_TEXT;
 }
 
+/* A narrow screen has no room for the column "reach". */
+static void id_format(const struct moment *m, const void *row, char out[CELL_SIZE])
+{
+    const struct snap_peer *p = row;
+
+    (void)m;
+    snprintf(out, CELL_SIZE, "%s%u", p->reachable == SNAP_REACHABLE_TUNNEL ? "~" : "", p->peer);
+}
+
 static void in_format(const struct moment *m, const void *row, char out[CELL_SIZE])
 {
     const struct snap_peer *p = row;
@@ -63,14 +72,14 @@ static void describe_peer(const void *row, char out[ROW_TEXT_SIZE])
 }
 
 static const struct column peer_columns[] = {
-    {"id", 4, .rank = 9, .right = true, FIELD(NUMBER, snap_peer, peer),
+    {"id", 4, .rank = 9, .right = true, FIELD(NUMBER, snap_peer, peer), .format = id_format,
      .about = "its number at the RS"},
     {"address", 21, .most = 47, .rank = 8, FIELD(ADDR, snap_peer, addr)},
     {"name", 10, .most = 40, .rank = 7, FIELD(TEXT, snap_peer, name)},
     {"ttl", 7, .rank = 3, .right = true, FIELD(LEFT, snap_peer, expires_us),
      .about = "how long its registration is valid unless it renews it"},
     {"reach", 6, .rank = 1, FIELD(WORD, snap_peer, reachable), .words = reachable_words,
-     .about = "can the RS connect to it? ?: not known"},
+     .about = "can the RS connect to it? ?: not known; tunnel: reached through the RS"},
     {"rfcs", 5, .rank = 6, .right = true, .falling = true, .format = documents_format,
      .key = documents_key,
      .about = "RFCs that it holds; -: it was not asked; fails: it does not answer"},

@@ -5,8 +5,10 @@
 #include <string.h>
 #include <time.h>
 
-const char *const reachable_words[] = {
-    [SNAP_REACHABLE_UNKNOWN] = "?", [SNAP_REACHABLE_YES] = "yes", [SNAP_REACHABLE_NO] = "no"};
+const char *const reachable_words[] = {[SNAP_REACHABLE_UNKNOWN] = "?",
+                                       [SNAP_REACHABLE_YES] = "yes",
+                                       [SNAP_REACHABLE_NO] = "no",
+                                       [SNAP_REACHABLE_TUNNEL] = "tunnel"};
 
 void format_left(char out[FORMAT_SIZE], int64_t left_us)
 {

@@ -53,12 +53,14 @@ TEST(events_have_their_fields_and_a_sentence)
     assert_event((struct peer_event){.kind = PEER_EV_LISTENING, .addr = here}, "listening",
                  ",\"host\":\"127.0.0.1\",\"port\":40000", "listening 127.0.0.1:40000\n");
     assert_event((struct peer_event){.kind = PEER_EV_REGISTERED, .peer_id = 12, .ttl_s = 7200},
-                 "registered", ",\"peer\":12,\"ttl\":7200,\"reachable\":\"unknown\"",
+                 "registered",
+                 ",\"peer\":12,\"ttl\":7200,\"reachable\":\"unknown\",\"tunnel\":false",
                  "registered as peer 12 for 7200 s, reachable: unknown\n");
     assert_event((struct peer_event){.kind = PEER_EV_LEFT}, "left", "", "left\n");
     assert_event((struct peer_event){.kind = PEER_EV_REGISTERED, .addr = here, .peer_id = 12},
                  "registered",
-                 ",\"peer\":12,\"ttl\":0,\"reachable\":\"unknown\",\"rs\":\"127.0.0.1:40000\"",
+                 ",\"peer\":12,\"ttl\":0,\"reachable\":\"unknown\",\"rs\":\"127.0.0.1:40000\","
+                 "\"tunnel\":false",
                  "registered as peer 12 for 0 s, reachable: unknown, server 127.0.0.1:40000\n");
     assert_event((struct peer_event){.kind = PEER_EV_LEFT, .addr = here}, "left",
                  ",\"rs\":\"127.0.0.1:40000\"", "left 127.0.0.1:40000\n");
@@ -83,7 +85,7 @@ TEST(events_have_their_fields_and_a_sentence)
                  ",\"rfc\":8609,\"from\":\"127.0.0.1:40000\",\"bytes\":100,\"wire_bytes\":40,"
                  "\"us\":1234,\"sha256\":"
                  "\"ab00000000000000000000000000000000000000000000000000000000000000\","
-                 "\"own_us\":1000",
+                 "\"own_us\":1000,\"tunnel\":false",
                  "RFC 8609 from 127.0.0.1:40000: 100 B in 1.0ms\n");
     assert_event(
         (struct peer_event){.kind = PEER_EV_COMPLETE, .files = 2, .bytes = 3, .us = 4, .ok = true},
@@ -137,7 +139,7 @@ TEST(a_trace_is_a_header_and_the_indented_message)
     event_format_trace(&b, true, &from, message, sizeof(message) - 1);
     event_format_trace(&b, false, &from, "x", 1);
     assert_string_equal(text_of(&b), "<- 127.0.0.1:40001\n   P2P-DI/1.0 200 OK\n"
-                                     "   Content-Length: 9\n\n   A B\n    [2J \n"
+                                     "   Content-Length: 9\n\n   A\\tB\n    [2J \n"
                                      "-> 127.0.0.1:40001\n   x\n");
     buf_fini(&b);
 }

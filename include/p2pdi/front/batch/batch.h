@@ -43,6 +43,9 @@
     X(SYNC, "sync", "[off]",                                                                       \
       "keep downloading whatever others have. The next command runs meanwhile. `sync off` stops "  \
       "that, but the downloads that were begun or queued still finish")                            \
+    X(TUNNEL, "tunnel", "[off]",                                                                   \
+      "let others reach this peer through the server. That is as with `--tunnel`. "                \
+      "`tunnel off` forbids it, and closes the open tunnels")                                      \
     X(PEERS, "peers", "", "print the active peers")                                                \
     X(INDEX, "index", "[PATTERN]",                                                                 \
       "print who has what. PATTERN is numbers and ranges, `missing`, or words of titles. Behind "  \
@@ -80,7 +83,7 @@ struct batch_command {
     size_t count, cap;
     bool all;             /* get all, get missing, cancel all */
     bool serial;          /* get */
-    bool off;             /* sync */
+    bool off;             /* sync, tunnel */
     struct slice from;    /* get ... from PEER, rfcquery PEER; n 0: any peer */
     struct slice pattern; /* index; n 0: everything */
     bool rfcs;            /* wait rfcs; otherwise wait peers */

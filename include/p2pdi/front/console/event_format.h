@@ -22,13 +22,16 @@
     X(LIBRARY, "library",                                                                          \
       "The peer has counted the documents that it offers, and the files that it does not.",        \
       M(u64, "documents", ev->documents), M(u64, "left_out", ev->files))                           \
-    X(REGISTERED, "registered", "The peer has registered with a server.",                          \
+    X(REGISTERED, "registered",                                                                    \
+      "The peer has registered with a server. With `tunnel` it gives through that server.",        \
       M(u64, "peer", ev->peer_id), M(u64, "ttl", ev->ttl_s),                                       \
-      M(reachable, "reachable", ev->reachable), M(known_addr, "rs", &ev->addr))                    \
+      M(reachable, "reachable", ev->reachable), M(known_addr, "rs", &ev->addr),                    \
+      M(bool, "tunnel", ev->tunnel))                                                               \
     X(LEFT, "left", "The peer has left a server.", M(known_addr, "rs", &ev->addr))                 \
     X(PEERS, "peers",                                                                              \
       "These are all other active peers. Each has host, port, peer, active, ttl, registrations, "  \
-      "last_registered, reachable and, if it is known, version.",                                  \
+      "last_registered, reachable and, if it is known, version. "                                  \
+      "One that this peer reaches through a server has tunnel.",                                   \
       M(u64, "count", ev->count), M(peers, "peers", ev))                                           \
     X(INDEX, "index",                                                                              \
       "The index has so many RFCs and entries. `rfcquery all` adds how many peers "                \
@@ -41,8 +44,9 @@
     X(START, "start", "A download has begun.", TRANSFER_MEMBERS)                                   \
     X(DONE, "done",                                                                                \
       "A document is checked and safe on the disk. `us` counts from its first request. "           \
-      "`own_us` leaves out pauses, and the wait behind other documents.",                          \
-      TRANSFER_MEMBERS, M(i64, "own_us", ev->own_us))                                              \
+      "`own_us` leaves out pauses, and the wait behind other documents. "                          \
+      "With `tunnel` it came through a server.",                                                   \
+      TRANSFER_MEMBERS, M(i64, "own_us", ev->own_us), M(bool, "tunnel", ev->tunnel))               \
     X(FAILED, "failed",                                                                            \
       "A download has failed. `tried` lists the holders that failed, each with from and why.",     \
       M(u64, "rfc", ev->rfc), M(tried, "tried", ev))                                               \

@@ -148,7 +148,8 @@ enum option_kind {
 #define OPTION_MAP(X)                                                                              \
     X(RS, 0, "rs", SERVERS, "HOST[:PORT][,...]", "127.0.0.1:65423", ANYWHERE,                      \
       ON_ASK | ON(OPEN) | ON(STATUS), "the server")                                                \
-    X(LISTEN, 0, "listen", LISTEN, "[ADDR][:PORT]", NULL, ANYWHERE, ON_OPEN, "where to serve")     \
+    X(LISTEN, 0, "listen", LISTEN, "[ADDR][:PORT]", NULL, ANYWHERE, ON_OPEN | ON(EXPERIMENT),      \
+      "where to serve")                                                                            \
     X(SHARE, 0, "share", DIR, "DIR", "./rfcs", ANYWHERE,                                           \
       ON(PEER) | ON(GET) | ON(LS) | ON(VERIFY) | ON(UPDATE) | ON(LIBRARY) | ON(SIGN) |             \
           ON(STATUS) | ON(DOCTOR) | ON(OPEN) | ON_CONSULT,                                         \
@@ -167,12 +168,14 @@ enum option_kind {
       ON(PEER) | ON(GET) | ON(VERIFY), "always, never, or on slow links")                          \
     X(PRECOMPRESS, 0, "precompress", FLAG, NULL, "yes", ANYWHERE, ON(PEER),                        \
       "compress the library beforehand")                                                           \
-    X(UP, 0, "up", RATE, "RATE", NULL, ANYWHERE, ON(PEER) | ON(GET) | ON(EXPERIMENT),              \
-      "most bytes/s a peer sends")                                                                 \
+    X(UP, 0, "up", RATE, "RATE", NULL, ANYWHERE, ON_RUN | ON(EXPERIMENT),                          \
+      "most bytes/s to send (rs: in tunnels)")                                                     \
     X(DOWN, 0, "down", RATE, "RATE", NULL, ANYWHERE, ON(PEER) | ON(GET) | ON(VERIFY),              \
       "most bytes/s received")                                                                     \
     X(ANNOUNCE, 0, "announce", PORT, "PORT", NULL, ANYWHERE, ON(PEER) | ON(GET) | ON(DOCTOR),      \
       "a router's outer port")                                                                     \
+    X(TUNNEL, 0, "tunnel", FLAG, NULL, NULL, ANYWHERE, ON(PEER) | ON(DOCTOR) | ON(RS),             \
+      "let peers be reached through the server")                                                   \
     X(KEY, 0, "key", KEY, "FILE", NULL, ANYWHERE, ON_KEYED,                                        \
       "the network's key, or none (~/.config/p2pdi/key)")                                          \
     X(TRUST, 0, "trust", SIGNERS, "SIGNER", NULL, ANYWHERE, ON_TRUST,                              \
@@ -259,7 +262,7 @@ enum option_kind {
     X("r", RFCS, ON(EXPERIMENT))                                                                   \
     X("r", RS, ON(READ))                                                                           \
     X("w", WORKERS, ON_RUN)                                                                        \
-    X("t", TRACE, ON(PEER) | ON(GET) | ON(DOCTOR) | ON(LS) | ON(TOP))                              \
+    X("t", TRACE, ON_RUN | ON(DOCTOR) | ON(LS) | ON(TOP))                                          \
     X("tr", TRACE, ON(PEER) | ON(GET) | ON(DOCTOR) | ON(LS) | ON(TOP))                             \
     X("u", UP, ON(PEER) | ON(GET))                                                                 \
     X("p", PRINT_CONFIG, ON(PEER))                                                                 \

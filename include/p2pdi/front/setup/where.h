@@ -55,7 +55,7 @@ struct candidate_library {
 struct facts {
     bool has_key;
     bool can_ask; /* a person sits at the terminal */
-    /* The variable without which the user's key or `trust` is not found (places.h); or NULL. */
+    /* The variable without which the user's key or `trust` is not found (state_moved.h); or NULL. */
     const char *missing_variable;
 
     struct candidate_library share, running; /* that of --share, and that of the running peer */
@@ -100,6 +100,7 @@ struct where {
     bool may_look;    /* for a server in this network, if none runs on this machine */
     bool wants_found; /* the user has agreed beforehand to any server that answers there */
     bool may_offer;
+    bool may_tunnel, tunnels; /* see struct peer_config */
     bool may_send_words;
     bool may_recall; /* it asks the peers that a server has named earlier, which may be strangers */
 };

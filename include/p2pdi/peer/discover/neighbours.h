@@ -97,10 +97,11 @@ bool neighbours_may_ask(struct neighbours *n, const struct addr *peer);
 
 /* What this peer and one neighbour have exchanged. Zeroed: nothing. */
 struct dealings {
-    bool has_answered;  /* and has not left since */
-    bool is_firewalled; /* see wire/rows.h; and it has never answered here */
-    bool asked;         /* for its index */
-    bool failed;        /* the last answer did not come or was useless */
+    uint64_t tunnel_tag; /* 0: it does not give through tunnels */
+    bool has_answered;   /* and has not left since */
+    bool is_firewalled;  /* see wire/rows.h; and it has never answered directly */
+    bool asked;          /* for its index */
+    bool failed;         /* the last answer did not come or was useless */
 };
 struct dealings neighbours_dealings(struct neighbours *n, const struct addr *a);
 
@@ -130,25 +131,30 @@ struct neighbours_survey {
     bool any_failed;      /* its last answer did not come or was useless */
     bool any_absent;      /* it has answered before, and may do so again without a word to the RS */
     bool any_first_index; /* a thread waits for its first index */
+    bool any_second_try;  /* one that gives through tunnels has failed, and is being asked again */
 };
 struct neighbours_survey neighbours_survey(struct neighbours *n, int64_t since_us);
 
-/* ---- asking, and waiting for answers (patience.c) --------------------------------------------- */
+/* ---- asking, and waiting for answers (await_answers.c) --------------------------------------- */
 
 /* What is known of a neighbour that is to be asked for its index. */
 struct claim {
     char since[CHANGES_VERSION_SIZE]; /* the version of its own rows that we have */
     bool is_silent;                   /* it did not answer last time */
     int64_t connect_us;               /* so long a connection to it may take */
-    bool hurries_firewalled;          /* set by the caller beforehand: see struct patience */
+    bool hurries_firewalled;          /* set by the caller beforehand: see struct call_limits */
     int64_t asked_us;
-    bool heard;      /* set by the caller: an answer began to come, though it may have broken off */
-    size_t rows;     /* set by the caller: of the index that came */
-    bool is_whole;   /* that was no delta */
-    bool needs_rows; /* set by the caller: its news named editions that this peer does not know */
-    bool is_dropped; /* the caller ended the question itself: it counts as not asked */
+    bool heard;     /* set by the caller: an answer began to come, though it may have broken off */
+    size_t rows;    /* set by the caller: of the index that came */
+    bool is_whole;  /* that was no delta */
+    bool is_futile; /* set by the caller: it neither held this poll nor sent changes */
+    bool knows_polls; /* set by the caller: it held this poll, or sent changes */
+    bool needs_rows;  /* set by the caller: its news named editions that this peer does not know */
+    bool is_dropped;  /* the caller ended the question itself: it counts as not asked */
     int64_t asked_before_us;
 };
+/* Is it worth a long poll? Not if the last few were futile: then only the rounds ask it. */
+bool neighbours_may_poll(struct neighbours *n, const struct addr *a);
 /*
  * Claims the right to ask that neighbour, until neighbours_unclaim. DI_IN_USE: another thread is
  * asking it. DI_ACCESS: it must not be asked.

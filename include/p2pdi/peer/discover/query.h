@@ -50,6 +50,7 @@ struct query {
     const struct numbers *few; /* which of these documents they hold; NULL: for their indexes */
     int64_t prompt_us; /* with few: by then each must have begun to answer. 0: the usual times */
     bool insists;      /* on a request of its own, also to a peer that another thread is asking */
+    bool awaits_first; /* waits for a neighbour's first index, if another thread is getting it */
     enum rfc_scope scope; /* of the indexes */
     /*
      * The time for each index, from when it is asked for: a silent peer takes no time from those that

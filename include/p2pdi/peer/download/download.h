@@ -89,6 +89,8 @@ struct client *downloads_borrow(struct downloads *d, const struct addr *holder);
 void downloads_keep(struct downloads *d, struct client *c);
 /* Closes the idle connections if there are no threads, which would close them in time. */
 void downloads_close_unused(struct downloads *d);
+/* Closes those that are tunnels. */
+void downloads_close_tunnels(struct downloads *d);
 
 /* ---- holders --------------------------------------------------------------------------------- */
 

@@ -28,11 +28,14 @@ struct peer_result {
     unsigned companions; /* the bit 1 << c for each companion that is still lacking */
     bool has_other_formats; /* a peer has an RFC only as PDF, HTML or XML */
     bool is_sample;         /* there are too many peers, so only some were asked */
+    bool has_missed_server; /* one hung while the get searched for holders */
     /* Peers that may hold more: they have not told what they hold, and do not answer. */
     size_t silent_count;
-    struct sched_tried silent[PEER_SILENT_MAX]; /* the first of them that are not walled, and why */
+    struct sched_tried
+        silent[PEER_SILENT_MAX]; /* the first of them that are not firewalled, and why */
     struct {
         size_t count;    /* of the silent ones; their server repeats what they hold */
+        size_t giving;   /* of these, they give through tunnels */
         struct addr one; /* if any of them has more than the others, this one has: */
         struct rfc_range ranges[PEER_MISSING_MAX];
         size_t range_count;

@@ -16,6 +16,7 @@
 
 struct library;
 struct net_limit;
+struct net_server;
 struct state_dir;
 
 #define PEER_RS_MAX 8
@@ -44,6 +45,8 @@ struct peer_config {
     bool may_only_serve;        /* if it cannot be written to; otherwise that is an error */
     bool only_downloads;        /* never registers, and tells nobody where it listens */
     bool keeps_words;     /* its user has not chosen the servers, so their peers get no search */
+    bool may_tunnel;      /* its owner can let it give through these servers, */
+    bool tunnels;         /* and has done so */
     bool is_manual;       /* sends no message that is not needed */
     bool hashes_anew;     /* reads all files, whatever the cache of hashes says */
     bool announces_later; /* the caller calls peer_announce */
@@ -71,9 +74,11 @@ struct peer_config {
 struct peer_env {
     /* Set before threads start, constant afterwards. */
     struct peer_config cfg;
-    char *library_dir;      /* what cfg.library points to */
-    struct addr addr;       /* where the peer listens */
-    struct net_limit *down; /* limits what it receives; NULL: no limit */
+    char *library_dir;         /* what cfg.library points to */
+    struct addr addr;          /* where the peer listens */
+    struct net_server *server; /* that listens there */
+    uint64_t tunnel_tag;       /* of this process: see wire_tunnel_tag */
+    struct net_limit *down;    /* limits what it receives; NULL: no limit */
 
     struct stop stop;
     struct stats_counters stats;
@@ -82,8 +87,9 @@ struct peer_env {
     struct peer_event early_list;
     _Atomic(struct library *) library; /* NULL while the peer starts: the port answers already */
     _Atomic(int) unstored; /* why (enum di_err) the latest document was not stored that was not */
-    atomic_bool has_far_server; /* each connection to it has taken RTT_FAR_US or more */
-    atomic_bool told_unstored;  /* the user knows, and none was stored since */
+    _Atomic(uint16_t) alias_port; /* under which its first server lists it; 0: its own */
+    atomic_bool has_far_server;   /* each connection to it has taken RTT_FAR_US or more */
+    atomic_bool told_unstored;    /* the user knows, and none was stored since */
     /* The latest documents that other peers offered with more than LIBRARY_DOCUMENT_MAX; 0: none. */
     _Atomic(uint32_t) too_large[ENV_TOO_LARGE_MAX];
     atomic_size_t too_large_count; /* of all such offers */
@@ -104,7 +110,8 @@ static inline uint16_t env_port(const struct peer_env *env)
 /* The port that it names in requests to other peers. 0: it passes nothing on. */
 static inline uint16_t env_offered_port(const struct peer_env *env)
 {
-    return env->cfg.only_downloads ? 0 : env_port(env);
+    const uint16_t alias = env->alias_port;
+    return env->cfg.only_downloads ? 0 : alias != 0 ? alias : env_port(env);
 }
 
 /*

@@ -50,6 +50,7 @@ struct peer_event {
     struct sha256 sha256;
     uint32_t peer_id, ttl_s;
     enum wire_reachable reachable;
+    bool tunnel; /* REGISTERED: it gives through that server; DONE: it came through one */
     const struct wire_peer_row *rows;
     const struct sched_tried *tried;
     const struct candidate *candidates;

@@ -27,6 +27,7 @@ struct registration {
     uint32_t peer_id;
     uint32_t ttl_s; /* what is left of it */
     enum wire_reachable reachable;
+    bool allows_tunnels, gives;         /* its owner has agreed; this server has, too */
     char rs_version[WIRE_VERSION_SIZE]; /* of the RS's program; empty: unknown */
 };
 
@@ -40,6 +41,8 @@ struct join_events {
 enum di_err registrar_new(struct peer_env *env, struct rs_client *rs,
                           const struct join_events *events, struct registrar **out) DI_MUST_CHECK;
 enum di_err registrar_start(struct registrar *r) DI_MUST_CHECK;
+/* Lets this peer give through tunnels, or closes them. Does not wait. Returns why it cannot, or NULL. */
+const char *registrar_allow_tunnels(struct registrar *r, bool allows);
 /* Sends LEAVE where this peer is registered, and ends the threads. */
 void registrar_stop(struct registrar *r);
 void registrar_free(struct registrar *r);
@@ -67,7 +70,7 @@ struct registration registrar_look_at(struct registrar *r, size_t server);
 /* Wakes all callers that wait, once a stop was requested. */
 void registrar_wake(struct registrar *r);
 
-/* ---- the servers' lists of peers (peer_lists.c) --------------------------------------------------- */
+/* ---- the servers' lists of peers (peer_lists.c) ---------------------------------------------- */
 
 /* One list of the active peers that the servers know. */
 struct merged_list {
@@ -81,9 +84,9 @@ struct merged_list {
 /*
  * Asks all servers at once, and takes what the first ones answer, as above. A server that has more
  * than limit peers gives a random sample of so many. With limit 0 all give the whole list, and get
- * more time for it. So they do if patience has a stake.
+ * more time for it. So they do if limits has a stake.
  *
- * With wait_s in patience it first waits until a server has news. If there are several servers, the
+ * With wait_s in limits it first waits until a server has news. If there are several servers, the
  * first answer wakes the waker. With the waker that ends the peer it does not wait for news then.
  */
 enum di_err registrar_ask_lists(struct registrar *r, uint64_t limit,
@@ -100,14 +103,15 @@ size_t registrar_unheard(struct registrar *r, struct unheard_server out[PEER_RS_
 void registrar_want_whole_lists(struct registrar *r);
 /* Tells how many dead peers the last list has left out, and the address of one. */
 size_t registrar_dead(struct registrar *r, struct addr *one);
-/* Copies the column Holds of that peer. false: no server has one. */
-bool registrar_holds(struct registrar *r, const struct addr *peer, char out[WIRE_HOLDS_MAX + 1]);
+/* Copies the column Holds of the peer with that address and tunnel tag. false: no server has one. */
+bool registrar_holds(struct registrar *r, const struct addr *peer, uint64_t tag,
+                     char out[WIRE_HOLDS_MAX + 1]);
 /* Does a server list that peer as dead, and none as living? */
 bool registrar_names_dead(struct registrar *r, const struct addr *peer);
 /* Makes the next request to each server ask for its list, not for the changes. */
 void registrar_forget_versions(struct registrar *r);
 /* Does a server list that peer, in an answer that has come since then? */
-bool registrar_names(struct registrar *r, const struct addr *peer, int64_t since_us);
+bool registrar_names(struct registrar *r, const struct wire_peer_row *peer, int64_t since_us);
 /*
  * Leaves each peer once, of rows that several servers gave, one server after another. Ids differ
  * afterwards: peers that had the same at different servers get new ones. Returns how many are left.

@@ -103,6 +103,8 @@ enum key_context {
     X(CANCEL_ALL, PEER, PEER, 'X', 0, 0, "X", "cancel all downloads, waiting ones too")            \
     X(PAUSE, PEER, PEER, 'P', 0, 0, "P", "pause all downloads, or resume them")                    \
     X(KEEPALIVE, PEER, PEER, 'K', 0, 0, "K", "send a keep-alive now")                              \
+    X(TUNNEL, PEER, PEER, 'T', 0, 0, "T",                                                          \
+      "allow or forbid that others reach this peer through the RS. That lasts for this run")       \
     X(SYNC, PEER, PEER, 's', 0, 0, "s",                                                            \
       "turn sync on or off; it downloads each RFC as soon as it is known")                         \
     X(SERVER, PEER, PEER, 'S', 0, 0, "S", "look at the server's dashboard; q comes back")          \

@@ -56,6 +56,8 @@ static void check_listen(struct doctor *d)
                               .state = &d->state,
                               .classic = options_flag(d->options, OPT_CLASSIC),
                               .announced_port = (uint16_t)options_number(d->options, OPT_ANNOUNCE),
+                              .may_tunnel = d->where->may_tunnel,
+                              .tunnels = d->where->tunnels,
                               .workers = 1,
                               .downloads = 1,
                               .trace = options_flag(d->options, OPT_TRACE) ? events_trace : NULL,
@@ -188,15 +190,27 @@ static uint16_t chosen_port(const struct doctor *d)
 }
 
 /* The server could not connect to the peer. From here the reason cannot be seen. */
-static void fail_reachable(struct doctor *d, unsigned announced)
+static void fail_reachable(struct doctor *d, unsigned announced, bool gives)
 {
     const struct firewall_port port = {chosen_port(d) != 0 ? chosen_port(d) : USUAL_PORT, "tcp"};
     struct problem p;
 
     doctor_report(
-        d, CLI_EXIT_RS, "reachable", firewall_command(&port, 1).text,
+        d, gives ? NOTE : CLI_EXIT_RS, "reachable", firewall_command(&port, 1).text,
         "the server does not reach port %u here: a firewall or a NAT router is in the way",
         announced);
+    if (gives) {
+        doctor_report(d, CLI_EXIT_OK, "tunnel", "", "others reach this machine through the server");
+        return;
+    }
+    if (d->where->may_tunnel && d->where->tunnels)
+        doctor_report(d, NOTE, "tunnel", "p2pdi rs --tunnel there, of version 1.5 or later",
+                      "the server makes no tunnels");
+    else
+        doctor_report(d, NOTE, "tunnel",
+                      d->where->may_tunnel ? "p2pdi peer --tunnel"
+                                           : "p2pdi peer --rs HOST --tunnel",
+                      "a peer can also give through the server, without an open port");
     problem_hint(&p, "p2pdi peer --listen :%u", port.number);
     if (chosen_port(d) == 0)
         doctor_report(d, NOTE, "port", p.hint, "the peer has to listen on the port that is opened");
@@ -206,7 +220,7 @@ static void fail_reachable(struct doctor *d, unsigned announced)
 }
 
 /* A server on this machine says nothing about the way from others to this machine. */
-static void check_reachable(struct doctor *d, const struct peer_server *rs)
+static void check_reachable(struct doctor *d, const struct peer_server *rs, bool gives)
 {
     const struct addr *own = peer_addr(d->peer);
     const unsigned announced = (unsigned)options_number(d->options, OPT_ANNOUNCE);
@@ -221,7 +235,7 @@ static void check_reachable(struct doctor *d, const struct peer_server *rs)
         doctor_report(d, NOTE, "reachable", "",
                       "not known: the server runs on this machine, so no firewall lies between");
     else if (rs->reachable == WIRE_REACHABLE_NO)
-        fail_reachable(d, port);
+        fail_reachable(d, port, gives);
     else if (rs->reachable == WIRE_REACHABLE_YES)
         doctor_report(d, CLI_EXIT_OK, "reachable", "", "the server reaches port %u here", port);
     else
@@ -340,7 +354,7 @@ static void check_as_peer(struct doctor *d)
     check_registered(d, &status);
     while (first + 1 < status.server_count && !status.servers[first].registered)
         first++;
-    check_reachable(d, &status.servers[first]);
+    check_reachable(d, &status.servers[first], status.gives);
     check_clock(d, &status.rs, status.peer_id);
     check_tethers(d, &status.rs);
 }
@@ -409,8 +423,10 @@ enum cli_exit cmd_doctor(struct where *w, struct events *e)
                       "not tried: the original's server does not connect back");
     else if (d.peer != NULL && d.answered != NULL)
         check_as_peer(&d);
-    if (d.answered != NULL && !d.is_stranger)
+    if (d.answered != NULL && !d.is_stranger) {
+        doctor_check_peers(&d);
         doctor_check_signers(&d);
+    }
     if (d.answered != NULL)
         advise_on_firewall(&d, d.answered);
     check_terminal(&d);

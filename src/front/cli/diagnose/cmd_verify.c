@@ -202,7 +202,10 @@ static enum cli_exit conclude(const struct where *w, struct events *e, struct pe
                            "%zu of the RFCs could not be compared", v->copies.undecided);
     if (peer_silent(peer, &silent, 1) > 0) {
         addr_format(&silent.holder, name);
-        return events_fail(e, CLI_EXIT_INCOMPLETE, "the same command again, later",
+        return events_fail(e, CLI_EXIT_INCOMPLETE,
+                           sched_why_is_unreached(silent.why) && peer_lacks_tunnel(&silent.holder)
+                               ? "the same command again, later; " DI_TUNNEL_HINT
+                               : "the same command again, later",
                            sched_why_text(silent.why), "nothing was compared with %s", name);
     }
     if (server_hangs)

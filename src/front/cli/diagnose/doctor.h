@@ -34,5 +34,7 @@ void doctor_check_library(struct doctor *d);
 /* Check the signed list that is here, and those of the peers of d->answered (doctor_list.c). */
 void doctor_check_list(struct doctor *d);
 void doctor_check_signers(struct doctor *d);
+/* Tries the direct way to some peers of d->answered (doctor_peers.c). */
+void doctor_check_peers(struct doctor *d);
 
 #endif

@@ -27,7 +27,7 @@ static bool address_for_others(const struct addr *listens, struct addr *out)
 }
 
 /* Tells what to type on other machines. */
-static void tell_command(struct events *e, struct rs *rs, bool on_screen)
+static void tell_command(struct events *e, struct rs *rs, bool on_screen, bool has_tunnels)
 {
     char server[ADDR_TEXT_SIZE], line[128];
     struct addr at;
@@ -40,6 +40,10 @@ static void tell_command(struct events *e, struct rs *rs, bool on_screen)
         addr_format(&at, server);
     int len = snprintf(line, sizeof(line), "on other machines: p2pdi peer --rs %s", server);
     events_say(e, "%s", line);
+    if (has_tunnels) {
+        events_say(e, "behind NAT or a firewall, add --tunnel");
+        len += snprintf(line + len, sizeof(line) - (size_t)len, " (behind NAT: --tunnel)");
+    }
     if (on_screen) /* A server's dashboard shows nothing below a warning in its last line. */
         rs_view_log(rs, SNAP_WARN, (struct slice){line, (size_t)len});
 }
@@ -79,7 +83,7 @@ static enum cli_exit serve(const struct where *w, struct events *e, struct scree
     events_listening(e, rs_addr(rs));
     if (browser_site(rs_addr(rs), true, site))
         events_say(e, "in a browser: %s/library", site);
-    tell_command(e, rs, !screen_is_hidden(screen));
+    tell_command(e, rs, !screen_is_hidden(screen), !cfg->refuses_tunnels);
     struct discovery *discovery = answer_discovery(w->options, rs);
     if (screen_is_hidden(screen))
         (void)input_sleep(INT64_MAX);
@@ -98,6 +102,8 @@ enum cli_exit cmd_rs(struct where *w, struct events *e)
     struct state_dir state = {.lock_fd = -1};
     struct screen *screen = NULL;
     struct rs_config cfg = {.workers = (unsigned)options_number(o, OPT_WORKERS),
+                            .refuses_tunnels = !options_flag(o, OPT_TUNNEL),
+                            .tunnel_rate = options_number(o, OPT_UP),
                             .trace = options_flag(o, OPT_TRACE) ? events_trace : NULL,
                             .trace_arg = e};
 

@@ -78,7 +78,8 @@ static enum phase describe(const struct mirror_status *s, bool takes_unlisted, s
         if (!needs_peers)
             buf_printf(out, " of the signed list of %s", date);
     } else if (needs_peers && s->silent > 0) {
-        buf_printf(out, "may lack RFCs: no answer from %zu peer%s", s->silent, plural(s->silent));
+        buf_printf(out, "may lack RFCs: no answer from %zu peer%s; " DI_TUNNEL_HINT, s->silent,
+                   plural(s->silent));
     } else if (needs_peers && (!s->has_heard || s->held == 0)) {
         buf_printf(out, "has %zu RFC%s, and waits for a peer that offers some as text", s->held,
                    plural(s->held));
