@@ -1,6 +1,7 @@
 /*
  * The least time that the links allow. --up limits each peer. A computer's link limits its peers
- * together, but not what they send to each other. Pure.
+ * together, but not what they send to each other. What guests send each other through tunnels also
+ * crosses the leader's link, in both directions. Pure.
  */
 #include "bound.h"
 
@@ -58,9 +59,21 @@ static double received(const struct experiment_peer *p, size_t holder)
     return bytes;
 }
 
+static double carried(const struct experiment_peer *p, size_t holder)
+{
+    double bytes = 0;
+
+    for (size_t k = 0; k < p->count; k++) {
+        if (p->files[k].holder == holder && p->files[k].is_carried)
+            bytes += (double)p->files[k].wire_bytes;
+    }
+    return bytes;
+}
+
 /* For a task that says who sends what to whom. */
 static struct experiment_link busiest_in_round(const struct experiment *e,
-                                               const struct experiment_run *run, size_t round)
+                                               const struct experiment_run *run, size_t round,
+                                               bool with_tunnels)
 {
     struct load l = {0};
     struct plan_get get;
@@ -70,11 +83,14 @@ static struct experiment_link busiest_in_round(const struct experiment *e,
             continue;
 
         double bytes = received(&run->peer[i], get.from);
+        double through = with_tunnels ? carried(&run->peer[i], get.from) : 0;
         size_t from = experiment_computer_of(e, get.from), to = experiment_computer_of(e, i);
 
         l.peer_up[get.from] += bytes;
-        l.up[from] += from == to ? 0 : bytes;
-        l.down[to] += from == to ? 0 : bytes;
+        l.up[from] += from == to ? through : bytes;
+        l.down[to] += from == to ? through : bytes;
+        l.up[0] += through;
+        l.down[0] += through;
     }
     return busiest_of(e, &l);
 }
@@ -90,16 +106,27 @@ static void add_need(struct need *n, double peer_bytes, double all_bytes)
     n->bytes = ++n->peers == 1 ? peer_bytes : all_bytes;
 }
 
+static bool reaches_a_guest(const struct experiment *e, const struct experiment_run *run, size_t c)
+{
+    for (size_t other = 1; other < e->computers; other++) {
+        if (other != c && (run->tunnelled[c] >> other & 1) == 0)
+            return true;
+    }
+    return false;
+}
+
 /*
  * Any peer may pass on what it has. P0 has to send each document once, each computer has to receive
- * it once, and all uplinks together have to carry all copies.
+ * it once, and all uplinks together have to carry all copies. The leader's link carries a copy for each
+ * computer that reaches no other guest directly.
  */
 static struct experiment_link busiest_in_swarm(const struct experiment *e,
-                                               const struct experiment_run *run, uint64_t all_bytes)
+                                               const struct experiment_run *run, uint64_t all_bytes,
+                                               bool with_tunnels)
 {
     struct need all = {0}, elsewhere = {0}, here[EXPERIMENT_COMPUTERS_MAX] = {0};
     struct load l = {0};
-    double wire = 0, plain = 0, crossing = 0;
+    double wire = 0, plain = 0, crossing = 0, through = 0;
     uint64_t uplinks_bps = 0;
 
     for (size_t i = 1; i < e->peers; i++) {
@@ -121,12 +148,13 @@ static struct experiment_link busiest_in_swarm(const struct experiment *e,
         }
     }
     l.peer_up[0] = all.bytes;
-    l.up[0] = elsewhere.bytes;
     for (size_t c = 0; c < e->computers; c++) {
         l.down[c] = here[c].bytes;
         crossing += here[c].bytes;
         uplinks_bps += e->computer[c].up_bps;
+        through += with_tunnels && !reaches_a_guest(e, run, c) ? here[c].bytes : 0;
     }
+    l.up[0] = fmax(elsewhere.bytes, through);
 
     struct experiment_link busiest = busiest_of(e, &l);
 
@@ -135,13 +163,26 @@ static struct experiment_link busiest_in_swarm(const struct experiment *e,
     return busiest;
 }
 
+static int64_t add_rounds(const struct experiment *e, struct experiment_run *run,
+                          uint64_t all_bytes, bool with_tunnels)
+{
+    int64_t us = 0;
+
+    for (size_t round = 0; round < run->rounds; round++) {
+        run->busiest[round] = run->task == EXPERIMENT_SWARM
+                                  ? busiest_in_swarm(e, run, all_bytes, with_tunnels)
+                                  : busiest_in_round(e, run, round, with_tunnels);
+        us += run->busiest[round].us;
+    }
+    return us;
+}
+
 void bound_set(const struct experiment *e, struct experiment_run *run, uint64_t all_bytes)
 {
     run->rounds = plan_rounds(run->task, e->peers);
-    run->bound_us = 0;
-    for (size_t round = 0; round < run->rounds; round++) {
-        run->busiest[round] = run->task == EXPERIMENT_SWARM ? busiest_in_swarm(e, run, all_bytes)
-                                                            : busiest_in_round(e, run, round);
-        run->bound_us += run->busiest[round].us;
-    }
+
+    const int64_t direct_us = add_rounds(e, run, all_bytes, false);
+
+    run->bound_us = add_rounds(e, run, all_bytes, true);
+    run->is_unfair = run->bound_us > direct_us + direct_us / 50; /* runs differ by more than 2% */
 }

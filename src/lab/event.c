@@ -49,6 +49,24 @@ static void describe_failure(json_t *tried, struct lab_event *ev)
     buf_fini(&b);
 }
 
+static uint32_t id_of(const json_t *o)
+{
+    return (uint32_t)json_integer_value(json_object_get(o, "peer"));
+}
+
+static void read_peers(const json_t *rows, struct lab_event *ev)
+{
+    for (size_t i = 0; i < json_array_size(rows) && i < EXPERIMENT_PEERS_MAX; i++) {
+        const json_t *row = json_array_get(rows, i);
+        const char *host = json_string_value(json_object_get(row, "host"));
+        struct addr at = {.port = (uint16_t)json_integer_value(json_object_get(row, "port"))};
+
+        if (host != NULL && addr_parse_host(slice_of(host), &at))
+            ev->peers[i] = (struct lab_neighbour){id_of(row), at,
+                                                  json_is_true(json_object_get(row, "tunnel"))};
+    }
+}
+
 static bool read_event(json_t *o, struct lab_event *ev)
 {
     json_int_t port = 0, count = 1, files = 0, rfc = 0, us = 0, bytes = 0, wire_bytes = 0;
@@ -101,6 +119,9 @@ static bool read_event(json_t *o, struct lab_event *ev)
         ev->addr.port = (uint16_t)port;
     ev->count = (uint64_t)count;
     ev->rfc = (uint32_t)rfc;
+    ev->id = id_of(o);
+    ev->tunnel = json_is_true(json_object_get(o, "tunnel"));
+    read_peers(json_object_get(o, "peers"), ev);
     ev->us = us;
     const json_int_t own_us = json_integer_value(json_object_get(o, "own_us"));
     ev->own_us = own_us > 0 && own_us < us ? own_us : us; /* older peers tell none */

@@ -4,6 +4,7 @@
 
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/base/sha256.h"
+#include "p2pdi/common/stats/experiment.h"
 
 enum lab_event_kind {
     LAB_EV_OTHER, /* one that the lab has no use for */
@@ -21,11 +22,21 @@ enum lab_event_kind {
     LAB_EVENT_KINDS
 };
 
+/* Another peer, as one peer knows it. */
+struct lab_neighbour {
+    uint32_t id; /* at the RS; 0: none */
+    struct addr addr;
+    bool is_tunnelled;
+};
+
 struct lab_event {
     enum lab_event_kind kind;
     int64_t t_us;     /* since the child's start */
     struct addr addr; /* listening: its own; start, done, failed: the (first) holder */
     uint64_t count;   /* peers: others active; index: RFCs known; otherwise 1 */
+    struct lab_neighbour peers[EXPERIMENT_PEERS_MAX];
+    uint32_t id; /* registered */
+    bool tunnel; /* registered, done; older peers tell none */
     uint32_t rfc;
     uint64_t bytes, wire_bytes;
     int64_t us, own_us;

@@ -189,6 +189,9 @@ static void seat_computers(struct lab *lab)
                         : leader_server_begin(lab->leader_server, &e->computer[1], &s->own);
 
     s->leader = s->own;
+    /* A port forwarder on this computer shows distant guests at loopback. */
+    if (guests > 0 && addr_is_loopback(&s->own) && !addr_is_loopback(&lab->cfg.listen))
+        s->own = (struct addr){0};
     s->is_spread = guests > 0;
     e->computers = guests == 0 ? 0 : 1 + guests;
 }
@@ -295,6 +298,11 @@ void lab_observe(struct lab *lab, int interrupt_fd, lab_progress_fn *on_progress
     lab->cfg.interrupt_fd = interrupt_fd;
     lab->cfg.on_progress = on_progress;
     lab->cfg.arg = arg;
+}
+
+void lab_limit(struct lab *lab, uint64_t up_bps)
+{
+    lab->up_bps = up_bps;
 }
 
 const char *lab_invitation(const struct lab *lab)

@@ -1,5 +1,5 @@
 /*
- * The leader's server; tie.h has the connections of a guest. The server's threads answer what needs
+ * The leader's server; leader_conn.h has the connections of a guest. The server's threads answer what needs
  * no decision, and keep the heartbeat. So the guests stay while the lab's thread hashes files or
  * waits for the user.
  */
@@ -11,6 +11,7 @@
 #include "p2pdi/common/net/multicast.h"
 #include "p2pdi/common/net/server.h"
 #include "p2pdi/common/system/system.h"
+#include "p2pdi/rs/rs.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -32,7 +33,7 @@
 struct guest {
     uint64_t token; /* 0: the place is free */
     struct experiment_computer about;
-    struct addr leader; /* as it reached us */
+    struct addr from, leader; /* the two ends of its connection, as we see them */
     struct buf orders, reports;
     bool is_parked; /* its long poll waits */
     struct net_token poll;
@@ -57,6 +58,7 @@ struct leader_server {
     struct lock lock; /* guards what follows */
     struct guest guest[GUESTS_MAX];
     bool has_begun;
+    struct rs *rs; /* of the current run; NULL: none */
     int64_t barred_until_us[PENALTY_PLACES];
 };
 
@@ -109,6 +111,7 @@ static void admit_locked(struct leader_server *r, struct guest *g, struct net_co
 
     buf_clear(&g->orders);
     *g = (struct guest){.token = 1 + random_cookie() % LAB_NUMBER_MAX,
+                        .from = *net_conn_remote(c),
                         .leader = *net_conn_local(c),
                         .orders = g->orders,
                         .reports = g->reports,
@@ -232,8 +235,29 @@ static bool parse(const char *bytes, size_t len, char *line, struct lab_message 
     return lab_message_parse(line, m) == DI_OK;
 }
 
+/* The run's RS, and so its tunnels, are only for this computer and those that have joined. */
+static void pass_to_rs(struct leader_server *r, struct net_conn *c)
+{
+    const struct addr *from = net_conn_remote(c);
+    bool has_joined = addr_same_host(from, net_conn_local(c));
+
+    lock_acquire(&r->lock);
+    for (const struct guest *g = r->guest; g < r->guest + GUESTS_MAX; g++)
+        has_joined = has_joined || (is_there(g) && addr_same_host(from, &g->from));
+    if (has_joined && r->rs != NULL)
+        rs_adopt(r->rs, c);
+    else
+        net_conn_close_after(c);
+    lock_release(&r->lock);
+}
+
 static void serve(void *ctx, struct net_conn *c, const char *bytes, size_t len)
 {
+    if (bytes[0] >= 'A' && bytes[0] <= 'Z') { /* the words of guests are in small letters */
+        pass_to_rs(ctx, c);
+        return;
+    }
+
     char *line = malloc(len);
     struct lab_message m;
 
@@ -314,9 +338,10 @@ enum di_err leader_server_open(const struct lab_config *cfg, const struct docume
 {
     static const struct net_service service = {
         .frame = frame, .serve = serve, .refuse = refuse, .dropped = dropped, .tick = tick};
-    struct net_server_config server = {.workers = 2, .message_max = LAB_LINE_MAX, .name = "lab"};
+    struct net_server_config server = {
+        .listen = cfg->listen, .workers = 2, .message_max = LAB_LINE_MAX, .name = "lab"};
     struct leader_server *r = calloc(1, sizeof(*r));
-    struct addr own;
+    struct addr own = cfg->listen;
     char where[ADDR_TEXT_SIZE];
 
     if (r == NULL)
@@ -340,7 +365,7 @@ enum di_err leader_server_open(const struct lab_config *cfg, const struct docume
         leader_server_close(r, "");
         return err;
     }
-    if (!net_own_address(&own))
+    if (addr_is_any(&own) && !net_own_address(&own))
         own = addr_ipv4(127, 0, 0, 1, 0);
     own.port = net_server_addr(r->server)->port;
     addr_format(&own, where);
@@ -422,6 +447,35 @@ size_t leader_server_begin(struct leader_server *r, struct experiment_computer *
     lock_release(&r->lock);
     own->port = 0;
     return guests;
+}
+
+static void replace_rs(struct leader_server *r, struct rs *rs)
+{
+    lock_acquire(&r->lock);
+    struct rs *old = r->rs;
+    r->rs = rs;
+    lock_release(&r->lock);
+    rs_stop(old);
+}
+
+enum di_err leader_server_start_rs(struct leader_server *r, const char *dir, uint16_t *port,
+                                   char why[DI_LONG_WHY_SIZE])
+{
+    const struct rs_config cfg = {.listen = addr_ipv4(127, 0, 0, 1, 0), .state = dir, .workers = 4};
+    struct rs *rs = NULL;
+    const enum di_err err = rs_start(&cfg, &rs, why);
+
+    if (err == DI_OK)
+        why[0] = '\0';
+    replace_rs(r, rs);
+    *port = net_server_addr(r->server)->port;
+    return err;
+}
+
+void leader_server_stop_rs(struct leader_server *r)
+{
+    if (r != NULL)
+        replace_rs(r, NULL);
 }
 
 static void order_locked(struct guest *g, const struct lab_message *order)

@@ -12,7 +12,7 @@
 
 struct leader_server;
 
-/* Listens on a free port for cfg->machines - 1 guests. cfg and docs must outlive it. */
+/* Listens for cfg->machines - 1 guests. cfg and docs must outlive it. */
 enum di_err leader_server_open(const struct lab_config *cfg, const struct documents *docs,
                                struct leader_server **out, char why[DI_LONG_WHY_SIZE])
     DI_MUST_CHECK;
@@ -29,6 +29,12 @@ size_t leader_server_guests(struct leader_server *r, struct experiment_computer 
  */
 size_t leader_server_begin(struct leader_server *r, struct experiment_computer *out,
                            struct addr *own);
+
+/* Starts the RS of a run in this process, with its records in dir. It shares the leader's *port. */
+enum di_err leader_server_start_rs(struct leader_server *r, const char *dir, uint16_t *port,
+                                   char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
+/* NULL is fine, and so is a leader without an RS. */
+void leader_server_stop_rs(struct leader_server *r);
 
 /* Queues an order. After LAB_RESET, reports of the task before it are dropped. */
 void leader_server_order(struct leader_server *r, size_t computer, const struct lab_message *order);

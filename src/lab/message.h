@@ -17,6 +17,7 @@
 /* Each side hears from the other this often. After the silence it takes the other for gone. */
 #define LAB_HEARTBEAT_US (3 * CLOCK_US_PER_S)
 #define LAB_SILENCE_S 10
+#define LAB_SAME_PORT "here" /* the RS shares the port on which the guest has joined */
 
 /* X(NAME, word, how many numbers) */
 #define LAB_MESSAGE_MAP(X)                                                                         \
@@ -26,7 +27,7 @@
     X(REFUSED, "refused", 0) /* why */                                                             \
     /* Orders that a station obeys. */                                                             \
     X(TASK, "task", 4)         /* task, --up, run, runs */                                         \
-    X(START, "start", 2)       /* peer, port of the RS */                                          \
+    X(START, "start", 2)       /* peer, port of the RS; LAB_SAME_PORT */                           \
     X(REACH, "reach", 1)       /* peer of another computer; its address */                         \
     X(REGISTER, "register", 1) /* peer */                                                          \
     X(PQUERY, "pquery", 1)     /* peer */                                                          \

@@ -25,14 +25,27 @@ static enum di_err order_all(struct run *r, const struct lab_message *m)
     return order(r, 0, m);
 }
 
-/* Gives each peer that order, with value as its second number. */
-static enum di_err order_peers(struct run *r, enum lab_kind kind, uint64_t value)
+static enum di_err order_peers(struct run *r, enum lab_kind kind)
 {
     enum di_err err = DI_OK;
 
     for (size_t i = 0; i < run_peers(r) && err == DI_OK; i++)
-        err = order(r, r->told[i].computer, &(struct lab_message){kind, .n = {i, value}});
+        err = order(r, r->told[i].computer, &(struct lab_message){kind, .n = {i}});
     return err;
+}
+
+/* With guests the RS is no child, since it has to share the leader's port. */
+static enum di_err start_rs(struct run *r)
+{
+    struct station *s = &r->lab->station;
+
+    if (s->is_spread)
+        return leader_server_start_rs(r->lab->leader_server, s->run_dir, &r->told[RS].addr.port,
+                                      r->why);
+
+    const enum di_err err = station_start_rs(s, r->why);
+
+    return err == DI_OK ? run_wait_rs(r, LAB_EV_LISTENING, "starting") : err;
 }
 
 /* Starts the RS and the peers, and waits until they listen. */
@@ -43,15 +56,17 @@ static enum di_err start(struct run *r)
         r, &(struct lab_message){LAB_TASK, .n = {r->task, lab->up_bps, lab->run, lab->runs}});
 
     if (err == DI_OK)
-        err = station_start_rs(&lab->station, r->why);
-    if (err == DI_OK)
-        err = run_wait_rs(r, LAB_EV_LISTENING, "starting");
-    if (err == DI_OK)
-        err = order_peers(r, LAB_START, r->told[RS].addr.port);
+        err = start_rs(r);
+    for (size_t i = 0; i < run_peers(r) && err == DI_OK; i++)
+        err = order(r, r->told[i].computer,
+                    &(struct lab_message){LAB_START, {i, r->told[RS].addr.port}, LAB_SAME_PORT});
     return err == DI_OK ? run_wait_peers(r, LAB_EV_LISTENING, 1, "starting") : err;
 }
 
-/* Has each computer connect to the first peer of each other one. Only failures are reported. */
+/*
+ * Has each computer connect to the first peer of each other one, unless both have tunnels. Only failures
+ * are reported.
+ */
 static enum di_err try_ways(struct run *r)
 {
     size_t computers = r->lab->out->computers;
@@ -61,35 +76,42 @@ static enum di_err try_ways(struct run *r)
         for (size_t to = 0; to < computers && err == DI_OK; to++) {
             char where[ADDR_TEXT_SIZE];
 
-            addr_format(&r->told[to].addr, where);
-            if (to != from)
+            addr_format(run_address(r, from, to), where);
+            if (to != from && !(r->told[from].has_tunnels && r->told[to].has_tunnels))
                 err = order(r, from, &(struct lab_message){LAB_REACH, {to}, where});
         }
     }
     return err;
 }
 
+static enum di_err step(struct run *r, enum lab_kind kind, enum lab_event_kind answer,
+                        uint64_t least, const char *what)
+{
+    const enum di_err err = order_peers(r, kind);
+
+    return err == DI_OK ? run_wait_peers(r, answer, least, what) : err;
+}
+
+static enum di_err list_peers(struct run *r)
+{
+    for (size_t i = 0; i < run_peers(r); i++)
+        r->told[i].said[LAB_EV_PEERS] = 0;
+    return step(r, LAB_PQUERY, LAB_EV_PEERS, run_peers(r) - 1, "asking for the peers");
+}
+
 /* Waits until every peer has registered, and knows all peers and all their documents. */
 static enum di_err meet(struct run *r)
 {
-    const struct {
-        enum lab_kind order;
-        enum lab_event_kind answer;
-        uint64_t least;
-        const char *what;
-    } steps[] = {
-        {LAB_REGISTER, LAB_EV_REGISTERED, 1, "registering"},
-        {LAB_PQUERY, LAB_EV_PEERS, run_peers(r) - 1, "asking for the peers"},
-        {LAB_RFCQUERY, LAB_EV_INDEX, r->lab->docs.count, "asking for the indexes"},
-    };
-    enum di_err err = try_ways(r);
+    enum di_err err = step(r, LAB_REGISTER, LAB_EV_REGISTERED, 1, "registering");
 
-    for (size_t k = 0; k < sizeof(steps) / sizeof(steps[0]) && err == DI_OK; k++) {
-        err = order_peers(r, steps[k].order, 0);
-        if (err == DI_OK)
-            err = run_wait_peers(r, steps[k].answer, steps[k].least, steps[k].what);
-    }
-    return err;
+    if (err == DI_OK)
+        err = list_peers(r);
+    if (err == DI_OK)
+        err = try_ways(r);
+    if (err == DI_OK)
+        err = step(r, LAB_RFCQUERY, LAB_EV_INDEX, r->lab->docs.count, "asking for the indexes");
+    /* The second list tells whom each peer has reached through a tunnel. */
+    return err == DI_OK && r->lab->station.is_spread ? list_peers(r) : err;
 }
 
 static enum di_err begin_round(struct run *r, size_t round)
@@ -103,7 +125,7 @@ static enum di_err begin_round(struct run *r, size_t round)
 
         r->told[i].said[LAB_EV_COMPLETE] = !asks; /* nothing to wait for */
         if (asks && get.from != PLAN_ANYONE)
-            addr_format(&r->told[get.from].addr, holder);
+            addr_format(run_address(r, i, get.from), holder);
         if (asks)
             err = order(r, r->told[i].computer, &(struct lab_message){LAB_GET, {i, round}, holder});
     }
@@ -184,10 +206,7 @@ static enum di_err check(struct run *r)
             return DI_PROTOCOL;
         }
     }
-
-    enum di_err err = order_peers(r, LAB_CHECK, 0);
-
-    return err == DI_OK ? run_wait_peers(r, LAB_EV_CHECKED, 1, "checking the files") : err;
+    return step(r, LAB_CHECK, LAB_EV_CHECKED, 1, "checking the files");
 }
 
 static enum di_err end(struct run *r)
@@ -195,11 +214,9 @@ static enum di_err end(struct run *r)
     for (size_t i = 0; i < run_peers(r); i++)
         r->told[i].may_end = true;
 
-    enum di_err err = order_peers(r, LAB_END, 0);
+    const enum di_err err = step(r, LAB_END, LAB_EV_END, 1, "ending");
 
-    if (err == DI_OK)
-        err = run_wait_peers(r, LAB_EV_END, 1, "ending");
-    if (err != DI_OK)
+    if (err != DI_OK || r->lab->station.is_spread)
         return err;
     r->told[RS].may_end = true;
     station_end_rs(&r->lab->station);
@@ -231,9 +248,7 @@ static enum di_err go_by_hand(struct run *r)
     enum di_err err = start(r);
 
     if (err == DI_OK)
-        err = order_peers(r, LAB_REGISTER, 0);
-    if (err == DI_OK)
-        err = run_wait_peers(r, LAB_EV_REGISTERED, 1, "registering");
+        err = step(r, LAB_REGISTER, LAB_EV_REGISTERED, 1, "registering");
     if (err != DI_OK)
         return err;
     return station_host_user(&r->lab->station, r->told[RS].addr.port, r->lab->cfg.interrupt_fd,
@@ -294,6 +309,7 @@ enum di_err run_task(struct lab *lab, enum experiment_task task, struct experime
         err = lab->is_by_hand ? go_by_hand(r) : go(r);
     }
     leader_server_order_all(lab->leader_server, &(struct lab_message){.kind = LAB_RESET});
+    leader_server_stop_rs(lab->leader_server);
     station_reset(&lab->station);
     for (size_t i = 0; i < CHILDREN; i++)
         free(r->told[i].start_t_us);

@@ -90,9 +90,8 @@ enum di_err station_start_rs(struct station *s, char why[DI_LONG_WHY_SIZE])
 {
     char state[PATH_SIZE];
     /* Programs that look for a server in this network must not find this one. */
-    const char *argv[] = {"p2pdi",      "rs",  "--listen", s->is_spread ? ":0" : "127.0.0.1:0",
-                          "--state",    state, "--json",   "--discover=no",
-                          "--key=none", NULL};
+    const char *argv[] = {"p2pdi", "rs",     "--listen",      "127.0.0.1:0", "--state",
+                          state,   "--json", "--discover=no", "--key=none",  NULL};
 
     snprintf(state, sizeof(state), "%s/rs", s->run_dir);
     return start_child(s, RS, argv, why);
@@ -114,13 +113,13 @@ static enum di_err start_peer(struct station *s, size_t i, uint16_t rs_port,
     /*
      * Options are given even where they are the default: a file or the environment may set others,
      * which the report would not mention. A peer would compress for some links and not for others,
-     * and then the tasks would not move the same bytes.
+     * and then the tasks would not move the same bytes. Joining is the consent to tunnels.
      */
     /* clang-format off */
     const char *argv[] = {"p2pdi", "peer", "--batch", "--json", "--search=no", "--rs", rs, "--listen", own,
                           "--share", library, "--state", state, "--up", up, "--down", "0",
                           "--classic=no", "--mirror=no", "--key=none", "--announce=0", "--precompress=no",
-                          "--trust=none", s->is_spread ? "--compress=never" : NULL, NULL};
+                          "--trust=none", "--tunnel", s->is_spread ? "--compress=never" : NULL, NULL};
     /* clang-format on */
 
     rs_addr.port = rs_port;
@@ -205,6 +204,9 @@ static enum di_err obey_for_peer(struct station *s, size_t i, const struct lab_m
 {
     switch (order->kind) {
     case LAB_START:
+        /* A router may forward another port to the leader's. */
+        if (s->leader.port != 0 && order->text != NULL && strcmp(order->text, LAB_SAME_PORT) == 0)
+            return start_peer(s, i, s->leader.port, why);
         return order->n[1] > UINT16_MAX ? DI_PROTOCOL
                                         : start_peer(s, i, (uint16_t)order->n[1], why);
     case LAB_REACH:

@@ -75,12 +75,36 @@ void run_enter_phase(struct run *r, enum experiment_phase phase)
 
 /* ---- what children say ----------------------------------------------------------------------- */
 
-/* The peer at that address; run_peers if there is none. */
-static size_t peer_at(const struct run *r, const struct addr *addr)
+const struct addr *run_address(const struct run *r, size_t asker, size_t holder)
+{
+    const struct addr *seen = &r->told[asker].sees[holder];
+
+    return seen->port != 0 ? seen : &r->told[holder].addr;
+}
+
+static void on_neighbour(struct run *r, size_t i, const struct lab_neighbour *n)
+{
+    struct experiment_computer *computers = r->lab->out->computer;
+
+    for (size_t k = 0; k < run_peers(r) && n->id != 0; k++) {
+        const size_t asker = r->told[i].computer, holder = r->told[k].computer;
+
+        if (r->told[k].id != n->id)
+            continue;
+        r->told[i].sees[k] = n->addr;
+        if (n->is_tunnelled && holder != 0) {
+            computers[holder].is_carried = r->progress.peer[k].is_carried = true;
+            r->out->tunnelled[asker] |= UINT64_C(1) << holder;
+        }
+    }
+}
+
+/* The peer that the asker knows at that address; run_peers if there is none. */
+static size_t peer_at(const struct run *r, size_t asker, const struct addr *addr)
 {
     size_t i = 0;
 
-    while (i < run_peers(r) && !addr_equal(&r->told[i].addr, addr))
+    while (i < run_peers(r) && (i == asker || !addr_equal(run_address(r, asker, i), addr)))
         i++;
     return i;
 }
@@ -88,7 +112,7 @@ static size_t peer_at(const struct run *r, const struct addr *addr)
 /* Blames a holder that fails, unless it is the leader's: without the leader there is no repeat. */
 static enum di_err on_failed(struct run *r, size_t i, const struct lab_event *ev)
 {
-    size_t holder = peer_at(r, &ev->addr);
+    size_t holder = peer_at(r, i, &ev->addr);
     char what[512];
 
     if (holder == run_peers(r) || r->told[holder].computer == 0)
@@ -101,7 +125,7 @@ static enum di_err on_done(struct run *r, size_t i, const struct lab_event *ev)
 {
     struct experiment_peer *peer = &r->out->peer[i];
     const struct lab_document *doc = documents_find(&r->lab->docs, ev->rfc);
-    size_t holder = peer_at(r, &ev->addr);
+    size_t holder = peer_at(r, i, &ev->addr);
 
     if (doc == NULL || holder == run_peers(r) || peer->count == r->lab->cfg.files)
         return lab_fail(r->why, DI_PROTOCOL,
@@ -113,15 +137,18 @@ static enum di_err on_done(struct run *r, size_t i, const struct lab_event *ev)
     int64_t start_t_us = r->told[i].start_t_us[doc - r->lab->docs.list];
 
     /* On the peer's own clock: see run.c, settle_times. */
-    peer->files[peer->count++] =
-        (struct experiment_file){.rfc = ev->rfc,
-                                 .holder = (uint32_t)holder,
-                                 .bytes = ev->bytes,
-                                 .wire_bytes = ev->wire_bytes,
-                                 .us = ev->us,
-                                 .own_us = ev->own_us,
-                                 .at_us = start_t_us == 0 ? ev->t_us : start_t_us + ev->us,
-                                 .published_us = ev->t_us};
+    peer->files[peer->count++] = (struct experiment_file){
+        .rfc = ev->rfc,
+        .holder = (uint32_t)holder,
+        .is_carried = ev->tunnel && r->told[i].computer != 0 && r->told[holder].computer != 0,
+        .bytes = ev->bytes,
+        .wire_bytes = ev->wire_bytes,
+        .us = ev->us,
+        .own_us = ev->own_us,
+        .at_us = start_t_us == 0 ? ev->t_us : start_t_us + ev->us,
+        .published_us = ev->t_us};
+    r->lab->out->computer[r->told[holder].computer].is_carried |=
+        peer->files[peer->count - 1].is_carried;
     r->progress.peer[i].done = peer->count;
     r->progress.peer[i].bytes += ev->bytes;
     r->progress.peer[holder].sent += ev->bytes;
@@ -142,6 +169,12 @@ static enum di_err on_event(struct run *r, size_t i, const struct lab_event *ev,
         break;
     case LAB_EV_REGISTERED:
         r->progress.registered += t->said[LAB_EV_REGISTERED] == 0;
+        t->id = ev->id;
+        t->has_tunnels = ev->tunnel;
+        break;
+    case LAB_EV_PEERS:
+        for (size_t k = 0; k < EXPERIMENT_PEERS_MAX; k++)
+            on_neighbour(r, i, &ev->peers[k]);
         break;
     case LAB_EV_START:
         doc = documents_find(&r->lab->docs, ev->rfc);
@@ -222,13 +255,16 @@ static enum di_err on_child_report(struct run *r, size_t i, const struct lab_mes
 static enum di_err on_unreached(struct run *r, size_t computer, size_t peer, const char *text)
 {
     size_t target = r->told[peer].computer;
-    char clean[100], what[300];
+    const bool blames_asker = target == 0 || r->told[peer].has_tunnels;
+    char clean[100], what[380];
 
     text_clean(clean, sizeof(clean), slice_of(text));
-    snprintf(what, sizeof(what), "%s %s: %s; a firewall or the access point may be in the way",
-             target == 0 ? "cannot reach" : "cannot be reached from",
-             r->lab->out->computer[target == 0 ? 0 : computer].name, clean);
-    return lab_blame(r->lab, target == 0 ? computer : target, what, r->why);
+    snprintf(what, sizeof(what),
+             "%s %s: %s; a firewall or the access point may be in the way, and p2pdi before 1.5 "
+             "has no tunnels",
+             blames_asker ? "cannot reach" : "cannot be reached from",
+             r->lab->out->computer[blames_asker ? target : computer].name, clean);
+    return lab_blame(r->lab, blames_asker ? computer : target, what, r->why);
 }
 
 enum di_err run_on_report(void *arg, size_t computer, const struct lab_message *m)

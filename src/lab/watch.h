@@ -37,7 +37,10 @@ enum di_err lab_blame(struct lab *lab, size_t computer, const char *what,
 struct told {
     char name[160]; /* "P3", "P3 on anna (192.0.2.7)", "the RS" */
     size_t computer;
-    struct addr addr;
+    struct addr addr; /* where it listens */
+    uint32_t id;      /* at the RS */
+    bool has_tunnels;
+    struct addr sees[EXPERIMENT_PEERS_MAX]; /* see run_address; port 0: not told */
     /* By kind of event: how many peers or RFCs it knows; of other kinds 1 after the first event. */
     uint64_t said[LAB_EVENT_KINDS];
     int64_t last_complete_t_us;
@@ -62,6 +65,8 @@ struct run {
 };
 
 size_t run_peers(const struct run *r);
+/* Under which address does the asker know the holder? Behind NAT it is not where that one listens. */
+const struct addr *run_address(const struct run *r, size_t asker, size_t holder);
 void run_enter_phase(struct run *r, enum experiment_phase phase);
 /* Takes a report; arg is the run. */
 lab_report_fn run_on_report;

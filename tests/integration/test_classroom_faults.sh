@@ -1,18 +1,17 @@
 #!/bin/bash
-# An experiment on several hosts ends, and says why, when one cannot be reached, leaves or is killed.
+# An experiment on several hosts ends, and says why, when one leaves or is killed.
 # shellcheck source=tests/integration/classroom.sh
 source "$(dirname "$0")/classroom.sh"
 
-echo 'a host that the others cannot reach is named; without an answer there is no repeat'
+echo 'a host that another one cannot reach is carried by the leader'
 on 3 ip route add prohibit 10.9.0.5
 lead --machines 3 --peers 3 --files 2
 close_input leader
 come 3 5
-ended leader 1
-gone 1 3 5
+ended leader 0
+gone 0 3 5
 clean 1 3 5
-has leader.err 'pc5 (10.9.0.5) cannot be reached from pc3 (10.9.0.3)'
-has guest5.err 'pc5 (10.9.0.5) cannot be reached from pc3'
+has leader.err 'pc5 (10.9.0.5) is reached through the leader'
 
 echo 'a user leaves before the start and during a run'
 lead --machines 3 --peers 3 --up 10k

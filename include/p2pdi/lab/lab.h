@@ -6,6 +6,7 @@
 #ifndef P2PDI_LAB_LAB_H
 #define P2PDI_LAB_LAB_H
 
+#include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/common/stats/experiment.h"
 
@@ -17,11 +18,12 @@
 typedef void lab_progress_fn(void *arg, const struct experiment_progress *p);
 
 struct lab_config {
-    unsigned tasks;   /* EXPERIMENT_BITs */
-    const char *rfcs; /* a library; NULL: documents are generated from the seed */
-    size_t peers;     /* 2 to EXPERIMENT_PEERS_MAX; 0: 6, or one a computer */
-    size_t machines;  /* computers, this one included; 0 or 1: nobody can join */
-    size_t repeat;    /* runs of each task; 0: 1 */
+    unsigned tasks;     /* EXPERIMENT_BITs */
+    const char *rfcs;   /* a library; NULL: documents are generated from the seed */
+    size_t peers;       /* 2 to EXPERIMENT_PEERS_MAX; 0: 6, or one a computer */
+    size_t machines;    /* computers, this one included; 0 or 1: nobody can join */
+    struct addr listen; /* for them; all zero: any address, and a free port */
+    size_t repeat;      /* runs of each task; 0: 1 */
     size_t files;  /* each peer downloads, a multiple of peers - 1; 0: ten from each other peer */
     uint64_t seed; /* of documents and of their distribution over the peers */
     int64_t timeout_s; /* of a run, besides what limited links need; 0: 600 */
@@ -55,6 +57,8 @@ enum di_err lab_open(const struct lab_config *cfg, struct lab **out, char why[DI
 void lab_close(struct lab *lab, const char *trouble);
 /* Replaces these members of the configuration. */
 void lab_observe(struct lab *lab, int interrupt_fd, lab_progress_fn *on_progress, void *arg);
+/* Replaces up_bps. */
+void lab_limit(struct lab *lab, uint64_t up_bps);
 
 /*
  * Runs the tasks with the guests that are there, and fills *out. Call experiment_fini also after a

@@ -66,6 +66,36 @@ int64_t experiment_run_us(const struct experiment_run *run)
     return most;
 }
 
+uint64_t experiment_carried_bytes(const struct experiment_run *run)
+{
+    uint64_t bytes = 0;
+
+    for (size_t i = 0; run != NULL && i < EXPERIMENT_PEERS_MAX; i++)
+        for (size_t k = 0; k < run->peer[i].count; k++)
+            bytes += run->peer[i].files[k].is_carried ? run->peer[i].files[k].wire_bytes : 0;
+    return bytes;
+}
+
+/* All peers together then fill half of the leader's link. Two digits are easy to type. */
+uint64_t experiment_fair_up_bps(const struct experiment *e)
+{
+    const struct experiment_computer *leader = &e->computer[0];
+    bool is_unfair = false;
+    uint64_t unit = 1000;
+
+    for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++)
+        is_unfair = is_unfair || (e->runs[t] != NULL && e->runs[t]->is_unfair);
+    if (!is_unfair)
+        return 0;
+
+    const uint64_t bps =
+        (leader->up_bps < leader->down_bps ? leader->up_bps : leader->down_bps) / (2 * e->peers);
+
+    while (bps / unit >= 100)
+        unit *= 10;
+    return bps < unit ? unit : bps / unit * unit;
+}
+
 size_t experiment_runs(const struct experiment *e)
 {
     size_t n = 0;

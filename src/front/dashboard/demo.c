@@ -128,6 +128,7 @@ static void on_progress(void *arg, const struct experiment_progress *p)
 
         put_documents_locked(d, i, p->peer[i].done - to->done, s->start_us + p->elapsed_us);
         to->downloads = p->peer[i].downloads;
+        to->is_carried = p->peer[i].is_carried;
         to->done = p->peer[i].done;
         if (to->downloads && to->done >= p->files && to->end_us == 0)
             to->end_us = p->elapsed_us;

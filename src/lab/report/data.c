@@ -123,6 +123,8 @@ static void put_run(struct buf *out, const struct experiment *e, enum experiment
     }
     json_array_end(out);
     json_i64(out, "own_sum_us", totals.sums.own_us);
+    if (experiment_carried_bytes(e->runs[task]) > 0)
+        json_u64(out, "tunnel_bytes", experiment_carried_bytes(e->runs[task]));
     json_object_end(out);
 }
 
@@ -137,6 +139,8 @@ static void put_computer(struct buf *out, const struct experiment *e, size_t c)
     for (size_t i = c; i < e->peers; i += e->computers)
         put_name(out, NULL, i);
     json_array_end(out);
+    if (e->computer[c].is_carried)
+        json_bool(out, "tunnel", true);
     json_object_end(out);
 }
 
@@ -163,6 +167,8 @@ void report_json_members(struct buf *out, const struct experiment *e)
     for (size_t c = 0; c < e->computers; c++)
         put_computer(out, e, c);
     json_array_end(out);
+    if (experiment_fair_up_bps(e) != 0)
+        json_u64(out, "fair_up_bytes_per_s", experiment_fair_up_bps(e));
     if (e->lost != 0)
         json_text(out, "incomplete", e->failure);
 }

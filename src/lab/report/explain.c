@@ -104,6 +104,34 @@ void put_question(struct page *p, const struct experiment *e)
     }
 }
 
+static void put_tunnels(struct page *p, const struct experiment *e)
+{
+    const uint64_t fair_bps = experiment_fair_up_bps(e);
+    uint64_t bytes = 0, all_bytes = 0;
+    size_t carried = 0;
+
+    for (size_t c = 0; c < e->computers; c++)
+        carried += e->computer[c].is_carried;
+    for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
+        bytes += experiment_carried_bytes(e->runs[t]);
+        all_bytes += e->runs[t] != NULL ? run_totals(e, t).wire_bytes : 0;
+    }
+    if (carried == 0)
+        return;
+    page_say(p,
+             "%zu of the %zu computers could not be reached directly by all others. So %s of %s "
+             "passed through the leader on the way between peers of other computers. ",
+             carried, e->computers, bytes_text(bytes).s, bytes_text(all_bytes).s);
+    if (fair_bps == 0)
+        page_say(p, "The leader's link had room for that.");
+    else
+        page_say(p,
+                 "The leader's link then limited the peers, as it limits one server. For a fair "
+                 "comparison, repeat the experiment with --up %juk.",
+                 (uintmax_t)fair_bps / 1000);
+    page_paragraph(p);
+}
+
 void put_answer(struct page *p, const struct experiment *e)
 {
     size_t compared = 0, wins = 0, losses = 0;
@@ -117,6 +145,8 @@ void put_answer(struct page *p, const struct experiment *e)
     }
     if (compared == 0)
         page_say(p, "An answer needs the times of centralised and of another arrangement.");
+    else if (experiment_fair_up_bps(e) != 0)
+        page_say(p, "Answer: none, since this network did not allow a fair comparison.");
     else if (wins > 0)
         page_say(p, "Answer: from each other%s.",
                  wins < compared ? ", but not in every arrangement" : "");
@@ -125,6 +155,8 @@ void put_answer(struct page *p, const struct experiment *e)
     else
         page_say(p, "Answer: neither way was clearly faster.");
     page_paragraph(p);
+    if (p->format == PAGE_TEXT) /* there the verdicts come much later */
+        put_tunnels(p, e);
     if (compared > 0 && e->up_bps == 0 && e->computers == 0) {
         page_say(p, "No link was limited: on one machine this compares processors, disk and "
                     "waiting, not networks. --up 1m gives each peer an uplink, and --machines 6 "
@@ -136,11 +168,12 @@ void put_answer(struct page *p, const struct experiment *e)
 void put_verdicts(struct page *p, const struct experiment *e)
 {
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
-        if (is_compared(e, t)) {
+        if (is_compared(e, t) && experiment_fair_up_bps(e) == 0) {
             say_verdict(p, e, t);
             page_paragraph(p);
         }
     }
+    put_tunnels(p, e);
 }
 
 void put_explanation(struct page *p, const struct experiment *e)
@@ -149,6 +182,9 @@ void put_explanation(struct page *p, const struct experiment *e)
         if (e->runs[t] == NULL)
             continue;
         say_senders(p, e, t);
+        if (experiment_carried_bytes(e->runs[t]) > 0)
+            page_say(p, "%s passed through the leader. ",
+                     bytes_text(experiment_carried_bytes(e->runs[t])).s);
         say_bound(p, e->runs[t]);
         page_paragraph(p);
     }

@@ -50,7 +50,7 @@ void put_original(struct page *p, const struct experiment *e);
 void put_question(struct page *p, const struct experiment *e);
 /* Answers in one sentence, and warns if no link was limited. */
 void put_answer(struct page *p, const struct experiment *e);
-/* Compares each task with the centralised one, if that has run. */
+/* Compares each task with the centralised one, if that has run and it is fair. Tells of tunnels. */
 void put_verdicts(struct page *p, const struct experiment *e);
 /* Says for each task who sent how much, and whether the links explain its time. */
 void put_explanation(struct page *p, const struct experiment *e);

@@ -59,7 +59,7 @@ void put_computers(struct page *p, const struct experiment *e)
     for (size_t c = 0; c < e->computers; c++) {
         const struct experiment_computer *it = &e->computer[c];
 
-        page_say(p, "%s%s\t", it->name, c == 0 ? ", leader" : "");
+        page_say(p, "%s%s\t", it->name, c == 0 ? ", leader" : it->is_carried ? ", by tunnel" : "");
         if (is_wide)
             page_say(p, "%s\t", it->machine);
         for (size_t i = c; i < e->peers; i += e->computers)

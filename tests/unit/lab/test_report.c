@@ -60,9 +60,9 @@ static void make_small(void)
             assert_non_null(p->files);
             p->count = 2;
             p->files[0] = (struct experiment_file){
-                8586, 1 - (uint32_t)i, 30000, 9000, 1500, 1600, 1500, 1700};
+                8586, 1 - (uint32_t)i, 30000, 9000, 1500, 1600, 1500, 1700, false};
             p->files[1] = (struct experiment_file){
-                8587, 1 - (uint32_t)i, 70000, 20000, 2500, 4200, 2500, 4200};
+                8587, 1 - (uint32_t)i, 70000, 20000, 2500, 4200, 2500, 4200, false};
             p->elapsed_us = t == EXPERIMENT_CENTRALISED ? 10000 : 4200 - (int64_t)i;
         }
     }

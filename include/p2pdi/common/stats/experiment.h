@@ -51,6 +51,7 @@ struct experiment_file {
     int64_t at_us;        /* when that was, since the run's start */
     int64_t own_us;       /* its individual time: us without the wait behind other files */
     int64_t published_us; /* when it was also safe on disk and offered to others */
+    bool is_carried;      /* it passed through the leader, from one guest to another */
 };
 
 struct experiment_peer {
@@ -74,12 +75,16 @@ struct experiment_run {
     struct experiment_link busiest[EXPERIMENT_PEERS_MAX]; /* by round; their times make the bound */
     size_t rounds;
     int64_t skew_us; /* the computers got their start signals at most so far apart */
+    uint64_t
+        tunnelled[EXPERIMENT_COMPUTERS_MAX]; /* a bit for each guest that it reaches that way */
+    bool is_unfair;                          /* its bound would be lower without tunnels */
 };
 
 struct experiment_computer {
     char name[128]; /* "anna (192.0.2.7)" */
     char machine[160];
     uint64_t up_bps, down_bps; /* of its link, measured before the start */
+    bool is_carried;           /* some reach this guest only through the leader */
 };
 
 struct experiment {
@@ -109,6 +114,10 @@ static inline size_t experiment_computer_of(const struct experiment *e, size_t p
 }
 /* The time of the slowest peer. */
 int64_t experiment_run_us(const struct experiment_run *run);
+/* Bytes that passed through the leader, from one guest to another. NULL is fine. */
+uint64_t experiment_carried_bytes(const struct experiment_run *run);
+/* If some run is unfair: an --up at which the leader carries all with ease, in whole kB. Else 0. */
+uint64_t experiment_fair_up_bps(const struct experiment *e);
 /* How many tasks were run to their ends. */
 size_t experiment_runs(const struct experiment *e);
 /* NULL is fine. */
@@ -138,6 +147,7 @@ struct experiment_progress {
         uint64_t sent;        /* of that, by all: what came from this one */
         const char *computer; /* its name, valid during the call; NULL: all run on this one */
         bool downloads;       /* false: only serves in this run */
+        bool is_carried;      /* as its computer; known once it runs */
     } peer[EXPERIMENT_PEERS_MAX];
 };
 

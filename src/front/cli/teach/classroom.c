@@ -91,14 +91,28 @@ bool classroom_wait(struct lab *lab, size_t machines, struct events *e, struct i
     }
 }
 
-bool classroom_ask_to_repeat(const char *name, struct events *e, struct input *in)
+void classroom_tell_carried(const struct experiment_progress *p, struct events *e)
+{
+    for (size_t i = 0; i < p->peers; i++) {
+        bool is_new = p->peer[i].is_carried;
+
+        for (size_t k = 0; k < i; k++)
+            is_new =
+                is_new && !(p->peer[k].is_carried && p->peer[k].computer == p->peer[i].computer);
+        if (is_new)
+            events_say(e, "%s is reached through the leader, which carries its documents",
+                       p->peer[i].computer);
+    }
+}
+
+bool classroom_ask_to_repeat(const char *how, const char *what, struct events *e, struct input *in)
 {
     struct slice line;
     bool yes = true;
 
     if (e->level == EVENTS_QUIET)
         return false;
-    events_say(e, "Repeat the experiment without %s? [Y/n]", name);
+    events_say(e, "Repeat the experiment %s %s? [Y/n]", how, what);
     if (input_line_within(in, ANSWER_S * CLOCK_US_PER_S, &line) != INPUT_LINE)
         return false;
     line = slice_trim(line);

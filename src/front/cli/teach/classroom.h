@@ -11,7 +11,9 @@
  * machines are there, or on Enter. false: a signal came.
  */
 bool classroom_wait(struct lab *lab, size_t machines, struct events *e, struct input *in);
-/* Asks whether to repeat without that computer. Without an answer in time it is no. */
-bool classroom_ask_to_repeat(const char *name, struct events *e, struct input *in);
+/* Names each computer that others reach only through tunnels. */
+void classroom_tell_carried(const struct experiment_progress *p, struct events *e);
+/* Asks whether to repeat, as "without" a computer. Without an answer in time it is no. */
+bool classroom_ask_to_repeat(const char *how, const char *what, struct events *e, struct input *in);
 
 #endif

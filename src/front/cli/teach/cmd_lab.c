@@ -5,6 +5,7 @@
 #include "p2pdi/front/console/progress.h"
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/dashboard/demo.h"
+#include "p2pdi/front/setup/setup.h"
 #include "p2pdi/front/setup/unusable.h"
 
 #include "p2pdi/common/net/stream.h"
@@ -27,6 +28,7 @@ struct session {
     struct lab *lab;
     char why[DI_LONG_WHY_SIZE];
     char step[REPORT_STEP_SIZE]; /* that was printed last */
+    char fair_up[32];            /* with which the experiment is being repeated; "": it is not */
     bool has_joined;
     bool goes_on; /* from the demo to a peer of the user's own */
 };
@@ -55,6 +57,8 @@ static void show_progress(void *arg, const struct experiment_progress *progress)
     if (s->e->json || s->e->level == EVENTS_QUIET)
         return;
     report_step(step, progress);
+    if (progress->run == 1 && progress->phase == EXPERIMENT_RUNNING && strcmp(step, s->step) != 0)
+        classroom_tell_carried(progress, s->e);
     if (progress_is_wanted())
         draw_bars(s->e, progress);
     else if (strcmp(step, s->step) != 0)
@@ -209,7 +213,7 @@ static enum cli_exit fail_report(struct events *e, const char *why)
                        "the report could not be written");
 }
 
-/* Writes the report into --out, or with an attempt above 0 into a directory of its own in there. */
+/* Writes the report into --out. An attempt above 0 and a fair repeat get directories in there. */
 static enum cli_exit write_report(struct session *s, const struct experiment *x, unsigned attempt)
 {
     const char *out = options_text(s->o, OPT_OUT);
@@ -219,12 +223,20 @@ static enum cli_exit write_report(struct session *s, const struct experiment *x,
         return CLI_EXIT_OK;
     if (attempt > 0)
         snprintf(dir, sizeof(dir), "%s/incomplete-%u", out, attempt);
+    else if (s->fair_up[0] != '\0')
+        snprintf(dir, sizeof(dir), "%s/up-%s", out, s->fair_up);
     else
         snprintf(dir, sizeof(dir), "%s", out);
     if (report_write(x, dir, why) != DI_OK)
         return fail_report(s->e, why);
     events_say(s->e, "report, tables and plots are in %s; open report.html there", dir);
     return CLI_EXIT_OK;
+}
+
+static bool offers_fair_repeat(const struct session *s, const struct experiment *x)
+{
+    return experiment_fair_up_bps(x) != 0 && s->fair_up[0] == '\0' && !s->e->json &&
+           s->e->level != EVENTS_QUIET && isatty(STDIN_FILENO) && isatty(STDERR_FILENO);
 }
 
 static void tell_guests(struct session *s, const struct experiment *x)
@@ -235,7 +247,7 @@ static void tell_guests(struct session *s, const struct experiment *x)
     if (x->lost != 0)
         buf_printf(&text, "The experiment is incomplete: %s.\n", x->failure);
     report_result(&text, x);
-    if (x->lost != 0)
+    if (x->lost != 0 || offers_fair_repeat(s, x))
         buf_append_str(&text, "\nWaiting for the leader, who may repeat it. Ctrl-C leaves.\n");
     lab_announce(s->lab, buf_slice(&text));
     buf_fini(&text);
@@ -280,7 +292,14 @@ static enum cli_exit lead(struct session *s, size_t machines)
         struct experiment x = {0};
 
         code = attempt(s, &x, number);
-        goes_on = x.lost != 0 && classroom_ask_to_repeat(x.computer[x.lost].name, s->e, &in);
+        goes_on =
+            x.lost != 0 && classroom_ask_to_repeat("without", x.computer[x.lost].name, s->e, &in);
+        if (code == CLI_EXIT_OK && s->why[0] == '\0' && offers_fair_repeat(s, &x)) {
+            snprintf(s->fair_up, sizeof(s->fair_up), "%juk",
+                     (uintmax_t)experiment_fair_up_bps(&x) / 1000);
+            lab_limit(s->lab, experiment_fair_up_bps(&x));
+            goes_on = classroom_ask_to_repeat("with --up", s->fair_up, s->e, &in);
+        }
         experiment_fini(&x);
     }
     input_fini(&in);
@@ -298,7 +317,9 @@ static void on_joined(void *arg, const char *dir, uint64_t bytes)
     text_human_bytes(bytes, size);
     events_say(s->e,
                "Joined. This computer offers no file of yours. It uses at most %s of its disk,\n"
-               "and removes that afterwards: %s\nWaiting for the start. Ctrl-C leaves.",
+               "and removes that afterwards: %s\n"
+               "The others may reach the experiment's peers here through the leader (a tunnel).\n"
+               "Waiting for the start. Ctrl-C leaves.",
                size, dir);
 }
 
@@ -380,17 +401,24 @@ enum cli_exit cmd_experiment(struct where *w, struct events *e)
     struct lab_config cfg;
     const char *dir = options_text(o, OPT_OUT);
     bool made = false;
+    struct problem p;
 
+    if (o->set[OPT_LISTEN].source == SOURCE_LINE && options_number(o, OPT_MACHINES) <= 1)
+        return events_fail(e, CLI_EXIT_USAGE, "p2pdi experiment --machines 6 --listen :40001",
+                           "only a leader needs a port", "--listen needs --machines");
     if (options_text(o, OPT_JOIN) != NULL)
         return join(&s);
     lab_config_init(&cfg);
     if (!experiment_parse_tasks(slice_of(options_text(o, OPT_TASK)), &cfg.tasks))
         return CLI_EXIT_USAGE; /* cannot happen: options_load has checked it */
+    enum cli_exit code = setup_listen(w, &cfg.listen, &p);
+    if (code != CLI_EXIT_OK) {
+        events_problem(e, &p);
+        return code;
+    }
     if (dir != NULL && report_prepare(dir, &made, s.why) != DI_OK)
         return fail_report(e, s.why);
-
-    enum cli_exit code = open_lab(&s, &cfg);
-
+    code = open_lab(&s, &cfg);
     if (code == CLI_EXIT_OK && cfg.up_bps == 0 && cfg.machines <= 1 && !e->json)
         events_say(e, "No link is limited, so this compares little: only processors and the disk.\n"
                       "--up 1m gives each peer a slow link; --machines 6 uses six computers.");
