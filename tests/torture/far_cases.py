@@ -1,27 +1,31 @@
 #!/usr/bin/env python3
 """far_cases.py: teams in which the answer depends on a machine that is $FAR_MS away, each with and without a key."""
+import json
+import re
 import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 
 import team_model as model
 import teams
-from team_model import CUT, RIGHT
+from team_model import CUT, RIGHT, ROUTERS
 from teams import FAR_MS as FAR, require
 
 A, B = model.FIRST, model.FIRST + 1
+TUNNEL_MS = 300  # from an end of a tunnel to the server
 
 
-def machine(library, servers=(0,), has_list=False, trusts=False):
-    return model.Machine(library, has_list, False, trusts, list(servers))
+def machine(library, servers=(0,), has_list=False, trusts=False, **more):
+    return model.Machine(library, has_list, False, trusts, list(servers), **more)
 
 
-def begin(lab, servers, holders, library=None, trusts=False):
+def begin(lab, servers, holders, library=None, trusts=False, asker_ms=0):
     """servers: their round trips. holders: pairs of a round trip and a machine. Returns what runs a command."""
     team = lab.team
     team.rfcs, team.listed, team.is_signed, team.has_index = [A, B], {A, B}, trusts, False
     team.servers, team.holders = range(len(servers)), [holder for _, holder in holders]
-    lab.trips = iter([*servers, *(ms for ms, _ in holders), 0])
+    lab.trips = iter([*servers, *(ms for ms, _ in holders), asker_ms])
     lab.begin()
     new = machine(library or {}, team.servers, trusts=trusts)
     lab.fill("new", new)
@@ -95,9 +99,49 @@ def remembered_peers_do_not_replace_a_far_server(lab):
         require("does not answer" not in run("read", str(A)).stderr, "the server counts as gone")
 
 
+def willing_holder(lab, asker_ms, router, library=None):
+    holder = machine({A: RIGHT, B: RIGHT}, router=router, tunnel=None if lab.team.has_key else "--tunnel")
+    return begin(lab, [0], [(TUNNEL_MS, holder)], library, asker_ms=asker_ms)
+
+
+def gets(lab, asker_ms, router):
+    run = willing_holder(lab, asker_ms, router)
+    for wish, library in ((str(A), {A: RIGHT, B: None}), ("all", {A: RIGHT, B: RIGHT})):
+        done = run("get", wish, "--json")
+        require(done.returncode == 0 and lab.library("new") == library, "lacking")
+        ways = [e["tunnel"] for e in map(json.loads, done.stdout.splitlines()) if e["event"] == "done"]
+        require(ways == [bool(router)], f"tunnel is {ways}")
+    metrics = subprocess.check_output([*lab.network.hosts[0].enter, "curl", "-sS",
+                                       f"http://127.0.0.1:{lab.addresses[0].split(':')[1]}/metrics"], text=True)
+    count = int(re.search(r"\np2pdi_tunnels_total\S* (\d+)", metrics)[1])
+    require(bool(count) == bool(router), f"the server counts {count} tunnels")
+
+
+def lookup(lab, asker_ms, command):
+    run, words = willing_holder(lab, asker_ms, ROUTERS[0], {A: CUT}), command.split()
+    if command == "verify":
+        require(run(*words).returncode == 5, "the cut copy passes")
+    elif words[0] in ("search", "info"):
+        says_in_the_end(run, "Giraffe", *words)
+    else:
+        require("Giraffe" in run(*words).stdout, "it lacks the far RFC")
+
+
+def whole_copy_behind_nat_wins(lab, wish, trusts=False):
+    walled = machine({A: RIGHT, B: RIGHT}, has_list=trusts, router=ROUTERS[0], tunnel="--tunnel")
+    run = begin(lab, [0], [(FAR, walled), (0, machine({A: CUT, B: RIGHT}))], trusts=trusts)
+    run("ls")  # meanwhile it tells the server that it holds no other number
+    require(run("get", wish).returncode == 0 and lab.library("new")[A] == RIGHT, "the cut copy stays")
+
+
 CASES = (second_server_is_heard, search_beside_a_small_library, get_all_asks_both_servers, far_list_is_found,
          get_replaces_a_cut_copy_and_leaves, far_holders_vote, last_of_many_updates_is_named,
-         remembered_peers_do_not_replace_a_far_server, far_list_judges_the_copy_that_is_read)
+         remembered_peers_do_not_replace_a_far_server, far_list_judges_the_copy_that_is_read,
+         *(partial(whole_copy_behind_nat_wins, wish=wish) for wish in (str(A), "all")),
+         partial(whole_copy_behind_nat_wins, wish="all", trusts=True),
+         *(partial(gets, asker_ms=ms, router=router) for ms in (0, TUNNEL_MS) for router in (None, ROUTERS[0])),
+         *(partial(lookup, asker_ms=ms, command=command) for ms in (0, TUNNEL_MS)
+           for command in ("ls", f"info {B}", "search giraffe", f"read {B}", "verify")))
 
 
 def try_case(number, signer):
@@ -107,7 +151,7 @@ def try_case(number, signer):
         case(lab)
         return True
     except (teams.Wrong, subprocess.TimeoutExpired) as wrong:
-        print("\n".join([*lab.story, f"WRONG in {case.__name__}: {wrong}"]), file=sys.stderr)
+        print("\n".join([*lab.story, f"WRONG in {case}: {wrong}"]), file=sys.stderr)
         return False
     finally:
         lab.close()

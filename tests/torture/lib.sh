@@ -19,6 +19,12 @@ seeds() {
     seq "$SEED" $((SEED + count - 1))
 }
 
+# releases: the programs that tests/released has built, between colons; nothing if they cannot run.
+releases() {
+    local p=${BUILD:?}/../released/p2pdi
+    if can_run_released "$p-1.4.0"; then echo "$p:$p-1.1.0:$p-1.2.0:$p-1.3.0:$p-1.4.0"; fi
+}
+
 # tool NAME: the path of tests/torture/tool_NAME.
 tool() { echo "${BUILD:?is not set: run this through make check T=torture/...}/tests/torture/tool_$1"; }
 

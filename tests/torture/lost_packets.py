@@ -1,7 +1,8 @@
 """lost_packets.py SEED STEP GETS: no single lost packet changes what a command stores or answers.
 
 It drops each STEP-th packet of each command, one in a run. Then GETS gets run at 3% loss. The neighbour has a cut copy;
-the server and the whole text are $FAR_MS away.
+the server and the whole text are $FAR_MS away. For TUNNELLED that text is also behind NAT, and its holder loses
+packets, too.
 """
 import itertools
 import os
@@ -15,6 +16,7 @@ import team_model as model
 from far_team import P2PDI, PATIENCE_S, Team
 
 COMMANDS = ("get 8601", "get all", "verify", "ls", "search giraffe", "info 8602", "doctor")
+TUNNELLED = ("get 8601", "get all", "ls", "search giraffe")
 TRIP_MS = int(os.environ["FAR_MS"])
 
 
@@ -27,13 +29,16 @@ def fill(folder, states):
 
 
 class Office(Team):
-    def begin(self):
-        self.user, near, self.far = (self.network.add(ms) for ms in (0, 0, TRIP_MS))
+    def begin(self, nat=None):
+        self.user, self.near, self.far = (self.network.add(ms) for ms in (0, 0, TRIP_MS))
+        holder = self.network.add(TRIP_MS, nat) if nat else self.far
+        self.lossy = {self.user, holder} if nat else {self.user}
         self.serve(self.far, [P2PDI, "rs", "--json"], '"listening"')
-        for host, states in ((near, {8601: model.CUT, 8603: model.RIGHT}),
-                             (self.far, {8601: model.RIGHT, 8602: model.RIGHT})):
+        for host, states in ((self.near, {8601: model.CUT, 8603: model.RIGHT}),
+                             (holder, {8601: model.RIGHT, 8602: model.RIGHT})):
             share = fill(self.top / host.ip, states)
-            self.serve(host, [P2PDI, "peer", "--json", "--rs", self.far.ip, "--share", share], '"registered"')
+            options = ["--rs", self.far.ip, "--share", share] + ["--tunnel"] * bool(host.router)
+            self.serve(host, [P2PDI, "peer", "--json", *options], '"registered"')
         deadline = time.monotonic() + PATIENCE_S
         while "8602" not in self.run("search giraffe")[0]["out"] or "8603" not in self.run("search penguin")[0]["out"]:
             assert time.monotonic() < deadline, "the peers do not index their texts"
@@ -42,7 +47,7 @@ class Office(Team):
         """Returns the answer, what it said besides, and the number of its packets."""
         home, numbers = self.new_home(), itertools.count()
         fill(home / "rfcs", {8601: model.CUT} if command == "verify" else {})
-        self.network.loses = lambda *hosts: self.user in hosts and loses(next(numbers))
+        self.network.loses = lambda *hosts: self.lossy & set(hosts) and loses(next(numbers))
         status = self.start(self.user, home, [P2PDI, *command.split(), "--rs", self.far.ip]).wait(PATIENCE_S)
         time.sleep(0.05 + TRIP_MS / 500)  # the line empties
         out = (home / "out").read_text().replace(str(home), "")
@@ -52,17 +57,20 @@ class Office(Team):
         return {"status": status, "out": out, "texts": texts}, (home / "err").read_text(), next(numbers)
 
 
-def drop_each(command, has_key, seed, step):
+def drop_each(command, nat, has_key, seed, step):
     with Office(has_key) as office:
-        office.begin()
+        office.begin(nat)
+        case = f"{command}, NAT {nat}, key {has_key}"
         usual, said, count = office.run(command)
-        assert usual["status"] == (5 if command == "verify" else 0), (command, usual, said)
+        assert usual["status"] == (5 if command == "verify" else 0), (case, usual, said)
+        if command.startswith("get"):
+            assert usual["texts"]["rfc8601.txt"] == len(model.content(8601, model.RIGHT)), (case, usual, said)
         numbers = range(random.Random(f"{seed} {command} {has_key}").randrange(min(step, count)), count, step)
         for lost in numbers:
             answer, said, _ = office.run(command, lost.__eq__)
-            assert answer == usual, f"{command}, key {has_key}, packet {lost} of {count}:\n{answer}\n{usual}\n{said}"
+            assert answer == usual, f"{case}, packet {lost} of {count}:\n{answer}\n{usual}\n{said}"
         peers = office.run("peers")[0]["out"]
-        assert office.far.ip in peers and office.user.ip not in peers, f"{command} has not left: {peers}"
+        assert office.near.ip in peers and office.user.ip not in peers, f"{case} has not left: {peers}"
         return len(numbers)
 
 
@@ -80,9 +88,10 @@ def drop_by_chance(seed, gets):
 
 
 def main(seed, step, gets):
-    with ThreadPoolExecutor(5) as pool:
+    with ThreadPoolExecutor(12) as pool:
         whole = pool.submit(drop_by_chance, seed, gets)
-        runs = [pool.submit(drop_each, command, key, seed, step) for command in COMMANDS for key in (False, True)]
+        cases = [(command, "drops") for command in TUNNELLED] + [(command, None) for command in COMMANDS]
+        runs = [pool.submit(drop_each, *case, key, seed, step) for case in cases for key in (False, True)]
     for run in runs:
         if run.exception():
             print(run.exception(), file=sys.stderr)

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 RIGHT, CUT, CRLF, EMPTY, PAGE, UNREADABLE = "right", "cut", "crlf", "empty", "page", "unreadable"
 TEXTS = {RIGHT, CUT, CRLF}  # a peer offers no other copy
 FIRST = 8601
+ROUTERS = ("drops 1", "drops 2", "refuses 1")
 SUBJECTS = "walrus giraffe penguin lobster octopus hamster buffalo peacock dolphin".split()
 
 
@@ -34,18 +35,29 @@ class Machine:
     trusts: bool
     servers: list  # those that it names, by their place in the team
     is_released: bool = False
+    is_latest: bool = False  # of the releases
+    router: str = None  # one of ROUTERS; machines with the same one share an address
+    tunnel: str = None  # its option
 
 
 class Team:
-    def __init__(self, seed):
+    def __init__(self, seed, nat_share=0, has_releases=False):
         self.random = r = random.Random(seed)
+        self.setting = random.Random(f"setting {seed}")  # so a seed gives the same libraries with and without NAT
+        self.has_nat, self.has_releases = self.setting.random() < nat_share, has_releases
         self.rfcs = list(range(FIRST, FIRST + r.randint(2, len(SUBJECTS))))
         self.has_key = r.random() < 0.3
         self.is_signed = r.random() < 0.65
         self.has_index = r.random() < 0.5
         self.listed = set(self.rfcs[:-1] if r.random() < 0.3 else self.rfcs)
         self.servers = [0, 1] if r.random() < 0.3 else [0]
+        self.released_servers = {i for i in self.servers if self.setting.random() < 0.15 and has_releases}
         self.holders = [self.draw_holder() for _ in range(r.randint(1, 4))]
+        self.holders[0].router = self.draw_router(1)
+
+    def draw_router(self, share):
+        router = self.setting.choice(ROUTERS)
+        return router if self.setting.random() < share and self.has_nat else None
 
     def draw_library(self, share, flaws):
         r = self.random
@@ -55,26 +67,44 @@ class Team:
     def draw_holder(self):
         r = self.random
         has_list = self.is_signed and r.random() < 0.7
+        tunnel = self.setting.choice([None if self.has_key else "--tunnel"] * 7 + [None, "--tunnel", "--tunnel=no"])
         return Machine(self.draw_library(r.choice([0.15, 0.5, 1, 1]), [CUT, CRLF, EMPTY, PAGE]), has_list,
                        has_index=self.has_index and r.random() < 0.7, trusts=has_list and r.random() < 0.3,
-                       servers=r.sample(self.servers, r.randint(1, len(self.servers))), is_released=r.random() < 0.25)
+                       servers=r.sample(self.servers, r.randint(1, len(self.servers))),
+                       is_released=r.random() < 0.25 and self.has_releases, is_latest=self.setting.random() > 0.7,
+                       router=self.draw_router(0.5), tunnel=tunnel if self.has_nat else None)
 
     def draw_newcomer(self):
         r = self.random
         return Machine(self.draw_library(r.choice([0, 0, 0.5, 1]), [CUT, CRLF, EMPTY, PAGE, UNREADABLE]),
                        has_list=self.is_signed and r.random() < 0.4, has_index=False,
-                       trusts=self.is_signed and r.random() < 0.7, servers=r.sample(self.servers, len(self.servers)))
+                       trusts=self.is_signed and r.random() < 0.7, servers=r.sample(self.servers, len(self.servers)),
+                       router=self.draw_router(0.5))
 
-    def offered(self, rfc):
-        """The versions that the holders offer. One that trusts keeps back what differs from the list."""
-        return {h.library[rfc] for h in self.holders if h.library.get(rfc) in TEXTS
+    def gives_through(self, holder):
+        """The servers that make tunnels to it."""
+        is_willing = holder.tunnel == "--tunnel" or self.has_key and not holder.tunnel
+        return set(holder.servers) - self.released_servers if is_willing and not holder.is_released else set()
+
+    @property
+    def hidden(self):
+        return [h for h in self.holders if h.router and not self.gives_through(h)]
+
+    @property
+    def reached(self):
+        """A holder that gives through a tunnel counts just as an open one."""
+        return [h for h in self.holders if h not in self.hidden]
+
+    def offered(self, rfc, holders=None):
+        """The versions that reached holders offer. One that trusts keeps back what differs from the list."""
+        return {h.library[rfc] for h in holders or self.reached if h.library.get(rfc) in TEXTS
                 and not (h.trusts and rfc in self.listed and h.library[rfc] != RIGHT)}
 
     def gets_list(self, new):
-        return new.has_list or any(h.has_list for h in self.holders)
+        return new.has_list or any(h.has_list for h in self.reached)
 
     def offers_index(self):
-        return any(h.has_index for h in self.holders)
+        return any(h.has_index for h in self.reached)
 
 
 @dataclass
@@ -95,7 +125,17 @@ def best_of(team, new, rfc):
 
 
 def after_get(team, new, rfcs, kind):
-    """kind: "numbers", "range" or "all"."""
+    """kind: "numbers", "range" or "all". A hidden holder may make it fail, and must if only that one has an RFC."""
+    outcome = after_get_from_reached(team, new, rfcs, kind)
+    is_final = outcome.statuses == {0} and (new.trusts or kind == "numbers")
+    if team.hidden and not is_final:
+        outcome.statuses.add(1)
+        if any(team.offered(n, team.hidden) and not outcome.library[n] & TEXTS for n in rfcs):
+            outcome.statuses.discard(0)
+    return outcome
+
+
+def after_get_from_reached(team, new, rfcs, kind):
     library = unchanged(team, new)
     if not new.trusts:
         library.update({n: best_of(team, new, n) for n in rfcs})
@@ -135,7 +175,8 @@ def after_verify(team, new):
     held = [n for n, state in new.library.items() if state in TEXTS]
     if differing:
         return Outcome({5}, library, differing + unreadable)
-    status = 1 if unreadable else 4 if not new.trusts and held and not any(map(team.offered, held)) else 0
+    is_partial = unreadable or team.hidden and not new.trusts
+    status = 1 if is_partial else 4 if not new.trusts and held and not any(map(team.offered, held)) else 0
     return Outcome({status, 5} if doubtful else {status}, library, unreadable)
 
 

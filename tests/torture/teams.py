@@ -2,8 +2,9 @@
 """teams.py SEED COUNT: starts COUNT teams of real programs, and compares what newcomers get with team_model.py.
 
 Team i has the seed SEED + i. $P2PDI is the program, $P2PDI_MODES the same without root's right to read everything,
-and $RELEASED, if set, released ones between colons. A further feature joins by a function in ACTIONS.
+and $RELEASED, if set, released ones between colons, the latest last. A further feature joins by a function in ACTIONS.
 With $FAR_MS each program has a host of its own, with a round trip of up to so many milliseconds.
+So it has with $NAT_SHARE, which is the share of teams that have members behind NAT.
 """
 import collections
 import json
@@ -21,7 +22,10 @@ import far_network
 import team_model as model
 
 FAR_MS = int(os.environ.get("FAR_MS", 0))
-LISTEN = ":0" if FAR_MS else "127.0.0.1:0"
+NAT_SHARE = float(os.environ.get("NAT_SHARE", 0))
+HAS_HOSTS = bool(FAR_MS or NAT_SHARE)
+*OLDER, LATEST = os.environ.get("RELEASED", "").split(":")
+LISTEN = ":0" if HAS_HOSTS else "127.0.0.1:0"
 PATIENCE_S = 120 if FAR_MS else 60
 NEWCOMERS = 3
 LIST_FILES = ("SHA256SUMS", "SHA256SUMS.sig")
@@ -72,9 +76,11 @@ class Lab:
     """The files and processes of one team."""
 
     def __init__(self, seed, signer):
-        self.team, self.signer, self.top = model.Team(seed), signer, Path(f"team{seed}").absolute()
+        self.team = model.Team(seed, NAT_SHARE, bool(LATEST))
+        self.signer, self.top = signer, Path(f"team{seed}").absolute()
         self.processes, self.addresses, self.story = [], [], []
-        self.network, self.trips = far_network.Network() if FAR_MS else None, draw_trips(seed)
+        self.network, self.trips = far_network.Network() if HAS_HOSTS else None, draw_trips(seed)
+        self.routers = {}
         self.newcomer = None  # the host of commands
         self.files = {}  # for a folder, those that the model does not know
         self.top.mkdir()
@@ -83,11 +89,12 @@ class Lab:
     def env(self):
         return dict(os.environ, P2PDI_KEY=str(self.top / "key") if self.team.has_key else "none")
 
-    def add_host(self, name):
+    def add_host(self, name, router=None):
         if not self.network:
             return None
-        host = self.network.add(next(self.trips))
-        self.story.append(f"{name} is {host.ip}, {host.trip_ms} ms away")
+        host = self.network.add(next(self.trips), router and self.routers.get(router, router.split()[0]))
+        self.routers[router] = host.router
+        self.story.append(f"{name} is {(host.router or host).ip}, {host.trip_ms} ms away")
         return host
 
     def command(self, program, args, host=None):
@@ -155,10 +162,13 @@ class Lab:
 
     def start_holder(self, name, holder):
         self.fill(name, holder)
-        releases = os.environ.get("RELEASED", "").split(":")
-        program = holder.is_released and releases[len(holder.library) % len(releases)] or os.environ["P2PDI"]
-        process = self.start("peer", "--batch", "--json", "--listen", LISTEN, "--workers", "2",
-                             *self.options(name, holder), program=program, host=self.add_host(name))
+        program, tunnel = os.environ["P2PDI"], [holder.tunnel] if holder.tunnel else []
+        if holder.is_released:
+            program, tunnel = LATEST if holder.is_latest else OLDER[len(holder.library) % len(OLDER)], []
+        # Those that give everywhere may have both one address and one port.
+        listen = ":20001" if holder.router and self.team.gives_through(holder) == set(holder.servers) else LISTEN
+        process = self.start("peer", "--batch", "--json", "--listen", listen, "--workers", "2", *tunnel,
+                             *self.options(name, holder), program=program, host=self.add_host(name, holder.router))
         await_event(process, "library")
         print("register", file=process.stdin, flush=True)
         for _ in holder.servers:
@@ -166,7 +176,8 @@ class Lab:
 
     def begin(self):
         team = self.team
-        self.story.append(f"listed {sorted(team.listed)}, index {team.has_index}, key {team.has_key}")
+        self.story.append(f"listed {sorted(team.listed)}, index {team.has_index}, key {team.has_key}, "
+                          f"released servers {sorted(team.released_servers)}")
         if team.has_key:
             require(self.run("key", "new").returncode == 0, "no key")
         if team.is_signed:
@@ -175,7 +186,8 @@ class Lab:
             require(self.run("sign", "--yes", "--with", str(LIBRARIAN), "--share", "master").returncode == 0, "no list")
         for i in team.servers:
             host = self.add_host(f"rs{i}")
-            server = self.start("rs", "--json", "--listen", LISTEN, "--state", f"rs{i}.state", host=host)
+            server = self.start("rs", "--json", "--listen", LISTEN, "--state", f"rs{i}.state", host=host,
+                                program=LATEST if i in team.released_servers else os.environ["P2PDI_MODES"])
             self.addresses.append(f"{host.ip if host else '127.0.0.1'}:{await_event(server, 'listening')['port']}")
         for i, holder in enumerate(team.holders):
             self.start_holder(f"holder{i}", holder)
@@ -283,7 +295,7 @@ def search(lab, name, new):
     """A holder that is still indexing may be left out, if the answer says so."""
     rfc = lab.team.random.choice(lab.team.rfcs)
     must = model.RIGHT in lab.team.offered(rfc) | {new.library.get(rfc)}
-    may = rfc in new.library or any(rfc in h.library for h in lab.team.holders)
+    may = rfc in new.library or any(rfc in h.library for h in lab.team.reached)
 
     def is_final():
         done = lab.run("search", "--json", model.subject(rfc), *lab.options(name, new))
@@ -310,7 +322,7 @@ def try_team(seed, signer):
             new, action = lab.team.draw_newcomer(), lab.team.random.choice(ACTIONS)
             did.append(action.__name__)
             lab.fill(f"new{i}", new)
-            lab.newcomer = lab.add_host(f"new{i}")
+            lab.newcomer = lab.add_host(f"new{i}", new.router)
             action(lab, f"new{i}", new)
         return did, None
     except (Wrong, subprocess.TimeoutExpired) as wrong:
@@ -327,7 +339,7 @@ def make_signer():
 def main():
     seed, count, signer = int(sys.argv[1]), int(sys.argv[2]), make_signer()
     counts, wrong = collections.Counter(), 0
-    with ThreadPoolExecutor(24 if FAR_MS else 6) as pool:  # far teams mostly wait
+    with ThreadPoolExecutor(24 if FAR_MS else 12 if NAT_SHARE else 6) as pool:  # far teams mostly wait
         for did, story in pool.map(lambda s: try_team(s, signer), range(seed, seed + count)):
             counts.update(did)
             if story:

@@ -8,9 +8,13 @@ if ! command -v ssh-keygen >/dev/null; then
     echo "this needs ssh-keygen"
     exit 77
 fi
-# tests/released builds them. Without them all peers are of this version.
-released=$here/../../build/released/p2pdi
-if can_run_released "$released-1.3.0"; then released+=:$released-1.1.0:$released-1.2.0:$released-1.3.0; else released=''; fi
-result=$(RELEASED=$released P2PDI_MODES=$(respecting_modes) python3 -B "$here/teams.py" "$SEED" "$(seeds "$(full 36 2000)" | wc -l)") ||
-    fail "$result; SEED=N begins with team N"
-row "$result; $([[ -n $released ]] && echo with || echo without) released peers"
+RELEASED=$(releases) P2PDI_MODES=$(respecting_modes)
+export RELEASED P2PDI_MODES
+result=$(python3 -B "$here/teams.py" "$SEED" "$(seeds "$(full 36 2000)" | wc -l)") || fail "$result; SEED=N begins with team N"
+nat='not tried without network namespaces and /dev/net/tun'
+if unshare -rn ip tuntap add mode tun 2>/dev/null; then
+    mkdir nat
+    nat=$(cd nat && NAT_SHARE=1 unshare -rn python3 -B "$here/teams.py" "$SEED" "$(seeds "$(full 3 200)" | wc -l)") ||
+        fail "behind NAT: $nat; SEED=N begins with team N"
+fi
+row "$result; $([[ -n $RELEASED ]] && echo with || echo without) released programs; behind NAT: $nat"
