@@ -2,6 +2,8 @@
 
 P0's host also runs the server. The receivers are new processes of `get`, or peers that were running.
 For each program it prints the medians of the last receiver's seconds, and of the copies that P0 has sent.
+NAT=server or NAT=other puts the receivers behind NAT, and P0 on the server's host or on another.
+It then compares running peers with and without --tunnel. NAT=all compares NAT for all with open peers.
 """
 import filecmp
 import json
@@ -13,6 +15,7 @@ from pathlib import Path
 
 from far_team import PATIENCE_S, Team
 
+NAT = os.environ.get("NAT")
 QUEUE_S = 0.3  # Wi-Fi has long queues
 IDLE_S = 4  # after that, others do not take a running peer for one that downloads
 
@@ -31,13 +34,17 @@ def await_event(homes, name):
             time.sleep(0.02)
 
 
-def run(program, were_running):
+def run(program, *consent, were_running):
     with Team(False, float(mbit)) as team:
         team.network.queue_s = QUEUE_S
-        first, *hosts = [team.network.add(int(trip_ms)) for _ in range(1 + int(receivers))]
-        options = ["--json", "--rs", first.ip, "--share"]
-        team.serve(first, [program, "rs", "--json"], '"listening"')
-        peer = [program, "peer", "--search=no", "--precompress=no", *options]
+        nat = "drops" if NAT and (NAT != "all" or consent == ("--tunnel",)) else None
+        server = first = team.network.add(int(trip_ms))
+        if NAT in ("other", "all"):
+            first = team.network.add(int(trip_ms), nat=nat if NAT == "all" else None)
+        hosts = [team.network.add(int(trip_ms), nat=nat) for _ in range(int(receivers))]
+        options = ["--json", "--rs", server.ip, "--share"]
+        team.serve(server, [program, "rs", "--json"], '"listening"')
+        peer = [program, "peer", "--search=no", "--precompress=no", *consent, *options]
         team.serve(first, [*peer, documents, "-c", f"wait rfcs {len(files)}; hold"], '"registered"')
         homes, orders, began = [team.new_home() for _ in hosts], [], time.monotonic()
         for host, home in zip(hosts, homes):
@@ -58,15 +65,17 @@ def run(program, were_running):
         seconds = time.monotonic() - began
         if not all(filecmp.cmp(file, home / "got" / file.name, shallow=False) for file in files for home in homes):
             sys.exit(f"{program}: a wrong copy")
-        sent = sum(e["bytes"] for home in homes for e in events(home, "done") if e["from"].startswith(first.ip + ":"))
+        source = (first.router or first).ip + ":"
+        sent = sum(e["bytes"] for home in homes for e in events(home, "done") if e["from"].startswith(source))
         return seconds, sent / sum(file.stat().st_size for file in files)
 
 
 documents, rounds, receivers, trip_ms, mbit, *programs = sys.argv[1:]
 files = list(Path(documents).glob("rfc[0-9]*.txt"))
-for kind in "new", "running":
-    turns = [[run(program, kind == "running") for program in programs] for _ in range(int(rounds))]
-    for program, runs in zip(programs, zip(*turns)):
+rivals = [(programs[0], "--tunnel"), (programs[0], "--tunnel=no")] if NAT else [(program,) for program in programs]
+for kind in ["running"] if NAT else ["new", "running"]:
+    turns = [[run(*rival, were_running=kind == "running") for rival in rivals] for _ in range(int(rounds))]
+    for rival, runs in zip(rivals, zip(*turns)):
         seconds, copies = (statistics.median(figures) for figures in zip(*runs))
         print(f"{len(files)} RFCs, {receivers} {kind:7} receivers, {trip_ms} ms, {mbit} Mbit/s: "
-              f"{seconds:.2f} s, {copies:.2f} copies from P0  {program}", flush=True)
+              f"{seconds:.2f} s, {copies:.2f} copies from P0  {' '.join(rival)}", flush=True)

@@ -4,7 +4,7 @@
 #
 #   bench_swarm.sh [--task 1|2] [--set 60|600|all] [--rounds 5] [--with nginx,rsync-z,...] [--rate 100mbit]
 #                  [--receivers 5] [--rate-first RATE] [--rate-last RATE] [--rows FILE] [--keep DIR]
-#                  [--nice N] [--key yes] [--warm] [--leave first|last] [--ours ours,ours-never,...] [--distance MS]
+#                  [--nice N] [--key yes] [--warm] [--leave first|last] [--ours ours,ours-never,...] [--distance MS [--nat server|other|all]]
 #
 # Without --task or --set: both tasks, the sets 60 and 600. --rate-first is P0's link, --rate-last that of one receiver.
 # --rows adds a line a program to FILE, for swarm_table.sh, which runs all there is to compare. --keep copies what our last round printed to DIR.
@@ -30,7 +30,7 @@ usage() {
     exit 2
 }
 tasks='1 2' sets='60 600' rate=100mbit rounds=5 receivers=5 rivals='' rows='' keep=''
-first='' last='' key=no leave='' distance='' programs=ours
+first='' last='' key=no leave='' distance='' nat='' programs=ours
 while [[ $# -gt 0 ]]; do
     [[ $1 != --warm ]] || { programs='ours ours-warm' && shift && continue; }
     [[ $1 == --help || $# -ge 2 ]] || usage
@@ -49,12 +49,14 @@ while [[ $# -gt 0 ]]; do
     --key) key=$2 ;;
     --leave) leave=$2 ;;
     --distance) distance=$2 ;;
+    --nat) nat=$2 ;;
     --nice) precede "$2" ;;
     *) usage ;;
     esac
     shift 2
 done
 
+[[ -z $nat || $distance:$nat =~ ^[0-9]+:(server|other|all)$ ]] || usage
 if [[ -n $distance ]]; then
     [[ $distance:$rate =~ ^[0-9]+:[0-9]+mbit$ && $tasks == 1* && $sets != all && $rivals$leave$first$last$key == no ]] || usage
     need python3 ip nsenter
@@ -62,7 +64,7 @@ if [[ -n $distance ]]; then
     describe
     for set in $sets; do
         if [[ $set == 60 ]]; then documents seed60 "$work/$set" 60; else documents set600 "$work/$set" 600; fi
-        (cd "$work" && P2PDI=${compared[0]} PYTHONPATH=$here/../torture unshare -n python3 "$here/bench_distance.py" \
+        (cd "$work" && NAT=$nat P2PDI=${compared[0]} PYTHONPATH=$here/../torture unshare -n python3 "$here/bench_distance.py" \
             "$work/$set" "$rounds" "$receivers" "$distance" "${rate%mbit}" "${compared[@]}")
     done
     exit
