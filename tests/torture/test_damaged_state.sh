@@ -39,7 +39,8 @@ ended rs 143
 cp -r rs.state stopped
 db=rs/records.db
 
-# try: starts the server with what is in rs.state. $verdict: whole, refused, fewer.
+# try [cut]: starts the server with what is in rs.state. $verdict: whole, refused, fewer.
+# A cut log is not compared with the ledger: it may hold all records, and still lack the last LEAVE.
 try() {
     truncate -s 0 rs.err
     start rs rs --listen 127.0.0.1:0 --state "$work/rs.state" --json
@@ -57,7 +58,7 @@ try() {
     known=$(counter peers_known)
     verdict=fewer # $known: how many
     if ((known == records)); then
-        ledger all "${rs##*:}"
+        [[ ${1-} == cut ]] || ledger all "${rs##*:}"
         verdict=whole
     fi
     kill -TERM "${pid[rs]}"
@@ -101,13 +102,13 @@ try
 # A log that is cut off holds its transactions up to there: the later the cut, the more there is.
 size=$(stat -c %s "killed/$db-wal")
 truncate -s 0 cuts
-for ((i = 0; i < $(full 4 100); i++)); do
-    at=$((any % size))
+for ((i = 0; i < $(full 5 100); i++)); do
+    at=$((i == 0 ? size - 1 : any % size))
     what="the log is cut off at $at"
     rm -rf rs.state
     cp -r killed rs.state
     truncate -s "$at" "rs.state/$db-wal"
-    try
+    try cut
     [[ $verdict != refused ]] || fail "$what: refused"
     echo "$at $known" >>cuts
     ((count[log] += 1))
