@@ -229,7 +229,7 @@ TEST(a_wait_for_a_holder_is_named_and_can_be_ended)
     vt_wait(&peer, "1 here");
     run(&v, 80, "full", "90001 --rs $RS");
     vt_wait(&v, "Comments: 90001");
-    assert_int_equal(kill(peer.child, SIGSTOP), 0);
+    vt_freeze(&peer);
     vt_play(&v, (const struct vt_step[]){{0, "\t\t" ENTER, SHOWS, "Esc stops"},
                                          {0, ESC, SHOWS, "RFC 77777 could not be read: cancelled"},
                                          {0}});

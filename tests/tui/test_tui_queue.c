@@ -133,9 +133,12 @@ static void start_holder(int h)
 
 static void end(struct vt *program, int signal)
 {
+    if (signal == SIGSTOP) {
+        vt_freeze(program);
+        return;
+    }
     assert_int_equal(kill(program->child, signal), 0);
-    if (signal != SIGSTOP)
-        vt_stop(program);
+    vt_stop(program);
 }
 
 static void bring_back(int h)

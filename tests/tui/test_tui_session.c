@@ -205,7 +205,7 @@ TEST(two_signals_leave_the_terminal_in_order)
 
     for (int i = 0; i < 10; i++) {
         program_rs(&rs);
-        kill(rs.child, SIGSTOP);
+        vt_freeze(&rs);
         kill(rs.child, SIGTERM);
         kill(rs.child, SIGINT);
         kill(rs.child, SIGCONT);

@@ -179,13 +179,9 @@ TEST(a_peer_without_a_terminal_is_commanded)
 /* The holder is stopped while the first document is opened. */
 static void open_first(struct vt *v, const char *command, const char *meanwhile)
 {
-    int status;
-
     program_run(v, 30, 100, command);
     vt_wait(v, "(12 known, 12 here)");
-    kill(holder.child, SIGSTOP);
-    assert_int_equal(waitpid(holder.child, &status, WUNTRACED), holder.child);
-    assert_true(WIFSTOPPED(status));
+    vt_freeze(&holder);
     vt_send(v, ENTER);
     vt_wait(v, meanwhile);
 }

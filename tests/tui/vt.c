@@ -358,6 +358,15 @@ static bool has_ended(struct vt *v, void *arg)
     return v->ended;
 }
 
+void vt_freeze(const struct vt *v)
+{
+    int status = 0;
+
+    assert_int_equal(kill(v->child, SIGSTOP), 0);
+    assert_int_equal(waitpid(v->child, &status, WUNTRACED), v->child);
+    assert_true(WIFSTOPPED(status));
+}
+
 int vt_wait_end(struct vt *v)
 {
     vt_wait_for(v, "the end of the child", has_ended, NULL);

@@ -39,6 +39,8 @@ void vt_open(struct vt *v, enum model_scene scene, int rows, int cols, const cha
 /* Starts any program instead. argv as for execv. */
 void vt_start_program(struct vt *v, const char *const argv[], int rows, int cols, const char *term);
 void vt_stop(struct vt *v);
+/* Sends SIGSTOP, and waits for all threads. On a busy machine they go on answering for a moment. */
+void vt_freeze(const struct vt *v);
 
 /* Keys as xterm sends them. */
 #define UP "\033OA"
