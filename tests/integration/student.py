@@ -16,11 +16,8 @@ import sys
 import time
 
 DOCS = {p.stem[3:].encode(): p.read_bytes() for p in sorted(pathlib.Path("docs").iterdir())}
+HASHES = {n: hashlib.sha256(text).hexdigest().encode() for n, text in DOCS.items()}
 EDITS = [word.encode() for word in sys.argv[1:]]
-
-
-def digest(text):
-    return hashlib.sha256(text).hexdigest().encode()
 
 
 def answer(words):
@@ -36,14 +33,14 @@ def answer(words):
     if words[0] != b"GET":
         return b"200 Done", b""
     if words[1] == b"RFC-Index":
-        rows = [b"%s\tA Title\t127.0.0.1\t%d\t7200\t%d\t%s\n" % (n, PORT, len(text), digest(text))
+        rows = [b"%s\tA Title\t127.0.0.1\t%d\t7200\t%d\t%s\n" % (n, PORT, len(text), HASHES[n])
                 for n, text in DOCS.items()]
         status = b"200 Again" if b"Since:" in words else b"200 OK"
         return status + b"\r\nIndex-Version: 1", b"".join(
             [b"RFC\tTitle\tHostname\tPort\tTTL\tSize\tSHA-256\n"] + rows)
     if words[2] in DOCS:
         status = b"200 OK\r\nIgnored: Range" if b"Range:" in words else b"200 OK"
-        return status + b"\r\nSHA-256: " + digest(DOCS[words[2]]), DOCS[words[2]]
+        return status + b"\r\nSHA-256: " + HASHES[words[2]], DOCS[words[2]]
     return b"404 Not Found", b""
 
 
