@@ -20,5 +20,5 @@ if [[ -e got/rfc8602.txt ]]; then # the search has lasted that long
     ended get 0
 else
     ended get 1
-    has get.log 'other peers may have more'
+    has get.log 'other peers may have more' "\"role\":\"server\",\"address\":\"$late\""
 fi

@@ -398,8 +398,10 @@ static enum cli_exit check_server(const struct goal *g)
     else if (!g->get->has_from && (!is_final || g->result->failed > 0) &&
              unheard_tell_servers(g->events, g->session->peer))
         what = UNHEARD_SERVER_HANGS;
-    else if (g->result->has_missed_server)
+    if (what == NULL && !is_final && g->result->missed_server[0] != '\0') {
+        unheard_tell_server(g->events, g->result->missed_server, DI_TIMEOUT);
         what = "a registration server did not answer in time";
+    }
     if (what == NULL || is_final)
         return CLI_EXIT_OK;
     return tell_unheard(g, "the same command again, when the server answers",

@@ -28,7 +28,8 @@ struct peer_result {
     unsigned companions; /* the bit 1 << c for each companion that is still lacking */
     bool has_other_formats; /* a peer has an RFC only as PDF, HTML or XML */
     bool is_sample;         /* there are too many peers, so only some were asked */
-    bool has_missed_server; /* one hung while the get searched for holders */
+    /* A server that hung while the get searched for holders, or "". */
+    char missed_server[PEER_RS_NAME_SIZE];
     /* Peers that may hold more: they have not told what they hold, and do not answer. */
     size_t silent_count;
     struct sched_tried

@@ -20,7 +20,8 @@ struct net_server;
 struct state_dir;
 
 #define PEER_RS_MAX 8
-#define PEER_RS_PORT 65423 /* unless the user names another one */
+#define PEER_RS_NAME_SIZE 300 /* of a host name with its port */
+#define PEER_RS_PORT 65423    /* unless the user names another one */
 
 /* When documents and lists are sent compressed to other peers, and requested compressed from them. */
 enum peer_compress {

@@ -93,7 +93,7 @@ enum di_err registrar_ask_lists(struct registrar *r, uint64_t limit,
                                 const struct call_limits *limits, struct merged_list *out)
     DI_MUST_CHECK;
 struct unheard_server {
-    char name[300];
+    char name[PEER_RS_NAME_SIZE];
     enum di_err why;
     bool hangs; /* it accepts connections */
 };
