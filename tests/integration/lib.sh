@@ -23,7 +23,7 @@ not_root=(unshare --map-user=1 --map-group=1)
 
 # Ends what is still running. The id of a program that has ended may be a stranger's by now.
 finish_all() {
-    local rc=$? name
+    local rc=$? last=$BASH_COMMAND name
     trap - EXIT
     ! cat "$work/.missing/reason" 2>/dev/null || rc=77
     ((rc != 77)) || exec 2>/dev/null # the last line says why a test is skipped, not what was killed
@@ -32,6 +32,7 @@ finish_all() {
     done
     wait 2>/dev/null || true
     if ((rc != 0 && rc != 77)); then
+        [[ $last == exit* ]] || echo "FAILED: status $rc at: $last"
         for name in *.err *.log; do
             [[ -s $name ]] && { echo "--- $name"; tail -n 40 "$name"; }
         done
@@ -233,6 +234,13 @@ document() {
             for (i = 1; i <= lines; i++) printf "   Line %d of document %d, %d.\n", i, n, i * n * 7919 % 1000003
         }'
     } >"$dir/rfc$number.txt"
+}
+
+# spoil_hashes STATE COUNT: makes all COUNT hashes in a peer's cache wrong. They may still be in SQLite's log.
+spoil_hashes() {
+    python3 -c 'import sqlite3, sys
+with sqlite3.connect(sys.argv[2]) as db:
+    assert db.execute("UPDATE hash SET sha256 = ?", [b"x" * 32]).rowcount == int(sys.argv[1])' "$2" "$1"/peer-*/hashes.db
 }
 
 # respecting_modes: prints a value for $P2PDI with which even root cannot read a file without permission.

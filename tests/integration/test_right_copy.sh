@@ -35,9 +35,7 @@ expect 0 clean verify "${own[@]}"
 [[ $(<clean.log) == 'RFC 8005 is missing' ]] || fail "verify says: $(<clean.log)"
 
 # verify does not believe the cache of hashes, which knows nothing of damage on the disk.
-python3 -c 'import sqlite3, sys
-with sqlite3.connect(sys.argv[1]) as db:
-    assert db.execute("UPDATE hash SET sha256 = zeroblob(32)").rowcount == 4' mine.state/peer-*/hashes.db
+spoil_hashes mine.state 4
 expect 0 anew verify "${own[@]}"
 
 # Own copies that lose by evidence are replaced and kept. One that merely differs stays.
