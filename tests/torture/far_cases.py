@@ -14,6 +14,7 @@ from teams import FAR_MS as FAR, require
 
 A, B = model.FIRST, model.FIRST + 1
 TUNNEL_MS = 300  # from an end of a tunnel to the server
+AT_ONCE = 12  # this process delays the packets of all teams, so more teams lengthen the round trips
 
 
 def machine(library, servers=(0,), has_list=False, trusts=False, **more):
@@ -159,7 +160,7 @@ def try_case(number, signer):
 
 def main():
     signer = teams.make_signer()
-    with ThreadPoolExecutor(2 * len(CASES)) as pool:
+    with ThreadPoolExecutor(AT_ONCE) as pool:
         return 0 if all(list(pool.map(lambda n: try_case(n, signer), range(2 * len(CASES))))) else 1
 
 
