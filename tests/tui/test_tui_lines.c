@@ -140,15 +140,29 @@ TEST(an_experiment_shows_the_progress_of_its_peers)
     end(&v, 0);
 }
 
+static void interrupt_second_run(struct vt *v, const char *rate)
+{
+    char arguments[100];
+
+    snprintf(arguments, sizeof(arguments), "experiment --peers 3 --files 40 --up %s", rate);
+    run(v, "", arguments);
+    vt_resize(v, 90, 100);
+    vt_wait(v, "[2/4] Task 2, distributed, best case: downloading");
+    program_wait_under_way(v, 40);
+    vt_send(v, "\003");
+    vt_wait_end(v);
+}
+
 TEST(control_c_leaves_what_an_experiment_has_measured)
 {
     struct vt v;
 
-    run(&v, "", "experiment --peers 3 --files 40 --up 2m");
-    vt_resize(&v, 90, 100);
-    vt_wait(&v, "[2/4] Task 2, distributed, best case: downloading");
-    program_wait_under_way(&v, 40);
-    vt_send(&v, "\003");
+    interrupt_second_run(&v, "2m");
+    /* On a busy machine the key may come between two runs. A slower run leaves it more time. */
+    if (vt_find(&v, "case: interrupted after ") < 0) {
+        vt_stop(&v);
+        interrupt_second_run(&v, "300k");
+    }
     vt_wait(&v, "case: interrupted after "); /* which of the two depends on the machine's speed */
     vt_wait(&v, "With one server, P0 sent");
     vt_wait_gone(&v, "[2/4]");
