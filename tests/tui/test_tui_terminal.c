@@ -2,6 +2,7 @@
  * The terminal is restored whatever ends the screen. Reactions are quick, and frames small. It works
  * at any size.
  */
+/* ld: -Wl,--wrap=strdup */
 
 #include "../support/test.h"
 
@@ -338,6 +339,29 @@ TEST(quitting_asks_while_downloads_run)
         assert_restored(&v);
         vt_stop(&v);
     }
+}
+
+static bool lacks_memory;
+
+char *__real_strdup(const char *s);
+char *__wrap_strdup(const char *s);
+char *__wrap_strdup(const char *s)
+{
+    return lacks_memory ? NULL : __real_strdup(s);
+}
+
+TEST(quitting_needs_no_memory)
+{
+    struct vt v;
+
+    lacks_memory = true; /* it stays so in the child */
+    vt_open(&v, SCENE_PEER, 24, 80, NULL);
+    lacks_memory = false;
+    vt_send(&v, "q");
+    vt_wait(&v, "Quit?");
+    vt_send(&v, "y");
+    assert_int_equal(vt_wait_end(&v), 0);
+    vt_stop(&v);
 }
 
 TEST(the_bell_rings_when_a_long_download_ends)

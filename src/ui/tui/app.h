@@ -35,7 +35,7 @@ struct app {
     struct wanted wanted; /* what the reader waits for */
 
     struct prompt prompt;
-    char *on_yes;           /* the commands that a question is about, a line each; "quit" */
+    char *on_yes;           /* the commands that a question is about, a line each; NULL: quit */
     char on_yes_doing[128]; /* what the peer does then */
     char *undo;             /* begins again what the last key cancelled; NULL: nothing */
     char before[128];     /* what a search or a filter goes back to if it is given up: the word, */
@@ -76,7 +76,7 @@ void app_say(struct app *a, const char *fmt, ...) DI_PRINTF(2, 3);
 void app_expect(struct app *a, const char *text);
 /* Shows a long line at the bottom until the next key. */
 void app_show_line(struct app *a, enum snap_level level, const char *text);
-/* Asks a question. "y" runs the lines, and says what is being done. */
+/* Asks a question. "y" runs the lines, and says what is being done. NULL lines: "y" quits. */
 void app_ask(struct app *a, const char *lines, const char *doing, const char *fmt, ...)
     DI_PRINTF(4, 5);
 void app_draw(struct app *a);

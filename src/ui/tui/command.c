@@ -153,7 +153,7 @@ static void begin(struct app *a, const char *lines, const char *doing)
 
 void command_confirmed(struct app *a)
 {
-    if (strcmp(a->on_yes, "quit") == 0)
+    if (a->on_yes == NULL)
         a->over = true;
     else
         begin(a, a->on_yes, a->on_yes_doing);

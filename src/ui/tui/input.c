@@ -11,7 +11,6 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 /* ---- search: in the document on top, or in the table in focus -------------------------------- */
 
@@ -125,7 +124,7 @@ static void prompt_input(struct app *a, int key, uint32_t ch)
 {
     enum prompt_kind kind = a->prompt.kind;
     /* Asked whether to quit, a second ^C or F10 means yes. */
-    bool insists = kind == PROMPT_QUESTION && strcmp(a->on_yes, "quit") == 0 &&
+    bool insists = kind == PROMPT_QUESTION && a->on_yes == NULL &&
                    keys_find(key, KEY_IN_READER) == KEY_DO_QUIT_TOO;
     enum prompt_outcome outcome = prompt_key(&a->prompt, insists ? 'y' : key, ch);
     const char *text = a->prompt.text;
@@ -329,16 +328,16 @@ static void quit(struct app *a)
     if (a->cfg->elsewhere || (peers == 0 && !is_needed))
         a->over = true;
     else if (peers > 0)
-        app_ask(a, "quit", "", "%zu peer%s registered here. Quit?", peers,
+        app_ask(a, NULL, "", "%zu peer%s registered here. Quit?", peers,
                 peers == 1 ? " is" : "s are");
     else if (s->active + s->queued == 0)
-        app_ask(a, "quit", "", "others are downloading from here. Quit?");
+        app_ask(a, NULL, "", "others are downloading from here. Quit?");
     else if (s->active == 0)
-        app_ask(a, "quit", "", "%zu download%s waiting. Quit?", s->queued, are);
+        app_ask(a, NULL, "", "%zu download%s waiting. Quit?", s->queued, are);
     else if (s->queued == 0)
-        app_ask(a, "quit", "", "%zu download%s under way. Quit?", s->active, are);
+        app_ask(a, NULL, "", "%zu download%s under way. Quit?", s->active, are);
     else
-        app_ask(a, "quit", "", "%zu download%s under way, %zu waiting. Quit?", s->active,
+        app_ask(a, NULL, "", "%zu download%s under way, %zu waiting. Quit?", s->active,
                 s->active == 1 ? " is" : "s are", s->queued);
 }
 

@@ -66,9 +66,9 @@ void app_ask(struct app *a, const char *lines, const char *doing, const char *fm
     vsnprintf(question, sizeof(question), fmt, ap);
     va_end(ap);
     free(a->on_yes);
-    a->on_yes = strdup(lines);
+    a->on_yes = lines != NULL ? strdup(lines) : NULL;
     snprintf(a->on_yes_doing, sizeof(a->on_yes_doing), "%s", doing);
-    if (a->on_yes == NULL)
+    if (lines != NULL && a->on_yes == NULL)
         app_say(a, "out of memory");
     else
         prompt_open(&a->prompt, PROMPT_QUESTION, question);
