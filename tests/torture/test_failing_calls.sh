@@ -156,23 +156,24 @@ scene_peer() {
     stop_serving
 }
 
-# screen KEYS ARGUMENT...: the failing program on a terminal, the keys typed ahead.
+# screen KEYS ARGUMENT...: the failing program on a terminal, the keys typed ahead. Then it quits.
+# What is open by then depends on what has failed, and each q closes one thing.
 screen() {
     code=0
-    timeout "$patience" "$(tool on_terminal)" "$(printf '%b' "$1")" "$failing" "${@:2}" >screen.log 2>screen.err \
+    timeout "$patience" "$(tool on_terminal)" "$(printf '%b' "$1")qyqyqyqy" "$failing" "${@:2}" >screen.log 2>screen.err \
         </dev/null || code=$?
     in_order "$code" "${*:2}"
 }
 
 scene_peer_screen() {
     rm -rf a.rfcs
-    screen 'j/rfc\rG1jj\r3D4?q2\r q:index\rqqqy' peer --rs "$rs" --listen 127.0.0.1:0 --share a.rfcs \
+    screen 'j/rfc\rG1jj\r3D4?q2\r q:index\rqq' peer --rs "$rs" --listen 127.0.0.1:0 --share a.rfcs \
         --state "$work/a.state"
     check_documents a.rfcs
 }
 
 scene_rs_screen() {
-    screen '/127\rjG?q\rqqy' rs --listen 127.0.0.1:0 --state "$work/g.state"
+    screen '/127\rjG?q\rq' rs --listen 127.0.0.1:0 --state "$work/g.state"
 }
 
 scene_lab() {
