@@ -59,8 +59,11 @@ says holder.err "$said"
 cp "$file" first
 fetch_small 'from the holder'
 [[ $(grep -m 1 -oE 'GET (Companion|RFC [0-9])' get.err) == 'GET Companion' ]] || fail "a document came before the dictionary"
-fetch 1-20
-has_not get.err Shared-Dictionary 'GET Companion'
+dictionary=$(awk '$1 == "Shared-Dictionary:" && $2 != "none" { print $2; exit }' get.err)
+has get.err "GET Companion $dictionary "
+# A small download does without it. A slow one also asks for the whole index, and that answer names the dictionary.
+fetch 1-20 --down 100k
+has_not get.err 'Shared-Dictionary: none' "GET Companion $dictionary "
 
 # A receiver passes the documents and the dictionary on as they came.
 start_peer relay --search=no --downloads 1 --compress always --precompress=no
