@@ -378,7 +378,7 @@ objects: $(call obj,$(ALL_C)) ## compile everything, link nothing
 tests: $(TEST_BIN) $(TOOL_BIN) $(FUZZ_BIN)
 
 # With T, only what it names is built, so that a half-written test elsewhere is not in the way. The
-# program is there for tests that run it.
+# program and the proxy are there for tests that run them.
 HEAVY = $(addprefix $(BUILD)/tests/,torture/% $(shell grep '^[a-z]' tests/heavy))
 BIN_all = $(TEST_BIN) $(FUZZ_BIN) $(TOOL_BIN)
 BIN_quick = $(filter-out $(HEAVY),$(TEST_BIN) $(FUZZ_BIN))
@@ -386,7 +386,7 @@ BIN_heavy = $(filter-out $(BIN_quick),$(BIN_all))
 WANTED = $(if $(T),$(filter $(addprefix $(BUILD)/tests/,$(T)),$(TEST_BIN) $(FUZZ_BIN)),$(BIN_$(TESTS)))
 WANTED += $(if $(filter torture/%,$(T)),$(TOOL_BIN))
 NEEDS_PROGRAM = $(if $(T),$(filter-out unit/% sim/% fuzz/% layers,$(T)),yes)
-run-tests: $(WANTED) $(if $(NEEDS_PROGRAM),program)
+run-tests: $(WANTED) $(if $(NEEDS_PROGRAM),program $(filter %/tool_proxy,$(TOOL_BIN)))
 	$(Q)V='$(V)' TEST_JOBS='$(TEST_JOBS)' SYSTEM=$(SYSTEM) tests/run --$(if $(T),all,$(TESTS)) $(VARIANT) $(BUILD) $(T)
 
 # A benchmark that lacks something (77) is left out; it has said what.

@@ -114,7 +114,7 @@ size_t neighbours_active(struct neighbours *n)
 bool neighbours_is_sample(struct neighbours *n)
 {
     lock_acquire(&n->lock);
-    bool sample = n->too_many > 0;
+    bool sample = n->too_many > LIST_MAX;
     lock_release(&n->lock);
     return sample;
 }

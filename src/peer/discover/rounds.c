@@ -146,8 +146,9 @@ static bool find_holders(struct rounds *r, struct plan_mark plan)
         case POLICY_RETRY:
             break;
         case POLICY_LIST:
-            if (neighbours_is_sample(r->with->neighbours)) /* it was asked in vain */
-                neighbours_want_all(r->with->neighbours);
+            if (neighbours_is_sample(r->with->neighbours) ||
+                neighbours_is_partial(r->with->neighbours))
+                neighbours_want_all(r->with->neighbours); /* these were asked in vain */
             (void)ask_rs(r);
             break;
         case POLICY_MORE:

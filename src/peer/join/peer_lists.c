@@ -369,6 +369,7 @@ static enum di_err gather_locked(struct registrar *r, struct merged_list *out)
         if (l->err != DI_OK)
             continue; /* its peers may have left meanwhile */
         age_locked(l);
+        out->is_partial = out->is_partial || (l->is_running && !l->is_overdue);
         out->is_sample = out->is_sample || l->is_sample;
         out->active = l->active > out->active ? l->active : out->active;
         for (size_t k = 0; k < l->rows.count; k++) {

@@ -77,7 +77,7 @@ enum di_err neighbours_resolve(struct neighbours *n, struct slice word, struct a
 size_t neighbours_active(struct neighbours *n);
 /* Are there too many peers? Then the RS names only a sample, and does not tell changes of it. */
 bool neighbours_is_sample(struct neighbours *n);
-/* Is it a sample only because one of several servers has not answered yet? */
+/* Has one of several servers not answered yet? A sample does not count as partial. */
 bool neighbours_is_partial(struct neighbours *n);
 /* The next PQUERY asks for all peers, however many there are. */
 void neighbours_want_all(struct neighbours *n);
