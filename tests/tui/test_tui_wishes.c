@@ -48,7 +48,8 @@ static void press(struct wishes *w, char key, int row)
             w->wanted[i] = key == 'd' || key == 'D';
     if (key == 'P') {
         w->is_paused = !w->is_paused;
-        vt_wait(&v, w->is_paused ? "downloads are paused" : "downloads go on");
+        /* This is in the header. The log may still show the answer to an earlier P. */
+        (w->is_paused ? vt_wait : vt_wait_gone)(&v, "downloads paused");
     }
     for (int i = 0; i < row / 2; i++) /* some keys come at once, and others during a transfer */
         (void)vt_read(&v, 10);
