@@ -162,9 +162,15 @@ class Server:
         self.answer("REGISTER", Cookie=5, Peer=1, Reachable="yes")
         self.tether = self.answer("KEEP-ALIVE")
 
+    def next_head(self):
+        """If connecting takes long, the peer drops that connection and makes another."""
+        while True:
+            kept.append(self.listener.accept()[0])
+            if head := head_of(kept[-1]):
+                return head
+
     def answer(self, method, **fields):
-        kept.append(self.listener.accept()[0])
-        head = head_of(kept[-1])
+        head = self.next_head()
         assert head.startswith(method), head
         fields.update(re.findall(r"(Nonce):\s(\d+)", head))
         return say(kept[-1], "P2P-DI/1.0 200 OK", TTL=7200, Tunnel=1, **fields)
@@ -222,8 +228,7 @@ def a_peer_enforces_its_owners_word():
             tunnel = server.tunnel()
             assert " 200 " in head_of(say(tunnel, "PROBE P2P-DI/1.0", Nonce=1))
             peer.stdin.write(word)
-            kept.append(server.listener.accept()[0])
-            assert "Tunnel" not in head_of(kept[-1])
+            assert "Tunnel" not in server.next_head()
             tunnel.settimeout(30)  # its limit for idle connections is 60 s
             assert rest_of(tunnel) == ""
 
