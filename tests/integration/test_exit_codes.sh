@@ -140,15 +140,21 @@ expect 6 directory peer a.rfcs
 has directory.err 'a.rfcs: it is a directory' '  try: p2pdi peer --share a.rfcs'
 
 # 130 and 143: after leaving
-for signal in INT:130 TERM:143 HUP:143; do
+leaves_after() { # SIGNAL:CODE TIMES
+    : >c.log
     start_peer c
     say c register hold
     event c registered
-    for _ in {1..50}; do # timeout(1) sends it twice at once
-        kill "-${signal%:*}" "${pid[c]}" 2>/dev/null || break # it has ended already
+    for ((i = 0; i < $2; i++)); do
+        kill "-${1%:*}" "${pid[c]}" 2>/dev/null || break # it has ended already
     done
-    event c left
-    ended c "${signal#*:}"
+    ended c "${1#*:}"
+    grep -q '"event":"left"' c.log
+}
+for signal in INT:130 TERM:143 HUP:143; do
+    leaves_after $signal 1 || fail "it does not leave after $signal"
+    # timeout(1) sends it twice at once. A busy machine may delay one for so long that it counts as a second request.
+    leaves_after $signal 50 || leaves_after $signal 50 || fail "it does not leave after a burst of $signal"
 done
 # also while it waits
 start_peer c
