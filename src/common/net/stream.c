@@ -97,7 +97,8 @@ static enum di_err connect_measured(struct net_stream *s, const struct addr *to,
     /* The kernel's figure stays true on a busy machine, but ends at the server of a tunnel. */
     const bool asks_kernel = err == DI_OK && c.took_us >= RTT_FAR_US && !c.is_tunnel;
     s->rtt_us = asks_kernel ? system_tcp_facts(c.fd).rtt_us : 0;
-    s->rtt_us = s->rtt_us != 0 ? s->rtt_us : c.took_us + 1;
+    if (s->rtt_us == 0) /* some systems have no figure, but loopback is never far */
+        s->rtt_us = asks_kernel && addr_is_loopback(to) ? 1 : c.took_us + 1;
     s->extra_us += rtt_end(d, c.took_us, err); /* each key that is tried takes its time */
     s->extra_us += c.is_tunnel ? clock_mono_us() - began_us : 0;
     return err;

@@ -240,6 +240,35 @@ TEST(a_port_without_a_listener_refuses)
     assert_null(s);
 }
 
+/* ld: -Wl,--wrap=connect */
+
+int __real_connect(int fd, const struct sockaddr *to, socklen_t len);
+int __wrap_connect(int fd, const struct sockaddr *to, socklen_t len);
+
+#define BUSY_US 150000
+static bool is_machine_busy;
+
+int __wrap_connect(int fd, const struct sockaddr *to, socklen_t len)
+{
+    if (is_machine_busy)
+        usleep(BUSY_US);
+    return __real_connect(fd, to, len);
+}
+
+TEST(a_busy_machine_is_not_far_from_itself)
+{
+    struct addr to;
+    struct net_stream *s = NULL;
+    const int listener = listen_somewhere(&to, 1);
+
+    is_machine_busy = true;
+    assert_int_equal(net_stream_open(&to, LATE, NULL, &s), DI_OK);
+    is_machine_busy = false;
+    assert_true(net_stream_rtt_us(s) < BUSY_US);
+    net_stream_close(s);
+    close(listener);
+}
+
 /* A full backlog drops what comes: the connection is neither made nor refused. */
 struct silent {
     struct addr addr;
