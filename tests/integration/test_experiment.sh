@@ -37,10 +37,10 @@ awk -F, 'NR > 1 {
         rows++
     } END { exit bad || rows != 10 * 4 }' plots/files.csv || fail "$(<plots/files.csv)"
 
-# The same seed gives the same arrangement, another one gives another.
+# The same seed gives the same arrangement, another one gives another. The order of arrival is not part of it.
 for run in 7.a 7.b 8.a; do
     expect 0 "$run" experiment --task 2worst --peers 3 --files 4 --seed "${run%.*}" --out "$run.out"
-    cut -d, -f2-5 "$run.out/files.csv" | sort >"$run"
+    cut -d, -f2,4,5 "$run.out/files.csv" | sort >"$run"
 done
 cmp 7.a 7.b
 ! cmp -s 7.a 8.a || fail 'the seed changes nothing'
