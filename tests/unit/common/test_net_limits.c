@@ -227,6 +227,7 @@ TEST(idle_connections_and_half_requests_keep_no_worker_busy)
     static int fds[N];
     struct line_service *ls = start_with(line_config());
 
+    stop_clock(0);
     for (int i = 0; i < N; i++) {
         fds[i] = line_connect(net_server_addr(ls->server));
         if (i % 2 == 0)
@@ -238,6 +239,7 @@ TEST(idle_connections_and_half_requests_keep_no_worker_busy)
         line_send(fds[i], "late\n");
         line_expect(fds[i], "late\n");
     }
+    run_clock();
     for (int i = 0; i < N; i++)
         close(fds[i]);
     line_service_stop(ls);
