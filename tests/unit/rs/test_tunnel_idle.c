@@ -56,6 +56,9 @@ TEST_RS(a_tunnel_ends_two_minutes_after_its_last_byte)
         skipped_s += 90;
         line_send(peer, "news");
         line_expect(asker, "news");
+        /* For those bytes the server may have read its clock before the skip. For these it has not. */
+        line_send(peer, "more");
+        line_expect(asker, "more");
     }
     struct snapshot *s = rs_snapshot(rs);
     assert_int_equal(s->content.rs.load.tunnels, 1);
