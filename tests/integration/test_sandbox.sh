@@ -73,7 +73,7 @@ chmod -R a-w home/moved home/.local # not the texts, which would then count as c
 chmod a-w home home/shelf
 boxed 0 found search marmalade
 has found.log 'RFC 8610' Marmalade
-! grep -qv 'standing unknown' found.err || fail "search says: $(<found.err)"
+! grep -qvE 'standing unknown|Ctrl-C stops' found.err || fail "search says: $(<found.err)"
 boxed 0 status status
 has status.log 'all texts are indexed'
 boxed 0 listed ls 8609
@@ -115,4 +115,4 @@ has own.err 'XDG_CONFIG_HOME is not set'
 echo "naming the default place ends that"
 XDG_CONFIG_HOME=$HOME/.config expect 0 status status
 boxed 0 own read 8610
-! grep -qv 'standing unknown' own.err || fail "read says: $(<own.err)"
+! grep -qvE 'standing unknown|Ctrl-C stops' own.err || fail "read says: $(<own.err)"
