@@ -288,9 +288,9 @@ enum cli_exit batch_run(struct batch_session *s, const struct batch_command *c)
 
     if (c->verb == BATCH_LEAVE || c->verb == BATCH_REGISTER)
         s->manual = c->verb == BATCH_LEAVE;
-    if (s->at_prompt && (queries || c->verb == BATCH_PQUERY))
-        events_forget_numbers(s->events);
+    events_repeat_numbers(s->at_prompt && (queries || c->verb == BATCH_PQUERY));
     enum cli_exit code = signals_exit_or(run_verb(s, c));
+    events_repeat_numbers(false);
     if (code != CLI_EXIT_RS) {
         s->asked_server = s->asked_server || gets || c->verb == BATCH_PQUERY ||
                           (queries && c->from.n == 0) || (c->verb == BATCH_WAIT && !c->rfcs);

@@ -237,20 +237,21 @@ int64_t events_since_start_us(const struct events *e)
 
 /* ---- events ---------------------------------------------------------------------------------- */
 
+static _Thread_local bool repeats_numbers;
+
 /* Is a number of peers or RFCs printed? If it has changed, or with -v. A mirror prints only the first. */
 static bool is_number_printed_locked(const struct events *e, size_t *last, size_t now)
 {
     bool changed = e->is_mirror ? *last == SIZE_MAX : *last != now;
 
     *last = now;
-    return e->level == EVENTS_VERBOSE || (e->level == EVENTS_NORMAL && changed);
+    return e->level == EVENTS_VERBOSE ||
+           (e->level == EVENTS_NORMAL && (changed || repeats_numbers));
 }
 
-void events_forget_numbers(struct events *e)
+void events_repeat_numbers(bool on)
 {
-    lock_acquire(&e->lock);
-    e->peers = e->rfcs = SIZE_MAX;
-    lock_release(&e->lock);
+    repeats_numbers = on;
 }
 
 static bool is_warning(const struct peer_event *ev)

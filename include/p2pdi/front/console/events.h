@@ -79,8 +79,8 @@ void events_gap(struct events *e, const char *sentence);
 void events_say(struct events *e, const char *fmt, ...) DI_PRINTF(2, 3);
 /* Keeps these lines, without a last newline, below all others; n 0: takes them away. */
 void events_bar(struct events *e, struct slice lines);
-/* Prints the numbers of peers and RFCs the next time even if they have not changed. */
-void events_forget_numbers(struct events *e);
+/* While it is on, the calling thread prints the numbers of peers and RFCs even if they have not changed. */
+void events_repeat_numbers(bool on);
 /* For the "t" of an event. */
 int64_t events_since_start_us(const struct events *e);
 /* Does a person sit at the terminal who sees a question, and can answer? */
