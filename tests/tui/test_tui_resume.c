@@ -38,6 +38,13 @@ static void choose(const char *line)
     program_quit(&v);
 }
 
+/* The key goes by the status line, which can be a frame behind the log. */
+static void resume(void)
+{
+    vt_wait(&v, "downloads paused");
+    vt_send(&v, "P");
+}
+
 static void end_all(void)
 {
     program_quit(&v);
@@ -60,7 +67,7 @@ TEST_WITH(scripts_and_other_keys_leave_it_and_manual_waits, programs_prepare, NU
     vt_wait(&v, "paused the queue of the last run, 2 RFCs");
     vt_wait(&v, "2 queued");
     assert_int_equal(vt_find(&v, "PQUERY"), -1);
-    vt_send(&v, "P");
+    resume();
     vt_wait(&v, "3 here");
     end_all();
     shell("! ls $DIR/mine-state/*/queue");
@@ -155,7 +162,7 @@ TEST_WITH(the_last_steps_are_resumed_if_nothing_else_is_left, prepare_cut_copy, 
     shell("cp -p $DIR/full/rfc9000[13].txt $DIR/mine");
     program_peer(&v, 40, 100, "mine", "--manual");
     vt_wait(&v, "paused the queue of the last run:");
-    vt_send(&v, "P");
+    resume();
     wait_for_last_steps();
     end_all();
 }
