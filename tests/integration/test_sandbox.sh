@@ -115,4 +115,4 @@ has own.err 'XDG_CONFIG_HOME is not set'
 echo "naming the default place ends that"
 XDG_CONFIG_HOME=$HOME/.config expect 0 status status
 boxed 0 own read 8610
-! grep -qvE 'standing unknown|Ctrl-C stops' own.err || fail "read says: $(<own.err)"
+! grep -qv 'standing unknown' own.err || fail "read says: $(<own.err)"
