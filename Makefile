@@ -5,6 +5,7 @@
 #   make VARIANT=asan             into build/asan/; variants: release asan ubsan tsan cover fuzz
 #   make SYSTEM=posix             without the calls that only Linux has, into build/release-posix/
 #   make check T=unit/common/test_buf    one test, or several in quotes
+#   make check JITTER=300,20      stall each thread at random: for up to 300 ms at once, and 20% of its time
 #
 # Targets that a user types (check, demo, asan ...) first install what is missing and then call this
 # file again, because what is probed below (flags, libraries) may not exist before that.
@@ -385,6 +386,7 @@ BIN_quick = $(filter-out $(HEAVY),$(TEST_BIN) $(FUZZ_BIN))
 BIN_heavy = $(filter-out $(BIN_quick),$(BIN_all))
 WANTED = $(if $(T),$(filter $(addprefix $(BUILD)/tests/,$(T)),$(TEST_BIN) $(FUZZ_BIN)),$(BIN_$(TESTS)))
 WANTED += $(if $(filter torture/%,$(T)),$(TOOL_BIN))
+WANTED += $(if $(JITTER),$(BUILD)/jitter.so)
 NEEDS_PROGRAM = $(if $(T),$(filter-out unit/% sim/% fuzz/% layers,$(T)),yes)
 run-tests: $(WANTED) $(if $(NEEDS_PROGRAM),program $(filter %/tool_proxy,$(TOOL_BIN)))
 	$(Q)V='$(V)' TEST_JOBS='$(TEST_JOBS)' SYSTEM=$(SYSTEM) tests/run --$(if $(T),all,$(TESTS)) $(VARIANT) $(BUILD) $(T)
@@ -538,6 +540,12 @@ $(BUILD)/tests/%: $(OBJECTS)/tests/%.o $(HELPERS) $(LIB)
 	$(Q)mkdir -p $(@D)
 	$(Q)$(LINK) -o $@ $(filter %.o,$^) $$(sed -n 's|^/\* ld: \(.*\) \*/$$|\1|p' tests/$*.c) \
 	    $(HELPERS) $(LIB) $(CONF_TEST_LIBS) $(CONF_LIBS) $(LDLIBS)
+
+# tests/run preloads it into shells, too, so it has none of the variant's flags.
+$(BUILD)/jitter.so: tests/jitter/jitter.c
+	$(call say,CC,$<)
+	$(Q)mkdir -p $(@D)
+	$(Q)$(CC) -std=c17 -pthread -O2 $(FEATURES) $(WARN) -shared -fPIC -ftls-model=initial-exec -o $@ $< -ldl
 
 # libFuzzer brings its own main; elsewhere the stored corpus is replayed.
 ifeq ($(VARIANT),fuzz)

@@ -6,7 +6,7 @@ set -euo pipefail
 tests=$(cd "$(dirname "$0")/.." && pwd)
 tree=$(mktemp -d)
 trap 'rm -rf "$tree"' EXIT
-mkdir -p "$tree/tests/unit" "$tree/tests/integration" "$tree/build/tests/unit"
+mkdir -p "$tree"/tests/{unit,integration,sim,torture} "$tree/build/tests/unit"
 cp "$tests"/{run,isolate,unshared,optional.sh} "$tree/tests"
 mkdir "$tree/contrib"
 printf '#!/bin/sh\necho cat rare-tool\n' >"$tree/contrib/deps"
@@ -14,7 +14,7 @@ printf '#!/bin/bash\nexit 0\n' >"$tree/tests/layers"
 chmod +x "$tree/tests/layers" "$tree/contrib/deps"
 touch "$tree"/tests/{seeds,sanitized,heavy}
 failures=0
-unset ASAN_OPTIONS UBSAN_OPTIONS TSAN_OPTIONS SEED FULL LIBRARY SYSTEM ISOLATED CI # those that the outer runner set
+unset ASAN_OPTIONS UBSAN_OPTIONS TSAN_OPTIONS SEED FULL LIBRARY SYSTEM ISOLATED CI JITTER # those that the outer runner set
 
 program() { # NAME, what it does on standard input
     : >"$tree/tests/unit/test_$1.c"
@@ -147,6 +147,30 @@ END
 umask 077
 ulimit -S -n 100
 P2PDI_SHARE=mine http_proxy=proxy TZ=Asia/Tokyo ROUNDS='a b' expect integration/test_apart 0 '1 passed, 0 failed, 0 skipped'
+
+# Only the simulations, the rows and a full run keep the real timeouts.
+script factor <<'END'
+echo "factor ${P2PDI_TIMEOUT_FACTOR-unset}"; exit 77
+END
+P2PDI_TIMEOUT_FACTOR=3 expect integration/test_factor 0 '0 passed, 0 failed, 1 skipped' '(factor 20)'
+FULL=1 expect integration/test_factor 0 '0 passed, 0 failed, 1 skipped' '(factor unset)'
+for dir in sim torture; do
+    cp "$tree/tests/integration/test_factor.sh" "$tree/tests/$dir"
+    expect $dir/test_factor 0 '0 passed, 0 failed, 1 skipped' '(factor unset)'
+    rm "$tree/tests/$dir/test_factor.sh"
+done
+
+# JITTER reaches the test, with its library. The loader only complains about this one.
+echo 'stalls by' >"$tree/build/jitter.so"
+script stalled <<'END'
+echo "$(<"$LD_PRELOAD") $JITTER"; exit 1
+END
+JITTER=300,20 expect integration/test_stalled 1 '0 passed, 1 failed, 0 skipped' \
+    $'stalls by 300,20\n     to repeat it: make check T=integration/test_stalled JITTER=300,20\n'
+for bad in 300 0,20 300,100 1s,20; do
+    JITTER=$bad expect integration/test_good 2 \
+        "tests/run: JITTER=$bad is not MS,PERCENT, such as 300,20 (1 to 99999 ms, 1 to 99 percent)"
+done
 
 echo integration/test_good >"$tree/tests/heavy"
 if [[ $("$tree/tests/run" --heavy release "$tree/build") != *$'\n1 passed, 0 failed, 0 skipped' ]]; then
