@@ -1,8 +1,9 @@
 #!/bin/bash
 # Shared by the rows here: a seed that repeats a run, counts that depend on FULL, the line with the
 # result. Source it first; it brings tests/integration/lib.sh with it.
+tests_dir=$(realpath "$(dirname "${BASH_SOURCE[0]}")/..")
 # shellcheck source=tests/integration/lib.sh
-source "$(dirname "${BASH_SOURCE[0]}")/../integration/lib.sh"
+source "$tests_dir/integration/lib.sh"
 
 # A failing run's output is shown, so the seed is in it. Do not draw within $(...) or a pipeline: bash seeds those anew.
 RANDOM=${SEED:=1}
@@ -21,8 +22,12 @@ seeds() {
 
 # releases: the programs that tests/released has built, between colons; nothing if they cannot run.
 releases() {
-    local p=${BUILD:?}/../released/p2pdi
-    if can_run_released "$p-1.4.0"; then echo "$p:$p-1.1.0:$p-1.2.0:$p-1.3.0:$p-1.4.0"; fi
+    local name programs=''
+    for name in $("$tests_dir/released" --list); do
+        can_run_released "${BUILD:?}/../released/$name" || return 0
+        programs+=:$BUILD/../released/$name
+    done
+    echo "${programs#:}"
 }
 
 # tool NAME: the path of tests/torture/tool_NAME.

@@ -9,6 +9,7 @@ RIGHT, CUT, CRLF, EMPTY, PAGE, UNREADABLE = "right", "cut", "crlf", "empty", "pa
 TEXTS = {RIGHT, CUT, CRLF}  # a peer offers no other copy
 FIRST = 8601
 ROUTERS = ("drops 1", "drops 2", "refuses 1")
+WITHOUT_TUNNELS = ("p2pdi", "p2pdi-1.1.0", "p2pdi-1.2.0", "p2pdi-1.3.0", "p2pdi-1.4.0")  # as tests/released names them
 SUBJECTS = "walrus giraffe penguin lobster octopus hamster buffalo peacock dolphin".split()
 
 
@@ -34,26 +35,38 @@ class Machine:
     has_index: bool
     trusts: bool
     servers: list  # those that it names, by their place in the team
-    is_released: bool = False
-    is_latest: bool = False  # of the releases
+    release: str = None  # None: it runs this version
     router: str = None  # one of ROUTERS; machines with the same one share an address
     tunnel: str = None  # its option
 
 
 class Team:
-    def __init__(self, seed, nat_share=0, has_releases=False):
+    def __init__(self, seed, nat_share=0, releases=()):
         self.random = r = random.Random(seed)
         self.setting = random.Random(f"setting {seed}")  # so a seed gives the same libraries with and without NAT
-        self.has_nat, self.has_releases = self.setting.random() < nat_share, has_releases
+        self.has_nat, self.releases = self.setting.random() < nat_share, releases
         self.rfcs = list(range(FIRST, FIRST + r.randint(2, len(SUBJECTS))))
         self.has_key = r.random() < 0.3
         self.is_signed = r.random() < 0.65
         self.has_index = r.random() < 0.5
         self.listed = set(self.rfcs[:-1] if r.random() < 0.3 else self.rfcs)
         self.servers = [0, 1] if r.random() < 0.3 else [0]
-        self.released_servers = {i for i in self.servers if self.setting.random() < 0.15 and has_releases}
+        self.server_releases = {i: self.draw_server_release() for i in self.servers}
         self.holders = [self.draw_holder() for _ in range(r.randint(1, 4))]
         self.holders[0].router = self.draw_router(1)
+
+    def draw_server_release(self):
+        dice = self.setting.random()
+        if dice >= 0.25 or not self.releases:
+            return None
+        return WITHOUT_TUNNELS[-1] if dice < 0.12 else self.releases[-1]
+
+    def draw_holder_release(self, library):
+        is_released, is_latest = self.random.random() < 0.25, self.setting.random() > 0.7
+        if not is_released or not self.releases:
+            return None
+        *older, latest = self.releases
+        return latest if is_latest else older[len(library) % len(older)]
 
     def draw_router(self, share):
         router = self.setting.choice(ROUTERS)
@@ -68,10 +81,11 @@ class Team:
         r = self.random
         has_list = self.is_signed and r.random() < 0.7
         tunnel = self.setting.choice([None if self.has_key else "--tunnel"] * 7 + [None, "--tunnel", "--tunnel=no"])
-        return Machine(self.draw_library(r.choice([0.15, 0.5, 1, 1]), [CUT, CRLF, EMPTY, PAGE]), has_list,
+        library = self.draw_library(r.choice([0.15, 0.5, 1, 1]), [CUT, CRLF, EMPTY, PAGE])
+        return Machine(library, has_list,
                        has_index=self.has_index and r.random() < 0.7, trusts=has_list and r.random() < 0.3,
                        servers=r.sample(self.servers, r.randint(1, len(self.servers))),
-                       is_released=r.random() < 0.25 and self.has_releases, is_latest=self.setting.random() > 0.7,
+                       release=self.draw_holder_release(library),
                        router=self.draw_router(0.5), tunnel=tunnel if self.has_nat else None)
 
     def draw_newcomer(self):
@@ -84,7 +98,9 @@ class Team:
     def gives_through(self, holder):
         """The servers that make tunnels to it."""
         is_willing = holder.tunnel == "--tunnel" or self.has_key and not holder.tunnel
-        return set(holder.servers) - self.released_servers if is_willing and not holder.is_released else set()
+        if not is_willing or holder.release in WITHOUT_TUNNELS:
+            return set()
+        return {i for i in holder.servers if self.server_releases.get(i) not in WITHOUT_TUNNELS}
 
     @property
     def hidden(self):

@@ -24,7 +24,7 @@ import team_model as model
 FAR_MS = int(os.environ.get("FAR_MS", 0))
 NAT_SHARE = float(os.environ.get("NAT_SHARE", 0))
 HAS_HOSTS = bool(FAR_MS or NAT_SHARE)
-*OLDER, LATEST = os.environ.get("RELEASED", "").split(":")
+RELEASED = {Path(program).name: program for program in os.environ.get("RELEASED", "").split(":") if program}
 LISTEN = ":0" if HAS_HOSTS else "127.0.0.1:0"
 PATIENCE_S = 120 if FAR_MS else 60
 NEWCOMERS = 3
@@ -76,7 +76,7 @@ class Lab:
     """The files and processes of one team."""
 
     def __init__(self, seed, signer):
-        self.team = model.Team(seed, NAT_SHARE, bool(LATEST))
+        self.team = model.Team(seed, NAT_SHARE, list(RELEASED))
         self.signer, self.top = signer, Path(f"team{seed}").absolute()
         self.processes, self.addresses, self.story = [], [], []
         self.network, self.trips = far_network.Network() if HAS_HOSTS else None, draw_trips(seed)
@@ -162,9 +162,8 @@ class Lab:
 
     def start_holder(self, name, holder):
         self.fill(name, holder)
-        program, tunnel = os.environ["P2PDI"], [holder.tunnel] if holder.tunnel else []
-        if holder.is_released:
-            program, tunnel = LATEST if holder.is_latest else OLDER[len(holder.library) % len(OLDER)], []
+        program = RELEASED.get(holder.release, os.environ["P2PDI"])
+        tunnel = [holder.tunnel] if holder.tunnel and holder.release not in model.WITHOUT_TUNNELS else []
         # Those that give everywhere may have both one address and one port.
         listen = ":20001" if holder.router and self.team.gives_through(holder) == set(holder.servers) else LISTEN
         process = self.start("peer", "--batch", "--json", "--listen", listen, "--workers", "2", *tunnel,
@@ -177,7 +176,7 @@ class Lab:
     def begin(self):
         team = self.team
         self.story.append(f"listed {sorted(team.listed)}, index {team.has_index}, key {team.has_key}, "
-                          f"released servers {sorted(team.released_servers)}")
+                          f"releases of the servers {team.server_releases}")
         if team.has_key:
             require(self.run("key", "new").returncode == 0, "no key")
         if team.is_signed:
@@ -187,7 +186,7 @@ class Lab:
         for i in team.servers:
             host = self.add_host(f"rs{i}")
             server = self.start("rs", "--json", "--listen", LISTEN, "--state", f"rs{i}.state", host=host,
-                                program=LATEST if i in team.released_servers else os.environ["P2PDI_MODES"])
+                                program=RELEASED.get(team.server_releases.get(i), os.environ["P2PDI_MODES"]))
             self.addresses.append(f"{host.ip if host else '127.0.0.1'}:{await_event(server, 'listening')['port']}")
         for i, holder in enumerate(team.holders):
             self.start_holder(f"holder{i}", holder)

@@ -14,7 +14,7 @@ result=$(python3 -B "$here/teams.py" "$SEED" "$(seeds "$(full 36 2000)" | wc -l)
 nat='not tried without network namespaces and /dev/net/tun'
 if unshare -rn ip tuntap add mode tun 2>/dev/null; then
     mkdir nat
-    nat=$(cd nat && NAT_SHARE=1 unshare -rn python3 -B "$here/teams.py" "$SEED" "$(seeds "$(full 3 200)" | wc -l)") ||
+    nat=$(cd nat && NAT_SHARE=1 unshare -rn python3 -B "$here/teams.py" "$SEED" "$(seeds "$(full 4 200)" | wc -l)") ||
         fail "behind NAT: $nat; SEED=N begins with team N"
 fi
 row "$result; $([[ -n $RELEASED ]] && echo with || echo without) released programs; behind NAT: $nat"

@@ -76,6 +76,17 @@ static const struct {
     {"check", "rs share state key trust unlisted search exclude no-ignore baseline format classic "
               "discover trace"},
     {"diff", "rs share state key trust unlisted search classic discover trace"},
+    /* 90d5c7f8 */
+    {"rs", "listen state workers up tunnel key web discover trace"},
+    {"peer", "rs listen share state workers downloads compress precompress up down announce "
+             "tunnel key trust unlisted batch command web manual mirror search classic discover "
+             "trace bell"},
+    {"mirror", "rs listen share state workers downloads compress precompress up down announce "
+               "tunnel key trust unlisted web search classic discover trace bell"},
+    {"doctor",
+     "rs listen share state announce tunnel key trust unlisted web classic discover trace"},
+    {"experiment", "listen up task repeat machines join rfcs peers files seed out"},
+    {"demo", "rfcs peers files seed try"},
 };
 
 static const char *const samples[] = {
