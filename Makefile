@@ -33,8 +33,8 @@ BUILD     ?= build/$(VARIANT)$(if $(filter posix,$(SYSTEM)),-posix)
 # Both back ends share their objects, and differ only in what is linked.
 OBJECTS   := $(BUILD:%-posix=%)
 T         ?=
-# Which tests `check` runs without T: quick, heavy or all.
-TESTS     := $(if $(filter release,$(VARIANT)),quick,all)
+# Which tests `check` runs without T: quick, heavy, posix or all.
+TESTS     := $(if $(filter posix,$(SYSTEM)),posix,$(if $(filter release,$(VARIANT)),quick,all))
 TEST_JOBS ?=
 FUZZ_S    ?= 60
 
@@ -371,7 +371,7 @@ help: ## this list
 
 # --- the second call, with everything installed ---------------------------------------------------
 
-.PHONY: program objects tests run-tests run-bench run-fuzz run-lint print-coverage FORCE
+.PHONY: program objects tests wanted-tests run-tests run-bench run-fuzz run-lint print-coverage FORCE
 
 program: $(LIB) $(PROGRAM) $(if $(and $(PROGRAM),$(filter build/release,$(BUILD))),p2pdi)
 
@@ -384,11 +384,13 @@ HEAVY = $(addprefix $(BUILD)/tests/,torture/% $(shell grep '^[a-z]' tests/heavy)
 BIN_all = $(TEST_BIN) $(FUZZ_BIN) $(TOOL_BIN)
 BIN_quick = $(filter-out $(HEAVY),$(TEST_BIN) $(FUZZ_BIN))
 BIN_heavy = $(filter-out $(BIN_quick),$(BIN_all))
+BIN_posix = $(filter $(addprefix $(BUILD)/tests/,$(subst *,%,$(shell grep '^[a-z]' tests/posix))),$(TEST_BIN)) $(TOOL_BIN)
 WANTED = $(if $(T),$(filter $(addprefix $(BUILD)/tests/,$(T)),$(TEST_BIN) $(FUZZ_BIN)),$(BIN_$(TESTS)))
 WANTED += $(if $(filter torture/%,$(T)),$(TOOL_BIN))
 WANTED += $(if $(JITTER),$(BUILD)/jitter.so)
 NEEDS_PROGRAM = $(if $(T),$(filter-out unit/% sim/% fuzz/% layers,$(T)),yes)
-run-tests: $(WANTED) $(if $(NEEDS_PROGRAM),program $(filter %/tool_proxy,$(TOOL_BIN)))
+wanted-tests: $(WANTED) $(if $(NEEDS_PROGRAM),program $(filter %/tool_proxy,$(TOOL_BIN)))
+run-tests: wanted-tests
 	$(Q)V='$(V)' TEST_JOBS='$(TEST_JOBS)' SYSTEM=$(SYSTEM) tests/run --$(if $(T),all,$(TESTS)) $(VARIANT) $(BUILD) $(T)
 
 # A benchmark that lacks something (77) is left out; it has said what.
@@ -417,9 +419,11 @@ WEB_JS = $(wildcard tests/*/*.js)
 WEB_CSS = $(wildcard src/*/*/*.css)
 LINTERS = build/linters/node_modules
 
-run-lint: format-lint header-lint tidy-lint cppcheck-lint shell-lint python-lint web-lint layers-lint
+run-lint: quick-lint slow-lint
+quick-lint: format-lint layers-lint python-lint web-lint header-lint shell-lint
+slow-lint: cppcheck-lint tidy-lint
 
-.PHONY: format-lint header-lint tidy-lint cppcheck-lint shell-lint python-lint web-lint layers-lint
+.PHONY: quick-lint slow-lint format-lint header-lint tidy-lint cppcheck-lint shell-lint python-lint web-lint layers-lint
 format-lint:
 	$(call say,FORMAT,$(words $(FORMATTED)) files)
 	$(Q)$(if $(FORMATTED),clang-format --dry-run -Werror $(FORMATTED))
@@ -429,13 +433,10 @@ header-lint:
 	$(Q)for h in $(PUBLIC_H:include/%=%); do \
 	    echo "#include <$$h>" | $(COMPILE) -Werror -fsyntax-only -x c - || exit 1; \
 	done
-# With the compiler's warnings, which clang-tidy shows as well. Some files: make tidy-lint TIDY_C='a.c b.c'
+# Some files: make tidy-lint TIDY_C='a.c b.c'
 tidy-lint:
 	$(call say,TIDY,$(words $(TIDY_C)) files)
-	$(Q)printf '%s\n' $(TIDY_C) | xargs -r -n 1 -P $(CORES) sh -c \
-	    'case $$0 in tests/*) set -- -include tests/linters/cmocka_ends.h;; esac; \
-	     o=$$(clang-tidy --quiet --checks="clang-diagnostic-*" "$$0" -- -std=c17 $(OUR_CPPFLAGS) $(WARN) -Wcomma "$$@" 2>&1) \
-	     || { printf "%s\n" "$$o"; exit 1; }'
+	$(Q)printf '%s\n' $(TIDY_C) | xargs -r -P $(CORES) -I '{}' tests/linters/tidy '{}' -std=c17 $(OUR_CPPFLAGS) $(WARN) -Wcomma
 # Of the system's headers it sees those that are nothing but macros.
 cppcheck-lint:
 	$(call say,CPPCHECK,$(words $(MAIN_C) $(LIB_C)) files)
@@ -448,7 +449,7 @@ cppcheck-lint:
 	    -j $(CORES) -Ibuild/cppcheck $(OUR_CPPFLAGS) src
 shell-lint:
 	$(call say,SHELL,$(words $(SCRIPTS)) scripts)
-	$(Q)shellcheck $(SCRIPTS)
+	$(Q)printf '%s\n' $(SCRIPTS) | xargs -n 20 -P $(CORES) shellcheck
 python-lint:
 	$(call say,PYTHON,$(words $(PYTHON)) files)
 	$(Q)flake8 --max-line-length 120 --extend-ignore E203 $(PYTHON)

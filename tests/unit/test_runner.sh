@@ -14,7 +14,8 @@ printf '#!/bin/bash\nexit 0\n' >"$tree/tests/layers"
 chmod +x "$tree/tests/layers" "$tree/contrib/deps"
 touch "$tree"/tests/{seeds,sanitized,heavy}
 failures=0
-unset ASAN_OPTIONS UBSAN_OPTIONS TSAN_OPTIONS SEED FULL LIBRARY SYSTEM ISOLATED CI JITTER # those that the outer runner set
+unset ASAN_OPTIONS UBSAN_OPTIONS TSAN_OPTIONS SEED FULL LIBRARY SYSTEM CI JITTER # those that the outer runner set
+export ISOLATED=yes # saves the time of tests/isolate, where a step is not about it
 
 program() { # NAME, what it does on standard input
     : >"$tree/tests/unit/test_$1.c"
@@ -32,6 +33,7 @@ expect() { # TEST EXIT-CODE CLOSING-LINE [TEXT]; all tests of a variant are "var
         variant=${test#*:} test=''
     fi
     out=$(TEST_TIMEOUT=${limit-100} V='' "$tree/tests/run" "$variant" "$tree/build" ${test:+"$test"} 2>&1) || rc=$?
+    out=$(sed -E 's/after [0-9]+\.[0-9] s/after N.N s/' <<<"$out")
     if [[ $rc != "$2" || ${out##*$'\n'} != "$3" || $out != *"${4-}"* ]]; then
         printf 'expected %s, %s, "%s" of %s; got %s:\n%s\n' "$2" "$3" "${4-}" "$1" "$rc" "$out"
         failures=$((failures + 1))
@@ -93,7 +95,9 @@ echo '[==========] Running 3 test(s).
 [ RUN      ] b'
 kill -ABRT $$
 END
-expect unit/test_dies 1 '1 passed, 2 failed, 0 skipped' $'\nFAILED unit/test_dies: b (ended by signal 6)\n'
+expect unit/test_dies 1 '1 passed, 1 failed, 0 skipped' $'\nFAILED unit/test_dies: b (ended by SIGABRT after N.N s; 1 not run)\n'
+sed -i 's/^kill.*/exit 0/' "$tree/build/tests/unit/test_dies"
+expect unit/test_dies 1 '1 passed, 1 failed, 0 skipped' $'\nFAILED unit/test_dies: b (1 not run)\n'
 
 program nothing <<'END'
 exit 0
@@ -120,7 +124,12 @@ expect integration/test_bad 1 '0 passed, 1 failed, 0 skipped' $'why not\n     to
 script away <<<'echo first; echo needs a network; exit 77'
 expect integration/test_away 0 '0 passed, 0 failed, 1 skipped' '(needs a network)'
 script hangs <<<'sleep 60'
-limit=1 expect integration/test_hangs 1 '0 passed, 1 failed, 0 skipped' $'\nFAILED integration/test_hangs.sh (ended after 1 s)\n'
+limit=1 expect integration/test_hangs 1 '0 passed, 1 failed, 0 skipped' $'\nFAILED integration/test_hangs.sh (timed out after 1 s)\n'
+# These two have the exit codes of a timeout.
+script killed <<<'kill -KILL $$'
+expect integration/test_killed 1 '0 passed, 1 failed, 0 skipped' '(ended by SIGKILL after N.N s)'
+script impatient <<<'echo "FAILED: no answer"; exit 124'
+expect integration/test_impatient 1 '0 passed, 1 failed, 0 skipped' '(FAILED: no answer)'
 
 # A test that runs a missing program is skipped at once, also if it hides the error. In CI it fails.
 script lacks <<<'rare-tool 2>/dev/null & sleep 6000'
@@ -136,7 +145,7 @@ for signal in INT QUIT; do ! sh -c "kill -$signal \$\$" || exit 1; done
 END
 if env --default-signal=INT true 2>/dev/null; then
     trap '' INT QUIT
-    expect integration/test_signals 0 '1 passed, 0 failed, 0 skipped'
+    ISOLATED='' expect integration/test_signals 0 '1 passed, 0 failed, 0 skipped'
     trap - INT QUIT
 fi
 
@@ -146,7 +155,8 @@ script apart <<'END'
 END
 umask 077
 ulimit -S -n 100
-P2PDI_SHARE=mine http_proxy=proxy TZ=Asia/Tokyo ROUNDS='a b' expect integration/test_apart 0 '1 passed, 0 failed, 0 skipped'
+ISOLATED='' P2PDI_SHARE=mine http_proxy=proxy TZ=Asia/Tokyo ROUNDS='a b' \
+    expect integration/test_apart 0 '1 passed, 0 failed, 0 skipped'
 
 # Only the simulations, the rows and a full run keep the real timeouts.
 script factor <<'END'
@@ -165,7 +175,7 @@ echo 'stalls by' >"$tree/build/jitter.so"
 script stalled <<'END'
 echo "$(<"$LD_PRELOAD") $JITTER"; exit 1
 END
-JITTER=300,20 expect integration/test_stalled 1 '0 passed, 1 failed, 0 skipped' \
+ISOLATED='' JITTER=300,20 expect integration/test_stalled 1 '0 passed, 1 failed, 0 skipped' \
     $'stalls by 300,20\n     to repeat it: make check T=integration/test_stalled JITTER=300,20\n'
 for bad in 300 0,20 300,100 1s,20; do
     JITTER=$bad expect integration/test_good 2 \
@@ -175,6 +185,11 @@ done
 echo integration/test_good >"$tree/tests/heavy"
 if [[ $("$tree/tests/run" --heavy release "$tree/build") != *$'\n1 passed, 0 failed, 0 skipped' ]]; then
     echo '--heavy does not run just what is listed'
+    failures=$((failures + 1))
+fi
+printf 'integration/test_good\nunit/test_go*\n' >"$tree/tests/posix"
+if [[ $("$tree/tests/run" --posix release "$tree/build") != *$'\n3 passed, 0 failed, 0 skipped' ]]; then
+    echo '--posix does not run just what is listed'
     failures=$((failures + 1))
 fi
 : >"$tree/tests/heavy"
