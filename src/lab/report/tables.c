@@ -96,9 +96,8 @@ static void files_table(struct page *p, const struct experiment *e,
         }
     }
     page_table(p, 1);
-    page_say(p,
-             "On wire: bytes after any compression. Wait: seconds from the request until the "
-             "document was there. Cumulative: the sum of these. Clock: seconds since the start.");
+    page_say(p, "On wire: bytes after any compression. Own time: the seconds that the document "
+                "took by itself. Cumulative: the sum of these. Clock: seconds since the start.");
     page_legend(p);
 }
 
