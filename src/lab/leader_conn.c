@@ -42,12 +42,17 @@ static enum di_err receive_line(struct net_stream *s, struct buf *in, char **lin
     enum di_err err = DI_OK;
 
     while (err == DI_OK && (*line = lab_take_line(in)) == NULL) {
-        char *room = buf_reserve(in, PIECE);
+        const size_t left = LAB_LINE_MAX - in->len;
+
+        if (left == 0)
+            return DI_PROTOCOL;
+
+        char *room = buf_reserve(in, left);
         size_t got = 0;
 
         if (room == NULL)
             return buf_status(in);
-        err = net_stream_recv(s, room, PIECE, &got, silence_ends_us());
+        err = net_stream_recv(s, room, left, &got, silence_ends_us());
         buf_commit(in, got);
     }
     return err;
