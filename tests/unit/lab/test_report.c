@@ -397,8 +397,13 @@ TEST_HERE(progress_has_a_bar_for_each_downloading_peer)
 
 TEST_HERE(tasks_are_read_as_the_option_writes_them)
 {
+    static const char *const names[] = {"centralised,1", "best,2", "worst,2worst", "swarm,3"};
     unsigned bits = 0;
 
+    for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
+        assert_true(experiment_parse_tasks(slice_of(names[t]), &bits));
+        assert_int_equal(bits, EXPERIMENT_BIT(t));
+    }
     assert_true(experiment_parse_tasks(SLICE("all"), &bits));
     assert_int_equal(bits, EXPERIMENT_ALL);
     assert_true(experiment_parse_tasks(SLICE("2worst"), &bits));
