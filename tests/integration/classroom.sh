@@ -8,6 +8,7 @@ fi
 # shellcheck source=tests/integration/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
+patience=$((10 * patience)) # a class needs many steps, and each waits for the slowest host
 shape=(root tbf rate 20mbit burst 32k latency 100ms)
 if ! { ip link add switch type bridge && tc qdisc add dev lo "${shape[@]}"; } 2>/dev/null; then
     echo "no bridges or no traffic shaping here"

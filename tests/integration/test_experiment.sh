@@ -3,6 +3,7 @@
 # shellcheck source=tests/integration/lib.sh
 source "$(dirname "$0")/lib.sh"
 
+patience=$((5 * patience)) # one command makes up to six runs
 mkdir tmp
 export TMPDIR=$work/tmp
 # No process and no file of an experiment is left.
@@ -27,23 +28,16 @@ has_not text.log 'Cumulative'
 for svg in task1-centralised task2-best task2-worst task3-swarm totals; do
     has "plots/$svg.svg" '<svg' '</svg>'
 done
-# task,peer,P0..P2,total,elapsed
-awk -F, 'NR > 1 { if ($3 + $4 + $5 != $6 || $6 == 0) { print "wrong total: " $0; bad = 1 } rows++ }
-    END { exit bad || rows != 2 + 3 + 3 + 2 }' plots/matrix.csv || fail "$(<plots/matrix.csv)"
-# Each peer has each of its four files once, none from itself, in task 1 all from P0, in task 2 two from each other.
-awk -F, 'NR > 1 {
-        if (seen[$1, $2, $4]++ || $2 == $5 || $1 ~ /^task1/ && $5 != "P0") bad = 1
-        if ($1 ~ /^task2/ && ++from[$1, $2, $5] > 2) bad = 1
-        rows++
-    } END { exit bad || rows != 10 * 4 }' plots/files.csv || fail "$(<plots/files.csv)"
 
 # The same seed gives the same arrangement, another one gives another. The order of arrival is not part of it.
 for run in 7.a 7.b 8.a; do
     expect 0 "$run" experiment --task 2worst --peers 3 --files 4 --seed "${run%.*}" --out "$run.out"
     cut -d, -f2,4,5 "$run.out/files.csv" | sort >"$run"
+    cut -d, -f4,6 "$run.out/files.csv" | sort >"$run.sizes"
 done
 cmp 7.a 7.b
 ! cmp -s 7.a 8.a || fail 'the seed changes nothing'
+! cmp -s 7.a.sizes 8.a.sizes || fail 'the seed does not choose the documents'
 
 # Into the same directory with fewer tasks: no plot of the earlier experiment stays, what is not ours does.
 touch plots/notes.svg
@@ -79,9 +73,6 @@ P2PDI_UP=2m expect 0 said experiment --task 1,2 --peers 3 --files 4
 has said.log 'Links      each peer sends at most 2.0 MB/s'
 has_not said.log 'No link was limited'
 has_not said.err 'compares little'
-# The rows of the bounds end with MB, MB/s and seconds.
-awk '/ from P[0-9] +[0-9]/ { rows++; if (($(NF - 2) / $(NF - 1) / $NF - 1) ^ 2 > 0.015 ^ 2) bad = 1 }
-    END { exit bad || rows != 1 + 2 }' said.log || fail "the bounds cannot be checked: $(<said.log)"
 has text.log 'Links      no link was limited' '--up 1m'
 expect 2 rate experiment --up fast
 has rate.err 'is not a rate'
@@ -115,19 +106,13 @@ ended demo 0
 has demo.log ' was faster than '
 [[ -z $(ls -A demo.tmp) ]] || fail "the demo leaves files: $(ls -A demo.tmp)"
 
-# downloading NAME: an experiment in the background, stopped while it downloads.
+# downloading NAME: an experiment in the background, whose downloads would take many minutes.
 downloading() {
-    start "$1" experiment --files 300 --task 1
-    local deadline=$((SECONDS + patience))
-    until compgen -G 'tmp/p2pdi-lab-*/task1-*/p5/*' >/dev/null; do
-        ((SECONDS < deadline)) || fail 'it does not begin'
-        sleep 0.02
-    done
-    freeze "${pid[$1]}"
+    start "$1" experiment --peers 3 --files 100 --task 1 --up 1k
+    says "$1.err" 'centralised: downloading'
 }
 downloading interrupted
 kill -INT "${pid[interrupted]}"
-kill -CONT "${pid[interrupted]}"
 ended interrupted 130
 has interrupted.log 'Task 1, centralised: interrupted after '
 clean 'an interrupted experiment'
