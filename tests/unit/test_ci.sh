@@ -32,6 +32,7 @@ expect() {
 for program in contrib/deps tests/{browser/install,mcp/install,promtool,released,newest,packages,layers}; do
     play "$program" </dev/null
 done
+play bin/chrt <<<'shift 2; exec "$@"' # a busy machine has no idle time
 play bin/make <<'END'
 echo "make $*;"
 [[ $* != *slow-lint || ! -e flawed ]] || exit 2
