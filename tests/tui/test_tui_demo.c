@@ -1,8 +1,10 @@
 /* `p2pdi demo` on a pseudo-terminal: watched to its end at several sizes, and ended early. */
+/* ld: @tests/tui/steered.ld */
 
 #include "../support/test.h"
 
 #include <dirent.h>
+#include <limits.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,14 +12,20 @@
 #include <sys/wait.h>
 
 #include "programs.h"
+#include "steered.h"
 
 #define DEMO "demo --peers 3 --files 8"
+/* After so many downloads a run is under way. The first run has 16, and the second has 24. */
+#define IN_RUN_1 3
+#define IN_RUN_2 (16 + 3)
+#define IN_RUN_3 (16 + 24 + 3)
 
 static struct vt v;
 
 static int start(void **state)
 {
     (void)state;
+    steered_hold_after(IN_RUN_1);
     program_run(&v, 30, 100, DEMO);
     return 0;
 }
@@ -64,10 +72,13 @@ TEST_WITH(the_demo_ends_with_a_comparison, start, NULL)
     vt_send(&v, "g");
     vt_wait(&v, "RS ");
     vt_resize(&v, 24, 80);
+    steering->downloads_max = IN_RUN_2;
     vt_wait(&v, "2 of 3: ");
     vt_wait(&v, "Until the last peer had everything");
+    steering->downloads_max = IN_RUN_3;
     vt_wait(&v, "3 of 3: ");
     vt_wait(&v, "holds all and serves"); /* beside a column more */
+    steering->downloads_max = INT_MAX;
     vt_wait(&v, "who was faster");
     vt_wait(&v, "What you saw");
     /* At 80x24 the end has to be scrolled to, and is told to be there. */
@@ -89,8 +100,10 @@ TEST_WITH(the_demo_ends_with_a_comparison, start, NULL)
 
 TEST_WITH(quitting_shows_what_was_measured, start, NULL)
 {
+    steering->downloads_max = IN_RUN_2;
     vt_wait(&v, "2 of 3: ");
     vt_wait(&v, "downloading");
+    program_wait_under_way(&v, 8);
     vt_send(&v, "q");
     vt_wait_end(&v);
     assert_true(vt_find(&v, "Task 1, centralised: ") >= 0);
@@ -102,6 +115,7 @@ TEST_WITH(quitting_shows_what_was_measured, start, NULL)
 TEST(control_c_leaves_what_was_measured)
 {
     for (int i = 0; i < 3; i++) {
+        steered_hold_after(IN_RUN_1);
         program_run(&v, vt_sizes[i][0], vt_sizes[i][1], DEMO);
         vt_wait(&v, "1 of 3");
         program_wait_under_way(&v, 8);
@@ -122,6 +136,7 @@ TEST_WITH(a_signal_ends_the_demo, start, NULL)
 
 TEST(enter_leads_to_a_peer_of_the_users_own)
 {
+    steered_hold_after(INT_MAX);
     for (int by_signal = 0; by_signal < 2; by_signal++) {
         program_run(&v, 24, 80, "demo --try --files 10");
         vt_wait(&v, "run a peer yourself");
@@ -142,4 +157,9 @@ TEST(enter_leads_to_a_peer_of_the_users_own)
         }
         end(by_signal ? 143 : 0);
     }
+}
+
+int main(int argc, char **argv)
+{
+    return steered_main(argc, argv);
 }

@@ -1,7 +1,9 @@
 /* What the real program prints on a terminal without a dashboard: progress bars, and the doctor. */
+/* ld: @tests/tui/steered.ld */
 
 #include "../support/test.h"
 
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/wait.h>
@@ -10,6 +12,7 @@
 #include "../unit/canned.h"
 #include "../unit/peer_world.h"
 #include "programs.h"
+#include "steered.h"
 
 static char base[256];
 
@@ -77,10 +80,11 @@ TEST(a_get_shows_its_progress)
     struct vt v;
 
     help_make_dir(base, "lines");
-    start_holder(100000);
+    start_holder(2000);
     get(&v, "", "");
     vt_wait(&v, "0/1 files");
     vt_wait(&v, "eta");
+    peer_limit(holder.peer, true, 0);
     vt_wait(&v, "1 file"); /* what it says at the end, where the bar was */
     vt_wait_end(&v);
     assert_true(vt_find(&v, "eta") < 0);
@@ -135,35 +139,25 @@ TEST(an_experiment_shows_the_progress_of_its_peers)
 {
     struct vt v;
 
+    steered_hold_after(20);
     run(&v, "", "experiment --task 1 --peers 3 --files 40");
     vt_wait(&v, "/40");
+    steering->downloads_max = INT_MAX;
     end(&v, 0);
-}
-
-static void interrupt_second_run(struct vt *v, const char *rate)
-{
-    char arguments[100];
-
-    snprintf(arguments, sizeof(arguments), "experiment --peers 3 --files 40 --up %s", rate);
-    run(v, "", arguments);
-    vt_resize(v, 90, 100);
-    vt_wait(v, "[2/4] Task 2, distributed, best case: downloading");
-    program_wait_under_way(v, 40);
-    vt_send(v, "\003");
-    vt_wait_end(v);
 }
 
 TEST(control_c_leaves_what_an_experiment_has_measured)
 {
     struct vt v;
 
-    interrupt_second_run(&v, "2m");
-    /* On a busy machine the key may come between two runs. A slower run leaves it more time. */
-    if (vt_find(&v, "case: interrupted after ") < 0) {
-        vt_stop(&v);
-        interrupt_second_run(&v, "300k");
-    }
-    vt_wait(&v, "case: interrupted after "); /* which of the two depends on the machine's speed */
+    steered_hold_after(2 * 40 + 20); /* two peers download in the first run */
+    run(&v, "", "experiment --peers 3 --files 40 --up 10m");
+    vt_resize(&v, 90, 100);
+    vt_wait(&v, "[2/4] Task 2, distributed, best case: downloading");
+    program_wait_under_way(&v, 40);
+    vt_send(&v, "\003");
+    vt_wait_end(&v);
+    vt_wait(&v, "best case: interrupted after ");
     vt_wait(&v, "With one server, P0 sent");
     vt_wait_gone(&v, "[2/4]");
     end(&v, 130);
@@ -173,9 +167,11 @@ TEST(progress_bars_that_do_not_fit_are_left_out)
 {
     struct vt v;
 
+    steered_hold_after(20);
     run(&v, "stty rows 3;", "experiment --task 1 --peers 5 --files 40");
     vt_resize(&v, 3, 120);
     vt_wait(&v, "/40");
+    steering->downloads_max = INT_MAX;
     end(&v, 0);
 }
 
@@ -270,4 +266,9 @@ TEST(a_server_that_hangs_up_fails_the_check)
     vt_wait(&v, "try: check --rs");
     end(&v, 3);
     canned_stop(&rs);
+}
+
+int main(int argc, char **argv)
+{
+    return steered_main(argc, argv);
 }
