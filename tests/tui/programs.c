@@ -21,11 +21,21 @@ int programs_prepare(void **state)
     return mkdtemp(dir) == NULL ? -1 : setenv("DIR", dir, 1);
 }
 
+static char next_setting[48];
+
+void program_next_factor(int factor)
+{
+    snprintf(next_setting, sizeof(next_setting), "export P2PDI_TIMEOUT_FACTOR=%d; ", factor);
+}
+
 void program_shell(struct vt *v, int rows, int cols, const char *command)
 {
     const char *program = getenv("P2PDI");
-    const char *argv[] = {"/bin/sh", "-c", command, NULL};
+    char line[4000];
+    const char *argv[] = {"/bin/sh", "-c", line, NULL};
 
+    snprintf(line, sizeof(line), "%s%s", next_setting, command);
+    next_setting[0] = '\0';
     if (program == NULL || access(program, X_OK) != 0)
         skip();
     vt_start_program(v, argv, rows, cols, "xterm-256color");

@@ -15,6 +15,8 @@
 
 /* For TEST_GROUP: makes $DIR. */
 int programs_prepare(void **state);
+/* Gives the next program this P2PDI_TIMEOUT_FACTOR, because the test waits for one of its timeouts. */
+void program_next_factor(int factor);
 /* Runs a command, or the program with arguments. */
 void program_shell(struct vt *v, int rows, int cols, const char *command);
 void program_run(struct vt *v, int rows, int cols, const char *arguments);

@@ -149,7 +149,8 @@ static const struct vt_step much_is_downloaded_only_after_a_yes[] = {
     {0, "n", SHOWS, "marked"}, /* a no changes nothing */
     {0, "dy", HIDES, "marked"},
     {0, "\\8700-8800" ENTER "D", SHOWS, "101 documents, "},
-    {0, "n\\8700-8720" ENTER "D", SHOWS, "21 documents, "},
+    {0, NULL, SHOWS, "download? (y/n)"},
+    {0, "n\\8700-8799" ENTER "D", SHOWS, "downloading 100 documents, "},
     {0, ESC "Dy", RUNS, "get all"},
     {0},
 };

@@ -227,6 +227,7 @@ TEST(a_wait_for_a_holder_is_named_and_can_be_ended)
     program_peer(&peer, 30, 100, "slow", "");
     vt_wait(&peer, "registered  TTL");
     vt_wait(&peer, "1 here");
+    program_next_factor(4);
     run(&v, 80, "full", "90001 --rs $RS");
     vt_wait(&v, "Comments: 90001");
     vt_freeze(&peer);

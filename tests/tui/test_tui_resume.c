@@ -4,6 +4,7 @@
 #include "programs.h"
 
 #include <signal.h>
+#include <stdio.h>
 
 static struct vt rs, holder, v;
 
@@ -52,16 +53,27 @@ static void end_all(void)
     program_quit(&rs);
 }
 
-TEST_WITH(scripts_and_other_keys_leave_it_and_manual_waits, programs_prepare, NULL)
+static void start_without_queue(const char *options)
+{
+    char arguments[200];
+
+    snprintf(arguments, sizeof(arguments), "peer --manual --state $DIR/mine-state" LOCAL "%s",
+             options);
+    program_run(&v, 40, 100, arguments);
+    vt_wait(&v, "RFC index");
+    vt_send(&v, ":status" ENTER "z");
+    vt_wait(&v, "wanted: 0");
+    program_quit(&v);
+}
+
+TEST_WITH(scripts_and_other_settings_leave_it_and_manual_waits, programs_prepare, NULL)
 {
     choose(":get 90001 90003" ENTER);
     shell("\"$P2PDI\" get 90002 --rs $RS --share $DIR/mine --state $DIR/mine-state" LOCAL
           "&& \"$P2PDI\" key new --key $DIR/key");
-    program_peer(&v, 40, 100, "mine", "--key $DIR/key --manual");
-    vt_wait(&v, "1 here");
-    vt_send(&v, ":status" ENTER "z");
-    vt_wait(&v, "wanted: 0");
-    program_quit(&v);
+    start_without_queue("--rs $RS --share $DIR/mine --key $DIR/key");
+    start_without_queue("--rs 127.0.0.1:1 --share $DIR/mine");
+    start_without_queue("--rs $RS --share $DIR/another");
 
     program_peer(&v, 40, 100, "mine", "--manual");
     vt_wait(&v, "paused the queue of the last run, 2 RFCs");
@@ -71,6 +83,27 @@ TEST_WITH(scripts_and_other_keys_leave_it_and_manual_waits, programs_prepare, NU
     vt_wait(&v, "3 here");
     end_all();
     shell("! ls $DIR/mine-state/*/queue");
+}
+
+TEST_WITH(top_saves_no_queue, programs_prepare, NULL)
+{
+    struct vt service;
+
+    program_library("full", 3);
+    program_rs(&rs);
+    start_holder("full", "");
+    program_peer(&service, 24, 100, "mine", IN_BACKGROUND);
+    vt_wait(&service, "listening");
+    program_run(&v, 40, 100, "top --state $DIR/mine-state");
+    vt_wait(&v, "3 known");
+    vt_send(&v, "PD");
+    vt_wait(&v, "3 queued");
+    program_quit(&v);
+    assert_int_equal(kill(service.child, SIGTERM), 0);
+    vt_stop(&service);
+    shell("! ls $DIR/mine-state/*/queue");
+    program_quit(&holder);
+    program_quit(&rs);
 }
 
 /* Resumes a queue while another peer is at the address of its chosen holder. */

@@ -110,6 +110,30 @@ __attribute__((constructor)) static void add_plays(void)
     vt_add_plays(plays, sizeof(plays) / sizeof(plays[0]));
 }
 
+TEST(the_size_decides_which_panes_are_shown)
+{
+    static const struct {
+        int rows, cols;
+        bool has_peers, has_log;
+    } sizes[] = {
+        {20, 60, true, false},  {19, 60, false, false}, {20, 59, false, false},
+        {31, 129, true, false}, {32, 60, true, true},   {20, 130, true, true},
+    };
+    struct vt v;
+
+    for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
+        vt_open(&v, SCENE_IDLE, sizes[i].rows, sizes[i].cols, NULL);
+        vt_send(&v, ":drawn");
+        vt_wait(&v, ":drawn");
+        assert_int_equal(vt_find(&v, "1 Peer index") >= 0, sizes[i].has_peers);
+        assert_int_equal(vt_find(&v, "3 Transfers") >= 0, sizes[i].has_peers);
+        assert_int_equal(vt_find(&v, "4 Log") >= 0, sizes[i].has_log);
+        vt_send(&v, ESC "4");
+        vt_wait(&v, "4 Log");
+        vt_stop(&v);
+    }
+}
+
 /* After any sizes, the screen at 80x24 is what it is when started at 80x24. */
 TEST(many_resizes_leave_no_garbage)
 {

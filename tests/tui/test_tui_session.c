@@ -89,6 +89,21 @@ TEST(the_key_s_shows_the_requests_of_the_own_server)
     program_quit(&rs);
 }
 
+/* Its state directory has no trace of that server, as on another machine. */
+TEST(the_key_s_shows_only_the_peers_of_another_server)
+{
+    static const struct vt_step steps[] = {
+        {0, NULL, SHOWS, "registered  TTL"}, {0, "S", SHOWS, "1 active  as others see it"},
+        {0, NULL, SHOWS, "[q]uit"},          {0, NULL, HIDES, "Requests a second"},
+        {0, "q", SHOWS, "RFC index"},        {0}};
+
+    program_rs(&rs);
+    program_peer(&peer, 30, 100, "apart", "");
+    vt_play(&peer, steps);
+    program_quit(&peer);
+    program_quit(&rs);
+}
+
 TEST(downloads_are_read_and_mistakes_explained)
 {
     static const struct vt_step steps[] = {
@@ -140,11 +155,12 @@ TEST(both_ends_show_a_download_and_why_it_waits)
     program_address(&rs, "RS");
     program_peer(&holder, 43, 132, "slow", "--up 10k --compress never --search=no");
     vt_wait(&holder, "registered  TTL");
+    program_next_factor(1);
     program_peer(&peer, 24, 80, "taker", "--search=no");
     vt_play(&peer, steps);
     vt_wait(&holder, "to peer 2");
     vt_wait(&holder, "<- peer 2  GET RFC 90");
-    kill(holder.child, SIGSTOP);
+    vt_freeze(&holder);
     vt_wait(&peer, "no answer for ");
     kill(holder.child, SIGCONT);
     program_quit(&peer);

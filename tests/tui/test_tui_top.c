@@ -194,6 +194,7 @@ TEST(a_peer_that_stands_still_confuses_no_screen)
     start_peer(&holder, "full", "HOLDER");
 
     /* The answer comes when the next document is opened. */
+    program_next_factor(2);
     open_first(&v, "top --state $DIR/full-state", "RFC 90001 could not be read");
     vt_send(&v, "j" ENTER);
     kill(holder.child, SIGCONT);
@@ -240,7 +241,7 @@ TEST(a_stopped_viewer_holds_up_nobody)
     start_rs();
     program_run(&stopped, 30, 100, SHOWN_RS);
     vt_wait(&stopped, "0 active");
-    kill(stopped.child, SIGSTOP);
+    vt_freeze(&stopped);
     start_peer(&holder, "full", "HOLDER");
     program_run(&v, 30, 100, SHOWN_RS);
     vt_wait(&v, "1 active");
