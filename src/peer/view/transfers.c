@@ -380,9 +380,10 @@ static void put_progress_locked(struct peer_view *v, struct place *p, const stru
         p->counted = t->before_bytes;
     if (h == NULL)
         return;
-    /* A holder sends one document at a time. Its rate is measured once a second. */
+    /* A holder's rate is measured once a second. It is that of a document only if no other comes. */
     h->rfc = t->rfc;
-    if (h->bps > 0 || t->answer_us > 2 * CLOCK_US_PER_S)
+    h->coming++;
+    if (!h->sends_several && (h->bps > 0 || t->answer_us > 2 * CLOCK_US_PER_S))
         row->bps = h->bps;
 }
 
@@ -446,8 +447,11 @@ size_t view_look_at_transfers(struct peer_view *v, struct peer *p)
     uint64_t starts = v->starts;
     v->looks++;
     lock_release(&v->lock);
-    for (struct holder_row *h = v->holders; h != NULL; h = h->hh.next)
+    for (struct holder_row *h = v->holders; h != NULL; h = h->hh.next) {
+        h->sends_several = h->coming > 1;
+        h->coming = 0;
         h->rfc = 0;
+    }
     peer_walk_transfers(p, see_progress, &w);
     lock_acquire(&v->lock);
     /* One that has just begun is in the table only. */

@@ -33,6 +33,8 @@ struct holder_row {
     uint64_t up_bps, sent_bytes;
     uint32_t rfc; /* that comes from it; 0: none */
     bool is_silent;
+    uint32_t coming;    /* documents that it sends, counted during a look */
+    bool sends_several; /* at the look before */
 };
 
 /* What a client takes. */
