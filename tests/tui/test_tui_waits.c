@@ -1,0 +1,322 @@
+/* What docs/DASHBOARD.md says of queues, timers, TTLs and keys, at real dashboards on a stopped clock. */
+/* ld: @tests/tui/steered.ld */
+#include "../support/test.h"
+
+#include "stage.h"
+
+#include "../unit/peer_world.h"
+
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+/* The holder sends a few bytes, and then nothing until the clock moves. */
+static void start_slow_holder(int size_bytes, const char *options_of_taker)
+{
+    for (int rfc = 90001; rfc <= 90005; rfc++)
+        stage_document(HOLDER, rfc, size_bytes);
+    stage_play((const struct stage_step[]){
+        {SERVER, START, ""},
+        {HOLDER, START, "--manual --up 150k --compress never --workers 1"},
+        {HOLDER, PRESS, "rK"},
+        {HOLDER, SEE, "5 here"},
+        {HOLDER, SEE, "registration renewed"},
+        {TAKER, START, options_of_taker},
+        {TAKER, PRESS, "rKp:rfcquery 1" ENTER},
+        {TAKER, SEE, "5 known"},
+        {TAKER, SEE, "5 copies"},
+        {AT(1)},
+        {0},
+    });
+}
+
+STAGE_TEST(the_queue_has_the_order_of_the_wishes)
+{
+    start_slow_holder(50000, "--manual");
+    stage_play((const struct stage_step[]){
+        {TAKER, PRESS, "P:get 90004" ENTER},
+        {TAKER, SEE, "90004 Sample paused "},
+        {TAKER, PRESS, ":get 90001" ENTER},
+        {TAKER, SEE, "2 queued"},
+        {TAKER, PRESS, ":get 90003" ENTER},
+        {TAKER, SEE, "90004 Sample paused *\n│ 90001 Sample paused *\n│ 90003 Sample paused "},
+        {TAKER, SEE, "0 of 3 · 150 kB left"},
+        {TAKER, PRESS, "gjjd"},
+        {TAKER, SEE, "90003 Sample paused *\n│ 90004 Sample paused *\n│ 90001 Sample paused "},
+        {TAKER, PRESS, ":cancel 90004" ENTER},
+        {TAKER, SEE, "90003 Sample paused *\n│ 90001 Sample paused "},
+        {TAKER, SEE, "○ 90004"},
+        {TAKER, PRESS, "P"},
+        {TAKER, SEE, "{97-99} kB left"},
+        {AT(1.1)},
+        {TAKER, SEE, "↓90003"},
+        {TAKER, SEE, "Sample queued after 90003 "},
+        {TAKER, PRESS, ":cancel all" ENTER},
+        {TAKER, SOON, "0 active 0 done 0 failed ─"},
+        {TAKER, MISS, "◐"},
+        {0},
+    });
+}
+
+STAGE_TEST(a_timer_leaves_out_pauses_and_the_wait_behind_other_files)
+{
+    start_slow_holder(50000, "--manual");
+    stage_play((const struct stage_step[]){
+        {TAKER, PRESS, ":get 90001 90002" ENTER},
+        {TAKER, SEE, "{97-99} kB left"},
+        {TAKER, SEE, "2 active"},
+        {AT(1.1)},
+        {TAKER, SEE, "{82-84} kB left"},
+        {TAKER, SEE, "Sample asked, after 9000{1-2}"},
+        {AT(1.4)},
+        {TAKER, SEE, "{37-39} kB left"},
+        {AT(1.5)},
+        {TAKER, SEE, "{22-24} kB left"},
+        {TAKER, SEE, "↓9000* 100.0ms 500.0ms│"},
+        {TAKER, PRESS, "P"},
+        {TAKER, SEE, "paused at {52-56}% "},
+        {AT(1.51)}, /* the next bytes end the request */
+        {TAKER, SEE, "0 failed 1 queued"},
+        {AT(5)},
+        {TAKER, PRESS, "P"},
+        {TAKER, SEE, "requested peer 1 * {100-110}ms 4.00s│"},
+        {TAKER, SEE, "GET RFC 9000{1-2} 206"},
+        {AT(5.2)},
+        {TAKER, SEE, " done peer 1 * {300-310}ms 4.20s│"},
+        {TAKER, SEE, " done peer 1 * 400.0ms "},
+        {TAKER, SEE, "2 of 2 done · 100 kB in 4.20s"},
+        {TAKER, SEE, "total 4.20s sum {700-710}ms"},
+        {0},
+    });
+}
+
+STAGE_TEST(enter_on_a_queued_rfc_makes_the_others_from_its_holder_wait)
+{
+    start_slow_holder(200000, "--manual");
+    stage_play((const struct stage_step[]){
+        {TAKER, PRESS, ":get 90001" ENTER},
+        {TAKER, SEE, "{197-199} kB left"},
+        {TAKER, PRESS, "Gd"},
+        {TAKER, SEE, "◐ 90005"},
+        {TAKER, PRESS, ENTER "q:read"},
+        {TAKER, SEE, ":read"},
+        {AT(2)},
+        {TAKER, SOON, "90001 Sample queued after 90005"},
+        {0},
+    });
+}
+
+STAGE_TEST(enter_on_another_rfc_shares_the_rate_of_its_holder)
+{
+    start_slow_holder(200000, "--manual");
+    stage_play((const struct stage_step[]){
+        {TAKER, PRESS, ":get 90001" ENTER},
+        {TAKER, SEE, "{197-199} kB left"},
+        {TAKER, PRESS, "G" ENTER "q"},
+        {HOLDER, SEE, "GET RFC 90005 200"}, /* the first upload has left the only worker free */
+        {AT(1.1)},
+        {TAKER, SEE, "{382-385} kB left"},
+        {AT(1.55)},
+        {TAKER, SEE, "{314-317} kB left"},
+        {AT(1.999)},
+        {TAKER, SEE, "{247-251} kB left"},
+        {AT(2)},
+        {TAKER, SEE, " yes 5 {147-154} kB/s"},
+        {TAKER, SEE, "↓90001 * 1.0x {40-110} kB/s"},
+        {TAKER, SEE, "↓90005 * 1.0x {40-125} kB/s"},
+        {0},
+    });
+}
+
+STAGE_TEST(a_download_waits_for_a_downloader)
+{
+    stage_document(OTHER, 90009, 5000);
+    start_slow_holder(50000, "--manual --downloads 1");
+    stage_play((const struct stage_step[]){
+        {OTHER, START, "--manual"},
+        {OTHER, PRESS, "r"},
+        {OTHER, SEE, "1 here"},
+        {OTHER, SEE, "reachable yes"},
+        {TAKER, PRESS, "p:rfcquery 3" ENTER},
+        {TAKER, SEE, "6 known"},
+        {TAKER, PRESS, ":get 90001" ENTER},
+        {TAKER, SEE, "{47-49} kB left"},
+        {TAKER, PRESS, "1Gd"},
+        {TAKER, SEE, "90009 Sample no free downloader peer 3 "},
+        {TAKER, SEE, "1 active 0 done 0 failed 1 queued"},
+        {0},
+    });
+}
+
+STAGE_TEST(a_download_waits_for_a_silent_holder)
+{
+    setenv("P2PDI_TIMEOUT_FACTOR", "1", 1);
+    start_slow_holder(50000, "--manual");
+    stage_play((const struct stage_step[]){
+        {TAKER, PRESS, ":get 90001" ENTER},
+        {TAKER, SEE, "{47-49} kB left"},
+        {HOLDER, FREEZE, ""},
+        {AT(2)},
+        {TAKER, MISS, "no answer"},
+        {AT(8)},
+        {TAKER, SEE, "90001 Sample no answer for 7 s"},
+        {TAKER, SEE, " yes * no answer "},
+        {TAKER, PRESS, ":get 90077" ENTER},
+        {TAKER, SEE, "90077 seeking a holder"},
+        {0},
+    });
+}
+
+STAGE_TEST(a_download_waits_for_a_busy_holder)
+{
+    struct fake busy;
+
+    stage_play((const struct stage_step[]){{SERVER, START, ""}, {0}});
+    fake_start(&busy, &(struct world){.rs_addr = stage_address(SERVER)}, FAKE_BUSY, 8600, 1, 5000);
+    stage_play((const struct stage_step[]){
+        {TAKER, START, "--manual"},
+        {TAKER, PRESS, "p:rfcquery 1" ENTER},
+        {TAKER, SEE, "1 known"},
+        {TAKER, PRESS, "d"},
+        {TAKER, SEE, " 8600 * holder is busy peer 1 "},
+        {TAKER, SEE, "-> peer 1 GET RFC 8600 503 "},
+        {0},
+    });
+    fake_stop(&busy);
+}
+
+STAGE_TEST(a_download_waits_for_its_file_or_its_library)
+{
+    char path[PATH_MAX];
+
+    start_slow_holder(50000, "--manual");
+    snprintf(path, sizeof(path), "%s/locked", getenv("DIR"));
+    const int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    assert_int_equal(flock(fd, LOCK_EX), 0);
+    stage_play((const struct stage_step[]){
+        {TAKER, SHELL,
+         "cd $DIR; mv locked taker/.rfc90001.$(sha256sum <holder/rfc90001.txt | cut -c -64).part"},
+        {TAKER, PRESS, ":get 90001" ENTER},
+        {TAKER, SEE, "90001 Sample file is in use"},
+        {TAKER, SHELL, "mv $DIR/taker $DIR/away"},
+        {AT(3)},
+        {TAKER, SEE, "90001 Sample library is away"},
+        {TAKER, PRESS, "4\\problem" ENTER},
+        {TAKER, SEE, "\\problem: 1 1 problem "},
+        {0},
+    });
+    close(fd);
+}
+
+STAGE_TEST(a_download_waits_for_the_limit)
+{
+    start_slow_holder(50000, "--manual --down 6k");
+    stage_play((const struct stage_step[]){
+        {HOLDER, PRESS, ":limit up off" ENTER},
+        {HOLDER, MISS, "/150 kB/s"},
+        {TAKER, PRESS, ":get 90001 90002" ENTER},
+        {TAKER, SEE, "{94-98} kB left"},
+        {AT(1.9)},
+        {TAKER, SEE, "{90-94} kB left"},
+        {TAKER, SEE, " after 9000{1-2}"},
+        {AT(2)},
+        {TAKER, SEE, "Sample limit 6.0 kB/s "},
+        {TAKER, SEE, "↓ {5-9}/6.0 kB/s"},
+        {0},
+    });
+}
+
+STAGE_TEST(ttls_come_every_18_s_but_not_with_manual)
+{
+    stage_play((const struct stage_step[]){
+        {SERVER, START, ""},
+        {HOLDER, START, "--manual"},
+        {HOLDER, PRESS, "rK"},
+        {HOLDER, SEE, "registration renewed"},
+        {OTHER, START, "--manual"},
+        {OTHER, PRESS, "p"},
+        {OTHER, SEE, "│ 1 * 2:00:00 yes - "},
+        {TAKER, START, ""},
+        {TAKER, SEE, "│ 1 * 2:00:00 yes 0 "},
+        {TAKER, SOON, "1 of 1 peer answered"},
+        {TAKER, SOON, "KEEP-ALIVE 200"},
+        {AT(4)},
+        {HOLDER, PRESS, "K"},
+        {SERVER, SEE, "│ 1 * active 2:00:00 "},
+        {AT(10)},
+        {AT(16)},
+        {OTHER, SEE, "not registered"},
+        {OTHER, PRESS, "r"}, /* news ends a long poll, whenever that has begun */
+        {TAKER, SOON, "Peer index (2)"},
+        {TAKER, SEE, "│ 1 * 1:59:{43-45} yes"},
+        {AT(19)},
+        {OTHER, PRESS, "L"},
+        {TAKER, SOON, "│ 1 * 1:59:{44-46} yes"},
+        {TAKER, SEE, "12:00:19 M -> RS * PQUERY 200 OK"},
+        {TAKER, MISS, "12:00:1{5-7} M -> RS * PQUERY"},
+        {TAKER, SEE, " {1-30} polls left out"},
+        {SERVER, SEE, " {1-30} polls left out"},
+        {OTHER, SEE, "│ 1 * 1:59:41 yes - "},
+        {OTHER, SEE, "Peer index (1)"},
+        {OTHER, PRESS, "p"},
+        {OTHER, SEE, "│ 1 * 1:59:{44-45} yes"},
+        {0},
+    });
+}
+
+STAGE_TEST(a_dashboard_asks_for_up_to_256_peers)
+{
+    stage_play((const struct stage_step[]){
+        {SERVER, START, ""},
+        {TAKER, START, "--trace"},
+        {TAKER, PRESS, "4\\Limit" ENTER},
+        {TAKER, SEE, " Limit: 256"},
+        {0},
+    });
+}
+
+/* The peer has not registered, so it allows tunnels without giving through them. */
+STAGE_TEST(t_asks_before_it_allows_tunnels_and_forbids_them_at_once)
+{
+    stage_play((const struct stage_step[]){
+        {SERVER, START, ""},
+        {HOLDER, START, "--manual --tunnel --listen 0.0.0.0:0"},
+        {HOLDER, WALL, ""},
+        {HOLDER, PRESS, "Tr"},
+        {HOLDER, SEE, "reachable no: T allows tunnels"},
+        {HOLDER, PRESS, "T"},
+        {HOLDER, SEE, "past your firewall? (y/n)"},
+        {HOLDER, PRESS, "nK"},
+        {HOLDER, SEE, "registration renewed"},
+        {HOLDER, SEE, "reachable no: T allows tunnels"},
+        {HOLDER, PRESS, "Ty"},
+        {HOLDER, SEE, "reachable by tunnel"},
+        {0},
+    });
+}
+
+STAGE_TEST(i_names_the_peers_that_do_not_answer)
+{
+    stage_play((const struct stage_step[]){
+        {SERVER, START, ""},
+        {HOLDER, START, "--manual"},
+        {HOLDER, PRESS, "r"},
+        {HOLDER, SEE, "reachable yes"},
+        {HOLDER, WALL, ""},
+        {TAKER, START, "--manual"},
+        {TAKER, PRESS, "pi"},
+        {TAKER, SOON, "0 of 1 peer answered; peer 1 at 127.0.0.1:"},
+        {TAKER, SEE, " yes fails "},
+        {TAKER, PRESS, "4\\problem" ENTER},
+        {TAKER, SEE, "\\problem: 1 1 problem "},
+        {0},
+    });
+}
+
+int main(int argc, char **argv)
+{
+    return steered_main(argc, argv);
+}
