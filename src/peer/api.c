@@ -5,6 +5,7 @@
 #include "parts.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/client.h"
 #include "p2pdi/common/net/route.h"
 #include "p2pdi/library/companion/trust.h"
@@ -115,7 +116,7 @@ static enum di_err resolve_name(struct slice word, struct addr *out)
     if (net_resolve(name, port, found, PEER_RS_MAX, &count) != DI_OK || count == 0)
         return DI_NOT_FOUND;
     if (count > 1)
-        (void)net_prefer(found, count, clock_mono_us() + TIMEOUT_PROMPT_US);
+        (void)net_prefer(found, count, clock_mono_us() + timeout_of(WAIT_PROMPT));
     *out = found[0];
     return DI_OK;
 }
@@ -177,7 +178,7 @@ enum di_err peer_wait_peers(struct peer *p, size_t n, int64_t timeout_us)
         int64_t left_us = deadline_us - now_us;
         unsigned wait_s =
             left_us < POLL_S * CLOCK_US_PER_S ? (unsigned)(left_us / CLOCK_US_PER_S) : POLL_S;
-        int64_t call_us = now_us + POLL_S * CLOCK_US_PER_S + PEER_CALL_US;
+        int64_t call_us = now_us + POLL_S * CLOCK_US_PER_S + timeout_of(WAIT_CALL);
         struct call_limits limits = {.deadline_us = call_us < deadline_us ? call_us : deadline_us,
                                      .waker = p->env.stop.waker,
                                      .wait_s = wait_s};
@@ -232,8 +233,9 @@ enum di_err peer_pquery(struct peer *p, int64_t timeout_us)
 
 void peer_hear_servers(struct peer *p, enum stake stake)
 {
-    const struct call_limits limits = {
-        .deadline_us = clock_mono_us() + PEER_CALL_US, .waker = p->env.stop.waker, .stake = stake};
+    const struct call_limits limits = {.deadline_us = clock_mono_us() + timeout_of(WAIT_CALL),
+                                       .waker = p->env.stop.waker,
+                                       .stake = stake};
     (void)!neighbours_refresh(p->neighbours, &limits, false, NULL);
 }
 
@@ -278,7 +280,7 @@ static enum di_err ask_everyone(struct peer *p, enum rfc_scope scope,
 {
     struct query query = {
         .whom = {.others = SIZE_MAX}, .insists = true, .scope = scope, .limits = *limits};
-    query.limits.first_us = clock_mono_us() + TIMEOUT_PROMPT_US;
+    query.limits.first_us = clock_mono_us() + timeout_of(WAIT_PROMPT);
     enum di_err err = query_many(&p->queries, &query);
     if (err == DI_CANCELLED || !neighbours_survey(p->neighbours, 0).any_failed)
         return err;
@@ -344,7 +346,7 @@ enum di_err peer_verify(struct peer *p, bool repair, struct copies_result *out)
     if (neighbours_is_partial(p->neighbours) || registrar_unheard(p->registrar, unheard) > 0)
         peer_hear_servers(p, STAKE_VERDICT);
     enum di_err err = catalog_wait_scanned(p->catalog);
-    const struct call_limits limits = {.deadline_us = clock_mono_us() + PEER_CALL_US,
+    const struct call_limits limits = {.deadline_us = clock_mono_us() + timeout_of(WAIT_CALL),
                                        .waker = p->env.stop.waker};
     if (err == DI_OK)
         err = ask_everyone(p, RFC_SCOPE_OWN, &limits);

@@ -5,6 +5,7 @@
 #include "finish.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/lookup.h"
 #include "p2pdi/library/companion/trust.h"
 #include "p2pdi/library/store/library.h"
@@ -29,9 +30,9 @@ static bool look_whole(struct peer *p, const struct numbers *held)
  */
 static int64_t wait_for_held_us(struct peer *p, const struct numbers *held, int64_t joining_us)
 {
-    const int64_t short_us = TIMEOUT_SILENCE_US + GLANCE_JOINS * joining_us;
-    bool is_short = joining_us > 0 && short_us < TIMEOUT_PROMPT_US && look_whole(p, held);
-    return is_short ? short_us : TIMEOUT_PROMPT_US;
+    const int64_t short_us = timeout_of(WAIT_SILENCE) + GLANCE_JOINS * joining_us;
+    bool is_short = joining_us > 0 && short_us < timeout_of(WAIT_PROMPT) && look_whole(p, held);
+    return is_short ? short_us : timeout_of(WAIT_PROMPT);
 }
 
 /*
@@ -47,7 +48,7 @@ static void ask_about_held(struct peer *p, const struct numbers *held, int64_t j
                                 .prompt_us = wait_us,
                                 .awaits_first = held->count == 0,
                                 .scope = RFC_SCOPE_OWN,
-                                .limits = {.deadline_us = now_us + PEER_CALL_US,
+                                .limits = {.deadline_us = now_us + timeout_of(WAIT_CALL),
                                            .first_us = now_us + wait_us,
                                            .hurries_firewalled = true,
                                            .waker = p->env.stop.waker}};

@@ -3,6 +3,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/net/route.h"
 #include "p2pdi/common/net/stream.h"
 #include "p2pdi/common/state/state.h"
@@ -12,8 +13,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define STOP_US (1500 * CLOCK_US_PER_MS) /* from the cancel to the end */
-/* For answers that are being sent: what is left of STOP_US, within these limits. */
+/* For answers that are being sent: what is left of WAIT_STOP, within these limits. */
 #define STOP_GRACE_US CLOCK_US_PER_S
 #define STOP_GRACE_MIN_US (100 * CLOCK_US_PER_MS)
 #define STOP_BACKGROUND_US (500 * CLOCK_US_PER_MS)
@@ -22,8 +22,6 @@
 #define WORKERS_DEFAULT 4
 /* For a page, so many peers are asked what they hold. An answer must begin and end in these times. */
 #define LOOK_PEERS 48
-#define LOOK_FIRST_US (800 * CLOCK_US_PER_MS)
-#define LOOK_US (3 * CLOCK_US_PER_S)
 
 /* ---- events of the library ------------------------------------------------------------------- */
 
@@ -163,13 +161,13 @@ static void look_around(void *arg)
 {
     struct peer *p = arg;
     struct query all = {.whom = {.kind = WHOM_ALL, .others = LOOK_PEERS}, .scope = RFC_SCOPE_OWN};
-    all.limits = (struct call_limits){.deadline_us = clock_mono_us() + LOOK_FIRST_US,
+    all.limits = (struct call_limits){.deadline_us = clock_mono_us() + timeout_of(WAIT_WORK),
                                       .waker = p->env.stop.waker};
     /* Without an answer from the RS, the peers that are known are asked. */
     if (neighbours_refresh(p->neighbours, &all.limits, false, NULL) == DI_CANCELLED)
         return;
-    all.limits.first_us = clock_mono_us() + LOOK_FIRST_US;
-    all.limits.deadline_us = clock_mono_us() + LOOK_US;
+    all.limits.first_us = clock_mono_us() + timeout_of(WAIT_WORK);
+    all.limits.deadline_us = clock_mono_us() + timeout_of(WAIT_ROUND);
     if (query_many(&p->queries, &all) != DI_OK)
         log_write(LOG_DEBUG, "no other peer has told what it holds");
 }
@@ -423,7 +421,7 @@ enum di_err peer_start(const struct peer_config *cfg, struct peer **out, char wh
 
 void peer_cancel(struct peer *p)
 {
-    stop_request(&p->env.stop, clock_mono_us() + STOP_US);
+    stop_request(&p->env.stop, clock_mono_us() + timeout_of(WAIT_STOP));
     registrar_wake(p->registrar);
     catalog_wake(p->catalog);
     waits_wake(p->waits);

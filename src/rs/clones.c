@@ -50,7 +50,7 @@ static bool ask_number(const struct addr *at, int64_t deadline_us,
 /* A process has one port, but may have several addresses. */
 static bool is_other_process(const struct addr *listed, const struct addr *wanted)
 {
-    const int64_t deadline_us = clock_mono_us() + TIMEOUT_CONNECT_US;
+    const int64_t deadline_us = clock_mono_us() + timeout_unscaled(WAIT_CONNECT);
     char first[CHANGES_VERSION_SIZE], second[CHANGES_VERSION_SIZE];
     if (!ask_number(listed, deadline_us, first) || first[0] == '\0')
         return false;
@@ -61,7 +61,7 @@ static bool is_other_process(const struct addr *listed, const struct addr *wante
 /* Cuts the tether if nobody holds it. */
 static bool holds_tether(struct registry *g, const struct peer_record *r, uint32_t run, int fd)
 {
-    bool is_alive = net_is_alive(fd, TIMEOUT_CONNECT_US);
+    bool is_alive = net_is_alive(fd, timeout_unscaled(WAIT_CONNECT));
     lock_acquire(&g->lock);
     if (!is_alive && tethers_find_other(&g->tethers, &r->cookie, run, &r->addr) >= 0)
         tethers_cut(&g->tethers, &r->cookie);

@@ -4,6 +4,7 @@
  */
 #include "internal.h"
 
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/ask.h"
 #include "p2pdi/common/client/at_once.h"
 
@@ -11,7 +12,6 @@
 #include <string.h>
 
 #define FRESH_US (2 * CLOCK_US_PER_S) /* so long the answers are used */
-#define ASK_US CLOCK_US_PER_S
 #define WAITING_MAX 64
 
 struct waiting {
@@ -66,7 +66,8 @@ static void ask(void *arg, size_t i)
 static void ask_all(struct peer_metrics *c, struct round *r)
 {
     struct registry *g = c->rs->registry;
-    *r = (struct round){.asker = c->asker, .deadline_us = clock_mono_us() + ASK_US};
+    *r =
+        (struct round){.asker = c->asker, .deadline_us = clock_mono_us() + timeout_of(WAIT_PROMPT)};
     lock_acquire(&g->lock);
     struct registry_time t = registry_tick_locked(g);
     peer_index_walk(g->index, PEER_WALK_ACTIVE, t.mono_us, t.wall_s, add_peer, &r->answers);

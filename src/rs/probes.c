@@ -12,7 +12,7 @@
 #define THREADS 8
 /* Then many firewalls drop what we send, and each costs PROBE_US. Others need not wait for that. */
 #define WAITING_MAX 64
-#define PROBE_US TIMEOUT_PROMPT_US
+#define PROBE_US timeout_unscaled(WAIT_PROMPT)
 #define TRIPS 4 /* a peer that registers waits for the verdict, so a near one gets less time */
 
 struct question {
@@ -46,7 +46,7 @@ static enum di_err identify(const struct probes *p, const struct question *q)
     if (err == DI_OK)
         err = client_request(c, request, deadline_us);
     if (err == DI_OK)
-        err = client_head(c, &head, client_extend(c, deadline_us + TIMEOUT_PROMPT_US));
+        err = client_head(c, &head, client_extend(c, deadline_us + PROBE_US));
     client_close(c);
     return err == DI_OK && head.tunnel_tag != q->tag ? DI_REFUSED : err;
 }
@@ -125,7 +125,7 @@ void probes_identify(struct probes *p, const struct addr *at, uint64_t tag, int6
                      void (*done)(void *arg, enum wire_reachable r), void *arg)
 {
     const bool is_urgent = rtt_us >= 0;
-    int64_t wait_us = rtt_us > 0 ? TIMEOUT_SILENCE_US + TRIPS * rtt_us : PROBE_US;
+    int64_t wait_us = rtt_us > 0 ? timeout_unscaled(WAIT_SILENCE) + TRIPS * rtt_us : PROBE_US;
     wait_us = wait_us < PROBE_US ? wait_us : PROBE_US;
     lock_acquire(&p->lock);
     if (p->idle <= p->count && p->started < THREADS &&

@@ -185,6 +185,19 @@ eventually() {
     done
 }
 
+# with_factor N COMMAND...: for a step that tests silence. The programs that it starts give up sooner than others do.
+# A run with the real waits keeps them.
+with_factor() { P2PDI_TIMEOUT_FACTOR=${P2PDI_TIMEOUT_FACTOR:+$1} "${@:2}"; }
+
+# indexed ADDRESS: waits until that peer has all its texts in its search index.
+indexed() {
+    local end=$((SECONDS + patience))
+    until [[ $(curl -sS --noproxy '*' "http://$1/holdings.json") == *'"indexing":false'* ]]; do
+        ((SECONDS < end)) || fail "$1 does not finish indexing"
+        sleep 0.1 # more requests would use up this address's allowance
+    done
+}
+
 # freeze PID...: sends SIGSTOP, and waits for all threads. On a busy machine they go on answering for a moment.
 freeze() {
     local id

@@ -22,7 +22,7 @@ cmp help1.log help2.log
 expect 1 get1 get 8610 9999 "${asked[@]}"
 cmp a.rfcs/rfc8610.txt b.rfcs/rfc8610.txt
 has get1.err 'RFC 9999 failed' "$b" '1 of 2 RFCs failed (9999)' '  try: '
-expect 1 wait1 peer -c 'register; wait peers 5 timeout 0.2' "${asked[@]}"
+expect 1 wait1 peer -c 'register; wait peers 1; wait peers 5 timeout 0.2' "${asked[@]}"
 has wait1.err 'wait: 1 of 5 peers' 'timed out'
 
 # 2: options, configuration, batch commands
@@ -49,6 +49,10 @@ printf '# mine\n\nworker = 3\n' >"$XDG_CONFIG_HOME/p2pdi/config"
 expect 2 config ls
 has config.err "$XDG_CONFIG_HOME/p2pdi/config:3: worker" '  try: workers = '
 rm "$XDG_CONFIG_HOME/p2pdi/config"
+for factor in 0 101 -1 2.5 5x ' 5' 4294967297; do
+    P2PDI_TIMEOUT_FACTOR=$factor expect 2 factor peers --rs "$rs"
+    has factor.err "P2PDI_TIMEOUT_FACTOR=$factor" 'a whole number from 1 to 100'
+done
 expect 2 json get --json
 has json.log '"event":"error"' '"hint":"p2pdi get --help"'
 

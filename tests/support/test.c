@@ -1,6 +1,7 @@
 /* Runs the tests that registered themselves. */
 #include "test.h"
 
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/system/system.h"
 
 #include <errno.h>
@@ -37,6 +38,8 @@ void test_needs_linux(const char *what)
 
 int test_run(void)
 {
+    if (!timeout_read_factor())
+        return 1;
     struct CMUnitTest *units = calloc(count + 1, sizeof(*units));
     size_t n = 0;
     if (units == NULL || setenv("P2PDI_DISCOVER", "no", 1) != 0) /* for programs that tests start */

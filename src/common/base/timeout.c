@@ -2,29 +2,67 @@
 #include "p2pdi/common/base/timeout.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/text.h"
 
+#include <assert.h>
 #include <stdatomic.h>
+#include <stdlib.h>
 
 #define RTT_MAX_US CLOCK_US_PER_S /* if connecting takes longer, a packet was lost */
 #define RTT_VALID_US (30 * CLOCK_US_PER_S)
 #define REQUEST_TRIPS 5 /* TCP, TLS, the request, and two for TCP's slow start */
 #define MOMENT_US (50 * CLOCK_US_PER_MS)
-#define VERDICT_US (4 * CLOCK_US_PER_S)
+
+static _Atomic(unsigned) factor_in_use = 1;
+
+static const int waits_ms[] = {
+#define X(NAME, ms) [WAIT_##NAME] = (ms),
+    WAIT_MAP(X)
+#undef X
+};
 
 /*
  * Until a machine accepts the connection, nobody knows whether it is far or gone. One that has accepted
- * is there, and gets time to work, and round trips.
+ * is there, and gets time to work, and round trips. STAKE_NOTHING always gets MOMENT_US.
  */
 static const struct {
-    int64_t connect_us, work_us;
+    enum answer_wait connect, work;
     int trips;
-} waits[] = {
-    [STAKE_NOTHING] = {MOMENT_US, MOMENT_US, 0},
-    [STAKE_MORE] = {TIMEOUT_CONNECT_US, TIMEOUT_SILENCE_US, REQUEST_TRIPS},
-    [STAKE_HINT] = {TIMEOUT_CONNECT_US, TIMEOUT_SILENCE_US, 2 * REQUEST_TRIPS},
-    [STAKE_ANSWER] = {TIMEOUT_CONNECT_US, TIMEOUT_CONNECT_US, 2 * REQUEST_TRIPS},
-    [STAKE_VERDICT] = {VERDICT_US, VERDICT_US, 3 * REQUEST_TRIPS},
+} stakes[] = {
+    [STAKE_MORE] = {WAIT_CONNECT, WAIT_SILENCE, REQUEST_TRIPS},
+    [STAKE_HINT] = {WAIT_CONNECT, WAIT_SILENCE, 2 * REQUEST_TRIPS},
+    [STAKE_ANSWER] = {WAIT_CONNECT, WAIT_WORK, 2 * REQUEST_TRIPS},
+    [STAKE_VERDICT] = {WAIT_VERDICT, WAIT_VERDICT, 3 * REQUEST_TRIPS},
 };
+
+int64_t timeout_unscaled(enum answer_wait wait)
+{
+    return waits_ms[wait] * CLOCK_US_PER_MS;
+}
+
+int64_t timeout_of(enum answer_wait wait)
+{
+    return timeout_unscaled(wait) * factor_in_use;
+}
+
+void timeout_set_factor(unsigned factor)
+{
+    assert(factor >= 1 && factor <= TIMEOUT_FACTOR_MAX);
+    factor_in_use = factor;
+}
+
+bool timeout_read_factor(void)
+{
+    const char *value = getenv(TIMEOUT_FACTOR_VARIABLE);
+    uint32_t factor = 0;
+
+    if (value == NULL || *value == '\0')
+        value = "1";
+    if (!text_parse_u32(slice_of(value), TIMEOUT_FACTOR_MAX, &factor) || factor == 0)
+        return false;
+    timeout_set_factor(factor);
+    return true;
+}
 
 void rtt_begin(struct rtt *d)
 {
@@ -65,10 +103,14 @@ int64_t timeout_extra_us(const struct rtt *d)
 
 int64_t timeout_for(const struct rtt *d, enum stake stake)
 {
-    const int64_t us =
-        d != NULL && d->connecting > 0 ? waits[stake].connect_us : waits[stake].work_us;
+    if (stake == STAKE_NOTHING)
+        return MOMENT_US;
+    if (d == NULL)
+        return timeout_of(stakes[stake].work);
 
-    return us + (d != NULL ? waits[stake].trips * d->rtt_us : 0);
+    const enum answer_wait wait = d->connecting > 0 ? stakes[stake].connect : stakes[stake].work;
+
+    return timeout_of(wait) + stakes[stake].trips * d->rtt_us;
 }
 
 bool timeout_wait(struct cond *changed, struct lock *held, int64_t until_us)

@@ -6,6 +6,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/coding.h"
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/originals.h"
 #include "p2pdi/common/client/sink.h"
 #include "p2pdi/common/wire/line.h"
@@ -47,7 +48,7 @@ static int64_t accept_by_us(const struct sink *sink, const struct addr *to)
     for (size_t i = 0; i < sink->peer_count; i++)
         if (sink->peers[i].reachable != WIRE_REACHABLE_YES && addr_equal(&sink->peers[i].addr, to))
             return clock_mono_us() +
-                   (sink->peers[i].is_firewalled ? TIMEOUT_CONNECT_US : TIMEOUT_UNREACHED_US);
+                   timeout_of(sink->peers[i].is_firewalled ? WAIT_CONNECT : WAIT_CONNECT_UNREACHED);
     return INT64_MAX;
 }
 

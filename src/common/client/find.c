@@ -3,6 +3,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/random.h"
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/net/keys.h"
 #include "p2pdi/common/net/multicast.h"
 #include "p2pdi/common/net/stream.h"
@@ -14,7 +15,6 @@
 #define TRIES 3 /* wireless networks lose multicast messages */
 #define TRY_US (300 * CLOCK_US_PER_MS)
 #define OTHERS_US (50 * CLOCK_US_PER_MS) /* how long to wait for others, once a server answered */
-#define SHAKE_US CLOCK_US_PER_S
 
 struct found {
     struct addr *at;
@@ -35,7 +35,8 @@ static bool is_member(const struct addr *server, struct net_waker *cancel)
     if (!net_keys_are_used())
         return true;
 
-    enum di_err err = net_stream_open(server, clock_mono_us() + SHAKE_US, cancel, &s);
+    enum di_err err =
+        net_stream_open(server, clock_mono_us() + timeout_of(WAIT_PROMPT), cancel, &s);
 
     net_stream_close(s);
     return err == DI_OK;

@@ -3,6 +3,7 @@
  * form (docs/ORIGINAL.md). The calling thread waits. Each request has connections of its own.
  */
 #include "p2pdi/common/base/log.h"
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/client.h"
 #include "p2pdi/common/client/originals.h"
 #include "p2pdi/common/client/sink.h"
@@ -21,7 +22,6 @@
 #define SELF 1               /* what an RS without peer ids calls this peer */
 #define READING_US (60 * CLOCK_US_PER_S)  /* documents that are new in an index */
 #define REPEAT_US (100 * CLOCK_US_PER_MS) /* so that the RS reads two messages, not one */
-#define SENDING_US (2 * CLOCK_US_PER_S)   /* for a peer to begin a document */
 #define RECORD_BYTES 128 /* one more peer makes the RS's pickle no longer than that */
 
 /* ---- one-line messages ----------------------------------------------------------------------- */
@@ -29,7 +29,7 @@
 /* How long to wait for the next bytes. */
 static int64_t soon_us(const struct original_link *l)
 {
-    int64_t soon_us = clock_mono_us() + PEER_CALL_US;
+    int64_t soon_us = clock_mono_us() + timeout_of(WAIT_CALL);
     return soon_us < l->pace.deadline_us ? soon_us : l->pace.deadline_us;
 }
 
@@ -90,7 +90,7 @@ static enum di_err hear_pickle(struct original_link *l, struct net_stream *s, st
             verdict = wire_pickle_read(buf_slice(in), NULL, NULL);
         }
         if (verdict == WIRE_MORE)
-            err = hear(l, s, in, PEER_CALL_US);
+            err = hear(l, s, in, timeout_of(WAIT_CALL));
     }
     return err == DI_OK && verdict != WIRE_WHOLE ? DI_PROTOCOL : err;
 }
@@ -187,7 +187,7 @@ static enum di_err talk(struct original_link *l, struct net_stream *s, const str
     const struct slice version = SLICE("P2P-DI/");
     const size_t host_at = wire_line_ok(q->method).n;
     enum wire_verdict verdict = WIRE_MORE;
-    int64_t wait_us = is_repeated(q->method) ? REPEAT_US + 2 * rtt_us : PEER_CALL_US;
+    int64_t wait_us = is_repeated(q->method) ? REPEAT_US + 2 * rtt_us : timeout_of(WAIT_CALL);
     struct buf *in = &a->rest;
     size_t line_len = 0;
     enum di_err err = DI_OK;
@@ -197,11 +197,11 @@ static enum di_err talk(struct original_link *l, struct net_stream *s, const str
         if (err == DI_OK)
             err = hear(l, s, in, wait_us);
         wait_us *= 2;
-    } while (err == DI_TIMEOUT && wait_us < PEER_CALL_US && clock_mono_us() < soon_us(l));
+    } while (err == DI_TIMEOUT && wait_us < timeout_of(WAIT_CALL) && clock_mono_us() < soon_us(l));
     while (err == DI_OK && verdict == WIRE_MORE) {
         verdict = wire_line_answer_parse(buf_slice(in), q->method, &a->cookie, &line_len);
         if (verdict == WIRE_MORE)
-            err = hear(l, s, in, PEER_CALL_US);
+            err = hear(l, s, in, timeout_of(WAIT_CALL));
     }
     if (err == DI_OK && verdict == WIRE_BAD)
         return in->len > version.n && memcmp(buf_bytes(in), version.p, version.n) == 0
@@ -330,12 +330,12 @@ static enum di_err read_document(struct original_link *l, uint32_t rfc, struct b
     if (err == DI_OK)
         err = say(l, s, (struct wire_request){.method = WIRE_GET_RFC, .rfc = rfc});
     if (err == DI_OK) {
-        err = hear(l, s, text, SENDING_US + 4 * (clock_mono_us() - begun_us));
+        err = hear(l, s, text, timeout_of(WAIT_ORIGINAL_TEXT) + 4 * (clock_mono_us() - begun_us));
         if (err == DI_TIMEOUT && clock_mono_us() < l->pace.deadline_us)
             err = give_up(l, rfc);
     }
     while (err == DI_OK && text->len <= DOCUMENT_MAX)
-        err = hear(l, s, text, PEER_CALL_US);
+        err = hear(l, s, text, timeout_of(WAIT_CALL));
     net_stream_close(s);
     if (err == DI_OK) {
         *facts = (struct rfc_facts){.size_bytes = TOO_LARGE};

@@ -1,9 +1,10 @@
 /* How slowly an answer may come. Any thread. */
 #include "p2pdi/common/client/pace.h"
+#include "p2pdi/common/base/timeout.h"
 
 struct pace pace_begin(int64_t deadline_us)
 {
-    int64_t soon_us = clock_mono_us() + PEER_CALL_US;
+    int64_t soon_us = clock_mono_us() + timeout_of(WAIT_CALL);
     return (struct pace){.deadline_us = deadline_us > soon_us ? deadline_us : soon_us};
 }
 

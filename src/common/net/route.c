@@ -241,7 +241,7 @@ static int64_t head_start_us(const struct route *r)
 {
     if (r->is_tunnel)
         return 0; /* a tunnel takes two round trips, so the direct way still wins if it works */
-    return r->rtt_us + (r->is_reached ? TIMEOUT_FALLBACK_US : TIMEOUT_LOOK_US);
+    return r->rtt_us + (r->is_reached ? TIMEOUT_TWO_TRIES_US : TIMEOUT_LOOK_US);
 }
 
 /* Full queues may have made the way longer than it was. */

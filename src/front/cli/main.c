@@ -14,6 +14,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/text_file.h"
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/base/version.h"
 #include "p2pdi/common/net/keys.h"
 #include "p2pdi/common/system/system.h"
@@ -21,6 +22,7 @@
 
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <unistd.h>
@@ -121,6 +123,10 @@ static enum cli_exit run_command(struct events *e, enum command c, command_fn *r
         help_command(text, c);
     } else if (options_flag(&o, OPT_VERSION)) {
         print_version(text);
+    } else if (!timeout_read_factor()) {
+        code = events_fail(e, CLI_EXIT_USAGE, TIMEOUT_FACTOR_VARIABLE "=5",
+                           "it must be a whole number from 1 to 100", "%s=%.40s",
+                           TIMEOUT_FACTOR_VARIABLE, getenv(TIMEOUT_FACTOR_VARIABLE));
     } else if (options_flag(&o, OPT_PRINT_CONFIG)) {
         print_settings(text, &o);
     } else if (!state_moved_keep_protection(&o, &p)) {

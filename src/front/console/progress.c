@@ -2,6 +2,7 @@
 #include "p2pdi/front/console/progress.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/timeout.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,8 +11,7 @@
 #include <unistd.h>
 
 #define REDRAW_US (100 * CLOCK_US_PER_MS)
-#define LOOK_US CLOCK_US_PER_S          /* without a bar */
-#define SILENCE_US (3 * CLOCK_US_PER_S) /* after that time the holder that is waited for is named */
+#define LOOK_US CLOCK_US_PER_S /* without a bar */
 
 bool progress_is_wanted(void)
 {
@@ -158,7 +158,8 @@ static void look_for_silence(struct progress *p, const struct running *running,
     }
     s->silent_us = now_us - p->moved_us;
     bool is_coming = running->holder.port != 0;
-    if (s->silent_us < SILENCE_US || (!is_coming && peer_silent(p->peer, &silent, 1) == 0))
+    if (s->silent_us < timeout_of(WAIT_TELL_SILENT) ||
+        (!is_coming && peer_silent(p->peer, &silent, 1) == 0))
         return;
     addr_format(&silent.holder, s->awaited);
     if (!p->has_bar && is_coming && !p->is_told)

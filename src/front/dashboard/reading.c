@@ -3,6 +3,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/thread.h"
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/ask.h"
 #include "p2pdi/library/store/library.h"
 #include "p2pdi/peer/catalog/catalog.h"
@@ -15,7 +16,6 @@
 #define FETCHES_MAX 32 /* at the same time */
 /* So many peers are asked for another format, and have that long in all. */
 #define ASKED_MAX 16
-#define COPIES_US (3 * CLOCK_US_PER_S)
 
 struct fetch {
     struct fetches *all;
@@ -107,7 +107,7 @@ static bool see_row(void *arg, const struct wire_index_row *row)
 /* Nobody has it as text: who has it in another form? Asks the peers that were asked before. */
 static void find_copies(struct fetch *t, struct copies *c)
 {
-    int64_t deadline_us = clock_mono_us() + COPIES_US;
+    int64_t deadline_us = clock_mono_us() + timeout_of(WAIT_ROUND);
     enum di_err err = DI_OK; /* a peer that does not answer just adds nothing */
     struct tui_fetch told;
 

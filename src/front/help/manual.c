@@ -429,7 +429,11 @@ static const struct section sections[] = {
      "home counts. With `P2PDI_REMEMBERED=yes`, commands that write take the remembered library "
      "in place of `./rfcs`. `P2PDI_SYSTEM_ROOT` names a directory below which p2pdi looks for "
      "`/etc/p2pdi.conf`, running programs and the battery. `P2PDI_DEFAULT_RS` "
-     "replaces the address `127.0.0.1:65423`. These two keep tests apart from a real installation.",
+     "replaces the address `127.0.0.1:65423`. These two keep tests apart from a real "
+     "installation.\n"
+     "`P2PDI_TIMEOUT_FACTOR` is a whole number from 1 to 100. p2pdi waits that many times as long "
+     "for an answer, which helps on a slow or emulated machine. TTLs, pauses and the limits that "
+     "protect a server stay as they are.",
      NULL, NULL},
     {"FILES",
      "The first of these that sets an option wins: command line, environment, the user's file "

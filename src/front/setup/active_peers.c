@@ -6,6 +6,7 @@
 #include "p2pdi/front/setup/setup.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/ask.h"
 #include "p2pdi/common/client/at_once.h"
 #include "p2pdi/common/client/find.h"
@@ -18,19 +19,18 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PROMPT_US (1500 * CLOCK_US_PER_MS) /* then the remembered peers are asked, too */
 #define NAME_SIZE 300
 
 static const struct limits {
-    int server_ms;
-    int peers_ms; /* for one of the remembered peers to answer; 0: they are not asked */
+    enum answer_wait server;
+    bool asks_remembered;
+    enum answer_wait remembered; /* for one of the remembered peers to answer */
     uint64_t sample;
 } limits[] = {
-    [PEERS_FOR_LIST] = {10000, 0, 0},
-    [PEERS_FOR_EXTRAS] = {TIMEOUT_CONNECT_US / CLOCK_US_PER_MS,
-                          TIMEOUT_FALLBACK_US / CLOCK_US_PER_MS, 0},
-    [PEERS_FOR_ANSWER] = {10000, 3000, 0},
-    [PEERS_FOR_DOWNLOAD] = {4500, 3000, RECENT_PEERS_MAX},
+    [PEERS_FOR_LIST] = {.server = WAIT_CALL},
+    [PEERS_FOR_EXTRAS] = {WAIT_CONNECT, true, WAIT_GLANCE, 0},
+    [PEERS_FOR_ANSWER] = {WAIT_CALL, true, WAIT_ROUND, 0},
+    [PEERS_FOR_DOWNLOAD] = {WAIT_SERVER_FOR_GET, true, WAIT_ROUND, RECENT_PEERS_MAX},
 };
 
 struct asking {
@@ -100,7 +100,7 @@ static void recall(struct asking *a, const char *server)
 
 static bool may_recall(const struct asking *a)
 {
-    return a->limits->peers_ms > 0 && a->where->may_recall;
+    return a->limits->asks_remembered && a->where->may_recall;
 }
 
 /* Resolves --rs, and recalls the lists also of servers whose names do not resolve. */
@@ -144,9 +144,9 @@ static void ask_server(struct asking *a, struct server *s)
 {
     struct asker_seen seen = {.kept = a->kept != NULL ? &a->kept[s - a->servers] : NULL};
 
-    s->err = asker_peers_again(a->asker, &s->addr, &seen,
-                               a->start_us + a->limits->server_ms * CLOCK_US_PER_MS, peer_table_add,
-                               &s->peers);
+    s->err =
+        asker_peers_again(a->asker, &s->addr, &seen, a->start_us + timeout_of(a->limits->server),
+                          peer_table_add, &s->peers);
     lock_acquire(&a->lock);
     a->has_list |= s->err == DI_OK;
     a->is_refused |= s->err == DI_KEY_NEEDED || s->err == DI_KEY_NONE || s->err == DI_KEY_UNKNOWN;
@@ -188,12 +188,12 @@ static void ask_remembered(struct asking *a)
 
     lock_acquire(&a->lock);
     while (!a->has_list && a->failed < a->count &&
-           timeout_wait(&a->changed, &a->lock, a->start_us + PROMPT_US + timeout_extra_us(d)))
+           timeout_wait(&a->changed, &a->lock,
+                        a->start_us + timeout_of(WAIT_SERVER_ALONE) + timeout_extra_us(d)))
         continue;
     const bool asks = !a->has_list && !a->is_refused;
     lock_release(&a->lock);
-    a->peers_until_us =
-        clock_mono_us() + a->limits->peers_ms * CLOCK_US_PER_MS + timeout_extra_us(d);
+    a->peers_until_us = clock_mono_us() + timeout_of(a->limits->remembered) + timeout_extra_us(d);
     if (asks)
         at_once_run(&(struct at_once){.count = a->remembered.count, .ask = ask_peer, .arg = a});
 }

@@ -5,6 +5,7 @@
 #include "p2pdi/front/console/signals.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/find.h"
 #include "p2pdi/common/net/stream.h"
 
@@ -74,7 +75,7 @@ static bool one_runs_here(const struct where *w)
     struct addr here;
 
     return addr_parse(slice_of(w->servers), &here) &&
-           net_prefer(&here, 1, clock_mono_us() + CLOCK_US_PER_S);
+           net_prefer(&here, 1, clock_mono_us() + timeout_of(WAIT_PROMPT));
 }
 
 bool nearby_is_alone(const struct where *w)

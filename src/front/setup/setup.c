@@ -6,6 +6,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/find.h"
 #include "p2pdi/common/net/keys.h"
 #include "p2pdi/common/net/local.h"
@@ -22,8 +23,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define BESIDE_MAX 8             /* commands that run beside a peer at one time */
-#define PREFER_US CLOCK_US_PER_S /* for a server to accept a connection at one of its addresses */
+#define BESIDE_MAX 8 /* commands that run beside a peer at one time */
 
 /* ---- addresses ------------------------------------------------------------------------------- */
 
@@ -97,7 +97,8 @@ enum cli_exit setup_servers(const struct where *w, struct addr out[PEER_RS_MAX],
     /* One that is down costs no time. The original would take such a connection for a request. */
     if (*count > 1 && !options_flag(w->options, OPT_CLASSIC))
         (void)net_prefer(out, *count,
-                         clock_mono_us() + PREFER_US + (int64_t)*count * NET_STAGGER_US);
+                         clock_mono_us() + timeout_of(WAIT_PROMPT) +
+                             (int64_t)*count * NET_STAGGER_US);
     return CLI_EXIT_OK;
 }
 

@@ -6,6 +6,7 @@
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/text_file.h"
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/net/local.h"
 #include "p2pdi/front/dashboard/snapshot_codec.h"
 
@@ -18,7 +19,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#define ANSWER_US (2 * CLOCK_US_PER_S)
 #define START_TRIES 10
 
 /* ---- the greeting ---------------------------------------------------------------------------- */
@@ -26,7 +26,7 @@
 /* Reads the first line and nothing behind it. false: there is none in time. */
 static bool read_greeting(int fd, char line[VIEWERS_GREETING_MAX])
 {
-    int64_t until_us = clock_mono_us() + ANSWER_US;
+    int64_t until_us = clock_mono_us() + timeout_of(WAIT_DAEMON_HELLO);
     struct pollfd p = {.fd = fd, .events = POLLIN};
     size_t n = 0;
 

@@ -10,6 +10,7 @@
 #include "p2pdi/front/dashboard/viewers.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/net/local.h"
 #include "p2pdi/front/dashboard/snapshot_codec.h"
 
@@ -22,7 +23,6 @@
 
 #define MESSAGE_MAX ((size_t)1 << 30)
 #define READ_BYTES ((size_t)64 << 10)
-#define ANSWER_US (3 * CLOCK_US_PER_S) /* the screen stands still meanwhile */
 
 struct top_daemon {
     struct top_screen screen; /* the first member: it is the context of all callbacks */
@@ -114,7 +114,7 @@ static enum di_err request(struct top_daemon *d, enum viewer_request what, uint3
 {
     struct viewer_message head = {
         .request = what, .number = number, .serial = ++d->serial, .len = len};
-    int64_t until_us = clock_mono_us() + ANSWER_US;
+    int64_t until_us = clock_mono_us() + timeout_of(WAIT_DAEMON);
     struct pollfd p = {.fd = d->fd, .events = POLLOUT};
     struct buf out;
 
@@ -143,7 +143,7 @@ static enum di_err request(struct top_daemon *d, enum viewer_request what, uint3
 static enum di_err ask(struct top_daemon *d, enum viewer_request what, uint32_t number,
                        const void *bytes, size_t len, char **answer, size_t *answer_len)
 {
-    int64_t until_us = clock_mono_us() + ANSWER_US;
+    int64_t until_us = clock_mono_us() + timeout_of(WAIT_DAEMON);
     enum di_err err = request(d, what, number, bytes, len);
 
     *answer = NULL;

@@ -9,6 +9,7 @@
 #include "p2pdi/front/dashboard/top_screen.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/ask.h"
 #include "p2pdi/common/net/keys.h"
 #include "p2pdi/common/net/stream.h"
@@ -19,7 +20,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ASK_US (10 * CLOCK_US_PER_S)
 #define WAIT_S 10                      /* of a long poll */
 #define WHOLE_US (15 * CLOCK_US_PER_S) /* a renewed TTL is no news, so the list comes anyway */
 #define WHOLE_INDEX_US (60 * CLOCK_US_PER_S)
@@ -155,7 +155,8 @@ static void show_next(struct top_far *f)
 /* Asks for the list, and shows it if it has changed. */
 static enum di_err look(struct top_far *f)
 {
-    int64_t now_us = clock_mono_us(), until_us = now_us + ASK_US + f->seen.wait_s * CLOCK_US_PER_S;
+    int64_t now_us = clock_mono_us(),
+            until_us = now_us + timeout_of(WAIT_CALL) + f->seen.wait_s * CLOCK_US_PER_S;
 
     if (now_us - f->whole_us >= (f->is_rs ? WHOLE_US : WHOLE_INDEX_US)) {
         f->seen.version[0] = '\0';
@@ -389,7 +390,7 @@ static enum di_err find(struct top_far *f, struct slice host, uint16_t port)
     if (err != DI_OK || count == 0)
         return err != DI_OK ? err : DI_NOT_FOUND;
     if (count > 1)
-        (void)net_prefer(list, count, clock_mono_us() + CLOCK_US_PER_S);
+        (void)net_prefer(list, count, clock_mono_us() + timeout_of(WAIT_PROMPT));
     f->addr = list[0];
     f->is_rs = true;
     err = look(f);

@@ -3,12 +3,12 @@
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/lookup/fulltext/indexer.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
-#define LONG_US CLOCK_US_PER_S
 #define WHOLE_TEXTS 9000
 #define FILES 4 /* the cards and the index of two libraries */
 
@@ -22,7 +22,8 @@ void consult_step(struct consult *c, const char *sentence)
 static bool is_cancelled(void *arg)
 {
     struct consult *c = arg;
-    if (c->step != NULL && c->cfg.waiting != NULL && clock_mono_us() - c->step_us > LONG_US) {
+    if (c->step != NULL && c->cfg.waiting != NULL &&
+        clock_mono_us() - c->step_us > timeout_of(WAIT_TELL_STEP)) {
         c->cfg.waiting(c->cfg.arg, c->step);
         c->step = NULL;
     }

@@ -2,11 +2,10 @@
 #include "consult_impl.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/library/companion/kind.h"
 #include "p2pdi/rfc/cite/pattern.h"
 #include "p2pdi/rfc/metadata/rfc_index_txt.h"
-
-#define INDEX_US (60 * CLOCK_US_PER_S)
 
 struct author_question {
     struct consult_round round;
@@ -62,7 +61,7 @@ static void ask_peers(void *arg, size_t unused)
         buf_init(&file, (size_t)companion_max_bytes(COMPANION_INDEX));
         q->has_index = p->state != OTHER_SILENT && p->state != OTHER_UNABLE &&
                        asker_companion(q->round.asker, &p->addr, companion_name(COMPANION_INDEX),
-                                       clock_mono_us() + INDEX_US, &file) == DI_OK;
+                                       clock_mono_us() + timeout_of(WAIT_FILE), &file) == DI_OK;
         if (q->has_index)
             (void)rfc_index_txt_read(buf_slice(&file), clock_wall_s(), add_if_author, q);
         buf_fini(&file);

@@ -6,6 +6,7 @@
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/lookup.h"
 #include "p2pdi/library/store/library.h"
 #include "p2pdi/rfc/cite/pattern.h"
@@ -15,7 +16,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ASK_US (10 * CLOCK_US_PER_S)
 /* A few documents are asked for one by one: an index may take minutes on a slow line. */
 #define FEW 32
 #define SILENT_NAMED_MAX 8
@@ -154,7 +154,7 @@ static void ask_peer(void *arg, size_t i)
                                   .arg = s};
     enum di_err err = DI_OK;
     if (s->few_count > 0)
-        err = asker_look_up(s->round.asker, peer, &lookup, clock_mono_us() + ASK_US);
+        err = asker_look_up(s->round.asker, peer, &lookup, clock_mono_us() + timeout_of(WAIT_CALL));
     lock_acquire(&s->lock);
     s->looked++;
     check_found_locked(s);
@@ -162,7 +162,7 @@ static void ask_peer(void *arg, size_t i)
     const bool has_looked = s->few_count > 0 && err == DI_OK;
     /* The index also tells of other formats. */
     if (err == DI_OK || err == DI_PROTOCOL || err == DI_CLOSED)
-        err = asker_index(s->round.asker, peer, clock_mono_us() + ASK_US, on_row, s);
+        err = asker_index(s->round.asker, peer, clock_mono_us() + timeout_of(WAIT_CALL), on_row, s);
     s->asked[i] = (struct asked){err, has_looked || err == DI_OK};
 }
 

@@ -8,10 +8,10 @@
 #include "consult_impl.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/lookup/fulltext/indexer.h"
 
 #define FEW_TEXTS 300 /* indexing so many takes about a second */
-#define TAKE_OVER_US CLOCK_US_PER_S
 
 /* A question goes on without an index that cannot be kept, as on a full disk. */
 static enum di_err go_on_without_index(struct consult_library *l, enum di_err err)
@@ -64,7 +64,7 @@ enum di_err consult_open_index(struct consult *c, struct consult_library *l)
         fulltext_pending(from->fulltext, &l->pending);
         from->is_partial = l->pending.count > 0;
         if (l->pending.count < FEW_TEXTS && !fulltext_is_read_only(from->fulltext) &&
-            fulltext_take_over(from->fulltext, from->is_partial ? TAKE_OVER_US : 0))
+            fulltext_take_over(from->fulltext, from->is_partial ? timeout_of(WAIT_PROMPT) : 0))
             err = consult_build_index(c, l);
     }
     return err;

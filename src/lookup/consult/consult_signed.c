@@ -5,15 +5,12 @@
 #include "consult_impl.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/library/companion/trust.h"
 #include "p2pdi/library/folder/beneath.h"
 
 #include <fcntl.h>
 #include <unistd.h>
-
-#define FIELD_US (4 * CLOCK_US_PER_S)
-#define LIST_US (15 * CLOCK_US_PER_S)
-#define FILE_US (60 * CLOCK_US_PER_S)
 
 /* ---- texts ----------------------------------------------------------------------------------- */
 
@@ -37,7 +34,8 @@ static void get_list(struct asker *asker, const struct addr *peer)
 {
     struct buf list;
     buf_init(&list, SUMS_MAX);
-    if (asker_companion(asker, peer, SUMS_FILE, clock_mono_us() + LIST_US, &list) == DI_OK)
+    if (asker_companion(asker, peer, SUMS_FILE, clock_mono_us() + timeout_of(WAIT_SIGNED_LIST),
+                        &list) == DI_OK)
         (void)trust_receive(buf_slice(&list));
     buf_fini(&list);
 }
@@ -71,8 +69,8 @@ static void ask_for_list(void *arg, size_t i)
     if (!is_worth_asking(p))
         return;
     buf_init(&field, WIRE_HEAD_MAX);
-    const enum di_err err =
-        asker_companions_field(r->round.asker, &p->addr, clock_mono_us() + FIELD_US, &field);
+    const enum di_err err = asker_companions_field(
+        r->round.asker, &p->addr, clock_mono_us() + timeout_of(WAIT_VERDICT), &field);
     if (err == DI_TIMEOUT || err == DI_CANCELLED)
         p->state = OTHER_SILENT;
     if (err == DI_OK && sums_find_item(buf_slice(&field), &serial, &signer) &&
@@ -121,7 +119,7 @@ static void ask_for_file(void *arg, size_t unused)
         buf_init(&file, (size_t)companion_max_bytes(r->file));
         has_come = is_worth_asking(p) &&
                    asker_companion(r->round.asker, &p->addr, companion_name(r->file),
-                                   clock_mono_us() + FILE_US, &file) == DI_OK &&
+                                   clock_mono_us() + timeout_of(WAIT_FILE), &file) == DI_OK &&
                    store_if_signed(r, buf_slice(&file));
         buf_fini(&file);
     }

@@ -5,15 +5,12 @@
 #include "consult_impl.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/lookup.h"
 
 #include <stdlib.h>
 
-/* A holder that is reading its library keeps a request for five seconds before it answers 503. */
-#define LOOK_US (6 * CLOCK_US_PER_S)
 #define BUSY_US (30 * CLOCK_US_PER_S) /* so long a holder may say "not now" */
-#define TEXT_US (60 * CLOCK_US_PER_S)
-#define PAGE_TEXT_US (4 * CLOCK_US_PER_S) /* so that a peer's page can still say what it lacks */
 #define AGAIN_NAPS 10
 #define TEXTS_AT_ONCE 16
 
@@ -76,10 +73,12 @@ static void ask_for_offer(void *arg, size_t i)
     if (i < OTHERS_MAX && l->consult->others->at[i].state == OTHER_SILENT)
         return;
     do
-        l->errs[i] = asker_look_up(l->round.asker, peer, &lookup, clock_mono_us() + LOOK_US);
+        l->errs[i] = asker_look_up(l->round.asker, peer, &lookup,
+                                   clock_mono_us() + timeout_of(WAIT_LOOK_UP));
     while (tries_again(l, l->errs[i]));
     if (l->errs[i] == DI_PROTOCOL) /* a peer may ignore Range */
-        l->errs[i] = asker_index(l->round.asker, peer, clock_mono_us() + LOOK_US, on_row, &o);
+        l->errs[i] = asker_index(l->round.asker, peer, clock_mono_us() + timeout_of(WAIT_LOOK_UP),
+                                 on_row, &o);
     /* A "no" is no reason to hurry: the holder may still be reading its library. */
     if (l->rows[i].rfc != 0 && consult_allows_after_asking(l->round.asker, &l->rows[i]))
         at_once_enough(&l->round.asking);
@@ -88,7 +87,8 @@ static void ask_for_offer(void *arg, size_t i)
 static void download(void *arg, size_t i)
 {
     struct text_request *l = arg;
-    const int64_t time_us = l->consult->cfg.list_offers != NULL ? PAGE_TEXT_US : TEXT_US;
+    const int64_t time_us =
+        timeout_of(l->consult->cfg.list_offers != NULL ? WAIT_PAGE_TEXT : WAIT_FILE);
     (void)i;
     do
         l->text_errs[0] = borrow_text(l->round.asker, l->rows, l->offer_counts[0],
@@ -183,7 +183,7 @@ static void download_share(void *arg, size_t first)
     for (size_t i = first; i < l->count; i += TEXTS_AT_ONCE)
         l->text_errs[i] =
             borrow_text(l->round.asker, l->rows + i * l->consult->peer_count, l->offer_counts[i],
-                        clock_mono_us() + PAGE_TEXT_US, &l->text[i]);
+                        clock_mono_us() + timeout_of(WAIT_PAGE_TEXT), &l->text[i]);
 }
 
 enum di_err consult_fetch_many(struct consult *c, const struct rfc_relatives *rfcs, struct buf *out)

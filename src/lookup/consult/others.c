@@ -2,6 +2,7 @@
 #include "others_impl.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/wire/line.h"
 
 #include <stdio.h>
@@ -9,7 +10,6 @@
 #include <string.h>
 
 #define ANSWER_MAX ((size_t)1 << 20)
-#define AGAIN_US (400 * CLOCK_US_PER_MS) /* so long a peer that is busy or indexes is asked again */
 #define AGAIN_NAPS 4
 #define HOLDERS_ENOUGH 2 /* of each RFC: if one of them fails, the other answers */
 
@@ -69,10 +69,10 @@ bool others_cover(const struct others *o, const struct number_set *rfcs)
     return covers;
 }
 
-/* Waits a moment, unless it is too late for another try. */
+/* Pauses before a peer that is busy or indexes is asked again. false: it is too late for that. */
 static bool tries_again(int64_t began_us)
 {
-    if (clock_mono_us() > began_us + AGAIN_US)
+    if (clock_mono_us() > began_us + timeout_of(WAIT_GLANCE))
         return false;
     for (int i = 0; i < AGAIN_NAPS; i++)
         clock_nap();

@@ -2,6 +2,7 @@
 #include "p2pdi/peer/companion_sync/companion_sync.h"
 
 #include "p2pdi/common/base/log.h"
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/client.h"
 #include "p2pdi/library/companion/trust.h"
 #include "p2pdi/library/store/library.h"
@@ -103,7 +104,7 @@ static bool is_news(struct companion_sync *t, struct slice cause)
 static enum di_err download_once(struct peer_env *env, const struct addr *holder, const char *name,
                                  uint16_t port, struct net_waker *waker, struct buf *out)
 {
-    const int64_t deadline_us = clock_mono_us() + PEER_CALL_US;
+    const int64_t deadline_us = clock_mono_us() + timeout_of(WAIT_CALL);
     struct client *client = NULL;
     enum di_err err = client_open(&env->sink, holder, CLIENT_BUFFER, waker, deadline_us, &client);
     if (err != DI_OK)

@@ -1,6 +1,7 @@
 /* Gets the texts of a document's editions into memory. The caller's thread. */
 #include "texts.h"
 
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/client.h"
 #include "p2pdi/library/store/library.h"
 #include "p2pdi/peer/discover/neighbours.h"
@@ -79,7 +80,7 @@ static enum di_err fetch_from(struct peer_env *env, const struct copies_parts *w
         client_close(link);
         link = NULL;
         err = client_open(&env->sink, &out->from, CLIENT_BUFFER, env->stop.waker,
-                          clock_mono_us() + PEER_CALL_US, &link);
+                          clock_mono_us() + timeout_of(WAIT_CALL), &link);
     }
     if (err == DI_OK && !neighbours_may_ask(with->neighbours, &out->from))
         err = DI_NOT_FOUND;
@@ -87,7 +88,7 @@ static enum di_err fetch_from(struct peer_env *env, const struct copies_parts *w
         client_limit(link, env->down);
         /* Without Port, so that the holder names no other one. */
         err = client_request(link, (struct wire_request){.method = WIRE_GET_RFC, .rfc = rfc},
-                             clock_mono_us() + PEER_CALL_US);
+                             clock_mono_us() + timeout_of(WAIT_CALL));
     }
     if (err == DI_OK)
         err = receive(link, c, out);

@@ -4,6 +4,7 @@
  */
 #include "ask_single.h"
 
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/lookup.h"
 #include "p2pdi/common/client/originals.h"
 #include "p2pdi/peer/discover/neighbours.h"
@@ -19,7 +20,7 @@ static int64_t prompt_us(const struct query *query, const struct claim *claim)
 {
     if (query->prompt_us != 0)
         return query->prompt_us;
-    return claim->is_silent ? PEER_CALL_US : TIMEOUT_PROMPT_US;
+    return timeout_of(claim->is_silent ? WAIT_CALL : WAIT_PROMPT);
 }
 
 static void on_found(void *arg, struct wire_index_row *row, struct slice head)
@@ -78,7 +79,7 @@ static bool ask_short_index(struct queries *q, const struct addr *peer, const st
 {
     int64_t now_us = clock_mono_us();
     bool changed = false;
-    struct call_limits limits = {.deadline_us = now_us + PEER_CALL_US,
+    struct call_limits limits = {.deadline_us = now_us + timeout_of(WAIT_CALL),
                                  .first_us = now_us + first_us,
                                  .waker = q->env->stop.waker,
                                  .rows_max = 2 * rfcs->count};
@@ -101,7 +102,7 @@ void ask_for_documents(struct queries *q, const struct addr *peer, const struct 
     }
     if (err == DI_PROTOCOL) { /* it does not know such requests */
         bool changed = false;
-        struct call_limits limits = {.deadline_us = clock_mono_us() + PEER_CALL_US,
+        struct call_limits limits = {.deadline_us = clock_mono_us() + timeout_of(WAIT_CALL),
                                      .waker = q->env->stop.waker};
         (void)query_one(q, peer, RFC_SCOPE_OWN, &limits, NULL, &changed);
     }

@@ -3,6 +3,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/net/route.h"
 #include "p2pdi/peer/download/download.h"
 #include "p2pdi/peer/join/rs_client.h"
@@ -11,16 +12,14 @@
 
 #include <string.h>
 
-#define TELL_US                                                                                    \
-    (TIMEOUT_PROMPT_US / 2) /* after that time the user is told for whom the peer waits */
-
 static void begin_locked(struct neighbour *e, struct claim *out)
 {
     out->is_silent = e->outcome == DI_TIMEOUT && !e->was_hurried;
     out->hurries_firewalled = out->hurries_firewalled && neighbour_is_firewalled(e);
     out->connect_us = policy_connect_us(e);
     if (out->hurries_firewalled)
-        out->connect_us = e->is_tunnelled ? TIMEOUT_FALLBACK_US : timeout_for(NULL, STAKE_NOTHING);
+        out->connect_us =
+            e->is_tunnelled ? timeout_of(WAIT_GLANCE) : timeout_for(NULL, STAKE_NOTHING);
     if (out->hurries_firewalled &&
         e->was_hurried) /* a second hurried tunnel would only cost the server */
         out->connect_us = 0;
@@ -38,7 +37,8 @@ static void end_locked(struct neighbours *n, struct neighbour *e, enum di_err ou
     if (outcome == DI_OK || outcome == DI_BUSY)
         e->heard_us = now_us;
     else if (claim->heard && e->outcome == DI_OK) /* only once, or it could keep a get forever */
-        e->heard_us = now_us - PEER_CALL_US; /* bytes came until then, or it had ended earlier */
+        e->heard_us =
+            now_us - timeout_of(WAIT_CALL); /* bytes came until then, or it had ended earlier */
     if (outcome == DI_OK && e->first_heard_us == 0)
         e->first_heard_us = now_us;
     if (outcome == DI_OK)
@@ -275,7 +275,7 @@ bool neighbours_may_answer(struct neighbours *n, const struct addr *only, int64_
         if (left <= 0 || !neighbour_is_usable(e) || (only != NULL && !addr_equal(only, &e->addr)))
             continue;
         any = true;
-        if (e->is_awaited || now_us - since_us < TELL_US)
+        if (e->is_awaited || now_us - since_us < timeout_of(WAIT_TELL_AWAITED))
             continue;
         e->is_awaited = true;
         told = *e;

@@ -1,6 +1,7 @@
 /* Gathers the facts for policy.c, and carries out its steps. The thread of a get, or the seeker. */
 #include "p2pdi/peer/discover/holder_search.h"
 
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/lookup.h"
 #include "p2pdi/peer/download/download.h"
 
@@ -79,8 +80,8 @@ static void list_few(struct catalog *c, const struct peer_get *what, struct numb
 static void ask_rs(struct holder_search *s)
 {
     int64_t now_us = clock_mono_us();
-    const struct call_limits limits = {.deadline_us = now_us + PEER_CALL_US,
-                                       .first_us = now_us + TIMEOUT_PROMPT_US,
+    const struct call_limits limits = {.deadline_us = now_us + timeout_of(WAIT_CALL),
+                                       .first_us = now_us + timeout_of(WAIT_PROMPT),
                                        .stake =
                                            s->state.only == NULL ? STAKE_VERDICT : STAKE_NOTHING,
                                        .waker = s->with->env->stop.waker};

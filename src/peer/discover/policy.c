@@ -1,6 +1,8 @@
 /* See policy.h. Pure. */
 #include "policy.h"
 
+#include "p2pdi/common/base/timeout.h"
+
 /* ---- one search ------------------------------------------------------------------------------ */
 
 /* Neighbours that are asked at a time besides the partners: for news, and in a search. */
@@ -76,7 +78,7 @@ static struct query query_index(enum whom_kind kind, size_t others, int64_t now_
 {
     return (struct query){.whom = {.kind = kind, .others = others},
                           .scope = RFC_SCOPE_OWN,
-                          .limits = {.deadline_us = now_us + PEER_CALL_US}};
+                          .limits = {.deadline_us = now_us + timeout_of(WAIT_CALL)}};
 }
 
 struct query policy_query(const struct policy_search *s, int64_t now_us)
@@ -91,7 +93,7 @@ struct query policy_query(const struct policy_search *s, int64_t now_us)
         q = query_index(WHOM_FAILED, SIZE_MAX, now_us);
     } else if (s->only ==
                NULL) { /* most answer at once; a slow one gets its time in POLICY_RETRY */
-        q.limits.first_us = now_us + TIMEOUT_PROMPT_US;
+        q.limits.first_us = now_us + timeout_of(WAIT_PROMPT);
     }
     return q;
 }
@@ -208,11 +210,6 @@ void policy_choose_partners(struct neighbour *table, uint32_t self, size_t progr
 
 /* ---- one neighbour --------------------------------------------------------------------------- */
 
-/*
- * A busy peer answers late, but its system accepts the connection at once. A firewall drops the
- * attempt without a word. Then TCP tries again after one second and after three.
- */
-#define CONNECT_US (5 * CLOCK_US_PER_S)
 /* If others answer and only this neighbour is silent, it has probably left. */
 #define ABSENCE_US (10 * CLOCK_US_PER_S)
 #define BUSY_US (60 * CLOCK_US_PER_S) /* it reads its library */
@@ -241,13 +238,14 @@ static bool is_doubtful(const struct neighbour *e)
     return !e->named && !neighbour_has_told(e) && e->row.reachable != WIRE_REACHABLE_YES;
 }
 
+/* A busy peer answers late, but its system accepts at once. A firewall drops the attempt without a word. */
 int64_t policy_connect_us(const struct neighbour *e)
 {
     if (e->row.tunnel.tag != 0 && (neighbour_has_failed(e) || e->heard_us != 0))
-        return CONNECT_US; /* the server's link may be full */
+        return timeout_of(WAIT_CONNECT_HOLDER); /* the server's link may be full */
     if (neighbour_is_firewalled(e))
-        return TIMEOUT_CONNECT_US;
-    return is_doubtful(e) ? TIMEOUT_UNREACHED_US : CONNECT_US;
+        return timeout_of(WAIT_CONNECT);
+    return timeout_of(is_doubtful(e) ? WAIT_CONNECT_UNREACHED : WAIT_CONNECT_HOLDER);
 }
 
 int64_t policy_await_until_us(const struct neighbour *e, int64_t since_us, int64_t others_us,
@@ -270,7 +268,7 @@ int64_t policy_await_tunnel_until_us(const struct neighbour *e, int64_t since_us
     if (e->outcome == DI_NO_TUNNEL)
         return newest_us + BUSY_US;
     /* If others took long, too, the server or its link is crowded. */
-    if (neighbour_has_failed(e) && newest_us > since_us + TIMEOUT_PROMPT_US)
+    if (neighbour_has_failed(e) && newest_us > since_us + timeout_of(WAIT_PROMPT))
         return newest_us + ABSENCE_US;
     /* A far peer that has just registered has no tether yet, so it gets a second try. */
     return e->outcome == DI_TIMEOUT ? since_us + ABSENCE_US / 2 : 0;

@@ -3,6 +3,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/thread.h"
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/net/route.h"
 #include "p2pdi/peer/discover/neighbours.h"
 #include "p2pdi/peer/download/download.h"
@@ -74,7 +75,7 @@ static enum di_err poll_once(const struct poller *poller, struct client **kept, 
     unsigned wait_s = p->wait_s;
     struct call_limits limits = {
         .wait_s = wait_s,
-        .deadline_us = clock_mono_us() + wait_s * CLOCK_US_PER_S + PEER_POLL_GRACE_US,
+        .deadline_us = clock_mono_us() + wait_s * CLOCK_US_PER_S + timeout_of(WAIT_POLL_GRACE),
         .waker = p->interrupt,
     };
     enum di_err err = query_one(p->with, &poller->partner, RFC_SCOPE_OWN, &limits, kept, changed);

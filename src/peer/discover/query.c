@@ -2,6 +2,7 @@
 #include "p2pdi/peer/discover/query.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/peer/catalog/catalog.h"
 #include "p2pdi/peer/companion_sync/companion_sync.h"
 #include "p2pdi/peer/discover/neighbours.h"
@@ -145,7 +146,7 @@ static enum di_err query_once(struct queries *q, const struct addr *from, enum r
     /* Other peers wait for the end of a round: it gives little time to one that was silent before.
      * A poll may take its time. */
     if (claim.is_silent && now.first_us == 0 && now.wait_s == 0)
-        now.first_us = clock_mono_us() + TIMEOUT_PROMPT_US;
+        now.first_us = clock_mono_us() + timeout_of(WAIT_PROMPT);
     err = ask(q, from, scope, &now, kept, &claim, changed, reused);
     claim.needs_rows = *changed && err == DI_NOT_FOUND;
     if (claim.needs_rows)

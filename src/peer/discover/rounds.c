@@ -1,5 +1,6 @@
 /* One round of questions, and what the next one remembers of it. */
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/lookup.h"
 #include "p2pdi/peer/catalog/catalog.h"
 #include "p2pdi/peer/catalog/select.h"
@@ -58,11 +59,11 @@ static void set_pause(struct rounds *r)
 static bool ask_rs(struct rounds *r)
 {
     bool changed = false;
-    struct call_limits limits = {.deadline_us = clock_mono_us() + PEER_CALL_US,
+    struct call_limits limits = {.deadline_us = clock_mono_us() + timeout_of(WAIT_CALL),
                                  .waker = r->with->env->stop.waker};
     r->listed_us = clock_mono_us();
     if (r->rs_silent) /* a server that was silent before gets little time */
-        limits.first_us = clock_mono_us() + TIMEOUT_PROMPT_US;
+        limits.first_us = clock_mono_us() + timeout_of(WAIT_PROMPT);
     enum di_err err = neighbours_refresh(r->with->neighbours, &limits, false, &changed);
     if (err == DI_OK) {
         r->rs_silent = false;

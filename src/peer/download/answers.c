@@ -15,6 +15,8 @@
  */
 #include "answers.h"
 
+#include "p2pdi/common/base/timeout.h"
+
 #include "body.h"
 #include "dictionary.h"
 #include "verify.h"
@@ -45,7 +47,7 @@ static int64_t next_check_us(const struct session *s, int64_t deadline_us)
 
 static enum di_err wait_head(struct session *s, struct transfer *t, struct wire_response *head)
 {
-    int64_t deadline_us = clock_mono_us() + SESSION_SILENCE_US;
+    int64_t deadline_us = clock_mono_us() + timeout_of(WAIT_CALL);
     s->check_us = 0; /* it was for the request before */
     enum di_err err = check_wait(s, t, deadline_us);
     while (err == DI_OK) {
@@ -82,7 +84,8 @@ static enum di_err skip_body(struct session *s, const struct wire_response *head
         return DI_OK;
     if (head->content_length > SKIP_MAX)
         return DI_CLOSED;
-    return client_read(s->client, head->content_length, NULL, clock_mono_us() + SESSION_SILENCE_US);
+    return client_read(s->client, head->content_length, NULL,
+                       clock_mono_us() + timeout_of(WAIT_CALL));
 }
 
 /* Stores the body of len bytes. What cannot be stored for a reason of our own is in body->local. */

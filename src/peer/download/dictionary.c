@@ -1,12 +1,12 @@
 /* See dictionary.h. */
 #include "dictionary.h"
 
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/library/store/compressed.h"
 
 /* Between two downloads of a dictionary, so that a holder with useless ones wastes little. */
 #define GAP_US (60 * CLOCK_US_PER_S)
-/* Other holders may wait for this thread. A dictionary that takes longer is given up for an hour. */
-#define FETCH_US (30 * CLOCK_US_PER_S)
+/* A dictionary that takes longer than WAIT_DICTIONARY is given up for so long. */
 #define LONG_GAP_US (3600 * CLOCK_US_PER_S)
 /*
  * A document that comes without the dictionary is larger, and is passed on to other peers as it came.
@@ -131,8 +131,8 @@ enum di_err dictionary_fetch(struct session *s)
     lock_release(&d->lock);
     sha256_format(&s->offered, hex);
     buf_init(&bytes, COMPRESSED_DICTIONARY_MAX);
-    enum di_err err = client_companion(s->client, hex, true, port, now_us + SESSION_SILENCE_US,
-                                       now_us + FETCH_US, &bytes);
+    enum di_err err = client_companion(s->client, hex, true, port, now_us + timeout_of(WAIT_CALL),
+                                       now_us + timeout_of(WAIT_DICTIONARY), &bytes);
     const struct slice text = {buf_bytes(&bytes), bytes.len};
     sha256_of(text.p, text.n, &name);
     if (err == DI_OK && sha256_equal(&name, &s->offered))

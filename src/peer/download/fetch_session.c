@@ -4,12 +4,13 @@
  */
 #include "fetch_session.h"
 
+#include "p2pdi/common/base/timeout.h"
+
 #include "answers.h"
 #include "body.h"
 #include "dictionary.h"
 #include "requests.h"
 
-#define CONNECT_US (5 * CLOCK_US_PER_S)
 #define FEW_REQUESTS 4 /* with no more in flight, each answer is followed by the next request */
 
 static enum di_err connect_anew(struct session *s)
@@ -20,7 +21,7 @@ static enum di_err connect_anew(struct session *s)
     s->may_reconnect = false;
     s->answers = 0;
     enum di_err err = client_open(&env->sink, &s->holder, CLIENT_BUFFER, env->stop.waker,
-                                  clock_mono_us() + CONNECT_US, &s->client);
+                                  clock_mono_us() + timeout_of(WAIT_CONNECT_HOLDER), &s->client);
     if (err == DI_OK)
         client_limit(s->client, env->down);
     return err;

@@ -9,8 +9,6 @@
 #include "transfers.h"
 
 #define SESSION_WINDOW SCHED_FAR_WINDOW /* requests in flight */
-/* A holder that sends nothing for that long has failed. */
-#define SESSION_SILENCE_US (10 * CLOCK_US_PER_S)
 /* Before a busy holder is asked again, unless it says when. */
 #define SESSION_BUSY_US CLOCK_US_PER_S
 

@@ -5,6 +5,7 @@
 #include "registrar_impl.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/net/tunnel.h"
 #include "p2pdi/peer/join/rs_client.h"
 
@@ -109,7 +110,7 @@ static void answer_locked(struct membership *m, uint64_t asked, enum di_err err)
 static void act_locked(struct membership *m, const struct addr *source)
 {
     struct registrar *r = m->all;
-    int64_t now_us = clock_mono_us(), deadline_us = now_us + PEER_CALL_US;
+    int64_t now_us = clock_mono_us(), deadline_us = now_us + timeout_of(WAIT_CALL);
     uint64_t asked = m->asked;
     enum target target = m->target;
     const struct addr before = m->source;

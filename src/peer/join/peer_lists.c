@@ -6,6 +6,7 @@
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/at_once.h"
 #include "p2pdi/common/net/route.h"
 #include "p2pdi/peer/join/rs_client.h"
@@ -242,7 +243,7 @@ static void begin_locked(struct registrar *r, uint64_t limit, const struct call_
         thread_join(&l->thread); /* has ended */
         int64_t now_us = clock_mono_us();
         l->limits =
-            (struct call_limits){.deadline_us = now_us + PEER_CALL_US,
+            (struct call_limits){.deadline_us = now_us + timeout_of(WAIT_CALL),
                                  .first_us = limits->stake == STAKE_VERDICT ? 0 : limits->first_us,
                                  .rtt = &r->with[i].rtt,
                                  .waker = r->env->stop.waker};

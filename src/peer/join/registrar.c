@@ -6,6 +6,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/net/tunnel.h"
 #include "p2pdi/common/state/state.h"
 #include "p2pdi/peer/join/rs_client.h"
@@ -16,7 +17,6 @@
 #include <string.h>
 
 #define SOON_US CLOCK_US_PER_S
-#define REGISTERING_US (1200 * CLOCK_US_PER_MS)
 
 /* ---- the RS client's events ------------------------------------------------------------------ */
 
@@ -168,7 +168,7 @@ static void ask_one_locked(struct membership *m, enum target target, int64_t dea
     /* A server may take a second to find out whether it reaches a peer that registers. */
     bool registers = m->all->wanted && target != TARGET_RENEWED;
     if (m->answered == m->asked)
-        m->prompt_us = clock_mono_us() + (registers ? REGISTERING_US : 0);
+        m->prompt_us = clock_mono_us() + (registers ? timeout_of(WAIT_OTHER_SERVERS) : 0);
     m->asked++;
     m->target = target > m->target ? target : m->target;
     m->deadline_us = deadline_us > m->deadline_us ? deadline_us : m->deadline_us;

@@ -11,6 +11,7 @@
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/base/text.h"
 #include "p2pdi/common/base/thread.h"
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/base/version.h"
 #include "p2pdi/common/client/find.h"
 #include "p2pdi/common/client/originals.h"
@@ -22,7 +23,6 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
-#define TRY_US (3 * CLOCK_US_PER_S)   /* for one of several addresses */
 #define KEPT_US (20 * CLOCK_US_PER_S) /* a NAT router may forget an idle connection */
 #define NAME_SIZE 64
 
@@ -225,7 +225,8 @@ static enum di_err try_all(struct rs_client *c, size_t server, const struct wire
     enum di_err err = DI_UNREACHABLE;
     for (size_t i = 0; i < count; i++) {
         struct call_limits until = *limits;
-        int64_t soon_us = clock_mono_us() + TRY_US + request->wait_s * CLOCK_US_PER_S;
+        int64_t soon_us =
+            clock_mono_us() + timeout_of(WAIT_SERVER_ADDRESS) + request->wait_s * CLOCK_US_PER_S;
         if (i + 1 < count && soon_us < until.deadline_us)
             until.deadline_us = soon_us;
         if (limits->first_us != 0)

@@ -1,6 +1,7 @@
 /* See relay.h. Runs on the thread that asked the holder. */
 #include "p2pdi/peer/relay/relay.h"
 
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/client.h"
 #include "p2pdi/library/store/compressed.h"
 
@@ -13,7 +14,6 @@
  */
 #define WAIT_S 2
 #define RATE_MIN 100000 /* bytes a second */
-#define CONNECT_US (500 * CLOCK_US_PER_MS)
 
 /* One try to get a body. */
 struct receipt {
@@ -41,7 +41,7 @@ static enum di_err ask_for_rest(const struct receipt *r, struct client *c, size_
             .wait_s = WAIT_S};
         wire_request_format(&out, &q);
     }
-    const enum di_err err = client_send(c, &out, clock_mono_us() + PEER_CALL_US);
+    const enum di_err err = client_send(c, &out, clock_mono_us() + timeout_of(WAIT_CALL));
     buf_fini(&out);
     return err;
 }
@@ -112,7 +112,8 @@ static void receive_from_previous(struct receipt *r)
 {
     const size_t piece = r->body->len / PIECES_MAX + 1;
     r->begun_us = clock_mono_us();
-    (void)receive_rest(r, &r->body->previous, piece > PIECE_MIN ? piece : PIECE_MIN, CONNECT_US);
+    (void)receive_rest(r, &r->body->previous, piece > PIECE_MIN ? piece : PIECE_MIN,
+                       timeout_of(WAIT_SILENCE));
     r->begun_us = 0;
 }
 
@@ -127,7 +128,7 @@ static enum di_err receive(const struct relay *with, const struct relayed *body,
     with->sink->list_bytes += body->len;
     if (uses_previous)
         receive_from_previous(&r);
-    enum di_err err = receive_rest(&r, &body->holder, body->len, PEER_CALL_US);
+    enum di_err err = receive_rest(&r, &body->holder, body->len, timeout_of(WAIT_CALL));
     with->sink->list_bytes -= body->len;
     with->sink->list_here -= compressed_filled(r.bytes);
     if (err == DI_OK) {

@@ -7,6 +7,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/hash.h"
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/html/site.h"
 #include "p2pdi/common/net/tunnel.h"
 #include "p2pdi/common/service/service.h"
@@ -18,8 +19,6 @@
 #include <string.h>
 
 #define QUEUE_MAX 16
-#define ANSWER_US (3 * CLOCK_US_PER_S) /* from the request to its answer */
-#define ANSWER_WITH_OTHERS_US (10 * CLOCK_US_PER_S)
 #define PAGE_MAX ((size_t)16 << 20)
 #define UNSENT_MAX ((uint64_t)64 << 20) /* of pages that slow clients still read */
 #define TRIM_US (2 * CLOCK_US_PER_S)    /* after so long without a request, memory is given back */
@@ -107,7 +106,7 @@ static void answer(struct lane *l, const struct job *job)
     const struct route *route = job->visit.route;
     struct service_page *page = NULL;
     struct written made = {0};
-    int64_t time_us = l->writer.asks_others ? ANSWER_WITH_OTHERS_US : ANSWER_US;
+    int64_t time_us = timeout_of(l->writer.asks_others ? WAIT_CALL : WAIT_PAGE);
     buf_init(&made.page, PAGE_MAX);
     enum di_err err = writer_write(&l->writer, &job->visit, job->asked_us + time_us, &made);
     /* Only the pages of a text say themselves what is missing. */

@@ -9,6 +9,7 @@
 #include "kept.h"
 #include "open.h"
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/system/system.h"
 #include "p2pdi/ui/widget/terminal.h"
 #include "views.h"
@@ -23,7 +24,6 @@
 #include <unistd.h>
 
 #define FRAME_US (100 * CLOCK_US_PER_MS)
-#define FIRST_US (3 * CLOCK_US_PER_S) /* waits this long for the first snapshot */
 #define PASTE_PAUSE_US CLOCK_US_PER_S /* ends a paste whose end mark does not come */
 
 static int64_t now_us(const struct app *a)
@@ -193,7 +193,7 @@ static enum di_err loop(struct app *a)
             return DI_OK;
         on_signals(a);
         if (a->snapshot == NULL) {
-            if (clock_mono_us() - began_us >= FIRST_US)
+            if (clock_mono_us() - began_us >= timeout_of(WAIT_DAEMON))
                 return DI_NOMEM;
             news = true;
         } else if (fds[FROM_KEYS].revents != 0) {

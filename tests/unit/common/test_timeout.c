@@ -4,6 +4,8 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/timeout.h"
 
+#include <stdlib.h>
+
 #define FAR_US (600 * CLOCK_US_PER_MS)
 
 static void connect_in(struct rtt *d, int64_t trip_us, enum di_err outcome)
@@ -15,6 +17,7 @@ static void connect_in(struct rtt *d, int64_t trip_us, enum di_err outcome)
 TEST(a_far_machine_gets_time_to_connect_and_then_to_answer)
 {
     struct rtt d = {0};
+    timeout_set_factor(1);
     rtt_begin(&d);
     assert_true(timeout_for(&d, STAKE_MORE) > FAR_US);
     (void)rtt_end(&d, FAR_US, DI_OK);
@@ -29,4 +32,22 @@ TEST(silence_is_no_round_trip)
     connect_in(&d, FAR_US, DI_TIMEOUT);
     assert_int_equal(timeout_extra_us(&d), 0);
     assert_false(d.has_accepted);
+}
+
+static bool reads_factor(const char *value)
+{
+    assert_int_equal(setenv("P2PDI_TIMEOUT_FACTOR", value, 1), 0);
+    return timeout_read_factor();
+}
+
+TEST(the_factor_lengthens_a_wait_only_if_something_is_at_stake)
+{
+    for (enum stake stake = STAKE_NOTHING; stake <= STAKE_VERDICT; stake++) {
+        assert_true(reads_factor("1"));
+        const int64_t plain_us = timeout_for(NULL, stake);
+        assert_true(reads_factor("100"));
+        assert_int_equal(timeout_for(NULL, stake), (stake == STAKE_NOTHING ? 1 : 100) * plain_us);
+        assert_true(reads_factor("")); /* like every other variable, an empty one is not set */
+        assert_int_equal(timeout_for(NULL, stake), plain_us);
+    }
 }

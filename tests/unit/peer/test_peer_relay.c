@@ -8,6 +8,7 @@
 #include "../waited.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/client.h"
 #include "p2pdi/library/store/compressed.h"
 #include "p2pdi/peer/relay/relay.h"
@@ -317,7 +318,7 @@ TEST(a_holder_that_sends_a_byte_in_each_answer_gains_no_time)
     const int64_t took_us = skipped_us;
     skipped_us = 0;
     assert_int_equal(err, DI_TIMEOUT);
-    assert_true(took_us > PEER_CALL_US);
+    assert_true(took_us > timeout_of(WAIT_CALL));
     assert_int_equal(waited_us, 0);
     buf_fini(&got);
     compressed_cache_free(relay.cache);

@@ -13,8 +13,6 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* How late the answer to a long poll may be: servers look at deadlines once a second. */
-#define PEER_POLL_GRACE_US (3 * CLOCK_US_PER_S)
 #define PEER_BODY_MAX ((size_t)64 << 20)  /* of a list that this peer receives */
 #define PEER_BODY_SHORT ((size_t)2 << 20) /* more than the rows of all RFCs take */
 

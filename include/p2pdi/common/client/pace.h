@@ -7,10 +7,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define PEER_CALL_US (10 * CLOCK_US_PER_S) /* for a request and its answer */
-
 /*
- * A transfer goes on as long as it brings PACE_BYTES in PEER_CALL_US, however long that takes in
+ * A transfer goes on as long as it brings PACE_BYTES in WAIT_CALL, however long that takes in
  * all: slow lines are no failure.
  */
 #define PACE_BYTES 1024
@@ -18,7 +16,7 @@ struct pace {
     int64_t deadline_us; /* when the next bytes have to be here */
     size_t bytes;        /* since the deadline was set */
 };
-/* The first bytes get until deadline_us, and at least PEER_CALL_US. */
+/* The first bytes get until deadline_us, and at least WAIT_CALL. */
 struct pace pace_begin(int64_t deadline_us);
 void pace_on_bytes(struct pace *p, size_t count);
 

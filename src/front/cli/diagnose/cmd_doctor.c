@@ -14,6 +14,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/ask.h"
 #include "p2pdi/common/client/at_once.h"
 #include "p2pdi/common/net/monitor.h"
@@ -33,8 +34,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#define ASK_US (5 * CLOCK_US_PER_S)
-#define ALL_US TIMEOUT_PROMPT_US /* for the other servers once one has answered */
 #define CLOCK_MOST_S 60
 #define SEARCH_PORT PEER_RS_PORT /* UDP, whatever TCP port the server has */
 #define USUAL_PORT 40001         /* that the documents name for a peer behind a firewall */
@@ -150,9 +149,9 @@ static void check_servers(struct doctor *d)
     char name[ADDR_TEXT_SIZE];
 
     if (d->server_count > 1)
-        ask_servers(d, all, ALL_US);
+        ask_servers(d, all, timeout_of(WAIT_PROMPT));
     if (d->answered == NULL)
-        ask_servers(d, all, ASK_US);
+        ask_servers(d, all, timeout_of(WAIT_DOCTOR_SERVER));
     for (size_t i = 0; i < d->server_count; i++) {
         enum di_err err = all[i].err;
         size_t active = all[i].seen.active;
@@ -256,7 +255,7 @@ static void advise_on_firewall(struct doctor *d, const struct addr *rs)
     if (!net_is_here(rs) || (addr_is_loopback(rs) && !net_own_address(&self)))
         return;
     self.port = rs->port;
-    if (!net_prefer(&self, 1, clock_mono_us() + CLOCK_US_PER_S))
+    if (!net_prefer(&self, 1, clock_mono_us() + timeout_of(WAIT_PROMPT)))
         return;
     addr_format(&self, name);
     problem_hint(&p, "p2pdi ls --rs %s", name);
@@ -275,7 +274,8 @@ static void check_clock(struct doctor *d, const struct addr *rs, uint32_t peer)
 {
     struct peer_counts c = {.peer = peer};
 
-    enum di_err err = asker_peers(d->asker, rs, clock_mono_us() + ASK_US, count_row, &c);
+    enum di_err err =
+        asker_peers(d->asker, rs, clock_mono_us() + timeout_of(WAIT_DOCTOR_SERVER), count_row, &c);
     if (err != DI_OK || !c.found) {
         doctor_report(d, NOTE, "clock", "", "the server does not tell its time");
         return;
@@ -295,7 +295,9 @@ static void check_tethers(struct doctor *d, const struct addr *rs)
     struct asker_metric m[] = {{.name = "p2pdi_tethers_held{role=\"rs\"}"},
                                {.name = "p2pdi_tethers_possible{role=\"rs\"}"}};
 
-    if (asker_metrics(d->asker, rs, clock_mono_us() + ASK_US, m, 2) == DI_OK && m[1].is_told)
+    if (asker_metrics(d->asker, rs, clock_mono_us() + timeout_of(WAIT_DOCTOR_SERVER), m, 2) ==
+            DI_OK &&
+        m[1].is_told)
         doctor_report(d, m[0].value < m[1].value ? CLI_EXIT_OK : NOTE, "tethers",
                       m[0].value < m[1].value ? "" : "a higher ulimit -Hn for the server",
                       "the server holds connections to peers: %u of %u possible", m[0].value,
@@ -339,13 +341,13 @@ static void check_as_peer(struct doctor *d)
     struct peer_status status;
     size_t first = 0, expected;
 
-    enum di_err err = peer_register(d->peer, ASK_US);
+    enum di_err err = peer_register(d->peer, timeout_of(WAIT_DOCTOR_SERVER));
     if (err != DI_OK) {
         doctor_report(d, CLI_EXIT_RS, "reachable", "p2pdi doctor --trace", "registering failed: %s",
                       di_err_text(err));
         return;
     }
-    const int64_t until_us = clock_mono_us() + ALL_US;
+    const int64_t until_us = clock_mono_us() + timeout_of(WAIT_PROMPT);
     do {
         peer_status(d->peer, &status);
         expected = d->answer_count < status.server_count ? d->answer_count : status.server_count;

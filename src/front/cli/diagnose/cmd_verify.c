@@ -11,6 +11,7 @@
 #include "p2pdi/front/setup/signed_list.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/pace.h"
 #include "p2pdi/library/companion/trust.h"
 #include "p2pdi/library/store/survey.h"
@@ -222,7 +223,7 @@ static enum cli_exit verify(const struct where *w, struct events *e, struct peer
     struct peer_status status;
     struct verified v = {0};
 
-    if (peer_pquery(peer, PEER_CALL_US) != DI_OK)
+    if (peer_pquery(peer, timeout_of(WAIT_CALL)) != DI_OK)
         return CLI_EXIT_RS;
     enum di_err err = peer_verify(peer, options_flag(w->options, OPT_REPAIR), &v.copies);
     if (err == DI_CANCELLED)
@@ -404,7 +405,7 @@ static enum cli_exit repair_by_list(const struct where *w, struct events *e, str
     struct copies_result unlisted = {0};
     struct comparison c = {0};
 
-    if (peer_pquery(peer, PEER_CALL_US) != DI_OK)
+    if (peer_pquery(peer, timeout_of(WAIT_CALL)) != DI_OK)
         return CLI_EXIT_RS;
     if (peer_verify(peer, true, &unlisted) == DI_CANCELLED) /* it brings the newest list */
         return CLI_EXIT_INCOMPLETE;

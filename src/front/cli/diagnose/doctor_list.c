@@ -3,6 +3,7 @@
 #include "p2pdi/front/setup/signed_list.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/ask.h"
 #include "p2pdi/common/client/at_once.h"
 #include "p2pdi/library/companion/trust.h"
@@ -11,7 +12,6 @@
 #include <unistd.h>
 
 #define ASKED_MAX 256 /* peers */
-#define ASK_US (2 * CLOCK_US_PER_S)
 
 /* ---- the library's list ---------------------------------------------------------------------- */
 
@@ -109,9 +109,10 @@ void doctor_check_signers(struct doctor *d)
     char name[ADDR_TEXT_SIZE];
 
     if (!trust_is_on() ||
-        asker_peers(d->asker, d->answered, clock_mono_us() + ASK_US, add_peer, &a) != DI_OK)
+        asker_peers(d->asker, d->answered, clock_mono_us() + timeout_of(WAIT_DOCTOR_LISTS),
+                    add_peer, &a) != DI_OK)
         return;
-    a.deadline_us = clock_mono_us() + ASK_US;
+    a.deadline_us = clock_mono_us() + timeout_of(WAIT_DOCTOR_LISTS);
     at_once_run(&(struct at_once){.count = a.count, .ask = ask_peer, .arg = &a});
     for (const struct offer *o = a.offers; o < a.offers + a.count; o++) {
         addr_format(&o->peer, name);

@@ -5,6 +5,7 @@
 #include "doctor.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/ask.h"
 #include "p2pdi/common/client/at_once.h"
 #include "p2pdi/common/net/monitor.h"
@@ -42,8 +43,8 @@ void doctor_check_peers(struct doctor *d)
     char name[ADDR_TEXT_SIZE];
     size_t failed = 0;
 
-    if (asker_peers(d->asker, d->answered, clock_mono_us() + TIMEOUT_UNREACHED_US, choose, &t) !=
-            DI_OK ||
+    if (asker_peers(d->asker, d->answered, clock_mono_us() + timeout_of(WAIT_CONNECT_UNREACHED),
+                    choose, &t) != DI_OK ||
         t.count == 0)
         return;
     t.deadline_us = clock_mono_us() + timeout_for(asker_rtt(d->asker), STAKE_ANSWER);
