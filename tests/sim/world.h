@@ -58,6 +58,8 @@ struct world_config {
     enum world_plant plant;
     bool is_week; /* the one of world_week.c */
     bool is_told; /* prints what happens */
+    /* With is_week: starts a scene (scene.h) in its place, with empty disks and a steady network. */
+    void (*begin_scene)(void);
 };
 
 struct world_result {

@@ -160,6 +160,11 @@ int __wrap_epoll_ctl(int epoll_fd, int op, int fd, struct epoll_event *ev)
     void **mark = mark_of(f);
     struct watch *a = *mark;
 
+    if (op == EPOLL_CTL_DEL && a != NULL) {
+        *mark = a->other;
+        unwatch(a);
+        return 0;
+    }
     CHECK((a == NULL) == (op == EPOLL_CTL_ADD), "epoll_ctl for what is %s there",
           a == NULL ? "not" : "already");
     if (a == NULL) {
@@ -240,13 +245,15 @@ static int look(struct pollfd *p, nfds_t n)
 static int poll_until(struct pollfd *p, nfds_t n, int64_t due_us)
 {
     const void *keys[TASK_KEYS] = {NULL};
+    size_t count = 0;
 
-    CHECK(n <= TASK_KEYS, "poll for %ju descriptors", (uintmax_t)n);
     /* By number and not by pointer: the table may move. */
-    for (nfds_t i = 0; i < n && i < TASK_KEYS; i++)
-        if (p[i].fd >= 0)
-            keys[i] = fd_of(p[i].fd)->kind == FD_SOCK ? key_of(fd_of(p[i].fd))
-                                                      : (const void *)(uintptr_t)p[i].fd;
+    for (nfds_t i = 0; i < n; i++) {
+        CHECK(p[i].fd < 0 || count < TASK_KEYS, "poll for %ju descriptors", (uintmax_t)n);
+        if (p[i].fd >= 0 && count < TASK_KEYS)
+            keys[count++] = fd_of(p[i].fd)->kind == FD_SOCK ? key_of(fd_of(p[i].fd))
+                                                            : (const void *)(uintptr_t)p[i].fd;
+    }
     for (;;) {
         int found = look(p, n);
 
@@ -377,6 +384,7 @@ int __wrap_getsockopt(int fd, int level, int name, void *value, socklen_t *len)
     const uint32_t silent_ms = sock_is_answered(s) ? 0 : 100000;
     struct tcp_info info = {
         .tcpi_delivery_rate = sock_rate(s),
+        .tcpi_rtt = (uint32_t)(2 * w.delay_us),
         .tcpi_state =
             (sock_level(s) & (EPOLLERR | EPOLLRDHUP)) == 0 ? 1 : 7, /* established, closed */
         .tcpi_last_ack_recv = silent_ms,

@@ -103,6 +103,8 @@ ssize_t __wrap_write(int fd, const void *bytes, size_t len)
 
 ssize_t __wrap_pread(int fd, void *bytes, size_t len, off_t at)
 {
+    if (task_proc()->host->is_disk_stuck)
+        (void)task_wait(NULL, NULL, NEVER);
     return inode_read(fd_must(fd, FD_FILE)->inode, bytes, len, (uint64_t)at);
 }
 
@@ -183,6 +185,8 @@ int __wrap_fstat(int fd, struct stat *st)
 int __wrap_fstatat(int dir, const char *name, struct stat *st, int flags)
 {
     (void)flags;
+    if (dir == AT_FDCWD)
+        return file_stat(name, st);
     return file_stat_at(fd_must(dir, FD_FILE)->inode, name, st);
 }
 

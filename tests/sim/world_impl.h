@@ -47,6 +47,8 @@ struct host {
     struct proc *proc;     /* NULL: nothing runs */
     bool is_up;            /* false: no power; nobody answers, not even by a refusal */
     bool is_liar;          /* bytes of its documents change on their way out */
+    bool is_firewalled;    /* attempts to connect to it get no answer */
+    bool is_disk_stuck;    /* reading a file never ends */
     bool is_asleep;        /* its tasks stand still */
     int64_t asleep_us;     /* since then */
     int64_t slept_us;      /* before, in all: CLOCK_MONOTONIC does not count it */
@@ -121,6 +123,9 @@ struct world {
     bool cut[HOSTS_MAX][HOSTS_MAX];
     struct proc *procs;
     struct sock *socks;
+    int64_t delay_us; /* of each segment, and none is cut; 0: both are drawn */
+    /* Sees each segment that is sent; kind is an enum segment_kind. May be NULL. */
+    void (*tap)(const struct sock *from, int kind, const void *bytes, size_t len);
 
     struct task *tasks, *current;
     struct task **ready;
@@ -159,7 +164,7 @@ struct proc *task_proc(void);     /* of the current task */
 void task_yield(void);
 /* Until one of the keys (NULL: none) is woken; false: the time has come. */
 bool task_wait(const void *key, const void *other, int64_t due_us);
-#define TASK_KEYS 3
+#define TASK_KEYS 8
 bool task_wait_any(const void *const keys[TASK_KEYS], int64_t due_us);
 void task_wake(const void *key);
 void host_sleep(struct host *h);

@@ -347,6 +347,8 @@ static void make_hosts(void)
         disk_make_directory(w.host[h].disk, "/state/peer");
         disk_make_directory(w.host[h].disk, "/lib");
     }
+    if (w.cfg->begin_scene != NULL)
+        return;
     /* One peer may serve wrong bytes, unless it is the only holder of a document. */
     w.has_liars = w.hosts > 3 && chance(250);
     w.host[w.hosts - 1].is_liar = w.has_liars;
@@ -422,7 +424,9 @@ bool world_run(const struct world_config *cfg, struct world_result *out)
     w.hosts = cfg->is_week ? HOSTS_MAX : (unsigned)between(3, 6);
     w.rfcs = (unsigned)between(2, 10);
     make_hosts();
-    if (cfg->is_week)
+    if (cfg->begin_scene != NULL)
+        cfg->begin_scene();
+    else if (cfg->is_week)
         week_begin();
     else
         begin();

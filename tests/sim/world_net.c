@@ -26,6 +26,8 @@ struct sock *sock_new(void)
     s->host = s->proc != NULL ? s->proc->host : NULL;
     s->end = &s->first;
     s->rate = rates[prng_below(&w.prng, 4)];
+    if (w.delay_us != 0)
+        s->rate = rates[3];
     s->next = w.socks;
     w.socks = s;
     return s;
@@ -85,6 +87,9 @@ static void schedule_head(struct sock *s)
 
 static int64_t delay_us(const struct sock *s, size_t len)
 {
+    if (w.delay_us != 0)
+        return w.delay_us;
+
     int64_t us = between(50, 2 * MS) + (int64_t)((uint64_t)len * SECOND / s->rate);
 
     if (chance(100))
@@ -102,6 +107,8 @@ void sock_post(struct sock *s, enum segment_kind kind, const void *bytes, size_t
         .kind = kind, .since_us = w.now_us, .due_us = w.now_us + delay_us(s, len), .len = len};
     if (len > 0)
         memcpy(g->bytes, bytes, len);
+    if (w.tap != NULL)
+        w.tap(s, (int)kind, g->bytes, len);
     *s->end = g;
     s->end = &g->next;
     s->under_way += len;
@@ -135,6 +142,8 @@ static void arrive_syn(struct sock *s)
 {
     struct sock *l = find_listener(host_of(&s->remote), &s->remote);
 
+    if (host_of(&s->remote)->is_firewalled)
+        return;
     if (l == NULL || l->backlog_count == BACKLOG) {
         fail(s, ECONNREFUSED);
         return;

@@ -89,6 +89,8 @@ void rules_on_visible(const struct disk *d, const char *name, const struct inode
 {
     int rfc = document_of(name);
 
+    if (w.cfg->begin_scene != NULL)
+        return;
     for (unsigned h = 0; h < w.hosts; h++) {
         if (w.host[h].disk != d)
             continue;

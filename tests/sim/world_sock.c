@@ -76,7 +76,7 @@ ssize_t sock_send(struct sock *s, const void *bytes, size_t len)
     while (done < len) {
         size_t n = len - done;
 
-        if (n > 1 && chance(150))
+        if (n > 1 && w.delay_us == 0 && chance(150))
             n = (size_t)between(1, n < 3000 ? (int64_t)n : 3000);
         sock_post(s, SEG_DATA, (const char *)bytes + done, n);
         done += n;

@@ -341,8 +341,10 @@ static void go_on(struct task *t, bool in_time)
 
 static bool waits_for(const struct task *t, const void *key)
 {
-    return t->state == TASK_WAITING &&
-           (t->keys[0] == key || t->keys[1] == key || t->keys[2] == key);
+    for (int i = 0; i < TASK_KEYS && t->state == TASK_WAITING; i++)
+        if (t->keys[i] == key)
+            return true;
+    return false;
 }
 
 void task_wake(const void *key)
