@@ -2,6 +2,7 @@
 #include "p2pdi/common/base/bg_task.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/heap.h"
 #include "p2pdi/common/system/system.h"
 
 #define REST_US (2 * CLOCK_US_PER_S)
@@ -34,7 +35,7 @@ static void run(void *arg)
             c->served = served;
             lock_release(&c->lock);
             bool again = c->work(c->arg);
-            system_trim_heap();
+            heap_trim();
             lock_acquire(&c->lock);
             c->is_working = false;
             if (again && c->due_us == NEVER)

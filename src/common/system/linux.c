@@ -1,4 +1,5 @@
 /* Processes and files by the calls that only Linux has. Any thread. */
+#include "p2pdi/common/system/heaps.h"
 #include "p2pdi/common/system/system.h"
 
 #include <limits.h>
@@ -14,7 +15,8 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 
-#define READS_MAX 16 /* of events, before the thread does its other work */
+#define HEAPS_MAX 4096 /* more than there are threads, since further threads would share heaps */
+#define READS_MAX 16   /* of events, before the thread does its other work */
 
 /* ---- the process ----------------------------------------------------------------------------- */
 
@@ -34,6 +36,24 @@ void system_prepare(void)
     (void)mallopt(M_TOP_PAD, 512 << 10);
     (void)mallopt(M_TRIM_THRESHOLD, 8 << 20);
     (void)mallopt(M_MMAP_THRESHOLD, 4 << 20);
+}
+
+static bool is_unlimited(int resource)
+{
+    struct rlimit limit;
+
+    return getrlimit(resource, &limit) == 0 && limit.rlim_cur == RLIM_INFINITY;
+}
+
+bool system_split_heap(void)
+{
+    /* Each heap reserves 64 MB of addresses. */
+    if (sizeof(void *) < 8 || !is_unlimited(RLIMIT_AS) || !is_unlimited(RLIMIT_DATA))
+        return false;
+    /* Each heap keeps that much free memory at its end, where malloc_trim does not take it. */
+    (void)mallopt(M_TOP_PAD, 64 << 10);
+    (void)mallopt(M_TRIM_THRESHOLD, 256 << 10);
+    return mallopt(M_ARENA_MAX, HEAPS_MAX) == 1;
 }
 
 void system_trim_heap(void)

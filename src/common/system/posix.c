@@ -1,4 +1,5 @@
 /* Processes and files by the calls that every POSIX system has. Any thread. */
+#include "p2pdi/common/system/heaps.h"
 #include "p2pdi/common/system/system.h"
 
 #include <limits.h>
@@ -28,6 +29,11 @@ void system_prepare(void)
         limit.rlim_cur = limit.rlim_max < DESCRIPTORS_MAX ? limit.rlim_max : DESCRIPTORS_MAX;
         (void)setrlimit(RLIMIT_NOFILE, &limit);
     }
+}
+
+bool system_split_heap(void)
+{
+    return false;
 }
 
 void system_trim_heap(void)

@@ -1,5 +1,6 @@
 /* p2pdi: finds the command, loads its options, runs it. Main thread. */
 #include "complete.h"
+#include "p2pdi/common/base/heap.h"
 #include "p2pdi/common/state/sqlite_util.h"
 #include "p2pdi/front/batch/batch.h"
 #include "p2pdi/front/cli/commands.h"
@@ -235,6 +236,11 @@ static enum cli_exit run_word(struct events *e, int argc, char **argv, struct bu
     return CLI_EXIT_OK;
 }
 
+static bool has_background_tasks(enum command c)
+{
+    return c != COMMAND_COUNT && needs_of(c)->peer.lasts;
+}
+
 int main(int argc, char **argv)
 {
     struct events e;
@@ -255,6 +261,8 @@ int main(int argc, char **argv)
     open_standard_streams();
     state_moved_find_home();
     system_prepare();
+    if (argc > 1 && has_background_tasks(find_command(argv[1])))
+        heap_split();
     sqlite_tune();
     events_init(&e, start_us);
     e.json = wants_json(argc, argv);

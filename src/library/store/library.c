@@ -4,6 +4,7 @@
 #include "library_impl.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/heap.h"
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/state/state.h"
 #include "p2pdi/library/companion/trust.h"
@@ -67,7 +68,7 @@ static void run(void *arg)
     if (!atomic_load(&lib->stop)) /* else it may have ended early */
         lib->events.scanned(lib->arg, library_count(lib), lib->left_out);
     if (library_count(lib) > MANY)
-        system_trim_heap(); /* what the scan needed */
+        heap_trim(); /* what the scan needed */
 
     while (!atomic_load(&lib->stop)) {
         publish_queued(lib);

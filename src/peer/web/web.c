@@ -7,11 +7,11 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/hash.h"
+#include "p2pdi/common/base/heap.h"
 #include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/html/site.h"
 #include "p2pdi/common/net/tunnel.h"
 #include "p2pdi/common/service/service.h"
-#include "p2pdi/common/system/system.h"
 #include "p2pdi/library/store/library.h"
 
 #include <assert.h>
@@ -154,7 +154,7 @@ static void run(void *arg)
             trim_us = 0;
             lock_release(&w->lock);
             page_cache_clear(&w->kept);
-            system_trim_heap();
+            heap_trim();
             lock_acquire(&w->lock);
         }
     }
