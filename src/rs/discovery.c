@@ -12,8 +12,8 @@
 
 #include <stdlib.h>
 
-/* Bytes a second: 200 answers, enough for a class that starts at once. */
-#define RATE 7600
+#define ANSWER_BYTES UINT64_C(38) /* of the longest answer; a shorter one counts the same */
+#define RATE (200 * ANSWER_BYTES) /* each second; enough for a class that starts at once */
 #define ANSWERED 64
 
 struct discovery {
@@ -56,7 +56,7 @@ static void answer(struct discovery *f, struct slice message, const struct addr 
     if (!wire_find_is_asked(message, &nonce) || !is_for_us(message) || was_answered(f, nonce))
         return;
     size_t len = wire_find_answer(nonce, f->port, text);
-    if (!bucket_take(&f->bucket, len, clock_mono_us()) ||
+    if (!bucket_take(&f->bucket, ANSWER_BYTES, clock_mono_us()) ||
         !net_multicast_reply(f->group, from, text, len))
         return;
     f->answered[f->next] = nonce;
