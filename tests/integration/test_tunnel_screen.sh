@@ -21,12 +21,12 @@ eventually shows rs 'tunnels 1/'
 
 screen send -t ben T
 eventually shows ben 'past your firewall? (y/n)'
-gets 4 hub 8602
+with_factor 1 gets 4 hub 8602
 screen send -t ben y
 eventually shows ben 'reachable by tunnel'
 gets 0 hub 8602
 screen send -t ben T
 eventually shows ben 'reachable no: T'
-gets 4 hub 8602
+with_factor 1 gets 4 hub 8602
 # Dashboards that end in order would still write while their folders are being deleted.
 mapfile -t daemons < <(screen list-panes -aF '#{pane_pid}')
