@@ -2,6 +2,7 @@
 #include "../search_help.h"
 
 #include "p2pdi/common/base/json.h"
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/ask.h"
 #include "p2pdi/common/client/lookup.h"
 #include "p2pdi/common/state/state.h"
@@ -107,6 +108,7 @@ TEST_WITH(a_search_answers_from_what_another_has_indexed_so_far, shelf_setup, sh
     shelf_rfc(*state, 1, "Fish", "", BODY("Carp."));
     assert_int_equal(search_for(*state, "carp", &count), DI_OK);
     shelf_rfc(*state, 2, "More Fish", "", BODY("Carp."));
+    timeout_set_factor(1);
     const int writer = begin_writing(*state, "search.db");
     assert_int_equal(search_for(*state, "carp", &count), DI_OK);
     assert_int_equal(count, 1);
@@ -115,15 +117,18 @@ TEST_WITH(a_search_answers_from_what_another_has_indexed_so_far, shelf_setup, sh
     assert_int_equal(search_for(*state, "carp", &count), DI_OK);
     assert_int_equal(count, 2);
     assert_int_equal(gaps.count, 0);
+    assert_true(timeout_read_factor());
 }
 
 TEST_WITH(a_search_that_has_to_wait_says_so_and_can_be_cancelled, shelf_setup, shelf_teardown)
 {
     size_t count = 0;
     shelf_rfc(*state, 1, "Fish", "", BODY("Carp."));
+    timeout_set_factor(1);
     const int writer = begin_writing(*state, "search.db");
     assert_int_equal(search_for(*state, "carp", &count), DI_CANCELLED);
     assert_int_equal(close(writer), 0);
+    assert_true(timeout_read_factor());
 }
 
 /* ---- two libraries --------------------------------------------------------------------------- */

@@ -7,6 +7,8 @@
 #include "../peer_world.h"
 
 #include "../../../src/library/store/names.h"
+#include "p2pdi/common/base/timeout.h"
+
 #include <fcntl.h>
 #include <poll.h>
 
@@ -98,6 +100,7 @@ TEST_WITH(a_silent_neighbour_does_not_keep_back_the_news_of_others, world_setup,
     node_start(&b, &world);
     node_join(&a);
     fake_start(&silent, &world, FAKE_HONEST, 87, 5, 5000);
+    timeout_set_factor(2);
     silent.keeps_index = true;
     assert_int_equal(thread_start(&thread, "get", get_all, &b), DI_OK);
     node_wait(&b, PEER_EV_DONE, 1, 1);
@@ -110,6 +113,7 @@ TEST_WITH(a_silent_neighbour_does_not_keep_back_the_news_of_others, world_setup,
     node_fini(&b);
     fake_stop(&silent);
     node_fini(&a);
+    assert_true(timeout_read_factor());
 }
 
 TEST_WITH(the_connection_that_brought_the_index_brings_documents, world_setup, world_teardown)

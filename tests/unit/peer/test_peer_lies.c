@@ -7,6 +7,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/coding.h"
+#include "p2pdi/common/base/timeout.h"
 #include <inttypes.h>
 #include <netinet/in.h>
 #include <poll.h>
@@ -58,7 +59,9 @@ static void among_the_silent(void (*attempt)(struct node *n))
     fake_start(&holder, &world, FAKE_HONEST, 500, 5, SIZE);
     node_init(&n, "n");
     node_start(&n, &world);
+    timeout_set_factor(1);
     attempt(&n);
+    assert_true(timeout_read_factor());
     assert_true(node_holds(&n, 500, 5, SIZE));
     node_fini(&n);
     fake_stop(&holder);

@@ -274,7 +274,10 @@ TEST_WITH(what_the_previous_peer_does_not_bring_comes_from_the_holder, world_set
         assert_int_equal(compressed_cache_new(WIRE_RELAYED_MAX, &relay.cache), DI_OK);
         buf_init(&got, body.len);
 
+        if (is_listed && rows[i].status == 0)
+            timeout_set_factor(2);
         assert_int_equal(relay_get(&relay, &body, &got), DI_OK);
+        assert_true(timeout_read_factor());
         sha256_of(buf_bytes(&got), got.len, &digest);
         assert_true(sha256_equal(&digest, &body.name));
         struct compressed *kept = compressed_get(relay.cache, &body.name, CODING_IDENTITY);
@@ -312,6 +315,7 @@ TEST(a_holder_that_sends_a_byte_in_each_answer_gains_no_time)
     canned_say(&holder, WIRE_GET_COMPANION, ONE_BYTE(0) ONE_BYTE(1), NULL);
     assert_int_equal(compressed_cache_new(WIRE_RELAYED_MAX, &relay.cache), DI_OK);
     buf_init(&got, 99);
+    timeout_set_factor(1);
     waited_us = 0;
     const struct relayed body = {.len = 99, .holder = holder.addr, .end_us = INT64_MAX};
     const enum di_err err = relay_get(&relay, &body, &got);
@@ -323,6 +327,7 @@ TEST(a_holder_that_sends_a_byte_in_each_answer_gains_no_time)
     buf_fini(&got);
     compressed_cache_free(relay.cache);
     canned_stop(&holder);
+    assert_true(timeout_read_factor());
 }
 
 TEST_WITH(a_companion_that_the_holder_has_dropped_comes_without_relaying, world_setup,

@@ -381,6 +381,7 @@ TEST_WITH(a_registration_that_arrives_after_the_cancel_is_taken_back, start_by_h
 TEST_WITH(a_server_that_hangs_does_not_keep_a_peer_from_ending, start_by_hand, stop_by_hand)
 {
     struct call registering = {.run = do_register};
+    timeout_set_factor(1);
     begin_call(&registering);
     int fd = take_request("REGISTER", "Port: ");
     waited_us = 0;
@@ -389,4 +390,5 @@ TEST_WITH(a_server_that_hangs_does_not_keep_a_peer_from_ending, start_by_hand, s
     node_stop(&a);
     assert_in_range(waited_us, 0, timeout_of(WAIT_CALL) / 2);
     assert_int_equal(close(fd), 0);
+    assert_true(timeout_read_factor());
 }
