@@ -2,7 +2,7 @@
  * Limits of what a server sends and of what streams receive, over real sockets. What is asserted
  * holds on a machine of any load: never faster than the limit. How much slower is only told.
  */
-/* ld: -Wl,--wrap=system_poll */
+/* ld: -Wl,--wrap=system_poll,--wrap=sendmsg */
 #include "../../support/line_service.h"
 #include "../../support/test.h"
 #include "../waited.h"
@@ -27,6 +27,16 @@ static struct line_service *start(uint64_t rate)
     struct net_server_config cfg = line_config();
 
     cfg.send_rate_max = rate;
+    return line_service_start(&cfg);
+}
+
+/* With one worker, a stall delays all readers alike. With several, it costs one reader its turns. */
+static struct line_service *start_with_one_worker(void)
+{
+    struct net_server_config cfg = line_config();
+
+    cfg.send_rate_max = RATE;
+    cfg.workers = 1;
     return line_service_start(&cfg);
 }
 
@@ -84,7 +94,7 @@ static void take_until(const int fds[BULK], uint64_t got[BULK], uint64_t sum)
 /* One of them reads a file, which leaves by another way. */
 TEST(several_readers_share_a_limit_equally)
 {
-    struct line_service *ls = start(RATE);
+    struct line_service *ls = start_with_one_worker();
     int64_t start_us = clock_mono_us();
     int fds[BULK];
     uint64_t got[BULK] = {0}, before[BULK], least = UINT64_MAX, most = 0;
@@ -137,11 +147,25 @@ static int by_size(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
+static _Atomic(struct line_service *) watched;
+static _Atomic(int64_t) sent_before_short; /* by that server, when the short answer left it */
+
+__typeof__(sendmsg) __real_sendmsg, __wrap_sendmsg;
+
+ssize_t __wrap_sendmsg(int fd, const struct msghdr *m, int flags)
+{
+    const struct line_service *ls = watched;
+
+    if (ls != NULL && m->msg_iov[0].iov_len > 0 && *(const char *)m->msg_iov[0].iov_base == 's')
+        sent_before_short = STATS_GET(&ls->stats, bytes_sent_total);
+    return __real_sendmsg(fd, m, flags);
+}
+
 /* Counted in what the server sends meanwhile, so that the machine's own delays hardly matter. */
 TEST(a_short_answer_comes_after_a_portion_of_each)
 {
     enum { N = 31 };
-    struct line_service *ls = start(RATE);
+    struct line_service *ls = start_with_one_worker();
     struct drain d = {.stop = false};
     struct thread t = {0};
     int64_t passed[N];
@@ -153,13 +177,16 @@ TEST(a_short_answer_comes_after_a_portion_of_each)
     }
     assert_int_equal(thread_start(&t, "drain", drain, &d), DI_OK);
     WAIT_UNTIL(STATS_GET(&ls->stats, bytes_sent_total) > (int64_t)(2 * BULK * PORTION));
+    watched = ls;
     for (int i = 0; i < N; i++) {
         int64_t before = STATS_GET(&ls->stats, bytes_sent_total);
 
         line_send(fd, "echo short\n");
         line_expect(fd, "short\n");
-        passed[i] = STATS_GET(&ls->stats, bytes_sent_total) - before;
+        passed[i] = sent_before_short - before;
+        assert_true(passed[i] >= 0);
     }
+    watched = NULL;
     qsort(passed, N, sizeof(passed[0]), by_size);
     print_message("behind %lld bytes in the middle case, %lld in the worst\n",
                   (long long)passed[N / 2], (long long)passed[N - 1]);

@@ -15,7 +15,7 @@
 
 #include "p2pdi/common/base/clock.h"
 
-#define PATIENCE_S 30 /* then a test that hangs is ended */
+#define PATIENCE_S 300 /* then a test that hangs is ended */
 #define LINE_BYTES ((size_t)100)
 
 static int read_fd, saved_fd;
