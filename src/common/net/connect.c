@@ -161,12 +161,11 @@ enum di_err race_step(struct race *r, int64_t deadline_us, struct pollfd *beside
         r->fds[own + i] = beside[i];
     /* On a busy machine the time may be over although the answer is here. */
     enum di_err err = poll_until(r->fds, own + count, is_short ? r->next_us : deadline_us);
-    if (err == DI_TIMEOUT && is_short) {
+    if (err == DI_TIMEOUT && system_poll(r->fds, own + count, 0) > 0)
         err = DI_OK;
-        if (system_poll(r->fds, own + count, 0) <= 0) {
-            begin_attempt(r);
-            return DI_OK;
-        }
+    if (err == DI_TIMEOUT && is_short) {
+        begin_attempt(r);
+        return DI_OK;
     }
     if (err != DI_OK)
         return err;
