@@ -3,6 +3,7 @@
 
 #include "workplace.h"
 
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/system/system.h"
 #include "p2pdi/lab/lab.h"
 
@@ -18,7 +19,7 @@
 
 static int64_t silence_ends_us(void)
 {
-    return clock_mono_us() + LAB_SILENCE_S * CLOCK_US_PER_S;
+    return clock_mono_us() + timeout_of(WAIT_LAB_SILENCE);
 }
 
 static enum di_err send_message(struct net_stream *s, const struct lab_message *m)

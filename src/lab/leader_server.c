@@ -8,6 +8,7 @@
 #include "p2pdi/common/base/hash.h"
 #include "p2pdi/common/base/random.h"
 #include "p2pdi/common/base/thread.h"
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/net/multicast.h"
 #include "p2pdi/common/net/server.h"
 #include "p2pdi/common/system/system.h"
@@ -28,7 +29,6 @@
  */
 #define PENALTY_US (2 * CLOCK_US_PER_S)
 #define PENALTY_PLACES 256
-#define FAREWELL_US (2 * CLOCK_US_PER_S)
 
 struct guest {
     uint64_t token; /* 0: the place is free */
@@ -306,12 +306,13 @@ static void dropped(void *ctx, struct net_token token)
 
 static void lose_silent_locked(struct leader_server *r)
 {
+    const int64_t silence_us = timeout_of(WAIT_LAB_SILENCE);
     char how[100];
 
     snprintf(how, sizeof(how), "has been silent for %d s: it sleeps, or its network is gone",
-             LAB_SILENCE_S);
+             (int)(silence_us / CLOCK_US_PER_S));
     for (struct guest *g = r->guest; g < r->guest + GUESTS_MAX; g++) {
-        if (is_there(g) && clock_mono_us() - g->heard_us > LAB_SILENCE_S * CLOCK_US_PER_S)
+        if (is_there(g) && clock_mono_us() - g->heard_us > silence_us)
             lose_locked(r, g, how);
     }
 }
@@ -387,7 +388,7 @@ static bool has_orders(struct leader_server *r)
 
 void leader_server_close(struct leader_server *r, const char *trouble)
 {
-    int64_t until_us = clock_mono_us() + FAREWELL_US;
+    int64_t until_us = clock_mono_us() + timeout_of(WAIT_LAB_FAREWELL);
 
     if (r == NULL)
         return;
@@ -398,7 +399,7 @@ void leader_server_close(struct leader_server *r, const char *trouble)
             leader_server_flush(r);
             clock_nap();
         } while (has_orders(r) && clock_mono_us() < until_us);
-        net_server_stop(r->server, FAREWELL_US);
+        net_server_stop(r->server, timeout_of(WAIT_LAB_FAREWELL));
         net_server_free(r->server);
     }
     for (size_t i = 0; i < GUESTS_MAX; i++) {

@@ -4,6 +4,8 @@
  */
 #include "links.h"
 
+#include "p2pdi/common/base/timeout.h"
+
 #define FIRST_BYTES ((uint64_t)32 << 10)
 /* A shorter transfer shows mostly the slow start of TCP, and the burst that a shaper allows. */
 #define ENOUGH_US (250 * CLOCK_US_PER_MS)
@@ -31,7 +33,7 @@ static enum di_err on_report(void *arg, size_t computer, const struct lab_messag
 static enum di_err wait_for_answers(struct probe *p)
 {
     struct lab *lab = p->lab;
-    int64_t deadline_us = clock_mono_us() + STEP_LIMIT_S * CLOCK_US_PER_S;
+    int64_t deadline_us = clock_mono_us() + timeout_of(WAIT_LAB_STEP);
     enum di_err err = DI_OK;
 
     for (size_t c = p->first; c < p->first + p->count; c++) {

@@ -14,9 +14,8 @@
 #define LAB_LINE_MAX ((size_t)64 << 10)
 #define LAB_NUMBER_MAX (UINT64_C(1) << 53)
 #define LAB_PROBE_MAX ((uint64_t)64 << 20) /* bytes of one measurement */
-/* Each side hears from the other this often. After the silence it takes the other for gone. */
+/* Each side hears from the other this often. After WAIT_LAB_SILENCE it takes the other for gone. */
 #define LAB_HEARTBEAT_US (3 * CLOCK_US_PER_S)
-#define LAB_SILENCE_S 10
 #define LAB_SAME_PORT "here" /* the RS shares the port on which the guest has joined */
 
 /* X(NAME, word, how many numbers) */

@@ -5,6 +5,7 @@
 #include "workplace.h"
 
 #include "p2pdi/common/base/program.h"
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/net/stream.h"
 
 #include <errno.h>
@@ -15,7 +16,6 @@
 #include <sys/stat.h>
 
 #define TICK_MS 50
-#define REACH_US (4 * CLOCK_US_PER_S) /* TCP tries again after one second and after three */
 #define PATH_SIZE 640
 
 void station_init(struct station *s)
@@ -136,7 +136,8 @@ static enum di_err start_peer(struct station *s, size_t i, uint16_t rs_port,
     if (err == DI_OK)
         err = start_child(s, i, argv, why);
     if (err == DI_OK && share.count > 0)
-        buf_printf(&s->child[i].to, "wait rfcs %zu timeout %d\n", share.count, STEP_LIMIT_S);
+        buf_printf(&s->child[i].to, "wait rfcs %zu timeout %d\n", share.count,
+                   (int)(timeout_of(WAIT_LAB_STEP) / CLOCK_US_PER_S));
     return err;
 }
 
@@ -156,7 +157,7 @@ static enum di_err reach(const struct station *s, size_t peer, const char *where
     enum di_err err = DI_UNREACHABLE;
 
     if (parse_peer_addr(s, where, &to))
-        err = net_probe_port(&to, clock_mono_us() + REACH_US, NULL);
+        err = net_probe_port(&to, clock_mono_us() + timeout_of(WAIT_LAB_REACH), NULL);
     return err == DI_OK ? DI_OK : report(s, LAB_UNREACHED, peer, 0, di_err_text(err));
 }
 

@@ -15,7 +15,6 @@
 #define RS EXPERIMENT_PEERS_MAX /* the server's place behind the peers */
 #define CHILDREN (EXPERIMENT_PEERS_MAX + 1)
 #define STATION_FDS ((size_t)2 * CHILDREN)
-#define STEP_LIMIT_S 60 /* for starting, meeting and ending: nothing there takes long */
 
 struct station {
     /* The caller sets these after station_init. */

@@ -4,6 +4,8 @@
  */
 #include "watch.h"
 
+#include "p2pdi/common/base/timeout.h"
+
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -300,7 +302,7 @@ enum di_err run_on_report(void *arg, size_t computer, const struct lab_message *
 static enum di_err wait_for(struct run *r, size_t first, size_t count, enum lab_event_kind kind,
                             uint64_t least, const char *what)
 {
-    int64_t deadline = clock_mono_us() + STEP_LIMIT_S * CLOCK_US_PER_S;
+    int64_t deadline = clock_mono_us() + timeout_of(WAIT_LAB_STEP);
     enum di_err err = DI_OK;
 
     /* A guest fetches its documents before its peers listen. */

@@ -73,7 +73,7 @@ lab_report_fn run_on_report;
 
 /*
  * Listens to all children until the RS, or every peer, has said at least that number (struct told).
- * Only downloading (LAB_EV_COMPLETE) may take longer than STEP_LIMIT_S. r->why says what went
+ * Only downloading (LAB_EV_COMPLETE) may take longer than WAIT_LAB_STEP. r->why says what went
  * wrong: DI_TIMEOUT ("what took too long"), DI_CANCELLED, and what a child's lines or end amount
  * to.
  */

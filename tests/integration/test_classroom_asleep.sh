@@ -3,7 +3,7 @@
 # shellcheck source=tests/integration/classroom.sh
 source "$(dirname "$0")/classroom.sh"
 
-lead --machines 4 --task 1 --up 10k
+with_factor 1 lead --machines 4 --task 1 --up 10k
 come 3 4
 says guest3.err 'Waiting for the start'
 says guest4.err 'Waiting for the start'

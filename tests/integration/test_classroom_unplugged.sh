@@ -3,8 +3,9 @@
 # shellcheck source=tests/integration/classroom.sh
 source "$(dirname "$0")/classroom.sh"
 
-lead --machines 6 --files 5 --task best,swarm --up 100k --out unplugged
-come 3 4
+with_factor 1 lead --machines 6 --files 5 --task best,swarm --up 100k --out unplugged
+come 3
+with_factor 1 come 4
 say leader ''
 says guest4.err '[2/2] Task 3, swarm: downloading'
 ip link set port4 down

@@ -140,6 +140,7 @@ def test_each_fault_is_blamed_on_its_computer():
     faults = [
         ("has left: its program was killed", "1", is_killed),
         ("has been silent for 10 s", "1", lambda: is_silent(10)),
+        ("has been silent for 30 s", "3", lambda: is_silent(30)),
         ("has failed", "1", lambda: second.event("error", what="a download cannot be stored", why="no space")),
         ("failed to serve P1", "1", lambda: first.event("failed", rfc=1, tried=[{"from": f"127.0.0.1:{second.port}"}])),
         ("cannot reach pc2", "1", lambda: second.tell("unreached", 1, 0, "timed out")),

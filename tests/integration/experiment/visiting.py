@@ -125,7 +125,7 @@ def test_it_takes_the_longest_line_and_the_largest_probe():
 
 
 def test_it_gives_up_a_peer_after_four_seconds_and_the_leader_after_ten():
-    for factor in [1]:
+    for factor in 1, 3:
         # A port whose queue is full drops further attempts to connect.
         full = socket.create_server(("127.0.0.1", 0), backlog=0)
         with Guest(P2PDI_TIMEOUT_FACTOR=str(factor)) as guest:

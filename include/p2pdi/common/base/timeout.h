@@ -58,6 +58,12 @@
     X(DAEMON_HELLO,       2000) /* a running peer or server says what it is */ \
     X(DAEMON,             3000) /* a running peer or server answers a screen, which stands still meanwhile */ \
     X(PAGE,               3000) /* a web page for which no other peer is asked */ \
+    /* in an experiment */ \
+    X(LAB_FAREWELL,       2000) /* the guests fetch the leader's last orders */ \
+    X(LAB_REACH,          4000) /* a peer of another computer accepts, at TCP's third try */ \
+    X(LAB_SILENCE,       10000) /* then the leader and a guest take each other for gone */ \
+    X(LAB_STEP,          60000) /* the peers start, meet or end */ \
+    X(LAB_RUN,          600000) /* a whole run, besides what limited links need */ \
     /* by `doctor` */ \
     X(DOCTOR_LISTS,       2000) /* which signed lists the peers have */ \
     X(DOCTOR_SERVER,      5000) \
