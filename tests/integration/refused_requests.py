@@ -3,7 +3,6 @@ import hashlib
 import hmac
 import os
 import re
-import resource
 import shutil
 import socket
 import subprocess
@@ -11,7 +10,7 @@ from pathlib import Path
 
 from stand_ins import (KIB, MIB, PORT, Client, StandIn, ask, await_documents, check_statuses, command, eventually,
                        library, page, peer, reply, run_steps, same, step, stopped)
-from tunnel_wire import PATIENCE_S, Giver, head_of, metric, rest_of, running
+from tunnel_wire import PATIENCE_S, Giver, head_of, rest_of, running
 
 FAR = "10.8.0.2"
 
@@ -152,9 +151,6 @@ def a_tunnel_needs_consent_and_goes_to_the_first_asker():
             assert " 200 " in head_of(asker)
         ask(f"LEAVE|Cookie: {anna.cookie}")
         assert " 404 " in rest_of(anna.call())
-    files = min(40000, resource.getrlimit(resource.RLIMIT_NOFILE)[1])
-    with running("rs", files=files):
-        same(metric("tunnels_possible"), min(4096, files // 8))
 
 
 @step

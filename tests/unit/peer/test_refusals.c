@@ -1,5 +1,5 @@
 /* Rules of PROTOCOL.md that need a slow or full disk, or that a request cannot show. */
-/* ld: -Wl,--wrap=hash_file,--wrap=record_store_put */
+/* ld: -Wl,--wrap=hash_file,--wrap=record_store_put,--wrap=getrlimit,--wrap=getrlimit64 */
 #include "../../support/test.h"
 
 #include "../../../src/library/store/hash_file.h"
@@ -8,12 +8,15 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/net/route.h"
+#include "p2pdi/common/net/tunnel.h"
 #include "p2pdi/lookup/answer/search_json.h"
 #include "p2pdi/rs/records/records.h"
 
 #include <stdio.h>
+#include <sys/resource.h>
 
 static _Atomic(bool) is_slow, is_full;
+static _Atomic(unsigned) descriptors; /* 0: the real limit */
 
 typedef enum di_err hash_fn(int dir_fd, const char *name, bool is_link, enum library_format format,
                             enum arrival arrival, struct hashed *out);
@@ -37,6 +40,18 @@ enum di_err failing_put(struct record_store *s, const struct stored_record *reco
     if (is_full)
         return DI_IO;
     return real_put(s, records, count, now_s, durable, arg);
+}
+
+int feigned_limit(int resource, struct rlimit *out) __asm__("__wrap_getrlimit");
+int feigned_limit64(int resource, struct rlimit *out) __asm__("__wrap_getrlimit64")
+    __attribute__((alias("__wrap_getrlimit")));
+
+int feigned_limit(int resource, struct rlimit *out)
+{
+    if (descriptors == 0)
+        return prlimit(0, (unsigned)resource, NULL, out);
+    *out = (struct rlimit){descriptors, descriptors};
+    return 0;
 }
 
 static int status_of(const struct addr *to, const char *request)
@@ -74,6 +89,14 @@ TEST_WITH(a_registration_that_cannot_be_stored_gets_500, world_setup, world_tear
     const int status = status_of(&world.rs_addr, request);
     is_full = false;
     assert_int_equal(status, 500);
+}
+
+TEST(a_server_has_at_most_4096_tunnels)
+{
+    descriptors = 100000;
+    const size_t most = net_tunnels_max();
+    descriptors = 0;
+    assert_int_equal(most, 4096);
 }
 
 TEST(http_has_no_dictionaries)
