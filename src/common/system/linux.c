@@ -38,17 +38,19 @@ void system_prepare(void)
     (void)mallopt(M_MMAP_THRESHOLD, 4 << 20);
 }
 
-static bool is_unlimited(int resource)
+static bool is_memory_limited(void)
 {
-    struct rlimit limit;
+    struct rlimit addresses, data;
 
-    return getrlimit(resource, &limit) == 0 && limit.rlim_cur == RLIM_INFINITY;
+    if (getrlimit(RLIMIT_AS, &addresses) != 0 || getrlimit(RLIMIT_DATA, &data) != 0)
+        return true;
+    return addresses.rlim_cur != RLIM_INFINITY || data.rlim_cur != RLIM_INFINITY;
 }
 
 bool system_split_heap(void)
 {
     /* Each heap reserves 64 MB of addresses. */
-    if (sizeof(void *) < 8 || !is_unlimited(RLIMIT_AS) || !is_unlimited(RLIMIT_DATA))
+    if (sizeof(void *) < 8 || is_memory_limited())
         return false;
     /* Each heap keeps that much free memory at its end, where malloc_trim does not take it. */
     (void)mallopt(M_TOP_PAD, 64 << 10);
