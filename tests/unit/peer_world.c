@@ -451,7 +451,7 @@ char *raw_exchange(const struct addr *to, const char *bytes, size_t *len)
     buf_init(&all, (size_t)64 << 20);
     assert_int_equal(net_stream_open(to, deadline_us, NULL, &s), DI_OK);
     assert_int_equal(net_stream_send(s, bytes, strlen(bytes), deadline_us), DI_OK);
-    while (net_stream_recv(s, chunk, sizeof(chunk), &got, deadline_us) == DI_OK)
+    while (net_stream_recv(s, chunk, sizeof(chunk), &got, clock_mono_us() + WORLD_WAIT_US) == DI_OK)
         buf_append(&all, chunk, got);
     net_stream_close(s);
     *len = all.len;

@@ -7,6 +7,8 @@
 
 #include <poll.h>
 
+/* ld: -Wl,--wrap=sched_is_late */
+
 #define SIZE 1000000
 #define CRAWL 1000 /* bytes a second, at which no test ends */
 #define HOLDERS 7
@@ -127,10 +129,21 @@ TEST_WITH(a_running_transfer_follows_a_new_limit, world_setup, world_teardown)
     }
 }
 
+static _Atomic(bool) is_patient;
+
+__typeof__(sched_is_late) __real_sched_is_late, __wrap_sched_is_late;
+
+/* A holder that takes two seconds loses its turn to the next one, which changes the order. */
+bool __wrap_sched_is_late(const struct sched *s, uint32_t link, int64_t now_us, int64_t *again_us)
+{
+    return __real_sched_is_late(s, link, now_us, again_us) && !is_patient;
+}
+
 TEST_WITH(the_front_comes_first_whoever_holds_it, world_setup, world_teardown)
 {
     struct fake holders[HOLDERS];
 
+    is_patient = true;
     for (uint32_t i = 0; i < HOLDERS; i++)
         fake_start(&holders[i], &world, FAKE_HONEST, 500 + i, 5, 10000);
     for (int serial = 0; serial < 2; serial++) {
@@ -159,4 +172,5 @@ TEST_WITH(the_front_comes_first_whoever_holds_it, world_setup, world_teardown)
     }
     for (size_t i = 0; i < HOLDERS; i++)
         fake_stop(&holders[i]);
+    is_patient = false;
 }
