@@ -76,14 +76,17 @@ static bool is_one_busy(struct peer *p)
     return is;
 }
 
-/* For texts that look cut, the neighbours that were not heard since then get some seconds. */
+/*
+ * For texts that look cut, the neighbours that were not heard since then get some seconds. So do those
+ * whose last answer failed: their earlier answers may have been about other documents.
+ */
 static void ask_about_cut(struct peer *p, const struct peer_get *what, int64_t since_us)
 {
     const int64_t until_us = clock_mono_us() + timeout_for(NULL, STAKE_VERDICT);
     struct numbers cut = {0};
     list_cut(p, what, &cut);
     struct query query = {
-        .whom = {.kind = WHOM_UNHEARD, .since_us = since_us, .others = ASKED_ABOUT_HELD},
+        .whom = {.kind = WHOM_UNHEARD_OR_FAILED, .since_us = since_us, .others = ASKED_ABOUT_HELD},
         .few = cut.count <= LOOKUP_MAX ? &cut : NULL,
         .scope = RFC_SCOPE_OWN,
         .limits = {.deadline_us = until_us, .first_us = until_us}};

@@ -31,6 +31,8 @@ static bool fits(const struct neighbour *e, const struct whom *whom)
         return neighbour_has_failed(e);
     case WHOM_UNHEARD:
         return e->heard_us < whom->since_us;
+    case WHOM_UNHEARD_OR_FAILED:
+        return e->heard_us < whom->since_us || neighbour_has_failed(e);
     default:
         return true;
     }

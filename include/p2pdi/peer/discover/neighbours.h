@@ -115,6 +115,7 @@ struct whom {
         WHOM_KNOWN,      /* it has told its index */
         WHOM_FAILED,     /* its last answer did not come or was useless */
         WHOM_UNHEARD,    /* it has not answered since since_us */
+        WHOM_UNHEARD_OR_FAILED,
     } kind;
     int64_t since_us;
     size_t others;           /* at most so many */
