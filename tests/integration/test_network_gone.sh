@@ -14,7 +14,7 @@ offer there 1
 
 "${other[@]}" ip link set v1 down
 mkdir got
-"$P2PDI" get 8601 --rs "$rs" --share got --state "$work/got.state" 2>get.err &
+with_factor 1 "$P2PDI" get 8601 --rs "$rs" --share got --state "$work/got.state" 2>get.err &
 pid[get]=$!
 says get.err 'does not answer'
 sleep 11 # longer than a single question may take
@@ -23,6 +23,13 @@ wait "${pid[get]}" || fail "get ended with $?: $(<get.err)"
 unset 'pid[get]'
 cmp there.rfcs/rfc8601.txt got/rfc8601.txt
 has_not get.err 'failed'
+
+# The network comes back between REGISTER and PQUERY: only the first connection fails.
+"${other[@]}" nft 'table inet gap { chain arriving { type filter hook input priority 0;
+    tcp flags syn numgen inc mod 1000 0 reject with icmpx type host-unreachable; }; }'
+expect 0 between peer --json -c 'get 8601' --rs "$rs" --share between --state "$work/between.state"
+has between.log '"event":"registered"'
+has_not between.err 'registering failed'
 
 # A few documents of a range do not wait for the index either.
 expect 0 ls ls 8600-8602 --rs "$rs"
