@@ -59,11 +59,3 @@ call() {
     reply "$1"
     has reply.log "${@:4}"
 }
-
-# call_until NAME TOOL ARGUMENTS TEXT...: calls until an answer has them all. A busy machine makes peers late.
-call_until() {
-    local until=$((SECONDS + patience))
-    until call "$1" "$2" "$3" && (has reply.log "${@:4}") >missing.log; do
-        ((SECONDS < until)) || fail "$2 $3: $(<missing.log)"
-    done
-}

@@ -68,9 +68,9 @@ port=$(field port)
 holder far "10.9.0.1:$port"
 for servers in "rs.test:$port" "dead.test:$port,10.9.0.1:$port" "no-such.test,10.9.0.1:$port"; do
     from=$SECONDS
-    "$P2PDI" peers --rs "$servers" >list || fail "peers --rs $servers"
+    with_factor 2 "$P2PDI" peers --rs "$servers" >list || fail "peers --rs $servers"
     in_time $((SECONDS - from)) 8 "peers --rs $servers"
-    "$P2PDI" get 8609 --rs "$servers" --share "$servers" --state state >/dev/null 2>&1 || fail "get --rs $servers"
+    with_factor 2 "$P2PDI" get 8609 --rs "$servers" --share "$servers" --state state >/dev/null 2>&1 || fail "get --rs $servers"
 done
 
 # a peer may be named, too, and one of its addresses may be dead

@@ -80,10 +80,7 @@ EOF
 # ready NAME COUNT: as offer, and waits for the search index. check gives a peer only a few seconds.
 ready() {
     offer "$@"
-    for ((tries = 0; tries < patience * 10; tries++)); do
-        curl -sS --noproxy '*' "http://$at/holdings.json" | grep -F '"indexing":false' >/dev/null && break
-        sleep 0.1
-    done
+    indexed "$at"
 }
 
 start_rs rs

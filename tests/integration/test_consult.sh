@@ -51,16 +51,13 @@ start_peer holder
 offer holder 400
 expect 0 alone search --json owls --share copy --state other --rs "$rs" --classic
 has alone.err 'indexing 400 texts'
-for ((tries = 0; tries < patience * 10; tries++)); do
-    curl -sS --noproxy '*' "http://$at/holdings.json" | grep '"indexing":false' >/dev/null && break
-    sleep 0.1
-done
+indexed "$at"
 expect 0 asked search --json owls --share copy --rs "$rs"
 has_not asked.err indexing missing
 diff <(sed -E 's/"t":[0-9.]+,//' alone.log) <(sed -E 's/"t":[0-9.]+,//' asked.log) || fail 'the answers differ'
 freeze "${pid[holder]}" # a late holder still answers sooner than a new index would
 (sleep 1.2 && kill -CONT "${pid[holder]}") &
-expect 0 cited info --json 7 --share copy --rs "$rs"
+with_factor 1 expect 0 cited info --json 7 --share copy --rs "$rs"
 has cited.log '"cited_by":[100,200,300,400]'
 has_not cited.err indexing missing
 say holder quit

@@ -12,10 +12,10 @@ start_peer cut
 offer cut 1
 freeze "${pid[whole]}"
 
-expect 0 silent get 8609 "${asked[@]}" --share b.rfcs
+with_factor 1 expect 0 silent get 8609 "${asked[@]}" --share b.rfcs
 has silent.err 'RFC 8609 here looks cut' "$late"
 
-start get get 8609 "${asked[@]}" --json
+with_factor 5 start get get 8609 "${asked[@]}" --json
 event get 'done'
 kill -CONT "${pid[whole]}"
 ended get 0

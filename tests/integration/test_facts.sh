@@ -11,13 +11,10 @@ memo() {
         "       Memo $2" '' '1.  Birds' '' '   They are dry.' '' "${@:3}" >"$1/rfc$2.txt"
 }
 cites() { printf '   [RFC%s]    Bird, A., "Memo", RFC %s, June 2001.\n' "$1" "$1"; }
-# tells TEXT NAME ARGUMENT...: runs p2pdi until it prints the text. A busy machine makes peers late.
+# tells TEXT NAME ARGUMENT...: runs p2pdi, which prints the text.
 tells() {
-    local text=$1 until=$((SECONDS + patience))
-    shift
-    until expect 0 "$@" && grep -qF -- "$text" "$1.log" "$1.err"; do
-        ((SECONDS < until)) || fail "p2pdi ${*:2}: never says: $text"
-    done
+    expect 0 "${@:2}"
+    grep -qF -- "$1" "$2.log" "$2.err" || fail "p2pdi ${*:3}: does not say: $1"
 }
 
 memo a.rfcs 10 '2.  Normative References' '' "$(cites 30)" '' '3.  Informative References' '' "$(cites 40)"
@@ -50,6 +47,7 @@ printf '[{"errata_id":"7","doc-id":"RFC10","errata_status_code":"Verified","orig
 start_rs rs
 start_peer a
 offer a 2
+indexed "$at"
 start_peer b --search=no
 offer b 2
 far=(--rs "$rs")
@@ -92,7 +90,7 @@ expect 2 wrong "${get[@]}" 20 --with-references=some --share four
 freeze "${pid[a]}"
 start slow read 10 --json --trace "${far[@]}"
 says slow.err ' 404 '
-expect 0 silent read 30 "${far[@]}"
+with_factor 4 expect 0 silent read 30 "${far[@]}"
 has silent.log 'Memo 30'
 has silent.err 'did not answer in time'
 kill -CONT "${pid[a]}"

@@ -55,16 +55,10 @@ sign full.rfcs
 cp -r full.rfcs changed
 start_peer full
 offer full 5
+indexed "$at"
 mkdir empty
 for trust in '' "--trust=$signer"; do
-    # read does not wait long for a busy peer, so this may take several tries.
-    for ((tries = 0; tries < patience; tries++)); do
-        if "$P2PDI" read 8610#2 --share empty ${trust:+"$trust"} >far.log 2>far.err </dev/null &&
-            grep -qF "$in_force" far.err && grep -qF "$named" far.err; then
-            break
-        fi
-        sleep 1
-    done
+    expect 0 far read 8610#2 --share empty ${trust:+"$trust"}
     has far.err "$in_force 8631#1 (Rings)" "$named"
 done
 [[ ! -e empty/rfc8631.txt ]] || fail 'a text was stored'

@@ -10,7 +10,7 @@ start_peer anna --up 20k --compress never
 offer anna 100
 
 freeze "${pid[rs]}"
-start get get all --json --rs "$late,$rs" --listen 127.0.0.1:0 --share got --state "$work/get.state"
+with_factor 1 start get get all --json --rs "$late,$rs" --listen 127.0.0.1:0 --share got --state "$work/get.state"
 for _ in {1..35}; do event get 'done'; done
 kill -CONT "${pid[rs]}"
 for _ in {1..10}; do event get 'done'; done

@@ -15,14 +15,15 @@ expect 0 key key new --key key
 start_rs rs --key key
 start_peer b --key key
 offer b 3
+indexed "$at"
 
 start far mcp --rs "$rs" --key key --state "$work/far.state"
-call_until far search '{"query":"rfc 10 capsule"}' 'OBSOLETE' '10#2 Capsules' 'RFC 20#3'
-call_until far search '{"query":"ribbon","current":true}' '20#3 Capsules' 'errata in this section: 7 (technical)'
+call far search '{"query":"rfc 10 capsule"}' 'OBSOLETE' '10#2 Capsules' 'RFC 20#3'
+call far search '{"query":"ribbon","current":true}' '20#3 Capsules' 'errata in this section: 7 (technical)'
 has_not reply.log '# RFC 10' 'UNCHECKED'
-call_until far read '{"rfc":20,"section":"3"}' 'Internet Standard, 2005' 'right leg'
-call_until far info '{"rfc":10}' '2 Capsules -> 20#3'
-call_until far requirements '{"rfc":20,"section":"3"}' 'MUST tie' 'erratum 7'
+call far read '{"rfc":20,"section":"3"}' 'Internet Standard, 2005' 'right leg'
+call far info '{"rfc":10}' '2 Capsules -> 20#3'
+call far requirements '{"rfc":20,"section":"3"}' 'MUST tie' 'erratum 7'
 ended far 0
 [[ ! -e rfcs ]] || fail 'a library was made'
 
@@ -32,10 +33,10 @@ ended stranger 0
 
 # The signed errata are fetched, a peer's excerpt is unchecked, and a text that the list lacks is not shown.
 start wary mcp --rs "$rs" --key key --trust "$signer" --state "$work/wary.state"
-call_until wary read '{"rfc":20,"section":"3"}' 'left leg'
+call wary read '{"rfc":20,"section":"3"}' 'left leg'
 has_not reply.log UNCHECKED
-call_until wary search '{"query":"ribbon"}' '20#3' 'UNCHECKED'
-call_until wary read '{"rfc":30}' '"isError":true' 'not in the signed list'
+call wary search '{"query":"ribbon"}' '20#3' 'UNCHECKED'
+call wary read '{"rfc":30}' '"isError":true' 'not in the signed list'
 ended wary 0
 
 # In a signed library only what the list lacks is unchecked, until a new list names it.
@@ -55,10 +56,10 @@ pigeons c.rfcs
 start_peer c
 offer c 2
 start shy mcp --rs "$rs" --state "$work/shy.state" --trace
-call_until shy read '{"rfc":10}' 'Birds fly home'
+call shy read '{"rfc":10}' 'Birds fly home'
 kill -KILL "${pid[open]}"
 ended open 137
-call_until shy read '{"rfc":20,"section":"2"}' 'They are dry' 'server does not answer'
+call shy read '{"rfc":20,"section":"2"}' 'They are dry' 'server does not answer'
 call shy search '{"query":"albatross"}' '"isError":true'
 ended shy 0
 has shy.err "$at"

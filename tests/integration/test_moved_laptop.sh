@@ -14,7 +14,7 @@ document a.rfcs 10
 document b.rfcs 20
 start_there b peer --batch --json --trace --rs 10.9.0.1,10.9.0.77 --share b.rfcs --state "$work/b.state"
 offer b 1
-start_peer a
+with_factor 4 start_peer a
 offer a 1
 shows "http://$at/search?q=document" read/20
 

@@ -52,7 +52,7 @@ rs=127.0.0.1:$port
 original_rs=$port
 # Without --classic its silence leads to the option, and it lists nothing of ours.
 echo register >register.batch
-"$P2PDI" peer --rs "$rs" --listen 127.0.0.1:0 --share got.rfcs --state framed.state \
+with_factor 1 "$P2PDI" peer --rs "$rs" --listen 127.0.0.1:0 --share got.rfcs --state framed.state \
     --batch=register.batch >framed.log 2>framed.err &
 pid[framed]=$!
 printf 'caf\xe9\n' >theirs/91000_Not\ UTF-8.txt
@@ -62,9 +62,9 @@ cp truth/rfc9100[4-6].txt ours2.rfcs
 offer ours2 3
 expect 0 list2 peers --classic --rs "$rs"
 has list2.log "${at#*:}" "$port"
-expect 0 ls2 ls --classic --rs "$rs"
+with_factor 2 expect 0 ls2 ls --classic --rs "$rs"
 has ls2.log 'Title of 91002' 91005
-expect 0 get2 get all --classic --rs "$rs" --share got2.rfcs --state got2.state
+with_factor 2 expect 0 get2 get all --classic --rs "$rs" --share got2.rfcs --state got2.state
 same got2.rfcs 91001 91006
 has get2.err 'RFC 91000 but does not send it' 'not UTF-8'
 rm theirs/91000_*

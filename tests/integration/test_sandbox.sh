@@ -73,7 +73,7 @@ chmod -R a-w home/moved home/.local # not the texts, which would then count as c
 chmod a-w home home/shelf
 boxed 0 found search marmalade
 has found.log 'RFC 8610' Marmalade
-! grep -qvE 'standing unknown|Ctrl-C stops' found.err || fail "search says: $(<found.err)"
+! grep -qv 'standing unknown' found.err || fail "search says: $(<found.err)"
 boxed 0 status status
 has status.log 'all texts are indexed'
 boxed 0 listed ls 8609

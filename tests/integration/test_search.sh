@@ -15,13 +15,10 @@ memo() {
 }
 # The results of the last command, without the times of the events.
 results() { sed -E 's/"t":[0-9.]+,//' "$1.log"; }
-# settled NAME ARGUMENT...: runs p2pdi until no peer is still indexing, or late.
-settled() {
-    local name=$1 until=$((SECONDS + patience))
-    shift
-    until "$P2PDI" "$@" >"$name.log" 2>"$name.err" && ! grep -qvE 'searched for:|standing unknown' "$name.err"; do
-        ((SECONDS < until)) || fail "p2pdi $*: no whole answer"
-    done
+# whole NAME ARGUMENT...: runs p2pdi, whose answer lacks nothing.
+whole() {
+    expect 0 "$@"
+    ! grep -qvE 'searched for:|standing unknown' "$1.err" || fail "p2pdi ${*:2}: no whole answer"
 }
 get() { curl -sS --noproxy '*' -o page -w '%{http_code}' "$@"; }
 
@@ -75,21 +72,23 @@ has_not alone_info.log '\u001b'
 # Two peers hold the same documents between them, and a third cannot search.
 start_peer a
 offer a 2
+indexed "$at"
 a=$at
 start_peer b --trace
 offer b 2
+indexed "$at"
 memo off.rfcs 50 'Ostriches' '' 'An ostrich runs.'
 start_peer off --search=no --trace
 offer off 1
-settled far_info info --json 10 40 --rs "$rs"
-settled far search --json avian mail --rs "$rs"
+whole far_info info --json 10 40 --rs "$rs"
+whole far search --json avian mail --rs "$rs"
 diff <(results alone) <(results far) || fail 'an empty machine finds something else'
 diff <(results alone_info) <(results far_info) || fail 'an empty machine knows something else'
 # Only one of the two peers has "millet", and only the other one "shelter".
-settled far_slip search milet shelter --rs "$rs"
+whole far_slip search milet shelter --rs "$rs"
 has far_slip.log '40#2 Details' '30#2 Details'
 has far_slip.err 'searched for: millet shelter'
-settled far_told info 10 --rs "$rs"
+whole far_told info 10 --rs "$rs"
 has far_told.log 'RFC 20  Pigeon Post, Revised'
 [[ ! -e rfcs ]] || fail 'a library was made'
 expect 0 whole search seeds "${own[@]}"
@@ -101,7 +100,7 @@ has_not off.err 'q='
 compgen -G 'off.state/library-*/search.db' && fail '--search=no keeps an index'
 
 # The commands use the library and the server of the user's peer.
-settled beside search --state "$work/a.state" pigeon
+whole beside search --state "$work/a.state" pigeon
 has beside.log 'RFC 10 ' 'RFC 20 '
 
 # A peer indexes what comes later.
@@ -148,10 +147,7 @@ done
 
 # A silent peer is not waited for.
 freeze "${pid[b]}"
-for ((tries = 0; tries < 20; tries++)); do # a busy machine may make the others late, too
-    expect 0 silent search lofts --share a.rfcs --rs "$rs"
-    grep -q '1 peer did not' silent.err && break
-done
+with_factor 4 expect 0 silent search lofts --share a.rfcs --rs "$rs"
 has silent.log 'RFC 30'
 has silent.err '1 peer did not answer in time'
 kill -CONT "${pid[b]}"

@@ -37,10 +37,10 @@ expect 0 first get 8801 --rs "$other" --share first.rfcs
 
 # A server that says nothing is given up after a moment. Without remembered peers, get would wait for half a minute.
 freeze "${pid[open.rs]}"
-expect 0 read read 8602 --rs "$open"
+with_factor 2 expect 0 read read 8602 --rs "$open"
 has read.log 'Document Number 8602'
 has read.err "$REMEMBERED"
-expect 0 get get 8602 --rs "$open" --share new.rfcs --json --trace --listen :0
+with_factor 2 expect 0 get get 8602 --rs "$open" --share new.rfcs --json --trace --listen :0
 cmp open.rfcs/rfc8602.txt new.rfcs/rfc8602.txt
 
 # Nothing is offered: get does not register, names no port, and listens on loopback.
@@ -89,7 +89,7 @@ done
 
 # If the remembered peers are silent too, the status is that of a server that cannot be reached.
 freeze "${pid[open]}"
-expect 3 read read 8601 --rs "$open"
+with_factor 1 expect 3 read read 8601 --rs "$open"
 has read.err "$open"
 stop open
 expect 3 get get 8602 --rs "$open" --share new.rfcs

@@ -30,7 +30,7 @@ listed 1 "$first"
 listed 2 "$second"
 
 # Each peer once, also one that only the second server knows. Ids differ, though both servers gave the same.
-start_peer c --rs "$both"
+with_factor 2 start_peer c --rs "$both"
 say c register 'wait peers 2' -pquery 'get all'
 event c peers
 while [[ $(field count) != 2 ]]; do event c peers; done
@@ -59,12 +59,12 @@ kill -TERM "${pid[f]}"
 ended f 143
 say c keepalive leave
 event c left
-expect 0 get get 8602 --rs "$both" --listen 127.0.0.1:0 --share d.rfcs --state "$work/d.state"
-start e peer --json --rs "$both" --listen 127.0.0.1:0 --share d.rfcs --state "$work/e.state"
+with_factor 2 expect 0 get get 8602 --rs "$both" --listen 127.0.0.1:0 --share d.rfcs --state "$work/d.state"
+with_factor 2 start e peer --json --rs "$both" --listen 127.0.0.1:0 --share d.rfcs --state "$work/e.state"
 event e registered
 kill -TERM "${pid[e]}"
 ended e 143
-expect 0 ls ls --rs "$both"
+with_factor 2 expect 0 ls ls --rs "$both"
 has ls.log 8601 8602
 has ls.err "no answer from the server $first"
 in_time "$SECONDS" 10 'all this beside a server that hangs'
@@ -80,7 +80,7 @@ all_clear() {
     done
 }
 document d.rfcs 8605
-all_clear 1
+with_factor 1 all_clear 1
 has verify1.log '"uncompared":1'
 
 # It dies, and another one takes its place, which has no records.

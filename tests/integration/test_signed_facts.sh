@@ -57,10 +57,7 @@ index 01/04/2020 'False Title' | sed 's/(Format: TXT)/& (Obsoleted by RFC8603)/'
 errata 9 8601 >other.rfcs/errata.json
 start_peer other
 offer other 2
-for ((tries = 0; tries < patience * 10; tries++)); do
-    curl -sS --noproxy '*' "http://$at/holdings.json" | grep -F '"indexing":false' >/dev/null && break
-    sleep 0.1
-done
+indexed "$at"
 for command in 'info 8601' 'search document' 'read 8601' 'ls 8601' 'ls --json signed'; do
     # shellcheck disable=SC2086 # several words
     expect 0 overruled $command "${trusting[@]}"
@@ -76,11 +73,8 @@ has batch.err 'the titles of RFCs that are not here are unchecked'
 mkdir bare
 cp mine/SHA256SUMS{,.sig} bare
 for command in 'info 8601' 'search document' 'read 8601'; do
-    for ((tries = 0; tries < 20; tries++)); do # a busy machine may make the peer late
-        # shellcheck disable=SC2086
-        expect 0 bare $command --share bare --rs "$rs" --trust "$signer"
-        grep -qi obsolete bare.log bare.err && break
-    done
+    # shellcheck disable=SC2086
+    expect 0 bare $command --share bare --rs "$rs" --trust "$signer"
     grep -qi unchecked bare.log bare.err || fail "$command has no mark"
 done
 expect 0 marked ls --json --share bare --rs "$rs" --trust "$signer"

@@ -22,11 +22,7 @@ sent=$(curl -fsS --noproxy '*' "http://$at/metrics" | sed -n 's/^p2pdi_bytes_sen
 ((sent < 6000 * 32)) || fail "the get waited for the long index: $sent bytes were sent"
 
 # Only the short index takes the place of the requests for single documents.
-# A busy machine may miss the program's limit of a second, here and in the last step. So these two get five tries.
-for try in {1..5}; do
-    expect 0 traced get 8601-8616 --trace --rs "$rs" --listen 127.0.0.1:0 --share "traced$try" --state "$work/traced.state"
-    grep -q 'Content-Range: bytes 0-0/' traced.err || break
-done
+expect 0 traced get 8601-8616 --trace --rs "$rs" --listen 127.0.0.1:0 --share traced --state "$work/traced.state"
 grep -q '^ *8630\\tThe Test Document' traced.err || fail "the short index did not come"
 has traced.err 'P2P-DI/1.0 416 '
 has_not traced.err 'Content-Range: bytes 0-0/'
@@ -40,9 +36,6 @@ cmp slow.rfcs/rfc102.txt twice.rfcs/rfc102.txt
 # Once all documents of a range are here, a get does not ask the server again because another holder is silent.
 # It asks twice at its start: before its peer starts, and with that peer. A server that seems far is asked once.
 freeze "${pid[slow]}"
-for try in {1..5}; do
-    expect 0 few get 8601-8602 --trace --rs "$rs" --listen 127.0.0.1:0 --share "few$try" --state "$work/few.state"
-    (($(grep -c ' PQUERY ' few.err) > 2)) || break
-done
+with_factor 3 expect 0 few get 8601-8602 --trace --rs "$rs" --listen 127.0.0.1:0 --share few --state "$work/few.state"
 kill -CONT "${pid[slow]}"
 (($(grep -c ' PQUERY ' few.err) <= 2)) || fail "it looked for other peers although it had everything"

@@ -94,11 +94,7 @@ while read -r -u 3 library rfc standing caveat; do
     while IFS='|' read -r -u 4 front obsolete updated; do
         [[ $front != page* || -n ${site[$library]-} ]] || continue
         read -ra words <<<"${front//N/$rfc}"
-        for _ in {1..20}; do # on a busy machine a peer may be late, and the answer says so
-            ask "${words[@]}"
-            [[ $library == empty || $library == mixed ]] || break
-            grep -qE 'did not answer|too many questions|standing unknown' told || break
-        done
+        ask "${words[@]}"
         if [[ -z $obsolete ]]; then
             only_if json json "\"standing\":\"$standing\""
         else

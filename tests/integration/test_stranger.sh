@@ -15,7 +15,7 @@ offer b 1
 start_rs second
 start_peer c --trace
 offer c 1
-start_peer a --rs "$first,$rs"
+with_factor 3 start_peer a --rs "$first,$rs"
 offer a 1
 shows "http://$at/search?q=document" read/20
 shows "http://$at/search?q=document" read/30

@@ -39,7 +39,7 @@ explained 'but Size in the index is' Author Authors
 explained 'bytes of the body came' 'LENGTH(\s+Internet.*)\n' 'MORE\r\nConnection: close\1'
 
 student '(404 Not Found\r\n).*' '\1'
-start b get 8009 "${asked[@]}"
+with_factor 2 start b get 8009 "${asked[@]}"
 says b.err 'does not end in an empty line'
 
 # Each command says it, and only once.

@@ -15,11 +15,11 @@ echo 'without consent nothing passes, and each message names the option'
 holder anna
 has anna.log '"tunnel":false'
 has anna.err --tunnel
-gets 1 carl all
+with_factor 1 gets 1 carl all
 has get.log --tunnel
 for command in ls 'search quokka' 'read 8601' 'get 8601' 'verify --share ben.rfcs'; do
     # shellcheck disable=SC2086 # its words
-    ! ./p2pdi@carl $command --rs "$rs" &>said.log || has_not said.log quokka
+    ! with_factor 1 ./p2pdi@carl $command --rs "$rs" &>said.log || has_not said.log quokka
     has said.log --tunnel
 done
 metric_is tunnels_total 0 || fail 'a tunnel was made'
@@ -29,8 +29,8 @@ on anna expect 0 doctor doctor --rs "$rs" --tunnel
 has doctor.log 'through the server'
 
 echo 'doctor finds the isolation'
-holder ben
-on carl expect 0 doctor doctor --rs "$rs"
+with_factor 2 holder ben
+with_factor 1 on carl expect 0 doctor doctor --rs "$rs"
 has doctor.log "the server reaches ${outer[ben]}" Wi-Fi container sleeps --tunnel
 
 echo 'with consent all commands work'
@@ -41,10 +41,10 @@ cmp anna.rfcs/rfc8601.txt got/rfc8601.txt
 cmp ben.rfcs/rfc8602.txt got/rfc8602.txt
 (($(grep -c '"done".*"tunnel":true' get.log) == 2)) || fail 'the events hide the way'
 prints() { ./p2pdi@carl "${@:2}" --rs "$rs" 2>&1 | grep -F "$1" >/dev/null; }
-eventually prints 'Number 8602' ls
-eventually prints 8601 search quokka
-eventually prints quokka read 8601
-eventually prints 'Number 8601' info 8601
+prints 'Number 8602' ls
+eventually prints 8601 search quokka # once it has indexed its text
+prints quokka read 8601
+prints 'Number 8601' info 8601
 on carl expect 0 verify verify --share got --rs "$rs"
 on carl start mirror mirror --rs "$rs" --share mirrored
 eventually cmp -s anna.rfcs/rfc8601.txt mirrored/rfc8601.txt
@@ -102,4 +102,4 @@ has get.err REGISTER
 has_not get.err Tunnel:
 ended anna 0
 holder anna --key team.key --tunnel=no
-gets 1 carl 8601 --key team.key
+with_factor 1 gets 1 carl 8601 --key team.key

@@ -44,7 +44,7 @@ server second --listen 10.9.1.1:7000
 rs=$hub,10.9.1.1:7000
 holder ben --tunnel --listen :20002
 eventually grep -q '10.9.1.2:20002 registered' second.err
-holder carl
+with_factor 2 holder carl
 settle carl pquery rfcquery
 has carl.log '"rfcs":1,"entries":1,'
 
@@ -69,14 +69,14 @@ echo 'one of them sleeps, and what the other one holds does not excuse it'
 rs=$hub,$hub:7001
 for sleeper in anna:8601 ben:8602; do
     freeze "${pid[${sleeper%:*}]}"
-    gets 1 carl all
+    with_factor 1 gets 1 carl all
     kill -CONT "${pid[${sleeper%:*}]}"
     has get.log "nobody else has its RFC ${sleeper#*:}"
 done
 
 echo 'the first server answers late, and the other peer keeps the address'
 rm -r carl.rfcs
-holder carl --listen :20004
+with_factor 2 holder carl --listen :20004
 freeze "${pid[rs]}"
 settle carl pquery rfcquery
 kill -CONT "${pid[rs]}"
@@ -91,7 +91,7 @@ ended carl 0
 
 echo 'a peer is named before any list is known'
 rs=$hub:7001
-holder carl
+with_factor 2 holder carl
 say carl "rfcquery ${outer[ben]}:20003"
 event carl index
 
@@ -111,7 +111,7 @@ has carl.log 'no index could be had'
 
 echo 'a willing peer that sleeps is not told to type --tunnel'
 freeze "${pid[emil]}"
-./p2pdi@carl ls --rs "$rs" >ls.log 2>&1 || true
+with_factor 1 ./p2pdi@carl ls --rs "$rs" >ls.log 2>&1 || true
 kill -CONT "${pid[emil]}"
 has ls.log "${outer[emil]}:20003 does not tell"
 ! grep -e --tunnel ls.log || fail 'it has typed that'

@@ -6,7 +6,7 @@ here=$(dirname "$(realpath "$0")")
 # shellcheck source=tests/integration/lib_web.sh
 . "$here/lib_web.sh"
 
-two_libraries
+with_factor 2 two_libraries # the last step has a silent holder
 
 # The page of an RFC.
 answers 200 "$a/read/10"
