@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/timeout.h"
 #include "vt.h"
 
 #define PASTE_BEGIN "\033[200~"
@@ -75,7 +76,9 @@ TEST(without_memory_for_a_snapshot_the_screen_ends)
 {
     struct vt v;
 
+    timeout_set_factor(1); /* for the child, which waits in vain */
     vt_start(&v, SCENE_NOTHING, 24, 80, "xterm-256color", "C.UTF-8", NULL);
+    assert_true(timeout_read_factor());
     vt_wait_end(&v);
     assert_true(WIFEXITED(v.status));
     assert_int_equal(WEXITSTATUS(v.status), DI_NOMEM);
