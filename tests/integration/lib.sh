@@ -9,6 +9,7 @@ export P2PDI_DISCOVER=no # whatever starts these scripts
 patience=60
 [[ ${VARIANT-release} == release ]] || patience=240
 
+stopped_clock_c=$(realpath "$(dirname "${BASH_SOURCE[0]}")/preload/stopped_clock.c")
 work=$(mktemp -d)
 # shellcheck source=tests/optional.sh
 source "$(dirname "${BASH_SOURCE[0]}")/../optional.sh"
@@ -188,6 +189,18 @@ eventually() {
 # with_factor N COMMAND...: for a step that tests silence. The programs that it starts give up sooner than others do.
 # A run with the real waits keeps them.
 with_factor() { P2PDI_TIMEOUT_FACTOR=${P2PDI_TIMEOUT_FACTOR:+$1} "${@:2}"; }
+
+# with_stopped_clock COMMAND...: no time passes for the programs that it starts, so they may never end by themselves.
+with_stopped_clock() {
+    if [[ ! -e $work/p2pdi.stopped ]]; then
+        cc -D_GNU_SOURCE -shared -fPIC -pthread -o "$work/clock.so" "$stopped_clock_c"
+        printf '\0\0\0\1\1\0\0\0' >"$work/clock" # 72 minutes, in either byte order
+        printf '#!/bin/bash\nSTOPPED_CLOCK=%q LD_PRELOAD=%q exec %q "$@"\n' \
+            "$work/clock" "$work/clock.so ${LD_PRELOAD-}" "$P2PDI" >"$work/p2pdi.stopped"
+        chmod +x "$work/p2pdi.stopped"
+    fi
+    P2PDI=$work/p2pdi.stopped "$@"
+}
 
 # indexed ADDRESS: waits until that peer has all its texts in its search index.
 indexed() {

@@ -144,21 +144,26 @@ expect 6 directory peer a.rfcs
 has directory.err 'a.rfcs: it is a directory' '  try: p2pdi peer --share a.rfcs'
 
 # 130 and 143: after leaving
-leaves_after() { # SIGNAL:CODE TIMES
-    : >c.log
+for signal in INT:130 TERM:143 HUP:143; do
     start_peer c
     say c register hold
     event c registered
-    for ((i = 0; i < $2; i++)); do
-        kill "-${1%:*}" "${pid[c]}" 2>/dev/null || break # it has ended already
+    kill "-${signal%:*}" "${pid[c]}"
+    event c left
+    ended c "${signal#*:}"
+
+    # timeout(1) sends it twice at once. That is no second request, so the peer still waits for its server.
+    with_stopped_clock start_peer c
+    say c register hold
+    event c registered
+    freeze "${pid[rs]}"
+    for _ in 1 2 3; do
+        kill "-${signal%:*}" "${pid[c]}"
+        eventually grep -q '^ShdPnd:.0*$' "/proc/${pid[c]}/status"
     done
-    ended c "${1#*:}"
-    grep -q '"event":"left"' c.log
-}
-for signal in INT:130 TERM:143 HUP:143; do
-    leaves_after $signal 1 || fail "it does not leave after $signal"
-    # timeout(1) sends it twice at once. A busy machine may delay one for so long that it counts as a second request.
-    leaves_after $signal 50 || leaves_after $signal 50 || fail "it does not leave after a burst of $signal"
+    kill -CONT "${pid[rs]}"
+    event c left
+    ended c "${signal#*:}"
 done
 # also while it waits
 start_peer c

@@ -8,8 +8,9 @@ ulimit -n 4096 2>/dev/null || ulimit -n "$(ulimit -H -n)"
 (($(ulimit -n) > 1100)) || { echo "only $(ulimit -n) descriptors here"; exit 77; }
 
 document b.rfcs 8609
-start_rs rs --workers 4
-start_peer b --workers 4
+# After ten seconds a server would give up half a head.
+with_stopped_clock start_rs rs --workers 4
+with_stopped_clock start_peer b --workers 4
 offer b 1
 
 # is_served_first ADDRESS: do requests get their answers while more clients than workers are still in the middle of a head?
@@ -41,11 +42,7 @@ for address in "$at" "$rs"; do
         exec {fd}<>"/dev/tcp/${address%:*}/${address#*:}"
         idle+=("$fd")
     done
-    # After ten seconds the server gives up half a head. If the machine was that slow, the round says nothing.
-    for ((rounds = 0; rounds < 3; rounds++)); do
-        ! is_served_first "$address" || break
-    done
-    ((rounds < 3)) || fail "$address answers only when it has given up the clients that stopped"
+    is_served_first "$address" || fail "$address answers only when it has given up the clients that stopped"
     for fd in "${idle[@]}"; do exec {fd}>&-; done
 done
 say b quit
