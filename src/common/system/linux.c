@@ -55,6 +55,8 @@ bool system_split_heap(void)
     /* Each heap keeps that much free memory at its end, where malloc_trim does not take it. */
     (void)mallopt(M_TOP_PAD, 64 << 10);
     (void)mallopt(M_TRIM_THRESHOLD, 256 << 10);
+    /* Other threads could not use a large free block in a heap. */
+    (void)mallopt(M_MMAP_THRESHOLD, 256 << 10);
     return mallopt(M_ARENA_MAX, HEAPS_MAX) == 1;
 }
 
