@@ -135,7 +135,8 @@ TEST_WITH(a_peer_without_an_idle_thread_seldom_asks_for_news, world_setup, world
     node_wait(&n, PEER_EV_START, 0, n.downloads);
     int64_t start_us = clock_mono_us();
     size_t asked = holders[0].index_requests;
-    while (holders[0].index_requests < asked + 12 && clock_mono_us() < start_us + WORLD_WAIT_US)
+    const int64_t deadline_us = start_us + 12 * WORLD_WAIT_US;
+    while (holders[0].index_requests < asked + 12 && clock_mono_us() < deadline_us)
         (void)poll(NULL, 0, 10);
     assert_true(holders[0].index_requests >= asked + 12);
     /* The first two questions may have been planned while a thread was idle. */

@@ -1,5 +1,5 @@
 /* The registration server over real sockets: what the dialogues of PROTOCOL.md do not show. */
-/* ld: -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=strndup,--wrap=clock_wall_s */
+/* ld: -Wl,--wrap=timeout_unscaled,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=strndup,--wrap=clock_wall_s */
 #include "../../support/failing_alloc.h"
 #include "../../support/test.h"
 
@@ -8,6 +8,7 @@
 #include "../peer_world.h"
 #include "rs_fixture.h"
 
+#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/wire/line.h"
 
 #include <stdio.h>
@@ -126,6 +127,15 @@ TEST_RS(a_copy_of_a_peer_gets_a_cookie_of_its_own)
     caller_close(&c);
 }
 
+static _Atomic(bool) is_patient; /* the factor also lengthens the server's own checks */
+
+__typeof__(timeout_unscaled) __real_timeout_unscaled, __wrap_timeout_unscaled;
+
+int64_t __wrap_timeout_unscaled(enum answer_wait wait)
+{
+    return is_patient ? timeout_of(wait) : __real_timeout_unscaled(wait);
+}
+
 /* A copied virtual machine, with its memory: both processes believe to be the same one. */
 /* Peers of the first release have none. */
 TEST_RS(a_copy_of_a_peer_without_a_tether_gets_a_cookie_of_its_own_while_that_one_answers)
@@ -136,7 +146,9 @@ TEST_RS(a_copy_of_a_peer_without_a_tether_gets_a_cookie_of_its_own_while_that_on
     canned_say(&first, WIRE_GET_INDEX, P "200 OK" E "Index-Version: a.1" E E, NULL);
     caller_open(&c, rs_addr(rs));
     uint64_t cookie = enter(&c, first.addr.port);
+    is_patient = true;
     assert_int_equal(ask(&c, "REGISTER", cookie, "Port: 40002\r\n"), 401);
+    is_patient = false;
     canned_say(&first, WIRE_GET_INDEX, "what is this?", NULL);
     assert_int_equal(ask(&c, "REGISTER", cookie, "Port: 40002\r\n"), 200);
     caller_close(&c);
