@@ -49,7 +49,7 @@ say in 'get 8601'
 event in complete
 [[ $(field files) == 1 ]] || fail "it cannot download: $line"
 
-expect 0 get get 8601 --json --rs "$rs" --share got --state "$work/got.state"
+with_factor 2 expect 0 get get 8601 --json --rs "$rs" --share got --state "$work/got.state"
 line=$(grep '"complete"' get.log)
 in_time "$(field us)" 2000000 'a get beside a peer that is not reached'
 

@@ -13,6 +13,7 @@ clients=$(full 500 3000)
 crowd_patience=$((patience * 4))
 
 for ((i = 0; i < 50; i++)); do document b.rfcs $((91000 + i)) 3000; done
+ulimit -S -v 16000000 # without any limit, a peer reserves its heaps in advance
 start_rs rs
 start_peer b
 offer b 50

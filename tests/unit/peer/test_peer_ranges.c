@@ -11,22 +11,12 @@
 #define RATE UINT64_C(200000)
 #define PATIENCE_US (300 * CLOCK_US_PER_S)
 
-/*
- * A holder that stalls is given up after ten seconds. On a busy machine the other holder may be
- * found later than that. Then the test shows only that the document arrives, so it is tried again.
- */
+/* The other holder is found before the stalled one is given up. */
 static void in_time(bool (*attempt)(void))
 {
-    for (unsigned i = 0; i < 20; i++) {
-        world_start(&world);
-
-        bool is_in_time = attempt();
-
-        world_stop(&world);
-        if (is_in_time)
-            return;
-    }
-    fail_msg("the stalled holder was given up twenty times");
+    world_start(&world);
+    assert_true(attempt());
+    world_stop(&world);
 }
 
 static bool take_transfer(void *arg, const struct peer_transfer *t)
