@@ -106,9 +106,9 @@ ended demo 0
 has demo.log ' was faster than '
 [[ -z $(ls -A demo.tmp) ]] || fail "the demo leaves files: $(ls -A demo.tmp)"
 
-# downloading NAME: an experiment in the background, whose downloads would take many minutes.
+# downloading NAME: an experiment in the background, whose downloads would take minutes.
 downloading() {
-    start "$1" experiment --peers 3 --files 100 --task 1 --up 1k
+    start "$1" experiment --peers 3 --files 100 --task 1 --up 20k
     says "$1.err" 'centralised: downloading'
 }
 downloading interrupted
