@@ -2,7 +2,6 @@
 #include "p2pdi/common/base/heap.h"
 
 #include "p2pdi/common/base/thread.h"
-#include "p2pdi/common/system/heaps.h"
 #include "p2pdi/common/system/system.h"
 
 static struct thread trimmer;

@@ -1,5 +1,4 @@
 /* Processes and files by the calls that every POSIX system has. Any thread. */
-#include "p2pdi/common/system/heaps.h"
 #include "p2pdi/common/system/system.h"
 
 #include <limits.h>

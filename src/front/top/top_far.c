@@ -155,8 +155,8 @@ static void show_next(struct top_far *f)
 /* Asks for the list, and shows it if it has changed. */
 static enum di_err look(struct top_far *f)
 {
-    int64_t now_us = clock_mono_us(),
-            until_us = now_us + timeout_of(WAIT_CALL) + f->seen.wait_s * CLOCK_US_PER_S;
+    int64_t now_us = clock_mono_us();
+    int64_t until_us = now_us + timeout_of(WAIT_CALL) + f->seen.wait_s * CLOCK_US_PER_S;
 
     if (now_us - f->whole_us >= (f->is_rs ? WHOLE_US : WHOLE_INDEX_US)) {
         f->seen.version[0] = '\0';

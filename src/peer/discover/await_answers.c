@@ -37,8 +37,7 @@ static void end_locked(struct neighbours *n, struct neighbour *e, enum di_err ou
     if (outcome == DI_OK || outcome == DI_BUSY)
         e->heard_us = now_us;
     else if (claim->heard && e->outcome == DI_OK) /* only once, or it could keep a get forever */
-        e->heard_us =
-            now_us - timeout_of(WAIT_CALL); /* bytes came until then, or it had ended earlier */
+        e->heard_us = now_us - timeout_of(WAIT_CALL); /* its last bytes came then */
     if (outcome == DI_OK && e->first_heard_us == 0)
         e->first_heard_us = now_us;
     if (outcome == DI_OK)

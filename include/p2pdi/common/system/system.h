@@ -26,7 +26,9 @@ static inline void close_if_open(int fd)
 
 /* Raises the limit of descriptors, and tunes the heap. Call it before any thread starts. */
 void system_prepare(void);
-/* Gives free memory back. */
+/* Asks for a heap for each thread, before any thread starts. false: nothing has changed. */
+bool system_split_heap(void);
+/* Gives free memory back. That may wait for a background task, so others call heap_trim. */
 void system_trim_heap(void);
 unsigned system_processors(void);
 /* Call it with true before starting a program, and with false afterwards. */

@@ -295,9 +295,8 @@ static void check_tethers(struct doctor *d, const struct addr *rs)
     struct asker_metric m[] = {{.name = "p2pdi_tethers_held{role=\"rs\"}"},
                                {.name = "p2pdi_tethers_possible{role=\"rs\"}"}};
 
-    if (asker_metrics(d->asker, rs, clock_mono_us() + timeout_of(WAIT_DOCTOR_SERVER), m, 2) ==
-            DI_OK &&
-        m[1].is_told)
+    const int64_t until_us = clock_mono_us() + timeout_of(WAIT_DOCTOR_SERVER);
+    if (asker_metrics(d->asker, rs, until_us, m, 2) == DI_OK && m[1].is_told)
         doctor_report(d, m[0].value < m[1].value ? CLI_EXIT_OK : NOTE, "tethers",
                       m[0].value < m[1].value ? "" : "a higher ulimit -Hn for the server",
                       "the server holds connections to peers: %u of %u possible", m[0].value,
