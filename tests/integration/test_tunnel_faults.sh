@@ -3,6 +3,7 @@
 # They leave the tunnel once the direct way works.
 # shellcheck source=tests/integration/campus.sh
 source "$(dirname "$0")/campus.sh"
+export P2PDI_TIMEOUT_FACTOR=1 # its steps wait until connections are given up
 host anna nat
 host ben firewall
 host carl nat

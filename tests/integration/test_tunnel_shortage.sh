@@ -2,6 +2,7 @@
 # Peers take turns if the server has few tunnels. If it has none left, the messages say so.
 # shellcheck source=tests/integration/campus.sh
 source "$(dirname "$0")/campus.sh"
+export P2PDI_TIMEOUT_FACTOR=1 # its steps wait until connections are given up
 host carl nat
 
 echo 'eight peers share sixteen tunnels'
