@@ -79,7 +79,7 @@ static void record(const struct sock *from, int kind, const void *bytes, size_t 
     if (kind == SEG_SYN)
         s.text = CONNECTS;
     if (kind == SEG_DATA)
-        s.text = must(strndup(bytes, len));
+        s.text = memcpy(must(calloc(1, len + 1)), bytes, len);
     world_tell("%d:%u > %d:%u %.300s", s.from, from->local.port, s.to, from->remote.port, s.text);
     EXPECT(ARRAY_ROOM(stage.sent, stage.sent_count, stage.sent_cap));
     stage.sent[stage.sent_count++] = s;
