@@ -87,7 +87,12 @@ has verify1.log '"uncompared":1'
 kill -KILL "${pid[first]}"
 ended first 137
 all_clear 0
-expect 0 again get 8602 --rs "$both" --listen 127.0.0.1:0 --share again.rfcs --state "$work/again.state"
+# A get that is done does not wait for its registrations, so the holders hold it up.
+freeze "${pid[a]}" "${pid[b]}"
+start again get 8602 --rs "$both" --listen 127.0.0.1:0 --share again.rfcs --state "$work/again.state"
+has again.err 'registering failed'
+kill -CONT "${pid[a]}" "${pid[b]}"
+ended again 0
 [[ $(grep -c 'registering failed' again.err) == 1 ]] || fail "the failure is not told once: $(<again.err)"
 start first rs --listen "$first" --state "$work/new.state" --json
 event first listening

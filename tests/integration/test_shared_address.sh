@@ -17,7 +17,8 @@ for name in first second; do
     event "$name" listening
     say "$name" register
     event "$name" registered
-    say "$name" keepalive # answered once the server knows that this program runs
+    say "$name" keepalive status # the status comes once the server knows that this program runs
+    event "$name" status
 done
 # Each change of the list reaches both at once.
 say first sync
