@@ -22,6 +22,8 @@ stop() {
 team open 8601
 open=$rs
 expect 0 key key new --key "$work/key"
+cp key older.key
+expect 0 key key new --key "$work/key"
 team closed 8701 --key "$work/key"
 closed=(--rs "$rs" --key "$work/key")
 team other 8801
@@ -33,6 +35,7 @@ has_not first.err "$REMEMBERED"
 until "$P2PDI" search document "${closed[@]}" >/dev/null 2>&1; do # the peer builds its index
     ((SECONDS < patience)) || fail 'the peer does not search'
 done
+expect 0 first read 8701 "${closed[@]}" --key "$work/older.key" --state "$work/older.state"
 expect 0 first get 8801 --rs "$other" --share first.rfcs
 
 # A server that says nothing is given up after a moment. Without remembered peers, get would wait for half a minute.
@@ -66,6 +69,8 @@ expect 4 read read 8801 --rs "$open"
 expect 3 read read 8701 "${closed[@]}" --key none
 expect 3 read read 8601 --rs "$open" --key "$work/key"
 has_not read.err "$REMEMBERED"
+expect 0 read read 8701 "${closed[@]}" --key "$work/older.key" --state "$work/older.state"
+expect 3 read read 8701 "${closed[@]}" --key "$work/older.key" # although that peer takes this key
 expect 0 get get 8603 8803 --rs "$other,$open" --share new.rfcs
 
 # get is done only if the peers that have come meanwhile cannot matter.
