@@ -46,11 +46,13 @@ def holder_of(table, *fields):
     return StandIn({"GET RFC-Index": reply(table, *fields), "GET RFC ": file_reply(TEXT)})
 
 
-def server_of(*addresses, reachable="yes"):
+def server_of(*addresses, reachable="yes", unreached=()):
+    """Its rows end after Reachable, like those of version 0.1."""
     table = "Hostname\tPeer\tActive\tTTL\tPort\tRegistrations\tLast-Registered\tReachable\n"
     for n, address in enumerate(addresses):
         host, port = address.split(":")
-        table += f"{host}\t{n + 2}\t1\t7200\t{port}\t1\t2026-01-02T03:04:05Z\tyes\n"
+        table += f"{host}\t{n + 2}\t1\t7200\t{port}\t1\t2026-01-02T03:04:05Z\t"
+        table += "unknown\n" if address in unreached else "yes\n"
     return StandIn({"REGISTER": reply(b"", "Cookie: 5", "Peer: 1", "TTL: 7200", f"Reachable: {reachable}"),
                     "KEEP-ALIVE": reply(), "LEAVE": reply(), "PQUERY": reply(table.encode())})
 
@@ -222,10 +224,13 @@ def a_command_remembers_256_peers():
 
 
 @step
-def doctor_tries_eight_peers():
-    server = server_of(*(f"10.9.0.2:{2000 + n}" for n in range(9)))
-    report = command("doctor", "--rs", server.address, "--share", library()).stdout
-    assert "(8 of 8 tried)" in report, report
+def doctor_tries_eight_peers_that_the_server_reaches_on_other_machines():
+    far = [f"10.9.0.2:{2000 + n}" for n in range(9)]
+    for server, tried in ((server_of(*far), ["8"]), (server_of(*far, unreached=far[:7]), ["2"]),
+                          (server_of("127.0.0.1:2000", "10.9.0.1:2000", far[0]), ["1"]),
+                          (server_of(*far, unreached=far), [])):
+        report = command("doctor", "--rs", server.address, "--share", library()).stdout
+        same(re.findall(r"of (\d+) tried", report), tried, report)
 
 
 @step
