@@ -186,6 +186,19 @@ def a_companion_is_taken_only_if_it_is_newer_and_whole():
 
 
 @step
+def a_relayed_companion_has_at_most_16_mib():
+    for size, is_taken in (16 * MIB, True), (16 * MIB + 1, False):
+        share, body = library(), rfc_index(6).replace(b"0001", b"\n" * (size - len(rfc_index(6))) + b"0001")
+        relay = reply(b"", f"SHA-256: {digest(body)}", f"Relay: {digest(body)} {size}")
+        holder = holder_of(HEADER + row(), "Companions: rfc-index.txt 1578268800 1")
+        holder.answers.update({"GET Companion rfc-index.txt": relay, "GET Companion": ranges_of(body)})
+        get_all(holder, share=share)
+        assert holder.asked("GET Companion rfc-index.txt")
+        same((bool(holder.asked(f"GET Companion {digest(body)}")), (share / ".p2pdi/rfc-index.txt").exists()),
+             (is_taken, is_taken), size)
+
+
+@step
 def only_a_newer_list_of_a_trusted_signer_is_asked_for_and_it_must_come():
     subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", "librarian"], check=True)
     share = library()

@@ -1,8 +1,9 @@
 /* Rules of PROTOCOL.md that need a slow or full disk, or that a request cannot show. */
-/* ld: -Wl,--wrap=hash_file,--wrap=record_store_put,--wrap=getrlimit,--wrap=getrlimit64 */
+/* ld: -Wl,--wrap=hash_file,--wrap=record_store_put,--wrap=getrlimit,--wrap=getrlimit64,--wrap=relay_announce */
 #include "../../support/test.h"
 
 #include "../../../src/library/store/hash_file.h"
+#include "../../../src/peer/serve/internal.h"
 #include "../caller.h"
 #include "../peer_world.h"
 
@@ -13,10 +14,13 @@
 #include "p2pdi/rs/records/records.h"
 
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 #include <sys/resource.h>
 
 static _Atomic(bool) is_slow, is_full;
 static _Atomic(unsigned) descriptors; /* 0: the real limit */
+static _Atomic(size_t) body_size;     /* of a body that may be relayed; 0: the real one */
 
 typedef enum di_err hash_fn(int dir_fd, const char *name, bool is_link, enum library_format format,
                             enum arrival arrival, struct hashed *out);
@@ -54,6 +58,23 @@ int feigned_limit(int resource, struct rlimit *out)
     return 0;
 }
 
+typedef bool announce_fn(struct serve *s, const struct addr *peer, struct slice body, size_t max,
+                         struct buf *head);
+announce_fn real_announce __asm__("__real_relay_announce");
+announce_fn padded_announce __asm__("__wrap_relay_announce");
+
+/* A real index of 2 MiB needs some 50,000 documents. */
+bool padded_announce(struct serve *s, const struct addr *peer, struct slice body, size_t max,
+                     struct buf *head)
+{
+    const size_t size = body_size;
+    char *zeros = size > 0 ? calloc(1, size) : NULL;
+    const bool is_relayed =
+        real_announce(s, peer, zeros != NULL ? (struct slice){zeros, size} : body, max, head);
+    free(zeros);
+    return is_relayed;
+}
+
 static int status_of(const struct addr *to, const char *request)
 {
     struct caller c;
@@ -89,6 +110,43 @@ TEST_WITH(a_registration_that_cannot_be_stored_gets_500, world_setup, world_tear
     const int status = status_of(&world.rs_addr, request);
     is_full = false;
     assert_int_equal(status, 500);
+}
+
+TEST_WITH(a_holder_relays_2_mib_of_an_index_and_16_mib_of_a_companion, world_setup, world_teardown)
+{
+    static const struct {
+        const char *document;
+        size_t most;
+    } rows[] = {{"RFC-Index", (size_t)2 << 20}, {"Companion errata.json", (size_t)16 << 20}};
+    char errata[1000];
+    struct node n;
+
+    node_init(&n, "holder");
+    n.compress = PEER_COMPRESS_ALWAYS;
+    for (uint32_t rfc = 1; rfc <= 20; rfc++)
+        node_write(&n, rfc, rfc, 300);
+    (void)snprintf(errata, sizeof(errata),
+                   "[{\"errata_id\":\"5\",\"doc-id\":\"RFC1\",\"notes\":\"%900s\"}]", "");
+    help_write_file(n.dir, "errata.json", errata, strlen(errata));
+    node_start(&n, &world);
+    assert_int_equal(peer_wait_scanned(n.peer), DI_OK);
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
+        for (size_t size = rows[i].most; size <= rows[i].most + 1; size++) {
+            char request[160];
+            size_t len = 0;
+
+            (void)snprintf(request, sizeof(request),
+                           "GET %s P2P-DI/1.0\r\nPort: 2000\r\nAccept-Encoding: zstd\r\n"
+                           "Connection: close\r\n\r\n",
+                           rows[i].document);
+            body_size = size;
+            char *answer = raw_exchange(peer_addr(n.peer), request, &len);
+            body_size = 0;
+            assert_non_null(strstr(answer, " 200 OK\r\n"));
+            assert_int_equal(strstr(answer, "\r\nRelay: ") != NULL, size == rows[i].most);
+            free(answer);
+        }
+    node_fini(&n);
 }
 
 TEST(a_server_has_at_most_4096_tunnels)
