@@ -4,11 +4,13 @@ import select
 import socket
 import threading
 
-from stand_ins import (MIB, PORT, Client, StandIn, ask, await_documents, check_statuses, eventually, library, peer,
-                       reply, run_steps, same, step, stopped)
+from stand_ins import (MIB, PORT, Client, StandIn, add_ipv6, ask, await_documents, check_statuses, eventually,
+                       ipv6_step, library, peer, reply, run_steps, same, step, stopped)
 from tunnel_wire import PATIENCE_S, Giver, head_of, metric
 
 GREEDY = "10.8.0.2"
+GREEDY6, SAME_NETWORK = "fd00:8::2", "fd00:8::8000:0:0:3"
+OTHER_NETWORKS = [f"fd00:8:0:{n}::2" for n in range(1, 6)]
 
 
 def count_served(ask_once):
@@ -79,6 +81,30 @@ def a_question_costs_20_ms_of_a_budget_of_3_s():
         assert others_are_served("/robots.txt")
         holder.advance(1)
         same(count_served(lambda: ask("/robots.txt", GREEDY)), 50)
+
+
+@ipv6_step
+def an_ipv6_network_has_one_budget():
+    add_ipv6("lo", GREEDY6, SAME_NETWORK, *OTHER_NETWORKS)
+    with stopped(*peer(library([1]), "--search=no")):
+        await_documents(1)
+        assert count_served(lambda: ask("/robots.txt", GREEDY6)) in (150, 151)
+        check_statuses((429, "/robots.txt", SAME_NETWORK))
+        assert any(ask("/robots.txt", host).status == 200 for host in OTHER_NETWORKS)  # some may share its counter
+
+
+@ipv6_step
+def an_ipv6_network_gets_seven_eighths_of_the_tunnels():
+    add_ipv6("lo", GREEDY6, SAME_NETWORK, *OTHER_NETWORKS)
+    with stopped("rs", files=32 * 8):
+        anna = Giver(20001)
+        for host, rings in [(GREEDY6, True)] * 28 + [(SAME_NETWORK, False), (OTHER_NETWORKS[0], True)]:
+            asker = Client(host).send(f"TUNNEL|Peer: {anna.id}|Port: 20001")
+            same(select.select([asker, anna.tether], [], [], PATIENCE_S)[0], [anna.tether if rings else asker], host)
+            if rings:
+                same(anna.tether.recv(1), b"\n")
+            else:
+                same(asker.answer().status, 503)
 
 
 @step

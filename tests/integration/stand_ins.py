@@ -26,6 +26,17 @@ def step(function):
     STEPS.append(function)
 
 
+def ipv6_step(function):
+    """Leaves the step out on a machine without IPv6."""
+    if "::1" in subprocess.check_output(["ip", "addr", "show", "lo"], text=True):
+        step(function)
+
+
+def add_ipv6(device, *hosts):
+    for host in hosts:
+        subprocess.run(["ip", "addr", "replace", f"{host}/64", "dev", device, "nodad"], check=True)
+
+
 def run_steps():
     status = 0
     for function in STEPS:
