@@ -185,7 +185,8 @@ def a_peer_compresses_only_where_it_may():
         for request, source, accepted, coding in (
                 ("GET RFC 1", FAR, "zstd", "zstd"), ("GET RFC 1", "127.0.0.2", "zstd", None),
                 ("GET RFC 2", FAR, "zstd", None), ("GET RFC 1|Range: bytes=0-9999", FAR, "zstd", None),
-                ("GET RFC 1", FAR, "br", None),
+                ("GET RFC 1", FAR, "br", None), ("GET RFC 1|Dictionary: " + "0" * 64, FAR, "dcz", None),
+                ("GET RFC 1|Dictionary: " + "0" * 64, FAR, "dcz, zstd", "zstd"),
                 ("GET Companion errata.json", FAR, "zstd", "zstd"),
                 ("GET Companion errata.json", "127.0.0.2", "zstd", None),
                 ("/rfc/1.txt", FAR, "zstd;q=0.4, gzip;q=0.5", "gzip"), ("/rfc/1.txt", FAR, "gzip;q=0", None),
