@@ -1,9 +1,11 @@
 """Answers on both sides of the rules in docs/PROTOCOL.md and docs/SECURITY.md, from stand-ins to a real client."""
 import contextlib
 import hashlib
+import os
 import re
 import subprocess
 from pathlib import Path
+from unittest import mock
 
 from stand_ins import KIB, MIB, StandIn, command, eventually, library, page, peer, reply, run_steps, same, step
 from tunnel_wire import running
@@ -286,6 +288,15 @@ def the_cards_of_version_1_2_count():
     old.answers["GET /cards.json"] = page('{"cards":[[1,1991,"Hist"]],"successors":[]}')
     listing = command("ls", "--rs", server_of(old.address).address, "--share", library()).stdout
     assert re.search(r"1991\s+Hist", listing), listing
+
+
+@step
+def a_peer_that_an_old_server_lists_by_loopback_is_asked_at_that_servers_address():
+    for words in ("peer", "-c", "rfcquery"), ("get", "1"), ("read", "1"), ("ls",), ("search", "pigeon"):
+        holder = holder_of(HEADER + row())
+        with mock.patch.dict(os.environ, P2PDI="./p2pdi.there"):
+            command(*words, "--rs", f"10.9.0.1:{server_of(holder.address).port}", "--share", library())
+        same({request.to for request in holder.requests}, {"10.9.0.1"}, words)
 
 
 run_steps()

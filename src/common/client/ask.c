@@ -152,6 +152,7 @@ enum di_err asker_peers_again(struct asker *a, const struct addr *rs, struct ask
     while (reply.head.status == 200 && wire_peer_rows_next(&cursor, body, &row)) {
         if (row.dead)
             continue;
+        net_route_place(&row, rs);
         net_route_note(&row, rs, reply.rtt_us);
         asker_note_peer(a, &row);
         if (!visit(arg, &row))

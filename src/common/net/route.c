@@ -7,10 +7,12 @@
 #include "tunnel_dial.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/net/monitor.h"
 #include "p2pdi/common/wire/rows.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
+#include <string.h>
 
 #define ROUTES_MAX 1024 /* then the one goes that was noted longest ago */
 #define SERVERS_MAX 4   /* that are tried for one connection */
@@ -88,6 +90,12 @@ static void note_locked(const struct wire_peer_row *row, const struct addr *serv
     r->is_reached = row->reachable == WIRE_REACHABLE_YES;
     r->noted = ++routes.notes;
     r->ends_us = INT64_MAX;
+}
+
+void net_route_place(struct wire_peer_row *row, const struct addr *server)
+{
+    if (addr_is_loopback(&row->addr) && !net_is_here(server))
+        memcpy(row->addr.ip, server->ip, sizeof(server->ip));
 }
 
 void net_route_note(const struct wire_peer_row *row, const struct addr *server, int64_t rtt_us)

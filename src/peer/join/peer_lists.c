@@ -17,16 +17,6 @@
 /* Rows of a delta; instead of more the RS sends the whole list. Each costs a search of the list. */
 #define CHANGES_MAX ((size_t)1024)
 
-/*
- * A peer on the RS's own machine may have registered by loopback. From another machine it is reached
- * where the RS is.
- */
-static void place_row(struct wire_peer_row *row, const struct addr *rs)
-{
-    if (addr_is_loopback(&row->addr) && !net_is_here(rs))
-        memcpy(row->addr.ip, rs->ip, sizeof(rs->ip));
-}
-
 /* ---- one server's list ----------------------------------------------------------------------- */
 
 /* Reads the rows of an answer. The caller frees them, also after a failure. */
@@ -41,7 +31,7 @@ static enum di_err read_rows(const struct reply *reply, struct rows *out)
                                   CHANGES_MAX);
         if (!row.active && !reply->head.delta)
             continue;
-        place_row(&row, client_remote(reply->client));
+        net_route_place(&row, client_remote(reply->client));
         net_route_note(&row, client_remote(reply->client), reply->rtt_us);
         if (!ARRAY_ROOM(out->list, out->count, out->cap))
             return DI_NOMEM;

@@ -9,6 +9,11 @@
 
 struct wire_peer_row;
 
+/*
+ * Replaces a loopback address in the row if the server is on another machine. Such a peer runs beside
+ * that server (PROTOCOL.md, "Older programs"). Call it before the row is noted.
+ */
+void net_route_place(struct wire_peer_row *row, const struct addr *server);
 /* That server, which is so far away, has listed the row. */
 void net_route_note(const struct wire_peer_row *row, const struct addr *server, int64_t rtt_us);
 /* If servers list different peers at the address of this row, that address means this one. */
