@@ -23,6 +23,7 @@ enum model_scene {
     SCENE_HOSTILE,        /* titles that could break the screen */
     SCENE_MOVED,          /* as SCENE_PEER; more peers, more bytes, a line of log */
     SCENE_MUCH,           /* 9,534 documents that others have */
+    SCENE_LARGE,          /* as SCENE_PEER; the last three RFCs have 100 MB and a byte */
     SCENE_RS,
     SCENE_RS_MANY,  /* 100,000 records */
     SCENE_DEMO,     /* 30 peers, the second of three runs */

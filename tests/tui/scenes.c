@@ -68,7 +68,7 @@ static void add_peer(struct snap_board *b, uint32_t id, int64_t now_us)
     };
 }
 
-static void add_rfc(struct snap_board *b, uint32_t i, bool bad)
+static void add_rfc(struct snap_board *b, uint32_t i, bool bad, bool is_large)
 {
     struct snap_rfc *r = rows_append(&b->content.rfcs);
     bool two = i % 3 == 1;
@@ -83,6 +83,8 @@ static void add_rfc(struct snap_board *b, uint32_t i, bool bad)
         .holder = {7, two ? 9 : 0},
         .title = text(bad ? hostile[i % 8] : titles[i % 8]),
     };
+    if (is_large && i >= 57)
+        r->size_bytes = i < 59 ? 50000000 : 1;
 }
 
 static void add_transfer(struct snap_board *b, uint32_t i, int64_t now_us, bool all_done,
@@ -170,7 +172,7 @@ static void fill_peer(struct snap_board *b, enum model_scene scene, int64_t now_
     for (size_t i = 0; i < (moved ? 8U : 5U); i++)
         add_peer(b, ids[i], MODEL_NOW_US);
     for (uint32_t i = 0; i < (scene == SCENE_MUCH ? 9575U : 60U); i++)
-        add_rfc(b, i, scene == SCENE_HOSTILE);
+        add_rfc(b, i, scene == SCENE_HOSTILE, scene == SCENE_LARGE);
     for (uint32_t i = 0; i < 54; i++)
         add_transfer(b, i, MODEL_NOW_US, done, moved ? 900 : 0, scene == SCENE_HOSTILE);
     for (uint32_t i = 0; i < 3 && scene != SCENE_IDLE; i++)

@@ -155,6 +155,12 @@ static const struct vt_step much_is_downloaded_only_after_a_yes[] = {
     {0},
 };
 
+static const struct vt_step more_than_100_mb_are_downloaded_only_after_a_yes[] = {
+    {0, "\\8643-8645" ENTER "D", SHOWS, "3 documents, 100 MB: download? (y/n)"},
+    {0, "n\\8643-8644" ENTER "D", RUNS, "get 8643 8644"},
+    {0},
+};
+
 static const struct vt_step a_peer_has_a_key_for_each_command[] = {
     {KEY_DO_REGISTER, "r", RUNS, "register"},
     {KEY_DO_PQUERY, "p", RUNS, "pquery"},
@@ -446,6 +452,7 @@ static const struct vt_play plays[] = {
     PLAY(several_rows_are_marked_at_once, SCENE_PEER, 24, 80),
     PLAY(download_all_means_what_is_shown, SCENE_PEER, 24, 80),
     PLAY(much_is_downloaded_only_after_a_yes, SCENE_MUCH, 30, 100),
+    PLAY(more_than_100_mb_are_downloaded_only_after_a_yes, SCENE_LARGE, 30, 100),
     PLAY(a_peer_has_a_key_for_each_command, SCENE_PEER, 24, 80),
     PLAY(letters_typed_into_a_line_are_no_commands, SCENE_IDLE, 24, 80),
     PLAY(commands_that_print_a_table_show_its_pane, SCENE_IDLE, 24, 80),
