@@ -40,6 +40,8 @@ static const struct promise {
     {"the longest Wait at the RS", 60 * S, TICK, FIXED, poll_at_server, 100},
     {"Retry-After of the RS", 7 * S, 100 * MS, FIXED, server_says_retry, 7},
     {"Retry-After of a holder", 7 * S, 100 * MS, FIXED, holder_says_retry, 7},
+    {"the longest Retry-After of the RS", 9 * S, 100 * MS, FIXED, server_says_retry, 9},
+    {"the longest Retry-After of a holder", 9 * S, 100 * MS, FIXED, holder_says_retry, 9},
     /* "Peer to RS" */
     {"the TTL of a new record", 7200 * S, 300 * MS, FIXED, record_expires, NOT_RENEWED},
     {"the TTL after another REGISTER", 7200 * S, 300 * MS, FIXED, record_expires, BY_REGISTER},
