@@ -3,6 +3,7 @@ import re
 import select
 import socket
 import threading
+from pathlib import Path
 
 from stand_ins import (MIB, PORT, Client, StandIn, add_ipv6, ask, await_documents, check_statuses, eventually,
                        ipv6_step, library, peer, reply, run_steps, same, step, stopped)
@@ -23,11 +24,11 @@ def count_served(ask_once):
     raise AssertionError("there is no limit")
 
 
-def connect(count):
+def connect(count, status=401):
     """Opens and closes so many connections. Each fiftieth waits for its answer, so the backlog never fills."""
     for n in range(count):
         if n % 50 == 49:
-            check_statuses((401, "LEAVE", GREEDY))
+            check_statuses((status, "LEAVE", GREEDY))
             continue
         with socket.socket() as link:
             link.bind((GREEDY, 0))
@@ -57,6 +58,15 @@ def an_address_connects_5000_times_and_then_500_times_a_second():
         same(count_served(lambda: ask("LEAVE", GREEDY)), 1)
         assert b"from your address" in Client(GREEDY).file.read()
         assert others_are_served("LEAVE")
+
+
+@step
+def a_server_with_a_key_turns_a_client_away_before_the_handshake():
+    Path("key").touch(0o600)
+    Path("key").write_text("000G-40R4-0M30-E209-185G-R38E-1WNR\n")
+    with stopped("rs", "--key", "key"):
+        connect(5000, 403)
+        same(Client(GREEDY).answer().status, 429)
 
 
 @step

@@ -7,7 +7,7 @@ import subprocess
 from pathlib import Path
 from unittest import mock
 
-from stand_ins import KIB, MIB, StandIn, command, eventually, library, page, peer, reply, run_steps, same, step
+from stand_ins import KIB, MIB, StandIn, ask, command, eventually, library, page, peer, reply, run_steps, same, step
 from tunnel_wire import running
 
 TEXT = b"A document\n"
@@ -165,6 +165,16 @@ def a_dictionary_is_for_256_documents_and_has_at_most_2_mib():
         same((bool(holder.asked("GET Companion")), names != {"none"}), (is_asked, is_used), (count, len(sent)))
 
 
+@step
+def a_mirror_with_fewer_than_256_documents_wants_a_dictionary():
+    for count, wish in (255, "none"), (256, None):
+        holder = holder_of(HEADER + row())
+        with running("mirror", "--share", library(range(1000, 1000 + count)), "--search=no",
+                     "--rs", server_of(holder.address).address):
+            eventually(lambda: holder.asked("GET RFC "))
+        same(holder.asked("GET RFC ")[0].fields.get("Shared-Dictionary"), wish, count)
+
+
 def rfc_index(day):
     return (f"\n   (CREATED ON: 01/{day:02}/2020.)\n\n0001 Title. A. Author. May 2019. (Format: TXT) (Status:\n"
             "     INFORMATIONAL) (DOI: 10.17487/RFC1)\n\n").encode()
@@ -222,12 +232,38 @@ def only_a_newer_list_of_a_trusted_signer_is_asked_for_and_it_must_come():
 
 
 @step
+def without_a_list_read_shows_only_a_local_copy_and_marks_it():
+    server, share = server_of(holder_of(HEADER + row()).address), library([2])
+    for rfc, status in ("1", 4), ("2", 0):
+        shown = command("read", rfc, "--rs", server.address, "--share", share, "--trust", "SHA256:" + "A" * 43)
+        same((shown.returncode, "ocument" in shown.stdout), (status, status == 0), rfc)
+    assert "unchecked" in Path("command.err").read_text()
+
+
+@step
 def only_a_firewalled_peer_tells_what_it_holds():
     for reachable, options, holds in (("no", [], "1-3,9"), ("yes", [], None), ("unknown", [], None),
                                       ("no", ["--manual"], None), ("no", ["--listen", "127.0.0.1:0"], None)):
         server = server_of(reachable=reachable)
         batch(server, "wait rfcs 4; register; keepalive", *options, share=library([1, 2, 3, 9]))
         same(server.asked("KEEP-ALIVE")[-1].fields.get("Holds"), holds, (reachable, options))
+
+
+@step
+def a_firewalled_peer_fills_gaps_until_its_numbers_fit():
+    odd = list(range(1001, 1819, 2))
+    longest = ",".join(map(str, [101, *odd]))
+    same(len(longest), 2048)
+    for numbers, has_index, holds in (([], False, "none"), ([1], True, "1; rfc-index.txt 1578182400 1"),
+                                      ([101, *odd], False, longest), ([*odd, 9001], False, "1001-1817,9001")):
+        server, share = server_of(reachable="no"), library(numbers)
+        if has_index:
+            (share / "rfc-index.txt").write_bytes(rfc_index(5))
+        with running(*peer(share, "--search=no", "--rs", server.address)) as firewalled:
+            eventually(lambda: ask("GET RFC-Index|Scope: own|Limit: 999").status == 200)  # it has read its library
+            firewalled.stdin.write(b"register\n")
+            eventually(lambda: server.asked("KEEP-ALIVE"))
+            same(server.asked("KEEP-ALIVE")[0].fields.get("Holds"), holds)
 
 
 @step

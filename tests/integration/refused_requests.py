@@ -1,4 +1,5 @@
 """Requests on both sides of the rules in docs/PROTOCOL.md and docs/SECURITY.md, to a real server and a real peer."""
+import contextlib
 import hashlib
 import hmac
 import os
@@ -154,6 +155,27 @@ def a_tunnel_needs_consent_and_goes_to_the_first_asker():
 
 
 @step
+def a_tether_ends_at_any_byte_but_the_first_line_end_of_a_giver():
+    with running("rs"):
+        for port, (consent, byte) in enumerate((("no", b"\n"), ("yes", b"x")), 20001):
+            tether = Client()
+            assert "Nonce" in tether.ask(f"KEEP-ALIVE|{register(port)}|Nonce: {port}|Tunnel: {consent}").fields
+            tether.link.sendall(byte)
+            with contextlib.suppress(ConnectionResetError):
+                same(tether.file.read(), b"")
+
+
+@step
+def a_tunnel_has_288_kib_of_buffers_which_linux_doubles():
+    with stopped("rs"):
+        anna = Giver(20001)
+        ends = ["%s:%d" % end.getsockname() for end in anna.join(anna.call())]
+        sockets = subprocess.check_output(["ss", "-tmH", "dst", ends[0], "or", "dst", ends[1]], text=True)
+        sizes = [int(size) for size in re.findall(r"\b[rt]b(\d+)", sockets)]
+        assert len(sizes) == 4 and sum(sizes) <= 2 * 288 * KIB, sockets
+
+
+@step
 def a_peer_checks_each_question():
     share = library([1, 2, 3])
     (share / "notes.txt").write_text("private\n")
@@ -241,6 +263,8 @@ def pages_go_only_where_web_says():
             check_statuses((200, "GET RFC 1", FAR))
             if web == "off":
                 assert " 403 " in rest_of(Client().send("/").link)
+            else:
+                assert b'p2pdi_pages_for{role="peer"} %d\n' % (web == "local") in ask("/metrics|Host: localhost").body
 
 
 @step
@@ -286,6 +310,24 @@ def sign_stops_if_many_texts_are_gone_or_a_directory_is_closed():
     refusal = subprocess.run(["setpriv", "--bounding-set", "-dac_override,-dac_read_search", os.environ["P2PDI"],
                               *sign, "--yes"], capture_output=True, text=True)
     assert refusal.returncode == 6 and "closed" in refusal.stderr, refusal
+
+
+@step
+def doctor_tells_of_a_list_that_is_half_written_until_the_next_sign():
+    subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", "stopped"], check=True)
+    share, server = library([1]), StandIn({})
+    sign, sums = ("sign", "--with", "stopped", "--share", share, "--yes"), share / "SHA256SUMS"
+    command(*sign)
+    old = sums.read_bytes()
+    library([2], share)
+    command(*sign)
+    (share / ".p2pdi").mkdir(exist_ok=True)
+    sums.rename(share / ".p2pdi/SHA256SUMS.next")
+    sums.write_bytes(old)
+    for is_told in True, False:
+        report = command("doctor", "--rs", server.address, "--share", share).stdout
+        same("not for ssh-keygen" in report, is_told, report)
+        same(command(*sign).returncode, 0)
 
 
 @step

@@ -128,6 +128,7 @@ def each_limit_is_named_and_the_server_goes_on():
                 assert " 503 " in refusal and f"limit of {limit} tunnels {whose}" in refusal, refusal
             assert " 200 " in Giver(20002).head and " 200 " in head_of(ask("PQUERY"))
             assert (metric("tunnels_open"), metric("tunnels_refused_total")) == (most, 2)
+            assert metric("tunnels_possible") == files // 8
             assert socket_bytes() < most * 500000
 
 

@@ -235,6 +235,21 @@ TEST_RS(a_peer_that_another_replaced_does_not_come_back_by_a_restart)
     caller_close(&c);
 }
 
+TEST_RS(after_a_restart_the_os_tells_an_original_program)
+{
+    struct caller c;
+    struct wire_peer_row row;
+    caller_open(&c, rs_addr(rs));
+    assert_int_equal(ask(&c, "REGISTER", 0, "Port: 20001\r\nOS: original\r\n"), 200);
+    caller_close(&c);
+    restart(0);
+    caller_open(&c, rs_addr(rs));
+    assert_int_equal(ask(&c, "PQUERY", 0, ""), 200);
+    assert_int_equal(rows(&c, &row), 1);
+    assert_string_equal(row.version, "original");
+    caller_close(&c);
+}
+
 TEST_RS(records_that_a_full_registry_drops_are_gone_from_disk_as_well)
 {
     struct caller c;
