@@ -53,6 +53,20 @@ static void end(int code)
     vt_stop(&v);
 }
 
+/* Does the table show that row? The row of a peer that has nothing yet may end after its name. */
+static bool has_row(struct vt *t, void *name)
+{
+    const size_t len = strlen(name);
+    char row[VT_LINE];
+
+    for (int y = 0; y < t->rows; y++) {
+        vt_row(t, y, row);
+        if (strncmp(row, name, len) == 0 && (row[len] == ' ' || row[len] == '\0'))
+            return true;
+    }
+    return false;
+}
+
 TEST_WITH(the_demo_ends_with_a_comparison, start, NULL)
 {
     static const int sizes[][2] = {{60, 200}, {12, 40}, {1, 1}, {5, 20}};
@@ -66,9 +80,9 @@ TEST_WITH(the_demo_ends_with_a_comparison, start, NULL)
         vt_wait(&v, sizes[i][1] > 80 ? "P2P-DI demo" : sizes[i][1] > 12 ? "q quit" : "…");
     }
     /* All peers can be scrolled to, however low it is. */
-    assert_int_equal(vt_find(&v, "P2 "), -1);
+    assert_false(has_row(&v, (char[]){"P2"}));
     vt_send(&v, "G");
-    vt_wait(&v, "P2 ");
+    vt_wait_for(&v, "the row of P2", has_row, (char[]){"P2"});
     vt_send(&v, "g");
     vt_wait(&v, "RS ");
     vt_resize(&v, 24, 80);
