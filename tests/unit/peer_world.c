@@ -388,8 +388,11 @@ static void fake_serve(void *ctx, struct net_conn *c, const char *message, size_
             usleep(1000);
         fake_index(f, c);
     } else if (q.method == WIRE_GET_RFC) {
-        if (q.has_port && f->document_requests++ == 0) /* else it is a look, and no download */
+        const size_t number = q.has_port ? ++f->document_requests : 0; /* 0: a look, no download */
+        if (number == 1)
             f->document_port = net_conn_remote(c)->port;
+        while (number > f->answers_max)
+            usleep(1000);
         fake_document(f, c, &q);
     }
 }
@@ -411,8 +414,7 @@ void fake_start(struct fake *f, const struct world *w, enum fake_manner manner, 
     fake_start_at(f, w, manner, 0, rfc, seed, size);
 }
 
-void fake_start_at(struct fake *f, const struct world *w, enum fake_manner manner, size_t bytes,
-                   uint32_t rfc, uint64_t seed, size_t size)
+static void fake_open(struct fake *f, const struct world *w, uint64_t seed, size_t size)
 {
     static const struct net_service service = {
         .frame = service_frame,
@@ -426,12 +428,25 @@ void fake_start_at(struct fake *f, const struct world *w, enum fake_manner manne
         .name = "fake",
     };
     char why[160];
-    *f = (struct fake){.manner = manner, .bytes = bytes, .rfc = rfc};
-    f->document = make_document(rfc, seed, size, &f->size);
+    f->document = make_document(f->rfc, seed, size, &f->size);
     sha256_of(f->document, f->size, &f->sha256);
     assert_int_equal(net_server_start(&cfg, &service, f, &f->stats, &f->server, why), DI_OK);
     f->addr = *net_server_addr(f->server);
     fake_register(f, w);
+}
+
+void fake_start_at(struct fake *f, const struct world *w, enum fake_manner manner, size_t bytes,
+                   uint32_t rfc, uint64_t seed, size_t size)
+{
+    *f = (struct fake){.manner = manner, .bytes = bytes, .rfc = rfc, .answers_max = SIZE_MAX};
+    fake_open(f, w, seed, size);
+}
+
+void fake_start_held(struct fake *f, const struct world *w, enum fake_manner manner,
+                     size_t answers_max, uint32_t rfc, uint64_t seed, size_t size)
+{
+    *f = (struct fake){.manner = manner, .rfc = rfc, .answers_max = answers_max};
+    fake_open(f, w, seed, size);
 }
 
 void fake_stop(struct fake *f)

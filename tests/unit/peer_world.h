@@ -113,6 +113,7 @@ struct fake {
     struct sha256 sha256;
     _Atomic(bool) keeps_index; /* it does not answer requests for its index meanwhile */
     _Atomic(size_t) index_requests, document_requests;
+    _Atomic(size_t) answers_max; /* later requests for the document wait until this is raised */
     _Atomic(unsigned) index_port, document_port; /* of the client that asked first */
     _Atomic(size_t) range_first; /* the first byte of the last requested range, or 0 */
     _Atomic(size_t) zstd_asked;  /* requests for a document that accept zstd */
@@ -124,6 +125,9 @@ void fake_start(struct fake *f, const struct world *w, enum fake_manner manner, 
 /* The same, with f->bytes set before a peer can ask. */
 void fake_start_at(struct fake *f, const struct world *w, enum fake_manner manner, size_t bytes,
                    uint32_t rfc, uint64_t seed, size_t size);
+/* The same, with f->answers_max. Raise that before fake_stop. */
+void fake_start_held(struct fake *f, const struct world *w, enum fake_manner manner,
+                     size_t answers_max, uint32_t rfc, uint64_t seed, size_t size);
 void fake_stop(struct fake *f);
 
 /* Sends text on a new connection. Returns what arrives until the connection closes, with a NUL after it; free() it. */

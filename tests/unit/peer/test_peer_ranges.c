@@ -7,17 +7,29 @@
 #include <dirent.h>
 #include <poll.h>
 
-#define SIZE 1000000
-#define RATE UINT64_C(200000)
-#define PATIENCE_US (300 * CLOCK_US_PER_S)
+/* ld: -Wl,--wrap=sched_is_late */
 
-/* The other holder is found before the stalled one is given up. */
-static void in_time(bool (*attempt)(void))
+#define SIZE 1000000
+#define PATIENCE_US (300 * CLOCK_US_PER_S)
+#define KEPT_PIECES 8 /* that a helper brings before it is held; about half of the document */
+
+static _Atomic(size_t) late_checks; /* a session asks before it reads more bytes */
+
+bool __real_sched_is_late(const struct sched *s, uint32_t link, int64_t now_us, int64_t *again_us);
+bool __wrap_sched_is_late(const struct sched *s, uint32_t link, int64_t now_us, int64_t *again_us);
+
+/* A stalled holder is not given up, however slowly the others come. test_sched_pieces has that rule. */
+bool __wrap_sched_is_late(const struct sched *s, uint32_t link, int64_t now_us, int64_t *again_us)
 {
-    world_start(&world);
-    assert_true(attempt());
-    world_stop(&world);
+    late_checks++;
+    (void)__real_sched_is_late(s, link, now_us, again_us);
+    return false;
 }
+
+#define WAIT_UNTIL(condition)                                                                      \
+    for (const int64_t until_us = clock_mono_us() + PATIENCE_US; !(condition);                     \
+         (void)poll(NULL, 0, 5))                                                                   \
+    assert_true(clock_mono_us() < until_us)
 
 static bool take_transfer(void *arg, const struct peer_transfer *t)
 {
@@ -25,10 +37,12 @@ static bool take_transfer(void *arg, const struct peer_transfer *t)
     return true;
 }
 
-static void look_again(struct node *n, struct peer_transfer *t)
+static struct peer_transfer last_transfer(struct node *n)
 {
-    (void)poll(NULL, 0, 5);
-    peer_walk_transfers(n->peer, take_transfer, t);
+    struct peer_transfer t = {0};
+
+    peer_walk_transfers(n->peer, take_transfer, &t);
+    return t;
 }
 
 /* Waits longer than node_wait: some holders have to be given up first. */
@@ -42,16 +56,16 @@ static void wait_until_done(struct node *n, uint32_t rfc, struct seen *done)
     assert_true(node_holds(n, rfc, 5, SIZE));
 }
 
-/* n wants everything. Waits until the only holder has brought so many bytes. */
-static void wait_for_front(struct node *n, size_t bytes)
+/* n wants everything. Waits until it has asked the only holder, and has stored so many bytes. */
+static void wait_for_front(struct node *n, const struct fake *holder, size_t bytes)
 {
-    struct peer_transfer t = {0};
-    int64_t deadline_us = clock_mono_us() + PATIENCE_US;
-
     assert_int_equal(peer_sync(n->peer), DI_OK);
-    while (t.have_bytes < bytes && clock_mono_us() < deadline_us)
-        look_again(n, &t);
-    assert_in_range(t.have_bytes, bytes, SIZE);
+    WAIT_UNTIL(holder->document_requests > 0 && last_transfer(n).wire_bytes >= holder->bytes &&
+               last_transfer(n).have_bytes >= bytes);
+
+    const size_t checks = late_checks;
+
+    WAIT_UNTIL(late_checks > checks); /* it has decompressed all that came */
 }
 
 static const struct stall {
@@ -65,10 +79,9 @@ static const struct stall {
     {FAKE_STALLS, SIZE - SIZE / 100, SIZE - SIZE / 100, 1},
     {FAKE_ZSTD_STALLS, 100000, 1, 2}, /* sends the document compressed */
 };
-static const struct stall *stall;
 
 /* A is asked for the whole document, and stalls. B comes then, and brings the rest in pieces. */
-static bool try_stall(void)
+static void try_stall(const struct stall *stall)
 {
     struct fake a, b;
     struct node n;
@@ -79,32 +92,30 @@ static bool try_stall(void)
     fake_start(&a, &world, stall->manner, 500, 5, SIZE);
     a.bytes = stall->at;
     node_start(&n, &world);
-    wait_for_front(&n, stall->wait_for);
+    wait_for_front(&n, &a, stall->wait_for);
     fake_start(&b, &world, FAKE_HONEST, 500, 5, SIZE);
     wait_until_done(&n, 500, &done);
-
-    bool is_helped = a.document_requests == 1 && b.document_requests >= stall->pieces_min &&
-                     addr_equal(&done.ev.addr, &a.addr);
-
+    assert_int_equal(a.document_requests, 1);
+    assert_in_range(b.document_requests, stall->pieces_min, SIZE);
+    assert_true(addr_equal(&done.ev.addr, &a.addr));
     assert_int_equal(STATS_GET(peer_stats(n.peer), mismatches_total), 0);
     /* At most a part of the piece in which A stalled came twice. */
-    if (is_helped)
-        assert_in_range(STATS_GET(peer_stats(n.peer), download_unused_bytes_total), 0, 65536);
+    assert_in_range(STATS_GET(peer_stats(n.peer), download_unused_bytes_total), 0, 65536);
     node_fini(&n);
     fake_stop(&a);
     fake_stop(&b);
-    return is_helped;
 }
 
 TEST(the_rest_of_a_stalled_document_comes_in_pieces_from_another_holder)
 {
     for (size_t i = 0; i < sizeof stalls / sizeof stalls[0]; i++) {
-        stall = &stalls[i];
-        in_time(try_stall);
+        world_start(&world);
+        try_stall(&stalls[i]);
+        world_stop(&world);
     }
 }
 
-static bool try_lie(void)
+TEST_WITH(a_wrong_piece_is_not_blamed_on_the_holder_of_the_rest, world_setup, world_teardown)
 {
     struct fake a, liar;
     struct node n;
@@ -114,27 +125,21 @@ static bool try_lie(void)
     fake_start(&a, &world, FAKE_STALLS, 501, 5, SIZE);
     a.bytes = SIZE / 4;
     node_start(&n, &world);
-    wait_for_front(&n, SIZE / 4);
+    wait_for_front(&n, &a, SIZE / 4);
     a.bytes = 2 * SIZE; /* asked again, it sends all */
     fake_start(&liar, &world, FAKE_LIES, 501, 5, SIZE);
     wait_until_done(&n, 501, &done);
-
-    bool is_again = liar.document_requests > 1 && a.document_requests == 2 && a.range_first == 0 &&
-                    addr_equal(&done.ev.addr, &a.addr) &&
-                    STATS_GET(peer_stats(n.peer), mismatches_total) == 0;
-
+    assert_true(liar.document_requests > 1);
+    assert_int_equal(a.document_requests, 2);
+    assert_int_equal(a.range_first, 0);
+    assert_true(addr_equal(&done.ev.addr, &a.addr));
+    assert_int_equal(STATS_GET(peer_stats(n.peer), mismatches_total), 0);
     node_fini(&n);
     fake_stop(&a);
     fake_stop(&liar);
-    return is_again;
 }
 
-TEST(a_wrong_piece_is_not_blamed_on_the_holder_of_the_rest)
-{
-    in_time(try_lie);
-}
-
-static bool try_bad_helpers(void)
+TEST_WITH(holders_that_fail_to_bring_a_piece_do_no_harm, world_setup, world_teardown)
 {
     struct fake a, dies, busy, b;
     struct node n;
@@ -143,144 +148,90 @@ static bool try_bad_helpers(void)
     fake_start(&a, &world, FAKE_STALLS, 502, 5, SIZE);
     a.bytes = SIZE / 4;
     node_start(&n, &world);
-    wait_for_front(&n, SIZE / 4);
+    wait_for_front(&n, &a, SIZE / 4);
     fake_start_at(&dies, &world, FAKE_DIES, SIZE - 1, 502, 5, SIZE);
     fake_start(&busy, &world, FAKE_BUSY, 502, 5, SIZE);
     fake_start(&b, &world, FAKE_HONEST, 502, 5, SIZE);
     wait_until_done(&n, 502, NULL);
-
-    bool is_helped = a.document_requests == 1;
-
+    assert_int_equal(a.document_requests, 1);
     node_fini(&n);
     fake_stop(&a);
     fake_stop(&dies);
     fake_stop(&busy);
     fake_stop(&b);
-    return is_helped;
 }
 
-TEST(holders_that_fail_to_bring_a_piece_do_no_harm)
+/* A stalls at a quarter. B brings pieces from the end, and is held. Returns where these pieces begin. */
+static size_t start_helped(struct node *n, struct fake *a, struct fake *b, uint32_t rfc)
 {
-    in_time(try_bad_helpers);
+    node_init(n, "n");
+    fake_start_at(a, &world, FAKE_STALLS, SIZE / 4, rfc, 5, SIZE);
+    node_start(n, &world);
+    wait_for_front(n, a, SIZE / 4);
+    fake_start_held(b, &world, FAKE_HONEST, KEPT_PIECES, rfc, 5, SIZE);
+    WAIT_UNTIL(b->document_requests > KEPT_PIECES);
+    assert_in_range(b->range_first, SIZE / 3, SIZE / 3 * 2);
+    return b->range_first;
+}
+
+static bool is_front(struct node *n, const struct fake *holder)
+{
+    const struct peer_transfer t = last_transfer(n);
+
+    return addr_equal(&t.holder, &holder->addr);
 }
 
 /* A brings the document from its front and leaves while B helps. Then B goes on alone. */
-static bool try_outlived(void)
+TEST_WITH(pieces_are_kept_when_the_first_holder_leaves, world_setup, world_teardown)
 {
-    struct fake a;
-    struct node b, n;
-    int64_t deadline_us = clock_mono_us() + PATIENCE_US;
+    struct fake a, b;
+    struct node n;
+    struct seen done;
+    const size_t kept_from = start_helped(&n, &a, &b, 504);
 
-    node_init(&n, "n");
-    node_init(&b, "b");
-    fake_start(&a, &world, FAKE_STALLS, 504, 5, SIZE);
-    a.bytes = SIZE / 4;
-    node_start(&n, &world);
-    wait_for_front(&n, SIZE / 4);
-    node_write(&b, 504, 5, SIZE);
-    b.compress = PEER_COMPRESS_NEVER;
-    b.up_rate = RATE;
-    node_start(&b, &world);
-    assert_int_equal(peer_wait_rfcs(b.peer, 1, WORLD_WAIT_US), DI_OK);
-    assert_int_equal(peer_register(b.peer, WORLD_WAIT_US), DI_OK);
-    while (STATS_GET(peer_stats(b.peer), bytes_sent_total) < SIZE / 4 &&
-           clock_mono_us() < deadline_us)
-        (void)poll(NULL, 0, 10);
+    b.bytes = kept_from;
+    b.manner = FAKE_STALLS; /* it does not send these pieces again */
     fake_stop(&a);
-    wait_until_done(&n, 504, NULL);
-    /* Three quarters, and the piece that was in flight when A left. */
-    bool is_once = STATS_GET(peer_stats(b.peer), bytes_sent_total) <= SIZE * 3 / 4 + 200000;
-
+    WAIT_UNTIL(!is_front(&n, &a));
+    b.answers_max = SIZE_MAX;
+    wait_until_done(&n, 504, &done);
+    assert_true(addr_equal(&done.ev.addr, &b.addr));
+    assert_in_range(b.range_first, SIZE / 4, kept_from);
     node_fini(&n);
-    node_fini(&b);
-    return is_once;
-}
-
-TEST(pieces_are_kept_when_the_first_holder_leaves)
-{
-    in_time(try_outlived);
-}
-
-/* Did that holder bring a document from its front? */
-static bool was_front(struct node *n, const struct addr *holder)
-{
-    bool was = false;
-
-    lock_acquire(&n->lock);
-    for (size_t i = 0; i < n->count && !was; i++) {
-        const struct peer_event *ev = &n->seen[i].ev;
-
-        was = ev->kind == PEER_EV_START && addr_equal(&ev->addr, holder);
-    }
-    lock_release(&n->lock);
-    return was;
-}
-
-static bool is_over(struct node *n, uint32_t rfc)
-{
-    return node_seen(n, PEER_EV_DONE, rfc, NULL) > 0 || node_seen(n, PEER_EV_FAILED, rfc, NULL) > 0;
+    fake_stop(&b);
 }
 
 /*
  * B has brought pieces of one edition. Then two holders fail to bring another edition. After that
- * the last holder is only asked for what is missing. false: the document was given up meanwhile, or
- * B came too late.
+ * the last holder is only asked for what is missing.
  */
-static bool try_editions(void)
+TEST_WITH(pieces_are_kept_while_another_edition_is_tried, world_setup, world_teardown)
 {
-    struct fake a, x, y, last;
-    struct node b, n;
-    struct addr helper;
-    int64_t deadline_us = clock_mono_us() + PATIENCE_US;
+    struct fake a, b, x, y, last;
+    struct node n;
+    const size_t kept_from = start_helped(&n, &a, &b, 505);
 
-    node_init(&n, "n");
-    node_init(&b, "b");
-    fake_start(&a, &world, FAKE_STALLS, 505, 5, SIZE);
-    a.bytes = SIZE / 4;
-    node_start(&n, &world);
-    wait_for_front(&n, SIZE / 4);
-    node_write(&b, 505, 5, SIZE);
-    b.compress = PEER_COMPRESS_NEVER;
-    b.up_rate = 2 * RATE;
-    node_start(&b, &world);
-    assert_int_equal(peer_wait_rfcs(b.peer, 1, WORLD_WAIT_US), DI_OK);
-    assert_int_equal(peer_register(b.peer, WORLD_WAIT_US), DI_OK);
-    helper = *peer_addr(b.peer);
-    fake_start(&x, &world, FAKE_DIES, 505, 6, SIZE);
-    fake_start(&y, &world, FAKE_DIES, 505, 6, SIZE);
-    while (STATS_GET(peer_stats(b.peer), bytes_sent_total) < SIZE / 8 * 5 &&
-           clock_mono_us() < deadline_us)
-        (void)poll(NULL, 0, 10);
-    node_stop(&b);
+    b.manner = FAKE_BUSY;
+    b.answers_max = SIZE_MAX;
+    fake_stop(&b);
+    fake_start_held(&x, &world, FAKE_DIES, 1, 505, 6, SIZE);
+    fake_start_held(&y, &world, FAKE_DIES, 1, 505, 6, SIZE);
+    WAIT_UNTIL(x.index_requests > 1 && y.index_requests > 1); /* n has read their first answers */
     fake_stop(&a);
-    /* At the second request the first one has failed. */
-    while (x.document_requests < 2 && y.document_requests < 2 && !is_over(&n, 505) &&
-           clock_mono_us() < deadline_us)
-        (void)poll(NULL, 0, 10);
-    fake_start_at(&last, &world, FAKE_STALLS, SIZE / 2, 505, 5, SIZE);
-    while (!is_over(&n, 505) && last.document_requests < 2 && clock_mono_us() < deadline_us)
-        (void)poll(NULL, 0, 10);
-
-    bool is_in_time = node_seen(&n, PEER_EV_FAILED, 505, NULL) == 0 && a.document_requests == 1 &&
-                      !was_front(&n, &helper) && last.document_requests > 0;
-
-    if (is_in_time) {
-        assert_int_equal(last.document_requests, 1);
-        assert_in_range(last.range_first, SIZE / 4, SIZE / 2);
-        assert_int_equal(node_seen(&n, PEER_EV_DONE, 505, NULL), 1);
-        assert_true(node_holds(&n, 505, 5, SIZE));
-    }
+    /* At the second request the first one has failed. While that is held, n does not give up. */
+    WAIT_UNTIL(x.document_requests > 1 || y.document_requests > 1);
+    fake_start_at(&last, &world, FAKE_STALLS, kept_from, 505, 5, SIZE);
+    WAIT_UNTIL(last.index_requests > 1);
+    x.answers_max = y.answers_max = SIZE_MAX;
+    wait_until_done(&n, 505, NULL);
+    assert_int_equal(node_seen(&n, PEER_EV_FAILED, 505, NULL), 0);
+    assert_int_equal(a.document_requests, 1);
+    assert_int_equal(last.document_requests, 1);
+    assert_in_range(last.range_first, SIZE / 4, SIZE / 2);
     node_fini(&n);
-    node_fini(&b);
     fake_stop(&x);
     fake_stop(&y);
     fake_stop(&last);
-    return is_in_time;
-}
-
-TEST(pieces_are_kept_while_another_edition_is_tried)
-{
-    in_time(try_editions);
 }
 
 static size_t open_descriptors(void)
