@@ -1,5 +1,6 @@
 #!/bin/bash
 # A peer that knows no long polls is left to the rounds.
+poll_clock_py=$(realpath "$(dirname "$0")/poll_clock.py")
 # shellcheck source=tests/integration/student.sh
 source "$(dirname "$0")/student.sh"
 
@@ -11,11 +12,13 @@ is_left_to_rounds() {
 
 unpolled() {
     student "$@"
-    start a peer --batch --search=no "${asked[@]}"
+    with_stopped_clock start a peer --batch --search=no "${asked[@]}"
+    python3 -I "$poll_clock_py" clock "${pid[a]}" &
+    pid[clock]=$!
     say a register 'sync on'
     eventually is_left_to_rounds
-    kill -KILL "${pid[a]}"
-    wait "${pid[a]}" 2>/dev/null || true
+    kill -KILL "${pid[a]}" "${pid[clock]}"
+    wait "${pid[a]}" "${pid[clock]}" 2>/dev/null || true
 }
 
 unpolled
