@@ -12,6 +12,7 @@ A file PATH.how beside a file has a word for each of its next answers. A word jo
   after-stalls       the answer waits until three others stall
 """
 import base64
+import concurrent.futures
 import contextlib
 import gzip
 import http.server
@@ -128,11 +129,19 @@ class Site(http.server.BaseHTTPRequestHandler):
                 other[ready].sendall(data)
 
 
+class Server(http.server.ThreadingHTTPServer):
+    """Reuses its threads. JITTER may stall each new thread at once, and that stops all of Python."""
+    threads = concurrent.futures.ThreadPoolExecutor(max_workers=64)
+
+    def process_request(self, request, client_address):
+        self.threads.submit(self.process_request_thread, request, client_address)
+
+
 def main():
     tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     tls.load_cert_chain("cert.pem", "key.pem")
     for port in 443, 80, 3128:
-        server = http.server.ThreadingHTTPServer(("127.0.0.1", port), Site)
+        server = Server(("127.0.0.1", port), Site)
         if port == 443:
             server.socket = tls.wrap_socket(server.socket, server_side=True)
         threading.Thread(target=server.serve_forever).start()
