@@ -112,8 +112,9 @@ settle() {
     event "$1" status
 }
 # gets CODE HOST ARGUMENT...: `get` into the emptied folder `got`.
+# The host forgets the peers that the server last named, or it could take a late server for one that is down.
 gets() {
-    rm -rf got
+    rm -rf got "home@$2/p2pdi/peers"
     on "$2" expect "$1" get get --json --rs "$rs" --share got "${@:3}"
 }
 metric() { curl -s http://127.0.0.1:65423/metrics | awk -v name="p2pdi_$1{" 'index($1, name) == 1 { print $2 }'; }

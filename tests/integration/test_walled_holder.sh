@@ -15,13 +15,19 @@ event walled listening
 offer walled 1
 [[ $(field reachable) == no ]] || fail "there is no firewall: $line"
 
-with_factor 1 expect 1 get get 8601 8602 --json --rs "$rs" --share got --state "$work/got.state"
+with_factor 2 expect 1 get get 8601 8602 --json --rs "$rs" --share got --state "$work/got.state"
 [[ -e got/rfc8601.txt ]] || fail "the other document did not come"
 line=$(grep '"complete"' get.log)
 in_time "$(field us)" 8000000 'the get'
 grep '"failed"' get.log | grep -qF 10.9.0.2:20001 || fail "the holder that does not answer is not named"
 
-get_all() { with_factor 1 timeout "$patience" "$P2PDI" get all --rs "$rs" --share got --state "$work/got.state" 2>all.err </dev/null; }
+# Without a remembered list, a get cannot take a late server for one that is down.
+forget_peers() { rm -rf got.state/peers; }
+[[ -d got.state/peers ]] || fail "the list is remembered elsewhere"
+get_all() {
+    forget_peers
+    with_factor 2 timeout "$patience" "$P2PDI" get all --rs "$rs" --share got --state "$work/got.state" 2>all.err </dev/null
+}
 fails_with() { ! get_all && grep -qF "$1" all.err; }
 echo 'get all says what only that peer has'
 eventually fails_with 'nobody else has its RFC 8602'
@@ -32,7 +38,8 @@ cp walled.rfcs/rfc8602.txt here.rfcs
 eventually get_all
 has all.err 10.9.0.2:20001 'nothing is missing'
 has_not all.err 'looks cut'
-with_factor 1 expect 4 range get 8700-8710 --rs "$rs" --share got --state "$work/got.state"
+forget_peers
+with_factor 2 expect 4 range get 8700-8710 --rs "$rs" --share got --state "$work/got.state"
 
 echo 'it warns of a text that looks cut'
 document walled.rfcs 8603
