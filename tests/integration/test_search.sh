@@ -77,6 +77,7 @@ a=$at
 start_peer b --trace
 offer b 2
 indexed "$at"
+b=$at
 memo off.rfcs 50 'Ostriches' '' 'An ostrich runs.'
 start_peer off --search=no --trace
 offer off 1
@@ -149,7 +150,7 @@ done
 freeze "${pid[b]}"
 with_factor 4 expect 0 silent search lofts --share a.rfcs --rs "$rs"
 has silent.log 'RFC 30'
-has silent.err '1 peer did not answer in time'
+grep -qE "peers? did not answer in time: (.*, )?$b\b" silent.err || fail 'the silent peer is not named' # others may be late
 kill -CONT "${pid[b]}"
 
 # A crowd is refused, and documents are served all the same.
