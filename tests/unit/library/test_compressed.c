@@ -1,5 +1,5 @@
 /* The cache of compressed documents. */
-/* ld: -Wl,--wrap=coding_encode */
+/* ld: -Wl,--wrap=coding_encode,--wrap=cond_wait */
 #include "../../support/test.h"
 
 #include "p2pdi/library/store/compressed.h"
@@ -7,6 +7,7 @@
 #include "../store_help.h"
 
 #include <fcntl.h>
+#include <sched.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,12 +19,24 @@
 #define SIZE ((size_t)30000)
 #define WRITTEN_TO (DOCUMENTS + 1)
 #define TIME_PUT_BACK (DOCUMENTS + 2)
-#define NOISE 100 /* does not shrink */
+#define LARGE (DOCUMENTS + 3) /* has nearly 2 MiB */
+#define NOISE 100             /* does not shrink */
 
 static char dir[256];
 static struct help_library lib;
 static _Atomic(size_t) compressions;
 static struct compressed_cache *cache;
+static _Atomic(bool) holds_compressing;
+static _Thread_local bool is_second_asker;
+
+void __real_cond_wait(struct cond *c, struct lock *l);
+void __wrap_cond_wait(struct cond *c, struct lock *l);
+void __wrap_cond_wait(struct cond *c, struct lock *l)
+{
+    if (is_second_asker)
+        holds_compressing = false;
+    __real_cond_wait(c, l);
+}
 
 enum di_err __real_coding_encode(enum coding c, int level, const void *bytes, size_t len,
                                  struct buf *out);
@@ -33,6 +46,8 @@ enum di_err __wrap_coding_encode(enum coding c, int level, const void *bytes, si
                                  struct buf *out)
 {
     atomic_fetch_add(&compressions, 1);
+    while (holds_compressing)
+        sched_yield();
     return __real_coding_encode(c, level, bytes, len, out);
 }
 
@@ -42,10 +57,10 @@ static int open_library(void **state)
     char state_dir[256];
     help_make_dir(dir, "compressed");
     help_make_dir(state_dir, "compressed-state");
-    for (uint32_t n = 1; n <= TIME_PUT_BACK; n++) {
+    for (uint32_t n = 1; n <= LARGE; n++) {
         char name[32];
         size_t len = 0;
-        char *text = help_document(n, "Compressed", n, SIZE, &len);
+        char *text = help_document(n, "Compressed", n, n == LARGE ? 2090000 : SIZE, &len);
         snprintf(name, sizeof(name), "rfc%u.txt", n);
         help_write_file(dir, name, text, len);
         free(text);
@@ -262,6 +277,27 @@ TEST_CACHE(many_threads_compress_each_document_once)
     for (size_t i = 0; i < 6; i++)
         thread_join(&t[i]);
     assert_int_equal(compressions, DOCUMENTS);
+}
+
+static void make_large(void *arg)
+{
+    (void)arg;
+    compressed_unref(make(LARGE, DI_OK));
+}
+
+TEST_CACHE(a_second_asker_of_2_mib_waits_for_the_compressed_text)
+{
+    struct thread first;
+    start(8 << 20);
+    holds_compressing = true; /* until the second asker waits */
+    assert_int_equal(thread_start(&first, "first", make_large, NULL), DI_OK);
+    while (compressions == 0)
+        sched_yield();
+    is_second_asker = true;
+    make_large(NULL);
+    is_second_asker = false;
+    thread_join(&first);
+    assert_int_equal(compressions, 1);
 }
 
 TEST_GROUP(open_library, close_library)
