@@ -14,3 +14,15 @@ for row in 8601:no 8603:no 8605:no 8606:yes; do
     grep -qE "Redirect:.${row#*:}" "request.${row%:*}" || fail "not $row: $(<"request.${row%:*}")"
     has "request.${row%:*}" Port:
 done
+
+echo 'get --from takes only what that peer has'
+document other.rfcs 8609
+start_peer other
+offer other 1
+for peer in 1 "$holder"; do
+    rm -rf only
+    expect 0 only get all --from "$peer" --rs "$rs" --share only
+    [[ -e only/rfc8608.txt && ! -e only/rfc8609.txt ]] || fail "--from $peer has got: $(ls only)"
+done
+expect 2 twice get all from 1 --from 2 --rs "$rs" --share only
+has twice.err "both 'from' and --from"

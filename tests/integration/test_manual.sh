@@ -53,10 +53,11 @@ if script -qec true /dev/null </dev/null >/dev/null 2>&1; then # there is a pseu
     # shellcheck disable=SC2016
     printf '%s\n' '. ./bash.completion; p2pdi() { printf "<%s>" "$@" >>tabs.log; }' \
         $'p2pdi get --share My\tIn\t.' $'p2pdi get --share=My\t.' $'p2pdi get --share ~/hom\t.' \
-        $'p2pdi get --share only\t.' $'p2pdi peer --batch=only\t.' exit |
+        $'p2pdi get --share only\t.' $'p2pdi peer --batch=only\t.' \
+        $'p2pdi update --from My\t.' $'p2pdi get --from My\t.' exit |
         TERM=xterm script -qec 'bash --norc --noprofile -i' /dev/null >screen.log
     has tabs.log '<--share><My Docs/Inner/.>' '<--share=My Docs/.>' "<$HOME/homely/.>" '<--share><only.>' \
-        '<--batch=only-a-file><.>'
+        '<--batch=only-a-file><.>' '<update><--from><My Docs/.>' '<get><--from><My.>'
 fi
 "$P2PDI" completion zsh >zsh.completion
 zsh -n zsh.completion

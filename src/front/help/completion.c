@@ -68,6 +68,15 @@ static const char fish_places[] =
     "    and $line[1] completion places $line[2..-1] 2>/dev/null\nend\n"
     "complete -c p2pdi -f -k -a '(__p2pdi_places)'\n";
 
+/* Returns the name of the only command that takes the option, or "*". */
+static const char *command_pattern(const struct option_info *o)
+{
+    for (enum command c = 0; c < COMMAND_COUNT; c++)
+        if (o->commands == 1U << c)
+            return command_info(c)->name;
+    return "*";
+}
+
 /*
  * Names of files and directories are left to readline, since it knows "~", quotes and names with
  * blanks, and puts no blank behind a directory. "--share=DIR" arrives as three words.
@@ -85,19 +94,19 @@ static void complete_bash(struct buf *out)
         buf_printf(out, "%s ", command_info(c)->name);
     buf_append_str(out,
                    "--help --version'\n        COMPREPLY=($(compgen -W \"$words\" -- \"$cur\"))\n"
-                   "        return\n    fi\n    case ${COMP_WORDS[at]} in\n");
+                   "        return\n    fi\n    case ${COMP_WORDS[1]},${COMP_WORDS[at]} in\n");
     for (enum option_id i = 0; i < OPTION_COUNT; i++) {
         const struct option_info *o = option_info(i);
+        if (o->value == NULL && words_of(o->kind) == NULL)
+            continue;
+        buf_printf(out, "    %s,--%s) ", command_pattern(o), o->name);
         if (o->kind == KIND_DIR)
-            buf_printf(out, "    --%s) compopt -o dirnames; return ;;\n", o->name);
+            buf_append_str(out, "compopt -o dirnames; ");
         else if (words_of(o->kind) != NULL)
-            buf_printf(out,
-                       "    --%s) COMPREPLY=($(compgen -W '%s' -- \"$cur\")); "
-                       "return ;;\n",
-                       o->name, words_of(o->kind));
-        else if (o->value != NULL)
-            buf_printf(out, "    --%s) %sreturn ;;\n", o->name,
-                       is_file(o->kind) ? "compopt -o default; " : "");
+            buf_printf(out, "COMPREPLY=($(compgen -W '%s' -- \"$cur\")); ", words_of(o->kind));
+        else if (is_file(o->kind))
+            buf_append_str(out, "compopt -o default; ");
+        buf_append_str(out, "return ;;\n");
     }
     buf_append_str(out, "    esac\n    case ${COMP_WORDS[1]} in\n");
     for (enum command c = 0; c < COMMAND_COUNT; c++) {

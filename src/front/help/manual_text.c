@@ -20,6 +20,10 @@ const char *const manual_options[OPTION_COUNT] = {
     [OPT_FROM] = "Takes the RFCs from a directory, an rsync address or an `https://` site, and "
                  "contacts nothing else. "
                  "Without this option they come from the RFC Editor.",
+    [OPT_FROM_PEER] = "Downloads only from this peer, and only what it offers, like `from` in a "
+                      "batch. PEER is its id, or HOST:PORT. That is faster if the peer has a cable "
+                      "and the others share one Wi-Fi channel. The setting `from` and "
+                      "`P2PDI_FROM` do not count here.",
     [OPT_STATE] = "Names the directory for cookies, hashes, logs and the search index. Without "
                   "this option it is `$XDG_STATE_HOME/p2pdi`, or `~/.local/state/p2pdi`.",
     [OPT_WORKERS] = "Sets how many threads answer requests. Without this option there are two for "

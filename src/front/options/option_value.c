@@ -194,6 +194,16 @@ static bool are_servers(const char *text)
     return count <= PEER_RS_MAX;
 }
 
+static bool is_peer(const char *text)
+{
+    struct slice host = {0};
+    uint16_t port = 0;
+
+    if (text_parse_u64(slice_of(text), UINT32_MAX, &(uint64_t){0}))
+        return true;
+    return addr_split(slice_of(text), &host, &port) && host.n > 0 && port != 0;
+}
+
 bool option_value_is_good(enum option_kind kind, const char *text, const char **need)
 {
     static const char *const needs[] = {
@@ -206,6 +216,7 @@ bool option_value_is_good(enum option_kind kind, const char *text, const char **
         [KIND_SERVERS] = "HOST or HOST:PORT with a port from 1 to 65535, at most 8 between commas",
         [KIND_LISTEN] = "ADDR, PORT or ADDR:PORT with a port up to 65535",
         [KIND_PORT] = "a port from 1024 to 65535, or 0 for the one it listens on",
+        [KIND_PEER] = "a peer: its id, or HOST:PORT, as p2pdi peers lists them",
         [KIND_DIR] = "the name of a directory",
         [KIND_FILE] = "the name of a file",
         [KIND_KEY] = "the name of a file, or none",
@@ -246,6 +257,8 @@ bool option_value_is_good(enum option_kind kind, const char *text, const char **
         return options_parse_rate(slice_of(text), &(uint64_t){0});
     case KIND_SERVERS:
         return are_servers(text);
+    case KIND_PEER:
+        return is_peer(text);
     case KIND_LISTEN:
         return *text != '\0' && addr_split(slice_of(text), &(struct slice){0}, &(uint16_t){0});
     case KIND_REFERENCES:

@@ -102,8 +102,8 @@ static bool means(const char *command, struct slice abbreviation, struct slice n
 
     while (strcmp(command_info(c)->name, command) != 0)
         c++;
-    while (id < OPTION_COUNT && (strlen(option_info(id)->name) != name.n ||
-                                 memcmp(option_info(id)->name, name.p, name.n) != 0))
+    while (id < OPTION_COUNT &&
+           (!option_applies(id, c) || !slice_equal(slice_of(option_info(id)->name), name)))
         id++;
     assert_true(id < OPTION_COUNT);
     for (size_t i = 0; i < sizeof(samples) / sizeof(samples[0]) && !taken; i++) {

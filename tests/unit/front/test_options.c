@@ -116,6 +116,28 @@ TEST_HERE(the_first_source_wins)
     assert_true(options_flag(&o, OPT_VERBOSE));
 }
 
+TEST_HERE(get_takes_from_only_on_the_line_and_update_anywhere)
+{
+    static const char *const bad[] = {"get all --from=", "get all --from /media/stick",
+                                      "get all --from host", "get all --from :40001",
+                                      "get all --from host:0"};
+
+    assert_int_equal(load("update", "from = /file\n", NULL), DI_OK);
+    assert_text(OPT_FROM, "/file");
+    assert_int_equal(load("get all", "get.from = 7\n", NULL), DI_INVALID);
+    setenv("P2PDI_FROM", "8", 1);
+    assert_int_equal(load("update", NULL, NULL), DI_OK);
+    assert_text(OPT_FROM, "8");
+    assert_int_equal(load("get all", "from = 7\n", NULL), DI_OK);
+    assert_null(options_text(&o, OPT_FROM_PEER));
+    assert_int_equal(load("get all --from [::1]:40001", "from = 7\n", NULL), DI_OK);
+    assert_text(OPT_FROM_PEER, "[::1]:40001");
+    for (size_t i = 0; i < COUNT(bad); i++) {
+        assert_int_equal(load(bad[i], NULL, NULL), DI_INVALID);
+        assert_says(problem.why, "is not a peer");
+    }
+}
+
 TEST_HERE(files_have_keys_values_and_comments)
 {
     static const char text[] = "# p2pdi\n\n  rs =  a.example:1, b.example \t# two\r\nshare=/a#b\n"

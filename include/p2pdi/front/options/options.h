@@ -101,6 +101,7 @@ enum option_kind {
     KIND_SERVERS, /* addresses as addr_split takes them, between commas */
     KIND_LISTEN,  /* one of them */
     KIND_PORT,    /* that a registration server accepts: 1024 .. 65535 */
+    KIND_PEER,    /* its id, or HOST:PORT */
     KIND_DIR,
     KIND_FILE, /* --flag alone means yes, --flag=FILE names it */
     KIND_KEY,  /* a file, or OPTION_NO_KEY */
@@ -140,6 +141,7 @@ enum option_kind {
 /*
  * A new option is a row here, and its sentences in src/front/help/manual_text.c.
  * X(ID, letter, name, kind, value, default, where, commands, help)
+ *   name      two options may share one, if each has only one command, and one is for the LINE
  *   default   NULL: there is none, or options_load works it out and the help text tells it
  *   where     ANYWHERE: also in the environment as P2PDI_NAME and in configuration files;
  *             LINE: on the command line only
@@ -156,6 +158,8 @@ enum option_kind {
       "the library")                                                                               \
     X(FROM, 0, "from", DIR, "SOURCE", NULL, ANYWHERE, ON(UPDATE),                                  \
       "directory, rsync or https address (RFC Editor)")                                            \
+    X(FROM_PEER, 0, "from", PEER, "PEER", NULL, LINE, ON(GET),                                     \
+      "only from this peer: its id, or HOST:PORT")                                                 \
     X(STATE, 0, "state", DIR, "DIR", NULL, ANYWHERE,                                               \
       ON_OPEN | ON(LS) | ON(TOP) | ON(STATUS) | ON(LIBRARY) | ON(VERIFY) | ON(UPDATE) | ON(OPEN) | \
           ON_CONSULT,                                                                              \

@@ -146,6 +146,20 @@ static enum cli_exit parse(const struct options *o, struct events *e, struct buf
     return CLI_EXIT_USAGE;
 }
 
+/* Gives the command the peer of --from, as if it had the words `from PEER`. */
+static enum cli_exit take_from(const struct options *o, struct events *e, struct batch_command *c)
+{
+    const char *peer = options_text(o, OPT_FROM_PEER);
+
+    if (peer == NULL)
+        return CLI_EXIT_OK;
+    if (c->from.n > 0)
+        return events_fail(e, CLI_EXIT_USAGE, "p2pdi get N... --from PEER",
+                           "both 'from' and --from name a peer", "get");
+    c->from = slice_of(peer);
+    return CLI_EXIT_OK;
+}
+
 static enum cli_exit download(struct get *g, struct peer *peer, const struct batch_command *c)
 {
     struct batch_session s = {.peer = peer, .events = g->events, .no_server = g->no_server};
@@ -274,6 +288,8 @@ enum cli_exit cmd_get(struct where *w, struct events *e)
     }
     if (code == CLI_EXIT_OK)
         code = parse(o, e, has_series ? &text : &typed, err, &c);
+    if (code == CLI_EXIT_OK)
+        code = take_from(o, e, &c);
     if (code == CLI_EXIT_OK) {
         nearby_server(w, e);
         successors_init(&g.successors, w, &c);
