@@ -212,7 +212,8 @@ static size_t leave_usable(void *arg, struct holding *offers, size_t count)
 static bool may_ask(void *arg, const struct addr *peer)
 {
     struct peer *p = arg;
-    return neighbours_may_ask(p->neighbours, peer) && !net_route_is_tunnel(peer);
+    const struct addr name = net_route_chosen_name(peer); /* the holder may see another address */
+    return neighbours_may_ask(p->neighbours, &name) && !net_route_is_tunnel(&name);
 }
 
 static void close_idle_tunnels(void *arg)
@@ -240,7 +241,8 @@ static size_t on_asked(void *arg, const struct addr *only, struct sched_tried *o
 
 static enum sched_taker judge_taker(void *arg, const struct addr *peer)
 {
-    const struct dealings with = neighbours_dealings(((struct peer *)arg)->neighbours, peer);
+    const struct addr name = net_route_chosen_name(peer); /* the holder may see another address */
+    const struct dealings with = neighbours_dealings(((struct peer *)arg)->neighbours, &name);
     if (with.failed || (with.is_firewalled && with.tunnel_tag == 0))
         return SCHED_TAKER_FAILS;
     return with.has_answered ? SCHED_TAKER_ANSWERS : SCHED_TAKER_UNKNOWN;

@@ -4,8 +4,8 @@
  */
 #include "internal.h"
 
-#include "p2pdi/common/client/client.h"
-#include "p2pdi/common/client/sink.h"
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/net/stream.h"
 
 #include <stdlib.h>
 
@@ -37,18 +37,13 @@ struct probes {
 
 static enum di_err identify(const struct probes *p, const struct question *q)
 {
-    const struct wire_request request = {.method = WIRE_PROBE, .nonce = SLICE("0"), .tunnel = true};
     const int64_t deadline_us = clock_mono_us() + q->wait_us;
-    struct wire_response head = {0};
-    struct sink sink = {0};
-    struct client *c = NULL;
-    enum di_err err = client_open(&sink, &q->at, CALL_BUFFER, p->waker, deadline_us, &c);
+    struct net_stream *s = NULL;
+    enum di_err err = net_stream_open(&q->at, deadline_us, p->waker, &s);
     if (err == DI_OK)
-        err = client_request(c, request, deadline_us);
-    if (err == DI_OK)
-        err = client_head(c, &head, client_extend(c, deadline_us + PROBE_US));
-    client_close(c);
-    return err == DI_OK && head.tunnel_tag != q->tag ? DI_REFUSED : err;
+        err = net_stream_check_tag(s, q->tag, deadline_us + PROBE_US);
+    net_stream_close(s);
+    return err;
 }
 
 static enum wire_reachable ask(const struct probes *p, const struct question *q)

@@ -111,29 +111,40 @@ enum di_err connect_outcome(int fd)
     return errnum == 0 ? DI_OK : socket_error(errnum);
 }
 
+static size_t lane_of(const struct race *r, size_t attempt)
+{
+    size_t lane = 0;
+
+    while (attempt >= r->lanes[lane].end)
+        lane++;
+    return lane;
+}
+
 /* An address that has failed is given up with both of its attempts. */
 static void end_attempt(struct race *r, size_t i, enum di_err err)
 {
-    r->took_us = clock_mono_us() - r->began_us[i];
+    const size_t lane = lane_of(r, i);
+
+    if (err == DI_OK || lane == 0)
+        r->took_us = clock_mono_us() - r->began_us[i];
     if (err == DI_OK) {
         r->won = i;
         return;
     }
     for (size_t k = i - i % 2; k < i - i % 2 + 2; k++) {
-        r->open -= r->fds[k].fd >= 0;
         close_if_open(r->fds[k].fd);
         r->fds[k].fd = -1;
     }
-    if (r->err != DI_REFUSED)
+    if (lane == 0 && r->err != DI_REFUSED)
         r->err = err;
-    r->next_us = 0;
+    r->lanes[lane].next_us = 0;
 }
 
-static void begin_attempt(struct race *r)
+static void begin_attempt(struct race *r, struct race_lane *lane)
 {
-    const size_t i = r->begun++;
+    const size_t i = lane->next++;
     const struct addr *to = &r->to[i / 2];
-    const bool from_own = i / 2 + 1 < r->count / 2 && addr_equal(to, to + 1); /* see race_begin */
+    const bool from_own = i / 2 + 1 < lane->end / 2 && addr_equal(to, to + 1); /* see race_begin */
     const bool is_second = i % 2 == 1;
     bool is_open = false;
 
@@ -141,30 +152,49 @@ static void begin_attempt(struct race *r)
         return;
     r->began_us[i] = clock_mono_us();
     const enum di_err err = begin(to, from_own, &r->fds[i].fd, &is_open);
-    r->open += err == DI_OK;
     if (!is_second)
-        r->next_us = r->began_us[i] + NET_STAGGER_US;
+        lane->next_us = r->began_us[i] + NET_STAGGER_US;
     if (is_open || (err != DI_OK && !is_second))
         end_attempt(r, i, err);
 }
 
+/* Returns the lane whose next attempt is due first. NULL: all attempts have begun. */
+static struct race_lane *next_lane(struct race *r)
+{
+    struct race_lane *first = NULL;
+
+    for (struct race_lane *l = r->lanes; l < r->lanes + r->lane_count; l++)
+        if (l->next < l->end && (first == NULL || l->next_us < first->next_us))
+            first = l;
+    return first;
+}
+
+static bool has_open_attempt(const struct race *r, size_t lane)
+{
+    for (size_t i = 0; i < r->count; i++)
+        if (r->fds[i].fd >= 0 && lane_of(r, i) == lane)
+            return true;
+    return false;
+}
+
 enum di_err race_step(struct race *r, int64_t deadline_us, struct pollfd *beside, size_t count)
 {
-    const bool is_more = r->begun < r->count, is_short = is_more && r->next_us < deadline_us;
+    struct race_lane *next = next_lane(r);
+    const bool is_short = next != NULL && next->next_us < deadline_us;
     const size_t own = r->count + 1;
 
-    if (is_more && r->open == 0) {
-        begin_attempt(r);
+    if (next != NULL && !has_open_attempt(r, lane_of(r, next->next))) {
+        begin_attempt(r, next);
         return DI_OK;
     }
     for (size_t i = 0; i < count; i++)
         r->fds[own + i] = beside[i];
     /* On a busy machine the time may be over although the answer is here. */
-    enum di_err err = poll_until(r->fds, own + count, is_short ? r->next_us : deadline_us);
+    enum di_err err = poll_until(r->fds, own + count, is_short ? next->next_us : deadline_us);
     if (err == DI_TIMEOUT && system_poll(r->fds, own + count, 0) > 0)
         err = DI_OK;
     if (err == DI_TIMEOUT && is_short) {
-        begin_attempt(r);
+        begin_attempt(r, next);
         return DI_OK;
     }
     if (err != DI_OK)
@@ -173,28 +203,37 @@ enum di_err race_step(struct race *r, int64_t deadline_us, struct pollfd *beside
         return DI_CANCELLED;
     for (size_t i = 0; i < count; i++)
         beside[i] = r->fds[own + i];
-    for (size_t i = 0; i < r->begun && !race_is_won(r); i++)
+    for (size_t i = 0; i < r->count && !race_is_won(r); i++)
         if (r->fds[i].fd >= 0 && r->fds[i].revents != 0)
             end_attempt(r, i, connect_outcome(r->fds[i].fd));
     return DI_OK;
 }
 
 /*
- * The first of the addresses that accepts wins (RFC 8305). The race begins with the first one, and with
+ * The first of the addresses that accepts wins (RFC 8305). The lane begins with the first one, and with
  * each other one 200 ms later, or as soon as all before it have failed.
  */
-static void race_init(struct race *r, const struct addr *to, size_t count,
-                      const struct net_waker *cancel)
+static void add_lane(struct race *r, const struct addr *to, size_t count)
 {
-    *r = (struct race){.count = 2 * (count < CONNECT_MAX ? count : CONNECT_MAX),
-                       .err = DI_UNREACHABLE};
-    for (size_t i = 0; i < r->count; i++) {
-        r->to[i / 2] = to[i / 2];
-        r->fds[i] = (struct pollfd){.fd = -1, .events = POLLOUT};
+    struct race_lane *lane = &r->lanes[r->lane_count++];
+
+    lane->next = r->count;
+    for (size_t i = 0; i < count && r->count / 2 < CONNECT_MAX; i++) {
+        r->to[r->count / 2] = to[i];
+        r->count += 2;
     }
+    lane->end = r->count;
+}
+
+/* Completes a race that has its lanes. */
+static void prepare(struct race *r, const struct net_waker *cancel)
+{
+    for (size_t i = 0; i < r->count; i++)
+        r->fds[i] = (struct pollfd){.fd = -1, .events = POLLOUT};
     r->fds[r->count].fd = cancel == NULL ? -1 : net_waker_fd(cancel);
     r->fds[r->count].events = POLLIN;
     r->won = r->count;
+    r->err = DI_UNREACHABLE;
 }
 
 bool race_is_won(const struct race *r)
@@ -202,14 +241,27 @@ bool race_is_won(const struct race *r)
     return r->won < r->count;
 }
 
+bool race_lane_has_failed(const struct race *r, size_t lane)
+{
+    return r->lanes[lane].next == r->lanes[lane].end && !has_open_attempt(r, lane);
+}
+
 bool race_is_over(const struct race *r)
 {
-    return race_is_won(r) || (r->begun == r->count && r->open == 0);
+    for (size_t lane = 0; lane < r->lane_count; lane++)
+        if (!race_lane_has_failed(r, lane))
+            return race_is_won(r);
+    return true;
+}
+
+size_t race_winner(const struct race *r)
+{
+    return lane_of(r, r->won);
 }
 
 enum di_err race_end(struct race *r, enum di_err err, int *fd, int64_t *took_us)
 {
-    for (size_t i = 0; i < r->begun; i++)
+    for (size_t i = 0; i < r->count; i++)
         if (i != r->won)
             close_if_open(r->fds[i].fd);
     *fd = race_is_won(r) ? r->fds[r->won].fd : -1;
@@ -221,7 +273,7 @@ enum di_err race_end(struct race *r, enum di_err err, int *fd, int64_t *took_us)
     return DI_OK;
 }
 
-static enum di_err race_run(struct race *r, int64_t deadline_us, int *fd, int64_t *took_us)
+enum di_err race_run(struct race *r, int64_t deadline_us, int *fd, int64_t *took_us)
 {
     enum di_err err = DI_OK;
 
@@ -232,10 +284,11 @@ static enum di_err race_run(struct race *r, int64_t deadline_us, int *fd, int64_
 
 bool net_prefer(struct addr *list, size_t count, int64_t deadline_us)
 {
-    struct race r;
+    struct race r = {0};
     int fd = -1;
 
-    race_init(&r, list, count, NULL);
+    add_lane(&r, list, count);
+    prepare(&r, NULL);
     if (race_run(&r, deadline_us, &fd, &(int64_t){0}) != DI_OK)
         return false;
     close(fd);
@@ -287,15 +340,19 @@ static bool has_own_for(const struct addr *to)
     return !addr_is_any(&own_address) && addr_is_ipv4(&own_address) == addr_is_ipv4(to);
 }
 
-void race_begin(struct race *r, const struct addr *to, const struct net_waker *cancel)
+void race_begin(struct race *r, const struct addr *to, size_t count, const struct net_waker *cancel)
 {
-    struct addr all[CONNECT_MAX];
-    size_t count = on_each_link(to, all);
+    *r = (struct race){0};
+    for (size_t i = 0; i < count; i++) {
+        struct addr all[CONNECT_MAX];
+        size_t ways = on_each_link(&to[i], all);
 
-    /* First from the own address, then from any: the other side may have no route back to it. */
-    if (count == 1 && has_own_for(to))
-        all[count++] = all[0];
-    race_init(r, all, count, cancel);
+        /* First from the own address, then from any: the other side may have no route back to it. */
+        if (ways == 1 && has_own_for(&to[i]))
+            all[ways++] = all[0];
+        add_lane(r, all, ways);
+    }
+    prepare(r, cancel);
 }
 
 enum di_err connect_one(const struct addr *to, int64_t deadline_us, const struct net_waker *cancel,
@@ -303,7 +360,7 @@ enum di_err connect_one(const struct addr *to, int64_t deadline_us, const struct
 {
     struct race r;
 
-    race_begin(&r, to, cancel);
+    race_begin(&r, to, 1, cancel);
     return race_run(&r, deadline_us, fd, took_us);
 }
 

@@ -1,6 +1,7 @@
 /*
  * Chooses between the direct way to a peer and a tunnel. Each connection tries the direct way first,
- * and that attempt stays open while a tunnel is being made. Any thread.
+ * and that attempt stays open while a tunnel is being made. The direct way leads to the address that the
+ * caller names, and to each further address at which a server has reached that peer. Any thread.
  */
 #include "connect.h"
 #include "route_impl.h"
@@ -21,6 +22,7 @@
 #define MARGIN_US (30 * CLOCK_US_PER_MS) /* a packet may be lost on any of three connections */
 #define UNKNOWN_RTT_US (300 * CLOCK_US_PER_MS) /* only a server on Linux measures it */
 #define SCARCE_US (30 * CLOCK_US_PER_S)
+#define REST_US (60 * CLOCK_US_PER_S)  /* for a further address at which PROBE has failed */
 #define GRACE_US (30 * CLOCK_US_PER_S) /* a server that has restarted learns only later who gives */
 
 /* One peer at one server. */
@@ -31,10 +33,11 @@ struct route {
     int64_t rtt_us;    /* through the tunnel; the direct way is hardly longer */
     int64_t margin_us; /* timeouts add this to the round trip */
     uint64_t noted;
-    int64_t ends_us; /* INT64_MAX while the server lists the tag */
-    bool is_reached; /* by the server */
-    bool is_chosen;  /* by net_route_choose */
-    bool is_tunnel;  /* the last connection to this name was one */
+    int64_t ends_us;        /* INT64_MAX while the server lists the tag */
+    int64_t rests_until_us; /* it is no further address until then, since PROBE has failed there */
+    bool is_reached;        /* by the server */
+    bool is_chosen;         /* by net_route_choose */
+    bool is_tunnel;         /* the last connection to this name was one */
 };
 
 static struct {
@@ -76,6 +79,8 @@ static void end_outdated_locked(const struct wire_peer_row *row, const struct ad
         if ((has_id || has_name) && r->tag != row->tunnel.tag &&
             addr_equal(&r->request.server, server) && ends_us < r->ends_us)
             r->ends_us = ends_us;
+        if (!has_name && r->tag == row->tunnel.tag && addr_equal(&r->request.server, server))
+            r->is_reached = false; /* the peer has moved */
     }
 }
 
@@ -139,6 +144,8 @@ void net_route_choose(const struct wire_peer_row *row)
     for (struct route *r = routes.at; r < routes.at + routes.count; r++)
         if (addr_equal(&r->name, &row->addr))
             r->is_chosen = r->tag == row->tunnel.tag;
+        else if (r->tag == row->tunnel.tag)
+            r->is_chosen = false;
     (void)pthread_mutex_unlock(&routes.lock);
 }
 
@@ -167,6 +174,19 @@ bool net_route_is_chosen(const struct wire_peer_row *row)
     return is_chosen;
 }
 
+struct addr net_route_chosen_name(const struct addr *at)
+{
+    struct addr name = *at;
+
+    (void)pthread_mutex_lock(&routes.lock);
+    const struct route *there = find_locked(at);
+    for (const struct route *r = routes.at; there != NULL && r < routes.at + routes.count; r++)
+        if (there->is_reached && r->tag == there->tag && r->is_chosen)
+            name = r->name;
+    (void)pthread_mutex_unlock(&routes.lock);
+    return name;
+}
+
 /* Copies the routes to that peer, also those that have another name for it. */
 static size_t copy_routes(const struct addr *name, struct route out[SERVERS_MAX])
 {
@@ -184,6 +204,29 @@ static size_t copy_routes(const struct addr *name, struct route out[SERVERS_MAX]
     return count;
 }
 
+/* The addresses to which the direct way leads. The caller's name for the peer is the first. */
+struct addresses {
+    struct addr at[RACE_LANES_MAX];
+    size_t count;
+    uint64_t tag;
+};
+
+static void list_addresses(const struct addr *name, struct addresses *out)
+{
+    *out = (struct addresses){.at = {*name}, .count = 1};
+    (void)pthread_mutex_lock(&routes.lock);
+    const struct route *first = find_locked(name);
+    for (const struct route *r = routes.at; first != NULL && r < routes.at + routes.count; r++) {
+        if (r->tag != first->tag || !r->is_reached || addr_is_among(out->at, out->count, &r->name))
+            continue;
+        const int64_t now_us = clock_mono_us();
+        if (now_us >= r->rests_until_us && now_us < r->ends_us && out->count < RACE_LANES_MAX)
+            out->at[out->count++] = r->name;
+        out->tag = r->tag;
+    }
+    (void)pthread_mutex_unlock(&routes.lock);
+}
+
 static void note_way(const struct addr *name, bool is_tunnel)
 {
     (void)pthread_mutex_lock(&routes.lock);
@@ -194,6 +237,19 @@ static void note_way(const struct addr *name, bool is_tunnel)
         if (is_tunnel && clock_mono_us() < r->ends_us)
             r->ends_us = INT64_MAX;
     }
+    (void)pthread_mutex_unlock(&routes.lock);
+}
+
+void route_note_probe(const struct addr *to, const struct connected *c, bool has_answered)
+{
+    if (has_answered) {
+        note_way(to, false);
+        return;
+    }
+    (void)pthread_mutex_lock(&routes.lock);
+    for (struct route *r = routes.at; r < routes.at + routes.count; r++)
+        if (r->tag == c->tag && addr_equal(&r->name, &c->at))
+            r->rests_until_us = clock_mono_us() + REST_US;
     (void)pthread_mutex_unlock(&routes.lock);
 }
 
@@ -241,6 +297,7 @@ struct attempt {
     size_t count, begun;
     int64_t next_us;     /* when the next server is asked, though earlier ways may still work */
     int64_t deadline_us; /* of the direct way */
+    int64_t further_us;  /* until then further addresses are awaited, though all else has failed */
     int64_t extra_us;    /* that a tunnel gets for its later start; -1: the caller is in a hurry */
 };
 
@@ -325,8 +382,13 @@ static enum di_err run(struct attempt *a, struct rtt *d)
             scarce_until_us = now_us + SCARCE_US;
             return DI_NO_TUNNEL;
         }
-        if (a->begun == a->count && dials_us == 0 && race_is_over(&a->direct))
-            break;
+        if (a->begun == a->count && dials_us == 0 && race_lane_has_failed(&a->direct, 0)) {
+            /* Another network's address is often silent. It must not hide that the peer has ended. */
+            if (a->further_us < until_us)
+                until_us = a->further_us;
+            if (race_is_over(&a->direct) || now_us >= until_us)
+                break;
+        }
         if (now_us >= until_us)
             return net_tunnels_are_scarce() ? DI_NO_TUNNEL : DI_TIMEOUT;
         if (now_us < next_us) {
@@ -342,32 +404,60 @@ static enum di_err run(struct attempt *a, struct rtt *d)
     return err;
 }
 
+static void note_winner(const struct race *r, const struct addresses *all, struct connected *out)
+{
+    if (!race_is_won(r))
+        return;
+    out->at = all->at[race_winner(r)];
+    if (race_winner(r) > 0)
+        out->tag = all->tag;
+}
+
+enum di_err route_connect_directly(const struct addr *to, int64_t deadline_us,
+                                   const struct net_waker *cancel, struct connected *out)
+{
+    struct addresses all;
+    struct race r;
+
+    *out = (struct connected){.fd = -1};
+    list_addresses(to, &all);
+    race_begin(&r, all.at, all.count, cancel);
+    const enum di_err err = race_run(&r, deadline_us, &out->fd, &out->took_us);
+    note_winner(&r, &all, out);
+    return err;
+}
+
 enum di_err route_connect(const struct addr *to, int64_t deadline_us,
                           const struct net_waker *cancel, struct rtt *d, struct connected *out)
 {
     struct attempt a = {.deadline_us = deadline_us < INT64_MAX / 2 ? deadline_us : INT64_MAX / 2};
+    struct addresses all;
 
     *out = (struct connected){.fd = -1};
     a.count = copy_routes(to, a.routes);
     if (a.count == 0)
-        return connect_one(to, deadline_us, cancel, &out->fd, &out->took_us);
+        return route_connect_directly(to, deadline_us, cancel, out);
     a.next_us = clock_mono_us() + head_start_us(a.routes);
+    a.further_us = clock_mono_us() + a.routes[0].rtt_us + TIMEOUT_TWO_TRIES_US;
     a.extra_us = deadline_us - clock_mono_us() > TIMEOUT_RETRY_US ? head_start_us(a.routes) : -1;
     if (a.extra_us >= 0)
         rtt_note(d, a.routes[0].rtt_us);
-    race_begin(&a.direct, to, cancel);
+    list_addresses(to, &all);
+    race_begin(&a.direct, all.at, all.count, cancel);
     enum di_err err = race_end(&a.direct, run(&a, d), &out->fd, &out->took_us);
+    note_winner(&a.direct, &all, out);
     for (size_t i = 0; i < a.begun; i++) {
         dial_cancel(&a.dials[i]);
         if (a.dials[i].err == DI_OK && out->fd < 0) {
-            *out = (struct connected){a.dials[i].link.fd, rtt_of(&a, i), true};
+            *out = (struct connected){
+                .fd = a.dials[i].link.fd, .took_us = rtt_of(&a, i), .is_tunnel = true};
             paused_until_us = 0;
             err = DI_OK;
         } else {
             net_link_let_go(&a.dials[i].link);
         }
     }
-    if (err == DI_OK)
+    if (err == DI_OK && out->tag == 0)
         note_way(to, out->is_tunnel);
     return err;
 }

@@ -20,6 +20,8 @@ void net_route_note(const struct wire_peer_row *row, const struct addr *server, 
 void net_route_choose(const struct wire_peer_row *row);
 /* Is this row's peer the one that was last chosen for its address? Noting a row does not change that. */
 bool net_route_is_chosen(const struct wire_peer_row *row);
+/* Returns the address that was chosen for the peer which a server has reached there; else that one. */
+struct addr net_route_chosen_name(const struct addr *at);
 /* Gives another peer there a port that only this process knows. false: no tunnel leads to it. */
 bool net_route_alias(struct wire_peer_row *row);
 /* Returns a port that only serves as a name. */

@@ -81,6 +81,15 @@ int64_t net_stream_extend(const struct net_stream *s, int64_t deadline_us);
 /* Finds out whether a connection is accepted there, and sends nothing. Errors as without keys. */
 enum di_err net_probe_port(const struct addr *to, int64_t deadline_us, struct net_waker *cancel)
     DI_MUST_CHECK;
+/*
+ * Finds out whether a peer is reached without a tunnel. That is so if this address accepts a connection,
+ * or if the peer answers at a further address (PROTOCOL.md, "Several addresses").
+ */
+enum di_err net_probe_peer(const struct addr *to, int64_t deadline_us, struct net_waker *cancel)
+    DI_MUST_CHECK;
+/* Asks by PROBE who is at the other end. DI_REFUSED: it has not that tag. It extends the deadline. */
+enum di_err net_stream_check_tag(struct net_stream *s, uint64_t tag, int64_t deadline_us)
+    DI_MUST_CHECK;
 void net_stream_close(struct net_stream *s);
 /*
  * What it receives counts in this limit alone. Time that it waits for the limit is added to its

@@ -33,7 +33,7 @@ static void try_one(void *arg, size_t i)
 {
     struct trial *t = arg;
 
-    t->err[i] = net_probe_port(&t->rows[i].addr, t->deadline_us, NULL);
+    t->err[i] = net_probe_peer(&t->rows[i].addr, t->deadline_us, NULL);
 }
 
 void doctor_check_peers(struct doctor *d)
