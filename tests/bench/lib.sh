@@ -62,6 +62,19 @@ need() {
     done
 }
 
+# need_line: ends the script unless the simulated line (line.py) can run here.
+need_line() {
+    need python3 ip nft nsenter setpriv
+    if ! unshare -n ip tuntap add mode tun 2>/dev/null; then
+        echo "$(basename "$0"): needs root, network namespaces and /dev/net/tun" >&2
+        exit 77
+    fi
+    if [[ ! -x $here/../../build/release/tests/bench/tool_carrier ]]; then
+        echo "$(basename "$0"): needs its carrier of packets: make build/release/tests/bench/tool_carrier" >&2
+        exit 77
+    fi
+}
+
 # real_rfcs FIRST LAST: the names of these texts in $LIBRARY, in the order of their numbers.
 real_rfcs() {
     find "$LIBRARY/" -maxdepth 1 -name 'rfc[0-9]*.txt' -printf '%f\n' | sort -V |
