@@ -1,9 +1,9 @@
-"""bench_far.py ROUNDS [CASE...]: times whole processes of `p2pdi get` and `rsync -az` in turns, on the tests' far line.
+"""bench_far.py ROUNDS [CASE...]: times whole processes of `p2pdi get` and `rsync -az` in turns, on a far line.
 
 The server, a warm holder and an rsync daemon are at the far end. The folders 60 and 600 have the documents.
 """
 import filecmp
-import random
+import os
 import statistics
 import subprocess
 import sys
@@ -11,8 +11,10 @@ import time
 from dataclasses import dataclass
 from pathlib import Path
 
-from far_team import P2PDI, Team
+import line
 
+P2PDI = os.environ["P2PDI"]
+QUEUE_MIN_MS = 50  # otherwise a queue holds one round trip
 REST_S = 6  # a holder that has used no processor for so long has compressed its library
 
 
@@ -40,49 +42,53 @@ def await_rest(process):
         time.sleep(REST_S)
 
 
-def serve(team, case, far, folder):
-    config = team.top / "rsyncd.conf"
+def serve(network, case, far, folder):
+    config = network.top / "rsyncd.conf"
     config.write_text("use chroot = no\nreverse lookup = no\nlog file = /dev/stderr\n"
                       f"[rfcs]\npath = {folder}\nuid = 0\n")
-    team.serve(far, ["rsync", "--daemon", "--no-detach", f"--config={config}"], "listening")
-    team.serve(far, [P2PDI, "rs", "--json"], '"listening"')
+    network.start(far, ["rsync", "--daemon", "--no-detach", f"--config={config}"]).await_text("listening")
+    network.start(far, [P2PDI, "rs", "--json"]).await_event("listening")
     for share in ["empty"] * case.idle_peers + [folder]:
-        holder = team.serve(far, [P2PDI, "peer", "--json", "--rs", far.ip, "--share", share], '"registered"')
-    await_rest(holder)
+        holder = network.start(far, [P2PDI, "peer", "--json", "--rs", far.ip, "--share", share])
+        holder.await_event("registered")
+    await_rest(holder.process)
 
 
-def fetch(team, case, near, command, files):
+def fetch(network, case, near, command, files):
     """Returns the seconds, and the bytes on the line."""
-    for host in team.network.hosts:
-        subprocess.run([*host.enter, "ip", "tcp_metrics", "flush", "all"], check=True)
-    homes = [team.new_home() for _ in range(case.gets)]
-    team.network.carried, began = 0, time.monotonic()
-    processes = [team.start(near, home, command) for home in homes]
-    statuses = [process.wait() for process in processes]
+    for host in network.hosts:
+        host.run("ip", "tcp_metrics", "flush", "all")
+    network.take_traffic()
+    began = time.monotonic()
+    gets = [network.start(near, command) for _ in range(case.gets)]
+    statuses = [get.process.wait() for get in gets]
     seconds = time.monotonic() - began
-    for home, status in zip(homes, statuses):
-        if status != 0 or not all(filecmp.cmp(file, home / "got" / file.name, shallow=False) for file in files):
-            sys.exit(f"{command}: status {status}, or a wrong copy\n{(home / 'err').read_text()}")
+    for get, status in zip(gets, statuses):
+        if status != 0 or not all(filecmp.cmp(file, get.home / "got" / file.name, shallow=False) for file in files):
+            sys.exit(get.failure(f"status {status}, or a wrong copy"))
     time.sleep(0.2 + case.trip_ms / 500)  # the line empties
-    return seconds, team.network.carried
+    return seconds, network.take_traffic().bytes
 
 
 def compare(case, rounds):
     """Returns the median seconds and bytes of both programs."""
-    folder, chance = Path(case.folder).absolute(), random.Random(1)
+    folder = Path(case.folder).absolute()
     files = sorted(folder.glob("rfc[0-9]*.txt"), key=lambda file: file.stat().st_size)
     files = [files[len(files) // 2]] if case.is_single else files
     one = files[0].name if case.is_single else ""
-    with Team(case.has_key, case.mbit) as team:
-        near, far = team.network.add(0), team.network.add(case.trip_ms)
-        for host, other in (near, far), (far, near):
-            subprocess.run([*host.enter, "ip", "route", "add", other.ip, "via", host.ip, "congctl", "cubic"],
-                           check=True)
-        serve(team, case, far, folder)
-        team.network.loses = lambda *_: chance.random() < case.loss
+    with line.Network(2) as network:
+        near, far = network.hosts
+        for sender, receiver in (near, far), (far, near):
+            link = network.add_link(case.mbit, case.trip_ms / 2, max(case.trip_ms, QUEUE_MIN_MS))
+            network.add_way(sender.number, receiver.number, [link])
+        if case.has_key:
+            network.env["P2PDI_KEY"] = str(network.top / "key")
+            subprocess.run([P2PDI, "key", "new"], env=network.env, check=True, capture_output=True)
+        serve(network, case, far, folder)
+        network.set_loss(case.loss)
         commands = ([P2PDI, "get", one or "all", "--rs", far.ip, "--share", "got"],
                     ["rsync", "-az", f"rsync://{far.ip}/rfcs/{one}", "got/"])
-        turns = [[fetch(team, case, near, command, files) for command in commands] for _ in range(rounds + 1)]
+        turns = [[fetch(network, case, near, command, files) for command in commands] for _ in range(rounds + 1)]
     return [[statistics.median(figures) for figures in zip(*runs)] for runs in zip(*turns[1:])]
 
 

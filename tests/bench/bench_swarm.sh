@@ -59,12 +59,12 @@ done
 [[ -z $nat || $distance:$nat =~ ^[0-9]+:(server|other|all)$ ]] || usage
 if [[ -n $distance ]]; then
     [[ $distance:$rate =~ ^[0-9]+:[0-9]+mbit$ && $tasks == 1* && $sets != all && $rivals$leave$first$last$key == no ]] || usage
-    need python3 ip nsenter
+    need_line
     mapfile -t compared < <(realpath "$P2PDI" ${OTHER:+"$OTHER"})
     describe
     for set in $sets; do
         if [[ $set == 60 ]]; then documents seed60 "$work/$set" 60; else documents set600 "$work/$set" 600; fi
-        (cd "$work" && NAT=$nat P2PDI=${compared[0]} PYTHONPATH=$here/../torture unshare -n python3 "$here/bench_distance.py" \
+        (cd "$work" && NAT=$nat python3 "$here/bench_distance.py" \
             "$work/$set" "$rounds" "$receivers" "$distance" "${rate%mbit}" "${compared[@]}")
     done
     exit

@@ -15,7 +15,6 @@ import time
 
 TUNSETIFF, BARE_IP_PACKETS = 0x400454CA, 0x1001
 DEVICES = itertools.count()
-QUEUE_MIN_S = 0.05
 SOURCE, DESTINATION = (12, 20), (16, 22)  # where a TCP packet has the address and the port
 IP_SUM, TCP_SUM = 10, 36
 
@@ -78,12 +77,10 @@ class Router(Host):
 
 
 class Network:
-    """The round trip between two hosts is that of the farther one. A rate comes with a queue of one round trip."""
+    """The round trip between two hosts is that of the farther one. Links have no limit."""
 
-    def __init__(self, mbit=0):
+    def __init__(self):
         self.hosts, self.is_closed = [], False
-        self.mbit, self.free_at, self.carried = mbit, {}, 0
-        self.queue_s = QUEUE_MIN_S
         self.loses = lambda sender, receiver: False
         self.thread = threading.Thread(target=self.carry)
         self.thread.start()
@@ -104,16 +101,6 @@ class Network:
             return None, packet
         return to.inward(sender.router.outward(sender, packet) if sender.router else packet)
 
-    def arrival(self, sender, to, size):
-        """Returns when a packet arrives, or None."""
-        now, trip = time.monotonic(), max(to.trip_ms, sender.trip_ms) / 1000
-        start = max(now, self.free_at.get(sender, 0))
-        if self.loses(sender, to) or start - now > max(trip, self.queue_s):
-            return None
-        self.free_at[sender] = start + (size * 8e-6 / self.mbit if self.mbit else 0)
-        self.carried += size
-        return self.free_at[sender] + trip / 2
-
     def carry(self):
         held, senders, poll = [], {}, select.poll()
         while not self.is_closed:
@@ -122,7 +109,8 @@ class Network:
                 poll.register(host.fd, select.POLLIN)
             for fd, _ in poll.poll(min(20, max(0, held[0][0] - time.monotonic()) * 1000) if held else 20):
                 to, packet = self.route(senders[fd], os.read(fd, 65536))
-                if to and (due := self.arrival(senders[fd], to, len(packet))):
+                if to and not self.loses(senders[fd], to):
+                    due = time.monotonic() + max(to.trip_ms, senders[fd].trip_ms) / 2000
                     heapq.heappush(held, (due, to.fd, packet))
             while held and held[0][0] <= time.monotonic():
                 os.write(*heapq.heappop(held)[1:])

@@ -16,7 +16,7 @@ PATIENCE_S = 300
 class Team(contextlib.ExitStack):
     """At its end, its programs, files and network go."""
 
-    def __init__(self, has_key, mbit=0):
+    def __init__(self, has_key):
         super().__init__()
         self.top = Path(tempfile.mkdtemp(dir=".")).absolute()
         self.callback(shutil.rmtree, self.top)
@@ -25,7 +25,7 @@ class Team(contextlib.ExitStack):
         if has_key:
             subprocess.run([P2PDI, "key", "new"], env=dict(self.env, HOME=str(self.top)), check=True,
                            capture_output=True)
-        self.network = far_network.Network(mbit)
+        self.network = far_network.Network()
         self.callback(self.network.close)
 
     def new_home(self):
