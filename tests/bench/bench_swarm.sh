@@ -3,7 +3,7 @@
 # the same files and links, in turn. Task 1: P0 holds all, the others want it. Task 2: each holds a share, all want all.
 #
 #   bench_swarm.sh [--task 1|2] [--set 60|600|all] [--rounds 5] [--with nginx,rsync-z,...] [--rate 100mbit]
-#                  [--receivers 5] [--rate-first RATE] [--rate-last RATE] [--rows FILE] [--keep DIR]
+#                  [--receivers 5] [--rate-first RATE] [--rate-last RATE] [--rows FILE] [--keep DIR] [--piece 16]
 #                  [--nice N] [--key yes] [--warm] [--leave first|last] [--ours ours,ours-never,...] [--distance MS [--nat server|other|all]]
 #
 # Without --task or --set: both tasks, the sets 60 and 600. --rate-first is P0's link, --rate-last that of one receiver.
@@ -14,6 +14,8 @@
 # --ours lists our programs, which take turns. After "ours" a name may have -never (--compress never), -other (the
 # program that OTHER names, such as a release) and -warm. COMPRESS sets --compress.
 # --leave kills one of our peers in task 1: P0 once each document has left it, or the last receiver once it has half.
+# --with names rivals of rivals.sh. For BitTorrent (torrents.sh) the script also prints how much of the time is start-up.
+# --piece is the size of the torrent's pieces in KiB.
 # --distance puts that round trip between all hosts (bench_distance.py). It runs task 1, with our program and OTHER. Give --rate in mbit.
 # --nice -15 (or BENCH_NICE=-15, for all benchmarks) gives what is measured precedence over what else the machine does.
 #
@@ -30,7 +32,7 @@ usage() {
     exit 2
 }
 tasks='1 2' sets='60 600' rate=100mbit rounds=5 receivers=5 rivals='' rows='' keep=''
-first='' last='' key=no leave='' distance='' nat='' programs=ours
+first='' last='' key=no leave='' distance='' nat='' programs=ours piece_kb=16
 while [[ $# -gt 0 ]]; do
     [[ $1 != --warm ]] || { programs='ours ours-warm' && shift && continue; }
     [[ $1 == --help || $# -ge 2 ]] || usage
@@ -44,6 +46,7 @@ while [[ $# -gt 0 ]]; do
     --rate-last) last=$2 ;;
     --with) rivals=${2//,/ } ;;
     --ours) programs=${2//,/ } ;;
+    --piece) piece_kb=$2 ;;
     --rows) rows=$2 ;;
     --keep) keep=$2 ;;
     --key) key=$2 ;;
@@ -344,6 +347,7 @@ round() { # NAME NUMBER
     [[ ! -s $dir/explained ]] || cat "$dir/explained"
     printf '%s %s %s %s %s\n' "$slowest" "$fair" "$(cat "$dir/synced" 2>/dev/null || echo "$slowest")" \
         "$(cat "$dir/sent" 2>/dev/null || echo -)" "$before" >>"$work/result-$name"
+    [[ ! -s $dir/startup ]] || cat "$dir/startup" >>"$work/result-$name.startup"
 }
 
 column() { awk -v c="$1" '{print $c}' "$2" | median; }
@@ -361,6 +365,10 @@ summary() {
             printf '%s\t' "$task" "$set" "$rate" "${first:--}" "${last:--}" "$receivers" "$rounds" "$name" "$fluid"
             for i in 1 2 3 4 5; do column "$i" "$work/result-$name"; done | paste -s
         } >>"$rows"
+    done
+    for name in $rivals; do
+        [[ -s $work/result-$name.startup ]] || continue
+        printf '  %-14s %9.2f of these seconds are start-up\n' "$name" "$(median <"$work/result-$name.startup")"
     done
 }
 

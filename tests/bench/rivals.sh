@@ -3,18 +3,22 @@
 #
 # A rival is up to three functions: NAME_serve starts what runs before the clock; NAME_go what starts with the clock
 # beside the clients (pids of both go to $servers); NAME_client HOST runs on each host that wants documents and
-# returns when $dir/gotHOST has them. What they leave running is ended afterwards. None verifies or syncs anything;
+# returns when $dir/gotHOST has them. What they leave running is ended afterwards. Only BitTorrent verifies, and none syncs;
 # `sync -f` follows outside the clock, and its time is added in a column of its own.
 
-rivals_all='nginx nginx-gz nginx-gzs rsync rsync-z udpcast aria2 transmission ring'
+. "$here/torrents.sh"
+
+rivals_all='nginx nginx-gz nginx-gzs rsync rsync-z udpcast ring'
+rivals_all+=' aria2 aria2-z transmission transmission-z libtorrent libtorrent-z'
 
 rival_need() {
     case $1 in
     nginx | nginx-gz | nginx-gzs) need nginx curl ;;
     rsync | rsync-z) need rsync ;;
     udpcast) need udp-sender udp-receiver zstd tar ;;
-    aria2) need aria2c opentracker transmission-create transmission-show ;;
-    transmission) need opentracker transmission-create transmission-show transmission-daemon transmission-remote ;;
+    aria2 | aria2-z) torrent_need aria2c ;;
+    transmission | transmission-z) torrent_need transmission-daemon transmission-remote ;;
+    libtorrent | libtorrent-z) torrent_need && libtorrent_need ;;
     ring) need "$ring_tool" ;;
     *)
         echo "bench_swarm.sh: there is no rival '$1'; there are: $rivals_all" >&2
@@ -26,7 +30,7 @@ rival_need() {
 # Multicast has one sender, a torrent one first holder of the whole.
 rival_for() { # NAME TASK
     case $1 in
-    ours*-warm | udpcast | aria2 | transmission) [[ $2 == 1 ]] ;;
+    ours*-warm | udpcast | aria2* | transmission* | libtorrent*) [[ $2 == 1 ]] ;;
     esac
 }
 
@@ -118,71 +122,6 @@ udpcast_client() {
         zstd -q -d | tar -C "$dir/got$1" -xf -
 }
 
-# ---- BitTorrent: one torrent of everything, pieces of 64 KB ------------------------------------------
-
-torrent() {
-    cp -r "$docs" "$dir/torrent"
-    transmission-create -s 64 -t "http://$(net_addr rs):6969/announce" -o "$dir/set.torrent" "$dir/torrent" >/dev/null
-    transmission-show "$dir/set.torrent" | awk '/Hash( v1)?:/ {print $NF}' >"$dir/white"
-    chmod a+rx "$work" "$dir"
-    on rs opentracker -p 6969 -P 6969 -w "$dir/white"
-    listens rs 6969
-    for ((h = 0; h <= receivers; h++)); do mkdir -p "$dir/bt$h"; done
-    mv "$dir/torrent" "$dir/bt0/torrent"
-}
-# Until a file is there; the whole round has a limit.
-until_there() { until [[ -e $1 ]]; do sleep 0.02; done; }
-aria2_on() { # HOST OPTION...
-    local h=$1
-    shift
-    printf '#!/bin/sh\n: >%s/done%s\n' "$dir" "$h" >"$dir/done$h.sh"
-    chmod +x "$dir/done$h.sh"
-    on "h$h" aria2c -q --seed-ratio=0.0 --seed-time=600 --bt-tracker-interval=1 --enable-dht=false --bt-enable-lpd=false \
-        --enable-peer-exchange=true --file-allocation=none --bt-max-peers=20 --listen-port=6881 \
-        --on-bt-download-complete="$dir/done$h.sh" -d "$dir/bt$h" "$@" "$dir/set.torrent"
-}
-aria2_serve() {
-    torrent
-    aria2_on 0 --check-integrity=true -V
-    listens h0 6881
-    sleep 2 # it announces itself meanwhile; nothing tells when
-}
-aria2_go() { for c in "${clients[@]}"; do aria2_on "$c"; done; }
-aria2_client() {
-    until_there "$dir/done$1"
-    moved "$1"
-}
-moved() {
-    rmdir "$dir/got$1"
-    mv "$dir/bt$1/torrent" "$dir/got$1"
-    ln -s "$dir/got$1" "$dir/bt$1/torrent"
-}
-
-transmission_on() {
-    mkdir -p "$dir/tc$1"
-    on "h$1" transmission-daemon -f -g "$dir/tc$1" -w "$dir/bt$1" -P 51413 --no-portmap --lpd --no-dht --no-utp \
-        -a 127.0.0.1 -p 9091 --encryption-tolerated
-}
-transmission_tell() { (net_in "$1" transmission-remote 127.0.0.1:9091 "${@:2}" 2>/dev/null); }
-transmission_serve() {
-    torrent
-    for ((h = 0; h <= receivers; h++)); do transmission_on "$h"; done
-    for ((h = 0; h <= receivers; h++)); do listens "h$h" 9091; done
-    transmission_tell h0 -a "$dir/set.torrent" >/dev/null
-    transmission_tell h0 -t1 -v >/dev/null
-    for ((h = 0; h < 600; h++)); do
-        ! transmission_tell h0 -l | grep -q '100%.*\(Idle\|Seeding\)' || return 0
-        sleep 0.1
-    done
-    echo 'transmission: P0 does not come to have everything' >&2
-    return 1
-}
-transmission_client() {
-    transmission_tell "h$1" -a "$dir/set.torrent" >/dev/null
-    until transmission_tell "h$1" -l | grep -q '100%'; do sleep 0.05; done
-    moved "$1"
-}
-
 # ---- no rival but a measure: the mere work, and nothing else (tool_ring.c) -------------------------------
 
 ring_tool=$here/../../build/release/tests/bench/tool_ring
@@ -248,6 +187,7 @@ rival() {
     fi
     end "${waits[@]}" "${servers[@]}"
     pids=()
+    [[ ! -e $dir/set.torrent ]] || torrent_explain "$t0" >"$dir/explained"
 }
 
 alive() {
