@@ -36,8 +36,8 @@ def parse_options():
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     add = parser.add_argument
     add("--sets", type=Path, required=True, help=argparse.SUPPRESS)
-    add("--rows", default="|".join(OVERVIEW), metavar="PATTERN",
-        help=f"'all', or a regular expression for whole names of: {' '.join(KINDS)}. The default is the overview.")
+    add("--rows", default=",".join(OVERVIEW), metavar="NAME,...",
+        help=f"'all', or some of these, also as regular expressions: {' '.join(KINDS)}. Default: %(default)s")
     add("--columns", default="ours,central,other" if os.environ.get("OTHER") else "ours,central",
         help=f"some of {','.join(COLUMNS)}; here %(default)s")
     add("--rounds", type=int, default=5, help="default %(default)s")
@@ -51,7 +51,8 @@ def parse_options():
     add("--out", type=Path, default=Path(__file__).resolve().parents[2] / "build/bench", metavar="DIR",
         help="for the table and the plot of the overview's rows; default build/bench")
     options = parser.parse_args()
-    options.rows = [kind for kind in KINDS if options.rows == "all" or re.fullmatch(options.rows, kind)]
+    pattern = ".*" if options.rows == "all" else options.rows.replace(",", "|")
+    options.rows = [kind for kind in KINDS if re.fullmatch(pattern, kind)]
     options.columns = options.columns.split(",")
     if not options.rows:
         parser.error("no row has such a name")

@@ -6,7 +6,7 @@ OVERVIEW = {
     "switch": ("one switch", "{up:g} each"),
     "switch-far": ("equal links, far apart", "{up:g} each; round trip {trip_ms:g} ms"),
     "offices": ("two offices", "{up:g} each; {office_line:g} to the office with {away} of the receivers"),
-    "tunnel-apart": ("behind NAT, with tunnels", "{up:g} each, also for the server, which has its own machine"),
+    "tunnel-apart": ("behind NAT, with tunnels", "{up:g} each, also for a separate server; round trip {trip_ms:g} ms"),
     "home-weak": ("home lines, slow holder", "{down:g} down, {up:g} up; holder {holder:g}; round trip {trip_ms:g} ms"),
     "nat": ("behind NAT, no tunnels", "{up:g} each; round trip {trip_ms:g} ms"),
     "switch-strong": ("one switch, fast holder", "{up:g} each; holder {holder:g}"),
