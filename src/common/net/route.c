@@ -126,6 +126,7 @@ bool net_route_alias(struct wire_peer_row *row)
     if (copy.tag != 0) {
         copy.name.port = row->addr.port = net_route_alias_port(copy.tag);
         copy.is_tunnel = true;
+        copy.is_reached = false; /* nobody listens on that port */
         copy.noted = ++routes.notes;
         *place_locked(&copy.name, &copy.request.server) = copy;
     }
