@@ -103,8 +103,7 @@ static enum di_err receive_body(struct session *s, struct transfer *t, uint64_t 
             enum di_err rest = body_break_off(s->body);
             return rest == DI_OK ? err : rest;
         }
-        if (s->is_far)
-            session_on_wire(s, got);
+        session_on_wire(s, got);
         err = body_add(s->body, bytes, got);
         if (err != DI_OK)
             return err;

@@ -6,6 +6,9 @@
 
 #include <utlist.h>
 
+/* While one holder brings all, news would only fill slow uplinks. Then questions are that far apart. */
+#define SOURCE_PAUSE_US (2 * CLOCK_US_PER_S)
+
 /* Could news of that peer (NULL: of any) give an idle thread of the pool work? */
 static bool has_use_locked(const struct pool *pool, const struct addr *peer)
 {
@@ -44,6 +47,9 @@ bool downloads_await_need(struct downloads *d, const struct addr *peer, int64_t 
     lock_acquire(&d->lock);
     while (!*over && count_idle_locked(d, peer) == 0 &&
            cond_wait_until(&d->needs, &d->lock, until_us))
+        continue;
+    while (!*over && d->common != NULL && !sched_needs_news(d->common->sched) &&
+           cond_wait_until(&d->needs, &d->lock, until_us + SOURCE_PAUSE_US))
         continue;
     lock_release(&d->lock);
     return !*over;

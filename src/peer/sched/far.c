@@ -6,6 +6,8 @@
  */
 #include "far.h"
 
+#include "lead.h"
+
 #include "p2pdi/common/base/timeout.h"
 
 #include <limits.h>
@@ -61,6 +63,8 @@ static unsigned count_shares(const struct sched *s, const struct holder *h, int6
     /* The full queues of a near swarm look like distance. Its server tells the two apart. */
     if (!is_distant(h) || s->cfg.serial || (s->is_swarm && !s->neighbours.has_far_server))
         return 0;
+    if (h == plan_source(s))
+        return 1;
     if (s->passing_rtt_us != 0 && !is_much_nearer(s->passing_rtt_us, h))
         return 0;
     const bool is_shared = h->line.text_bytes == 0 || now_us < shares_until_us(s, h);
@@ -69,10 +73,11 @@ static unsigned count_shares(const struct sched *s, const struct holder *h, int6
 }
 
 /* Could a much nearer holder bring it? One whose distance is not known gets its chance. */
-static bool has_nearer(const struct offer *o)
+static bool has_nearer(const struct sched *s, const struct offer *o)
 {
     for (const struct offer *other = o->doc->offers; other != NULL; other = other->doc_next)
-        if (ready_has(&other->ready) && is_much_nearer(other->holder->line.rtt_us, o->holder))
+        if (ready_has(&other->ready) && is_much_nearer(other->holder->line.rtt_us, o->holder) &&
+            !lead_outpaces(s, other))
             return true;
     return false;
 }
@@ -89,7 +94,9 @@ static struct offer *find_largest(const struct sched *s, const struct holder *h,
     for (size_t i = 0; i < ready_count(&h->ready) && i < LOOK_MAX; i++) {
         struct offer *o = offer_of(h->ready.at[i]);
 
-        if (has_nearer(o) || o->failures > 0 || (o->is_elsewhere && !o->is_pinned) ||
+        const bool is_redirected = o->is_elsewhere && !o->is_pinned && h != plan_source(s);
+
+        if (has_nearer(s, o) || o->failures > 0 || is_redirected ||
             (shares > 1 && count_takers(s, h, o->doc->rfc) > 0))
             continue;
         *bytes += o->edition->size_bytes;
@@ -104,18 +111,20 @@ static struct offer *find_largest(const struct sched *s, const struct holder *h,
 static bool is_another_waiting(const struct sched *s, int64_t now_us)
 {
     for (const struct holder *h = s->holders; h != NULL; h = h->hh.next)
-        if (h->links == 0 && ready_count(&h->ready) > 0 && h->not_before_us <= now_us)
+        if (h->links == 0 && ready_count(&h->ready) > 0 && h->not_before_us <= now_us &&
+            !lead_spares(s, h, now_us))
             return true;
     return false;
 }
 
 /* Returns how many bytes of text may be asked for on one of so many links. */
-static double window_bytes(const struct line *line, unsigned links)
+static double window_bytes(const struct holder *h, unsigned links)
 {
+    const struct line *line = &h->line;
     const double ratio = ((double)line->text_bytes + USUAL_RATIO * AHEAD_BYTES) /
-                         ((double)line->wire_bytes + AHEAD_BYTES);
+                         (h->meter.total.bytes + AHEAD_BYTES);
     const double last = line->rate * (double)line->rtt_us,
-                 current = (double)line->period_bytes / PERIOD_TRIPS;
+                 current = (h->meter.total.bytes - line->period.bytes) / PERIOD_TRIPS;
     /* A nearer line tells its rate soon, and whether others share it. */
     const double share = line->rtt_us < AHEAD_FULL_US ? (double)line->rtt_us / AHEAD_FULL_US : 1;
 
@@ -130,6 +139,9 @@ bool far_wants_link(const struct sched *s, const struct holder *h, bool if_near,
 
     if (shares == 0 || h->links == 0)
         return if_near;
+    /* Slower neighbours may share the lead's line. More links would only take it from them. */
+    if (h == plan_source(s) && s->trial.verdict == SHARING_LITTLE)
+        return false;
     if (shares > 1 && now_us < shares_until_us(s, h) && shares_until_us(s, h) < *retry_us)
         *retry_us = shares_until_us(s, h);
     const double scale =
@@ -138,7 +150,7 @@ bool far_wants_link(const struct sched *s, const struct holder *h, bool if_near,
     return h->failures == 0 && h->requests > 0 && h->busy_until_us <= now_us &&
            h->links < h->line.links && h->links * shares < LINKS_MAX &&
            !is_another_waiting(s, now_us) && find_largest(s, h, shares, &left) != NULL &&
-           (double)left * scale > 2 * window_bytes(&h->line, 1);
+           (double)left * scale > 2 * window_bytes(h, 1);
 }
 
 bool far_choose(const struct sched *s, const struct link *l, int64_t now_us, struct offer **out)
@@ -159,8 +171,7 @@ bool far_choose(const struct sched *s, const struct link *l, int64_t now_us, str
     /* Requests are sent when an answer ends, so the first one in flight does not count. */
     for (const struct request *r = l->requests; r != NULL && r->next != NULL; r = r->next)
         waiting += r->next->edition->size_bytes - r->next->have;
-    if (front == NULL &&
-        (double)waiting > window_bytes(&h->line, l->delivered > 0 ? h->links : UINT_MAX))
+    if (front == NULL && (double)waiting > window_bytes(h, l->delivered > 0 ? h->links : UINT_MAX))
         *out = NULL;
     return true;
 }
@@ -209,29 +220,25 @@ bool sched_link_rtt(struct sched *s, uint32_t link, int64_t rtt_us, int64_t now_
     if (rtt_us < line->rtt_us)
         line->rtt_us = rtt_us;
     note_passing(s, l->holder);
-    if (l->holder->links == 1)
-        line->period_us = 0;
     return count_shares(s, l->holder, now_us) > 0;
 }
 
-bool sched_on_wire(struct sched *s, uint32_t link, size_t bytes, int64_t now_us)
+bool far_on_wire(const struct sched *s, struct holder *h, int64_t now_us)
 {
-    const struct link *l = link_find(s, link);
+    struct line *line = &h->line;
+    const double bytes = h->meter.total.bytes - line->period.bytes;
+    const double us = h->meter.total.us - line->period.us;
 
-    if (l == NULL)
+    if (!is_distant(h) || us <= (double)(PERIOD_TRIPS * line->rtt_us) || bytes < PERIOD_BYTES)
         return false;
-    struct line *line = &l->holder->line;
-    line->wire_bytes += bytes;
-    line->period_bytes += bytes;
-    line->period_us = line->period_us != 0 ? line->period_us : now_us;
-    if (now_us - line->period_us <= PERIOD_TRIPS * line->rtt_us ||
-        line->period_bytes < PERIOD_BYTES)
+    line->rate = bytes / us;
+    line->period = h->meter.total;
+    if (count_shares(s, h, now_us) == 0)
         return false;
-    line->rate = (double)line->period_bytes / (double)(now_us - line->period_us);
-    line->period_us = now_us;
-    line->period_bytes = 0;
     if (line->best_rate > 0 && line->rate > RISE * line->best_rate && line->links < LINKS_MAX)
         line->links *= 2;
-    line->best_rate = line->rate > FADE * line->best_rate ? line->rate : FADE * line->best_rate;
-    return l->holder->links < line->links;
+    line->best_rate *= FADE;
+    if (line->rate > line->best_rate)
+        line->best_rate = line->rate;
+    return h->links < line->links;
 }

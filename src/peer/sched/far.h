@@ -9,6 +9,8 @@ bool far_wants_link(const struct sched *s, const struct holder *h, bool if_near,
                     int64_t *retry_us);
 /* Sets what to ask for next; NULL: nothing yet. false: the rules for near holders decide. */
 bool far_choose(const struct sched *s, const struct link *l, int64_t now_us, struct offer **out);
+/* The holder's meter has counted bytes. Returns whether the holder may get further links. */
+bool far_on_wire(const struct sched *s, struct holder *h, int64_t now_us);
 void far_on_done(struct sched *s, struct holder *h, uint64_t bytes, int64_t now_us);
 
 #endif

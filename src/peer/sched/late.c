@@ -6,6 +6,7 @@
  */
 #include "late.h"
 
+#include "lead.h"
 #include "pieces.h"
 
 #include <utlist.h>
@@ -58,8 +59,9 @@ static int64_t due_us(const struct sched *s, const struct link *l, const struct 
     return r->have > r->offset ? INT64_MAX : link_begun_us(l, r) + SILENT_US;
 }
 
-/* Could another holder bring it at once? */
-static bool has_other(const struct request *r, const struct holder *than, int64_t now_us)
+/* Could another holder bring it at once? One that is known to be much slower does not count. */
+static bool has_other(const struct sched *s, const struct request *r, const struct holder *than,
+                      int64_t now_us)
 {
     const struct offer *o;
 
@@ -67,7 +69,7 @@ static bool has_other(const struct request *r, const struct holder *than, int64_
         const struct holder *h = o->holder;
 
         if (o->is_live && o->edition == r->edition && h != than && h->not_before_us <= now_us &&
-            h->busy_until_us <= now_us)
+            h->busy_until_us <= now_us && !lead_outpaces(s, o))
             return true;
     }
     return false;
@@ -83,12 +85,12 @@ static bool is_needed_elsewhere(const struct sched *s, const struct link *l, int
         return false;
     for (const struct holder *h = s->holders; h != NULL; h = h->hh.next)
         if (h->links == 0 && ready_count(&h->ready) > 0 && h->slow_links <= l->holder->slow_links &&
-            h->not_before_us <= now_us && h->busy_until_us <= now_us)
+            h->not_before_us <= now_us && h->busy_until_us <= now_us && !lead_spares(s, h, now_us))
             return true;
     return false;
 }
 
-bool sched_is_late(const struct sched *s, uint32_t link, int64_t now_us, int64_t *again_us)
+bool sched_is_late(struct sched *s, uint32_t link, int64_t now_us, int64_t *again_us)
 {
     const struct link *l = link_find(s, link);
     const struct request *r = l != NULL ? l->requests : NULL;
@@ -106,8 +108,11 @@ bool sched_is_late(const struct sched *s, uint32_t link, int64_t now_us, int64_t
     int64_t soon_us = now_us + ((help->asked | help->here) != 0 ? AGAIN_HELPED_US : AGAIN_US);
 
     *again_us = at_us > now_us && at_us < soon_us ? at_us : soon_us;
-    if (is_needed_elsewhere(s, l, now_us))
+    (void)lead_update(s, now_us);
+    if (lead_may_take_over(s, r) && *again_us > now_us + LEAD_LOOK_US)
+        *again_us = now_us + LEAD_LOOK_US;
+    if (is_needed_elsewhere(s, l, now_us) || lead_takes_over(s, r))
         return true;
     return at_us <= now_us && !help_is_at_work(r->edition, now_us) &&
-           has_other(r, l->holder, now_us);
+           has_other(s, r, l->holder, now_us);
 }

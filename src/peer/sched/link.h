@@ -18,6 +18,7 @@ struct request {
     int64_t lately_us;  /* how long `lately` took; 0: not known */
     bool is_answerable; /* all bytes are from this holder: it is to blame for a mismatch */
     bool is_pinned;
+    bool is_of_neighbour; /* it counts for the trial of the neighbours */
     struct holder *holder;
     struct request *prev, *next;
 };
@@ -39,6 +40,8 @@ struct link {
     unsigned window; /* requests that may be in flight */
     unsigned in_flight;
     size_t delivered;
+    uint64_t wire_bytes;      /* that a neighbour has sent on it, */
+    uint64_t flown_bytes;     /* and those of them in whole flights of TCP's slow start */
     int64_t useful_us;        /* it was opened, or brought bytes */
     int64_t answered_us;      /* the last answer's end */
     int64_t round_trip_us;    /* least time from a request to its answer's end; 0: not known */

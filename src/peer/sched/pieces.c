@@ -13,6 +13,8 @@
  */
 #include "pieces.h"
 
+#include "lead.h"
+
 #include <utlist.h>
 
 #define PIECES_MAX 64u
@@ -110,10 +112,10 @@ static bool is_front(const struct sched *s, const struct link *l)
            r->edition->size_bytes >= (plan_is_in_class(s) ? HELP_IN_CLASS_MIN : SCHED_HELP_MIN);
 }
 
-static bool can_help(const struct offer *o, const struct link *front)
+static bool can_help(const struct sched *s, const struct offer *o, const struct link *front)
 {
     return o->is_live && o->edition == front->requests->edition && o->holder != front->holder &&
-           !plan_is_held_back(o);
+           !plan_is_held_back(o) && !lead_outpaces(s, o);
 }
 
 /* ---- who helps ------------------------------------------------------------------------------- */
@@ -142,7 +144,7 @@ struct holder *help_holder(struct sched *s, int64_t now_us, int64_t *retry_us)
         DL_FOREACH2 (l->requests->doc->offers, o, doc_next) {
             int64_t at_us = free_at_us(o->holder);
 
-            if (!can_help(o, l) || o->holder->links > 0)
+            if (!can_help(s, o, l) || o->holder->links > 0)
                 continue;
             if (at_us < from_us)
                 at_us = from_us;
@@ -169,7 +171,7 @@ static const struct link *neediest(const struct sched *s, const struct link *hel
 
         const struct offer *o = plan_find_offer(r->doc, helper->holder);
 
-        if (o == NULL || !can_help(o, l))
+        if (o == NULL || !can_help(s, o, l))
             continue;
         found = l;
         most = r->edition->size_bytes - r->have;

@@ -134,7 +134,7 @@ static _Atomic(bool) is_patient;
 __typeof__(sched_is_late) __real_sched_is_late, __wrap_sched_is_late;
 
 /* A holder that takes two seconds loses its turn to the next one, which changes the order. */
-bool __wrap_sched_is_late(const struct sched *s, uint32_t link, int64_t now_us, int64_t *again_us)
+bool __wrap_sched_is_late(struct sched *s, uint32_t link, int64_t now_us, int64_t *again_us)
 {
     return __real_sched_is_late(s, link, now_us, again_us) && !is_patient;
 }

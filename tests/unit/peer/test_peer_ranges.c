@@ -16,10 +16,10 @@
 static _Atomic(size_t) late_checks; /* a session asks before it reads more bytes */
 
 bool __real_sched_is_late(const struct sched *s, uint32_t link, int64_t now_us, int64_t *again_us);
-bool __wrap_sched_is_late(const struct sched *s, uint32_t link, int64_t now_us, int64_t *again_us);
+bool __wrap_sched_is_late(struct sched *s, uint32_t link, int64_t now_us, int64_t *again_us);
 
 /* A stalled holder is not given up, however slowly the others come. test_sched_pieces has that rule. */
-bool __wrap_sched_is_late(const struct sched *s, uint32_t link, int64_t now_us, int64_t *again_us)
+bool __wrap_sched_is_late(struct sched *s, uint32_t link, int64_t now_us, int64_t *again_us)
 {
     late_checks++;
     (void)__real_sched_is_late(s, link, now_us, again_us);

@@ -37,6 +37,7 @@ static void tick(struct sched *s, struct holder *h, int64_t now_us)
         sched_on_failed(s, h->link, h->request.id, SCHED_ELSEWHERE, 0, SCHED_REDIRECT_US, now_us);
     } else {
         h->have += (uint64_t)h->bytes_a_tick;
+        (void)sched_on_wire(s, h->link, (size_t)h->bytes_a_tick, now_us);
         sched_on_progress(s, h->link, h->request.id, h->have, now_us);
         if (h->have < BYTES)
             return;

@@ -50,6 +50,6 @@ TEST(what_the_named_peer_does_not_deliver_comes_from_the_holder_within_two_secon
         assert_in_range(download(count, SCHED_TAKER_FAILS, 20, false), 0, 500000);
         assert_in_range(download(count, SCHED_TAKER_FAILS, 20, true), 0, 500000);
         assert_in_range(download(count, SCHED_TAKER_UNKNOWN, 20, false), 500000, 2000000);
-        assert_in_range(download(count, SCHED_TAKER_ANSWERS, 2, false), 1000000, 2000000);
+        assert_in_range(download(count, SCHED_TAKER_ANSWERS, 4, false), 1000000, 2000000);
     }
 }

@@ -167,9 +167,9 @@ enum di_err sched_link_open(struct sched *s, int64_t now_us, struct addr *holder
 void sched_link_up(struct sched *s, uint32_t link);
 #define SCHED_FAR_WINDOW                                                                           \
     64U /* requests in flight on a link to a far holder, whatever window_max says */
-/* Tells the round trip of connecting. Returns whether the holder is far: then call sched_on_wire. */
+/* Tells the round trip of connecting. Returns whether the holder is far. */
 bool sched_link_rtt(struct sched *s, uint32_t link, int64_t rtt_us, int64_t now_us);
-/* So many bytes have come over the line. Returns whether the holder may get further links. */
+/* So many bytes of an answer have come over the line. Returns whether an idle thread may have work. */
 bool sched_on_wire(struct sched *s, uint32_t link, size_t bytes, int64_t now_us);
 /*
  * The link ended, for whatever reason. The first request in flight failed because of why; those
@@ -240,11 +240,12 @@ bool sched_takes_any_holder(const struct sched *s, uint32_t link, uint32_t id);
  *   - its first request takes much longer than such a document usually does, and another holder
  *     has it;
  *   - it has brought nothing for two seconds, and another holder has no link;
+ *   - another holder is many times as fast, and should take the document over (lead.c);
  *   - it brings a range that is useless by now, or takes too long.
  *
  * What came is kept. false: ask again at again_us.
  */
-bool sched_is_late(const struct sched *s, uint32_t link, int64_t now_us, int64_t *again_us);
+bool sched_is_late(struct sched *s, uint32_t link, int64_t now_us, int64_t *again_us);
 /*
  * The document is whole and verified. true: the holder has turned out to be fast enough for another
  * link.
@@ -284,6 +285,8 @@ void sched_on_redirect(struct sched *s, uint32_t link, uint32_t id, enum sched_t
                        int64_t now_us);
 /* Does the document of the last sched_hurry wait to be requested? */
 bool sched_has_awaited(const struct sched *s);
+/* Are the neighbours' news worth their bytes? Not while one much faster holder brings all. */
+bool sched_needs_news(const struct sched *s);
 /* Must the link be broken off, since the document of the last sched_hurry waits behind its answers? */
 bool sched_must_yield(const struct sched *s, uint32_t link, int64_t now_us);
 

@@ -1,0 +1,311 @@
+/*
+ * A slow start for the swarm. The lead is the fastest holder that has nearly all wanted documents.
+ * Neighbours that have fewer must prove in a trial that they are of use beside the lead, since a request
+ * that fills a slow uplink also delays that neighbour's own download. Their rate together gives the verdict:
+ *
+ *     the neighbours are         they get                the lead is asked
+ *     not measured yet           one small request       as in a swarm
+ *     as fast as the lead        all that a swarm gets   as in a swarm
+ *     slower                     four requests           like a central server
+ *     four times slower          nothing                 like a central server
+ *
+ * Any single holder that is four times slower than the lead gets one request at a time, and near the end
+ * none. Pure, under the caller's lock.
+ */
+#include "lead.h"
+
+#define UPDATE_US 2000
+#define SLOWER_TIMES 4
+#define PROOF_BYTES 6000   /* tell the rate of a holder; they fit into TCP's first flight */
+#define DOUBT_BYTES 30000  /* a holder may fall behind by so much through bad luck, */
+#define HICCUP_US 60000    /* and a busy processor may delay any answer so long */
+#define FLIGHT_BYTES 13000 /* of a body, in TCP's first flight of ten packets */
+#define LITTLE_REQUESTS 4
+#define NEXT_TRY_US 250000 /* then another neighbour is tried, too, if there is no verdict yet */
+#define PAUSE_US INT64_C(2000000) /* before useless neighbours are measured again; it doubles */
+#define DOUBLINGS_MAX 4
+#define OPENING_US 500000 /* the opening of a download ends after so much waiting for the lead, */
+#define OPENING_DOCS 32   /* or after so many documents */
+#define OPENING_NEIGHBOURS_MAX 32
+
+/* ---- the lead -------------------------------------------------------------------------------- */
+
+/* A meter stands still while its holder has no request. So a holder that takes none must not lead. */
+static bool may_lead(const struct sched *s, const struct holder *h, int64_t now_us)
+{
+    const size_t wanted = s->listed + s->requests;
+    const bool has_failed =
+        h->state != HOLDER_GOOD || h->failures + h->refusals + h->slow_links > 0;
+    const bool only_redirects = h->ignores_pin && h->redirects > 1;
+
+    return h->offer_count >= wanted - wanted / 8 && !has_failed && !only_redirects &&
+           !plan_is_stuck(h, now_us);
+}
+
+/* A few bytes may come in a burst, so a short measurement counts for less. */
+static double proven_rate(const struct holder *h)
+{
+    return h->meter.recent.bytes / (h->meter.recent.us + HICCUP_US);
+}
+
+static struct holder *find_lead(struct sched *s, int64_t now_us)
+{
+    struct holder *lead = NULL;
+
+    for (struct holder *h = s->holders; h != NULL; h = h->hh.next) {
+        meter_advance(&h->meter, now_us);
+        if (may_lead(s, h, now_us) && (lead == NULL || proven_rate(h) > proven_rate(lead)))
+            lead = h;
+    }
+    return lead;
+}
+
+static double lead_rate(const struct sched *s)
+{
+    return meter_rate(&s->lead->meter);
+}
+
+/* Has that meter seen too few bytes to tell a rate, or a rate far below the lead's? */
+static bool is_unproven(const struct sched *s, const struct meter *m)
+{
+    return m->total.bytes < PROOF_BYTES || SLOWER_TIMES * meter_rate(m) < lead_rate(s);
+}
+
+/* Is that meter's rate far below the lead's, beyond doubt? */
+static bool is_far_behind(const struct sched *s, const struct meter *m)
+{
+    const double due_bytes = lead_rate(s) * m->recent.us;
+
+    return m->recent.us >= HICCUP_US && due_bytes > SLOWER_TIMES * m->recent.bytes + DOUBT_BYTES;
+}
+
+/* ---- the trial of the neighbours ------------------------------------------------------------- */
+
+/* Does the trial include that holder? Its first index may have come too late to show that it passes on. */
+static bool is_neighbour(const struct sched *s, const struct holder *h)
+{
+    return h->passes_on || (s->lead != NULL && h->offers_ever < s->lead->offers_ever / 2);
+}
+
+static bool is_in_trial(const struct sched *s, const struct holder *h)
+{
+    return plan_has_trial(s) && is_neighbour(s, h);
+}
+
+static void judge(struct sched *s, int64_t now_us)
+{
+    struct trial *t = &s->trial;
+
+    if (is_far_behind(s, &t->meter)) {
+        t->verdict = SHARING_NONE;
+        t->lost_to_rate = lead_rate(s);
+        t->again_us = now_us + (PAUSE_US << t->losses);
+        if (t->losses < DOUBLINGS_MAX)
+            t->losses++;
+    } else if (!is_unproven(s, &t->meter)) {
+        t->verdict = meter_rate(&t->meter) >= lead_rate(s) ? SHARING_FULL : SHARING_LITTLE;
+    }
+}
+
+/* Useless neighbours get another trial after their pause, and at once if the lead has slowed down. */
+static void reconsider(struct sched *s, int64_t now_us)
+{
+    struct trial *t = &s->trial;
+    const bool has_slowed = 2 * lead_rate(s) < t->lost_to_rate;
+    const bool has_pause_ended = t->again_us != 0 && now_us >= t->again_us;
+
+    if (has_slowed)
+        t->verdict = SHARING_UNKNOWN;
+    if (has_slowed || has_pause_ended) {
+        t->again_us = 0;
+        meter_forget(&t->meter);
+    }
+}
+
+bool lead_update(struct sched *s, int64_t now_us)
+{
+    struct trial *t = &s->trial;
+    const enum sharing before = t->verdict;
+
+    if (s->cfg.serial || s->listed + s->requests == 0) {
+        s->lead = NULL;
+        *t = (struct trial){.meter.requests = t->meter.requests};
+        return false;
+    }
+    if (s->lead != NULL && now_us < t->updated_us + UPDATE_US)
+        return false;
+    t->updated_us = now_us;
+    meter_advance(&t->meter, now_us);
+    s->lead = find_lead(s, now_us);
+    if (!plan_has_trial(s))
+        return false;
+    if (t->verdict == SHARING_NONE)
+        reconsider(s, now_us);
+    if (t->again_us == 0)
+        judge(s, now_us);
+    if (t->verdict == before)
+        return false;
+
+    /* Requests to a source have `Redirect: no`, so its pause after a redirect can end. */
+    if (plan_source(s) != NULL)
+        s->lead->busy_until_us = s->lead->not_before_us = 0;
+    return true;
+}
+
+/* ---- the meters ------------------------------------------------------------------------------ */
+
+void lead_on_request(struct sched *s, struct request *r, int64_t now_us)
+{
+    struct holder *h = r->holder;
+
+    meter_on_request(&h->meter, now_us + h->line.rtt_us);
+    r->is_of_neighbour = is_neighbour(s, h);
+    if (r->is_of_neighbour) {
+        s->trial.due_us = now_us + h->line.rtt_us;
+        meter_on_request(&s->trial.meter, s->trial.due_us);
+    }
+}
+
+void lead_on_wire(struct sched *s, struct link *l, size_t bytes, int64_t now_us)
+{
+    meter_on_bytes(&l->holder->meter, bytes, now_us);
+    if (!l->requests->is_of_neighbour)
+        return;
+    meter_on_bytes(&s->trial.meter, bytes, now_us);
+
+    /* In TCP's slow start a round trip follows each flight. That does not count against the neighbours. */
+    const uint64_t flight_end = 2 * l->flown_bytes + FLIGHT_BYTES;
+
+    l->wire_bytes += bytes;
+    if (l->wire_bytes >= flight_end) {
+        l->flown_bytes = flight_end;
+        meter_skip_until(&s->trial.meter, now_us + l->holder->line.rtt_us);
+    }
+}
+
+void lead_on_request_end(struct sched *s, const struct request *r, int64_t now_us)
+{
+    meter_on_request_end(&r->holder->meter, now_us);
+    if (r->is_of_neighbour)
+        meter_on_request_end(&s->trial.meter, now_us);
+}
+
+/* ---- what follows for a holder --------------------------------------------------------------- */
+
+static bool is_outpaced(const struct sched *s, const struct holder *h)
+{
+    if (s->lead == NULL || h == s->lead)
+        return false;
+    if (is_in_trial(s, h) && s->trial.verdict == SHARING_NONE)
+        return true;
+    return is_far_behind(s, &h->meter);
+}
+
+static bool lead_offers(const struct sched *s, const struct wanted_doc *d, const struct edition *ed)
+{
+    const struct offer *o = plan_find_offer(d, s->lead);
+
+    return o != NULL && o->is_live && o->edition == ed;
+}
+
+bool lead_outpaces(const struct sched *s, const struct offer *o)
+{
+    return is_outpaced(s, o->holder) && lead_offers(s, o->doc, o->edition);
+}
+
+/* Do the neighbours have as many requests as the verdict allows? */
+static bool is_trial_full(const struct trial *t, const struct holder *h, int64_t now_us)
+{
+    if (t->verdict == SHARING_FULL)
+        return false;
+    if (t->again_us != 0 || h->requests > 0)
+        return true;
+    if (t->verdict == SHARING_LITTLE)
+        return t->meter.requests >= LITTLE_REQUESTS;
+    return t->meter.requests > 0 && now_us < t->due_us + NEXT_TRY_US;
+}
+
+/* Does that holder have as many requests as its own rate allows? */
+static bool is_holder_full(const struct sched *s, const struct holder *h)
+{
+    if (h->requests > 0)
+        return s->lead->meter.total.bytes > 0 && is_unproven(s, &h->meter);
+
+    /* The lead would bring all other documents while that holder brings one. */
+    return is_far_behind(s, &h->meter) && lead_rate(s) > meter_rate(&h->meter) * (double)s->listed;
+}
+
+bool lead_spares(const struct sched *s, const struct holder *h, int64_t now_us)
+{
+    if (s->lead == NULL || h == s->lead || ready_count(&h->ready) == 0)
+        return false;
+
+    const bool waits_for_trial = is_in_trial(s, h) && is_trial_full(&s->trial, h, now_us);
+
+    if (!waits_for_trial && !is_holder_full(s, h))
+        return false;
+
+    const struct wanted_doc *front = plan_front(s, h);
+
+    if (front != NULL && !lead_outpaces(s, plan_find_offer(front, h)))
+        return false;
+
+    /* It is not spared if the lead cannot bring its rarest document. */
+    const struct offer *same = plan_find_offer(offer_of(h->ready.at[0])->doc, s->lead);
+
+    return same != NULL && ready_has(&same->ready);
+}
+
+bool lead_tries(const struct sched *s, const struct holder *h)
+{
+    return is_in_trial(s, h) &&
+           (s->trial.verdict == SHARING_UNKNOWN || s->trial.verdict == SHARING_NONE);
+}
+
+bool lead_may_take_over(const struct sched *s, const struct request *r)
+{
+    return is_outpaced(s, r->holder) ||
+           (is_in_trial(s, r->holder) && s->trial.verdict != SHARING_FULL);
+}
+
+bool lead_takes_over(const struct sched *s, const struct request *r)
+{
+    if (!is_outpaced(s, r->holder) || !lead_offers(s, r->doc, r->edition))
+        return false;
+
+    const bool has_lost_trial = is_in_trial(s, r->holder) && s->trial.again_us != 0;
+    const bool is_lead_idle = s->lead->requests == 0 && ready_count(&s->lead->ready) == 0;
+
+    return has_lost_trial || is_lead_idle;
+}
+
+/*
+ * A lead that redirects would seem slow, so the first requests for this peer's own share forbid that.
+ * Once the lead has brought half of that share, it is fast enough for some second copies, too.
+ */
+static bool is_pinned_in_opening(const struct sched *s, const struct offer *o)
+{
+    const struct holder *h = o->holder;
+    const size_t done = h->offers_ever - h->offer_count, neighbours = s->neighbours.count;
+
+    if (s->trial.verdict != SHARING_UNKNOWN || h->meter.total.us >= OPENING_US ||
+        done >= OPENING_DOCS)
+        return false;
+
+    /* In a crowd, or with fewer than two documents for each peer, most would be second copies. */
+    if (neighbours < 2 || neighbours > OPENING_NEIGHBOURS_MAX || h->offers_ever < 2 * neighbours)
+        return false;
+    return o->doc->rank == 0 || 2 * done * neighbours >= h->offers_ever;
+}
+
+bool lead_pins(const struct sched *s, const struct offer *o)
+{
+    if (o->holder != s->lead || !plan_has_trial(s))
+        return false;
+    return o->holder == plan_source(s) || is_pinned_in_opening(s, o);
+}
+
+bool sched_needs_news(const struct sched *s)
+{
+    return !plan_has_trial(s) || s->trial.verdict != SHARING_NONE;
+}
