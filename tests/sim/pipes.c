@@ -83,6 +83,17 @@ static void on_event(struct world *w, const struct agenda_event *e)
         return;
     case RETRY:
         break;
+    case CHECK:
+        if (p->task[e->other].generation != e->generation || p->task[e->other].check_us != e->at_us)
+            return;
+        pipes_on_check(w, e->who, &p->task[e->other]);
+        break;
+    case HOP:
+        pipes_on_hop(w, e->amount);
+        return;
+    case CHANGE:
+        p->up_us = pipes_byte_us(w->cfg.changed_bps);
+        return;
     }
     pipes_work(w, e->who);
 }
@@ -106,19 +117,40 @@ bool pipes_is_first_holder(const struct world *w, uint32_t who, uint32_t rfc)
     return w->cfg.task == 1 ? who == 0 : rfc % w->cfg.peers == who;
 }
 
+/* The scheduler's callback has no argument for the world. */
+static bool is_first_at_server;
+
+static enum sched_way way_to(const struct addr *holder)
+{
+    const struct addr first = pipes_addr(0);
+
+    if (!addr_equal(holder, &first))
+        return SCHED_WAY_TUNNEL;
+    return is_first_at_server ? SCHED_WAY_AT_SERVER : SCHED_WAY_DIRECT;
+}
+
 static void peer_init(struct world *w, uint32_t i)
 {
     struct peer *p = &w->peers[i];
     struct sched_config cfg = {.window_max = w->cfg.window_max, .links_per_holder_max = LINKS};
+    struct sched_terms terms = {.is_single = w->cfg.docs == 1};
     double rate = w->cfg.rate_bps;
 
     if (i == 0 && w->cfg.rate_first_bps > 0)
         rate = w->cfg.rate_first_bps;
     if (i == w->cfg.peers - 1 && w->cfg.rate_last_bps > 0)
         rate = w->cfg.rate_last_bps;
-    /* Heads of frames, and what acknowledges the other way. */
-    rate *= 1448.0 / 1514 * 0.98;
-    p->up_us = p->down_us = 8e6 / rate;
+    p->up_us = p->down_us = pipes_byte_us(rate);
+    if (i > 0 && w->cfg.up_bps > 0)
+        p->up_us = pipes_byte_us(w->cfg.up_bps);
+    if (i == w->cfg.peers - 1 && w->cfg.up_last_bps > 0)
+        p->up_us = pipes_byte_us(w->cfg.up_last_bps);
+    if (w->cfg.shared.wall == PIPES_TUNNELS)
+        cfg.way_to = way_to;
+    if (w->cfg.is_central)
+        terms.only = pipes_addr(0);
+    if (i > 0)
+        p->begun_us = (i - 1) * w->cfg.apart_us;
     if (sched_new(&cfg, prng_next(&w->prng), &p->sched) != DI_OK)
         abort();
     p->holds = pipes_must(calloc(w->cfg.docs + 1, 1));
@@ -134,14 +166,15 @@ static void peer_init(struct world *w, uint32_t i)
             p->holds[rfc] = p->known[rfc] = true;
             p->own[p->own_count++] = rfc;
         } else {
-            if (sched_want_on(p->sched, rfc, &(struct sched_terms){0}) != DI_OK)
+            if (sched_want_on(p->sched, rfc, &terms) != DI_OK)
                 abort();
             p->want++;
         }
     }
     if (p->want > 0)
         w->incomplete++;
-    pipes_after(w, START_US + (int64_t)prng_below(&w->prng, 10 * MS), START, i, 0, 0, 0);
+    pipes_after(w, p->begun_us + START_US + (int64_t)prng_below(&w->prng, 10 * MS), START, i, 0, 0,
+                0);
 }
 
 static int by_time(const void *a, const void *b)
@@ -169,10 +202,13 @@ static void sum_up(struct world *w)
     for (uint32_t i = 0; i < w->cfg.peers; i++) {
         const struct peer *p = &w->peers[i];
         unsigned met = count_met(w, p);
+        const double took_s = (double)(p->complete_us - p->begun_us) / SECOND;
 
         r->wanting += p->want > 0;
         if (p->complete_us >= 0)
             at[r->complete++] = (double)p->complete_us / SECOND;
+        if ((i < w->cfg.peers - 1 || w->cfg.rate_last_bps == 0) && took_s > r->longest_s)
+            r->longest_s = took_s;
         r->met += met;
         if (met > r->met_max)
             r->met_max = met;
@@ -186,6 +222,8 @@ static void sum_up(struct world *w)
     for (uint32_t rfc = 1; rfc <= w->cfg.docs; rfc++)
         if (w->cfg.task == 1 || rfc % w->cfg.peers == 0)
             own += (double)w->doc[rfc].wire_bytes;
+    for (uint32_t rfc = 1; rfc <= w->cfg.docs; rfc++)
+        r->wire_bytes += (double)w->doc[rfc].wire_bytes;
     r->left_first /= own;
     r->document_bytes /= r->wanting;
     r->news_bytes /= r->wanting;
@@ -210,7 +248,7 @@ static void peer_fini(struct peer *p)
 
 void pipes_run(const struct pipes_config *cfg, struct pipes_result *out)
 {
-    struct world w = {.cfg = *cfg, .result = out};
+    struct world w = {.cfg = *cfg, .result = out, .spare_packet = NOBODY};
     struct agenda_event e;
 
     *out = (struct pipes_result){0};
@@ -224,6 +262,9 @@ void pipes_run(const struct pipes_config *cfg, struct pipes_result *out)
     w.doc = pipes_must(calloc(cfg->docs + 1, sizeof(*w.doc)));
     w.peers = pipes_must(calloc(cfg->peers, sizeof(*w.peers)));
     draw_docs(&w);
+    is_first_at_server = cfg->shared.server_bps == 0;
+    if (cfg->change_us > 0)
+        pipes_after(&w, cfg->change_us, CHANGE, 0, 0, 0, 0);
     for (uint32_t i = 0; i < cfg->peers; i++)
         peer_init(&w, i);
     while (w.incomplete > 0 && agenda_next(&w.agenda, &e) && e.at_us < END_US) {
@@ -236,5 +277,6 @@ void pipes_run(const struct pipes_config *cfg, struct pipes_result *out)
         peer_fini(&w.peers[i]);
     free(w.peers);
     free(w.doc);
+    free(w.packets);
     agenda_fini(&w.agenda);
 }

@@ -17,6 +17,20 @@ struct pipes_doc {
     uint64_t size_bytes, wire_bytes;
 };
 
+/* Can the receivers reach each other? */
+enum pipes_wall { PIPES_OPEN, PIPES_WALLED, PIPES_TUNNELS };
+
+/* Links that several hosts share. A rate of 0: there is no such link. */
+struct pipes_shared {
+    double air_bps;  /* one channel of all receivers, for both directions */
+    double hub_bps;  /* the hub of the receivers' VPN, in each direction */
+    bool has_first;  /* peer 0 is on that channel, too, or a client of that VPN */
+    double line_bps; /* to a second office, 20 ms away */
+    unsigned away;   /* so many receivers are in that office */
+    enum pipes_wall wall;
+    double server_bps; /* the link that tunnels cross; 0: that of peer 0 */
+};
+
 /* 0 stands for a default where one is named. */
 struct pipes_config {
     uint64_t seed;
@@ -33,12 +47,20 @@ struct pipes_config {
     bool were_running;                    /* the peers have registered long ago */
     bool is_alone;                        /* peers do not know which others want the same */
     bool is_patient;                      /* holders send no client to another holder */
+    double up_bps, up_last_bps; /* uplinks of the receivers, and of the last; 0: as down */
+    struct pipes_shared shared;
+    int64_t apart_us;  /* between the starts of the receivers */
+    bool is_central;   /* all ask only peer 0, as with `get all from` */
+    int64_t change_us; /* then peer 0's uplink gets another rate; 0: never */
+    double changed_bps;
 };
 
 struct pipes_result {
     unsigned wanting, complete;
     double first_s, median_s, last_s; /* when those who want something had all */
-    double left_first;                /* how often peer 0 sent each of its bytes, on average */
+    double longest_s;  /* download; that of a last peer with a rate of its own is left out */
+    double wire_bytes; /* of all documents */
+    double left_first; /* how often peer 0 sent each of its bytes, on average */
     /* Of a peer, on average: */
     double document_bytes, news_bytes, news_messages, rows;
     double met, met_max; /* others that a peer ever asked or linked to */

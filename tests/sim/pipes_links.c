@@ -46,17 +46,21 @@ static void take_turn(struct world *w, uint32_t holder, uint32_t client, struct 
     h->turn_count++;
 }
 
-/* Queues bytes at the receiver's link. */
-static void arrive(struct world *w, uint32_t to, uint32_t bytes, struct agenda_event then)
+static void leave_turn(struct world *w, uint32_t client, struct task *t)
 {
-    struct peer *p = &w->peers[to];
-    double at_us = (double)(w->now_us + LATENCY_US + w->cfg.trip_us / 2);
+    struct peer *h = &w->peers[t->holder];
 
-    if (p->down_free_us < at_us)
-        p->down_free_us = at_us;
-    p->down_free_us += p->down_us * bytes;
-    then.at_us = ceil_us(p->down_free_us);
-    agenda_add(&w->agenda, then);
+    for (size_t left = h->turn_count; left > 0; left--) {
+        const uint32_t who = h->turn_client;
+        struct task *first = &w->peers[who].task[h->turn_task];
+
+        h->turn_client = first->next_client;
+        h->turn_task = first->next_task;
+        h->turn_count--;
+        first->in_turn = false;
+        if (who != client || first != t)
+            take_turn(w, t->holder, who, first);
+    }
 }
 
 /* Decides how the holder answers a request that is next. */
@@ -81,7 +85,9 @@ static void begin(struct world *w, uint32_t holder, uint32_t client, struct pipe
         r->outcome = ELSEWHERE;
     } else {
         r->outcome = holder >= w->cfg.peers - w->cfg.liars ? WRONG : SERVED;
-        r->to_send = r->to_come = w->doc[rfc].wire_bytes * r->q.len / r->q.size_bytes + HEAD_BYTES;
+        /* A range is not compressed. */
+        r->size = (what == SLOTS_RANGE ? r->q.len : w->doc[rfc].wire_bytes) + HEAD_BYTES;
+        r->to_send = r->to_come = r->size;
         w->result->document_bytes += (double)r->to_send;
         if (holder == 0)
             w->result->left_first += (double)r->to_send;
@@ -121,12 +127,12 @@ static void send_piece(struct world *w, uint32_t holder)
 
         /* Cut through: it comes out of the other link at the earliest when the last byte is in. */
         w->now_us += ceil_us(h->up_us * sent);
-        arrive(w, client, sent,
-               (struct agenda_event){.kind = CAME,
-                                     .who = client,
-                                     .other = task,
-                                     .generation = t->generation,
-                                     .amount = sent});
+        pipes_carry(w, holder, client, sent,
+                    (struct agenda_event){.kind = CAME,
+                                          .who = client,
+                                          .other = task,
+                                          .generation = t->generation,
+                                          .amount = sent});
         w->now_us -= ceil_us(h->up_us * sent);
         pipes_after(w, ceil_us(h->up_us * sent), SENT, holder, 0, 0, 0);
         h->is_sending = true;
@@ -146,7 +152,7 @@ static void send_next(struct world *w, uint32_t who)
         if (--p->notes_count == 0)
             p->notes_from = 0;
         w->now_us += took_us;
-        arrive(w, n.to, n.bytes, n.then);
+        pipes_carry(w, who, n.to, n.bytes, n.then);
         w->now_us -= took_us;
         pipes_after(w, took_us, SENT, who, 0, 0, 0);
         p->is_sending = true;
@@ -189,12 +195,28 @@ void pipes_note(struct world *w, uint32_t from, uint32_t to, uint32_t bytes,
 
 static void close_task(struct world *w, uint32_t who, struct task *t)
 {
+    if (t->in_turn)
+        leave_turn(w, who, t);
     w->peers[t->holder].clients--;
     sched_link_closed(w->peers[who].sched, t->link, SCHED_CLOSED, w->now_us);
     t->is_open = t->is_up = false;
     t->generation++;
     t->first = t->count = t->sending = 0;
     t->in_flight = 0;
+}
+
+void pipes_on_check(struct world *w, uint32_t who, struct task *t)
+{
+    struct peer *p = &w->peers[who];
+
+    if (!sched_is_late(p->sched, t->link, w->now_us, &t->check_us)) {
+        if (t->check_us != INT64_MAX)
+            pipes_after(w, t->check_us - w->now_us, CHECK, who, (uint32_t)(t - p->task),
+                        t->generation, 0);
+        return;
+    }
+    sched_on_failed(p->sched, t->link, at(t, 0)->q.id, SCHED_SLOW, at(t, 0)->have, 0, w->now_us);
+    close_task(w, who, t);
 }
 
 static void send_requests(struct world *w, uint32_t who, struct task *t)
@@ -204,7 +226,7 @@ static void send_requests(struct world *w, uint32_t who, struct task *t)
     unsigned fresh = 0;
 
     while (t->count < WINDOW && sched_next(p->sched, t->link, w->now_us, &q)) {
-        *at(t, t->count++) = (struct pipes_request){.q = q};
+        *at(t, t->count++) = (struct pipes_request){.q = q, .have = q.offset};
         w->result->asked_again += p->holds[q.rfc];
         fresh++;
     }
@@ -219,14 +241,17 @@ static void send_requests(struct world *w, uint32_t who, struct task *t)
                                          .other = (uint32_t)(t - p->task),
                                          .generation = t->generation,
                                          .amount = fresh});
+    pipes_on_check(w, who, t);
 }
 
 void pipes_on_connected(struct world *w, uint32_t who, struct task *t)
 {
     t->is_up = true;
     t->window = TCP_START;
+    t->cut_us = 0;
     sched_link_up(w->peers[who].sched, t->link);
-    (void)sched_link_rtt(w->peers[who].sched, t->link, CONNECT_US + w->cfg.trip_us, w->now_us);
+    (void)sched_link_rtt(w->peers[who].sched, t->link,
+                         CONNECT_US + pipes_trip_us(w, who, t->holder), w->now_us);
     send_requests(w, who, t);
 }
 
@@ -253,6 +278,10 @@ static void complete(struct world *w, uint32_t who, struct task *t, struct pipes
         pipes_landed(w, who, r->q.rfc);
         break;
     case ELSEWHERE:
+        sched_on_redirect(p->sched, t->link, r->q.id,
+                          w->cfg.shared.wall == PIPES_WALLED ? SCHED_TAKER_FAILS
+                                                             : SCHED_TAKER_ANSWERS,
+                          w->now_us);
         sched_on_failed(p->sched, t->link, r->q.id, SCHED_ELSEWHERE, 0, SLOTS_REST_US, w->now_us);
         break;
     case LACKS:
@@ -273,14 +302,21 @@ void pipes_on_came(struct world *w, uint32_t who, struct task *t, uint32_t bytes
 
     (void)sched_on_wire(w->peers[who].sched, t->link, bytes, w->now_us);
     t->in_flight -= bytes;
-    if (t->window < TCP_MAX)
-        t->window += bytes;
+    if (t->window < TCP_MAX) /* slow start, or congestion avoidance */
+        t->window += t->cut_us == 0 ? bytes : TCP_SEGMENT * bytes / t->window;
     while (bytes > 0) {
         struct pipes_request *r = at(t, 0);
         uint64_t part = bytes < r->to_come ? bytes : r->to_come;
 
         r->to_come -= part;
         bytes -= (uint32_t)part;
+        if (r->outcome == SERVED) {
+            r->have = r->q.size_bytes - r->q.len * r->to_come / r->size;
+            if (r->q.offset == 0 && r->to_come > 0) /* zstd decodes only whole blocks */
+                r->have -= r->have % ZSTD_BLOCK_BYTES;
+            sched_on_bytes(w->peers[who].sched, t->link, w->now_us);
+            sched_on_progress(w->peers[who].sched, t->link, r->q.id, r->have, w->now_us);
+        }
         if (r->to_come > 0)
             break;
 
@@ -317,7 +353,8 @@ void pipes_work(struct world *w, uint32_t who)
         pipes_meet_with(w, who, t->holder);
         if (++w->peers[t->holder].clients > w->result->clients_max)
             w->result->clients_max = w->peers[t->holder].clients;
-        pipes_after(w, CONNECT_US + w->cfg.trip_us, CONNECTED, who, (uint32_t)i, t->generation, 0);
+        pipes_after(w, CONNECT_US + pipes_trip_us(w, who, t->holder), CONNECTED, who, (uint32_t)i,
+                    t->generation, 0);
     }
     if (retry_us != INT64_MAX && (p->retry_us <= w->now_us || retry_us < p->retry_us)) {
         p->retry_us = retry_us;

@@ -9,6 +9,8 @@ void pipes_listen(struct world *w, uint32_t who, uint32_t neighbour)
 {
     struct neighbour *e = &w->peers[who].neighbours[neighbour];
 
+    if (!pipes_can_reach(w, who, e->other) || (w->cfg.is_central && e->other != 0))
+        return;
     e->asked_us = w->now_us;
     e->is_asked = true;
     pipes_meet_with(w, who, e->other);
@@ -64,13 +66,14 @@ void pipes_on_told(struct world *w, uint32_t who, uint32_t neighbour, uint32_t r
         if (!p->holds[rfc] &&
             sched_on_offer(p->sched, rfc, &addr, w->doc[rfc].size_bytes, &edition) != DI_OK)
             abort();
-        if (!pipes_is_first_holder(w, e->other, rfc))
+        if (!pipes_is_first_holder(w, e->other, rfc) && (e->is_known || w->cfg.apart_us == 0))
             sched_on_fresh_offer(p->sched, rfc, &addr);
     }
+    e->is_known = true;
     if (p->have == p->want || !e->is_near)
         return;
 
-    int64_t again_us = e->asked_us + NEWS_EVERY_US;
+    int64_t again_us = e->asked_us + (sched_needs_news(p->sched) ? NEWS_EVERY_US : NEWS_PAUSE_US);
 
     pipes_after(w, again_us > w->now_us ? again_us - w->now_us : 0, LISTEN, who, neighbour, 0, 0);
 }
@@ -99,7 +102,8 @@ static void get_to_know(struct world *w, uint32_t who, unsigned count, bool is_n
 void pipes_begin(struct world *w, uint32_t who)
 {
     struct peer *p = &w->peers[who];
-    struct sched_neighbours neighbours = {.self = who + 1, .has_far_server = w->cfg.trip_us > 0};
+    struct sched_neighbours neighbours = {.self = who + 1,
+                                          .has_far_server = pipes_trip_us(w, who, 0) >= 10 * MS};
 
     if (p->want == 0)
         return;

@@ -1,4 +1,4 @@
-/* The inside of pipes.h: the world (pipes.c), links and transfers (pipes_links.c), news (pipes_news.c). */
+/* The inside of pipes.h: the world (pipes.c), links and transfers (pipes_links.c), shared links (pipes_ways.c), news (pipes_news.c). */
 #ifndef P2PDI_TESTS_SIM_PIPES_WORLD_H
 #define P2PDI_TESTS_SIM_PIPES_WORLD_H
 
@@ -18,9 +18,11 @@
 #define ASKED_BESIDES 4
 #define ROUND_US (2 * SECOND)
 #define NEWS_EVERY_US (20 * MS)
+#define NEWS_PAUSE_US (2 * SECOND) /* while one holder brings all */
 /* What was measured in the lab: bytes of messages, times of the machine. */
 #define HEAD_BYTES 330
 #define REQUEST_BYTES 260
+#define ZSTD_BLOCK_BYTES 131072
 #define ROW_BYTES 110
 #define LATENCY_US 150 /* one way, both links and the bridge */
 #define CONNECT_US 400
@@ -28,6 +30,7 @@
 #define BUSY_US (200 * MS) /* after which a busy holder may be asked again */
 #define PUBLISH_US (20 * MS)
 #define PUBLISH_DOC_US 100
+#define TCP_SEGMENT UINT64_C(1448)
 #define TCP_START 14480 /* bytes in flight */
 #define TCP_MAX 65536
 #define TCP_QUEUED 5792 /* of a connection in the link's queue */
@@ -44,7 +47,8 @@ struct pipes_request {
     enum outcome outcome;
     bool has_come; /* the holder has read it */
     bool begun;
-    uint64_t to_send, to_come; /* bytes of the answer */
+    uint64_t size, to_send, to_come; /* bytes of the answer */
+    uint64_t have;                   /* of the document */
 };
 
 /* A connection: the client's side and the holder's. */
@@ -55,6 +59,8 @@ struct task {
     unsigned first, count;
     unsigned sending; /* of count: fully handed to the link */
     uint64_t in_flight, window;
+    int64_t cut_us;                  /* when a full queue last cut the window; 0: never */
+    int64_t check_us;                /* when the scheduler is asked whether the link is late */
     bool in_turn;                    /* in the holder's list of those with something to send */
     uint32_t next_client, next_task; /* behind it there */
 };
@@ -66,6 +72,7 @@ struct neighbour {
     int64_t asked_us;
     bool is_near; /* else it is asked now and then, and never waits */
     bool is_asked;
+    bool is_known; /* its first index has come */
 };
 
 struct parked {
@@ -87,7 +94,7 @@ struct peer {
     uint32_t *own;         /* documents offered, in order */
     size_t own_count;
     size_t want, have;
-    int64_t complete_us;
+    int64_t begun_us, complete_us;
     struct task task[TASKS];
     int64_t retry_us;
     /* Its link out: connections with something to send, in turn. */
@@ -122,7 +129,23 @@ enum event_kind {
     TOLD,
     LISTEN,
     ROUND,
-    RETRY
+    RETRY,
+    CHECK,
+    HOP,
+    CHANGE
+};
+
+/* The links that several hosts share. */
+enum hop { HOP_OUTWARD, HOP_INWARD, HOP_SERVER_IN, HOP_SERVER_OUT, HOP_COUNT };
+
+/* Bytes on their way over shared links. */
+struct packet {
+    uint32_t to, bytes;
+    enum hop way[HOP_COUNT];
+    unsigned hops, passed;
+    int64_t delay_us; /* besides the queues */
+    struct agenda_event then;
+    uint32_t next_spare;
 };
 
 struct world {
@@ -135,6 +158,10 @@ struct world {
     struct agenda agenda;
     unsigned incomplete;
     uint32_t piece_bytes;
+    double hop_free_us[HOP_COUNT];
+    struct packet *packets;
+    size_t packet_count, packet_room;
+    uint32_t spare_packet; /* NOBODY: none is spare */
 };
 
 void *pipes_must(void *p);
@@ -146,6 +173,16 @@ bool pipes_is_first_holder(const struct world *w, uint32_t who, uint32_t rfc);
 struct addr pipes_addr(uint32_t who);
 struct sha256 pipes_edition(uint32_t rfc);
 
+/* Returns the microseconds that a byte of payload takes on a link of that rate. */
+double pipes_byte_us(double rate_bps);
+bool pipes_can_reach(const struct world *w, uint32_t from, uint32_t to);
+int64_t pipes_trip_us(const struct world *w, uint32_t from, uint32_t to);
+/* Bytes have left a peer's uplink. The event happens when they have passed the receiver's downlink. */
+void pipes_carry(struct world *w, uint32_t from, uint32_t to, uint32_t bytes,
+                 struct agenda_event then);
+void pipes_on_hop(struct world *w, uint32_t packet);
+
+void pipes_on_check(struct world *w, uint32_t who, struct task *t);
 void pipes_work(struct world *w, uint32_t who);
 void pipes_on_connected(struct world *w, uint32_t who, struct task *t);
 void pipes_on_requested(struct world *w, uint32_t who, struct task *t, unsigned count);

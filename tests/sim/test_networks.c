@@ -1,0 +1,239 @@
+/*
+ * Peers are not much slower than one central server on any kind of network, and much faster where they
+ * can be. The real scheduler runs in virtual time (pipes.h). SEED=n draws other documents and networks.
+ */
+#include "../support/test.h"
+
+#include "pipes.h"
+
+#include "p2pdi/common/base/random.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#define M 1e6
+#define MS INT64_C(1000)
+#define ROUNDS 5
+#define RANDOM_NETWORKS 100
+#define PAYLOAD (1448.0 / 1514 * 0.98)
+
+static const struct pipes_doc large = {.size_bytes = 1500000, .wire_bytes = 400000};
+
+/* clang-format off */
+#define LINKS(receivers, down, up, holder, ms) \
+    .peers = (receivers) + 1, .rate_bps = (down) * M, .up_bps = (up) * M, .rate_first_bps = (holder) * M, .trip_us = (ms) * MS
+#define SWITCH LINKS(6, 4, 4, 4, 1)
+#define FAR LINKS(6, 4, 4, 4, 20)
+#define HOME LINKS(6, 5, 0.5, 100, 30)
+#define AIR LINKS(6, 100, 100, 100, 4)
+#define VPN LINKS(6, 100, 100, 100, 30)
+#define OFFICES LINKS(6, 20, 20, 20, 1)
+
+/*
+ * The longest download may take so many times as long as with one server, and as the bound. The names are
+ * those of `make bench-networks`. The limits leave room for other seeds.
+ */
+static const struct kind {
+    const char *name;
+    double of_central, of_bound;
+    struct pipes_config network;
+} kinds[] = {
+    {"switch",         0.30,  1.6, {SWITCH}},
+    {"switch-2",       0.70,  1.4, {LINKS(2, 4, 4, 4, 1)}},
+    {"switch-20",      0.15,  2.3, {LINKS(20, 2, 2, 2, 1)}},
+    {"switch-far",     0.30,  1.9, {FAR}},
+    {"switch-3to1",    0.70,  1.5, {LINKS(6, 4, 4, 12, 1)}},
+    {"switch-strong",  1.15,  1.3, {LINKS(6, 4, 4, 100, 1)}},
+    {"switch-shares",  1.10,  1.5, {SWITCH, .task = 2}},
+    {"switch-fast",    0.30,  1.4, {LINKS(5, 100, 100, 100, 0), .docs = 600}},
+    {"air-cable",      1.80,  1.9, {AIR, .shared = {.air_bps = 8 * M}}},
+    {"air-cable-20",   2.35,  2.5, {LINKS(20, 100, 100, 100, 4), .shared = {.air_bps = 16 * M}}},
+    {"air-all",        1.20,  1.3, {AIR, .shared = {.air_bps = 16 * M, .has_first = true}}},
+    {"air-isolated",   1.10,  1.2, {AIR, .shared = {.air_bps = 8 * M, .wall = PIPES_WALLED}}},
+    {"air-tunnel",     1.70,  1.9, {AIR, .shared = {.air_bps = 8 * M, .wall = PIPES_TUNNELS}}},
+    {"home",           1.15,  1.4, {HOME}},
+    {"home-20",        1.40,  1.8, {LINKS(20, 5, 0.5, 100, 30)}},
+    {"home-600",       1.30,  1.4, {LINKS(6, 20, 2, 400, 30), .docs = 600}},
+    {"home-near",      1.15,  1.4, {LINKS(6, 5, 0.5, 100, 1)}},
+    {"home-far",       1.75,  4.2, {LINKS(6, 5, 0.5, 100, 300)}},
+    {"home-weak",      0.80,  1.5, {LINKS(6, 5, 0.5, 4, 30)}},
+    {"home-nat",       1.10,  1.4, {HOME, .shared = {.wall = PIPES_WALLED}}},
+    {"home-tunnel",    1.15,  1.4, {HOME, .shared = {.wall = PIPES_TUNNELS}}},
+    {"nat",            1.10,  1.2, {FAR, .shared = {.wall = PIPES_WALLED}}},
+    {"nat-20",         1.15,  1.2, {LINKS(20, 4, 4, 16, 20), .shared = {.wall = PIPES_WALLED}}},
+    {"tunnel",         1.20,  1.3, {FAR, .shared = {.wall = PIPES_TUNNELS}}},
+    {"tunnel-apart",   0.65,  1.4, {FAR, .shared = {.wall = PIPES_TUNNELS, .server_bps = 4 * M}}},
+    {"tunnel-thin",    1.10,  1.5, {LINKS(6, 4, 4, 16, 20), .shared = {.wall = PIPES_TUNNELS, .server_bps = 0.5 * M}}},
+    {"tunnel-wide",    0.35,  2.1, {FAR, .shared = {.wall = PIPES_TUNNELS, .server_bps = 100 * M}}},
+    {"offices",        0.80,  2.4, {OFFICES, .shared = {.line_bps = 4 * M, .away = 3}}},
+    {"branch",         0.25,  1.4, {OFFICES, .shared = {.line_bps = 4 * M, .away = 6}}},
+    {"vpn",            1.15,  1.2, {VPN, .shared = {.hub_bps = 8 * M}}},
+    {"vpn-client",     1.15,  1.3, {VPN, .shared = {.hub_bps = 8 * M, .has_first = true}}},
+    {"slow",           0.35,  1.9, {SWITCH, .rate_last_bps = 0.4 * M, .up_last_bps = 0.4 * M}},
+    {"stingy",         0.45,  2.7, {SWITCH, .up_last_bps = 0.16 * M}},
+    {"stingy-strong",  1.75,  2.2, {LINKS(6, 4, 4, 100, 1), .up_last_bps = 0.16 * M}},
+    {"one",            1.10,  6.6, {SWITCH, .docs = 1, .doc = &large}},
+    {"one-20",         1.10, 22.0, {LINKS(20, 4, 4, 4, 1), .docs = 1, .doc = &large}},
+    {"late",           0.80,  1.4, {SWITCH, .apart_us = 2000 * MS}},
+    {"late-home",      1.15,  1.4, {HOME, .apart_us = 2000 * MS}},
+    /* The holder slows down after a second. The bound does not know that. */
+    {"holder-slows",   0.40,  8.8, {LINKS(6, 20, 2, 400, 30), .docs = 600, .change_us = 1000 * MS, .changed_bps = 4 * M}},
+};
+
+/* The limits for any network that is drawn at random, and for the average of all. */
+static const struct kind any = {.name = "random", .of_central = 2.9, .of_bound = 20},
+                         average = {.name = "average", .of_central = 0.95, .of_bound = 1.8};
+/* clang-format on */
+
+struct times {
+    double peers_s, central_s, bound_s, copies;
+};
+
+static uint64_t first_seed(void)
+{
+    const char *given = getenv("SEED");
+
+    return given != NULL ? strtoull(given, NULL, 10) : 1;
+}
+
+/* Lowers *bps to a rate; 0 is none. */
+static void narrow(double *bps, double to_bps)
+{
+    if (to_bps > 0 && to_bps < *bps)
+        *bps = to_bps;
+}
+
+/* Returns the seconds that one copy for each receiver needs to cross the narrowest cut. */
+static double bound_s(const struct pipes_config *c, double bytes)
+{
+    const struct pipes_shared *s = &c->shared;
+    const double at_once = c->apart_us > 0 ? 1 : c->peers - 1;
+    double helps_bps = (c->peers - 1) * c->up_bps, bps = c->rate_bps;
+
+    if (c->task == 2)
+        return 8 * bytes * (c->peers - 1) / c->peers / (bps * PAYLOAD);
+    if (s->wall != PIPES_OPEN && helps_bps > s->server_bps)
+        helps_bps = s->server_bps;
+    narrow(&bps, c->rate_first_bps);
+    narrow(&bps, (c->rate_first_bps + helps_bps) / at_once);
+    narrow(&bps, s->line_bps);
+    narrow(&bps, s->hub_bps / at_once);
+    narrow(&bps, s->air_bps / at_once / (s->has_first ? 2 : 1));
+    return 8 * bytes / (bps * PAYLOAD);
+}
+
+static struct pipes_result run(const struct pipes_config *c)
+{
+    struct pipes_result r;
+
+    pipes_run(c, &r);
+    assert_int_equal(r.complete, r.wanting);
+    return r;
+}
+
+/* Returns the average of so many rounds. In every other round the peers are new processes. */
+static struct times measure(struct pipes_config c, uint64_t seed, int rounds)
+{
+    struct times t = {0};
+
+    if (c.docs == 0)
+        c.docs = 60;
+    if (c.task == 0)
+        c.task = 1;
+    for (int i = 0; i < rounds; i++) {
+        c.seed = seed * ROUNDS + (uint64_t)i;
+        c.were_running = c.seed % 2 == 0;
+        c.is_central = false;
+
+        const struct pipes_result r = run(&c);
+
+        c.is_central = c.task == 1;
+        t.peers_s += r.longest_s / rounds;
+        t.central_s += run(&c).longest_s / rounds;
+        t.bound_s += bound_s(&c, r.wire_bytes) / rounds;
+        t.copies += r.left_first / rounds;
+    }
+    return t;
+}
+
+static bool keeps_limits(const struct kind *k, struct times t)
+{
+    const bool keeps =
+        t.peers_s <= k->of_central * t.central_s && t.peers_s <= k->of_bound * t.bound_s;
+
+    printf("%-14s %6.2f s, %.2f of central, %.2f of the bound, %.2f copies%s\n", k->name, t.peers_s,
+           t.peers_s / t.central_s, t.peers_s / t.bound_s, t.copies, keeps ? "" : ": TOO SLOW");
+    return keeps;
+}
+
+TEST(each_kind_of_network_keeps_its_limits)
+{
+    int too_slow = 0;
+
+    for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
+        if (!keeps_limits(&kinds[i], measure(kinds[i].network, first_seed(), ROUNDS)))
+            too_slow++;
+    assert_int_equal(too_slow, 0);
+}
+
+#define DRAW(prng, ...)                                                                            \
+    (const double[]){                                                                              \
+        __VA_ARGS__}[prng_below(prng, sizeof((const double[]){__VA_ARGS__}) / sizeof(double))]
+
+/* It draws no Wi-Fi with a holder on a cable, where one server is known to win. */
+static struct pipes_config draw_network(struct prng *prng)
+{
+    struct pipes_config c = {.peers = 3 + (unsigned)prng_below(prng, 12)};
+
+    c.rate_bps = DRAW(prng, 2, 5, 10, 20, 50) * M;
+    c.up_bps = c.rate_bps / DRAW(prng, 1, 1, 2, 5, 10, 20);
+    c.rate_first_bps = c.rate_bps * DRAW(prng, 0.5, 1, 2, 5, 20);
+    c.trip_us = (int64_t)DRAW(prng, 0, 2, 15, 40, 100) * MS;
+    c.docs = (unsigned)(c.rate_bps / M * DRAW(prng, 8, 16)) + 20;
+    c.apart_us = (int64_t)DRAW(prng, 0, 0, 0, 300, 2000) * MS;
+    switch (prng_below(prng, 8)) {
+    case 0:
+        c.shared.wall = PIPES_WALLED;
+        break;
+    case 1:
+        c.shared.wall = PIPES_TUNNELS;
+        c.shared.server_bps = c.rate_bps * DRAW(prng, 0, 0.2, 1, 10);
+        break;
+    case 2:
+        c.shared.line_bps = c.rate_bps / DRAW(prng, 1, 5);
+        c.shared.away = c.peers / 2;
+        break;
+    case 3:
+        c.shared.hub_bps = c.rate_bps * DRAW(prng, 1, 4);
+        break;
+    default:
+        break;
+    }
+    return c;
+}
+
+TEST(random_networks_keep_the_limits)
+{
+    struct times all = {.central_s = 1}; /* each network counts in times of its central server */
+    struct prng prng;
+    int too_slow = 0;
+
+    prng_seed(&prng, first_seed());
+    for (uint64_t i = 0; i < RANDOM_NETWORKS; i++) {
+        const struct pipes_config c = draw_network(&prng);
+        const struct times t = measure(c, first_seed() + i, 1);
+
+        printf("%2u peers, %3u RFCs, down %2g, up %4g, holder %4g, %3d ms, %4d ms apart, wall %d, "
+               "server %g, line %g, hub %g: ",
+               c.peers, c.docs, c.rate_bps / M, c.up_bps / M, c.rate_first_bps / M,
+               (int)(c.trip_us / MS), (int)(c.apart_us / MS), (int)c.shared.wall,
+               c.shared.server_bps / M, c.shared.line_bps / M, c.shared.hub_bps / M);
+        if (!keeps_limits(&any, t))
+            too_slow++;
+        all.peers_s += t.peers_s / t.central_s / RANDOM_NETWORKS;
+        all.copies += t.copies / RANDOM_NETWORKS;
+        all.bound_s += t.bound_s / t.central_s / RANDOM_NETWORKS;
+    }
+    assert_true(keeps_limits(&average, all));
+    assert_int_equal(too_slow, 0);
+}
