@@ -1,10 +1,20 @@
 /* The counters and their Prometheus text. */
+/* ld: -Wl,--wrap=clock_mono_us */
 #include "../../support/test.h"
 
 #include <string.h>
 
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/stats/counters.h"
+
+static int64_t now_us;
+
+int64_t held_mono_us(void) __asm__("__wrap_clock_mono_us");
+int64_t held_mono_us(void)
+{
+    return now_us;
+}
 
 static void bump(void *arg)
 {
@@ -29,6 +39,25 @@ TEST(threads_lose_no_count)
     assert_int_equal(STATS_GET(&s, connections_open), 0);
     STATS_SET(&s, connections_open, 3);
     assert_int_equal(STATS_GET(&s, connections_open), 3);
+}
+
+TEST(the_peak_of_busy_workers_lasts_through_the_next_second)
+{
+    static const struct {
+        int64_t second;
+        uint64_t busy, shown; /* busy 0: no work begins */
+    } steps[] = {
+        {1, 3, 3}, {1, 2, 3}, {2, 0, 3}, {2, 1, 3}, {3, 0, 1},
+        {3, 2, 2}, {4, 4, 4}, {6, 0, 0}, {6, 1, 1},
+    };
+    struct stats_counters s = {0};
+
+    for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
+        now_us = steps[i].second * CLOCK_US_PER_S;
+        if (steps[i].busy > 0)
+            stats_window_raise(&s.workers_busy, steps[i].busy);
+        assert_int_equal(stats_load(&s).workers_busy, steps[i].shown);
+    }
 }
 
 TEST(text_has_help_type_and_value_of_each)
