@@ -25,18 +25,24 @@ static void start_holder(const char *name, const char *options)
 }
 
 /* Leaves a queue with what that line asks for. */
+static void leave_queue(const char *options, const char *line)
+{
+    program_peer(&v, 40, 100, "mine", options);
+    vt_wait(&v, "3 known");
+    vt_send(&v, "P");
+    vt_send(&v, line);
+    vt_wait(&v, "2 queued");
+    program_quit(&v);
+}
+
+/* Starts a server and a holder, and leaves a queue. */
 static void choose(const char *line)
 {
     program_library("full", 3);
     program_rs(&rs);
     start_holder("full", "");
     program_address(&holder, "HOLDER");
-    program_peer(&v, 40, 100, "mine", "");
-    vt_wait(&v, "3 known");
-    vt_send(&v, "P");
-    vt_send(&v, line);
-    vt_wait(&v, "2 queued");
-    program_quit(&v);
+    leave_queue("", line);
 }
 
 /* The key goes by the status line, which can be a frame behind the log. */
@@ -83,6 +89,25 @@ TEST_WITH(scripts_and_other_settings_leave_it_and_manual_waits, programs_prepare
     vt_wait(&v, "3 here");
     end_all();
     shell("! ls $DIR/mine-state/*/queue");
+}
+
+TEST_WITH(a_queue_goes_on_only_with_its_key, programs_prepare, NULL)
+{
+    shell("for name in old new; do \"$P2PDI\" key new --key $DIR/$name.key || exit; done");
+    program_library("full", 3);
+    program_run(&rs, 24, 100, RS_COMMAND LOCAL "--key $DIR/old.key");
+    vt_wait(&rs, " active");
+    program_address(&rs, "RS");
+    program_peer(&holder, 24, 100, "full", "--key $DIR/old.key");
+    vt_wait(&holder, " TTL ");
+    leave_queue("--key $DIR/old.key", ":get 90001 90003" ENTER);
+
+    start_without_queue("--rs $RS --share $DIR/mine --key $DIR/new.key");
+    start_without_queue("--rs $RS --share $DIR/mine");
+    /* While a team changes its key, a member has both. */
+    program_peer(&v, 40, 100, "mine", "--manual --key $DIR/new.key --key $DIR/old.key");
+    vt_wait(&v, "paused the queue of the last run, 2 RFCs");
+    end_all();
 }
 
 TEST_WITH(top_saves_no_queue, programs_prepare, NULL)
