@@ -158,6 +158,7 @@ static int count_broken(unsigned factor)
     for (size_t i = 0; i < sizeof(promises) / sizeof(promises[0]); i++)
         if ((words == NULL || scene_has(promises[i].what, words)) && !is_kept(&promises[i], factor))
             broken++;
+    (void)fflush(stdout); /* a failed assertion aborts */
     return broken;
 }
 
