@@ -83,17 +83,27 @@ document d.rfcs 8605
 with_factor 1 all_clear 1
 has verify1.log '"uncompared":1'
 
-# It dies, and another one takes its place, which has no records.
+# A get that is done does not wait for its registrations, so the holders hold it up.
+start_held_get() {
+    freeze "${pid[a]}" "${pid[b]}"
+    start "$1" get 8602 --rs "$both" --listen 127.0.0.1:0 --share "$1.rfcs" --state "$work/$1.state"
+}
+tells_failure_once() {
+    has "$1.err" 'registering failed'
+    kill -CONT "${pid[a]}" "${pid[b]}"
+    ended "$1" 0
+    [[ $(grep -c 'registering failed' "$1.err") == 1 ]] || fail "the failure is not told once: $(<"$1.err")"
+}
+
+# It dies while a get has gone on without it. Later another one takes its place, which has no records.
+with_factor 2 start_held_get during
+has during.err 'are active'
 kill -KILL "${pid[first]}"
 ended first 137
+tells_failure_once during
 all_clear 0
-# A get that is done does not wait for its registrations, so the holders hold it up.
-freeze "${pid[a]}" "${pid[b]}"
-start again get 8602 --rs "$both" --listen 127.0.0.1:0 --share again.rfcs --state "$work/again.state"
-has again.err 'registering failed'
-kill -CONT "${pid[a]}" "${pid[b]}"
-ended again 0
-[[ $(grep -c 'registering failed' again.err) == 1 ]] || fail "the failure is not told once: $(<again.err)"
+start_held_get after
+tells_failure_once after
 start first rs --listen "$first" --state "$work/new.state" --json
 event first listening
 listed 1 "$first"

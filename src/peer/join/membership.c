@@ -73,8 +73,8 @@ static bool is_needed_locked(const struct membership *m)
                         (m->rung_us != 0 && clock_mono_us() < m->rung_us + RUNG_LATELY_US));
 }
 
-/* Plans the next try. Gives up the lock to tell the user. */
-static void fail_locked(struct membership *m, const char *what, enum di_err err)
+/* Plans the next try. Gives up the lock to tell the user. asked: the request that has failed. */
+static void fail_locked(struct membership *m, uint64_t asked, const char *what, enum di_err err)
 {
     struct registrar *r = m->all;
     lock_assert_held(&r->lock);
@@ -91,6 +91,7 @@ static void fail_locked(struct membership *m, const char *what, enum di_err err)
     m->reported = true;
     if (!first)
         return;
+    m->told = asked;
     lock_release(&r->lock);
     (void)rs_report_one(r->rs, m->server, what, err);
     lock_acquire(&r->lock);
@@ -143,7 +144,7 @@ static void act_locked(struct membership *m, const struct addr *source)
         return;
     }
     if (is_wanted && err != DI_OK && err != DI_CANCELLED)
-        fail_locked(m,
+        fail_locked(m, asked,
                     renews ? "the registration was not renewed; trying again"
                            : "registering failed; trying again",
                     err);

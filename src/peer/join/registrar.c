@@ -228,10 +228,14 @@ static void report_others(struct registrar *r, const uint64_t asked[PEER_RS_MAX]
     for (size_t i = 0; i < r->count; i++) {
         struct membership *m = &r->with[i];
         lock_acquire(&r->lock);
-        bool is_busy = m->answered < asked[i];
-        enum di_err err = is_busy || m->told == m->answered ? DI_OK : m->result;
-        m->told = is_busy ? m->told : m->answered;
-        m->reported = m->reported && !is_busy; /* the thread will report it */
+        const bool is_told = m->told >= asked[i];
+        enum di_err err = DI_OK;
+        if (!is_told && m->answered < asked[i]) {
+            m->reported = false; /* the thread will report it */
+        } else if (!is_told) {
+            m->told = m->answered;
+            err = m->result;
+        }
         lock_release(&r->lock);
         (void)rs_report_one(r->rs, i, what, err);
     }

@@ -72,7 +72,7 @@ struct membership {
     uint64_t asked;      /* how many requests callers made, */
     uint64_t answered;   /* and how many of them the thread has dealt with */
     enum di_err result;  /* of the last one that it dealt with */
-    uint64_t told;       /* answered, when the user was last told of a result */
+    uint64_t told;       /* the last request whose result the user was told */
     enum target target;  /* the greatest of the others, */
     int64_t deadline_us; /* how long a caller waits for it, */
     int64_t prompt_us;   /* and when it is done unless the server hangs */
