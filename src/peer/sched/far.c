@@ -220,12 +220,19 @@ bool sched_link_rtt(struct sched *s, uint32_t link, int64_t rtt_us, int64_t now_
     if (rtt_us < line->rtt_us)
         line->rtt_us = rtt_us;
     note_passing(s, l->holder);
+    if (l->holder->links == 1)
+        line->period.us = 0;
     return count_shares(s, l->holder, now_us) > 0;
 }
 
 bool far_on_wire(const struct sched *s, struct holder *h, int64_t now_us)
 {
     struct line *line = &h->line;
+
+    /* The wait for the first bytes would lower the first rate, and the next would seem to rise. */
+    if (line->period.us == 0)
+        line->period.us = h->meter.total.us;
+
     const double bytes = h->meter.total.bytes - line->period.bytes;
     const double us = h->meter.total.us - line->period.us;
 
