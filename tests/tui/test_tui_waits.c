@@ -307,7 +307,9 @@ STAGE_TEST(i_names_the_peers_that_do_not_answer)
         {HOLDER, SEE, "reachable yes"},
         {HOLDER, WALL, ""},
         {TAKER, START, "--manual"},
-        {TAKER, PRESS, "pi"},
+        {TAKER, PRESS, "p"},
+        {TAKER, SEE, "Peer index (1)"}, /* a message names the peers that the screen knows */
+        {TAKER, PRESS, "i"},
         {TAKER, SOON, "0 of 1 peer answered; peer 1 at 127.0.0.1:"},
         {TAKER, SEE, " yes fails "},
         {TAKER, PRESS, "4\\problem" ENTER},

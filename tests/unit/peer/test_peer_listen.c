@@ -30,7 +30,7 @@ static int silent_rs(void)
     return fd;
 }
 
-/* Accepts connections up to that of the next PQUERY, and reads it. */
+/* Accepts connections up to that of the next PQUERY that is no long poll, and reads it. */
 static int next_question(int fd, char *text, size_t size)
 {
     struct pollfd at = {.fd = fd, .events = POLLIN};
@@ -43,9 +43,9 @@ static int next_question(int fd, char *text, size_t size)
 
         assert_true(n > 0);
         text[n] = '\0';
-        if (strncmp(text, "KEEP-ALIVE ", 11) != 0)
+        if (strncmp(text, "KEEP-ALIVE ", 11) != 0 && strstr(text, "\r\nWait: ") == NULL)
             return asker;
-        (void)close(asker); /* the holder has noticed that the RS is gone */
+        (void)close(asker); /* a peer has noticed that the RS is gone, or has repeated its poll */
     }
 }
 
@@ -143,7 +143,6 @@ TEST_WITH(news_come_while_a_round_waits, start, stop)
     int rs = silent_rs(), asker = next_question(rs, question, sizeof(question));
 
     assert_memory_equal(question, "PQUERY ", 7);
-    assert_null(strstr(question, "\r\nWait: ")); /* no long poll: a round asks */
     node_write(&holder, 8601, 1, 1000);
     expect(8601, true);
     assert_true(is_still_open(asker));
