@@ -27,8 +27,8 @@ def announce(size):
     return file_reply(b"", "Connection: close").replace(b"Length: 0", b"Length: %d" % size)
 
 
-def row(rfc=1, size=len(TEXT)):
-    return f"{rfc}\tT\t127.0.0.1\t2000\t7200\t{size}\t{digest(TEXT)}\n".encode()
+def row(rfc=1, size=len(TEXT), port=2000):
+    return f"{rfc}\tT\t127.0.0.1\t{port}\t7200\t{size}\t{digest(TEXT)}\n".encode()
 
 
 def padded_table(size):
@@ -157,9 +157,10 @@ def a_dictionary_is_for_256_documents_and_has_at_most_2_mib():
     share = library(range(1000, 1256))  # a smaller library may want a dictionary for any download
     for count, named, sent, is_asked, is_used in ((255, right, right, False, False), (256, right, right, True, True),
                                                   (256, long, long, True, False), (256, right, b"other", True, False)):
-        table = HEADER + b"".join(row(n + 1) for n in range(count))
-        holder = StandIn({"GET RFC-Index": reply(table, f"Shared-Dictionary: {digest(named)}"),
-                          "GET Companion": file_reply(sent)})
+        holder = StandIn({"GET Companion": file_reply(sent)})
+        # With the true port, the rows of `rfcquery` count. Otherwise the get may begin with a part of the index.
+        table = HEADER + b"".join(row(n + 1, port=holder.port) for n in range(count))
+        holder.answers["GET RFC-Index"] = reply(table, f"Shared-Dictionary: {digest(named)}")
         batch(server_of(holder.address), "wait rfcs 256; rfcquery; get all", share=share)
         names = {request.fields.get("Shared-Dictionary", "none") for request in holder.asked("GET RFC ")}
         same((bool(holder.asked("GET Companion")), names != {"none"}), (is_asked, is_used), (count, len(sent)))
