@@ -61,7 +61,9 @@ rs=10.9.0.1:$port
 
 peer original first
 id=$(field peer)
+freeze "${pid[original]}" # a snapshot: files must not vanish while they are copied
 cp -a original.state copy.state
+kill -CONT "${pid[original]}"
 peer copy second
 copied=$(field peer)
 [[ $copied != "$id" ]] || fail "the copy has taken the record of the original"
