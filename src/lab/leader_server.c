@@ -10,7 +10,7 @@
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/net/multicast.h"
-#include "p2pdi/common/net/server.h"
+#include "p2pdi/common/server/server.h"
 #include "p2pdi/common/system/system.h"
 #include "p2pdi/rs/rs.h"
 

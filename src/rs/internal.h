@@ -27,7 +27,7 @@
 #include "p2pdi/common/base/quota.h"
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/index/peer_index.h"
-#include "p2pdi/common/net/server.h"
+#include "p2pdi/common/server/server.h"
 #include "p2pdi/common/service/gate.h"
 #include "p2pdi/common/service/list_cache.h"
 #include "p2pdi/common/service/service.h"

@@ -1,7 +1,7 @@
 /* Starts and stops the registration server, and names the handler of each message. */
 #include "internal.h"
 
-#include "p2pdi/common/net/tunnel.h"
+#include "p2pdi/common/server/tunnel.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -5,8 +5,8 @@
 #include "internal.h"
 
 #include "p2pdi/common/base/hash.h"
-#include "p2pdi/common/net/tether.h"
-#include "p2pdi/common/net/tunnel.h"
+#include "p2pdi/common/server/tether.h"
+#include "p2pdi/common/server/tunnel.h"
 
 #include <stdlib.h>
 #include <string.h>

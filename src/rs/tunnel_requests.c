@@ -1,7 +1,7 @@
 /* TUNNEL, and the field Tunnel by which a peer agrees to it (PROTOCOL.md, "Tunnels"). Workers. */
 #include "internal.h"
 
-#include "p2pdi/common/net/tunnel.h"
+#include "p2pdi/common/server/tunnel.h"
 
 uint64_t rs_tunnel_tag(const struct service_request *q)
 {

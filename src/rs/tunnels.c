@@ -6,8 +6,8 @@
 #include "internal.h"
 
 #include "p2pdi/common/base/bucket.h"
-#include "p2pdi/common/net/tether.h"
-#include "p2pdi/common/net/tunnel.h"
+#include "p2pdi/common/server/tether.h"
+#include "p2pdi/common/server/tunnel.h"
 
 #include <stdlib.h>
 #include <utlist.h>

@@ -4,7 +4,7 @@
 #include "send_copy.h"
 
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/common/net/tether.h"
+#include "p2pdi/common/server/tether.h"
 
 #include <errno.h>
 #include <fcntl.h>

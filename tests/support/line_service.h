@@ -19,7 +19,7 @@
 #define TESTS_LINE_SERVICE_H
 
 #include "p2pdi/common/base/thread.h"
-#include "p2pdi/common/net/server.h"
+#include "p2pdi/common/server/server.h"
 
 #define LINE_MAX_BYTES 1000
 #define TOKENS_MAX 4096

@@ -2,7 +2,7 @@
 #ifndef TESTS_SEND_COPY_H
 #define TESTS_SEND_COPY_H
 
-#include "p2pdi/common/net/server.h"
+#include "p2pdi/common/server/server.h"
 
 /* Copies. Lack of memory closes the connection. */
 static inline void send_copy(struct net_conn *c, const void *bytes, size_t len)

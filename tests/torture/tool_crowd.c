@@ -20,8 +20,8 @@
  *   count                            "count open sent_away": how many are connected, and how often
  *                                    the server disconnected one
  */
-#include "../../src/common/net/key_use.h"
-#include "../../src/common/net/link.h"
+#include "p2pdi/common/net/key_use.h"
+#include "p2pdi/common/net/link.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/random.h"

@@ -3,7 +3,7 @@
 #define TESTS_UNIT_CANNED_H
 
 #include "p2pdi/common/base/thread.h"
-#include "p2pdi/common/net/server.h"
+#include "p2pdi/common/server/server.h"
 #include "p2pdi/common/wire/message.h"
 
 #define CANNED_ANSWERS 4

@@ -6,7 +6,7 @@
 #define TESTS_UNIT_PEER_WORLD_H
 
 #include "p2pdi/common/base/thread.h"
-#include "p2pdi/common/net/server.h"
+#include "p2pdi/common/server/server.h"
 #include "p2pdi/peer/peer.h"
 #include "p2pdi/peer/view/view.h"
 #include "p2pdi/rs/rs.h"

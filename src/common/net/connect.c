@@ -1,10 +1,9 @@
 /* Connects sockets: to one address, or to the first of several that accepts. Any thread. */
-#include "connect.h"
-
-#include "sockaddr.h"
-#include "waker.h"
+#include "p2pdi/common/net/connect.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/net/sockaddr.h"
+#include "p2pdi/common/net/waker.h"
 
 #include <errno.h>
 #include <net/if.h>

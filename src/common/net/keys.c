@@ -1,11 +1,10 @@
 /* The keys of this process, and the sockets that use each. The thread "keys" follows the file. */
-#include "key_use.h"
-#include "tls.h"
-
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/base/thread.h"
+#include "p2pdi/common/net/key_use.h"
+#include "p2pdi/common/net/tls.h"
 
 #include <inttypes.h>
 #include <stdio.h>

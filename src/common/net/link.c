@@ -1,9 +1,9 @@
 /* Sends and receives the bytes of a connection. The thread that owns the connection runs it. */
-#include "link.h"
+#include "p2pdi/common/net/link.h"
 
-#include "connect.h"
-#include "key_use.h"
-#include "tls.h"
+#include "p2pdi/common/net/connect.h"
+#include "p2pdi/common/net/key_use.h"
+#include "p2pdi/common/net/tls.h"
 
 #include <assert.h>
 #include <errno.h>

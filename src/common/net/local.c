@@ -1,7 +1,7 @@
 /* Local sockets, and who is at their other end. The calling thread. */
 #include "p2pdi/common/net/local.h"
 
-#include "connect.h"
+#include "p2pdi/common/net/connect.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,12 +1,11 @@
 /* The thread "surroundings", which passes on what the system tells of the machine. */
 #include "p2pdi/common/net/monitor.h"
 
-#include "connect.h"
-#include "sockaddr.h"
-#include "waker.h"
-
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/thread.h"
+#include "p2pdi/common/net/connect.h"
+#include "p2pdi/common/net/sockaddr.h"
+#include "p2pdi/common/net/waker.h"
 
 #include <errno.h>
 #include <stdlib.h>

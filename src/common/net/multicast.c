@@ -1,12 +1,11 @@
 /* A socket for IPv4 and one for IPv6, and the links that they use. */
 #include "p2pdi/common/net/multicast.h"
 
-#include "connect.h"
-#include "sockaddr.h"
-#include "waker.h"
-
 #include "p2pdi/common/base/thread.h"
+#include "p2pdi/common/net/connect.h"
 #include "p2pdi/common/net/monitor.h"
+#include "p2pdi/common/net/sockaddr.h"
+#include "p2pdi/common/net/waker.h"
 
 #include <errno.h>
 #include <ifaddrs.h>

@@ -1,8 +1,7 @@
 /* Turns names into addresses. */
-#include "connect.h"
-#include "sockaddr.h"
-
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/net/connect.h"
+#include "p2pdi/common/net/sockaddr.h"
 #include "p2pdi/common/net/stream.h"
 
 #include <errno.h>

@@ -3,12 +3,12 @@
  * and that attempt stays open while a tunnel is being made. The direct way leads to the address that the
  * caller names, and to each further address at which a server has reached that peer. Any thread.
  */
-#include "connect.h"
 #include "route_impl.h"
-#include "tunnel_dial.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/net/connect.h"
 #include "p2pdi/common/net/monitor.h"
+#include "p2pdi/common/net/tunnel_dial.h"
 #include "p2pdi/common/wire/rows.h"
 
 #include <pthread.h>

@@ -1,5 +1,5 @@
 /* Between the system's socket addresses and struct addr. Pure. */
-#include "sockaddr.h"
+#include "p2pdi/common/net/sockaddr.h"
 
 #include <netinet/in.h>
 #include <string.h>

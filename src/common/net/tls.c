@@ -4,7 +4,7 @@
  * A client's identity is "p2pdi1.<name of the key>.<number of its process>". The pre-shared key is the
  * HMAC of that identity under the network's key.
  */
-#include "tls.h"
+#include "p2pdi/common/net/tls.h"
 
 #include "p2pdi/common/base/random.h"
 

@@ -1,11 +1,10 @@
 /* Opens one end of a tunnel: see tunnel_dial.h. One thread at a time. */
-#include "tunnel_dial.h"
-
-#include "connect.h"
-#include "key_use.h"
-#include "tls.h"
+#include "p2pdi/common/net/tunnel_dial.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/net/connect.h"
+#include "p2pdi/common/net/key_use.h"
+#include "p2pdi/common/net/tls.h"
 #include "p2pdi/common/wire/message.h"
 
 #include <string.h>

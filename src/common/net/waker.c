@@ -1,5 +1,5 @@
 /* Ends waits early: a wake_fd for threads that poll, and a flag for those that only look. */
-#include "waker.h"
+#include "p2pdi/common/net/waker.h"
 
 #include "p2pdi/common/system/system.h"
 

@@ -2,7 +2,7 @@
 #include "p2pdi/common/service/gate.h"
 
 #include "p2pdi/common/net/keys.h"
-#include "p2pdi/common/net/tunnel.h"
+#include "p2pdi/common/server/tunnel.h"
 
 static enum gate_web who_browses;
 

@@ -6,7 +6,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/timeout.h"
-#include "p2pdi/common/net/tunnel.h"
+#include "p2pdi/common/server/tunnel.h"
 #include "p2pdi/peer/join/rs_client.h"
 
 #define BACKOFF_FIRST_US CLOCK_US_PER_S

@@ -2,7 +2,7 @@
 #include "internal.h"
 
 #include "p2pdi/common/html/site.h"
-#include "p2pdi/common/net/tunnel.h"
+#include "p2pdi/common/server/tunnel.h"
 #include "p2pdi/rfc/cite/address.h"
 #include "p2pdi/rfc/cite/rfc_set.h"
 

@@ -6,7 +6,7 @@
 #include "internal.h"
 
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/common/net/tunnel.h"
+#include "p2pdi/common/server/tunnel.h"
 #include "p2pdi/library/companion/trust.h"
 
 #include <string.h>

@@ -18,7 +18,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/thread.h"
-#include "p2pdi/common/net/server.h"
+#include "p2pdi/common/server/server.h"
 #include "p2pdi/common/service/list_cache.h"
 #include "p2pdi/common/service/service.h"
 #include "p2pdi/common/wire/message.h"

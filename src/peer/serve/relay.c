@@ -4,7 +4,7 @@
  */
 #include "internal.h"
 
-#include "p2pdi/common/net/tunnel.h"
+#include "p2pdi/common/server/tunnel.h"
 
 #define HEAD_MAX ((size_t)2048)
 #define RELAYED_MIN ((size_t)16 << 10) /* a shorter body leaves in TCP's first flight or two */

@@ -10,7 +10,7 @@
 #include "p2pdi/common/base/heap.h"
 #include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/html/site.h"
-#include "p2pdi/common/net/tunnel.h"
+#include "p2pdi/common/server/tunnel.h"
 #include "p2pdi/common/service/service.h"
 #include "p2pdi/library/store/library.h"
 

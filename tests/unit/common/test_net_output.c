@@ -2,7 +2,7 @@
  * What a connection has to send: its order, partial sends at every byte, and giving back what was
  * borrowed.
  */
-#include "../../../src/common/net/output.h"
+#include "../../../src/common/server/output.h"
 #include "../../support/test.h"
 
 #include <errno.h>

@@ -4,7 +4,7 @@
 #include "../../support/test.h"
 
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/common/net/tether.h"
+#include "p2pdi/common/server/tether.h"
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>

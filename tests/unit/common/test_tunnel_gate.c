@@ -1,6 +1,6 @@
 /* Whom the gate admits through a tunnel. */
 /* ld: -Wl,--wrap=net_keys_are_used */
-#include "../../../src/common/net/server_impl.h"
+#include "../../../src/common/server/server_impl.h"
 #include "../../support/test.h"
 
 #include "p2pdi/common/service/gate.h"

@@ -1,10 +1,10 @@
 /* How tunnels count in the limit of connections for each address. */
 /* ld: -Wl,--wrap=quota_take,--wrap=quota_return */
-#include "../../../src/common/net/server_impl.h"
+#include "../../../src/common/server/server_impl.h"
 #include "../../support/line_service.h"
 #include "rs_fixture.h"
 
-#include "p2pdi/common/net/tunnel.h"
+#include "p2pdi/common/server/tunnel.h"
 
 #include <fcntl.h>
 #include <sys/socket.h>

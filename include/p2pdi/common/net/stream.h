@@ -114,4 +114,11 @@ bool net_stream_finds_direct_way(struct net_stream *s, const struct addr *to);
 /* Can a spare connection be used: is it open and not stale, with nothing to read? Does not wait. */
 bool net_stream_is_idle_alive(struct net_stream *s);
 
+/* Tells the server that it may ring on this tether. is_vital: there is no other way to this peer. */
+void net_stream_expect_rings(struct net_stream *s, bool is_vital);
+/* DI_OK: the server has rung once. Errors as of net_stream_recv. */
+enum di_err net_stream_await_ring(struct net_stream *s, int64_t deadline_us) DI_MUST_CHECK;
+/* Sends a few bytes beside TLS, on a tether or at the start of a tunnel. Does not wait. */
+void net_tunnel_say(int fd, struct slice bytes);
+
 #endif

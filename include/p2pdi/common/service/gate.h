@@ -5,7 +5,7 @@
 #ifndef P2PDI_SERVICE_GATE_H
 #define P2PDI_SERVICE_GATE_H
 
-#include "p2pdi/common/net/server.h"
+#include "p2pdi/common/server/server.h"
 #include "p2pdi/common/wire/message.h"
 
 /* Who gets answers over plain HTTP. /metrics tells it by these numbers. */

@@ -6,7 +6,7 @@
 #define P2PDI_SERVICE_SERVICE_H
 
 #include "p2pdi/common/base/thread.h"
-#include "p2pdi/common/net/server.h"
+#include "p2pdi/common/server/server.h"
 #include "p2pdi/common/service/list_cache.h"
 #include "p2pdi/common/service/waiters.h"
 #include "p2pdi/common/stats/counters.h"

@@ -6,7 +6,7 @@
 #define P2PDI_SERVICE_WAITERS_H
 
 #include "p2pdi/common/base/err.h"
-#include "p2pdi/common/net/server.h"
+#include "p2pdi/common/server/server.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,6 +1,6 @@
 /*
  * The peer's port: answers other peers, browsers and the registration server. The listener and its
- * workers (net/server.h) run all handlers; no handler waits.
+ * workers (server/server.h) run all handlers; no handler waits.
  */
 #ifndef P2PDI_SERVE_SERVE_H
 #define P2PDI_SERVE_SERVE_H

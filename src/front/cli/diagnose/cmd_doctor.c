@@ -289,7 +289,7 @@ static void check_clock(struct doctor *d, const struct addr *rs, uint32_t peer)
                       ahead_s < 0 ? "behind" : "ahead of");
 }
 
-/* A peer without a tether (net/tether.h) notices late that its server has ended. */
+/* A peer without a tether (server/tether.h) notices late that its server has ended. */
 static void check_tethers(struct doctor *d, const struct addr *rs)
 {
     struct asker_metric m[] = {{.name = "p2pdi_tethers_held{role=\"rs\"}"},

@@ -1,11 +1,10 @@
 /* The listening socket. The thread that starts the server opens it; then it is the listener's. */
 #include "accept.h"
 
-#include "connect.h"
-#include "sockaddr.h"
-
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
+#include "p2pdi/common/net/connect.h"
+#include "p2pdi/common/net/sockaddr.h"
 
 #include <errno.h>
 #include <fcntl.h>

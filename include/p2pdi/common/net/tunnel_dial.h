@@ -5,10 +5,9 @@
 #ifndef P2PDI_NET_TUNNEL_DIAL_H
 #define P2PDI_NET_TUNNEL_DIAL_H
 
-#include "link.h"
-
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/base/err.h"
+#include "p2pdi/common/net/link.h"
 
 #include <poll.h>
 

@@ -6,7 +6,7 @@
 #include "server_impl.h"
 
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/common/net/tunnel.h"
+#include "p2pdi/common/server/tunnel.h"
 
 #include <errno.h>
 #include <string.h>

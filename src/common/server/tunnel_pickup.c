@@ -2,11 +2,11 @@
  * A peer's end of tunnels. For each ring, the thread "tunnels" connects to the registration server, and
  * hands the connection to the listener. It starts with the first ring.
  */
-#include "connect.h"
 #include "server_impl.h"
-#include "tunnel_dial.h"
 
-#include "p2pdi/common/net/tunnel.h"
+#include "p2pdi/common/net/connect.h"
+#include "p2pdi/common/net/tunnel_dial.h"
+#include "p2pdi/common/server/tunnel.h"
 
 #include <stdlib.h>
 

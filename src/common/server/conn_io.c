@@ -2,11 +2,11 @@
  * What the owner of a connection does with it until it would have to wait: sends, serves, reads,
  * and so on. Workers run it, and the listener until a message is whole.
  */
-#include "key_use.h"
 #include "server_impl.h"
-#include "tls.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/net/key_use.h"
+#include "p2pdi/common/net/tls.h"
 
 #include <assert.h>
 

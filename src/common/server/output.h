@@ -1,11 +1,10 @@
 /* What a connection still has to send. Not locked: it belongs to the connection's owner. */
-#ifndef P2PDI_NET_OUTPUT_H
-#define P2PDI_NET_OUTPUT_H
-
-#include "link.h"
+#ifndef P2PDI_SERVER_OUTPUT_H
+#define P2PDI_SERVER_OUTPUT_H
 
 #include "p2pdi/common/base/buf.h"
-#include "p2pdi/common/net/server.h"
+#include "p2pdi/common/net/link.h"
+#include "p2pdi/common/server/server.h"
 
 /* len bytes at bytes or, if that is NULL, those that read brings from offset on. */
 struct net_piece {

@@ -5,9 +5,8 @@
 #ifndef P2PDI_NET_TLS_H
 #define P2PDI_NET_TLS_H
 
-#include "link.h"
-
 #include "p2pdi/common/base/key.h"
+#include "p2pdi/common/net/link.h"
 
 #define TLS_HANDSHAKE_BYTE 22              /* the first byte that a client sends */
 #define TLS_BATCH_BYTES ((size_t)32 << 10) /* to be written at most before the output is sent */

@@ -2,24 +2,20 @@
  * A tunnel is a connection to a peer that passes through its registration server (PROTOCOL.md,
  * "Tunnels"). These calls are for that peer and that server; route.h has the side that asks.
  */
-#ifndef P2PDI_NET_TUNNEL_H
-#define P2PDI_NET_TUNNEL_H
+#ifndef P2PDI_SERVER_TUNNEL_H
+#define P2PDI_SERVER_TUNNEL_H
 
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/base/err.h"
+#include "p2pdi/common/net/stream.h"
 
 #define NET_PICK_UP_US INT64_C(5000000) /* an asker waits so long at the server */
 
 struct net_conn;
 struct net_server;
-struct net_stream;
 
 /* ---- the peer -------------------------------------------------------------------------------- */
 
-/* Tells the server that it may ring on this tether. is_vital: there is no other way to this peer. */
-void net_stream_expect_rings(struct net_stream *s, bool is_vital);
-/* DI_OK: the server has rung once. Errors as of net_stream_recv. */
-enum di_err net_stream_await_ring(struct net_stream *s, int64_t deadline_us) DI_MUST_CHECK;
 /* Any thread. At first tunnels are forbidden. Forbidding closes those that are open. */
 void net_server_allow_tunnels(struct net_server *s, bool allows);
 /* Any thread, until the server stops. Has another thread pick up one tunnel, which s then serves. */
@@ -35,8 +31,6 @@ size_t net_tunnels_max(void);
 int net_tunnel_take(struct net_conn *c, bool is_asker);
 /* Called by serve(). This connection does not count in the limit for its address. */
 void net_conn_exempt(struct net_conn *c);
-/* Sends a few bytes beside TLS, on a tether or at the start of a tunnel. Does not wait. */
-void net_tunnel_say(int fd, struct slice bytes);
 /* Takes the byte of net_stream_expect_rings from a tether, if it has come. */
 bool net_tunnel_is_ready(int fd);
 void net_tunnel_close(int fd);

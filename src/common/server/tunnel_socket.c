@@ -1,5 +1,5 @@
 /* What the registration server does with the sockets of tunnels. Any thread; no call waits. */
-#include "p2pdi/common/net/tunnel.h"
+#include "p2pdi/common/server/tunnel.h"
 
 #include "server_impl.h"
 
@@ -31,13 +31,6 @@ int net_tunnel_take(struct net_conn *c, bool is_asker)
     (void)setsockopt(fd, SOL_SOCKET, SO_SNDBUF, is_asker ? &large : &small, sizeof(int));
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &(int){UNSENT_BYTES}, sizeof(int));
     return fd;
-}
-
-void net_tunnel_say(int fd, struct slice bytes)
-{
-    struct iovec v = net_link_vector(bytes.p, bytes.n);
-
-    (void)net_link_send(&(struct net_link){.fd = fd}, &v, 1, false, &(size_t){0});
 }
 
 bool net_tunnel_is_ready(int fd)

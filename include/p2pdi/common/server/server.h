@@ -22,8 +22,8 @@
  *
  * Counted here: connections_*, handshakes_failed, accept_paused, requests (calls of serve()), bytes_*.
  */
-#ifndef P2PDI_NET_SERVER_H
-#define P2PDI_NET_SERVER_H
+#ifndef P2PDI_SERVER_SERVER_H
+#define P2PDI_SERVER_SERVER_H
 
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/base/buf.h"

@@ -1,5 +1,5 @@
 /* Keeps a connection open as a tether after its request has been answered. Any thread. */
-#include "p2pdi/common/net/tether.h"
+#include "p2pdi/common/server/tether.h"
 
 #include "server_impl.h"
 

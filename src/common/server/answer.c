@@ -1,8 +1,8 @@
 /* What the service may ask of a connection and do with it while it serves. A worker runs it. */
 #include "server_impl.h"
-#include "sockaddr.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/net/sockaddr.h"
 
 #include <assert.h>
 

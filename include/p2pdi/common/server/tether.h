@@ -3,8 +3,8 @@
  * It stays open so that each end notices when the other program ends. It costs a
  * descriptor and some kilobytes of the system's memory, but no thread, and nobody wakes up for it.
  */
-#ifndef P2PDI_NET_TETHER_H
-#define P2PDI_NET_TETHER_H
+#ifndef P2PDI_SERVER_TETHER_H
+#define P2PDI_SERVER_TETHER_H
 
 #include <stdbool.h>
 #include <stddef.h>

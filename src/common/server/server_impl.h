@@ -12,18 +12,18 @@
  *     queue.c       connections in a line
  *     accept.c, output.c, link.c, keys.c, tls.c, waker.c, sockaddr.c
  */
-#ifndef P2PDI_NET_SERVER_IMPL_H
-#define P2PDI_NET_SERVER_IMPL_H
+#ifndef P2PDI_SERVER_IMPL_H
+#define P2PDI_SERVER_IMPL_H
 
 #include "accept.h"
 #include "output.h"
-#include "waker.h"
 
 #include "p2pdi/common/base/bucket.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/quota.h"
 #include "p2pdi/common/base/thread.h"
-#include "p2pdi/common/net/server.h"
+#include "p2pdi/common/net/waker.h"
+#include "p2pdi/common/server/server.h"
 
 #include <stdatomic.h>
 

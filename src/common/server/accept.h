@@ -1,6 +1,6 @@
 /* The listening socket: opening it, accepting from it, and pausing when descriptors run out. */
-#ifndef P2PDI_NET_ACCEPT_H
-#define P2PDI_NET_ACCEPT_H
+#ifndef P2PDI_SERVER_ACCEPT_H
+#define P2PDI_SERVER_ACCEPT_H
 
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/base/err.h"

@@ -1,8 +1,8 @@
 /* Starting and stopping a server, and what other threads may ask of it. */
-#include "connect.h"
 #include "server_impl.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/net/connect.h"
 
 #include <assert.h>
 #include <errno.h>
