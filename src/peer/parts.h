@@ -10,8 +10,8 @@
 #define P2PDI_PEER_PARTS_H
 
 #include "p2pdi/common/state/queue_file.h"
-#include "p2pdi/library/store/compressed.h"
-#include "p2pdi/library/store/precompress.h"
+#include "p2pdi/library/compressed/compressed.h"
+#include "p2pdi/library/compressed/precompress.h"
 #include "p2pdi/lookup/fulltext/indexer.h"
 #include "p2pdi/peer/catalog/catalog.h"
 #include "p2pdi/peer/companion_sync/companion_sync.h"

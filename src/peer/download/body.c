@@ -9,7 +9,7 @@
 #include "body.h"
 
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/library/store/compressed.h"
+#include "p2pdi/library/compressed/compressed.h"
 
 #define WHOLE_US (50 * CLOCK_US_PER_MS)   /* at most as long does a body wait for its last byte */
 #define SENT_KEPT_MAX ((size_t)256 << 10) /* more memory is freed after each body */

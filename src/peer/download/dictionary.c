@@ -2,7 +2,7 @@
 #include "dictionary.h"
 
 #include "p2pdi/common/base/timeout.h"
-#include "p2pdi/library/store/compressed.h"
+#include "p2pdi/library/compressed/compressed.h"
 
 /* Between two downloads of a dictionary, so that a holder with useless ones wastes little. */
 #define GAP_US (60 * CLOCK_US_PER_S)

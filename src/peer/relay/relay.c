@@ -3,7 +3,7 @@
 
 #include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/client.h"
-#include "p2pdi/library/store/compressed.h"
+#include "p2pdi/library/compressed/compressed.h"
 
 /* A peer passes a piece on once it has all of it. Each peer in the chain adds the time of one piece. */
 #define PIECE_MIN ((size_t)4 << 10)

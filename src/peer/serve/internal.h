@@ -22,7 +22,7 @@
 #include "p2pdi/common/service/list_cache.h"
 #include "p2pdi/common/service/service.h"
 #include "p2pdi/common/wire/message.h"
-#include "p2pdi/library/store/compressed.h"
+#include "p2pdi/library/compressed/compressed.h"
 #include "p2pdi/library/store/library.h"
 #include "p2pdi/peer/catalog/catalog.h"
 #include "p2pdi/peer/env/env.h"

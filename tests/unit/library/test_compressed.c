@@ -2,7 +2,7 @@
 /* ld: -Wl,--wrap=coding_encode,--wrap=cond_wait */
 #include "../../support/test.h"
 
-#include "p2pdi/library/store/compressed.h"
+#include "p2pdi/library/compressed/compressed.h"
 
 #include "../store_help.h"
 

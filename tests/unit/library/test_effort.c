@@ -1,5 +1,5 @@
 /* How hard a holder compresses while a client waits, in virtual time. */
-#include "../../../src/library/store/effort.h"
+#include "../../../src/library/compressed/effort.h"
 #include "../../support/test.h"
 
 #define DOCUMENTS 2000

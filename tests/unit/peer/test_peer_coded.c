@@ -6,7 +6,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/coding.h"
-#include "p2pdi/library/store/compressed.h"
+#include "p2pdi/library/compressed/compressed.h"
 
 #include <stdatomic.h>
 #include <stdio.h>

@@ -10,7 +10,7 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/client.h"
-#include "p2pdi/library/store/compressed.h"
+#include "p2pdi/library/compressed/compressed.h"
 #include "p2pdi/peer/relay/relay.h"
 
 #include <arpa/inet.h>

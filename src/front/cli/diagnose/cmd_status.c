@@ -16,8 +16,8 @@
 #include "p2pdi/common/net/keys.h"
 #include "p2pdi/common/state/disk.h"
 #include "p2pdi/library/companion/companions.h"
+#include "p2pdi/library/compressed/precompress.h"
 #include "p2pdi/library/folder/hidden.h"
-#include "p2pdi/library/store/precompress.h"
 
 #include <fcntl.h>
 #include <stdio.h>

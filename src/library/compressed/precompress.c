@@ -2,15 +2,15 @@
  * See precompress.h. The file is a row of records: the dictionary, then documents as they were compressed.
  * It is never synced. One rule covers all damage: the file ends before its first record that is wrong.
  */
-#include "p2pdi/library/store/precompress.h"
+#include "p2pdi/library/compressed/precompress.h"
+
+#include "dictionary.h"
 
 #include "p2pdi/common/base/bg_task.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/base/power_source.h"
 #include "p2pdi/common/base/text_file.h"
-
-#include "dictionary.h"
 
 #include <errno.h>
 #include <fcntl.h>

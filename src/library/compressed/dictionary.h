@@ -3,8 +3,8 @@
  * good as a dictionary that libzstd has trained, and every peer with the same texts makes the same one.
  * Any thread.
  */
-#ifndef P2PDI_STORE_DICTIONARY_H
-#define P2PDI_STORE_DICTIONARY_H
+#ifndef P2PDI_COMPRESSED_DICTIONARY_H
+#define P2PDI_COMPRESSED_DICTIONARY_H
 
 #include "p2pdi/library/store/library.h"
 

@@ -5,12 +5,11 @@
  * next document is compressed. A slow link asks for few documents, so the allowance stays full. A fast
  * link drains it. So does a busy processor, because waiting for the processor costs more than using it.
  */
-#ifndef P2PDI_STORE_EFFORT_H
-#define P2PDI_STORE_EFFORT_H
-
-#include "p2pdi/library/store/compressed.h"
+#ifndef P2PDI_COMPRESSED_EFFORT_H
+#define P2PDI_COMPRESSED_EFFORT_H
 
 #include "p2pdi/common/base/thread.h"
+#include "p2pdi/library/compressed/compressed.h"
 
 #define EFFORT_STEPS 3 /* with a dictionary; step 0 has none */
 

@@ -1,7 +1,7 @@
 /* Picks the pieces of a dictionary, and reads them. Any thread. */
 #include "dictionary.h"
 
-#include "p2pdi/library/store/compressed.h"
+#include "p2pdi/library/compressed/compressed.h"
 
 #define PIECE_BYTES 1024
 /* Every receiver downloads the dictionary, so it is at most this share of the texts. */

@@ -4,14 +4,14 @@
  *
  * They are in memory only. On the disk, the publisher's syncfs would have to wait for them.
  */
-#include "p2pdi/library/store/compressed.h"
+#include "p2pdi/library/compressed/compressed.h"
+
+#include "effort.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/hash.h"
 #include "p2pdi/common/base/heap.h"
 #include "p2pdi/common/base/thread.h"
-
-#include "effort.h"
 
 #include <assert.h>
 #include <stdatomic.h>

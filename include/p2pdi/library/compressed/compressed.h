@@ -6,8 +6,8 @@
  * Each is one zstd frame (RFC 8878) or gzip, immutable and reference-counted. Any thread; getting one takes a short
  * lock.
  */
-#ifndef P2PDI_STORE_COMPRESSED_H
-#define P2PDI_STORE_COMPRESSED_H
+#ifndef P2PDI_COMPRESSED_COMPRESSED_H
+#define P2PDI_COMPRESSED_COMPRESSED_H
 
 #include "p2pdi/common/base/coding.h"
 #include "p2pdi/library/store/library.h"

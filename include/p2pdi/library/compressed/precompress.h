@@ -7,11 +7,11 @@
  *
  * Any thread. p may be NULL: then nothing is prepared.
  */
-#ifndef P2PDI_STORE_PRECOMPRESS_H
-#define P2PDI_STORE_PRECOMPRESS_H
+#ifndef P2PDI_COMPRESSED_PRECOMPRESS_H
+#define P2PDI_COMPRESSED_PRECOMPRESS_H
 
 #include "p2pdi/common/state/state.h"
-#include "p2pdi/library/store/compressed.h"
+#include "p2pdi/library/compressed/compressed.h"
 
 #define PRECOMPRESS_FILE "precompressed" /* it is locked while the thread works on it */
 
