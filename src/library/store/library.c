@@ -6,6 +6,7 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/heap.h"
 #include "p2pdi/common/base/log.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/state/state.h"
 #include "p2pdi/library/companion/trust.h"
 
@@ -26,17 +27,12 @@ static bool scans_again(const struct library *lib)
     return !lib->gone && (lib->scans_often || lib->incomplete);
 }
 
-static int64_t earlier(int64_t a_us, int64_t b_us)
-{
-    return a_us < b_us ? a_us : b_us;
-}
-
 static int64_t next_due_us(struct library *lib)
 {
     if (lib->mounts_changed || atomic_load(&lib->companions_due)) /* during a scan */
         return 0;
-    int64_t due_us = earlier(hash_cache_due_us(lib->cache), lib->check_us);
-    return scans_again(lib) ? earlier(due_us, lib->next_scan_us) : due_us;
+    int64_t due_us = DI_MIN(hash_cache_due_us(lib->cache), lib->check_us);
+    return scans_again(lib) ? DI_MIN(due_us, lib->next_scan_us) : due_us;
 }
 
 /* Another signed list may refuse texts that were offered, and allow others. */
@@ -91,7 +87,7 @@ static void run(void *arg)
             hash_cache_save(lib->cache);
         /* Each download causes several events. They wait until the next offer is due. */
         int64_t offer_us = publish_due_us(lib);
-        watch_sleep(lib, earlier(offer_us, next_due_us(lib)), offer_us == INT64_MAX);
+        watch_sleep(lib, DI_MIN(offer_us, next_due_us(lib)), offer_us == INT64_MAX);
     }
     publish_stop(lib);
     hash_cache_save(lib->cache);
