@@ -1,6 +1,6 @@
 #!/bin/bash
-# Types the commands of the README's "Three terminals", and of the two tasks in docs/DASHBOARD.md, in their order and with
-# one home. The texts are small and generated; LIBRARY=~/rfcs takes real ones.
+# Types the commands of the README's "Three terminals" and "A team", and of the two tasks in docs/DASHBOARD.md, in their
+# order and with one home. The texts are small and generated; LIBRARY=~/rfcs takes real ones.
 # shellcheck disable=SC2016 # backquotes of Markdown
 if [[ -z ${TOP-} ]]; then
     unshare -rn true 2>/dev/null || { echo "no network namespaces here"; exit 77; }
@@ -17,10 +17,10 @@ mkdir home
 ln -s "$P2PDI" p2pdi
 for n in 90001 90002; do document rfcs $n 20; done
 if [[ -n ${LIBRARY-} ]]; then
-    ln -s "$LIBRARY" home/rfcs
+    ln -s "$LIBRARY" source
     patience=300
 else
-    for n in 86{0..5}{1,2}; do document home/rfcs "$n" 20; done
+    for n in 86{0..5}{1,2}; do document source "$n" 20; done
 fi
 terminal() { tmux -f /dev/null -S socket "$@"; }
 daemons=("$(terminal new-session -d -s idle -P -F '#{pid}' cat)")
@@ -73,6 +73,25 @@ has_all rfcs mine
 timeout "$patience" bash -c "${commands[3]}"
 has_all rfcs "${commands[3]##* }"
 quit mine holder rs
+
+# A directory stands for the RFC Editor, and each further machine is another home.
+section README.md 'A team' 4
+commands=("${commands[@]//HOST/127.0.0.1}")
+mkdir second laptop
+bash -c "${commands[0]} --from $work/source/" >update.log 2>&1
+open rs "${commands[1]}"
+terminal new-session -d -s first "${commands[2]}"
+terminal new-session -d -s second "export HOME=$work/second XDG_STATE_HOME=; ${commands[2]}"
+eventually has_all home/rfcs second/rfcs
+[[ -s second/rfcs/rfc8601.txt ]] || fail "the mirror is empty"
+ln -s "$P2PDI" laptop/p2pdi
+open laptop "cd laptop; export HOME=$work/laptop XDG_STATE_HOME=; ${commands[3]}"
+eventually shows laptop 'registered as peer'
+for name in first second; do
+    terminal send-keys -t "$name:" C-c
+    eventually has_ended "$name"
+done
+quit laptop rs
 
 section docs/DASHBOARD.md 'two tasks by hand' 1
 open rs "${commands[0]}"
