@@ -289,6 +289,11 @@ static enum di_err ask_everyone(struct peer *p, enum rfc_scope scope,
     return err == DI_OK && late != DI_CANCELLED ? DI_OK : late;
 }
 
+bool peer_needs_tunnel(struct peer *p, const struct addr *other)
+{
+    return neighbours_dealings(p->neighbours, other).needs_tunnel;
+}
+
 bool peer_lacks_tunnel(const struct addr *other)
 {
     return net_route_lacks_tunnel(other);

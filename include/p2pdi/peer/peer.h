@@ -117,6 +117,8 @@ enum di_err peer_verify(struct peer *p, bool repair, struct copies_result *out) 
 size_t peer_silent(struct peer *p, struct sched_tried *out, size_t max);
 /* Would --tunnel help that other peer, if it cannot be reached? */
 bool peer_lacks_tunnel(const struct addr *other);
+/* Has the last question to the peer `other` failed, and would --tunnel at that peer help? */
+bool peer_needs_tunnel(struct peer *p, const struct addr *other);
 /*
  * Downloads every document that appears, until peer_sync_end. Registers first if need be. If no RS
  * answers, the peer goes on asking. DI_CANCELLED.

@@ -14,7 +14,9 @@
 
 static void begin_locked(struct neighbour *e, struct claim *out)
 {
-    out->is_silent = e->outcome == DI_TIMEOUT && !e->was_hurried;
+    const bool was_unreached = e->outcome == DI_TIMEOUT || e->outcome == DI_UNREACHABLE;
+    out->is_silent = was_unreached && !e->was_hurried && !e->has_untried_tunnel;
+    e->has_untried_tunnel = false;
     out->hurries_firewalled = out->hurries_firewalled && neighbour_is_firewalled(e);
     out->connect_us = policy_connect_us(e);
     if (out->hurries_firewalled)

@@ -57,7 +57,7 @@ enum di_err neighbours_list(struct neighbours *n, const struct whom *whom, struc
     if (all != NULL)
         policy_choose_partners(n->table, n->self_id, progress);
     for (const struct neighbour *e = n->table; e != NULL; e = e->hh.next) {
-        bool always = e->partner || e->named ||
+        bool always = e->partner || e->named || e->has_untried_tunnel ||
                       (whom->newcomers && (e->asked_us == 0 || e->was_hurried) &&
                        HASH_COUNT(n->table) <= CLASS_MAX);
         if (all != NULL && neighbour_is_usable(e) && fits(e, whom))
@@ -85,6 +85,8 @@ struct neighbours_survey neighbours_survey(struct neighbours *n, int64_t since_u
         if (!neighbour_is_usable(e))
             continue;
         s.any_unasked |= e->asked_us < since_us && e->heard_us < since_us && !is_being_asked;
+        if (e->has_untried_tunnel)
+            s.any_untried_tunnel = true;
         s.any_failed |= neighbour_has_failed(e);
         s.any_absent |=
             neighbour_has_failed(e) && e->heard_us != 0 && (e->outcome != DI_REFUSED || !e->listed);

@@ -102,6 +102,7 @@ struct dealings {
     bool is_firewalled;  /* see wire/rows.h; and it has never answered directly */
     bool asked;          /* for its index */
     bool failed;         /* the last answer did not come or was useless */
+    bool needs_tunnel;   /* the last question failed, and --tunnel at that neighbour would help */
 };
 struct dealings neighbours_dealings(struct neighbours *n, const struct addr *a);
 
@@ -133,6 +134,7 @@ struct neighbours_survey {
     bool any_absent;      /* it has answered before, and may do so again without a word to the RS */
     bool any_first_index; /* a thread waits for its first index */
     bool any_second_try;  /* one that gives through tunnels has failed, and is being asked again */
+    bool any_untried_tunnel; /* a neighbour has allowed tunnels since it was last asked */
 };
 struct neighbours_survey neighbours_survey(struct neighbours *n, int64_t since_us);
 
