@@ -32,8 +32,9 @@ static struct net_conn *take_slot(struct net_server *s)
     lock_release(&s->lock);
 
     if (c == NULL && s->used < s->cfg.connections_max) {
-        c = &s->conns[s->used++];
+        c = &s->conns[s->used];
         lock_init(&c->lock);
+        s->used++; /* from here on, other threads may take the slot's lock */
     }
     return c;
 }
@@ -73,6 +74,7 @@ void net_conn_close(struct net_conn *c)
     }
     lock_acquire(&c->lock);
     c->state = NET_FREE;
+    c->has_upload = false;
     c->news = 0;
     lock_release(&c->lock);
     net_answer_free(&c->answer);

@@ -108,6 +108,7 @@ struct net_conn {
     unsigned news;
     struct net_answer answer;
     int64_t deadline_us; /* while IDLE */
+    bool has_upload;     /* an upload has begun, and net_server_uploads has not yet seen its end */
 
     /* Below: the owner's. */
     struct net_server *server;
@@ -309,7 +310,8 @@ struct net_server {
     _Atomic(bool) cuts_tunnels; /* the listener is to close them */
 
     struct net_conn *conns; /* slots */
-    uint32_t used;          /* listener: those below were used at least once */
+    _Atomic(uint32_t) used; /* how many slots of `conns` are initialised; the listener raises it */
+    _Atomic(uint64_t) uploads_begun;
     _Atomic(unsigned) open;
     struct lock lock;
     /* Below: under lock. */

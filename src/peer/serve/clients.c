@@ -53,6 +53,12 @@ void clients_on_document(struct service_request *q, uint32_t rfc, uint64_t answe
     p->asked = ++c->asked;
     lock_release(&c->lock);
     net_conn_count(q->conn, &p->sent);
+    net_conn_begin_upload(q->conn);
+}
+
+struct net_uploads serve_uploads(struct serve *s)
+{
+    return net_server_uploads(s->service.server);
 }
 
 void serve_look_at_clients(struct serve *s, struct serve_client out[SERVE_CLIENTS_MAX])

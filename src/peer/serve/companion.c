@@ -147,6 +147,7 @@ void serve_companion(struct service_request *q)
     struct companion_file f;
     struct buf coded;
     struct sha256 name;
+    net_conn_begin_upload(q->conn);
     if (!net_conn_is_tunnel(q->conn) && q->wire->range.kind != WIRE_RANGE_NONE &&
         sha256_parse(q->wire->target, &name)) {
         serve_relayed(q, &name);
@@ -234,10 +235,12 @@ void serve_public_companion(struct service_request *q, const char *name)
     service_trace(q->service->tracer, false, net_conn_remote(q->conn), buf_bytes(&head), head.len,
                   NULL, 0);
     net_conn_send_buf(q->conn, &head);
-    if (status == 200 && q->wire->method == WIRE_HTTP_GET)
+    if (status == 200 && q->wire->method == WIRE_HTTP_GET) {
+        net_conn_begin_upload(q->conn);
         net_conn_send_read(q->conn, read_file, 0, f.id.size_bytes, close_file, s);
-    else
+    } else {
         close_file(s);
+    }
     service_close_if_asked(q->conn, q->wire);
 }
 

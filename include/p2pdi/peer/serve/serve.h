@@ -7,6 +7,7 @@
 
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/base/err.h"
+#include "p2pdi/common/server/uploads.h"
 
 #include <stdint.h>
 
@@ -52,6 +53,8 @@ struct serve_client {
 #define SERVE_CLIENTS_MAX 256
 /* Copies the clients that asked last. Each keeps its place until others need it. Any thread. */
 void serve_look_at_clients(struct serve *s, struct serve_client out[SERVE_CLIENTS_MAX]);
+/* Counts the uploads of RFCs and of companions, such as rfc-index.txt. Any thread. */
+struct net_uploads serve_uploads(struct serve *s);
 /* Returns what sees the messages of this peer, as a server and as a client. */
 struct service_tracer *serve_tracer(struct serve *s);
 
