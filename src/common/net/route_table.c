@@ -1,0 +1,261 @@
+/*
+ * Keeps the routing table of this process: which servers offer a tunnel to which peer, and at which
+ * addresses they have reached that peer. Any thread.
+ */
+#include "route_table.h"
+
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/minmax.h"
+#include "p2pdi/common/net/monitor.h"
+#include "p2pdi/common/wire/rows.h"
+
+#include <pthread.h>
+#include <string.h>
+
+#define ROUTES_MAX 1024 /* a full table drops the route that was updated longest ago */
+#define ALIAS_MIN 61000 /* made-up ports lie above the ports that Linux gives to a peer */
+/* Added to a tunnel's round trip, since a packet may be lost on any of three connections. */
+#define MARGIN_US (30 * CLOCK_US_PER_MS)
+/* The margin if a server does not tell its round trip to the peer. Only Linux measures that. */
+#define UNKNOWN_RTT_US (300 * CLOCK_US_PER_MS)
+/* How long a further address of a peer is left out after PROBE has failed there. */
+#define REST_US (60 * CLOCK_US_PER_S)
+/* How long a route outlives its tag. A restarted server learns only later who allows tunnels. */
+#define GRACE_US (30 * CLOCK_US_PER_S)
+
+static struct {
+    pthread_mutex_t lock; /* no other lock is taken while this one is held */
+    struct route at[ROUTES_MAX];
+    size_t count;
+    uint64_t notes; /* counts the updates of routes */
+} routes = {.lock = PTHREAD_MUTEX_INITIALIZER};
+
+/* Returns the route with this name and server. Adds an empty route if there is none. */
+static struct route *place_locked(const struct addr *name, const struct addr *server)
+{
+    struct route *oldest = routes.at;
+
+    for (struct route *r = routes.at; r < routes.at + routes.count; r++) {
+        if (addr_equal(&r->name, name) && addr_equal(&r->request.server, server))
+            return r;
+        if (r->noted < oldest->noted)
+            oldest = r;
+    }
+    struct route *r = oldest;
+    if (routes.count < ROUTES_MAX)
+        r = &routes.at[routes.count++];
+    *r = (struct route){.name = *name};
+    return r;
+}
+
+/*
+ * Lets the server's routes expire that the row contradicts. A server that has lost its records gives
+ * the old ids to other peers.
+ */
+static void end_outdated_locked(const struct wire_peer_row *row, const struct addr *server,
+                                int64_t now_us)
+{
+    for (struct route *r = routes.at; r < routes.at + routes.count; r++) {
+        const bool has_id = r->request.peer == row->peer;
+        const bool has_name = addr_equal(&r->name, &row->addr);
+
+        if (!addr_equal(&r->request.server, server))
+            continue;
+        if (r->tag == row->tunnel.tag) {
+            if (!has_name)
+                r->is_reached = false; /* the peer has moved to another address */
+        } else if (has_id && has_name) {
+            r->ends_us = DI_MIN(r->ends_us, now_us + GRACE_US);
+        } else if (has_id || has_name) {
+            r->ends_us = 0;
+        }
+    }
+}
+
+static void note_locked(const struct wire_peer_row *row, const struct addr *server, int64_t rtt_us)
+{
+    struct route *r = place_locked(&row->addr, server);
+    r->tag = row->tunnel.tag;
+    r->request = (struct dial_request){
+        .server = *server, .rtt_us = rtt_us, .peer = row->peer, .port = row->addr.port};
+    r->rtt_us = rtt_us + (row->tunnel.rtt_us != 0 ? row->tunnel.rtt_us : rtt_us);
+    r->margin_us = row->tunnel.rtt_us != 0 ? MARGIN_US : UNKNOWN_RTT_US;
+    r->is_reached = row->reachable == WIRE_REACHABLE_YES;
+    r->noted = ++routes.notes;
+    r->ends_us = INT64_MAX;
+}
+
+void net_route_place(struct wire_peer_row *row, const struct addr *server)
+{
+    if (addr_is_loopback(&row->addr) && !net_is_here(server))
+        memcpy(row->addr.ip, server->ip, sizeof(server->ip));
+}
+
+void net_route_note(const struct wire_peer_row *row, const struct addr *server, int64_t rtt_us)
+{
+    if (!row->active)
+        return;
+    (void)pthread_mutex_lock(&routes.lock);
+    if (routes.count > 0)
+        end_outdated_locked(row, server, clock_mono_us());
+    if (row->tunnel.tag != 0)
+        note_locked(row, server, rtt_us);
+    (void)pthread_mutex_unlock(&routes.lock);
+}
+
+bool net_route_alias(struct wire_peer_row *row)
+{
+    struct route copy = {0};
+
+    (void)pthread_mutex_lock(&routes.lock);
+    for (const struct route *r = routes.at; r < routes.at + routes.count; r++)
+        if (r->tag == row->tunnel.tag && addr_equal(&r->name, &row->addr))
+            copy = *r;
+    if (copy.tag != 0) {
+        copy.name.port = row->addr.port = net_route_alias_port(copy.tag);
+        copy.is_tunnel = true;
+        copy.is_reached = false; /* nobody listens on a made-up port */
+        copy.noted = ++routes.notes;
+        *place_locked(&copy.name, &copy.request.server) = copy;
+    }
+    (void)pthread_mutex_unlock(&routes.lock);
+    return copy.tag != 0;
+}
+
+uint16_t net_route_alias_port(uint64_t random)
+{
+    return (uint16_t)(ALIAS_MIN + random % (UINT16_MAX - ALIAS_MIN));
+}
+
+void net_route_choose(const struct wire_peer_row *row)
+{
+    (void)pthread_mutex_lock(&routes.lock);
+    for (struct route *r = routes.at; r < routes.at + routes.count; r++)
+        if (addr_equal(&r->name, &row->addr))
+            r->is_chosen = r->tag == row->tunnel.tag;
+        else if (r->tag == row->tunnel.tag)
+            r->is_chosen = false;
+    (void)pthread_mutex_unlock(&routes.lock);
+}
+
+static bool is_preferred(const struct route *r, const struct route *other)
+{
+    if (r->is_chosen != other->is_chosen)
+        return r->is_chosen;
+    return r->noted > other->noted;
+}
+
+static struct route *find_locked(const struct addr *name)
+{
+    struct route *best = NULL;
+
+    for (struct route *r = routes.at; r < routes.at + routes.count; r++)
+        if (addr_equal(&r->name, name) && clock_mono_us() < r->ends_us &&
+            (best == NULL || is_preferred(r, best)))
+            best = r;
+    return best;
+}
+
+bool net_route_is_chosen(const struct wire_peer_row *row)
+{
+    (void)pthread_mutex_lock(&routes.lock);
+    const struct route *r = find_locked(&row->addr);
+    const bool is_chosen = r != NULL && r->is_chosen && r->tag == row->tunnel.tag;
+    (void)pthread_mutex_unlock(&routes.lock);
+    return is_chosen;
+}
+
+struct addr net_route_chosen_name(const struct addr *at)
+{
+    struct addr name = *at;
+
+    (void)pthread_mutex_lock(&routes.lock);
+    const struct route *there = find_locked(at);
+    for (const struct route *r = routes.at; there != NULL && r < routes.at + routes.count; r++)
+        if (there->is_reached && r->tag == there->tag && r->is_chosen)
+            name = r->name;
+    (void)pthread_mutex_unlock(&routes.lock);
+    return name;
+}
+
+size_t route_table_copy(const struct addr *name, struct route out[ROUTE_SERVERS_MAX])
+{
+    size_t count = 0;
+
+    (void)pthread_mutex_lock(&routes.lock);
+    const struct route *first = find_locked(name);
+    if (first != NULL)
+        out[count++] = *first;
+    for (const struct route *r = routes.at; first != NULL && r < routes.at + routes.count; r++)
+        if (r != first && r->tag == first->tag && clock_mono_us() < r->ends_us &&
+            count < ROUTE_SERVERS_MAX)
+            out[count++] = *r;
+    (void)pthread_mutex_unlock(&routes.lock);
+    return count;
+}
+
+void route_table_addresses(const struct addr *name, struct route_addresses *out)
+{
+    *out = (struct route_addresses){.at = {*name}, .count = 1};
+    (void)pthread_mutex_lock(&routes.lock);
+    const struct route *first = find_locked(name);
+    for (const struct route *r = routes.at; first != NULL && r < routes.at + routes.count; r++) {
+        if (r->tag != first->tag || !r->is_reached || addr_is_among(out->at, out->count, &r->name))
+            continue;
+        const int64_t now_us = clock_mono_us();
+        if (now_us >= r->rests_until_us && now_us < r->ends_us && out->count < RACE_LANES_MAX)
+            out->at[out->count++] = r->name;
+        out->tag = r->tag;
+    }
+    (void)pthread_mutex_unlock(&routes.lock);
+}
+
+void route_table_note_way(const struct addr *name, bool is_tunnel)
+{
+    (void)pthread_mutex_lock(&routes.lock);
+    for (struct route *r = routes.at; r < routes.at + routes.count; r++) {
+        if (!addr_equal(&r->name, name))
+            continue;
+        r->is_tunnel = is_tunnel;
+        if (is_tunnel && clock_mono_us() < r->ends_us)
+            r->ends_us = INT64_MAX;
+    }
+    (void)pthread_mutex_unlock(&routes.lock);
+}
+
+void route_table_rest(const struct addr *at, uint64_t tag)
+{
+    (void)pthread_mutex_lock(&routes.lock);
+    for (struct route *r = routes.at; r < routes.at + routes.count; r++)
+        if (r->tag == tag && addr_equal(&r->name, at))
+            r->rests_until_us = clock_mono_us() + REST_US;
+    (void)pthread_mutex_unlock(&routes.lock);
+}
+
+bool net_route_lacks_tunnel(const struct addr *peer)
+{
+    (void)pthread_mutex_lock(&routes.lock);
+    const bool has_route = find_locked(peer) != NULL;
+    (void)pthread_mutex_unlock(&routes.lock);
+    return !has_route && !addr_is_loopback(peer);
+}
+
+bool net_route_is_tunnel(const struct addr *peer)
+{
+    (void)pthread_mutex_lock(&routes.lock);
+    const struct route *r = find_locked(peer);
+    const bool is_tunnel = r != NULL && r->is_tunnel;
+    (void)pthread_mutex_unlock(&routes.lock);
+    return is_tunnel;
+}
+
+bool net_route_is_at_server(const struct addr *peer)
+{
+    bool is_there = false;
+
+    (void)pthread_mutex_lock(&routes.lock);
+    for (size_t i = 0; i < routes.count && !is_there; i++)
+        is_there = addr_same_host(&routes.at[i].request.server, peer);
+    (void)pthread_mutex_unlock(&routes.lock);
+    return is_there;
+}
