@@ -244,7 +244,7 @@ int64_t tunnel_is_outdated(UNUSED)
     scene_sleep(MINUTE);
     (void)scene_ask(HOLDER, SERVER, "KEEP-ALIVE" V1 "Cookie: %s\r\n", cookie);
     const int64_t start_us = w.now_us;
-    while (!net_route_lacks_tunnel(&holder)) {
+    while (net_route_has_tunnel(&holder)) {
         EXPECT(peer_pquery(p, SECOND) == DI_OK);
         scene_sleep(250 * MS);
     }

@@ -2,7 +2,8 @@
  * Connects to a peer by racing connections, as in Happy Eyeballs (RFC 8305). The direct way gets a
  * head start, and its attempts stay open while the peer's servers are asked for a tunnel, one after
  * the other. The direct way leads to the address that the caller names, and to each further address
- * at which a server has reached the peer. Any thread.
+ * at which a server has reached the peer. After a tunnel has won, tunnels get the head start for a
+ * while. Any thread.
  */
 #include "route_impl.h"
 #include "route_table.h"
@@ -17,6 +18,11 @@
 #define OPEN_TRIPS 5
 /* How long tunnels count as scarce after a server has refused one with 503. */
 #define SCARCE_US (30 * CLOCK_US_PER_S)
+/*
+ * How long the direct way is put off after it has lost against a tunnel. The NAT of a virtual machine
+ * keeps a socket for each unanswered attempt. This time must be below TUNNEL_LIFE_US in stream.c.
+ */
+#define DIRECT_PAUSE_US (40 * CLOCK_US_PER_S)
 
 _Static_assert(ROUTE_SERVERS_MAX <= RACE_BESIDE_MAX, "a race waits for all servers");
 
@@ -63,7 +69,13 @@ static bool pause_take_turn(int64_t turn_us, int64_t now_us)
 
 /* The race between the direct way to one peer and the tunnels through its servers. */
 struct attempt {
-    struct race direct;
+    struct route_addresses addresses;
+    const struct net_waker *cancel;
+    struct race direct; /* has no addresses while the direct way is put off */
+    bool
+        puts_off_direct; /* the direct way has not begun, since it has lately lost against a tunnel */
+    int64_t
+        direct_us; /* when a direct way that is put off begins, though a tunnel may still come */
     struct route routes[ROUTE_SERVERS_MAX];
     struct dial dials[ROUTE_SERVERS_MAX]; /* dials[i] opens the tunnel of routes[i] */
     size_t count;                         /* number of routes */
@@ -139,6 +151,23 @@ static int64_t next_dial_us(const struct attempt *a)
     return has_pending_dial(a) ? a->next_us : 0;
 }
 
+static void begin_direct(struct attempt *a, int64_t now_us)
+{
+    a->puts_off_direct = false;
+    a->further_us = now_us + a->routes[0].rtt_us + TIMEOUT_TWO_TRIES_US;
+    race_begin(&a->direct, a->addresses.at, a->addresses.count, a->cancel);
+}
+
+/* Begins without the direct way. If the server hangs, half of the time is left for the direct way. */
+static void put_off_direct(struct attempt *a, int64_t now_us)
+{
+    const int64_t late_us = timeout_of(WAIT_PROMPT) + OPEN_TRIPS * a->routes[0].rtt_us;
+
+    a->puts_off_direct = true;
+    a->direct_us = now_us + DI_MIN(late_us, (a->deadline_us - now_us) / 2);
+    race_begin(&a->direct, NULL, 0, a->cancel);
+}
+
 static void begin_dial(struct attempt *a, struct rtt *d, int64_t now_us)
 {
     const struct route *r = &a->routes[a->begun];
@@ -153,6 +182,8 @@ static enum di_err await_any(struct attempt *a, int64_t until_us)
 {
     struct pollfd fds[ROUTE_SERVERS_MAX];
 
+    if (a->puts_off_direct)
+        until_us = DI_MIN(until_us, a->direct_us);
     for (size_t i = 0; i < a->begun; i++) {
         fds[i] = dial_pollfd(&a->dials[i]);
         until_us = DI_MIN(until_us, a->dials[i].again_us);
@@ -198,12 +229,16 @@ static enum di_err await_further_addresses(struct attempt *a, int64_t now_us)
 /* Runs the race. DI_OK: one way is open, or all have failed and the direct way has the error. */
 static enum di_err run(struct attempt *a, struct rtt *d)
 {
-    enum di_err err = race_step(&a->direct, a->deadline_us, NULL, 0);
+    enum di_err err = DI_OK;
 
+    if (!race_is_over(&a->direct))
+        err = race_step(&a->direct, a->deadline_us, NULL, 0);
     while (err == DI_OK && !is_connected(a)) {
         const int64_t now_us = clock_mono_us();
         const bool all_tunnels_failed = a->begun == a->count && !has_pending_dial(a);
 
+        if (a->puts_off_direct && (all_tunnels_failed || now_us >= a->direct_us))
+            begin_direct(a, now_us);
         if (all_tunnels_failed && has_dial_result(a, DI_NO_TUNNEL)) {
             pause_begin(now_us);
             return DI_NO_TUNNEL;
@@ -236,39 +271,61 @@ enum di_err route_connect_directly(const struct addr *to, int64_t deadline_us,
     race_begin(&r, all.at, all.count, cancel);
     const enum di_err err = race_run(&r, deadline_us, &out->fd, &out->took_us);
     note_winner(&r, &all, out);
+    if (err == DI_OK)
+        route_table_note_loss(to, 0);
     return err;
+}
+
+/* Ends the race, hands the winner to the caller, and closes all other sockets. */
+static enum di_err finish(struct attempt *a, enum di_err err, struct connected *out)
+{
+    err = race_end(&a->direct, err, &out->fd, &out->took_us);
+    note_winner(&a->direct, &a->addresses, out);
+    for (size_t i = 0; i < a->begun; i++) {
+        dial_cancel(&a->dials[i]);
+        if (a->dials[i].err == DI_OK && out->fd < 0) {
+            *out = (struct connected){
+                .fd = a->dials[i].link.fd, .took_us = rtt_of(a, i), .is_tunnel = true};
+            pause_end();
+            err = DI_OK;
+        } else {
+            net_link_let_go(&a->dials[i].link);
+        }
+    }
+    return err;
+}
+
+static bool has_lately_lost(const struct route *r, int64_t now_us)
+{
+    return r->direct_lost_us != 0 && now_us < r->direct_lost_us + DIRECT_PAUSE_US;
 }
 
 enum di_err route_connect(const struct addr *to, int64_t deadline_us,
                           const struct net_waker *cancel, struct rtt *d, struct connected *out)
 {
-    struct attempt a = {.deadline_us = DI_MIN(deadline_us, INT64_MAX / 2)};
-    struct route_addresses all;
+    struct attempt a = {.cancel = cancel, .deadline_us = DI_MIN(deadline_us, INT64_MAX / 2)};
 
     *out = (struct connected){.fd = -1};
     a.count = route_table_copy(to, a.routes);
     if (a.count == 0)
         return route_connect_directly(to, deadline_us, cancel, out);
-    a.next_us = clock_mono_us() + head_start_us(a.routes);
-    a.further_us = clock_mono_us() + a.routes[0].rtt_us + TIMEOUT_TWO_TRIES_US;
-    a.is_hurried = deadline_us - clock_mono_us() <= TIMEOUT_RETRY_US;
+    const int64_t now_us = clock_mono_us();
+    a.next_us = now_us + head_start_us(a.routes);
+    a.is_hurried = deadline_us - now_us <= TIMEOUT_RETRY_US;
     if (!a.is_hurried)
         rtt_note(d, a.routes[0].rtt_us);
-    route_table_addresses(to, &all);
-    race_begin(&a.direct, all.at, all.count, cancel);
-    enum di_err err = race_end(&a.direct, run(&a, d), &out->fd, &out->took_us);
-    note_winner(&a.direct, &all, out);
-    for (size_t i = 0; i < a.begun; i++) {
-        dial_cancel(&a.dials[i]);
-        if (a.dials[i].err == DI_OK && out->fd < 0) {
-            *out = (struct connected){
-                .fd = a.dials[i].link.fd, .took_us = rtt_of(&a, i), .is_tunnel = true};
-            pause_end();
-            err = DI_OK;
-        } else {
-            net_link_let_go(&a.dials[i].link);
-        }
-    }
+    route_table_addresses(to, &a.addresses);
+    if (has_lately_lost(a.routes, now_us) && pause_turn_us() == 0)
+        put_off_direct(&a, now_us);
+    else
+        begin_direct(&a, now_us);
+
+    const enum di_err err = finish(&a, run(&a, d), out);
+
+    if (out->is_tunnel)
+        out->direct_lost_us = a.puts_off_direct ? a.routes[0].direct_lost_us : now_us;
+    if (!a.puts_off_direct)
+        route_table_note_loss(to, out->direct_lost_us);
     if (err == DI_OK && out->tag == 0)
         route_table_note_way(to, out->is_tunnel);
     return err;

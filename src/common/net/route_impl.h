@@ -9,8 +9,10 @@ struct connected {
     int fd;
     int64_t took_us; /* as of connect_one; of a tunnel its round trip */
     bool is_tunnel;
-    struct addr at; /* where the direct way has led */
-    uint64_t tag;   /* not 0: at is a further address, which counts only if PROBE returns this */
+    int64_t
+        direct_lost_us; /* for a tunnel: when the direct way to the peer was last tried in vain */
+    struct addr at;     /* where the direct way has led */
+    uint64_t tag; /* not 0: at is a further address, which counts only if PROBE returns this */
 };
 
 /*

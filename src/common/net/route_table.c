@@ -75,12 +75,16 @@ static void end_outdated_locked(const struct wire_peer_row *row, const struct ad
 static void note_locked(const struct wire_peer_row *row, const struct addr *server, int64_t rtt_us)
 {
     struct route *r = place_locked(&row->addr, server);
+    const bool is_reached = row->reachable == WIRE_REACHABLE_YES;
+
+    if (r->tag != row->tunnel.tag || r->is_reached != is_reached)
+        r->direct_lost_us = 0;
     r->tag = row->tunnel.tag;
     r->request = (struct dial_request){
         .server = *server, .rtt_us = rtt_us, .peer = row->peer, .port = row->addr.port};
     r->rtt_us = rtt_us + (row->tunnel.rtt_us != 0 ? row->tunnel.rtt_us : rtt_us);
     r->margin_us = row->tunnel.rtt_us != 0 ? MARGIN_US : UNKNOWN_RTT_US;
-    r->is_reached = row->reachable == WIRE_REACHABLE_YES;
+    r->is_reached = is_reached;
     r->noted = ++routes.notes;
     r->ends_us = INT64_MAX;
 }
@@ -223,6 +227,15 @@ void route_table_note_way(const struct addr *name, bool is_tunnel)
     (void)pthread_mutex_unlock(&routes.lock);
 }
 
+void route_table_note_loss(const struct addr *name, int64_t direct_lost_us)
+{
+    (void)pthread_mutex_lock(&routes.lock);
+    for (struct route *r = routes.at; r < routes.at + routes.count; r++)
+        if (addr_equal(&r->name, name))
+            r->direct_lost_us = direct_lost_us;
+    (void)pthread_mutex_unlock(&routes.lock);
+}
+
 void route_table_rest(const struct addr *at, uint64_t tag)
 {
     (void)pthread_mutex_lock(&routes.lock);
@@ -232,12 +245,17 @@ void route_table_rest(const struct addr *at, uint64_t tag)
     (void)pthread_mutex_unlock(&routes.lock);
 }
 
-bool net_route_lacks_tunnel(const struct addr *peer)
+bool net_route_has_tunnel(const struct addr *peer)
 {
     (void)pthread_mutex_lock(&routes.lock);
     const bool has_route = find_locked(peer) != NULL;
     (void)pthread_mutex_unlock(&routes.lock);
-    return !has_route && !addr_is_loopback(peer);
+    return has_route;
+}
+
+bool net_route_lacks_tunnel(const struct addr *peer)
+{
+    return !net_route_has_tunnel(peer) && !addr_is_loopback(peer);
 }
 
 bool net_route_is_tunnel(const struct addr *peer)

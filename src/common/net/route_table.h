@@ -19,6 +19,8 @@ struct route {
     int64_t ends_us;   /* when the route expires; INT64_MAX while the server lists the tag */
     /* After a failed PROBE, the name is not tried as a further address of the peer until this time. */
     int64_t rests_until_us;
+    /* When the direct way last lost against a tunnel. 0: the next connection tries the direct way. */
+    int64_t direct_lost_us;
     bool is_reached; /* the server could connect to the peer at this name */
     bool is_chosen;  /* among several peers with this name, net_route_choose has picked this peer */
     bool is_tunnel;  /* the last connection to this name went through a tunnel */
@@ -37,6 +39,8 @@ size_t route_table_copy(const struct addr *name, struct route out[ROUTE_SERVERS_
 void route_table_addresses(const struct addr *name, struct route_addresses *out);
 /* Notes whether a new connection to the peer is a tunnel or direct. */
 void route_table_note_way(const struct addr *name, bool is_tunnel);
+/* Sets direct_lost_us in the routes with this name. */
+void route_table_note_loss(const struct addr *name, int64_t direct_lost_us);
 /* Leaves a further address of the peer with this tag out for a minute. */
 void route_table_rest(const struct addr *at, uint64_t tag);
 

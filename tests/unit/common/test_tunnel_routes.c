@@ -20,7 +20,7 @@ static bool has_tunnel(uint16_t port)
 {
     const struct addr peer = addr_ipv4(198, 51, 100, 1, port);
 
-    return !net_route_lacks_tunnel(&peer);
+    return net_route_has_tunnel(&peer);
 }
 
 TEST(a_route_ends_half_a_minute_after_the_first_list_without_its_tag)

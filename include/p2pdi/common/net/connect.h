@@ -41,7 +41,7 @@ struct race {
 
 /*
  * These are connect_one in steps, for a caller that waits for other sockets, too. Each address gets a
- * lane, so the nearest one wins. count: 1 to RACE_LANES_MAX.
+ * lane, so the nearest one wins. count: 0 to RACE_LANES_MAX.
  */
 void race_begin(struct race *r, const struct addr *to, size_t count,
                 const struct net_waker *cancel);

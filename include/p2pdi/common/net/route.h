@@ -29,6 +29,8 @@ uint16_t net_route_alias_port(uint64_t random);
 
 /* Is that peer on another machine, and not known to give through tunnels? */
 bool net_route_lacks_tunnel(const struct addr *peer);
+/* Does a server offer a tunnel to the peer? */
+bool net_route_has_tunnel(const struct addr *peer);
 /* Was the last connection to that peer a tunnel? */
 bool net_route_is_tunnel(const struct addr *peer);
 /* Does that peer run on the machine of a server that makes tunnels? */
