@@ -1,0 +1,259 @@
+/*
+ * Answers the requests of guests, and keeps the heartbeat; leader_conn.h has a guest's side. It runs on
+ * the server's threads, so the guests stay while the lab's thread hashes files or waits for the user.
+ */
+#include "leader_server_impl.h"
+
+#include "p2pdi/common/base/hash.h"
+#include "p2pdi/common/base/random.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+void leader_lose_guest_locked(struct leader_server *r, struct guest *g, const char *how)
+{
+    if (is_there(g))
+        text_clean(g->gone, sizeof(g->gone), slice_of(how));
+    /* If it wakes up, its next request ends the connection. Then it joins again. */
+    if (!r->has_begun)
+        g->token = 0;
+    wake_fd_signal(r->news);
+}
+
+/* Any thread. */
+void leader_server_flush(struct leader_server *r)
+{
+    for (struct guest *g = r->guest; g < r->guest + GUESTS_MAX; g++) {
+        struct buf answer;
+
+        lock_acquire(&r->lock);
+        struct net_token poll = g->poll;
+        bool is_due = g->is_parked &&
+                      (g->orders.len > 0 || clock_mono_us() - g->parked_us >= LAB_HEARTBEAT_US);
+        if (is_due) {
+            answer = g->orders;
+            buf_init(&g->orders, QUEUE_MAX);
+            g->is_parked = false;
+        }
+        lock_release(&r->lock);
+        if (is_due) {
+            lab_message_format(&answer, &(struct lab_message){.kind = LAB_OVER});
+            net_server_answer(r->server, poll, &answer, NULL, 0);
+            buf_fini(&answer);
+        }
+    }
+}
+
+/* ---- the server's threads -------------------------------------------------------------------- */
+
+static void admit_locked(struct leader_server *r, struct guest *g, struct net_conn *c,
+                         struct slice about)
+{
+    struct slice machine;
+    char name[64], host[ADDR_HOST_SIZE], hex[SHA256_HEX_SIZE];
+
+    buf_clear(&g->orders);
+    *g = (struct guest){.token = 1 + random_cookie() % LAB_NUMBER_MAX,
+                        .from = *net_conn_remote(c),
+                        .leader = *net_conn_local(c),
+                        .orders = g->orders,
+                        .reports = g->reports,
+                        .heard_us = clock_mono_us()};
+    text_clean(name, sizeof(name), slice_split(about, '\t', &machine));
+    text_clean(g->about.machine, sizeof(g->about.machine), machine);
+    addr_format_host(net_conn_remote(c), host);
+    snprintf(g->about.name, sizeof(g->about.name), "%s (%s)", name, host);
+    for (size_t i = 0; i < r->docs->count; i++) {
+        const struct lab_document *d = &r->docs->list[i];
+
+        sha256_format(&d->sha256, hex);
+        lab_message_format(&g->orders,
+                           &(struct lab_message){LAB_DOCUMENT, {d->number, d->bytes}, hex});
+    }
+}
+
+static struct lab_message join_locked(struct leader_server *r, struct net_conn *c,
+                                      const struct lab_message *m)
+{
+    const struct addr *from = net_conn_remote(c);
+    int64_t *barred_us = &r->barred_until_us[hash_bytes(from->ip, 16) % PENALTY_PLACES];
+    struct slice about, code = slice_split(slice_of(m->text), '\t', &about);
+    struct guest *g = r->guest, *end = r->guest + r->cfg->machines - 1;
+
+    if (m->n[0] != LAB_VERSION)
+        return (struct lab_message){LAB_REFUSED, .text = "the leader runs another version"};
+    if (clock_mono_us() < *barred_us)
+        return (struct lab_message){.kind = LAB_WAIT};
+    if (about.p == NULL || !slice_equal_nocase(code, slice_of(r->code))) {
+        *barred_us = clock_mono_us() + PENALTY_US;
+        return (struct lab_message){LAB_REFUSED, .text = "the code is wrong"};
+    }
+    while (g < end && is_there(g))
+        g++;
+    if (r->has_begun || g == end)
+        return (struct lab_message){LAB_REFUSED, .text = "the experiment has begun"};
+    admit_locked(r, g, c, about);
+    return (struct lab_message){LAB_WELCOME,
+                                .n = {g->token, r->cfg->peers, r->cfg->files, r->docs->bytes}};
+}
+
+/* Notes what a guest says. false: the token is nobody's. */
+static bool hear_locked(struct leader_server *r, struct net_conn *c, const struct lab_message *m)
+{
+    struct guest *g = r->guest;
+    char how[300];
+
+    while (g < r->guest + GUESTS_MAX && (g->token == 0 || g->token != m->n[REPORT_TOKEN]))
+        g++;
+    if (g == r->guest + GUESTS_MAX)
+        return false;
+    g->heard_us = clock_mono_us();
+    if (m->kind == LAB_NEXT) {
+        g->poll = net_conn_park(c);
+        g->is_parked = true;
+        g->parked_us = g->heard_us;
+    } else if (m->kind == LAB_STAY) {
+        g->stay = net_conn_park(c);
+        g->is_staying = true;
+    } else if (m->kind == LAB_LEAVE) {
+        snprintf(how, sizeof(how), "has left: %s", m->text);
+        leader_lose_guest_locked(r, g, how);
+    } else if (m->kind == LAB_CLEAN && g->resets > 0) {
+        g->resets--;
+    } else if (m->kind >= LAB_EVENT && g->resets == 0 && r->has_begun) {
+        lab_message_format(&g->reports, m);
+        wake_fd_signal(r->news);
+    }
+    return true;
+}
+
+static bool read_zeros(void *arg, uint64_t offset, void *out, size_t len)
+{
+    (void)arg;
+    (void)offset;
+    memset(out, 0, len);
+    return true;
+}
+
+static void keep(void *arg)
+{
+    (void)arg;
+}
+
+/* false: the connection has to close. */
+static bool answer(struct leader_server *r, struct net_conn *c, const struct lab_message *m)
+{
+    struct buf out;
+    bool is_good = m->kind >= LAB_JOIN;
+
+    buf_init(&out, LAB_LINE_MAX);
+    lock_acquire(&r->lock);
+    if (m->kind == LAB_JOIN) {
+        struct lab_message verdict = join_locked(r, c, m);
+
+        lab_message_format(&out, &verdict);
+    } else if (is_good) {
+        is_good = hear_locked(r, c, m);
+    }
+    lock_release(&r->lock);
+
+    if (is_good && m->kind == LAB_NEXT)
+        leader_server_flush(r);
+    else if (is_good && m->kind == LAB_PULL && m->n[1] > 0 && m->n[1] <= LAB_PROBE_MAX)
+        net_conn_send_read(c, read_zeros, 0, m->n[1], keep, NULL);
+    else if (is_good && m->kind == LAB_FETCH)
+        is_good =
+            m->n[1] < r->docs->count && documents_read(r->docs, (size_t)m->n[1], &out) == DI_OK;
+    if (is_good && out.len > 0)
+        net_conn_send_buf(c, &out);
+    buf_fini(&out);
+    return is_good;
+}
+
+/* Parses a message that ends with its newline; m->text points into line. */
+static bool parse(const char *bytes, size_t len, char *line, struct lab_message *m)
+{
+    memcpy(line, bytes, len - 1);
+    line[len - 1] = '\0';
+    return lab_message_parse(line, m) == DI_OK;
+}
+
+/* The run's RS, and so its tunnels, are only for this computer and those that have joined. */
+static void pass_to_rs(struct leader_server *r, struct net_conn *c)
+{
+    const struct addr *from = net_conn_remote(c);
+    bool has_joined = addr_same_host(from, net_conn_local(c));
+
+    lock_acquire(&r->lock);
+    for (const struct guest *g = r->guest; g < r->guest + GUESTS_MAX; g++)
+        has_joined = has_joined || (is_there(g) && addr_same_host(from, &g->from));
+    if (has_joined && r->rs != NULL)
+        rs_adopt(r->rs, c);
+    else
+        net_conn_close_after(c);
+    lock_release(&r->lock);
+}
+
+static void serve(void *ctx, struct net_conn *c, const char *bytes, size_t len)
+{
+    if (bytes[0] >= 'A' && bytes[0] <= 'Z') { /* the words of guests are in small letters */
+        pass_to_rs(ctx, c);
+        return;
+    }
+
+    char *line = malloc(len);
+    struct lab_message m;
+
+    if (line == NULL || !parse(bytes, len, line, &m) || !answer(ctx, c, &m))
+        net_conn_close_after(c);
+    free(line);
+}
+
+static enum net_verdict frame(void *ctx, struct net_frame *f, const char *data, size_t len)
+{
+    const char *end = memchr(data + f->scanned, '\n', len - f->scanned);
+    char line[64];
+    struct lab_message m;
+
+    (void)ctx;
+    f->scanned = len;
+    if (end == NULL)
+        return NET_MORE;
+    f->message_len = (size_t)(end - data) + 1;
+    if (f->message_len <= sizeof(line) && parse(data, f->message_len, line, &m) &&
+        m.kind == LAB_PUSH)
+        f->skip_len = m.n[1];
+    return f->skip_len <= LAB_PROBE_MAX ? NET_WHOLE : NET_BAD;
+}
+
+static void refuse(void *ctx, enum net_refusal why, const char *data, size_t len, struct buf *out)
+{
+    (void)ctx;
+    (void)data;
+    (void)len;
+    if (why == NET_REFUSE_BUSY)
+        lab_message_format(out, &(struct lab_message){LAB_REFUSED, .text = "the leader is busy"});
+}
+
+static void dropped(void *ctx, struct net_token token)
+{
+    struct leader_server *r = ctx;
+
+    lock_acquire(&r->lock);
+    for (struct guest *g = r->guest; g < r->guest + GUESTS_MAX; g++) {
+        if (g->is_staying && memcmp(&g->stay, &token, sizeof(token)) == 0)
+            leader_lose_guest_locked(r, g,
+                                     "has left: its program was killed, or lost the connection");
+    }
+    lock_release(&r->lock);
+}
+
+static void tick(void *ctx, int64_t now_us)
+{
+    (void)now_us;
+    leader_server_flush(ctx);
+}
+
+const struct net_service leader_service = {
+    .frame = frame, .serve = serve, .refuse = refuse, .dropped = dropped, .tick = tick};
