@@ -251,6 +251,7 @@ struct snap_demo {
     size_t files;          /* that each downloading peer gets */
     uint64_t up_limit_bps; /* of each peer; 0: none */
     int64_t start_us;      /* of the run, monotonic; 0: not yet */
+    int64_t least_us;      /* that all runs take together; 0: not known */
     char doing[48];
     struct snap_demo_peer peer[EXPERIMENT_PEERS_MAX];
     int64_t took_us[EXPERIMENT_TASKS]; /* the slowest peer of a run that is over; 0: not run */
