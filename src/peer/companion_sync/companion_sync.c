@@ -1,7 +1,10 @@
-/* Downloads companions (PROTOCOL.md, "Companions"). The thread "companions" starts when one is due. */
+/* Downloads the newest companion files, such as rfc-index.txt, with exponential backoff for holders
+ * that fail (PROTOCOL.md, "Companions"). The thread "companions" starts when the first download is
+ * due. */
 #include "p2pdi/peer/companion_sync/companion_sync.h"
 
 #include "p2pdi/common/base/log.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/client.h"
 #include "p2pdi/library/companion/trust.h"
@@ -9,22 +12,24 @@
 
 #include <stdlib.h>
 
-#define OFFERS_MAX 16 /* of each companion; the newest are kept */
-/* A holder that has failed is asked again after so long, then after twice as long, and so on. */
+#define OFFERS_MAX 16 /* offers that are kept for each companion file; newer editions win */
+/* The pause before a failed holder is asked again. The pause doubles with each failure. */
 #define AGAIN_US (15 * CLOCK_US_PER_S)
 #define DOUBLINGS_MAX 10
-/* While a signed list comes, a second holder is asked after so long, a third after twice as long. */
+/* How long a signed list may download before a second holder is asked too (a hedged request). The
+ * gap doubles for each further holder. */
 #define LIST_GAP_US (2 * CLOCK_US_PER_S)
-#define TOLD_MAX 64                        /* refusals that are logged while one list is in force */
-#define FAR_FUTURE_S INT64_C(250000000000) /* before the year 10000 */
+#define TOLD_MAX 64 /* the most refused offers that are logged while one signed list is in force */
+#define FAR_FUTURE_S INT64_C(250000000000) /* a Unix time shortly before the year 10000 */
 
 struct offer {
     struct addr holder;
-    struct companion_edition edition; /* all 0: the place is free, or the holder has failed */
+    /* The offered edition. All zero if this slot is free, or after its download has begun. */
+    struct companion_edition edition;
     unsigned failures;
-    int64_t again_us;               /* what it says counts from then on */
-    enum di_err err;                /* of its last download, */
-    struct companion_edition tried; /* which was for this edition */
+    int64_t again_us;               /* the holder's offers are ignored until this time */
+    enum di_err err;                /* the result of the last download from the holder */
+    struct companion_edition tried; /* the edition that the last download was meant to bring */
 };
 
 struct companion_sync {
@@ -39,11 +44,11 @@ struct companion_sync {
     size_t gets; /* calls of companion_sync_get that wait */
     bool is_busy;
     unsigned lists;       /* downloads of signed lists that are under way */
-    int64_t next_list_us; /* when one more may begin */
+    int64_t next_list_us; /* when a further download of the signed list may begin */
     bool heard_of_future[COMPANION_COUNT];
     struct sha256 told[TOLD_MAX];
     size_t told_count;
-    uint64_t told_serial; /* of the list that was in force then */
+    uint64_t told_serial; /* serial number of the signed list under which told[] was filled */
 };
 
 enum di_err companion_sync_new(struct peer_env *env, struct companion_sync **out)
@@ -80,7 +85,8 @@ void companion_sync_free(struct companion_sync *t)
     free(t);
 }
 
-/* Is that refusal new? Neighbours repeat their offers in each answer, and the log tells of one once. */
+/* Is this cause for refusing an offer still to be logged? Remembers the cause. Neighbours repeat
+ * their offers in each answer, but the log mentions each cause once. */
 static bool is_news(struct companion_sync *t, struct slice cause)
 {
     struct sha256 id;
@@ -100,7 +106,8 @@ static bool is_news(struct companion_sync *t, struct slice cause)
 
 /* ---- one download ---------------------------------------------------------------------------- */
 
-/* port: as for client_companion. */
+/* Requests the file `name` on a new connection. `port` is our own port if we take part in relaying
+ * the file from peer to peer, or else 0. */
 static enum di_err download_once(struct peer_env *env, const struct addr *holder, const char *name,
                                  uint16_t port, struct net_waker *waker, struct buf *out)
 {
@@ -116,7 +123,7 @@ static enum di_err download_once(struct peer_env *env, const struct addr *holder
     return err;
 }
 
-/* out has the limit for that file. */
+/* Downloads the file `name` from the holder. The size limit of the buffer `out` limits the file. */
 static enum di_err download(struct peer_env *env, const struct addr *holder, const char *name,
                             struct net_waker *waker, struct buf *out)
 {
@@ -124,7 +131,8 @@ static enum di_err download(struct peer_env *env, const struct addr *holder, con
     const enum di_err err = download_once(env, holder, name, port, waker, out);
     if (err != DI_BUSY || port == 0)
         return err;
-    /* If the previous peer fails late, the holder has dropped the body that it offered for relaying. */
+    /* Ask again without relaying. If the peer that should relay the file to us fails late, the
+     * holder has already dropped the body that it offered for relaying. */
     buf_clear(out);
     return download_once(env, holder, name, 0, waker, out);
 }
@@ -148,9 +156,9 @@ static enum di_err bring(struct peer_env *env, const struct offer *o, enum compa
         text_format_rfc3339(f.edition.date_s, date);
         log_write(LOG_INFO, "%s of %.10s from %s", companion_name(c), date, from);
     } else if (err != DI_CANCELLED && err != DI_EXISTS && err != DI_IN_USE) {
-        log_write(err == DI_REFUSED && o->err == err ? LOG_DEBUG : LOG_WARN,
-                  "%s from %s is not taken: %s", companion_name(c), from,
-                  why != NULL ? why : di_err_text(err));
+        const bool is_refused_again = err == DI_REFUSED && o->err == DI_REFUSED;
+        log_write(is_refused_again ? LOG_DEBUG : LOG_WARN, "%s from %s is not taken: %s",
+                  companion_name(c), from, why != NULL ? why : di_err_text(err));
     }
     return err;
 }
@@ -165,7 +173,9 @@ static enum di_err bring_list(struct companion_sync *t, const struct addr *holde
     struct buf body;
     buf_init(&body, SUMS_MAX);
     const enum di_err err = download(env, holder, SUMS_FILE, waker, &body);
-    const char *why = err == DI_OK ? trust_receive(buf_slice(&body)) : di_err_text(err);
+    const char *why = di_err_text(err);
+    if (err == DI_OK)
+        why = trust_receive(buf_slice(&body));
     buf_fini(&body);
     library_look_at_companions(env->library);
     if (trust_serial() >= serial)
@@ -178,19 +188,23 @@ static enum di_err bring_list(struct companion_sync *t, const struct addr *holde
     return err != DI_OK ? err : DI_PROTOCOL;
 }
 
-/* Many neighbours name a new list at the same time, and one of them is enough if it delivers. */
+/* Is the signed list with this serial number still worth downloading? */
+static bool needs_list(struct companion_sync *t, uint64_t serial)
+{
+    return serial > trust_serial() && !stop_is_requested(&t->env->stop);
+}
+
+/* Downloads the signed list if it is newer than ours. Many neighbours offer a new list at the same
+ * time, so a download that is already under way gets a head start. */
 static enum di_err get_list(struct companion_sync *t, const struct addr *holder, uint64_t serial,
                             struct net_waker *waker)
 {
-    struct stop *stop = &t->env->stop;
     enum di_err err = DI_OK;
     lock_acquire(&t->lock);
-    while (t->lists > 0 && clock_mono_us() < t->next_list_us && serial > trust_serial() &&
-           !stop_is_requested(stop))
+    while (t->lists > 0 && clock_mono_us() < t->next_list_us && needs_list(t, serial))
         (void)cond_wait_until(&t->changed, &t->lock, t->next_list_us);
-    if (serial > trust_serial() && !stop_is_requested(stop)) {
-        t->next_list_us = clock_mono_us() +
-                          (LIST_GAP_US << (t->lists < DOUBLINGS_MAX ? t->lists : DOUBLINGS_MAX));
+    if (needs_list(t, serial)) {
+        t->next_list_us = clock_mono_us() + (LIST_GAP_US << DI_MIN(t->lists, DOUBLINGS_MAX));
         t->lists++;
         lock_release(&t->lock);
         err = bring_list(t, holder, serial, waker);
@@ -202,7 +216,7 @@ static enum di_err get_list(struct companion_sync *t, const struct addr *holder,
     return err;
 }
 
-/* ---- offers that are refused unseen ---------------------------------------------------------- */
+/* ---- offers that are refused without a download ---------------------------------------------- */
 
 static void tell_of_other_signer(struct companion_sync *t, const struct addr *holder,
                                  struct slice value)
@@ -216,7 +230,8 @@ static void tell_of_other_signer(struct companion_sync *t, const struct addr *ho
     log_write(LOG_WARN, "%s offers %s; " TRUST_OTHER_HINT, from, what);
 }
 
-/* believed: the editions of the value that are not dated in the future. */
+/* Warns once of offered editions that are dated in the future. `value` is the holder's header field
+ * Companions, and `believed` has those of its editions that are not dated in the future. */
 static void tell_of_future(struct companion_sync *t, const struct addr *holder, struct slice value,
                            const struct companion_edition believed[COMPANION_COUNT])
 {
@@ -241,14 +256,15 @@ static void tell_of_future(struct companion_sync *t, const struct addr *holder, 
     }
 }
 
-/* ---- which one ------------------------------------------------------------------------------- */
+/* ---- choosing the offer to download ---------------------------------------------------------- */
 
-/* The best offer that is newer than what is here, if one is wanted; *c: of which companion. */
+/* Returns the newest offer of the first companion that is outdated here, and sets *c to that
+ * companion. Returns NULL if there is no such offer, or if no downloads are wanted. */
 static struct offer *find_due_locked(struct companion_sync *t, enum companion *c)
 {
     lock_assert_held(&t->lock);
-    if ((!t->syncs && t->gets == 0) || stop_is_requested(&t->env->stop) ||
-        library_is_away(t->env->library))
+    const bool is_wanted = t->syncs || t->gets > 0;
+    if (!is_wanted || stop_is_requested(&t->env->stop) || library_is_away(t->env->library))
         return NULL;
     for (*c = 0; *c < COMPANION_COUNT; ++*c) {
         struct companion_file here;
@@ -274,7 +290,7 @@ static void run(void *arg)
             cond_wait(&t->changed, &t->lock);
             continue;
         }
-        /* It counts as failed until the edition that it named is here. */
+        /* The offer counts as failed until its edition has arrived. */
         const struct offer taken = *o;
         o->edition = (struct companion_edition){0};
         o->again_us = INT64_MAX;
@@ -285,8 +301,13 @@ static void run(void *arg)
         (void)companions_newest(library_companions(t->env->library), c, &here);
         lock_acquire(&t->lock);
         const bool has_failed = companion_is_newer(taken.edition, here.edition);
-        o->again_us = has_failed ? clock_mono_us() + (AGAIN_US << taken.failures) : 0;
-        o->failures = has_failed ? taken.failures + (taken.failures < DOUBLINGS_MAX) : 0;
+        if (has_failed) {
+            o->again_us = clock_mono_us() + (AGAIN_US << taken.failures);
+            o->failures = DI_MIN(taken.failures + 1, DOUBLINGS_MAX);
+        } else {
+            o->again_us = 0;
+            o->failures = 0;
+        }
         o->err = err;
         o->tried = taken.edition;
         t->is_busy = false;
@@ -295,7 +316,7 @@ static void run(void *arg)
     lock_release(&t->lock);
 }
 
-/* Wakes the thread, or starts it. Is it going to download something? */
+/* Wakes or starts the download thread if a download is due. Returns whether one will begin. */
 static bool stir_locked(struct companion_sync *t)
 {
     enum companion c = COMPANION_INDEX;
@@ -337,10 +358,11 @@ enum di_err companion_sync_on_heard(struct companion_sync *t, const struct addr 
     tell_of_other_signer(t, holder, value);
     tell_of_future(t, holder, value, editions);
     lock_acquire(&t->lock);
-    for (enum companion c = 0; c < COMPANION_COUNT; c++)
-        note_offer(t->offers[c], holder,
-                   trust_allows_edition(c, editions[c]) ? editions[c]
-                                                        : (struct companion_edition){0});
+    for (enum companion c = 0; c < COMPANION_COUNT; c++) {
+        if (!trust_allows_edition(c, editions[c]))
+            editions[c] = (struct companion_edition){0};
+        note_offer(t->offers[c], holder, editions[c]);
+    }
     (void)stir_locked(t);
     lock_release(&t->lock);
     return err;
@@ -354,17 +376,16 @@ void companion_sync_follow(struct companion_sync *t, bool on)
     lock_release(&t->lock);
 }
 
-/* Does the outcome of a download show that the holder has no such edition? */
+/* A download did not bring the offered edition. Does `err` show that the offer was false? */
 static bool is_flawed(enum di_err err)
 {
     return err == DI_OK || err == DI_EXISTS || err == DI_INVALID || err == DI_MISMATCH ||
            err == DI_PROTOCOL || err == DI_LIMIT || err == DI_NOT_FOUND;
 }
 
-/*
- * A failed download counts until its holder is asked again. *is_unoffered: the file is lacking because
- * the signed list names it and nobody offers it.
- */
+/* Do we lack an edition of the companion that we should have? A failed download counts if its
+ * holder's backoff ends after since_us. Sets *is_unoffered if the file is lacking because the
+ * signed list names it and nobody offers it. */
 static bool is_lacking_locked(struct companion_sync *t, enum companion c, int64_t since_us,
                               bool *is_unoffered)
 {
@@ -373,17 +394,20 @@ static bool is_lacking_locked(struct companion_sync *t, enum companion c, int64_
     bool is_lacking = !has_one && t->heard_of_future[c];
     *is_unoffered = false;
     for (const struct offer *o = t->offers[c]; o < t->offers[c] + OFFERS_MAX; o++) {
-        is_lacking |=
-            library_is_away(t->env->library) && companion_is_newer(o->edition, here.edition);
+        if (library_is_away(t->env->library) && companion_is_newer(o->edition, here.edition))
+            is_lacking = true;
         if (o->again_us <= since_us || !companion_is_newer(o->tried, here.edition))
             continue;
-        if (o->err == DI_IN_USE) /* another process is storing it */
+        if (o->err == DI_IN_USE) /* another process is storing the edition */
             return false;
-        is_lacking = is_lacking || !has_one || !is_flawed(o->err);
+        if (!has_one || !is_flawed(o->err))
+            is_lacking = true;
     }
-    *is_unoffered = !is_lacking && !has_one && trust_is_on() &&
-                    trust_judge(SUMS_COMPANION(c), NULL) == TRUST_RIGHT;
-    return is_lacking || *is_unoffered;
+    if (is_lacking)
+        return true;
+    *is_unoffered =
+        !has_one && trust_is_on() && trust_judge(SUMS_COMPANION(c), NULL) == TRUST_RIGHT;
+    return *is_unoffered;
 }
 
 unsigned companion_sync_lacking(struct companion_sync *t, bool *is_busy)
@@ -410,12 +434,21 @@ unsigned companion_sync_unoffered(struct companion_sync *t, struct slice value)
     for (enum companion c = 0; c < COMPANION_COUNT; c++) {
         (void)companions_newest(library_companions(t->env->library), c, &here);
         bool is_newest = companion_is_newer(editions[c], here.edition);
-        for (const struct offer *o = t->offers[c]; o < t->offers[c] + OFFERS_MAX; o++)
-            is_newest = is_newest && companion_is_newer(editions[c], o->edition);
-        bits |= is_newest ? 1U << c : 0;
+        for (size_t i = 0; i < OFFERS_MAX && is_newest; i++)
+            is_newest = companion_is_newer(editions[c], t->offers[c][i].edition);
+        if (is_newest)
+            bits |= 1U << c;
     }
     lock_release(&t->lock);
     return bits;
+}
+
+/* Has the download of this offer failed in a way that a restart of the holder would explain? */
+static bool may_be_restarting(const struct offer *o)
+{
+    const bool has_failed = o->again_us != 0 && o->again_us != INT64_MAX;
+    const bool is_broken = o->err == DI_CLOSED || o->err == DI_TIMEOUT || o->err == DI_UNREACHABLE;
+    return has_failed && (o->err == DI_REFUSED || (is_broken && o->failures == 1));
 }
 
 bool companion_sync_retry_lost(struct companion_sync *t)
@@ -424,10 +457,7 @@ bool companion_sync_retry_lost(struct companion_sync *t)
     lock_acquire(&t->lock);
     for (enum companion c = 0; c < COMPANION_COUNT; c++) {
         for (struct offer *o = t->offers[c]; o < t->offers[c] + OFFERS_MAX; o++) {
-            const bool is_broken =
-                o->err == DI_CLOSED || o->err == DI_TIMEOUT || o->err == DI_UNREACHABLE;
-            if (o->again_us != 0 && o->again_us != INT64_MAX &&
-                (o->err == DI_REFUSED || (is_broken && o->failures == 1))) {
+            if (may_be_restarting(o)) {
                 o->edition = o->tried;
                 any = true;
             }
@@ -444,8 +474,8 @@ unsigned companion_sync_get(struct companion_sync *t)
     unsigned lacking = 0;
     lock_acquire(&t->lock);
     t->gets++;
-    while (!stop_is_requested(&t->env->stop) &&
-           (t->is_busy || stir_locked(t))) /* the library may go away unannounced */
+    /* Look again each second: no signal comes if the library's directory disappears. */
+    while (!stop_is_requested(&t->env->stop) && (t->is_busy || stir_locked(t)))
         (void)cond_wait_until(&t->changed, &t->lock, clock_mono_us() + CLOCK_US_PER_S);
     t->gets--;
     for (enum companion c = 0; c < COMPANION_COUNT; c++)

@@ -1,13 +1,12 @@
-/*
- * Finds the own copies that differ from another peer's, has them judged, and remembers the outcome.
- * The caller's thread, and during sync the thread "copies".
- */
+/* Finds our copies of RFCs that differ from another peer's, lets trial.c judge each, and caches the
+ * verdicts. Runs on the caller's thread, and during sync on the thread "copies". */
 #include "p2pdi/peer/copies/copies.h"
 
 #include "trial.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/hash.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/library/companion/trust.h"
 #include "p2pdi/peer/catalog/catalog.h"
@@ -16,21 +15,23 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The catalog changes with each download. The thread pauses so long, or longer if a check does. */
+/* Each download changes the catalog, so the thread pauses between checks. The pause is PAUSE_US
+ * plus PAUSE_SHARE times the duration of the last check, and at most PAUSE_MAX_US. */
 #define PAUSE_US CLOCK_US_PER_S
 #define PAUSE_SHARE 10
 #define PAUSE_MAX_US (30 * CLOCK_US_PER_S)
-/* What failed is tried again after that time, which doubles while that is in vain. */
+/* The first and the longest pause before a failed check is repeated (exponential backoff). */
 #define AGAIN_FIRST_US (2 * CLOCK_US_PER_S)
 #define AGAIN_LAST_US (600 * CLOCK_US_PER_S)
 
-/* What came of the last trial of a copy. */
+/* The cached result of comparing our copy of one RFC with the other peers' editions. */
 struct outcome {
-    uint32_t rfc;      /* key */
-    uint64_t question; /* see question_of */
-    uint64_t told;     /* marks the two editions of the last report */
+    uint32_t rfc;      /* the key of the hash table */
+    uint64_t question; /* fingerprint of the editions that were compared (question_of) */
+    uint64_t told;     /* fingerprint of our edition and the winner, as last reported */
     bool differs, is_flawed, is_undecided;
-    int64_t again_us, again_pause_us; /* 0: nothing failed */
+    int64_t again_us; /* when to repeat a failed comparison or replacement; 0 if nothing failed */
+    int64_t again_pause_us; /* the last pause of the exponential backoff */
     UT_hash_handle hh;
 };
 
@@ -38,13 +39,14 @@ struct copies {
     struct peer_env *env;
     struct copies_parts with;
 
-    struct lock checking;     /* held for a whole check, and so during I/O */
-    struct outcome *outcomes; /* guarded by checking, as again_us */
-    int64_t again_us;         /* the earliest of the copies that the last check met */
+    /* Guards outcomes and again_us; held for a whole check, even during I/O. */
+    struct lock checking;
+    struct outcome *outcomes; /* hash table, keyed by RFC number */
+    int64_t again_us;         /* the earliest retry time of the copies in the last check */
 
-    struct lock lock;
+    struct lock lock; /* guards thread and is_due */
     struct cond changed;
-    struct thread thread; /* guarded by lock, as is_due */
+    struct thread thread;
     bool is_due;
 };
 
@@ -80,7 +82,7 @@ struct walk {
     const struct peer_get *what;
     struct numbers differing;
     size_t compared;
-    /* The last own row, which comes before the other rows of its document. */
+    /* Our copy of the current document. The walk visits our row before the other holders' rows. */
     uint32_t rfc;
     struct sha256 sha256;
     bool has_twin, is_compared, differs;
@@ -99,7 +101,8 @@ static bool compare_row(void *arg, const struct rfc_entry *e)
     const struct holding h = holding_of(e);
     if (trial_is_twin(w->env, &h, &w->sha256, &w->has_twin))
         return true;
-    w->compared += !w->is_compared;
+    if (!w->is_compared)
+        w->compared++;
     w->is_compared = true;
     w->differs = !sha256_equal(&e->sha256, &w->sha256);
     if (w->differs)
@@ -109,6 +112,7 @@ static bool compare_row(void *arg, const struct rfc_entry *e)
 
 /* ---- one copy -------------------------------------------------------------------------------- */
 
+/* Returns a fingerprint of the edition: the first bytes of its SHA-256. */
 static uint64_t mark_of(const struct candidate *c)
 {
     uint64_t mark = 0;
@@ -116,10 +120,9 @@ static uint64_t mark_of(const struct candidate *c)
     return mark;
 }
 
-/*
- * Marks what a trial has to decide: the editions, and which of them is here and which leads the vote.
- * While that stays the same, peers may come and go without a new trial.
- */
+/* Returns a fingerprint of what the trial has to decide: which editions exist, which one we hold,
+ * and which one leads the vote. While the fingerprint stays the same, peers may come and go without
+ * a new trial. */
 static uint64_t question_of(const struct trial *t)
 {
     uint64_t mark =
@@ -129,14 +132,17 @@ static uint64_t question_of(const struct trial *t)
     return mark;
 }
 
-/* NULL: no memory. */
+/* Finds or adds the cached outcome for the RFC. Returns NULL if memory runs out. */
 static struct outcome *outcome_of_locked(struct copies *c, uint32_t rfc)
 {
     struct outcome *o = NULL;
     lock_assert_held(&c->checking);
     HASH_FIND(hh, c->outcomes, &rfc, sizeof(rfc), o);
-    if (o != NULL || (o = calloc(1, sizeof(*o))) == NULL)
+    if (o != NULL)
         return o;
+    o = calloc(1, sizeof(*o));
+    if (o == NULL)
+        return NULL;
     o->rfc = rfc;
     HASH_ADD(hh, c->outcomes, rfc, sizeof(o->rfc), o);
     if (hash_was_added(o))
@@ -148,11 +154,12 @@ static struct outcome *outcome_of_locked(struct copies *c, uint32_t rfc)
 static void try_later(struct outcome *o)
 {
     int64_t pause_us = o->again_pause_us == 0 ? AGAIN_FIRST_US : 2 * o->again_pause_us;
-    o->again_pause_us = pause_us < AGAIN_LAST_US ? pause_us : AGAIN_LAST_US;
+    o->again_pause_us = DI_MIN(pause_us, AGAIN_LAST_US);
     o->again_us = clock_mono_us() + o->again_pause_us;
 }
 
-/* why: it was to be replaced, and that failed; otherwise NULL. */
+/* Reports that our copy differs from the winning edition, once for each pair of editions. `why`
+ * says why replacing the copy failed, or is NULL if that was not tried. */
 static void tell_once(struct copies *c, const struct trial *t, const char *why, struct outcome *o)
 {
     uint64_t pair = mark_of(&t->all[0]) + 2 * mark_of(&t->all[t->winner]);
@@ -166,7 +173,16 @@ static void tell_once(struct copies *c, const struct trial *t, const char *why, 
     o->told = pair;
 }
 
-/* Returns whether the copy was replaced. */
+/* May our copy be replaced, after it has lost the trial? */
+static bool may_replace(const struct trial *t, enum copies_replace replace)
+{
+    if (t->all[0].evidence.flaw != FLAW_NONE)
+        return replace != COPIES_REPLACE_NONE;
+    /* A vote replaces nothing if an edition that we could not fetch might have won. */
+    return replace == COPIES_REPLACE_ALL && !t->is_undecided;
+}
+
+/* Runs the trial, and replaces or reports our copy if it loses. Returns whether it was replaced. */
 static bool judge(struct copies *c, struct trial *t, enum copies_replace replace, struct outcome *o)
 {
     o->question = question_of(t);
@@ -175,20 +191,33 @@ static bool judge(struct copies *c, struct trial *t, enum copies_replace replace
     o->is_flawed = t->all[0].evidence.flaw != FLAW_NONE;
     o->is_undecided = t->is_undecided && !o->differs;
     o->again_us = 0;
-    /* A vote that an absent edition might have won replaces nothing. */
-    bool has_lost = o->is_flawed ? replace != COPIES_REPLACE_NONE
-                                 : replace == COPIES_REPLACE_ALL && !t->is_undecided;
-    enum di_err err = o->differs && has_lost ? trial_replace(t, c->env, &c->with) : DI_OK;
-    if (o->differs && has_lost && err == DI_OK) {
-        o->question = o->told = 0;
-        o->differs = false;
-        return true;
+    enum di_err err = DI_OK;
+    if (o->differs && may_replace(t, replace)) {
+        err = trial_replace(t, c->env, &c->with);
+        if (err == DI_OK) {
+            o->question = o->told = 0;
+            o->differs = false;
+            return true;
+        }
     }
     if (t->is_undecided || err != DI_OK)
         try_later(o);
     if (o->differs && err != DI_IN_USE)
         tell_once(c, t, err != DI_OK ? di_err_text(err) : NULL, o);
     return false;
+}
+
+static void count_outcome(const struct outcome *o, struct copies_result *out)
+{
+    if (o->differs) {
+        out->differing++;
+        if (o->is_flawed)
+            out->last_flawed = o->rfc;
+    }
+    if (o->is_undecided) {
+        out->undecided++;
+        out->last_undecided = o->rfc;
+    }
 }
 
 static enum di_err check_one_locked(struct copies *c, uint32_t rfc, enum copies_replace replace,
@@ -200,17 +229,13 @@ static enum di_err check_one_locked(struct copies *c, uint32_t rfc, enum copies_
         return DI_NOMEM;
     enum di_err err = trial_init(&t, c->env, &c->with, rfc);
     if (err == DI_OK && t.count > 1) {
-        if (o->question != question_of(&t) || replace == COPIES_REPLACE_ALL ||
-            (o->again_us != 0 && clock_mono_us() >= o->again_us))
-            out->replaced += judge(c, &t, replace, o);
-        out->differing += o->differs;
-        if (o->differs && o->is_flawed)
-            out->last_flawed = rfc;
-        if (o->is_undecided)
-            out->last_undecided = rfc;
-        out->undecided += o->is_undecided;
-        if (o->again_us != 0 && o->again_us < c->again_us)
-            c->again_us = o->again_us;
+        const bool needs_trial = o->question != question_of(&t) || replace == COPIES_REPLACE_ALL ||
+                                 (o->again_us != 0 && clock_mono_us() >= o->again_us);
+        if (needs_trial && judge(c, &t, replace, o))
+            out->replaced++;
+        count_outcome(o, out);
+        if (o->again_us != 0)
+            c->again_us = DI_MIN(c->again_us, o->again_us);
     }
     trial_fini(&t);
     return err;
@@ -224,10 +249,12 @@ static enum di_err check_locked(struct copies *c, const struct peer_get *what,
     *out = (struct copies_result){.compared = w.compared};
     c->again_us = INT64_MAX;
     enum di_err err = w.differing.err;
-    for (size_t i = 0; i < w.differing.count && err == DI_OK; i++)
-        err = stop_is_requested(&c->env->stop)
-                  ? DI_CANCELLED
-                  : check_one_locked(c, w.differing.n[i], replace, out);
+    for (size_t i = 0; i < w.differing.count && err == DI_OK; i++) {
+        if (stop_is_requested(&c->env->stop))
+            err = DI_CANCELLED;
+        else
+            err = check_one_locked(c, w.differing.n[i], replace, out);
+    }
     if (w.differing.count > 0)
         downloads_close_unused(c->with.downloads);
     numbers_fini(&w.differing);
@@ -245,7 +272,8 @@ enum di_err copies_check(struct copies *c, const struct peer_get *what, enum cop
 
 /* ---- during sync ----------------------------------------------------------------------------- */
 
-/* Checks all that sync wants. Returns when to do that again if nothing changes. */
+/* Checks our copies of all RFCs that sync covers. Returns when to check again if nothing
+ * changes. */
 static int64_t check_synced(struct copies *c)
 {
     const struct rfc_range synced = {1, downloads_sync_last(c->with.downloads)};
@@ -262,7 +290,7 @@ static void run(void *arg)
 {
     struct copies *c = arg;
     struct stop *stop = &c->env->stop;
-    /* The first pause lets all neighbours answer before the first vote. */
+    /* The first pause lets all neighbours send their indexes before editions are compared. */
     int64_t again_us = INT64_MAX, pause_us = PAUSE_US;
 
     while (stop_sleep(stop, clock_mono_us() + pause_us) == DI_OK) {
@@ -273,9 +301,10 @@ static void run(void *arg)
         c->is_due = false;
         lock_release(&c->lock);
         int64_t start_us = clock_mono_us();
-        again_us = downloads_wants_all(c->with.downloads) ? check_synced(c) : INT64_MAX;
-        pause_us = PAUSE_US + PAUSE_SHARE * (clock_mono_us() - start_us);
-        pause_us = pause_us < PAUSE_MAX_US ? pause_us : PAUSE_MAX_US;
+        again_us = INT64_MAX;
+        if (downloads_wants_all(c->with.downloads))
+            again_us = check_synced(c);
+        pause_us = DI_MIN(PAUSE_US + PAUSE_SHARE * (clock_mono_us() - start_us), PAUSE_MAX_US);
     }
 }
 
@@ -286,7 +315,7 @@ void copies_on_change(struct copies *c)
     lock_acquire(&c->lock);
     c->is_due = true;
     cond_signal(&c->changed);
-    /* If it cannot start, the next change tries again. */
+    /* If the thread cannot start, the next call tries again. */
     if (!stop_is_requested(&c->env->stop) && !c->thread.started)
         (void)!thread_start(&c->thread, "copies", run, c);
     lock_release(&c->lock);

@@ -1,4 +1,5 @@
-/* Gets the texts of a document's editions into memory. The caller's thread. */
+/* Reads or downloads the texts of a document's editions into memory. Runs on the caller's
+ * thread. */
 #include "texts.h"
 
 #include "p2pdi/common/base/timeout.h"
@@ -17,9 +18,9 @@ enum di_err texts_read_own(struct peer_env *env, uint32_t rfc, struct candidate 
     const void *text = NULL;
     void *owned = NULL;
 
-    enum di_err err = doc != NULL && sha256_equal(&doc->sha256, &all[0].sha256)
-                          ? library_file_open(env->library, doc, &file)
-                          : DI_IN_USE;
+    enum di_err err = DI_IN_USE;
+    if (doc != NULL && sha256_equal(&doc->sha256, &all[0].sha256))
+        err = library_file_open(env->library, doc, &file);
     if (err == DI_OK)
         err = library_file_text(file, &text, &owned);
     if (err == DI_OK)
@@ -36,9 +37,9 @@ bool copies_look_whole(struct peer_env *env, uint32_t rfc)
     struct library_file *file = NULL;
     char end[2] = "";
 
-    if (doc != NULL && doc->size_bytes >= 2 &&
-        library_file_open(env->library, doc, &file) == DI_OK &&
-        !library_file_read(file, doc->size_bytes - 2, end, 2))
+    const bool is_open =
+        doc != NULL && doc->size_bytes >= 2 && library_file_open(env->library, doc, &file) == DI_OK;
+    if (is_open && !library_file_read(file, doc->size_bytes - 2, end, 2))
         end[1] = '\0';
     library_file_release(file);
     library_doc_unref(doc);
@@ -86,7 +87,7 @@ static enum di_err fetch_from(struct peer_env *env, const struct copies_parts *w
         err = DI_NOT_FOUND;
     if (err == DI_OK) {
         client_limit(link, env->down);
-        /* Without Port, so that the holder names no other one. */
+        /* Send no Port field, so that the holder does not redirect us to another peer. */
         err = client_request(link, (struct wire_request){.method = WIRE_GET_RFC, .rfc = rfc},
                              clock_mono_us() + timeout_of(WAIT_CALL));
     }
@@ -111,7 +112,7 @@ enum di_err texts_fetch(struct peer_env *env, const struct copies_parts *with, u
         return DI_NOMEM;
     for (size_t i = 0; i < c->holders && i < CANDIDATE_NAMED_MAX && err != DI_OK; i++) {
         out->from = c->named[i];
-        /* A holder may leave while those before it are asked, or while the connection is made. */
+        /* A holder may leave while we ask the earlier holders, or while we connect to it. */
         if (stop_is_requested(&env->stop))
             err = DI_CANCELLED;
         else if (neighbours_may_ask(with->neighbours, &out->from))

@@ -1,4 +1,5 @@
-/* Gets the texts of a document's editions into memory. The caller's thread. */
+/* Reads or downloads the texts of a document's editions into memory. Runs on the caller's
+ * thread. */
 #ifndef P2PDI_COPIES_TEXTS_H
 #define P2PDI_COPIES_TEXTS_H
 
@@ -7,18 +8,18 @@
 
 /* A text that a holder has sent. */
 struct fetched {
-    char *bytes; /* for free(); NULL: it is not here */
+    char *bytes; /* from malloc; NULL until the text has been fetched */
     struct addr from;
     int64_t date_s;
 };
 
-/* Reads the own copy, which is candidate 0, as evidence. DI_IN_USE: it has changed since. */
+/* Reads our copy, which is all[0], and notes the flaws that its text reveals in the candidates.
+ * DI_IN_USE: our copy has changed since the candidates were listed. */
 enum di_err texts_read_own(struct peer_env *env, uint32_t rfc, struct candidate *all, size_t count)
     DI_MUST_CHECK;
-/*
- * Asks the named holders of c one after another, until one sends a text with the right SHA-256.
- * Leaves out those that have left. Returns the error of the last one. DI_LIMIT: it is over VERDICT_TEXT_MAX.
- */
+/* Asks the named holders of the edition `c` one after another, until one sends a text with the
+ * right SHA-256. Skips holders that have left. If all fail, returns the last holder's error.
+ * DI_LIMIT: the text is larger than VERDICT_TEXT_MAX. */
 enum di_err texts_fetch(struct peer_env *env, const struct copies_parts *with, uint32_t rfc,
                         const struct candidate *c, struct fetched *out) DI_MUST_CHECK;
 

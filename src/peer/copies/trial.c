@@ -1,4 +1,5 @@
-/* Judges one own copy, and replaces it. The caller's thread. */
+/* Chooses between our copy of an RFC and other peers' editions, by their flaws and by majority
+ * vote, and stores the winner. Runs on the caller's thread. */
 #include "trial.h"
 
 #include "p2pdi/common/base/thread.h"
@@ -11,7 +12,8 @@
 
 /* ---- the candidates -------------------------------------------------------------------------- */
 
-/* Peers of other machines may have that port, too. It does not matter which of them is left out. */
+/* A peer on another machine may have twin_port and our edition, too. Mistaking that peer for the
+ * process that shares our library does no harm: one vote for our edition is left out either way. */
 bool trial_is_twin(const struct peer_env *env, const struct holding *h, const struct sha256 *own,
                    bool *seen)
 {
@@ -25,7 +27,11 @@ static int by_edition(const void *a, const void *b)
 {
     const struct holding *x = a, *y = b;
     int order = memcmp(&x->sha256, &y->sha256, sizeof(x->sha256));
-    return order != 0 ? order : (x->size_bytes > y->size_bytes) - (x->size_bytes < y->size_bytes);
+    if (order != 0)
+        return order;
+    if (x->size_bytes == y->size_bytes)
+        return 0;
+    return x->size_bytes < y->size_bytes ? -1 : 1;
 }
 
 static void add_offers(struct trial *t, const struct peer_env *env, struct holding *offers,
@@ -45,7 +51,8 @@ static void add_offers(struct trial *t, const struct peer_env *env, struct holdi
         other.size_bytes = h->size_bytes;
         other.sha256 = h->sha256;
         candidate_add_holder(&other, &h->holder);
-        if (h + 1 == offers + count || by_edition(h, h + 1) != 0) {
+        const bool is_last_of_edition = h + 1 == offers + count || by_edition(h, h + 1) != 0;
+        if (is_last_of_edition) {
             t->count = candidates_add(t->all, t->count, &other);
             other = (struct candidate){0};
         }
@@ -104,14 +111,14 @@ void trial_run(struct trial *t, struct peer_env *env, const struct copies_parts 
 
 /* ---- replacing ------------------------------------------------------------------------------- */
 
-/* The caller waits here for the library's thread. */
+/* Lets trial_replace wait until the library's thread has published the new copy. */
 struct replacing {
     const struct trial *trial;
     struct peer_env *env;
 
-    struct lock lock;
+    struct lock lock; /* guards has_ended and err */
     struct cond ended;
-    bool has_ended; /* guarded by lock, as err */
+    bool has_ended;
     enum di_err err;
 };
 

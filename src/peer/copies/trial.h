@@ -1,10 +1,11 @@
-/* Judges one own copy of which other peers have other editions. The caller's thread. */
+/* Chooses between our copy of an RFC and other peers' editions. Runs on the caller's thread. */
 #ifndef P2PDI_COPIES_TRIAL_H
 #define P2PDI_COPIES_TRIAL_H
 
 #include "texts.h"
 
-/* An own copy, which is candidate 0, and the editions of the others. */
+/* One comparison of our copy of an RFC, which is all[0], with the editions that other peers
+ * hold. */
 struct trial {
     uint32_t rfc;
     struct candidate all[VERDICT_CANDIDATES_MAX];
@@ -12,25 +13,24 @@ struct trial {
     /* Set by trial_run: */
     struct fetched texts[VERDICT_CANDIDATES_MAX];
     size_t winner;
-    bool is_undecided; /* a text was needed, and could not be had */
+    bool is_undecided; /* a text that the verdict needs could not be read or fetched */
 };
 
-/*
- * Is this row that of the program which serves the same library (peer_config.twin_port)? Its vote
- * would be our own. *seen: there was such a row of the document already.
- */
+/* Is the holder our twin, that is, another process that serves our own library
+ * (peer_config.twin_port)? Its vote would count our copy twice. *seen remembers that the twin was
+ * found for this document, so that only one holder is taken for it. */
 bool trial_is_twin(const struct peer_env *env, const struct holding *h, const struct sha256 *own,
                    bool *seen);
-/* Lists the candidates. The count is 0 if there is no own copy. DI_NOMEM. */
+/* Lists the known editions of the RFC in t->all. t->count is 0 if we have no copy. May fail with
+ * DI_NOMEM. */
 enum di_err trial_init(struct trial *t, struct peer_env *env, const struct copies_parts *with,
                        uint32_t rfc) DI_MUST_CHECK;
 void trial_fini(struct trial *t);
-/* Reads and fetches texts until the verdict stands. */
+/* Reads and fetches the texts of editions until the best edition is known, and sets t->winner. */
 void trial_run(struct trial *t, struct peer_env *env, const struct copies_parts *with);
-/*
- * Puts the winner in the place of the own copy, waits until that is safe on the disk, and reports it
- * (PEER_EV_REPLACED). DI_IN_USE: another program is storing the same edition. Errors of the disk.
- */
+/* Replaces our copy with the winning edition, waits until the file is safe on the disk, and emits
+ * PEER_EV_REPLACED. Fails with an error of the disk, or with DI_IN_USE if another process is
+ * storing the same edition. */
 enum di_err trial_replace(const struct trial *t, struct peer_env *env,
                           const struct copies_parts *with) DI_MUST_CHECK;
 

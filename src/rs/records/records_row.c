@@ -1,12 +1,13 @@
-/* Records in and out of rows. */
+/* Converts peer records to SQLite rows and back. Runs on the caller's thread. */
 #include "records_row.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/state/sqlite_util.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-/* A stamp is a time and a count, 8 and 4 bytes, little-endian. */
+/* The size of a stored peer_stamp: a time of 8 bytes and a count of 4 bytes, both little-endian. */
 #define STAMP_BYTES 12
 
 static void store_number(uint8_t *to, uint64_t n, size_t bytes)
@@ -63,9 +64,10 @@ enum di_err record_row_write_reached(sqlite3_stmt *put, sqlite3_stmt *forget,
                                      const struct record_row *row)
 {
     const struct peer_record *r = &row->record;
-    sqlite3_stmt *stmt = !row->forgotten && r->active && r->was_reached ? put : forget;
+    const bool is_reached = !row->forgotten && r->active && r->was_reached;
+    sqlite3_stmt *stmt = is_reached ? put : forget;
     (void)sqlite3_bind_blob(stmt, 1, &r->cookie, sizeof r->cookie, SQLITE_STATIC);
-    if (stmt == put) {
+    if (is_reached) {
         (void)sqlite3_bind_blob(stmt, 2, r->addr.ip, sizeof r->addr.ip, SQLITE_STATIC);
         (void)sqlite3_bind_int(stmt, 3, r->addr.port);
         (void)sqlite3_bind_int64(stmt, 4, r->dead ? row->expires_s : 0);
@@ -88,7 +90,7 @@ static bool read_number(sqlite3_stmt *row, int column, int64_t max, int64_t *out
     return sqlite3_column_type(row, column) == SQLITE_INTEGER && *out >= 0 && *out <= max;
 }
 
-/* Cleaned again, since the disk is not trusted. */
+/* Reads a text column and cleans it of unprintable characters, since the disk is not trusted. */
 static bool read_name(sqlite3_stmt *row, int column, char out[PEER_NAME_SIZE])
 {
     const char *text = (const char *)sqlite3_column_text(row, column);
@@ -128,20 +130,24 @@ enum di_err record_row_read(sqlite3_stmt *row, int64_t wall_s, struct stored_rec
     int64_t peer = 0, port = 0, active = 0, expires_s = 0, dead_until_s = 0;
     memset(r, 0, sizeof *r);
     out->forgotten = false;
-    if (!read_blob(row, 0, &r->cookie, sizeof r->cookie) ||
-        !read_number(row, 1, UINT32_MAX, &peer) || peer == 0 ||
-        !read_blob(row, 2, r->addr.ip, sizeof r->addr.ip) ||
-        !read_number(row, 3, UINT16_MAX, &port) || !read_number(row, 4, 1, &active) ||
-        !read_number(row, 5, INT64_MAX, &expires_s) ||
-        !read_number(row, 6, INT64_MAX, &r->last_registered_s) || !read_name(row, 7, r->name) ||
-        !read_name(row, 8, r->os) || !read_stamps(row, 9, out))
+    const bool has_identity = read_blob(row, 0, &r->cookie, sizeof r->cookie) &&
+                              read_number(row, 1, UINT32_MAX, &peer) && peer != 0;
+    if (!has_identity)
+        return DI_CORRUPT;
+    if (!read_blob(row, 2, r->addr.ip, sizeof r->addr.ip) ||
+        !read_number(row, 3, UINT16_MAX, &port))
+        return DI_CORRUPT;
+    if (!read_number(row, 4, 1, &active) || !read_number(row, 5, INT64_MAX, &expires_s) ||
+        !read_number(row, 6, INT64_MAX, &r->last_registered_s))
+        return DI_CORRUPT;
+    if (!read_name(row, 7, r->name) || !read_name(row, 8, r->os) || !read_stamps(row, 9, out))
         return DI_CORRUPT;
     r->peer = (uint32_t)peer;
     r->addr.port = (uint16_t)port;
     /* If the clock was set back, the registration must not last longer than its TTL. */
     int64_t left_s = expires_s - wall_s;
     if (active == 1 && left_s > 0)
-        r->ttl_s = left_s > PEER_TTL_S ? PEER_TTL_S : (uint32_t)left_s;
+        r->ttl_s = (uint32_t)DI_MIN(left_s, PEER_TTL_S);
     r->active = r->ttl_s > 0;
     r->ends_s = expires_s;
     r->was_reached = r->active && read_number(row, 10, INT64_MAX, &dead_until_s);

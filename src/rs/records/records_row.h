@@ -1,4 +1,5 @@
-/* A record as a row of the table `peer`: one b-tree, keyed by the cookie's digest. */
+/* Defines the SQL tables and statements for peer records, which are keyed by the cookie's
+ * digest. */
 #ifndef P2PDI_RECORDS_RECORDS_ROW_H
 #define P2PDI_RECORDS_RECORDS_ROW_H
 
@@ -6,19 +7,18 @@
 
 #include <sqlite3.h>
 
-/*
- * expires_s (when it runs out, or left) and last_registered_s: wall clock; stamps: see STAMP_BYTES
- * in records_row.c.
- */
+/* Creates the table of peer records. expires_s is when the registration expires, or when the peer
+ * left. expires_s and last_registered_s are wall-clock times. `stamps` holds the times of the
+ * peer's registrations, in the format that STAMP_BYTES in records_row.c describes. */
 #define RECORDS_CREATE                                                                             \
     "CREATE TABLE peer ("                                                                          \
     "cookie BLOB PRIMARY KEY, peer INTEGER NOT NULL, ip BLOB NOT NULL, port INTEGER NOT NULL,"     \
     "active INTEGER NOT NULL, expires_s INTEGER NOT NULL, last_registered_s INTEGER NOT NULL,"     \
     "name TEXT NOT NULL, os TEXT NOT NULL, stamps BLOB NOT NULL) WITHOUT ROWID"
-/*
- * The active peers that the RS has reached. Older servers ignore this table. So a row counts only while
- * the peer has that address, and it is dead only while it runs out at dead_until_s.
- */
+/* Creates the table of the active peers to which the server could connect. Older servers do not
+ * update this table, so a row counts only while the peer still has the row's address. A peer counts
+ * as dead only while its expires_s equals dead_until_s, that is, until it renews its
+ * registration. */
 #define REACHED_CREATE                                                                             \
     "CREATE TABLE IF NOT EXISTS reached (cookie BLOB PRIMARY KEY, ip BLOB NOT NULL,"               \
     "port INTEGER NOT NULL, dead_until_s INTEGER NOT NULL) WITHOUT ROWID"
@@ -27,17 +27,15 @@
 #define REACHED_DELETE_OLD                                                                         \
     "DELETE FROM reached WHERE NOT EXISTS (SELECT 1 FROM peer WHERE cookie = reached.cookie"       \
     " AND active = 1 AND expires_s > ?1)"
-/*
- * May a row be deleted at the time ?1? Not the one with the highest id: the next start would give
- * that id to another peer.
- */
+/* The condition for deleting a record at the time ?1. The record with the highest id must stay, or
+ * the server would give that id to another peer after a restart. */
 #define RECORDS_MAY_GO "(active = 0 OR expires_s <= ?1) AND peer < (SELECT max(peer) FROM peer)"
 #define RECORDS_DELETE_OLD                                                                         \
     "DELETE FROM peer WHERE " RECORDS_MAY_GO " AND max(expires_s, last_registered_s) <= ?2"
 #define RECORDS_DELETE_MORE                                                                        \
     "DELETE FROM peer WHERE cookie IN (SELECT cookie FROM peer WHERE " RECORDS_MAY_GO              \
     " ORDER BY peer LIMIT max(0, (SELECT count(*) FROM peer) - ?2))"
-/* In the order that peer_index_restore needs. */
+/* Selects all records in ascending order of peer id, as peer_index_restore needs them. */
 #define RECORDS_SELECT                                                                             \
     "SELECT cookie, peer, ip, port, active, expires_s, last_registered_s, name, os, stamps, "      \
     "dead_until_s FROM peer LEFT JOIN reached USING (cookie, ip, port) ORDER BY peer"
@@ -47,27 +45,30 @@
 #define RECORDS_FORGET "DELETE FROM peer WHERE cookie = ?1"
 #define RECORDS_RENEW "UPDATE peer SET expires_s = ?2 WHERE cookie = ?1 AND active = 1"
 
-/* A record that waits to be written; shorter than stored_record, which has room for all stamps. */
+/* A record that waits to be written. Unlike a stored_record, it has no room for unused stamps. */
 struct record_row {
     struct record_row *prev, *next;
-    void (*durable)(void *arg, enum di_err err); /* called once it is written; may be NULL */
+    /* Called after the transaction that writes this row. May be NULL. */
+    void (*durable)(void *arg, enum di_err err);
     void *arg;
-    bool forgotten; /* the row of that cookie is deleted */
+    bool forgotten; /* delete the stored record with this cookie */
     struct peer_record record;
     int64_t expires_s;
     size_t stamps_bytes;
     uint8_t stamps[];
 };
 
-/* Copies the record, for free(). NULL: out of memory. */
+/* Copies the record into a new row, which the caller frees with free(). NULL: out of memory. */
 struct record_row *record_row_new(const struct stored_record *r, int64_t wall_s);
-/* put, forget: statements of RECORDS_PUT and RECORDS_FORGET. */
+/* Writes the row to the table `peer`, or deletes it there. `put` and `forget` are the prepared
+ * statements RECORDS_PUT and RECORDS_FORGET. */
 enum di_err record_row_write(sqlite3_stmt *put, sqlite3_stmt *forget, const struct record_row *row)
     DI_MUST_CHECK;
-/* The same with REACHED_PUT and REACHED_FORGET. */
+/* Writes the row to the table `reached`, or deletes it there. `put` and `forget` are the prepared
+ * statements REACHED_PUT and REACHED_FORGET. */
 enum di_err record_row_write_reached(sqlite3_stmt *put, sqlite3_stmt *forget,
                                      const struct record_row *row) DI_MUST_CHECK;
-/* Reads the current row of a statement of RECORDS_SELECT. DI_CORRUPT: we did not write it. */
+/* Reads the current row of a RECORDS_SELECT statement. DI_CORRUPT: the row has invalid values. */
 enum di_err record_row_read(sqlite3_stmt *row, int64_t wall_s, struct stored_record *out)
     DI_MUST_CHECK;
 

@@ -1,13 +1,13 @@
-/*
- * The RS's records in SQLite. Callers queue their changes. The thread "records" writes all that are
- * queued in one transaction, and then tells the callers. A change is durable when the write-ahead
- * log is synced (WAL, synchronous = FULL).
+/* Stores the registration server's records in SQLite, by group commit. Callers queue their changes.
+ * The thread "records" writes all queued changes in one transaction, and then tells the callers. A
+ * change is durable when the write-ahead log is synced (WAL, synchronous = FULL).
  *
- * If a transaction fails, the callers are told. Its renewals are lost; the peers renew again soon.
+ * A change is a put, which writes a whole record, or a renewal, which only moves the expiry. If a
+ * transaction fails, the callers of its puts are told. Its renewals are lost, but the peers renew
+ * again soon.
  *
- * A put removes waiting renewals of the same cookie. So the renewals in a batch are newer than its
- * puts, and are written after them.
- */
+ * A put removes waiting renewals of the same cookie. So the renewals in a batch are newer than the
+ * puts, and are written after them. */
 #include "p2pdi/rs/records/records.h"
 
 #include "p2pdi/common/state/sqlite_util.h"
@@ -29,10 +29,12 @@
 #define PUTS_MAX 65536
 #define RENEWALS_MAX 1000000
 #define RENEW_DELAY_US CLOCK_US_PER_S
-/* A peer renews before half of the TTL is over. So its stored record does not run out meanwhile. */
+/* How long record_store_renew_later may delay a write. A peer renews before half of its TTL is
+ * over, so its stored record does not expire meanwhile. */
 #define RENEW_LATER_US (PEER_TTL_S / 2 * CLOCK_US_PER_S)
 
-/* Larger files are not checked when they are opened, since loading reads every page as well. */
+/* The largest file, in bytes, that gets SQLite's quick_check when it is opened. A larger file goes
+ * without, since loading the records reads every page as well. */
 #define QUICK_CHECK_MAX ((uint64_t)16 << 20)
 
 static const struct sqlite_schema schema = {
@@ -57,7 +59,7 @@ struct record_store {
     char *wal_path;
     struct thread thread;
 
-    /* the writer thread's own; before the first put, that of the thread that loads */
+    /* Only the writer thread uses the database. Before the first put, the loading thread does. */
     sqlite3 *db;
     sqlite3_stmt *put, *put_reached;
     sqlite3_stmt *forget, *forget_reached;
@@ -67,10 +69,10 @@ struct record_store {
     struct lock lock;
     /* guarded by lock */
     struct cond work;
-    struct record_row *puts; /* in the order in which they came */
+    struct record_row *puts; /* the records to write, oldest first */
     size_t put_count;
-    struct waiting_renewal *renewals; /* by cookie */
-    int64_t renew_us;                 /* when they are due, if there are any */
+    struct waiting_renewal *renewals; /* hash table, keyed by cookie */
+    int64_t renew_us;                 /* when the waiting renewals must be written */
     bool closing;
 };
 
@@ -108,7 +110,7 @@ enum di_err record_store_put(struct record_store *s, const struct stored_record 
         }
         DL_APPEND(puts, row);
     }
-    puts->prev->durable = durable; /* the last one's */
+    puts->prev->durable = durable; /* The list's last row carries the callback. */
     puts->prev->arg = arg;
 
     lock_acquire(&s->lock);
@@ -122,9 +124,29 @@ enum di_err record_store_put(struct record_store *s, const struct stored_record 
             cond_signal(&s->work);
     }
     lock_release(&s->lock);
-    if (full)
+    if (full) {
         free_puts(puts);
-    return full ? DI_LIMIT : DI_OK;
+        return DI_LIMIT;
+    }
+    return DI_OK;
+}
+
+/* Adds a waiting renewal for the cookie. Returns NULL if the table or the memory is full. */
+static struct waiting_renewal *add_renewal_locked(struct record_store *s,
+                                                  const struct sha256 *cookie)
+{
+    if (HASH_COUNT(s->renewals) >= RENEWALS_MAX)
+        return NULL;
+    struct waiting_renewal *w = calloc(1, sizeof *w);
+    if (w == NULL)
+        return NULL;
+    w->cookie = *cookie;
+    HASH_ADD(hh, s->renewals, cookie, sizeof w->cookie, w);
+    if (!hash_was_added(w)) {
+        free(w);
+        return NULL;
+    }
+    return w;
 }
 
 static enum di_err queue_renewal(struct record_store *s, const struct sha256 *cookie,
@@ -137,14 +159,8 @@ static enum di_err queue_renewal(struct record_store *s, const struct sha256 *co
         cond_signal(&s->work);
     }
     HASH_FIND(hh, s->renewals, cookie, sizeof *cookie, w);
-    if (w == NULL && HASH_COUNT(s->renewals) < RENEWALS_MAX && (w = calloc(1, sizeof *w)) != NULL) {
-        w->cookie = *cookie;
-        HASH_ADD(hh, s->renewals, cookie, sizeof w->cookie, w);
-        if (!hash_was_added(w)) {
-            free(w);
-            w = NULL;
-        }
-    }
+    if (w == NULL)
+        w = add_renewal_locked(s, cookie);
     if (w != NULL)
         w->expires_s = wall_s + PEER_TTL_S;
     lock_release(&s->lock);
@@ -175,10 +191,8 @@ uint64_t record_store_size_bytes(struct record_store *s)
 
 /* ---- the writer thread ---------------------------------------------------------------------- */
 
-/*
- * Waits for puts, for renewals that are due, or for the end, and takes them. False: closing, and
- * nothing is left.
- */
+/* Waits until changes are due to be written or the store closes, and moves the due changes to *out.
+ * Returns false if the store is closing and nothing is left to write. */
 static bool take_batch(struct record_store *s, struct batch *out)
 {
     lock_acquire(&s->lock);
@@ -189,11 +203,13 @@ static bool take_batch(struct record_store *s, struct batch *out)
             break;
     }
     bool due = s->closing || (s->renewals != NULL && clock_mono_us() >= s->renew_us);
-    *out = (struct batch){.puts = s->puts, .renewals = due ? s->renewals : NULL};
+    *out = (struct batch){.puts = s->puts};
     s->puts = NULL;
     s->put_count = 0;
-    if (due)
+    if (due) {
+        out->renewals = s->renewals;
         s->renewals = NULL;
+    }
     bool more = !s->closing || out->puts != NULL || out->renewals != NULL;
     lock_release(&s->lock);
     return more;
@@ -255,9 +271,8 @@ static void run(void *arg)
 
 /* ---- opening, loading, closing -------------------------------------------------------------- */
 
-/*
- * Says what is wrong, and gives the command that sets the file aside, with its log if there is one.
- */
+/* Writes to `why` that the file is damaged, with a shell command that sets the file and its log
+ * aside. */
 static void say_damaged(const char *path, char why[DI_WHY_SIZE])
 {
     const char *slash = strrchr(path, '/');
@@ -269,7 +284,7 @@ static void say_damaged(const char *path, char why[DI_WHY_SIZE])
                    name, dir_len, slash == NULL ? "." : path, name);
 }
 
-/* Runs sql once with two numbers; it may ignore the second. */
+/* Runs the statement with the parameters ?1 and ?2. The statement need not use ?2. */
 static enum di_err run_once(sqlite3 *db, const char *sql, int64_t first, int64_t second)
 {
     sqlite3_stmt *stmt = NULL;
@@ -283,10 +298,8 @@ static enum di_err run_once(sqlite3 *db, const char *sql, int64_t first, int64_t
     return err;
 }
 
-/*
- * Corrects and deletes records on the disk, too. Else each start would grant a whole TTL again, and
- * read records that nobody needs.
- */
+/* Corrects stored expiry times that lie too far ahead, and deletes old records. Otherwise each
+ * start would grant a whole TTL again, and would read records that nobody needs. */
 static enum di_err tidy(struct record_store *s, int64_t wall_s, size_t keep_max)
 {
     enum di_err err = run_once(s->db, RECORDS_CLAMP, wall_s + PEER_TTL_S, 0);
@@ -309,12 +322,17 @@ static enum di_err read_all(struct record_store *s, int64_t wall_s,
 {
     sqlite3_stmt *stmt = NULL;
     struct stored_record *r = malloc(sizeof *r);
-    enum di_err err = r == NULL ? DI_NOMEM : sqlite_prepare(s->db, RECORDS_SELECT, &stmt);
+    if (r == NULL)
+        return DI_NOMEM;
+    enum di_err err = sqlite_prepare(s->db, RECORDS_SELECT, &stmt);
     while (err == DI_OK) {
         int rc = sqlite3_step(stmt);
         if (rc == SQLITE_DONE)
             break;
-        err = rc == SQLITE_ROW ? record_row_read(stmt, wall_s, r) : sqlite_to_err(s->db, rc);
+        if (rc == SQLITE_ROW)
+            err = record_row_read(stmt, wall_s, r);
+        else
+            err = sqlite_to_err(s->db, rc);
         if (err == DI_OK)
             err = visit(arg, r);
     }
@@ -333,11 +351,9 @@ enum di_err record_store_load(struct record_store *s, int64_t wall_s, size_t kee
     if (err == DI_OK)
         err = read_all(s, wall_s, visit, arg);
     err = sqlite_end(s->db, err);
-    /*
-     * A killed run may have left changes in the log that it had not synced. This run goes by them, so
-     * they must outlast a power cut. A checkpoint syncs the log first, and a full disk stops only the
-     * rest of it.
-     */
+    /* A killed server may have left unsynced changes in the write-ahead log. We have just read
+     * those changes, so they must outlast a power cut. A checkpoint begins by syncing the log, and
+     * does so even if the disk is too full for its later steps. */
     if (err == DI_OK)
         (void)sqlite3_wal_checkpoint(s->db, NULL);
     if (err == DI_CORRUPT) {
@@ -380,7 +396,8 @@ static enum di_err open_db(struct record_store *s)
     if (err == DI_OK)
         err = sqlite_run(s->db, "PRAGMA synchronous = FULL; PRAGMA busy_timeout = 2000;"
                                 "PRAGMA journal_size_limit = 67108864");
-    /* Without a limit of errors as its argument: SQLite 3.46 takes that for a table's name. */
+    /* Pass no error limit to pragma_quick_check: SQLite 3.46 takes that argument for a table's
+     * name. */
     if (err == DI_OK && file_size(s->path) <= QUICK_CHECK_MAX)
         err = sqlite_query_int(s->db, "SELECT quick_check = 'ok' FROM pragma_quick_check", &good);
     if (err == DI_OK && !good)
@@ -410,9 +427,8 @@ enum di_err record_store_open(const char *path, struct record_store **out, char 
     lock_init(&s->lock);
     cond_init(&s->work);
     s->path = strdup(path);
-    enum di_err err =
-        s->path == NULL || asprintf(&s->wal_path, "%s-wal", path) < 0 ? DI_NOMEM : DI_OK;
-    if (err == DI_OK)
+    enum di_err err = DI_NOMEM;
+    if (s->path != NULL && asprintf(&s->wal_path, "%s-wal", path) >= 0)
         err = open_db(s);
     if (err == DI_OK)
         err = thread_start(&s->thread, "records", run, s);

@@ -1,8 +1,7 @@
-/*
- * Compares the copies in this peer's library with what the catalog says that others hold, and replaces
- * those that lose (rfc/metadata/verdict.h). Where all agree, that costs one walk through the catalog. Any
- * thread; one check runs at a time.
- */
+/* Compares this peer's copies of RFCs with the editions that other peers hold, and replaces bad
+ * copies. A copy is bad if its text shows a flaw, or if it loses a majority vote among the holders
+ * (rfc/metadata/verdict.h). If all peers agree, a check costs one walk through the catalog. Any
+ * thread may call; one check runs at a time. */
 #ifndef P2PDI_COPIES_COPIES_H
 #define P2PDI_COPIES_COPIES_H
 
@@ -11,47 +10,47 @@
 
 struct copies;
 
-/* The modules that the checks work with; they outlive them. */
+/* The modules that the checks use. They must outlive the struct copies. */
 struct copies_parts {
     struct catalog *catalog;
     struct downloads *downloads;
     struct neighbours *neighbours;
 };
 
-/* Which copies are replaced. The others that differ are reported (PEER_EV_DIFFERS). */
+/* Which bad copies a check replaces. The check reports the other bad copies (PEER_EV_DIFFERS). */
 enum copies_replace {
     COPIES_REPLACE_NONE,
-    COPIES_REPLACE_FLAWED, /* those that lose by evidence */
-    COPIES_REPLACE_ALL,    /* also those that lose the vote */
+    COPIES_REPLACE_FLAWED, /* copies whose text shows a flaw */
+    COPIES_REPLACE_ALL,    /* also copies that only lose the holders' majority vote */
 };
 
 struct copies_result {
-    size_t compared;  /* own copies of which another peer has an edition */
-    size_t differing; /* of these: they lose, and are still here */
+    size_t compared;  /* our RFCs that another peer holds too */
+    size_t differing; /* our copies that lost to another edition, but were not replaced */
     size_t replaced;
-    size_t undecided; /* an edition that may win could not be had */
-    /* The last RFC that is undecided, and the last that differs and has a flaw; 0: none. */
-    uint32_t last_undecided, last_flawed;
+    size_t undecided; /* our copies without a verdict, since a text could not be read or fetched */
+    uint32_t last_undecided; /* the last RFC that got no verdict, or 0 */
+    uint32_t last_flawed;    /* the last RFC whose flawed copy was not replaced, or 0 */
 };
 
 enum di_err copies_new(struct peer_env *env, const struct copies_parts *parts, struct copies **out)
     DI_MUST_CHECK;
-/* Call it after a stop was requested, and before the library closes. NULL is fine. */
+/* Joins the thread that checks copies. Call this after a stop was requested, and before the library
+ * closes. `c` may be NULL. */
 void copies_stop(struct copies *c);
 void copies_free(struct copies *c);
 
-/*
- * Checks the own copies among the documents that `what` means, and waits until the replacements are
- * safe on the disk. It reports a difference once, and counts it each time. DI_NOMEM, DI_CANCELLED.
- */
+/* Checks our copies of the documents that `what` selects, and waits until the replacements are safe
+ * on the disk. Each difference is reported once, but counted in every result. Fails with DI_NOMEM
+ * or DI_CANCELLED. */
 enum di_err copies_check(struct copies *c, const struct peer_get *what, enum copies_replace replace,
                          struct copies_result *out) DI_MUST_CHECK;
-/* Does the own copy end with a line end that is not CRLF? Then evidence will hardly replace it. */
+/* Does our copy of the RFC end with a line end other than CRLF? Such a copy is unlikely to be
+ * truncated or converted. */
 bool copies_look_whole(struct peer_env *env, uint32_t rfc);
-/*
- * The catalog has changed, or sync was turned on. While sync is on, the thread "copies" checks all
- * copies soon after that, and replaces the flawed ones. The first such call starts it.
- */
+/* Call this when the catalog has changed, or when sync (getting every RFC) was turned on. While
+ * sync is on, the thread "copies" then soon checks all copies, and replaces the flawed ones. The
+ * first call during sync starts that thread. */
 void copies_on_change(struct copies *c);
 
 #endif
