@@ -299,9 +299,12 @@ extern const struct list_source rs_lists;
  * on it. All zero if the client is on it, too.
  */
 struct addr rs_list_local(struct net_conn *c);
-/* Rows of at most n active peers, drawn at random, without the peer `but`. DI_NOMEM. */
+/*
+ * Writes the rows of at most n active peers, drawn at random, without the peer `but`. With all_holds,
+ * the column Holds also has the values of Holds-On-Request. DI_NOMEM.
+ */
 enum di_err rs_list_sample(struct registry *g, size_t n, uint32_t but, const struct addr *local,
-                           struct service_page **out) DI_MUST_CHECK;
+                           bool all_holds, struct service_page **out) DI_MUST_CHECK;
 /*
  * The text of rows without the row of one peer (0: with all rows). Returns how many rows that are.
  */

@@ -16,7 +16,7 @@
 #define LONG_ROWS 1000
 /* One more than an answer may have, since the client's own row is left out. */
 #define DELTA_ROWS_MAX (RS_OWN_ROWS_MAX + 1)
-#define SAMPLE_TEXT_MAX ((size_t)1 << 20)
+#define SAMPLE_TEXT_MAX ((size_t)2 << 20)
 
 /* Where a peer's row begins in the text. */
 struct row_at {
@@ -202,6 +202,7 @@ const struct list_source rs_lists = {.look = look, .write = write_list};
 struct sample {
     struct buf text;
     const struct addr *local;
+    bool all_holds;
 };
 
 static bool add_sampled(void *arg, const struct peer_record *r)
@@ -209,15 +210,17 @@ static bool add_sampled(void *arg, const struct peer_record *r)
     struct sample *s = arg;
     struct peer_record placed = *r;
     rs_page_place(&placed, s->local);
+    if (s->all_holds && r->holds_on_request != NULL)
+        placed.holds = r->holds_on_request;
     write_row(&s->text, &placed);
     return true;
 }
 
 enum di_err rs_list_sample(struct registry *g, size_t n, uint32_t but, const struct addr *local,
-                           struct service_page **out)
+                           bool all_holds, struct service_page **out)
 {
     uint64_t seed = 0;
-    struct sample sample = {.local = local};
+    struct sample sample = {.local = local, .all_holds = all_holds};
     random_secret(&seed, sizeof(seed));
     buf_init(&sample.text, SAMPLE_TEXT_MAX);
     wire_peer_header_format(&sample.text);

@@ -19,6 +19,7 @@ struct question {
     uint16_t port; /* where the client listens; 0: it does not say, and is not told its TTL */
     struct sha256 cookie;
     uint64_t limit;
+    bool all_holds;       /* the client has sent "Holds: all" */
     struct list_key rows; /* with the version that it has seen, and where it reaches the RS */
     struct addr remote;
 };
@@ -98,7 +99,7 @@ static enum di_err answer_make(struct rs *rs, const struct question *k, int64_t 
     a->status = is_nothing ? 304 : 200;
     if (k->limit != 0 && (k->limit <= RS_OWN_ROWS_MAX || k->limit < a->active)) {
         size_t n = k->limit < RS_OWN_ROWS_MAX ? (size_t)k->limit : RS_OWN_ROWS_MAX;
-        err = rs_list_sample(rs->registry, n, k->self, &k->rows.local, &a->body.page);
+        err = rs_list_sample(rs->registry, n, k->self, &k->rows.local, k->all_holds, &a->body.page);
         if (err == DI_OK)
             a->rows = rs_list_but(a->body.page, 0, &a->body);
         return err;
@@ -159,7 +160,7 @@ static void send_pickle(struct service_request *q)
     struct service_page *page = NULL;
     struct buf head, pickle;
     const struct addr local = rs_list_local(q->conn);
-    enum di_err err = rs_list_sample(rs_of(q)->registry, LINE_ROWS, 0, &local, &page);
+    enum di_err err = rs_list_sample(rs_of(q)->registry, LINE_ROWS, 0, &local, false, &page);
     if (err != DI_OK) {
         service_send_failure(q, err);
         return;
@@ -186,6 +187,7 @@ void rs_on_pquery(struct service_request *q)
     struct question k = {
         .close = w->close,
         .limit = w->limit,
+        .all_holds = slice_equal_nocase(w->holds, SLICE("all")),
         .port = w->has_port ? w->port : 0,
         .rows = {.kind = RS_LIST_ROWS, .local = rs_list_local(q->conn)},
         .remote = *net_conn_remote(q->conn),

@@ -439,7 +439,7 @@ enum di_err registry_renew(struct registry *g, const struct wire_request *w,
     if (err == DI_OK && g->changed != NULL)
         g->changed(g->changed_arg, r);
     if (err == DI_OK && w->method == WIRE_KEEP_ALIVE)
-        peer_index_set_holds(g->index, &cookie, w->holds);
+        peer_index_set_holds(g->index, &cookie, w->holds, w->holds_on_request);
     bool written =
         err != DI_OK || !r->active || store_renewal_locked(g, &cookie, t.wall_s) == DI_OK;
     lock_release(&g->lock);

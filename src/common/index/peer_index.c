@@ -19,7 +19,7 @@ _Static_assert(PEER_TTL_S <= EXPIRY_TTL_MAX_S, "the wheel is too small");
 /* So many run out at a time, so that a million at once are no long pause. */
 #define EXPIRE_AT_ONCE 10000
 
-#define HOLDS_BYTES_MAX ((size_t)512 << 10) /* 400 whole libraries; each list carries them */
+#define HOLDS_BYTES_MAX ((size_t)512 << 10) /* for each enum holds_kind: 400 whole libraries */
 
 enum di_err peer_index_new(uint64_t run, size_t records_max, struct peer_index **out)
 {
@@ -66,35 +66,58 @@ void peer_index_free(struct peer_index *ix)
     free(ix);
 }
 
-static void set_holds(struct peer_index *ix, struct record *r, struct slice holds)
+static void drop_holds(struct peer_index *ix, struct record *r)
 {
-    const size_t at = (size_t)(peer_record_holds(r) - r->names);
-    const struct slice old = slice_of(r->has_holds ? r->names + at : "");
-
-    if (ix->holds_bytes - old.n + holds.n > HOLDS_BYTES_MAX)
-        holds.n = 0;
-    if (old.n == holds.n && (old.n == 0 || slice_equal(old, holds)))
+    if (r->holds_kind == HOLDS_NONE)
         return;
-    char *names = realloc(r->names, at + holds.n + 1);
+    if (r->holds_kind == HOLDS_FIREWALLED)
+        changes_touch(&ix->changes, &r->change);
+    ix->holds_bytes[r->holds_kind] -= strlen(peer_record_holds(r));
+    r->holds_kind = HOLDS_NONE;
 
-    ix->holds_bytes -= old.n;
-    r->names = names != NULL ? names : r->names;
-    r->has_holds = false;
-    if (names != NULL && holds.n > 0) {
-        memcpy(names + at, holds.p, holds.n);
-        names[at + holds.n] = '\0';
-        ix->holds_bytes += holds.n;
-        r->has_holds = true;
-    }
-    changes_touch(&ix->changes, &r->change);
+    char *shorter = realloc(r->names, (size_t)(peer_record_holds(r) - r->names));
+
+    if (shorter != NULL)
+        r->names = shorter;
 }
 
-void peer_index_set_holds(struct peer_index *ix, const struct sha256 *cookie, struct slice holds)
+static void set_holds(struct peer_index *ix, struct record *r, enum holds_kind kind,
+                      struct slice holds)
+{
+    const size_t at = (size_t)(peer_record_holds(r) - r->names);
+
+    if (r->holds_kind == kind && slice_equal(slice_of(r->names + at), holds))
+        return;
+    drop_holds(ix, r);
+    if (ix->holds_bytes[kind] + holds.n > HOLDS_BYTES_MAX)
+        return;
+
+    char *names = realloc(r->names, at + holds.n + 1);
+
+    if (names == NULL)
+        return;
+    memcpy(names + at, holds.p, holds.n);
+    names[at + holds.n] = '\0';
+    r->names = names;
+    r->holds_kind = kind & 3U;
+    ix->holds_bytes[kind] += holds.n;
+    if (kind == HOLDS_FIREWALLED)
+        changes_touch(&ix->changes, &r->change);
+}
+
+void peer_index_set_holds(struct peer_index *ix, const struct sha256 *cookie, struct slice holds,
+                          struct slice on_request)
 {
     struct record *r = hash_set_find(&ix->by_cookie, cookie);
 
-    if (r != NULL && r->active_at != INACTIVE && !r->is_reachable)
-        set_holds(ix, r, holds);
+    if (r == NULL || r->active_at == INACTIVE)
+        return;
+    if (holds.n > 0 && !r->is_reachable)
+        set_holds(ix, r, HOLDS_FIREWALLED, holds);
+    else if (on_request.n > 0)
+        set_holds(ix, r, HOLDS_ON_REQUEST, on_request);
+    else
+        drop_holds(ix, r);
 }
 
 void peer_index_set_tunnel(struct peer_index *ix, const struct sha256 *cookie, uint64_t tag,
@@ -153,7 +176,7 @@ static void deactivate(struct peer_index *ix, struct record *r, int64_t since_s)
     struct record *last = ix->active[--ix->active_count];
 
     drop_giver(ix, peer_index_giver(ix, r->peer));
-    set_holds(ix, r, SLICE(""));
+    drop_holds(ix, r);
     ix->active[r->active_at] = last;
     last->active_at = r->active_at;
     r->active_at = INACTIVE;
@@ -381,7 +404,8 @@ void peer_index_set_reachable(struct peer_index *ix, const struct sha256 *cookie
     r->was_reached = reachable;
     if (r->is_reachable == reachable && r->is_on_all_interfaces == on_all_interfaces)
         return;
-    set_holds(ix, r, SLICE(""));
+    if (r->holds_kind == HOLDS_FIREWALLED) /* a released peer tells no changes from here on */
+        drop_holds(ix, r);
     r->is_reachable = reachable;
     r->is_on_all_interfaces = on_all_interfaces;
     changes_touch(&ix->changes, &r->change);
@@ -424,7 +448,7 @@ enum di_err peer_index_register(struct peer_index *ix, const struct sha256 *cook
     if (reserve(ix) != DI_OK)
         return DI_NOMEM;
     if (!is_new)
-        set_holds(ix, r, SLICE(""));
+        drop_holds(ix, r);
 
     enum di_err err = is_new ? register_new(ix, cookie, rival != NULL, name, os, &r)
                              : set_names(&r->names, name, os);

@@ -15,6 +15,9 @@
 #define INACTIVE UINT32_MAX
 #define VERSIONS_MAX 64
 
+/* Which field of KEEP-ALIVE has told what a peer holds? */
+enum holds_kind { HOLDS_NONE, HOLDS_FIREWALLED, HOLDS_ON_REQUEST, HOLDS_KINDS };
+
 struct record {
     /* What the tables read comes first, in as few cache lines as possible. */
     struct sha256 cookie;
@@ -24,7 +27,7 @@ struct record {
     bool is_on_all_interfaces : 1;
     bool is_dead : 1;
     bool was_reached : 1;
-    bool has_holds : 1;
+    unsigned holds_kind : 2; /* enum holds_kind */
     uint32_t peer;
     uint32_t active_at; /* in ix->active; INACTIVE */
     uint32_t all_at;    /* in ix->all */
@@ -37,7 +40,7 @@ struct record {
         } idle;
     };
     struct change change;
-    char *names; /* Host, NUL, OS, NUL; and Holds, NUL if has_holds */
+    char *names; /* Host, NUL, OS, NUL; and Holds, NUL unless HOLDS_NONE */
     struct day_counts stamps;
 };
 _Static_assert(sizeof(struct record) <= 136, "a record has grown");
@@ -64,7 +67,7 @@ struct peer_index {
     struct expiry expiry;
     struct changes changes;
     size_t records_max;
-    size_t holds_bytes; /* of all records */
+    size_t holds_bytes[HOLDS_KINDS]; /* of all records */
     uint32_t peer_last;
     char versions[VERSIONS_MAX][PEER_VERSION_SIZE]; /* the first one is empty: unknown */
     size_t version_count;

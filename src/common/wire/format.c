@@ -198,6 +198,8 @@ void wire_request_format(struct buf *out, const struct wire_request *r)
         append_field(out, HEAD_TUNNEL, SLICE("yes"));
     if (r->holds.n > 0)
         append_field(out, HEAD_HOLDS, r->holds);
+    if (r->holds_on_request.n > 0)
+        append_field(out, HEAD_HOLDS_ON_REQUEST, r->holds_on_request);
     if (r->nonce.n > 0)
         append_field(out, HEAD_NONCE, r->nonce);
     if (r->close)

@@ -21,6 +21,7 @@
     X(DELTA, "Delta")                                                                              \
     X(EXPECT, "Expect")                                                                            \
     X(HOLDS, "Holds")                                                                              \
+    X(HOLDS_ON_REQUEST, "Holds-On-Request")                                                        \
     X(HOST, "Host")                                                                                \
     X(IF_MATCH, "If-Match")                                                                        \
     X(IF_MODIFIED_SINCE, "If-Modified-Since")                                                      \

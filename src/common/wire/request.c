@@ -13,7 +13,8 @@ static const uint64_t framed_fields =
     HEAD_BIT(HEAD_LIMIT) | HEAD_BIT(HEAD_NONCE) | HEAD_BIT(HEAD_OS) | HEAD_BIT(HEAD_PORT) |
     HEAD_BIT(HEAD_RANGE) | HEAD_BIT(HEAD_REDIRECT) | HEAD_BIT(HEAD_SCOPE) |
     HEAD_BIT(HEAD_SHARED_DICTIONARY) | HEAD_BIT(HEAD_DELTA) | HEAD_BIT(HEAD_SINCE) |
-    HEAD_BIT(HEAD_USER_AGENT) | HEAD_BIT(HEAD_WAIT) | HEAD_BIT(HEAD_HOLDS) | HEAD_BIT(HEAD_TUNNEL);
+    HEAD_BIT(HEAD_USER_AGENT) | HEAD_BIT(HEAD_WAIT) | HEAD_BIT(HEAD_HOLDS) |
+    HEAD_BIT(HEAD_HOLDS_ON_REQUEST) | HEAD_BIT(HEAD_TUNNEL);
 /* Cookie and others mean something else in HTTP, or nothing. */
 static const uint64_t http_fields =
     HEAD_BIT(HEAD_ACCEPT) | HEAD_BIT(HEAD_ACCEPT_ENCODING) | HEAD_BIT(HEAD_CONNECTION) |
@@ -260,6 +261,9 @@ static int parse_field(struct head_line line, struct wire_request *r, struct wir
         break;
     case HEAD_HOLDS:
         r->holds = parse_holds(line.value);
+        break;
+    case HEAD_HOLDS_ON_REQUEST:
+        r->holds_on_request = parse_holds(line.value);
         break;
     case HEAD_LIMIT:
         return parse_number(line, 1, UINT64_MAX, &r->limit, fault);

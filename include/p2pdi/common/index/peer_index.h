@@ -51,7 +51,8 @@ struct peer_record {
     char name[PEER_NAME_SIZE]; /* Host as sent, cleaned: display only */
     char os[PEER_NAME_SIZE];
     char version[PEER_VERSION_SIZE]; /* of its program; empty: unknown. Not stored */
-    char *holds;         /* see peer_index_set_holds; valid until the index changes; NULL: none */
+    /* At most one is not NULL (peer_index_set_holds). Valid until the index changes. */
+    char *holds, *holds_on_request;
     uint64_t tunnel_tag; /* these two: see peer_index_set_tunnel. Not stored */
     uint32_t rtt_us;
 };
@@ -102,10 +103,12 @@ void peer_index_set_version(struct peer_index *ix, const struct sha256 *cookie,
 void peer_index_set_reachable(struct peer_index *ix, const struct sha256 *cookie,
                               const struct addr *addr, bool reachable, bool on_all_interfaces);
 /*
- * Keeps the field Holds of an active peer, until that is reached, registers or leaves. It is a change.
- * All of them together have a limit; beyond it they are not kept.
+ * Keeps what an active peer says that it holds, until that peer registers or leaves. `holds` is from a
+ * firewalled peer: a new value is a change, and the value goes when the peer is reached. `on_request` is
+ * from a reached peer, and is never a change. Each kind has its own limit, beyond which nothing is kept.
  */
-void peer_index_set_holds(struct peer_index *ix, const struct sha256 *cookie, struct slice holds);
+void peer_index_set_holds(struct peer_index *ix, const struct sha256 *cookie, struct slice holds,
+                          struct slice on_request);
 /*
  * Notes that an active peer gives through tunnels, and how far away it is. With tag 0 it does not. A new
  * tag is a change.

@@ -174,9 +174,9 @@ struct wire_request {
     /* WIRE_HTTP, as sent; p NULL: not sent */
     struct slice if_range, if_modified_since, if_unmodified_since;
     struct slice nonce;
-    struct slice holds; /* printable ASCII; empty: not sent */
-    bool tunnel;        /* Tunnel: yes */
-    uint32_t peer;      /* to which TUNNEL is to lead; 0: not sent */
+    struct slice holds, holds_on_request; /* printable ASCII; empty: not sent */
+    bool tunnel;                          /* Tunnel: yes */
+    uint32_t peer;                        /* to which TUNNEL is to lead; 0: not sent */
 };
 
 /*
