@@ -1,38 +1,88 @@
 /*
- * Warns of wrong answers, once for each address. The addresses are global to the process, because
- * one command may ask the same program through several sinks. Any thread.
+ * Warns of wrong answers, once for each address and reason. The record of warnings is global to the
+ * process, because one command may ask the same program through several sinks. Any thread.
  */
 #include "p2pdi/common/client/wrong_answers.h"
 
+#include "p2pdi/common/base/hash.h"
 #include "p2pdi/common/base/log.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/thread.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 
-#define TOLD_MAX 1024 /* a further address replaces the oldest */
+#define ADDRESSES_MAX 1024 /* a further address replaces the oldest */
+#define REASON_SIZE 256
+
+/* The warnings about one address. */
+struct warnings {
+    struct addr addr;
+    size_t count;
+    uint32_t reasons[WRONG_ANSWER_LINES_MAX]; /* by hash_reason */
+};
 
 static struct lock told_lock = LOCK_INITIALIZER;
-static struct addr told[TOLD_MAX];
+static struct warnings told[ADDRESSES_MAX];
 static size_t told_count;
+
+/* Leaves out the digits, or the same mistake would get a line for each RFC. */
+static uint32_t hash_reason(const char reason[REASON_SIZE])
+{
+    char words[REASON_SIZE] = "";
+    size_t len = 0;
+
+    for (const char *c = reason; *c != '\0'; c++)
+        if (!text_is_digit(*c))
+            words[len++] = *c;
+    return hash_bytes(words, len);
+}
+
+static struct warnings *find_or_add_locked(const struct addr *addr)
+{
+    const size_t count = DI_MIN(told_count, (size_t)ADDRESSES_MAX);
+
+    for (size_t i = 0; i < count; i++)
+        if (addr_equal(&told[i].addr, addr))
+            return &told[i];
+    struct warnings *added = &told[told_count++ % ADDRESSES_MAX];
+
+    *added = (struct warnings){.addr = *addr};
+    return added;
+}
+
+/* Returns false if the address has had this reason, or too many others. */
+static bool add_reason(struct warnings *w, uint32_t reason)
+{
+    for (size_t i = 0; i < w->count; i++)
+        if (w->reasons[i] == reason)
+            return false;
+    if (w->count == WRONG_ANSWER_LINES_MAX)
+        return false;
+    w->reasons[w->count++] = reason;
+    return true;
+}
 
 enum di_err explain_answer(const struct addr *from, const char *fmt, ...)
 {
-    char name[ADDR_TEXT_SIZE], reason[256];
+    char name[ADDR_TEXT_SIZE], reason[REASON_SIZE];
     va_list ap;
 
-    lock_acquire(&told_lock);
-    const bool is_told = addr_is_among(told, told_count < TOLD_MAX ? told_count : TOLD_MAX, from);
-    if (!is_told)
-        told[told_count++ % TOLD_MAX] = *from;
-    lock_release(&told_lock);
-    if (is_told)
-        return DI_PROTOCOL;
     va_start(ap, fmt);
     (void)vsnprintf(reason, sizeof(reason), fmt, ap);
     va_end(ap);
-    addr_format(from, name);
-    log_write(LOG_WARN, "answer of %s: %s", name, reason);
+
+    lock_acquire(&told_lock);
+    struct warnings *w = find_or_add_locked(from);
+    const bool is_new = add_reason(w, hash_reason(reason));
+    const bool is_last = w->count == WRONG_ANSWER_LINES_MAX;
+    lock_release(&told_lock);
+
+    if (is_new) {
+        addr_format(from, name);
+        log_write(LOG_WARN, "answer of %s: %s%s", name, reason,
+                  is_last ? "; restart p2pdi to see further mistakes of this address" : "");
+    }
     return DI_PROTOCOL;
 }
 

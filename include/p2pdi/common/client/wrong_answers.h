@@ -7,7 +7,12 @@
 
 #include <stdint.h>
 
-/* Logs the reason as a warning, unless that address has had one. Returns DI_PROTOCOL. */
+#define WRONG_ANSWER_LINES_MAX 20 /* warnings about one address */
+
+/*
+ * Logs the reason as a warning, once for each address and reason. Reasons that differ only in their
+ * numbers count as one. Returns DI_PROTOCOL.
+ */
 enum di_err explain_answer(const struct addr *from, const char *fmt, ...) DI_PRINTF(2, 3);
 /* Does that for a body that ends early. */
 void explain_short_body(const struct addr *from, uint64_t came_bytes, uint64_t content_length);
