@@ -149,7 +149,7 @@ static void prompt_input(struct app *a, int key, uint32_t ch)
 static void paste(struct app *a, int key, uint32_t ch)
 {
     a->pasting = key != KEY_PASTE_END;
-    if (a->prompt.kind == PROMPT_CLOSED || a->prompt.kind == PROMPT_QUESTION)
+    if (!prompt_takes_text(&a->prompt))
         return;
     if (ch >= '\t' && ch <= '\r')
         prompt_input(a, ' ', ' ');

@@ -123,6 +123,13 @@ static bool is_over(const struct app *a)
            (a->cfg->read_rfc != 0 && a->cfg->kind != TUI_LIBRARY && a->reader.document == NULL);
 }
 
+static int next_key(const struct app *a, uint32_t *ch)
+{
+    if (prompt_takes_text(&a->prompt) && !a->pasting)
+        return screen_line_key(ch);
+    return screen_key(ch);
+}
+
 /* Carries out all keys that wait. false: the terminal is gone. */
 static bool on_keys(struct app *a)
 {
@@ -130,7 +137,7 @@ static bool on_keys(struct app *a)
     int key;
 
     a->pasting = a->pasting && a->moment.now_us - a->keys_us < PASTE_PAUSE_US;
-    while (!is_over(a) && (key = screen_key(&ch)) != -1) {
+    while (!is_over(a) && (key = next_key(a, &ch)) != -1) {
         if (key == -2)
             return false;
         input_key(a, key, ch);

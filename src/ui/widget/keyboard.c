@@ -7,14 +7,14 @@
  */
 #include "keyboard.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/ui/widget/keys.h"
 #include "p2pdi/ui/widget/terminal.h"
 
 #include <string.h>
 
 #define ESCAPE_DELAY_MS 20
-#define MOUSE_DELAY_MS 1000      /* a slow link may cut a report in two */
-#define MAYBE_MOUSE_DELAY_MS 120 /* a user may have typed "Esc [", too */
+#define SEQUENCE_DELAY_MS 1000 /* a slow link may cut an escape sequence in two */
 #define AHEAD_MAX 64
 #define MODIFIER_BITS 28 /* Shift, Alt and Ctrl, in the number of a button */
 
@@ -26,29 +26,55 @@ static struct {
         uint32_t ch;
     } ahead[AHEAD_MAX]; /* read, but not yet returned */
     size_t count;
+    int after_esc;         /* a key that screen_line_key has read too early; 0: none */
+    uint32_t after_esc_ch; /* the character of that key */
     bool has_mouse;
     struct mouse_press press;
 } self;
 
-void keyboard_start(WINDOW *window, FILE *in)
+static void define_keys(void)
 {
-    /* Many descriptions of terminals lack these keys, although the terminals send them. */
     static const struct {
         const char *bytes;
-        int key;
+        int key;       /* 0: curses returns the single bytes */
+        bool replaces; /* it holds even if terminfo knows these bytes */
     } more[] = {
-        {"\033[1;2A", KEY_SR}, {"\033[1;2B", KEY_SF},          {"\033[a", KEY_SR},
-        {"\033[b", KEY_SF},    {"\033[200~", KEY_PASTE_BEGIN}, {"\033[201~", KEY_PASTE_END}};
+        /* Many descriptions of terminals lack these keys, although the terminals send them. */
+        {"\033[1;2A", KEY_SR, false},
+        {"\033[1;2B", KEY_SF, false},
+        {"\033[a", KEY_SR, false},
+        {"\033[b", KEY_SF, false},
+        {"\033[D", KEY_LEFT, false},
+        {"\033[C", KEY_RIGHT, false},
+        {"\033[200~", KEY_PASTE_BEGIN, false},
+        {"\033[201~", KEY_PASTE_END, false},
+        /* Arrows with Alt or Meta. If terminfo knows them, curses gives them no fixed codes. */
+        {"\033[1;3D", KEY_WORD_LEFT, true},
+        {"\033[1;3C", KEY_WORD_RIGHT, true},
+        {"\033[1;9D", KEY_WORD_LEFT, true},
+        {"\033[1;9C", KEY_WORD_RIGHT, true},
+        {"\033b", 0, true},
+        {"\033f", 0, true},
+    };
 
+    for (size_t i = 0; i < sizeof(more) / sizeof(more[0]); i++) {
+        if (more[i].replaces)
+            define_key(more[i].bytes, 0);
+        if (more[i].key != 0 && key_defined(more[i].bytes) == 0)
+            define_key(more[i].bytes, more[i].key);
+    }
+}
+
+void keyboard_start(WINDOW *window, FILE *in)
+{
     self.window = window;
     self.in = in;
     self.count = 0;
+    self.after_esc = 0;
     set_escdelay(ESCAPE_DELAY_MS);
     keypad(window, TRUE);
     keyok(KEY_MOUSE, FALSE);
-    for (size_t i = 0; i < sizeof(more) / sizeof(more[0]); i++)
-        if (key_defined(more[i].bytes) == 0)
-            define_key(more[i].bytes, more[i].key);
+    define_keys();
 }
 
 bool screen_set_mouse(bool on)
@@ -99,14 +125,6 @@ static bool continues_sequence(int kind, int last, int key)
     return last != KEY_ESC && (is_printable || key == KEY_CHARACTER || key == KEY_ESC);
 }
 
-/* Returns how long to wait for that byte of a sequence. */
-static int delay_ms(size_t at)
-{
-    if (!self.has_mouse || self.ahead[1].key != '[')
-        return ESCAPE_DELAY_MS;
-    return at > 2 && self.ahead[2].key == '<' ? MOUSE_DELAY_MS : MAYBE_MOUSE_DELAY_MS;
-}
-
 /* Returns the length of the complete sequence that comes next; 0 if there is none. */
 static size_t measure_sequence(void)
 {
@@ -118,7 +136,7 @@ static size_t measure_sequence(void)
     for (size_t at = 2;; at++) {
         if (at == AHEAD_MAX) /* nobody types so much at once, so only the end matters */
             at = --self.count;
-        const int key = peek(at, delay_ms(at));
+        const int key = peek(at, kind == '[' || kind == 'O' ? SEQUENCE_DELAY_MS : ESCAPE_DELAY_MS);
 
         if (ends_sequence(kind, last, key))
             return at + 1;
@@ -139,7 +157,7 @@ static bool read_press(size_t length)
     if (self.ahead[1].key != '[' || self.ahead[length - 1].key != 'M')
         return false;
     if (length == 3) {
-        wtimeout(self.window, self.has_mouse ? MOUSE_DELAY_MS : ESCAPE_DELAY_MS);
+        wtimeout(self.window, self.has_mouse ? SEQUENCE_DELAY_MS : ESCAPE_DELAY_MS);
         for (size_t i = 0; i < 3; i++) {
             const int byte = wgetch(self.window); /* they are no UTF-8 */
 
@@ -164,18 +182,29 @@ static bool read_press(size_t length)
            (button == MOUSE_LEFT || button == MOUSE_WHEEL_UP || button == MOUSE_WHEEL_DOWN);
 }
 
+/* Returns the key of the next sequence, which may have come too slowly for curses; 0: unknown. */
+static int key_of_sequence(size_t length)
+{
+    char bytes[AHEAD_MAX + 1] = "";
+
+    for (size_t i = 0; i < length; i++)
+        bytes[i] = (char)self.ahead[i].key;
+    return DI_MAX(key_defined(bytes), 0);
+}
+
 int screen_key(uint32_t *ch)
 {
-    int key = 0; /* NUL is only padding */
+    int key = self.after_esc;
 
-    *ch = 0;
-    while (key == 0) {
+    *ch = key != 0 ? self.after_esc_ch : 0;
+    self.after_esc = 0;
+    while (key == 0) { /* NUL is only padding */
         if (peek(0, 0) < 0)
             return feof(self.in) || ferror(self.in) ? -2 : -1;
         const size_t length = measure_sequence();
 
         if (length > 0) {
-            key = read_press(length) ? KEY_MOUSE_PRESS : 0;
+            key = read_press(length) ? KEY_MOUSE_PRESS : key_of_sequence(length);
             drop(length);
         } else {
             key = self.ahead[0].key;
@@ -184,6 +213,46 @@ int screen_key(uint32_t *ch)
         }
     }
     return key;
+}
+
+/* Returns what a key means in a line if Alt is held; 0: nothing. */
+static int with_alt(int key)
+{
+    switch (key) {
+    case 'b':
+    case KEY_LEFT:
+        return KEY_WORD_LEFT;
+    case 'f':
+    case KEY_RIGHT:
+        return KEY_WORD_RIGHT;
+    case KEY_BACKSPACE:
+    case '\b':
+    case 0x7f:
+        return KEY_WORD_ERASE;
+    default:
+        return 0;
+    }
+}
+
+int screen_line_key(uint32_t *ch)
+{
+    const int key = screen_key(ch);
+
+    if (key != KEY_ESC)
+        return key;
+    uint32_t next_ch = 0;
+    const int next = screen_key(&next_ch);
+    const int word_key = with_alt(next);
+
+    if (word_key != 0) {
+        *ch = 0;
+        return word_key;
+    }
+    if (next > 0) {
+        self.after_esc = next;
+        self.after_esc_ch = next_ch;
+    }
+    return KEY_ESC;
 }
 
 struct mouse_press screen_mouse_press(void)

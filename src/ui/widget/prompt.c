@@ -1,4 +1,4 @@
-/* See prompt.h. */
+/* Edits and draws the bottom line, with history and completion. In the thread of tui_run. */
 #include "p2pdi/ui/widget/prompt.h"
 
 #include "p2pdi/ui/widget/cells.h"
@@ -30,6 +30,11 @@ void prompt_open(struct prompt *p, enum prompt_kind kind, const char *label)
     p->at = 0;
     p->hint[0] = '\0';
     p->history_at = p->history_count[kind];
+}
+
+bool prompt_takes_text(const struct prompt *p)
+{
+    return p->kind != PROMPT_CLOSED && p->kind != PROMPT_QUESTION;
 }
 
 /* ---- text ------------------------------------------------------------------------------------ */
@@ -74,6 +79,26 @@ static size_t after(const struct prompt *p)
     while (p->text[i] != '\0' && continues(p->text[++i]))
         continue;
     return i;
+}
+
+/* Returns where the word before the cursor begins. Only blanks separate words. */
+static size_t word_before(const struct prompt *p)
+{
+    size_t i = p->at;
+
+    while (i > 0 && p->text[i - 1] == ' ')
+        i--;
+    while (i > 0 && p->text[i - 1] != ' ')
+        i--;
+    return i;
+}
+
+/* Returns where the word after the cursor ends. */
+static size_t word_after(const struct prompt *p)
+{
+    const size_t start = p->at + strspn(p->text + p->at, " ");
+
+    return start + strcspn(p->text + start, " ");
 }
 
 /* ---- history --------------------------------------------------------------------------------- */
@@ -165,7 +190,7 @@ static enum prompt_outcome close_prompt(struct prompt *p, enum prompt_outcome ou
 
 static enum prompt_outcome edit(struct prompt *p, int key)
 {
-    size_t len = strlen(p->text), from = p->at;
+    size_t len = strlen(p->text);
 
     switch (key) {
     case KEY_LEFT:
@@ -175,6 +200,12 @@ static enum prompt_outcome edit(struct prompt *p, int key)
     case KEY_RIGHT:
     case KEY_CTRL('f'):
         p->at = after(p);
+        break;
+    case KEY_WORD_LEFT:
+        p->at = word_before(p);
+        break;
+    case KEY_WORD_RIGHT:
+        p->at = word_after(p);
         break;
     case KEY_HOME:
     case KEY_CTRL('a'):
@@ -200,11 +231,8 @@ static enum prompt_outcome edit(struct prompt *p, int key)
         p->text[p->at] = '\0';
         break;
     case KEY_CTRL('w'):
-        while (from > 0 && p->text[from - 1] == ' ')
-            from--;
-        while (from > 0 && p->text[from - 1] != ' ')
-            from--;
-        erase_range(p, from, p->at);
+    case KEY_WORD_ERASE:
+        erase_range(p, word_before(p), p->at);
         break;
     default:
         break;

@@ -48,7 +48,9 @@ struct prompt {
 void prompt_init(struct prompt *p, prompt_words_fn *words, void *arg);
 void prompt_fini(struct prompt *p);
 void prompt_open(struct prompt *p, enum prompt_kind kind, const char *label);
-/* Carries out a key as screen_key returns it. */
+/* Is a line open for typing? A question is none. */
+bool prompt_takes_text(const struct prompt *p);
+/* Carries out a key as screen_key or screen_line_key returns it. */
 enum prompt_outcome prompt_key(struct prompt *p, int key, uint32_t ch);
 /* Draws it in row y, with the words that Tab could mean above it, and sets the cursor. */
 void prompt_draw(const struct prompt *p, int y, int w);

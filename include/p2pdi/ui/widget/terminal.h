@@ -46,7 +46,15 @@ void screen_cursor(int y, int x);
 #define KEY_PASTE_BEGIN 0x7000 /* the marks around pasted text; curses keeps codes in a short */
 #define KEY_PASTE_END 0x7001
 #define KEY_MOUSE_PRESS 0x7002
+#define KEY_WORD_LEFT 0x7003
+#define KEY_WORD_RIGHT 0x7004
+#define KEY_WORD_ERASE 0x7005
 int screen_key(uint32_t *ch);
+/*
+ * Returns the next key while the user edits a line. Terminals send Alt as Esc before the key. So an Esc
+ * that arrives together with b, f, Left, Right or Backspace gives one of the KEY_WORD_ codes.
+ */
+int screen_line_key(uint32_t *ch);
 
 enum { MOUSE_LEFT = 0, MOUSE_WHEEL_UP = 64, MOUSE_WHEEL_DOWN = 65 }; /* xterm's numbers */
 struct mouse_press {
