@@ -1,29 +1,35 @@
-/* How the user steers the transfers: cancel, move to the front, pause, limit. Any thread. */
+/* Lets the user steer the transfers: cancel, move to the front, pause, limit. Any thread. */
 #include "parts.h"
 
 size_t peer_drop(struct peer *p, const struct rfc_range *ranges, size_t range_count)
 {
     struct numbers wanted = {0}, planned = {0};
-    bool all = false;
+    bool is_all = false;
+
     lock_acquire(&p->get_jobs);
     for (size_t i = 0; i < range_count; i++) {
         downloads_list(p->downloads, ranges[i].first, ranges[i].last, &wanted);
-        all = all || (ranges[i].first <= 1 && ranges[i].last >= WIRE_RFC_MAX);
+        if (ranges[i].first <= 1 && ranges[i].last >= WIRE_RFC_MAX)
+            is_all = true;
     }
-    const enum di_err err = numbers_sort(&wanted); /* two calls may want the same document */
+    const enum di_err err = numbers_sort(&wanted); /* two gets may want the same document */
     size_t count = wanted.count;
+
+    saved_queue_cancel(p, &wanted, is_all);
     downloads_cancel(p->downloads, &wanted);
     for (size_t i = 0; i < count; i++)
         emit(&p->env,
              (struct peer_event){.kind = PEER_EV_DROPPED, .rfc = wanted.n[i], .count = count});
     saved_queue_remove(p, ranges, range_count, true);
-    if (all)
-        saved_queue_cancel(p);
     planned_remove(p, ranges, range_count, &planned);
-    waits_cancel(p->waits, &wanted, all);
-    lock_release(&p->get_jobs);
-    if (count == 0 && numbers_sort(&planned) == DI_OK)
+    /* If nothing was being downloaded, the user has cancelled what an earlier get left undone. */
+    if (count == 0 && numbers_sort(&planned) == DI_OK) {
         count = planned.count;
+        saved_queue_cancel(p, &planned, false);
+    }
+    waits_cancel(p->waits, &wanted, is_all);
+    lock_release(&p->get_jobs);
+
     numbers_fini(&planned);
     numbers_fini(&wanted);
     if (err != DI_OK)

@@ -9,7 +9,8 @@
 #ifndef P2PDI_PEER_PARTS_H
 #define P2PDI_PEER_PARTS_H
 
-#include "p2pdi/common/state/queue_file.h"
+#include "saved_queue.h"
+
 #include "p2pdi/library/compressed/compressed.h"
 #include "p2pdi/library/compressed/precompress.h"
 #include "p2pdi/lookup/fulltext/indexer.h"
@@ -28,18 +29,6 @@
 #include "p2pdi/peer/relay/relay.h"
 #include "p2pdi/peer/serve/serve.h"
 #include "p2pdi/peer/web/web.h"
-
-/* What the user of a dashboard has chosen (saved_queue.c). */
-struct saved_queue {
-    atomic_bool is_kept;
-    atomic_bool
-        awaits_user;  /* the queue of the last run is paused until the user asks for something */
-    struct lock lock; /* guards what follows, and is held while the file is written */
-    struct queue_file queue;
-    size_t gets; /* that have not run their last steps; the resumed queue counts as one */
-    int64_t saved_us;
-    enum di_err told; /* the last failure that was logged */
-};
 
 struct peer {
     struct peer_env env;
@@ -73,19 +62,6 @@ struct peer {
 
 /* Asks the servers for peers once more, and waits for the slower ones as the stake says. */
 void peer_hear_servers(struct peer *p, enum stake stake);
-
-/* These do nothing before peer_keep_queue. from: the only holder, or NULL. */
-void saved_queue_add(struct peer *p, const struct numbers *rfcs, const struct addr *from);
-void saved_queue_remove(struct peer *p, const struct rfc_range *ranges, size_t count, bool is_last);
-/* The file also keeps the last steps of a get, from its beginning to its end. */
-void saved_queue_begin(struct peer *p, const struct peer_get *what);
-void saved_queue_end(struct peer *p, const struct peer_get *what);
-/* Keeps which copies here the get has to compare. All are known only after the scan. */
-void saved_queue_add_held(struct peer *p, const struct peer_get *what, const struct get_wait *get);
-/* The user has cancelled everything, and so the last steps, too. */
-void saved_queue_cancel(struct peer *p);
-/* The user asks for a download, so a queue that waits for that goes on. */
-void saved_queue_release(struct peer *p);
 
 /* Notes for later gets of this library who offers these documents, which are ascending (planned.c). */
 void planned_add(struct peer *p, const struct numbers *rfcs);

@@ -482,6 +482,7 @@ void peer_stop(struct peer *p)
     lock_fini(&p->get_jobs);
     lock_fini(&p->saved_queue.lock);
     queue_file_fini(&p->saved_queue.queue);
+    queue_file_fini(&p->saved_queue.dropped.queue);
     neighbours_free(p->neighbours);
     downloads_free(p->downloads);
     waits_free(p->waits);

@@ -1,18 +1,22 @@
-/* Keeps what the user of a dashboard has chosen, so that the next dashboard goes on. Any thread. */
-#include "finish.h"
+/*
+ * Records which downloads the user of a screen has asked for, and which were last cancelled. A dashboard
+ * also writes this queue to a file, so that the next dashboard can resume it. Any thread.
+ */
+#include "parts.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/net/keys.h"
 
-#include <stdlib.h>
-
 #define FILE_NAME "queue"
-#define SAVE_EVERY_US CLOCK_US_PER_S /* while one download ends after the other */
+#define SAVE_EVERY_US CLOCK_US_PER_S /* least time between writes while downloads keep ending */
 
 static void save_locked(struct peer *p)
 {
     struct saved_queue *c = &p->saved_queue;
+
+    if (!c->is_kept)
+        return;
     const char *dir = p->env.cfg.state->path;
 
     net_keys_newest(c->queue.key);
@@ -29,9 +33,7 @@ void saved_queue_add(struct peer *p, const struct numbers *rfcs, const struct ad
     const struct addr anyone = {.port = 0};
     struct holding only = {.holder = from != NULL ? *from : anyone};
 
-    if (!c->is_kept)
-        return;
-    (void)neighbours_filter(p->neighbours, &only, 1); /* for its id */
+    (void)neighbours_filter(p->neighbours, &only, 1); /* fills in the holder's peer id */
     lock_acquire(&c->lock);
     for (size_t i = 0; i < rfcs->count; i++) {
         queue_file_remove(&c->queue, rfcs->n[i], rfcs->n[i]);
@@ -45,8 +47,6 @@ void saved_queue_remove(struct peer *p, const struct rfc_range *ranges, size_t c
 {
     struct saved_queue *c = &p->saved_queue;
 
-    if (!c->is_kept)
-        return;
     lock_acquire(&c->lock);
     for (size_t i = 0; i < count; i++)
         queue_file_remove(&c->queue, ranges[i].first, ranges[i].last);
@@ -65,22 +65,24 @@ void saved_queue_release(struct peer *p)
 
 /* ---- the last steps -------------------------------------------------------------------------- */
 
-static bool keeps(const struct peer *p, const struct peer_get *what)
+/* Does the get come from a screen? Only those gets wait without a time limit. */
+static bool is_from_screen(const struct peer_get *what)
 {
-    return p->saved_queue.is_kept && what->timeout >= SCHED_ENDLESS;
+    return what->timeout >= SCHED_ENDLESS;
 }
 
 void saved_queue_begin(struct peer *p, const struct peer_get *what)
 {
     struct saved_queue *c = &p->saved_queue;
 
-    if (!keeps(p, what))
+    if (!is_from_screen(what))
         return;
     lock_acquire(&c->lock);
     c->gets++;
     if (what->all) {
         c->queue.wants_companions = c->queue.is_changed = true;
-        c->queue.compares_all |= !what->has_from;
+        if (!what->has_from)
+            c->queue.compares_all = true;
     }
     save_locked(p);
     lock_release(&c->lock);
@@ -90,13 +92,15 @@ void saved_queue_add_held(struct peer *p, const struct peer_get *what, const str
 {
     struct saved_queue *c = &p->saved_queue;
     struct numbers held = {0};
+    const bool compares_some = is_from_screen(what) && !what->all && !what->has_from;
 
-    if (!keeps(p, what) || what->all || what->has_from || waits_cancels(p->waits) != get->cancels)
+    if (!compares_some || waits_cancels(p->waits) != get->cancels)
         return;
     select_held(p->catalog, what, &held);
     lock_acquire(&c->lock);
     for (size_t i = 0; i < held.count; i++)
-        c->queue.is_changed |= number_set_add(&c->queue.compared, held.n[i]);
+        if (number_set_add(&c->queue.compared, held.n[i]))
+            c->queue.is_changed = true;
     save_locked(p);
     lock_release(&c->lock);
     numbers_fini(&held);
@@ -106,7 +110,8 @@ static void drop_steps_locked(struct peer *p)
 {
     struct queue_file *q = &p->saved_queue.queue;
 
-    q->is_changed |= queue_file_has_steps(q);
+    if (queue_file_has_steps(q))
+        q->is_changed = true;
     q->wants_companions = q->compares_all = false;
     q->compared.count = 0;
     save_locked(p);
@@ -114,7 +119,7 @@ static void drop_steps_locked(struct peer *p)
 
 void saved_queue_end(struct peer *p, const struct peer_get *what)
 {
-    if (!keeps(p, what) || stop_is_requested(&p->env.stop))
+    if (!is_from_screen(what) || stop_is_requested(&p->env.stop))
         return;
     lock_acquire(&p->saved_queue.lock);
     if (--p->saved_queue.gets == 0)
@@ -122,157 +127,113 @@ void saved_queue_end(struct peer *p, const struct peer_get *what)
     lock_release(&p->saved_queue.lock);
 }
 
-void saved_queue_cancel(struct peer *p)
+/* ---- cancel and undo ------------------------------------------------------------------------- */
+
+static void add_steps(struct queue_file *to, const struct queue_file *from)
 {
-    if (!p->saved_queue.is_kept)
-        return;
-    lock_acquire(&p->saved_queue.lock);
-    drop_steps_locked(p);
-    lock_release(&p->saved_queue.lock);
+    to->wants_companions = to->wants_companions || from->wants_companions;
+    to->compares_all = to->compares_all || from->compares_all;
+    number_set_add_all(&to->compared, &from->compared);
+    if (queue_file_has_steps(from))
+        to->is_changed = true;
+}
+
+/* Adds an RFC to the queue `to`, with the holder that the queue `from` names for that RFC, if any. */
+static void add_with_holder(struct queue_file *to, const struct queue_file *from, uint32_t rfc)
+{
+    struct queue_line line = {0};
+
+    for (size_t i = 0; i < from->count; i++)
+        if (number_set_has(&from->lines[i].rfcs, rfc))
+            line = from->lines[i];
+    queue_file_remove(to, rfc, rfc);
+    queue_file_add(to, rfc, &line.holder, line.holder_id);
+}
+
+/* Are all of these RFCs wanted only by gets with `serial`? Each of those gets has a pool of its own. */
+static bool are_serial(struct peer *p, const struct numbers *rfcs)
+{
+    struct pool *common = NULL;
+
+    if (rfcs->count == 0 || downloads_pool(p->downloads, &common) != DI_OK)
+        return false;
+    for (size_t i = 0; i < rfcs->count; i++)
+        if (!waits_for(p->waits, NULL, rfcs->n[i]) || waits_for(p->waits, common, rfcs->n[i]))
+            return false;
+    return true;
+}
+
+void saved_queue_cancel(struct peer *p, const struct numbers *rfcs, bool is_all)
+{
+    struct saved_queue *c = &p->saved_queue;
+    struct dropped dropped = {.is_serial = are_serial(p, rfcs),
+                              .was_searching = waits_any_growing(p->waits)};
+
+    lock_acquire(&c->lock);
+    for (size_t i = 0; i < rfcs->count; i++)
+        add_with_holder(&dropped.queue, &c->queue, rfcs->n[i]);
+    if (is_all) {
+        add_steps(&dropped.queue, &c->queue);
+        drop_steps_locked(p);
+    }
+    if (rfcs->count > 0 || queue_file_has_steps(&dropped.queue)) {
+        queue_file_fini(&c->dropped.queue);
+        c->dropped = dropped;
+    }
+    lock_release(&c->lock);
+}
+
+struct dropped saved_queue_restore(struct peer *p)
+{
+    struct saved_queue *c = &p->saved_queue;
+
+    lock_acquire(&c->lock);
+    const struct dropped dropped = c->dropped;
+
+    c->dropped = (struct dropped){0};
+    c->gets++;
+    add_steps(&c->queue, &dropped.queue);
+    for (size_t i = 0; i < dropped.queue.count; i++) {
+        const struct number_set *rfcs = &dropped.queue.lines[i].rfcs;
+
+        for (size_t k = 0; k < rfcs->count; k++)
+            add_with_holder(&c->queue, &dropped.queue, rfcs->at[k]);
+    }
+    save_locked(p);
+    lock_release(&c->lock);
+    return dropped;
 }
 
 /* ---- the next start -------------------------------------------------------------------------- */
 
+/* Was the queue saved with a key that this peer has, or do both have no key? */
+static bool is_of_this_network(const struct queue_file *q)
+{
+    if (q->key[0] == '\0')
+        return !net_keys_are_used();
+    return net_keys_have(slice_of(q->key));
+}
+
 void peer_keep_queue(struct peer *p)
 {
-    struct queue_file *q = &p->saved_queue.queue;
+    struct queue_file q = {0};
     const char *dir = p->env.cfg.state->path;
-    const enum di_err err = queue_file_load(dir, FILE_NAME, q);
+    const enum di_err err = queue_file_load(dir, FILE_NAME, &q);
 
     if (err != DI_OK)
         log_write(LOG_WARN, "the queue of the last run is lost: %s/" FILE_NAME ": %s", dir,
                   di_err_text(err));
-    else if (q->key[0] == '\0' ? net_keys_are_used() : !net_keys_have(slice_of(q->key)))
-        queue_file_fini(q);               /* the file stays until something else is chosen */
-    if (!q->is_version_2 && q->count > 0) /* it does not say what was wanted */
-        q->wants_companions = q->compares_all = true;
-    q->is_version_2 = true;
-    p->saved_queue.gets = 1;
-    p->saved_queue.is_kept = true;
-}
-
-/* Copies the numbers of a line of the queue, and returns their terms. */
-static struct sched_terms copy_line(struct saved_queue *c, size_t i, struct numbers *rfcs)
-{
-    lock_acquire(&c->lock);
-    const struct queue_line *l = &c->queue.lines[i];
-    const struct sched_terms terms = {
-        .timeout = SCHED_EVEN_UNKNOWN, .only = l->holder, .only_id = l->holder_id};
-    for (size_t k = 0; k < l->rfcs.count; k++)
-        numbers_add(rfcs, l->rfcs.at[k]);
-    lock_release(&c->lock);
-    return terms;
-}
-
-/* Plans those of the documents that are not here, and returns how many these are. */
-static size_t resume(struct peer *p, struct get_wait *get, const struct numbers *rfcs,
-                     const struct sched_terms *terms)
-{
-    struct pool *pool = NULL;
-    size_t count = 0;
-    enum di_err err = rfcs->err != DI_OK ? rfcs->err : downloads_pool(p->downloads, &pool);
-
-    if (terms->only.port != 0 && terms->only_id == 0)
-        neighbours_add_named(p->neighbours, &terms->only);
-    if (err == DI_OK)
-        err = waits_extend(p->waits, get, pool, rfcs);
-    if (err == DI_OK)
-        err = downloads_plan(p->downloads, pool, rfcs, rfcs, terms);
-    if (err != DI_OK)
-        emit_trouble(&p->env, "the queue of the last run was not resumed", err);
-    for (size_t i = 0; i < rfcs->count && err == DI_OK; i++) {
-        if (catalog_has(p->catalog, rfcs->n[i]))
-            downloads_on_here(p->downloads, rfcs->n[i]);
-        else
-            count++;
-    }
-    return count;
-}
-
-/* Plans all lines of the queue. Adds the documents that may come from any holder to `compared`. */
-static size_t resume_lines(struct peer *p, struct get_wait *get, size_t lines,
-                           struct numbers *compared)
-{
-    size_t count = 0;
-
-    for (size_t i = 0; i < lines; i++) {
-        struct numbers rfcs = {0};
-        const struct sched_terms terms = copy_line(&p->saved_queue, i, &rfcs);
-
-        numbers_remove(&rfcs, &get->rfcs);
-        count += resume(p, get, &rfcs, &terms);
-        for (size_t k = 0; k < rfcs.count && terms.only.port == 0; k++)
-            numbers_add(compared, rfcs.n[k]);
-        numbers_fini(&rfcs);
-    }
-    return count;
-}
-
-/* If only the last steps were left, no download has waited for the user, or has found a peer. */
-static bool await_peers(struct peer *p, const struct get_wait *get)
-{
-    bool has_asked = false;
-
-    while (!stop_is_requested(&p->env.stop) && waits_cancels(p->waits) == get->cancels) {
-        const uint64_t seen = neighbours_news(p->neighbours);
-
-        if (!p->saved_queue.awaits_user && neighbours_active(p->neighbours) > 0)
-            return true;
-        if (p->saved_queue.awaits_user || has_asked) {
-            neighbours_wait_news(p->neighbours, seen, clock_mono_us() + CLOCK_US_PER_S);
-        } else {
-            peer_hear_servers(p, STAKE_MORE);
-            has_asked = true;
-        }
-    }
-    return false;
-}
-
-void peer_resume_queue(struct peer *p, bool awaits_user, peer_resumed_fn *on_planned, void *arg)
-{
-    const struct queue_file *q = &p->saved_queue.queue;
-    struct get_wait get = {.cancels = waits_cancels(p->waits)};
-    struct peer_get what = {.timeout = SCHED_ENDLESS};
-    struct finish f = {
-        .what = &what, .get = &get, .needs_indexes = true, .start_us = clock_mono_us()};
-    struct numbers compared = {0};
-    size_t count = 0;
+    else if (!is_of_this_network(&q))
+        queue_file_fini(&q); /* the file stays until the user asks for another download */
+    /* A file of version 1 does not say which last steps were wanted, so all of them run. */
+    if (!q.is_version_2 && q.count > 0)
+        q.wants_companions = q.compares_all = true;
+    q.is_version_2 = true;
 
     lock_acquire(&p->saved_queue.lock);
-    const size_t lines = q->count;
-    bool has_work = queue_file_has_steps(q);
-    what.all = q->compares_all;
-    f.wants_companions = q->wants_companions;
-    for (size_t i = 0; i < q->compared.count; i++)
-        numbers_add(&compared, q->compared.at[i]);
+    queue_file_fini(&p->saved_queue.queue);
+    p->saved_queue.queue = q;
+    p->saved_queue.gets++; /* peer_resume_queue counts as a get */
+    p->saved_queue.is_kept = true;
     lock_release(&p->saved_queue.lock);
-
-    waits_add(p->waits, &get);
-    if ((has_work || lines > 0) && catalog_wait_scanned(p->catalog) == DI_OK) {
-        lock_acquire(&p->get_jobs);
-        count = resume_lines(p, &get, lines, &compared);
-        has_work = has_work || count > 0;
-        if (has_work && awaits_user) {
-            p->saved_queue.awaits_user = true;
-            downloads_pause(p->downloads, true);
-        } else if (has_work) {
-            seeker_finish(p->seeker);
-        }
-        lock_release(&p->get_jobs);
-    }
-    on_planned(arg, has_work, count);
-
-    struct rfc_range *ranges = calloc(compared.count + 1, sizeof(*ranges));
-
-    what.ranges = ranges;
-    if (ranges != NULL && numbers_sort(&compared) == DI_OK)
-        what.count = numbers_ranges(&compared, ranges, compared.count);
-    if (has_work && finish_await(p, &f) == DI_OK && await_peers(p, &get))
-        (void)finish_run(p, &f);
-    waits_remove(p->waits, &get);
-    saved_queue_end(p, &what);
-    numbers_fini(&get.failed);
-    wait_fini(&get);
-    numbers_fini(&compared);
-    free(ranges);
 }

@@ -105,11 +105,11 @@ static const struct vt_step keys_work_on_marked_rows_or_on_the_selected_one[] = 
     {0, "4d", SHOWS, "choose an RFC in pane 2"},
     {0, "3", SELECTS, "8628"},
     {KEY_DO_CANCEL, "x", SHOWS, "1 download cancelled (d: undo)"},
-    {0, "d", RUNS, "get 8628"},
+    {0, "d", RUNS, "undo"},
     {0, "Gx", SHOWS, "nothing to cancel here"},
     {0, "1x", SHOWS, "choose a download"},
     {KEY_DO_CANCEL_ALL, "X", SHOWS, "11 downloads cancelled (d: undo)"},
-    {0, "d", RUNS, "get 8627 8628 8629 8630 8631 8632 8633 8634"},
+    {0, "d", RUNS, "undo"},
     {0, NULL, SHOWS, "downloaded after all"},
     {0, "2gd", RUNS, "get 8586"}, /* it undoes once */
     {0},
@@ -169,7 +169,7 @@ static const struct vt_step a_peer_has_a_key_for_each_command[] = {
     {KEY_DO_KEEPALIVE, "K", RUNS, "keepalive"},
     {KEY_DO_PAUSE, "P", RUNS, "pause"},
     {0, "P", RUNS, "resume"}, /* before the peer has told of the pause */
-    {KEY_DO_SYNC, "s", RUNS, "sync"},
+    {KEY_DO_SYNC, "sy", RUNS, "sync"},
     {KEY_DO_TUNNEL, "T", SHOWS, "past your firewall? (y/n)"},
     {0, "y", RUNS, "tunnel"},
     {KEY_DO_LEAVE, "L", SHOWS, "leave the RS during downloads?"},

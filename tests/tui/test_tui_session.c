@@ -203,7 +203,7 @@ TEST(each_command_is_answered_even_if_nothing_changes)
     for (int i = 0; i < 2; i++)
         press("i", " copies");
     assert_int_equal(vt_find(&peer, "sync  "), -1);
-    press("s", "sync is on");
+    press(":sync" ENTER, "sync is on");
     vt_wait(&peer, "sync  ");
     press("s", "sync is off");
     vt_wait_gone(&peer, "sync  ");

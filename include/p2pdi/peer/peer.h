@@ -214,6 +214,11 @@ enum di_err peer_read(struct peer *p, uint32_t rfc, char **bytes, size_t *len) D
  * or else how many an earlier get had planned.
  */
 size_t peer_drop(struct peer *p, const struct rfc_range *ranges, size_t count);
+/*
+ * Restores what peer_drop last cancelled, and calls on_planned. Then it waits for the documents without
+ * a time limit, and ends with PEER_EV_COMPLETE. Returns false at once if there is nothing to restore.
+ */
+bool peer_undo(struct peer *p, void (*on_planned)(void *arg), void *arg);
 /* Moves a wanted document to the front of its queue. false: it is not wanted. */
 bool peer_hurry(struct peer *p, uint32_t rfc);
 /*

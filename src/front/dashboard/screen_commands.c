@@ -15,10 +15,10 @@
 
 enum trait { STEERS = 1, LASTS = 2, FOR_SCRIPTS = 4 };
 static const unsigned traits[BATCH_VERBS] = {
-    [BATCH_GET] = STEERS | LASTS, [BATCH_CANCEL] = STEERS,    [BATCH_PAUSE] = STEERS,
-    [BATCH_RESUME] = STEERS,      [BATCH_LIMIT] = STEERS,     [BATCH_WAIT] = LASTS,
-    [BATCH_SYNC] = LASTS,         [BATCH_HOLD] = FOR_SCRIPTS, [BATCH_SLEEP] = FOR_SCRIPTS,
-    [BATCH_TUNNEL] = STEERS};
+    [BATCH_GET] = STEERS | LASTS, [BATCH_CANCEL] = STEERS,      [BATCH_PAUSE] = STEERS,
+    [BATCH_RESUME] = STEERS,      [BATCH_LIMIT] = STEERS,       [BATCH_WAIT] = LASTS,
+    [BATCH_SYNC] = LASTS,         [BATCH_HOLD] = FOR_SCRIPTS,   [BATCH_SLEEP] = FOR_SCRIPTS,
+    [BATCH_TUNNEL] = STEERS,      [BATCH_UNDO] = STEERS | LASTS};
 
 struct line {
     struct line *prev, *next;

@@ -37,7 +37,7 @@ struct app {
     struct prompt prompt;
     char *on_yes;           /* the commands that a question is about, a line each; NULL: quit */
     char on_yes_doing[128]; /* what the peer does then */
-    char *undo;             /* begins again what the last key cancelled; NULL: nothing */
+    bool can_undo;          /* the last key has cancelled downloads, so `d` restores them */
     char before[128];     /* what a search or a filter goes back to if it is given up: the word, */
     unsigned term_before; /* the reader's term, */
     size_t place_before;  /* and the place */

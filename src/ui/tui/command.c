@@ -1,4 +1,4 @@
-/* See command.h. */
+/* Turns keys and typed lines into batch commands for the peer. In the thread of tui_run. */
 #include "command.h"
 
 #include "views.h"
@@ -315,59 +315,88 @@ static void get_from_peers(struct app *a)
 
 /* ---- cancelling ------------------------------------------------------------------------------ */
 
-static void cancel(struct app *a, bool all)
+/* nothing: what to say if none of these RFCs is being downloaded. */
+static void cancel(struct app *a, const struct rfc_range *ranges, size_t range_count,
+                   const char *nothing)
 {
-    static const struct rfc_range everything = {1, UINT32_MAX};
-    bool is_index = all || a->dash.focus == PANE_2;
-    struct grid *t = &a->dash.table[is_index ? PANE_2 : PANE_3];
-    struct choice chosen = {0}, under_way = {0};
-    size_t at = 0;
+    const size_t count = a->cfg->cancel(a->cfg->ctx, ranges, range_count);
+
+    a->can_undo = count > 0;
+    if (count > 0)
+        app_say(a, "%zu download%s cancelled (d: undo)", count, count == 1 ? "" : "s");
+    else
+        app_say(a, "%s", nothing);
+}
+
+/* Cancels the marked downloads, or the one at the cursor. */
+static void cancel_chosen(struct app *a)
+{
+    const bool is_index = a->dash.focus == PANE_2;
+    struct grid *t = dash_table(&a->dash);
+    struct choice chosen = {0};
+    const void *row;
 
     if (!is_index && a->dash.focus != PANE_3) {
         app_say(a, "choose a download in pane 3");
         return;
     }
-    for (;;) {
-        const void *row = !all                  ? grid_next_chosen(t, &at)
-                          : at < t->rows->count ? rows_at(t->rows, at++)
-                                                : NULL;
+    for (size_t at = 0; (row = grid_next_chosen(t, &at)) != NULL;) {
         const struct snap_rfc *r = row;
         const struct snap_transfer *transfer = row;
 
-        if (row == NULL)
-            break;
-        if (is_index && r->state == SNAP_RFC_WANTED)
-            choice_add(&under_way, r->rfc, 0);
         if (is_index && r->state != SNAP_RFC_HELD)
             choice_add(&chosen, r->rfc, 0);
         if (!is_index && transfer->state < SNAP_TRANSFER_FAILED)
             choice_add(&chosen, transfer->rfc, 0);
     }
-    size_t count =
-        a->cfg->cancel(a->cfg->ctx, all ? &everything : chosen.ranges, all ? 1 : chosen.count);
-
-    if (!all)
-        grid_marks_clear(t);
-    if (count > 0)
-        a->undo = choice_line(under_way.count > 0 ? &under_way : &chosen);
+    cancel(a, chosen.ranges, chosen.count, "nothing to cancel here: it is not under way");
+    grid_marks_clear(t);
     free(chosen.ranges);
-    free(under_way.ranges);
-    if (count > 0)
-        app_say(a, "%zu download%s cancelled%s", count, count == 1 ? "" : "s",
-                a->undo != NULL ? " (d: undo)" : "");
+}
+
+/* ---- sync ------------------------------------------------------------------------------------ */
+
+/* Does the RFC index have the RFCs of every peer? If no peer is known, their list may be yet to come. */
+static bool knows_all_rfcs(const struct snap_content *c)
+{
+    for (size_t i = 0; i < c->peers.count; i++) {
+        const struct snap_peer *p = rows_at(&c->peers, i);
+
+        if (!p->asked || p->failed)
+            return false;
+    }
+    return c->peers.count > 0 && c->rfcs.count >= c->peer.known;
+}
+
+/* Turns sync on. It asks first if many RFCs may come, because a stray letter is enough to get here. */
+static void begin_sync(struct app *a)
+{
+    static const char doing[] = "downloading whatever appears";
+    const struct snap_content *c = a->moment.content;
+    size_t missing = 0;
+
+    for (size_t i = 0; i < c->rfcs.count; i++) {
+        const struct snap_rfc *r = rows_at(&c->rfcs, i);
+
+        if (r->state == SNAP_RFC_KNOWN)
+            missing++;
+    }
+    if (missing > MUCH_DOCUMENTS)
+        app_ask(a, "sync", doing, "sync: download %zu RFCs, and all that appear later?", missing);
+    else if (!knows_all_rfcs(c))
+        app_ask(a, "sync", doing,
+                "sync: the amount is not known yet. Download all RFCs of all peers?");
     else
-        app_say(a, "nothing to cancel%s",
-                all ? ": no download is under way" : " here: it is not under way");
+        command_send(a, "sync", doing);
 }
 
 /* ---- keys ------------------------------------------------------------------------------------ */
 
 static void key_get(struct app *a)
 {
-    if (a->undo != NULL) {
-        command_send(a, a->undo, "what was cancelled is downloaded after all");
-        free(a->undo);
-        a->undo = NULL;
+    if (a->can_undo) {
+        command_send(a, "undo", "what was cancelled is downloaded after all");
+        a->can_undo = false;
     } else if (a->dash.focus == PANE_4)
         app_say(a, "choose an RFC in pane 2, or a peer in pane 1");
     else if (a->dash.focus == PANE_1)
@@ -433,7 +462,7 @@ bool command_key(struct app *a, enum key_action action)
         if (s->syncing)
             command_send(a, "sync off", "ending the sync");
         else
-            command_send(a, "sync", "downloading whatever appears");
+            begin_sync(a);
         break;
     case KEY_DO_RFCQUERY:
         key_rfcquery(a);
@@ -444,8 +473,12 @@ bool command_key(struct app *a, enum key_action action)
     case KEY_DO_GET_ALL:
         get_shown(a);
         break;
+    case KEY_DO_CANCEL_ALL:
+        cancel(a, &(struct rfc_range){1, UINT32_MAX}, 1,
+               "nothing to cancel: no download is under way");
+        break;
     default:
-        cancel(a, action == KEY_DO_CANCEL_ALL);
+        cancel_chosen(a);
         break;
     }
     return true;

@@ -1,4 +1,4 @@
-/* See dash.h. */
+/* Draws the panes of a dashboard, and moves the focus between them. In the thread of tui_run. */
 #include "dash.h"
 
 #include "p2pdi/ui/widget/hints.h"

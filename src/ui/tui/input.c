@@ -1,4 +1,4 @@
-/* See input.h. */
+/* Hands each key to the prompt, the reader, the hits or the dashboard. In the thread of tui_run. */
 #include "input.h"
 
 #include "command.h"
@@ -10,7 +10,6 @@
 #include <ncurses.h>
 #include <signal.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 /* ---- search: in the document on top, or in the table in focus -------------------------------- */
 
@@ -374,10 +373,8 @@ void input_key(struct app *a, int key, uint32_t ch)
         return;
     }
     /* Only the next key undoes a cancellation. */
-    if (keys_find(key, app_context(a)) != KEY_DO_GET) {
-        free(a->undo);
-        a->undo = NULL;
-    }
+    if (keys_find(key, app_context(a)) != KEY_DO_GET)
+        a->can_undo = false;
     if (key == KEY_MOUSE_PRESS) {
         mouse_event(a);
         return;

@@ -256,7 +256,6 @@ enum di_err tui_run(const struct tui_config *cfg, char why[DI_WHY_SIZE])
     briefs_fini(&a->briefs);
     snapshot_unref(a->snapshot);
     free(a->on_yes);
-    free(a->undo);
 out:
     for (size_t i = 0; i < CAUGHT; i++)
         sigaction(caught[i], &before[i], NULL);

@@ -31,9 +31,11 @@
       "`serial` it gets one RFC at a time. The command ends when all are here, or when every "     \
       "holder has failed and no new one is found. A range, `all` and `missing` mean the RFCs "     \
       "that peers offer, or those of the signed list. If some of these are still lacking, or a "   \
-      "peer did not answer, the commands go on, but the program ends with 1")                      \
+      "peer did not answer, the commands go on, but the program ends with 1. `download` and "      \
+      "`getrfc` do the same")                                                                      \
     X(CANCEL, "cancel", "[N... | A-B | all]",                                                      \
       "cancel downloads, also those that wait. Without numbers all are cancelled")                 \
+    X(UNDO, "undo", "", "on a dashboard, restore what was last cancelled")                         \
     X(PAUSE, "pause", "",                                                                          \
       "pause all downloads. They keep their bytes and their places in the queue. Meanwhile a "     \
       "`get` in a script fails at once")                                                           \
