@@ -173,12 +173,24 @@ static struct slice next_peer(struct parse *p)
 /* Finds a command by its word, or by one that people know from elsewhere. */
 static bool find_verb(struct slice word, enum batch_verb *out)
 {
-    if (user_text_is(word, "?"))
-        word = SLICE("help");
-    else if (user_text_is(word, "ls"))
-        word = SLICE("index");
-    else if (user_text_is(word, "exit"))
-        word = SLICE("quit");
+    static const struct {
+        const char *word;
+        enum batch_verb verb;
+    } aliases[] = {{"?", BATCH_HELP},
+                   {"ls", BATCH_INDEX},
+                   {"exit", BATCH_QUIT},
+                   {"download", BATCH_GET},
+                   {"getrfc", BATCH_GET},
+                   {"query", BATCH_RFCQUERY},
+                   {"keep-alive", BATCH_KEEPALIVE},
+                   {"unregister", BATCH_LEAVE}};
+
+    for (size_t i = 0; i < sizeof(aliases) / sizeof(aliases[0]); i++) {
+        if (user_text_is(word, aliases[i].word)) {
+            *out = aliases[i].verb;
+            return true;
+        }
+    }
     for (*out = 0; *out < BATCH_VERBS; (*out)++)
         if (user_text_is(word, verbs[*out].word))
             return true;

@@ -40,6 +40,11 @@ TEST(every_verb_of_the_table_is_known)
     assert_true(good("-register").may_fail);
     assert_int_equal(good("- leave").verb, BATCH_LEAVE);
     assert_int_equal(good("exit").verb, BATCH_QUIT);
+    assert_int_equal(good("download all").verb, BATCH_GET);
+    assert_int_equal(good("GetRFC all").verb, BATCH_GET);
+    assert_int_equal(good("query").verb, BATCH_RFCQUERY);
+    assert_int_equal(good("KEEP-ALIVE").verb, BATCH_KEEPALIVE);
+    assert_int_equal(good("unregister").verb, BATCH_LEAVE);
     assert_int_equal(good("LS 8609").verb, BATCH_INDEX);
     assert_int_equal(good("\u00a0PQUERY\u00a0").verb, BATCH_PQUERY);
 }
@@ -131,7 +136,7 @@ TEST(wrong_commands_are_explained)
         {"rfcq", "no batch command", "rfcquery"},
         {"GTE 1", "no batch command 'GTE'", "get"},
         {"8609", "no batch command '8609'", "get N..."},
-        {"download 8609", "no batch command 'download'", "get"},
+        {"fetch 8609", "no batch command 'fetch'", "get"},
         {"xyzzy", "no batch command", BATCH_HINT},
         {"register now", "'now' is one word too many: write register", NULL},
         {"sleep 0,1", "'1' is one word too many: write sleep SECONDS", NULL},

@@ -20,12 +20,12 @@
  */
 #define BATCH_MAP(X)                                                                               \
     X(REGISTER, "register", "", "register with the registration server")                           \
-    X(LEAVE, "leave", "", "leave the registration server")                                         \
-    X(KEEPALIVE, "keepalive", "", "renew the registration")                                        \
+    X(LEAVE, "leave", "", "leave the registration server. `unregister` does the same")             \
+    X(KEEPALIVE, "keepalive", "", "renew the registration. `keep-alive` does the same")            \
     X(PQUERY, "pquery", "", "get the list of active peers")                                        \
     X(RFCQUERY, "rfcquery", "[PEER | all]",                                                        \
       "ask peers what they have and add it to the index. PEER is the id of a peer or its "         \
-      "`HOST:PORT`. Without one, all known peers are asked")                                       \
+      "`HOST:PORT`. Without one, all known peers are asked. `query` does the same")                \
     X(GET, "get", "N... | A-B | all | missing [from PEER] [serial]",                               \
       "download RFCs. The peer asks who has them, and again every second until it is done. With "  \
       "`serial` it gets one RFC at a time. The command ends when all are here, or when every "     \
