@@ -23,6 +23,8 @@ struct batch_session {
     bool asked_server;  /* for the list of peers */
     bool asked_indexes; /* of peers */
     bool got_documents; /* perhaps by their numbers, without any index */
+
+    bool waited_for_peers; /* `wait peers` was given */
 };
 
 /* A failure has been reported when this returns. */
