@@ -25,6 +25,30 @@ static void find_lacking(struct peer *p, struct numbers *out)
     numbers_fini(&missed);
 }
 
+/* Counts the offered documents above the last number that the mirror takes. */
+static size_t count_skipped(struct peer *p)
+{
+    const uint32_t last = downloads_sync_last(p->downloads);
+    struct numbers skipped = {0};
+    size_t count = 0;
+
+    if (last < WIRE_RFC_MAX &&
+        select_known(p->catalog, last + 1, WIRE_RFC_MAX, NULL, &skipped) == DI_OK)
+        count = skipped.count;
+    numbers_fini(&skipped);
+    return count;
+}
+
+/* Would --tunnel help a silent peer that may have something for the mirror? */
+static bool needs_tunnel(struct peer *p, const struct peer_result *r)
+{
+    for (size_t i = 0; i < r->silent_count - r->firewalled.count && i < PEER_SILENT_MAX; i++)
+        if (peer_needs_tunnel(p, &r->silent[i].holder))
+            return true;
+    return (r->firewalled.range_count > 0 || r->firewalled.companions != 0) &&
+           peer_needs_tunnel(p, &r->firewalled.one);
+}
+
 void peer_mirror_status(struct peer *p, struct mirror_status *out)
 {
     struct numbers lacking = {0}, sorted = {0};
@@ -54,6 +78,8 @@ void peer_mirror_status(struct peer *p, struct mirror_status *out)
     firewalled_sort_silent(p, &(struct peer_get){.all = true}, &(struct numbers){0}, &r);
     if (!out->is_trusting && r.firewalled.range_count == 0 && r.firewalled.companions == 0)
         out->silent = r.silent_count - r.firewalled.count;
+    out->needs_tunnel = needs_tunnel(p, &r);
+    out->skipped = count_skipped(p);
     find_lacking(p, &lacking);
     out->is_busy = lacking.err != DI_OK || numbers_sorted(&lacking, &sorted) != DI_OK;
     out->lacking = sorted.count;

@@ -16,7 +16,9 @@ struct mirror_status {
     size_t silent;    /* peers that were asked, and have never told it */
     bool is_busy;     /* it reads or downloads, and what follows is not known */
 
-    size_t lacking; /* RFCs that a peer has offered, or that the trusted list names */
+    bool needs_tunnel; /* --tunnel would help one of the silent peers */
+    size_t skipped;    /* generated samples that peers offer, and that the mirror leaves out */
+    size_t lacking;    /* RFCs that a peer has offered, or that the trusted list names */
     struct rfc_range ranges[MIRROR_RANGES_MAX]; /* the first of them */
     size_t range_count;                         /* of all */
     unsigned companions;                        /* 1 << c for each one that is lacking */

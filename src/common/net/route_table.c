@@ -6,11 +6,9 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/minmax.h"
-#include "p2pdi/common/net/monitor.h"
 #include "p2pdi/common/wire/rows.h"
 
 #include <pthread.h>
-#include <string.h>
 
 #define ROUTES_MAX 1024 /* a full table drops the route that was updated longest ago */
 #define ALIAS_MIN 61000 /* made-up ports lie above the ports that Linux gives to a peer */
@@ -87,12 +85,6 @@ static void note_locked(const struct wire_peer_row *row, const struct addr *serv
     r->is_reached = is_reached;
     r->noted = ++routes.notes;
     r->ends_us = INT64_MAX;
-}
-
-void net_route_place(struct wire_peer_row *row, const struct addr *server)
-{
-    if (addr_is_loopback(&row->addr) && !net_is_here(server))
-        memcpy(row->addr.ip, server->ip, sizeof(server->ip));
 }
 
 void net_route_note(const struct wire_peer_row *row, const struct addr *server, int64_t rtt_us)

@@ -66,7 +66,7 @@ static void say_peers(const struct consult *c, struct consult_gaps *g)
 {
     const struct others *o = c->others;
     size_t silent = 0, busy = 0, unasked = 0, indexing = 0;
-    bool is_unreached = false;
+    bool needs_tunnel = false;
     struct buf names;
     buf_init(&names, CONSULT_SENTENCE_SIZE);
     for (const struct other *p = o->at; p < o->at + o->count; p++) {
@@ -74,8 +74,8 @@ static void say_peers(const struct consult *c, struct consult_gaps *g)
         addr_format(&p->addr, name);
         if (p->state == OTHER_SILENT && ++silent <= SILENT_NAMED_MAX)
             buf_printf(&names, "%s%s", silent > 1 ? ", " : "", name);
-        is_unreached |= p->state == OTHER_SILENT && !addr_is_loopback(&p->addr) &&
-                        o->peers[p - o->at].tunnel.tag == 0;
+        if (p->needs_tunnel)
+            needs_tunnel = true;
         busy += p->state == OTHER_BUSY || p->was_busy;
         unasked += p->state == OTHER_NO_TUNNEL;
         indexing += p->holdings.is_indexing || p->was_indexing;
@@ -86,7 +86,7 @@ static void say_peers(const struct consult *c, struct consult_gaps *g)
         consult_say(g, MISSING "%zu peer%s did not answer in time: %.*s%s%s", silent,
                     silent == 1 ? "" : "s", (int)names.len, buf_bytes(&names),
                     silent > SILENT_NAMED_MAX ? " and more" : "",
-                    is_unreached ? "; " DI_TUNNEL_HINT : "");
+                    needs_tunnel ? "; " DI_TUNNEL_HINT : "");
     buf_fini(&names);
     say_count(g, unasked, "peer was not asked: the server has no tunnel left",
               "peers were not asked: the server has no tunnel left");

@@ -173,8 +173,10 @@ struct others *consult_search_peers(struct consult *c, enum consult_need need)
 bool consult_next_unheard(const struct consult *c, size_t *at, char name[ADDR_TEXT_SIZE])
 {
     for (; c->others != NULL && !c->is_cancelled && *at < c->others->count; ++*at) {
-        addr_format(&c->others->at[*at].addr, name);
-        if (c->others->at[*at].state == OTHER_SILENT || c->others->at[*at].has_kept_index)
+        const struct other *p = &c->others->at[*at];
+
+        addr_format(&p->addr, name);
+        if (p->state == OTHER_SILENT || p->state == OTHER_NO_TUNNEL || p->has_kept_index)
             return true;
     }
     return false;

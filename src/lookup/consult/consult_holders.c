@@ -8,6 +8,7 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/lookup.h"
+#include "p2pdi/common/net/unreached.h"
 #include "p2pdi/library/store/library.h"
 #include "p2pdi/rfc/cite/pattern.h"
 #include "p2pdi/rfc/cite/rfc_set.h"
@@ -192,14 +193,13 @@ static void name_silent(const struct survey *s, struct consult_holders *h)
         enum di_err err = s->asked[i].err;
         if (err == DI_CANCELLED && !s->asked[i].has_answered)
             err = DI_TIMEOUT;
-        const bool is_unreached = err == DI_TIMEOUT || err == DI_REFUSED || err == DI_UNREACHABLE;
+        const struct unreached why = unreached_why(&s->consult->peers[i], err);
+        if (err == DI_TIMEOUT && why.cause == UNREACHED_TUNNEL_LIMIT)
+            err = DI_NO_TUNNEL;
         addr_format(&s->consult->peers[i].addr, name);
         if (err != DI_OK && err != DI_CANCELLED && h->silent++ < SILENT_NAMED_MAX)
             consult_say(&h->gaps, "%s does not tell what it has: %s%s", name, di_err_text(err),
-                        is_unreached && !addr_is_loopback(&s->consult->peers[i].addr) &&
-                                s->consult->peers[i].tunnel.tag == 0
-                            ? "; " DI_TUNNEL_HINT
-                            : "");
+                        why.needs_tunnel ? "; " DI_TUNNEL_HINT : "");
     }
     if (h->silent > SILENT_NAMED_MAX)
         consult_say(&h->gaps, "%zu more peers do not tell what they have",

@@ -72,7 +72,7 @@ static void ask_for_list(void *arg, size_t i)
     const enum di_err err = asker_companions_field(
         r->round.asker, &p->addr, clock_mono_us() + timeout_of(WAIT_VERDICT), &field);
     if (err == DI_TIMEOUT || err == DI_CANCELLED)
-        p->state = OTHER_SILENT;
+        others_note_result(r->others, p, err);
     if (err == DI_OK && sums_find_item(buf_slice(&field), &serial, &signer) &&
         trust_has_signer(&signer) && serial > trust_serial())
         get_list(r->round.asker, &p->addr);

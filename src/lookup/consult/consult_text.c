@@ -103,6 +103,11 @@ static enum di_err run_step(struct text_request *l, size_t count, void (*ask)(vo
     return consult_run_round(l->consult, &l->round);
 }
 
+static bool has_waited_in_vain(enum di_err err)
+{
+    return err == DI_CANCELLED || err == DI_TIMEOUT || err == DI_NO_TUNNEL;
+}
+
 /* A peer that does not answer is not asked again, nor for anything else. */
 static enum di_err find_offers(struct text_request *l)
 {
@@ -116,8 +121,8 @@ static enum di_err find_offers(struct text_request *l)
     c->lacks->starting = 0;
     for (size_t i = 0; i < c->peer_count; i++) {
         c->lacks->starting += l->errs[i] == DI_BUSY;
-        if (i < OTHERS_MAX && (l->errs[i] == DI_CANCELLED || l->errs[i] == DI_TIMEOUT))
-            c->others->at[i].state = OTHER_SILENT;
+        if (i < OTHERS_MAX && has_waited_in_vain(l->errs[i]))
+            others_note_result(c->others, &c->others->at[i], l->errs[i]);
         for (size_t k = 0, first = 0; k < l->count; k++, first += c->peer_count)
             if (l->rows[first + i].rfc != 0)
                 l->rows[first + l->offer_counts[k]++] = l->rows[first + i];

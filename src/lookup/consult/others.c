@@ -3,6 +3,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/timeout.h"
+#include "p2pdi/common/net/unreached.h"
 #include "p2pdi/common/wire/line.h"
 
 #include <stdio.h>
@@ -112,13 +113,19 @@ static bool is_needed_locked(const struct round *r, const struct other *peer)
     return false;
 }
 
-static enum other_state state_after(enum di_err err)
+void others_note_result(const struct others *o, struct other *p, enum di_err err)
 {
+    const struct unreached why = unreached_why(&o->peers[p - o->at], err);
+
+    p->needs_tunnel = why.needs_tunnel;
     if (err == DI_OK)
-        return OTHER_ANSWERED;
-    if (err == DI_NO_TUNNEL)
-        return OTHER_NO_TUNNEL;
-    return err == DI_BUSY ? OTHER_BUSY : OTHER_SILENT;
+        p->state = OTHER_ANSWERED;
+    else if (err == DI_BUSY)
+        p->state = OTHER_BUSY;
+    else if (why.cause == UNREACHED_TUNNEL_LIMIT)
+        p->state = OTHER_NO_TUNNEL;
+    else
+        p->state = OTHER_SILENT;
 }
 
 /* Learns what the peer holds. Returns whether it is to get the question. */
@@ -135,8 +142,10 @@ static bool ask_holdings(const struct round *r, struct other *p, int64_t began_u
     const bool is_needed = err == DI_OK && is_needed_locked(r, p);
     if (err == DI_OK)
         p->state = is_needed ? OTHER_ASKED : OTHER_NEEDLESS;
+    else if (err == DI_NOT_FOUND || err == DI_ACCESS)
+        p->state = OTHER_UNABLE;
     else
-        p->state = err == DI_NOT_FOUND || err == DI_ACCESS ? OTHER_UNABLE : state_after(err);
+        others_note_result(r->others, p, err);
     lock_release(&r->others->lock);
     return is_needed;
 }
@@ -176,7 +185,10 @@ static void ask_one(void *arg, size_t i)
     if (err == DI_OK)
         ask_for_errata(r, p);
     lock_acquire(&r->others->lock);
-    p->state = err == DI_NOT_FOUND ? OTHER_NEEDLESS : state_after(err);
+    if (err == DI_NOT_FOUND)
+        p->state = OTHER_NEEDLESS;
+    else
+        others_note_result(r->others, p, err);
     lock_release(&r->others->lock);
     if (err == DI_OK || (r->is_any_reply_enough && (err == DI_NOT_FOUND || err == DI_ACCESS)))
         at_once_enough(&r->all.asking);

@@ -27,6 +27,7 @@ struct other {
         OTHER_NO_TUNNEL,
         OTHER_UNABLE
     } state;
+    bool needs_tunnel;           /* the peer is silent, and --tunnel there would help */
     bool was_busy, was_indexing; /* in an earlier round */
     bool has_kept_index;         /* `ls` has asked it in vain */
     struct holdings holdings;
@@ -58,6 +59,8 @@ enum di_err others_run_round(const struct consult_config *cfg, const struct sear
 struct others *others_new(const struct consult_config *cfg, const struct search_place *place,
                           const struct wire_peer_row *peers, size_t count);
 void others_free(struct others *o);
+/* Gives a peer the state that follows from the result of a request to it. */
+void others_note_result(const struct others *o, struct other *p, enum di_err err);
 
 /*
  * Asks for the path those peers that have RFCs that are not held. Afterwards those with the state

@@ -17,6 +17,15 @@
 enum wire_reachable { WIRE_REACHABLE_UNKNOWN, WIRE_REACHABLE_YES, WIRE_REACHABLE_NO };
 const char *wire_reachable_word(enum wire_reachable r);
 
+/* Where a listed peer runs, as the reader of the list sees it. */
+enum wire_place {
+    WIRE_PLACE_UNLISTED,  /* the row was remembered, or made for a peer that the user has named */
+    WIRE_PLACE_HERE,      /* on this machine, and so does the server */
+    WIRE_PLACE_AT_SERVER, /* on the server's machine, which is another one */
+    WIRE_PLACE_FORWARDED, /* beside a server to which a port of this machine is forwarded */
+    WIRE_PLACE_ELSEWHERE
+};
+
 struct wire_peer_row {
     struct addr addr; /* Hostname and Port */
     uint32_t peer;
@@ -33,6 +42,7 @@ struct wire_peer_row {
     uint32_t registrations;
     int64_t last_registered_s; /* wall clock */
     enum wire_reachable reachable;
+    enum wire_place place;           /* not from the wire: net_route_place sets it */
     char version[WIRE_VERSION_SIZE]; /* of the peer's program; empty: unknown */
     char name[WIRE_NAME_SIZE];       /* of its machine, clean UTF-8; empty: unknown */
 };

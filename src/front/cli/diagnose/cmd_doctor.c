@@ -195,7 +195,7 @@ static void fail_reachable(struct doctor *d, unsigned announced, bool gives)
     struct problem p;
 
     doctor_report(
-        d, gives ? NOTE : CLI_EXIT_RS, "reachable", firewall_command(&port, 1).text,
+        d, gives ? NOTE : CLI_EXIT_RS, "reachable", gives ? "" : firewall_command(&port, 1).text,
         "the server does not reach port %u here: a firewall or a NAT router is in the way",
         announced);
     if (gives) {
@@ -250,6 +250,7 @@ static void advise_on_firewall(struct doctor *d, const struct addr *rs)
         {rs->port, "tcp"}, {SEARCH_PORT, "udp"}, {chosen_port(d), "tcp"}};
     char name[ADDR_TEXT_SIZE];
     struct addr self = *rs;
+    struct peer_status status = {0};
     struct problem p;
 
     if (!net_is_here(rs) || (addr_is_loopback(rs) && !net_own_address(&self)))
@@ -261,9 +262,14 @@ static void advise_on_firewall(struct doctor *d, const struct addr *rs)
     problem_hint(&p, "p2pdi ls --rs %s", name);
     doctor_report(d, NOTE, "firewall", p.hint,
                   "cannot be judged from here; ask from another machine");
-    doctor_report(d, NOTE, "ports", firewall_command(ports, ports[2].number != 0 ? 3 : 2).text,
+    if (d->peer != NULL)
+        peer_status(d->peer, &status);
+    /* A peer that gives through tunnels needs no open port. */
+    const bool opens_peer_port = !status.gives && ports[2].number != 0;
+    const bool lacks_peer_port = !status.gives && ports[2].number == 0;
+    doctor_report(d, NOTE, "ports", firewall_command(ports, opens_peer_port ? 3 : 2).text,
                   "if that fails, open TCP port %u, and UDP port %u for the search%s", rs->port,
-                  SEARCH_PORT, ports[2].number != 0 ? "" : "; peers need a port by --listen");
+                  SEARCH_PORT, lacks_peer_port ? "; peers need a port by --listen" : "");
 }
 
 /*

@@ -204,7 +204,7 @@ static enum cli_exit conclude(const struct where *w, struct events *e, struct pe
     if (peer_silent(peer, &silent, 1) > 0) {
         addr_format(&silent.holder, name);
         return events_fail(e, CLI_EXIT_INCOMPLETE,
-                           sched_why_is_unreached(silent.why) && peer_lacks_tunnel(&silent.holder)
+                           peer_needs_tunnel(peer, &silent.holder)
                                ? "the same command again, later; " DI_TUNNEL_HINT
                                : "the same command again, later",
                            sched_why_text(silent.why), "nothing was compared with %s", name);

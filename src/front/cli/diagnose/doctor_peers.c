@@ -10,23 +10,52 @@
 #include "p2pdi/common/client/at_once.h"
 #include "p2pdi/common/net/monitor.h"
 #include "p2pdi/common/net/stream.h"
+#include "p2pdi/common/net/unreached.h"
 
 #define TRIED_MAX 8
 
+/* The note for each cause, and the advice for a peer that --tunnel would help. */
+static const struct {
+    const char *text, *hint;
+} causes[UNREACHED_CAUSES] = {
+    [UNREACHED_ENDED] = {"its port refuses, so that peer has probably ended", ""},
+    [UNREACHED_ISOLATED] =
+        {"probably a Wi-Fi that isolates its clients, a container on the "
+         "server's machine, or a laptop that sleeps",
+         "p2pdi peer --tunnel there; for a container, also --network host helps"},
+    [UNREACHED_AT_SERVER] = {"that peer runs beside the server; unless it has just ended, only the "
+                             "server's port is open or forwarded",
+                             "p2pdi peer --tunnel there"},
+};
+
 struct trial {
+    uint32_t own_id; /* of the doctor's own peer at the server; 0: it has none */
     struct wire_peer_row rows[TRIED_MAX];
     enum di_err err[TRIED_MAX];
     size_t count;
     int64_t deadline_us;
 };
 
+static bool is_beside_server(const struct wire_peer_row *row)
+{
+    return row->place == WIRE_PLACE_AT_SERVER || row->place == WIRE_PLACE_FORWARDED;
+}
+
+/* A peer beside the server often has the library, so it is tried however many others there are. */
 static bool choose(void *arg, const struct wire_peer_row *row)
 {
     struct trial *t = arg;
 
-    if (row->reachable == WIRE_REACHABLE_YES && !net_is_here(&row->addr))
-        t->rows[t->count++] = *row;
-    return t->count < TRIED_MAX;
+    if (row->is_firewalled || row->peer == t->own_id)
+        return true;
+    if (t->count < TRIED_MAX) {
+        if (is_beside_server(row) ||
+            (row->reachable == WIRE_REACHABLE_YES && !net_is_here(&row->addr)))
+            t->rows[t->count++] = *row;
+    } else if (is_beside_server(row)) {
+        t->rows[TRIED_MAX - 1] = *row;
+    }
+    return true;
 }
 
 static void try_one(void *arg, size_t i)
@@ -36,36 +65,60 @@ static void try_one(void *arg, size_t i)
     t->err[i] = net_probe_peer(&t->rows[i].addr, t->deadline_us, NULL);
 }
 
-void doctor_check_peers(struct doctor *d)
+/* Names one of the peers that have failed for this cause, and returns how many they are. */
+static size_t report_cause(struct doctor *d, const struct trial *t, enum unreached_cause cause)
 {
     const struct wire_peer_row *named = NULL;
-    struct trial t = {0};
+    const char *hint = "";
     char name[ADDR_TEXT_SIZE];
     size_t failed = 0;
 
+    for (size_t i = 0; i < t->count; i++) {
+        const struct unreached why = unreached_why(&t->rows[i], t->err[i]);
+
+        if (t->err[i] == DI_OK || why.cause != cause)
+            continue;
+        failed++;
+        if (named == NULL || why.needs_tunnel)
+            named = &t->rows[i];
+        if (why.needs_tunnel)
+            hint = causes[cause].hint;
+    }
+    if (named == NULL)
+        return 0;
+    addr_format(&named->addr, name);
+    if (cause == UNREACHED_ENDED)
+        doctor_report(d, NOTE, "peers", "",
+                      "the server lists %s, which does not answer (%zu of %zu tried)", name, failed,
+                      t->count);
+    else
+        doctor_report(d, NOTE, "peers", "",
+                      "the server reaches %s, but this machine does not (%zu of %zu tried)%s", name,
+                      failed, t->count,
+                      named->tunnel.tag != 0 ? "; it gives through the server" : "");
+    if (causes[cause].text != NULL)
+        doctor_report(d, NOTE, "cause", hint, "%s", causes[cause].text);
+    return failed;
+}
+
+void doctor_check_peers(struct doctor *d)
+{
+    struct peer_status status = {0};
+    struct trial t = {0};
+    size_t failed = 0;
+
+    if (d->peer != NULL)
+        peer_status(d->peer, &status);
+    t.own_id = status.peer_id;
     if (asker_peers(d->asker, d->answered, clock_mono_us() + timeout_of(WAIT_CONNECT_UNREACHED),
                     choose, &t) != DI_OK ||
         t.count == 0)
         return;
     t.deadline_us = clock_mono_us() + timeout_for(asker_rtt(d->asker), STAKE_ANSWER);
     at_once_run(&(struct at_once){.count = t.count, .ask = try_one, .arg = &t});
-    for (size_t i = 0; i < t.count; i++)
-        if (t.err[i] != DI_OK && (failed++ == 0 || t.rows[i].tunnel.tag == 0))
-            named = &t.rows[i];
-    if (named == NULL) {
+    for (enum unreached_cause cause = 0; cause < UNREACHED_CAUSES; cause++)
+        failed += report_cause(d, &t, cause);
+    if (failed == 0)
         doctor_report(d, CLI_EXIT_OK, "peers", "", "this machine reaches the %zu that it tried",
                       t.count);
-        return;
-    }
-    addr_format(&named->addr, name);
-    doctor_report(d, NOTE, "peers", "",
-                  "the server reaches %s, but this machine does not (%zu of %zu tried)%s", name,
-                  failed, t.count, named->tunnel.tag != 0 ? "; it gives through the server" : "");
-    doctor_report(
-        d, NOTE, "cause",
-        named->tunnel.tag != 0
-            ? ""
-            : "p2pdi peer --tunnel there; for a container, also --network host helps",
-        "probably a Wi-Fi that isolates its clients, a container on the server's machine, "
-        "or a laptop that sleeps");
 }

@@ -47,6 +47,12 @@ static void append_lacking(struct buf *out, const struct mirror_status *s)
     }
 }
 
+static void append_skipped(struct buf *out, const struct mirror_status *s)
+{
+    if (s->skipped > 0)
+        buf_printf(out, "; it skips %zu generated sample%s", s->skipped, plural(s->skipped));
+}
+
 /* Appends what follows "the mirror". With --trust alone, other peers add nothing to the goal. */
 static enum phase describe(const struct mirror_status *s, bool takes_unlisted, struct buf *out)
 {
@@ -78,15 +84,17 @@ static enum phase describe(const struct mirror_status *s, bool takes_unlisted, s
         if (!needs_peers)
             buf_printf(out, " of the signed list of %s", date);
     } else if (needs_peers && s->silent > 0) {
-        buf_printf(out, "may lack RFCs: no answer from %zu peer%s; " DI_TUNNEL_HINT, s->silent,
-                   plural(s->silent));
+        buf_printf(out, "may lack RFCs: no answer from %zu peer%s%s", s->silent, plural(s->silent),
+                   s->needs_tunnel ? "; " DI_TUNNEL_HINT : "");
     } else if (needs_peers && (!s->has_heard || s->held == 0)) {
         buf_printf(out, "has %zu RFC%s, and waits for a peer that offers some as text", s->held,
                    plural(s->held));
+        append_skipped(out, s);
     } else {
         buf_printf(out, "has everything %s%s: %zu RFC%s",
                    needs_peers ? "that the peers offer" : "in the signed list of ",
                    needs_peers ? "" : date, s->held, plural(s->held));
+        append_skipped(out, s);
         return PHASE_COMPLETE;
     }
     return PHASE_LACKING;

@@ -1,0 +1,30 @@
+/* Says why a listed peer cannot be reached. All commands and dashboards ask here. Any thread. */
+#ifndef P2PDI_NET_UNREACHED_H
+#define P2PDI_NET_UNREACHED_H
+
+#include "p2pdi/common/base/err.h"
+#include "p2pdi/common/wire/rows.h"
+
+/* The likeliest cause. */
+enum unreached_cause {
+    UNREACHED_UNKNOWN,      /* nothing points to the network, or to the peer's end */
+    UNREACHED_ENDED,        /* the peer has ended without leaving */
+    UNREACHED_TUNNEL_LIMIT, /* the server has no tunnel left */
+    UNREACHED_BEHIND_NAT,   /* NAT or a firewall keeps the server out, too */
+    UNREACHED_ISOLATED,     /* the server reaches the peer, but this machine does not */
+    UNREACHED_AT_SERVER, /* the peer runs beside the server, and only the server's port is open */
+    UNREACHED_CAUSES
+};
+
+struct unreached {
+    enum unreached_cause cause;
+    bool needs_tunnel; /* --tunnel at the peer would help */
+};
+
+/*
+ * Explains why a request to the peer of this row has failed with err. DI_CANCELLED counts as a
+ * timeout. The row has passed net_route_place, unless no server lists the peer at present.
+ */
+struct unreached unreached_why(const struct wire_peer_row *row, enum di_err err);
+
+#endif

@@ -1,0 +1,62 @@
+/*
+ * Finds out on which machine a listed peer runs. A loopback address in a row means the server's
+ * machine, and behind a port forward such as `ssh -L` that is not this machine. Any thread.
+ */
+#include "p2pdi/common/net/route.h"
+
+#include "p2pdi/common/base/text_file.h"
+#include "p2pdi/common/net/local.h"
+#include "p2pdi/common/net/monitor.h"
+#include "p2pdi/common/wire/rows.h"
+
+#include <pthread.h>
+#include <stdio.h>
+#include <string.h>
+
+static bool no_server_runs_here; /* set once; stays false on a system that does not tell */
+
+/*
+ * May this line of /proc/net/unix be a server's socket for `p2pdi top`? A socket with a long path is
+ * bound through /proc/self/fd, which hides whether a server or a peer has it.
+ */
+static bool may_be_server(const char *line)
+{
+    return strstr(line, "/" NET_LOCAL_TOP "\n") != NULL &&
+           (strstr(line, "/rs/" NET_LOCAL_TOP) != NULL || strstr(line, "/proc/self/fd/") != NULL);
+}
+
+static void look_for_server(void)
+{
+    FILE *sockets = fopen(text_file_of_system("/proc/net/unix", (char[PATH_MAX]){0}), "re");
+    char line[256]; /* a socket's path has at most 108 bytes */
+    bool is_found = false;
+
+    if (sockets == NULL)
+        return;
+    while (!is_found && fgets(line, sizeof(line), sockets) != NULL)
+        is_found = may_be_server(line);
+    (void)fclose(sockets);
+    no_server_runs_here = !is_found;
+}
+
+static enum wire_place place_of(const struct wire_peer_row *row, const struct addr *server)
+{
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+
+    if (!addr_is_loopback(&row->addr) && !addr_same_host(&row->addr, server))
+        return WIRE_PLACE_ELSEWHERE;
+    if (!net_is_here(server))
+        return WIRE_PLACE_AT_SERVER;
+    /* Other implementations have no socket for `top`, but most of them do not try ports either. */
+    if (!addr_is_loopback(&row->addr) || row->reachable != WIRE_REACHABLE_YES)
+        return WIRE_PLACE_HERE;
+    (void)pthread_once(&once, look_for_server);
+    return no_server_runs_here ? WIRE_PLACE_FORWARDED : WIRE_PLACE_HERE;
+}
+
+void net_route_place(struct wire_peer_row *row, const struct addr *server)
+{
+    row->place = place_of(row, server);
+    if (row->place == WIRE_PLACE_AT_SERVER && addr_is_loopback(&row->addr))
+        memcpy(row->addr.ip, server->ip, sizeof(server->ip));
+}

@@ -1,0 +1,43 @@
+/* Infers why a peer cannot be reached, from the error and from the server's row. Any thread. */
+#include "p2pdi/common/net/unreached.h"
+
+#include "p2pdi/common/net/route.h"
+#include "p2pdi/common/wire/line.h"
+
+#include <string.h>
+
+static enum unreached_cause cause_of(const struct wire_peer_row *row, enum di_err err)
+{
+    const bool is_silent = err == DI_TIMEOUT || err == DI_CANCELLED || err == DI_UNREACHABLE;
+    const bool refuses = err == DI_REFUSED;
+    const bool is_reached = row->reachable == WIRE_REACHABLE_YES;
+
+    /* A caller may give up while its connection still waits for a free tunnel. */
+    if (err == DI_NO_TUNNEL || (is_silent && row->tunnel.tag != 0 && net_tunnels_are_scarce()))
+        return UNREACHED_TUNNEL_LIMIT;
+    if ((!is_silent && !refuses) || row->place == WIRE_PLACE_UNLISTED)
+        return UNREACHED_UNKNOWN;
+    if (row->dead)
+        return UNREACHED_ENDED;
+    if (row->is_firewalled)
+        return UNREACHED_BEHIND_NAT;
+    if (row->place == WIRE_PLACE_HERE)
+        return refuses ? UNREACHED_ENDED : UNREACHED_UNKNOWN;
+    if (row->place == WIRE_PLACE_FORWARDED) /* on loopback, only a program that hangs is silent */
+        return refuses ? UNREACHED_AT_SERVER : UNREACHED_UNKNOWN;
+    if (is_reached && refuses)
+        return UNREACHED_ENDED;
+    if (row->place == WIRE_PLACE_AT_SERVER)
+        return UNREACHED_AT_SERVER;
+    return is_reached ? UNREACHED_ISOLATED : UNREACHED_BEHIND_NAT;
+}
+
+struct unreached unreached_why(const struct wire_peer_row *row, enum di_err err)
+{
+    const enum unreached_cause cause = cause_of(row, err);
+    const bool is_blocked = cause == UNREACHED_BEHIND_NAT || cause == UNREACHED_ISOLATED ||
+                            cause == UNREACHED_AT_SERVER;
+    const bool is_original = strcmp(row->version, WIRE_LINE_VERSION) == 0;
+
+    return (struct unreached){cause, is_blocked && row->tunnel.tag == 0 && !is_original};
+}
