@@ -524,8 +524,10 @@ $(BUILD)/p2pdi: $(call obj,$(MAIN_C)) $(LIB)
 
 # Some terminals are described in it, for systems that describe none. The linker warns about the lookup of names
 # in a static program; contrib/bundle.c sees to that. Some machines with ARM have memory pages of up to 64 KiB.
+# The files of other releases go, since contrib/Containerfile names the program by a pattern.
 build/p2pdi-$(VERSION)-%: contrib/bundle.c $(call obj,$(MAIN_C)) $(LIB)
 	$(call say,LINK,$@)
+	$(Q)rm -f build/p2pdi-*-$*
 	$(Q)for t in LINUX=linux XTERM=xterm-256color; do \
 	    printf '#define TERMINAL_%s "%s"\n' "$${t%=*}" "$$(infocmp -Q2 -q "$${t#*=}" | grep -v '^#' | tr -d '\n')"; \
 	done >build/terminals.h
