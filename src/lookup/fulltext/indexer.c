@@ -6,6 +6,7 @@
 #include "p2pdi/lookup/fulltext/fulltext.h"
 
 #include <stdlib.h>
+#include <unistd.h>
 
 #define RETRIES                                                                                    \
     3 /* for texts that cannot be read; after these, only a question or a change has them tried */
@@ -48,6 +49,8 @@ static bool update(void *arg)
     cards_close(cards);
     if (err == DI_OK)
         bg_task_hurry(&x->findings);
+    else if (access(x->place.library, R_OK | X_OK) != 0)
+        return false; /* the library is away, and the peer warns of that itself */
     bool is_new = err != x->told;
     x->told = err;
     x->retries = has_unread ? x->retries + 1 : 0;
