@@ -3,6 +3,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
+#include "p2pdi/common/state/hosts.h"
 #include "p2pdi/common/state/sqlite_util.h"
 
 #include <dirent.h>
@@ -39,11 +40,12 @@ enum di_err state_home_save(const char *root, const char *library)
 
 static enum di_err directory_of(const char *root, const char *library, char out[STATE_PATH_SIZE])
 {
-    char peer[40];
+    char peer[40], slot[STATE_PATH_SIZE];
     const enum di_err err = state_peer_name("", library, peer);
     if (err != DI_OK)
         return err;
-    const int len = snprintf(out, STATE_PATH_SIZE, "%s/" PREFIX "%s", root, strchr(peer, '-') + 1);
+    const int len = snprintf(out, STATE_PATH_SIZE, "%s/" PREFIX "%s",
+                             state_slot_directory(root, slot), strchr(peer, '-') + 1);
     return len < STATE_PATH_SIZE ? DI_OK : DI_LIMIT;
 }
 
@@ -71,6 +73,8 @@ enum di_err state_library_directory(const char *root, const char *library,
 
 struct looking {
     const char *root, *library;
+    const char *slot; /* the directory to look through (hosts.h) */
+    bool is_vacant;   /* no computer holds the slot, so indexes of existing libraries count, too */
     int64_t before_s; /* only directories that were not used since then */
     left_behind_fn *visit;
     void *arg;
@@ -88,9 +92,9 @@ static bool is_of_known_library(const struct looking *k, const char *directory)
     char library[STATE_PATH_SIZE], peer[STATE_PATH_SIZE + NAME_MAX + 1];
     bool is = belongs_to(k->root, k->library, directory) ||
               (state_home_load(k->root, library) && belongs_to(k->root, library, directory));
-    DIR *all = opendir(k->root);
+    DIR *all = opendir(k->slot);
     for (const struct dirent *e; all != NULL && !is && (e = readdir(all)) != NULL;) {
-        (void)snprintf(peer, sizeof peer, "%s/%s", k->root, e->d_name);
+        (void)snprintf(peer, sizeof peer, "%s/%s", k->slot, e->d_name);
         is = state_note_load(peer, "running", library, sizeof library) &&
              belongs_to(k->root, library, directory);
     }
@@ -123,19 +127,19 @@ static int64_t last_use_s(const char *directory)
 
 static void look(const struct looking *k)
 {
-    DIR *all = opendir(k->root);
-    struct left_behind l;
+    DIR *all = opendir(k->slot);
+    struct left_behind l = {0};
     struct stat st;
     if (all == NULL)
         return;
     for (const struct dirent *e; (e = readdir(all)) != NULL;) {
         if (strncmp(e->d_name, PREFIX, strlen(PREFIX)) != 0 || strlen(e->d_name) != NAME_SIZE - 1 ||
-            snprintf(l.directory, STATE_PATH_SIZE, "%s/%s", k->root, e->d_name) >=
+            snprintf(l.directory, STATE_PATH_SIZE, "%s/%s", k->slot, e->d_name) >=
                 STATE_PATH_SIZE ||
             lstat(l.directory, &st) != 0 || !S_ISDIR(st.st_mode))
             continue;
         l.used_s = last_use_s(l.directory);
-        if (l.used_s < k->before_s && !is_found(k, &l))
+        if (l.used_s < k->before_s && (k->is_vacant || !is_found(k, &l)))
             k->visit(k->arg, &l);
     }
     (void)closedir(all);
@@ -143,7 +147,13 @@ static void look(const struct looking *k)
 
 void state_left_behind(const char *root, const char *library, left_behind_fn *visit, void *arg)
 {
-    look(&(struct looking){root, library, INT64_MAX, visit, arg});
+    char slot[STATE_PATH_SIZE];
+    look(&(struct looking){.root = root,
+                           .library = library,
+                           .slot = state_slot_directory(root, slot),
+                           .before_s = INT64_MAX,
+                           .visit = visit,
+                           .arg = arg});
 }
 
 /* SQLite holds a lock on a database for as long as it is open. */
@@ -174,12 +184,33 @@ static void remove_one(void *arg, const struct left_behind *l)
     state_note_forget(l->directory, "precompressed");
     state_note_forget(l->directory, RECORD);
     if (rmdir(l->directory) == 0)
-        log_write(LOG_INFO, "removed %s, the search index of a library that is not found",
-                  l->directory);
+        log_write(LOG_INFO, "removed %s, a search index that is no longer used", l->directory);
+}
+
+static void remove_from_vacant_slots(const char *root, int64_t before_s)
+{
+    char slot[STATE_PATH_SIZE + NAME_MAX + 1];
+    DIR *all = opendir(root);
+    if (all == NULL)
+        return;
+    for (const struct dirent *e; (e = readdir(all)) != NULL;) {
+        if (!state_slot_is_vacant(e->d_name))
+            continue;
+        (void)snprintf(slot, sizeof slot, "%s/%s", root, e->d_name);
+        look(&(struct looking){
+            .slot = slot, .is_vacant = true, .before_s = before_s, .visit = remove_one});
+    }
+    (void)closedir(all);
 }
 
 void state_remove_left_behind(const char *root, const char *library)
 {
     const int64_t before_s = clock_wall_s() - LEFT_BEHIND_DAYS * DAY_S;
-    look(&(struct looking){root, library, before_s, remove_one, NULL});
+    char slot[STATE_PATH_SIZE];
+    look(&(struct looking){.root = root,
+                           .library = library,
+                           .slot = state_slot_directory(root, slot),
+                           .before_s = before_s,
+                           .visit = remove_one});
+    remove_from_vacant_slots(root, before_s);
 }

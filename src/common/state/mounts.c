@@ -2,6 +2,7 @@
 #include "p2pdi/common/state/mounts.h"
 
 #include "p2pdi/common/base/sha256.h"
+#include "p2pdi/common/state/hosts.h"
 #include "p2pdi/common/system/host.h"
 
 #include <dirent.h>
@@ -123,9 +124,9 @@ static bool may_replace(const char *noted, const char *noted_id, const char *pre
 bool state_mount_is_absent(const char *root, const char *library, struct absent_mount *out)
 {
     char dir[STATE_PATH_SIZE], name[STATE_DIGEST_SIZE], present[PATH_MAX], of_state[PATH_MAX];
-    char id_name[STATE_DIGEST_SIZE + 3], noted_id[ID_SIZE], id[ID_SIZE];
+    char id_name[STATE_DIGEST_SIZE + 3], noted_id[ID_SIZE], id[ID_SIZE], slot[STATE_PATH_SIZE];
 
-    (void)snprintf(dir, sizeof(dir), "%s/mounts", root);
+    (void)snprintf(dir, sizeof(dir), "%s/mounts", state_slot_directory(root, slot));
     state_path_digest(library, name);
     (void)snprintf(id_name, sizeof(id_name), "%s.id", name);
     (void)snprintf(out->note, sizeof(out->note), "%s/%s", dir, name);

@@ -4,6 +4,8 @@
  */
 #include "p2pdi/common/state/state.h"
 
+#include "p2pdi/common/state/hosts.h"
+
 #include <dirent.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -60,8 +62,9 @@ static time_t read_running(int root_fd, const char *peer, struct state_running *
 /* library: NULL if any will do. */
 static bool find(const char *root, const char *library, bool needs_site, struct state_running *out)
 {
-    char real[PATH_MAX] = "";
-    DIR *dir = library == NULL || realpath(library, real) != NULL ? opendir(root) : NULL;
+    char real[PATH_MAX] = "", buffer[STATE_PATH_SIZE];
+    const char *slot = state_slot_directory(root, buffer);
+    DIR *dir = library == NULL || realpath(library, real) != NULL ? opendir(slot) : NULL;
     time_t latest = 0;
     if (dir == NULL)
         return false;
@@ -72,7 +75,7 @@ static bool find(const char *root, const char *library, bool needs_site, struct 
             (library == NULL || strcmp(one.library, real) == 0)) {
             latest = started;
             *out = one;
-            (void)snprintf(out->directory, sizeof out->directory, "%s/%s", root, entry->d_name);
+            (void)snprintf(out->directory, sizeof out->directory, "%s/%s", slot, entry->d_name);
         }
     }
     (void)closedir(dir);
@@ -122,13 +125,14 @@ static void keep_larger(const char *peer, const char *name, const char *to)
 void state_take_over(const char *root, const char *library, const struct state_dir *own,
                      const char *name, const char *to)
 {
-    char peer[STATE_PATH_SIZE + NAME_MAX + 1], real[PATH_MAX];
+    char peer[STATE_PATH_SIZE + NAME_MAX + 1], real[PATH_MAX], buffer[STATE_PATH_SIZE];
+    const char *slot = state_slot_directory(root, buffer);
     keep_larger(own->path, name, to);
-    DIR *dir = realpath(library, real) != NULL ? opendir(root) : NULL;
+    DIR *dir = realpath(library, real) != NULL ? opendir(slot) : NULL;
     if (dir == NULL)
         return;
     for (const struct dirent *entry = readdir(dir); entry != NULL; entry = readdir(dir)) {
-        (void)snprintf(peer, sizeof peer, "%s/%s", root, entry->d_name);
+        (void)snprintf(peer, sizeof peer, "%s/%s", slot, entry->d_name);
         if (has_served(peer, real))
             keep_larger(peer, name, to);
     }

@@ -75,6 +75,14 @@ static enum di_err make_directories(const char *path, size_t *there)
     return DI_OK;
 }
 
+enum di_err state_make_path(const char *path)
+{
+    size_t there = 0;
+    if (access(path, F_OK) == 0)
+        return DI_OK;
+    return make_directories(path, &there);
+}
+
 const char *state_why_unusable(const char *dir, enum di_err err)
 {
     struct stat st;
@@ -189,10 +197,9 @@ bool state_note_load(const char *dir, const char *name, char *out, size_t size)
 enum di_err state_note_save(const char *dir, const char *name, const char *text)
 {
     char path[STATE_PATH_SIZE], fresh[STATE_PATH_SIZE + 4];
-    size_t there = 0;
     enum di_err err = join(path, dir, name);
-    if (err == DI_OK && access(dir, F_OK) != 0)
-        err = make_directories(dir, &there);
+    if (err == DI_OK)
+        err = state_make_path(dir);
     (void)snprintf(fresh, sizeof fresh, "%s.new", path);
     return err == DI_OK ? sync_replace(path, fresh, (struct slice){text, strlen(text) + 1}, false)
                         : err;

@@ -88,6 +88,8 @@ static enum cli_exit run_loaded(command_fn *run, const struct options *o, const 
     enum cli_exit code = network_key_begin(needs, o, e);
     struct facts facts;
 
+    if (code == CLI_EXIT_OK)
+        code = home_take_slot(needs, o, e);
     if (code == CLI_EXIT_OK) {
         struct where w = home_choose(needs, o, user_file, &facts, e);
 

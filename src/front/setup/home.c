@@ -9,6 +9,7 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/net/keys.h"
 #include "p2pdi/common/state/disk.h"
+#include "p2pdi/common/state/hosts.h"
 #include "p2pdi/front/setup/setup.h"
 #include "p2pdi/lab/lab.h"
 #include "p2pdi/library/store/library.h"
@@ -49,7 +50,7 @@ bool home_has_rfcs(const char *library)
     return look_for_rfcs(library) == DI_OK;
 }
 
-static bool is_same(const char *one, const char *other)
+bool home_is_same(const char *one, const char *other)
 {
     struct stat a, b;
     return stat(one, &a) == 0 && stat(other, &b) == 0 && a.st_dev == b.st_dev &&
@@ -63,15 +64,38 @@ bool home_remember(const struct where *w)
     if (state == NULL)
         return false;
     if (state_home_load(state, home) && look_for_rfcs(home) != DI_NOT_FOUND)
-        return is_same(home, library);
+        return home_is_same(home, library);
     return home_has_rfcs(library) && state_home_save(state, library) == DI_OK;
 }
 
 /* ---- choosing -------------------------------------------------------------------------------- */
 
+enum cli_exit home_take_slot(const struct needs *n, const struct options *o, struct events *e)
+{
+    const char *state = options_text(o, OPT_STATE);
+    const enum setting_source source = o->set[OPT_STATE].source;
+    /* All computers read the same configuration, so its line `state` counts like the default. */
+    const bool is_named = source == SOURCE_LINE || source == SOURCE_ENVIRONMENT;
+    const enum slot_group group = n->is_server ? SLOTS_OF_SERVERS : SLOTS_OF_PEERS;
+    char holder[STATE_HOST_NAME_SIZE];
+    struct problem p;
+
+    if (state == NULL || (n->library == LIBRARY_UNUSED && !n->is_server))
+        return CLI_EXIT_OK;
+    if (state_slot_take(state, group, !is_named, holder) == DI_OK)
+        return CLI_EXIT_OK;
+    problem_set(&p, "", "", "cannot use state directory %.150s", state);
+    (void)snprintf(p.why, sizeof p.why, "p2pdi is using it on %.100s",
+                   holder[0] != '\0' ? holder : "another computer");
+    problem_hint(&p, "p2pdi %s --state OTHER-DIR", command_info(o->command)->name);
+    events_problem(e, &p);
+    return CLI_EXIT_OPEN;
+}
+
 static struct candidate_library look_at(const char *library, const char *remembered)
 {
-    const bool exists = access(library, F_OK) == 0, is_remembered = is_same(library, remembered);
+    const bool exists = access(library, F_OK) == 0,
+               is_remembered = home_is_same(library, remembered);
     return (struct candidate_library){exists, exists && !is_remembered && home_has_rfcs(library),
                                       is_remembered};
 }

@@ -11,6 +11,7 @@
 #include "p2pdi/common/net/keys.h"
 #include "p2pdi/common/net/local.h"
 #include "p2pdi/common/net/stream.h"
+#include "p2pdi/common/state/hosts.h"
 #include "p2pdi/common/system/host.h"
 #include "p2pdi/library/store/library.h"
 #include "p2pdi/peer/join/rs_client.h"
@@ -240,14 +241,14 @@ enum cli_exit setup_state(const struct where *w, const char *name, struct state_
     const struct options *o = w->options;
     const char *root = options_text(o, OPT_STATE);
     const char *command = command_info(o->command)->name;
-    char why[DI_WHY_SIZE] = "";
+    char why[DI_WHY_SIZE] = "", slot[STATE_PATH_SIZE];
 
     if (root == NULL) {
         problem_set(p, "", "neither XDG_STATE_HOME nor HOME is set", "no place to keep state");
         problem_hint(p, "p2pdi %s --state DIR", command);
         return CLI_EXIT_OPEN;
     }
-    enum di_err err = state_dir_open(root, name, out, why);
+    enum di_err err = state_dir_open(state_slot_directory(root, slot), name, out, why);
     if (err == DI_OK)
         return CLI_EXIT_OK;
     bool is_peer = w->needs->library == LIBRARY_FILLED;
@@ -364,12 +365,13 @@ static enum cli_exit open_peer_state(const struct where *w, const struct role *r
                                      struct setup_peer *own, struct problem *p)
 {
     const char *root = options_text(w->options, OPT_STATE);
-    char beside[64], why[DI_WHY_SIZE];
+    char beside[64], why[DI_WHY_SIZE], buffer[STATE_PATH_SIZE];
     struct state_dir *out = &own->state;
 
     if (root == NULL || role->is_own)
         return setup_state(w, name, out, p);
-    enum di_err err = role->keeps_aside ? DI_IN_USE : state_dir_open(root, name, out, why);
+    const char *slot = state_slot_directory(root, buffer);
+    enum di_err err = role->keeps_aside ? DI_IN_USE : state_dir_open(slot, name, out, why);
     if (err == DI_IN_USE && !role->keeps_aside) {
         cfg->twin_port = state_port_load(out);
         cfg->only_downloads = true;
@@ -377,7 +379,7 @@ static enum cli_exit open_peer_state(const struct where *w, const struct role *r
     }
     for (unsigned i = 1; err == DI_IN_USE && i <= BESIDE_MAX; i++) {
         snprintf(beside, sizeof(beside), "beside-%u-%s", i, name);
-        err = state_dir_open(root, beside, out, why);
+        err = state_dir_open(slot, beside, out, why);
     }
     if ((err == DI_ACCESS || err == DI_READ_ONLY) && w->needs->library == LIBRARY_READ)
         err = open_temporary(own);

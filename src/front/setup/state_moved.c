@@ -6,6 +6,7 @@
 #include "p2pdi/front/setup/state_moved.h"
 
 #include "p2pdi/common/base/sshsig.h"
+#include "p2pdi/common/state/hosts.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -141,7 +142,7 @@ static struct protection read_protection(const char *dir, enum command c, struct
     return found;
 }
 
-/* Has the default state directory more than the note, such as a server's records? */
+/* Has the default state directory more than the note and the locks, such as a server's records? */
 static bool has_default_state(void)
 {
     char path[STATE_PATH_SIZE];
@@ -151,7 +152,8 @@ static bool has_default_state(void)
     if (dir == NULL)
         return false;
     for (const struct dirent *e; !has && (e = readdir(dir)) != NULL;)
-        has = e->d_name[0] != '.' && strncmp(e->d_name, NOTE, strlen(NOTE)) != 0;
+        has = e->d_name[0] != '.' && strncmp(e->d_name, NOTE, strlen(NOTE)) != 0 &&
+              strncmp(e->d_name, STATE_HOSTS_FILE, strlen(STATE_HOSTS_FILE)) != 0;
     (void)closedir(dir);
     return has;
 }

@@ -1,4 +1,4 @@
-/* See daemons.h. */
+/* Finds running peers and servers by their local sockets, and reads their greetings. Main thread. */
 #include "p2pdi/front/top/daemons.h"
 
 #include "p2pdi/front/dashboard/viewers.h"
@@ -8,6 +8,7 @@
 #include "p2pdi/common/base/text_file.h"
 #include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/net/local.h"
+#include "p2pdi/common/state/hosts.h"
 #include "p2pdi/front/dashboard/snapshot_codec.h"
 
 #include <dirent.h>
@@ -20,6 +21,8 @@
 #include <unistd.h>
 
 #define START_TRIES 10
+/* With DynamicUser=yes, systemd makes SERVICE_STATE a link to this directory. */
+#define SERVICE_REAL_STATE "/var/lib/private/p2pdi-peer"
 
 /* ---- the greeting ---------------------------------------------------------------------------- */
 
@@ -96,23 +99,54 @@ static enum di_err try_directory(struct daemons *s, const char *dir)
     return DI_OK;
 }
 
-static enum di_err find_below(struct daemons *s, const char *root)
+/* Calls visit for each entry of root whose name begins with prefix. */
+static enum di_err visit_entries(struct daemons *s, const char *root, const char *prefix,
+                                 enum di_err (*visit)(struct daemons *s, const char *dir))
 {
     DIR *d = opendir(root);
     enum di_err err = DI_OK;
     const struct dirent *entry = NULL;
 
-    s->foreign += d == NULL && errno == EACCES;
+    if (d == NULL && errno == EACCES)
+        s->foreign++;
     while (d != NULL && err == DI_OK && (entry = readdir(d)) != NULL) {
         char dir[STATE_PATH_SIZE];
         int n = snprintf(dir, sizeof(dir), "%s/%s", root, entry->d_name);
+        const bool matches =
+            entry->d_name[0] != '.' && strncmp(entry->d_name, prefix, strlen(prefix)) == 0;
 
-        if (entry->d_name[0] != '.' && n > 0 && (size_t)n < sizeof(dir))
-            err = try_directory(s, dir);
+        if (matches && n > 0 && (size_t)n < sizeof(dir))
+            err = visit(s, dir);
     }
     if (d != NULL)
         closedir(d);
     return err;
+}
+
+static enum di_err find_in_slot(struct daemons *s, const char *slot)
+{
+    return visit_entries(s, slot, "", try_directory);
+}
+
+/* Looks in all slots (hosts.h). The socket of another computer's daemon refuses the connection. */
+static enum di_err find_below(struct daemons *s, const char *root)
+{
+    const enum di_err err = find_in_slot(s, root);
+
+    if (err != DI_OK)
+        return err;
+    return visit_entries(s, root, STATE_SLOT_PREFIX, find_in_slot);
+}
+
+/* Opens the system's list of all local sockets (proc(5)), which every user may read. */
+static FILE *open_socket_list(void)
+{
+    return fopen(text_file_of_system("/proc/net/unix", (char[PATH_MAX]){0}), "re");
+}
+
+static bool is_below(const char *dir, const char *root)
+{
+    return strncmp(dir, root, strlen(root)) == 0 && dir[strlen(root)] == '/';
 }
 
 /* The directory in a line of /proc/net/unix, if a p2pdi listens there; else NULL. */
@@ -129,21 +163,17 @@ static char *listening_directory(char *line)
     return strcmp(own, "rs") == 0 || strncmp(own, "peer-", 5) == 0 ? path : NULL;
 }
 
-/*
- * Finds those with a state directory of their own, not below root. The system lists all local
- * sockets (proc(5)).
- */
+/* Finds the daemons with a state directory of their own, not below root. */
 static enum di_err find_anywhere(struct daemons *s, const char *root)
 {
-    size_t root_len = strlen(root);
-    FILE *f = fopen(text_file_of_system("/proc/net/unix", (char[PATH_MAX]){0}), "re");
+    FILE *f = open_socket_list();
     enum di_err err = DI_OK;
     char *line = NULL;
     size_t size = 0;
 
     while (f != NULL && err == DI_OK && getline(&line, &size, f) > 0) {
         const char *dir = listening_directory(line);
-        if (dir != NULL && (strncmp(dir, root, root_len) != 0 || dir[root_len] != '/'))
+        if (dir != NULL && !is_below(dir, root))
             err = try_directory(s, dir);
     }
     free(line);
@@ -180,6 +210,24 @@ enum di_err daemons_find(const struct options *o, struct daemons *out)
         err = find(out, o);
     }
     return err;
+}
+
+bool daemons_service_runs(void)
+{
+    FILE *f = open_socket_list();
+    bool runs = false;
+    char *line = NULL;
+    size_t size = 0;
+
+    if (f == NULL)
+        return false;
+    while (!runs && getline(&line, &size, f) > 0) {
+        const char *dir = listening_directory(line);
+        runs = dir != NULL && (is_below(dir, SERVICE_STATE) || is_below(dir, SERVICE_REAL_STATE));
+    }
+    free(line);
+    fclose(f);
+    return runs;
 }
 
 void daemons_fini(struct daemons *s)

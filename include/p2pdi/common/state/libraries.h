@@ -24,7 +24,8 @@ typedef void left_behind_fn(void *arg, const struct left_behind *l);
 /* Visits each of them. library: the one that the caller uses. */
 void state_left_behind(const char *root, const char *library, left_behind_fn *visit, void *arg);
 /*
- * Removes those that nobody has locked, nor used for LEFT_BEHIND_DAYS. It deletes only files that
+ * Removes those that nobody has locked, nor used for LEFT_BEHIND_DAYS. In slots that no computer holds
+ * (hosts.h), it also removes such directories of libraries that exist. It deletes only files that
  * p2pdi makes. Call it before this process opens a database.
  */
 void state_remove_left_behind(const char *root, const char *library);

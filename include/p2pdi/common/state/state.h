@@ -29,6 +29,8 @@ enum di_err state_make_directory(const char *path, unsigned mode) DI_MUST_CHECK;
 const char *state_why_unusable(const char *dir, enum di_err err);
 /* $XDG_STATE_HOME/p2pdi, else ~/.local/state/p2pdi. DI_NOT_FOUND without HOME. */
 enum di_err state_default_root(char out[STATE_PATH_SIZE]) DI_MUST_CHECK;
+/* Makes a directory of the state and those above it, if they are missing. It does not sync them. */
+enum di_err state_make_path(const char *path) DI_MUST_CHECK;
 /* Makes root/name (and root), locks it. DI_IN_USE: another process has it; DI_ACCESS … with a
  * sentence in why. */
 enum di_err state_dir_open(const char *root, const char *name, struct state_dir *out,
@@ -37,8 +39,9 @@ void state_dir_close(struct state_dir *d);
 /* Subdirectory name for a peer: a digest of the RS list and the library's real path. */
 enum di_err state_peer_name(const char *rs, const char *library, char out[40]) DI_MUST_CHECK;
 /*
- * Makes the subdirectory for what is known about a library, which all processes share, and tells its
- * path. That counts as a use (libraries.h). DI_NOT_FOUND: there is no such library. Any thread.
+ * Makes the subdirectory for what is known about a library, and tells its path. All processes of this
+ * computer share it (hosts.h). The call counts as a use (libraries.h).
+ * DI_NOT_FOUND: there is no such library. Any thread.
  */
 enum di_err state_library_directory(const char *root, const char *library,
                                     char out[STATE_PATH_SIZE]) DI_MUST_CHECK;
@@ -79,7 +82,7 @@ struct state_running {
 int state_running_tell(const struct state_dir *d, const char *library, const char *rs);
 /* Adds the site once the peer listens. */
 void state_running_tell_site(int fd, const char *site);
-/* Finds the latest peer that runs with this state directory. One on that library (or "") goes first. */
+/* Finds this computer's latest peer with this state directory. One on that library (or "") goes first. */
 bool state_running_find(const char *root, const char *library, struct state_running *out);
 /* The same among the peers that show the pages of that library. */
 bool state_running_find_site(const char *root, const char *library, struct state_running *out);

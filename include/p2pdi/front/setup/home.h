@@ -19,6 +19,8 @@ struct where home_choose(const struct needs *n, const struct options *o, const c
                          struct facts *f, struct events *e);
 /* Does the directory have texts of RFCs, besides the generated samples? Quick if it has. */
 bool home_has_rfcs(const char *library);
+/* Do both paths lead to the same directory? */
+bool home_is_same(const char *one, const char *other);
 /*
  * Remembers the first library if it has RFCs, unless another one is remembered and still
  * there. Returns whether it is the home library. Any thread.
@@ -28,6 +30,13 @@ bool home_remember(const struct where *w);
 /* Says in a sentence what a directory of the state was for, its size, and when it goes. */
 #define HOME_SENTENCE_SIZE 400
 void home_describe_left(const struct left_behind *l, char out[HOME_SENTENCE_SIZE]);
+
+/*
+ * Takes this computer's slot of the state directory (hosts.h), if the command needs one. Call it
+ * once, before home_choose. A failure has been reported.
+ */
+enum cli_exit home_take_slot(const struct needs *n, const struct options *o, struct events *e)
+    DI_MUST_CHECK;
 
 /*
  * Keeps a command from filling the bare mount point of its library's disk. A person may allow that. A

@@ -37,4 +37,12 @@ enum di_err daemons_find(const struct options *o, struct daemons *out) DI_MUST_C
 /* Closes all connections. */
 void daemons_fini(struct daemons *s);
 
+/* The system's peer, as contrib/systemd/p2pdi-peer.service starts it. */
+#define SERVICE_STATE "/var/lib/p2pdi-peer"
+#define SERVICE_LIBRARY SERVICE_STATE "/rfcs"
+#define SERVICE_STATUS_COMMAND "sudo p2pdi status --state " SERVICE_STATE
+#define SERVICE_UPDATE_COMMAND "sudo p2pdi update --share " SERVICE_LIBRARY
+/* Does the system's peer run? Every user can tell, although only root may enter its directory. */
+bool daemons_service_runs(void);
+
 #endif

@@ -1,0 +1,41 @@
+/*
+ * Lets several computers use one state directory on a network disk (docs/FILES.md). SQLite's
+ * write-ahead log needs all users of a database on one computer. So each computer that runs p2pdi
+ * holds a numbered slot, and keeps its databases and peers in the directory of that slot. Slot 1 is
+ * the state directory itself, and slot N is its subdirectory "host-N".
+ *
+ * In all functions, root is the state directory that --state names.
+ */
+#ifndef P2PDI_STATE_HOSTS_H
+#define P2PDI_STATE_HOSTS_H
+
+#include "p2pdi/common/state/state.h"
+
+#define STATE_HOSTS_FILE "hosts"
+#define STATE_SLOT_PREFIX "host-"
+#define STATE_HOST_NAME_SIZE 256
+
+/*
+ * A server shares no file with other commands, so the two groups take their slots separately. A
+ * server thus finds its records while another computer runs a peer.
+ */
+enum slot_group { SLOTS_OF_PEERS, SLOTS_OF_SERVERS };
+
+/*
+ * Takes the slot that this computer holds already, or else the first free one, until the process
+ * ends. It does nothing on a local disk, or where files cannot be locked. Call it once, before any
+ * thread uses the state.
+ *
+ * DI_IN_USE: no slot is free, or another computer holds slot 1 and may_step_aside is false. holder
+ * then has the name of the computer in slot 1, or "" if that name is unknown.
+ */
+enum di_err state_slot_take(const char *root, enum slot_group group, bool may_step_aside,
+                            char holder[STATE_HOST_NAME_SIZE]) DI_MUST_CHECK;
+
+/* Returns the directory of this computer's slot: root, or a path in buffer. Any thread. */
+const char *state_slot_directory(const char *root, char buffer[STATE_PATH_SIZE]);
+
+/* Is that entry of the state directory the directory of a slot that no computer holds? Any thread. */
+bool state_slot_is_vacant(const char *name);
+
+#endif

@@ -1,0 +1,239 @@
+/*
+ * Gives each computer a slot of the state directory, by byte-range locks on the file "hosts". Each
+ * slot is a range of that file. Within a range, each computer has one byte, which a hash of its
+ * identity chooses. A process holds a shared lock on that byte. Shared locks need no right to write,
+ * so they also work from a read-only home, and the file server drops them after a crash.
+ *
+ * The main thread takes the slot. Afterwards nothing changes.
+ */
+#include "p2pdi/common/state/hosts.h"
+
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/sha256.h"
+#include "p2pdi/common/base/text_file.h"
+#include "p2pdi/common/base/timeout.h"
+#include "p2pdi/common/system/system.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#define SLOTS_MAX 1000
+#define SLOT_BYTES ((off_t)1 << 48)
+#define HASH_BYTES 5      /* so a computer's byte lies well inside the range of a slot */
+#define IDENTITY_SIZE 320 /* the file's content is the identity of the computer in slot 1 */
+#define TURN_BYTE 4096    /* a process locks this byte while it chooses a slot */
+
+static int hosts_fd = -1; /* stays open, since closing it would drop the lock */
+static unsigned own_slot = 1;
+
+/* ---- computers ------------------------------------------------------------------------------- */
+
+/* Writes the host name, a newline and the boot id. Cloned computers may have the same name. */
+static void read_own_identity(char out[IDENTITY_SIZE])
+{
+    char name[STATE_HOST_NAME_SIZE] = "", boot_id[40] = "", path[PATH_MAX];
+    const int fd =
+        open(text_file_of_system("/proc/sys/kernel/random/boot_id", path), O_RDONLY | O_CLOEXEC);
+
+    if (fd >= 0)
+        (void)!read(fd, boot_id, sizeof boot_id - 1);
+    close_if_open(fd);
+    (void)gethostname(name, sizeof name - 1);
+    (void)snprintf(out, IDENTITY_SIZE, "%s\n%s", name, boot_id);
+}
+
+static off_t start_of(unsigned slot)
+{
+    return slot * SLOT_BYTES;
+}
+
+/* Returns the byte that a computer locks in a slot. It is neither the slot's first nor its last. */
+static off_t byte_of(const char *identity, unsigned slot)
+{
+    struct sha256 digest;
+    off_t hash = 0;
+
+    sha256_of(identity, strlen(identity), &digest);
+    for (size_t i = 0; i < HASH_BYTES; i++)
+        hash = hash * 256 + digest.byte[i];
+    return start_of(slot) + 1 + hash;
+}
+
+/* ---- locks ----------------------------------------------------------------------------------- */
+
+static bool set_lock(off_t byte, short type)
+{
+    struct flock lock = {.l_type = type, .l_whence = SEEK_SET, .l_start = byte, .l_len = 1};
+
+    return fcntl(hosts_fd, F_OFD_SETLK, &lock) == 0;
+}
+
+/* Has another process locked a byte from start up to, but not including, end? */
+static bool is_locked(off_t start, off_t end)
+{
+    struct flock lock = {
+        .l_type = F_WRLCK, .l_whence = SEEK_SET, .l_start = start, .l_len = end - start};
+
+    return fcntl(hosts_fd, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+}
+
+static bool is_held_by(const char *identity, unsigned slot)
+{
+    const off_t byte = byte_of(identity, slot);
+
+    return is_locked(byte, byte + 1);
+}
+
+static bool is_held_by_others(const char *identity, unsigned slot)
+{
+    const off_t byte = byte_of(identity, slot);
+
+    return is_locked(start_of(slot), byte) || is_locked(byte + 1, start_of(slot + 1));
+}
+
+/*
+ * Waits until no other process chooses a slot. Otherwise two computers that start together could
+ * both pass over slot 1. try_slot is safe without this lock, so a stopped process only delays others.
+ */
+static void await_turn(bool can_write)
+{
+    const int64_t until_us = clock_mono_us() + timeout_of(WAIT_CALL);
+
+    while (!set_lock(TURN_BYTE, can_write ? F_WRLCK : F_RDLCK)) {
+        const bool is_busy = errno == EAGAIN || errno == EACCES;
+
+        if (!is_busy || clock_mono_us() >= until_us)
+            return;
+        clock_nap();
+    }
+}
+
+/* ---- taking a slot --------------------------------------------------------------------------- */
+
+/* Looks again after locking, so that two computers can never both succeed. */
+static bool try_slot(const char *identity, unsigned slot)
+{
+    if (is_held_by_others(identity, slot))
+        return false;
+    (void)set_lock(byte_of(identity, slot), F_RDLCK); /* without locks, slot 1 seems free */
+    if (is_held_by_others(identity, slot)) {
+        (void)set_lock(byte_of(identity, slot), F_UNLCK);
+        return false;
+    }
+    own_slot = slot;
+    return true;
+}
+
+static bool join_own_slot(const char *identity)
+{
+    const off_t end = start_of(SLOTS_MAX + 1);
+
+    for (unsigned slot = 1; slot <= SLOTS_MAX && is_locked(start_of(slot), end); slot++)
+        if (is_held_by(identity, slot))
+            return try_slot(identity, slot);
+    return false;
+}
+
+static bool take_free_slot(const char *identity)
+{
+    for (unsigned slot = 1; slot <= SLOTS_MAX; slot++)
+        if (try_slot(identity, slot))
+            return true;
+    return false;
+}
+
+/* A computer that cannot write leaves an earlier holder's identity in the file, so this checks it. */
+static void name_first_holder(char out[STATE_HOST_NAME_SIZE])
+{
+    char identity[IDENTITY_SIZE] = "";
+
+    out[0] = '\0';
+    if (pread(hosts_fd, identity, sizeof identity - 1, 0) > 0 && is_held_by(identity, 1))
+        (void)text_clean(out, STATE_HOST_NAME_SIZE,
+                         (struct slice){identity, strcspn(identity, "\n")});
+}
+
+/* Does a directory lie on a network disk, or would it once it is made? */
+static bool is_remote(const char *directory)
+{
+    char path[STATE_PATH_SIZE];
+    int fd = -1;
+
+    (void)snprintf(path, sizeof path, "%s", directory);
+    while ((fd = open(path, HOST_O_SEARCH | O_CLOEXEC)) < 0) {
+        if (errno != ENOENT || strcmp(path, ".") == 0)
+            return false;
+        const char *parent = dirname(path);
+        memmove(path, parent, strlen(parent) + 1);
+    }
+    const enum disk_kind kind = disk_kind(fd, NULL);
+
+    (void)close(fd);
+    return kind == DISK_REMOTE;
+}
+
+/* Sets hosts_fd if the file can be opened at all. Returns whether the file can be written. */
+static bool open_hosts(const char *root, enum slot_group group)
+{
+    char path[STATE_PATH_SIZE];
+    const char *name = group == SLOTS_OF_SERVERS ? STATE_HOSTS_FILE "-rs" : STATE_HOSTS_FILE;
+
+    if (snprintf(path, sizeof path, "%s/%s", root, name) >= (int)sizeof path ||
+        state_make_path(root) != DI_OK)
+        return false;
+    hosts_fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    if (hosts_fd >= 0)
+        return true;
+    hosts_fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+    return false;
+}
+
+enum di_err state_slot_take(const char *root, enum slot_group group, bool may_step_aside,
+                            char holder[STATE_HOST_NAME_SIZE])
+{
+    char identity[IDENTITY_SIZE];
+    bool has_slot = false;
+
+    if (!is_remote(root))
+        return DI_OK;
+    const bool can_write = open_hosts(root, group);
+
+    if (hosts_fd < 0)
+        return DI_OK; /* a command that needs the directory reports what is wrong with it */
+    read_own_identity(identity);
+    await_turn(can_write);
+    if (may_step_aside || !is_held_by_others(identity, 1))
+        has_slot = join_own_slot(identity) || take_free_slot(identity);
+    if (!has_slot)
+        name_first_holder(holder);
+    else if (own_slot == 1 && can_write)
+        (void)!pwrite(hosts_fd, identity, strlen(identity) + 1, 0);
+    (void)set_lock(TURN_BYTE, F_UNLCK); /* on NFS this also sends the identity to the server */
+    return has_slot ? DI_OK : DI_IN_USE;
+}
+
+/* ---- the directories of the slots ------------------------------------------------------------ */
+
+const char *state_slot_directory(const char *root, char buffer[STATE_PATH_SIZE])
+{
+    if (own_slot == 1)
+        return root;
+    /* A path that is cut off here leaves no room for a file's name, so every use of it fails. */
+    (void)snprintf(buffer, STATE_PATH_SIZE, "%s/" STATE_SLOT_PREFIX "%u", root, own_slot);
+    return buffer;
+}
+
+bool state_slot_is_vacant(const char *name)
+{
+    const size_t prefix_len = strlen(STATE_SLOT_PREFIX);
+    uint32_t slot = 0;
+
+    if (hosts_fd < 0 || strncmp(name, STATE_SLOT_PREFIX, prefix_len) != 0 ||
+        !text_parse_u32(slice_of(name + prefix_len), SLOTS_MAX, &slot))
+        return false;
+    return slot != own_slot && !is_locked(start_of(slot), start_of(slot + 1));
+}
