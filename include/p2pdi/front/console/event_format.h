@@ -169,7 +169,7 @@
       "web and work. Each of `unused` has directory, library, bytes and used.",                    \
       "library, rfcs, remembered, index_date, errata_date, signed, signer, serial, trusted, "      \
       "missing, unlisted, indexed, key, peer, library_bytes, replaced_bytes, state, state_bytes, " \
-      "search_bytes, compressed_bytes, unused, absent_mount")                                      \
+      "search_bytes, compressed_bytes, unused, absent_mount, service_state")                       \
     X("file",                                                                                      \
       "`sign` says that a file is added, changed or removed. Or `verify --trust` says that it "    \
       "differs, is missing or is unlisted.",                                                       \

@@ -10,6 +10,7 @@
 #include "p2pdi/front/setup/inquiry.h"
 #include "p2pdi/front/setup/signed_list.h"
 #include "p2pdi/front/setup/unusable.h"
+#include "p2pdi/front/top/daemons.h"
 
 #include "p2pdi/common/base/json.h"
 #include "p2pdi/common/base/text_file.h"
@@ -25,7 +26,6 @@
 #include <unistd.h>
 
 #define UNUSED_SHOWN 3
-#define SERVICE_STATE "/var/lib/p2pdi-peer" /* of contrib/systemd/p2pdi-peer.service */
 
 struct sheet {
     const struct where *where;
@@ -33,6 +33,8 @@ struct sheet {
     char library[PATH_MAX];
     struct consult_stock stock;
     size_t unused; /* directories of the state */
+    bool
+        is_beside_service; /* the system's peer runs, and this sheet is about another state directory */
 };
 
 static void row(struct sheet *s, const char *label, const char *fmt, ...) DI_PRINTF(3, 4);
@@ -47,6 +49,13 @@ static void row(struct sheet *s, const char *label, const char *fmt, ...)
     buf_printf(&s->text, "%-9s", label);
     event_append_clean(&s->text, slice_of(words));
     buf_append_char(&s->text, '\n');
+}
+
+/* Does path, which may be NULL, lead to that directory of the system? */
+static bool is_system_directory(const char *path, const char *system_path)
+{
+    return path != NULL &&
+           home_is_same(path, text_file_of_system(system_path, (char[PATH_MAX]){0}));
 }
 
 /* ---- the library ----------------------------------------------------------------------------- */
@@ -66,6 +75,11 @@ static void add_library(struct sheet *s, const char *state)
         row(s, "library", "%s, with %zu RFC%s", s->library, count, count == 1 ? "" : "s");
     else if (is_away)
         row(s, "library", "%s is away: %s", s->library, p.why);
+    else if (is_system_directory(s->library, SERVICE_LIBRARY))
+        row(s, "library", "%s has no RFCs; `" SERVICE_UPDATE_COMMAND "` fills it", s->library);
+    else if (s->is_beside_service)
+        row(s, "library", "%s has no RFCs; the system's service has a library of its own",
+            s->library);
     else if (has_team)
         row(s, "library",
             "%s has no RFCs; they come from the team when you ask, and `p2pdi mirror` gets all",
@@ -194,9 +208,7 @@ static void add_peer(struct sheet *s, const char *state)
     }
     if (state == NULL || !state_running_find(state, s->library, &peer)) {
         row(s, "peer", "none is running%s",
-            state_running_find(text_file_of_system(SERVICE_STATE, (char[PATH_MAX]){0}), "", &peer)
-                ? " but the system's service; `p2pdi top` shows it"
-                : "");
+            s->is_beside_service ? " but the system's service" : "");
         return;
     }
     const bool is_of_library = strcmp(peer.library, s->library) == 0;
@@ -223,6 +235,13 @@ static void add_peer(struct sheet *s, const char *state)
         row(s, "work", "none in the background");
     json_array_end(&s->json);
     json_object_end(&s->json);
+}
+
+static void add_service(struct sheet *s)
+{
+    row(s, "service", "the system's peer is running on " SERVICE_LIBRARY);
+    row(s, "", "`" SERVICE_STATUS_COMMAND "` tells more");
+    json_text(&s->json, "service_state", SERVICE_STATE);
 }
 
 /* ---- the disk -------------------------------------------------------------------------------- */
@@ -291,6 +310,7 @@ static enum di_err fill(struct inquiry *q, void *arg)
         return err;
     if (realpath(library, s->library) == NULL)
         (void)snprintf(s->library, sizeof(s->library), "%s", library);
+    s->is_beside_service = daemons_service_runs() && !is_system_directory(state, SERVICE_STATE);
     add_library(s, state);
 
     const int dir_fd = open(library, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -304,6 +324,8 @@ static enum di_err fill(struct inquiry *q, void *arg)
     if (s->stock.texts.count > 0)
         add_index(s);
     add_peer(s, state);
+    if (s->is_beside_service)
+        add_service(s);
     add_disk(s, state);
     return DI_OK;
 }

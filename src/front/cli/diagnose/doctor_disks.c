@@ -2,6 +2,7 @@
 #include "doctor.h"
 #include "p2pdi/front/setup/home.h"
 #include "p2pdi/front/setup/unusable.h"
+#include "p2pdi/front/top/daemons.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/state/disk.h"
@@ -146,7 +147,11 @@ void doctor_check_library(struct doctor *d)
     const char *path = d->where->library;
     struct absent_mount disk;
     struct problem p;
+    const bool has_service = daemons_service_runs();
 
+    if (has_service)
+        doctor_report(d, NOTE, "service", SERVICE_STATUS_COMMAND,
+                      "the system's peer is running on " SERVICE_LIBRARY);
     if (setup_disk_is_away(d->where, &disk, &p)) {
         doctor_fail_problem(d, CLI_EXIT_OPEN, "library", &p);
         return;
@@ -157,6 +162,9 @@ void doctor_check_library(struct doctor *d)
         check_writing(d, path, fd);
         check_index(d, fd);
         unusable_tell(d->events, path);
+    } else if (missing && has_service && d->options->set[OPT_SHARE].source == SOURCE_DEFAULT) {
+        doctor_report(d, CLI_EXIT_OK, "library", "",
+                      "%.200s is not there; the service does not need it", path);
     } else if (missing && mkdir(path, 0777) == 0) {
         (void)rmdir(path);
         problem_hint(&p, "p2pdi update --share '%.200s', or p2pdi mirror in a team", path);
