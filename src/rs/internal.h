@@ -85,6 +85,8 @@ int tethers_find_other(struct tethers *t, const struct sha256 *cookie, uint32_t 
 bool tethers_has(struct tethers *t, const struct sha256 *cookie);
 /* Has its tether closed, and no new one been announced? */
 bool tethers_has_closed(struct tethers *t, const struct sha256 *cookie);
+/* Has the peer's tether closed within the last few seconds? A proxy may have cut it. */
+bool tethers_has_just_closed(struct tethers *t, const struct sha256 *cookie);
 /* That peer gives through tunnels. It is rung so often as soon as a new tether is ready. */
 void tethers_expect(struct tethers *t, const struct sha256 *cookie, size_t rings);
 /* Tells that peer to pick up a tunnel. */
