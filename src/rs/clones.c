@@ -1,12 +1,12 @@
 /*
- * When a machine is copied, two processes have the same cookie. This finds out whether the other one
- * is there. Worker threads, before a registration.
+ * Detects clones: two running peers with the same cookie, as after a machine was copied. Runs on
+ * worker threads, before a registration.
  *
- * Most peers hold a tether, which tells their process. Those of the first release do not. Then the RS
- * asks for the index of the peer at the address that the record lists: each process puts a random
- * number into the versions of its index. If nobody answers there, the peer may have moved, and the
- * second one takes over the record. So copies that the RS does not reach, such as behind a NAT
- * router, take turns in one record. Other peers do not reach them either.
+ * Most peers hold a tether, a standing connection that identifies their process. Peers of the first
+ * release do not. Then the RS asks for the index of the peer at the listed address, since each
+ * process puts a random number into the versions of its index. If nobody answers there, the peer
+ * may have moved, and the registering peer takes over the record. So clones that the RS cannot
+ * reach, as behind a NAT router, take turns in one record. Other peers cannot reach them either.
  */
 #include "internal.h"
 
@@ -17,7 +17,10 @@
 #include <string.h>
 #include <unistd.h>
 
-/* The number of the peer's process; empty: it does not tell one. false: nobody listens there. */
+/*
+ * Asks the peer for the random number that identifies its process. `number` stays empty if the peer
+ * tells none. Returns false if nobody listens at `at`.
+ */
 static bool ask_number(const struct addr *at, int64_t deadline_us,
                        char number[CHANGES_VERSION_SIZE])
 {
@@ -47,18 +50,22 @@ static bool ask_number(const struct addr *at, int64_t deadline_us,
     return true;
 }
 
-/* A process has one port, but may have several addresses. */
+/*
+ * Does another process answer at `listed` than at `wanted`? A process has one port, but may have
+ * several addresses.
+ */
 static bool is_other_process(const struct addr *listed, const struct addr *wanted)
 {
     const int64_t deadline_us = clock_mono_us() + timeout_unscaled(WAIT_CONNECT);
     char first[CHANGES_VERSION_SIZE], second[CHANGES_VERSION_SIZE];
     if (!ask_number(listed, deadline_us, first) || first[0] == '\0')
         return false;
-    return listed->port != wanted->port ||
-           (ask_number(wanted, deadline_us, second) && strcmp(first, second) != 0);
+    if (listed->port != wanted->port)
+        return true;
+    return ask_number(wanted, deadline_us, second) && strcmp(first, second) != 0;
 }
 
-/* Cuts the tether if nobody holds it. */
+/* Is the other end of the standing connection `fd` still alive? If not, closes that connection. */
 static bool holds_tether(struct registry *g, const struct peer_record *r, uint32_t run, int fd)
 {
     bool is_alive = net_is_alive(fd, timeout_unscaled(WAIT_CONNECT));

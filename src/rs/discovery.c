@@ -1,4 +1,7 @@
-/* The thread "rs-find" answers. The group is joined again when the machine gets another network. */
+/*
+ * Answers multicast discovery queries, on the thread "rs-find". Joins the multicast group again
+ * when the machine's network changes.
+ */
 #include "p2pdi/rs/discovery.h"
 
 #include "p2pdi/common/base/bucket.h"
@@ -12,25 +15,28 @@
 
 #include <stdlib.h>
 
-#define ANSWER_BYTES UINT64_C(38) /* of the longest answer; a shorter one counts the same */
-#define RATE (200 * ANSWER_BYTES) /* each second; enough for a class that starts at once */
+/* Size of the longest answer; the rate limit charges it for each answer. */
+#define ANSWER_BYTES UINT64_C(38)
+/* Bytes of answers a second; enough for a class that starts at once. */
+#define RATE (200 * ANSWER_BYTES)
 #define ANSWERED 64
 
 struct discovery {
     struct net_multicast *group;
-    struct net_monitor *monitor; /* NULL: the system does not tell */
+    struct net_monitor *monitor; /* NULL if the system does not report network changes */
     struct net_waker *end;
     uint16_t port;
     struct thread thread;
-    /* of the thread */
+    /* Only the thread "rs-find" uses the fields below. */
     struct bucket bucket;
-    uint64_t answered[ANSWERED]; /* the last nonces, a ring; no nonce is 0 */
+    uint64_t answered[ANSWERED]; /* ring of the last answered nonces; 0 is an empty slot */
     size_t next;
 };
 
 /*
- * The same question comes by IPv4 and IPv6, and on each link that both machines are on. One answer is
- * enough, so that the other side does not take one server for several.
+ * Was the query with this nonce answered already? The same query comes by IPv4 and IPv6, and on
+ * each link that both machines share. With several answers, the client would take one server for
+ * several.
  */
 static bool was_answered(const struct discovery *f, uint64_t nonce)
 {
@@ -40,12 +46,17 @@ static bool was_answered(const struct discovery *f, uint64_t nonce)
     return false;
 }
 
-/* Does the question come from our network? A server must not lure the clients of another one. */
+/*
+ * Does the query name our network key, or none if we have none? A server must not attract the
+ * clients of another p2pdi network.
+ */
 static bool is_for_us(struct slice question)
 {
     struct slice name = wire_find_key(question);
 
-    return net_keys_are_used() ? net_keys_have(name) : name.n == 0;
+    if (net_keys_are_used())
+        return net_keys_have(name);
+    return name.n == 0;
 }
 
 static void answer(struct discovery *f, struct slice message, const struct addr *from)

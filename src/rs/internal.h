@@ -1,11 +1,11 @@
 /*
- * The registration server's inside, shared by its files only. Each file calls only those below it:
+ * Declares what the files of the registration server (RS) share. Each calls only those below it:
  *
  *   rs.c               builds the rest, and names the handler of each message
  *   pquery.c           PQUERY and its long polls
  *   members.c          REGISTER, LEAVE, KEEP-ALIVE
  *   port_conflict.c    two peers with one address and port
- *   tunnel_requests.c  TUNNEL, and who gives through tunnels
+ *   tunnel_requests.c  TUNNEL, and which peers accept tunnels
  *   tunnels.c          joins two connections, and copies their bytes
  *   snapshot.c         what a screen shows
  *   peer_list_text.c   the registered peers, as text
@@ -17,8 +17,16 @@
  *   registry.c         the records, in memory and on disk
  *   tethers.c          the connections by which peers notice that the RS has ended
  *
- * Lock order: registry.lock, that of the tunnels, then those inside store, net and the screen. The cache of lists holds
- * no lock when it calls peer_list_text.c.
+ * Lock order: registry.lock, then the lock of the tunnels, then the locks inside the store, the
+ * network code and the screen. The cache of lists holds no lock when it calls peer_list_text.c.
+ *
+ * No lock is held during I/O on a socket, with these exceptions, none of which blocks:
+ *
+ *   - tunnels_join sends its answers to both ends under the lock of the tunnels. Under the same
+ *     lock, tunnels.c checks and refuses waiting clients, and closes sockets.
+ *   - tethers.c checks, rings and closes the tethers under registry.lock.
+ *
+ * The answers of tunnels.c are traced, so rs_config.trace is also called under the tunnels' lock.
  */
 #ifndef P2PDI_RS_INTERNAL_H
 #define P2PDI_RS_INTERNAL_H
@@ -41,93 +49,119 @@
 
 struct probes;
 enum di_err probes_new(struct probes **out) DI_MUST_CHECK;
-/* Answers what still waits, then ends the threads. NULL is fine. */
+/* Completes the waiting probes, ends the threads and frees `p`, which may be NULL. */
 void probes_free(struct probes *p);
 /*
- * Any thread. Calls done once, within a few seconds: from a thread of its own, or at once if too many
- * peers are being asked already. rtt_us is the round trip to that peer, or 0 if the system does not
- * know it. With -1, nobody waits for the result. Such a probe is made only if a thread is free.
+ * Tries to connect to the peer at `at`, and calls `done` once with the result, within a few
+ * seconds. `done` runs on a probe thread, or at once if the queue is full. rtt_us is the round-trip
+ * time to the peer, or 0 if it is unknown. Any thread.
  */
 void probes_ask(struct probes *p, const struct addr *at, int64_t rtt_us,
                 void (*done)(void *arg, enum wire_reachable r), void *arg);
-/* The same, but only the peer with that tunnel tag counts as reachable. */
+/* Works like probes_ask, for a result that nobody waits for. Probes only if a thread is free. */
+void probes_ask_if_idle(struct probes *p, const struct addr *at,
+                        void (*done)(void *arg, enum wire_reachable r), void *arg);
+/* Works like probes_ask, but the peer that answers must identify itself by this tunnel tag. */
 void probes_identify(struct probes *p, const struct addr *at, uint64_t tag, int64_t rtt_us,
                      void (*done)(void *arg, enum wire_reachable r), void *arg);
 
 /* ---- tethers.c -------------------------------------------------------------------------------- */
 
-/* Under the registry's lock. Zero it, and set poller. */
+/*
+ * The table of tethers. A tether is an idle connection that a peer keeps open, so that each end
+ * notices when the other ends. The registry's lock guards the table. To initialize it, zero it and
+ * set `poller`.
+ */
 struct tethers {
     struct tether *by_cookie;
-    struct tether *to_check; /* closed ones, the earliest check first */
-    struct poller *poller;   /* watches the open ones; one thread may wait on it without the lock */
+    struct tether *to_check; /* closed tethers whose peer may be dead, earliest check first */
+    /* Watches the open tethers. One thread may wait on the poller without the lock. */
+    struct poller *poller;
     size_t open;
 };
 void tethers_free(struct tethers *t);
-/* Sets the gauges of /metrics. */
+/* Sets the gauges in /metrics for open and possible tethers. */
 void tethers_count(const struct tethers *t, struct stats_counters *stats);
 /*
- * Called by serve(). Makes c the tether of the peer with that cookie, which is listed at that address.
- * run: a number that stands for its process. False: there are too many.
+ * Keeps the connection `c` open as the tether of the peer with this cookie, which is listed at
+ * `at`. `run` identifies the peer's process. Returns false if there are too many tethers. Only the
+ * worker that serves `c` may call this.
  */
 bool tethers_add(struct tethers *t, const struct sha256 *cookie, uint32_t run,
                  const struct addr *at, struct net_conn *c);
-/* That process has registered at another address. */
+/* Notes that the peer's process `run` has registered at the new address `at`. */
 void tethers_move(struct tethers *t, const struct sha256 *cookie, uint32_t run,
                   const struct addr *at);
 /*
- * The tether of that cookie if another process than the one at that address holds it; else -1. The
- * caller must not close it.
+ * Returns the socket of the cookie's tether if its holder is not the process `run` at the address
+ * `at`. Otherwise returns -1. The caller must not close the socket.
  */
 int tethers_find_other(struct tethers *t, const struct sha256 *cookie, uint32_t run,
                        const struct addr *at);
-/* Has the peer of that cookie asked for a tether since it registered? */
+/* Has the peer with this cookie asked for a tether (a standing connection) since it registered? */
 bool tethers_has(struct tethers *t, const struct sha256 *cookie);
-/* Has its tether closed, and no new one been announced? */
+/* Has the standing connection of the peer with this cookie closed, with no new one announced? */
 bool tethers_has_closed(struct tethers *t, const struct sha256 *cookie);
 /* Has the peer's tether closed within the last few seconds? A proxy may have cut it. */
 bool tethers_has_just_closed(struct tethers *t, const struct sha256 *cookie);
-/* That peer gives through tunnels. It is rung so often as soon as a new tether is ready. */
+/*
+ * Notes that the peer accepts tunnels. As soon as its new tether is ready, the peer gets `rings`
+ * signals, each of which tells it to pick up one waiting tunnel.
+ */
 void tethers_expect(struct tethers *t, const struct sha256 *cookie, size_t rings);
-/* Tells that peer to pick up a tunnel. */
+/* Signals the peer with this cookie, over its standing connection, to pick up a waiting tunnel. */
 void tethers_ring(struct tethers *t, const struct sha256 *cookie);
-/* The peer notices it, if it is there. */
+/* Closes and forgets the peer's standing connection. A peer that still runs notices that. */
 void tethers_cut(struct tethers *t, const struct sha256 *cookie);
-/* The same for all that are listed at that address, or would be. */
+/* Closes and forgets the standing connections of all peers that have registered at `at`. */
 void tethers_cut_at(struct tethers *t, const struct addr *at);
-/* Handles an event of the poller. If the tether has closed, frees its descriptor and plans a check. */
+/*
+ * Handles an event of the poller. If the tether has closed, frees its descriptor, and schedules a
+ * check for check_us of whether its peer is dead.
+ */
 void tethers_on_event(struct tethers *t, uint64_t id, int64_t check_us);
-/* Plans a check of a peer whose tether has ended with the last run of the RS. false: no room. */
+/*
+ * Schedules a liveness check of a peer that lost its tether when the server restarted. Returns
+ * false if the table is full.
+ */
 bool tethers_restore(struct tethers *t, const struct sha256 *cookie, int64_t check_us);
-/* Moves the check of a closed tether behind all others. check_us 0: cancels it. */
+/* Reschedules the peer's liveness check, at the end of the queue. A check_us of 0 cancels it. */
 void tethers_plan_check(struct tethers *t, const struct sha256 *cookie, int64_t check_us);
-/* Tells when the earliest check is due, and of which peer. INT64_MAX: none is planned. */
+/*
+ * Returns when the next liveness check is due, and sets *cookie to the peer to check. Returns
+ * INT64_MAX if no check is scheduled.
+ */
 int64_t tethers_next_check(const struct tethers *t, struct sha256 *cookie);
 
 /* ---- registry.c ------------------------------------------------------------------------------ */
 
 /*
- * Called for each record that changed, with the registry's lock held, so that changes come in their
- * order. It is quick and does not call the registry.
+ * Called for each record that has changed. The registry's lock is held, so that changes come in
+ * their order. The callback must be quick and must not call the registry.
  */
 typedef void registry_changed_fn(void *arg, const struct peer_record *r);
 
 struct registry {
     struct record_store *store;
     struct stats_counters *stats;
-    bool makes_tunnels; /* then a peer that gives through them is never shadowed */
+    /*
+     * The server relays tunnels. Then a peer that accepts tunnels never shares its listed address
+     * with another peer (registry_is_shadowed_locked).
+     */
+    bool makes_tunnels;
 
     struct lock lock;
-    /* guarded by lock; under it nothing waits: calls of the store queue and return */
+    /* `lock` guards the rest. Nothing waits under it: calls of the store only queue their work. */
     struct peer_index *index;
     registry_changed_fn *changed; /* may be NULL */
     void *changed_arg;
-    int64_t clock_ahead_s; /* the wall clock of the stored times is so far ahead of clock_mono_us */
-    int64_t swept_s;       /* when old records were last looked for, wall clock */
-    bool has_deleted;      /* some of them, which the screen may still show */
+    /* Wall clock minus monotonic clock, as the stored expiry times assume it. */
+    int64_t clock_ahead_s;
+    int64_t swept_s;  /* when old records were last looked for, wall clock */
+    bool has_deleted; /* old records were deleted, and the dashboard may still show them */
     struct tethers tethers;
-    bool has_shadowed;               /* registry_is_shadowed_locked was true for some record */
-    struct stored_record unsaved[3]; /* what the last change is to store */
+    bool has_shadowed;               /* two running peers have had the same address and port */
+    struct stored_record unsaved[3]; /* the changed records that registry_save_locked will store */
     size_t unsaved_count;
 };
 
@@ -136,58 +170,72 @@ struct registry_time {
 };
 
 /*
- * Opens the store below the directory and restores the records. records_max 0: the default. why
- * gets a sentence on failure.
+ * Opens the store in the directory and restores the records. A records_max of 0 means the default.
+ * On failure `why` gets a sentence.
  */
 enum di_err registry_open(const char *dir, size_t records_max, struct stats_counters *stats,
                           struct registry **out, char why[DI_WHY_SIZE]) DI_MUST_CHECK;
-/* Commits what is queued, and closes. Frees after the last registry_on_probed. NULL is fine. */
+/*
+ * Commits the queued changes and frees `g`, which may be NULL. Call this only after the last
+ * registry_on_probed.
+ */
 void registry_close(struct registry *g);
 /*
  * Deactivates the records whose time is up, and returns the time. Call it before looking at the
  * index. Monotonic time decides, so that nobody drops off the list when the clock is set.
  */
 struct registry_time registry_tick_locked(struct registry *g);
-/* Calls changed for each record there is, and from then on for each that changes. */
+/* Calls `changed` for each existing record, and from then on for each record that changes. */
 void registry_watch_locked(struct registry *g, registry_changed_fn *changed, void *arg);
 
-/* The digest that the request's cookie is stored under. DI_NOT_FOUND: it has none. DI_NOMEM. */
+/*
+ * Computes the digest under which the request's cookie is stored. DI_NOT_FOUND: it has no
+ * cookie.
+ */
 enum di_err registry_cookie(const struct wire_request *w, struct sha256 *out) DI_MUST_CHECK;
 /*
- * These take a record with the cookie and what the request says, and fill it in as it is
- * afterwards. REGISTER: must_exist: a cookie that is not known is DI_NOT_FOUND. run: of which process.
- * DI_LIMIT: the registry is full. LEAVE: the record stays as it is if the request comes from another port than
- * the record lists: an earlier run of the peer sent it. Port 0: it does not say. DI_NOT_FOUND. Call
- * registry_save_locked after either, before the lock is released.
+ * Registers a peer. *r holds the cookie and what the request says, and gets the resulting record.
+ * `run` identifies the peer's process. With must_exist, an unknown cookie is DI_NOT_FOUND.
+ * DI_LIMIT: the registry is full. Call registry_save_locked before releasing the lock.
  */
 enum di_err registry_register_locked(struct registry *g, struct peer_record *r, bool must_exist,
                                      uint32_t run) DI_MUST_CHECK;
+/*
+ * Deactivates the record with r->cookie, and copies the resulting record to *r. If r->addr.port is
+ * neither 0 nor the listed port, an earlier process of the peer sent the request, and the record
+ * stays as it is. DI_NOT_FOUND: the cookie is unknown. Call registry_save_locked before releasing
+ * the lock.
+ */
 enum di_err registry_leave_locked(struct registry *g, struct peer_record *r) DI_MUST_CHECK;
-/* Keeps in the record whether others can connect to the peer at that address. */
+/* Notes in the cookie's record whether the server could connect to the peer at `at`. */
 void registry_on_probed(struct registry *g, const struct sha256 *cookie, const struct addr *at,
                         enum wire_reachable reachable);
-/* Marks the peer as dead, unless it has sent something since that copy of its record was made. */
+/*
+ * Marks the peer as dead and returns true, unless it has renewed or registered since its record was
+ * copied to *seen.
+ */
 bool registry_mark_dead(struct registry *g, const struct peer_record *seen);
 /*
- * Queues the change. The store's writer calls durable when it is on disk, or has failed; not if
- * this fails.
+ * Queues the last change of the records for the store. The store's writer calls `durable` when the
+ * write has succeeded or failed. If this function fails, `durable` is not called.
  */
 enum di_err registry_save_locked(struct registry *g, void (*durable)(void *arg, enum di_err err),
                                  void *arg) DI_MUST_CHECK;
 /*
- * TTL 7200 for the owner of the request's cookie; *r is its record. DI_NOT_FOUND: no such cookie,
- * or none sent. DI_CLOSED: the record (filled in) is inactive, or lists another port than the
- * request says, and stays so. The same if it lists another address than from; NULL: any. A record
- * that is shadowed, as below, is fine for its owner.
+ * Restarts the TTL of the record with the request's cookie, and copies the record to *r.
+ * DI_NOT_FOUND: the cookie is missing or unknown. DI_CLOSED: the record is inactive, or lists
+ * another port than the request, or another host than `from`; it is copied but not renewed. If
+ * `from` is NULL, any host will do. A peer whose record is inactive only because another peer
+ * shares its address (registry_is_shadowed_locked) gets DI_OK.
  */
 enum di_err registry_renew(struct registry *g, const struct wire_request *w,
                            const struct addr *from, struct peer_record *r) DI_MUST_CHECK;
 /*
- * Does the list have another peer at the address of r, which has been inactive since that one
- * registered? Behind a NAT router two peers may have the same address and port. Only one of them can
- * be reached there. The other one is told that it is registered, or it would register again, and the
- * two would displace each other for ever. from: it must still be at that address. A peer without a
- * tether may have ended.
+ * Is the record `r` shadowed, that is, inactive only because another peer has registered at its
+ * address? Behind a NAT router two peers may have the same address and port, but only one can be
+ * reached there. The shadowed peer is told that it is registered. Otherwise it would register
+ * again, and the two would displace each other for ever. A peer counts as shadowed only if its
+ * request comes `from` the same host, and if it has a tether; without one it may have ended.
  */
 bool registry_is_shadowed_locked(struct registry *g, const struct peer_record *r,
                                  const struct addr *from);
@@ -195,63 +243,83 @@ bool registry_is_shadowed_locked(struct registry *g, const struct peer_record *r
 /* ---- clones.c -------------------------------------------------------------------------------- */
 
 /*
- * r is to be registered by process run. Does another process with its cookie run? Then one of the two
- * machines is a copy of the other. Waits for a second at most, so only workers call it.
+ * Does another process use the cookie with which the process `run` wants to register `r`? Then one
+ * of the two machines is a copy of the other. May wait for a second, so only workers call this.
  */
 bool registry_has_clone(struct registry *g, const struct peer_record *r, uint32_t run);
 
 /* ---- liveness.c ------------------------------------------------------------------------------ */
 
 struct liveness;
-/* interval_us 0: the default. */
+/* Creates the detector of dead peers. It checks a peer each interval_us; 0 means the default. */
 enum di_err liveness_new(struct rs *rs, int64_t interval_us, struct liveness **out) DI_MUST_CHECK;
-/* Plans a check of each peer that an earlier run had reached. Call it once the server runs. */
+/*
+ * Schedules a check of each peer that was reachable before the server restarted. Call this once the
+ * server runs.
+ */
 void liveness_resume(struct liveness *l);
-/* Worker. Starts the thread, unless it runs. */
+/* Starts the thread that detects dead peers, unless it runs already. Workers call this. */
 void liveness_start(struct liveness *l);
-/* Call it after the server has stopped. NULL is fine. */
+/* Ends the thread and frees `l`, which may be NULL. Call this after the server has stopped. */
 void liveness_free(struct liveness *l);
 
 /* ---- tunnels.c ------------------------------------------------------------------------------- */
 
 struct tunnels;
-/* rate: bytes a second for all together; 0: no limit. */
+/* Creates a table for `max` tunnels, which share `rate` bytes a second. A rate of 0 is no limit. */
 enum di_err tunnels_new(struct rs *rs, size_t max, uint64_t rate, struct tunnels **out)
     DI_MUST_CHECK;
-/* Call it after the server has stopped. NULL is fine. */
+/* Closes the tunnels and frees `all`, which may be NULL. Call this after the server has stopped. */
 void tunnels_free(struct tunnels *all);
-/* Lets an asker wait for that peer. Returns 0 and takes fd, or returns 503 with fault. */
+/*
+ * Lets the client on `fd` wait for a tunnel to the peer with this id. Returns 0 and takes `fd`, or
+ * returns the status 503 and sets *fault.
+ */
 int tunnels_add(struct tunnels *all, uint32_t peer, int fd, const struct addr *asker,
                 struct wire_fault *fault);
-/* Joins that peer's socket with its oldest asker. false: there is none, and fd stays the caller's. */
+/*
+ * Joins `fd`, a socket from the peer `r`, with the client that has waited longest for that peer.
+ * Returns false if no client waits; then the caller keeps `fd`.
+ */
 bool tunnels_join(struct tunnels *all, const struct peer_record *r, int fd);
 size_t tunnels_waiting(struct tunnels *all, uint32_t peer);
-/* Closes all tunnels to that peer. */
+/* Closes all tunnels to the peer with this id. */
 void tunnels_cut(struct tunnels *all, uint32_t peer);
-/* Answers on a socket of net_tunnel_take, and closes it. */
+/* Sends the fault as an error response on a socket from net_tunnel_take, and closes the socket. */
 void tunnel_refuse(struct rs *rs, int fd, const struct addr *to, const struct wire_fault *fault);
 
 /* ---- tunnel_requests.c, port_conflict.c ------------------------------------------------------ */
 
-/* Returns the sender's tunnel tag if both it and this server agree to tunnels; else 0. */
+/*
+ * Returns the tag that identifies the sending peer in tunnels, or 0 unless both the peer and this
+ * server agree to tunnels.
+ */
 uint64_t rs_tunnel_tag(const struct service_request *q);
-/* Replaces the tag that r has had. Under the registry's lock. */
+/*
+ * Notes whether the peer `r` accepts tunnels. `tag` replaces its tunnel tag; 0 withdraws the
+ * consent and closes its tunnels. The caller holds the registry's lock.
+ */
 void rs_note_consent_locked(const struct service_request *q, const struct peer_record *r,
                             uint64_t tag);
-/* If another peer is listed there, parks this REGISTER, and later refuses it or serves it again. */
+/*
+ * Handles a REGISTER of a peer that accepts tunnels, if another peer is already listed at `at`.
+ * Parks the request and returns true. A probe then decides whether the request is refused or served
+ * again.
+ */
 bool rs_conflict_makes_wait(struct service_request *q, const struct addr *at);
 #define RS_PROVEN_PLACES 64
 
 /* ---- peer_metrics.c -------------------------------------------------------------------------- */
 
-#define PEER_METRICS_MAX 256 /* further peers are not asked */
+#define PEER_METRICS_MAX 256 /* the most peers that are asked for their /metrics */
 
 struct peer_metrics_answers {
     struct peer_metrics_answer {
         struct addr addr;
-        bool on_all_interfaces; /* as in its record */
-        bool has_answered;      /* else the rest is not known */
-        bool has_library;       /* false: its program only lists its files */
+        bool on_all_interfaces; /* the peer listens on all addresses of the server's machine */
+        bool has_answered;      /* if false, the fields below are unknown */
+        /* The peer has pages to search and read; older versions only list files. */
+        bool has_library;
         enum gate_web web;
         uint32_t documents;
     } at[PEER_METRICS_MAX];
@@ -260,11 +328,11 @@ struct peer_metrics_answers {
 
 struct peer_metrics;
 enum di_err peer_metrics_new(struct rs *rs, struct peer_metrics **out) DI_MUST_CHECK;
-/* Call it after the server has stopped. NULL is fine. */
+/* Ends the thread and frees `c`, which may be NULL. Call this after the server has stopped. */
 void peer_metrics_free(struct peer_metrics *c);
 /*
- * Worker. If the answers are old, parks the request and serves it again once there are new ones.
- * false: go on with those that are there.
+ * If the peers' cached metrics are stale, parks the request and returns true. The request is served
+ * again once they are fresh. After false the caller uses the cached metrics. Workers call this.
  */
 bool peer_metrics_makes_wait(struct peer_metrics *c, struct service_request *q);
 void peer_metrics_copy(struct peer_metrics *c, struct peer_metrics_answers *out);
@@ -273,42 +341,50 @@ void peer_metrics_copy(struct peer_metrics *c, struct peer_metrics_answers *out)
 
 #define RS_PAGE_ROWS_MAX 1000
 
-/* Gives a record the address at which a client at local (rs_list_local) looks for that peer. */
+/*
+ * If the peer runs on the server's machine, replaces its host in *r by `local`, which is the
+ * address at which the client has reached this machine (rs_list_local).
+ */
 void rs_page_place(struct peer_record *r, const struct addr *local);
-/* Writes the page with about->count records. */
+/* Writes the server's HTML front page, with the first about->count records of `peers`. */
 void rs_page_write(struct buf *out, struct page_about *about, const struct rs *rs,
                    const struct addr *local, const struct peer_record *peers);
-/* Is it /library, or an address of the public sites? */
+/*
+ * Does the request ask for /library, or for a path as the public RFC sites have them? Such a
+ * request is redirected to a peer.
+ */
 bool rs_is_forwarded(const struct wire_request *r);
-/* Answers such a request. */
+/* Redirects a browser to the peer with the most documents that will show it pages. */
 void rs_lead_to_library(struct service_request *q);
 
 /* ---- peer_list_text.c ------------------------------------------------------------------------ */
 
 enum rs_list_kind { RS_LIST_ROWS, RS_LIST_JSON, RS_LIST_HTML, RS_LISTS };
 
-/* More rows are never written for one client alone, nor sent as a delta. */
+/* The most rows in a list that is made for a single client, and in a delta. */
 #define RS_OWN_ROWS_MAX 1024
 
 /*
- * For the cache of lists; its context is struct rs. Only RS_LIST_ROWS has deltas, with the peers
- * that departed, too. An empty text: the version is not known, or more changed than is worth a
- * delta.
+ * Writes the lists of peers for the list cache; the context is the struct rs. Only RS_LIST_ROWS has
+ * deltas, which include the peers that have left. A delta's text is empty if the client's version
+ * is unknown, or if too much has changed.
  */
 extern const struct list_source rs_lists;
 /*
- * The address at which the client reaches this machine: what struct list_key needs to list the peers
- * on it. All zero if the client is on it, too.
+ * Returns the address at which the client has reached this machine. Peers on this machine are
+ * listed with that address (struct list_key). Returns all zero if the client is on this machine,
+ * too.
  */
 struct addr rs_list_local(struct net_conn *c);
 /*
- * Writes the rows of at most n active peers, drawn at random, without the peer `but`. With all_holds,
- * the column Holds also has the values of Holds-On-Request. DI_NOMEM.
+ * Makes a list of at most `n` random active peers, without the peer with the id `but`. May fail
+ * with DI_NOMEM. With all_holds, the column Holds also has the values of Holds-On-Request.
  */
 enum di_err rs_list_sample(struct registry *g, size_t n, uint32_t but, const struct addr *local,
                            bool all_holds, struct service_page **out) DI_MUST_CHECK;
 /*
- * The text of rows without the row of one peer (0: with all rows). Returns how many rows that are.
+ * Sets *out to the list's text without the row of the peer with the id `but`; 0 omits no row.
+ * Returns the number of rows in *out.
  */
 size_t rs_list_but(struct service_page *page, uint32_t but, struct service_body *out);
 
@@ -319,27 +395,28 @@ struct rs_view;
 struct rs {
     struct service service;
     struct registry *registry;
-    struct quota registrations; /* for each address */
+    struct quota registrations; /* limits the rate of registrations from each address */
     struct probes *probes;
-    struct tunnels *tunnels;                    /* NULL: it makes none */
-    _Atomic(uint64_t) proven[RS_PROVEN_PLACES]; /* tags of peers that have just won a conflict */
+    struct tunnels *tunnels; /* NULL if the server refuses tunnels */
+    /* The tunnel tags of peers that have just proved that they answer at a contested port. */
+    _Atomic(uint64_t) proven[RS_PROVEN_PLACES];
     struct peer_metrics *peer_metrics;
     struct liveness *liveness;
     struct stats_counters stats;
     int64_t started_us;
     struct service_tracer tracer;
-    struct rs_view *view; /* NULL: no screen */
+    struct rs_view *view; /* the dashboard's data; NULL without a dashboard */
 };
 static inline struct rs *rs_of(const struct service_request *q)
 {
     return q->service->owner;
 }
 
-/* ---- snapshot.c: these do nothing without a screen ------------------------------------------- */
+/* ---- snapshot.c: these functions do nothing without a dashboard ------------------------------ */
 
 enum di_err rs_view_start(struct rs *rs, const struct rs_config *cfg) DI_MUST_CHECK;
 void rs_view_free(struct rs *rs);
-/* A request was answered, or waits for its answer. */
+/* Notes a request for the dashboard, after it was answered or parked. */
 void rs_view_note(const struct service_request *q, bool understood);
 
 /* ---- handlers: PROTOCOL.md "Peer to RS", "HTTP" ---------------------------------------------- */
@@ -349,9 +426,9 @@ void rs_on_leave(struct service_request *q);
 void rs_on_keep_alive(struct service_request *q);
 void rs_on_tunnel(struct service_request *q);
 void rs_on_pquery(struct service_request *q);
-/* Appends the answer to a request of the one-line form (docs/ORIGINAL.md). */
+/* Appends the answer to a request in the original's one-line protocol (docs/ORIGINAL.md). */
 void rs_line_answer(struct buf *answer, const struct service_request *q, uint64_t cookie);
-/* Listener: answers a long poll (struct service_role). */
+/* Answers a parked long poll for the list of peers (struct service_role). Runs on the listener. */
 bool rs_answer_poll(struct service *s, struct net_token token, const void *request, bool expired,
                     int64_t round_us);
 

@@ -1,7 +1,8 @@
 /*
- * Finds the peers that have ended without a LEAVE (PROTOCOL.md "Dead peers"). The thread "liveness"
- * sleeps until a tether closes. Later it connects to that peer's port, and again at each interval
- * until the port refuses, the peer returns or its record expires.
+ * Finds the peers that have ended without a LEAVE, as a failure detector (PROTOCOL.md "Dead
+ * peers"). The thread "liveness" sleeps until a peer's standing connection (tether) closes. After
+ * an interval it connects to that peer's port. It repeats that until the port refuses, the peer
+ * returns or the record expires.
  */
 #include "internal.h"
 
@@ -12,9 +13,10 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#define INTERVAL_US (40 * CLOCK_US_PER_S) /* a peer that only restarts is back by then */
+/* The default time before each check of a peer. A peer that only restarts is back by then. */
+#define INTERVAL_US (40 * CLOCK_US_PER_S)
 #define CONNECT_US (3 * CLOCK_US_PER_S)
-#define SUSPECTS_MAX 64 /* that are tried at the same time */
+#define SUSPECTS_MAX 64 /* the most peers that are probed at the same time */
 
 struct liveness {
     struct rs *rs;
@@ -22,7 +24,7 @@ struct liveness {
     struct thread thread;    /* is started under the registry's lock */
     struct net_waker *waker; /* ends the attempts to connect */
     _Atomic(bool) stop;
-    struct wake_fd wake_fd; /* wakes the thread, so that it sees stop and new checks */
+    struct wake_fd wake_fd; /* wakes the thread when `stop` is set or checks were added */
     struct peer_record suspects[SUSPECTS_MAX];
 };
 
@@ -76,9 +78,10 @@ static void run(void *arg)
             at_once_run(&(struct at_once){.count = count, .ask = check_suspect, .arg = l});
             net_server_wake(l->rs->service.server);
             timeout_ms = 0;
+        } else if (next_us == INT64_MAX) {
+            timeout_ms = -1;
         } else {
-            timeout_ms =
-                next_us == INT64_MAX ? -1 : (int)((next_us - t.mono_us) / CLOCK_US_PER_MS) + 1;
+            timeout_ms = (int)((next_us - t.mono_us) / CLOCK_US_PER_MS) + 1;
         }
     }
 }
@@ -104,16 +107,18 @@ enum di_err liveness_new(struct rs *rs, int64_t interval_us, struct liveness **o
 void liveness_start(struct liveness *l)
 {
     lock_acquire(&l->rs->registry->lock);
+    /* If the thread cannot start, the next call tries again. */
     if (!l->thread.started)
-        (void)!thread_start(&l->thread, "liveness", run, l); /* the next tether tries again */
+        (void)!thread_start(&l->thread, "liveness", run, l);
     lock_release(&l->rs->registry->lock);
 }
 
 static bool restore_tether(void *arg, const struct peer_record *r)
 {
     const struct liveness *l = arg;
-    return !r->was_reached || r->dead ||
-           tethers_restore(&l->rs->registry->tethers, &r->cookie, clock_mono_us() + l->interval_us);
+    if (!r->was_reached || r->dead)
+        return true;
+    return tethers_restore(&l->rs->registry->tethers, &r->cookie, clock_mono_us() + l->interval_us);
 }
 
 void liveness_resume(struct liveness *l)

@@ -1,5 +1,5 @@
 /*
- * REGISTER, LEAVE, KEEP-ALIVE (PROTOCOL.md "Peer to RS"). Worker threads.
+ * Handles REGISTER, LEAVE and KEEP-ALIVE (PROTOCOL.md "Peer to RS"). Runs on worker threads.
  *
  * REGISTER and LEAVE are answered once their record is on disk: the worker parks the connection,
  * and the store's writer answers it.
@@ -17,29 +17,33 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PORT_MIN 1024 /* ports below belong to other services, and no peer needs one */
+#define PORT_MIN 1024 /* lower ports are privileged, and belong to other services */
 #define HEAD_MAX ((size_t)4096)
-#define NONCE_SIZE 80 /* more than wire_request_parse lets one have */
+#define NONCE_SIZE 80 /* larger than any Nonce that wire_request_parse accepts */
 
-/* Registrations of one address. Each costs a record on the disk, and a connection back. */
+/*
+ * The rate limit for registrations from one address. Each registration costs a record on the disk,
+ * and a probe of the peer's port.
+ */
 static const struct quota_rate registration_rate = {.at_once = 1000, .per_s = 50};
 
 /* A peer to which the RS tries to connect. */
 struct probe {
     struct registry *registry;
     struct sha256 cookie;
-    struct addr at; /* port 0: nowhere */
+    struct addr at;
 };
 
-/* An answer that waits for the disk, and until the RS has tried to connect to the peer. */
+/* An answer that waits until the record is on the disk, and until the peer's port was probed. */
 struct pending_answer {
     struct rs *rs;
     struct net_token token;
     struct addr remote;
     enum wire_form form;
-    struct buf answer; /* without its end if the RS tries to connect */
+    struct buf answer; /* if the peer is probed, the header's last fields are still missing */
+    bool is_probed;
     struct probe probe;
-    _Atomic(int) waits; /* how many of the write and the probe are unfinished */
+    _Atomic(int) waits; /* unfinished steps: the write to the disk, and the probe */
     enum di_err stored;
     enum wire_reachable reachable;
     bool close;
@@ -51,8 +55,10 @@ static void answer_end(struct buf *answer, bool close)
     service_head_end(answer, close);
 }
 
-/* After a failure the peer stays in the list, since it is there; but after a restart the RS knows
- * only what is on the disk. */
+/*
+ * Replaces the answer by an error, since the record could not be stored. The peer stays listed in
+ * memory, but the server forgets it at a restart.
+ */
 static void answer_failure(struct pending_answer *o)
 {
     struct wire_fault fault;
@@ -63,14 +69,14 @@ static void answer_failure(struct pending_answer *o)
     log_write(LOG_ERROR, "rs: a record could not be stored: %s", di_err_text(o->stored));
 }
 
-/* Sends the answer if nothing else is to be waited for. */
+/* Counts one step as finished. After the last step, sends the answer and frees `o`. */
 static void settle(struct pending_answer *o)
 {
     if (atomic_fetch_sub(&o->waits, 1) > 1)
         return;
     if (o->stored != DI_OK) {
         answer_failure(o);
-    } else if (o->probe.at.port != 0) {
+    } else if (o->is_probed) {
         wire_head_field(&o->answer, "Reachable", wire_reachable_word(o->reachable));
         answer_end(&o->answer, o->close);
     }
@@ -86,7 +92,7 @@ static void on_probed(void *arg, enum wire_reachable reachable)
     settle(o);
 }
 
-/* The store's writer calls this. */
+/* Called on the store's writer thread when the record was written, or the write has failed. */
 static void on_durable(void *arg, enum di_err err)
 {
     struct pending_answer *o = arg;
@@ -116,60 +122,75 @@ static void format_answer(struct buf *answer, const struct service_request *q, u
         if (rs_tunnel_tag(q) != 0)
             wire_head_field_u64(answer, "Tunnel", rs_tunnel_tag(q));
         buf_printf(answer, "Server: " WIRE_AGENT "%s\r\n", p2pdi_version());
-        return; /* settle writes the rest */
+        return; /* settle() ends the header after the probe */
     }
     answer_end(answer, q->wire->close);
 }
 
-/* Each process of a peer sends a Nonce of its own. 0: it sent none. */
+/*
+ * Returns a number that identifies the sender's process: the hash of its Nonce, or 0 without
+ * one.
+ */
 static uint32_t run_of(const struct service_request *q)
 {
     struct slice nonce = q->wire->nonce;
     return nonce.n > 0 ? hash_bytes(nonce.p, nonce.n) : 0;
 }
 
+/* Registers the peer or lets it leave, in memory only, and updates its tunnels. */
+static enum di_err apply_locked(struct service_request *q, bool must_exist, struct peer_record *r)
+{
+    struct rs *rs = rs_of(q);
+    if (q->wire->method == WIRE_REGISTER) {
+        const enum di_err err = registry_register_locked(rs->registry, r, must_exist, run_of(q));
+        if (err == DI_OK)
+            rs_note_consent_locked(q, r, rs_tunnel_tag(q));
+        return err;
+    }
+    const enum di_err err = registry_leave_locked(rs->registry, r);
+    if (err == DI_OK && !r->active && rs->tunnels != NULL)
+        tunnels_cut(rs->tunnels, r->peer);
+    return err;
+}
+
 /*
- * Registers r or lets it leave, and answers once that is on disk. must_exist: only a known cookie
- * registers. An error: nothing happened.
+ * Registers the peer `r` or lets it leave, and answers once the record is on the disk. With
+ * must_exist, only a known cookie registers. After an error nothing has changed.
  */
 static enum di_err change(struct service_request *q, uint64_t cookie, bool must_exist,
                           struct peer_record *r)
 {
     struct registry *g = rs_of(q)->registry;
-    enum di_err stored = DI_OK;
     int64_t rtt_us = net_conn_rtt_us(q->conn);
-    bool is_probed = false;
+    const bool is_probed = q->wire->method == WIRE_REGISTER && q->wire->form != WIRE_LINE;
     struct pending_answer *o = malloc(sizeof(*o));
     if (o == NULL)
         return DI_NOMEM;
-    *o = (struct pending_answer){
-        .rs = rs_of(q), .remote = *net_conn_remote(q->conn), .form = q->wire->form, .waits = 1};
+    *o = (struct pending_answer){.rs = rs_of(q),
+                                 .remote = *net_conn_remote(q->conn),
+                                 .form = q->wire->form,
+                                 .is_probed = is_probed,
+                                 .waits = 1,
+                                 .close = q->wire->close};
     buf_init(&o->answer, HEAD_MAX);
     lock_acquire(&g->lock);
-    enum di_err err = q->wire->method == WIRE_REGISTER
-                          ? registry_register_locked(g, r, must_exist, run_of(q))
-                          : registry_leave_locked(g, r);
-    if (err == DI_OK) {
-        if (q->wire->method == WIRE_REGISTER)
-            rs_note_consent_locked(q, r, rs_tunnel_tag(q));
-        else if (!r->active && rs_of(q)->tunnels != NULL)
-            tunnels_cut(rs_of(q)->tunnels, r->peer);
-        format_answer(&o->answer, q, cookie, r);
-        if (q->wire->method == WIRE_REGISTER && q->wire->form != WIRE_LINE)
-            o->probe = (struct probe){g, r->cookie, r->addr};
-        is_probed = o->probe.at.port != 0;
-        o->waits += is_probed;
-        o->close = q->wire->close;
-        service_close_if_asked(q->conn, q->wire);
-        o->token = net_conn_park(q->conn);
-        stored = registry_save_locked(g, on_durable, o);
-    }
-    lock_release(&g->lock);
+    const enum di_err err = apply_locked(q, must_exist, r);
     if (err != DI_OK) {
+        lock_release(&g->lock);
         free(o);
         return err;
     }
-    if (is_probed) /* meanwhile the record goes to the disk */
+    format_answer(&o->answer, q, cookie, r);
+    if (is_probed) {
+        o->probe = (struct probe){g, r->cookie, r->addr};
+        o->waits++;
+    }
+    service_close_if_asked(q->conn, q->wire);
+    o->token = net_conn_park(q->conn);
+    const enum di_err stored = registry_save_locked(g, on_durable, o);
+    lock_release(&g->lock);
+
+    if (is_probed) /* the probe runs while the record is written */
         probes_ask(rs_of(q)->probes, &r->addr, rtt_us, on_probed, o);
     if (stored != DI_OK)
         on_durable(o, stored);
@@ -185,12 +206,18 @@ static void log_peer(const char *what, const struct peer_record *r)
     log_write(LOG_INFO, "peer %" PRIu32 " at %s %s", r->peer, at, what);
 }
 
-/* cookie: NULL, to make one, which has 63 random bits. Only its digest is stored. */
+/*
+ * Registers the peer under *cookie. If `cookie` is NULL, makes a new cookie of 63 random bits. Only
+ * a cookie's digest is stored.
+ */
 static enum di_err register_peer(struct service_request *q, const uint64_t *cookie,
                                  struct peer_record *r)
 {
-    const struct wire_request known = {.has_cookie = true,
-                                       .cookie = cookie != NULL ? *cookie : random_cookie()};
+    struct wire_request known = {.has_cookie = true};
+    if (cookie != NULL)
+        known.cookie = *cookie;
+    else
+        known.cookie = random_cookie();
     enum di_err err = registry_cookie(&known, &r->cookie);
     if (err != DI_OK)
         return err;
@@ -220,11 +247,15 @@ void rs_on_register(struct service_request *q)
     (void)text_clean(r.os, sizeof(r.os), w->os);
     wire_version(w->agent, r.version);
     if (w->form == WIRE_LINE) {
-        memcpy(r.os, WIRE_LINE_VERSION, sizeof(WIRE_LINE_VERSION)); /* stored, unlike the version */
+        /* Mark a peer of the one-line protocol in `os` too, since `version` is not stored. */
+        memcpy(r.os, WIRE_LINE_VERSION, sizeof(WIRE_LINE_VERSION));
         memcpy(r.version, WIRE_LINE_VERSION, sizeof(WIRE_LINE_VERSION));
     }
     enum di_err err = register_peer(q, w->has_cookie ? &w->cookie : NULL, &r);
-    /* Its cookie is another server's, which has two digits, and its program never drops it. */
+    /*
+     * A peer of the original program keeps sending the two-digit cookie of an original server, even
+     * if we refuse that cookie. Give that peer a new record.
+     */
     if ((err == DI_NOT_FOUND || err == DI_EXISTS) && w->form == WIRE_LINE)
         err = register_peer(q, NULL, &r);
     if (err == DI_OK) {
@@ -235,7 +266,7 @@ void rs_on_register(struct service_request *q)
     }
 }
 
-/* A peer may leave twice. */
+/* Handles LEAVE. A peer may leave twice. */
 void rs_on_leave(struct service_request *q)
 {
     struct peer_record r = {.addr.port = q->wire->has_port ? q->wire->port : 0};
@@ -250,7 +281,10 @@ void rs_on_leave(struct service_request *q)
     }
 }
 
-/* Keeps the connection as a tether, if the peer asks for that and a descriptor is left. */
+/*
+ * Keeps the connection open as a tether, by which each end notices when the other ends. Does so
+ * only if the peer asks for it and a descriptor is left.
+ */
 static void offer_tether(struct service_request *q, const struct peer_record *r, struct buf *answer)
 {
     struct registry *g = rs_of(q)->registry;
@@ -277,14 +311,19 @@ static void on_looked(void *arg, enum wire_reachable reachable)
     free(p);
 }
 
-/* After a restart of the RS it is not known who can be reached; and a firewall may have been opened. */
+/*
+ * Probes the port of a peer that is not known to be reachable. The server may have restarted since
+ * the last probe, or a firewall may have been opened.
+ */
 static void look_again(struct rs *rs, const struct peer_record *r)
 {
-    struct probe *p = r->reachable || !r->active ? NULL : malloc(sizeof(*p));
+    if (r->reachable || !r->active)
+        return;
+    struct probe *p = malloc(sizeof(*p));
     if (p == NULL)
         return;
     *p = (struct probe){rs->registry, r->cookie, r->addr};
-    probes_ask(rs->probes, &p->at, -1, on_looked, p);
+    probes_ask_if_idle(rs->probes, &p->at, on_looked, p);
 }
 
 void rs_on_keep_alive(struct service_request *q)
@@ -293,24 +332,24 @@ void rs_on_keep_alive(struct service_request *q)
     const struct addr *from = q->wire->form == WIRE_LINE ? NULL : net_conn_remote(q->conn);
     enum di_err err = registry_renew(rs_of(q)->registry, q->wire, from, &r);
     q->peer = r.peer;
-    if (err == DI_OK) {
-        struct buf answer;
-        buf_init(&answer, HEAD_MAX);
-        if (q->wire->form == WIRE_LINE) {
-            rs_line_answer(&answer, q, 0);
-        } else {
-            wire_head_begin(&answer, q->wire->form, 200);
-            wire_head_field_u64(&answer, "TTL", r.ttl_s);
-            if (r.reachable) /* its router may forward the port since it registered */
-                wire_head_field(&answer, "Reachable", wire_reachable_word(WIRE_REACHABLE_YES));
-            offer_tether(q, &r, &answer);
-            answer_end(&answer, q->wire->close);
-        }
-        STATS_ADD(q->service->stats, keepalive_total, 1);
-        service_send(q, &answer, NULL);
-        if (q->wire->form != WIRE_LINE)
-            look_again(rs_of(q), &r);
-    } else {
+    if (err != DI_OK) {
         service_send_failure(q, err);
+        return;
     }
+    struct buf answer;
+    buf_init(&answer, HEAD_MAX);
+    if (q->wire->form == WIRE_LINE) {
+        rs_line_answer(&answer, q, 0);
+    } else {
+        wire_head_begin(&answer, q->wire->form, 200);
+        wire_head_field_u64(&answer, "TTL", r.ttl_s);
+        if (r.reachable) /* the peer's port may have been opened after it registered */
+            wire_head_field(&answer, "Reachable", wire_reachable_word(WIRE_REACHABLE_YES));
+        offer_tether(q, &r, &answer);
+        answer_end(&answer, q->wire->close);
+    }
+    STATS_ADD(q->service->stats, keepalive_total, 1);
+    service_send(q, &answer, NULL);
+    if (q->wire->form != WIRE_LINE)
+        look_again(rs_of(q), &r);
 }

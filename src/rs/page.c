@@ -1,4 +1,4 @@
-/* The RS's page, and the links that it forwards to a peer. Worker threads. */
+/* Writes the server's front page, and redirects links to RFCs to a peer. Runs on worker threads. */
 #include "internal.h"
 
 #include "p2pdi/common/html/site.h"
@@ -22,23 +22,25 @@ static const struct peer_metrics_answer *answer_of(const struct peer_metrics_ans
 /* ---- the page -------------------------------------------------------------------------------- */
 
 /*
- * A peer on the RS's own machine may have registered by loopback, or through a card that a client
- * does not reach. Is it listed at the address where the client has reached the RS?
+ * Should the peer be listed at `local`, the address at which the client has reached the server? A
+ * peer on the server's own machine may have registered by loopback, or through a network interface
+ * that the client cannot reach.
  */
 static bool is_placed(const struct addr *peer, bool on_all_interfaces, const struct addr *local)
 {
-    return addr_is_loopback(peer) ||
-           (on_all_interfaces && addr_is_ipv4(peer) == addr_is_ipv4(local) &&
-            !addr_is_loopback(local) && !addr_same_host(peer, local));
+    if (addr_is_loopback(peer))
+        return true;
+    if (!on_all_interfaces || addr_is_ipv4(peer) != addr_is_ipv4(local))
+        return false;
+    return !addr_is_loopback(local) && !addr_same_host(peer, local);
 }
 
-/* Whether a client on another machine can connect to the peer there is not known. */
 void rs_page_place(struct peer_record *r, const struct addr *local)
 {
     if (addr_is_any(local) || !is_placed(&r->addr, r->on_all_interfaces, local))
         return;
     memcpy(r->addr.ip, local->ip, sizeof(local->ip));
-    r->reachable = false;
+    r->reachable = false; /* nobody has probed the new address from another machine */
 }
 
 static void put_peer(struct buf *out, const struct peer_record *r,
@@ -51,8 +53,9 @@ static void put_peer(struct buf *out, const struct peer_record *r,
     addr_format(&placed.addr, at);
     text_format_rfc3339(r->last_registered_s, when);
     html_put(out, "<tr><td>%u</td><td>%s</td><td>", r->peer, r->name);
-    if (lives && (a == NULL || a->web == GATE_WEB_ALL ||
-                  (a->web == GATE_WEB_LOCAL && addr_is_loopback(&placed.addr))))
+    const bool may_show_pages = a == NULL || a->web == GATE_WEB_ALL ||
+                                (a->web == GATE_WEB_LOCAL && addr_is_loopback(&placed.addr));
+    if (lives && may_show_pages)
         html_put(out, "<a href=\"http://%s/\">%s</a></td><td>", at, at);
     else
         html_put(out, "%s</td><td>", at);
@@ -121,23 +124,34 @@ void rs_page_write(struct buf *out, struct page_about *about, const struct rs *r
     service_page_describe(about, out, HTML_POLICY_FORMS);
 }
 
-/* ---- the bookmark ---------------------------------------------------------------------------- */
+/* ---- redirecting to a peer's library --------------------------------------------------------- */
 
-/* A browser cannot name the link of a link-local address. */
+/* Can the visitor's browser open this peer's pages? */
 static bool admits(const struct peer_metrics_answer *a, bool visitor_is_local)
 {
-    return a->has_answered && addr_zone(&a->addr) == 0 &&
-           (a->web == GATE_WEB_ALL ||
-            (a->web == GATE_WEB_LOCAL && visitor_is_local && addr_is_loopback(&a->addr)));
+    /* A browser cannot use the zone that a link-local address needs. */
+    if (!a->has_answered || addr_zone(&a->addr) != 0)
+        return false;
+    if (a->web == GATE_WEB_LOCAL)
+        return visitor_is_local && addr_is_loopback(&a->addr);
+    return a->web == GATE_WEB_ALL;
 }
 
-/* A peer of an older version only lists its files, so it is the last choice. */
+/*
+ * Is `a` the better peer to send a visitor to? A peer of an older version only lists its files, so
+ * it is the last choice.
+ */
 static bool is_better(const struct peer_metrics_answer *a, const struct peer_metrics_answer *b)
 {
-    return a->has_library != b->has_library ? a->has_library : a->documents > b->documents;
+    if (a->has_library != b->has_library)
+        return a->has_library;
+    return a->documents > b->documents;
 }
 
-/* A visitor from elsewhere reaches a peer on this machine by the name by which it reached the RS. */
+/*
+ * Appends the peer's base URL. For a peer on this machine, a remote visitor gets the host name by
+ * which it has reached the server.
+ */
 static void append_origin(struct buf *out, const struct service_request *q,
                           const struct peer_metrics_answer *a, bool visitor_is_local)
 {
@@ -147,8 +161,8 @@ static void append_origin(struct buf *out, const struct service_request *q,
     uint16_t port = 0;
     struct addr reached = *net_conn_local(q->conn);
     if (!visitor_is_local && is_placed(&peer, a->on_all_interfaces, &reached)) {
-        if (addr_split(q->wire->host, &host, &port) && host.n > 0 &&
-            !addr_parse_host(host, &reached)) {
+        const bool has_host = addr_split(q->wire->host, &host, &port) && host.n > 0;
+        if (has_host && !addr_parse_host(host, &reached)) {
             buf_printf(out, "http://%.*s:%u/", (int)host.n, host.p, peer.port);
             return;
         }
@@ -165,22 +179,29 @@ bool rs_is_forwarded(const struct wire_request *r)
            rfc_address_parse(r->target, r->query, &address);
 }
 
-/* Only the words of a search are the visitor's. The parser has let only printable ASCII pass. */
+/*
+ * Appends the path to which the visitor is redirected. Only a search query is copied from the
+ * request, and the parser has let only printable ASCII pass.
+ */
 static void append_path(struct buf *out, struct service_request *q, bool has_library)
 {
     const char *list = rfc_address_list(q->wire->target);
     struct rfc_address a;
     if (list != NULL) {
         buf_append_str(out, list);
-    } else if (!rfc_address_parse(q->wire->target, q->wire->query, &a)) {
+        return;
+    }
+    if (!rfc_address_parse(q->wire->target, q->wire->query, &a)) {
         if (q->wire->query.n > 0 && has_library)
             buf_printf(out, "search?%.*s", (int)q->wire->query.n, q->wire->query.p);
-    } else if (a.series == RFC_SERIES_NONE &&
-               (a.format != NULL || !has_library || !service_is_browser(q))) {
-        buf_printf(out, "rfc/rfc%u.%s", a.number, a.format != NULL ? a.format : "txt");
-    } else if (has_library) {
-        rfc_address_page(out, &a);
+        return;
     }
+    const bool gets_file =
+        a.series == RFC_SERIES_NONE && (a.format != NULL || !has_library || !service_is_browser(q));
+    if (gets_file)
+        buf_printf(out, "rfc/rfc%u.%s", a.number, a.format != NULL ? a.format : "txt");
+    else if (has_library)
+        rfc_address_page(out, &a);
 }
 
 void rs_lead_to_library(struct service_request *q)

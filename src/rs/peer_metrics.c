@@ -1,9 +1,10 @@
 /*
- * Asks the peers how many documents they hold, and to whom they show pages. Their /metrics tell both.
+ * Scrapes the peers' /metrics, to learn how many documents they hold and to whom they show pages.
  * The thread "census" asks only when a browser needs the answers; the request waits meanwhile.
  */
 #include "internal.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/ask.h"
 #include "p2pdi/common/client/at_once.h"
@@ -11,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define FRESH_US (2 * CLOCK_US_PER_S) /* so long the answers are used */
+#define FRESH_US (2 * CLOCK_US_PER_S) /* how long the peers' metrics are cached */
 #define WAITING_MAX 64
 
 struct waiting {
@@ -60,7 +61,7 @@ static void ask(void *arg, size_t i)
     a->has_answered = m[0].is_told;
     a->documents = m[0].value;
     a->has_library = m[1].is_told;
-    a->web = m[1].value < GATE_WEB_OFF ? (enum gate_web)m[1].value : GATE_WEB_OFF;
+    a->web = (enum gate_web)DI_MIN(m[1].value, (uint32_t)GATE_WEB_OFF);
 }
 
 static void ask_all(struct peer_metrics *c, struct round *r)
@@ -105,8 +106,8 @@ bool peer_metrics_makes_wait(struct peer_metrics *c, struct service_request *q)
 {
     struct waiting *w = NULL;
     lock_acquire(&c->lock);
-    if (clock_mono_us() >= c->fresh_until_us && c->waiting_count < WAITING_MAX &&
-        (c->thread.started || thread_start(&c->thread, "census", run, c) == DI_OK))
+    const bool should_wait = clock_mono_us() >= c->fresh_until_us && c->waiting_count < WAITING_MAX;
+    if (should_wait && (c->thread.started || thread_start(&c->thread, "census", run, c) == DI_OK))
         w = malloc(sizeof(*w) + q->message.n);
     if (w != NULL) {
         w->len = q->message.n;
@@ -129,7 +130,9 @@ void peer_metrics_copy(struct peer_metrics *c, struct peer_metrics_answers *out)
 enum di_err peer_metrics_new(struct rs *rs, struct peer_metrics **out)
 {
     struct peer_metrics *c = calloc(1, sizeof(*c));
-    enum di_err err = c == NULL ? DI_NOMEM : asker_new(NULL, NULL, &c->asker);
+    if (c == NULL)
+        return DI_NOMEM;
+    enum di_err err = asker_new(NULL, NULL, &c->asker);
     if (err != DI_OK) {
         free(c);
         return err;

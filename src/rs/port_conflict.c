@@ -1,14 +1,15 @@
 /*
- * Behind one router, two peers may register with the same address and port. If the second one gives
- * through tunnels, any other port will do as its name, unless it is the one that answers there. Workers,
- * and the threads of probes.c.
+ * Decides between two peers behind one NAT router that register with the same address and port. If
+ * the second peer accepts tunnels, the server probes the port. The second peer gets the port only
+ * if it is the one that answers there. Otherwise it must register under another port, which only
+ * serves as its name. Runs on workers, and on the threads of probes.c.
  */
 #include "internal.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-/* A REGISTER that waits until it is known who answers. */
+/* A parked REGISTER that waits until a probe shows which peer answers at the contested port. */
 struct conflict {
     struct rs *rs;
     struct net_token token;
@@ -18,6 +19,7 @@ struct conflict {
     char request[];
 };
 
+/* Is a living peer other than the sender listed at `at`? */
 static bool is_taken(const struct service_request *q, const struct addr *at)
 {
     struct registry *g = rs_of(q)->registry;
@@ -26,12 +28,13 @@ static bool is_taken(const struct service_request *q, const struct addr *at)
 
     (void)!registry_cookie(q->wire, &own);
     lock_acquire(&g->lock);
-    const bool is =
+    const bool is_other =
         peer_index_find_addr(g->index, at, q->now_us, clock_wall_s(), &other) == DI_OK &&
-        !sha256_equal(&own, &other.cookie) && other.tunnel_tag != rs_tunnel_tag(q) && !other.dead &&
-        !tethers_has_closed(&g->tethers, &other.cookie);
+        !sha256_equal(&own, &other.cookie) && other.tunnel_tag != rs_tunnel_tag(q);
+    const bool other_lives =
+        is_other && !other.dead && !tethers_has_closed(&g->tethers, &other.cookie);
     lock_release(&g->lock);
-    return is;
+    return other_lives;
 }
 
 static void on_probed(void *arg, enum wire_reachable reachable)
@@ -56,8 +59,10 @@ bool rs_conflict_makes_wait(struct service_request *q, const struct addr *at)
     struct rs *rs = rs_of(q);
     const uint64_t tag = rs_tunnel_tag(q);
 
-    if (tag == 0 || atomic_exchange(&rs->proven[tag % RS_PROVEN_PLACES], 0) == tag ||
-        !is_taken(q, at))
+    if (tag == 0)
+        return false;
+    const bool has_won_probe = atomic_exchange(&rs->proven[tag % RS_PROVEN_PLACES], 0) == tag;
+    if (has_won_probe || !is_taken(q, at))
         return false;
     struct conflict *c = malloc(sizeof(*c) + q->message.n);
     if (c == NULL) {

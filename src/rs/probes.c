@@ -1,36 +1,45 @@
 /*
- * Finds out whether others can connect to a peer: connects to the port that it has announced, at the
- * address from which it registered. A few threads, which start when they are needed, wait for that.
+ * Finds out whether a peer is reachable, by connecting back to the port that it has announced, at
+ * the address from which it registered. A small thread pool makes the connections; its threads
+ * start when they are needed.
  */
 #include "internal.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/net/stream.h"
 
 #include <stdlib.h>
 
 #define THREADS 8
-/* Then many firewalls drop what we send, and each costs PROBE_US. Others need not wait for that. */
+/*
+ * The most probes in the queue. It fills if many firewalls drop our packets, so that each probe
+ * times out. Further peers then get the result "unknown" without waiting.
+ */
 #define WAITING_MAX 64
 #define PROBE_US timeout_unscaled(WAIT_PROMPT)
-#define TRIPS 4 /* a peer that registers waits for the verdict, so a near one gets less time */
+/*
+ * Round trips that a probe's timeout allows for. A registering peer waits for the result, so a near
+ * peer gets a shorter timeout.
+ */
+#define TRIPS 4
 
 struct question {
     struct addr at;
-    uint64_t tag; /* of the peer that has to answer; 0: any program may accept */
+    uint64_t tag; /* tunnel tag of the peer that must answer; 0 if any program may accept */
     int64_t wait_us;
     void (*done)(void *arg, enum wire_reachable r);
     void *arg;
 };
 
 struct probes {
-    struct net_waker *waker; /* ends all questions */
+    struct net_waker *waker; /* cancels all probes */
     struct lock lock;
     /* guarded by lock */
     struct cond changed;
     struct thread threads[THREADS];
     size_t started, idle;
-    struct question waiting[WAITING_MAX]; /* a ring */
+    struct question waiting[WAITING_MAX]; /* ring buffer of the queued probes */
     size_t first, count;
     bool stop;
 };
@@ -48,8 +57,11 @@ static enum di_err identify(const struct probes *p, const struct question *q)
 
 static enum wire_reachable ask(const struct probes *p, const struct question *q)
 {
-    enum di_err err = q->tag != 0 ? identify(p, q)
-                                  : net_probe_port(&q->at, clock_mono_us() + q->wait_us, p->waker);
+    enum di_err err;
+    if (q->tag != 0)
+        err = identify(p, q);
+    else
+        err = net_probe_port(&q->at, clock_mono_us() + q->wait_us, p->waker);
     if (err == DI_REFUSED || err == DI_UNREACHABLE || err == DI_TIMEOUT)
         return WIRE_REACHABLE_NO;
     return err == DI_OK ? WIRE_REACHABLE_YES : WIRE_REACHABLE_UNKNOWN;
@@ -110,29 +122,42 @@ void probes_free(struct probes *p)
     free(p);
 }
 
+/* Queues the probe, or reports "unknown" at once. Only an urgent probe waits for a busy thread. */
+static void submit(struct probes *p, const struct question *q, bool is_urgent)
+{
+    lock_acquire(&p->lock);
+    if (p->idle <= p->count && p->started < THREADS &&
+        thread_start(&p->threads[p->started], "probe", run, p) == DI_OK)
+        p->started++;
+    const size_t count_max = is_urgent ? WAITING_MAX : p->idle + 1;
+    const bool has_room = p->started > 0 && p->count < count_max;
+    if (has_room) {
+        p->waiting[(p->first + p->count) % WAITING_MAX] = *q;
+        p->count++;
+        cond_signal(&p->changed);
+    }
+    lock_release(&p->lock);
+    if (!has_room)
+        q->done(q->arg, WIRE_REACHABLE_UNKNOWN);
+}
+
 void probes_ask(struct probes *p, const struct addr *at, int64_t rtt_us,
                 void (*done)(void *arg, enum wire_reachable r), void *arg)
 {
     probes_identify(p, at, 0, rtt_us, done, arg);
 }
 
+void probes_ask_if_idle(struct probes *p, const struct addr *at,
+                        void (*done)(void *arg, enum wire_reachable r), void *arg)
+{
+    submit(p, &(struct question){.at = *at, .wait_us = PROBE_US, .done = done, .arg = arg}, false);
+}
+
 void probes_identify(struct probes *p, const struct addr *at, uint64_t tag, int64_t rtt_us,
                      void (*done)(void *arg, enum wire_reachable r), void *arg)
 {
-    const bool is_urgent = rtt_us >= 0;
-    int64_t wait_us = rtt_us > 0 ? timeout_unscaled(WAIT_SILENCE) + TRIPS * rtt_us : PROBE_US;
-    wait_us = wait_us < PROBE_US ? wait_us : PROBE_US;
-    lock_acquire(&p->lock);
-    if (p->idle <= p->count && p->started < THREADS &&
-        thread_start(&p->threads[p->started], "probe", run, p) == DI_OK)
-        p->started++;
-    bool has_room = p->started > 0 && p->count < (is_urgent ? WAITING_MAX : p->idle + 1);
-    if (has_room) {
-        p->waiting[(p->first + p->count++) % WAITING_MAX] =
-            (struct question){*at, tag, wait_us, done, arg};
-        cond_signal(&p->changed);
-    }
-    lock_release(&p->lock);
-    if (!has_room)
-        done(arg, WIRE_REACHABLE_UNKNOWN);
+    struct question q = {.at = *at, .tag = tag, .wait_us = PROBE_US, .done = done, .arg = arg};
+    if (rtt_us > 0)
+        q.wait_us = DI_MIN(timeout_unscaled(WAIT_SILENCE) + TRIPS * rtt_us, PROBE_US);
+    submit(p, &q, true);
 }

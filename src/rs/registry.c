@@ -1,8 +1,9 @@
 /*
- * The records: an index in memory, and a store that follows it. Any thread.
+ * Keeps the peers' records as leases with a TTL, in an index in memory and in a store on the disk.
+ * Any thread.
  *
  * Each change is queued for the store under the lock, so that the store sees changes in their
- * order. Renewals are written later: see store_renewal_locked.
+ * order. Renewals are written later, by store_renewal_locked.
  */
 #include "internal.h"
 
@@ -17,20 +18,32 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LOOPBACK_US (200 * CLOCK_US_PER_MS) /* only a firewall makes it wait */
+/* The timeout for connecting to a loopback port. Only a firewall delays such a connection. */
+#define LOOPBACK_US (200 * CLOCK_US_PER_MS)
 #define RECORDS_MAX_DEFAULT 1000000
 #define SWEEP_S 600
-#define DELETED_MAX 10000 /* in one sweep, so that the store's queue keeps room for registrations */
-#define CORRECTION_S 60   /* a smaller one hardly matters to a TTL of two hours */
+/*
+ * The most records that one sweep deletes, so that the store's queue keeps room for
+ * registrations.
+ */
+#define DELETED_MAX 10000
+/*
+ * The smallest jump of the wall clock after which expiry times are stored anew. A smaller jump
+ * hardly matters to a TTL of two hours.
+ */
+#define CORRECTION_S 60
 
-/* ---- life ------------------------------------------------------------------------------------ */
+/* ---- opening and closing --------------------------------------------------------------------- */
 
 struct restoring {
     struct registry *g;
     size_t left_out;
 };
 
-/* The RS starts without the records that find no room. Their peers are told, and register again. */
+/*
+ * Puts a stored record into the index. If the index is full, the record is left out. Its peer
+ * learns that with its next request, and registers again.
+ */
 static enum di_err restore_record(void *arg, const struct stored_record *r)
 {
     struct restoring *a = arg;
@@ -81,8 +94,9 @@ enum di_err registry_open(const char *dir, size_t records_max, struct stats_coun
     g->clock_ahead_s = clock_wall_s() - clock_mono_us() / CLOCK_US_PER_S;
     lock_init(&g->lock);
     g->tethers.poller = poller_new();
-    enum di_err err =
-        g->tethers.poller != NULL ? peer_index_new(run, records_max, &g->index) : DI_NOMEM;
+    enum di_err err = DI_NOMEM;
+    if (g->tethers.poller != NULL)
+        err = peer_index_new(run, records_max, &g->index);
     if (err == DI_OK)
         err = open_store(g, dir, records_max, why);
     if (err != DI_OK) {
@@ -99,7 +113,7 @@ void registry_close(struct registry *g)
         return;
     if (g->store != NULL) {
         lock_acquire(&g->lock);
-        (void)registry_tick_locked(g); /* the clock may have been corrected since the last one */
+        (void)registry_tick_locked(g); /* the clock may have been set since the last tick */
         lock_release(&g->lock);
         record_store_close(g->store);
     }
@@ -109,7 +123,7 @@ void registry_close(struct registry *g)
     free(g);
 }
 
-/* ---- looking --------------------------------------------------------------------------------- */
+/* ---- expiring and watching records ----------------------------------------------------------- */
 
 struct storing {
     struct registry *g;
@@ -119,15 +133,15 @@ struct storing {
 static bool store_expiry(void *arg, const struct peer_record *r)
 {
     const struct storing *to = arg;
-    /* What fails is stored with the peer's next renewal. */
+    /* If this fails, the peer's next renewal stores the expiry time. */
     return record_store_renew(to->g->store, &r->cookie, to->wall_s + r->ttl_s - PEER_TTL_S) ==
            DI_OK;
 }
 
 /*
- * The store has the wall-clock time at which a record runs out. When somebody sets the clock, these
- * times are stored anew, so that the next start finds the same peers active. A record that has run out
- * is stored as running out at this moment: by a clock that was set back, its time would be to come.
+ * Stores all expiry times anew if somebody has set the wall clock, so that the next start finds the
+ * same peers active. An expired record is stored as expiring at this moment. Otherwise a clock that
+ * was set back would put its expiry into the future.
  */
 static void follow_clock_locked(struct registry *g, const struct registry_time *t)
 {
@@ -140,7 +154,10 @@ static void follow_clock_locked(struct registry *g, const struct registry_time *
     peer_index_walk(g->index, PEER_WALK_ALL, t->mono_us, t->wall_s, store_expiry, &to);
 }
 
-/* That address is free. Cuts the tethers of the peers shadowed there, so that they register again. */
+/*
+ * Call this when the address `at` has become free. Closes the standing connections of the peers
+ * that were displaced from that address, so that they register again.
+ */
 static void unshadow_locked(struct registry *g, const struct addr *at)
 {
     lock_assert_held(&g->lock);
@@ -148,7 +165,10 @@ static void unshadow_locked(struct registry *g, const struct addr *at)
         tethers_cut_at(&g->tethers, at);
 }
 
-/* A peer that is still there, and slept too long to renew, notices the end of its tether. */
+/*
+ * Closes the standing connection of a peer whose record has expired. If the peer only slept too
+ * long to renew, it notices that and registers again.
+ */
 static void on_expired(void *arg, const struct peer_record *r)
 {
     struct registry *g = arg;
@@ -164,8 +184,9 @@ struct sweep {
 };
 
 /*
- * The store keeps the newest record, or the next start would give its id to another peer. An inactive
- * record with a tether is shadowed by another one, and its peer is not away.
+ * Deletes an old record from the store, and returns whether the index may drop it too. The store
+ * keeps the newest record, or the next start would give its id to another peer. A record whose peer
+ * has a tether stays: that peer still runs, but another peer has taken its address.
  */
 static bool delete_stored(void *arg, const struct sha256 *cookie, bool is_newest)
 {
@@ -174,7 +195,9 @@ static bool delete_stored(void *arg, const struct sha256 *cookie, bool is_newest
         return false;
     const struct stored_record gone = {.forgotten = true, .record.cookie = *cookie};
     s->room--;
-    return is_newest || record_store_put(s->g->store, &gone, 1, s->g->swept_s, NULL, NULL) == DI_OK;
+    if (is_newest)
+        return true;
+    return record_store_put(s->g->store, &gone, 1, s->g->swept_s, NULL, NULL) == DI_OK;
 }
 
 static void delete_old_locked(struct registry *g, int64_t wall_s)
@@ -225,7 +248,7 @@ enum di_err registry_cookie(const struct wire_request *w, struct sha256 *out)
     return DI_OK;
 }
 
-/* ---- changing -------------------------------------------------------------------------------- */
+/* ---- changing records ------------------------------------------------------------------------ */
 
 static void changed_locked(struct registry *g, const struct peer_record *r)
 {
@@ -239,10 +262,10 @@ static void changed_locked(struct registry *g, const struct peer_record *r)
 }
 
 /*
- * A new record may take the address of another one, the rival, and the index may drop one for want
- * of room, which can be the rival. The store must be told of both, else the rival would be active
- * again after a restart. They are stored in one transaction with the new record: had only they been
- * stored, a peer would have been displaced by a registration that was never acknowledged.
+ * Notes the records that a registration has displaced. `rival` is the record that had the same
+ * address, or NULL. A full index may also have dropped a record, which can be the rival. The store
+ * must learn of both, or the rival would be active again after a restart. They are stored in one
+ * transaction with the new record, so that an unacknowledged registration displaces no peer.
  */
 static void displaced_locked(struct registry *g, struct peer_record *rival)
 {
@@ -256,7 +279,7 @@ static void displaced_locked(struct registry *g, struct peer_record *rival)
     }
     if (rival == NULL)
         return;
-    if (rival->tunnel_tag != 0) /* it comes back under another port */
+    if (rival->tunnel_tag != 0) /* a rival that accepts tunnels will register under another port */
         tethers_cut(&g->tethers, &rival->cookie);
     rival->active = false;
     rival->ttl_s = 0;
@@ -267,7 +290,7 @@ static void displaced_locked(struct registry *g, struct peer_record *rival)
         g->changed(g->changed_arg, rival);
 }
 
-/* Keeps the version that the peer of r tells. */
+/* Notes in *r and in the index which version of the program the peer says that it runs. */
 static void note_version_locked(struct registry *g, const char *version, struct peer_record *r)
 {
     lock_assert_held(&g->lock);
@@ -296,12 +319,16 @@ enum di_err registry_register_locked(struct registry *g, struct peer_record *r, 
         return err;
     tethers_move(&g->tethers, &r->cookie, run, &r->addr);
     note_version_locked(g, wanted.version, r);
-    displaced_locked(g, has_rival && rival.peer != r->peer ? &rival : NULL);
+    const bool displaces = has_rival && rival.peer != r->peer;
+    displaced_locked(g, displaces ? &rival : NULL);
     changed_locked(g, r);
     return DI_OK;
 }
 
-/* Does a peer of this machine listen on all addresses of that family? Then loopback accepts, too. */
+/*
+ * Does the peer at `at` run on this machine, and listen on all its interfaces? Tests that by
+ * connecting to the same port on loopback.
+ */
 static bool is_on_all_interfaces(const struct addr *at)
 {
     struct addr loopback = {.ip[sizeof(at->ip) - 1] = 1, .port = at->port};
@@ -311,7 +338,7 @@ static bool is_on_all_interfaces(const struct addr *at)
            net_probe_port(&loopback, clock_mono_us() + LOOPBACK_US, NULL) == DI_OK;
 }
 
-/* Stores that a peer was reached, or is dead. Nobody waits for that. */
+/* Queues the record for the store after its peer was found reachable or dead. Does not wait. */
 static void store_finding_locked(struct registry *g, const struct peer_record *r)
 {
     g->unsaved_count = 0;
@@ -383,7 +410,10 @@ enum di_err registry_save_locked(struct registry *g, void (*durable)(void *arg, 
     return record_store_put(g->store, g->unsaved, g->unsaved_count, clock_wall_s(), durable, arg);
 }
 
-/* A host that has IPv4 and IPv6 may use one for this message and the other for the next. */
+/*
+ * Does the request come from another host than the listed one? A change between IPv4 and IPv6 does
+ * not count, since one host may use both by turns.
+ */
 static bool has_moved(const struct addr *from, const struct addr *listed)
 {
     return addr_is_ipv4(from) == addr_is_ipv4(listed) && !addr_same_host(from, listed);
@@ -397,20 +427,41 @@ bool registry_is_shadowed_locked(struct registry *g, const struct peer_record *r
     bool is_shadowed =
         !r->active && addr_same_host(from, &r->addr) && tethers_has(&g->tethers, &r->cookie) &&
         peer_index_find_addr(g->index, &r->addr, clock_mono_us(), clock_wall_s(), &other) == DI_OK;
-    g->has_shadowed = g->has_shadowed || is_shadowed;
+    if (is_shadowed)
+        g->has_shadowed = true;
     return is_shadowed;
 }
 
 /*
- * A peer with a tether notices when the RS ends, and renews as soon as it is back. So its renewals
- * need not reach the disk soon, and an RS with such peers rests.
+ * Queues a renewal for the store. A peer with a tether (a standing connection) notices when the
+ * server ends, and renews as soon as the server is back. So that peer's renewals may be written
+ * late, and the disk can sleep.
  */
 static enum di_err store_renewal_locked(struct registry *g, const struct sha256 *cookie,
                                         int64_t wall_s)
 {
     lock_assert_held(&g->lock);
-    return tethers_has(&g->tethers, cookie) ? record_store_renew_later(g->store, cookie, wall_s)
-                                            : record_store_renew(g->store, cookie, wall_s);
+    if (tethers_has(&g->tethers, cookie))
+        return record_store_renew_later(g->store, cookie, wall_s);
+    return record_store_renew(g->store, cookie, wall_s);
+}
+
+/* Restarts the TTL of the record *r in memory, if the request fits its address. Else DI_CLOSED. */
+static enum di_err restart_ttl_locked(struct registry *g, const struct wire_request *w,
+                                      const struct addr *from, struct registry_time t,
+                                      struct peer_record *r)
+{
+    const struct sha256 cookie = r->cookie;
+    if (w->has_port && w->port != r->addr.port)
+        return DI_CLOSED;
+    if (from != NULL && has_moved(from, &r->addr))
+        return DI_CLOSED;
+    const bool uses_tunnels = w->tunnel && g->makes_tunnels;
+    if (from != NULL && !uses_tunnels && registry_is_shadowed_locked(g, r, from)) {
+        r->ttl_s = PEER_TTL_S;
+        return DI_OK;
+    }
+    return peer_index_renew(g->index, &cookie, t.mono_us, t.wall_s, r);
 }
 
 enum di_err registry_renew(struct registry *g, const struct wire_request *w,
@@ -423,27 +474,24 @@ enum di_err registry_renew(struct registry *g, const struct wire_request *w,
     lock_acquire(&g->lock);
     struct registry_time t = registry_tick_locked(g);
     err = peer_index_find(g->index, &cookie, t.mono_us, t.wall_s, r);
-    if (err == DI_OK &&
-        ((w->has_port && w->port != r->addr.port) || (from != NULL && has_moved(from, &r->addr))))
-        err = DI_CLOSED;
-    else if (err == DI_OK && from != NULL && !(w->tunnel && g->makes_tunnels) &&
-             registry_is_shadowed_locked(g, r, from))
-        r->ttl_s = PEER_TTL_S;
-    else if (err == DI_OK)
-        err = peer_index_renew(g->index, &cookie, t.mono_us, t.wall_s, r);
-    if (err == DI_OK) { /* after a restart of the RS it is not known */
-        char version[PEER_VERSION_SIZE];
-        wire_version(w->agent, version);
-        note_version_locked(g, version, r);
+    if (err == DI_OK)
+        err = restart_ttl_locked(g, w, from, t, r);
+    if (err != DI_OK) {
+        lock_release(&g->lock);
+        return err;
     }
-    if (err == DI_OK && g->changed != NULL)
+    /* The peer's version is not stored, so a restarted server learns it from renewals. */
+    char version[PEER_VERSION_SIZE];
+    wire_version(w->agent, version);
+    note_version_locked(g, version, r);
+    if (g->changed != NULL)
         g->changed(g->changed_arg, r);
-    if (err == DI_OK && w->method == WIRE_KEEP_ALIVE)
+    if (w->method == WIRE_KEEP_ALIVE)
         peer_index_set_holds(g->index, &cookie, w->holds, w->holds_on_request);
-    bool written =
-        err != DI_OK || !r->active || store_renewal_locked(g, &cookie, t.wall_s) == DI_OK;
+    if (r->active)
+        err = store_renewal_locked(g, &cookie, t.wall_s);
     lock_release(&g->lock);
-    if (!written)
+    if (err != DI_OK)
         log_write(LOG_WARN, "rs: the store is behind: a renewal was not written");
-    return err;
+    return DI_OK;
 }

@@ -9,7 +9,10 @@
 #define IDLE_US (300 * CLOCK_US_PER_S)
 #define STOP_GRACE_US CLOCK_US_PER_S
 
-/* What a browser, a script or Prometheus gets (PROTOCOL.md "HTTP"). No page has cookies. */
+/*
+ * Answers a browser, a script or Prometheus (PROTOCOL.md "HTTP"). No page reveals a peer's
+ * cookie.
+ */
 static void on_http(struct service_request *q)
 {
     static const struct service_path lists[] = {
@@ -18,13 +21,13 @@ static void on_http(struct service_request *q)
         {"/peers.json", RS_LIST_JSON, "application/json"},
     };
     const bool is_forwarded = rs_is_forwarded(q->wire);
-    if ((is_forwarded || slice_equal(q->wire->target, SLICE("/"))) &&
-        peer_metrics_makes_wait(rs_of(q)->peer_metrics, q))
+    const bool needs_metrics = is_forwarded || slice_equal(q->wire->target, SLICE("/"));
+    if (needs_metrics && peer_metrics_makes_wait(rs_of(q)->peer_metrics, q))
         return;
     const struct addr local = rs_list_local(q->conn);
     struct registry *g = rs_of(q)->registry;
     lock_acquire(&g->lock);
-    (void)registry_tick_locked(g); /* metrics tell how many peers are active */
+    (void)registry_tick_locked(g); /* updates the count of active peers for /metrics */
     tethers_count(&g->tethers, g->stats);
     lock_release(&g->lock);
     STATS_ADD(q->service->stats, http_total, 1);
@@ -121,12 +124,15 @@ void rs_stop(struct rs *rs)
 {
     if (rs == NULL)
         return;
-    /* The store owes answers until it is closed. The stopped server ignores them. */
+    /*
+     * The store's writer answers parked requests until the store is closed. The stopped server
+     * discards those answers.
+     */
     service_stop(&rs->service, STOP_GRACE_US);
     tunnels_free(rs->tunnels);
     liveness_free(rs->liveness);
     peer_metrics_free(rs->peer_metrics);
-    probes_free(rs->probes); /* they write their answers into the registry */
+    probes_free(rs->probes); /* before the registry closes, since probes write to it */
     registry_close(rs->registry);
     rs_view_free(rs);
     service_fini(&rs->service);
@@ -141,6 +147,7 @@ const struct addr *rs_addr(const struct rs *rs)
 
 void rs_adopt(struct rs *rs, struct net_conn *c)
 {
-    net_conn_exempt(c); /* it counts here */
+    /* The connection counts in our limit for its address, not the other server's. */
+    net_conn_exempt(c);
     net_conn_pass(c, rs->service.server);
 }

@@ -1,11 +1,14 @@
 /*
- * The table of tunnels (PROTOCOL.md, "Tunnels"). Workers enter askers, and join them with the peers that
- * pick up. The thread "tunnels" copies the bytes, a portion for each tunnel in turn. Only that thread
- * closes a joined tunnel, so it copies without the lock.
+ * Relays TCP connections to peers that cannot be reached directly (PROTOCOL.md, "Tunnels"). A
+ * client, the asker, waits in a table until the peer picks up, that is, connects to the server too.
+ * A worker then joins the two sockets. The thread "tunnels" copies the bytes in round-robin order,
+ * limited by a token bucket. Only that thread closes a joined tunnel, so it copies without the
+ * lock.
  */
 #include "internal.h"
 
 #include "p2pdi/common/base/bucket.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/server/tether.h"
 #include "p2pdi/common/server/tunnel.h"
 
@@ -13,25 +16,34 @@
 #include <utlist.h>
 
 #define FOR_PEER_MAX 256
-#define IDLE_US (120 * CLOCK_US_PER_S) /* twice the longest poll */
+/* An idle tunnel is closed after this time, which is twice the longest long poll. */
+#define IDLE_US (120 * CLOCK_US_PER_S)
 #define SWEEP_US (250 * CLOCK_US_PER_MS)
 #define PORTION_MIN 1400
-#define WAKE_FD UINT64_MAX /* in the poller; a tunnel's id is its place */
+/* The poller's id for wake_fd; a tunnel's id is its index in the table. */
+#define WAKE_FD UINT64_MAX
 
+/* The two ends of a tunnel: the client that has asked for it, and the peer that it leads to. */
 enum { ASKER, PEER };
 
+static int other_end(int end)
+{
+    return end == ASKER ? PEER : ASKER;
+}
+
 struct tunnel {
-    /* Under the lock. */
-    uint32_t peer; /* 0: the place is free */
+    /* The table's lock guards the next four fields. */
+    uint32_t peer; /* id of the peer that the tunnel leads to; 0 if this slot is free */
     struct addr asker;
-    int fd[2]; /* the peer's is -1 until it picks up */
+    int fd[2]; /* the sockets of both ends; fd[PEER] is -1 until the peer has connected */
     bool is_cut;
 
-    /* Once it is joined, these are the thread's. */
+    /* Once both ends are joined, only the thread "tunnels" uses the fields below. */
     int64_t until_us;
     enum net_copy from[2];
     uint32_t watched[2];
-    struct tunnel *prev, *next; /* in the queue; prev NULL: it waits for its sockets */
+    /* Links in the queue of tunnels that have bytes to copy. prev is NULL outside that queue. */
+    struct tunnel *prev, *next;
 };
 
 struct tunnels {
@@ -40,15 +52,16 @@ struct tunnels {
     struct wake_fd wake_fd;
     _Atomic(bool) stop;
 
-    /* The thread's. */
+    /* Only the thread "tunnels" uses the next three fields. */
     struct bucket bucket;
     struct tunnel *queue;
     size_t queued;
 
     struct lock lock; /* guards all below */
     struct thread thread;
-    int64_t sweep_us;       /* when to look at the deadlines */
-    size_t open, used, max; /* the places from used on were never taken */
+    int64_t sweep_us; /* when to look for tunnels that have timed out */
+    size_t open, max;
+    size_t used; /* the slots from at[used] on were never taken */
     struct tunnel at[];
 };
 
@@ -65,7 +78,8 @@ void tunnel_refuse(struct rs *rs, int fd, const struct addr *to, const struct wi
 
     buf_init(&answer, WIRE_HEAD_MAX);
     service_error_format(&answer, &(struct wire_request){.close = true}, fault);
-    STATS_ADD(&rs->stats, tunnels_refused_total, fault->status == 503);
+    if (fault->status == 503)
+        STATS_ADD(&rs->stats, tunnels_refused_total, 1);
     say(rs, fd, to, &answer);
     net_tunnel_close(fd);
 }
@@ -112,23 +126,32 @@ static void end_locked(struct tunnels *all, struct tunnel *t)
 {
     static const struct wire_fault unanswered = {404, "the peer has not picked up"};
 
-    if (t->fd[PEER] < 0)
+    if (t->fd[PEER] < 0) {
         tunnel_refuse(all->rs, t->fd[ASKER], &t->asker, &unanswered);
-    for (int i = ASKER; i <= PEER && t->fd[PEER] >= 0; i++) {
-        poller_forget(all->poller, t->fd[i]);
-        net_tunnel_close(t->fd[i]);
+    } else {
+        for (int i = ASKER; i <= PEER; i++) {
+            poller_forget(all->poller, t->fd[i]);
+            net_tunnel_close(t->fd[i]);
+        }
     }
     dequeue(all, t);
     t->peer = 0;
-    STATS_SET(&all->rs->stats, tunnels_open, (int64_t)--all->open);
+    all->open--;
+    STATS_SET(&all->rs->stats, tunnels_open, (int64_t)all->open);
 }
 
-/* Returns false if there is nothing to wait for. */
+/*
+ * Lets the poller watch the tunnel's sockets. Returns false if that fails, or if both directions
+ * have ended.
+ */
 static bool watch(struct tunnels *all, struct tunnel *t)
 {
     for (int i = ASKER; i <= PEER; i++) {
-        const unsigned wants = (t->from[i] == NET_COPY_WANTS_INPUT ? POLLER_INPUT : 0U) |
-                               (t->from[!i] == NET_COPY_WANTS_ROOM ? POLLER_ROOM : 0U);
+        unsigned wants = 0;
+        if (t->from[i] == NET_COPY_WANTS_INPUT)
+            wants |= POLLER_INPUT;
+        if (t->from[other_end(i)] == NET_COPY_WANTS_ROOM)
+            wants |= POLLER_ROOM;
         if (wants != 0 && poller_watch(all->poller, t->fd[i], (uint64_t)(t - all->at), wants,
                                        &t->watched[i]) != 0)
             return false;
@@ -136,22 +159,26 @@ static bool watch(struct tunnels *all, struct tunnel *t)
     return t->from[ASKER] != NET_COPY_OVER || t->from[PEER] != NET_COPY_OVER;
 }
 
-/* Under a limit, the portions shrink as the queue grows, so that a request does not wait long. */
+/*
+ * Copies one portion of bytes in each direction. Under a rate limit the portions shrink as the
+ * queue grows, so that no tunnel waits long for its turn.
+ */
 static void copy_portion(struct tunnels *all, struct tunnel *t, int64_t now_us)
 {
-    const size_t portion = all->bucket.rate == 0
-                               ? SIZE_MAX
-                               : PORTION_MIN + (size_t)bucket_portion(&all->bucket) / all->queued;
+    size_t portion = SIZE_MAX;
     size_t moved = 0;
 
+    if (all->bucket.rate != 0)
+        portion = PORTION_MIN + (size_t)bucket_portion(&all->bucket) / all->queued;
     dequeue(all, t);
     for (int i = ASKER; i <= PEER; i++)
         if (t->from[i] != NET_COPY_OVER)
-            t->from[i] = net_tunnel_copy(t->fd[i], t->fd[!i], portion, &moved);
+            t->from[i] = net_tunnel_copy(t->fd[i], t->fd[other_end(i)], portion, &moved);
     bucket_spend(&all->bucket, moved, now_us);
     STATS_ADD(&all->rs->stats, tunnel_bytes_total, (int64_t)moved);
     stats_window_add(&all->rs->stats.tunnelled, moved);
-    t->until_us = moved > 0 ? now_us + IDLE_US : t->until_us;
+    if (moved > 0)
+        t->until_us = now_us + IDLE_US;
     if (t->from[ASKER] == NET_COPY_MORE || t->from[PEER] == NET_COPY_MORE) {
         enqueue(all, t);
     } else if (!watch(all, t)) {
@@ -161,29 +188,45 @@ static void copy_portion(struct tunnels *all, struct tunnel *t, int64_t now_us)
     }
 }
 
+/* Was the tunnel cut, has it timed out, or has its client hung up while waiting for the peer? */
+static bool is_over(const struct tunnel *t, int64_t now_us)
+{
+    if (t->is_cut || now_us >= t->until_us)
+        return true;
+    return t->fd[PEER] < 0 && !net_tether_holds(t->fd[ASKER]);
+}
+
 static void sweep_locked(struct tunnels *all, int64_t now_us)
 {
     for (struct tunnel *t = all->at; t < all->at + all->used; t++)
-        if (t->peer != 0 && (t->is_cut || now_us >= t->until_us ||
-                             (t->fd[PEER] < 0 && !net_tether_holds(t->fd[ASKER]))))
+        if (t->peer != 0 && is_over(t, now_us))
             end_locked(all, t);
     all->sweep_us = all->open > 0 ? now_us + SWEEP_US : INT64_MAX;
 }
 
-/* Waits until then at most, and queues the tunnels with news. Returns when the next sweep is due. */
+/*
+ * Waits for the sockets, at most until until_us, and queues the tunnels that are ready. Returns
+ * when the timeouts have to be checked next.
+ */
 static int64_t await_events(struct tunnels *all, int64_t until_us)
 {
     struct poller_event events[POLLER_EVENTS];
     const int64_t now_us = clock_mono_us();
-    const int64_t wait_ms = until_us > now_us ? (until_us - now_us) / CLOCK_US_PER_MS + 1 : 0;
-    const int count = poller_wait(all->poller, events, until_us == INT64_MAX ? -1 : (int)wait_ms);
+    int wait_ms = 0;
+    if (until_us == INT64_MAX)
+        wait_ms = -1;
+    else if (until_us > now_us)
+        wait_ms = (int)((until_us - now_us) / CLOCK_US_PER_MS + 1);
+    const int count = poller_wait(all->poller, events, wait_ms);
 
     lock_acquire(&all->lock);
     for (int i = 0; i < count; i++) {
-        struct tunnel *t = events[i].id != WAKE_FD ? &all->at[events[i].id] : NULL;
-        if (t == NULL)
+        if (events[i].id == WAKE_FD) {
             wake_fd_clear(all->wake_fd);
-        else if (t->peer != 0 && t->fd[PEER] >= 0)
+            continue;
+        }
+        struct tunnel *t = &all->at[events[i].id];
+        if (t->peer != 0 && t->fd[PEER] >= 0)
             enqueue(all, t);
     }
     if (clock_mono_us() >= all->sweep_us)
@@ -202,8 +245,8 @@ static void run(void *arg)
         const int64_t now_us = clock_mono_us();
         for (size_t n = all->queued; n > 0 && bucket_when(&all->bucket, 0) <= now_us; n--)
             copy_portion(all, all->queue, now_us);
-        if (all->queued > 0 && bucket_when(&all->bucket, 0) < until_us)
-            until_us = bucket_when(&all->bucket, 0);
+        if (all->queued > 0)
+            until_us = DI_MIN(until_us, bucket_when(&all->bucket, 0));
     }
 }
 
@@ -215,7 +258,11 @@ static void sweep_soon_locked(struct tunnels *all)
     wake_fd_signal(all->wake_fd);
 }
 
-/* An eighth of each limit is kept for other addresses. Returns 0 or 503. */
+/*
+ * Returns 0 if another tunnel fits into the limit `max`, or else the status 503. `taken` tunnels
+ * exist, and `own` of them come from the client's address. An eighth of the limit is reserved for
+ * other addresses.
+ */
 static int check_limit(size_t taken, size_t own, size_t max, const char *whose,
                        struct wire_fault *fault)
 {
@@ -236,9 +283,12 @@ static int check_limits_locked(const struct tunnels *all, uint32_t peer, const s
 
     for (const struct tunnel *t = all->at; t < all->at + all->used; t++) {
         const bool is_own = t->peer != 0 && quota_is_shared(&t->asker, asker);
-        own += is_own;
-        to_peer += t->peer == peer;
-        own_to_peer += is_own && t->peer == peer;
+        if (is_own)
+            own++;
+        if (t->peer == peer)
+            to_peer++;
+        if (is_own && t->peer == peer)
+            own_to_peer++;
     }
     if (check_limit(all->open, own, all->max, "on this server", fault) != 0)
         return fault->status;
@@ -262,8 +312,10 @@ int tunnels_add(struct tunnels *all, uint32_t peer, int fd, const struct addr *a
                              .fd = {fd, -1},
                              .until_us = clock_mono_us() + NET_PICK_UP_US,
                              .from = {NET_COPY_WANTS_INPUT, NET_COPY_WANTS_INPUT}};
-        all->used += t == all->at + all->used;
-        STATS_SET(&all->rs->stats, tunnels_open, (int64_t)++all->open);
+        if (t == all->at + all->used)
+            all->used++;
+        all->open++;
+        STATS_SET(&all->rs->stats, tunnels_open, (int64_t)all->open);
         if (all->sweep_us == INT64_MAX)
             sweep_soon_locked(all);
     }
@@ -276,10 +328,13 @@ bool tunnels_join(struct tunnels *all, const struct peer_record *r, int fd)
     struct tunnel *oldest = NULL;
 
     lock_acquire(&all->lock);
-    for (struct tunnel *t = all->at; t < all->at + all->used; t++)
-        if (is_waiting(t, r->peer) && (oldest == NULL || t->until_us < oldest->until_us) &&
-            net_tether_holds(t->fd[ASKER]))
+    for (struct tunnel *t = all->at; t < all->at + all->used; t++) {
+        if (!is_waiting(t, r->peer))
+            continue;
+        const bool is_older = oldest == NULL || t->until_us < oldest->until_us;
+        if (is_older && net_tether_holds(t->fd[ASKER]))
             oldest = t;
+    }
     if (oldest != NULL) {
         oldest->fd[PEER] = fd;
         oldest->until_us = clock_mono_us() + IDLE_US;
@@ -298,7 +353,8 @@ size_t tunnels_waiting(struct tunnels *all, uint32_t peer)
 
     lock_acquire(&all->lock);
     for (const struct tunnel *t = all->at; t < all->at + all->used; t++)
-        count += is_waiting(t, peer);
+        if (is_waiting(t, peer))
+            count++;
     lock_release(&all->lock);
     return count;
 }
@@ -307,7 +363,8 @@ void tunnels_cut(struct tunnels *all, uint32_t peer)
 {
     lock_acquire(&all->lock);
     for (struct tunnel *t = all->at; t < all->at + all->used; t++)
-        t->is_cut = t->is_cut || t->peer == peer;
+        if (t->peer == peer)
+            t->is_cut = true;
     if (all->open > 0)
         sweep_soon_locked(all);
     lock_release(&all->lock);

@@ -1,4 +1,7 @@
-/* Answers programs that look for a server in this network (PROTOCOL.md "Finding a server"). */
+/*
+ * Answers the multicast queries by which programs find a server (PROTOCOL.md "Finding a
+ * server").
+ */
 #ifndef P2PDI_RS_DISCOVERY_H
 #define P2PDI_RS_DISCOVERY_H
 
@@ -7,9 +10,12 @@
 
 struct discovery;
 
-/* listen: where the server listens. Others ask by IPv4, IPv6, or both, as it does. */
+/*
+ * Starts the thread that answers. `listen` is the server's address; queries are received over the
+ * IP versions that it covers.
+ */
 enum di_err discovery_start(const struct addr *listen, struct discovery **out) DI_MUST_CHECK;
-/* NULL is fine. */
+/* Stops answering queries and frees `f`, which may be NULL. */
 void discovery_stop(struct discovery *f);
 
 #endif

@@ -1,4 +1,7 @@
-/* The registration server (PROTOCOL.md, "Peer to RS"). */
+/*
+ * Runs the registration server (RS), the tracker that lists the peers (PROTOCOL.md, "Peer to
+ * RS").
+ */
 #ifndef P2PDI_RS_RS_H
 #define P2PDI_RS_RS_H
 
@@ -22,38 +25,47 @@ typedef void rs_trace_fn(void *arg, bool received, const struct addr *remote, co
                          size_t len);
 
 struct rs_config {
-    struct addr listen;    /* default port 65423 */
-    const char *state;     /* directory, exists and is locked by the caller */
-    unsigned workers;      /* 0: default */
-    size_t records_max;    /* 0: default 1,000,000 */
-    int64_t dead_after_us; /* from the end of a tether; 0: default 40 s */
+    struct addr listen; /* default port 65423 */
+    const char *state;  /* the state directory, which the caller has created and locked */
+    unsigned workers;   /* number of worker threads; 0 for the default */
+    size_t records_max; /* the most peer records to keep; 0 for the default of 1,000,000 */
+    /*
+     * How long after a peer's standing connection (tether) has closed the server checks whether the
+     * peer is dead. 0 for the default of 40 s.
+     */
+    int64_t dead_after_us;
     bool refuses_tunnels;
     uint64_t tunnel_rate; /* bytes a second through all tunnels together; 0: no limit */
-    rs_trace_fn *trace;   /* NULL: none */
+    rs_trace_fn *trace;   /* sees each message; NULL if nothing is traced */
     void *trace_arg;
     /*
      * Called when a snapshot would show something new, at most once between two snapshots. Any
-     * thread; it is quick and does not call the RS. NULL: there is no screen, and rs_snapshot must
-     * not be called.
+     * thread may call it. It must be quick and must not call the server. If it is NULL, there is no
+     * dashboard, and rs_snapshot must not be called.
      */
     void (*news)(void *arg);
     void *news_arg;
 };
 
-/* Opens the store, restores the records, listens. why gets a sentence on failure. */
+/* Opens the store, restores the records and starts listening. On failure `why` gets a sentence. */
 enum di_err rs_start(const struct rs_config *cfg, struct rs **out, char why[DI_WHY_SIZE])
     DI_MUST_CHECK;
-/* Answers the requests that are being served, commits, closes, frees. */
+/* Answers the requests that are being served, commits the records, and frees the server. */
 void rs_stop(struct rs *rs);
 const struct addr *rs_addr(const struct rs *rs);
 /* Takes over a connection that another server of this process is serving: see net_conn_pass. */
 void rs_adopt(struct rs *rs, struct net_conn *c);
-/* What a screen shows (stats/snapshot.h), one reference; NULL: no memory. Call it once a second at
- * least. One thread at a time. */
+/*
+ * Returns a snapshot for the dashboard (stats/snapshot.h), or NULL if memory runs out. The caller
+ * owns one reference. Call this at least once a second, from one thread at a time.
+ */
 struct snapshot *rs_snapshot(struct rs *rs);
-/* Nobody looks for now: until the next snapshot the RS spends nothing on them. The same thread. */
+/*
+ * Stops collecting data for the dashboard until the next rs_snapshot. Call this when nobody
+ * watches, from the thread that calls rs_snapshot.
+ */
 void rs_snapshot_end(struct rs *rs);
-/* A line for the screen's log; level as enum snap_level. Any thread. */
+/* Adds a line to the dashboard's log. `level` is an enum snap_level. Any thread. */
 void rs_view_log(struct rs *rs, int level, struct slice line);
 
 #endif

@@ -1,5 +1,7 @@
-/* Defines the SQL tables and statements for peer records, which are keyed by the cookie's
- * digest. */
+/*
+ * Defines the SQL tables and statements for peer records, which are keyed by the cookie's
+ * digest.
+ */
 #ifndef P2PDI_RECORDS_RECORDS_ROW_H
 #define P2PDI_RECORDS_RECORDS_ROW_H
 
@@ -7,18 +9,22 @@
 
 #include <sqlite3.h>
 
-/* Creates the table of peer records. expires_s is when the registration expires, or when the peer
+/*
+ * Creates the table of peer records. expires_s is when the registration expires, or when the peer
  * left. expires_s and last_registered_s are wall-clock times. `stamps` holds the times of the
- * peer's registrations, in the format that STAMP_BYTES in records_row.c describes. */
+ * peer's registrations, in the format that STAMP_BYTES in records_row.c describes.
+ */
 #define RECORDS_CREATE                                                                             \
     "CREATE TABLE peer ("                                                                          \
     "cookie BLOB PRIMARY KEY, peer INTEGER NOT NULL, ip BLOB NOT NULL, port INTEGER NOT NULL,"     \
     "active INTEGER NOT NULL, expires_s INTEGER NOT NULL, last_registered_s INTEGER NOT NULL,"     \
     "name TEXT NOT NULL, os TEXT NOT NULL, stamps BLOB NOT NULL) WITHOUT ROWID"
-/* Creates the table of the active peers to which the server could connect. Older servers do not
+/*
+ * Creates the table of the active peers to which the server could connect. Older servers do not
  * update this table, so a row counts only while the peer still has the row's address. A peer counts
  * as dead only while its expires_s equals dead_until_s, that is, until it renews its
- * registration. */
+ * registration.
+ */
 #define REACHED_CREATE                                                                             \
     "CREATE TABLE IF NOT EXISTS reached (cookie BLOB PRIMARY KEY, ip BLOB NOT NULL,"               \
     "port INTEGER NOT NULL, dead_until_s INTEGER NOT NULL) WITHOUT ROWID"
@@ -27,8 +33,10 @@
 #define REACHED_DELETE_OLD                                                                         \
     "DELETE FROM reached WHERE NOT EXISTS (SELECT 1 FROM peer WHERE cookie = reached.cookie"       \
     " AND active = 1 AND expires_s > ?1)"
-/* The condition for deleting a record at the time ?1. The record with the highest id must stay, or
- * the server would give that id to another peer after a restart. */
+/*
+ * The condition for deleting a record at the time ?1. The record with the highest id must stay, or
+ * the server would give that id to another peer after a restart.
+ */
 #define RECORDS_MAY_GO "(active = 0 OR expires_s <= ?1) AND peer < (SELECT max(peer) FROM peer)"
 #define RECORDS_DELETE_OLD                                                                         \
     "DELETE FROM peer WHERE " RECORDS_MAY_GO " AND max(expires_s, last_registered_s) <= ?2"
@@ -60,12 +68,16 @@ struct record_row {
 
 /* Copies the record into a new row, which the caller frees with free(). NULL: out of memory. */
 struct record_row *record_row_new(const struct stored_record *r, int64_t wall_s);
-/* Writes the row to the table `peer`, or deletes it there. `put` and `forget` are the prepared
- * statements RECORDS_PUT and RECORDS_FORGET. */
+/*
+ * Writes the row to the table `peer`, or deletes it there. `put` and `forget` are the prepared
+ * statements RECORDS_PUT and RECORDS_FORGET.
+ */
 enum di_err record_row_write(sqlite3_stmt *put, sqlite3_stmt *forget, const struct record_row *row)
     DI_MUST_CHECK;
-/* Writes the row to the table `reached`, or deletes it there. `put` and `forget` are the prepared
- * statements REACHED_PUT and REACHED_FORGET. */
+/*
+ * Writes the row to the table `reached`, or deletes it there. `put` and `forget` are the prepared
+ * statements REACHED_PUT and REACHED_FORGET.
+ */
 enum di_err record_row_write_reached(sqlite3_stmt *put, sqlite3_stmt *forget,
                                      const struct record_row *row) DI_MUST_CHECK;
 /* Reads the current row of a RECORDS_SELECT statement. DI_CORRUPT: the row has invalid values. */

@@ -1,4 +1,5 @@
-/* Stores the registration server's records in SQLite, by group commit. Callers queue their changes.
+/*
+ * Stores the registration server's records in SQLite, by group commit. Callers queue their changes.
  * The thread "records" writes all queued changes in one transaction, and then tells the callers. A
  * change is durable when the write-ahead log is synced (WAL, synchronous = FULL).
  *
@@ -7,7 +8,8 @@
  * again soon.
  *
  * A put removes waiting renewals of the same cookie. So the renewals in a batch are newer than the
- * puts, and are written after them. */
+ * puts, and are written after them.
+ */
 #include "p2pdi/rs/records/records.h"
 
 #include "p2pdi/common/state/sqlite_util.h"
@@ -29,12 +31,16 @@
 #define PUTS_MAX 65536
 #define RENEWALS_MAX 1000000
 #define RENEW_DELAY_US CLOCK_US_PER_S
-/* How long record_store_renew_later may delay a write. A peer renews before half of its TTL is
- * over, so its stored record does not expire meanwhile. */
+/*
+ * How long record_store_renew_later may delay a write. A peer renews before half of its TTL is
+ * over, so its stored record does not expire meanwhile.
+ */
 #define RENEW_LATER_US (PEER_TTL_S / 2 * CLOCK_US_PER_S)
 
-/* The largest file, in bytes, that gets SQLite's quick_check when it is opened. A larger file goes
- * without, since loading the records reads every page as well. */
+/*
+ * The largest file, in bytes, that gets SQLite's quick_check when it is opened. A larger file goes
+ * without, since loading the records reads every page as well.
+ */
 #define QUICK_CHECK_MAX ((uint64_t)16 << 20)
 
 static const struct sqlite_schema schema = {
@@ -191,8 +197,10 @@ uint64_t record_store_size_bytes(struct record_store *s)
 
 /* ---- the writer thread ---------------------------------------------------------------------- */
 
-/* Waits until changes are due to be written or the store closes, and moves the due changes to *out.
- * Returns false if the store is closing and nothing is left to write. */
+/*
+ * Waits until changes are due to be written or the store closes, and moves the due changes to *out.
+ * Returns false if the store is closing and nothing is left to write.
+ */
 static bool take_batch(struct record_store *s, struct batch *out)
 {
     lock_acquire(&s->lock);
@@ -271,8 +279,10 @@ static void run(void *arg)
 
 /* ---- opening, loading, closing -------------------------------------------------------------- */
 
-/* Writes to `why` that the file is damaged, with a shell command that sets the file and its log
- * aside. */
+/*
+ * Writes to `why` that the file is damaged, with a shell command that sets the file and its log
+ * aside.
+ */
 static void say_damaged(const char *path, char why[DI_WHY_SIZE])
 {
     const char *slash = strrchr(path, '/');
@@ -298,8 +308,10 @@ static enum di_err run_once(sqlite3 *db, const char *sql, int64_t first, int64_t
     return err;
 }
 
-/* Corrects stored expiry times that lie too far ahead, and deletes old records. Otherwise each
- * start would grant a whole TTL again, and would read records that nobody needs. */
+/*
+ * Corrects stored expiry times that lie too far ahead, and deletes old records. Otherwise each
+ * start would grant a whole TTL again, and would read records that nobody needs.
+ */
 static enum di_err tidy(struct record_store *s, int64_t wall_s, size_t keep_max)
 {
     enum di_err err = run_once(s->db, RECORDS_CLAMP, wall_s + PEER_TTL_S, 0);
@@ -351,9 +363,11 @@ enum di_err record_store_load(struct record_store *s, int64_t wall_s, size_t kee
     if (err == DI_OK)
         err = read_all(s, wall_s, visit, arg);
     err = sqlite_end(s->db, err);
-    /* A killed server may have left unsynced changes in the write-ahead log. We have just read
+    /*
+     * A killed server may have left unsynced changes in the write-ahead log. We have just read
      * those changes, so they must outlast a power cut. A checkpoint begins by syncing the log, and
-     * does so even if the disk is too full for its later steps. */
+     * does so even if the disk is too full for its later steps.
+     */
     if (err == DI_OK)
         (void)sqlite3_wal_checkpoint(s->db, NULL);
     if (err == DI_CORRUPT) {
@@ -396,8 +410,10 @@ static enum di_err open_db(struct record_store *s)
     if (err == DI_OK)
         err = sqlite_run(s->db, "PRAGMA synchronous = FULL; PRAGMA busy_timeout = 2000;"
                                 "PRAGMA journal_size_limit = 67108864");
-    /* Pass no error limit to pragma_quick_check: SQLite 3.46 takes that argument for a table's
-     * name. */
+    /*
+     * Pass no error limit to pragma_quick_check: SQLite 3.46 takes that argument for a table's
+     * name.
+     */
     if (err == DI_OK && file_size(s->path) <= QUICK_CHECK_MAX)
         err = sqlite_query_int(s->db, "SELECT quick_check = 'ok' FROM pragma_quick_check", &good);
     if (err == DI_OK && !good)

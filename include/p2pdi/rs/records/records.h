@@ -1,6 +1,8 @@
-/* Stores the registration server's peer records on the disk, by group commit. Callers never wait
+/*
+ * Stores the registration server's peer records on the disk, by group commit. Callers never wait
  * for the disk: they queue changes, and the store's writer thread writes all queued changes in one
- * transaction. */
+ * transaction.
+ */
 #ifndef P2PDI_RECORDS_RECORDS_H
 #define P2PDI_RECORDS_RECORDS_H
 
@@ -17,34 +19,44 @@ struct stored_record {
 
 struct record_store;
 
-/* Opens or creates the SQLite file at `path`. A damaged file is refused and never emptied. `why`
- * then has a shell command that sets the file aside. */
+/*
+ * Opens or creates the SQLite file at `path`. A damaged file is refused and never emptied. `why`
+ * then has a shell command that sets the file aside.
+ */
 enum di_err record_store_open(const char *path, struct record_store **out, char why[DI_WHY_SIZE])
     DI_MUST_CHECK;
 
-/* Calls `visit` for each record, in ascending order of peer id. Call this function before the first
+/*
+ * Calls `visit` for each record, in ascending order of peer id. Call this function before the first
  * record_store_put. A record's ttl_s comes from its stored expiry, and is between 0 and 7200.
  *
  * First deletes the records that have been inactive for PEER_WINDOW_S. If more than keep_max
  * records are left, deletes the inactive records with the lowest ids. The record with the highest
- * id stays, so that no id is given twice. After a failure nothing has changed on the disk. */
+ * id stays, so that no id is given twice. After a failure nothing has changed on the disk.
+ */
 enum di_err record_store_load(struct record_store *s, int64_t wall_s, size_t keep_max,
                               enum di_err (*visit)(void *arg, const struct stored_record *r),
                               void *arg) DI_MUST_CHECK;
-/* Queues copies of the records (at least one) and returns. The records are stored or deleted
+/*
+ * Queues copies of the records (at least one) and returns. The records are stored or deleted
  * together, or not at all. Then the writer thread calls durable(arg, err), unless `durable` is
  * NULL. After DI_NOMEM or DI_LIMIT (the queue is full) nothing is queued, and `durable` is not
- * called. */
+ * called.
+ */
 enum di_err record_store_put(struct record_store *s, const struct stored_record *records,
                              size_t count, int64_t wall_s,
                              void (*durable)(void *arg, enum di_err err), void *arg) DI_MUST_CHECK;
-/* Restarts the TTL of the cookie's record at wall_s, after KEEP-ALIVE or PQUERY. Only the newest
+/*
+ * Restarts the TTL of the cookie's record at wall_s, after KEEP-ALIVE or PQUERY. Only the newest
  * renewal of a cookie is written, up to a second later. DI_LIMIT: the queue or the memory is full,
- * so the renewal is lost. */
+ * so the renewal is lost.
+ */
 enum di_err record_store_renew(struct record_store *s, const struct sha256 *cookie, int64_t wall_s)
     DI_MUST_CHECK;
-/* Works like record_store_renew, but writes the renewal up to an hour later, or when the store
- * closes. The disk may sleep meanwhile. */
+/*
+ * Works like record_store_renew, but writes the renewal up to an hour later, or when the store
+ * closes. The disk may sleep meanwhile.
+ */
 enum di_err record_store_renew_later(struct record_store *s, const struct sha256 *cookie,
                                      int64_t wall_s) DI_MUST_CHECK;
 /* Returns the size of the database and its log on the disk, for the dashboard. */
