@@ -1,9 +1,10 @@
 /*
- * Decides which peers may hear the words that this peer's user searches for. This is the only place for
- * a running peer; front/setup/where.c decides it for commands. Any thread.
+ * Decides which peers may receive the search queries of this peer's user. A running peer decides
+ * that only here; front/setup/where.c decides it for commands. Any thread.
  *
- * In another network, the addresses of the neighbours belong to strangers. A key keeps these out.
- * Without one, only a server can tell who is there, so it is asked anew for each search.
+ * If the machine has moved to another network, the neighbours' addresses belong to strangers. A
+ * network key keeps strangers out. Without a key, only a server can tell who is at an address, so
+ * the servers are asked anew for each search.
  */
 #include "parts.h"
 
@@ -23,8 +24,11 @@ static bool pass_if_named(void *arg, const struct wire_peer_row *row)
     struct search_peers *h = arg;
     const bool may_hear = neighbours_is_where_it_was(h->peer->neighbours, &row->addr) &&
                           registrar_names(h->peer->registrar, row, h->since_us);
-    h->has_left_out |= !may_hear;
-    return !may_hear || h->visit(h->arg, row);
+    if (!may_hear) {
+        h->has_left_out = true;
+        return true;
+    }
+    return h->visit(h->arg, row);
 }
 
 bool peer_walk_search_peers(struct peer *p,
@@ -40,7 +44,8 @@ bool peer_walk_search_peers(struct peer *p,
         return true;
     }
     registrar_want_whole_lists(p->registrar);
-    (void)!neighbours_refresh(p->neighbours, &limits, false, NULL); /* else it names nobody */
+    /* If this fails, no peer counts as freshly listed, and so no peer gets the query. */
+    (void)!neighbours_refresh(p->neighbours, &limits, false, NULL);
     neighbours_walk(p->neighbours, pass_if_named, &h);
     return !h.has_left_out;
 }

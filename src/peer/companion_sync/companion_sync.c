@@ -1,6 +1,8 @@
-/* Downloads the newest companion files, such as rfc-index.txt, with exponential backoff for holders
+/*
+ * Downloads the newest companion files, such as rfc-index.txt, with exponential backoff for holders
  * that fail (PROTOCOL.md, "Companions"). The thread "companions" starts when the first download is
- * due. */
+ * due.
+ */
 #include "p2pdi/peer/companion_sync/companion_sync.h"
 
 #include "p2pdi/common/base/log.h"
@@ -16,8 +18,10 @@
 /* The pause before a failed holder is asked again. The pause doubles with each failure. */
 #define AGAIN_US (15 * CLOCK_US_PER_S)
 #define DOUBLINGS_MAX 10
-/* How long a signed list may download before a second holder is asked too (a hedged request). The
- * gap doubles for each further holder. */
+/*
+ * How long a signed list may download before a second holder is asked too (a hedged request). The
+ * gap doubles for each further holder.
+ */
 #define LIST_GAP_US (2 * CLOCK_US_PER_S)
 #define TOLD_MAX 64 /* the most refused offers that are logged while one signed list is in force */
 #define FAR_FUTURE_S INT64_C(250000000000) /* a Unix time shortly before the year 10000 */
@@ -85,8 +89,10 @@ void companion_sync_free(struct companion_sync *t)
     free(t);
 }
 
-/* Is this cause for refusing an offer still to be logged? Remembers the cause. Neighbours repeat
- * their offers in each answer, but the log mentions each cause once. */
+/*
+ * Is this cause for refusing an offer still to be logged? Remembers the cause. Neighbours repeat
+ * their offers in each answer, but the log mentions each cause once.
+ */
 static bool is_news(struct companion_sync *t, struct slice cause)
 {
     struct sha256 id;
@@ -106,8 +112,10 @@ static bool is_news(struct companion_sync *t, struct slice cause)
 
 /* ---- one download ---------------------------------------------------------------------------- */
 
-/* Requests the file `name` on a new connection. `port` is our own port if we take part in relaying
- * the file from peer to peer, or else 0. */
+/*
+ * Requests the file `name` on a new connection. `port` is our own port if we take part in relaying
+ * the file from peer to peer, or else 0.
+ */
 static enum di_err download_once(struct peer_env *env, const struct addr *holder, const char *name,
                                  uint16_t port, struct net_waker *waker, struct buf *out)
 {
@@ -131,8 +139,10 @@ static enum di_err download(struct peer_env *env, const struct addr *holder, con
     const enum di_err err = download_once(env, holder, name, port, waker, out);
     if (err != DI_BUSY || port == 0)
         return err;
-    /* Ask again without relaying. If the peer that should relay the file to us fails late, the
-     * holder has already dropped the body that it offered for relaying. */
+    /*
+     * Ask again without relaying. If the peer that should relay the file to us fails late, the
+     * holder has already dropped the body that it offered for relaying.
+     */
     buf_clear(out);
     return download_once(env, holder, name, 0, waker, out);
 }
@@ -194,8 +204,10 @@ static bool needs_list(struct companion_sync *t, uint64_t serial)
     return serial > trust_serial() && !stop_is_requested(&t->env->stop);
 }
 
-/* Downloads the signed list if it is newer than ours. Many neighbours offer a new list at the same
- * time, so a download that is already under way gets a head start. */
+/*
+ * Downloads the signed list if it is newer than ours. Many neighbours offer a new list at the same
+ * time, so a download that is already under way gets a head start.
+ */
 static enum di_err get_list(struct companion_sync *t, const struct addr *holder, uint64_t serial,
                             struct net_waker *waker)
 {
@@ -230,8 +242,10 @@ static void tell_of_other_signer(struct companion_sync *t, const struct addr *ho
     log_write(LOG_WARN, "%s offers %s; " TRUST_OTHER_HINT, from, what);
 }
 
-/* Warns once of offered editions that are dated in the future. `value` is the holder's header field
- * Companions, and `believed` has those of its editions that are not dated in the future. */
+/*
+ * Warns once of offered editions that are dated in the future. `value` is the holder's header field
+ * Companions, and `believed` has those of its editions that are not dated in the future.
+ */
 static void tell_of_future(struct companion_sync *t, const struct addr *holder, struct slice value,
                            const struct companion_edition believed[COMPANION_COUNT])
 {
@@ -258,8 +272,10 @@ static void tell_of_future(struct companion_sync *t, const struct addr *holder, 
 
 /* ---- choosing the offer to download ---------------------------------------------------------- */
 
-/* Returns the newest offer of the first companion that is outdated here, and sets *c to that
- * companion. Returns NULL if there is no such offer, or if no downloads are wanted. */
+/*
+ * Returns the newest offer of the first companion that is outdated here, and sets *c to that
+ * companion. Returns NULL if there is no such offer, or if no downloads are wanted.
+ */
 static struct offer *find_due_locked(struct companion_sync *t, enum companion *c)
 {
     lock_assert_held(&t->lock);
@@ -383,9 +399,11 @@ static bool is_flawed(enum di_err err)
            err == DI_PROTOCOL || err == DI_LIMIT || err == DI_NOT_FOUND;
 }
 
-/* Do we lack an edition of the companion that we should have? A failed download counts if its
+/*
+ * Do we lack an edition of the companion that we should have? A failed download counts if its
  * holder's backoff ends after since_us. Sets *is_unoffered if the file is lacking because the
- * signed list names it and nobody offers it. */
+ * signed list names it and nobody offers it.
+ */
 static bool is_lacking_locked(struct companion_sync *t, enum companion c, int64_t since_us,
                               bool *is_unoffered)
 {

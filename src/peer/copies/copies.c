@@ -1,5 +1,7 @@
-/* Finds our copies of RFCs that differ from another peer's, lets trial.c judge each, and caches the
- * verdicts. Runs on the caller's thread, and during sync on the thread "copies". */
+/*
+ * Finds our copies of RFCs that differ from another peer's, lets trial.c judge each, and caches the
+ * verdicts. Runs on the caller's thread, and during sync on the thread "copies".
+ */
 #include "p2pdi/peer/copies/copies.h"
 
 #include "trial.h"
@@ -15,8 +17,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Each download changes the catalog, so the thread pauses between checks. The pause is PAUSE_US
- * plus PAUSE_SHARE times the duration of the last check, and at most PAUSE_MAX_US. */
+/*
+ * Each download changes the catalog, so the thread pauses between checks. The pause is PAUSE_US
+ * plus PAUSE_SHARE times the duration of the last check, and at most PAUSE_MAX_US.
+ */
 #define PAUSE_US CLOCK_US_PER_S
 #define PAUSE_SHARE 10
 #define PAUSE_MAX_US (30 * CLOCK_US_PER_S)
@@ -120,9 +124,11 @@ static uint64_t mark_of(const struct candidate *c)
     return mark;
 }
 
-/* Returns a fingerprint of what the trial has to decide: which editions exist, which one we hold,
+/*
+ * Returns a fingerprint of what the trial has to decide: which editions exist, which one we hold,
  * and which one leads the vote. While the fingerprint stays the same, peers may come and go without
- * a new trial. */
+ * a new trial.
+ */
 static uint64_t question_of(const struct trial *t)
 {
     uint64_t mark =
@@ -158,8 +164,10 @@ static void try_later(struct outcome *o)
     o->again_us = clock_mono_us() + o->again_pause_us;
 }
 
-/* Reports that our copy differs from the winning edition, once for each pair of editions. `why`
- * says why replacing the copy failed, or is NULL if that was not tried. */
+/*
+ * Reports that our copy differs from the winning edition, once for each pair of editions. `why`
+ * says why replacing the copy failed, or is NULL if that was not tried.
+ */
 static void tell_once(struct copies *c, const struct trial *t, const char *why, struct outcome *o)
 {
     uint64_t pair = mark_of(&t->all[0]) + 2 * mark_of(&t->all[t->winner]);
@@ -272,8 +280,10 @@ enum di_err copies_check(struct copies *c, const struct peer_get *what, enum cop
 
 /* ---- during sync ----------------------------------------------------------------------------- */
 
-/* Checks our copies of all RFCs that sync covers. Returns when to check again if nothing
- * changes. */
+/*
+ * Checks our copies of all RFCs that sync covers. Returns when to check again if nothing
+ * changes.
+ */
 static int64_t check_synced(struct copies *c)
 {
     const struct rfc_range synced = {1, downloads_sync_last(c->with.downloads)};

@@ -1,5 +1,7 @@
-/* Reads or downloads the texts of a document's editions into memory. Runs on the caller's
- * thread. */
+/*
+ * Reads or downloads the texts of a document's editions into memory. Runs on the caller's
+ * thread.
+ */
 #include "texts.h"
 
 #include "p2pdi/common/base/timeout.h"

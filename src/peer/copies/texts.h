@@ -1,5 +1,7 @@
-/* Reads or downloads the texts of a document's editions into memory. Runs on the caller's
- * thread. */
+/*
+ * Reads or downloads the texts of a document's editions into memory. Runs on the caller's
+ * thread.
+ */
 #ifndef P2PDI_COPIES_TEXTS_H
 #define P2PDI_COPIES_TEXTS_H
 
@@ -13,13 +15,17 @@ struct fetched {
     int64_t date_s;
 };
 
-/* Reads our copy, which is all[0], and notes the flaws that its text reveals in the candidates.
- * DI_IN_USE: our copy has changed since the candidates were listed. */
+/*
+ * Reads our copy, which is all[0], and notes the flaws that its text reveals in the candidates.
+ * DI_IN_USE: our copy has changed since the candidates were listed.
+ */
 enum di_err texts_read_own(struct peer_env *env, uint32_t rfc, struct candidate *all, size_t count)
     DI_MUST_CHECK;
-/* Asks the named holders of the edition `c` one after another, until one sends a text with the
+/*
+ * Asks the named holders of the edition `c` one after another, until one sends a text with the
  * right SHA-256. Skips holders that have left. If all fail, returns the last holder's error.
- * DI_LIMIT: the text is larger than VERDICT_TEXT_MAX. */
+ * DI_LIMIT: the text is larger than VERDICT_TEXT_MAX.
+ */
 enum di_err texts_fetch(struct peer_env *env, const struct copies_parts *with, uint32_t rfc,
                         const struct candidate *c, struct fetched *out) DI_MUST_CHECK;
 

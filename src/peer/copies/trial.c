@@ -1,5 +1,7 @@
-/* Chooses between our copy of an RFC and other peers' editions, by their flaws and by majority
- * vote, and stores the winner. Runs on the caller's thread. */
+/*
+ * Chooses between our copy of an RFC and other peers' editions, by their flaws and by majority
+ * vote, and stores the winner. Runs on the caller's thread.
+ */
 #include "trial.h"
 
 #include "p2pdi/common/base/thread.h"
@@ -12,8 +14,10 @@
 
 /* ---- the candidates -------------------------------------------------------------------------- */
 
-/* A peer on another machine may have twin_port and our edition, too. Mistaking that peer for the
- * process that shares our library does no harm: one vote for our edition is left out either way. */
+/*
+ * A peer on another machine may have twin_port and our edition, too. Mistaking that peer for the
+ * process that shares our library does no harm: one vote for our edition is left out either way.
+ */
 bool trial_is_twin(const struct peer_env *env, const struct holding *h, const struct sha256 *own,
                    bool *seen)
 {

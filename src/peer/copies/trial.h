@@ -4,8 +4,10 @@
 
 #include "texts.h"
 
-/* One comparison of our copy of an RFC, which is all[0], with the editions that other peers
- * hold. */
+/*
+ * One comparison of our copy of an RFC, which is all[0], with the editions that other peers
+ * hold.
+ */
 struct trial {
     uint32_t rfc;
     struct candidate all[VERDICT_CANDIDATES_MAX];
@@ -16,21 +18,27 @@ struct trial {
     bool is_undecided; /* a text that the verdict needs could not be read or fetched */
 };
 
-/* Is the holder our twin, that is, another process that serves our own library
+/*
+ * Is the holder our twin, that is, another process that serves our own library
  * (peer_config.twin_port)? Its vote would count our copy twice. *seen remembers that the twin was
- * found for this document, so that only one holder is taken for it. */
+ * found for this document, so that only one holder is taken for it.
+ */
 bool trial_is_twin(const struct peer_env *env, const struct holding *h, const struct sha256 *own,
                    bool *seen);
-/* Lists the known editions of the RFC in t->all. t->count is 0 if we have no copy. May fail with
- * DI_NOMEM. */
+/*
+ * Lists the known editions of the RFC in t->all. t->count is 0 if we have no copy. May fail with
+ * DI_NOMEM.
+ */
 enum di_err trial_init(struct trial *t, struct peer_env *env, const struct copies_parts *with,
                        uint32_t rfc) DI_MUST_CHECK;
 void trial_fini(struct trial *t);
 /* Reads and fetches the texts of editions until the best edition is known, and sets t->winner. */
 void trial_run(struct trial *t, struct peer_env *env, const struct copies_parts *with);
-/* Replaces our copy with the winning edition, waits until the file is safe on the disk, and emits
+/*
+ * Replaces our copy with the winning edition, waits until the file is safe on the disk, and emits
  * PEER_EV_REPLACED. Fails with an error of the disk, or with DI_IN_USE if another process is
- * storing the same edition. */
+ * storing the same edition.
+ */
 enum di_err trial_replace(const struct trial *t, struct peer_env *env,
                           const struct copies_parts *with) DI_MUST_CHECK;
 

@@ -1,4 +1,7 @@
-/* Puts one question to several neighbours at once. Any thread, and the threads "ask N". */
+/*
+ * Sends one query to several neighbours in parallel (scatter-gather). Runs on the caller's thread,
+ * and on the threads "ask N".
+ */
 #include "p2pdi/peer/discover/query.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -19,7 +22,7 @@ struct answers {
     _Atomic(int) first_error;
 };
 
-/* The time for a peer that is asked now. */
+/* Returns the time limits for a request that starts at this moment. */
 static struct call_limits limits_of(const struct answers *a)
 {
     struct call_limits p = a->query->limits;
@@ -30,8 +33,17 @@ static struct call_limits limits_of(const struct answers *a)
     }
     int64_t late_us = clock_mono_us() - a->start_us;
     p.deadline_us += late_us;
-    p.first_us += p.first_us != 0 ? late_us : 0;
+    if (p.first_us != 0)
+        p.first_us += late_us;
     return p;
+}
+
+/* Is the peer's first index still outstanding, and should the query go on waiting for it? */
+static bool awaits_first_index(const struct answers *a, const struct addr *peer,
+                               int64_t deadline_us)
+{
+    return a->query->awaits_first && !neighbours_dealings(a->q->neighbours, peer).asked &&
+           clock_mono_us() < deadline_us;
 }
 
 static void ask_for_index(struct answers *a, const struct addr *peer)
@@ -40,18 +52,19 @@ static void ask_for_index(struct answers *a, const struct addr *peer)
     struct call_limits now = limits_of(a);
     if (clock_mono_us() >= now.deadline_us)
         return;
-    enum di_err err = a->query->insists
-                          ? query_in_turn(a->q, peer, a->query->scope, &now)
-                          : query_one(a->q, peer, a->query->scope, &now, NULL, &changed);
-    /* It tries again while it waits, since the other thread may drop its request. */
-    while (err == DI_IN_USE && a->query->awaits_first &&
-           !neighbours_dealings(a->q->neighbours, peer).asked &&
-           clock_mono_us() < now.deadline_us &&
-           stop_sleep(&a->q->env->stop, clock_mono_us() + TIMEOUT_LOOK_US) == DI_OK) {
+    enum di_err err;
+    if (a->query->insists)
+        err = query_in_turn(a->q, peer, a->query->scope, &now);
+    else
+        err = query_one(a->q, peer, a->query->scope, &now, NULL, &changed);
+    /* Keep trying while another thread asks the peer, since that thread may drop its request. */
+    while (err == DI_IN_USE && awaits_first_index(a, peer, now.deadline_us)) {
+        if (stop_sleep(&a->q->env->stop, clock_mono_us() + TIMEOUT_LOOK_US) != DI_OK)
+            break;
         const struct call_limits later = limits_of(a);
         err = query_one(a->q, peer, a->query->scope, &later, NULL, &changed);
     }
-    /* If another thread asks it, its answer serves all. */
+    /* DI_IN_USE is no failure: another thread is asking the peer, and merges the answer for us. */
     if (err != DI_OK && err != DI_IN_USE) {
         int none = DI_OK;
         atomic_compare_exchange_strong(&a->first_error, &none, (int)err);
@@ -93,5 +106,6 @@ enum di_err query_many(struct queries *q, const struct query *query)
     free(a.peers);
     if (stop_is_requested(&q->env->stop))
         return DI_CANCELLED;
-    return a.count > 0 && a.failed == a.count ? (enum di_err)a.first_error : DI_OK;
+    const bool have_all_failed = a.count > 0 && a.failed == a.count;
+    return have_all_failed ? (enum di_err)a.first_error : DI_OK;
 }

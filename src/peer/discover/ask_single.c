@@ -1,9 +1,10 @@
 /*
- * Asks neighbours for single documents, so that these do not wait for a whole index: that of 10,000
- * documents takes minutes on a slow line. Any thread.
+ * Asks a neighbour whether it holds single documents, so that their downloads need not wait for a
+ * whole index. An index of 10,000 documents takes minutes on a slow link. Any thread.
  */
 #include "ask_single.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/lookup.h"
 #include "p2pdi/common/client/originals.h"
@@ -12,10 +13,13 @@
 
 #include "merge.h"
 
-/* For this many documents a short index is less work. If the index is long, a round trip is lost. */
+/*
+ * From this many wanted documents on, we first ask for the peer's index, provided that it is short.
+ * That is less work than single requests, but wastes a round trip if the index is long.
+ */
 #define INDEX_FROM 16
 
-/* Most answer at once. Those that were silent get more time. */
+/* Returns how long the peer may take to answer. A peer that was silent last time gets longer. */
 static int64_t prompt_us(const struct query *query, const struct claim *claim)
 {
     if (query->prompt_us != 0)
@@ -31,8 +35,8 @@ static void on_found(void *arg, struct wire_index_row *row, struct slice head)
 }
 
 /*
- * An idle connection may be closed by now, and a holder may close one after any answer: then a new
- * one is tried for the rest.
+ * Asks the peer for each document of query->few. An idle connection may have closed, and a peer may
+ * close a connection after any answer. The remaining requests then go over a new connection.
  */
 static enum di_err look_up(struct queries *q, const struct addr *peer, const struct query *query,
                            struct claim *claim)
@@ -46,34 +50,41 @@ static enum di_err look_up(struct queries *q, const struct addr *peer, const str
     struct client *c = downloads_borrow(q->downloads, peer);
     bool is_new = false;
     enum di_err err = DI_CLOSED;
-    for (size_t answers = 0; err == DI_CLOSED && (!is_new || answers > 0);) {
+    size_t answers;
+    do {
         answers = 0;
         if (c == NULL || !client_is_idle_alive(c)) {
             client_close(c);
             c = NULL;
             is_new = true;
             err = client_open(&env->sink, peer, CLIENT_BUFFER, env->stop.waker,
-                              connect_us < deadline_us ? connect_us : deadline_us, &c);
+                              DI_MIN(connect_us, deadline_us), &c);
         }
         /* Connecting may take seconds, in which the neighbour may have left. */
-        if (c != NULL)
-            err = neighbours_may_ask(q->neighbours, peer)
-                      ? client_look_up(c, &rest, deadline_us, &answers)
-                      : DI_CANCELLED;
+        if (c != NULL) {
+            if (neighbours_may_ask(q->neighbours, peer))
+                err = client_look_up(c, &rest, deadline_us, &answers);
+            else
+                err = DI_CANCELLED;
+        }
         if (err == DI_CLOSED && !neighbours_may_ask(q->neighbours, peer))
             err = DI_CANCELLED;
         rest.rfcs += answers;
         rest.count -= answers;
-        claim->heard = claim->heard || answers > 0;
-    }
-    if (err == DI_OK) /* the downloads will ask for the documents */
+        if (answers > 0)
+            claim->heard = true;
+    } while (err == DI_CLOSED && (!is_new || answers > 0));
+    if (err == DI_OK) /* keep the connection for downloading the documents */
         downloads_keep(q->downloads, c);
     else
         client_close(c);
     return err;
 }
 
-/* false: it is long, or another thread is waiting for it. */
+/*
+ * Asks for the peer's index, unless it has over twice as many rows as `rfcs`. Returns false if the
+ * index is too long, or if another thread is asking the peer.
+ */
 static bool ask_short_index(struct queries *q, const struct addr *peer, const struct numbers *rfcs,
                             int64_t first_us)
 {
@@ -93,14 +104,15 @@ void ask_for_documents(struct queries *q, const struct addr *peer, const struct 
     enum di_err err = DI_PROTOCOL;
     struct claim claim = {.hurries_firewalled = query->limits.hurries_firewalled};
     if (!originals_has(q->env->sink.originals, peer)) {
-        if (neighbours_lookup_begin(q->neighbours, peer, &claim) != DI_OK ||
-            (rfcs->count >= INDEX_FROM && !claim.is_silent &&
-             ask_short_index(q, peer, rfcs, prompt_us(query, &claim))))
+        if (neighbours_lookup_begin(q->neighbours, peer, &claim) != DI_OK)
+            return;
+        const bool prefers_index = rfcs->count >= INDEX_FROM && !claim.is_silent;
+        if (prefers_index && ask_short_index(q, peer, rfcs, prompt_us(query, &claim)))
             return;
         err = look_up(q, peer, query, &claim);
         neighbours_lookup_end(q->neighbours, peer, err, &claim);
     }
-    if (err == DI_PROTOCOL) { /* it does not know such requests */
+    if (err == DI_PROTOCOL) { /* the peer cannot be asked for single documents: get its index */
         bool changed = false;
         struct call_limits limits = {.deadline_us = clock_mono_us() + timeout_of(WAIT_CALL),
                                      .waker = q->env->stop.waker};

@@ -4,7 +4,10 @@
 
 #include "p2pdi/peer/discover/query.h"
 
-/* Asks which of query->few it holds. The table of neighbours keeps how that went. */
+/*
+ * Asks the peer which of the documents query->few it holds. Notes the outcome in the table of
+ * neighbours.
+ */
 void ask_for_documents(struct queries *q, const struct addr *peer, const struct query *query);
 
 #endif

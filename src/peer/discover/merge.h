@@ -1,4 +1,4 @@
-/* Takes in the index that another peer sent, for query.c. */
+/* Merges the index that another peer has sent into the catalog. Any thread. */
 #ifndef P2PDI_DISCOVER_MERGE_H
 #define P2PDI_DISCOVER_MERGE_H
 
@@ -6,16 +6,18 @@
 #include "p2pdi/peer/discover/query.h"
 
 /*
- * Merges the table in an answer 200. own: all rows are the sender's own documents (Scope: own).
- * *rows: how many it has.
- * DI_PROTOCOL: it is wrong, and nothing of it is believed. DI_BUSY: the sender will have more soon.
- * DI_LONG_INDEX: it is over a limit, and nothing of it is believed. DI_NOT_FOUND: it has only
- * numbers, and the rows are needed to understand them.
+ * Merges the index in a 200 response into the catalog, and sets *rows to its number of rows. `own`
+ * says that all rows are the sender's own documents (Scope: own).
+ *
+ *   DI_PROTOCOL    The index is malformed, and none of it is believed.
+ *   DI_LONG_INDEX  The index exceeds a limit, and none of it is believed.
+ *   DI_BUSY        The index was merged, but the sender is still reading its library.
+ *   DI_NOT_FOUND   The index has only RFC numbers, for editions unknown here. Ask for full rows.
  */
 enum di_err merge_answer(struct queries *q, const struct addr *from, bool own, struct reply *reply,
                          size_t *rows) DI_MUST_CHECK;
 
-/* Takes in a single document of which row->holder has just said that it holds it. */
+/* Merges one row, which row->holder has just sent about a document of its own. */
 void merge_document(struct queries *q, struct wire_index_row *row);
 
 #endif

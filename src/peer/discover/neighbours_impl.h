@@ -1,4 +1,4 @@
-/* The table of neighbours, for the files that work on it. Only they include this. */
+/* Defines the table of neighbours. Only the files that implement neighbours.h include this. */
 #ifndef P2PDI_DISCOVER_NEIGHBOURS_IMPL_H
 #define P2PDI_DISCOVER_NEIGHBOURS_IMPL_H
 
@@ -9,36 +9,46 @@
 
 #include "neighbour.h"
 
-/* Neighbours that the RS is asked for. Others stay if they were asked for their index. */
+/*
+ * The most peers that we ask the server to list. A neighbour that is missing from such a sample
+ * stays in the table if we have asked it for its index.
+ */
 #define LIST_MAX 256
-#define SELF_MAX 16 /* addresses of this peer that it remembers */
+#define SELF_MAX 16 /* the most addresses of its own that this peer remembers */
 
 struct neighbours {
     struct peer_env *env;
     struct neighbours_parts with;
-    atomic_bool is_fixed; /* neighbours_fix_list */
+    atomic_bool is_fixed; /* neighbours_fix_list has set the list, so no server is asked */
 
-    struct lock lock;
-    struct neighbour *table; /* guarded by lock, as all below */
+    struct lock lock; /* guards all below */
+    struct neighbour *table;
     struct prng prng;
-    uint32_t self_id;  /* at the RS; 0: none */
-    size_t active;     /* listed ones */
-    uint64_t too_many; /* active peers at the RS if they are more than LIST_MAX; else 0 */
-    bool want_all;     /* the next PQUERY asks for all of too many */
-    uint64_t lists;    /* whole lists received */
+    uint32_t self_id; /* this peer's id at the registration server, or 0 */
+    size_t active;    /* how many neighbours the servers list as active */
+    /*
+     * 0 if our list of peers is complete. Otherwise the number of active peers: above LIST_MAX if
+     * the list is a sample, and at most LIST_MAX if a server has not answered yet.
+     */
+    uint64_t too_many;
+    bool want_all;  /* the next PQUERY asks for all peers, not for a sample */
+    uint64_t lists; /* how many whole lists of peers, not deltas, were received */
     struct addr self[SELF_MAX];
     size_t self_count;
     int64_t heard_us; /* when any neighbour last answered */
-    uint64_t news;    /* neighbours_news */
+    uint64_t news;    /* counts the events that wake neighbours_wait_news */
     struct cond more_news;
 };
 
 struct neighbour *neighbours_find_locked(struct neighbours *n, const struct addr *a);
-/* Adds it if it is not there. NULL: no memory. */
+/* Finds or adds the neighbour with this address. Returns NULL if memory runs out. */
 struct neighbour *neighbours_get_locked(struct neighbours *n, const struct addr *a);
-/* Forgets it unless something about it is worth remembering. */
+/* Removes the neighbour from the table, unless something about it is worth remembering. */
 void neighbours_release_locked(struct neighbours *n, struct neighbour *e);
-/* Returns how far this peer's download is, as policy.h counts that. Call it without the lock. */
+/*
+ * Returns how many documents this peer holds while it downloads, or else NO_DOWNLOAD. Call this
+ * without the lock.
+ */
 size_t neighbours_progress(struct neighbours *n);
 bool neighbours_is_self_locked(struct neighbours *n, const struct addr *a);
 

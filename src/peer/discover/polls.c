@@ -1,7 +1,12 @@
-/* Long polls to the partners. Each has a thread, which asks it for news again and again. */
+/*
+ * Keeps long polls open to the partners, the few neighbours whose new documents this peer learns of
+ * at once. Each partner has a thread "poll N", which repeatedly asks it for changes of its
+ * index.
+ */
 #include "polls.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/net/route.h"
@@ -13,31 +18,37 @@
 #include <stdlib.h>
 
 #define POLLERS_MAX 64
-/* Questions are at least that far apart. The partner itself gathers its news (store/publish.c). */
+/*
+ * The shortest time between two polls of a peer. That peer batches its changes anyway
+ * (store/publish.c).
+ */
 #define PAUSE_US (10 * CLOCK_US_PER_MS)
-/* A poller rests so many times as long as it took the processor to read the last answer. */
+/* After an answer, a polling thread rests for this multiple of the processor time that it used. */
 #define PAUSE_SHARE 20
-/* If that is longer, rounds ask this partner (rounds.c). */
+/*
+ * If a polling thread would have to rest longer than this, it ends. The periodic rounds of queries
+ * then ask its peer (rounds.c).
+ */
 #define REST_MAX_US (200 * CLOCK_US_PER_MS)
 /*
- * While the downloads have no use for news, questions are that far apart. They still pay: the rarest
- * documents are the newest, and other peers wait for these.
+ * The time between two polls while the answers would give no download thread work. Polling still
+ * pays: the newest documents are the rarest, and other peers wait for them.
  */
 #define BUSY_PAUSE_US (200 * CLOCK_US_PER_MS)
 
-/* The thread that polls one partner. */
+/* The thread that long-polls one neighbour. */
 struct poller {
     struct polls *owner;
     struct addr partner;
-    int64_t asked_us; /* when it was last asked before this thread began; 0: never */
+    int64_t asked_us; /* when the neighbour was last asked before this thread began; 0 if never */
     struct thread thread;
     _Atomic(bool) ended;
 };
 
 struct polls {
     struct queries *with;
-    struct net_waker *interrupt; /* ends all polls that wait */
-    _Atomic(bool) over;          /* all threads end */
+    struct net_waker *interrupt; /* cancels all polls in flight */
+    _Atomic(bool) over;          /* tells all polling threads to end */
     _Atomic(bool) is_held;
     _Atomic(unsigned) wait_s;
     struct poller pollers[POLLERS_MAX];
@@ -67,7 +78,7 @@ void polls_free(struct polls *p)
     free(p);
 }
 
-/* ---- one partner ----------------------------------------------------------------------------- */
+/* ---- polling one neighbour ------------------------------------------------------------------- */
 
 static enum di_err poll_once(const struct poller *poller, struct client **kept, bool *changed)
 {
@@ -79,7 +90,7 @@ static enum di_err poll_once(const struct poller *poller, struct client **kept, 
         .waker = p->interrupt,
     };
     enum di_err err = query_one(p->with, &poller->partner, RFC_SCOPE_OWN, &limits, kept, changed);
-    if (err == DI_IN_USE) { /* another thread gets its news; polling goes on after that */
+    if (err == DI_IN_USE) { /* another thread is asking this peer; keep polling afterwards */
         *changed = true;
         return DI_OK;
     }
@@ -93,28 +104,28 @@ static void poll_partner(void *arg)
     struct client *kept = NULL;
     enum di_err err = DI_OK;
     int64_t asked_us = poller->asked_us;
-    while (err == DI_OK && neighbours_may_poll(p->with->neighbours, &poller->partner) &&
-           downloads_await_need(p->with->downloads, &poller->partner, asked_us + BUSY_PAUSE_US,
-                                &p->over)) {
+    while (err == DI_OK && neighbours_may_poll(p->with->neighbours, &poller->partner)) {
+        if (!downloads_await_need(p->with->downloads, &poller->partner, asked_us + BUSY_PAUSE_US,
+                                  &p->over))
+            break;
         bool changed = false;
         int64_t before_us = clock_thread_us();
         asked_us = clock_mono_us();
         err = poll_once(poller, &kept, &changed);
         int64_t now_us = clock_mono_us(), rest_us = PAUSE_SHARE * (clock_thread_us() - before_us);
-        if (changed ? rest_us > REST_MAX_US : now_us - asked_us < POLL_QUIET_US)
+        const bool is_too_costly = changed && rest_us > REST_MAX_US;
+        const bool ignores_wait = !changed && now_us - asked_us < POLL_QUIET_US;
+        if (is_too_costly || ignores_wait)
             break;
-        int64_t again_us = asked_us + PAUSE_US;
-        if (now_us + rest_us > again_us)
-            again_us = now_us + rest_us;
         if (err == DI_OK && changed)
-            err = stop_sleep(&p->with->env->stop, again_us);
+            err = stop_sleep(&p->with->env->stop, DI_MAX(asked_us + PAUSE_US, now_us + rest_us));
     }
     client_close(kept);
     (void)neighbours_set_polled(p->with->neighbours, &poller->partner, false);
     poller->ended = true;
 }
 
-/* ---- all of them ----------------------------------------------------------------------------- */
+/* ---- starting and ending the polls ----------------------------------------------------------- */
 
 static bool is_polled(const struct polls *p, const struct addr *partner)
 {
@@ -151,18 +162,22 @@ void polls_keep(struct polls *p, unsigned wait_s)
     if (neighbours_list(p->with->neighbours, &(struct whom){.kind = WHOM_KNOWN}, &partners,
                         &count) != DI_OK)
         return;
-    for (size_t i = count;
-         net_tunnels_are_scarce() && i-- > 0;) /* a poll is idle most of the time */
-        if (net_route_is_tunnel(&partners[i]))
-            partners[i] = partners[--count];
+    /* A poll is idle most of the time, so it must not occupy a scarce tunnel. */
+    for (size_t i = count; net_tunnels_are_scarce() && i > 0; i--)
+        if (net_route_is_tunnel(&partners[i - 1]))
+            partners[i - 1] = partners[--count];
     for (size_t i = 0; i < POLLERS_MAX; i++) {
         struct poller *poller = &p->pollers[i];
         if (poller->ended)
             thread_join(&poller->thread);
-        else if (poller->thread.started)
-            any_left = any_left || !addr_is_among(partners, count, &poller->partner);
+        else if (poller->thread.started && !addr_is_among(partners, count, &poller->partner))
+            any_left = true;
     }
-    if (any_left || p->over) /* it may come back while its last poll is still open */
+    /*
+     * End the polls if a polled peer has left, since it may return while its old poll is still
+     * open.
+     */
+    if (any_left || p->over)
         polls_end(p);
     for (size_t i = 0; i < count && !p->is_held; i++)
         if (!is_polled(p, &partners[i]) && neighbours_may_poll(p->with->neighbours, &partners[i]))
@@ -173,7 +188,11 @@ void polls_keep(struct polls *p, unsigned wait_s)
 static void interrupt(struct polls *p)
 {
     net_waker_wake(p->interrupt);
-    p->over = true; /* second, so that a waker that is set is always reset again */
+    /*
+     * Set this after the waker. A thread that sees `over` resets the waker, which must not be set
+     * later.
+     */
+    p->over = true;
     downloads_wake_awaiting(p->with->downloads);
 }
 

@@ -1,43 +1,44 @@
 /*
- * Rounds: each asks the RS for peers, and neighbours for what they hold. What no peer can deliver
- * is given up. Used by one thread, the seeker.
+ * Runs rounds of queries. A round asks the registration server for peers, and neighbours for their
+ * documents. It gives up the documents that no peer can deliver. Only the thread "seeker" calls
+ * these functions.
  */
 #ifndef P2PDI_DISCOVER_ROUNDS_H
 #define P2PDI_DISCOVER_ROUNDS_H
 
 #include "policy.h"
 
-#define POLL_MIN_S 2 /* long polls wait at least that long */
+#define POLL_MIN_S 2 /* the shortest wait that a long poll asks for */
 
 struct polls;
 
-/* What earlier rounds have shown. */
+/* The state that one round of queries leaves for the next. */
 struct rounds {
     struct queries *with;
     struct polls *polls;
 
-    int64_t pause_us;                   /* until the next round while no call waits for documents */
-    char version[CHANGES_VERSION_SIZE]; /* of the catalog after the last one */
-    int64_t listed_us;                  /* when the RS was asked for its list */
-    int64_t whole_us;                   /* when rounds_renew_ttls last asked it */
-    bool is_polled;     /* long polls have kept that list up to date since the last round */
-    bool rs_silent;     /* it did not answer, which was reported */
-    int64_t lacking_us; /* since when a document has lacked a holder; 0: none does */
+    int64_t pause_us; /* the pause between rounds while no caller waits for documents */
+    char version[CHANGES_VERSION_SIZE]; /* the catalog's version after the last round */
+    int64_t listed_us;  /* when a round last asked the server for its list of peers */
+    int64_t whole_us;   /* when rounds_renew_ttls last asked for a whole list of peers */
+    bool is_polled;     /* long polls have kept the list of peers current since the last round */
+    bool rs_silent;     /* the server did not answer, and the user was told */
+    int64_t lacking_us; /* since when some document has lacked a holder; 0 if none does */
     struct policy_sync retry;
 };
 
-/* Runs one round. Returns whether the next one is due at once. */
+/* Runs one round of queries. Returns whether the next round is due at once. */
 bool rounds_run(struct rounds *r);
 /*
- * Few documents are wanted, and all are on their way. Looks for more holders, which may help, but
- * asks nobody for an index: that would only take its share of a slow line.
+ * Looks for further holders of the few documents that are being downloaded. Asks only for those
+ * documents, since whole indexes would compete with the downloads on a slow link.
  */
 void rounds_find_helpers(struct rounds *r);
-/* Gets a whole list from the RS. Have peers come or gone? */
+/* Gets a whole list of peers with current TTLs. Returns whether peers have come or gone. */
 bool rounds_renew_ttls(struct rounds *r);
-/* The RS's list has changed: what could not be had is tried again at once. */
+/* Call this when the list of peers has changed. Sync then retries missing documents at once. */
 void rounds_on_new_list(struct rounds *r);
-/* While sync is on, it wants all documents that are known of and not here. */
+/* While sync is on, queues all documents that other peers hold and we lack. */
 void rounds_want_missing(struct rounds *r);
 
 #endif

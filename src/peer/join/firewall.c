@@ -34,12 +34,13 @@ static bool is_written(const char *pattern, const char *words)
 }
 
 /*
- * firewalld and ufw undo what is changed behind their backs, so they come first. Most systems have
- * nft and iptables without using them, so they come last.
+ * Finds the tool that manages the firewall. firewalld and ufw undo rules of other tools, so they
+ * come first. Most systems have nft and iptables without using them, so those come last.
  */
 static enum tool find_tool(void)
 {
-    if (is_written("/proc/[0-9]*/comm", "firewalld\n")) /* /run/firewalld outlasts the daemon */
+    /* Look for the process, since /run/firewalld remains after the daemon has ended. */
+    if (is_written("/proc/[0-9]*/comm", "firewalld\n"))
         return TOOL_FIREWALLD;
     if (is_written("/etc/ufw/ufw.conf", "\nENABLED=yes"))
         return TOOL_UFW;
@@ -92,7 +93,8 @@ struct firewall_command firewall_command(const struct firewall_port *ports, size
 
     buf_init(&text, sizeof(c.text));
     for (size_t i = 0; i < count; i++) {
-        buf_append_str(&text, i > 0 ? "; " : "");
+        if (i > 0)
+            buf_append_str(&text, "; ");
         append_port(&text, tool, &ports[i]);
     }
     snprintf(c.text, sizeof(c.text), "%.*s%s", (int)text.len, buf_bytes(&text), lasting[tool]);

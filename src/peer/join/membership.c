@@ -1,36 +1,50 @@
 /*
- * Keeps this peer registered with one server: decides when to register, renew and leave. Each server
- * has a thread "registrar" for that, so one that hangs delays no other.
+ * Keeps this peer registered with one server: renews the lease, and retries with exponential
+ * backoff and jitter. Each server has its own thread "registrar", so a server that hangs delays no
+ * other.
  */
 #include "registrar_impl.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/server/tunnel.h"
 #include "p2pdi/peer/join/rs_client.h"
 
 #define BACKOFF_FIRST_US CLOCK_US_PER_S
-#define BACKOFF_LAST_US (40 * CLOCK_US_PER_S) /* so that an RS that returns knows all in 60 s */
-/* An RS that returns is asked by all of its peers, about so long after it went. */
+/*
+ * The longest pause between tries, before jitter. So a restarted server hears from all its peers
+ * within 60 s.
+ */
+#define BACKOFF_LAST_US (40 * CLOCK_US_PER_S)
+/* The average pause before a peer calls the server again after their standing connection closed. */
 #define TETHER_LOST_US (10 * CLOCK_US_PER_S)
+/* For this long after the server last announced a tunnel, the peer expects further tunnels. */
 #define RUNG_LATELY_US (600 * CLOCK_US_PER_S)
-#define LEAVE_BEFORE_US (300 * CLOCK_US_PER_MS) /* the peer ends that long after the last LEAVE */
+/* The last LEAVE must end this long before the deadline for stopping the peer. */
+#define LEAVE_BEFORE_US (300 * CLOCK_US_PER_MS)
 
 /* ---- this machine's address ------------------------------------------------------------------ */
 
-/* The address from which this machine reaches the server. All zero: it does not. */
+/* Returns the address from which this machine reaches the server, or all zero without a route. */
 static struct addr find_source(const struct membership *m)
 {
     bool silent = false;
     struct addr source, rs = rs_client_address(m->all->rs, m->server, &silent);
-    return net_source(&rs, &source) ? source : (struct addr){0};
+    if (!net_source(&rs, &source))
+        return (struct addr){0};
+    return source;
 }
 
-/* The RS lists a peer with the address that it registered from. It may know one of each family. */
+/*
+ * Does `source` differ from the address from which we registered, and which the server lists? A
+ * change between IPv4 and IPv6 is no move, since a machine may have an address of each family.
+ */
 static bool has_moved_locked(const struct membership *m, const struct addr *source)
 {
-    return !addr_is_any(source) && !addr_same_host(source, &m->source) &&
-           (addr_is_any(&m->source) || addr_is_ipv4(source) == addr_is_ipv4(&m->source));
+    if (addr_is_any(source) || addr_same_host(source, &m->source))
+        return false;
+    return addr_is_any(&m->source) || addr_is_ipv4(source) == addr_is_ipv4(&m->source);
 }
 
 void membership_on_changed(struct membership *m, bool woke)
@@ -38,13 +52,14 @@ void membership_on_changed(struct membership *m, bool woke)
     struct registrar *r = m->all;
     const struct addr source = find_source(m);
     lock_acquire(&r->lock);
-    if (!addr_is_any(&source) && (woke || has_moved_locked(m, &source) || m->backoff_us > 0)) {
+    const bool may_be_unlisted = woke || has_moved_locked(m, &source) || m->backoff_us > 0;
+    if (may_be_unlisted && !addr_is_any(&source)) {
         m->due_us = clock_mono_us() + registrar_jitter_locked(r, BACKOFF_FIRST_US);
         m->backoff_us = 0;
         m->is_changed = true;
         registrar_tell_locked(m);
         if (!m->leaving)
-            net_waker_wake(m->waker); /* no answer comes to the address that is gone */
+            net_waker_wake(m->waker); /* cancel a call whose answer would go to our old address */
     }
     lock_release(&r->lock);
 }
@@ -53,12 +68,15 @@ void membership_on_changed(struct membership *m, bool woke)
 
 static int64_t next_due_us_locked(const struct membership *m)
 {
-    const int64_t soon_us =
-        m->holds_us < m->tether_due_us && m->backoff_us == 0 ? m->holds_us : m->tether_due_us;
-    return m->registered && soon_us < m->due_us ? soon_us : m->due_us;
+    if (!m->registered)
+        return m->due_us;
+    int64_t due_us = DI_MIN(m->due_us, m->tether_due_us);
+    if (m->backoff_us == 0)
+        due_us = DI_MIN(due_us, m->holds_us);
+    return due_us;
 }
 
-/* When the thread has to do something. */
+/* Returns when the thread has to act next: 0 if a caller waits, INT64_MAX if nothing is planned. */
 static int64_t next_us_locked(const struct membership *m)
 {
     if (m->answered != m->asked)
@@ -66,31 +84,39 @@ static int64_t next_us_locked(const struct membership *m)
     return m->all->wanted ? next_due_us_locked(m) : INT64_MAX;
 }
 
-/* Do others need the server to reach this peer? Then it returns to it soon. */
-static bool is_needed_locked(const struct membership *m)
+/* Has the server asked this peer to pick up a tunnel within the last span_us? */
+static bool was_rung_within(const struct membership *m, int64_t span_us)
 {
-    return m->gives && (m->reachable != WIRE_REACHABLE_YES ||
-                        (m->rung_us != 0 && clock_mono_us() < m->rung_us + RUNG_LATELY_US));
+    return m->rung_us != 0 && clock_mono_us() < m->rung_us + span_us;
 }
 
-/* Plans the next try. Gives up the lock to tell the user. asked: the request that has failed. */
+/* Do other peers need the server's tunnels to reach this peer? Then this peer reconnects sooner. */
+static bool is_needed_locked(const struct membership *m)
+{
+    return m->gives && (m->reachable != WIRE_REACHABLE_YES || was_rung_within(m, RUNG_LATELY_US));
+}
+
+/*
+ * Schedules the next try after a failure, and tells the user once for each outage. Releases the
+ * lock while it tells. `asked` is the sequence number of the request that has failed.
+ */
 static void fail_locked(struct membership *m, uint64_t asked, const char *what, enum di_err err)
 {
     struct registrar *r = m->all;
     lock_assert_held(&r->lock);
-    /* The pause grows by a quarter. If it doubled, peers with many different pauses would mix, and
-     * more than three times the average would come back in one second. */
-    int64_t more_us = m->backoff_us + m->backoff_us / 4;
-    if (m->backoff_us == 0 ||
-        (m->rung_us != 0 && clock_mono_us() < m->rung_us + 2 * BACKOFF_LAST_US))
-        more_us = BACKOFF_FIRST_US;
-    m->backoff_us = more_us < BACKOFF_LAST_US ? more_us : BACKOFF_LAST_US;
+    /*
+     * The pause grows by a quarter. If it doubled, peers with many different pauses would mix, and
+     * more than three times the average would come back in one second.
+     */
+    if (m->backoff_us == 0 || was_rung_within(m, 2 * BACKOFF_LAST_US))
+        m->backoff_us = BACKOFF_FIRST_US;
+    else
+        m->backoff_us = DI_MIN(m->backoff_us + m->backoff_us / 4, BACKOFF_LAST_US);
     m->due_us = clock_mono_us() + registrar_jitter_locked(r, m->backoff_us);
     m->tether_due_us = m->due_us;
-    bool first = !m->reported;
-    m->reported = true;
-    if (!first)
+    if (m->reported)
         return;
+    m->reported = true;
     m->told = asked;
     lock_release(&r->lock);
     (void)rs_report_one(r->rs, m->server, what, err);
@@ -107,21 +133,21 @@ static void answer_locked(struct membership *m, uint64_t asked, enum di_err err)
     registrar_tell_locked(m);
 }
 
-/* Does what is due or wished. Gives up the lock meanwhile. */
+/* Registers, renews or leaves, whichever is due or was requested. Releases the lock meanwhile. */
 static void act_locked(struct membership *m, const struct addr *source)
 {
     struct registrar *r = m->all;
-    int64_t now_us = clock_mono_us(), deadline_us = now_us + timeout_of(WAIT_CALL);
+    const int64_t now_us = clock_mono_us();
+    const int64_t deadline_us = DI_MAX(now_us + timeout_of(WAIT_CALL), m->deadline_us);
     uint64_t asked = m->asked;
     enum target target = m->target;
     const struct addr before = m->source;
     bool is_wanted = r->wanted, registered = m->registered;
     bool renews = registered && !has_moved_locked(m, source) && target < TARGET_ANEW;
     bool is_due = target >= TARGET_RENEWED || now_us >= next_due_us_locked(m);
-    bool is_done = is_wanted && renews && target < TARGET_RENEWED; /* all that callers want */
+    /* Callers that only want the peer to be listed succeed even if the renewal fails. */
+    bool is_done = is_wanted && renews && target < TARGET_RENEWED;
     enum di_err err = DI_OK;
-    if (m->deadline_us > deadline_us)
-        deadline_us = m->deadline_us;
     m->target = TARGET_NONE;
     m->deadline_us = 0;
     m->source = *source;
@@ -139,7 +165,8 @@ static void act_locked(struct membership *m, const struct addr *source)
     if (err != DI_OK)
         m->source = before;
     if (err != DI_OK && m->is_changed && !stop_is_requested(&r->env->stop)) {
-        m->target = target > m->target ? target : m->target; /* once more, from the new address */
+        /* The network has changed during the call. Repeat the request from the new address. */
+        m->target = (enum target)DI_MAX(target, m->target);
         m->tether_due_us = m->due_us;
         return;
     }
@@ -151,11 +178,34 @@ static void act_locked(struct membership *m, const struct addr *source)
     answer_locked(m, asked, is_done ? DI_OK : err);
 }
 
-/* Waits until then, until something changes, or until the tether rings or ends. */
+/*
+ * Waits on the tether, the standing connection to the server, and picks up a tunnel if the server
+ * announces one. Returns false if the tether has ended.
+ */
+static bool watch_tether(struct membership *m, uint64_t cookie, int64_t until_us)
+{
+    struct wire_response nothing;
+    enum di_err err;
+    if (m->is_rung)
+        err = net_stream_await_ring(client_stream(m->tether), until_us);
+    else
+        err = client_head(m->tether, &nothing, until_us);
+    if (err == DI_OK && m->is_rung) {
+        m->rung_us = clock_mono_us();
+        net_server_pick_up(m->all->env->server, client_remote(m->tether), client_rtt_us(m->tether),
+                           cookie);
+        return true;
+    }
+    return err == DI_TIMEOUT || err == DI_CANCELLED;
+}
+
+/*
+ * Waits until until_us, until another thread wakes this one, or until the server announces a tunnel
+ * or closes the standing connection. Releases the lock meanwhile.
+ */
 static void wait_locked(struct membership *m, int64_t until_us)
 {
     struct registrar *r = m->all;
-    struct wire_response nothing;
     if (!r->wanted) {
         client_close(m->tether);
         m->tether = NULL;
@@ -167,15 +217,7 @@ static void wait_locked(struct membership *m, int64_t until_us)
     m->has_tether = true;
     const uint64_t cookie = m->cookie;
     lock_release(&r->lock);
-    enum di_err err = m->is_rung ? net_stream_await_ring(client_stream(m->tether), until_us)
-                                 : client_head(m->tether, &nothing, until_us);
-    bool has_ended = err != DI_TIMEOUT && err != DI_CANCELLED;
-    if (err == DI_OK && m->is_rung) {
-        has_ended = false;
-        m->rung_us = clock_mono_us();
-        net_server_pick_up(r->env->server, client_remote(m->tether), client_rtt_us(m->tether),
-                           cookie);
-    }
+    const bool has_ended = !watch_tether(m, cookie, until_us);
     if (has_ended) {
         client_close(m->tether);
         m->tether = NULL;
@@ -190,7 +232,7 @@ static void wait_locked(struct membership *m, int64_t until_us)
             registrar_jitter_locked(r, is_needed_locked(m) ? BACKOFF_FIRST_US : TETHER_LOST_US);
 }
 
-/* The peer ends: sends the last LEAVE. registrar_stop ends that early by the waker. */
+/* Sends the last LEAVE when the peer stops. registrar_stop can cancel that call by the waker. */
 static void end_locked(struct membership *m)
 {
     struct registrar *r = m->all;

@@ -1,6 +1,7 @@
 /*
- * The system's resolver may wait for many seconds, and nothing ends it early. So each look has a
- * thread that nobody waits for: the last of it and its owner frees the memory.
+ * Resolves a server's name asynchronously. The system's resolver may block for many seconds, and
+ * cannot be cancelled. So each lookup runs on a detached thread "lookup". The thread or the owner
+ * frees the memory, whichever finishes last.
  */
 #include "resolver.h"
 
@@ -18,8 +19,8 @@ struct lookup {
 
     struct lock lock;
     /* guarded by lock */
-    bool is_running; /* the thread uses this */
-    bool is_owned;   /* so does the peer */
+    bool is_running; /* the resolver thread still uses this struct */
+    bool is_owned;   /* the owner has not called lookup_free yet */
     size_t count;
     struct addr found[PEER_RS_MAX];
     struct thread thread;
@@ -41,7 +42,7 @@ enum di_err lookup_new(const struct server *server, struct lookup **out)
     return DI_OK;
 }
 
-/* Ends one use; the last one frees. */
+/* Clears *use, which is is_running or is_owned. Frees `l` once both flags are clear. */
 static void leave(struct lookup *l, bool *use)
 {
     lock_acquire(&l->lock);

@@ -1,6 +1,6 @@
 /*
- * Looks up the name of a registration server again, since it may lead elsewhere by now, or not have
- * resolved when the program started.
+ * Resolves a registration server's name again, in the background. The server's address may have
+ * changed, or the name may not have resolved when the program started. Any thread.
  */
 #ifndef P2PDI_JOIN_RESOLVER_H
 #define P2PDI_JOIN_RESOLVER_H
@@ -10,12 +10,15 @@
 struct lookup;
 struct server;
 
-/* Copies the name. *out is NULL, which finds nothing, if the server has none. */
+/*
+ * Creates a resolver with a copy of the server's name. If the server has no name, *out is NULL,
+ * which the other functions accept.
+ */
 enum di_err lookup_new(const struct server *server, struct lookup **out) DI_MUST_CHECK;
 void lookup_free(struct lookup *l);
-/* Begins to look, unless that is under way. Does not wait. */
+/* Starts resolving the name, unless that is under way. Does not wait. */
 void lookup_begin(struct lookup *l);
-/* What was found since the last call, at most PEER_RS_MAX addresses. 0: nothing. */
+/* Moves the addresses that were found since the last call to `out`, and returns their count. */
 size_t lookup_take(struct lookup *l, struct addr out[PEER_RS_MAX]);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * Sends any request to a registration server: tries its addresses in turn, waits while it is busy,
- * and explains failures to the user. Any thread; the lock is never held while waiting.
+ * Sends requests to a registration server, with failover between its addresses and retries while it
+ * is busy. Explains failures to the user. Any thread; the lock is never held while waiting.
  */
 #include "p2pdi/peer/join/rs_client.h"
 
@@ -9,6 +9,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/text.h"
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/base/timeout.h"
@@ -23,26 +24,27 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
-#define KEPT_US (20 * CLOCK_US_PER_S) /* a NAT router may forget an idle connection */
+/* How long a kept connection may be reused. Later a NAT router may have forgotten it. */
+#define KEPT_US (20 * CLOCK_US_PER_S)
 #define NAME_SIZE 64
 
 /* What is known about one server. */
 struct link {
     struct lookup *lookup;
-    struct server is;    /* its addresses are guarded by the lock */
-    size_t at;           /* the address that answered last */
-    bool heard;          /* the last call had an answer, */
-    bool silent;         /* or none; both are false until the first call has ended */
+    struct server is;    /* the server's name and addresses; the lock guards the addresses */
+    size_t at;           /* index of the address that answered last */
+    bool heard;          /* the last call got an answer; false before the first call */
+    bool silent;         /* the last call got no answer; false before the first call */
     bool reported;       /* the user was told of the outage */
-    bool is_near;        /* a connection has shown that */
-    struct client *kept; /* see rs_client_adopt; NULL: none */
+    bool is_near;        /* some connection to the server had a short round trip */
+    struct client *kept; /* an open connection to reuse for REGISTER and LEAVE, or NULL */
     int64_t kept_us;
 };
 
 struct rs_client {
     struct peer_env *env;
     struct rs_events events;
-    char host[NAME_SIZE]; /* this machine's names, which the RS only shows */
+    char host[NAME_SIZE]; /* this machine's host name, which the server only displays */
     char os[NAME_SIZE];
     char agent[NAME_SIZE]; /* program and version */
 
@@ -140,7 +142,18 @@ static bool is_transport(enum di_err err)
     return err == DI_REFUSED || err == DI_UNREACHABLE || err == DI_TIMEOUT || err == DI_CLOSED;
 }
 
-/* The addresses to try, from the one that answered last. Takes those that were looked up. */
+/* Makes `a` the server's address to try first, if it is one of the server's addresses. */
+static void prefer_address_locked(struct link *l, const struct addr *a)
+{
+    for (size_t i = 0; i < l->is.count; i++)
+        if (addr_equal(&l->is.addr[i], a))
+            l->at = i;
+}
+
+/*
+ * Copies the server's addresses to `out`, starting with the one that answered last, and returns
+ * their count. If the name was resolved again, the new addresses replace the old ones first.
+ */
 static size_t list_addresses(struct rs_client *c, struct link *l, struct addr out[PEER_RS_MAX])
 {
     struct addr found[PEER_RS_MAX];
@@ -154,8 +167,7 @@ static size_t list_addresses(struct rs_client *c, struct link *l, struct addr ou
         memcpy(s->addr, found, count * sizeof(found[0]));
         s->count = count;
         l->at = 0;
-        for (size_t i = 0; i < count; i++)
-            l->at = addr_equal(&found[i], &last) ? i : l->at;
+        prefer_address_locked(l, &last);
     }
     count = s->count;
     for (size_t i = 0; i < count; i++)
@@ -164,17 +176,21 @@ static size_t list_addresses(struct rs_client *c, struct link *l, struct addr ou
     return count;
 }
 
-/* That connection has brought an answer. */
+/*
+ * Notes that the server has answered on the connection `by`, and whether the round trip is
+ * short.
+ */
 static void set_last_locked(struct rs_client *c, struct link *l, const struct client *by)
 {
     bool is_any_far = false;
     lock_assert_held(&c->lock);
-    for (size_t i = 0; i < l->is.count; i++)
-        l->at = addr_equal(&l->is.addr[i], client_remote(by)) ? i : l->at;
+    prefer_address_locked(l, client_remote(by));
     l->heard = true;
-    l->is_near = l->is_near || client_rtt_us(by) < RTT_FAR_US;
+    if (!l->is_near)
+        l->is_near = client_rtt_us(by) < RTT_FAR_US;
     for (size_t i = 0; i < c->count; i++)
-        is_any_far = is_any_far || (c->links[i].heard && !c->links[i].is_near);
+        if (c->links[i].heard && !c->links[i].is_near)
+            is_any_far = true;
     c->env->has_far_server = is_any_far;
 }
 
@@ -187,29 +203,57 @@ bool rs_client_adopt(struct rs_client *c, struct client *kept[PEER_RS_MAX])
             if (kept[i] == NULL || !addr_is_among(l->is.addr, l->is.count, client_remote(kept[i])))
                 continue;
             set_last_locked(c, l, kept[i]);
-            if (l->is_near || !addr_is_any(&c->env->addr)) /* REGISTER has to come from there */
+            /* A peer that listens on one address must send REGISTER from that address. */
+            if (l->is_near || !addr_is_any(&c->env->addr))
                 continue;
             l->kept = kept[i];
             l->kept_us = clock_mono_us();
             kept[i] = NULL;
         }
-        has_all = has_all && l->heard;
+        if (!l->heard)
+            has_all = false;
     }
     lock_release(&c->lock);
     return has_all;
 }
 
-/* Only the thread that registers with that server uses l->kept. *was_kept: the answer came over it. */
+/*
+ * Sends the request to the address `rs`, over l->kept if possible, or else over a new connection.
+ * Sets *was_kept if the answer came over l->kept. Only the server's registrar thread sends REGISTER
+ * and LEAVE, so l->kept needs no lock.
+ */
 static enum di_err call(struct sink *sink, struct link *l, const struct addr *rs,
                         const struct wire_request *request, const struct call_limits *limits,
                         struct reply *out, bool *was_kept)
 {
     enum di_err err = DI_CLOSED;
-    if ((request->method == WIRE_REGISTER || request->method == WIRE_LEAVE) && l->kept != NULL &&
-        addr_equal(client_remote(l->kept), rs) && clock_mono_us() < l->kept_us + KEPT_US)
+    const bool may_reuse = request->method == WIRE_REGISTER || request->method == WIRE_LEAVE;
+    const bool has_connection =
+        may_reuse && l->kept != NULL && addr_equal(client_remote(l->kept), rs);
+    if (has_connection && clock_mono_us() < l->kept_us + KEPT_US)
         err = client_call(sink, rs, request, limits, &l->kept, out);
     *was_kept = err == DI_OK;
-    return err == DI_CLOSED ? client_call(sink, rs, request, limits, NULL, out) : err;
+    if (err == DI_CLOSED)
+        err = client_call(sink, rs, request, limits, NULL, out);
+    return err;
+}
+
+/* Notes how a call to the server has ended. Returns whether that ends a reported outage. */
+static bool note_outcome(struct rs_client *c, struct link *l, enum di_err err,
+                         const struct reply *reply)
+{
+    lock_acquire(&c->lock);
+    const bool is_back = err == DI_OK && l->reported;
+    if (err != DI_CANCELLED) { /* a cancelled call says nothing about the server */
+        l->silent = is_transport(err);
+        l->heard = !l->silent;
+    }
+    if (err == DI_OK) {
+        set_last_locked(c, l, reply->client);
+        l->reported = false;
+    }
+    lock_release(&c->lock);
+    return is_back;
 }
 
 /* Tries each address in turn, first the one that answered last. */
@@ -220,38 +264,28 @@ static enum di_err try_all(struct rs_client *c, size_t server, const struct wire
     struct link *l = &c->links[server];
     struct addr rs[PEER_RS_MAX];
     size_t count = list_addresses(c, l, rs);
-    int64_t prompt_us = limits->first_us - clock_mono_us(); /* for each of them */
+    /* Each address gets this much time to begin its answer. */
+    int64_t prompt_us = limits->first_us - clock_mono_us();
 
     enum di_err err = DI_UNREACHABLE;
     for (size_t i = 0; i < count; i++) {
         struct call_limits until = *limits;
         int64_t soon_us =
             clock_mono_us() + timeout_of(WAIT_SERVER_ADDRESS) + request->wait_s * CLOCK_US_PER_S;
-        if (i + 1 < count && soon_us < until.deadline_us)
-            until.deadline_us = soon_us;
+        if (i + 1 < count)
+            until.deadline_us = DI_MIN(until.deadline_us, soon_us);
         if (limits->first_us != 0)
             until.first_us = clock_mono_us() + prompt_us;
         bool was_kept = false;
         err = call(&env->sink, l, &rs[i], request, &until, out, &was_kept);
-        bool silent = is_transport(err);
-        lock_acquire(&c->lock);
-        bool is_back = err == DI_OK && l->reported;
-        if (err != DI_CANCELLED) { /* that says nothing about the server */
-            l->silent = silent;
-            l->heard = !silent;
-        }
-        if (err == DI_OK) {
-            set_last_locked(c, l, out->client);
-            l->reported = false;
-        }
-        lock_release(&c->lock);
+        const bool is_back = note_outcome(c, l, err, out);
         if (was_kept)
             l->kept = reply_detach(out);
         if (is_back)
             log_write(LOG_WARN, "the registration server answers again");
         if (err == DI_OK)
             net_limit_spend(env->down, out->head.content_length);
-        if (!silent)
+        if (!is_transport(err))
             break;
         c->events.silent(c->events.arg, server);
     }
@@ -273,12 +307,13 @@ enum di_err rs_call(struct rs_client *c, size_t server, struct wire_request *req
         c->events.sign(c->events.arg, server, request);
         enum di_err err = try_all(c, server, request, limits, out);
         /* With a key, a busy server may refuse the handshake: then there is no reply. */
-        if (err == DI_OK ? reply_fault(out) != DI_BUSY : err != DI_BUSY)
+        const bool is_busy = err == DI_BUSY || (err == DI_OK && reply_fault(out) == DI_BUSY);
+        if (!is_busy)
             return err;
-        /* Never at once, whatever the RS says. */
-        bool later = err == DI_OK && out->head.has_retry_after && out->head.retry_after_s > 1;
-        int64_t again_us =
-            clock_mono_us() + CLOCK_US_PER_S * (later ? (int64_t)out->head.retry_after_s : 1);
+        int64_t pause_s = 1; /* pause at least a second, whatever Retry-After says */
+        if (err == DI_OK && out->head.has_retry_after)
+            pause_s = DI_MAX(pause_s, (int64_t)out->head.retry_after_s);
+        const int64_t again_us = clock_mono_us() + pause_s * CLOCK_US_PER_S;
         reply_fini(out);
         if (again_us >= limits->deadline_us)
             return DI_BUSY;
@@ -291,8 +326,9 @@ static const char *words_for(enum di_err err)
 {
     if (err == DI_NOT_FOUND)
         return "not registered there";
-    return err == DI_PROTOCOL ? "what answers there is not a registration server"
-                              : di_err_text(err);
+    if (err == DI_PROTOCOL)
+        return "what answers there is not a registration server";
+    return di_err_text(err);
 }
 
 static const char *hint_for(enum di_err err)
@@ -323,7 +359,7 @@ static const char *hint_for(enum di_err err)
     }
 }
 
-/* Names the servers from first to last: by address, or by name if that does not resolve. */
+/* Writes a list of the servers `first` to `last`: each one's address, or its unresolved name. */
 static void name_servers_locked(struct rs_client *c, size_t first, size_t last, char *out,
                                 size_t size)
 {
@@ -348,7 +384,7 @@ void rs_client_name(struct rs_client *c, size_t server, char *out, size_t size)
     lock_release(&c->lock);
 }
 
-/* Reports a failure of the servers from first to last. */
+/* Reports a failure of the servers with the numbers `first` to `last`. Returns `err`. */
 static enum di_err report(struct rs_client *c, size_t first, size_t last, const char *what,
                           enum di_err err)
 {
@@ -358,8 +394,10 @@ static enum di_err report(struct rs_client *c, size_t first, size_t last, const 
     bool is_found = false;
     lock_acquire(&c->lock);
     for (size_t i = first; i <= last; i++) {
-        c->links[i].reported = c->links[i].reported || is_transport(err);
-        is_found = is_found || c->links[i].is.count > 0 || c->links[i].is.host[0] == '\0';
+        if (is_transport(err))
+            c->links[i].reported = true;
+        if (c->links[i].is.count > 0 || c->links[i].is.host[0] == '\0')
+            is_found = true;
     }
     name_servers_locked(c, first, last, names, sizeof(names));
     lock_release(&c->lock);

@@ -1,4 +1,7 @@
-/* See servers.h. The thread that starts the peer. */
+/*
+ * Parses the user's list of registration servers, and groups the resolved addresses by server. Runs
+ * on the thread that starts the peer.
+ */
 #include "servers.h"
 
 #include "p2pdi/common/net/stream.h"
@@ -6,7 +9,10 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Reads the next word of the user's list. A number is its own address. */
+/*
+ * Parses the next server of the comma-separated list *rest into *s. Returns false at the end. An IP
+ * address is filled in at once; a host name stays unresolved.
+ */
 static bool next_word(struct slice *rest, struct server *s)
 {
     while (rest->p != NULL) {
@@ -18,7 +24,7 @@ static bool next_word(struct slice *rest, struct server *s)
         s->count = 1;
         if (host.n > 0 && !addr_parse_host_zone(host, &s->addr[0])) {
             snprintf(s->host, sizeof(s->host), "%.*s", (int)host.n, host.p);
-            s->addr[0] = (struct addr){0}; /* not known yet */
+            s->addr[0] = (struct addr){0}; /* the name is not resolved yet */
             s->count = 0;
         } else {
             s->addr[0].port = s->port;
@@ -28,7 +34,10 @@ static bool next_word(struct slice *rest, struct server *s)
     return false;
 }
 
-/* Looks the name up. Its addresses come in the order of cfg, which begins with one that answers. */
+/*
+ * Resolves the server's name, and keeps the addresses that cfg->rs has too. They keep the order of
+ * cfg->rs, which begins with an address that answers.
+ */
 static void find_addresses(const struct peer_config *cfg, struct server *s)
 {
     struct addr found[PEER_RS_MAX];
@@ -57,14 +66,15 @@ static size_t list_words(const struct peer_config *cfg, struct server out[PEER_R
     for (unsigned place = 1; count < PEER_RS_MAX && next_word(&rest, &out[count]); place++) {
         struct server *s = &out[count];
         s->place = place;
-        if (place == 1 && rest.p == NULL) { /* the only one: all addresses are its */
+        if (place == 1 && rest.p == NULL) { /* a single server gets all the addresses */
             memcpy(s->addr, cfg->rs, sizeof(s->addr));
             s->count = cfg->rs_count;
             s->place = 0;
         } else if (s->host[0] != '\0') {
             find_addresses(cfg, s);
         }
-        count += !is_known(out, count, s);
+        if (!is_known(out, count, s))
+            count++;
     }
     return count;
 }
@@ -72,13 +82,15 @@ static size_t list_words(const struct peer_config *cfg, struct server out[PEER_R
 size_t servers_list(const struct peer_config *cfg, struct server out[PEER_RS_MAX])
 {
     size_t count = 0;
-    if (cfg->rs_names != NULL)
+    if (cfg->rs_names != NULL) {
         count = list_words(cfg, out);
-    for (; cfg->rs_names == NULL && count < cfg->rs_count; count++)
-        out[count] = (struct server){.port = cfg->rs[count].port,
-                                     .place = cfg->rs_count > 1 ? (unsigned)count + 1 : 0,
-                                     .addr = {cfg->rs[count]},
-                                     .count = 1};
+    } else {
+        for (; count < cfg->rs_count; count++)
+            out[count] = (struct server){.port = cfg->rs[count].port,
+                                         .place = cfg->rs_count > 1 ? (unsigned)count + 1 : 0,
+                                         .addr = {cfg->rs[count]},
+                                         .count = 1};
+    }
     if (count > 0)
         return count;
     out[0] = (struct server){.count = 0};

@@ -1,4 +1,4 @@
-/* Which registration servers the user named, and which addresses each of them has. */
+/* Lists the registration servers that the user has named, each with its addresses. */
 #ifndef P2PDI_JOIN_SERVERS_H
 #define P2PDI_JOIN_SERVERS_H
 
@@ -7,17 +7,18 @@
 #define SERVER_HOST_SIZE 256
 
 struct server {
-    char host[SERVER_HOST_SIZE]; /* its name, to be looked up again; empty: it has only a number */
+    char host[SERVER_HOST_SIZE]; /* host name to resolve; empty if the user gave an IP address */
     uint16_t port;
-    unsigned place;                /* of its cookie (state/state.h) */
+    /* The number under which our cookie for this server is stored (state/state.h). */
+    unsigned place;
     struct addr addr[PEER_RS_MAX]; /* in the order in which to try them */
-    size_t count;                  /* 0: its name has not resolved */
+    size_t count;                  /* number of addresses; 0 if the host name has not resolved */
 };
 
 /*
- * Finds out which of cfg's addresses belong together, in the user's order. A server that he named
- * twice counts once. Returns how many there are, at least 1. May wait for name servers if there are
- * several names: only at the start.
+ * Groups the configured addresses by server, in the user's order. A server that is named twice
+ * counts once. Returns the number of servers, which is at least 1. With several names this may wait
+ * for DNS, so call it only at the start.
  */
 size_t servers_list(const struct peer_config *cfg, struct server out[PEER_RS_MAX]);
 

@@ -1,7 +1,9 @@
-/* Downloads the newest companions and signed lists from other peers. Companions are the files that
+/*
+ * Downloads the newest companions and signed lists from other peers. Companions are the files that
  * accompany the RFCs, such as rfc-index.txt (companion/kind.h). Neighbours piggyback the editions
  * of their companions on each answer to an index query, so nobody has to ask. The thread
- * "companions" downloads; any thread may call. */
+ * "companions" downloads; any thread may call.
+ */
 #ifndef P2PDI_COMPANION_SYNC_COMPANION_SYNC_H
 #define P2PDI_COMPANION_SYNC_COMPANION_SYNC_H
 
@@ -12,33 +14,45 @@ struct companion_sync;
 
 /* Creates the module without starting its thread. May fail with DI_NOMEM. */
 enum di_err companion_sync_new(struct peer_env *env, struct companion_sync **out) DI_MUST_CHECK;
-/* Joins the download thread. Call this after a stop was requested, and before the library
- * closes. */
+/*
+ * Joins the download thread. Call this after a stop was requested, and before the library
+ * closes.
+ */
 void companion_sync_stop(struct companion_sync *t);
 void companion_sync_free(struct companion_sync *t);
 /* Wakes all threads that wait in this module. Call this after a stop was requested. */
 void companion_sync_wake(struct companion_sync *t);
 
-/* Notes the editions that `holder` offers; `value` is its header field Companions. If the field
+/*
+ * Notes the editions that `holder` offers; `value` is its header field Companions. If the field
  * names a newer list of a trusted signer, the caller's thread first downloads that list. `waker`
- * cancels that download. An error tells why the holder has not delivered the list. */
+ * cancels that download. An error tells why the holder has not delivered the list.
+ */
 enum di_err companion_sync_on_heard(struct companion_sync *t, const struct addr *holder,
                                     struct slice value, struct net_waker *waker) DI_MUST_CHECK;
 /* While `on` is set, each newer edition is downloaded as soon as a neighbour offers it. */
 void companion_sync_follow(struct companion_sync *t, bool on);
-/* Downloads the newer editions that neighbours have offered, and waits for the downloads. Returns a
+/*
+ * Downloads the newer editions that neighbours have offered, and waits for the downloads. Returns a
  * bit, 1 << c, for each companion c that is still lacking, and logs why. A companion is lacking if
  * the signed list names another edition, or if a newer edition could not be fetched or stored. An
- * offer that is flawed or dated in the future counts only while we have no edition at all. */
+ * offer that is flawed or dated in the future counts only while we have no edition at all.
+ */
 unsigned companion_sync_get(struct companion_sync *t);
-/* Returns a bit, 1 << c, for each companion c whose edition in `value` is newer than ours and than
- * all offers. `value` is a header field Companions. */
+/*
+ * Returns a bit, 1 << c, for each companion c whose edition in `value` is newer than ours and than
+ * all offers. `value` is a header field Companions.
+ */
 unsigned companion_sync_unoffered(struct companion_sync *t, struct slice value);
-/* Lets the next companion_sync_get ask those failed holders again that may only be restarting.
- * Returns whether there are any. */
+/*
+ * Lets the next companion_sync_get ask those failed holders again that may only be restarting.
+ * Returns whether there are any.
+ */
 bool companion_sync_retry_lost(struct companion_sync *t);
-/* Returns a bit, 1 << c, for each companion c that is lacking, as companion_sync_get does, but does
- * not wait or log. Sets *is_busy if a download is due or under way. */
+/*
+ * Returns a bit, 1 << c, for each companion c that is lacking, as companion_sync_get does, but does
+ * not wait or log. Sets *is_busy if a download is due or under way.
+ */
 unsigned companion_sync_lacking(struct companion_sync *t, bool *is_busy);
 
 #endif

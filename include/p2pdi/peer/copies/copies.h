@@ -1,7 +1,9 @@
-/* Compares this peer's copies of RFCs with the editions that other peers hold, and replaces bad
+/*
+ * Compares this peer's copies of RFCs with the editions that other peers hold, and replaces bad
  * copies. A copy is bad if its text shows a flaw, or if it loses a majority vote among the holders
  * (rfc/metadata/verdict.h). If all peers agree, a check costs one walk through the catalog. Any
- * thread may call; one check runs at a time. */
+ * thread may call; one check runs at a time.
+ */
 #ifndef P2PDI_COPIES_COPIES_H
 #define P2PDI_COPIES_COPIES_H
 
@@ -35,22 +37,30 @@ struct copies_result {
 
 enum di_err copies_new(struct peer_env *env, const struct copies_parts *parts, struct copies **out)
     DI_MUST_CHECK;
-/* Joins the thread that checks copies. Call this after a stop was requested, and before the library
- * closes. `c` may be NULL. */
+/*
+ * Joins the thread that checks copies. Call this after a stop was requested, and before the library
+ * closes. `c` may be NULL.
+ */
 void copies_stop(struct copies *c);
 void copies_free(struct copies *c);
 
-/* Checks our copies of the documents that `what` selects, and waits until the replacements are safe
+/*
+ * Checks our copies of the documents that `what` selects, and waits until the replacements are safe
  * on the disk. Each difference is reported once, but counted in every result. Fails with DI_NOMEM
- * or DI_CANCELLED. */
+ * or DI_CANCELLED.
+ */
 enum di_err copies_check(struct copies *c, const struct peer_get *what, enum copies_replace replace,
                          struct copies_result *out) DI_MUST_CHECK;
-/* Does our copy of the RFC end with a line end other than CRLF? Such a copy is unlikely to be
- * truncated or converted. */
+/*
+ * Does our copy of the RFC end with a line end other than CRLF? Such a copy is unlikely to be
+ * truncated or converted.
+ */
 bool copies_look_whole(struct peer_env *env, uint32_t rfc);
-/* Call this when the catalog has changed, or when sync (getting every RFC) was turned on. While
+/*
+ * Call this when the catalog has changed, or when sync (getting every RFC) was turned on. While
  * sync is on, the thread "copies" then soon checks all copies, and replaces the flawed ones. The
- * first call during sync starts that thread. */
+ * first call during sync starts that thread.
+ */
 void copies_on_change(struct copies *c);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * Asks peers for their index (RFCQuery) or for single documents, and tells the catalog and the
- * downloads. Any thread.
+ * Asks peers for their index (RFCQuery) or for single documents, and passes the answers to the
+ * catalog and the downloads. Any thread.
  */
 #ifndef P2PDI_DISCOVER_QUERY_H
 #define P2PDI_DISCOVER_QUERY_H
@@ -14,7 +14,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* What the search for holders works with. The peer sets it up. */
+/* The modules that queries to other peers use. peer.c fills this in. */
 struct queries {
     struct peer_env *env;
     struct catalog *catalog;
@@ -22,49 +22,63 @@ struct queries {
     struct neighbours *neighbours;
     struct rs_client *rs;
     struct companion_sync *companion_sync;
-    void (*on_first_index)(void *arg); /* of a neighbour, which can then be polled; may be NULL */
+    /*
+     * Called when a neighbour's first index has arrived, so that long polls can begin. May be
+     * NULL.
+     */
+    void (*on_first_index)(void *arg);
     void *arg;
     /*
-     * Held while a long table is decoded and merged: a few bytes may become one, so there is one at
-     * a time. Taken before all other locks.
+     * Held while a large compressed index is decoded and merged. A few bytes may expand to a large
+     * table, so only one is in memory at a time. Taken before all other locks.
      */
     struct lock decoding;
 };
 
 /*
- * Asks one peer for its own documents or for all that it knows. The table of neighbours also keeps
- * the result. kept: the caller's connection, *kept is NULL at first; NULL: one of the downloads'.
- * *changed: there was something new. DI_IN_USE: another thread is asking it. DI_ACCESS: it must not
- * be asked.
+ * Asks the peer `from` for its index: its own documents or all that it knows, as `scope` says.
+ * Notes the outcome in the table of neighbours, and sets *changed if the peer sent an index or a
+ * delta. *kept is a connection that the caller keeps between calls, and is NULL at first. If `kept`
+ * itself is NULL, an idle connection of the downloads is used. DI_IN_USE: another thread is asking
+ * the peer. DI_ACCESS: the peer must not be asked.
  */
 enum di_err query_one(struct queries *q, const struct addr *from, enum rfc_scope scope,
                       const struct call_limits *limits, struct client **kept, bool *changed);
 
-/* The same, but it waits until that thread is done. After the deadline that is DI_TIMEOUT. */
+/*
+ * Works like query_one, but waits while another thread is asking the peer. DI_TIMEOUT: that thread
+ * was not done by the deadline.
+ */
 enum di_err query_in_turn(struct queries *q, const struct addr *from, enum rfc_scope scope,
                           const struct call_limits *limits);
 
 /* A question to several neighbours. */
 struct query {
     struct whom whom;
-    const struct numbers *few; /* which of these documents they hold; NULL: for their indexes */
-    int64_t prompt_us; /* with few: by then each must have begun to answer. 0: the usual times */
-    bool insists;      /* on a request of its own, also to a peer that another thread is asking */
-    bool awaits_first; /* waits for a neighbour's first index, if another thread is getting it */
-    enum rfc_scope scope; /* of the indexes */
+    /* Ask which of these documents each peer holds; NULL: ask for indexes. */
+    const struct numbers *few;
+    /* With `few`: how long each peer may take to begin its answer. 0 for the default. */
+    int64_t prompt_us;
+    bool insists;      /* if another thread is asking a peer, wait and then ask that peer again */
+    bool awaits_first; /* wait for a neighbour's first index, if another thread is getting it */
+    enum rfc_scope scope; /* whether to ask for a peer's own documents, or for all that it knows */
     /*
-     * The time for each index, from when it is asked for: a silent peer takes no time from those that
-     * come later. With WHOM_FAILED only the deadline counts, for all together. A stop ends it.
+     * The time limits for each index. They count from when that index is requested, so a silent
+     * peer takes no time from later peers. With WHOM_FAILED, all peers share one deadline. A stop
+     * cancels the requests.
      */
     struct call_limits limits;
     /*
-     * The caller's thread calls it again and again until all have answered. It has to return when there
-     * are more news than `seen` (neighbours_wait_news). May be NULL.
+     * The caller's thread calls this repeatedly until all peers have answered. It must return once
+     * the event counter neighbours_news exceeds `seen` (neighbours_wait_news). May be NULL.
      */
     void (*meanwhile)(void *arg, uint64_t seen);
     void *arg;
 };
-/* Asks them at once. DI_NOMEM, DI_CANCELLED, or the first error if no index came. */
+/*
+ * Asks the neighbours that query->whom selects, in parallel. Fails with DI_NOMEM or DI_CANCELLED,
+ * or with the first error if all requests for an index have failed.
+ */
 enum di_err query_many(struct queries *q, const struct query *query);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * How to open ports in this system's firewall. Only a connection from another machine can show
- * whether they are closed. Any thread.
+ * Writes the shell command that opens ports in this system's firewall. Only a connection from
+ * another machine can show whether the ports are closed. Any thread.
  */
 #ifndef P2PDI_JOIN_FIREWALL_H
 #define P2PDI_JOIN_FIREWALL_H
@@ -13,12 +13,12 @@ struct firewall_port {
     const char *protocol; /* "tcp" or "udp" */
 };
 
-/* One line for a shell. */
+/* A command line that the user can paste into a shell. */
 struct firewall_command {
     char text[512];
 };
 
-/* Opens up to three ports by the tool that is in use here, also for the next boot. */
+/* Returns a command that opens up to three ports for good, with this machine's firewall tool. */
 struct firewall_command firewall_command(const struct firewall_port *ports, size_t count);
 
 #endif

@@ -1,6 +1,7 @@
 /*
- * Sends requests to the registration servers: tries the addresses of each in turn, and waits while
- * it is busy. The servers are numbered from 0, in the user's order. Any thread.
+ * Sends requests to the registration servers (RS), with failover between the addresses of each
+ * server, and with retries while a server is busy. The servers are numbered from 0, in the user's
+ * order. Any thread.
  */
 #ifndef P2PDI_JOIN_RS_CLIENT_H
 #define P2PDI_JOIN_RS_CLIENT_H
@@ -10,49 +11,54 @@
 
 #include <stdbool.h>
 
-/* The hint if a server answers in another form, or closes the connection without an answer. */
+/* The hint for the user if a server answers in another protocol, or closes without an answer. */
 #define RS_STRANGE_HINT "check --rs; a server of the original experiment needs --classic"
-/* The hint if no answer comes. */
+/* The hint for the user if a server does not answer in time. */
 #define RS_SILENT_HINT                                                                             \
     "check --rs and the network; a server of the original experiment needs --classic"
 
 struct rs_client;
 
-/* Called by any thread, without a lock. */
+/* Callbacks of the client. Any thread calls them, without holding a lock. */
 struct rs_events {
-    /* Sets the cookie for that server, if there is one. */
+    /* Adds this peer's cookie for the server to the request, if the peer has one. */
     void (*sign)(void *arg, size_t server, struct wire_request *request);
-    void (*silent)(void *arg, size_t server); /* an address did not answer */
+    void (*silent)(void *arg, size_t server); /* one of the server's addresses did not answer */
     void *arg;
 };
 
 enum di_err rs_client_new(struct peer_env *env, struct rs_client **out) DI_MUST_CHECK;
-/* To be called before the first rs_call. */
+/* Sets the callbacks. Call this before the first rs_call. */
 void rs_client_set_events(struct rs_client *c, const struct rs_events *events);
 void rs_client_free(struct rs_client *c);
-/* How many servers the user named, at least 1. */
+/* Returns how many servers the user has named, but at least 1. */
 size_t rs_client_count(const struct rs_client *c);
-/* Which of its cookies this peer shows to that server (state/state.h). */
+/* Returns the number under which this peer stores its cookie for the server (state/state.h). */
 unsigned rs_client_place(const struct rs_client *c, size_t server);
 /*
- * Sends the request with this peer's cookie and port. Tries again while the RS answers 503 or 429.
- * DI_BUSY: it did until the deadline. Any other error is that of the last address tried.
+ * Sends the request with this peer's cookie and port. Tries again while the server answers 503 or
+ * 429. DI_BUSY: the server stayed busy until the deadline. Any other error is that of the last
+ * address tried.
  */
 enum di_err rs_call(struct rs_client *c, size_t server, struct wire_request *request,
                     const struct call_limits *limits, struct reply *out) DI_MUST_CHECK;
-/* The address that answered last, else the first one. *silent: the last call had no answer. */
+/*
+ * Returns the server's address that answered last, or else its first address. Sets *silent if the
+ * last call got no answer.
+ */
 struct addr rs_client_address(struct rs_client *c, size_t server, bool *silent);
-/* Has it answered, and not been silent since? */
+/* Did the server answer the last call? */
 bool rs_client_is_heard(struct rs_client *c, size_t server);
-/* Writes its address, or its name if that does not resolve. */
+/* Writes the server's address to `out`, or its host name if that does not resolve. */
 void rs_client_name(struct rs_client *c, size_t server, char *out, size_t size);
-/* Reports err as an event, unless it is DI_OK or DI_CANCELLED. Returns err. */
+/* Reports `err` as a failure of all servers, unless it is DI_OK or DI_CANCELLED. Returns `err`. */
 enum di_err rs_report(struct rs_client *c, const char *what, enum di_err err);
-/* The same about one of several servers. */
+/* Works like rs_report, but names only one server. */
 enum di_err rs_report_one(struct rs_client *c, size_t server, const char *what, enum di_err err);
 /*
- * Notes that these connections (reply_detach) have brought answers. Takes those to far servers, for
- * REGISTER and LEAVE. Returns whether each server had one.
+ * Notes that the servers have already answered on the connections in `kept` (reply_detach). Takes
+ * the connections with a long round trip out of `kept`, to reuse them for REGISTER and LEAVE.
+ * Returns whether every server has answered.
  */
 bool rs_client_adopt(struct rs_client *c, struct client *kept[PEER_RS_MAX]);
 
