@@ -1,20 +1,24 @@
 /*
- * The registered peers as text: rows, JSON, a page. The cache of lists has each written once for
- * all clients. The registry's lock is held only while the records are copied. Worker and listener
- * threads.
+ * Writes the registered peers as tab-separated rows, as JSON or as HTML. The list cache shares each
+ * text among all clients. The registry's lock is held only while the records are copied. Runs on
+ * worker and listener threads.
  */
 #include "internal.h"
 
 #include "p2pdi/common/base/json.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/random.h"
 #include "p2pdi/common/wire/rows.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-/* So long a list may be a second old (PROTOCOL.md): it is written at most once a second. */
+/*
+ * A list with at least this many rows is written at most once a second, so it may be a second
+ * old.
+ */
 #define LONG_ROWS 1000
-/* One more than an answer may have, since the client's own row is left out. */
+/* The most rows in a cached delta: one more than in an answer, which omits the client's own row. */
 #define DELTA_ROWS_MAX (RS_OWN_ROWS_MAX + 1)
 #define SAMPLE_TEXT_MAX ((size_t)2 << 20)
 
@@ -24,7 +28,7 @@ struct row_at {
     uint32_t at;
 };
 
-/* The records as they were at one moment. */
+/* A copy of the registry's records, taken at one moment. */
 struct records {
     struct peer_record *at;
     size_t count, room;
@@ -35,8 +39,10 @@ static bool copy_record(void *arg, const struct peer_record *r)
     struct records *all = arg;
     if (all->count == all->room)
         return false;
-    all->at[all->count] = *r;
-    all->at[all->count++].holds = r->holds != NULL ? strdup(r->holds) : NULL;
+    struct peer_record *copy = &all->at[all->count++];
+    *copy = *r;
+    if (r->holds != NULL)
+        copy->holds = strdup(r->holds);
     return true;
 }
 
@@ -52,7 +58,10 @@ struct addr rs_list_local(struct net_conn *c)
     return local;
 }
 
-/* Others are never told `no`: a firewall may admit them and not the RS. */
+/*
+ * Returns what the list says of the peer's reachability. That is never "no": a firewall may block
+ * the server and still admit other peers.
+ */
 static enum wire_reachable reachable_of(const struct peer_record *r)
 {
     return r->reachable ? WIRE_REACHABLE_YES : WIRE_REACHABLE_UNKNOWN;
@@ -144,30 +153,54 @@ static enum list_life look(void *ctx, const struct list_key *key, char version[P
 static int by_peer(const void *a, const void *b)
 {
     const struct peer_record *x = a, *y = b;
-    return (x->peer > y->peer) - (x->peer < y->peer);
+    if (x->peer == y->peer)
+        return 0;
+    return x->peer < y->peer ? -1 : 1;
 }
 
-/* DI_NOT_FOUND: no delta is possible. */
+/*
+ * Copies the records for the list `key`. DI_NOT_FOUND: `key` asks for a delta, but its version is
+ * unknown, or too much has changed.
+ */
 static enum di_err copy_locked(struct registry *g, const struct list_key *key, struct records *all)
 {
     struct registry_time t = registry_tick_locked(g);
     bool is_delta = key->since[0] != '\0';
     size_t room = is_delta ? DELTA_ROWS_MAX + 1 : count_locked(g, key->kind);
-    if (key->kind == RS_LIST_HTML && room > RS_PAGE_ROWS_MAX)
-        room = RS_PAGE_ROWS_MAX;
+    if (key->kind == RS_LIST_HTML)
+        room = DI_MIN(room, RS_PAGE_ROWS_MAX);
     *all = (struct records){.at = malloc((room + 1) * sizeof(*all->at)), .room = room};
     if (all->at == NULL)
         return DI_NOMEM;
-    if (!is_delta)
+    if (is_delta) {
+        const bool has_delta = peer_index_walk_since(g->index, slice_of(key->since), t.mono_us,
+                                                     t.wall_s, copy_record, all);
+        if (!has_delta || all->count > DELTA_ROWS_MAX)
+            return DI_NOT_FOUND;
+    } else {
         peer_index_walk(g->index, PEER_WALK_ACTIVE, t.mono_us, t.wall_s, copy_record, all);
-    else if (!peer_index_walk_since(g->index, slice_of(key->since), t.mono_us, t.wall_s,
-                                    copy_record, all) ||
-             all->count > DELTA_ROWS_MAX)
-        return DI_NOT_FOUND;
+    }
     if (key->kind == RS_LIST_HTML) {
         qsort(all->at, all->count, sizeof(*all->at), by_peer);
         peer_index_walk(g->index, PEER_WALK_INACTIVE, t.mono_us, t.wall_s, copy_record, all);
     }
+    return DI_OK;
+}
+
+/* Writes the records in the format that key->kind names. */
+static enum di_err write_records(const struct rs *rs, const struct list_key *key,
+                                 struct records *all, struct buf *text, struct page_about *about)
+{
+    about->count = all->count;
+    if (key->kind == RS_LIST_HTML) {
+        rs_page_write(text, about, rs, &key->local, all->at);
+        return DI_OK;
+    }
+    for (size_t i = 0; i < all->count; i++)
+        rs_page_place(&all->at[i], &key->local);
+    if (key->kind == RS_LIST_ROWS)
+        return write_rows(all, text, about);
+    write_json(all, text);
     return DI_OK;
 }
 
@@ -180,19 +213,15 @@ static enum di_err write_list(void *ctx, const struct list_key *key, struct buf 
     enum di_err err = copy_locked(g, key, &all);
     peer_index_version(g->index, about->version);
     lock_release(&g->lock);
-    about->count = err == DI_OK ? all.count : 0;
-    for (size_t i = 0; i < about->count && key->kind != RS_LIST_HTML; i++)
-        rs_page_place(&all.at[i], &key->local);
-    if (err == DI_OK && key->kind == RS_LIST_ROWS)
-        err = write_rows(&all, text, about);
-    else if (err == DI_OK && key->kind == RS_LIST_JSON)
-        write_json(&all, text);
-    else if (err == DI_OK)
-        rs_page_write(text, about, ctx, &key->local, all.at);
+    about->count = 0;
+    if (err == DI_OK)
+        err = write_records(ctx, key, &all, text, about);
+    else if (err == DI_NOT_FOUND)
+        err = DI_OK; /* an empty text tells the caller that there is no delta */
     for (size_t i = 0; i < all.count; i++)
         free(all.at[i].holds);
     free(all.at);
-    return err == DI_NOT_FOUND ? DI_OK : err;
+    return err;
 }
 
 const struct list_source rs_lists = {.look = look, .write = write_list};
@@ -228,7 +257,9 @@ enum di_err rs_list_sample(struct registry *g, size_t n, uint32_t but, const str
     struct registry_time t = registry_tick_locked(g);
     peer_index_sample(g->index, n, but, seed, t.mono_us, t.wall_s, add_sampled, &sample);
     lock_release(&g->lock);
-    *out = buf_status(&sample.text) == DI_OK ? service_page_new(&sample.text, NULL) : NULL;
+    *out = NULL;
+    if (buf_status(&sample.text) == DI_OK)
+        *out = service_page_new(&sample.text, NULL);
     buf_fini(&sample.text);
     return *out != NULL ? DI_OK : DI_NOMEM;
 }

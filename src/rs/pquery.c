@@ -1,40 +1,48 @@
 /*
- * PQUERY: all active peers, what changed since a version, or no answer until something changes
- * (PROTOCOL.md "Changes"). A worker answers at once or parks the connection; the listener answers
- * long polls.
+ * Answers PQUERY with the list of active peers, with a delta since the client's version, or as a
+ * long poll (PROTOCOL.md "Changes"). A worker answers at once or parks the connection. The listener
+ * answers long polls.
  */
 #include "internal.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/wire/line.h"
 
 #include <string.h>
 
 #define HEAD_MAX ((size_t)4096)
-#define LINE_ROWS 64 /* more do not fit into the pickle that the original's clients read */
+/*
+ * The most peers in an answer to a client of the original program. More do not fit into the Python
+ * pickle that such a client reads.
+ */
+#define LINE_ROWS 64
 
 /* What a PQUERY asks for; kept while its connection is parked. */
 struct question {
     bool close;
-    uint32_t self; /* peer id of the client, 0: it sent no cookie */
-    uint16_t port; /* where the client listens; 0: it does not say, and is not told its TTL */
+    uint32_t self; /* the client's peer id, or 0 if it sent no cookie */
+    uint16_t port; /* the client's listening port; if 0, the answer has no TTL */
     struct sha256 cookie;
     uint64_t limit;
     bool all_holds;       /* the client has sent "Holds: all" */
-    struct list_key rows; /* with the version that it has seen, and where it reaches the RS */
+    struct list_key rows; /* the list version that the client has, and our address as it sees it */
     struct addr remote;
 };
 
 struct answer {
     int status;
-    uint32_t ttl_s; /* the client's */
-    size_t active;  /* how many others */
+    uint32_t ttl_s; /* what is left of the client's own registration */
+    size_t active;  /* number of active peers, without the client */
     char version[PAGE_VERSION_SIZE];
     bool delta;
     size_t rows;
     struct service_body body;
 };
 
-/* How many others are active, the client's TTL, and the version of both. */
+/*
+ * Sets three fields of *a from one look at the registry: the number of other active peers, the
+ * client's TTL, and the registry's version.
+ */
 static void count(struct rs *rs, const struct question *k, struct answer *a)
 {
     struct registry *g = rs->registry;
@@ -45,7 +53,8 @@ static void count(struct rs *rs, const struct question *k, struct answer *a)
     a->active = peer_index_active(g->index);
     if (k->self != 0 &&
         peer_index_find(g->index, &k->cookie, t.mono_us, t.wall_s, &self) == DI_OK) {
-        a->active -= self.active;
+        if (self.active)
+            a->active--;
         if (self.addr.port == k->port)
             a->ttl_s = registry_is_shadowed_locked(g, &self, &k->remote) ? PEER_TTL_S : self.ttl_s;
     }
@@ -59,7 +68,7 @@ static void drop_rows(struct answer *a)
     a->rows = 0;
 }
 
-/* All rows or what changed, but not the client's own row. */
+/* Sets the answer's body to the cached list or delta for `key`, without the client's own row. */
 static enum di_err get_rows(struct rs *rs, const struct question *k, const struct list_key *key,
                             int64_t asked_us, struct answer *a)
 {
@@ -70,10 +79,23 @@ static enum di_err get_rows(struct rs *rs, const struct question *k, const struc
     return err;
 }
 
+/* Sets the answer's body to a random sample of the active peers, as the field Limit asks. */
+static enum di_err get_sample(struct rs *rs, const struct question *k, struct answer *a)
+{
+    const size_t n = (size_t)DI_MIN(k->limit, RS_OWN_ROWS_MAX);
+    const enum di_err err =
+        rs_list_sample(rs->registry, n, k->self, &k->rows.local, k->all_holds, &a->body.page);
+    if (err == DI_OK)
+        a->rows = rs_list_but(a->body.page, 0, &a->body);
+    return err;
+}
+
 /*
- * Makes the answer as things stand. 304: nothing changed that the client may see. The list may be
- * newer than the counts, or older: Index-Version is that of the list. With 204 the client forgets
- * all peers, so its version must be that of the counts.
+ * Makes the answer to a PQUERY. The status is 304 if nothing has changed that the client may see,
+ * and 204 if no other peer is active.
+ *
+ * The cached list may be older or newer than the count of active peers, so Index-Version is the
+ * list's. After a 204 the client forgets all peers, so a 204 has the version in which none was found.
  */
 static enum di_err answer_make(struct rs *rs, const struct question *k, int64_t asked_us,
                                struct answer *a)
@@ -90,20 +112,16 @@ static enum di_err answer_make(struct rs *rs, const struct question *k, int64_t 
             return err;
         a->delta = service_page_text(a->body.page)->len > 0 && a->rows <= RS_OWN_ROWS_MAX;
     }
-    bool is_nothing = a->delta && a->rows == 0;
-    if (a->active == 0 && !is_nothing) {
+    const bool is_empty_delta = a->delta && a->rows == 0;
+    if (a->active == 0 && !is_empty_delta) {
         drop_rows(a);
         a->status = 204;
         return DI_OK;
     }
-    a->status = is_nothing ? 304 : 200;
-    if (k->limit != 0 && (k->limit <= RS_OWN_ROWS_MAX || k->limit < a->active)) {
-        size_t n = k->limit < RS_OWN_ROWS_MAX ? (size_t)k->limit : RS_OWN_ROWS_MAX;
-        err = rs_list_sample(rs->registry, n, k->self, &k->rows.local, k->all_holds, &a->body.page);
-        if (err == DI_OK)
-            a->rows = rs_list_but(a->body.page, 0, &a->body);
-        return err;
-    }
+    a->status = is_empty_delta ? 304 : 200;
+    const bool gets_sample = k->limit != 0 && (k->limit <= RS_OWN_ROWS_MAX || k->limit < a->active);
+    if (gets_sample)
+        return get_sample(rs, k, a);
     if (!a->delta) {
         err = get_rows(rs, k, &everybody, asked_us, a);
         if (err != DI_OK)
@@ -134,7 +152,10 @@ static void head_make(const struct question *k, const struct answer *a, struct b
     service_head_end(head, k->close);
 }
 
-/* Parks the connection until there is news, or until wait_s is over. False: no memory. */
+/*
+ * Parks the connection until the list differs from the version `seen`, or for at most wait_s.
+ * Returns false if memory runs out.
+ */
 static bool wait_for_news(struct service_request *q, const struct question *k, const char *seen,
                           unsigned wait_s)
 {
@@ -142,8 +163,8 @@ static bool wait_for_news(struct service_request *q, const struct question *k, c
     if (!service_wait(q, wait_s * CLOCK_US_PER_S, k, sizeof(*k)))
         return false;
     /*
-     * Something may have changed between our look and the parking. Otherwise the listener need not
-     * look at all long polls because of one more.
+     * The list may have changed just before we parked the connection. Wake the listener only in
+     * that case, since it then checks all long polls.
      */
     count(rs_of(q), k, &now);
     if (strcmp(now.version, seen) != 0)
@@ -152,8 +173,8 @@ static bool wait_for_news(struct service_request *q, const struct question *k, c
 }
 
 /*
- * Answers in the one-line form. The clients of the original find themselves in the list, and need
- * no cookie that is known here.
+ * Answers a client of the original program, with the peers as a Python pickle. The list includes
+ * the client itself, and the client needs no cookie of this server.
  */
 static void send_pickle(struct service_request *q)
 {
@@ -178,8 +199,8 @@ static void send_pickle(struct service_request *q)
 }
 
 /*
- * The client that owns the cookie is not in its own list. PQUERY renews its TTL, but does not make
- * it active again.
+ * Handles PQUERY. A client that sends its cookie is left out of the list. The request renews that
+ * client's TTL, but does not reactivate an inactive record.
  */
 void rs_on_pquery(struct service_request *q)
 {
@@ -192,7 +213,7 @@ void rs_on_pquery(struct service_request *q)
         .rows = {.kind = RS_LIST_ROWS, .local = rs_list_local(q->conn)},
         .remote = *net_conn_remote(q->conn),
     };
-    changes_copy_version(k.rows.since, w->since); /* a longer one is none of ours */
+    changes_copy_version(k.rows.since, w->since); /* a version that is too long cannot be ours */
     if (w->has_cookie) {
         struct peer_record self = {0};
         enum di_err err = registry_renew(rs_of(q)->registry, w, NULL, &self);
@@ -218,7 +239,8 @@ void rs_on_pquery(struct service_request *q)
     }
     STATS_ADD(q->service->stats, pquery_total, 1);
     q->status = a.status;
-    if (a.status != 304 || w->wait_s == 0 || !wait_for_news(q, &k, a.version, w->wait_s)) {
+    const bool should_wait = a.status == 304 && w->wait_s != 0;
+    if (!should_wait || !wait_for_news(q, &k, a.version, w->wait_s)) {
         struct buf head;
         head_make(&k, &a, &head);
         service_send(q, &head, &a.body);

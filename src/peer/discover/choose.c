@@ -1,4 +1,4 @@
-/* Lists the neighbours that are asked next. Any thread. */
+/* Chooses the neighbours to ask next, least recently asked first. Any thread. */
 #include "neighbours_impl.h"
 #include "policy.h"
 
@@ -6,16 +6,26 @@
 
 #include <stdlib.h>
 
+#include "p2pdi/common/base/minmax.h"
+
 struct askable {
     struct addr addr;
-    int64_t asked_us; /* ALWAYS: it is asked each time */
+    bool is_always_asked; /* the limit whom.others does not apply to this neighbour */
+    int64_t asked_us;
 };
-#define ALWAYS INT64_MIN
 
+/*
+ * Sorts the neighbours that are always asked to the front, and the others by when they were
+ * asked.
+ */
 static int by_time_asked(const void *a, const void *b)
 {
     const struct askable *x = a, *y = b;
-    return (x->asked_us > y->asked_us) - (x->asked_us < y->asked_us);
+    if (x->is_always_asked != y->is_always_asked)
+        return x->is_always_asked ? -1 : 1;
+    if (x->is_always_asked || x->asked_us == y->asked_us)
+        return 0;
+    return x->asked_us < y->asked_us ? -1 : 1;
 }
 
 static bool fits(const struct neighbour *e, const struct whom *whom)
@@ -47,52 +57,88 @@ size_t neighbours_progress(struct neighbours *n)
     return counts.owned;
 }
 
+static bool is_always_asked_locked(const struct neighbours *n, const struct neighbour *e,
+                                   const struct whom *whom)
+{
+    if (e->partner || e->named || e->has_untried_tunnel)
+        return true;
+    const bool is_newcomer = e->asked_us == 0 || e->was_hurried;
+    return whom->newcomers && is_newcomer && HASH_COUNT(n->table) <= CLASS_MAX;
+}
+
+/* Returns a heap array of the *count usable neighbours that fit `whom`. NULL: out of memory. */
+static struct askable *collect_locked(struct neighbours *n, const struct whom *whom,
+                                      size_t progress, size_t *count)
+{
+    struct askable *all = malloc((HASH_COUNT(n->table) + 1) * sizeof(*all));
+    *count = 0;
+    if (all == NULL)
+        return NULL;
+    policy_choose_partners(n->table, n->self_id, progress);
+    for (const struct neighbour *e = n->table; e != NULL; e = e->hh.next)
+        if (neighbour_is_usable(e) && fits(e, whom))
+            all[(*count)++] =
+                (struct askable){.addr = e->addr,
+                                 .is_always_asked = is_always_asked_locked(n, e, whom),
+                                 .asked_us = e->asked_us};
+    return all;
+}
+
 enum di_err neighbours_list(struct neighbours *n, const struct whom *whom, struct addr **out,
                             size_t *count)
 {
     const size_t progress = neighbours_progress(n);
-    size_t found = 0, others = whom->others;
-    lock_acquire(&n->lock);
-    struct askable *all = malloc((HASH_COUNT(n->table) + 1) * sizeof(*all));
-    if (all != NULL)
-        policy_choose_partners(n->table, n->self_id, progress);
-    for (const struct neighbour *e = n->table; e != NULL; e = e->hh.next) {
-        bool always = e->partner || e->named || e->has_untried_tunnel ||
-                      (whom->newcomers && (e->asked_us == 0 || e->was_hurried) &&
-                       HASH_COUNT(n->table) <= CLASS_MAX);
-        if (all != NULL && neighbour_is_usable(e) && fits(e, whom))
-            all[found++] =
-                (struct askable){.addr = e->addr, .asked_us = always ? ALWAYS : e->asked_us};
-    }
-    lock_release(&n->lock);
-    *out = all != NULL ? malloc((found + 1) * sizeof(**out)) : NULL;
+    size_t found = 0;
+    *out = NULL;
     *count = 0;
-    if (*out != NULL) {
-        qsort(all, found, sizeof(*all), by_time_asked);
-        for (size_t i = 0; i < found && (all[i].asked_us == ALWAYS || others-- > 0); i++)
-            (*out)[(*count)++] = all[i].addr;
+    lock_acquire(&n->lock);
+    struct askable *all = collect_locked(n, whom, progress, &found);
+    lock_release(&n->lock);
+    if (all == NULL)
+        return DI_NOMEM;
+    *out = malloc((found + 1) * sizeof(**out));
+    if (*out == NULL) {
+        free(all);
+        return DI_NOMEM;
     }
+    qsort(all, found, sizeof(*all), by_time_asked);
+    size_t always = 0;
+    while (always < found && all[always].is_always_asked)
+        always++;
+    *count = always + DI_MIN(found - always, whom->others);
+    for (size_t i = 0; i < *count; i++)
+        (*out)[i] = all[i].addr;
     free(all);
-    return *out != NULL ? DI_OK : DI_NOMEM;
+    return DI_OK;
+}
+
+static void add_to_survey(struct neighbours_survey *s, const struct neighbour *e, int64_t since_us)
+{
+    const bool is_being_asked = neighbour_is_being_asked(e);
+    if (e->asked_us < since_us && e->heard_us < since_us && !is_being_asked)
+        s->any_unasked = true;
+    if (e->has_untried_tunnel)
+        s->any_untried_tunnel = true;
+    if (is_being_asked && neighbour_is_new(e))
+        s->any_first_index = true;
+    if (!neighbour_has_failed(e))
+        return;
+    s->any_failed = true;
+    /* A listed peer whose port refuses has ended. The server's list will show its return. */
+    const bool has_ended = e->listed && e->outcome == DI_REFUSED;
+    if (e->heard_us != 0 && !has_ended)
+        s->any_absent = true;
+    if (is_being_asked && e->row.tunnel.tag != 0)
+        s->any_second_try = true;
 }
 
 struct neighbours_survey neighbours_survey(struct neighbours *n, int64_t since_us)
 {
     struct neighbours_survey s = {0};
     lock_acquire(&n->lock);
-    for (const struct neighbour *e = n->table; e != NULL; e = e->hh.next) {
-        bool is_being_asked = neighbour_is_being_asked(e);
-        if (!neighbour_is_usable(e))
-            continue;
-        s.any_unasked |= e->asked_us < since_us && e->heard_us < since_us && !is_being_asked;
-        if (e->has_untried_tunnel)
-            s.any_untried_tunnel = true;
-        s.any_failed |= neighbour_has_failed(e);
-        s.any_absent |=
-            neighbour_has_failed(e) && e->heard_us != 0 && (e->outcome != DI_REFUSED || !e->listed);
-        s.any_first_index |= is_being_asked && neighbour_is_new(e);
-        s.any_second_try |= is_being_asked && e->row.tunnel.tag != 0 && neighbour_has_failed(e);
-    }
+    for (const struct neighbour *e = n->table; e != NULL; e = e->hh.next)
+        if (neighbour_is_usable(e))
+            add_to_survey(&s, e, since_us);
     lock_release(&n->lock);
     return s;
 }

@@ -1,4 +1,4 @@
-/* The table of neighbours, and which of them may be asked and downloaded from. Any thread. */
+/* Keeps the hash table of neighbours, and tells which of them may be used. Any thread. */
 #include "neighbours_impl.h"
 
 #include "p2pdi/common/net/monitor.h"
@@ -79,7 +79,11 @@ bool neighbours_is_self_locked(struct neighbours *n, const struct addr *a)
     for (size_t i = 0; i < n->self_count; i++)
         if (addr_same_host(a, &n->self[i]))
             return true;
-    struct addr source; /* a far server may list this peer before any request has come here */
+    /*
+     * Ask the routing table too. A distant server may list this peer before any incoming request
+     * has shown us our own address.
+     */
+    struct addr source;
     return addr_is_any(&n->env->addr) && net_source(a, &source) && addr_same_host(a, &source);
 }
 
@@ -102,7 +106,7 @@ void neighbours_note_self(struct neighbours *n, const struct addr *local)
     lock_release(&n->lock);
 }
 
-/* ---- how many there are ---------------------------------------------------------------------- */
+/* ---- the number of neighbours ---------------------------------------------------------------- */
 
 size_t neighbours_active(struct neighbours *n)
 {
@@ -135,7 +139,7 @@ void neighbours_want_all(struct neighbours *n)
     lock_release(&n->lock);
 }
 
-/* ---- one of them ----------------------------------------------------------------------------- */
+/* ---- single neighbours ----------------------------------------------------------------------- */
 
 void neighbours_add_named(struct neighbours *n, const struct addr *a)
 {
@@ -149,7 +153,10 @@ void neighbours_add_named(struct neighbours *n, const struct addr *a)
 void neighbours_distrust(struct neighbours *n, const struct addr *a)
 {
     lock_acquire(&n->lock);
-    /* It may have left meanwhile, and may come back. */
+    /*
+     * Add the neighbour if it has left meanwhile, so that it is still distrusted when it
+     * returns.
+     */
     struct neighbour *e = neighbours_get_locked(n, a);
     if (e != NULL)
         e->distrusted = true;
