@@ -74,6 +74,7 @@ static void put_locked(struct rs_view *v, const struct peer_record *r)
     row->addr = r->addr;
     row->active = r->active;
     row->dead = r->dead;
+    row->allows_tunnels = r->active && r->tunnel_tag != 0;
     row->reachable = r->tunnel_tag != 0 ? SNAP_REACHABLE_TUNNEL : SNAP_REACHABLE_UNKNOWN;
     row->reachable = r->reachable ? SNAP_REACHABLE_YES : row->reachable;
     row->expires_us = r->expires_us;

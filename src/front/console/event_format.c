@@ -103,6 +103,8 @@ static void json_peers(struct buf *out, const char *key, const struct peer_event
         json_text(out, "last_registered", when);
         json_reachable(out, "reachable", row->reachable);
         json_known_text(out, "version", row->version);
+        if (row->tunnel.tag != 0)
+            json_bool(out, "allows_tunnels", true);
         if (row->tunnel.is_used)
             json_bool(out, "tunnel", true);
         json_object_end(out);

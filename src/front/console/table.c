@@ -59,13 +59,42 @@ static void format_local_time(int64_t wall_s, bool is_short, char out[32])
         snprintf(out, 32, "%" PRId64, wall_s);
 }
 
+#define LAST_COLUMNS_SIZE (WIRE_VERSION_SIZE + sizeof("  Tunnel"))
+
+static bool any_allows_tunnels(const struct peer_table *t)
+{
+    for (size_t i = 0; i < t->count; i++)
+        if (t->rows[i].tunnel.tag != 0)
+            return true;
+    return false;
+}
+
+/* Formats the column Version, and perhaps Tunnel, of a row. NULL stands for the heading. */
+static void format_last_columns(const struct wire_peer_row *r, bool has_tunnels,
+                                char out[LAST_COLUMNS_SIZE])
+{
+    const char *version = "Version", *tunnel = "Tunnel";
+
+    if (r != NULL) {
+        version = r->version[0] != '\0' ? r->version : "unknown";
+        tunnel = r->tunnel.tag != 0 ? "yes" : "no";
+    }
+    if (has_tunnels)
+        snprintf(out, LAST_COLUMNS_SIZE, "%-7s  %s", version, tunnel);
+    else
+        snprintf(out, LAST_COLUMNS_SIZE, "%s", version);
+}
+
 /* The original's table is too wide for most terminals. */
 static void format_narrow(const struct peer_table *t, int widest, struct buf *out)
 {
-    char when[32], text[sizeof(when) + 2 + sizeof(t->rows[0].version)];
+    const bool has_tunnels = any_allows_tunnels(t);
+    char when[32], last[LAST_COLUMNS_SIZE], text[sizeof(when) + 2 + sizeof(last)];
 
+    format_last_columns(NULL, has_tunnels, last);
+    snprintf(text, sizeof(text), "Registered    %s", last);
     buf_printf(out, "%-*s   Port  Peer    TTL  Regs  ", widest, "Hostname");
-    output_cut(out, (size_t)widest + 28, SLICE("Registered    Version"));
+    output_cut(out, (size_t)widest + 28, slice_of(text));
     buf_append_char(out, '\n');
     for (const struct wire_peer_row *r = t->rows; r < t->rows + t->count; r++) {
         char host[ADDR_HOST_SIZE], ttl[16] = "ended";
@@ -77,8 +106,8 @@ static void format_narrow(const struct peer_table *t, int widest, struct buf *ou
             snprintf(ttl, sizeof(ttl), "%" PRIu32, r->ttl_s);
         buf_printf(out, "%-*s  %5u  %4" PRIu32 "  %5s  %4" PRIu32 "  ", widest, host,
                    (unsigned)r->addr.port, r->peer, ttl, r->registrations);
-        snprintf(text, sizeof(text), "%s  %s", when,
-                 r->version[0] != '\0' ? r->version : "unknown");
+        format_last_columns(r, has_tunnels, last);
+        snprintf(text, sizeof(text), "%s  %s", when, last);
         output_cut(out, out->len - start, slice_of(text));
         buf_append_char(out, '\n');
     }
@@ -87,7 +116,9 @@ static void format_narrow(const struct peer_table *t, int widest, struct buf *ou
 void peer_table_format(struct peer_table *t, const struct events *e, struct buf *out)
 {
     size_t widest = strlen("Hostname");
-    bool has_versions = false; /* an RS of version 0.1 does not tell them */
+    const bool has_tunnels = any_allows_tunnels(t);
+    bool has_versions = has_tunnels; /* an RS of version 0.1 does not tell them */
+    char last[LAST_COLUMNS_SIZE];
 
     if (t->count > 1)
         qsort(t->rows, t->count, sizeof(t->rows[0]), by_peer);
@@ -108,9 +139,12 @@ void peer_table_format(struct peer_table *t, const struct events *e, struct buf 
         format_narrow(t, (int)widest, out);
         return;
     }
-    buf_printf(out, "%-*s  %6s  Active Flag  %5s  Listening Port  Registrations  %s%s\n",
-               (int)widest, "Hostname", "Peer", "TTL", "Most Recent Registration",
-               has_versions ? "  Version" : "");
+    buf_printf(out, "%-*s  %6s  Active Flag  %5s  Listening Port  Registrations  %s", (int)widest,
+               "Hostname", "Peer", "TTL", "Most Recent Registration");
+    format_last_columns(NULL, has_tunnels, last);
+    if (has_versions)
+        buf_printf(out, "  %s", last);
+    buf_append_char(out, '\n');
     for (size_t i = 0; i < t->count; i++) {
         const struct wire_peer_row *r = &t->rows[i];
         char host[ADDR_HOST_SIZE], when[32];
@@ -119,8 +153,9 @@ void peer_table_format(struct peer_table *t, const struct events *e, struct buf 
         buf_printf(out, "%-*s  %6" PRIu32 "  %-11s  %5" PRIu32 "  %14u  %13" PRIu32 "  %s",
                    (int)widest, host, r->peer, r->active ? "Active" : "Inactive", r->ttl_s,
                    (unsigned)r->addr.port, r->registrations, when);
+        format_last_columns(r, has_tunnels, last);
         if (has_versions)
-            buf_printf(out, "  %s", r->version[0] != '\0' ? r->version : "unknown");
+            buf_printf(out, "  %s", last);
         buf_append_char(out, '\n');
     }
 }

@@ -29,10 +29,12 @@ union any_row {
 #define LIMIT_MAP(X)                                                                               \
     X(snap_record_type, snap_record, active, 1)                                                    \
     X(snap_record_type, snap_record, dead, 1)                                                      \
+    X(snap_record_type, snap_record, allows_tunnels, 1)                                            \
     X(snap_record_type, snap_record, reachable, SNAP_REACHABLE_TUNNEL)                             \
     X(snap_request_type, snap_request, kind, SNAP_REQUEST_KINDS - 1)                               \
     X(snap_peer_type, snap_peer, asked, 1)                                                         \
     X(snap_peer_type, snap_peer, failed, 1)                                                        \
+    X(snap_peer_type, snap_peer, is_isolated, 1)                                                   \
     X(snap_peer_type, snap_peer, is_silent, 1)                                                     \
     X(snap_peer_type, snap_peer, reachable, SNAP_REACHABLE_TUNNEL)                                 \
     X(snap_rfc_type, snap_rfc, state, SNAP_RFC_HELD)                                               \

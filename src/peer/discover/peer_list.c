@@ -22,7 +22,7 @@
 
 #define SAMPLE 64 /* peers asked for at a time when there are too many, once LIST_MAX are known */
 
-enum change_kind { PEER_LEFT, PEER_REGISTERED_ANEW, PEER_HAS_NEW_ID };
+enum change_kind { PEER_LEFT, PEER_MAY_BE_BACK, PEER_HAS_NEW_ID };
 
 struct peer_change {
     struct addr addr;
@@ -33,7 +33,7 @@ struct peer_change {
 struct changes_seen {
     struct peer_change *list;
     size_t count, cap;
-    bool changed; /* peers came or went */
+    bool changed; /* peers came or went, or a silent peer has allowed tunnels */
 };
 
 /* Leaves out a change that does not fit into memory: the other modules find out in time. */
@@ -59,6 +59,11 @@ static void unlist_locked(struct neighbours *n, struct neighbour *e, struct chan
     neighbours_release_locked(n, e);
 }
 
+static bool has_new_tunnel(const struct neighbour *e, const struct wire_peer_row *row)
+{
+    return row->tunnel.tag != 0 && row->tunnel.tag != e->row.tunnel.tag;
+}
+
 static enum di_err take_row_locked(struct neighbours *n, const struct wire_peer_row *row,
                                    int64_t now_us, struct changes_seen *seen)
 {
@@ -77,7 +82,14 @@ static enum di_err take_row_locked(struct neighbours *n, const struct wire_peer_
         seen->changed = true;
     } else if (e->row.last_registered_s != row->last_registered_s ||
                e->row.registrations != row->registrations) {
-        add_change(seen, &e->addr, PEER_REGISTERED_ANEW);
+        add_change(seen, &e->addr, PEER_MAY_BE_BACK);
+    }
+    /* A question that is under way may still fail, since it began without the tunnel. */
+    if (e->listed && has_new_tunnel(e, row) &&
+        (neighbour_has_failed(e) || !neighbour_has_told(e))) {
+        e->has_untried_tunnel = true;
+        seen->changed = true;
+        add_change(seen, &e->addr, PEER_MAY_BE_BACK);
     }
     originals_note(n->env->sink.originals, &e->addr, strcmp(row->version, WIRE_LINE_VERSION) == 0);
     e->row = *row;

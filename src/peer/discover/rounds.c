@@ -46,12 +46,13 @@ static void set_pause(struct rounds *r)
     char version[CHANGES_VERSION_SIZE];
     catalog_version(r->with->catalog, RFC_SCOPE_ALL, version);
     const size_t parked = downloads_parked(d);
-    bool quiet = strcmp(version, r->version) == 0 && downloads_pending(d) <= parked;
+    const struct neighbours_survey others = neighbours_survey(r->with->neighbours, 0);
+    const bool quiet = strcmp(version, r->version) == 0 && downloads_pending(d) <= parked &&
+                       !others.any_untried_tunnel;
     memcpy(r->version, version, sizeof(version));
     r->pause_us = policy_pause_us(r->pause_us, quiet,
                                   !downloads_wants_all(d) && !r->rs_silent && parked == 0);
-    if (parked > 0 && r->pause_us > ABSENT_EVERY_US &&
-        (r->rs_silent || neighbours_survey(r->with->neighbours, 0).any_absent))
+    if (parked > 0 && r->pause_us > ABSENT_EVERY_US && (r->rs_silent || others.any_absent))
         r->pause_us = ABSENT_EVERY_US;
 }
 

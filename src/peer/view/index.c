@@ -1,6 +1,7 @@
 /* Updates the tables of peers and of the RFC index for a snapshot. The screen's thread. */
 #include "view_impl.h"
 
+#include "p2pdi/common/net/unreached.h"
 #include "p2pdi/library/store/library.h"
 #include "p2pdi/peer/catalog/catalog.h"
 #include "p2pdi/peer/discover/neighbours.h"
@@ -55,7 +56,15 @@ static bool same_peer(const struct snap_peer *a, const struct snap_peer *b)
            a->failed == b->failed && addr_equal(&a->addr, &b->addr) && a->name == b->name &&
            a->reachable == b->reachable && a->expires_us == b->expires_us &&
            a->down_bps == b->down_bps && a->sent_bytes == b->sent_bytes && a->up_bps == b->up_bps &&
-           a->rfc == b->rfc && a->is_silent == b->is_silent;
+           a->rfc == b->rfc && a->is_silent == b->is_silent && a->is_isolated == b->is_isolated;
+}
+
+/* Does the network keep this machine from a peer that the server reaches? */
+static bool is_isolated(const struct wire_peer_row *row, const struct dealings *dealings)
+{
+    const bool lacks_direct_way = dealings->needs_tunnel || row->tunnel.is_used;
+
+    return lacks_direct_way && unreached_why(row, DI_TIMEOUT).cause == UNREACHED_ISOLATED;
 }
 
 static bool see_peer(void *arg, const struct wire_peer_row *row)
@@ -82,6 +91,7 @@ static bool see_peer(void *arg, const struct wire_peer_row *row)
                              .name = h->name,
                              .asked = dealings.asked && (w->knows_all || h->documents > 0),
                              .failed = dealings.failed,
+                             .is_isolated = is_isolated(row, &dealings),
                              .reachable = row->tunnel.is_used ? SNAP_REACHABLE_TUNNEL
                                                               : (enum snap_reachable)row->reachable,
                              .expires_us = w->now_us + (int64_t)row->ttl_s * CLOCK_US_PER_S,

@@ -117,6 +117,15 @@ static bool has_tunnels(const struct rows *peers)
     return false;
 }
 
+/* Returns what the mark before an id means, if some row of the first pane has one. */
+static const char *tunnel_legend(const struct snap_content *c)
+{
+    for (size_t i = 0; i < c->records.count; i++)
+        if (((const struct snap_record *)rows_at(&c->records, i))->allows_tunnels)
+            return "  ~: allows tunnels";
+    return has_tunnels(&c->peers) ? "  ~: by tunnel" : "";
+}
+
 void title_format(enum tui_kind kind, enum pane p, const struct grid *t, const struct moment *m,
                   int w, char out[TITLE_SIZE])
 {
@@ -131,7 +140,7 @@ void title_format(enum tui_kind kind, enum pane p, const struct grid *t, const s
         view_library_title(table, m->content->rfcs.count, out, TITLE_SIZE);
     else if (p == PANE_1)
         snprintf(out, TITLE_SIZE, "1 Peer index%s (%zu)%s", table, peers,
-                 has_tunnels(&m->content->peers) ? "  ~: by tunnel" : "");
+                 tunnel_legend(m->content));
     else if (p == PANE_4)
         title_log(table, m->content, out);
     else if (kind == TUI_RS && p == PANE_2)
@@ -171,7 +180,17 @@ static void add_key(struct fitted_line *p, const char name[KEY_NAME_SIZE])
         fitted_line_add(p, 72, STYLE_GOOD, "key %.*s", KEY_NAME_SIZE - 1, name);
 }
 
-static void add_reach(struct fitted_line *p, const struct snap_peer_status *s)
+/* A Wi-Fi that keeps this machine from another peer also keeps that peer from this machine. */
+static bool seems_isolated(const struct rows *peers)
+{
+    for (size_t i = 0; i < peers->count; i++)
+        if (((const struct snap_peer *)rows_at(peers, i))->is_isolated)
+            return true;
+    return false;
+}
+
+static void add_reach(struct fitted_line *p, const struct snap_peer_status *s,
+                      const struct rows *peers)
 {
     const bool may_allow = !s->allows_tunnels && !addr_is_loopback(&s->addr);
 
@@ -180,6 +199,8 @@ static void add_reach(struct fitted_line *p, const struct snap_peer_status *s)
     else if (s->reachable == SNAP_REACHABLE_NO)
         fitted_line_add(p, may_allow ? 84 : 60, STYLE_BAD, "reachable no%s",
                         may_allow ? ": T allows tunnels" : "");
+    else if (may_allow && seems_isolated(peers))
+        fitted_line_add(p, 84, STYLE_BAD, "isolated? T allows tunnels");
     else if (s->reachable == SNAP_REACHABLE_YES)
         fitted_line_add(p, 45, STYLE_TEXT, "reachable yes%s", s->gives ? ", also by tunnel" : "");
 }
@@ -213,7 +234,7 @@ void header_draw_peer(struct rect r, const struct moment *m)
             fitted_line_add(&p, 85, STYLE_GOOD, "registered");
         format_left(text, s->expires_us - m->now_us);
         fitted_line_add(&p, 70, STYLE_TEXT, "TTL %s", text);
-        add_reach(&p, s);
+        add_reach(&p, s, &m->content->peers);
     } else if (s->only_downloads) {
         fitted_line_add(&p, 85, STYLE_TEXT, "only downloads");
     } else {

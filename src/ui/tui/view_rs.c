@@ -5,6 +5,14 @@
 
 /* ---- records --------------------------------------------------------------------------------- */
 
+static void id_format(const struct moment *m, const void *row, char out[CELL_SIZE])
+{
+    const struct snap_record *r = row;
+
+    (void)m;
+    snprintf(out, CELL_SIZE, "%s%u", r->allows_tunnels ? "~" : "", r->peer);
+}
+
 /* The port of a peer that is gone says nothing. */
 static void addr_cell(const struct moment *m, const void *row, char out[CELL_SIZE])
 {
@@ -66,7 +74,7 @@ static void describe_record(const void *row, char out[ROW_TEXT_SIZE])
 }
 
 static const struct column record_columns[] = {
-    {"id", 7, .rank = 9, .right = true, FIELD(NUMBER, snap_record, peer),
+    {"id", 7, .rank = 9, .right = true, FIELD(NUMBER, snap_record, peer), .format = id_format,
      .about = "its number, for good"},
     {"address", 21, .most = 47, .rank = 8, FIELD(ADDR, snap_record, addr), .format = addr_cell},
     {"state", 6, .rank = 7, .falling = true, .format = state_format, .key = state_key,

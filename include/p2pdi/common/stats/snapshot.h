@@ -35,6 +35,7 @@ struct snap_record {
     struct addr addr;
     bool active;
     bool dead; /* active, but it has ended without leaving */
+    bool allows_tunnels;
     enum snap_reachable reachable;
     int64_t expires_us;        /* monotonic; only while active */
     int64_t last_registered_s; /* wall clock */
@@ -74,6 +75,7 @@ struct snap_peer {
     struct shared_text *name; /* of its machine; NULL: unknown */
     bool asked;               /* for its index */
     bool failed;              /* to answer, the last time */
+    bool is_isolated;         /* the server can connect to that peer, but this machine cannot */
     enum snap_reachable reachable;
     int64_t expires_us;  /* monotonic */
     uint64_t down_bps;   /* bytes a second that come from it now */
