@@ -12,11 +12,15 @@
 #include <string.h>
 #include <utlist.h>
 
+/* A peer that depends on tunnels replaces a lost tether after about a second. */
+#define RETURN_US (5 * CLOCK_US_PER_S)
+
 struct tether {
     struct sha256 cookie;   /* its first 8 bytes are the key, and the id in the poller */
     uint32_t run;           /* 0: see tethers_restore */
     struct addr at, before; /* where that process is listed, and where it was before */
     int fd;                 /* -1: the connection has closed */
+    int64_t closed_us;      /* when the connection was last found closed; 0: never */
     uint32_t watched;       /* see poller_watch */
     int64_t check_us;       /* 0: it is not in to_check */
     /* A ring must not overtake the answer to KEEP-ALIVE, so the peer says when it is ready. */
@@ -185,6 +189,12 @@ bool tethers_has_closed(struct tethers *t, const struct sha256 *cookie)
     return e != NULL && e->run != 0 && e->fd < 0 && e->rings == RINGS_NEVER;
 }
 
+bool tethers_has_just_closed(struct tethers *t, const struct sha256 *cookie)
+{
+    const struct tether *e = find(t, cookie);
+    return e != NULL && e->closed_us != 0 && clock_mono_us() < e->closed_us + RETURN_US;
+}
+
 /* The event may be of an earlier connection of that peer. */
 void tethers_on_event(struct tethers *t, uint64_t id, int64_t check_us)
 {
@@ -193,6 +203,7 @@ void tethers_on_event(struct tethers *t, uint64_t id, int64_t check_us)
         return;
     if (e->rings != RINGS_SOON || !net_tunnel_is_ready(e->fd) || !net_tether_holds(e->fd)) {
         disconnect(t, e, check_us);
+        e->closed_us = clock_mono_us();
         return;
     }
     e->rings = RINGS_READY;

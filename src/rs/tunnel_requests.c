@@ -23,7 +23,18 @@ void rs_note_consent_locked(const struct service_request *q, const struct peer_r
         tethers_expect(&rs->registry->tethers, &r->cookie, tunnels_waiting(rs->tunnels, r->peer));
 }
 
-/* These two return 0 if they have kept the socket. */
+/*
+ * Can the server ring this peer, at present or in a moment? A proxy cuts idle tethers. The server
+ * never reaches a peer behind a proxy, so a peer that it has reached has more likely ended.
+ */
+static bool may_pick_up_locked(struct registry *g, const struct peer_record *r)
+{
+    if (!tethers_has_closed(&g->tethers, &r->cookie))
+        return true;
+    return !r->reachable && tethers_has_just_closed(&g->tethers, &r->cookie);
+}
+
+/* Lets a client wait for its tunnel, and rings the peer. Returns an error status, or 0 and takes fd. */
 static int ask(const struct service_request *q, int fd, struct wire_fault *fault)
 {
     struct registry *g = rs_of(q)->registry;
@@ -32,8 +43,7 @@ static int ask(const struct service_request *q, int fd, struct wire_fault *fault
     lock_acquire(&g->lock);
     const bool gives =
         peer_index_find_tunnel(g->index, q->wire->peer, q->now_us, clock_wall_s(), &r) == DI_OK &&
-        r.active && !r.dead && r.addr.port == q->wire->port &&
-        !tethers_has_closed(&g->tethers, &r.cookie);
+        r.active && !r.dead && r.addr.port == q->wire->port && may_pick_up_locked(g, &r);
     lock_release(&g->lock);
     if (!gives)
         return wire_fault_set(fault, 404, "no peer with this id and Port gives through tunnels");
@@ -45,6 +55,7 @@ static int ask(const struct service_request *q, int fd, struct wire_fault *fault
     return 0;
 }
 
+/* Joins a peer to the client that has waited longest. Returns an error status, or 0 and takes fd. */
 static int pick_up(struct service_request *q, int fd, struct wire_fault *fault)
 {
     struct registry *g = rs_of(q)->registry;
