@@ -250,29 +250,38 @@ static enum di_err run(struct attempt *a, struct rtt *d)
     return err;
 }
 
-static void note_winner(const struct race *r, const struct route_addresses *all,
-                        struct connected *out)
+static void list_addresses(const struct route_target *to, struct route_addresses *out)
+{
+    route_table_addresses(&to->name, out);
+    if (to->has_stranger) {
+        out->count--;
+        out->at[0] = out->at[out->count];
+    }
+}
+
+static void note_winner(const struct race *r, const struct addr *name,
+                        const struct route_addresses *all, struct connected *out)
 {
     if (!race_is_won(r))
         return;
     out->at = all->at[race_winner(r)];
-    if (race_winner(r) > 0)
-        out->tag = all->tag;
+    out->tag = all->tag;
+    out->needs_probe = !addr_equal(&out->at, name) || route_table_doubts(name);
 }
 
-enum di_err route_connect_directly(const struct addr *to, int64_t deadline_us,
+enum di_err route_connect_directly(const struct route_target *to, int64_t deadline_us,
                                    const struct net_waker *cancel, struct connected *out)
 {
     struct route_addresses all;
     struct race r;
 
     *out = (struct connected){.fd = -1};
-    route_table_addresses(to, &all);
+    list_addresses(to, &all);
     race_begin(&r, all.at, all.count, cancel);
     const enum di_err err = race_run(&r, deadline_us, &out->fd, &out->took_us);
-    note_winner(&r, &all, out);
+    note_winner(&r, &to->name, &all, out);
     if (err == DI_OK)
-        route_table_note_loss(to, 0);
+        route_table_note_loss(&to->name, 0);
     return err;
 }
 
@@ -280,7 +289,7 @@ enum di_err route_connect_directly(const struct addr *to, int64_t deadline_us,
 static enum di_err finish(struct attempt *a, enum di_err err, struct connected *out)
 {
     err = race_end(&a->direct, err, &out->fd, &out->took_us);
-    note_winner(&a->direct, &a->addresses, out);
+    note_winner(&a->direct, &a->routes[0].name, &a->addresses, out);
     for (size_t i = 0; i < a->begun; i++) {
         dial_cancel(&a->dials[i]);
         if (a->dials[i].err == DI_OK && out->fd < 0) {
@@ -300,13 +309,13 @@ static bool has_lately_lost(const struct route *r, int64_t now_us)
     return r->direct_lost_us != 0 && now_us < r->direct_lost_us + DIRECT_PAUSE_US;
 }
 
-enum di_err route_connect(const struct addr *to, int64_t deadline_us,
+enum di_err route_connect(const struct route_target *to, int64_t deadline_us,
                           const struct net_waker *cancel, struct rtt *d, struct connected *out)
 {
     struct attempt a = {.cancel = cancel, .deadline_us = DI_MIN(deadline_us, INT64_MAX / 2)};
 
     *out = (struct connected){.fd = -1};
-    a.count = route_table_copy(to, a.routes);
+    a.count = route_table_copy(&to->name, a.routes);
     if (a.count == 0)
         return route_connect_directly(to, deadline_us, cancel, out);
     const int64_t now_us = clock_mono_us();
@@ -314,7 +323,7 @@ enum di_err route_connect(const struct addr *to, int64_t deadline_us,
     a.is_hurried = deadline_us - now_us <= TIMEOUT_RETRY_US;
     if (!a.is_hurried)
         rtt_note(d, a.routes[0].rtt_us);
-    route_table_addresses(to, &a.addresses);
+    list_addresses(to, &a.addresses);
     if (has_lately_lost(a.routes, now_us) && pause_turn_us() == 0)
         put_off_direct(&a, now_us);
     else
@@ -325,16 +334,22 @@ enum di_err route_connect(const struct addr *to, int64_t deadline_us,
     if (out->is_tunnel)
         out->direct_lost_us = a.puts_off_direct ? a.routes[0].direct_lost_us : now_us;
     if (!a.puts_off_direct)
-        route_table_note_loss(to, out->direct_lost_us);
-    if (err == DI_OK && out->tag == 0)
-        route_table_note_way(to, out->is_tunnel);
+        route_table_note_loss(&to->name, out->direct_lost_us);
+    if (err == DI_OK && !out->needs_probe)
+        route_table_note_way(&to->name, out->is_tunnel);
     return err;
 }
 
-void route_note_probe(const struct addr *to, const struct connected *c, bool has_answered)
+bool route_judge_probe(struct route_target *to, const struct connected *c, const uint64_t *tag)
 {
-    if (has_answered)
-        route_table_note_way(to, false);
-    else
+    if (addr_equal(&c->at, &to->name)) {
+        to->has_stranger = tag == NULL || !route_table_confirm(&to->name, *tag);
+        if (to->has_stranger)
+            return false;
+    } else if (tag == NULL || *tag != c->tag) {
         route_table_rest(&c->at, c->tag);
+        return false;
+    }
+    route_table_note_way(&to->name, false);
+    return true;
 }

@@ -5,29 +5,39 @@
 #include "p2pdi/common/net/route.h"
 #include "p2pdi/common/net/stream.h"
 
+/* The peer to connect to. */
+struct route_target {
+    struct addr name;
+    bool has_stranger; /* another program has answered at the name, so only other ways are tried */
+};
+
 struct connected {
     int fd;
-    int64_t took_us; /* as of connect_one; of a tunnel its round trip */
+    int64_t took_us; /* how long connecting took; for a tunnel, the tunnel's round trip */
     bool is_tunnel;
-    int64_t
-        direct_lost_us; /* for a tunnel: when the direct way to the peer was last tried in vain */
-    struct addr at;     /* where the direct way has led */
-    uint64_t tag; /* not 0: at is a further address, which counts only if PROBE returns this */
+    /* For a tunnel: when the direct way to the peer was last tried in vain. */
+    int64_t direct_lost_us;
+    struct addr at;   /* the address that has accepted a direct connection */
+    bool needs_probe; /* the connection counts only once route_judge_probe has accepted it */
+    uint64_t tag;     /* the tag that PROBE must return at a further address of the peer */
 };
 
 /*
- * As connect_one. It also tries the peer's further addresses, at which other servers have reached it.
- * If that peer gives through tunnels and the direct way fails or is late, it also asks its servers for
- * one, and notes their distance in d. Then DI_NO_TUNNEL is a further error.
+ * Connects like connect_one, but also tries the further addresses at which servers have reached the
+ * peer. If the peer allows tunnels, and the direct way fails or is late, it asks the peer's servers for
+ * a tunnel, and notes that round trip in d. DI_NO_TUNNEL: the servers have no tunnel left.
  */
-enum di_err route_connect(const struct addr *to, int64_t deadline_us,
+enum di_err route_connect(const struct route_target *to, int64_t deadline_us,
                           const struct net_waker *cancel, struct rtt *d, struct connected *out)
     DI_MUST_CHECK;
-/* The same without tunnels. */
-enum di_err route_connect_directly(const struct addr *to, int64_t deadline_us,
+/* Connects like route_connect, but never through a tunnel. */
+enum di_err route_connect_directly(const struct route_target *to, int64_t deadline_us,
                                    const struct net_waker *cancel, struct connected *out)
     DI_MUST_CHECK;
-/* Notes whether the peer has answered at a further address. If not, that address rests for a minute. */
-void route_note_probe(const struct addr *to, const struct connected *c, bool has_answered);
+/*
+ * Has the wanted peer answered PROBE on this connection? tag is NULL if no answer came. After false,
+ * the next connection to the target leaves that address out.
+ */
+bool route_judge_probe(struct route_target *to, const struct connected *c, const uint64_t *tag);
 
 #endif

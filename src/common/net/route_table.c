@@ -26,6 +26,9 @@ static struct {
     struct route at[ROUTES_MAX];
     size_t count;
     uint64_t notes; /* counts the updates of routes */
+    /* One bit for each port that was last listed behind a port forward, and without a tag. */
+    uint8_t forwarded_ports[(UINT16_MAX + 1) / 8];
+    uint64_t displaced_tag; /* this process's tag, if another peer is listed at its port; else 0 */
 } routes = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
 /* Returns the route with this name and server. Adds an empty route if there is none. */
@@ -77,6 +80,8 @@ static void note_locked(const struct wire_peer_row *row, const struct addr *serv
 
     if (r->tag != row->tunnel.tag || r->is_reached != is_reached)
         r->direct_lost_us = 0;
+    if (r->tag != row->tunnel.tag)
+        r->is_proven = false;
     r->tag = row->tunnel.tag;
     r->request = (struct dial_request){
         .server = *server, .rtt_us = rtt_us, .peer = row->peer, .port = row->addr.port};
@@ -87,11 +92,24 @@ static void note_locked(const struct wire_peer_row *row, const struct addr *serv
     r->ends_us = INT64_MAX;
 }
 
+static void note_port_locked(const struct wire_peer_row *row)
+{
+    uint8_t *byte = &routes.forwarded_ports[row->addr.port / 8];
+    const unsigned bit = 1U << row->addr.port % 8;
+
+    if (row->place == WIRE_PLACE_FORWARDED && row->tunnel.tag == 0)
+        *byte |= (uint8_t)bit;
+    else
+        *byte &= (uint8_t)~bit;
+}
+
 void net_route_note(const struct wire_peer_row *row, const struct addr *server, int64_t rtt_us)
 {
     if (!row->active)
         return;
     (void)pthread_mutex_lock(&routes.lock);
+    if (addr_is_loopback(&row->addr))
+        note_port_locked(row);
     if (routes.count > 0)
         end_outdated_locked(row, server, clock_mono_us());
     if (row->tunnel.tag != 0)
@@ -268,4 +286,73 @@ bool net_route_is_at_server(const struct addr *peer)
         is_there = addr_same_host(&routes.at[i].request.server, peer);
     (void)pthread_mutex_unlock(&routes.lock);
     return is_there;
+}
+
+/* ---- who answers at a loopback address ------------------------------------------------------- */
+
+void net_route_note_displaced(uint64_t own_tag)
+{
+    (void)pthread_mutex_lock(&routes.lock);
+    routes.displaced_tag = own_tag;
+    (void)pthread_mutex_unlock(&routes.lock);
+}
+
+/* Is the peer listed at loopback under a made-up port, since another peer has its real one? */
+static bool is_displaced(const struct route *r)
+{
+    return addr_is_loopback(&r->name) && r->name.port >= ALIAS_MIN && !r->is_reached;
+}
+
+static bool doubts_locked(const struct addr *name)
+{
+    const struct route *listed = find_locked(name);
+
+    if (listed != NULL && listed->ends_us == INT64_MAX)
+        return !listed->is_proven;
+    /* Without a tag to compare with, PROBE can only expose a peer that is known to be another. */
+    if ((routes.forwarded_ports[name->port / 8] >> name->port % 8 & 1) == 0)
+        return false;
+    for (size_t i = 0; i < routes.count; i++)
+        if (is_displaced(&routes.at[i]))
+            return true;
+    return routes.displaced_tag != 0;
+}
+
+bool route_table_doubts(const struct addr *name)
+{
+    if (!addr_is_loopback(name))
+        return false;
+    (void)pthread_mutex_lock(&routes.lock);
+    const bool doubts = doubts_locked(name);
+    (void)pthread_mutex_unlock(&routes.lock);
+    return doubts;
+}
+
+static bool confirm_locked(const struct addr *name, uint64_t tag)
+{
+    struct route *listed = find_locked(name);
+    bool has_this_name = false; /* at any server: some may still list the peer's earlier process */
+
+    if (tag != 0 && tag == routes.displaced_tag)
+        return false;
+    for (const struct route *r = routes.at; r < routes.at + routes.count; r++) {
+        if (r->tag != tag)
+            continue;
+        if (addr_equal(&r->name, name))
+            has_this_name = true;
+        else if (is_displaced(r) && (listed == NULL || listed->tag != tag))
+            return false;
+    }
+    if (listed == NULL)
+        return true;
+    listed->is_proven = has_this_name;
+    return has_this_name;
+}
+
+bool route_table_confirm(const struct addr *name, uint64_t tag)
+{
+    (void)pthread_mutex_lock(&routes.lock);
+    const bool is_listed_peer = confirm_locked(name, tag);
+    (void)pthread_mutex_unlock(&routes.lock);
+    return is_listed_peer;
 }

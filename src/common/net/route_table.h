@@ -22,6 +22,7 @@ struct route {
     /* When the direct way last lost against a tunnel. 0: the next connection tries the direct way. */
     int64_t direct_lost_us;
     bool is_reached; /* the server could connect to the peer at this name */
+    bool is_proven;  /* PROBE has shown that the peer itself answers at this loopback name */
     bool is_chosen;  /* among several peers with this name, net_route_choose has picked this peer */
     bool is_tunnel;  /* the last connection to this name went through a tunnel */
 };
@@ -43,5 +44,9 @@ void route_table_note_way(const struct addr *name, bool is_tunnel);
 void route_table_note_loss(const struct addr *name, int64_t direct_lost_us);
 /* Leaves a further address of the peer with this tag out for a minute. */
 void route_table_rest(const struct addr *at, uint64_t tag);
+/* May a peer of this machine answer at this loopback name, in place of the listed peer? */
+bool route_table_doubts(const struct addr *name);
+/* Is the peer that has answered PROBE at a doubted name with this tag the listed peer? */
+bool route_table_confirm(const struct addr *name, uint64_t tag);
 
 #endif

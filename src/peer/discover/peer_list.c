@@ -59,6 +59,20 @@ static void unlist_locked(struct neighbours *n, struct neighbour *e, struct chan
     neighbours_release_locked(n, e);
 }
 
+/*
+ * Does a row with this peer's address and port mean another peer? Behind a port forward such as
+ * `ssh -L`, the server lists the peers of several machines at loopback.
+ */
+static bool is_namesake(const struct peer_env *env, const struct wire_peer_row *row)
+{
+    if (!addr_is_loopback(&row->addr))
+        return false;
+    if (row->tunnel.tag != 0)
+        return row->tunnel.tag != env->tunnel_tag;
+    /* Without a tag, the row is another's if this peer has registered with another port, or not at all. */
+    return row->place == WIRE_PLACE_FORWARDED && env_offered_port(env) != row->addr.port;
+}
+
 static bool has_new_tunnel(const struct neighbour *e, const struct wire_peer_row *row)
 {
     return row->tunnel.tag != 0 && row->tunnel.tag != e->row.tunnel.tag;
@@ -68,8 +82,11 @@ static enum di_err take_row_locked(struct neighbours *n, const struct wire_peer_
                                    int64_t now_us, struct changes_seen *seen)
 {
     lock_assert_held(&n->lock);
-    if (neighbours_is_self_locked(n, &row->addr))
-        return DI_OK;
+    if (neighbours_is_self_locked(n, &row->addr)) {
+        if (!is_namesake(n->env, row))
+            return DI_OK;
+        net_route_note_displaced(n->env->tunnel_tag);
+    }
     struct neighbour *e = neighbours_get_locked(n, &row->addr);
     if (e == NULL)
         return DI_NOMEM;

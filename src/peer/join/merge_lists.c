@@ -85,11 +85,14 @@ static void place_rows(struct placed_row *rows, size_t count)
     }
 }
 
-/* Two rows of one place are two peers behind one router if each has a tag of its own. */
+/*
+ * Do two rows with one address mean two peers? They may be behind one router, or beside two servers
+ * that this machine reaches by port forwards. Only their tags tell them apart.
+ */
 static bool is_another_peer(const struct wire_peer_row *row, const struct wire_peer_row *first)
 {
     return first->tunnel.tag != 0 && row->tunnel.tag != 0 && !row->dead &&
-           row->reachable != WIRE_REACHABLE_YES;
+           (row->reachable != WIRE_REACHABLE_YES || row->place == WIRE_PLACE_FORWARDED);
 }
 
 size_t registrar_merge_rows(struct wire_peer_row *rows, size_t count)

@@ -16,6 +16,8 @@ struct wire_peer_row;
 void net_route_place(struct wire_peer_row *row, const struct addr *server);
 /* That server, which is so far away, has listed the row. */
 void net_route_note(const struct wire_peer_row *row, const struct addr *server, int64_t rtt_us);
+/* Notes that a server lists another peer at this process's loopback port, as behind `ssh -L`. */
+void net_route_note_displaced(uint64_t own_tag);
 /* If servers list different peers at the address of this row, that address means this one. */
 void net_route_choose(const struct wire_peer_row *row);
 /* Is this row's peer the one that was last chosen for its address? Noting a row does not change that. */
