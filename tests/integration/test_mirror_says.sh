@@ -16,13 +16,20 @@ start_rs rs
 mirror plain
 says plain.err 'the mirror has 0 RFCs, and waits for a peer'
 
+document samples.rfcs 90002
+start_peer samples
+offer samples 1
+says plain.err 'waits for a peer that offers some as text; it skips 1 generated sample'
+say samples quit
+ended samples 0
+
 signer librarian
 for number in 8609 8610 8611 8612 90001; do document a.rfcs "$number"; done
 sign a.rfcs
 mv a.rfcs/rfc861[12].txt .
 start_peer a
 offer a 3
-says plain.err 'the mirror has everything that the peers offer: 2 RFCs'
+says plain.err 'the mirror has everything that the peers offer: 2 RFCs; it skips 1 generated sample'
 has_not plain.err 'RFC 8609 from'
 expect 0 status status --state plain.state
 has status.log 'plain.rfcs, with 2 RFCs' 'the mirror has everything' 'http://127.0.0.1:'

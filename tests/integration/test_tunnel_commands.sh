@@ -27,6 +27,7 @@ on anna expect 3 doctor doctor --rs "$rs"
 has doctor.log 'peer --tunnel'
 on anna expect 0 doctor doctor --rs "$rs" --tunnel
 has doctor.log 'through the server'
+! grep -q 'try: .*40001' doctor.log || fail 'doctor opens a port that nothing uses'
 
 echo 'doctor finds the isolation'
 with_factor 2 holder ben
@@ -35,6 +36,10 @@ has doctor.log "the server reaches ${outer[ben]}" Wi-Fi container sleeps --tunne
 
 echo 'with consent all commands work'
 settle anna tunnel keepalive
+on carl expect 0 peers peers --rs "$rs"
+[[ $(awk '{ printf "%s ", $NF }' peers.log) == 'Tunnel yes no ' ]] || fail 'the table hides who allows tunnels'
+on carl expect 0 peers peers --rs "$rs" --json
+has peers.log '"allows_tunnels":true'
 settle ben 'tunnel on' keepalive
 gets 0 carl all
 cmp anna.rfcs/rfc8601.txt got/rfc8601.txt

@@ -18,6 +18,9 @@ eventually shows ben 'reachable no: T allows tunnels'
 eventually shows ben '~: by tunnel'
 eventually shows ben "~1 ${outer[anna]}"
 eventually shows rs 'tunnels 1/'
+eventually shows rs '~: allows tunnels'
+eventually shows rs "~1 ${outer[anna]}"
+eventually shows rs " 2 ${outer[ben]}"
 
 screen send -t ben T
 eventually shows ben 'past your firewall? (y/n)'
@@ -28,5 +31,12 @@ gets 0 hub 8602
 screen send -t ben T
 eventually shows ben 'reachable no: T'
 with_factor 1 gets 4 hub 8602
+
+echo 'an isolating Wi-Fi'
+host carl isolated
+host dora isolated
+holder carl
+screen new -d -s dora -x 80 -y 24 ./p2pdi@dora peer --rs "$rs" --share dora.rfcs
+eventually shows dora 'isolated? T allows tunnels'
 # Dashboards that end in order would still write while their folders are being deleted.
 mapfile -t daemons < <(screen list-panes -aF '#{pane_pid}')

@@ -36,3 +36,12 @@ done
 has read.log '1 peer was not asked: the server has no tunnel left'
 patience=$((2 * patience)) on hub expect 1 get get 1 --rs "$rs" --share got
 has get.err 'failed (1): the server has no tunnel left' 'try: the same command again, later'
+
+echo 'nor when another peer answers first'
+host dora open
+document dora.rfcs 9
+holder dora
+for number in 1 9; do
+    ./p2pdi@hub read "$number" --rs "$rs" >read.log 2>&1 || true
+    has read.log '1 peer was not asked: the server has no tunnel left'
+done

@@ -28,6 +28,10 @@ scene_fn peer_renews, tether_closes, server_returns_empty, firewalled_peer_tells
     holder_says_retry, tunnel_is_outdated, tunnel_is_left, pause_after_redirects, client_insists,
     dictionary_is_given_up, next_dictionary, dictionary_is_awaited, previous_peer_stalls;
 
+/* times_reach.c */
+scene_fn direct_way_is_put_off, later_tunnel_gets_stale, tunnel_fails, consent_is_noticed,
+    tether_is_cut, poll_is_cut;
+
 /* times_wrapped.c */
 scene_fn no_server_answers, further_servers_answer, discoveries_after_burst, unfinished_handshake,
     older_key_comes_first, server_is_silent, peers_are_remembered;
