@@ -1,4 +1,4 @@
-/* The table of routes, as the code that connects to peers uses it. Any thread. */
+/* Gives the code that connects to peers access to the routing table. Any thread. */
 #ifndef P2PDI_NET_ROUTE_TABLE_H
 #define P2PDI_NET_ROUTE_TABLE_H
 
@@ -40,13 +40,13 @@ size_t route_table_copy(const struct addr *name, struct route out[ROUTE_SERVERS_
 void route_table_addresses(const struct addr *name, struct route_addresses *out);
 /* Notes whether a new connection to the peer is a tunnel or direct. */
 void route_table_note_way(const struct addr *name, bool is_tunnel);
-/* Sets direct_lost_us in the routes with this name. */
+/* Notes when the direct way to the peer lost against a tunnel. 0 lets the next connection try it. */
 void route_table_note_loss(const struct addr *name, int64_t direct_lost_us);
 /* Leaves a further address of the peer with this tag out for a minute. */
 void route_table_rest(const struct addr *at, uint64_t tag);
 /* May a peer of this machine answer at this loopback name, in place of the listed peer? */
 bool route_table_doubts(const struct addr *name);
-/* Is the peer that has answered PROBE at a doubted name with this tag the listed peer? */
+/* Is the peer that has answered PROBE with this tag the one that servers list at this name? */
 bool route_table_confirm(const struct addr *name, uint64_t tag);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * Through which servers this process can reach peers (PROTOCOL.md, "Tunnels"). Whoever reads a list of
- * peers notes its rows here, and from then on net_stream_open also tries a tunnel. Any thread.
+ * Records through which servers this process can reach peers (PROTOCOL.md, "Tunnels"). Code that reads
+ * a list of peers notes the rows here. From then on net_stream_open also tries a tunnel. Any thread.
  */
 #ifndef P2PDI_NET_ROUTE_H
 #define P2PDI_NET_ROUTE_H
@@ -10,23 +10,29 @@
 struct wire_peer_row;
 
 /*
- * Replaces a loopback address in the row if the server is on another machine. Such a peer runs beside
- * that server (PROTOCOL.md, "Older programs"). Call it before the row is noted.
+ * Sets row->place. If the server is on another machine, a loopback address in the row is replaced by
+ * the server's address (PROTOCOL.md, "Older programs"). Call this before net_route_note.
  */
 void net_route_place(struct wire_peer_row *row, const struct addr *server);
-/* That server, which is so far away, has listed the row. */
+/* Notes that a server has listed the row. rtt_us is the round trip to that server. */
 void net_route_note(const struct wire_peer_row *row, const struct addr *server, int64_t rtt_us);
 /* Notes that a server lists another peer at this process's loopback port, as behind `ssh -L`. */
 void net_route_note_displaced(uint64_t own_tag);
-/* If servers list different peers at the address of this row, that address means this one. */
+/* Makes the row's address mean the row's peer, even if other servers list other peers there. */
 void net_route_choose(const struct wire_peer_row *row);
-/* Is this row's peer the one that was last chosen for its address? Noting a row does not change that. */
+/* Is the row's peer the one that net_route_choose last picked for the row's address? */
 bool net_route_is_chosen(const struct wire_peer_row *row);
-/* Returns the address that was chosen for the peer which a server has reached there; else that one. */
+/*
+ * Maps any address at which a server has reached a peer to the address that net_route_choose has
+ * picked for that peer. Returns other addresses unchanged.
+ */
 struct addr net_route_chosen_name(const struct addr *at);
-/* Gives another peer there a port that only this process knows. false: no tunnel leads to it. */
+/*
+ * Gives the row a made-up port, which tells its peer from another peer with the same address and port.
+ * Only this process knows the new port. Returns false if no tunnel leads to the row's peer.
+ */
 bool net_route_alias(struct wire_peer_row *row);
-/* Returns a port that only serves as a name. */
+/* Turns a random number into a made-up port. Such a port names a peer, but nobody listens on it. */
 uint16_t net_route_alias_port(uint64_t random);
 
 /* Is that peer on another machine, and not known to give through tunnels? */
@@ -37,7 +43,7 @@ bool net_route_has_tunnel(const struct addr *peer);
 bool net_route_is_tunnel(const struct addr *peer);
 /* Does that peer run on the machine of a server that makes tunnels? */
 bool net_route_is_at_server(const struct addr *peer);
-/* Has a server lately had no tunnel left? Then none should stay open while it is idle. */
+/* Has a server lately had no tunnel left? Then callers should close their idle tunnels. */
 bool net_tunnels_are_scarce(void);
 
 #endif
