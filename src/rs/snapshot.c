@@ -1,10 +1,11 @@
 /*
- * What the RS's screen shows: a board whose rows follow the records, the last requests, and rates.
- * Workers write it, the screen's thread reads it.
+ * Collects what the server's dashboard shows: the peers' records, the last requests, and request
+ * rates. Workers write the data, and the dashboard's thread takes snapshots of it.
  */
 #include "internal.h"
 
 #include "p2pdi/common/base/array.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/net/keys.h"
 #include "p2pdi/common/stats/snapshot.h"
 
@@ -19,15 +20,15 @@ struct rs_view {
     void (*news)(void *arg);
     void *news_arg;
     _Atomic(bool) told;    /* news() was called since the last snapshot */
-    _Atomic(bool) watched; /* from the first snapshot until rs_snapshot_end */
+    _Atomic(bool) watched; /* a dashboard is open: from the first snapshot until rs_snapshot_end */
 
-    struct lock lock;
-    struct snap_board board; /* guarded by lock, as all below */
-    uint32_t *row_of;        /* by peer id */
+    struct lock lock; /* guards all below */
+    struct snap_board board;
+    uint32_t *row_of; /* maps a peer id to its row in the dashboard's table, or to NO_ROW */
     size_t row_of_count, row_of_room;
-    int64_t second_us, minute_us; /* when the last sample was taken */
+    int64_t second_us, minute_us; /* when the current per-second and per-minute samples began */
     int64_t sampled[SNAP_REQUEST_KINDS], sampled_errors;
-    int64_t registrations_before; /* the current minute */
+    int64_t registrations_before; /* total registrations before the current minute */
 };
 
 static void tell(struct rs_view *v)
@@ -53,10 +54,12 @@ static void set_text(struct shared_text **t, const char *text)
     if (*t != NULL && strcmp(shared_text_str(*t), text) == 0)
         return;
     shared_text_unref(*t);
-    *t = text[0] == '\0' ? NULL : shared_text_new(slice_of(text));
+    *t = NULL;
+    if (text[0] != '\0')
+        *t = shared_text_new(slice_of(text));
 }
 
-/* Without memory the row stays as it was. */
+/* Adds or updates the record's row in the dashboard. If memory runs out, nothing changes. */
 static void put_locked(struct rs_view *v, const struct peer_record *r)
 {
     struct rows *rows = &v->board.content.records;
@@ -64,7 +67,11 @@ static void put_locked(struct rs_view *v, const struct peer_record *r)
     if (r->peer > UINT32_MAX / 8 || !make_room(v, r->peer))
         return;
     uint32_t *at = &v->row_of[r->peer];
-    struct snap_record *row = *at == NO_ROW ? rows_append(rows) : rows_edit(rows, *at);
+    struct snap_record *row;
+    if (*at == NO_ROW)
+        row = rows_append(rows);
+    else
+        row = rows_edit(rows, *at);
     if (row == NULL)
         return;
     if (*at == NO_ROW)
@@ -75,15 +82,19 @@ static void put_locked(struct rs_view *v, const struct peer_record *r)
     row->active = r->active;
     row->dead = r->dead;
     row->allows_tunnels = r->active && r->tunnel_tag != 0;
-    row->reachable = r->tunnel_tag != 0 ? SNAP_REACHABLE_TUNNEL : SNAP_REACHABLE_UNKNOWN;
-    row->reachable = r->reachable ? SNAP_REACHABLE_YES : row->reachable;
+    if (r->reachable)
+        row->reachable = SNAP_REACHABLE_YES;
+    else if (r->tunnel_tag != 0)
+        row->reachable = SNAP_REACHABLE_TUNNEL;
+    else
+        row->reachable = SNAP_REACHABLE_UNKNOWN;
     row->expires_us = r->expires_us;
     row->last_registered_s = r->last_registered_s;
     set_text(&row->name, r->name);
     set_text(&row->os, r->os);
 }
 
-/* The registry's lock is held. */
+/* Shows a changed record in the dashboard. The caller holds the registry's lock. */
 static void on_changed(void *arg, const struct peer_record *r)
 {
     struct rs_view *v = arg;
@@ -123,8 +134,9 @@ void rs_view_note(const struct service_request *q, bool understood)
     struct rs_view *v = rs_of(q)->view;
     if (v == NULL || !atomic_load_explicit(&v->watched, memory_order_relaxed))
         return;
+    /* Tunnels would crowd out the other requests, so the dashboard only counts them. */
     if (understood && q->wire->method == WIRE_TUNNEL && q->status == 200)
-        return; /* the header counts them, and they would crowd out the rest */
+        return;
     lock_acquire(&v->lock);
     struct snap_request *row = rows_append(&v->board.content.requests);
     if (row != NULL) {
@@ -150,7 +162,7 @@ void rs_view_log(struct rs *rs, int level, struct slice line)
     tell(v);
 }
 
-/* ---- values ---------------------------------------------------------------------------------- */
+/* ---- counters and rates ---------------------------------------------------------------------- */
 
 static int64_t since(int64_t *before, int64_t now)
 {
@@ -159,21 +171,31 @@ static int64_t since(int64_t *before, int64_t now)
     return more;
 }
 
-/* Adds a sample for each second since the last call. The newest one counts all requests. */
+/*
+ * Adds a sample of the request rates for each second since the last call. All new requests count in
+ * the newest sample.
+ */
 static void sample_locked(struct rs_view *v, int64_t now_us)
 {
     struct snap_rs_status *s = &v->board.content.rs;
     lock_assert_held(&v->lock);
-    if (now_us - v->second_us > SNAP_SAMPLES * CLOCK_US_PER_S)
-        v->second_us = now_us - SNAP_SAMPLES * CLOCK_US_PER_S;
-    while (now_us - v->second_us >= CLOCK_US_PER_S) {
+    v->second_us = DI_MAX(v->second_us, now_us - SNAP_SAMPLES * CLOCK_US_PER_S);
+    while (now_us - v->second_us >= 2 * CLOCK_US_PER_S) {
         v->second_us += CLOCK_US_PER_S;
-        bool last = now_us - v->second_us < CLOCK_US_PER_S;
         for (size_t k = 0; k < SNAP_REQUEST_KINDS; k++)
-            snap_history_push(&s->rate[k], last ? since(&v->sampled[k], s->requests[k]) : 0);
-        snap_history_push(&s->error_rate, last ? since(&v->sampled_errors, s->errors) : 0);
+            snap_history_push(&s->rate[k], 0);
+        snap_history_push(&s->error_rate, 0);
     }
-    /* The current minute is the last sample, and grows. */
+    if (now_us - v->second_us >= CLOCK_US_PER_S) {
+        v->second_us += CLOCK_US_PER_S;
+        for (size_t k = 0; k < SNAP_REQUEST_KINDS; k++)
+            snap_history_push(&s->rate[k], since(&v->sampled[k], s->requests[k]));
+        snap_history_push(&s->error_rate, since(&v->sampled_errors, s->errors));
+    }
+    /*
+     * Registrations are sampled by the minute. The last sample is the current minute, and still
+     * grows.
+     */
     struct snap_history *h = &s->registrations;
     if (now_us - v->minute_us >= 60 * CLOCK_US_PER_S) {
         if (h->count == 60) {
@@ -197,14 +219,17 @@ static void read_counters(const struct rs *rs, struct snap_rs_status *s)
     s->errors = STATS_GET(&rs->stats, request_errors_total);
 }
 
-/* Begins to follow records and requests. The registry's lock is held. */
+/*
+ * Starts collecting records and requests for the dashboard. The caller holds the registry's
+ * lock.
+ */
 static void watch(struct rs *rs, struct rs_view *v)
 {
     struct snap_rs_status *s = &v->board.content.rs;
     atomic_store(&v->watched, true);
     fill(rs->registry, v);
     lock_acquire(&v->lock);
-    read_counters(rs, s); /* the rates are those from now on */
+    read_counters(rs, s); /* the baseline for the rates: earlier requests do not count */
     memcpy(v->sampled, s->requests, sizeof(v->sampled));
     v->sampled_errors = s->errors;
     const bool is_first_hour = clock_mono_us() - rs->started_us < 3600 * CLOCK_US_PER_S;
@@ -240,10 +265,15 @@ struct snapshot *rs_snapshot(struct rs *rs)
     lock_acquire(&rs->registry->lock);
     (void)registry_tick_locked(rs->registry);
     size_t known = peer_index_known(rs->registry->index);
-    /* The registry has given up records for newer ones. Rows change only under its lock. */
+    /*
+     * Surplus rows belong to records that the registry has dropped for newer ones. The rows change
+     * only under the registry's lock, so counting them needs no other lock.
+     */
+    const bool has_stale_rows =
+        rs->registry->has_deleted || v->board.content.records.count > known + known / 64 + 16;
     if (!atomic_load(&v->watched))
         watch(rs, v);
-    else if (rs->registry->has_deleted || v->board.content.records.count > known + known / 64 + 16)
+    else if (has_stale_rows)
         fill(rs->registry, v);
     lock_release(&rs->registry->lock);
 
@@ -267,7 +297,7 @@ void rs_snapshot_end(struct rs *rs)
     lock_release(&rs->registry->lock);
 }
 
-/* ---- life ------------------------------------------------------------------------------------ */
+/* ---- start and stop -------------------------------------------------------------------------- */
 
 enum di_err rs_view_start(struct rs *rs, const struct rs_config *cfg)
 {

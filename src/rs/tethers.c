@@ -1,6 +1,8 @@
 /*
- * The connections by which peers notice that the RS has ended (PROTOCOL.md "KEEP-ALIVE"): at most
- * one for each record. An entry outlasts its connection. Under the registry's lock.
+ * Keeps the tethers: idle persistent connections by which a peer and the server each notice when
+ * the other ends (PROTOCOL.md "KEEP-ALIVE"). The server also rings a peer on its tether: it sends
+ * one byte for each tunnel that the peer should pick up. A record has at most one tether, whose
+ * entry outlasts the connection. Callers hold the registry's lock.
  */
 #include "internal.h"
 
@@ -12,18 +14,24 @@
 #include <string.h>
 #include <utlist.h>
 
-/* A peer that depends on tunnels replaces a lost tether after about a second. */
+/*
+ * How long the server expects a peer back after its standing connection has closed. A peer that
+ * depends on tunnels reconnects after about a second.
+ */
 #define RETURN_US (5 * CLOCK_US_PER_S)
 
 struct tether {
-    struct sha256 cookie;   /* its first 8 bytes are the key, and the id in the poller */
-    uint32_t run;           /* 0: see tethers_restore */
-    struct addr at, before; /* where that process is listed, and where it was before */
+    struct sha256 cookie; /* the first 8 bytes are the hash key, and the id in the poller */
+    uint32_t run; /* identifies the peer's process; 0 if the entry was restored after a restart */
+    struct addr at, before; /* the peer's listed address, and its previous address */
     int fd;                 /* -1: the connection has closed */
     int64_t closed_us;      /* when the connection was last found closed; 0: never */
-    uint32_t watched;       /* see poller_watch */
-    int64_t check_us;       /* 0: it is not in to_check */
-    /* A ring must not overtake the answer to KEEP-ALIVE, so the peer says when it is ready. */
+    uint32_t watched;       /* poller_watch's own note of the events that it watches on fd */
+    int64_t check_us;       /* when to check whether the peer is dead; 0 if no check is queued */
+    /*
+     * Whether the server may ring, that is, send a byte that announces a tunnel. That byte must not
+     * overtake the answer to KEEP-ALIVE, so the peer says when it is ready.
+     */
     enum { RINGS_NEVER, RINGS_SOON, RINGS_READY } rings;
     size_t rings_due;
     struct tether *prev, *next;
@@ -79,7 +87,10 @@ static void drop(struct tethers *t, struct tether *e)
     free(e);
 }
 
-/* Is there room for another entry? Drops the closed ones once they are as many as may be open. */
+/*
+ * Is there room for another open tether? Drops all entries of closed tethers once they are as many
+ * as the limit for open ones.
+ */
 static bool has_room(struct tethers *t)
 {
     const size_t max = net_tethers_max();
@@ -92,7 +103,10 @@ static bool has_room(struct tethers *t)
     return t->open < max;
 }
 
-/* key: a cookie's digest, or an id of the poller. */
+/*
+ * Finds a tether by the first 8 bytes of `key`, which is a cookie's digest or an id of the
+ * poller.
+ */
 static struct tether *find(struct tethers *t, const void *key)
 {
     struct tether *e = NULL;
@@ -102,7 +116,9 @@ static struct tether *find(struct tethers *t, const void *key)
 
 static struct tether *add(struct tethers *t, const struct sha256 *cookie)
 {
-    struct tether *e = has_room(t) ? calloc(1, sizeof(*e)) : NULL;
+    if (!has_room(t))
+        return NULL;
+    struct tether *e = calloc(1, sizeof(*e));
     if (e == NULL)
         return NULL;
     e->cookie = *cookie;
@@ -143,7 +159,8 @@ bool tethers_add(struct tethers *t, const struct sha256 *cookie, uint32_t run,
         e = add(t, cookie);
     if (e == NULL)
         return false;
-    e->fd = t->open < net_tethers_max() ? net_tether_new(c) : -1;
+    if (t->open < net_tethers_max())
+        e->fd = net_tether_new(c);
     if (e->fd < 0) {
         drop(t, e);
         return false;
@@ -154,7 +171,7 @@ bool tethers_add(struct tethers *t, const struct sha256 *cookie, uint32_t run,
     uint64_t id = 0;
     e->watched = 0;
     memcpy(&id, cookie, sizeof(id));
-    /* If this fails, the peer is never found dead. */
+    /* If the socket cannot be watched, the server just never notices that this peer has died. */
     (void)poller_watch(t->poller, e->fd, id, POLLER_INPUT, &e->watched);
     return true;
 }
@@ -195,13 +212,15 @@ bool tethers_has_just_closed(struct tethers *t, const struct sha256 *cookie)
     return e != NULL && e->closed_us != 0 && clock_mono_us() < e->closed_us + RETURN_US;
 }
 
-/* The event may be of an earlier connection of that peer. */
+/* The event may stem from an earlier connection of the same peer, so check the socket itself. */
 void tethers_on_event(struct tethers *t, uint64_t id, int64_t check_us)
 {
     struct tether *e = find(t, &id);
     if (e == NULL || e->fd < 0 || net_tether_holds(e->fd))
         return;
-    if (e->rings != RINGS_SOON || !net_tunnel_is_ready(e->fd) || !net_tether_holds(e->fd)) {
+    const bool has_become_ready =
+        e->rings == RINGS_SOON && net_tunnel_is_ready(e->fd) && net_tether_holds(e->fd);
+    if (!has_become_ready) {
         disconnect(t, e, check_us);
         e->closed_us = clock_mono_us();
         return;
@@ -215,7 +234,9 @@ bool tethers_restore(struct tethers *t, const struct sha256 *cookie, int64_t che
 {
     if (HASH_COUNT(t->by_cookie) + 1 >= net_tethers_max())
         return false;
-    struct tether *e = find(t, cookie) == NULL ? add(t, cookie) : NULL;
+    if (find(t, cookie) != NULL)
+        return true;
+    struct tether *e = add(t, cookie);
     if (e != NULL)
         plan_check(t, e, check_us);
     return true;
@@ -258,9 +279,12 @@ void tethers_cut_at(struct tethers *t, const struct addr *at)
 }
 
 /*
- * A process that moves keeps its number, and does not come back while it is elsewhere. If a machine was
- * copied with its memory, both processes have the same number: then the one whose record the other has
- * taken comes back. But one process may use IPv4 and IPv6 by turns.
+ * Is the process `run`, which registers at `at`, another process than the holder of this tether?
+ *
+ * If a machine was copied with its memory, both processes have the same `run`. The clone first
+ * looks like a move. It shows when the displaced process registers again from the previous address,
+ * since a process that has really moved is no longer there. A change between IPv4 and IPv6 proves
+ * nothing.
  */
 static bool is_other(const struct tether *e, uint32_t run, const struct addr *at)
 {
@@ -273,5 +297,7 @@ int tethers_find_other(struct tethers *t, const struct sha256 *cookie, uint32_t 
                        const struct addr *at)
 {
     const struct tether *e = find(t, cookie);
-    return e != NULL && e->fd >= 0 && is_other(e, run, at) && net_tether_holds(e->fd) ? e->fd : -1;
+    if (e == NULL || e->fd < 0 || !is_other(e, run, at))
+        return -1;
+    return net_tether_holds(e->fd) ? e->fd : -1;
 }

@@ -1,4 +1,7 @@
-/* TUNNEL, and the field Tunnel by which a peer agrees to it (PROTOCOL.md, "Tunnels"). Workers. */
+/*
+ * Handles TUNNEL requests, the rendezvous of a client with a peer behind NAT. Also handles the
+ * field Tunnel, by which a peer accepts tunnels (PROTOCOL.md, "Tunnels"). Runs on workers.
+ */
 #include "internal.h"
 
 #include "p2pdi/common/server/tunnel.h"
@@ -7,7 +10,9 @@ uint64_t rs_tunnel_tag(const struct service_request *q)
 {
     const struct wire_request *w = q->wire;
 
-    return w->tunnel && w->nonce.n > 0 && rs_of(q)->tunnels != NULL ? wire_tunnel_tag(w->nonce) : 0;
+    if (!w->tunnel || w->nonce.n == 0 || rs_of(q)->tunnels == NULL)
+        return 0;
+    return wire_tunnel_tag(w->nonce);
 }
 
 void rs_note_consent_locked(const struct service_request *q, const struct peer_record *r,
@@ -19,13 +24,16 @@ void rs_note_consent_locked(const struct service_request *q, const struct peer_r
     peer_index_set_tunnel(rs->registry->index, &r->cookie, tag, (uint32_t)rtt_us);
     if (tag == 0 && r->tunnel_tag != 0)
         tunnels_cut(rs->tunnels, r->peer);
-    if (tag != 0) /* rings may have been lost with the last tether */
+    /* Announce all waiting tunnels again, in case the peer's last connection lost the signals. */
+    if (tag != 0)
         tethers_expect(&rs->registry->tethers, &r->cookie, tunnels_waiting(rs->tunnels, r->peer));
 }
 
 /*
- * Can the server ring this peer, at present or in a moment? A proxy cuts idle tethers. The server
- * never reaches a peer behind a proxy, so a peer that it has reached has more likely ended.
+ * Can the server announce a tunnel to this peer, at present or in a moment? A proxy cuts the peer's
+ * idle standing connection, and the peer soon reconnects. But the server never reaches a peer
+ * behind a proxy. So if a reachable peer's connection has closed, that peer has more likely
+ * ended.
  */
 static bool may_pick_up_locked(struct registry *g, const struct peer_record *r)
 {
@@ -34,16 +42,20 @@ static bool may_pick_up_locked(struct registry *g, const struct peer_record *r)
     return !r->reachable && tethers_has_just_closed(&g->tethers, &r->cookie);
 }
 
-/* Lets a client wait for its tunnel, and rings the peer. Returns an error status, or 0 and takes fd. */
+/*
+ * Lets a client wait for its tunnel, and tells the peer to pick it up. Returns an error status, or
+ * returns 0 and takes `fd`.
+ */
 static int ask(const struct service_request *q, int fd, struct wire_fault *fault)
 {
     struct registry *g = rs_of(q)->registry;
     struct peer_record r;
 
     lock_acquire(&g->lock);
-    const bool gives =
-        peer_index_find_tunnel(g->index, q->wire->peer, q->now_us, clock_wall_s(), &r) == DI_OK &&
-        r.active && !r.dead && r.addr.port == q->wire->port && may_pick_up_locked(g, &r);
+    const bool is_found =
+        peer_index_find_tunnel(g->index, q->wire->peer, q->now_us, clock_wall_s(), &r) == DI_OK;
+    const bool lives = is_found && r.active && !r.dead;
+    const bool gives = lives && r.addr.port == q->wire->port && may_pick_up_locked(g, &r);
     lock_release(&g->lock);
     if (!gives)
         return wire_fault_set(fault, 404, "no peer with this id and Port gives through tunnels");
@@ -79,9 +91,16 @@ void rs_on_tunnel(struct service_request *q)
 {
     const int fd = net_tunnel_take(q->conn, !q->wire->has_cookie);
     struct wire_fault fault;
-    const int status = q->wire->has_cookie ? pick_up(q, fd, &fault) : ask(q, fd, &fault);
+    int status;
 
-    /* Tunnels have limits of their own. A class behind one router must still be able to register. */
+    if (q->wire->has_cookie)
+        status = pick_up(q, fd, &fault);
+    else
+        status = ask(q, fd, &fault);
+    /*
+     * Tunnels have limits of their own, so they do not count in the limit of connections from one
+     * address. Otherwise they could keep a classroom behind one NAT router from registering.
+     */
     if (status == 0 || status == 503 || q->peer != 0)
         net_conn_exempt(q->conn);
     if (status != 0) {

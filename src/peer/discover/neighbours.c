@@ -119,7 +119,7 @@ size_t neighbours_active(struct neighbours *n)
 bool neighbours_is_sample(struct neighbours *n)
 {
     lock_acquire(&n->lock);
-    bool sample = n->too_many > LIST_MAX;
+    bool sample = n->too_many > 0;
     lock_release(&n->lock);
     return sample;
 }
@@ -127,7 +127,7 @@ bool neighbours_is_sample(struct neighbours *n)
 bool neighbours_is_partial(struct neighbours *n)
 {
     lock_acquire(&n->lock);
-    bool is_partial = n->too_many > 0 && n->too_many <= LIST_MAX;
+    bool is_partial = n->is_partial;
     lock_release(&n->lock);
     return is_partial;
 }

@@ -24,15 +24,12 @@ struct neighbours {
     struct lock lock; /* guards all below */
     struct neighbour *table;
     struct prng prng;
-    uint32_t self_id; /* this peer's id at the registration server, or 0 */
-    size_t active;    /* how many neighbours the servers list as active */
-    /*
-     * 0 if our list of peers is complete. Otherwise the number of active peers: above LIST_MAX if
-     * the list is a sample, and at most LIST_MAX if a server has not answered yet.
-     */
-    uint64_t too_many;
-    bool want_all;  /* the next PQUERY asks for all peers, not for a sample */
-    uint64_t lists; /* how many whole lists of peers, not deltas, were received */
+    uint32_t self_id;  /* this peer's id at the registration server, or 0 */
+    size_t active;     /* how many neighbours the servers list as active */
+    uint64_t too_many; /* the number of active peers if it exceeds LIST_MAX; otherwise 0 */
+    bool is_partial;   /* the list is no sample, but one of several servers has not answered yet */
+    bool want_all;     /* the next PQUERY asks for all peers, not for a sample */
+    uint64_t lists;    /* sequence number of the last list of peers that was applied */
     struct addr self[SELF_MAX];
     size_t self_count;
     int64_t heard_us; /* when any neighbour last answered */

@@ -1,11 +1,12 @@
 /*
- * Keeps the table of neighbours as the registration servers' list of peers has it. join/peer_lists.c gets
- * that list. Any thread.
+ * Reconciles the table of neighbours with the registration servers' list of peers, which
+ * join/peer_lists.c fetches. Any thread.
  */
 #include "neighbours_impl.h"
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/text.h"
 #include "p2pdi/common/client/originals.h"
 #include "p2pdi/common/net/monitor.h"
@@ -20,7 +21,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SAMPLE 64 /* peers asked for at a time when there are too many, once LIST_MAX are known */
+/* The size of the random samples of peers that we ask for once we know that over LIST_MAX exist. */
+#define SAMPLE 64
 
 enum change_kind { PEER_LEFT, PEER_MAY_BE_BACK, PEER_HAS_NEW_ID };
 
@@ -29,14 +31,17 @@ struct peer_change {
     enum change_kind kind;
 };
 
-/* What one list changed. */
+/* The changes that one list of peers has made to the table of neighbours. */
 struct changes_seen {
     struct peer_change *list;
     size_t count, cap;
     bool changed; /* peers came or went, or a silent peer has allowed tunnels */
 };
 
-/* Leaves out a change that does not fit into memory: the other modules find out in time. */
+/*
+ * Notes a change. If memory runs out the change is dropped, and the other modules find out
+ * later.
+ */
 static void add_change(struct changes_seen *seen, const struct addr *a, enum change_kind kind)
 {
     if (ARRAY_ROOM(seen->list, seen->count, seen->cap))
@@ -69,13 +74,38 @@ static bool is_namesake(const struct peer_env *env, const struct wire_peer_row *
         return false;
     if (row->tunnel.tag != 0)
         return row->tunnel.tag != env->tunnel_tag;
-    /* Without a tag, the row is another's if this peer has registered with another port, or not at all. */
+    /*
+     * A row without a tunnel tag means another peer if we have not registered with the row's
+     * port.
+     */
     return row->place == WIRE_PLACE_FORWARDED && env_offered_port(env) != row->addr.port;
 }
 
 static bool has_new_tunnel(const struct neighbour *e, const struct wire_peer_row *row)
 {
     return row->tunnel.tag != 0 && row->tunnel.tag != e->row.tunnel.tag;
+}
+
+/* Notes how the neighbour's new row differs from its last row, e->row. */
+static void note_changes(struct neighbour *e, const struct wire_peer_row *row,
+                         struct changes_seen *seen)
+{
+    const bool has_registered_again = e->row.last_registered_s != row->last_registered_s ||
+                                      e->row.registrations != row->registrations;
+    if (!e->listed || e->row.peer != row->peer) {
+        if (e->listed || e->named)
+            add_change(seen, &e->addr, PEER_HAS_NEW_ID);
+        seen->changed = true;
+    } else if (has_registered_again) {
+        add_change(seen, &e->addr, PEER_MAY_BE_BACK);
+    }
+    /* A first request that is under way may still fail, since it began without the new tunnel. */
+    const bool may_need_tunnel = neighbour_has_failed(e) || !neighbour_has_told(e);
+    if (e->listed && has_new_tunnel(e, row) && may_need_tunnel) {
+        e->has_untried_tunnel = true;
+        seen->changed = true;
+        add_change(seen, &e->addr, PEER_MAY_BE_BACK);
+    }
 }
 
 static enum di_err take_row_locked(struct neighbours *n, const struct wire_peer_row *row,
@@ -91,23 +121,10 @@ static enum di_err take_row_locked(struct neighbours *n, const struct wire_peer_
     if (e == NULL)
         return DI_NOMEM;
     if (addr_is_any(&e->source) && n->env->cfg.search_state != NULL)
-        (void)net_source(&e->addr, &e->source); /* sends nothing, and does not wait */
-    if (!e->listed || e->row.peer != row->peer) {
-        if (e->listed || e->named)
-            add_change(seen, &e->addr, PEER_HAS_NEW_ID);
-        n->active += e->listed ? 0 : 1;
-        seen->changed = true;
-    } else if (e->row.last_registered_s != row->last_registered_s ||
-               e->row.registrations != row->registrations) {
-        add_change(seen, &e->addr, PEER_MAY_BE_BACK);
-    }
-    /* A question that is under way may still fail, since it began without the tunnel. */
-    if (e->listed && has_new_tunnel(e, row) &&
-        (neighbour_has_failed(e) || !neighbour_has_told(e))) {
-        e->has_untried_tunnel = true;
-        seen->changed = true;
-        add_change(seen, &e->addr, PEER_MAY_BE_BACK);
-    }
+        (void)net_source(&e->addr, &e->source); /* only a route lookup, so the lock may be held */
+    note_changes(e, row, seen);
+    if (!e->listed)
+        n->active++;
     originals_note(n->env->sink.originals, &e->addr, strcmp(row->version, WIRE_LINE_VERSION) == 0);
     e->row = *row;
     e->listed = true;
@@ -117,8 +134,8 @@ static enum di_err take_row_locked(struct neighbours *n, const struct wire_peer_
 }
 
 /*
- * Forgets peers that the list does not name. A sample names only some: then it forgets those that
- * were never asked, and those that do not answer and whose record has run out.
+ * Forgets the peers that the latest list does not name. If that list is only a sample, forgets just
+ * the peers that were never asked, and the silent peers whose registration has expired.
  */
 static void unlist_unseen_locked(struct neighbours *n, bool sample, int64_t now_us,
                                  struct changes_seen *seen)
@@ -127,9 +144,26 @@ static void unlist_unseen_locked(struct neighbours *n, bool sample, int64_t now_
     lock_assert_held(&n->lock);
     HASH_ITER (hh, n->table, e, next) {
         bool lost = neighbour_is_new(e) || (neighbour_has_failed(e) && e->expires_us <= now_us);
-        if (e->seen != n->lists && (!sample || (!neighbour_is_being_asked(e) && lost)))
+        const bool is_gone = !sample || (lost && !neighbour_is_being_asked(e));
+        if (e->seen != n->lists && is_gone)
             unlist_locked(n, e, seen);
     }
+}
+
+/*
+ * Notes whether the table may lack some peers. If so, we ask for the whole list, and wait for all
+ * servers, before we give up a document.
+ */
+static void note_completeness_locked(struct neighbours *n, const struct merged_list *list)
+{
+    n->too_many = 0;
+    n->is_partial = false;
+    if (list->active > LIST_MAX)
+        n->too_many = list->active;
+    else if (list->is_partial && n->active > LIST_MAX)
+        n->too_many = n->active;
+    else if (list->is_partial && n->active > 0)
+        n->is_partial = true;
 }
 
 static enum di_err take_list(struct neighbours *n, const struct merged_list *list,
@@ -144,10 +178,7 @@ static enum di_err take_list(struct neighbours *n, const struct merged_list *lis
             err = take_row_locked(n, &list->rows[i], now_us, seen);
         if (err == DI_OK)
             unlist_unseen_locked(n, list->is_sample, now_us, seen);
-        n->too_many = list->active > LIST_MAX ? list->active : 0;
-        /* Before it gives up a document, the peer asks for all, and so waits for the others. */
-        if (list->is_partial && n->too_many == 0)
-            n->too_many = n->active;
+        note_completeness_locked(n, list);
         STATS_SET(&n->env->stats, peers_active, (int64_t)n->active);
         STATS_SET(&n->env->stats, peers_known, (int64_t)HASH_COUNT(n->table));
     }
@@ -158,10 +189,15 @@ static enum di_err take_list(struct neighbours *n, const struct merged_list *lis
 static int by_peer(const void *a, const void *b)
 {
     const struct wire_peer_row *x = a, *y = b;
-    return (x->peer > y->peer) - (x->peer < y->peer);
+    if (x->peer == y->peer)
+        return 0;
+    return x->peer < y->peer ? -1 : 1;
 }
 
-/* Copies the rows of all listed neighbours, by peer id, with the TTLs left. NULL: no memory. */
+/*
+ * Returns a heap array with the rows of all listed neighbours, sorted by peer id, with their
+ * remaining TTLs. Returns NULL if memory runs out.
+ */
 static struct wire_peer_row *copy_rows(struct neighbours *n, size_t *count)
 {
     int64_t now_us = clock_mono_us();
@@ -171,15 +207,21 @@ static struct wire_peer_row *copy_rows(struct neighbours *n, size_t *count)
     for (const struct neighbour *e = n->table; e != NULL; e = e->hh.next) {
         if (rows == NULL || !e->listed || *count >= n->active)
             continue;
-        int64_t left_us = e->expires_us - now_us;
-        rows[*count] = e->row;
-        rows[*count].tunnel.is_used = e->row.tunnel.tag != 0 && net_route_is_tunnel(&e->addr);
-        rows[(*count)++].ttl_s = left_us > 0 ? (uint32_t)(left_us / CLOCK_US_PER_S) : 0;
+        struct wire_peer_row *row = &rows[(*count)++];
+        *row = e->row;
+        row->tunnel.is_used = e->row.tunnel.tag != 0 && net_route_is_tunnel(&e->addr);
+        row->ttl_s = (uint32_t)(DI_MAX(e->expires_us - now_us, 0) / CLOCK_US_PER_S);
     }
     lock_release(&n->lock);
     if (rows != NULL)
         qsort(rows, *count, sizeof(*rows), by_peer);
     return rows;
+}
+
+/* Returns when the neighbour last renewed its registration, as its TTL shows. */
+static int64_t renewed_us(const struct neighbour *e)
+{
+    return e->expires_us - WIRE_TTL_MAX_S * CLOCK_US_PER_S;
 }
 
 void neighbours_tell_ids(struct neighbours *n)
@@ -190,8 +232,7 @@ void neighbours_tell_ids(struct neighbours *n)
     n->self_id = neighbours.self;
     for (const struct neighbour *e = n->table; e != NULL; e = e->hh.next) {
         if (e->listed && neighbours.count < SCHED_NEIGHBOURS_MAX) {
-            neighbours.renewed_us[neighbours.count] =
-                e->expires_us - WIRE_TTL_MAX_S * CLOCK_US_PER_S;
+            neighbours.renewed_us[neighbours.count] = renewed_us(e);
             neighbours.at[neighbours.count] = e->addr;
             neighbours.others[neighbours.count++] = e->row.peer;
         }
@@ -211,29 +252,38 @@ static enum di_err emit_peers(struct neighbours *n)
     return DI_OK;
 }
 
-/* How many peers the next list may have. 0: all. */
+/* Returns how many peers to ask the servers for, or 0 for all. Resets n->want_all. */
 static uint64_t take_limit(struct neighbours *n)
 {
     lock_acquire(&n->lock);
-    uint64_t limit = n->want_all ? 0 : n->too_many > LIST_MAX ? SAMPLE : LIST_MAX;
+    uint64_t limit = LIST_MAX;
+    if (n->want_all)
+        limit = 0;
+    else if (n->too_many > 0)
+        limit = SAMPLE;
     n->want_all = false;
     lock_release(&n->lock);
     return limit;
 }
 
-/* A download that waits for one peer's id has ignored the offers that came under another id. */
+/*
+ * Offers the holder's documents to the downloads again, after its peer id has changed. A download
+ * that is bound to the new id has ignored the offers that came under the old id.
+ */
 static void offer_again(struct neighbours *n, const struct addr *holder)
 {
     const struct peer_get its = {.all = true, .has_from = true, .from = *holder};
     struct numbers rfcs = {0};
     struct holding *offers = NULL;
     size_t count = 0, kept = 0;
-    if (select_wanted(n->with.catalog, &its, true, &rfcs) == DI_OK &&
-        numbers_sort(&rfcs) == DI_OK &&
-        select_offers(n->with.catalog, &rfcs, &offers, &count) == DI_OK)
-        for (size_t i = 0; i < count; i++)
-            if (addr_equal(&offers[i].holder, holder))
-                offers[kept++] = offers[i];
+    enum di_err err = select_wanted(n->with.catalog, &its, true, &rfcs);
+    if (err == DI_OK)
+        err = numbers_sort(&rfcs);
+    if (err == DI_OK)
+        err = select_offers(n->with.catalog, &rfcs, &offers, &count);
+    for (size_t i = 0; err == DI_OK && i < count; i++)
+        if (addr_equal(&offers[i].holder, holder))
+            offers[kept++] = offers[i];
     if (kept > 0)
         downloads_on_offers(n->with.downloads, offers, kept);
     free(offers);
@@ -296,7 +346,9 @@ bool neighbours_begin_with(struct neighbours *n, struct wire_peer_row *rows, siz
                            bool is_partial)
 {
     const struct merged_list list = {.rows = rows, .count = count, .is_partial = is_partial};
-    return count < LIST_MAX && take_first_list(n, &list) == DI_OK && emit_peers(n) == DI_OK;
+    if (count >= LIST_MAX || take_first_list(n, &list) != DI_OK)
+        return false;
+    return emit_peers(n) == DI_OK;
 }
 
 bool neighbours_list_is_fixed(const struct neighbours *n)
@@ -304,7 +356,7 @@ bool neighbours_list_is_fixed(const struct neighbours *n)
     return n->is_fixed;
 }
 
-/* ---- looking --------------------------------------------------------------------------------- */
+/* ---- reading the list ------------------------------------------------------------------------ */
 
 void neighbours_walk(struct neighbours *n,
                      bool (*visit)(void *arg, const struct wire_peer_row *row), void *arg)
@@ -316,20 +368,32 @@ void neighbours_walk(struct neighbours *n,
     free(rows);
 }
 
+/*
+ * Is `source` the address from which this machine reached the neighbour when it was listed? A new
+ * source is accepted once the neighbour has renewed its registration after the change.
+ */
+static bool check_source(struct neighbour *e, const struct addr *source)
+{
+    if (e->moved_us != 0 && renewed_us(e) > e->moved_us)
+        e->source = *source;
+    if (addr_same_host(source, &e->source)) {
+        e->moved_us = 0;
+        return true;
+    }
+    if (e->moved_us == 0) /* add a second, since TTLs tell the time of a renewal only to a second */
+        e->moved_us = clock_mono_us() + CLOCK_US_PER_S;
+    return false;
+}
+
 bool neighbours_is_where_it_was(struct neighbours *n, const struct addr *peer)
 {
     struct addr source = {0};
     (void)net_source(peer, &source);
     lock_acquire(&n->lock);
     struct neighbour *e = neighbours_find_locked(n, peer);
-    if (e != NULL && e->moved_us != 0 &&
-        e->expires_us - WIRE_TTL_MAX_S * CLOCK_US_PER_S > e->moved_us)
-        e->source = source;
-    const bool is = e != NULL && addr_same_host(&source, &e->source);
-    if (e != NULL && (is || e->moved_us == 0))
-        e->moved_us = is ? 0 : clock_mono_us() + CLOCK_US_PER_S; /* TTLs are whole seconds */
+    const bool is_same = e != NULL && check_source(e, &source);
     lock_release(&n->lock);
-    return is;
+    return is_same;
 }
 
 enum di_err neighbours_resolve(struct neighbours *n, struct slice word, struct addr *out)

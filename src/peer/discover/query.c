@@ -1,7 +1,8 @@
-/* RFCQuery: asks a peer for its index. Any thread. */
+/* Asks a peer for its index (RFCQuery), as a delta if we have an earlier version. Any thread. */
 #include "p2pdi/peer/discover/query.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/timeout.h"
 #include "p2pdi/peer/catalog/catalog.h"
 #include "p2pdi/peer/companion_sync/companion_sync.h"
@@ -21,11 +22,10 @@ static enum di_err connect(struct queries *q, const struct addr *to,
 {
     int64_t until_us = clock_mono_us() + connect_us;
     int64_t first_us = limits->first_us != 0 ? limits->first_us : limits->deadline_us;
-    return client_open(&q->env->sink, to, cap, limits->waker,
-                       until_us < first_us ? until_us : first_us, out);
+    return client_open(&q->env->sink, to, cap, limits->waker, DI_MIN(until_us, first_us), out);
 }
 
-/* Notes what an answer with that Index-Version shows about the peer's long polls. */
+/* Notes in *claim whether the peer supports long polls. `version` is its answer's Index-Version. */
 static void judge_poll(struct claim *claim, bool is_poll, const char *version)
 {
     const bool has_changes = claim->rows > 0 && strcmp(version, claim->since) != 0;
@@ -35,99 +35,143 @@ static void judge_poll(struct claim *claim, bool is_poll, const char *version)
     claim->is_futile = is_poll && !claim->knows_polls && !is_first;
 }
 
+/* Makes the request for an index, without Host. It asks for a delta if claim->since is set. */
+static struct wire_request make_request(struct queries *q, enum rfc_scope scope,
+                                        const struct call_limits *limits, const struct claim *claim)
+{
+    struct wire_request request = {.method = WIRE_GET_INDEX, .scope_own = scope == RFC_SCOPE_OWN};
+    if (q->env->cfg.compress != PEER_COMPRESS_NEVER)
+        request.accept = WIRE_ZSTD;
+    if (request.scope_own && claim->since[0] != '\0') {
+        request.since = slice_of(claim->since);
+        request.wait_s = limits->wait_s;
+        request.takes_numbers = !claim->needs_rows;
+        return request;
+    }
+    request.limit = limits->rows_max;
+    if (request.scope_own && request.limit == 0)
+        request.port = env_offered_port(q->env);
+    request.has_port = request.port != 0;
+    return request;
+}
+
+/* Adapts the request to a connection that is a tunnel, or that has a long round trip. */
+static void fit_to_link(const struct queries *q, const struct client *link,
+                        struct wire_request *request)
+{
+    if (client_is_tunnel(link)) /* through a tunnel, a peer lists only its own documents */
+        request->scope_own = true;
+    const bool is_far = q->env->has_far_server && client_rtt_us(link) >= RTT_FAR_US;
+    /* Without Port the index is not relayed by another peer, which would take three round trips. */
+    if (is_far && !q->env->cfg.is_manual)
+        request->has_port = false;
+}
+
+/* Updates the catalog as the reply's status demands. If an index came, *rows gets its length. */
+static enum di_err apply_reply(struct queries *q, const struct addr *from,
+                               const struct wire_request *request, struct reply *reply,
+                               size_t *rows)
+{
+    const struct wire_response *head = &reply->head;
+    const bool asked_for_delta = request->since.p != NULL;
+    if (head->status == 200) {
+        const bool is_unasked = (head->delta && !asked_for_delta) ||
+                                (head->has_only_numbers && !request->takes_numbers);
+        if (is_unasked)
+            return explain_answer(from, "the index has a Delta that was not asked for");
+        return merge_answer(q, from, request->scope_own, reply, rows);
+    }
+    if (head->status == 304) {
+        if (!asked_for_delta)
+            return reply_unexpected(reply, from, "GET RFC-Index without Since");
+        catalog_renew(q->catalog, from);
+        return DI_OK;
+    }
+    if (head->status == 302)
+        return DI_BUSY;
+    if (head->status == 416 && request->limit > 0)
+        return DI_LIMIT;
+    return reply_unexpected(reply, from, "GET RFC-Index");
+}
+
 /*
- * kept: the caller's connection; NULL: one of the downloads, which may use it as soon as the answer
- * is here. *reused: there was one already.
+ * Passes all that the reply tells to the other modules, and updates *claim. The connection goes to
+ * *kept, or to the downloads if `kept` is NULL.
+ */
+static enum di_err take_reply(struct queries *q, const struct addr *from,
+                              const struct wire_request *request, struct reply *reply, bool is_poll,
+                              struct client **kept, struct claim *claim)
+{
+    const bool has_index = reply->head.status == 200;
+    char version[CHANGES_VERSION_SIZE];
+    changes_copy_version(version, reply->head.index_version);
+    if (kept == NULL) /* the downloads need the connection as soon as the first rows are merged */
+        downloads_keep(q->downloads, reply_release(reply));
+    net_limit_spend(q->env->down, reply->body.len);
+    if (reply->head.has_dictionary)
+        downloads_on_dictionary(q->downloads, from, &reply->head.dictionary);
+    claim->is_whole = has_index && !reply->head.delta;
+    const enum di_err err = apply_reply(q, from, request, reply, &claim->rows);
+    judge_poll(claim, is_poll, version);
+
+    const bool has_merge_failed = has_index && err != DI_OK && err != DI_NOT_FOUND;
+    /* Deltas build only on the peer's own documents. Its whole catalog has another version. */
+    if (has_merge_failed || !request->scope_own)
+        claim->since[0] = '\0';
+    else if (err == DI_OK && version[0] != '\0')
+        memcpy(claim->since, version, sizeof(version));
+    if (kept != NULL)
+        *kept = reply_release(reply);
+    return err;
+}
+
+/*
+ * Sends one request for the peer's index, and merges the answer. *kept is the caller's connection.
+ * If `kept` is NULL, a connection is borrowed from the downloads. Sets *reused if the connection
+ * was open already.
  */
 static enum di_err ask(struct queries *q, const struct addr *from, enum rfc_scope scope,
                        const struct call_limits *limits, struct client **kept, struct claim *claim,
                        bool *changed, bool *reused)
 {
-    char *version = claim->since;
     char host[ADDR_HOST_SIZE];
-    bool own = scope == RFC_SCOPE_OWN;
-    struct wire_request request = {.method = WIRE_GET_INDEX, .scope_own = own};
+    struct wire_request request = make_request(q, scope, limits, claim);
     addr_format_host(from, host);
     request.host = slice_of(host);
-    request.accept = q->env->cfg.compress != PEER_COMPRESS_NEVER ? WIRE_ZSTD : 0;
-    if (own && version[0] != '\0') {
-        request.since = slice_of(version);
-        request.wait_s = limits->wait_s;
-        request.takes_numbers = !claim->needs_rows;
-    } else {
-        request.limit = limits->rows_max;
-        request.port = own && request.limit == 0 ? env_offered_port(q->env) : 0;
-        request.has_port = request.port != 0;
-    }
-    struct client *shared = kept == NULL ? downloads_borrow(q->downloads, from) : NULL;
+
+    struct client *shared = NULL;
+    if (kept == NULL)
+        shared = downloads_borrow(q->downloads, from);
+    if (shared != NULL) /* the rate limit does not delay an index, but is charged afterwards */
+        client_limit(shared, NULL);
     struct client **link = kept != NULL ? kept : &shared;
-    if (shared != NULL)
-        client_limit(shared, NULL); /* the limit does not delay an index, but counts it: below */
+    const size_t cap = kept != NULL ? CALL_BUFFER : CLIENT_BUFFER;
+    enum di_err err = DI_OK;
     *reused = *link != NULL;
-    struct reply reply;
-    size_t cap = kept != NULL ? CALL_BUFFER : CLIENT_BUFFER;
-    enum di_err err = *reused ? DI_OK : connect(q, from, limits, claim->connect_us, cap, link);
-    /* Connecting may take seconds, in which the neighbour may have left. */
-    if (err == DI_OK && !neighbours_may_ask(q->neighbours, from)) {
-        client_close(*link);
-        *link = NULL;
-        err = DI_CLOSED;
-    }
-    if (err == DI_OK) {
-        request.scope_own = own = own || client_is_tunnel(*link); /* it tells no more there */
-        if (q->env->has_far_server && client_rtt_us(*link) >= RTT_FAR_US && !q->env->cfg.is_manual)
-            request.has_port = false; /* a relay takes three round trips */
-        err = client_call(&q->env->sink, from, &request, limits, link, &reply);
-        claim->heard = reply.head.status != 0;
-    }
+    if (!*reused)
+        err = connect(q, from, limits, claim->connect_us, cap, link);
     if (err != DI_OK)
         return err;
-    char now[CHANGES_VERSION_SIZE];
-    changes_copy_version(now, reply.head.index_version);
+    /* Connecting may take seconds, in which the neighbour may have left. */
+    if (!neighbours_may_ask(q->neighbours, from)) {
+        client_close(*link);
+        *link = NULL;
+        return DI_CLOSED;
+    }
+
+    struct reply reply;
+    fit_to_link(q, *link, &request);
+    err = client_call(&q->env->sink, from, &request, limits, link, &reply);
+    claim->heard = reply.head.status != 0;
+    if (err != DI_OK)
+        return err;
     if (reply.head.companions.p != NULL)
         err =
             companion_sync_on_heard(q->companion_sync, from, reply.head.companions, limits->waker);
-    if (err != DI_OK) {
-        reply_fini(&reply);
-        return err;
+    if (err == DI_OK) {
+        *changed = reply.head.status == 200;
+        err = take_reply(q, from, &request, &reply, limits->wait_s > 0, kept, claim);
     }
-    if (kept == NULL) /* the downloads will ask for the documents that are merged below */
-        downloads_keep(q->downloads, reply_release(&reply));
-    net_limit_spend(q->env->down, reply.body.len);
-    if (reply.head.has_dictionary)
-        downloads_on_dictionary(q->downloads, from, &reply.head.dictionary);
-    *changed = reply.head.status == 200;
-    claim->is_whole = *changed && !reply.head.delta;
-    switch (reply.head.status) {
-    case 200:
-        if ((reply.head.delta && request.since.p == NULL) ||
-            (reply.head.has_only_numbers && !request.takes_numbers))
-            err = explain_answer(from, "the index has a Delta that was not asked for");
-        else
-            err = merge_answer(q, from, own, &reply, &claim->rows);
-        break;
-    case 304:
-        if (request.since.p == NULL)
-            err = reply_unexpected(&reply, from, "GET RFC-Index without Since");
-        else
-            catalog_renew(q->catalog, from);
-        break;
-    case 302:
-        err = DI_BUSY;
-        break;
-    default:
-        err = reply.head.status == 416 && request.limit > 0
-                  ? DI_LIMIT
-                  : reply_unexpected(&reply, from, "GET RFC-Index");
-    }
-    judge_poll(claim, limits->wait_s > 0, now);
-    /* Keeps only the version of its own rows: a table of all that it knows has another one. */
-    if ((*changed && err != DI_OK && err != DI_NOT_FOUND) || !own)
-        version[0] = '\0';
-    else if (err == DI_OK && now[0] != '\0')
-        memcpy(version, now, sizeof(now));
-    if (kept != NULL)
-        *kept = reply_release(&reply);
     reply_fini(&reply);
     return err;
 }
@@ -143,13 +187,17 @@ static enum di_err query_once(struct queries *q, const struct addr *from, enum r
     enum di_err err = neighbours_claim(q->neighbours, from, &claim);
     if (err != DI_OK)
         return err;
-    /* Other peers wait for the end of a round: it gives little time to one that was silent before.
-     * A poll may take its time. */
+    /*
+     * A peer that was silent last time gets a short timeout, so that it does not hold up the round
+     * of queries. A long poll keeps its time.
+     */
     if (claim.is_silent && now.first_us == 0 && now.wait_s == 0)
         now.first_us = clock_mono_us() + timeout_of(WAIT_PROMPT);
     err = ask(q, from, scope, &now, kept, &claim, changed, reused);
-    /* A proxy cuts a long poll that is silent for too long. A plain question shows whether the peer
-     * is still there. */
+    /*
+     * A proxy cuts a long poll that is silent for too long. A plain question shows whether the peer
+     * is still there.
+     */
     if (err == DI_CLOSED && now.wait_s > 0 && clock_mono_us() - claim.asked_us >= POLL_QUIET_US) {
         now.wait_s = 0;
         now.deadline_us = clock_mono_us() + timeout_of(WAIT_CALL);
@@ -158,7 +206,10 @@ static enum di_err query_once(struct queries *q, const struct addr *from, enum r
     claim.needs_rows = *changed && err == DI_NOT_FOUND;
     if (claim.needs_rows)
         err = ask(q, from, scope, &now, kept, &claim, changed, reused);
-    /* These are no failures of the peer. */
+    /*
+     * The peer is not to blame if its index exceeds our limit of rows, or if we only took a quick
+     * look.
+     */
     bool is_declined = (err == DI_LIMIT && now.rows_max > 0) || (err != DI_OK && now.is_glance);
     claim.is_dropped = err == DI_CANCELLED;
     neighbours_unclaim(q->neighbours, from, is_declined ? DI_CANCELLED : err, &claim);
@@ -174,7 +225,7 @@ enum di_err query_one(struct queries *q, const struct addr *from, enum rfc_scope
     enum di_err err = query_once(q, from, scope, limits, kept, changed, &reused);
     if (err != DI_CLOSED || !reused)
         return err;
-    /* The peer may close an idle connection: tries a new one, unless the peer has left. */
+    /* The peer may have closed the idle connection. Try a new one, unless the peer has left. */
     enum di_err again = query_once(q, from, scope, limits, kept, changed, &reused);
     return again == DI_ACCESS ? err : again;
 }

@@ -1,5 +1,9 @@
-/* One round of questions, and what the next one remembers of it. */
+/*
+ * Runs one round of queries to the server and the neighbours (pull gossip), and sets the pause
+ * before the next round. Runs on the thread "seeker".
+ */
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/lookup.h"
 #include "p2pdi/peer/catalog/catalog.h"
@@ -15,9 +19,12 @@
 
 #include <string.h>
 
-/* A sample of the peers is asked for again after that time: the RS does not tell changes of it. */
+/* How often a new sample of the peers is requested. The server sends no deltas for a sample. */
 #define SAMPLE_EVERY_US (60 * CLOCK_US_PER_S)
-/* The longest pause while documents wait for a holder of whose return no long poll would tell. */
+/*
+ * The longest pause between rounds while documents wait for an absent holder, if no long poll would
+ * report that holder's return.
+ */
 #define ABSENT_EVERY_US (4 * CLOCK_US_PER_S)
 
 void rounds_on_new_list(struct rounds *r)
@@ -50,13 +57,14 @@ static void set_pause(struct rounds *r)
     const bool quiet = strcmp(version, r->version) == 0 && downloads_pending(d) <= parked &&
                        !others.any_untried_tunnel;
     memcpy(r->version, version, sizeof(version));
-    r->pause_us = policy_pause_us(r->pause_us, quiet,
-                                  !downloads_wants_all(d) && !r->rs_silent && parked == 0);
-    if (parked > 0 && r->pause_us > ABSENT_EVERY_US && (r->rs_silent || others.any_absent))
-        r->pause_us = ABSENT_EVERY_US;
+    const bool only_watches = !downloads_wants_all(d) && !r->rs_silent && parked == 0;
+    r->pause_us = policy_pause_us(r->pause_us, quiet, only_watches);
+    const bool may_return_unnoticed = r->rs_silent || others.any_absent;
+    if (parked > 0 && may_return_unnoticed)
+        r->pause_us = DI_MIN(r->pause_us, ABSENT_EVERY_US);
 }
 
-/* Have peers come or gone? */
+/* Asks the servers for their lists of peers. Returns whether peers have come or gone. */
 static bool ask_rs(struct rounds *r)
 {
     bool changed = false;
@@ -88,7 +96,7 @@ bool rounds_renew_ttls(struct rounds *r)
     return ask_rs(r);
 }
 
-/* The partners' news must not wait for the slowest of the others. */
+/* Keeps the long polls going during a round, so that they need not wait for its slowest peer. */
 static void poll_meanwhile(void *arg, uint64_t seen)
 {
     struct rounds *r = arg;
@@ -96,13 +104,19 @@ static void poll_meanwhile(void *arg, uint64_t seen)
     neighbours_wait_news(r->with->neighbours, seen, clock_mono_us() + ROUND_EVERY_US);
 }
 
-/* The table of neighbours keeps the errors. */
+/* Should this round ask the servers for their lists of peers? */
+static bool is_list_stale(const struct rounds *r)
+{
+    if (neighbours_is_sample(r->with->neighbours))
+        return clock_mono_us() - r->listed_us >= SAMPLE_EVERY_US;
+    return !r->is_polled;
+}
+
+/* Asks some neighbours for changes of their indexes. Errors go into the table of neighbours. */
 static void ask_for_news(struct rounds *r)
 {
     struct downloads *d = r->with->downloads;
-    if (neighbours_is_sample(r->with->neighbours)
-            ? clock_mono_us() - r->listed_us >= SAMPLE_EVERY_US
-            : !r->is_polled)
+    if (is_list_stale(r))
         (void)ask_rs(r);
     polls_keep(r->polls, POLL_MIN_S);
     struct query query =
@@ -125,22 +139,25 @@ void rounds_find_helpers(struct rounds *r)
 }
 
 /*
- * Searches for the documents that lack a holder. It leaves pauses and further neighbours to the next
- * round, which also knows what is wanted by then. Returns whether that is due at once.
+ * Searches for holders of the documents that lack one. Leaves pauses and further neighbours to the
+ * next round, which knows what is wanted by then. Returns whether the next round is due at once.
  */
 static bool find_holders(struct rounds *r, struct plan_mark plan)
 {
     struct downloads *d = r->with->downloads;
     uint32_t rfcs[LOOKUP_MAX];
     size_t count = downloads_lacking(d, rfcs, LOOKUP_MAX);
-    /* Before a document had no holder left, the downloads tried the last one for about so long. */
+    /*
+     * The downloads tried a document's last holder for about SCHED_OUTAGE_US before they dropped
+     * it.
+     */
     int64_t tried_us = r->lacking_us - SCHED_OUTAGE_US;
     struct holder_search s = {.with = r->with,
                               .state = {.gives_up = true, .since_us = plan.last_us},
-                              .needed_us = plan.last_us > tried_us ? plan.last_us : tried_us};
+                              .needed_us = DI_MAX(plan.last_us, tried_us)};
     if (count > 0 && count <= LOOKUP_MAX && !downloads_wants_all(d))
         s.state.few = (struct numbers){.n = rfcs, .count = count};
-    else /* what all have decides what is given up, so the partners are asked too */
+    else /* giving up needs a fresh answer from every peer, also from the long-polled ones */
         polls_end(r->polls);
     for (;;) {
         switch (holder_search_step(&s)) {
@@ -150,7 +167,7 @@ static bool find_holders(struct rounds *r, struct plan_mark plan)
         case POLICY_LIST:
             if (neighbours_is_sample(r->with->neighbours) ||
                 neighbours_is_partial(r->with->neighbours))
-                neighbours_want_all(r->with->neighbours); /* these were asked in vain */
+                neighbours_want_all(r->with->neighbours); /* the known peers were asked in vain */
             (void)ask_rs(r);
             break;
         case POLICY_MORE:
@@ -172,7 +189,8 @@ bool rounds_run(struct rounds *r)
     downloads_on_round(d);
     downloads_give_up_unstored(d);
     if (downloads_lack_holders(d)) {
-        r->lacking_us = r->lacking_us != 0 ? r->lacking_us : clock_mono_us();
+        if (r->lacking_us == 0)
+            r->lacking_us = clock_mono_us();
         again = find_holders(r, plan);
     } else {
         r->lacking_us = 0;

@@ -1,6 +1,7 @@
 /*
- * Merges the rows of several servers, so that each peer has one. Servers give a peer different ids, and
- * may see it at different addresses. Any thread.
+ * Merges the lists of several servers by sorting them and removing duplicates, so that each peer
+ * has one row. The servers give a peer different ids, and may see it at different addresses. Any
+ * thread.
  */
 #include "p2pdi/peer/join/registrar.h"
 
@@ -10,36 +11,47 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Is added to an id that another peer has at an earlier server. */
+/* The offset that is added to a peer's id if another peer has the same id at an earlier server. */
 #define IDS 1000000
 
 struct placed_row {
     struct wire_peer_row row;
-    struct addr place; /* the same for all addresses of this machine */
-    size_t number;     /* in the order of the servers */
-    bool has_address;  /* an earlier merge gave the address to this peer */
+    struct addr place; /* the row's address, but 127.0.0.1 for a duplicate on this machine */
+    size_t number;     /* the row's position in the input, which is in the order of the servers */
+    bool has_address;  /* an earlier merge chose this peer as the one that its address stands for */
 };
 
+static int by_number(const struct placed_row *x, const struct placed_row *y)
+{
+    if (x->number == y->number)
+        return 0;
+    return x->number < y->number ? -1 : 1;
+}
+
+/* Compares two duplicate rows. The row to keep sorts first. */
 static int by_worth(const struct placed_row *x, const struct placed_row *y)
 {
-    if (x->row.dead != y->row.dead) /* it may have returned to one server only */
+    if (x->row.dead != y->row.dead) /* a dead peer may have returned to only one server */
         return x->row.dead ? 1 : -1;
     if (x->row.reachable != y->row.reachable)
         return x->row.reachable == WIRE_REACHABLE_YES ? -1 : 1;
     if ((x->row.tunnel.tag != 0) != (y->row.tunnel.tag != 0))
         return x->row.tunnel.tag != 0 ? -1 : 1;
-    if (x->has_address != y->has_address) /* the catalog has its index under that address */
+    /* Keep the earlier choice, since the catalog has that peer's index under this address. */
+    if (x->has_address != y->has_address)
         return x->has_address ? -1 : 1;
     if (x->row.is_firewalled != y->row.is_firewalled)
         return x->row.is_firewalled ? -1 : 1;
-    return (x->number > y->number) - (x->number < y->number);
+    return by_number(x, y);
 }
 
 static int by_place(const void *a, const void *b)
 {
     const struct placed_row *x = a, *y = b;
     const int order = addr_compare(&x->place, &y->place);
-    return order != 0 ? order : by_worth(x, y);
+    if (order != 0)
+        return order;
+    return by_worth(x, y);
 }
 
 static int by_tag(const void *a, const void *b)
@@ -50,15 +62,20 @@ static int by_tag(const void *a, const void *b)
     return by_worth(x, y);
 }
 
-/* Tunnels lead to a peer under each of its addresses, so it would count several times. */
+/*
+ * Keeps one row for each tunnel tag, and returns the new count. A tag identifies a peer, which
+ * would otherwise count once for each of its addresses.
+ */
 static size_t merge_tags(struct placed_row *rows, size_t count)
 {
     size_t kept = 0;
     qsort(rows, count, sizeof(*rows), by_tag);
-    for (size_t i = 0; i < count; i++)
-        if (kept == 0 || rows[i].row.tunnel.tag == 0 ||
-            rows[i].row.tunnel.tag != rows[kept - 1].row.tunnel.tag)
+    for (size_t i = 0; i < count; i++) {
+        const uint64_t tag = rows[i].row.tunnel.tag;
+        const bool is_duplicate = kept > 0 && tag != 0 && tag == rows[kept - 1].row.tunnel.tag;
+        if (!is_duplicate)
             rows[kept++] = rows[i];
+    }
     return kept;
 }
 
@@ -67,20 +84,25 @@ static int by_id(const void *a, const void *b)
     const struct placed_row *x = a, *y = b;
     if (x->row.peer != y->row.peer)
         return x->row.peer > y->row.peer ? 1 : -1;
-    return (x->number > y->number) - (x->number < y->number);
+    return by_number(x, y);
 }
 
-/* A server on this machine may list a peer here by loopback, and another server by its address. */
+/*
+ * Gives all rows of a peer on this machine the same `place`. A local server may list that peer by
+ * loopback, and a remote server by the machine's network address.
+ */
 static void place_rows(struct placed_row *rows, size_t count)
 {
     const struct addr here = addr_ipv4(127, 0, 0, 1, 0);
-    uint8_t ports[(UINT16_MAX + 1) / 8] = {0}; /* that loopback rows have */
+    /* Bit set of the ports in rows with a loopback address. */
+    uint8_t ports[(UINT16_MAX + 1) / 8] = {0};
     for (size_t i = 0; i < count; i++)
         if (addr_is_loopback(&rows[i].place))
             ports[rows[i].place.port / 8] |= (uint8_t)(1U << rows[i].place.port % 8);
     for (size_t i = 0; i < count; i++) {
         struct addr *at = &rows[i].place;
-        if ((ports[at->port / 8] >> at->port % 8 & 1) != 0 && net_is_here(at))
+        const bool has_loopback_row = (ports[at->port / 8] >> at->port % 8 & 1) != 0;
+        if (has_loopback_row && net_is_here(at))
             memcpy(at->ip, here.ip, sizeof(here.ip));
     }
 }
@@ -91,8 +113,9 @@ static void place_rows(struct placed_row *rows, size_t count)
  */
 static bool is_another_peer(const struct wire_peer_row *row, const struct wire_peer_row *first)
 {
-    return first->tunnel.tag != 0 && row->tunnel.tag != 0 && !row->dead &&
-           (row->reachable != WIRE_REACHABLE_YES || row->place == WIRE_PLACE_FORWARDED);
+    if (first->tunnel.tag == 0 || row->tunnel.tag == 0 || row->dead)
+        return false;
+    return row->reachable != WIRE_REACHABLE_YES || row->place == WIRE_PLACE_FORWARDED;
 }
 
 size_t registrar_merge_rows(struct wire_peer_row *rows, size_t count)
@@ -108,16 +131,19 @@ size_t registrar_merge_rows(struct wire_peer_row *rows, size_t count)
         all[i].has_address = all[i].row.tunnel.tag != 0 && net_route_is_chosen(&all[i].row);
     place_rows(all, count);
     qsort(all, count, sizeof(*all), by_place);
-    for (size_t i = 0; i < count; i++)
-        if (kept == 0 || !addr_equal(&all[i].place, &all[kept - 1].place) ||
-            (is_another_peer(&all[i].row, &all[kept - 1].row) && net_route_alias(&all[i].row)))
+    for (size_t i = 0; i < count; i++) {
+        bool is_distinct = kept == 0 || !addr_equal(&all[i].place, &all[kept - 1].place);
+        if (!is_distinct && is_another_peer(&all[i].row, &all[kept - 1].row))
+            is_distinct = net_route_alias(&all[i].row);
+        if (is_distinct)
             all[kept++] = all[i];
+    }
     qsort(all, kept, sizeof(*all), by_id);
     for (size_t i = 0; i < kept; i++) {
         bool is_taken = i > 0 && all[i].row.peer == all[i - 1].row.peer;
         rows[i] = all[i].row;
         net_route_choose(&rows[i]);
-        if (is_taken) /* the next server's peers have other ids then */
+        if (is_taken) /* two servers gave this id to different peers: make it unique */
             rows[i].peer = rows[i - 1].peer + IDS;
     }
     free(all);
