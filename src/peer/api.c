@@ -239,6 +239,17 @@ void peer_hear_servers(struct peer *p, enum stake stake)
     (void)!neighbours_refresh(p->neighbours, &limits, false, NULL);
 }
 
+#define PQUERY_HINT "ask for the peer list again (pquery): the peer may have left"
+
+/* Would --tunnel help the peer `from`, or with NULL one of the peers that the event lists as tried? */
+static bool would_tunnel_help(struct peer *p, const struct addr *from, const struct peer_event *all)
+{
+    for (size_t i = 0; i < all->count; i++)
+        if (peer_needs_tunnel(p, &all->tried[i].holder))
+            return true;
+    return from != NULL && peer_needs_tunnel(p, from);
+}
+
 static void report_no_index(struct peer *p, const struct addr *from, enum di_err err,
                             const struct peer_event *all)
 {
@@ -246,7 +257,7 @@ static void report_no_index(struct peer *p, const struct addr *from, enum di_err
     char why[1024];
     const char *text = di_err_text(err);
     const char *hint =
-        "ask for the peer list again (pquery): the peer may have left; " DI_TUNNEL_HINT;
+        would_tunnel_help(p, from, all) ? PQUERY_HINT "; " DI_TUNNEL_HINT : PQUERY_HINT;
     if (from != NULL)
         addr_format(from, name);
     if (err == DI_ACCESS && from != NULL && from->port < PEER_PORT_MIN) {
@@ -294,11 +305,6 @@ bool peer_needs_tunnel(struct peer *p, const struct addr *other)
     return neighbours_dealings(p->neighbours, other).needs_tunnel;
 }
 
-bool peer_lacks_tunnel(const struct addr *other)
-{
-    return net_route_lacks_tunnel(other);
-}
-
 /* Only the server's list tells whether a tunnel leads to a peer that the user has named. */
 static enum di_err ask_named(struct peer *p, const struct addr *from,
                              const struct call_limits *limits)
@@ -306,11 +312,12 @@ static enum di_err ask_named(struct peer *p, const struct addr *from,
     neighbours_add_named(p->neighbours, from);
     const enum di_err err = query_in_turn(&p->queries, from, RFC_SCOPE_ALL, limits);
     if ((err != DI_TIMEOUT && err != DI_REFUSED && err != DI_UNREACHABLE) ||
-        !net_route_lacks_tunnel(from))
+        net_route_has_tunnel(from))
         return err;
     (void)!neighbours_refresh(p->neighbours, limits, true, NULL);
-    return net_route_lacks_tunnel(from) ? err
-                                        : query_in_turn(&p->queries, from, RFC_SCOPE_ALL, limits);
+    if (!net_route_has_tunnel(from))
+        return err;
+    return query_in_turn(&p->queries, from, RFC_SCOPE_ALL, limits);
 }
 
 enum di_err peer_rfcquery(struct peer *p, const struct addr *from, int64_t timeout_us)

@@ -3,6 +3,7 @@
  * flawed ones, and gets the companions. The caller's thread.
  */
 #include "finish.h"
+#include "missed.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/timeout.h"
@@ -99,10 +100,9 @@ static void ask_about_cut(struct peer *p, const struct peer_get *what, int64_t s
     numbers_fini(&cut);
 }
 
-static enum di_err compare_copies(struct peer *p, struct finish *f)
+/* Asks the neighbours for their editions of the copies here, unless the search has done so. */
+static void ask_for_editions(struct peer *p, struct finish *f)
 {
-    struct peer_result *r = &f->get->result;
-    struct copies_result checked = {0};
     /* The downloads began with one server's peers. Another's may have other editions. */
     if (f->is_early && (waits_result(p->waits, f->get).done > 0 || !look_whole(p, &f->held))) {
         numbers_fini(&f->held);
@@ -112,9 +112,18 @@ static enum di_err compare_copies(struct peer *p, struct finish *f)
     }
     if (f->held.count > 0 || f->needs_indexes)
         ask_about_held(p, &f->held, f->joining_us);
-    if (f->needs_indexes || firewalled_was_hurried(p, f->what) ||
+    if (f->needs_indexes || missed_has_tunnel(p, f->what) ||
         select_is_final(p->catalog, f->what)) /* otherwise the search has waited for all */
         ask_about_cut(p, f->what, f->start_us);
+}
+
+static enum di_err compare_copies(struct peer *p, struct finish *f)
+{
+    struct peer_result *r = &f->get->result;
+    struct copies_result checked = {0};
+
+    if (!f->has_asked)
+        ask_for_editions(p, f);
     const enum di_err err = copies_check(
         p->copies, f->what, f->follows_vote ? COPIES_REPLACE_ALL : COPIES_REPLACE_FLAWED, &checked);
     if (err != DI_OK && err != DI_CANCELLED)

@@ -14,7 +14,7 @@ struct finish {
     bool needs_indexes; /* no search for holders has got them */
     bool is_early;      /* the downloads began before all servers had answered */
     bool follows_vote;  /* a late vote may replace these copies, since the user had none of them */
-    bool had_silent;    /* the search for holders has ended without a neighbour's answer */
+    bool has_asked;     /* the neighbours need not be asked about the copies here again */
     int64_t start_us;
     int64_t joining_us; /* how long the server took to answer; 0: not known */
 };

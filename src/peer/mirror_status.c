@@ -1,7 +1,7 @@
 /* Compares the library of a mirror with its goal, and sets the gauge of /metrics. The caller's thread. */
 #include "p2pdi/peer/mirror_status.h"
 
-#include "parts.h"
+#include "missed.h"
 
 #include "p2pdi/library/companion/trust.h"
 
@@ -39,14 +39,22 @@ static size_t count_skipped(struct peer *p)
     return count;
 }
 
-/* Would --tunnel help a silent peer that may have something for the mirror? */
-static bool needs_tunnel(struct peer *p, const struct peer_result *r)
+/* Takes the firewalled peers out of the silent ones if they have nothing for the mirror. */
+static void judge_silent(struct peer *p, struct mirror_status *out)
 {
-    for (size_t i = 0; i < r->silent_count - r->firewalled.count && i < PEER_SILENT_MAX; i++)
-        if (peer_needs_tunnel(p, &r->silent[i].holder))
-            return true;
-    return (r->firewalled.range_count > 0 || r->firewalled.companions != 0) &&
-           peer_needs_tunnel(p, &r->firewalled.one);
+    struct missed_peers missed = {0};
+
+    if (missed_list(p, &(struct peer_get){.all = true}, &missed) != DI_OK)
+        return;
+    const struct silent_peers silent = missed_sum_up(p, &missed);
+    const bool needs_firewalled =
+        silent.firewalled.rfcs.count > 0 || silent.firewalled.companions != 0;
+
+    missed_fini(&missed);
+    if (!out->is_trusting && !needs_firewalled)
+        out->silent = silent.unheard.count;
+    out->needs_tunnel =
+        silent.unheard.needs_tunnel || (needs_firewalled && silent.firewalled.needs_tunnel);
 }
 
 void peer_mirror_status(struct peer *p, struct mirror_status *out)
@@ -74,11 +82,7 @@ void peer_mirror_status(struct peer *p, struct mirror_status *out)
         STATS_SET(&p->env.stats, mirror_lacking, (int64_t)out->pending);
     if (out->is_busy)
         return;
-    struct peer_result r = {0};
-    firewalled_sort_silent(p, &(struct peer_get){.all = true}, &(struct numbers){0}, &r);
-    if (!out->is_trusting && r.firewalled.range_count == 0 && r.firewalled.companions == 0)
-        out->silent = r.silent_count - r.firewalled.count;
-    out->needs_tunnel = needs_tunnel(p, &r);
+    judge_silent(p, out);
     out->skipped = count_skipped(p);
     find_lacking(p, &lacking);
     out->is_busy = lacking.err != DI_OK || numbers_sorted(&lacking, &sorted) != DI_OK;

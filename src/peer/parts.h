@@ -23,6 +23,7 @@
 #include "p2pdi/peer/download/download.h"
 #include "p2pdi/peer/download/waits.h"
 #include "p2pdi/peer/env/env.h"
+#include "p2pdi/peer/get_snapshot.h"
 #include "p2pdi/peer/join/registrar.h"
 #include "p2pdi/peer/join/rs_client.h"
 #include "p2pdi/peer/peer.h"
@@ -68,19 +69,10 @@ void planned_add(struct peer *p, const struct numbers *rfcs);
 /* Forgets these documents. Adds those that were noted, and are not here, to `removed`. */
 void planned_remove(struct peer *p, const struct rfc_range *ranges, size_t count,
                     struct numbers *removed);
-/* A get ends: forgets what has come, and sets the owed documents of r. is_over: it was not cut short. */
-void planned_settle(struct peer *p, const struct peer_get *what, bool is_over,
-                    struct peer_result *r);
-
-/* Peers that their server cannot reach (firewalled.c). The first two are about this peer; arg is p. */
-bool firewalled_may_tell(struct peer *p);
-void firewalled_write_holds(void *arg, struct buf *out);
-/* Is a firewalled peer silent that has more than the others? any: whatever it has. */
-bool firewalled_has_more(struct peer *p, const struct peer_get *what, bool any);
-/* Has a peer that gives through tunnels had too little time to answer? */
-bool firewalled_was_hurried(struct peer *p, const struct peer_get *what);
-/* Sets all that r tells of silent peers. cut: the texts here that look cut. */
-void firewalled_sort_silent(struct peer *p, const struct peer_get *what, const struct numbers *cut,
-                            struct peer_result *r);
+/*
+ * Forgets the planned documents that have come, at the end of a get. Returns those that the get means
+ * and that only dead peers have offered. is_over: the get was not cut short.
+ */
+struct rfc_summary planned_settle(struct peer *p, const struct peer_get *what, bool is_over);
 
 #endif

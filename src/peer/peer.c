@@ -1,4 +1,5 @@
 /* Builds a peer from its modules, connects and starts them, and stops them in reverse. */
+#include "holds.h"
 #include "parts.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -28,7 +29,7 @@
 static void on_holds_changed(void *arg)
 {
     struct peer *p = arg;
-    if (firewalled_may_tell(p))
+    if (holds_may_tell(p))
         registrar_on_library_changed(p->registrar);
 }
 
@@ -291,7 +292,7 @@ static enum di_err make_serving(struct peer *p)
 static enum di_err make_joining(struct peer *p)
 {
     const struct join_events join_events = {
-        .numbered = on_numbered, .write_holds = firewalled_write_holds, .arg = p};
+        .numbered = on_numbered, .write_holds = holds_write, .arg = p};
     enum di_err err = rs_client_new(&p->env, &p->rs);
     if (err == DI_OK)
         err = registrar_new(&p->env, p->rs, &join_events, &p->registrar);

@@ -93,14 +93,13 @@ void planned_remove(struct peer *p, const struct rfc_range *ranges, size_t count
     close_plans(&plans);
 }
 
-void planned_settle(struct peer *p, const struct peer_get *what, bool is_over,
-                    struct peer_result *r)
+struct rfc_summary planned_settle(struct peer *p, const struct peer_get *what, bool is_over)
 {
     struct number_set owed = {0};
     struct plans plans;
 
     if (!open_plans(p, false, &plans))
-        return;
+        return (struct rfc_summary){0};
     for (size_t i = 0; i < plans.queue.count; i++) {
         struct queue_line *l = &plans.queue.lines[i];
         const struct dealings holder = neighbours_dealings(p->neighbours, &l->holder);
@@ -126,8 +125,9 @@ void planned_settle(struct peer *p, const struct peer_get *what, bool is_over,
         l->rfcs.count = kept;
     }
     close_plans(&plans);
-    r->owed = owed.count;
-    r->owed_range_count = numbers_ranges(&(struct numbers){.n = owed.at, .count = owed.count},
-                                         r->owed_ranges, PEER_MISSING_MAX);
+    const struct rfc_summary summary =
+        rfc_summary_of(&(struct numbers){.n = owed.at, .count = owed.count});
+
     number_set_fini(&owed);
+    return summary;
 }

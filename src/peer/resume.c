@@ -226,7 +226,9 @@ static enum di_err plan_found(void *arg, bool grows)
 static void search_again(struct resume_job *job)
 {
     struct peer *p = job->peer;
-    const enum di_err err = holder_search_for_get(&p->queries, &job->what, true, plan_found, job);
+    const struct get_search search = {
+        .what = &job->what, .hurries_firewalled = true, .on_news = plan_found, .arg = job};
+    const enum di_err err = holder_search_for_get(&p->queries, &search);
 
     if (err != DI_OK && err != DI_CANCELLED)
         emit_trouble(&p->env, "the downloads were not planned", err);

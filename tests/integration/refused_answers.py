@@ -242,12 +242,13 @@ def without_a_list_read_shows_only_a_local_copy_and_marks_it():
 
 
 @step
-def only_a_firewalled_peer_tells_what_it_holds():
-    for reachable, options, holds in (("no", [], "1-3,9"), ("yes", [], None), ("unknown", [], None),
-                                      ("no", ["--manual"], None), ("no", ["--listen", "127.0.0.1:0"], None)):
-        server = server_of(reachable=reachable)
-        batch(server, "wait rfcs 4; register; keepalive", *options, share=library([1, 2, 3, 9]))
-        same(server.asked("KEEP-ALIVE")[-1].fields.get("Holds"), holds, (reachable, options))
+def a_peer_tells_what_it_holds_in_the_field_for_its_reach():
+    for reachable, field in ("no", "Holds"), ("yes", "Holds-On-Request"), ("unknown", None):
+        for options in [], ["--manual"], ["--listen", "127.0.0.1:0"]:
+            server = server_of(reachable=reachable)
+            batch(server, "wait rfcs 4; register; keepalive", *options, share=library([1, 2, 3, 9]))
+            told = {name: value for name, value in server.asked("KEEP-ALIVE")[-1].fields.items() if "Holds" in name}
+            same(told, {field: "1-3,9"} if field and not options else {}, (reachable, options))
 
 
 @step

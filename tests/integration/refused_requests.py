@@ -95,6 +95,20 @@ def a_server_keeps_2048_characters_of_holds_and_512_kib_in_all():
 
 
 @step
+def holds_on_request_change_no_list_and_take_no_room_from_firewalled_peers():
+    with running("rs"):
+        firewalled, *others = register_many(20001, range(258))
+        version = ask("PQUERY").fields["Index-Version"]
+        for client in others:
+            client.ask(f"KEEP-ALIVE|{client.cookie}|Holds-On-Request: {'1' * 2048}")
+        same(ask(f"PQUERY|Since: {version}").status, 304)
+        firewalled.ask(f"KEEP-ALIVE|{firewalled.cookie}|Holds: 2")
+        same("".join(column("Holds")), "2")
+        for request, values in ("PQUERY|Limit: 1024", 0), ("/peers.tsv", 0), ("PQUERY|Limit: 1024|Holds: all", 256):
+            same(ask(request).body.count(b"1" * 2048), values, request)
+
+
+@step
 def the_servers_page_asks_256_peers_and_shows_1000():
     peers = StandIn({"GET /metrics": page("")})
     with stopped("rs"):

@@ -1,28 +1,11 @@
 #!/bin/bash
 # Commands leave out the peers that a server lists as dead. A stand-in sends the list: the real server takes 40 s for it.
+here=$(dirname "$(realpath "$0")")
 # shellcheck source=tests/integration/lib.sh
-source "$(dirname "$0")/lib.sh"
+source "$here/lib.sh"
 
 offering a 8609
-python3 - >server.log <<'END' &
-import socketserver
-
-class Handler(socketserver.StreamRequestHandler):
-    def handle(self):
-        for first in self.rfile:
-            fields = dict(line.split(b':', 1) for line in iter(lambda: self.rfile.readline().strip(), b''))
-            head, body = 'Cookie: 7\r\nPeer: 999\r\nTTL: 7200', ''
-            if first.startswith(b'PQUERY'):
-                rows = open('rows').readlines()
-                head = f'Active-Peers: {len(rows)}\r\nIndex-Version: v'
-                body = 'Hostname\tPeer\tActive\tTTL\tPort\tRegistrations\tLast-Registered\tReachable\tVersion\tName\tDead\n'
-                body += ''.join(rows[:int(fields.get(b'Limit', len(rows)))])
-            self.wfile.write(f'P2P-DI/1.0 200 OK\r\n{head}\r\nContent-Length: {len(body)}\r\n\r\n{body}'.encode())
-
-server = socketserver.ThreadingTCPServer(('127.0.0.1', 0), Handler)
-print('127.0.0.1:%d' % server.server_address[1], flush=True)
-server.serve_forever()
-END
+python3 "$here/listing_server.py" >server.log &
 pid[server]=$!
 says server.log 127.0.0.1
 asked=(--rs "$(<server.log)")

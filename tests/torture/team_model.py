@@ -10,6 +10,7 @@ TEXTS = {RIGHT, CUT, CRLF}  # a peer offers no other copy
 FIRST = 8601
 ROUTERS = ("drops 1", "drops 2", "refuses 1")
 WITHOUT_TUNNELS = ("p2pdi", "p2pdi-1.1.0", "p2pdi-1.2.0", "p2pdi-1.3.0", "p2pdi-1.4.0")  # as tests/released names them
+WITHOUT_HOLDS_ON_REQUEST = (*WITHOUT_TUNNELS, "p2pdi-1.5.0")
 SUBJECTS = "walrus giraffe penguin lobster octopus hamster buffalo peacock dolphin".split()
 
 
@@ -38,6 +39,7 @@ class Machine:
     release: str = None  # None: it runs this version
     router: str = None  # one of ROUTERS; machines with the same one share an address
     tunnel: str = None  # its option
+    is_isolated: bool = False  # on a Wi-Fi that keeps its clients apart; all other machines reach it
 
 
 class Team:
@@ -45,6 +47,8 @@ class Team:
         self.random = r = random.Random(seed)
         self.setting = random.Random(f"setting {seed}")  # so a seed gives the same libraries with and without NAT
         self.has_nat, self.releases = self.setting.random() < nat_share, releases
+        self.mishaps = random.Random(f"mishaps {seed}")
+        self.has_wifi = self.has_nat and self.mishaps.random() < 0.4  # the isolating Wi-Fi takes the routers' place
         self.rfcs = list(range(FIRST, FIRST + r.randint(2, len(SUBJECTS))))
         self.has_key = r.random() < 0.3
         self.is_signed = r.random() < 0.65
@@ -54,6 +58,7 @@ class Team:
         self.server_releases = {i: self.draw_server_release() for i in self.servers}
         self.holders = [self.draw_holder() for _ in range(r.randint(1, 4))]
         self.holders[0].router = self.draw_router(1)
+        self.holders[0].is_isolated = self.has_wifi
 
     def draw_server_release(self):
         dice = self.setting.random()
@@ -70,7 +75,7 @@ class Team:
 
     def draw_router(self, share):
         router = self.setting.choice(ROUTERS)
-        return router if self.setting.random() < share and self.has_nat else None
+        return router if self.setting.random() < share and self.has_nat and not self.has_wifi else None
 
     def draw_library(self, share, flaws):
         r = self.random
@@ -81,19 +86,22 @@ class Team:
         r = self.random
         has_list = self.is_signed and r.random() < 0.7
         tunnel = self.setting.choice([None if self.has_key else "--tunnel"] * 7 + [None, "--tunnel", "--tunnel=no"])
+        if self.has_wifi and self.mishaps.random() < 0.6:
+            tunnel = "--tunnel=no"
         library = self.draw_library(r.choice([0.15, 0.5, 1, 1]), [CUT, CRLF, EMPTY, PAGE])
         return Machine(library, has_list,
                        has_index=self.has_index and r.random() < 0.7, trusts=has_list and r.random() < 0.3,
                        servers=r.sample(self.servers, r.randint(1, len(self.servers))),
                        release=self.draw_holder_release(library),
-                       router=self.draw_router(0.5), tunnel=tunnel if self.has_nat else None)
+                       router=self.draw_router(0.5), tunnel=tunnel if self.has_nat else None,
+                       is_isolated=self.has_wifi and self.mishaps.random() < 0.3)
 
     def draw_newcomer(self):
         r = self.random
         return Machine(self.draw_library(r.choice([0, 0, 0.5, 1]), [CUT, CRLF, EMPTY, PAGE, UNREADABLE]),
                        has_list=self.is_signed and r.random() < 0.4, has_index=False,
                        trusts=self.is_signed and r.random() < 0.7, servers=r.sample(self.servers, len(self.servers)),
-                       router=self.draw_router(0.5))
+                       router=self.draw_router(0.5), is_isolated=self.has_wifi)
 
     def gives_through(self, holder):
         """The servers that make tunnels to it."""
@@ -104,7 +112,7 @@ class Team:
 
     @property
     def hidden(self):
-        return [h for h in self.holders if h.router and not self.gives_through(h)]
+        return [h for h in self.holders if (h.router or h.is_isolated) and not self.gives_through(h)]
 
     @property
     def reached(self):
@@ -115,6 +123,15 @@ class Team:
         """The versions that reached holders offer. One that trusts keeps back what differs from the list."""
         return {h.library[rfc] for h in holders or self.reached if h.library.get(rfc) in TEXTS
                 and not (h.trusts and rfc in self.listed and h.library[rfc] != RIGHT)}
+
+    def is_excused(self, holder, rfcs, library):
+        """Does a server know that this isolated holder has none of these RFCs, but those of the library?"""
+        servers = [self.server_releases.get(i) for i in holder.servers]
+        if holder.release in WITHOUT_HOLDS_ON_REQUEST or set(servers) <= set(WITHOUT_HOLDS_ON_REQUEST):
+            return False
+        if not holder.is_isolated or holder.has_index and not self.offers_index():
+            return False
+        return all(library[n] & TEXTS for n in rfcs if self.offered(n, [holder]))
 
     def gets_list(self, new):
         return new.has_list or any(h.has_list for h in self.reached)
@@ -141,10 +158,14 @@ def best_of(team, new, rfc):
 
 
 def after_get(team, new, rfcs, kind):
-    """kind: "numbers", "range" or "all". A hidden holder may make it fail, and must if only that one has an RFC."""
+    """kind: "numbers", "range" or "all".
+
+    A hidden holder may make it fail unless it is excused, and must if only that one has an RFC.
+    """
     outcome = after_get_from_reached(team, new, rfcs, kind)
     is_final = outcome.statuses == {0} and (new.trusts or kind == "numbers")
-    if team.hidden and not is_final:
+    may_excuse = not new.trusts and kind != "numbers"
+    if not is_final and not all(may_excuse and team.is_excused(h, rfcs, outcome.library) for h in team.hidden):
         outcome.statuses.add(1)
         if any(team.offered(n, team.hidden) and not outcome.library[n] & TEXTS for n in rfcs):
             outcome.statuses.discard(0)

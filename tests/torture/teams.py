@@ -4,14 +4,16 @@
 Team i has the seed SEED + i. $P2PDI is the program, $P2PDI_MODES the same without root's right to read everything,
 and $RELEASED, if set, released ones between colons, the latest last. A further feature joins by a function in ACTIONS.
 With $FAR_MS each program has a host of its own, with a round trip of up to so many milliseconds.
-So it has with $NAT_SHARE, which is the share of teams that have members behind NAT.
+So it has with $NAT_SHARE, which is the share of teams that have members behind NAT or on an isolating Wi-Fi.
 """
 import collections
+import contextlib
 import json
 import os
 import random
 import re
 import shutil
+import signal
 import subprocess
 import sys
 import time
@@ -28,6 +30,8 @@ RELEASED = {Path(program).name: program for program in os.environ.get("RELEASED"
 LISTEN = ":0" if HAS_HOSTS else "127.0.0.1:0"
 PATIENCE_S = 120 if FAR_MS else 60
 NEWCOMERS = 3
+LONG_RFC = 8690  # the model does not know it
+SERVER_AWAY_S, HOLDER_AWAY_S = 6, 1  # a get has gone on without them by then
 LIST_FILES = ("SHA256SUMS", "SHA256SUMS.sig")
 INDEX = ("\n   (CREATED ON: 01/02/2020.)\n\n8601 The Life of the Walrus. A. Author. May 2019. (Format: TXT) (Status:\n"
          "     INFORMATIONAL) (DOI: 10.17487/RFC8601)\n\n")
@@ -80,7 +84,10 @@ class Lab:
         self.signer, self.top = signer, Path(f"team{seed}").absolute()
         self.processes, self.addresses, self.story = [], [], []
         self.network, self.trips = far_network.Network() if HAS_HOSTS else None, draw_trips(seed)
-        self.routers = {}
+        self.routers, self.isolated = {}, set()
+        if self.network:
+            self.network.loses = lambda *hosts: self.isolated.issuperset(hosts)
+        self.running, self.hosts = {}, {}  # the servers and holders, by name
         self.newcomer = None  # the host of commands
         self.files = {}  # for a folder, those that the model does not know
         self.top.mkdir()
@@ -89,11 +96,13 @@ class Lab:
     def env(self):
         return dict(os.environ, P2PDI_KEY=str(self.top / "key") if self.team.has_key else "none")
 
-    def add_host(self, name, router=None):
+    def add_host(self, name, router=None, is_isolated=False):
         if not self.network:
             return None
         host = self.network.add(next(self.trips), router and self.routers.get(router, router.split()[0]))
         self.routers[router] = host.router
+        if is_isolated:
+            self.isolated.add(host)
         self.story.append(f"{name} is {(host.router or host).ip}, {host.trip_ms} ms away")
         return host
 
@@ -160,18 +169,24 @@ class Lab:
     def options(self, name, machine):
         return self.servers(machine) + self.local(name, machine)
 
-    def start_holder(self, name, holder):
+    def start_holder(self, name, holder, *options):
         self.fill(name, holder)
+        self.hosts[name] = self.add_host(name, holder.router, holder.is_isolated)
+        return self.run_holder(name, holder, *options)
+
+    def run_holder(self, name, holder, *options):
         program = RELEASED.get(holder.release, os.environ["P2PDI"])
         tunnel = [holder.tunnel] if holder.tunnel and holder.release not in model.WITHOUT_TUNNELS else []
         # Those that give everywhere may have both one address and one port.
         listen = ":20001" if holder.router and self.team.gives_through(holder) == set(holder.servers) else LISTEN
-        process = self.start("peer", "--batch", "--json", "--listen", listen, "--workers", "2", *tunnel,
-                             *self.options(name, holder), program=program, host=self.add_host(name, holder.router))
+        process = self.start("peer", "--batch", "--json", "--listen", listen, "--workers", "2", *tunnel, *options,
+                             *self.options(name, holder), program=program, host=self.hosts[name])
         await_event(process, "library")
         print("register", file=process.stdin, flush=True)
         for _ in holder.servers:
             await_event(process, "registered")
+        self.running[name] = process
+        return process
 
     def begin(self):
         team = self.team
@@ -187,6 +202,7 @@ class Lab:
             host = self.add_host(f"rs{i}")
             server = self.start("rs", "--json", "--listen", LISTEN, "--state", f"rs{i}.state", host=host,
                                 program=RELEASED.get(team.server_releases.get(i), os.environ["P2PDI_MODES"]))
+            self.running[f"rs{i}"] = server
             self.addresses.append(f"{host.ip if host else '127.0.0.1'}:{await_event(server, 'listening')['port']}")
         for i, holder in enumerate(team.holders):
             self.start_holder(f"holder{i}", holder)
@@ -251,6 +267,45 @@ def batch_with_latecomer(lab, name, new):
     outcome = model.after_get(lab.team, new, lab.team.rfcs, "all")
     require(peer.returncode in outcome.statuses, f"the status is {peer.returncode}, not one of {outcome.statuses}")
     require(lab.has_library(name, outcome), f"the library is {lab.library(name)}, not {outcome.library}")
+
+
+@contextlib.contextmanager
+def server_away(lab, i):
+    lab.story.append(f"rs{i} hangs as the get begins")
+    lab.running[f"rs{i}"].send_signal(signal.SIGSTOP)
+    yield
+    time.sleep(SERVER_AWAY_S)
+    lab.running[f"rs{i}"].send_signal(signal.SIGCONT)
+    lab.run("peers", "--rs", lab.addresses[i])
+
+
+@contextlib.contextmanager
+def holder_away(lab, i):
+    lab.story.append(f"holder{i} is down as the get begins")
+    lab.running[f"holder{i}"].kill()
+    lab.running[f"holder{i}"].wait()
+    yield
+    time.sleep(HOLDER_AWAY_S)
+    lab.run_holder(f"holder{i}", lab.team.holders[i])
+
+
+def get_with_return(lab, name, new):
+    """A server or holder is away as `get all` begins. A slow holder keeps the get going until it is back."""
+    team = lab.team
+    mishaps = [holder_away(lab, i) for i, h in enumerate(team.holders) if not h.router and not h.is_isolated]
+    if len(team.servers) > 1 or not mishaps:
+        mishaps += [server_away(lab, i) for i in team.servers]
+    lab.files[f"{name}.slow"] = {f"rfc{LONG_RFC}.txt": b"   A line of a long text.\n" * 40000}
+    slow = lab.start_holder(f"{name}.slow", model.Machine({}, False, False, False, team.servers),
+                            "--up", "8k", "--compress", "never", "--search=no")
+    with ThreadPoolExecutor(1) as background:
+        with team.mishaps.choice(mishaps):
+            getting = background.submit(lab.run, "get", "all", "--listen", LISTEN, *lab.options(name, new))
+        print("limit up off", file=slow.stdin, flush=True)
+        done = getting.result()
+    slow.communicate("quit\n", timeout=PATIENCE_S)
+    lab.check(name, done, model.after_get(team, new, team.rfcs, "all"))
+    check_index(lab, name, done)
 
 
 def mirror(lab, name, new):
@@ -319,9 +374,11 @@ def try_team(seed, signer):
         lab.begin()
         for i in range(NEWCOMERS):
             new, action = lab.team.draw_newcomer(), lab.team.random.choice(ACTIONS)
+            if not new.trusts and lab.team.mishaps.random() < 0.15:  # no signed list has the long RFC
+                action = get_with_return
             did.append(action.__name__)
             lab.fill(f"new{i}", new)
-            lab.newcomer = lab.add_host(f"new{i}", new.router)
+            lab.newcomer = lab.add_host(f"new{i}", new.router, new.is_isolated)
             action(lab, f"new{i}", new)
         return did, None
     except (Wrong, subprocess.TimeoutExpired) as wrong:

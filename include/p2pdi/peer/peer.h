@@ -12,6 +12,7 @@
 #include "p2pdi/common/base/err.h"
 #include "p2pdi/common/base/sha256.h"
 #include "p2pdi/common/index/rfc_index.h"
+#include "p2pdi/common/server/uploads.h"
 #include "p2pdi/common/state/state.h"
 #include "p2pdi/common/stats/counters.h"
 #include "p2pdi/common/wire/rows.h"
@@ -20,6 +21,7 @@
 #include "p2pdi/peer/download/download.h"
 #include "p2pdi/peer/download/waits.h"
 #include "p2pdi/peer/env/env.h"
+#include "p2pdi/peer/get_snapshot.h"
 #include "p2pdi/peer/join/registrar.h"
 #include "p2pdi/peer/sched/sched.h"
 
@@ -88,7 +90,7 @@ enum di_err peer_resolve(struct peer *p, struct slice word, struct addr *out) DI
 
 /*
  * For a peer that only downloads: these peers take the place of the server's list, and the server is
- * never asked. There may be none. DI_NOMEM.
+ * asked only at the end of a get. There may be no peers. DI_NOMEM.
  */
 enum di_err peer_do_without_server(struct peer *p, struct wire_peer_row *rows, size_t count)
     DI_MUST_CHECK;
@@ -115,8 +117,6 @@ enum di_err peer_get(struct peer *p, const struct peer_get *what, struct peer_re
 enum di_err peer_verify(struct peer *p, bool repair, struct copies_result *out) DI_MUST_CHECK;
 /* Neighbours that do not answer. Copies the first max, and returns how many there are. */
 size_t peer_silent(struct peer *p, struct sched_tried *out, size_t max);
-/* Would --tunnel help that other peer, if it cannot be reached? */
-bool peer_lacks_tunnel(const struct addr *other);
 /* Has the last question to the peer `other` failed, and would --tunnel at that peer help? */
 bool peer_needs_tunnel(struct peer *p, const struct addr *other);
 /*
@@ -229,6 +229,8 @@ void peer_pause(struct peer *p, bool on);
 bool peer_paused(struct peer *p);
 /* Limits what it sends (up) or receives, in bytes a second; 0: no limit. */
 void peer_limit(struct peer *p, bool up, uint64_t rate);
+/* Counts the uploads of RFCs and of companions, such as rfc-index.txt. */
+struct net_uploads peer_uploads(struct peer *p);
 
 /* ---- for a view (view/view.h) ---------------------------------------------------------------- */
 

@@ -366,7 +366,7 @@ void events_say(struct events *e, const char *fmt, ...)
     struct buf raw, text;
     va_list ap;
 
-    if (e->level == EVENTS_QUIET || e->is_mute)
+    if (e->level == EVENTS_QUIET)
         return;
     buf_init(&raw, LINE_MAX_BYTES);
     buf_init(&text, STDERR_MAX);
@@ -409,8 +409,6 @@ enum cli_exit events_fail(struct events *e, enum cli_exit code, const char *hint
     struct problem p;
     va_list ap;
 
-    if (e->is_mute)
-        return code;
     problem_set(&p, hint, why, "%s", "");
     va_start(ap, fmt);
     vsnprintf(p.what, sizeof(p.what), fmt, ap);

@@ -26,8 +26,6 @@ void unheard_tell_server(struct events *e, const char *name, enum di_err why)
 {
     char sentence[512];
 
-    if (e->is_mute)
-        return;
     (void)snprintf(sentence, sizeof sentence,
                    "something may be missing: no answer from the server %.300s: %.100s", name,
                    di_err_text(why));

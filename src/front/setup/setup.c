@@ -84,15 +84,23 @@ size_t setup_server(const struct where *w, struct slice word, struct addr *out, 
     return 0;
 }
 
+/* Returns the number of addresses of all servers. With 0, p says why there are none. */
+static size_t resolve_servers(const struct where *w, struct addr out[PEER_RS_MAX],
+                              struct problem *p)
+{
+    struct slice rest = slice_of(w->servers);
+    size_t count = 0;
+
+    while (rest.p != NULL && count < PEER_RS_MAX)
+        count += setup_server(w, slice_trim(slice_split(rest, ',', &rest)), out + count,
+                              PEER_RS_MAX - count, p);
+    return count;
+}
+
 enum cli_exit setup_servers(const struct where *w, struct addr out[PEER_RS_MAX], size_t *count,
                             struct problem *p)
 {
-    struct slice rest = slice_of(w->servers);
-
-    *count = 0;
-    while (rest.p != NULL && *count < PEER_RS_MAX)
-        *count += setup_server(w, slice_trim(slice_split(rest, ',', &rest)), out + *count,
-                               PEER_RS_MAX - *count, p);
+    *count = resolve_servers(w, out, p);
     if (*count == 0)
         return CLI_EXIT_RS;
     /* One that is down costs no time. The original would take such a connection for a request. */
@@ -486,6 +494,10 @@ static enum cli_exit open_as(const struct where *w, const struct role *role, boo
     cfg.trace = options_flag(w->options, OPT_TRACE) ? trace : NULL;
     cfg.arg = arg;
     enum cli_exit code = find_addresses(w, role, &cfg, &p);
+    if (is_alone && role->retries_servers && w->source != SERVERS_NONE) {
+        cfg.rs_count = resolve_servers(w, cfg.rs, &p); /* they have just failed, so none is tried */
+        cfg.rs_names = w->servers;
+    }
     if (code == CLI_EXIT_OK)
         code = has_library ? open_library(w, out, name, &p) : CLI_EXIT_OK;
     if (code == CLI_EXIT_OK)

@@ -26,7 +26,9 @@ static const struct needs table[COMMAND_COUNT] = {
 
     [COMMAND_SIGN] = {.library = LIBRARY_WRITTEN},
     [COMMAND_UPDATE] = {.library = LIBRARY_FILLED, .offers_remembered = true},
-    [COMMAND_GET] = {.library = LIBRARY_FILLED, .skips_texts = true},
+    [COMMAND_GET] = {.library = LIBRARY_FILLED,
+                     .skips_texts = true,
+                     .peer = {.retries_servers = true}},
     [COMMAND_PEER] = {.library = LIBRARY_FILLED,
                       .sends_words = true,
                       .needs_server = true,

@@ -40,6 +40,10 @@ static void end_locked(struct neighbours *n, struct neighbour *e, enum di_err ou
         e->heard_us = now_us;
     else if (claim->heard && e->outcome == DI_OK) /* only once, or it could keep a get forever */
         e->heard_us = now_us - timeout_of(WAIT_CALL); /* its last bytes came then */
+    if (outcome != DI_OK)
+        e->owes_index = true;
+    else if (e->owes_index || e->first_heard_us == 0 || e->index == INDEX_ASKING)
+        e->arrived_us = now_us;
     if (outcome == DI_OK && e->first_heard_us == 0)
         e->first_heard_us = now_us;
     if (outcome == DI_OK)
@@ -90,6 +94,8 @@ void neighbours_unclaim(struct neighbours *n, const struct addr *a, enum di_err 
             is_back = outcome == DI_OK && e->outcome == DI_REFUSED;
             has_failed = outcome != DI_OK && outcome != e->outcome;
             end_locked(n, e, outcome, claim);
+            if (outcome == DI_OK)
+                e->owes_index = false;
         } else if (claim->is_dropped) {
             /* A search that relied on this question has to ask itself. */
             e->asked_us = claim->asked_before_us;
@@ -238,9 +244,8 @@ size_t neighbours_silent(struct neighbours *n, const struct addr *only, struct s
     size_t count = 0;
     lock_acquire(&n->lock);
     for (const struct neighbour *e = n->table; e != NULL; e = e->hh.next) {
-        bool is_silent =
-            neighbour_has_failed(e) && (!neighbour_has_told(e) || neighbour_is_firewalled(e));
-        if (!is_silent || !neighbour_is_usable(e) || (only != NULL && !addr_equal(only, &e->addr)))
+        if (!neighbour_is_silent(e) || !neighbour_is_usable(e) ||
+            (only != NULL && !addr_equal(only, &e->addr)))
             continue;
         if (count < max)
             out[count] = (struct sched_tried){.holder = e->addr, .why = catalog_why(e->outcome)};

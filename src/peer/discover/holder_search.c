@@ -17,21 +17,23 @@ static struct policy_facts gather(const struct holder_search *s)
     struct policy_facts f = {0};
     if (s->err == DI_OK && !stop_is_requested(&q->env->stop))
         f.lacks = s->state.gives_up ? downloads_lack_holders(q->downloads)
-                                    : !select_is_final(q->catalog, s->what);
+                                    : !select_is_final(q->catalog, s->get.what);
     if (!f.lacks)
         return f;
     f.neighbours = neighbours_survey(q->neighbours, s->state.since_us);
     f.neighbours.any_unasked = f.neighbours.any_unasked && !s->lacks_memory;
-    f.neighbours.any_first_index |= f.neighbours.any_second_try && !s->hurries_firewalled;
+    f.neighbours.any_first_index |= f.neighbours.any_second_try && !s->get.hurries_firewalled;
     if (s->state.last == POLICY_LIST)
         f.may_answer = neighbours_may_answer(q->neighbours, s->state.only, s->needed_us);
+    if (f.may_answer && s->state.has_retried && s->get.are_excused != NULL)
+        f.may_answer = !s->get.are_excused(s->get.arg);
     return f;
 }
 
 static void tell_news(struct holder_search *s)
 {
     if (s->err == DI_OK)
-        s->err = s->on_news(s->arg, s->state.few.count == 0);
+        s->err = s->get.on_news(s->get.arg, s->state.few.count == 0);
 }
 
 /* Lets the get take what is known, and waits a moment for more news than `seen`. */
@@ -51,9 +53,9 @@ enum policy_step holder_search_step(struct holder_search *s)
     enum policy_step step = policy_next(&s->state, &facts);
     if (step == POLICY_ASK || step == POLICY_RETRY) {
         struct query query = policy_query(&s->state, clock_mono_us());
-        query.meanwhile = s->on_news != NULL ? follow_news : NULL;
+        query.meanwhile = s->get.on_news != NULL ? follow_news : NULL;
         query.arg = s;
-        query.limits.hurries_firewalled = s->hurries_firewalled;
+        query.limits.hurries_firewalled = s->get.hurries_firewalled;
         /* The table of neighbours keeps all other errors. */
         s->lacks_memory = query_many(s->with, &query) == DI_NOMEM;
     }
@@ -62,18 +64,26 @@ enum policy_step holder_search_step(struct holder_search *s)
 
 /* ---- for a get ------------------------------------------------------------------------------- */
 
-/* Lists the documents that are not here, if they are few. */
-static void list_few(struct catalog *c, const struct peer_get *what, struct numbers *out)
+void holder_search_list_few(const struct peer_get *what, struct numbers *out)
 {
     size_t count = what->all ? SIZE_MAX : 0;
     for (size_t i = 0; i < what->count && count <= LOOKUP_MAX; i++)
         count += what->ranges[i].last - what->ranges[i].first + 1;
     for (size_t i = 0; i < what->count && count <= LOOKUP_MAX; i++)
         for (uint32_t n = what->ranges[i].first; n <= what->ranges[i].last; n++)
-            if (!catalog_has(c, n))
-                numbers_add(out, n);
+
+            numbers_add(out, n);
     if (out->err != DI_OK)
         numbers_fini(out);
+}
+
+static void remove_held(struct catalog *c, struct numbers *rfcs)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < rfcs->count; i++)
+        if (!catalog_has(c, rfcs->n[i]))
+            rfcs->n[kept++] = rfcs->n[i];
+    rfcs->count = kept;
 }
 
 /* A failure changes nothing: the search goes on with the neighbours that are known. */
@@ -98,18 +108,14 @@ static void pause_search(struct holder_search *s)
         follow_news(s, neighbours_news(s->with->neighbours));
 }
 
-enum di_err holder_search_for_get(struct queries *with, const struct peer_get *what,
-                                  bool hurries_firewalled,
-                                  enum di_err (*on_news)(void *arg, bool grows), void *arg)
+enum di_err holder_search_for_get(struct queries *with, const struct get_search *get)
 {
-    struct holder_search s = {.with = with,
-                              .what = what,
-                              .hurries_firewalled = hurries_firewalled,
-                              .on_news = on_news,
-                              .arg = arg};
+    const struct peer_get *what = get->what;
+    struct holder_search s = {.with = with, .get = *get};
     s.state.only = what->has_from ? &what->from : NULL;
     s.state.since_us = s.needed_us = clock_mono_us();
-    list_few(with->catalog, what, &s.state.few);
+    holder_search_list_few(what, &s.state.few);
+    remove_held(with->catalog, &s.state.few);
     for (enum policy_step step = POLICY_BEGIN; step != POLICY_END;) {
         uint64_t seen = neighbours_news(with->neighbours);
         step = holder_search_step(&s);

@@ -2,6 +2,8 @@
 #ifndef P2PDI_DISCOVER_HOLDER_SEARCH_IMPL_H
 #define P2PDI_DISCOVER_HOLDER_SEARCH_IMPL_H
 
+#include "p2pdi/peer/discover/holder_search.h"
+
 #include "policy.h"
 
 struct holder_search {
@@ -10,12 +12,8 @@ struct holder_search {
     int64_t needed_us; /* since when a neighbour that fails has been missed */
     bool lacks_memory; /* to ask anybody */
 
-    /* For a get: holder_search_for_get. */
-    const struct peer_get *what;
-    bool hurries_firewalled;
-    enum di_err (*on_news)(void *arg, bool grows);
-    void *arg;
-    enum di_err err; /* of on_news */
+    struct get_search get; /* zeroed in a search of the seeker */
+    enum di_err err;       /* the error that ends the search of a get */
 };
 
 /* Returns the next step. It has carried out POLICY_ASK and POLICY_RETRY; the others are the caller's. */

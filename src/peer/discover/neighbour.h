@@ -44,15 +44,17 @@ struct neighbour {
     enum index_state index;
     char version[CHANGES_VERSION_SIZE]; /* of its own rows as we have them; empty: none */
     int64_t asked_us;
-    int64_t first_heard_us;  /* its first answer; 0: none yet */
-    size_t rows;             /* that it has told in all */
-    bool is_behind;          /* policy_is_behind, at its last answer */
-    size_t first_rows;       /* of the first index that it sent */
-    int64_t heard_us;        /* its last answer tells what it held then; 0: none came */
-    enum di_err outcome;     /* of the last question that has ended; DI_OK before the first */
-    bool is_tunnelled;       /* its last answer came through a tunnel */
-    bool was_hurried;        /* its last question failed, but had too little time for a tunnel */
-    bool is_awaited;         /* the user was told that it does not answer */
+    int64_t first_heard_us; /* its first answer; 0: none yet */
+    size_t rows;            /* that it has told in all */
+    bool is_behind;         /* policy_is_behind, at its last answer */
+    size_t first_rows;      /* of the first index that it sent */
+    int64_t heard_us;       /* its last answer tells what it held then; 0: none came */
+    enum di_err outcome;    /* of the last question that has ended; DI_OK before the first */
+    bool owes_index;        /* the neighbour has failed, and has sent no index since */
+    int64_t arrived_us; /* when the neighbour last answered while it was new or owed its index */
+    bool is_tunnelled;  /* its last answer came through a tunnel */
+    bool was_hurried;   /* its last question failed, but had too little time for a tunnel */
+    bool is_awaited;    /* the user was told that it does not answer */
     bool has_untried_tunnel; /* the neighbour allowed tunnels after the last question to it began */
 
     UT_hash_handle hh;
@@ -92,6 +94,12 @@ static inline bool neighbour_has_failed(const struct neighbour *e)
 static inline bool neighbour_is_new(const struct neighbour *e)
 {
     return !neighbour_has_told(e) && !neighbour_has_failed(e);
+}
+
+/* Does the neighbour fail, while this peer does not know what the neighbour holds by now? */
+static inline bool neighbour_is_silent(const struct neighbour *e)
+{
+    return neighbour_has_failed(e) && (!neighbour_has_told(e) || neighbour_is_firewalled(e));
 }
 
 #endif

@@ -281,9 +281,12 @@ enum di_err exchange_keepalive(struct membership *m, int64_t deadline_us)
     m->holds_us = INT64_MAX;
     lock_release(&m->all->lock);
     buf_init(&holds, WIRE_HOLDS_MAX);
-    if (m->reachable == WIRE_REACHABLE_NO && m->all->events.write_holds != NULL)
+    if (m->reachable != WIRE_REACHABLE_UNKNOWN && m->all->events.write_holds != NULL)
         m->all->events.write_holds(m->all->events.arg, &holds);
-    q.holds = (struct slice){buf_bytes(&holds), buf_status(&holds) == DI_OK ? holds.len : 0};
+    if (buf_status(&holds) == DI_OK && m->reachable == WIRE_REACHABLE_NO)
+        q.holds = buf_slice(&holds);
+    else if (buf_status(&holds) == DI_OK)
+        q.holds_on_request = buf_slice(&holds);
     enum di_err err = call(m, &q, deadline_us, &reply);
     buf_fini(&holds);
     close_tether(m);

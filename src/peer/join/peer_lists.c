@@ -250,8 +250,21 @@ static int64_t later(int64_t a_us, int64_t b_us)
     return a_us > b_us ? a_us : b_us;
 }
 
+/* Returns how the last request for that server's list has ended. An overdue request counts as ended. */
+static enum di_err outcome_of(const struct roster *l)
+{
+    return l->is_overdue ? DI_TIMEOUT : l->err;
+}
+
+/* Returns the stake that decides how long the caller waits for that server. */
+static enum stake stake_for(const struct roster *l, const struct call_limits *limits)
+{
+    const bool was_silent = outcome_of(l) != DI_OK && outcome_of(l) != DI_REFUSED;
+    return limits->is_glance && was_silent ? STAKE_MORE : limits->stake;
+}
+
 /* all: those that answered last time get more time. So they do if no peer is known yet. */
-static struct progress look_locked(struct registrar *r, bool all, enum stake stake)
+static struct progress look_locked(struct registrar *r, bool all, const struct call_limits *limits)
 {
     struct progress p = {.first = DI_OK};
     int64_t now_us = clock_mono_us(), likely_us = 0;
@@ -261,6 +274,7 @@ static struct progress look_locked(struct registrar *r, bool all, enum stake sta
         const struct roster *l = &r->with[i].roster;
         const struct rtt *d = &r->with[i].rtt;
         if (l->is_running) {
+            const enum stake stake = stake_for(l, limits);
             const int64_t own_us = l->err == DI_OK ? l->asked_us + timeout_for(d, STAKE_ANSWER) : 0;
             const int64_t due_us = stake != STAKE_NOTHING ? l->asked_us + timeout_for(d, stake) : 0;
             p.busy++;
@@ -293,7 +307,7 @@ static enum di_err ask_all(struct registrar *r, uint64_t limit, const struct cal
     do {
         if (limits->stake == STAKE_VERDICT)
             begin_locked(r, limit, limits, true);
-        p = look_locked(r, all, limits->stake);
+        p = look_locked(r, all, limits);
     } while (registrar_wait_more_locked(r, &p, &good_us, limits->deadline_us));
     for (size_t i = 0; i < r->count && limits->stake != STAKE_NOTHING; i++)
         r->with[i].roster.is_overdue = r->with[i].roster.is_running;
@@ -357,6 +371,7 @@ static enum di_err gather_locked(struct registrar *r, struct merged_list *out)
         return DI_NOMEM;
     for (size_t i = 0; i < r->count; i++) {
         struct roster *l = &r->with[i].roster;
+        l->merged_err = outcome_of(l);
         if (l->err != DI_OK)
             continue; /* its peers may have left meanwhile */
         age_locked(l);
@@ -440,7 +455,9 @@ size_t registrar_unheard(struct registrar *r, struct unheard_server out[PEER_RS_
     for (size_t i = 0; i < r->count; i++) {
         const struct membership *m = &r->with[i];
         lock_acquire(&r->lock);
-        const enum di_err err = m->roster.is_overdue ? DI_TIMEOUT : m->roster.err;
+        enum di_err err = outcome_of(&m->roster);
+        if (err == DI_OK)
+            err = m->roster.merged_err;
         lock_release(&r->lock);
         if (err == DI_OK || err == DI_CANCELLED)
             continue;
@@ -461,7 +478,7 @@ void registrar_want_whole_lists(struct registrar *r)
 }
 
 /* Two servers may list different peers at one address. One of them has another port in this process. */
-static bool is_row_of(const struct wire_peer_row *row, const struct addr *peer, uint64_t tag)
+bool registrar_is_row_of(const struct wire_peer_row *row, const struct addr *peer, uint64_t tag)
 {
     return row->tunnel.tag == tag &&
            (tag != 0 ? addr_same_host(&row->addr, peer) : addr_equal(&row->addr, peer));
@@ -475,8 +492,9 @@ static bool names_as(struct registrar *r, const struct addr *peer, uint64_t tag,
     for (size_t i = 0; i < r->count; i++) {
         const struct roster *l = &r->with[i].roster;
         for (size_t k = 0; k < l->rows.count && l->heard_us >= since_us && !names; k++)
-            names = l->rows.list[k].dead == dead && (addr_equal(&l->rows.list[k].addr, peer) ||
-                                                     is_row_of(&l->rows.list[k], peer, tag));
+            names =
+                l->rows.list[k].dead == dead && (addr_equal(&l->rows.list[k].addr, peer) ||
+                                                 registrar_is_row_of(&l->rows.list[k], peer, tag));
     }
     lock_release(&r->lock);
     return names;
@@ -500,7 +518,7 @@ bool registrar_holds(struct registrar *r, const struct addr *peer, uint64_t tag,
     for (size_t i = 0; i < r->count; i++) {
         const struct roster *l = &r->with[i].roster;
         for (size_t k = 0; k < l->rows.count && l->err == DI_OK; k++)
-            if (l->rows.list[k].holds != NULL && is_row_of(&l->rows.list[k], peer, tag))
+            if (l->rows.list[k].holds != NULL && registrar_is_row_of(&l->rows.list[k], peer, tag))
                 (void)text_clean(out, WIRE_HOLDS_MAX + 1, slice_of(l->rows.list[k].holds));
     }
     lock_release(&r->lock);

@@ -51,7 +51,7 @@ void registrar_on_library_changed(struct registrar *r)
 {
     lock_acquire(&r->lock);
     for (struct membership *m = r->with; m < r->with + r->count; m++)
-        if (m->reachable == WIRE_REACHABLE_NO && m->holds_us == INT64_MAX) {
+        if (m->reachable != WIRE_REACHABLE_UNKNOWN && m->holds_us == INT64_MAX) {
             m->holds_us = clock_mono_us() + 2 * SOON_US;
             registrar_tell_locked(m);
         }

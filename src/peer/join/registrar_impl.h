@@ -3,6 +3,7 @@
  * include this; each calls only those below it:
  *
  *   peer_lists.c  the peers that the servers list
+ *   ask_holds.c   what these peers hold
  *   registrar.c   what users ask for
  *   membership.c  the thread that keeps this peer registered with one server
  *   exchange.c    one message to a server, and what its answer changes
@@ -37,9 +38,10 @@ struct roster {
     struct call_limits limits;
     uint64_t limit; /* asks for a random sample of so many peers if there are more; 0: for all */
     bool is_running;
-    int64_t asked_us; /* when the thread began */
-    bool is_overdue;  /* a caller with a stake has gone on without its answer */
-    enum di_err err;  /* how it ended last time */
+    int64_t asked_us;       /* when the thread began */
+    bool is_overdue;        /* a caller with a stake has gone on without its answer */
+    enum di_err err;        /* how it ended last time */
+    enum di_err merged_err; /* why the last merged list lacks this server's answer, or DI_OK */
 };
 
 /* What a caller may want of a thread at once. Each includes those before it. */

@@ -26,7 +26,11 @@ struct call_limits {
     unsigned wait_s;         /* of a long poll: how long the server may wait for news */
     int64_t linger_us; /* how long a request that was sent still waits for its answer after that */
     size_t rows_max;   /* of an index: a longer one is not waited for, DI_LIMIT. 0: any */
-    bool is_glance; /* of an index: if it fails, the peer does not count as one that has failed */
+    /*
+ * For an index: a failure does not count against the peer. For lists of peers: a server that was
+ * silent last time gets only a moment, whatever the stake.
+ */
+    bool is_glance;
     bool hurries_firewalled; /* a firewalled peer (wire/rows.h) gets only a moment to accept */
     struct rtt *rtt;         /* learns the round trip; NULL: that of the sink */
     enum stake stake; /* of a list of peers: if another server has answered, and this one not */

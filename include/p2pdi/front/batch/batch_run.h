@@ -35,19 +35,8 @@ enum cli_exit batch_run(struct batch_session *s, const struct batch_command *c) 
  * still lacking, it is no success.
  */
 enum cli_exit batch_end(const struct batch_session *s, enum cli_exit code) DI_MUST_CHECK;
-/* Compares the library with the goal of a get that has ended, and reports what is lacking (goal.c). */
-enum cli_exit batch_check_goal(struct batch_session *s, const struct batch_command *c,
-                               const struct peer_get *get, const struct peer_result *r)
-    DI_MUST_CHECK;
 /* For peers, index, transfers, status and help (batch_print.c). */
 enum cli_exit batch_print(struct batch_session *s, const struct batch_command *c) DI_MUST_CHECK;
-/* Does the index have a row of such a document (batch_print.c)? */
-struct batch_search {
-    const struct batch_command *get; /* that this command names; NULL: any */
-    bool own, others;                /* that is here, or that others have */
-    bool found;
-};
-bool batch_knows(struct batch_session *s, struct batch_search q);
 /* Reports that standard input had more than INPUT_MAX bytes waiting. */
 enum cli_exit batch_input_too_long(struct events *e);
 

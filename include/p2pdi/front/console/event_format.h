@@ -31,7 +31,8 @@
     X(PEERS, "peers",                                                                              \
       "These are all other active peers. Each has host, port, peer, active, ttl, registrations, "  \
       "last_registered, reachable and, if it is known, version. "                                  \
-      "One that this peer reaches through a server has tunnel.",                                   \
+      "One that allows tunnels has allows_tunnels. One that this peer reaches through a server "   \
+      "has tunnel.",                                                                               \
       M(u64, "count", ev->count), M(peers, "peers", ev))                                           \
     X(INDEX, "index",                                                                              \
       "The index has so many RFCs and entries. `rfcquery all` adds how many peers "                \

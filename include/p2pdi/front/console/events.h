@@ -44,8 +44,6 @@ struct events {
     bool json;             /* the rest is constant */
     enum events_level level;
     int64_t start_us;
-    bool
-        is_mute; /* for a rehearsal: events_say and events_fail print nothing, and need no events_init */
     bool is_mirror; /* only -v prints a line for each document */
 };
 

@@ -56,7 +56,7 @@ struct setup_peer {
 /* Starts a peer, or tells e why not. trace is used only with --trace. A signal cancels its waits. */
 enum cli_exit setup_peer_open(const struct where *w, peer_event_fn *on_event, peer_trace_fn *trace,
                               void *arg, struct setup_peer *out, struct events *e) DI_MUST_CHECK;
-/* The same for a peer that knows no server, listens only on loopback, and offers nothing. */
+/* The same for a peer that does not register, listens only on loopback, and offers nothing. */
 enum cli_exit setup_peer_open_private(const struct where *w, peer_event_fn *on_event,
                                       peer_trace_fn *trace, void *arg, struct setup_peer *out,
                                       struct events *e) DI_MUST_CHECK;

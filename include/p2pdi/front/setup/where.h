@@ -20,11 +20,12 @@ enum library_use {
 
 /* What the peer of a command is for. */
 struct role {
-    bool lasts;          /* it runs until it is stopped: it keeps its port and an index */
-    bool is_own;         /* it is the library's peer: it registers, and other commands find it */
-    bool is_private;     /* it listens on loopback and offers nothing */
-    bool keeps_aside;    /* it takes a state of its own, so that it keeps no peer from starting */
-    bool may_only_serve; /* a library that cannot be written to will do */
+    bool lasts;           /* it runs until it is stopped: it keeps its port and an index */
+    bool is_own;          /* it is the library's peer: it registers, and other commands find it */
+    bool is_private;      /* it listens on loopback and offers nothing */
+    bool keeps_aside;     /* it takes a state of its own, so that it keeps no peer from starting */
+    bool may_only_serve;  /* a library that cannot be written to will do */
+    bool retries_servers; /* if it begins without its servers, it asks them before it ends */
     bool hashes_anew;
     bool mirrors;
 };

@@ -22,7 +22,7 @@ struct holding {
 };
 struct holding holding_of(const struct rfc_entry *e);
 
-struct peer_result;
+struct get_snapshot;
 
 struct peer_get {
     /* A range means the documents in it that the catalog knows. A single number needs no row. */
@@ -33,8 +33,11 @@ struct peer_get {
     struct addr from; /* only this holder */
     bool serial;
     enum sched_timeout timeout;
-    /* Decides whether the event `complete` tells a success. NULL: it does if no download has failed. */
-    bool (*has_reached_goal)(void *arg, const struct peer_get *get, const struct peer_result *r);
+    /*
+ * Returns the member `ok` of the event `complete`. A get that returns DI_OK calls this once, just
+ * before that event. With NULL, the get is a success unless a download has failed or was cancelled.
+ */
+    bool (*judge)(void *arg, const struct peer_get *get, const struct get_snapshot *end);
     /* If set, the get first plans what is known, and calls this before it waits for anything. */
     void (*on_planned)(void *arg);
     void *arg;

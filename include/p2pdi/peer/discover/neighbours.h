@@ -218,4 +218,26 @@ bool neighbours_is_where_it_was(struct neighbours *n, const struct addr *peer);
 size_t neighbours_unanswered(struct neighbours *n, int64_t since_us, size_t *answered,
                              struct sched_tried *out, size_t max);
 
+/* ---- what a get has missed (missed_neighbours.c) --------------------------------------------- */
+
+/* A neighbour whose index has never come, or has not come since the neighbour last failed. */
+struct missed_neighbour {
+    struct addr addr;
+    uint64_t tunnel_tag; /* 0: the neighbour allows no tunnels */
+    enum di_err outcome; /* how the last question to the neighbour ended; DI_OK before the first */
+    bool is_silent;      /* the neighbour fails, and this peer does not know what it holds */
+    bool is_firewalled;  /* neither the server nor this peer has reached the neighbour directly */
+    bool has_told;       /* the neighbour's index has come at some time */
+    bool owes_index;     /* the neighbour has failed, and has sent no index since */
+};
+/* Makes a heap array of the missed neighbours. only: looks at no other; may be NULL. DI_NOMEM. */
+enum di_err neighbours_list_missed(struct neighbours *n, const struct addr *only,
+                                   struct missed_neighbour **out, size_t *count) DI_MUST_CHECK;
+/* Is the neighbour at that address missed? If so, it fills in *out. */
+bool neighbours_is_missed(struct neighbours *n, const struct addr *a, struct missed_neighbour *out);
+/* Has a neighbour answered since since_us that was new or had failed before? */
+bool neighbours_has_arrived(struct neighbours *n, int64_t since_us);
+/* Asks the servers for peers, even after neighbours_fix_list. An answer replaces the fixed list. */
+void neighbours_refresh_anyway(struct neighbours *n, const struct call_limits *limits);
+
 #endif

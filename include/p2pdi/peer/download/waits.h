@@ -12,7 +12,6 @@
 struct pool;
 struct waits;
 
-#define PEER_SILENT_MAX 4
 #define PEER_MISSING_MAX 8
 
 struct peer_result {
@@ -24,36 +23,12 @@ struct peer_result {
     /* Of the copies that were here: see struct copies_result. */
     size_t differing, replaced;
     uint32_t last_flawed, last_undecided;
-    uint32_t too_large;  /* a document that is not here, and is offered over the limit; 0: none */
-    unsigned companions; /* the bit 1 << c for each companion that is still lacking */
-    bool has_other_formats; /* a peer has an RFC only as PDF, HTML or XML */
-    bool is_sample;         /* there are too many peers, so only some were asked */
-    /* A server that hung while the get searched for holders, or "". */
-    char missed_server[PEER_RS_NAME_SIZE];
-    /* Peers that may hold more: they have not told what they hold, and do not answer. */
-    size_t silent_count;
-    struct sched_tried
-        silent[PEER_SILENT_MAX]; /* the first of them that are not firewalled, and why */
-    struct {
-        size_t count;    /* of the silent ones; their server repeats what they hold */
-        size_t giving;   /* of these, they give through tunnels */
-        struct addr one; /* if any of them has more than the others, this one has: */
-        struct rfc_range ranges[PEER_MISSING_MAX];
-        size_t range_count;
-        unsigned companions;
-    } firewalled;
-    struct holding
-        cut[PEER_SILENT_MAX]; /* a text here looks cut, and that silent peer may have it */
-    size_t cut_count;
-    size_t missing_count;                       /* ranges of documents that failed */
+    unsigned companions;  /* the bit 1 << c for each companion that is still lacking */
+    size_t silent_count;  /* peers that have not told what they hold, and do not answer */
+    size_t missing_count; /* ranges of documents that failed */
     struct rfc_range missing[PEER_MISSING_MAX]; /* the first of them */
     bool cancelled;                             /* peer_drop cancelled some of its documents */
     bool is_called_off;                         /* it cancelled everything */
-    /* Documents that an earlier get had planned, and whose holder is dead; ranges as in missing. */
-    size_t owed, owed_range_count;
-    struct rfc_range owed_ranges[PEER_MISSING_MAX];
-    size_t dead; /* peers that have ended without leaving, and were not asked */
-    struct addr one_dead;
     uint64_t bytes;
     int64_t us;
 };

@@ -59,7 +59,7 @@ enum di_err registrar_keepalive(struct registrar *r, int64_t timeout_us) DI_MUST
 void registrar_begin(struct registrar *r);
 enum di_err registrar_await(struct registrar *r, int64_t deadline_us) DI_MUST_CHECK;
 
-/* The library has changed. A server that cannot reach this peer is told within seconds. */
+/* The library has changed. The servers get the new Holds value within seconds. */
 void registrar_on_library_changed(struct registrar *r);
 
 /* With any server? */
@@ -97,7 +97,7 @@ struct unheard_server {
     enum di_err why;
     bool hangs; /* it accepts connections */
 };
-/* Lists those of several servers whose last list has failed or is overdue. Returns how many. */
+/* Of several servers, lists those that fail or that the last merged list lacks. Returns how many. */
 size_t registrar_unheard(struct registrar *r, struct unheard_server out[PEER_RS_MAX]);
 /* The next call waits for each server that is up, and gets true TTLs: a renewal is no news. */
 void registrar_want_whole_lists(struct registrar *r);
@@ -106,6 +106,14 @@ size_t registrar_dead(struct registrar *r, struct addr *one);
 /* Copies the column Holds of the peer with that address and tunnel tag. false: no server has one. */
 bool registrar_holds(struct registrar *r, const struct addr *peer, uint64_t tag,
                      char out[WIRE_HOLDS_MAX + 1]);
+/*
+ * Asks each server that has answered last time for the Holds values of all its peers, and waits for
+ * the answers. Calls visit for each row that has a value. A server that fails adds no rows.
+ */
+typedef void registrar_holds_fn(void *arg, const struct wire_peer_row *row, struct slice holds);
+void registrar_ask_holds(struct registrar *r, registrar_holds_fn *visit, void *arg);
+/* Does a server's row mean the peer with that address and tunnel tag? */
+bool registrar_is_row_of(const struct wire_peer_row *row, const struct addr *peer, uint64_t tag);
 /* Does a server list that peer as dead, and none as living? */
 bool registrar_names_dead(struct registrar *r, const struct addr *peer);
 /* Makes the next request to each server ask for its list, not for the changes. */

@@ -1,0 +1,47 @@
+/* The verdict on a get: its status, and all that it says at its end (docs/GET.md). Pure. */
+#ifndef P2PDI_BATCH_GOAL_H
+#define P2PDI_BATCH_GOAL_H
+
+#include "p2pdi/front/console/events.h"
+#include "p2pdi/front/console/problem.h"
+#include "p2pdi/library/companion/kind.h"
+
+/* All that the verdict depends on. */
+struct goal {
+    const struct peer_get *get;
+    const struct get_snapshot *end;
+    const struct problem *no_server; /* why no server was heard; needed if gaps.has_no_server */
+    bool is_quiet;                   /* the user has given -q */
+};
+
+enum goal_line_kind {
+    GOAL_ERROR,   /* something is lacking; only this kind has a cause and a hint */
+    GOAL_WARNING, /* goes to the log */
+    GOAL_GAP,     /* is shown even with -q */
+    GOAL_REMARK,  /* is not shown with -q */
+    GOAL_SERVER,  /* names a server that has not answered */
+};
+
+struct goal_line {
+    enum goal_line_kind kind;
+    union {
+        struct problem error;
+        struct unheard_server server;
+        char sentence[512]; /* the other kinds */
+    };
+};
+
+/* A check adds at most two lines, or one for each server, companion or cut text. */
+#define GOAL_LINES_MAX (16 + PEER_RS_MAX + COMPANION_COUNT + PEER_SILENT_MAX)
+
+struct goal_verdict {
+    enum cli_exit failure; /* ends a script at once; CLI_EXIT_OK: the get has not failed */
+    bool falls_short;      /* something may be lacking: a script goes on, but ends with status 1 */
+    bool is_reached;       /* the member `ok` of the event `complete` */
+    struct goal_line lines[GOAL_LINES_MAX];
+    size_t line_count;
+};
+
+void goal_judge(const struct goal *g, struct goal_verdict *v);
+
+#endif

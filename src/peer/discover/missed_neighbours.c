@@ -1,0 +1,63 @@
+/* Tells a get which neighbours and servers it has to ask again before it ends. Any thread. */
+#include "neighbours_impl.h"
+
+#include <stdlib.h>
+
+static bool is_missed(const struct neighbour *e)
+{
+    return neighbour_is_usable(e) && (e->owes_index || !neighbour_has_told(e));
+}
+
+static struct missed_neighbour describe(const struct neighbour *e)
+{
+    return (struct missed_neighbour){.addr = e->addr,
+                                     .tunnel_tag = e->row.tunnel.tag,
+                                     .outcome = e->outcome,
+                                     .is_silent = neighbour_is_silent(e),
+                                     .is_firewalled = neighbour_is_firewalled(e),
+                                     .has_told = neighbour_has_told(e),
+                                     .owes_index = e->owes_index};
+}
+
+enum di_err neighbours_list_missed(struct neighbours *n, const struct addr *only,
+                                   struct missed_neighbour **out, size_t *count)
+{
+    *count = 0;
+    lock_acquire(&n->lock);
+    *out = calloc(HASH_COUNT(n->table) + 1, sizeof(**out));
+    for (const struct neighbour *e = n->table; e != NULL && *out != NULL; e = e->hh.next)
+        if (is_missed(e) && (only == NULL || addr_equal(only, &e->addr)))
+            (*out)[(*count)++] = describe(e);
+    lock_release(&n->lock);
+    return *out != NULL ? DI_OK : DI_NOMEM;
+}
+
+bool neighbours_is_missed(struct neighbours *n, const struct addr *a, struct missed_neighbour *out)
+{
+    lock_acquire(&n->lock);
+    const struct neighbour *e = neighbours_find_locked(n, a);
+    const bool is = e != NULL && is_missed(e);
+    if (is)
+        *out = describe(e);
+    lock_release(&n->lock);
+    return is;
+}
+
+bool neighbours_has_arrived(struct neighbours *n, int64_t since_us)
+{
+    bool has = false;
+
+    lock_acquire(&n->lock);
+    for (const struct neighbour *e = n->table; e != NULL && !has; e = e->hh.next)
+        has = e->arrived_us >= since_us;
+    lock_release(&n->lock);
+    return has;
+}
+
+void neighbours_refresh_anyway(struct neighbours *n, const struct call_limits *limits)
+{
+    const bool was_fixed = atomic_exchange(&n->is_fixed, false);
+
+    if (neighbours_refresh(n, limits, false, NULL) != DI_OK)
+        n->is_fixed = was_fixed;
+}

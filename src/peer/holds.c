@@ -1,0 +1,125 @@
+/*
+ * Writes this peer's library as ranges of numbers, and compares another peer's ranges with a get.
+ * The ranges may name too many numbers, but never too few. Any thread.
+ */
+#include "holds.h"
+
+#include "p2pdi/common/base/minmax.h"
+#include "p2pdi/library/store/library.h"
+
+#include <inttypes.h>
+
+/* A peer may name a range of any length, so a comparison stops at this many lacking numbers. */
+#define LACKING_MAX 20000
+
+/* ---- this peer ------------------------------------------------------------------------------- */
+
+bool holds_may_tell(struct peer *p)
+{
+    return catalog_is_scanned(p->catalog) && !addr_is_loopback(&p->env.addr) &&
+           !p->env.cfg.is_manual;
+}
+
+/* Replaces `out` with a Holds value. Numbers that lie at most `step` apart make one range. */
+static void write_value(struct numbers *s, uint32_t step, const char *editions, struct buf *out)
+{
+    buf_clear(out);
+    if (numbers_sort(s) != DI_OK)
+        return;
+    for (size_t first = 0, last = 0; first < s->count; first = ++last) {
+        while (last + 1 < s->count && s->n[last + 1] - s->n[last] <= step)
+            last++;
+        buf_printf(out, "%s%" PRIu32, first > 0 ? "," : "", s->n[first]);
+        if (last > first)
+            buf_printf(out, "-%" PRIu32, s->n[last]);
+    }
+    if (s->count == 0)
+        buf_append_str(out, "none");
+    if (editions[0] != '\0')
+        buf_printf(out, "; %s", editions);
+}
+
+void holds_write(void *arg, struct buf *out)
+{
+    struct peer *p = arg;
+    struct numbers held = {0};
+    char editions[COMPANION_FIELD_SIZE];
+
+    if (!holds_may_tell(p))
+        return;
+    companions_format_field(library_companions(p->env.library), editions);
+    select_held(p->catalog, &(struct peer_get){.all = true}, &held);
+    write_value(&held, 1, editions, out);
+    /*
+     * A library in the middle of a download has too many gaps for the field. Numbers that other
+     * peers offer fill the gaps first, because no get will lack those numbers.
+     */
+    if (buf_status(out) == DI_LIMIT)
+        (void)select_known(p->catalog, 1, WIRE_RFC_MAX, NULL, &held);
+    for (uint32_t step = 1; buf_status(out) == DI_LIMIT && step / 2 <= WIRE_RFC_MAX; step *= 2)
+        write_value(&held, step, editions, out);
+    numbers_fini(&held);
+}
+
+/* ---- other peers ----------------------------------------------------------------------------- */
+
+/* Adds the numbers that lie in both ranges, and that are neither here nor offered. */
+static void add_lacking(struct catalog *catalog, struct rfc_range held, struct rfc_range wanted,
+                        struct numbers *out)
+{
+    const uint32_t last = DI_MIN(held.last, wanted.last);
+
+    for (uint32_t rfc = DI_MAX(held.first, wanted.first); rfc <= last; rfc++) {
+        if (out->count >= LACKING_MAX || out->err != DI_OK)
+            return;
+        if (!select_can_have(catalog, rfc))
+            numbers_add(out, rfc);
+    }
+}
+
+static enum rfc_set_part next_range(struct slice *rest, struct rfc_range *out)
+{
+    struct slice word;
+
+    if (slice_equal(*rest, SLICE("none")))
+        return RFC_SET_END;
+    return rfc_set_next(rest, WIRE_RFC_MAX, out, &word);
+}
+
+bool holds_compare(struct peer *p, const char *holds, const struct peer_get *what,
+                   struct holds_surplus *out)
+{
+    struct numbers lacking = {0};
+    struct slice editions, rest = slice_split(slice_of(holds), ';', &editions);
+    struct rfc_range held;
+    enum rfc_set_part part;
+
+    *out = (struct holds_surplus){0};
+    if (holds[0] == '\0')
+        return false;
+    while ((part = next_range(&rest, &held)) == RFC_SET_RANGE) {
+        if (what->all)
+            add_lacking(p->catalog, held, held, &lacking);
+        for (size_t i = 0; i < what->count; i++)
+            add_lacking(p->catalog, held, what->ranges[i], &lacking);
+    }
+    const bool is_valid = part == RFC_SET_END && numbers_sort(&lacking) == DI_OK;
+
+    out->rfcs = rfc_summary_of(&lacking);
+    if (what->all)
+        out->companions = companion_sync_unoffered(p->companion_sync, editions);
+    numbers_fini(&lacking);
+    return is_valid;
+}
+
+uint32_t holds_find(const char *holds, const struct numbers *rfcs)
+{
+    struct slice editions, rest = slice_split(slice_of(holds), ';', &editions);
+    struct rfc_range held;
+
+    while (next_range(&rest, &held) == RFC_SET_RANGE)
+        for (size_t i = 0; i < rfcs->count; i++)
+            if (rfcs->n[i] >= held.first && rfcs->n[i] <= held.last)
+                return rfcs->n[i];
+    return 0;
+}

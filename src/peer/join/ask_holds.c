@@ -1,0 +1,47 @@
+/*
+ * Asks the servers what all their peers hold, by a PQUERY with "Holds: all". The answer does not
+ * change the lists of peers, where a Holds value marks a firewalled peer. Any thread.
+ */
+#include "registrar_impl.h"
+
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/timeout.h"
+#include "p2pdi/common/net/route.h"
+#include "p2pdi/peer/join/rs_client.h"
+
+#define SAMPLE_MAX 1024 /* the most rows that a server writes for one client */
+
+static bool has_answered_last_time(struct registrar *r, size_t server)
+{
+    lock_acquire(&r->lock);
+    const bool is_overdue = r->with[server].roster.is_overdue;
+    lock_release(&r->lock);
+    return !is_overdue && rs_client_is_heard(r->rs, server);
+}
+
+static void ask_server(struct registrar *r, size_t server, registrar_holds_fn *visit, void *arg)
+{
+    struct wire_request request = {
+        .method = WIRE_PQUERY, .limit = SAMPLE_MAX, .holds = SLICE("all")};
+    const struct call_limits limits = {.deadline_us = clock_mono_us() + timeout_of(WAIT_VERDICT),
+                                       .waker = r->env->stop.waker};
+    struct wire_rows cursor = {0};
+    struct wire_peer_row row;
+    struct reply reply;
+
+    if (rs_call(r->rs, server, &request, &limits, &reply) != DI_OK)
+        return;
+    while (reply.head.status == 200 && wire_peer_rows_next(&cursor, buf_slice(&reply.body), &row)) {
+        net_route_place(&row, client_remote(reply.client));
+        if (cursor.holds.n > 0 && cursor.holds.n <= WIRE_HOLDS_MAX)
+            visit(arg, &row, cursor.holds);
+    }
+    reply_fini(&reply);
+}
+
+void registrar_ask_holds(struct registrar *r, registrar_holds_fn *visit, void *arg)
+{
+    for (size_t i = 0; i < r->count && !r->env->cfg.classic; i++)
+        if (has_answered_last_time(r, i))
+            ask_server(r, i, visit, arg);
+}

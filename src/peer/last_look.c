@@ -1,0 +1,213 @@
+/*
+ * Asks the servers and peers that a get has missed, all at once. A machine that has already cost the
+ * get a timeout gets only a *glance*: just the time that an answer takes from a machine that is back.
+ * The get's thread, and the threads "ask N".
+ */
+#include "last_look.h"
+
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/timeout.h"
+#include "p2pdi/common/client/at_once.h"
+#include "p2pdi/peer/discover/holder_search.h"
+
+/* A get that ends this soon after it has given up on a peer does not even glance at that peer. */
+#define RETRY_AFTER_US CLOCK_US_PER_S
+
+static int64_t glance_us(const struct peer *p)
+{
+    return timeout_of(WAIT_GLANCE) + timeout_extra_us(&p->env.sink.rtt);
+}
+
+/* ---- servers --------------------------------------------------------------------------------- */
+
+static bool is_any_server_heard(struct peer *p)
+{
+    for (size_t i = 0; i < rs_client_count(p->rs); i++)
+        if (rs_client_is_heard(p->rs, i))
+            return true;
+    return false;
+}
+
+/* May a new list name further peers? A server may come back, and so may a dead peer. */
+static bool has_incomplete_list(struct peer *p)
+{
+    struct unheard_server servers[PEER_RS_MAX];
+    struct addr dead;
+
+    return !is_any_server_heard(p) || registrar_unheard(p->registrar, servers) > 0 ||
+           registrar_dead(p->registrar, &dead) > 0;
+}
+
+/* Asks all servers for their lists, since a missed peer may be back at another port. */
+static void ask_servers(struct peer *p)
+{
+    const int64_t wait_us = is_any_server_heard(p) ? timeout_of(WAIT_VERDICT) : glance_us(p);
+    const struct call_limits limits = {.deadline_us = clock_mono_us() + wait_us,
+                                       .stake = STAKE_VERDICT,
+                                       .is_glance = true,
+                                       .waker = p->env.stop.waker};
+
+    neighbours_refresh_anyway(p->neighbours, &limits);
+}
+
+static void note_servers(struct last_look *look)
+{
+    struct peer *p = look->peer;
+    struct get_gaps *gaps = &look->gaps;
+
+    gaps->has_no_server = neighbours_list_is_fixed(p->neighbours);
+    if (look->what->has_from)
+        return;
+    gaps->is_sample = neighbours_is_sample(p->neighbours);
+    gaps->server_count = registrar_unheard(p->registrar, gaps->servers);
+    gaps->dead = registrar_dead(p->registrar, &gaps->one_dead);
+}
+
+/* ---- peers ----------------------------------------------------------------------------------- */
+
+/* What the missed peers are asked. */
+struct question {
+    struct last_look *look;
+    struct numbers few; /* the documents of short ranges; none: the peers' indexes */
+    bool retries;       /* also ask the peers that have cost the get a timeout */
+};
+
+/* Could an answer of that peer change the result of the get? */
+static bool is_worth_asking(const struct missed_peer *peer)
+{
+    return !peer->state.is_silent || missed_may_have_more(peer);
+}
+
+/* Asks a peer for its index. If another thread is asking already, it waits for that answer. */
+static void ask_for_index(struct peer *p, const struct missed_neighbour *before, int64_t wait_us)
+{
+    const struct call_limits limits = {.deadline_us = clock_mono_us() + timeout_of(WAIT_CALL),
+                                       .first_us = clock_mono_us() + wait_us,
+                                       .waker = p->env.stop.waker};
+    struct missed_neighbour now;
+    bool changed = false;
+
+    while (query_one(&p->queries, &before->addr, RFC_SCOPE_OWN, &limits, NULL, &changed) ==
+           DI_IN_USE) {
+        if (stop_sleep(&p->env.stop, clock_mono_us() + TIMEOUT_LOOK_US) != DI_OK)
+            return;
+        const bool has_ended = !neighbours_is_missed(p->neighbours, &before->addr, &now) ||
+                               (now.outcome != DI_OK && now.outcome != before->outcome);
+
+        if (has_ended || clock_mono_us() >= limits.first_us)
+            return;
+    }
+}
+
+/* Asks missed peer number i, and notes whether that peer is still silent. */
+static void ask_peer(void *arg, size_t i)
+{
+    const struct question *q = arg;
+    struct peer *p = q->look->peer;
+    struct missed_peer *peer = &q->look->peers.list[i];
+    struct missed_neighbour *state = &peer->state, now;
+    const bool has_cost_time = state->outcome != DI_OK && state->outcome != DI_REFUSED;
+    const int64_t wait_us = has_cost_time ? glance_us(p) : timeout_of(WAIT_CALL);
+
+    if (!is_worth_asking(peer) || (has_cost_time && !q->retries))
+        return;
+    if (q->few.count > 0)
+        (void)query_many(&p->queries, &(struct query){.whom = {.only = &state->addr, .others = 1},
+                                                      .few = &q->few,
+                                                      .prompt_us = wait_us});
+    else
+        ask_for_index(p, state, wait_us);
+
+    if (!neighbours_is_missed(p->neighbours, &state->addr, &now)) {
+        state->is_silent = false;
+        return;
+    }
+    /* An answer about single documents does not replace an index that the get needs. */
+    state->is_silent = now.is_silent || (q->few.count == 0 && !now.has_told);
+    if (!has_cost_time) /* a glance is too short to show why a peer fails */
+        state->outcome = now.outcome != DI_OK ? now.outcome : DI_TIMEOUT;
+}
+
+static void ask_peers(struct last_look *look, bool retries)
+{
+    struct peer *p = look->peer;
+    struct question q = {.look = look, .retries = retries};
+    const size_t silent = neighbours_silent(p->neighbours, NULL, NULL, 0);
+
+    holder_search_list_few(look->what, &q.few);
+    at_once_run(&(struct at_once){.count = look->peers.count, .ask = ask_peer, .arg = &q});
+    numbers_fini(&q.few);
+    downloads_close_unused(p->downloads);
+
+    /* A peer that has just failed may have left its server, which is no failure. */
+    if (neighbours_silent(p->neighbours, NULL, NULL, 0) > silent)
+        ask_servers(p);
+    for (size_t i = 0; i < look->peers.count; i++) {
+        struct missed_neighbour *state = &look->peers.list[i].state;
+
+        if (!neighbours_may_ask(p->neighbours, &state->addr))
+            state->is_silent = false;
+    }
+}
+
+/* ---- the look -------------------------------------------------------------------------------- */
+
+/*
+ * Lists the missed peers, and notes whether the get has to ask again. only_silent: leaves out the
+ * peers that have failed only after they had answered the get.
+ */
+static enum di_err note_missed(struct last_look *look, bool only_silent)
+{
+    const enum di_err err = missed_list(look->peer, look->what, &look->peers);
+
+    for (size_t i = 0; i < look->peers.count; i++) {
+        const struct missed_peer *peer = &look->peers.list[i];
+        const bool counts = only_silent ? peer->state.is_silent : peer->state.owes_index;
+
+        if (counts)
+            look->has_missed = true;
+        if (counts && is_worth_asking(peer))
+            look->must_ask = true;
+    }
+    return err;
+}
+
+enum di_err last_look_begin(struct last_look *look)
+{
+    look->asked_us = clock_mono_us();
+    note_servers(look); /* for a get that is interrupted */
+    look->may_ask = !look->what->has_from;
+    if (look->may_ask && has_incomplete_list(look->peer))
+        look->has_missed = look->must_ask = true;
+    return note_missed(look, false);
+}
+
+enum di_err last_look_take(struct last_look *look)
+{
+    struct peer *p = look->peer;
+    const struct peer_get *what = look->what;
+    const bool is_open = !select_is_final(p->catalog, what);
+    const bool retries = clock_mono_us() >= look->asked_us + RETRY_AFTER_US;
+    enum di_err err = note_missed(look, true);
+    const bool asks = err == DI_OK && look->may_ask && look->must_ask && is_open;
+
+    if (asks)
+        ask_servers(p);
+    /* Servers come first: the peers of each server that is not noted here are listed below. */
+    note_servers(look);
+    if (asks) {
+        err = missed_list(p, what, &look->peers);
+        ask_peers(look, retries);
+        missed_ask_holds(p, what, &look->peers);
+    }
+    if (asks && retries)
+        look->asked_us = clock_mono_us();
+    look->gaps.is_open = !select_is_final(p->catalog, what);
+    look->gaps.silent = missed_sum_up(p, &look->peers);
+    return err;
+}
+
+void last_look_fini(struct last_look *look)
+{
+    missed_fini(&look->peers);
+}

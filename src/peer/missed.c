@@ -1,0 +1,201 @@
+/* Lists the peers that a get has missed, and finds out which of them matter. The get's thread. */
+#include "missed.h"
+
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/timeout.h"
+#include "p2pdi/library/companion/trust.h"
+
+#include <stdlib.h>
+
+void missed_fini(struct missed_peers *m)
+{
+    free(m->list);
+    *m = (struct missed_peers){0};
+}
+
+static void compare_holds(struct peer *p, const struct peer_get *what, struct missed_peer *peer)
+{
+    if (!holds_compare(p, peer->holds, what, &peer->surplus))
+        peer->holds[0] = '\0';
+}
+
+enum di_err missed_list(struct peer *p, const struct peer_get *what, struct missed_peers *m)
+{
+    const struct addr *only = what->has_from ? &what->from : NULL;
+    struct missed_neighbour *found = NULL;
+    size_t count = 0;
+
+    missed_fini(m);
+    if (neighbours_list_missed(p->neighbours, only, &found, &count) != DI_OK)
+        return DI_NOMEM;
+    m->list = calloc(count + 1, sizeof(*m->list));
+    for (; m->list != NULL && m->count < count; m->count++) {
+        struct missed_peer *peer = &m->list[m->count];
+
+        peer->state = found[m->count];
+        if (peer->state.is_firewalled &&
+            registrar_holds(p->registrar, &peer->state.addr, peer->state.tunnel_tag, peer->holds))
+            compare_holds(p, what, peer);
+    }
+    free(found);
+    return m->list != NULL ? DI_OK : DI_NOMEM;
+}
+
+/* Is the peer out of reach although it is not firewalled? A wrong or busy answer is never excused. */
+static bool is_out_of_reach(const struct missed_peer *peer)
+{
+    return peer->state.is_silent && !peer->state.is_firewalled &&
+           sched_why_is_unreached(catalog_why(peer->state.outcome));
+}
+
+static void take_holds(void *arg, const struct wire_peer_row *row, struct slice holds)
+{
+    struct missed_peers *m = arg;
+
+    for (size_t i = 0; i < m->count; i++) {
+        struct missed_peer *peer = &m->list[i];
+
+        if (is_out_of_reach(peer) &&
+            registrar_is_row_of(row, &peer->state.addr, peer->state.tunnel_tag))
+            (void)text_clean(peer->holds, sizeof(peer->holds), holds);
+    }
+}
+
+void missed_ask_holds(struct peer *p, const struct peer_get *what, struct missed_peers *m)
+{
+    bool is_needed = false;
+
+    for (size_t i = 0; i < m->count && !is_needed; i++)
+        is_needed = is_out_of_reach(&m->list[i]);
+    /* A Holds value is not signed, so it excuses nobody under --trust. */
+    if (is_needed && !trust_is_on() && !what->has_from)
+        registrar_ask_holds(p->registrar, take_holds, m);
+    for (size_t i = 0; i < m->count; i++)
+        compare_holds(p, what, &m->list[i]);
+}
+
+static bool is_excused(const struct missed_peer *peer)
+{
+    return peer->holds[0] != '\0' && !holds_has_surplus(&peer->surplus);
+}
+
+bool missed_may_have_more(const struct missed_peer *peer)
+{
+    const bool takes_unlisted = trust_is_on() && !trust_is_strict();
+
+    return takes_unlisted || !is_excused(peer);
+}
+
+/* ---- for the verdict ------------------------------------------------------------------------- */
+
+/* Does the verdict blame that peer's firewall? It blames the server if that had no tunnel left. */
+static bool counts_as_firewalled(const struct missed_peer *peer)
+{
+    if (!peer->state.is_firewalled || peer->holds[0] == '\0')
+        return false;
+    return peer->state.outcome != DI_NO_TUNNEL || is_excused(peer);
+}
+
+/* Counts a firewalled peer. The verdict names one, preferably a peer with RFCs of its own. */
+static void add_firewalled(struct silent_peers *s, const struct missed_peer *peer,
+                           bool needs_tunnel)
+{
+    const bool has_surplus = holds_has_surplus(&peer->surplus);
+    const bool has_named_surplus = s->firewalled.rfcs.count > 0 || s->firewalled.companions != 0;
+    const bool is_better =
+        has_surplus ? s->firewalled.rfcs.count == 0 : needs_tunnel && !has_named_surplus;
+
+    if (s->firewalled.count == 0 || is_better) {
+        s->firewalled.one = peer->state.addr;
+        s->firewalled.rfcs = peer->surplus.rfcs;
+        s->firewalled.companions = peer->surplus.companions;
+        s->firewalled.needs_tunnel = needs_tunnel;
+    }
+    s->firewalled.count++;
+}
+
+struct silent_peers missed_sum_up(struct peer *p, const struct missed_peers *m)
+{
+    struct silent_peers s = {0};
+
+    for (size_t i = 0; i < m->count; i++) {
+        const struct missed_peer *peer = &m->list[i];
+
+        if (!peer->state.is_silent)
+            continue;
+        const bool needs_tunnel =
+            neighbours_dealings(p->neighbours, &peer->state.addr).needs_tunnel;
+
+        if (counts_as_firewalled(peer)) {
+            add_firewalled(&s, peer, needs_tunnel);
+        } else if (is_excused(peer)) {
+            s.excused.count++;
+            s.excused.one = peer->state.addr;
+            s.excused.needs_tunnel = needs_tunnel;
+        } else {
+            if (s.unheard.count < PEER_SILENT_MAX)
+                s.unheard.first[s.unheard.count] = (struct sched_tried){
+                    .holder = peer->state.addr, .why = catalog_why(peer->state.outcome)};
+            s.unheard.count++;
+            if (needs_tunnel)
+                s.unheard.needs_tunnel = true;
+        }
+    }
+    return s;
+}
+
+/* ---- for the search -------------------------------------------------------------------------- */
+
+/* Does a silent peer pass the test? Without memory the answer is no. */
+static bool has_silent(struct peer *p, const struct peer_get *what,
+                       bool (*test)(const struct missed_peer *peer))
+{
+    struct missed_peers m = {0};
+    bool has = false;
+
+    if (missed_list(p, what, &m) != DI_OK)
+        return false;
+    for (size_t i = 0; i < m.count && !has; i++)
+        has = m.list[i].state.is_silent && test(&m.list[i]);
+    missed_fini(&m);
+    return has;
+}
+
+static bool is_needed_firewalled(const struct missed_peer *peer)
+{
+    return peer->state.is_firewalled && missed_may_have_more(peer);
+}
+
+bool missed_needs_firewalled(struct peer *p, const struct peer_get *what)
+{
+    return has_silent(p, what, is_needed_firewalled);
+}
+
+static bool allows_tunnels(const struct missed_peer *peer)
+{
+    return peer->state.tunnel_tag != 0;
+}
+
+bool missed_has_tunnel(struct peer *p, const struct peer_get *what)
+{
+    return has_silent(p, what, allows_tunnels);
+}
+
+bool missed_are_excused(struct peer *p, const struct peer_get *what, int64_t start_us)
+{
+    const bool had_time = clock_mono_us() >= start_us + timeout_of(WAIT_CONNECT_HOLDER);
+    struct missed_peers m = {0};
+    bool are_excused = true;
+
+    if (trust_is_on() || missed_list(p, what, &m) != DI_OK)
+        return false;
+    missed_ask_holds(p, what, &m);
+    for (size_t i = 0; i < m.count && are_excused; i++) {
+        const struct missed_peer *peer = &m.list[i];
+
+        if (peer->state.outcome != DI_OK)
+            are_excused = is_excused(peer) && (had_time || peer->state.outcome != DI_TIMEOUT);
+    }
+    missed_fini(&m);
+    return are_excused;
+}

@@ -1,0 +1,45 @@
+/*
+ * The peers that a get has missed: their answers have not come. A missed peer is *excused* if its
+ * server knows that it holds nothing that the get lacks. The thread of the get.
+ */
+#ifndef P2PDI_PEER_MISSED_H
+#define P2PDI_PEER_MISSED_H
+
+#include "holds.h"
+
+struct missed_peer {
+    struct missed_neighbour state;
+    char holds[WIRE_HOLDS_MAX + 1]; /* the peer's Holds value; empty: no server has a valid one */
+    struct holds_surplus surplus;   /* valid unless `holds` is empty */
+};
+
+struct missed_peers {
+    struct missed_peer *list;
+    size_t count;
+};
+
+/*
+ * Replaces `m`, which is zeroed at first, with the peers that are missed at this moment. It knows
+ * the Holds values of firewalled peers only. DI_NOMEM.
+ */
+enum di_err missed_list(struct peer *p, const struct peer_get *what, struct missed_peers *m)
+    DI_MUST_CHECK;
+void missed_fini(struct missed_peers *m);
+/* Asks the servers for the Holds values of the other silent peers, if those could be excused. */
+void missed_ask_holds(struct peer *p, const struct peer_get *what, struct missed_peers *m);
+/* May that peer add something to the get, for all that its server knows? */
+bool missed_may_have_more(const struct missed_peer *peer);
+/* Counts and names the silent peers for the verdict. */
+struct silent_peers missed_sum_up(struct peer *p, const struct missed_peers *m);
+
+/* Is a firewalled peer silent that may add something to the get? */
+bool missed_needs_firewalled(struct peer *p, const struct peer_get *what);
+/* Is a peer silent that allows tunnels? A search gives such a peer too little time at first. */
+bool missed_has_tunnel(struct peer *p, const struct peer_get *what);
+/*
+ * Have all failing peers had their time to connect, and are all of them excused? It asks the
+ * servers. start_us: when the get began to ask peers.
+ */
+bool missed_are_excused(struct peer *p, const struct peer_get *what, int64_t start_us);
+
+#endif
