@@ -11,7 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define HOLDS "--manual --up 150k --compress never --workers 1"
+#define HOLDS "--manual --compress never --workers 1"
 /* A limited link sends in portions, so a second may have one more or less. */
 #define FULL "{147-154}"
 #define REST "{95-103}"
@@ -37,6 +37,9 @@ static const struct stage_step first_second[] = {
     {TAKER, SEE, "● 90003 Sample * 5.0 kB │"},
     {HOLDER, PRESS, "p"},
     {HOLDER, SEE, "Peer index (1)"},
+    /* While the clock stands, a limit would let the answer to PROBE pass, but not the index. */
+    {HOLDER, PRESS, ":limit up 150k" ENTER},
+    {HOLDER, SEE, "↑ 0/150 kB/s"},
     {AT(2)},
     {TAKER, SEE, "downloaders 0/7 ↓ 0 B/s ↑ 0 B/s"},
     {TAKER, PRESS, ":get 90001" ENTER},
@@ -118,7 +121,7 @@ STAGE_TEST(a_direct_transfer)
     stage_play((const struct stage_step[]){
         {TAKER, SEE, "Peer index (1) ─"},
         {TAKER, SEE, "│ 1 127.0.0.1:* 1:59:57 yes 2 "},
-        {SERVER, SEE, "│ 1 127.0.0.1:* active 1:59:57 yes 1 "},
+        {SERVER, SEE, "│ ~1 127.0.0.1:* active 1:59:57 yes 1 "},
         {SERVER, SEE, "tunnels 0/{1-4096} 0 B/s"},
         {0},
     });
@@ -145,7 +148,7 @@ STAGE_TEST(a_transfer_through_a_tunnel)
         {TAKER, SEE, "Peer index (1) ~: by tunnel"},
         {TAKER, SEE, "│ ~1 127.0.0.1:* 1:59:57 tunnel 2 "},
         {HOLDER, MISS, "~2 127"},
-        {SERVER, SEE, "│ 1 127.0.0.1:* active 1:59:57 tunnel 1 "},
+        {SERVER, SEE, "│ ~1 127.0.0.1:* active 1:59:57 tunnel 1 "},
         /* Polls may have tunnels, too. The server may count the last bytes in the next second. */
         {SERVER, SEE, " B/s tunnels {1-3}/{8-4096} {144-154} kB/s"},
         {0},
