@@ -1,9 +1,13 @@
-/* Builds a peer from its modules, connects and starts them, and stops them in reverse. */
+/*
+ * Builds a peer from its modules, connects them by callbacks, starts them, and stops them in
+ * reverse order. The callbacks run on the modules' threads.
+ */
 #include "holds.h"
 #include "parts.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/net/route.h"
 #include "p2pdi/common/net/stream.h"
@@ -14,14 +18,17 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* For answers that are being sent: what is left of WAIT_STOP, within these limits. */
+/*
+ * The longest and the shortest time that a stopping peer gives to responses that are being sent.
+ * Within these limits they get what is left of WAIT_STOP.
+ */
 #define STOP_GRACE_US CLOCK_US_PER_S
 #define STOP_GRACE_MIN_US (100 * CLOCK_US_PER_MS)
 #define STOP_BACKGROUND_US (500 * CLOCK_US_PER_MS)
 #define COMPRESSED_BYTES ((size_t)64 << 20)
 #define DOWNLOADS_DEFAULT 4
 #define WORKERS_DEFAULT 4
-/* For a page, so many peers are asked what they hold. An answer must begin and end in these times. */
+/* How many peers are asked for their index when a web page needs to know what others hold. */
 #define LOOK_PEERS 48
 
 /* ---- events of the library ------------------------------------------------------------------- */
@@ -59,7 +66,10 @@ static void on_removed(void *arg, uint32_t rfc)
     on_holds_changed(p);
 }
 
-/* Called once the library was read, and once the peer listens. The second call acts. */
+/*
+ * Reports the library's size, and starts compressing. Called twice, in any order: when the library
+ * was scanned, and when the peer listens. Only the second call acts.
+ */
 static void tell_library(struct peer *p)
 {
     if (atomic_fetch_add(&p->library_told, 1) != 1)
@@ -144,7 +154,7 @@ static void update_gauges(struct peer *p)
         is_registered = !is_silent && registrar_look_at(p->registrar, i).registered;
     }
     if (library != NULL && companions_newest(library_companions(library), COMPANION_INDEX, &index))
-        age_s = clock_wall_s() > index.edition.date_s ? clock_wall_s() - index.edition.date_s : 0;
+        age_s = DI_MAX(clock_wall_s() - index.edition.date_s, 0);
     STATS_SET(&p->env.stats, downloads_wanted, (int64_t)downloads_pending(p->downloads));
     STATS_SET(&p->env.stats, registered, is_registered);
     STATS_SET(&p->env.stats, index_age_seconds, age_s);
@@ -164,7 +174,7 @@ static void look_around(void *arg)
     struct query all = {.whom = {.kind = WHOM_ALL, .others = LOOK_PEERS}, .scope = RFC_SCOPE_OWN};
     all.limits = (struct call_limits){.deadline_us = clock_mono_us() + timeout_of(WAIT_WORK),
                                       .waker = p->env.stop.waker};
-    /* Without an answer from the RS, the peers that are known are asked. */
+    /* If the server does not answer, go on with the peers that we already know. */
     if (neighbours_refresh(p->neighbours, &all.limits, false, NULL) == DI_CANCELLED)
         return;
     all.limits.first_us = clock_mono_us() + timeout_of(WAIT_WORK);
@@ -197,9 +207,11 @@ static void on_queue_changed(void *arg, uint32_t ended, bool is_last)
     struct peer *p = arg;
     peer_queue_fn *tell = p->on_queue;
     saved_queue_remove(p, &(struct rfc_range){ended, ended}, 1, is_last);
-    const size_t parked = is_last ? downloads_parked(p->downloads) : 0;
-    if (parked > 0 && parked >= downloads_pending(p->downloads))
-        waits_on_stall(p->waits); /* only documents that wait are left */
+    if (is_last) {
+        const size_t parked = downloads_parked(p->downloads);
+        if (parked > 0 && parked >= downloads_pending(p->downloads))
+            waits_on_stall(p->waits); /* all remaining documents wait for a holder to appear */
+    }
     if (tell != NULL)
         tell(p->env.cfg.arg);
 }
@@ -213,7 +225,8 @@ static size_t leave_usable(void *arg, struct holding *offers, size_t count)
 static bool may_ask(void *arg, const struct addr *peer)
 {
     struct peer *p = arg;
-    const struct addr name = net_route_chosen_name(peer); /* the holder may see another address */
+    /* A holder has named this peer, perhaps by another address than the one that we use for it. */
+    const struct addr name = net_route_chosen_name(peer);
     return neighbours_may_ask(p->neighbours, &name) && !net_route_is_tunnel(&name);
 }
 
@@ -242,7 +255,8 @@ static size_t on_asked(void *arg, const struct addr *only, struct sched_tried *o
 
 static enum sched_taker judge_taker(void *arg, const struct addr *peer)
 {
-    const struct addr name = net_route_chosen_name(peer); /* the holder may see another address */
+    /* A holder has named this peer, perhaps by another address than the one that we use for it. */
+    const struct addr name = net_route_chosen_name(peer);
     const struct dealings with = neighbours_dealings(((struct peer *)arg)->neighbours, &name);
     if (with.failed || (with.is_firewalled && with.tunnel_tag == 0))
         return SCHED_TAKER_FAILS;
@@ -335,7 +349,9 @@ static enum di_err make_discovering(struct peer *p)
     if (err == DI_OK)
         err = companion_sync_new(&p->env, &p->companion_sync);
     p->queries.companion_sync = p->companion_sync;
-    return err == DI_OK ? seeker_new(&p->queries, &p->seeker) : err;
+    if (err == DI_OK)
+        err = seeker_new(&p->queries, &p->seeker);
+    return err;
 }
 
 static enum di_err make_parts(struct peer *p)
@@ -349,7 +365,9 @@ static enum di_err make_parts(struct peer *p)
         err = make_discovering(p);
     const struct copies_parts known = {
         .catalog = p->catalog, .downloads = p->downloads, .neighbours = p->neighbours};
-    return err == DI_OK ? copies_new(&p->env, &known, &p->copies) : err;
+    if (err == DI_OK)
+        err = copies_new(&p->env, &known, &p->copies);
+    return err;
 }
 
 static enum di_err open_library(struct peer *p, char why[DI_WHY_SIZE])
@@ -400,7 +418,10 @@ enum di_err peer_start(const struct peer_config *cfg, struct peer **out, char wh
 
     if (err == DI_OK)
         err = make_parts(p);
-    /* Opens the port before the library: if it is taken, nothing was written to the disk. */
+    /*
+     * Open the port before the library, so that nothing is written to the disk if the port is
+     * taken.
+     */
     if (err == DI_OK)
         err = serve_start(p->serve, why);
     if (err == DI_OK)
@@ -437,9 +458,7 @@ void peer_cancel(struct peer *p)
 static int64_t grace_us(const struct peer *p)
 {
     int64_t left_us = p->env.stop.done_by_us - clock_mono_us();
-    if (left_us > STOP_GRACE_US)
-        return STOP_GRACE_US;
-    return left_us < STOP_GRACE_MIN_US ? STOP_GRACE_MIN_US : left_us;
+    return DI_MAX(STOP_GRACE_MIN_US, DI_MIN(left_us, STOP_GRACE_US));
 }
 
 bool peer_finish(struct peer *p)
@@ -448,7 +467,10 @@ bool peer_finish(struct peer *p)
     p->is_finished = true;
     (void)indexer_stop_by(p->indexer, 0);
     (void)precompress_stop_by(p->precompress, 0);
-    /* First what downloads, then the port, then the library, which may still be publishing. */
+    /*
+     * Stop the modules that download first, then the server, and last the library, which may still
+     * be storing files.
+     */
     if (p->seeker != NULL) {
         peer_cancel(p);
         web_stop(p->web);

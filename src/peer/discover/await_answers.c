@@ -1,8 +1,12 @@
-/* Asks neighbours one at a time, notes how that went, and lets threads wait for the answers. */
+/*
+ * Lets one thread at a time ask a neighbour for its index (single flight), notes the outcomes, and
+ * lets other threads wait for the answers. Any thread.
+ */
 #include "neighbours_impl.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/net/route.h"
 #include "p2pdi/peer/download/download.h"
@@ -17,38 +21,46 @@ static void begin_locked(struct neighbour *e, struct claim *out)
     const bool was_unreached = e->outcome == DI_TIMEOUT || e->outcome == DI_UNREACHABLE;
     out->is_silent = was_unreached && !e->was_hurried && !e->has_untried_tunnel;
     e->has_untried_tunnel = false;
-    out->hurries_firewalled = out->hurries_firewalled && neighbour_is_firewalled(e);
-    out->connect_us = policy_connect_us(e);
-    if (out->hurries_firewalled)
-        out->connect_us =
-            e->is_tunnelled ? timeout_of(WAIT_GLANCE) : timeout_for(NULL, STAKE_NOTHING);
-    if (out->hurries_firewalled &&
-        e->was_hurried) /* a second hurried tunnel would only cost the server */
+    if (!neighbour_is_firewalled(e))
+        out->hurries_firewalled = false;
+    if (!out->hurries_firewalled)
+        out->connect_us = policy_connect_us(e);
+    else if (e->was_hurried) /* a second try with too little time would only load the server */
         out->connect_us = 0;
+    else if (e->is_tunnelled)
+        out->connect_us = timeout_of(WAIT_GLANCE);
+    else
+        out->connect_us = timeout_for(NULL, STAKE_NOTHING);
     out->asked_before_us = e->asked_us;
     e->asked_us = out->asked_us = clock_mono_us();
     memcpy(out->since, e->version, sizeof(out->since));
 }
 
-/* Notes how a question has ended. */
+/* Notes how a request to the neighbour has ended. */
 static void end_locked(struct neighbours *n, struct neighbour *e, enum di_err outcome,
                        const struct claim *claim)
 {
     int64_t now_us = clock_mono_us();
     lock_assert_held(&n->lock);
-    if (outcome == DI_OK || outcome == DI_BUSY)
+    if (outcome == DI_OK || outcome == DI_BUSY) {
         e->heard_us = now_us;
-    else if (claim->heard && e->outcome == DI_OK) /* only once, or it could keep a get forever */
-        e->heard_us = now_us - timeout_of(WAIT_CALL); /* its last bytes came then */
-    if (outcome != DI_OK)
-        e->owes_index = true;
-    else if (e->owes_index || e->first_heard_us == 0 || e->index == INDEX_ASKING)
-        e->arrived_us = now_us;
-    if (outcome == DI_OK && e->first_heard_us == 0)
-        e->first_heard_us = now_us;
-    if (outcome == DI_OK)
+    } else if (claim->heard && e->outcome == DI_OK) {
+        /*
+         * The answer broke off one timeout ago. That counts as a sign of life only once in a row,
+         * or a neighbour could keep a get waiting for ever.
+         */
+        e->heard_us = now_us - timeout_of(WAIT_CALL);
+    }
+    if (outcome == DI_OK) {
+        if (e->owes_index || e->first_heard_us == 0 || e->index == INDEX_ASKING)
+            e->arrived_us = now_us;
+        if (e->first_heard_us == 0)
+            e->first_heard_us = now_us;
         n->heard_us = now_us;
-    e->is_awaited = e->is_awaited && outcome != DI_OK;
+        e->is_awaited = false;
+    } else {
+        e->owes_index = true;
+    }
     e->outcome = outcome;
     e->is_tunnelled = net_route_is_tunnel(&e->addr);
     e->was_hurried = (outcome == DI_TIMEOUT || outcome == DI_NO_TUNNEL) &&
@@ -72,6 +84,43 @@ enum di_err neighbours_claim(struct neighbours *n, const struct addr *a, struct 
     return err;
 }
 
+/* Notes what a request for the index has shown: its size, and whether long polls work. */
+static void note_index(struct neighbour *e, enum di_err outcome, const struct claim *claim,
+                       size_t progress)
+{
+    const bool has_grown = claim->is_whole && claim->rows > e->rows;
+    /* After a failure, another program may answer at this address, so try long polls again. */
+    if (outcome != DI_OK || claim->knows_polls)
+        e->futile_polls = 0;
+    else if (claim->is_futile && !has_grown)
+        e->futile_polls++;
+    if (claim->is_whole)
+        e->rows = claim->rows;
+    else
+        e->rows += claim->rows;
+    e->is_behind = policy_is_behind(e->rows, progress);
+    if (e->index == INDEX_ASKING)
+        e->first_rows = claim->rows;
+}
+
+/* Lets other threads ask the neighbour again. Frees `e` if the neighbour has left meanwhile. */
+static void release_claim_locked(struct neighbours *n, struct neighbour *e, enum di_err outcome,
+                                 const struct claim *claim)
+{
+    changes_copy_version(e->version, slice_of(e->index == INDEX_LAPSED ? "" : claim->since));
+    e->index =
+        policy_index_after(e->index, outcome == DI_OK ? INDEX_ON_ANSWER : INDEX_ON_NO_ANSWER);
+    neighbours_release_locked(n, e);
+}
+
+static void log_failure(const struct addr *a, enum di_err outcome)
+{
+    char name[ADDR_TEXT_SIZE];
+    addr_format(a, name);
+    log_write(outcome == DI_LONG_INDEX ? LOG_WARN : LOG_INFO, "no index from %s: %s", name,
+              di_err_text(outcome));
+}
+
 void neighbours_unclaim(struct neighbours *n, const struct addr *a, enum di_err outcome,
                         const struct claim *claim)
 {
@@ -82,39 +131,24 @@ void neighbours_unclaim(struct neighbours *n, const struct addr *a, enum di_err 
     if (e != NULL) {
         if (outcome != DI_CANCELLED) {
             was_new = neighbour_is_new(e);
-            if (outcome != DI_OK ||
-                claim->knows_polls) /* after a failure it may be another program */
-                e->futile_polls = 0;
-            else if (claim->is_futile && (!claim->is_whole || claim->rows <= e->rows))
-                e->futile_polls++;
-            e->rows = claim->rows + (claim->is_whole ? 0 : e->rows);
-            e->is_behind = policy_is_behind(e->rows, progress);
-            if (e->index == INDEX_ASKING)
-                e->first_rows = claim->rows;
             is_back = outcome == DI_OK && e->outcome == DI_REFUSED;
             has_failed = outcome != DI_OK && outcome != e->outcome;
+            note_index(e, outcome, claim, progress);
             end_locked(n, e, outcome, claim);
             if (outcome == DI_OK)
                 e->owes_index = false;
         } else if (claim->is_dropped) {
-            /* A search that relied on this question has to ask itself. */
+            /* A search that relied on this cancelled request must send its own. */
             e->asked_us = claim->asked_before_us;
         }
         has_left = !e->listed && !e->named;
-        changes_copy_version(e->version, slice_of(e->index == INDEX_LAPSED ? "" : claim->since));
-        e->index =
-            policy_index_after(e->index, outcome == DI_OK ? INDEX_ON_ANSWER : INDEX_ON_NO_ANSWER);
-        neighbours_release_locked(n, e);
+        release_claim_locked(n, e, outcome, claim);
     }
     lock_release(&n->lock);
-    if (has_left) /* its answer was merged after that */
+    if (has_left) /* the neighbour's answer may have been merged after it left */
         catalog_drop_holder(n->with.catalog, a);
-    if (has_failed) {
-        char name[ADDR_TEXT_SIZE];
-        addr_format(a, name);
-        log_write(outcome == DI_LONG_INDEX ? LOG_WARN : LOG_INFO, "no index from %s: %s", name,
-                  di_err_text(outcome));
-    }
+    if (has_failed)
+        log_failure(a, outcome);
     if (is_back)
         downloads_holder_back(n->with.downloads, a);
     else if (outcome == DI_OK)
@@ -143,7 +177,11 @@ void neighbours_lookup_end(struct neighbours *n, const struct addr *a, enum di_e
     const bool has_left = e == NULL || (!e->listed && !e->named);
     if (e != NULL && outcome != DI_CANCELLED) {
         end_locked(n, e, outcome, claim);
-        if (outcome == DI_OK) /* it says nothing about documents that were wanted later */
+        /*
+         * Date the answer back to the request: it says nothing about documents that were wanted
+         * later.
+         */
+        if (outcome == DI_OK)
             e->heard_us = claim->asked_us;
     }
     lock_release(&n->lock);
@@ -156,7 +194,11 @@ void neighbours_lookup_end(struct neighbours *n, const struct addr *a, enum di_e
 
 bool neighbours_may_poll(struct neighbours *n, const struct addr *a)
 {
-    enum { FUTILE_MAX = 3 }; /* a p2pdi that restarts may cause two */
+    /*
+     * Give up after this many useless long polls in a row. A peer that only restarts may cause
+     * two.
+     */
+    enum { FUTILE_MAX = 3 };
     lock_acquire(&n->lock);
     const struct neighbour *e = neighbours_find_locked(n, a);
     const bool may = e != NULL && e->futile_polls < FUTILE_MAX;
@@ -175,13 +217,20 @@ int64_t neighbours_set_polled(struct neighbours *n, const struct addr *a, bool p
     return asked_us;
 }
 
+/* Does the neighbour have the address `only`? If `only` is NULL, every neighbour matches. */
+static bool matches(const struct neighbour *e, const struct addr *only)
+{
+    return only == NULL || addr_equal(only, &e->addr);
+}
+
 size_t neighbours_asked(struct neighbours *n, const struct addr *only, struct sched_tried *out,
                         size_t max)
 {
     size_t count = 0;
     lock_acquire(&n->lock);
     for (const struct neighbour *e = n->table; e != NULL; e = e->hh.next) {
-        if (only != NULL ? !addr_equal(only, &e->addr) : neighbour_is_new(e) && e->heard_us == 0)
+        const bool has_outcome = !neighbour_is_new(e) || e->heard_us != 0;
+        if (!matches(e, only) || (only == NULL && !has_outcome))
             continue;
         enum sched_why why = e->outcome == DI_OK ? SCHED_NOT_FOUND : catalog_why(e->outcome);
         if (e->distrusted)
@@ -244,8 +293,7 @@ size_t neighbours_silent(struct neighbours *n, const struct addr *only, struct s
     size_t count = 0;
     lock_acquire(&n->lock);
     for (const struct neighbour *e = n->table; e != NULL; e = e->hh.next) {
-        if (!neighbour_is_silent(e) || !neighbour_is_usable(e) ||
-            (only != NULL && !addr_equal(only, &e->addr)))
+        if (!neighbour_is_silent(e) || !neighbour_is_usable(e) || !matches(e, only))
             continue;
         if (count < max)
             out[count] = (struct sched_tried){.holder = e->addr, .why = catalog_why(e->outcome)};
@@ -268,17 +316,17 @@ bool neighbours_may_answer(struct neighbours *n, const struct addr *only, int64_
     int64_t now_us = clock_mono_us(), left_us = 0;
     bool is_online = false, any = false;
     struct neighbour told = {0};
-    for (size_t i = 0; i < rs_client_count(n->with.rs); i++)
-        is_online = is_online || rs_client_is_heard(n->with.rs, i);
+    for (size_t i = 0; i < rs_client_count(n->with.rs) && !is_online; i++)
+        is_online = rs_client_is_heard(n->with.rs, i);
     lock_acquire(&n->lock);
     int64_t newest_us = since_us;
     for (const struct neighbour *e = n->table; e != NULL; e = e->hh.next)
-        newest_us = e->first_heard_us > newest_us ? e->first_heard_us : newest_us;
+        newest_us = DI_MAX(newest_us, e->first_heard_us);
     for (struct neighbour *e = n->table; e != NULL; e = e->hh.next) {
         const int64_t usual_us = policy_await_until_us(e, since_us, n->heard_us, is_online);
         const int64_t tunnel_us = policy_await_tunnel_until_us(e, since_us, newest_us);
-        int64_t left = (usual_us > tunnel_us ? usual_us : tunnel_us) - now_us;
-        if (left <= 0 || !neighbour_is_usable(e) || (only != NULL && !addr_equal(only, &e->addr)))
+        int64_t left = DI_MAX(usual_us, tunnel_us) - now_us;
+        if (left <= 0 || !neighbour_is_usable(e) || !matches(e, only))
             continue;
         any = true;
         if (e->is_awaited || now_us - since_us < timeout_of(WAIT_TELL_AWAITED))
@@ -293,10 +341,13 @@ bool neighbours_may_answer(struct neighbours *n, const struct addr *only, int64_
     return any;
 }
 
-/* Returns until when a neighbour that has yet to answer for the first time may vote; 0: none. */
+/*
+ * Returns until when to wait for neighbours that have never answered, so that their editions count
+ * in the majority vote on a document. Returns 0 if there is no such neighbour to wait for.
+ */
 static int64_t votes_until_us(struct neighbours *n, const struct addr *holder, int64_t start_us)
 {
-    int64_t first_us = start_us, last_us = 0; /* when they were asked */
+    int64_t first_us = start_us, last_us = 0; /* the earliest and the latest unanswered request */
     bool any = false;
     lock_acquire(&n->lock);
     const struct neighbour *e = neighbours_find_locked(n, holder);
@@ -305,18 +356,22 @@ static int64_t votes_until_us(struct neighbours *n, const struct addr *holder, i
         const bool sends_index = neighbour_is_being_asked(e);
         if (!neighbour_is_new(e) || e->heard_us != 0 || !neighbour_is_usable(e))
             continue;
-        any = any || e->partner || sends_index;
-        if (sends_index && e->asked_us < first_us)
-            first_us = e->asked_us;
-        /* In a class, long round trips come from full links. No download waits them out. */
-        if ((!sends_index || n->active < SCHED_CLASS_MIN) && e->asked_us > last_us &&
-            !neighbour_is_firewalled(e))
-            last_us = e->asked_us;
+        if (e->partner || sends_index)
+            any = true;
+        if (sends_index)
+            first_us = DI_MIN(first_us, e->asked_us);
+        /* In a swarm, long round trips come from saturated links, so an index gets no extra time. */
+        const bool is_in_swarm = sends_index && n->active >= SCHED_CLASS_MIN;
+        if (!is_in_swarm && !neighbour_is_firewalled(e))
+            last_us = DI_MAX(last_us, e->asked_us);
     }
     lock_release(&n->lock);
-    const int64_t slow_us = any ? policy_await_others_until_us(first_us, heard_us, start_us) : 0;
-    const int64_t far_us = last_us + timeout_for(&n->env->sink.rtt, STAKE_MORE);
-    return last_us != 0 && far_us > slow_us ? far_us : slow_us;
+    int64_t until_us = 0;
+    if (any)
+        until_us = policy_await_others_until_us(first_us, heard_us, start_us);
+    if (last_us != 0)
+        until_us = DI_MAX(until_us, last_us + timeout_for(&n->env->sink.rtt, STAKE_MORE));
+    return until_us;
 }
 
 void neighbours_await_answers(struct neighbours *n, const struct addr *holder, int64_t start_us)

@@ -1,13 +1,20 @@
-/* Gathers the facts for policy.c, and carries out its steps. The thread of a get, or the seeker. */
+/*
+ * Drives the state machine of policy.c in a search for holders: gathers its facts, and carries out
+ * its steps. Runs on the thread of a get, or on the thread "seeker".
+ */
 #include "p2pdi/peer/discover/holder_search.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/lookup.h"
 #include "p2pdi/peer/download/download.h"
 
 #include "holder_search_impl.h"
 
-/* Without news, a get looks that often for documents, or less often if looking takes long. */
+/*
+ * How often a get checks the catalog for new documents if nothing wakes it. If a check takes long,
+ * the pause is LOOK_SHARE times its duration.
+ */
 #define LOOK_EVERY_US (20 * CLOCK_US_PER_MS)
 #define LOOK_SHARE 10
 
@@ -15,14 +22,19 @@ static struct policy_facts gather(const struct holder_search *s)
 {
     struct queries *q = s->with;
     struct policy_facts f = {0};
-    if (s->err == DI_OK && !stop_is_requested(&q->env->stop))
-        f.lacks = s->state.gives_up ? downloads_lack_holders(q->downloads)
-                                    : !select_is_final(q->catalog, s->get.what);
+    if (s->err != DI_OK || stop_is_requested(&q->env->stop))
+        return f;
+    if (s->state.gives_up)
+        f.lacks = downloads_lack_holders(q->downloads);
+    else
+        f.lacks = !select_is_final(q->catalog, s->get.what);
     if (!f.lacks)
         return f;
     f.neighbours = neighbours_survey(q->neighbours, s->state.since_us);
-    f.neighbours.any_unasked = f.neighbours.any_unasked && !s->lacks_memory;
-    f.neighbours.any_first_index |= f.neighbours.any_second_try && !s->get.hurries_firewalled;
+    if (s->lacks_memory)
+        f.neighbours.any_unasked = false;
+    if (f.neighbours.any_second_try && !s->get.hurries_firewalled)
+        f.neighbours.any_first_index = true;
     if (s->state.last == POLICY_LIST)
         f.may_answer = neighbours_may_answer(q->neighbours, s->state.only, s->needed_us);
     if (f.may_answer && s->state.has_retried && s->get.are_excused != NULL)
@@ -36,14 +48,17 @@ static void tell_news(struct holder_search *s)
         s->err = s->get.on_news(s->get.arg, s->state.few.count == 0);
 }
 
-/* Lets the get take what is known, and waits a moment for more news than `seen`. */
+/*
+ * Lets the get queue the documents that are known so far. Then waits a moment for the neighbours'
+ * event counter to exceed `seen`.
+ */
 static void follow_news(void *arg, uint64_t seen)
 {
     struct holder_search *s = arg;
     int64_t start_us = clock_mono_us();
     tell_news(s);
-    int64_t end_us = clock_mono_us(), pause_us = LOOK_SHARE * (end_us - start_us);
-    pause_us = pause_us > LOOK_EVERY_US ? pause_us : LOOK_EVERY_US;
+    const int64_t end_us = clock_mono_us();
+    const int64_t pause_us = DI_MAX(LOOK_SHARE * (end_us - start_us), LOOK_EVERY_US);
     neighbours_wait_news(s->with->neighbours, seen, end_us + pause_us);
 }
 
@@ -56,22 +71,25 @@ enum policy_step holder_search_step(struct holder_search *s)
         query.meanwhile = s->get.on_news != NULL ? follow_news : NULL;
         query.arg = s;
         query.limits.hurries_firewalled = s->get.hurries_firewalled;
-        /* The table of neighbours keeps all other errors. */
+        /* Errors other than DI_NOMEM are noted for each neighbour in the table. */
         s->lacks_memory = query_many(s->with, &query) == DI_NOMEM;
     }
     return step;
 }
 
-/* ---- for a get ------------------------------------------------------------------------------- */
+/* ---- the search of a get --------------------------------------------------------------------- */
 
 void holder_search_list_few(const struct peer_get *what, struct numbers *out)
 {
-    size_t count = what->all ? SIZE_MAX : 0;
+    size_t count = 0;
+    if (what->all)
+        return;
     for (size_t i = 0; i < what->count && count <= LOOKUP_MAX; i++)
         count += what->ranges[i].last - what->ranges[i].first + 1;
-    for (size_t i = 0; i < what->count && count <= LOOKUP_MAX; i++)
+    if (count > LOOKUP_MAX)
+        return;
+    for (size_t i = 0; i < what->count; i++)
         for (uint32_t n = what->ranges[i].first; n <= what->ranges[i].last; n++)
-
             numbers_add(out, n);
     if (out->err != DI_OK)
         numbers_fini(out);
@@ -86,7 +104,7 @@ static void remove_held(struct catalog *c, struct numbers *rfcs)
     rfcs->count = kept;
 }
 
-/* A failure changes nothing: the search goes on with the neighbours that are known. */
+/* Asks the servers for peers. If that fails, the search goes on with the known neighbours. */
 static void ask_rs(struct holder_search *s)
 {
     int64_t now_us = clock_mono_us();
@@ -120,7 +138,8 @@ enum di_err holder_search_for_get(struct queries *with, const struct get_search 
         uint64_t seen = neighbours_news(with->neighbours);
         step = holder_search_step(&s);
         if (step == POLICY_LIST) {
-            tell_news(&s); /* the last answer must not wait for the RS */
+            /* Start the downloads from the last answer before we wait for the server. */
+            tell_news(&s);
             ask_rs(&s);
         } else if (step == POLICY_PAUSE) {
             pause_search(&s);

@@ -1,17 +1,17 @@
-/* What this peer knows of one neighbour. Pure; the lock of the table guards it. */
+/* Defines what this peer knows of one neighbour. The lock of the table of neighbours guards it. */
 #ifndef P2PDI_DISCOVER_NEIGHBOUR_H
 #define P2PDI_DISCOVER_NEIGHBOUR_H
 
 #include "p2pdi/common/base/hash.h"
 #include "p2pdi/peer/discover/neighbours.h"
 
-/* How far this peer is with the neighbour's index. policy_index_after has the steps. */
+/* The state of our copy of a neighbour's index. policy_index_after has the transitions. */
 enum index_state {
-    INDEX_UNKNOWN, /* it has not told what it holds since it registered */
-    INDEX_ASKING,  /* a thread asks it for that */
+    INDEX_UNKNOWN, /* the neighbour has sent no index since it registered */
+    INDEX_ASKING,  /* a thread is asking for the neighbour's first index */
     INDEX_KNOWN,
-    INDEX_UPDATING, /* it is known, and a thread asks for news */
-    INDEX_LAPSED,   /* it has left while a thread asks: the version in that answer means nothing */
+    INDEX_UPDATING, /* we have the index, and a thread is asking for changes */
+    INDEX_LAPSED,   /* the neighbour left during a request, so the answer's version is void */
     INDEX_STATES
 };
 enum index_event {
@@ -23,51 +23,55 @@ enum index_event {
 };
 
 struct neighbour {
-    struct addr addr; /* key */
+    struct addr addr; /* the key of the hash table */
 
-    /* Why it is known. */
-    struct wire_peer_row row; /* what the RS says of it, if listed */
-    bool listed;              /* by the RS, as active */
-    bool named;               /* by the user */
-    bool distrusted;          /* it sent what it had not announced: it is never used again */
-    int64_t expires_us;       /* when the RS's record runs out */
-    /* Only if this peer's pages may send it words: see neighbours_is_where_it_was. */
-    struct addr source; /* this machine's address towards it, when it was listed */
-    int64_t moved_us;   /* when that was first seen to differ; 0: it does not */
-    uint64_t seen;      /* the last whole list that named it */
+    /* How we know of this neighbour. */
+    struct wire_peer_row row; /* the neighbour's row in the server's list, if it is listed */
+    bool listed;              /* a server lists the neighbour as active */
+    bool named;               /* the user has named the neighbour by its address */
+    bool distrusted;          /* banned, since it sent another text than it had announced */
+    int64_t expires_us;       /* when the neighbour's registration expires */
+    /*
+     * This machine's local address towards the neighbour when it was listed. Set only if our web
+     * pages may forward searches to peers (neighbours_is_where_it_was).
+     */
+    struct addr source;
+    int64_t moved_us; /* when our local address was first seen to differ from `source`, or 0 */
+    uint64_t seen;    /* sequence number of the last list of peers that named the neighbour */
 
-    /* How it is asked. */
-    uint32_t lot; /* random; the lowest ones become partners */
+    /* The state of our requests to this neighbour. */
+    uint32_t lot; /* random rank; in a large swarm the lowest ranks are long-polled */
     bool partner;
-    bool polled;           /* a long poll to it is open */
-    unsigned futile_polls; /* in a row: see struct claim */
+    bool polled;           /* a long poll to the neighbour is open */
+    unsigned futile_polls; /* long polls in a row that the neighbour treated as plain requests */
     enum index_state index;
-    char version[CHANGES_VERSION_SIZE]; /* of its own rows as we have them; empty: none */
+    char version[CHANGES_VERSION_SIZE]; /* the index version that we have; empty if none */
     int64_t asked_us;
-    int64_t first_heard_us; /* its first answer; 0: none yet */
-    size_t rows;            /* that it has told in all */
-    bool is_behind;         /* policy_is_behind, at its last answer */
-    size_t first_rows;      /* of the first index that it sent */
-    int64_t heard_us;       /* its last answer tells what it held then; 0: none came */
-    enum di_err outcome;    /* of the last question that has ended; DI_OK before the first */
-    bool owes_index;        /* the neighbour has failed, and has sent no index since */
-    int64_t arrived_us; /* when the neighbour last answered while it was new or owed its index */
-    bool is_tunnelled;  /* its last answer came through a tunnel */
-    bool was_hurried;   /* its last question failed, but had too little time for a tunnel */
-    bool is_awaited;    /* the user was told that it does not answer */
+    int64_t first_heard_us; /* when the neighbour first answered; 0 if never */
+    size_t rows;         /* rows in the neighbour's last whole index, plus those in later deltas */
+    bool is_behind;      /* at its last answer, the neighbour had far fewer documents than we had */
+    size_t first_rows;   /* rows in the first index that the neighbour sent */
+    int64_t heard_us;    /* the time for which the neighbour's last answer holds; 0 if none came */
+    enum di_err outcome; /* the result of the last request; DI_OK before the first */
+    bool owes_index;     /* the neighbour has failed, and has sent no index since */
+    int64_t arrived_us;  /* when the neighbour last answered while we lacked its current index */
+    bool is_tunnelled;   /* the last request to the neighbour went through a tunnel */
+    bool was_hurried;    /* the last request failed, but its timeout was too short for a tunnel */
+    bool is_awaited;     /* the user was told that we wait for this neighbour */
     bool has_untried_tunnel; /* the neighbour allowed tunnels after the last question to it began */
 
     UT_hash_handle hh;
 };
 
-/* May it be asked and downloaded from? Never if it is unreachable or has a low port. */
+/* May the neighbour be asked and downloaded from? */
 static inline bool neighbour_is_usable(const struct neighbour *e)
 {
-    return (e->named || (e->listed && e->row.reachable != WIRE_REACHABLE_NO)) &&
-           e->addr.port >= PEER_PORT_MIN && !e->distrusted;
+    if (e->distrusted || e->addr.port < PEER_PORT_MIN)
+        return false;
+    return e->named || (e->listed && e->row.reachable != WIRE_REACHABLE_NO);
 }
 
-/* Does a thread ask it for its index at this moment? */
+/* Is a thread asking the neighbour for its index at this moment? */
 static inline bool neighbour_is_being_asked(const struct neighbour *e)
 {
     return e->index != INDEX_UNKNOWN && e->index != INDEX_KNOWN;
@@ -78,19 +82,19 @@ static inline bool neighbour_has_told(const struct neighbour *e)
     return e->index == INDEX_KNOWN || e->index == INDEX_UPDATING;
 }
 
-/* Has neither the RS nor this peer reached it directly, while the RS repeats what it holds? */
+/* Does the server list the neighbour as firewalled, and have we not reached it directly either? */
 static inline bool neighbour_is_firewalled(const struct neighbour *e)
 {
     return e->row.is_firewalled && !e->named && (e->heard_us == 0 || e->is_tunnelled);
 }
 
-/* Did its last answer not come, or was it useless? */
+/* Did the last request to the neighbour get no answer, or a useless one? */
 static inline bool neighbour_has_failed(const struct neighbour *e)
 {
     return e->outcome != DI_OK;
 }
 
-/* Has it neither told its index nor failed? */
+/* Has the neighbour neither sent its index nor failed? */
 static inline bool neighbour_is_new(const struct neighbour *e)
 {
     return !neighbour_has_told(e) && !neighbour_has_failed(e);

@@ -1,4 +1,7 @@
-/* Sends REGISTER, LEAVE and KEEP-ALIVE, and applies the RS's answers to the registration there. */
+/*
+ * Sends REGISTER, LEAVE and KEEP-ALIVE to one server, and applies the answers to the registration.
+ * The server's thread "registrar" sends; any thread may call the registrar_* functions.
+ */
 #include "registrar_impl.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -50,7 +53,7 @@ void registrar_forget_cookie(struct membership *m, uint64_t cookie, const struct
     char text[160] = "it does not know this peer";
     lock_acquire(&r->lock);
     bool ours = m->has_cookie && m->cookie == cookie;
-    bool is_shared = m->is_shared; /* another server may know it */
+    bool is_shared = m->is_shared; /* the cookie may belong to another server */
     if (ours) {
         m->has_cookie = m->is_shared = false;
         registrar_on_lapsed_locked(m);
@@ -68,8 +71,10 @@ void registrar_forget_cookie(struct membership *m, uint64_t cookie, const struct
 static enum di_err call(struct membership *m, struct wire_request *q, int64_t deadline_us,
                         struct reply *out)
 {
-    /* The RS may carry out a REGISTER that was sent: without its answer there would be a record that
-     * nobody can take back. */
+    /*
+     * A cancelled REGISTER still waits a moment for its answer. The server may have made a record,
+     * and without its cookie we could never send LEAVE.
+     */
     struct call_limits limits = {.deadline_us = deadline_us, .waker = m->waker, .rtt = &m->rtt};
     if (q->method == WIRE_REGISTER)
         limits.linger_us = timeout_for(NULL, m->all->count > 1 ? STAKE_MORE : STAKE_HINT);
@@ -83,7 +88,7 @@ static enum wire_reachable reachable_of(struct slice word)
     return slice_equal(word, SLICE("no")) ? WIRE_REACHABLE_NO : WIRE_REACHABLE_UNKNOWN;
 }
 
-/* Says why the RS cannot connect to this peer, as far as can be seen here, and what helps. */
+/* Tells the user the likely reason why the server cannot connect to this peer, and what helps. */
 static void tell_unreachable(const struct registrar *r, bool has_asked, bool gives)
 {
     const struct addr *at = &r->env->addr;
@@ -117,13 +122,16 @@ static void keep_cookie(struct membership *m, uint64_t cookie)
     bool is_shared = m->is_shared && m->cookie == cookie;
     lock_release(&m->all->lock);
     enum di_err err = state_cookie_save(state, rs_client_place(m->all->rs, m->server), cookie);
-    if (err == DI_OK && is_shared) /* it is this server's */
+    if (err == DI_OK && is_shared) /* this server knows the shared cookie, so no other needs it */
         err = state_cookie_forget(state, 0);
     if (err != DI_OK)
         log_write(LOG_WARN, "the cookie could not be kept: %s", di_err_text(err));
 }
 
-/* A screen shows an event as the answer to a command if the thread of that command reports it. */
+/*
+ * Emits the event, or hands it to a caller that waits for this server. The dashboard shows an event
+ * as the answer to a command only if the command's own thread emits it.
+ */
 static void tell(struct membership *m, struct peer_event ev)
 {
     lock_acquire(&m->all->lock);
@@ -187,7 +195,10 @@ static enum di_err accept_registration(struct membership *m, const struct wire_r
     return DI_OK;
 }
 
-/* After a 409 it keeps the alias that it has, unless that was refused. */
+/*
+ * Chooses the port for the next REGISTER: our own port, or an alias if the server says that the
+ * port is taken (409). We reuse our earlier alias, unless an alias was just refused.
+ */
 static void choose_port(struct membership *m, bool is_taken)
 {
     const uint16_t any = net_route_alias_port(random_cookie());
@@ -197,7 +208,10 @@ static void choose_port(struct membership *m, bool is_taken)
     lock_release(&m->all->lock);
 }
 
-/* With the cookie if there is one. "Unknown cookie: 401, registers again without." */
+/*
+ * Registers, with our cookie if we have one. Tries again without the cookie after a 401, and with
+ * another port after a 409.
+ */
 enum di_err exchange_register(struct membership *m, int64_t deadline_us)
 {
     choose_port(m, false);
@@ -236,20 +250,22 @@ enum di_err exchange_leave(struct membership *m, int64_t deadline_us)
     enum di_err err = call(m, &q, deadline_us, &reply);
     if (err != DI_OK)
         return err;
-    /* A peer that the RS does not know has left too. */
-    err = reply.head.status == 200 || reply.head.status == 401
-              ? DI_OK
-              : reply_unexpected(&reply, client_remote(reply.client), "LEAVE");
+    /* A 401 counts as success: a server that does not know this peer does not list it either. */
+    if (reply.head.status != 200 && reply.head.status != 401)
+        err = reply_unexpected(&reply, client_remote(reply.client), "LEAVE");
     struct addr rs = *client_remote(reply.client);
     reply_fini(&reply);
     if (err != DI_OK)
         return err;
-    on_lapsed(m); /* registers again if the user has asked for it meanwhile */
+    on_lapsed(m); /* the thread registers again if the user has asked for that meanwhile */
     tell(m, (struct peer_event){.kind = PEER_EV_LEFT, .addr = rs});
     return DI_OK;
 }
 
-/* Keeps the connection if the RS has said that it leaves it open. */
+/*
+ * Keeps the reply's connection open as the tether, if the server has agreed by echoing our
+ * Nonce.
+ */
 static void take_tether(struct membership *m, const struct wire_request *q, struct reply *reply)
 {
     if (reply->head.status == 200 && slice_equal(reply->head.nonce, slice_of(m->all->run)))
@@ -269,24 +285,37 @@ static void close_tether(struct membership *m)
     m->tether = NULL;
 }
 
-/* "Record inactive: 404, register again." */
+/* Lets the request tell the server what this peer holds. The request then points into `holds`. */
+static void add_holds(const struct membership *m, struct wire_request *q, struct buf *holds)
+{
+    const struct join_events *events = &m->all->events;
+    if (m->reachable != WIRE_REACHABLE_UNKNOWN && events->write_holds != NULL)
+        events->write_holds(events->arg, holds);
+    if (buf_status(holds) != DI_OK)
+        return;
+    if (m->reachable == WIRE_REACHABLE_NO)
+        q->holds = buf_slice(holds);
+    else
+        q->holds_on_request = buf_slice(holds);
+}
+
+/* Renews the registration. Registers again after a 401 (unknown cookie) or 404 (inactive record). */
 enum di_err exchange_keepalive(struct membership *m, int64_t deadline_us)
 {
     struct wire_request q = {.method = WIRE_KEEP_ALIVE, .nonce = slice_of(m->all->run)};
     struct reply reply;
     struct buf holds;
-    if (!m->is_rung) /* the RS makes no tunnels to a peer whose tether has closed */
+    /*
+     * If the server announces tunnels on the old connection, keep it until the new one exists. The
+     * server makes no tunnels to a peer without such a connection.
+     */
+    if (!m->is_rung)
         close_tether(m);
     lock_acquire(&m->all->lock);
     m->holds_us = INT64_MAX;
     lock_release(&m->all->lock);
     buf_init(&holds, WIRE_HOLDS_MAX);
-    if (m->reachable != WIRE_REACHABLE_UNKNOWN && m->all->events.write_holds != NULL)
-        m->all->events.write_holds(m->all->events.arg, &holds);
-    if (buf_status(&holds) == DI_OK && m->reachable == WIRE_REACHABLE_NO)
-        q.holds = buf_slice(&holds);
-    else if (buf_status(&holds) == DI_OK)
-        q.holds_on_request = buf_slice(&holds);
+    add_holds(m, &q, &holds);
     enum di_err err = call(m, &q, deadline_us, &reply);
     buf_fini(&holds);
     close_tether(m);
@@ -303,14 +332,16 @@ enum di_err exchange_keepalive(struct membership *m, int64_t deadline_us)
         registrar_forget_cookie(m, q.cookie, &reply.body);
     take_tether(m, &q, &reply);
     reply_fini(&reply);
-    if (status == 200 && ttl_s > 0) {
-        lock_acquire(&m->all->lock);
-        m->reachable = is_reached ? WIRE_REACHABLE_YES : m->reachable;
-        registrar_on_renewed_locked(m, ttl_s);
-        lock_release(&m->all->lock);
-        return DI_OK;
-    }
+    if (err != DI_OK)
+        return err;
     if (status == 404)
         on_lapsed(m);
-    return status == 404 || status == 401 ? exchange_register(m, deadline_us) : err;
+    if (status == 401 || status == 404)
+        return exchange_register(m, deadline_us);
+    lock_acquire(&m->all->lock);
+    if (is_reached)
+        m->reachable = WIRE_REACHABLE_YES;
+    registrar_on_renewed_locked(m, ttl_s);
+    lock_release(&m->all->lock);
+    return DI_OK;
 }

@@ -1,11 +1,12 @@
 /*
- * Asks the servers for their lists of peers (PQUERY), keeps a copy of each up to date, and makes one
- * list of them. Any thread.
+ * Replicates each server's list of peers by deltas and long polls (PQUERY), and merges the lists.
+ * Any thread may call. With several servers, a thread "list" asks each one.
  */
 #include "registrar_impl.h"
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/at_once.h"
 #include "p2pdi/common/net/route.h"
@@ -14,7 +15,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Rows of a delta; instead of more the RS sends the whole list. Each costs a search of the list. */
+/*
+ * The most rows that we accept in a delta, since each costs a search of the list. If more has
+ * changed, the server sends the whole list.
+ */
 #define CHANGES_MAX ((size_t)1024)
 
 /* ---- one server's list ----------------------------------------------------------------------- */
@@ -35,38 +39,40 @@ static enum di_err read_rows(const struct reply *reply, struct rows *out)
         net_route_note(&row, client_remote(reply->client), reply->rtt_us);
         if (!ARRAY_ROOM(out->list, out->count, out->cap))
             return DI_NOMEM;
-        row.holds = row.is_firewalled ? calloc(cursor.holds.n + 1, 1) : NULL;
+        row.holds = NULL;
+        if (row.is_firewalled)
+            row.holds = calloc(cursor.holds.n + 1, 1);
         if (row.holds != NULL)
             memcpy(row.holds, cursor.holds.p, cursor.holds.n);
         out->list[out->count++] = row;
     }
-    return cursor.fault[0] != '\0'
-               ? explain_answer(client_remote(reply->client), "table, %s", cursor.fault)
-               : DI_OK;
+    if (cursor.fault[0] != '\0')
+        return explain_answer(client_remote(reply->client), "table, %s", cursor.fault);
+    return DI_OK;
 }
 
-/* What is left of the peers' TTLs changes as time goes by. */
+/* Subtracts the time since the last call from the TTLs of the listed peers. */
 static void age_locked(struct roster *l)
 {
     int64_t now_us = clock_mono_us();
     uint32_t gone_s = (uint32_t)((now_us - l->aged_us) / CLOCK_US_PER_S);
     for (size_t i = 0; i < l->rows.count && gone_s > 0; i++) {
         uint32_t *ttl_s = &l->rows.list[i].ttl_s;
-        *ttl_s = *ttl_s > gone_s ? *ttl_s - gone_s : 0;
+        *ttl_s -= DI_MIN(*ttl_s, gone_s);
     }
     l->aged_us += gone_s * CLOCK_US_PER_S;
 }
 
-/* A peer is at one place, and each place has one peer. */
+/* Applies one row of a delta. An active row replaces the rows with its id or its address. */
 static enum di_err change_row(struct rows *rows, struct wire_peer_row *row)
 {
     size_t kept = 0;
     for (size_t i = 0; i < rows->count; i++) {
         const struct wire_peer_row *old = &rows->list[i];
-        if (old->peer != row->peer && !(row->active && addr_equal(&old->addr, &row->addr)))
-            rows->list[kept++] = *old;
-        else
+        if (old->peer == row->peer || (row->active && addr_equal(&old->addr, &row->addr)))
             free(old->holds);
+        else
+            rows->list[kept++] = *old;
     }
     rows->count = kept;
     if (!row->active)
@@ -78,22 +84,29 @@ static enum di_err change_row(struct rows *rows, struct wire_peer_row *row)
     return DI_OK;
 }
 
-/* Takes the dead out of l->active. A sample that has a dead peer has all living ones. */
+/*
+ * Subtracts the dead peers from l->active. The server puts dead peers into a sample only after all
+ * living ones, so a sample with a dead peer counts as complete.
+ */
 static void discount_dead_locked(struct roster *l, bool is_delta)
 {
     uint64_t dead = 0;
     for (size_t i = 0; i < l->rows.count; i++)
         if (l->rows.list[i].dead)
             dead++;
-    const bool lacks_dead = is_delta ? l->dead_unsent > 0 : l->is_sample && dead > 0;
-    l->dead_unsent = lacks_dead && l->active > l->rows.count ? l->active - l->rows.count : 0;
+    bool lacks_dead = l->is_sample && dead > 0;
+    if (is_delta)
+        lacks_dead = l->dead_unsent > 0;
+    l->dead_unsent = 0;
+    if (lacks_dead && l->active > l->rows.count)
+        l->dead_unsent = l->active - l->rows.count;
     if (dead > 0 || lacks_dead) {
         l->active = l->rows.count - dead;
         l->is_sample = false;
     }
 }
 
-/* Changes the list as the answer says. since and limit are those of the request. */
+/* Applies a delta or a whole list to our copy. `since` and `limit` are those of the request. */
 static enum di_err take_rows_locked(struct roster *l, const struct wire_response *head,
                                     struct rows *rows, const char *since, uint64_t limit)
 {
@@ -101,9 +114,10 @@ static enum di_err take_rows_locked(struct roster *l, const struct wire_response
     age_locked(l);
     if (head->delta && strcmp(l->version, since) != 0)
         return DI_OK; /* another thread has asked meanwhile and got a newer list */
-    for (size_t i = 0; i < rows->count && head->delta && err == DI_OK; i++)
-        err = change_row(&l->rows, &rows->list[i]);
-    if (!head->delta) {
+    if (head->delta) {
+        for (size_t i = 0; i < rows->count && err == DI_OK; i++)
+            err = change_row(&l->rows, &rows->list[i]);
+    } else {
         const struct rows old = l->rows;
         l->rows = *rows;
         *rows = old;
@@ -112,7 +126,10 @@ static enum di_err take_rows_locked(struct roster *l, const struct wire_response
     l->active = head->has_active_peers ? head->active_peers : l->rows.count;
     l->is_sample = since[0] == '\0' && limit > 0 && l->active > limit;
     discount_dead_locked(l, head->delta);
-    /* A long list is asked for anew, since the next one may be a sample. */
+    /*
+     * Forget the version of a list over the limit, so that the next request can ask for a
+     * sample.
+     */
     bool is_kept = err == DI_OK && l->active <= limit;
     changes_copy_version(l->version, is_kept ? head->index_version : SLICE(""));
     return err;
@@ -141,7 +158,10 @@ static bool has_own_port_locked(const struct membership *m, const struct wire_pe
     return row->addr.port == (m->tried != 0 ? m->tried : env_port(m->all->env));
 }
 
-/* A list that was asked for without a cookie may name this peer, at the address of its router. */
+/*
+ * May one of the listed rows be this peer itself? If we asked without a cookie, the server may list
+ * us at the address of our NAT router.
+ */
 static bool may_name_self(struct membership *m)
 {
     bool may = false;
@@ -153,7 +173,10 @@ static bool may_name_self(struct membership *m)
     return may;
 }
 
-/* *unknown: the server does not know the cookie. This peer has registered anew if it should. */
+/*
+ * Sends one PQUERY, and applies the answer. Sets *unknown if the server does not know our cookie;
+ * then it waits until this peer has registered again, if the user wants that.
+ */
 static enum di_err ask_once(struct membership *m, uint64_t limit, const struct call_limits *limits,
                             bool *unknown)
 {
@@ -190,9 +213,12 @@ static enum di_err ask_once(struct membership *m, uint64_t limit, const struct c
         err = reply_unexpected(&reply, client_remote(reply.client), "PQUERY");
     }
     reply_fini(&reply);
+    if (*unknown)
+        return registrar_await_listed(m, limits->deadline_us);
+    /* Wait for our peer id, by which we can recognize our own row in the list. */
     if (err == DI_OK && !q.has_cookie && may_name_self(m))
-        (void)!registrar_await_listed(m, limits->deadline_us); /* its id tells */
-    return *unknown ? registrar_await_listed(m, limits->deadline_us) : err;
+        (void)!registrar_await_listed(m, limits->deadline_us);
+    return err;
 }
 
 static enum di_err ask(struct membership *m, uint64_t limit, const struct call_limits *limits)
@@ -201,7 +227,9 @@ static enum di_err ask(struct membership *m, uint64_t limit, const struct call_l
     enum di_err err = ask_once(m, limit, limits, &unknown);
     if (err == DI_OK && unknown)
         err = ask_once(m, limit, limits, &unknown);
-    return err == DI_OK && unknown ? DI_PROTOCOL : err;
+    if (err == DI_OK && unknown)
+        return DI_PROTOCOL;
+    return err;
 }
 
 /* ---- all servers at once --------------------------------------------------------------------- */
@@ -219,8 +247,9 @@ static void run(void *arg)
 }
 
 /*
- * Starts the threads of those servers that are not being asked. only_hurried: of those that have failed
- * because an earlier caller gave them little time.
+ * Starts a thread that asks for the list of each server that is not being asked already. With
+ * only_hurried, asks only the servers that timed out because an earlier caller gave them little
+ * time.
  */
 static void begin_locked(struct registrar *r, uint64_t limit, const struct call_limits *limits,
                          bool only_hurried)
@@ -228,9 +257,10 @@ static void begin_locked(struct registrar *r, uint64_t limit, const struct call_
     lock_assert_held(&r->lock);
     for (size_t i = 0; i < r->count; i++) {
         struct roster *l = &r->with[i].roster;
-        if (l->is_running || (only_hurried && (l->err != DI_TIMEOUT || l->limits.first_us == 0)))
+        const bool was_hurried = l->err == DI_TIMEOUT && l->limits.first_us != 0;
+        if (l->is_running || (only_hurried && !was_hurried))
             continue;
-        thread_join(&l->thread); /* has ended */
+        thread_join(&l->thread); /* does not block: the previous thread has finished */
         int64_t now_us = clock_mono_us();
         l->limits =
             (struct call_limits){.deadline_us = now_us + timeout_of(WAIT_CALL),
@@ -241,29 +271,28 @@ static void begin_locked(struct registrar *r, uint64_t limit, const struct call_
         l->asked_us = now_us;
         enum di_err err = thread_start(&l->thread, "list", run, &r->with[i]);
         l->is_running = err == DI_OK;
-        l->err = err == DI_OK ? l->err : err;
+        if (err != DI_OK)
+            l->err = err;
     }
 }
 
-static int64_t later(int64_t a_us, int64_t b_us)
-{
-    return a_us > b_us ? a_us : b_us;
-}
-
-/* Returns how the last request for that server's list has ended. An overdue request counts as ended. */
+/* Returns the result of the last request for the server's list; DI_TIMEOUT if it is overdue. */
 static enum di_err outcome_of(const struct roster *l)
 {
     return l->is_overdue ? DI_TIMEOUT : l->err;
 }
 
-/* Returns the stake that decides how long the caller waits for that server. */
+/* Returns how much this server's answer matters, which decides how long the caller waits. */
 static enum stake stake_for(const struct roster *l, const struct call_limits *limits)
 {
     const bool was_silent = outcome_of(l) != DI_OK && outcome_of(l) != DI_REFUSED;
     return limits->is_glance && was_silent ? STAKE_MORE : limits->stake;
 }
 
-/* all: those that answered last time get more time. So they do if no peer is known yet. */
+/*
+ * Counts the servers that have answered or are still being asked, and works out how long to wait.
+ * With `all`, or if no peer is known yet, the servers that answered last time get more time.
+ */
 static struct progress look_locked(struct registrar *r, bool all, const struct call_limits *limits)
 {
     struct progress p = {.first = DI_OK};
@@ -278,23 +307,28 @@ static struct progress look_locked(struct registrar *r, bool all, const struct c
             const int64_t own_us = l->err == DI_OK ? l->asked_us + timeout_for(d, STAKE_ANSWER) : 0;
             const int64_t due_us = stake != STAKE_NOTHING ? l->asked_us + timeout_for(d, stake) : 0;
             p.busy++;
-            p.hopeful += now_us < later(own_us, due_us);
-            p.prompt_us = later(p.prompt_us, due_us);
-            p.extra_us = later(p.extra_us, timeout_extra_us(d));
-            likely_us = later(likely_us, own_us);
+            if (now_us < DI_MAX(own_us, due_us))
+                p.hopeful++;
+            p.prompt_us = DI_MAX(p.prompt_us, due_us);
+            p.extra_us = DI_MAX(p.extra_us, timeout_extra_us(d));
+            likely_us = DI_MAX(likely_us, own_us);
         } else if (l->err == DI_OK) {
             p.good++;
-            has_peers = has_peers || l->active > 0;
+            if (l->active > 0)
+                has_peers = true;
         } else if (p.first == DI_OK) {
             p.first = l->err;
         }
     }
     if (all || !has_peers)
-        p.prompt_us = later(p.prompt_us, likely_us);
+        p.prompt_us = DI_MAX(p.prompt_us, likely_us);
     return p;
 }
 
-/* Takes what the first servers answer. *is_partial: another one will probably answer, too. */
+/*
+ * Asks all servers for their lists, and waits for the first answers. Sets *is_partial if a further
+ * server will probably still answer.
+ */
 static enum di_err ask_all(struct registrar *r, uint64_t limit, const struct call_limits *limits,
                            bool *is_partial)
 {
@@ -318,9 +352,9 @@ static enum di_err ask_all(struct registrar *r, uint64_t limit, const struct cal
     return p.busy > 0 || p.first == DI_OK ? DI_TIMEOUT : p.first;
 }
 
-/* ---- waiting for news ------------------------------------------------------------------------ */
+/* ---- long polls ------------------------------------------------------------------------------ */
 
-/* A long poll. */
+/* A long poll for changes of one server's list of peers. */
 struct poll {
     struct membership *m;
     uint64_t limit;
@@ -328,7 +362,7 @@ struct poll {
     enum di_err err;
 };
 
-/* The first answer ends the other polls. */
+/* Long-polls one server. Its answer cancels the polls to the other servers. */
 static void run_poll(void *arg, size_t i)
 {
     struct poll *p = (struct poll *)arg + i;
@@ -338,8 +372,8 @@ static void run_poll(void *arg, size_t i)
 }
 
 /*
- * Waits until one of the servers that answered last time has news, or has none for the whole time.
- * DI_NOT_FOUND: none of them can be asked for changes.
+ * Long-polls the servers that answered last time, until one reports a change or the wait is over.
+ * DI_NOT_FOUND: we have no version of any such server's list, so none can be polled.
  */
 static enum di_err await_news(struct registrar *r, uint64_t limit, const struct call_limits *limits)
 {
@@ -353,13 +387,14 @@ static enum di_err await_news(struct registrar *r, uint64_t limit, const struct 
     lock_release(&r->lock);
     at_once_run(&(struct at_once){.count = count, .ask = run_poll, .arg = polls});
     for (size_t i = 0; i < count; i++)
-        err = i == 0 || polls[i].err == DI_OK ? polls[i].err : err;
+        if (i == 0 || polls[i].err == DI_OK)
+            err = polls[i].err;
     return err;
 }
 
-/* ---- one list -------------------------------------------------------------------------------- */
+/* ---- the merged list ------------------------------------------------------------------------- */
 
-/* All rows of the servers that answered last time. */
+/* Copies the rows of all servers that answered last time to *out, without this peer's own row. */
 static enum di_err gather_locked(struct registrar *r, struct merged_list *out)
 {
     size_t count = 0;
@@ -373,16 +408,18 @@ static enum di_err gather_locked(struct registrar *r, struct merged_list *out)
         struct roster *l = &r->with[i].roster;
         l->merged_err = outcome_of(l);
         if (l->err != DI_OK)
-            continue; /* its peers may have left meanwhile */
+            continue; /* a failing server's list may name peers that have left meanwhile */
         age_locked(l);
-        out->is_partial = out->is_partial || (l->is_running && !l->is_overdue);
-        out->is_sample = out->is_sample || l->is_sample;
-        out->active = l->active > out->active ? l->active : out->active;
+        if (l->is_running && !l->is_overdue)
+            out->is_partial = true;
+        if (l->is_sample)
+            out->is_sample = true;
+        out->active = DI_MAX(out->active, l->active);
         for (size_t k = 0; k < l->rows.count; k++) {
-            if (l->rows.list[k].peer == r->with[i].peer_id &&
-                has_own_port_locked(&r->with[i], &l->rows.list[k]))
+            const struct wire_peer_row *row = &l->rows.list[k];
+            if (row->peer == r->with[i].peer_id && has_own_port_locked(&r->with[i], row))
                 continue;
-            out->rows[out->count] = l->rows.list[k];
+            out->rows[out->count] = *row;
             out->rows[out->count++].holds = NULL;
         }
     }
@@ -402,8 +439,7 @@ static void leave_out_dead(struct registrar *r, struct merged_list *list)
             list->rows[kept++] = list->rows[i];
     }
     for (size_t i = 0; i < r->count; i++)
-        if (r->with[i].roster.dead_unsent > unsent)
-            unsent = r->with[i].roster.dead_unsent;
+        unsent = DI_MAX(unsent, r->with[i].roster.dead_unsent);
     r->dead = list->count - kept + (size_t)unsent;
     lock_release(&r->lock);
     list->count = kept;
@@ -433,7 +469,11 @@ enum di_err registrar_ask_lists(struct registrar *r, uint64_t limit,
         return err;
     lock_acquire(&r->lock);
     err = gather_locked(r, out);
-    if (err == DI_OK && r->count > 1) /* under the lock, so that the newest list chooses last */
+    /*
+     * Merging also chooses the routes to peers. Hold the lock, so that the newest list's choice
+     * wins.
+     */
+    if (err == DI_OK && r->count > 1)
         out->count = registrar_merge_rows(out->rows, out->count);
     lock_release(&r->lock);
     if (err == DI_OK)
@@ -477,11 +517,17 @@ void registrar_want_whole_lists(struct registrar *r)
     registrar_forget_versions(r);
 }
 
-/* Two servers may list different peers at one address. One of them has another port in this process. */
+/*
+ * With a tunnel tag, the port is ignored. If two servers list different peers at one address, this
+ * process knows one of those peers by a made-up port.
+ */
 bool registrar_is_row_of(const struct wire_peer_row *row, const struct addr *peer, uint64_t tag)
 {
-    return row->tunnel.tag == tag &&
-           (tag != 0 ? addr_same_host(&row->addr, peer) : addr_equal(&row->addr, peer));
+    if (row->tunnel.tag != tag)
+        return false;
+    if (tag != 0)
+        return addr_same_host(&row->addr, peer);
+    return addr_equal(&row->addr, peer);
 }
 
 static bool names_as(struct registrar *r, const struct addr *peer, uint64_t tag, bool dead,
@@ -491,10 +537,13 @@ static bool names_as(struct registrar *r, const struct addr *peer, uint64_t tag,
     lock_acquire(&r->lock);
     for (size_t i = 0; i < r->count; i++) {
         const struct roster *l = &r->with[i].roster;
-        for (size_t k = 0; k < l->rows.count && l->heard_us >= since_us && !names; k++)
-            names =
-                l->rows.list[k].dead == dead && (addr_equal(&l->rows.list[k].addr, peer) ||
-                                                 registrar_is_row_of(&l->rows.list[k], peer, tag));
+        if (l->heard_us < since_us)
+            continue;
+        for (size_t k = 0; k < l->rows.count && !names; k++) {
+            const struct wire_peer_row *row = &l->rows.list[k];
+            if (row->dead == dead)
+                names = addr_equal(&row->addr, peer) || registrar_is_row_of(row, peer, tag);
+        }
     }
     lock_release(&r->lock);
     return names;

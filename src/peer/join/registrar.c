@@ -1,11 +1,12 @@
 /*
- * This peer's registrations with all servers: what users ask for, and how long they wait for it.
- * membership.c does it, in a thread for each server.
+ * Fans the user's requests to register, renew or leave out to all servers, and waits for the first
+ * success. Runs on the caller's thread. membership.c does the work, in a thread for each server.
  */
 #include "registrar_impl.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/server/tunnel.h"
 #include "p2pdi/common/state/state.h"
@@ -29,11 +30,15 @@ static void sign(void *arg, size_t server, struct wire_request *request)
     request->tunnel = r->tunnels && request->nonce.n > 0;
     const uint16_t alias =
         request->method == WIRE_REGISTER ? r->with[server].tried : r->with[server].alias;
-    request->port = alias != 0 ? alias : request->port;
+    if (alias != 0)
+        request->port = alias;
     lock_release(&r->lock);
 }
 
-/* The RS did not answer some question: a keep-alive finds out soon whether it is back. */
+/*
+ * Called when the server has not answered a request. Schedules an early KEEP-ALIVE, which finds out
+ * whether the server is back.
+ */
 static void on_silence(void *arg, size_t server)
 {
     struct registrar *r = arg;
@@ -58,11 +63,12 @@ void registrar_on_library_changed(struct registrar *r)
     lock_release(&r->lock);
 }
 
-/* ---- making it ------------------------------------------------------------------------------- */
+/* ---- creating and freeing -------------------------------------------------------------------- */
 
 /*
- * Releases up to 0.3 registered with one of several servers at a time, and kept one cookie for all. A
- * server that has none of its own yet is shown that one: it may be the one that knows it.
+ * Loads the stored cookie for this server. Releases up to 0.3 kept one cookie for all servers. If
+ * we have no cookie for this server yet, we try that shared cookie, which this server may have
+ * issued.
  */
 static void load_cookie(struct membership *m)
 {
@@ -165,17 +171,20 @@ const char *registrar_allow_tunnels(struct registrar *r, bool allows)
 static void ask_one_locked(struct membership *m, enum target target, int64_t deadline_us)
 {
     lock_assert_held(&m->all->lock);
-    /* A server may take a second to find out whether it reaches a peer that registers. */
+    /* REGISTER gets more time, since the server may take a second to probe this peer's port. */
     bool registers = m->all->wanted && target != TARGET_RENEWED;
     if (m->answered == m->asked)
         m->prompt_us = clock_mono_us() + (registers ? timeout_of(WAIT_OTHER_SERVERS) : 0);
     m->asked++;
-    m->target = target > m->target ? target : m->target;
-    m->deadline_us = deadline_us > m->deadline_us ? deadline_us : m->deadline_us;
+    m->target = (enum target)DI_MAX(m->target, target);
+    m->deadline_us = DI_MAX(m->deadline_us, deadline_us);
     registrar_tell_locked(m);
 }
 
-/* Wants something of each thread at once. Whoever waits for the results reports failures. */
+/*
+ * Passes a request to each server's thread. The caller that waits for the results reports
+ * failures.
+ */
 static void ask_locked(struct registrar *r, enum target target, int64_t deadline_us)
 {
     for (size_t i = 0; i < r->count; i++) {
@@ -193,10 +202,9 @@ static struct progress look_locked(struct registrar *r, const uint64_t asked[PEE
         if (m->answered < asked[i]) {
             p.busy++;
             p.hopeful++;
-            if (p.extra_us < timeout_extra_us(&m->rtt))
-                p.extra_us = timeout_extra_us(&m->rtt);
-            if (rs_client_is_heard(r->rs, i) && p.prompt_us < m->prompt_us)
-                p.prompt_us = m->prompt_us;
+            p.extra_us = DI_MAX(p.extra_us, timeout_extra_us(&m->rtt));
+            if (rs_client_is_heard(r->rs, i))
+                p.prompt_us = DI_MAX(p.prompt_us, m->prompt_us);
         } else if (m->result == DI_OK) {
             p.good++;
         } else if (p.first == DI_OK) {
@@ -214,15 +222,14 @@ bool registrar_wait_more_locked(struct registrar *r, const struct progress *p, i
     if (p->busy == 0 || (p->good > 0 && p->hopeful == 0))
         return false;
     if (p->good > 0) {
-        *good_us = *good_us == 0 ? clock_mono_us() : *good_us;
-        until_us = *good_us + timeout_for(NULL, STAKE_NOTHING);
-        until_us = until_us > p->prompt_us ? until_us : p->prompt_us;
+        if (*good_us == 0)
+            *good_us = clock_mono_us();
+        until_us = DI_MAX(*good_us + timeout_for(NULL, STAKE_NOTHING), p->prompt_us);
     }
-    deadline_us += p->extra_us;
-    return timeout_wait(&r->changed, &r->lock, until_us < deadline_us ? until_us : deadline_us);
+    return timeout_wait(&r->changed, &r->lock, DI_MIN(until_us, deadline_us + p->extra_us));
 }
 
-/* The user hears of each server that failed while another one did not. */
+/* Tells the user of each server that has failed, when another server has succeeded. */
 static void report_others(struct registrar *r, const uint64_t asked[PEER_RS_MAX], const char *what)
 {
     for (size_t i = 0; i < r->count; i++) {
@@ -231,7 +238,7 @@ static void report_others(struct registrar *r, const uint64_t asked[PEER_RS_MAX]
         const bool is_told = m->told >= asked[i];
         enum di_err err = DI_OK;
         if (!is_told && m->answered < asked[i]) {
-            m->reported = false; /* the thread will report it */
+            m->reported = false; /* still pending: the server's thread will report a failure */
         } else if (!is_told) {
             m->told = m->answered;
             err = m->result;
@@ -241,7 +248,7 @@ static void report_others(struct registrar *r, const uint64_t asked[PEER_RS_MAX]
     }
 }
 
-/* Waits for the results of what was asked for. One server that has done it is enough. */
+/* Waits for the pending requests to the servers. One server that succeeds is enough. */
 static enum di_err await(struct registrar *r, int64_t deadline_us, const char *what)
 {
     uint64_t asked[PEER_RS_MAX] = {0};
@@ -261,7 +268,7 @@ static enum di_err await(struct registrar *r, int64_t deadline_us, const char *w
     return p.busy > 0 ? DI_TIMEOUT : p.first;
 }
 
-/* Reports what the threads have left to this caller. */
+/* Emits the events that the servers' threads have left for this caller, such as "registered". */
 static void tell_news(struct registrar *r)
 {
     for (size_t i = 0; i < r->count; i++) {
@@ -277,7 +284,10 @@ static void tell_news(struct registrar *r)
     }
 }
 
-/* Does what the user asks for, with all servers. what: for the failure of one. */
+/*
+ * Carries out the user's request with all servers. `what` is the message if only some of them
+ * fail.
+ */
 static enum di_err carry_out(struct registrar *r, bool is_wanted, enum target target,
                              int64_t timeout_us, const char *what)
 {
@@ -336,7 +346,7 @@ enum di_err registrar_keepalive(struct registrar *r, int64_t timeout_us)
     return rs_report(r->rs, what, err);
 }
 
-/* ---- what is known --------------------------------------------------------------------------- */
+/* ---- the state of the registrations ---------------------------------------------------------- */
 
 struct registration registrar_look_at(struct registrar *r, size_t server)
 {
@@ -346,7 +356,7 @@ struct registration registrar_look_at(struct registrar *r, size_t server)
     struct registration is = {
         .registered = m->registered,
         .peer_id = m->peer_id,
-        .ttl_s = m->registered && gone_s < m->ttl_s ? m->ttl_s - (uint32_t)gone_s : 0,
+        .ttl_s = m->registered ? (uint32_t)DI_MAX(m->ttl_s - gone_s, 0) : 0,
         .reachable = m->reachable,
         .allows_tunnels = r->tunnels,
         .gives = m->registered && m->gives && r->tunnels,
@@ -372,7 +382,7 @@ bool registrar_is_registered(struct registrar *r)
     return registrar_look(r).registered;
 }
 
-/* ---- what the RS's answers to other questions say -------------------------------------------- */
+/* ---- what an answer to PQUERY says about our registration ------------------------------------ */
 
 void registrar_on_listed(struct membership *m, uint32_t ttl_s, int64_t asked_us)
 {
@@ -428,14 +438,14 @@ void registrar_wake(struct registrar *r)
         struct membership *m = &r->with[i];
         registrar_tell_locked(m);
         if (!m->leaving)
-            net_waker_wake(m->waker); /* ends the thread's call */
+            net_waker_wake(m->waker); /* cancels the thread's request to its server */
     }
     lock_release(&r->lock);
 }
 
 /*
- * Returns until when a server may still answer LEAVE. *left_us: since when another one does not list
- * this peer; 0 at first.
+ * Returns until when to wait for the servers' answers to LEAVE. *left_us is when this peer first
+ * finished leaving some server. The caller sets it to 0 before the first call.
  */
 static int64_t leaving_until_us_locked(struct registrar *r, int64_t *left_us)
 {
@@ -446,16 +456,21 @@ static int64_t leaving_until_us_locked(struct registrar *r, int64_t *left_us)
         const struct membership *m = &r->with[i];
         const int64_t own_us = timeout_for(&m->rtt, STAKE_HINT);
         bool is_busy = m->thread.started && !m->is_over;
-        is_leaving = is_leaving || is_busy;
-        if (is_busy && rs_client_is_heard(r->rs, i) && own_us > wait_us)
-            wait_us = own_us;
-        if (*left_us == 0 && m->is_over && !m->registered && m->backoff_us == 0)
+        if (is_busy)
+            is_leaving = true;
+        if (is_busy && rs_client_is_heard(r->rs, i))
+            wait_us = DI_MAX(wait_us, own_us);
+        const bool has_left = m->is_over && !m->registered && m->backoff_us == 0;
+        if (has_left && *left_us == 0)
             *left_us = clock_mono_us();
     }
     return is_leaving && *left_us == 0 ? INT64_MAX : *left_us + wait_us;
 }
 
-/* A server that does not answer does not hold up the end for long once another one has. */
+/*
+ * Waits for the answers to LEAVE. Once one server has answered, the others get only a short
+ * time.
+ */
 static void await_leaves(struct registrar *r)
 {
     int64_t left_us = 0;

@@ -1,6 +1,6 @@
 /*
- * This peer's registrations and the servers' lists, for the files that work on them. Only these
- * include this; each calls only those below it:
+ * Declares the state of this peer's registrations and of the servers' lists. Only the following
+ * files include this header, and each calls only those below it:
  *
  *   peer_lists.c  the peers that the servers list
  *   ask_holds.c   what these peers hold
@@ -19,42 +19,42 @@
 #include "p2pdi/peer/join/registrar.h"
 
 struct rows {
-    struct wire_peer_row *list; /* each owns its holds */
+    struct wire_peer_row *list; /* each row owns its string `holds` */
     size_t count, cap;
 };
 
 /* The peers that one server lists (peer_lists.c). Guarded by the registrar's lock. */
 struct roster {
     struct rows rows;
-    int64_t aged_us;                    /* the rows say what is left of TTLs at that time */
-    int64_t heard_us;                   /* when the last answer came */
-    bool is_sample;                     /* the rows are some of the active peers */
-    uint64_t active;                    /* active peers, without the dead */
+    int64_t aged_us;                    /* the time from which the rows' TTLs count */
+    int64_t heard_us;                   /* when the server last answered a PQUERY */
+    bool is_sample;                     /* the rows are only a random sample of the active peers */
+    uint64_t active;                    /* number of active peers, without the dead ones */
     uint64_t dead_unsent;               /* dead peers for which a sample had no room */
-    char version[CHANGES_VERSION_SIZE]; /* empty: the next answer is a whole list */
+    char version[CHANGES_VERSION_SIZE]; /* the list's version; if empty, we ask for a whole list */
 
-    /* Of one of several servers. */
-    struct thread thread; /* asks the server */
+    /* The fields below are used only with several servers, which are asked in parallel. */
+    struct thread thread; /* asks the server for its list of peers */
     struct call_limits limits;
-    uint64_t limit; /* asks for a random sample of so many peers if there are more; 0: for all */
+    uint64_t limit; /* the most peers to ask for, as a random sample; 0 for all */
     bool is_running;
-    int64_t asked_us;       /* when the thread began */
-    bool is_overdue;        /* a caller with a stake has gone on without its answer */
-    enum di_err err;        /* how it ended last time */
+    int64_t asked_us;       /* when the last request for the list began */
+    bool is_overdue;        /* a caller that needed this server's answer has stopped waiting */
+    enum di_err err;        /* the result of the last request for the list */
     enum di_err merged_err; /* why the last merged list lacks this server's answer, or DI_OK */
 };
 
-/* What a caller may want of a thread at once. Each includes those before it. */
+/* What a caller asks of the thread for one server. Each value includes the lower ones. */
 enum target {
     TARGET_NONE,
-    TARGET_LISTED,  /* the peer is registered; or has left, if the user does not want that */
-    TARGET_RENEWED, /* the RS has confirmed it since then */
-    TARGET_ANEW     /* by a new REGISTER */
+    TARGET_LISTED,  /* be registered, or have left, whichever the user wants */
+    TARGET_RENEWED, /* also have the server confirm the registration */
+    TARGET_ANEW     /* send a new REGISTER, even if this peer is registered */
 };
 
 /*
- * The registration with one server. A thread of its own does all that changes it, so a server that
- * hangs delays no other. Two facts decide what it does next, at due_us:
+ * The registration with one server. Its own thread sends the requests, so a server that hangs
+ * delays no other. Two flags decide what that thread does at due_us:
  *
  *   wanted  registered
  *   no      no          nothing: the state at the start and after leaving
@@ -64,56 +64,62 @@ enum target {
  */
 struct membership {
     struct registrar *all;
-    size_t server; /* its number (rs_client.h) */
+    size_t server; /* the server's index in the user's list (rs_client.h) */
     struct thread thread;
     struct rtt rtt;
 
     /* Guarded by the registrar's lock. */
     bool registered;     /* the RS lists this peer, as far as is known here */
     int64_t due_us;      /* when the thread renews the registration, or tries again */
-    uint64_t asked;      /* how many requests callers made, */
-    uint64_t answered;   /* and how many of them the thread has dealt with */
-    enum di_err result;  /* of the last one that it dealt with */
-    uint64_t told;       /* the last request whose result the user was told */
-    enum target target;  /* the greatest of the others, */
-    int64_t deadline_us; /* how long a caller waits for it, */
-    int64_t prompt_us;   /* and when it is done unless the server hangs */
-    unsigned callers;    /* report the next event in their own threads: */
+    uint64_t asked;      /* how many requests callers have made to the thread */
+    uint64_t answered;   /* how many of the callers' requests the thread has finished */
+    enum di_err result;  /* the result of the last finished request */
+    uint64_t told;       /* sequence number of the last request whose result the user was told */
+    enum target target;  /* the most that any pending request asks for */
+    int64_t deadline_us; /* the latest deadline of the pending requests */
+    int64_t prompt_us;   /* when the pending requests should be done, unless the server hangs */
+    unsigned callers;    /* waiting callers; one of them emits the event in `news` */
     bool has_news;
     struct peer_event news;
 
     bool has_cookie;
-    bool is_shared; /* the cookie may be that of another server: see load_cookie */
+    bool is_shared; /* the cookie is an old release's, and may belong to another server */
     uint64_t cookie;
     uint32_t peer_id, ttl_s;
     enum wire_reachable reachable;
-    bool gives; /* through tunnels: the RS has agreed to that */
-    uint16_t alias,
-        tried; /* its Port there if its own was taken, and that of REGISTER; 0: its own */
+    bool gives;     /* the server has agreed to relay tunnels to this peer */
+    uint16_t alias; /* the port under which the server lists us if ours was taken; otherwise 0 */
+    uint16_t tried; /* the alias port that the current REGISTER asks for; 0 for our real port */
     char rs_version[WIRE_VERSION_SIZE];
     int64_t renewed_us; /* when the TTL started */
-    int64_t holds_us;   /* when it tells a new Holds or Tunnel; INT64_MAX: nothing has changed */
+    /*
+     * When to tell the server that our documents or our consent to tunnels have changed. INT64_MAX
+     * if nothing has changed.
+     */
+    int64_t holds_us;
 
-    int64_t backoff_us; /* before the next try; 0: the last one succeeded */
-    bool reported;      /* the user knows of the outage: it is reported once */
+    int64_t backoff_us; /* the pause before the next try; 0 if the last try succeeded */
+    bool reported;      /* the user was told of the current outage of this server */
 
     /*
-     * The thread's own. A connection that the RS leaves open while it runs and lists this peer, so
-     * that the thread notices when either ends. NULL: none.
+     * An idle connection that the server keeps open while it runs and lists this peer, or NULL.
+     * When it closes, we know that the registration may be gone. Only this server's thread uses
+     * it.
      */
     struct client *tether;
-    struct net_waker *waker; /* ends the thread's calls, and its wait for the tether's end */
-    bool has_tether;         /* the thread waits there; guarded by the lock */
-    bool is_rung;            /* rings come on the tether */
-    int64_t rung_us;         /* the last one; 0: none has come */
-    int64_t tether_due_us;   /* when it asks for a tether; INT64_MAX: with the next renewal */
+    struct net_waker *waker; /* cancels the thread's requests, and its wait on `tether` */
+    bool has_tether; /* the thread is blocked on the connection `tether`; guarded by the lock */
+    bool is_rung;    /* the server announces tunnels on the connection `tether` */
+    int64_t rung_us; /* when the server last announced a tunnel; 0 if never */
+    /* When to open the standing connection to the server. INT64_MAX: with the next renewal. */
+    int64_t tether_due_us;
 
-    /* This machine's address when it registered or renewed; all zero: it has not. */
+    /* This machine's address at the last registration or renewal; all zero before the first. */
     struct addr source;
-    bool is_changed; /* the network has, since the thread began to talk to the RS */
+    bool is_changed; /* the network has changed since the thread's current request began */
 
-    bool leaving; /* the peer ends: only the last LEAVE is still to be sent, */
-    bool is_over; /* and that has been tried */
+    bool leaving; /* the peer is stopping, and the thread sends the last LEAVE */
+    bool is_over; /* the thread has tried its last LEAVE, if any, and ends */
 
     struct roster roster;
 };
@@ -122,17 +128,17 @@ struct registrar {
     struct peer_env *env;
     struct rs_client *rs;
     struct join_events events;
-    struct net_monitor *monitor; /* NULL: the system does not tell of changes */
-    char run[24];                /* a number that only this run of the peer has, as text */
+    struct net_monitor *monitor; /* NULL if the system does not report network changes */
+    char run[24]; /* a random number, as text, that identifies this process in Nonce */
 
     struct lock lock; /* guards all below; never held while waiting for a server */
     struct cond changed;
     bool wanted;    /* the user wants this peer to be registered */
-    bool tunnels;   /* and lets it give through tunnels */
-    bool stop;      /* the threads end */
-    bool wants_all; /* the next call for the lists waits for all servers */
-    uint64_t lists; /* merged so far (peer_lists.c) */
-    size_t dead;    /* see registrar_dead */
+    bool tunnels;   /* the user lets others download from this peer through tunnels */
+    bool stop;      /* tells the threads to end */
+    bool wants_all; /* the next registrar_ask_lists waits for all servers */
+    uint64_t lists; /* how many merged lists of peers were made so far */
+    size_t dead;    /* how many dead peers the last merged list has left out */
     struct addr one_dead;
     struct prng prng;
     size_t count;
@@ -143,60 +149,65 @@ struct registrar {
 
 void registrar_free_rows(struct rows *rows);
 
-/* How far the servers are with something that all were asked for. */
+/* The state of a request that went to all servers. */
 struct progress {
-    size_t good, busy;
-    size_t hopeful;    /* of those that are busy: they have not been silent */
-    int64_t prompt_us; /* until then, one that is busy will probably have done it; 0: none */
-    int64_t extra_us;  /* what the farthest busy one adds to the deadline */
-    enum di_err first; /* failure */
+    size_t good;       /* servers that have answered with success */
+    size_t busy;       /* servers whose answer is outstanding */
+    size_t hopeful;    /* servers whose outstanding answer will probably still come */
+    int64_t prompt_us; /* by when the outstanding answers are expected, or 0 */
+    int64_t extra_us;  /* extra time for the round trips to the farthest outstanding server */
+    enum di_err first; /* the error of the first server that has failed, or DI_OK */
 };
 /*
- * Waits for the next answer. One server that has answered is enough: the hopeful ones get a moment
- * more, and at least until prompt_us. false: that is over. *good_us: 0 at first.
+ * Waits for the next server's answer, and returns false once the wait is over. After one success,
+ * servers that will probably answer get a moment more, and at least until p->prompt_us. *good_us is
+ * the time of the first success; the caller sets it to 0 before the first call.
  */
 bool registrar_wait_more_locked(struct registrar *r, const struct progress *p, int64_t *good_us,
                                 int64_t deadline_us);
 /*
- * What the answer to a PQUERY that was sent at asked_us says of this peer (PROTOCOL.md "PQUERY"):
- * its record lasts ttl_s more seconds. 0: the record is inactive or names another port, so the
- * thread registers again if that is wanted.
+ * Applies our own TTL from the answer to a PQUERY that was sent at asked_us (PROTOCOL.md "PQUERY").
+ * A ttl_s of 0 means that our record is inactive or has another port. The thread then registers
+ * again, if the user wants that.
  */
 void registrar_on_listed(struct membership *m, uint32_t ttl_s, int64_t asked_us);
-/* Waits until the server lists this peer, if the user wants that. */
+/* Waits until the server lists this peer. Returns at once if the user does not want to register. */
 enum di_err registrar_await_listed(struct membership *m, int64_t deadline_us) DI_MUST_CHECK;
 
 /* ---- membership.c ---------------------------------------------------------------------------- */
 
 void membership_run(void *arg);
-/* This machine has another address, or woke up. */
+/* Call this when the network has changed, or the machine has woken up. Renews soon if need be. */
 void membership_on_changed(struct membership *m, bool woke);
 
 /* ---- exchange.c ------------------------------------------------------------------------------ */
 
 /*
- * A random time from us / 2 to us * 3 / 2, so that peers that lost the RS together do not return
- * together.
+ * Returns a random time from us / 2 to us * 3 / 2, so that peers that lost the server together do
+ * not all return together.
  */
 int64_t registrar_jitter_locked(struct registrar *r, int64_t us);
-/* The RS grants another ttl_s seconds. The thread renews after about a third of them. */
+/* Notes that the server has granted ttl_s seconds, and schedules a renewal after about a third. */
 void registrar_on_renewed_locked(struct membership *m, uint32_t ttl_s);
-/* The RS does not list this peer. The thread registers it at once if the user wants that. */
+/*
+ * Notes that the server does not list this peer. The thread registers at once, if that is
+ * wanted.
+ */
 void registrar_on_lapsed_locked(struct membership *m);
-/* Something changed that the thread or a caller waits for. */
+/* Wakes the server's thread and all waiting callers, after the state has changed. */
 void registrar_tell_locked(struct membership *m);
 /*
- * The RS does not know that cookie. The peer loses its number and its history there, so the user is
- * told what the RS says.
+ * Drops a cookie that the server has refused. The peer loses its id and its history there, so the
+ * user is shown `why`, the server's explanation.
  */
 void registrar_forget_cookie(struct membership *m, uint64_t cookie, const struct buf *why);
 
-/* One message to the RS, and what its answer changes. Only for the thread. */
+/* Each exchange_* function sends its request and applies the answer. Only m->thread calls them. */
 enum di_err exchange_register(struct membership *m, int64_t deadline_us) DI_MUST_CHECK;
 enum di_err exchange_leave(struct membership *m, int64_t deadline_us) DI_MUST_CHECK;
 /*
- * Registers anew if the RS does not list this peer. The thread gets a tether if the RS has one to
- * give.
+ * Renews the registration, or registers again if the server does not list this peer. Keeps the
+ * connection open in m->tether if the server agrees.
  */
 enum di_err exchange_keepalive(struct membership *m, int64_t deadline_us) DI_MUST_CHECK;
 

@@ -1,6 +1,7 @@
 /*
- * This peer's registration with each RS that the user named: registers, renews, registers again
- * after an outage, leaves. Any thread. The threads "registrar" do what is due by themselves.
+ * Keeps this peer registered with each registration server (RS) that the user has named, and
+ * fetches their lists of peers. A registration is a lease. The threads "registrar" renew it by
+ * themselves, and register again after an outage. Any thread may call.
  */
 #ifndef P2PDI_JOIN_REGISTRAR_H
 #define P2PDI_JOIN_REGISTRAR_H
@@ -14,8 +15,8 @@
 #include <stdint.h>
 
 /*
- * About so long after registering, the peer sends a KEEP-ALIVE that makes its tether. Without a tether, a
- * copy of this machine could take this peer's record.
+ * About this long after registering, the peer sends a KEEP-ALIVE whose connection stays open (the
+ * tether). Without a tether, a clone of this machine could take over this peer's record.
  */
 #define REGISTRAR_TETHER_US INT64_C(20000)
 
@@ -25,69 +26,82 @@ struct rs_client;
 struct registration {
     bool registered;
     uint32_t peer_id;
-    uint32_t ttl_s; /* what is left of it */
+    uint32_t ttl_s; /* how long the registration still lasts */
     enum wire_reachable reachable;
-    bool allows_tunnels, gives;         /* its owner has agreed; this server has, too */
-    char rs_version[WIRE_VERSION_SIZE]; /* of the RS's program; empty: unknown */
+    bool allows_tunnels; /* the user lets others download from this peer through tunnels */
+    bool gives;          /* both the user and this server have agreed to tunnels to this peer */
+    char rs_version[WIRE_VERSION_SIZE]; /* the server's program version; empty if unknown */
 };
 
-/* Called by any thread, without a lock. */
+/* Callbacks of the registrar. Any thread calls them, without holding a lock. */
 struct join_events {
-    void (*numbered)(void *arg);                     /* an RS gave this peer another peer id */
-    void (*write_holds)(void *arg, struct buf *out); /* the field Holds, if any; may be NULL */
+    void (*numbered)(void *arg); /* a server has given this peer a new peer id */
+    /*
+     * Writes the value of the field Holds, which tells the server what this peer has. May be
+     * NULL.
+     */
+    void (*write_holds)(void *arg, struct buf *out);
     void *arg;
 };
 
 enum di_err registrar_new(struct peer_env *env, struct rs_client *rs,
                           const struct join_events *events, struct registrar **out) DI_MUST_CHECK;
 enum di_err registrar_start(struct registrar *r) DI_MUST_CHECK;
-/* Lets this peer give through tunnels, or closes them. Does not wait. Returns why it cannot, or NULL. */
+/*
+ * Allows tunnels to this peer, or forbids and closes them. Does not wait. Returns NULL, or a text
+ * that says why tunnels cannot be allowed.
+ */
 const char *registrar_allow_tunnels(struct registrar *r, bool allows);
-/* Sends LEAVE where this peer is registered, and ends the threads. */
+/* Sends LEAVE to each server that lists this peer, and ends the threads. */
 void registrar_stop(struct registrar *r);
 void registrar_free(struct registrar *r);
 
 /*
- * These wait at most timeout_us, and report failures (see peer_register in peer.h). All servers are
- * asked at the same time. One that answers is enough: the others get a moment more, and what they
- * answer later counts as well.
+ * The next three functions send their request to all servers in parallel, wait at most timeout_us,
+ * and report failures to the user. One server that answers is enough. The other servers get a
+ * moment more, and their later answers still take effect.
  */
 enum di_err registrar_register(struct registrar *r, int64_t timeout_us) DI_MUST_CHECK;
 enum di_err registrar_leave(struct registrar *r, int64_t timeout_us) DI_MUST_CHECK;
 enum di_err registrar_keepalive(struct registrar *r, int64_t timeout_us) DI_MUST_CHECK;
-/* Lets the threads register while the caller goes on. registrar_await returns the result. */
+/* Starts registering in the background. registrar_await returns the result. */
 void registrar_begin(struct registrar *r);
 enum di_err registrar_await(struct registrar *r, int64_t deadline_us) DI_MUST_CHECK;
 
-/* The library has changed. The servers get the new Holds value within seconds. */
+/* Call this when the library has changed. Within seconds the servers learn what this peer holds. */
 void registrar_on_library_changed(struct registrar *r);
 
-/* With any server? */
+/* Is this peer registered with at least one server? */
 bool registrar_is_registered(struct registrar *r);
-/* With the first server that has this peer, else with the first. */
+/* Returns the registration with the first server that lists this peer, or else with server 0. */
 struct registration registrar_look(struct registrar *r);
 struct registration registrar_look_at(struct registrar *r, size_t server);
-/* Wakes all callers that wait, once a stop was requested. */
+/*
+ * Wakes all waiting callers and cancels the calls to servers. Call this after a stop was
+ * requested.
+ */
 void registrar_wake(struct registrar *r);
 
 /* ---- the servers' lists of peers (peer_lists.c) ---------------------------------------------- */
 
-/* One list of the active peers that the servers know. */
+/* The active peers that the servers know, merged into one list. */
 struct merged_list {
-    struct wire_peer_row *rows; /* on the heap; each peer once */
+    struct wire_peer_row *rows; /* a heap array with one row for each peer */
     size_t count;
-    uint64_t number; /* a later list has a higher one */
-    uint64_t active; /* active peers, at least */
-    bool is_sample;  /* the rows are some of them */
+    uint64_t number; /* sequence number; a later list has a higher one */
+    uint64_t active; /* a lower bound on the number of active peers */
+    bool is_sample;  /* the rows are only a random sample of the active peers */
     bool is_partial; /* a server that is probably not down has yet to answer */
 };
 /*
- * Asks all servers at once, and takes what the first ones answer, as above. A server that has more
- * than limit peers gives a random sample of so many. With limit 0 all give the whole list, and get
- * more time for it. So they do if limits has a stake.
+ * Asks all servers for their peers in parallel, and merges the lists. Once one server has answered,
+ * the others get only a moment more. They get longer if `limit` is 0, or if limits->stake says that
+ * their answers matter. A server with more than `limit` peers sends a random sample of that size; 0
+ * asks for all.
  *
- * With wait_s in limits it first waits until a server has news. If there are several servers, the
- * first answer wakes the waker. With the waker that ends the peer it does not wait for news then.
+ * With limits->wait_s this is a long poll. With several servers, the first answer wakes
+ * limits->waker to cancel the other polls. So several servers are not long-polled if that waker is
+ * the one that stops the whole peer.
  */
 enum di_err registrar_ask_lists(struct registrar *r, uint64_t limit,
                                 const struct call_limits *limits, struct merged_list *out)
@@ -95,15 +109,24 @@ enum di_err registrar_ask_lists(struct registrar *r, uint64_t limit,
 struct unheard_server {
     char name[PEER_RS_NAME_SIZE];
     enum di_err why;
-    bool hangs; /* it accepts connections */
+    bool hangs; /* the server accepts connections, but does not answer */
 };
-/* Of several servers, lists those that fail or that the last merged list lacks. Returns how many. */
+/*
+ * Lists the servers that fail, or whose answer the last merged list lacks, and returns their count.
+ * Lists nothing if the user has named only one server.
+ */
 size_t registrar_unheard(struct registrar *r, struct unheard_server out[PEER_RS_MAX]);
-/* The next call waits for each server that is up, and gets true TTLs: a renewal is no news. */
+/*
+ * Makes the next registrar_ask_lists wait for each server that is up, and ask for whole lists. Only
+ * whole lists have current TTLs, since deltas omit renewals.
+ */
 void registrar_want_whole_lists(struct registrar *r);
-/* Tells how many dead peers the last list has left out, and the address of one. */
+/* Returns how many dead peers the last merged list has left out. *one gets the address of one. */
 size_t registrar_dead(struct registrar *r, struct addr *one);
-/* Copies the column Holds of the peer with that address and tunnel tag. false: no server has one. */
+/*
+ * Copies the column Holds, which says what a firewalled peer has, for the peer with this address
+ * and tunnel tag. Returns false if no server lists such a value.
+ */
 bool registrar_holds(struct registrar *r, const struct addr *peer, uint64_t tag,
                      char out[WIRE_HOLDS_MAX + 1]);
 /*
@@ -112,17 +135,17 @@ bool registrar_holds(struct registrar *r, const struct addr *peer, uint64_t tag,
  */
 typedef void registrar_holds_fn(void *arg, const struct wire_peer_row *row, struct slice holds);
 void registrar_ask_holds(struct registrar *r, registrar_holds_fn *visit, void *arg);
-/* Does a server's row mean the peer with that address and tunnel tag? */
+/* Does a server's row describe the peer with this address and tunnel tag? */
 bool registrar_is_row_of(const struct wire_peer_row *row, const struct addr *peer, uint64_t tag);
-/* Does a server list that peer as dead, and none as living? */
+/* Does some server list the peer as dead, while none lists it as alive? */
 bool registrar_names_dead(struct registrar *r, const struct addr *peer);
-/* Makes the next request to each server ask for its list, not for the changes. */
+/* Makes the next request to each server ask for the whole list of peers, not for a delta. */
 void registrar_forget_versions(struct registrar *r);
-/* Does a server list that peer, in an answer that has come since then? */
+/* Does a server that has answered since since_us list the peer as alive? */
 bool registrar_names(struct registrar *r, const struct wire_peer_row *peer, int64_t since_us);
 /*
- * Leaves each peer once, of rows that several servers gave, one server after another. Ids differ
- * afterwards: peers that had the same at different servers get new ones. Returns how many are left.
+ * Removes duplicate peers from `rows`, which holds the lists of several servers one after another.
+ * If different peers have the same id, the later ones get new ids. Returns the new count.
  */
 size_t registrar_merge_rows(struct wire_peer_row *rows, size_t count);
 
