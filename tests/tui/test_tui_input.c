@@ -1,6 +1,7 @@
 /* Keys and clicks count, however their bytes arrive. */
 #include "../support/test.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "vt.h"
@@ -97,6 +98,68 @@ TEST(esc_and_the_keys_after_it_all_count)
         vt_play(&v, (const struct vt_step[]){{0, NULL, cases[i].then, cases[i].text}, {0}});
     }
     vt_stop(&v);
+}
+
+TEST(alt_with_a_key_works_on_words_and_keeps_the_line_open)
+{
+    static const struct {
+        const char *term, *opener, *left, *right, *erase;
+    } cases[] = {
+        {"xterm-256color", ":", ESC "b", ESC "f", ESC BACKSPACE},
+        {"xterm-256color", "/", ESC "[1;3D", ESC "[1;3C", ESC "\b"},
+        {"xterm-256color", "\\", ESC LEFT, ESC RIGHT, ESC BACKSPACE},
+        {"xterm-256color", "f", ESC ESC "[D", ESC ESC "[C", ESC BACKSPACE},
+        {"screen", ":", ESC "[1;3D", ESC "[1;9C", ESC BACKSPACE},
+    };
+
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        const char *left = cases[i].left, *right = cases[i].right, *erase = cases[i].erase;
+        char keys[200];
+        struct vt v;
+
+        open_index(&v, cases[i].term);
+        snprintf(keys, sizeof(keys), "%s%s%s%sone two six%s%squic %s%sten", cases[i].opener, left,
+                 right, erase, left, left, right, erase);
+        write_at_once(&v, keys);
+        vt_wait(&v, "one quic ten six");
+        vt_stop(&v);
+    }
+}
+
+TEST(at_a_question_esc_and_f_stay_two_keys)
+{
+    struct vt v;
+
+    open_index(&v, "xterm-256color");
+    vt_send(&v, "q");
+    vt_wait(&v, "Quit?");
+    write_at_once(&v, ESC "fzzz");
+    vt_wait(&v, "zzz");
+    vt_stop(&v);
+}
+
+TEST(a_key_that_is_cut_in_two_counts_and_is_no_esc)
+{
+    static const char *const cases[][3] = {
+        {ESC "O", "D", ":a-b"},
+        {ESC "[", "D", ":a-b"},
+        {ESC "[6", "~", ":ab-"},
+        {ESC "[1;", "3D", ":-ab"},
+    };
+
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        struct vt v;
+
+        vt_open(&v, SCENE_PEER, 24, 80, NULL);
+        vt_send(&v, ":ab");
+        vt_wait(&v, ":ab");
+        write_at_once(&v, cases[i][0]);
+        (void)vt_read(&v, 80); /* curses gives up a sequence sooner */
+        write_at_once(&v, cases[i][1]);
+        vt_send(&v, "-");
+        vt_wait(&v, cases[i][2]);
+        vt_stop(&v);
+    }
 }
 
 TEST(a_long_unknown_sequence_does_nothing)

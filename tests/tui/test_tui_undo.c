@@ -1,0 +1,141 @@
+/* Undo restores all that a cancel has dropped, and nothing else. */
+#include "../support/test.h"
+
+#include "programs.h"
+
+#include <signal.h>
+
+static struct vt rs, holder, v;
+
+/* A holder has five RFCs, the index and the errata. The library `mine` has a cut copy of RFC 90002. */
+static void start_network(void)
+{
+    program_library("full", 5);
+    program_companions("full");
+    program_cut_copy("full", "mine", 90002);
+    program_rs(&rs);
+    program_peer(&holder, 24, 100, "full", "");
+    vt_wait(&holder, "reachable yes");
+}
+
+static void end_all(void)
+{
+    program_quit(&v);
+    program_quit(&holder);
+    program_quit(&rs);
+}
+
+/* Pauses, and asks for the four missing RFCs. */
+static void queue_rfcs(const char *keys)
+{
+    vt_wait(&v, "5 known, 1 here");
+    vt_send(&v, "P");
+    vt_send(&v, keys);
+    vt_wait(&v, "4 queued");
+}
+
+/* Cancels RFC 90005 for good. Then cancels the other RFCs, and undoes that. */
+static void cancel_and_undo(void)
+{
+    vt_send(&v, ":cancel 90005" ENTER);
+    vt_wait(&v, "3 queued");
+    vt_send(&v, "X");
+    vt_wait_gone(&v, "3 queued");
+    vt_send(&v, "d");
+    vt_wait(&v, "3 queued");
+}
+
+static bool has_the_rest(struct vt *screen, void *arg)
+{
+    (void)arg;
+    return vt_find(screen, "4 here") >= 0 && program_same_file("full", "mine", "rfc90002.txt") &&
+           program_same_file("full", "mine", ".p2pdi/rfc-index.txt") &&
+           program_same_file("full", "mine", ".p2pdi/errata.json");
+}
+
+static void await_the_rest(void)
+{
+    vt_wait_for(&v, "RFCs, index, errata and the whole text", has_the_rest, NULL);
+    assert_false(program_same_file("full", "mine", "rfc90005.txt"));
+}
+
+TEST_WITH(undo_restores_index_errata_and_repairs, programs_prepare, NULL)
+{
+    start_network();
+    program_peer(&v, 40, 100, "mine", "");
+    queue_rfcs("D");
+    cancel_and_undo();
+    vt_send(&v, ":undo" ENTER);
+    vt_wait(&v, "nothing to undo");
+    vt_send(&v, ":resume" ENTER);
+    await_the_rest();
+    end_all();
+}
+
+TEST_WITH(what_undo_has_restored_survives_a_restart, programs_prepare, NULL)
+{
+    start_network();
+    program_peer(&v, 40, 100, "mine", "");
+    queue_rfcs("D");
+    cancel_and_undo();
+    program_quit(&v);
+    program_peer(&v, 40, 100, "mine", "");
+    await_the_rest();
+    end_all();
+}
+
+TEST_WITH(undo_works_through_top, programs_prepare, NULL)
+{
+    struct vt service;
+
+    start_network();
+    program_peer(&service, 24, 100, "mine", IN_BACKGROUND);
+    vt_wait(&service, "listening");
+    program_run(&v, 40, 100, "top --state $DIR/mine-state");
+    queue_rfcs("D");
+    cancel_and_undo();
+    vt_send(&v, ":resume" ENTER);
+    await_the_rest();
+    end_all();
+    assert_int_equal(kill(service.child, SIGTERM), 0);
+    vt_stop(&service);
+}
+
+TEST_WITH(undo_keeps_the_chosen_holder, programs_prepare, NULL)
+{
+    struct vt other;
+
+    start_network();
+    program_library("other", 5);
+    program_peer(&other, 24, 100, "other", "");
+    vt_wait(&other, "reachable yes");
+    program_peer(&v, 40, 100, "mine", "");
+    queue_rfcs(":get all from 2 serial" ENTER);
+    cancel_and_undo();
+    program_quit(&other);
+    vt_send(&v, ":resume" ENTER);
+    vt_wait(&v, "waits for a holder");
+    assert_false(program_same_file("full", "mine", "rfc90001.txt"));
+    end_all();
+}
+
+TEST_WITH(undo_gets_the_rfcs_of_a_peer_that_had_not_answered_yet, programs_prepare, NULL)
+{
+    struct vt late;
+
+    start_network();
+    program_document("late", 90009, "Late", "Text.", 5);
+    program_peer(&late, 24, 100, "late", "");
+    vt_wait(&late, "reachable yes");
+    vt_freeze(&late);
+    program_peer(&v, 40, 100, "mine", "");
+    queue_rfcs("D");
+    vt_wait(&v, "of at least 4"); /* the get is waiting for an index */
+    cancel_and_undo();
+    assert_int_equal(kill(late.child, SIGCONT), 0);
+    vt_send(&v, ":resume" ENTER);
+    vt_wait(&v, "6 known, 5 here");
+    assert_true(program_same_file("late", "mine", "rfc90009.txt"));
+    program_quit(&late);
+    end_all();
+}
