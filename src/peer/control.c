@@ -66,6 +66,11 @@ void peer_limit(struct peer *p, bool up, uint64_t rate)
     }
 }
 
+struct net_uploads peer_uploads(struct peer *p)
+{
+    return serve_uploads(p->serve);
+}
+
 void peer_on_queue(struct peer *p, peer_queue_fn *fn)
 {
     p->on_queue = fn;

@@ -22,6 +22,7 @@ static sigset_t awaited;
 static struct thread waiter;
 static struct wake_fd came = {-1, -1};
 static _Atomic(int) exit_code;
+static atomic_bool keeps_exit_code;
 static atomic_bool is_over;
 
 /* A function that the thread calls, while it holds the lock. */
@@ -142,7 +143,12 @@ int signals_exit_code(void)
 enum cli_exit signals_exit_or(enum cli_exit code)
 {
     int by_signal = signals_exit_code();
-    return by_signal != 0 ? (enum cli_exit)by_signal : code;
+    return by_signal == 0 || keeps_exit_code ? code : (enum cli_exit)by_signal;
+}
+
+void signals_keep_exit_code(void)
+{
+    keeps_exit_code = true;
 }
 
 int signals_fd(void)

@@ -59,11 +59,13 @@
     X(SLEEP, "sleep", "SECONDS",                                                                   \
       "wait so many seconds. A time may also have a unit, as in `500ms` or `2m`")                  \
     X(HOLD, "hold", "",                                                                            \
-      "serve until standard input ends or a signal comes. With `</dev/null` only a signal ends "   \
-      "it. The peer registers first, unless the commands said `leave` or `--manual` was given")    \
+      "serve until standard input ends or a signal comes. To serve until a signal, give the "      \
+      "commands with `-c` or in a file, and add `</dev/null`. The peer registers first, unless "   \
+      "the commands said `leave` or `--manual` was given")                                         \
     X(HELP, "help", "", "list these commands. `?` does the same")                                  \
     X(QUIT, "quit", "",                                                                            \
-      "leave the server and end. `exit` does the same, and so does the end of the commands")
+      "leave the server and end. `exit` does the same. Without `quit` or `leave`, a script that "  \
+      "has downloaded serves on while others download from it, for two minutes at most")
 
 enum batch_verb {
 #define X(ID, ...) BATCH_##ID,

@@ -18,5 +18,11 @@ enum cli_exit script_run_text(struct batch_session *s, const char *name, unsigne
  * after a failure.
  */
 enum cli_exit script_run_input(struct batch_session *s) DI_MUST_CHECK;
+/*
+ * Serves on after the last command, until no upload has been running for two seconds, but for two
+ * minutes at most. Returns at once unless the script has downloaded and others may need this peer. A
+ * signal ends the wait, and does not change the exit code.
+ */
+void script_linger(const struct batch_session *s);
 
 #endif

@@ -23,6 +23,8 @@ bool signals_in_background(int fd);
 int signals_exit_code(void);
 /* The same, but code if no signal has come. */
 enum cli_exit signals_exit_or(enum cli_exit code);
+/* Makes signals_exit_or ignore signals from now on, because the command has done its work. */
+void signals_keep_exit_code(void);
 /* A descriptor that is readable once a signal has come. Never read from it. */
 int signals_fd(void);
 /*

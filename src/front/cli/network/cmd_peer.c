@@ -90,6 +90,7 @@ static enum cli_exit run_script(struct batch_session *s, const struct source *so
     peer_status(s->peer, &status);
     if (code == CLI_EXIT_OK && status.syncing && !s->quit && signals_exit_code() == 0)
         events_say(s->events, "sync ends with the commands; `p2pdi mirror` goes on");
+    script_linger(s);
     return code;
 }
 
