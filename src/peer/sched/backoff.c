@@ -1,32 +1,38 @@
-/* Pauses and giving up. Pure, under the caller's lock. */
+/*
+ * Pauses failing holders by exponential backoff with jitter, and gives them up after too many
+ * failures. Pure, under the caller's lock.
+ */
 #include "backoff.h"
 
-#define REFUSALS_MAX 12  /* refusals to serve in a row */
-#define REDIRECTS_MAX 40 /* answers in a row that others are served first */
-#define SHORT_PAUSES 4u  /* after the first of these answers */
+#include "p2pdi/common/base/minmax.h"
+
+#define REFUSALS_MAX 12  /* a holder is given up after this many refusals in a row */
+#define REDIRECTS_MAX 40 /* a holder is given up after this many redirects in a row */
+#define SHORT_PAUSES 4u  /* a holder's first redirects, up to this many, get shorter pauses */
 #define BACKOFF_MIN_US INT64_C(250000)
 #define BACKOFF_MAX_US INT64_C(30000000)
 #define RETRY_AFTER_MAX_US INT64_C(10000000)
 
-/* Doubles with each failure; a random part keeps many peers from coming back at the same moment. */
+/* Returns a pause that doubles with each failure. Jitter keeps many peers from retrying at once. */
 static int64_t backoff_us(struct sched *s, unsigned failures)
 {
     int64_t delay_us = BACKOFF_MIN_US;
 
     for (unsigned i = 1; i < failures && delay_us < BACKOFF_MAX_US; i++)
         delay_us *= 2;
-    if (delay_us > BACKOFF_MAX_US)
-        delay_us = BACKOFF_MAX_US;
+    delay_us = DI_MIN(delay_us, BACKOFF_MAX_US);
     return delay_us / 2 + (int64_t)prng_below(&s->prng, (uint64_t)(delay_us / 2) + 1);
 }
 
 static void delay_links(struct holder *h, int64_t until_us)
 {
-    if (until_us > h->not_before_us)
-        h->not_before_us = until_us;
+    h->not_before_us = DI_MAX(h->not_before_us, until_us);
 }
 
-/* Gives the holder up after so many in a row. What it offers later on gets one chance, not max. */
+/*
+ * Gives up the holder's offers once the failure count *in_a_row reaches `max`. The count stays just
+ * below `max`, so a later offer of this holder gets only one attempt.
+ */
 static void give_up_at(struct sched *s, struct holder *h, unsigned *in_a_row, unsigned max,
                        enum sched_why why)
 {
@@ -47,23 +53,27 @@ void backoff_connection(struct sched *s, struct holder *h, enum sched_why why, u
 {
     if (now_us < h->not_before_us)
         return;
-    if (why == SCHED_NO_TUNNEL) { /* each such attempt has lasted seconds */
+    /* The wait for a free tunnel has taken seconds already, so the pause does not grow. */
+    if (why == SCHED_NO_TUNNEL) {
         h->refusals++;
         delay_links(h, now_us + backoff_us(s, 1));
         give_up_at(s, h, &h->refusals, REFUSALS_MAX, why);
         return;
     }
     h->failures += weight;
-    if (h->failures >= FAILURES_MAX && backoff_is_outage(h, why, now_us))
-        h->failures = FAILURES_MAX - 1;
+    if (backoff_is_outage(h, why, now_us))
+        h->failures = DI_MIN(h->failures, FAILURES_MAX - 1U);
     delay_links(h, now_us + backoff_us(s, h->failures));
     give_up_at(s, h, &h->failures, FAILURES_MAX, why);
 }
 
-/* On fast links a whole class is done within the longest pause. So the first pauses are shorter. */
+/*
+ * Shortens the pauses after a holder's first redirects. On a fast network, a whole swarm may finish
+ * within one full pause.
+ */
 void backoff_redirect(struct sched *s, struct holder *h, int64_t retry_after_us, int64_t now_us)
 {
-    const unsigned halvings = h->redirects < SHORT_PAUSES ? SHORT_PAUSES - h->redirects : 0;
+    const unsigned halvings = SHORT_PAUSES - DI_MIN(h->redirects, SHORT_PAUSES);
 
     if (now_us < h->busy_until_us)
         return;
@@ -75,23 +85,22 @@ void backoff_redirect(struct sched *s, struct holder *h, int64_t retry_after_us,
 
 void backoff_busy(struct sched *s, struct holder *h, int64_t retry_after_us, int64_t now_us)
 {
-    int64_t wait_us = retry_after_us < RETRY_AFTER_MAX_US ? retry_after_us : RETRY_AFTER_MAX_US;
+    int64_t wait_us = DI_MIN(retry_after_us, RETRY_AFTER_MAX_US);
 
     if (now_us < h->busy_until_us)
         return;
     h->refusals++;
-
-    int64_t backoff = backoff_us(s, h->refusals);
-
-    h->busy_until_us = now_us + (wait_us > backoff ? wait_us : backoff);
+    h->busy_until_us = now_us + DI_MAX(wait_us, backoff_us(s, h->refusals));
     delay_links(h, h->busy_until_us);
     give_up_at(s, h, &h->refusals, REFUSALS_MAX, SCHED_BUSY);
 }
 
 void backoff_slow(struct sched *s, struct holder *h, int64_t now_us)
 {
-    if (now_us >= h->not_before_us)
-        delay_links(h, now_us + backoff_us(s, ++h->slow_links));
+    if (now_us < h->not_before_us)
+        return;
+    h->slow_links++;
+    delay_links(h, now_us + backoff_us(s, h->slow_links));
 }
 
 void backoff_shun(struct sched *s, struct holder *h)

@@ -1,32 +1,39 @@
-/*
- * What a holder's failures lead to: a pause before the next try, longer each time, and in the end
- * none. Pure.
- */
+/* Applies exponential backoff to holders that fail, and gives them up in the end. Pure. */
 #ifndef P2PDI_SCHED_BACKOFF_H
 #define P2PDI_SCHED_BACKOFF_H
 
 #include "plan.h"
 
-/* Failures in a row without progress, until a holder or one of its documents is given up. */
+/* A holder, or one of its offers, is given up after this many failures in a row without progress. */
 #define FAILURES_MAX 4
 
 /*
- * May the network be gone, and not the holder? It was there a short time ago, and did not refuse
- * the connection. It is tried about every second then, and not given up.
+ * Could the failure be an outage of the network rather than of the holder? That is so if the holder
+ * was heard lately, and did not refuse the connection. The holder is then retried about every
+ * second, and not given up.
  */
 bool backoff_is_outage(const struct holder *h, enum sched_why why, int64_t now_us);
-/* A connection was of no use. Several that break during one pause count once. */
+/*
+ * Counts a failed connection as `weight` failures, and pauses or gives up the holder. Connections
+ * that fail during the pause do not count.
+ */
 void backoff_connection(struct sched *s, struct holder *h, enum sched_why why, unsigned weight,
                         int64_t now_us);
-/* It is too busy to answer for so long. */
+/*
+ * Pauses a holder that has answered that it is busy, and has asked for a pause of retry_after_us.
+ * Gives the holder up after many such answers in a row.
+ */
 void backoff_busy(struct sched *s, struct holder *h, int64_t retry_after_us, int64_t now_us);
-/* It serves others first for at most so long, which is only a failure if it never ends. */
+/*
+ * Pauses a holder that has redirected a request, for at most retry_after_us. Gives the holder up
+ * only after very many redirects in a row.
+ */
 void backoff_redirect(struct sched *s, struct holder *h, int64_t retry_after_us, int64_t now_us);
-/* It is slow, not broken: others are asked first for a while. */
+/* Pauses a slow holder, so that other holders are asked first. A slow holder is never given up. */
 void backoff_slow(struct sched *s, struct holder *h, int64_t now_us);
-/* It sent wrong content: it is asked for nothing again. */
+/* Bans a holder that has sent wrong content: the holder is never asked again. */
 void backoff_shun(struct sched *s, struct holder *h);
-/* It delivered, or is forgiven: it has a clean record. */
+/* Resets the failure counts of a holder that has delivered a document, or has returned. */
 void backoff_forget(struct holder *h);
 
 #endif

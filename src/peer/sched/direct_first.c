@@ -1,26 +1,35 @@
 /*
- * A direct holder is preferred unless it fails, redirects, or is far slower than a tunnel. A silent one
- * is the slowest of all. The tunnels are tried only once a download lasts. Pure, under the caller's lock.
+ * Prefers direct holders to holders behind tunnels. A direct holder loses that preference if it
+ * fails, redirects, is silent, or is far slower than a tunnel. Tunnels are measured only once a
+ * download has lasted a while. Pure, under the caller's lock.
  */
 #include "direct_first.h"
 
-#define UPDATE_US INT64_C(50000)
-#define MEASURED_US 1000000  /* a holder's rate is known after so long, */
-#define MEASURED_BYTES 50000 /* and a tunnel's also after so much */
-#define FASTER_TIMES 4
+#include "p2pdi/common/base/minmax.h"
 
-/* Returns the rate of the fastest tunnel; -1: none is known. */
-static double best_tunnel_rate(struct sched *s, int64_t now_us)
+#define UPDATE_US INT64_C(50000)
+#define MEASURED_US 1000000  /* a direct holder's rate counts as known after this much waiting */
+#define MEASURED_BYTES 50000 /* a tunnel's rate counts as known after this many bytes */
+#define FASTER_TIMES 4       /* a tunnel must be this many times as fast to rival a direct holder */
+
+struct tunnel_rate {
+    bool is_known; /* at least one tunnel has been measured */
+    double best;   /* rate of the fastest tunnel, in bytes per microsecond */
+};
+
+/* Brings the meters of all holders up to date, and returns the rate of the fastest tunnel. */
+static struct tunnel_rate measure_tunnels(struct sched *s, int64_t now_us)
 {
-    double best = -1;
+    struct tunnel_rate tunnels = {.is_known = false};
 
     for (struct holder *h = s->holders; h != NULL; h = h->hh.next) {
         meter_advance(&h->meter, now_us);
-        if (h->way == SCHED_WAY_TUNNEL && h->meter.total.bytes >= MEASURED_BYTES &&
-            meter_rate(&h->meter) > best)
-            best = meter_rate(&h->meter);
+        if (h->way == SCHED_WAY_TUNNEL && h->meter.total.bytes >= MEASURED_BYTES) {
+            tunnels.is_known = true;
+            tunnels.best = DI_MAX(tunnels.best, meter_rate(&h->meter));
+        }
     }
-    return best;
+    return tunnels;
 }
 
 static bool is_measured(const struct holder *h)
@@ -28,27 +37,35 @@ static bool is_measured(const struct holder *h)
     return h->meter.total.us >= MEASURED_US;
 }
 
-static bool does_well(const struct holder *h, double tunnel_rate, int64_t now_us)
+static bool does_well(const struct holder *h, struct tunnel_rate tunnels, int64_t now_us)
 {
-    if (h->failures + h->refusals + h->slow_links > 0 || h->redirected_us != 0 ||
-        plan_is_stuck(h, now_us))
+    if (plan_has_failed_lately(h) || h->redirected_us != 0 || plan_is_stuck(h, now_us))
         return false;
-    return !is_measured(h) ||
-           (tunnel_rate >= 0 && tunnel_rate < FASTER_TIMES * meter_rate(&h->meter));
+    if (!is_measured(h))
+        return true;
+    return tunnels.is_known && tunnels.best < FASTER_TIMES * meter_rate(&h->meter);
+}
+
+static void update_ways(struct sched *s, int64_t now_us)
+{
+    const struct tunnel_rate tunnels = measure_tunnels(s, now_us);
+
+    s->ways_us = now_us;
+    s->tries_tunnels = false;
+    for (struct holder *h = s->holders; h != NULL; h = h->hh.next) {
+        const bool is_good = !s->has_tunnels || does_well(h, tunnels, now_us);
+
+        plan_set_way(s, h, s->cfg.way_to(&h->addr), is_good);
+        if (!tunnels.is_known && h->way == SCHED_WAY_DIRECT && is_measured(h))
+            s->tries_tunnels = true;
+    }
 }
 
 int64_t direct_first_update(struct sched *s, int64_t now_us)
 {
-    if (s->cfg.way_to != NULL && now_us >= s->ways_us + UPDATE_US) {
-        const double tunnel_rate = best_tunnel_rate(s, now_us);
-
-        s->ways_us = now_us;
-        s->tries_tunnels = false;
-        for (struct holder *h = s->holders; h != NULL; h = h->hh.next) {
-            plan_set_way(s, h, s->cfg.way_to(&h->addr),
-                         !s->has_tunnels || does_well(h, tunnel_rate, now_us));
-            s->tries_tunnels |= tunnel_rate < 0 && h->way == SCHED_WAY_DIRECT && is_measured(h);
-        }
-    }
-    return s->has_tunnels && s->listed > 0 ? s->ways_us + UPDATE_US : INT64_MAX;
+    if (s->cfg.way_to != NULL && now_us >= s->ways_us + UPDATE_US)
+        update_ways(s, now_us);
+    if (!s->has_tunnels || s->listed == 0)
+        return INT64_MAX;
+    return s->ways_us + UPDATE_US;
 }

@@ -1,10 +1,13 @@
-/* Keeps documents out of tunnels while a holder delivers them that spares the server's link. */
+/* Prefers direct holders to tunnels, which use the registration server's bandwidth. Pure. */
 #ifndef P2PDI_SCHED_DIRECT_FIRST_H
 #define P2PDI_SCHED_DIRECT_FIRST_H
 
 #include "plan.h"
 
-/* Decides anew which holders are preferred, if it is time. Returns when to call again, or INT64_MAX. */
+/*
+ * Decides which direct holders are preferred to tunnels, unless that was done a moment ago. Returns
+ * the time of the next decision, or INT64_MAX if none is needed.
+ */
 int64_t direct_first_update(struct sched *s, int64_t now_us);
 
 #endif

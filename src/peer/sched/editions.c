@@ -1,4 +1,7 @@
-/* Lists a document's editions for the verdict, and keeps its result. Pure, under the caller's lock. */
+/*
+ * Lists the differing editions of a document as candidates for a vote, and records the winner.
+ * Pure, under the caller's lock.
+ */
 #include "p2pdi/rfc/metadata/verdict.h"
 
 #include "link.h"
@@ -40,7 +43,9 @@ void sched_on_verdict(struct sched *s, uint32_t link, uint32_t id, const struct 
 {
     const struct request *r = link_request(link_find(s, link), id);
 
-    for (size_t i = 0; r != NULL && i < count; i++) {
+    if (r == NULL)
+        return;
+    for (size_t i = 0; i < count; i++) {
         struct edition *ed = plan_find_edition(r->doc, all[i].size_bytes, &all[i].sha256);
         if (ed != NULL)
             ed->evidence = all[i].evidence;

@@ -1,32 +1,40 @@
 /*
- * A far holder is asked for as much as its line carries in a few round trips. Its links double while
- * the rate rises. Neighbours that download at the same time divide the documents among them, so that
- * each crosses the line once. If such a neighbour is about as far away as the holder, there is no such
- * line, and all holders are asked as on a cable. Pure, under the caller's lock.
+ * Sizes the request window for a distant holder by the bandwidth-delay product. The window covers a
+ * few round trips, and the number of connections doubles while the rate rises.
+ *
+ * Neighbours that download at the same time divide the documents by rendezvous hashing, so that
+ * each document crosses the long path once. If such a neighbour is about as far away as the holder,
+ * the two peers share no long path, and the rules for near holders apply. Pure, under the caller's
+ * lock.
  */
 #include "far.h"
 
 #include "lead.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/timeout.h"
 
 #include <limits.h>
 
 #define LINKS_MAX 8U
-#define AHEAD_TRIPS 4        /* TCP may double its rate in each of the next two */
-#define AHEAD_BYTES 50000.0  /* on a new link: what TCP's slow start sends in two round trips */
-#define AHEAD_FULL_US 100000 /* with a shorter round trip it is less */
-#define PERIOD_TRIPS 2
-#define PERIOD_BYTES 20000 /* fewer tell no rate */
-#define RISE 1.2
-#define FADE 0.875      /* of the best rate, in each period */
-#define USUAL_RATIO 4   /* of a text to its compressed form */
-#define LOOK_MAX 256    /* offers that are compared */
-#define IDLE_US 3000000 /* a neighbour that has not renewed for so long does not download */
-#define PASS_US 300000  /* a neighbour offers a new document within this time */
-#define SWARM_MIN 3
+/* The window covers this many round trips, since TCP may double its rate twice meanwhile. */
+#define AHEAD_TRIPS 4
+/* The window of a new connection: what TCP's slow start sends in two round trips. */
+#define AHEAD_BYTES 50000.0
+/* Below this round-trip time, the first window shrinks in proportion. */
+#define AHEAD_FULL_US 100000
+#define PERIOD_TRIPS 2     /* a rate is measured over at least this many round trips */
+#define PERIOD_BYTES 20000 /* a rate is measured over at least this many bytes */
+#define RISE 1.2      /* the connections double if the rate beats the best rate by this factor */
+#define FADE 0.875    /* the best rate decays by this factor in each measuring period */
+#define USUAL_RATIO 4 /* usual size of a text divided by its compressed size */
+#define LOOK_MAX 256  /* most offers that are compared to choose one request */
+/* A neighbour that has not renewed its registration for this long is not downloading. */
+#define IDLE_US 3000000
+#define PASS_US 300000 /* time that a neighbour needs to offer a document that it has just got */
+#define SWARM_MIN 3    /* this many holders, or downloading peers, count as a swarm */
 #define NEARER_TIMES 4
-#define RUN_GAP_US 30000000 /* after such a rest, a new run of downloads begins */
+#define RUN_GAP_US 30000000 /* after this much idle time, what was learnt of the swarm is reset */
 
 static bool is_distant(const struct holder *h)
 {
@@ -38,41 +46,72 @@ static bool is_much_nearer(int64_t rtt_us, const struct holder *than)
     return rtt_us * NEARER_TIMES < than->line.rtt_us;
 }
 
-/* If nothing has come from a neighbour by then, this peer takes their shares, too. */
+/*
+ * Returns until when this peer leaves the neighbours their part of a distant holder's documents. If
+ * no neighbour has delivered anything by then, this peer fetches those documents itself.
+ */
 static int64_t shares_until_us(const struct sched *s, const struct holder *h)
 {
     return s->shared_us + PASS_US + 2 * h->line.rtt_us;
 }
 
-/* Counts the neighbours that seem to download, too. rfc: only those that take it before this peer. */
-static unsigned count_takers(const struct sched *s, const struct holder *h, uint32_t rfc)
+/* Does neighbour `i` seem to download from holder `h`, too? */
+static bool is_taker(const struct sched *s, const struct holder *h, size_t i)
 {
     const struct sched_neighbours *n = &s->neighbours;
+
+    return n->renewed_us[i] > s->began_us - IDLE_US && !addr_equal(&n->at[i], &h->addr);
+}
+
+/* Counts the neighbours that seem to download from the holder, too. */
+static unsigned count_takers(const struct sched *s, const struct holder *h)
+{
     unsigned count = 0;
 
-    for (size_t i = 0; i < n->count; i++)
-        if (n->renewed_us[i] > s->began_us - IDLE_US && !addr_equal(&n->at[i], &h->addr) &&
-            (rfc == 0 || plan_draw(rfc, n->others[i]) < plan_draw(rfc, n->self)))
+    for (size_t i = 0; i < s->neighbours.count; i++)
+        if (is_taker(s, h, i))
             count++;
     return count;
 }
 
-/* Among how many peers is the line divided? 0: the rules for near holders apply. */
+/* Does rendezvous hashing assign the offered document to a downloading neighbour? */
+static bool is_left_to_neighbour(const struct sched *s, const struct offer *o)
+{
+    const struct sched_neighbours *n = &s->neighbours;
+    const uint32_t rfc = o->doc->rfc;
+
+    for (size_t i = 0; i < n->count; i++)
+        if (is_taker(s, o->holder, i) && plan_draw(rfc, n->others[i]) < plan_draw(rfc, n->self))
+            return true;
+    return false;
+}
+
+/*
+ * Counts the peers, including this one, that share the long path to a distant holder. Returns 0 if
+ * the rules for near holders apply.
+ */
 static unsigned count_shares(const struct sched *s, const struct holder *h, int64_t now_us)
 {
-    /* The full queues of a near swarm look like distance. Its server tells the two apart. */
-    if (!is_distant(h) || s->cfg.serial || (s->is_swarm && !s->neighbours.has_far_server))
+    /*
+     * Full queues in a local swarm lengthen round trips, as distance does. A swarm counts as local
+     * unless its registration server is distant, too.
+     */
+    const bool is_local_swarm = s->is_swarm && !s->neighbours.has_far_server;
+
+    if (!is_distant(h) || s->cfg.serial || is_local_swarm)
         return 0;
     if (h == plan_source(s))
         return 1;
     if (s->passing_rtt_us != 0 && !is_much_nearer(s->passing_rtt_us, h))
         return 0;
     const bool is_shared = h->line.text_bytes == 0 || now_us < shares_until_us(s, h);
-    const unsigned shares = 1 + (is_shared ? count_takers(s, h, 0) : 0);
+    if (!is_shared)
+        return 1;
+    const unsigned shares = 1 + count_takers(s, h);
     return shares < SCHED_CLASS_MIN ? shares : 0;
 }
 
-/* Could a much nearer holder bring it? One whose distance is not known gets its chance. */
+/* Could a much nearer holder deliver the offered document? An unknown distance counts as near. */
 static bool has_nearer(const struct sched *s, const struct offer *o)
 {
     for (const struct offer *other = o->doc->offers; other != NULL; other = other->doc_next)
@@ -82,9 +121,17 @@ static bool has_nearer(const struct sched *s, const struct offer *o)
     return false;
 }
 
+/* Is offer `o` larger than offer `than`, and equal to it in rarity and rank? */
+static bool is_larger_among_equals(const struct offer *o, const struct offer *than)
+{
+    return o->edition->live == than->edition->live && o->doc->rank == than->doc->rank &&
+           o->edition->size_bytes > than->edition->size_bytes;
+}
+
 /*
- * Of the documents that no near peer has or should take, returns the largest among those that are next
- * in the swarm's order. *bytes grows by all of them.
+ * Returns the largest of the rarest documents that this peer should fetch from a distant holder, or
+ * NULL. Skips documents that a nearer peer has or should fetch. Adds the sizes of all candidates to
+ * *bytes.
  */
 static struct offer *find_largest(const struct sched *s, const struct holder *h, unsigned shares,
                                   uint64_t *bytes)
@@ -93,21 +140,20 @@ static struct offer *find_largest(const struct sched *s, const struct holder *h,
 
     for (size_t i = 0; i < ready_count(&h->ready) && i < LOOK_MAX; i++) {
         struct offer *o = offer_of(h->ready.at[i]);
-
         const bool is_redirected = o->is_elsewhere && !o->is_pinned && h != plan_source(s);
 
-        if (has_nearer(s, o) || o->failures > 0 || is_redirected ||
-            (shares > 1 && count_takers(s, h, o->doc->rfc) > 0))
+        if (has_nearer(s, o) || o->failures > 0 || is_redirected)
+            continue;
+        if (shares > 1 && is_left_to_neighbour(s, o))
             continue;
         *bytes += o->edition->size_bytes;
-        if (best == NULL ||
-            (o->edition->live == best->edition->live && o->doc->rank == best->doc->rank &&
-             o->edition->size_bytes > best->edition->size_bytes))
+        if (best == NULL || is_larger_among_equals(o, best))
             best = o;
     }
     return best;
 }
 
+/* Is there a usable holder that has wanted documents, but no connection? */
 static bool is_another_waiting(const struct sched *s, int64_t now_us)
 {
     for (const struct holder *h = s->holders; h != NULL; h = h->hh.next)
@@ -117,62 +163,106 @@ static bool is_another_waiting(const struct sched *s, int64_t now_us)
     return false;
 }
 
-/* Returns how many bytes of text may be asked for on one of so many links. */
+/* Returns how many uncompressed bytes may be in flight on each of `links` links to the holder. */
 static double window_bytes(const struct holder *h, unsigned links)
 {
     const struct line *line = &h->line;
-    const double ratio = ((double)line->text_bytes + USUAL_RATIO * AHEAD_BYTES) /
-                         (h->meter.total.bytes + AHEAD_BYTES);
-    const double last = line->rate * (double)line->rtt_us,
-                 current = (h->meter.total.bytes - line->period.bytes) / PERIOD_TRIPS;
-    /* A nearer line tells its rate soon, and whether others share it. */
-    const double share = line->rtt_us < AHEAD_FULL_US ? (double)line->rtt_us / AHEAD_FULL_US : 1;
+    const double compression = ((double)line->text_bytes + USUAL_RATIO * AHEAD_BYTES) /
+                               (h->meter.total.bytes + AHEAD_BYTES);
+    const double last_trip_bytes = line->rate * (double)line->rtt_us;
+    const double current_trip_bytes = (h->meter.total.bytes - line->period.bytes) / PERIOD_TRIPS;
+    const double trip_bytes = DI_MAX(last_trip_bytes, current_trip_bytes);
+    /* A shorter path starts with less: it soon shows its rate, and whether other peers share it. */
+    const double first_bytes = AHEAD_BYTES * DI_MIN((double)line->rtt_us / AHEAD_FULL_US, 1.0);
 
-    return ratio * (AHEAD_BYTES * share + AHEAD_TRIPS * (last > current ? last : current) / links);
+    return compression * (first_bytes + AHEAD_TRIPS * trip_bytes / links);
+}
+
+/*
+ * Is enough left to fetch from the holder to pay for another connection? A new connection starts
+ * slowly, so near the end it would be the last to finish.
+ */
+static bool is_much_left(const struct sched *s, const struct holder *h, unsigned shares)
+{
+    uint64_t seen_bytes = 0;
+
+    if (find_largest(s, h, shares, &seen_bytes) == NULL)
+        return false;
+
+    /* find_largest sees at most LOOK_MAX offers, so extrapolate to the whole queue. */
+    const double scale = DI_MAX((double)ready_count(&h->ready) / LOOK_MAX, 1.0);
+
+    return (double)seen_bytes * scale > 2 * window_bytes(h, 1);
 }
 
 bool far_wants_link(const struct sched *s, const struct holder *h, bool if_near, int64_t now_us,
                     int64_t *retry_us)
 {
     const unsigned shares = count_shares(s, h, now_us);
-    uint64_t left = 0;
 
     if (shares == 0 || h->links == 0)
         return if_near;
-    /* Slower neighbours may share the lead's line. More links would only take it from them. */
+    /*
+     * Slower neighbours may share our path to the fastest holder. More connections would only take
+     * bandwidth from them.
+     */
     if (h == plan_source(s) && s->trial.verdict == SHARING_LITTLE)
         return false;
-    if (shares > 1 && now_us < shares_until_us(s, h) && shares_until_us(s, h) < *retry_us)
-        *retry_us = shares_until_us(s, h);
-    const double scale =
-        ready_count(&h->ready) > LOOK_MAX ? (double)ready_count(&h->ready) / LOOK_MAX : 1;
-    /* A new link starts slowly, so near the end it would be the last to finish. */
-    return h->failures == 0 && h->requests > 0 && h->busy_until_us <= now_us &&
-           h->links < h->line.links && h->links * shares < LINKS_MAX &&
-           !is_another_waiting(s, now_us) && find_largest(s, h, shares, &left) != NULL &&
-           (double)left * scale > 2 * window_bytes(h, 1);
+    if (shares > 1 && now_us < shares_until_us(s, h))
+        *retry_us = DI_MIN(*retry_us, shares_until_us(s, h));
+
+    const bool is_delivering = h->failures == 0 && h->requests > 0 && h->busy_until_us <= now_us;
+    const bool has_room = h->links < h->line.links && h->links * shares < LINKS_MAX;
+
+    return is_delivering && has_room && !is_another_waiting(s, now_us) &&
+           is_much_left(s, h, shares);
+}
+
+/*
+ * Do the link's requests fill its window of bytes? The oldest request does not count, since the
+ * next request is sent only when that answer ends.
+ */
+static bool is_window_full(const struct link *l)
+{
+    /* Until its first document, a link gets no part of the rate that other links have measured. */
+    const unsigned links = l->delivered > 0 ? l->holder->links : UINT_MAX;
+    uint64_t waiting_bytes = 0;
+
+    for (const struct request *r = l->requests; r != NULL; r = r->next)
+        if (r != l->requests)
+            waiting_bytes += r->edition->size_bytes - r->have;
+    return (double)waiting_bytes > window_bytes(l->holder, links);
 }
 
 bool far_choose(const struct sched *s, const struct link *l, int64_t now_us, struct offer **out)
 {
     const struct holder *h = l->holder;
     const unsigned shares = count_shares(s, h, now_us);
-    uint64_t waiting = 0;
 
     *out = NULL;
     if (shares == 0)
         return false;
     if (l->in_flight >= SCHED_FAR_WINDOW || (h->links > 1 && is_another_waiting(s, now_us)))
         return true;
+
     const struct wanted_doc *front = plan_front(s, h);
-    *out = front != NULL ? plan_find_offer(front, h) : find_largest(s, h, shares, &(uint64_t){0});
-    if (*out == NULL) /* the neighbours may fail, so it takes theirs one by one */
+
+    if (front != NULL) {
+        *out = plan_find_offer(front, h);
+        return true;
+    }
+
+    uint64_t seen_bytes = 0;
+    struct offer *largest = find_largest(s, h, shares, &seen_bytes);
+
+    /*
+     * Once its own part is requested, this peer fetches the neighbours' documents one at a time,
+     * since the neighbours may fail.
+     */
+    if (largest == NULL)
         return shares > 1 && h->requests > 0;
-    /* Requests are sent when an answer ends, so the first one in flight does not count. */
-    for (const struct request *r = l->requests; r != NULL && r->next != NULL; r = r->next)
-        waiting += r->next->edition->size_bytes - r->next->have;
-    if (front == NULL && (double)waiting > window_bytes(h, l->delivered > 0 ? h->links : UINT_MAX))
-        *out = NULL;
+    if (!is_window_full(l))
+        *out = largest;
     return true;
 }
 
@@ -184,11 +274,15 @@ void far_on_done(struct sched *s, struct holder *h, uint64_t bytes, int64_t now_
     s->active_us = now_us;
 }
 
+/* Updates the round-trip time to the nearest holder that is downloading, too. */
 static void note_passing(struct sched *s, const struct holder *h)
 {
-    if (h->passes_on && h->line.rtt_us != 0 &&
-        (s->passing_rtt_us == 0 || h->line.rtt_us < s->passing_rtt_us))
+    if (!h->passes_on || h->line.rtt_us == 0)
+        return;
+    if (s->passing_rtt_us == 0)
         s->passing_rtt_us = h->line.rtt_us;
+    else
+        s->passing_rtt_us = DI_MIN(s->passing_rtt_us, h->line.rtt_us);
 }
 
 void sched_on_fresh_offer(struct sched *s, uint32_t rfc, const struct addr *holder)
@@ -209,16 +303,19 @@ bool sched_link_rtt(struct sched *s, uint32_t link, int64_t rtt_us, int64_t now_
     if (l == NULL)
         return false;
     struct line *line = &l->holder->line;
-    const bool goes_on = s->active_us != 0 && now_us < s->active_us + RUN_GAP_US;
-    s->began_us = goes_on ? s->began_us : now_us;
+    const bool was_idle = s->active_us == 0 || now_us >= s->active_us + RUN_GAP_US;
+
+    if (was_idle) {
+        s->began_us = now_us;
+        s->passing_rtt_us = 0;
+        s->is_swarm = false;
+    }
     s->active_us = now_us;
-    s->passing_rtt_us = goes_on ? s->passing_rtt_us : 0;
-    s->is_swarm = (goes_on && s->is_swarm) || HASH_COUNT(s->holders) >= SWARM_MIN ||
-                  1 + count_takers(s, l->holder, 0) >= SWARM_MIN;
+    if (HASH_COUNT(s->holders) >= SWARM_MIN || 1 + count_takers(s, l->holder) >= SWARM_MIN)
+        s->is_swarm = true;
     if (line->rtt_us == 0)
         *line = (struct line){.rtt_us = rtt_us, .links = 2};
-    if (rtt_us < line->rtt_us)
-        line->rtt_us = rtt_us;
+    line->rtt_us = DI_MIN(line->rtt_us, rtt_us);
     note_passing(s, l->holder);
     if (l->holder->links == 1)
         line->period.us = 0;
@@ -229,7 +326,10 @@ bool far_on_wire(const struct sched *s, struct holder *h, int64_t now_us)
 {
     struct line *line = &h->line;
 
-    /* The wait for the first bytes would lower the first rate, and the next would seem to rise. */
+    /*
+     * Start the measuring period at the first bytes. The wait before them would lower the first
+     * rate, and the next rate would seem to rise.
+     */
     if (line->period.us == 0)
         line->period.us = h->meter.total.us;
 
@@ -244,8 +344,6 @@ bool far_on_wire(const struct sched *s, struct holder *h, int64_t now_us)
         return false;
     if (line->best_rate > 0 && line->rate > RISE * line->best_rate && line->links < LINKS_MAX)
         line->links *= 2;
-    line->best_rate *= FADE;
-    if (line->rate > line->best_rate)
-        line->best_rate = line->rate;
+    line->best_rate = DI_MAX(line->best_rate * FADE, line->rate);
     return h->links < line->links;
 }

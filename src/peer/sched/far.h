@@ -1,16 +1,26 @@
-/* Fills the line to a holder that is far away. Pure. */
+/* Sizes the request window for a distant holder by the bandwidth-delay product. Pure. */
 #ifndef P2PDI_SCHED_FAR_H
 #define P2PDI_SCHED_FAR_H
 
 #include "link.h"
 
-/* May h get another link? if_near: the answer for a near holder. Lowers *retry_us to when that may change. */
+/*
+ * May the holder get another connection? Returns if_near unless the holder is distant and has a
+ * connection already. Lowers *retry_us to the time at which the answer may change.
+ */
 bool far_wants_link(const struct sched *s, const struct holder *h, bool if_near, int64_t now_us,
                     int64_t *retry_us);
-/* Sets what to ask for next; NULL: nothing yet. false: the rules for near holders decide. */
+/*
+ * Chooses the next offer to request on a link to a distant holder; *out is NULL if the link should
+ * wait. Returns false if the caller should choose by the rules for near holders instead.
+ */
 bool far_choose(const struct sched *s, const struct link *l, int64_t now_us, struct offer **out);
-/* The holder's meter has counted bytes. Returns whether the holder may get further links. */
+/*
+ * Updates the rate of a distant holder after its meter has counted received bytes. Returns whether
+ * the holder may get more connections.
+ */
 bool far_on_wire(const struct sched *s, struct holder *h, int64_t now_us);
+/* Records that the holder has completed a document by sending `bytes` of text. */
 void far_on_done(struct sched *s, struct holder *h, uint64_t bytes, int64_t now_us);
 
 #endif

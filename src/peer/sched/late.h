@@ -1,10 +1,10 @@
-/* Requests that take too long (late.c). Pure. */
+/* Learns how long requests usually take, so that sched_is_late can find stragglers. Pure. */
 #ifndef P2PDI_SCHED_LATE_H
 #define P2PDI_SCHED_LATE_H
 
 #include "link.h"
 
-/* The request has just been answered: so long a document usually takes. */
+/* Adds a request that has just been answered to the average of how long documents take. */
 void late_learn(struct sched *s, const struct link *l, const struct request *r, int64_t now_us);
 
 #endif

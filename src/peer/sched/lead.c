@@ -1,7 +1,8 @@
 /*
- * A slow start for the swarm. The lead is the fastest holder that has nearly all wanted documents.
- * Neighbours that have fewer must prove in a trial that they are of use beside the lead, since a request
- * that fills a slow uplink also delays that neighbour's own download. Their rate together gives the verdict:
+ * Limits the requests to slow holders by probing their bandwidth, like a slow start for the swarm.
+ * The lead is the fastest holder that has nearly all wanted documents. Neighbours with fewer
+ * documents must prove in a trial that they are of use beside the lead, since a request that fills
+ * a slow uplink also delays that neighbour's own download. Their combined rate gives the verdict:
  *
  *     the neighbours are         they get                the lead is asked
  *     not measured yet           one small request       as in a swarm
@@ -9,40 +10,47 @@
  *     slower                     four requests           like a central server
  *     four times slower          nothing                 like a central server
  *
- * Any single holder that is four times slower than the lead gets one request at a time, and near the end
- * none. Pure, under the caller's lock.
+ * Any single holder that is four times slower than the lead gets one request at a time, and near
+ * the end none. Pure, under the caller's lock.
  */
 #include "lead.h"
 
+#include "p2pdi/common/base/minmax.h"
+
 #define UPDATE_US 2000
-#define SLOWER_TIMES 4
-#define PROOF_BYTES 6000   /* tell the rate of a holder; they fit into TCP's first flight */
-#define DOUBT_BYTES 30000  /* a holder may fall behind by so much through bad luck, */
-#define HICCUP_US 60000    /* and a busy processor may delay any answer so long */
-#define FLIGHT_BYTES 13000 /* of a body, in TCP's first flight of ten packets */
+#define SLOWER_TIMES 4     /* a holder is far behind if the fastest is this many times as fast */
+#define PROOF_BYTES 6000   /* bytes needed to measure a rate; they fit into TCP's initial window */
+#define DOUBT_BYTES 30000  /* a holder may fall behind by this many bytes through bad luck */
+#define HICCUP_US 60000    /* a busy processor may delay any answer by this time */
+#define FLIGHT_BYTES 13000 /* bytes of a body that fit into TCP's initial window of ten packets */
+/* Most requests in flight to all neighbours together while they are slow. */
 #define LITTLE_REQUESTS 4
-#define NEXT_TRY_US 250000 /* then another neighbour is tried, too, if there is no verdict yet */
-#define PAUSE_US INT64_C(2000000) /* before useless neighbours are measured again; it doubles */
-#define DOUBLINGS_MAX 4
-#define OPENING_US 500000 /* the opening of a download ends after so much waiting for the lead, */
-#define OPENING_DOCS 32   /* or after so many documents */
+#define NEXT_TRY_US 250000 /* if measuring one neighbour takes this long, another is tried, too */
+/* The pause before neighbours that were too slow are measured again; it doubles each time. */
+#define PAUSE_US INT64_C(2000000)
+#define DOUBLINGS_MAX 4U
+/* The opening phase of a download ends after this much waiting for the fastest holder. */
+#define OPENING_US 500000
+#define OPENING_DOCS 32 /* the opening phase of a download ends after this many documents at most */
 #define OPENING_NEIGHBOURS_MAX 32
 
-/* ---- the lead -------------------------------------------------------------------------------- */
+/* ---- finding the fastest holder -------------------------------------------------------------- */
 
-/* A meter stands still while its holder has no request. So a holder that takes none must not lead. */
+/*
+ * May this holder become the lead, the fastest holder with which the others are compared? It must
+ * have nearly all wanted documents. It must also accept requests, or its measured rate goes stale.
+ */
 static bool may_lead(const struct sched *s, const struct holder *h, int64_t now_us)
 {
     const size_t wanted = s->listed + s->requests;
-    const bool has_failed =
-        h->state != HOLDER_GOOD || h->failures + h->refusals + h->slow_links > 0;
+    const bool has_failed = h->state != HOLDER_GOOD || plan_has_failed_lately(h);
     const bool only_redirects = h->ignores_pin && h->redirects > 1;
 
     return h->offer_count >= wanted - wanted / 8 && !has_failed && !only_redirects &&
            !plan_is_stuck(h, now_us);
 }
 
-/* A few bytes may come in a burst, so a short measurement counts for less. */
+/* Returns the holder's rate, discounted for a short measurement: a few bytes may come in a burst. */
 static double proven_rate(const struct holder *h)
 {
     return h->meter.recent.bytes / (h->meter.recent.us + HICCUP_US);
@@ -65,13 +73,13 @@ static double lead_rate(const struct sched *s)
     return meter_rate(&s->lead->meter);
 }
 
-/* Has that meter seen too few bytes to tell a rate, or a rate far below the lead's? */
+/* Has the meter seen too few bytes to give a rate, or a rate far below the fastest holder's? */
 static bool is_unproven(const struct sched *s, const struct meter *m)
 {
     return m->total.bytes < PROOF_BYTES || SLOWER_TIMES * meter_rate(m) < lead_rate(s);
 }
 
-/* Is that meter's rate far below the lead's, beyond doubt? */
+/* Is the meter's rate so far below the fastest holder's that bad luck cannot explain it? */
 static bool is_far_behind(const struct sched *s, const struct meter *m)
 {
     const double due_bytes = lead_rate(s) * m->recent.us;
@@ -79,9 +87,12 @@ static bool is_far_behind(const struct sched *s, const struct meter *m)
     return m->recent.us >= HICCUP_US && due_bytes > SLOWER_TIMES * m->recent.bytes + DOUBT_BYTES;
 }
 
-/* ---- the trial of the neighbours ------------------------------------------------------------- */
+/* ---- comparing the neighbours with the fastest holder ---------------------------------------- */
 
-/* Does the trial include that holder? Its first index may have come too late to show that it passes on. */
+/*
+ * Is the holder a neighbour that is downloading, too? Its first list of documents may have come too
+ * late to show that. So a holder with under half of the fastest holder's documents also counts.
+ */
 static bool is_neighbour(const struct sched *s, const struct holder *h)
 {
     return h->passes_on || (s->lead != NULL && h->offers_ever < s->lead->offers_ever / 2);
@@ -100,14 +111,16 @@ static void judge(struct sched *s, int64_t now_us)
         t->verdict = SHARING_NONE;
         t->lost_to_rate = lead_rate(s);
         t->again_us = now_us + (PAUSE_US << t->losses);
-        if (t->losses < DOUBLINGS_MAX)
-            t->losses++;
+        t->losses = DI_MIN(t->losses + 1, DOUBLINGS_MAX);
     } else if (!is_unproven(s, &t->meter)) {
         t->verdict = meter_rate(&t->meter) >= lead_rate(s) ? SHARING_FULL : SHARING_LITTLE;
     }
 }
 
-/* Useless neighbours get another trial after their pause, and at once if the lead has slowed down. */
+/*
+ * Starts a new measurement of neighbours that were too slow, once their pause has ended or the
+ * fastest holder has slowed down.
+ */
 static void reconsider(struct sched *s, int64_t now_us)
 {
     struct trial *t = &s->trial;
@@ -146,7 +159,10 @@ bool lead_update(struct sched *s, int64_t now_us)
     if (t->verdict == before)
         return false;
 
-    /* Requests to a source have `Redirect: no`, so its pause after a redirect can end. */
+    /*
+     * A holder that is used like a central server gets `Redirect: no`, so any pause after its
+     * redirects can end.
+     */
     if (plan_source(s) != NULL)
         s->lead->busy_until_us = s->lead->not_before_us = 0;
     return true;
@@ -173,7 +189,10 @@ void lead_on_wire(struct sched *s, struct link *l, size_t bytes, int64_t now_us)
         return;
     meter_on_bytes(&s->trial.meter, bytes, now_us);
 
-    /* In TCP's slow start a round trip follows each flight. That does not count against the neighbours. */
+    /*
+     * In TCP's slow start, the sender waits a round trip after each burst, and then doubles the
+     * burst. That wait must not lower the neighbours' measured rate.
+     */
     const uint64_t flight_end = 2 * l->flown_bytes + FLIGHT_BYTES;
 
     l->wire_bytes += bytes;
@@ -190,7 +209,7 @@ void lead_on_request_end(struct sched *s, const struct request *r, int64_t now_u
         meter_on_request_end(&s->trial.meter, now_us);
 }
 
-/* ---- what follows for a holder --------------------------------------------------------------- */
+/* ---- limits for slower holders --------------------------------------------------------------- */
 
 static bool is_outpaced(const struct sched *s, const struct holder *h)
 {
@@ -213,7 +232,7 @@ bool lead_outpaces(const struct sched *s, const struct offer *o)
     return is_outpaced(s, o->holder) && lead_offers(s, o->doc, o->edition);
 }
 
-/* Do the neighbours have as many requests as the verdict allows? */
+/* Do the neighbours have as many requests in flight as their combined rate justifies? */
 static bool is_trial_full(const struct trial *t, const struct holder *h, int64_t now_us)
 {
     if (t->verdict == SHARING_FULL)
@@ -225,13 +244,13 @@ static bool is_trial_full(const struct trial *t, const struct holder *h, int64_t
     return t->meter.requests > 0 && now_us < t->due_us + NEXT_TRY_US;
 }
 
-/* Does that holder have as many requests as its own rate allows? */
+/* Does the holder have as many requests in flight as its own rate justifies? */
 static bool is_holder_full(const struct sched *s, const struct holder *h)
 {
     if (h->requests > 0)
         return s->lead->meter.total.bytes > 0 && is_unproven(s, &h->meter);
 
-    /* The lead would bring all other documents while that holder brings one. */
+    /* Even one request is too many if the fastest holder would deliver all the rest meanwhile. */
     return is_far_behind(s, &h->meter) && lead_rate(s) > meter_rate(&h->meter) * (double)s->listed;
 }
 
@@ -250,7 +269,7 @@ bool lead_spares(const struct sched *s, const struct holder *h, int64_t now_us)
     if (front != NULL && !lead_outpaces(s, plan_find_offer(front, h)))
         return false;
 
-    /* It is not spared if the lead cannot bring its rarest document. */
+    /* The slow holder is still asked if the fastest holder cannot deliver its rarest document. */
     const struct offer *same = plan_find_offer(offer_of(h->ready.at[0])->doc, s->lead);
 
     return same != NULL && ready_has(&same->ready);
@@ -280,19 +299,26 @@ bool lead_takes_over(const struct sched *s, const struct request *r)
 }
 
 /*
- * A lead that redirects would seem slow, so the first requests for this peer's own share forbid that.
- * Once the lead has brought half of that share, it is fast enough for some second copies, too.
+ * Should this early request to the fastest holder forbid a redirect? A holder that redirects would
+ * seem slow. So redirects are forbidden for the documents that this peer should fetch before its
+ * neighbours. Once half of those have arrived, the holder has proved fast enough to send some
+ * documents twice, and redirects are forbidden for all.
  */
 static bool is_pinned_in_opening(const struct sched *s, const struct offer *o)
 {
     const struct holder *h = o->holder;
-    const size_t done = h->offers_ever - h->offer_count, neighbours = s->neighbours.count;
+    const size_t done = h->offers_ever - h->offer_count;
+    const size_t neighbours = s->neighbours.count;
+    const bool is_opening = s->trial.verdict == SHARING_UNKNOWN && h->meter.total.us < OPENING_US &&
+                            done < OPENING_DOCS;
 
-    if (s->trial.verdict != SHARING_UNKNOWN || h->meter.total.us >= OPENING_US ||
-        done >= OPENING_DOCS)
+    if (!is_opening)
         return false;
 
-    /* In a crowd, or with fewer than two documents for each peer, most would be second copies. */
+    /*
+     * With very many neighbours, or fewer than two documents for each, forbidding redirects would
+     * mostly make the holder send duplicates.
+     */
     if (neighbours < 2 || neighbours > OPENING_NEIGHBOURS_MAX || h->offers_ever < 2 * neighbours)
         return false;
     return o->doc->rank == 0 || 2 * done * neighbours >= h->offers_ever;

@@ -1,31 +1,43 @@
-/* Keeps a download from waiting for holders that are much slower than its best one. Pure. */
+/*
+ * Keeps a download from waiting for holders that are much slower than the lead. The lead is the
+ * fastest holder that has nearly all wanted documents. Pure.
+ */
 #ifndef P2PDI_SCHED_LEAD_H
 #define P2PDI_SCHED_LEAD_H
 
 #include "link.h"
 
-#define LEAD_LOOK_US                                                                               \
-    INT64_C(20000) /* so often a caller asks again whether the lead spares or takes over */
+/* Interval at which a slow holder is compared with the fastest holder again. */
+#define LEAD_LOOK_US INT64_C(20000)
 
-/* Finds the lead and judges the neighbours, if it is time. Returns whether the verdict has changed. */
+/*
+ * Finds the lead (the fastest holder), and decides how many requests the neighbours get beside it.
+ * Does nothing if it ran a moment ago. Returns whether that decision has changed.
+ */
 bool lead_update(struct sched *s, int64_t now_us);
 
-/* These three feed the meters. */
+/* The lead_on_* functions update the rate meters of the holder, and of all neighbours together. */
 void lead_on_request(struct sched *s, struct request *r, int64_t now_us);
 void lead_on_wire(struct sched *s, struct link *l, size_t bytes, int64_t now_us);
 void lead_on_request_end(struct sched *s, const struct request *r, int64_t now_us);
 
-/* Does the lead offer the same, and is it so much faster that waiting for that offer is a waste? */
+/*
+ * Does the fastest holder offer the same edition, and is it so much faster that waiting for offer
+ * `o` would waste time?
+ */
 bool lead_outpaces(const struct sched *s, const struct offer *o);
-/* Does that holder get no further request at present, because the lead may be faster? */
+/*
+ * Should holder `h` get no further request at present, because the fastest holder may deliver the
+ * same documents sooner?
+ */
 bool lead_spares(const struct sched *s, const struct holder *h, int64_t now_us);
-/* Is that holder asked only to learn the neighbours' rate? */
+/* Does holder `h` get requests only to measure how fast the neighbours are? */
 bool lead_tries(const struct sched *s, const struct holder *h);
-/* Should that request be broken off, so that the lead brings the document? */
+/* Should the request be aborted, so that the fastest holder delivers the document instead? */
 bool lead_takes_over(const struct sched *s, const struct request *r);
-/* Could that soon be so? */
+/* Could lead_takes_over soon become true for this request? */
 bool lead_may_take_over(const struct sched *s, const struct request *r);
-/* Is that offer asked for with `Redirect: no`? */
+/* Should the request for this offer say `Redirect: no`, to keep it with the fastest holder? */
 bool lead_pins(const struct sched *s, const struct offer *o);
 
 #endif

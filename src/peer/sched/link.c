@@ -1,5 +1,7 @@
-/* Links and their requests. Pure, under the caller's lock. */
+/* Looks up connections to holders, and their requests. Pure, under the caller's lock. */
 #include "link.h"
+
+#include "p2pdi/common/base/minmax.h"
 
 #include <utlist.h>
 
@@ -22,7 +24,7 @@ struct request *link_request(const struct link *l, uint32_t id)
 
 int64_t link_begun_us(const struct link *l, const struct request *r)
 {
-    return l->answered_us > r->asked_us ? l->answered_us : r->asked_us;
+    return DI_MAX(l->answered_us, r->asked_us);
 }
 
 void link_answer_for_all(const struct link *l, struct request *r)

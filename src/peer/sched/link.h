@@ -1,4 +1,4 @@
-/* Connections to holders, and the requests in flight on them. Pure. */
+/* Declares links, which are connections to holders, and the requests in flight on them. Pure. */
 #ifndef P2PDI_SCHED_LINK_H
 #define P2PDI_SCHED_LINK_H
 
@@ -8,25 +8,26 @@ struct request {
     uint32_t id;
     struct wanted_doc *doc;
     struct edition *edition;
-    uint64_t offset;
-    uint64_t have;
+    uint64_t offset; /* the first byte that the holder is asked for */
+    uint64_t have;   /* bytes that are stored, counted from the document's start */
     int64_t asked_us;
-    int64_t progress_us; /* bytes came last */
-    /* What came lately: since mark_us, when it had `mark`, and between the two marks before. */
-    int64_t mark_us;
-    uint64_t mark, lately;
-    int64_t lately_us;  /* how long `lately` took; 0: not known */
-    bool is_answerable; /* all bytes are from this holder: it is to blame for a mismatch */
-    bool is_pinned;
-    bool is_of_neighbour; /* it counts for the trial of the neighbours */
+    int64_t progress_us;  /* when bytes were last stored */
+    int64_t mark_us;      /* when the current period of measuring the rate began */
+    uint64_t mark;        /* bytes that were stored when the current measuring period began */
+    uint64_t lately;      /* bytes that arrived in the last complete measuring period */
+    int64_t lately_us;    /* length of the last complete measuring period; 0: there is none */
+    bool is_answerable;   /* all bytes are from this holder, so a wrong digest is its fault */
+    bool is_pinned;       /* the request forbids a redirect */
+    bool is_of_neighbour; /* the request counts towards the neighbours' combined rate */
     struct holder *holder;
     struct request *prev, *next;
 };
 
-/* A range that a link brings of a document that another link brings from the front. */
+/* A request for one range of a document that another connection fetches from its start. */
 struct help {
+    bool is_in_flight; /* a range has been requested, and the other fields describe it */
     uint32_t id, rfc, epoch;
-    int piece; /* -1: none */
+    unsigned piece; /* index of the document's piece that contains the range */
     uint64_t end, len;
     int64_t asked_us;
 };
@@ -36,27 +37,34 @@ struct link {
     uint32_t id;
     struct holder *holder;
     bool is_up;
-    bool is_faulted; /* sched_on_failed told already what broke it */
+    bool is_faulted; /* a failure is counted already, so closing the link counts no second one */
     unsigned window; /* requests that may be in flight */
     unsigned in_flight;
-    size_t delivered;
-    uint64_t wire_bytes;      /* that a neighbour has sent on it, */
-    uint64_t flown_bytes;     /* and those of them in whole flights of TCP's slow start */
-    int64_t useful_us;        /* it was opened, or brought bytes */
-    int64_t answered_us;      /* the last answer's end */
-    int64_t round_trip_us;    /* least time from a request to its answer's end; 0: not known */
-    int64_t answer_us;        /* what an answer takes on average, without those before it */
-    uint32_t claim;           /* the document it is opened for */
-    struct request *requests; /* oldest first: answers come in this order */
-    struct help help;         /* while there are none */
+    size_t delivered;      /* documents that were completed on this connection */
+    uint64_t wire_bytes;   /* bytes that a neighbour has sent on this connection */
+    uint64_t flown_bytes;  /* received bytes up to the last complete round of TCP's slow start */
+    int64_t useful_us;     /* when the link was opened, or last received bytes */
+    int64_t answered_us;   /* when the last answer ended */
+    int64_t round_trip_us; /* shortest time from a request to its answer's end; 0: unknown */
+    int64_t answer_us;     /* average time of an answer, without the wait behind earlier answers */
+    uint32_t claim;        /* the RFC for which the link was opened; 0: none */
+    struct request *requests; /* requests in flight, oldest first, as the answers come */
+    struct help help; /* the link's range request, used only while it has no other request */
 };
 
-/* NULL: no such link. */
+/* Returns the link with this id, or NULL. */
 struct link *link_find(const struct sched *s, uint32_t id);
+/* Returns the link's request with this id, or NULL. `l` may be NULL. */
 struct request *link_request(const struct link *l, uint32_t id);
-/* Since when the holder works on r, the first request: answers come one after another. */
+/*
+ * Returns when the holder began to work on `r`, the link's oldest request: when `r` was sent or
+ * when the previous answer ended, whichever is later.
+ */
 int64_t link_begun_us(const struct link *l, const struct request *r);
-/* From here on all bytes of the request are the holder's. */
+/*
+ * Records that the link's holder sends all bytes of the document, so that a wrong digest is that
+ * holder's fault.
+ */
 void link_answer_for_all(const struct link *l, struct request *r);
 
 #endif

@@ -1,8 +1,8 @@
 /* Measures rates as a moving average over the time of waiting. Pure, under the caller's lock. */
 #include "meter.h"
 
-#define MEMORY_US 1e6
-#define BURST_US 2000 /* bytes that come all at once seem to have taken so long */
+#define MEMORY_US 1e6 /* time constant of the moving average */
+#define BURST_US 2000 /* added to the measured time, so that a single burst has a finite rate */
 
 void meter_advance(struct meter *m, int64_t now_us)
 {

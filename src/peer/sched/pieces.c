@@ -1,17 +1,20 @@
 /*
- * Ranges of a large document from several holders. One link, the front, brings it from its start,
- * like any document. Idle links bring pieces from its end, until the front meets them:
+ * Runs the endgame by ranges: several holders send pieces of one large document. One link, the
+ * front link, fetches the document from its start as usual. Idle links fetch pieces from its end,
+ * until the front link meets them:
  *
  *     0         have -->          <-- here             size
  *     | front    |                 |####|asked|########|
  *
- * The front never waits for the others. If a piece fails, another link or the front brings it. When
- * no piece is left, idle links also ask for pieces that are in flight elsewhere, at last for the
- * one that the front is in: the document is whole as soon as the faster one is done, and no single
- * holder can delay its end. At most a piece for each link comes twice. Pure, under the caller's
+ * The front link never waits for the others. If a piece fails, another link fetches it. When no
+ * piece is left, idle links also request pieces that are in flight elsewhere, and at last the piece
+ * that the front link is in. The document is complete as soon as the faster link is done, so no
+ * single holder can delay it. At most one piece for each link comes twice. Pure, under the caller's
  * lock.
  */
 #include "pieces.h"
+
+#include "p2pdi/common/base/minmax.h"
 
 #include "lead.h"
 
@@ -19,20 +22,23 @@
 
 #define PIECES_MAX 64u
 #define PIECE_MIN (UINT64_C(64) * 1024)
-/* Pieces that the front will reach within this time are left to it. */
+/* A piece is not requested separately if the document's main request will reach it in this time. */
 #define SOON_US INT64_C(100000)
-/* A front without a byte for so long has stalled. */
+/* A request that has received no byte for this time has stalled. */
 #define STALL_US INT64_C(500000)
-/* A holder that failed to bring a piece is not asked for another one for a while. */
+/* A holder that has failed to send a piece is not asked for another piece for this time. */
 #define PAUSE_US INT64_C(2000000)
-/* In a class no link is idle, and a piece has about as many bytes as a compressed RFC of 256 KB. */
+/*
+ * The smallest document that is split into ranges in a large swarm. There no uplink is idle, and
+ * one uncompressed piece costs about as much as a compressed RFC of 256 KB.
+ */
 #define HELP_IN_CLASS_MIN (4 * SCHED_HELP_MIN)
 
 static uint64_t piece_bytes(const struct edition *ed)
 {
     uint64_t least = (ed->size_bytes + PIECES_MAX - 1) / PIECES_MAX;
 
-    return least > PIECE_MIN ? least : PIECE_MIN;
+    return DI_MAX(least, PIECE_MIN);
 }
 
 static unsigned piece_count(const struct edition *ed)
@@ -46,7 +52,12 @@ static uint64_t piece_end(const struct edition *ed, unsigned piece)
 {
     uint64_t end = (piece + 1) * piece_bytes(ed);
 
-    return end < ed->size_bytes ? end : ed->size_bytes;
+    return DI_MIN(end, ed->size_bytes);
+}
+
+static uint64_t piece_bit(unsigned piece)
+{
+    return UINT64_C(1) << piece;
 }
 
 void help_note_progress(struct request *r, int64_t now_us)
@@ -60,11 +71,11 @@ void help_note_progress(struct request *r, int64_t now_us)
     r->mark = r->have;
 }
 
-/* Will the front need long to get to that byte? */
+/* Will request `r` need more than SOON_US to reach offset `end`, at its recent rate? */
 static bool is_far(const struct link *front, const struct request *r, uint64_t end, int64_t now_us)
 {
     int64_t us = now_us - link_begun_us(front, r);
-    uint64_t got = r->have > r->offset ? r->have - r->offset : 0;
+    uint64_t got = DI_MAX(r->have, r->offset) - r->offset;
 
     if (us < SOON_US)
         return false;
@@ -77,39 +88,58 @@ static bool is_far(const struct link *front, const struct request *r, uint64_t e
     return (double)(end - r->have) * (double)us / (double)got > (double)SOON_US;
 }
 
-/* The last piece that is not taken and that the front will not reach soon; -1: none. */
-static int pick_untaken(const struct link *front, uint64_t taken, int64_t now_us)
+/*
+ * Finds the document's last piece that is not in the bit mask `taken`. Returns false if there is
+ * none, or if the request on link `front` will soon have fetched that piece itself.
+ */
+static bool pick_untaken(const struct link *front, uint64_t taken, int64_t now_us, unsigned *piece)
 {
     const struct request *r = front->requests;
 
     for (unsigned i = piece_count(r->edition); i-- > 0;) {
-        if (piece_end(r->edition, i) <= r->have)
-            break;
-        if ((taken >> i & 1) == 0)
-            return is_far(front, r, piece_end(r->edition, i), now_us) ? (int)i : -1;
+        const uint64_t end = piece_end(r->edition, i);
+
+        if (end <= r->have)
+            return false;
+        if ((taken & piece_bit(i)) == 0) {
+            *piece = i;
+            return is_far(front, r, end, now_us);
+        }
     }
-    return -1;
-}
-
-/* A piece that nobody brings; if there is none, one that only one other link brings. */
-static int pick(const struct link *front, int64_t now_us)
-{
-    const struct help_map *m = &front->requests->edition->help;
-    int piece = pick_untaken(front, m->here | m->asked, now_us);
-
-    return piece >= 0 ? piece : pick_untaken(front, m->here | m->twice, now_us);
+    return false;
 }
 
 /*
- * Does this link bring a large document that others may help with? One of which wrong bytes came is
- * left to single holders. Before the end ranges would only cost bytes, because they are not compressed.
+ * Picks a piece of the document that link `front` fetches: one that is not requested yet, or else
+ * one that is requested only once. Returns false if no piece is worth a request.
+ */
+static bool pick(const struct link *front, int64_t now_us, unsigned *piece)
+{
+    const struct help_map *m = &front->requests->edition->help;
+
+    return pick_untaken(front, m->here | m->asked, now_us, piece) ||
+           pick_untaken(front, m->here | m->twice, now_us, piece);
+}
+
+static bool needs_help(const struct link *front, int64_t now_us)
+{
+    unsigned piece = 0;
+
+    return pick(front, now_us, &piece);
+}
+
+/*
+ * Does this link fetch a large document of which other links may fetch ranges? After a wrong
+ * digest, a document must come from a single holder. Before the endgame, ranges would only add
+ * traffic, because they are not compressed.
  */
 static bool is_front(const struct sched *s, const struct link *l)
 {
     const struct request *r = l->requests;
 
-    return r != NULL && !r->doc->is_dropped && !r->edition->is_suspect && plan_is_ending(s) &&
-           r->edition->size_bytes >= (plan_is_in_class(s) ? HELP_IN_CLASS_MIN : SCHED_HELP_MIN);
+    if (r == NULL || r->doc->is_dropped || r->edition->is_suspect || !plan_is_ending(s))
+        return false;
+    return r->edition->size_bytes >= (plan_is_in_class(s) ? HELP_IN_CLASS_MIN : SCHED_HELP_MIN);
 }
 
 static bool can_help(const struct sched *s, const struct offer *o, const struct link *front)
@@ -118,15 +148,14 @@ static bool can_help(const struct sched *s, const struct offer *o, const struct 
            !plan_is_held_back(o) && !lead_outpaces(s, o);
 }
 
-/* ---- who helps ------------------------------------------------------------------------------- */
+/* ---- choosing a holder and a range ----------------------------------------------------------- */
 
+/* Returns the time at which all pauses of the holder are over. */
 static int64_t free_at_us(const struct holder *h)
 {
-    int64_t at_us = h->not_before_us;
+    const int64_t usable_us = DI_MAX(h->not_before_us, h->busy_until_us);
 
-    if (at_us < h->busy_until_us)
-        at_us = h->busy_until_us;
-    return at_us < h->no_help_until_us ? h->no_help_until_us : at_us;
+    return DI_MAX(usable_us, h->no_help_until_us);
 }
 
 struct holder *help_holder(struct sched *s, int64_t now_us, int64_t *retry_us)
@@ -139,25 +168,30 @@ struct holder *help_holder(struct sched *s, int64_t now_us, int64_t *retry_us)
         if (!is_front(s, l))
             continue;
 
-        int64_t from_us = pick(l, now_us) >= 0 ? now_us : now_us + SOON_US;
+        const int64_t from_us = needs_help(l, now_us) ? now_us : now_us + SOON_US;
 
         DL_FOREACH2 (l->requests->doc->offers, o, doc_next) {
-            int64_t at_us = free_at_us(o->holder);
-
             if (!can_help(s, o, l) || o->holder->links > 0)
                 continue;
-            if (at_us < from_us)
-                at_us = from_us;
-            if (at_us <= now_us && prng_below(&s->prng, ++ties) == 0)
+
+            const int64_t at_us = DI_MAX(free_at_us(o->holder), from_us);
+
+            if (at_us > now_us) {
+                *retry_us = DI_MIN(*retry_us, at_us);
+                continue;
+            }
+            ties++;
+            if (prng_below(&s->prng, ties) == 0)
                 found = o->holder;
-            else if (at_us > now_us && at_us < *retry_us)
-                *retry_us = at_us;
         }
     }
     return found;
 }
 
-/* Of the fronts that this link's holder could help, the one with the most bytes left. */
+/*
+ * Returns the link whose document has the most bytes left, among the documents of which `helper`
+ * could fetch a range. Returns NULL if there is none.
+ */
 static const struct link *neediest(const struct sched *s, const struct link *helper, int64_t now_us)
 {
     const struct link *found = NULL;
@@ -166,7 +200,7 @@ static const struct link *neediest(const struct sched *s, const struct link *hel
     for (const struct link *l = s->links; l != NULL; l = l->hh.next) {
         const struct request *r = l->requests;
 
-        if (!is_front(s, l) || r->edition->size_bytes - r->have <= most || pick(l, now_us) < 0)
+        if (!is_front(s, l) || r->edition->size_bytes - r->have <= most || !needs_help(l, now_us))
             continue;
 
         const struct offer *o = plan_find_offer(r->doc, helper->holder);
@@ -183,33 +217,37 @@ bool sched_help(struct sched *s, uint32_t link, int64_t now_us, struct sched_req
 {
     struct link *l = link_find(s, link);
 
-    if (!s->cfg.help || l == NULL || !l->is_up || l->requests != NULL || l->help.piece >= 0 ||
-        free_at_us(l->holder) > now_us)
+    if (!s->cfg.help || l == NULL)
+        return false;
+
+    const bool is_idle = l->is_up && l->requests == NULL && !l->help.is_in_flight;
+
+    if (!is_idle || free_at_us(l->holder) > now_us)
         return false;
 
     const struct link *front = neediest(s, l, now_us);
+    unsigned piece = 0;
 
-    if (front == NULL)
+    if (front == NULL || !pick(front, now_us, &piece))
         return false;
 
     const struct request *r = front->requests;
     struct help_map *m = &r->edition->help;
-    unsigned piece = (unsigned)pick(front, now_us);
-    uint64_t from = piece * piece_bytes(r->edition);
+    /* The document's main request may have stored the start of the piece already. */
+    const uint64_t from = DI_MAX(piece * piece_bytes(r->edition), r->have);
 
-    /* The front may be in that piece already. */
-    if (from < r->have)
-        from = r->have;
     if ((m->asked | m->here) == 0)
         m->epoch = ++s->last_epoch;
-    m->twice |= m->asked & UINT64_C(1) << piece;
-    m->asked |= UINT64_C(1) << piece;
+    if ((m->asked & piece_bit(piece)) != 0)
+        m->twice |= piece_bit(piece);
+    m->asked |= piece_bit(piece);
     m->used_us = now_us;
     l->help = (struct help){
+        .is_in_flight = true,
         .id = ++s->last_request,
         .rfc = r->doc->rfc,
         .epoch = m->epoch,
-        .piece = (int)piece,
+        .piece = piece,
         .end = piece_end(r->edition, piece),
         .len = piece_end(r->edition, piece) - from,
         .asked_us = now_us,
@@ -225,39 +263,39 @@ bool sched_help(struct sched *s, uint32_t link, int64_t now_us, struct sched_req
     return true;
 }
 
-/* ---- how it ends ----------------------------------------------------------------------------- */
+/* ---- the end of a range request -------------------------------------------------------------- */
 
-/* The edition that the link brings a piece of; NULL if the piece is useless by now. */
-static struct edition *helped(const struct sched *s, const struct link *l, struct wanted_doc **of)
+/* Returns the edition of which the link fetches a range, or NULL if that range has become useless. */
+static struct edition *helped(const struct sched *s, const struct link *l)
 {
-    struct edition *ed;
+    const struct wanted_doc *d = plan_doc(s, l->help.rfc);
 
-    *of = plan_doc(s, l->help.rfc);
-    ed = *of != NULL ? (*of)->editions : NULL;
-    while (ed != NULL && ed->help.epoch != l->help.epoch)
-        ed = ed->next;
-    return ed;
+    if (d == NULL)
+        return NULL;
+    for (struct edition *ed = d->editions; ed != NULL; ed = ed->next)
+        if (ed->help.epoch == l->help.epoch)
+            return ed;
+    return NULL;
 }
 
 void help_end(struct sched *s, struct link *l, bool came, int64_t now_us)
 {
-    struct wanted_doc *d;
-    struct edition *ed;
-
-    if (l->help.piece < 0)
+    if (!l->help.is_in_flight)
         return;
-    ed = helped(s, l, &d);
-    if (ed != NULL) {
-        uint64_t bit = UINT64_C(1) << l->help.piece;
 
-        ed->help.asked &= ~bit;
-        ed->help.twice &= ~bit;
-        ed->help.here |= came ? bit : 0;
-        ed->help.used_us = now_us;
-        if (!came)
-            l->holder->no_help_until_us = now_us + PAUSE_US;
-    }
-    l->help.piece = -1;
+    struct edition *ed = helped(s, l);
+    const uint64_t bit = piece_bit(l->help.piece);
+
+    l->help.is_in_flight = false;
+    if (ed == NULL)
+        return;
+    ed->help.asked &= ~bit;
+    ed->help.twice &= ~bit;
+    ed->help.used_us = now_us;
+    if (came)
+        ed->help.here |= bit;
+    else
+        l->holder->no_help_until_us = now_us + PAUSE_US;
 }
 
 void sched_help_ended(struct sched *s, uint32_t link, uint32_t id, bool came, int64_t now_us)
@@ -278,7 +316,9 @@ static struct edition *edition_of(const struct sched *s, uint32_t rfc, uint64_t 
 {
     const struct wanted_doc *d = plan_doc(s, rfc);
 
-    return d != NULL ? plan_find_edition(d, size_bytes, sha256) : NULL;
+    if (d == NULL)
+        return NULL;
+    return plan_find_edition(d, size_bytes, sha256);
 }
 
 bool sched_is_helped(const struct sched *s, uint32_t rfc, uint64_t size_bytes,
@@ -305,10 +345,10 @@ bool help_is_at_work(const struct edition *ed, int64_t now_us)
 
 bool help_is_needless(const struct sched *s, const struct link *l)
 {
-    struct wanted_doc *d;
-    const struct edition *ed = helped(s, l, &d);
+    const struct wanted_doc *d = plan_doc(s, l->help.rfc);
+    const struct edition *ed = helped(s, l);
 
-    if (ed == NULL || d->is_dropped || (ed->help.here >> l->help.piece & 1) != 0)
+    if (ed == NULL || d->is_dropped || (ed->help.here & piece_bit(l->help.piece)) != 0)
         return true;
     return d->request != NULL && d->request->edition == ed && d->request->have >= l->help.end;
 }
@@ -322,7 +362,9 @@ uint64_t sched_rest_from(const struct sched *s, uint32_t link, uint32_t id)
 
     unsigned first = piece_count(r->edition);
 
-    while (first > 0 && (r->edition->help.here >> (first - 1) & 1) != 0)
+    while (first > 0 && (r->edition->help.here & piece_bit(first - 1)) != 0)
         first--;
-    return first < piece_count(r->edition) ? first * piece_bytes(r->edition) : UINT64_MAX;
+    if (first == piece_count(r->edition))
+        return UINT64_MAX;
+    return first * piece_bytes(r->edition);
 }

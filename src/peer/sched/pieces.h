@@ -1,23 +1,23 @@
-/* Ranges of a large document from further holders (pieces.c). Pure. */
+/* Runs the endgame: idle links fetch ranges of a large document from further holders. Pure. */
 #ifndef P2PDI_SCHED_PIECES_H
 #define P2PDI_SCHED_PIECES_H
 
 #include "link.h"
 
 /*
- * A holder to open a link to for a range; NULL: none now. *retry_us becomes the time at which there
- * may be one, if that is sooner.
+ * Returns a holder to connect to for a range of a large document, or NULL if there is none at
+ * present. Lowers *retry_us to the time at which there may be one.
  */
 struct holder *help_holder(struct sched *s, int64_t now_us, int64_t *retry_us);
-/* The range that the link brought is here, or will not come. Nothing happens if it brings none. */
+/* Ends the link's range request, if it has one. `came` says that the whole range has arrived. */
 void help_end(struct sched *s, struct link *l, bool came, int64_t now_us);
-/* The request that brings the document from the front got bytes. */
+/* Updates the recent rate of a request for a whole document, after bytes were stored. */
 void help_note_progress(struct request *r, int64_t now_us);
-/* Does a helper bring a range, or will one ask for one in a moment? */
+/* Is a range of this edition in flight, or did one arrive so recently that more will follow? */
 bool help_is_at_work(const struct edition *ed, int64_t now_us);
-/* Is the range that the link brings here already, or unwanted? */
+/* Has the range that the link fetches arrived from another holder, or become unwanted? */
 bool help_is_needless(const struct sched *s, const struct link *l);
-/* What helpers brought or bring is useless: it is lost, or the bytes before it are. */
+/* Forgets the edition's stored and requested ranges, after they or the bytes before them were lost. */
 void help_forget(struct edition *ed);
 
 #endif

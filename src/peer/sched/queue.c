@@ -1,10 +1,13 @@
 /* Finds out what each wanted document waits for. Pure, under the caller's lock. */
 #include "p2pdi/peer/sched/queue.h"
 
+#include "p2pdi/common/base/minmax.h"
+
 #include "link.h"
 
-#define SILENT_US INT64_C(3000000) /* a shorter pause is not worth a word */
+#define SILENT_US INT64_C(3000000) /* a holder is shown as silent after this time without a byte */
 
+/* Returns what a document waits for at this holder. *silent_us gets the holder's last activity. */
 static enum sched_wait wait_at(const struct sched *s, const struct holder *h, int64_t now_us,
                                int64_t *silent_us)
 {
@@ -13,13 +16,16 @@ static enum sched_wait wait_at(const struct sched *s, const struct holder *h, in
         return SCHED_WAIT_BUSY;
     if (h->links == 0)
         return h->failures > 0 ? SCHED_WAIT_SILENT : SCHED_WAIT_LINK;
-    /* A holder that has not failed was only idle before its link was opened. */
-    for (const struct link *l = s->links; l != NULL && h->failures == 0; l = l->hh.next)
-        if (l->holder == h && l->useful_us > *silent_us)
-            *silent_us = l->useful_us;
+    /* Unless the holder has failed, the time before its link was opened is not silence. */
+    if (h->failures == 0) {
+        for (const struct link *l = s->links; l != NULL; l = l->hh.next)
+            if (l->holder == h)
+                *silent_us = DI_MAX(*silent_us, l->useful_us);
+    }
     return now_us - *silent_us >= SILENT_US ? SCHED_WAIT_SILENT : SCHED_WAIT_TURN;
 }
 
+/* Counts the holder in `q`, and names it there if it is the most promising holder so far. */
 static void consider(const struct sched *s, const struct holder *h, int64_t now_us,
                      struct sched_queued *q)
 {
@@ -41,9 +47,8 @@ static struct sched_queued explain(const struct sched *s, const struct wanted_do
 {
     struct sched_queued q = {.rfc = d->rfc, .wait = SCHED_WAIT_HOLDER};
 
-    for (const struct link *l = s->links; l != NULL && d->request != NULL; l = l->hh.next)
-        if (link_request(l, d->request->id) != NULL)
-            consider(s, l->holder, now_us, &q);
+    if (d->request != NULL)
+        consider(s, d->request->holder, now_us, &q);
     for (const struct offer *o = d->offers; o != NULL; o = o->doc_next)
         if (ready_has(&o->ready))
             consider(s, o->holder, now_us, &q);

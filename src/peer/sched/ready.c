@@ -1,4 +1,4 @@
-/* Offers sorted by rarity. Pure. */
+/* Keeps a holder's offers sorted by rarity in a bucket queue. Pure, under the caller's lock. */
 #include "ready.h"
 
 #include <assert.h>
@@ -17,17 +17,23 @@ static void swap(struct ready *r, size_t a, size_t b)
     set(r, b, p);
 }
 
-/* To the next bucket: p becomes the last of its own, and the border moves over it. */
+/* Moves `p` to the next bucket: swaps `p` to the end of its bucket, and shrinks that bucket. */
 static void up(struct ready *r, struct ready_place *p)
 {
-    swap(r, p->at, --r->end[p->bucket]);
+    r->end[p->bucket]--;
+    swap(r, p->at, r->end[p->bucket]);
     p->bucket++;
 }
 
+/*
+ * Moves `p` to the previous bucket: swaps `p` to the start of its bucket, and grows the previous
+ * bucket.
+ */
 static void down(struct ready *r, struct ready_place *p)
 {
-    swap(r, p->at, r->end[p->bucket - 1]++);
     p->bucket--;
+    swap(r, p->at, r->end[p->bucket]);
+    r->end[p->bucket]++;
 }
 
 void ready_put(struct ready *r, struct ready_place *p, unsigned bucket)
@@ -36,7 +42,8 @@ void ready_put(struct ready *r, struct ready_place *p, unsigned bucket)
     if (!ready_has(p)) {
         assert(ready_count(r) < r->cap);
         p->bucket = READY_LAST;
-        set(r, r->end[READY_LAST]++, p);
+        set(r, r->end[READY_LAST], p);
+        r->end[READY_LAST]++;
     }
     while (p->bucket < bucket)
         up(r, p);
@@ -50,6 +57,7 @@ void ready_take(struct ready *r, struct ready_place *p)
         return;
     while (p->bucket < READY_LAST)
         up(r, p);
-    swap(r, p->at, --r->end[READY_LAST]);
+    r->end[READY_LAST]--;
+    swap(r, p->at, r->end[READY_LAST]);
     p->at = READY_NOT;
 }

@@ -1,7 +1,7 @@
 /*
- * What a holder can be asked for now: its offers in one array, sorted into buckets by how rare the
- * document is. Adding, taking and moving to a neighbouring bucket cost the same however many there
- * are, and any of the rarest can be drawn at random.
+ * Keeps the offers that can be requested from one holder in a bucket queue: one array, sorted into
+ * buckets by how rare each document is. Adding, removing and moving an offer take constant time,
+ * and one of the rarest documents can be drawn at random. Pure.
  *
  *     at:  [bucket 0: one holder ...][bucket 1: two holders ...] ... [last bucket]
  *          0                         end[0]                  end[1]  ...           end[last]
@@ -16,16 +16,17 @@
 #define READY_LAST (READY_BUCKETS - 1)
 #define READY_NOT ((size_t)-1)
 
-/* Embedded in each offer; at READY_NOT at the start. */
+/* An offer's position in its holder's queue. `at` is READY_NOT while the offer is not queued. */
 struct ready_place {
     size_t at;
     unsigned bucket;
 };
 
 struct ready {
-    struct ready_place **at; /* the owner keeps room for all (ARRAY_ROOM), and frees it */
+    /* The queued offers. The caller grows this array (ARRAY_ROOM) before ready_put, and frees it. */
+    struct ready_place **at;
     size_t cap;
-    size_t end[READY_BUCKETS];
+    size_t end[READY_BUCKETS]; /* for each bucket, the index after its last offer */
 };
 
 static inline size_t ready_count(const struct ready *r)
@@ -36,9 +37,9 @@ static inline bool ready_has(const struct ready_place *p)
 {
     return p->at != READY_NOT;
 }
-/* Puts p into that bucket, or moves it there. */
+/* Inserts `p` into the bucket, or moves `p` there if it is queued already. */
 void ready_put(struct ready *r, struct ready_place *p, unsigned bucket);
-/* Takes p out if it is in. */
+/* Removes `p` from the queue, if it is queued. */
 void ready_take(struct ready *r, struct ready_place *p);
 
 #endif

@@ -1,5 +1,10 @@
-/* The scheduler's events. Pure, under the caller's lock. */
+/*
+ * Creates the scheduler, takes in wanted documents and offers, and answers questions about its
+ * state. Pure, under the caller's lock.
+ */
 #include "p2pdi/peer/sched/sched.h"
+
+#include "p2pdi/common/base/minmax.h"
 
 #include "link.h"
 
@@ -31,10 +36,8 @@ enum di_err sched_new(const struct sched_config *cfg, uint64_t seed, struct sche
     if (s == NULL)
         return DI_NOMEM;
     s->cfg = *cfg;
-    if (s->cfg.window_max == 0 || s->cfg.serial)
-        s->cfg.window_max = 1;
-    if (s->cfg.links_per_holder_max == 0)
-        s->cfg.links_per_holder_max = 1;
+    s->cfg.window_max = cfg->serial ? 1 : DI_MAX(cfg->window_max, 1U);
+    s->cfg.links_per_holder_max = DI_MAX(cfg->links_per_holder_max, 1U);
     prng_seed(&s->prng, seed);
     *out = s;
     return DI_OK;
@@ -68,14 +71,14 @@ enum di_err sched_want_on(struct sched *s, uint32_t rfc, const struct sched_term
         return DI_NOMEM;
     d->terms.only = terms->only;
     d->terms.only_id = terms->only_id;
-    d->terms.is_single = d->terms.is_single || terms->is_single;
-    if (terms->timeout > d->terms.timeout)
-        d->terms.timeout = terms->timeout;
+    if (terms->is_single)
+        d->terms.is_single = true;
+    d->terms.timeout = DI_MAX(d->terms.timeout, terms->timeout);
     d->has_time = d->terms.timeout != SCHED_NO_WAIT;
     if (terms->only.port != 0)
         plan_limit(s, d);
     plan_settle(s, d);
-    plan_park(s, d, false); /* a new request gets a new search */
+    plan_park(s, d, false); /* a document that is wanted anew gets a new search for holders */
     return DI_OK;
 }
 
@@ -118,8 +121,9 @@ enum di_err sched_on_offer(struct sched *s, uint32_t rfc, const struct addr *hol
 {
     struct wanted_doc *d = plan_doc(s, rfc);
 
-    if (d == NULL || d->is_dropped ||
-        (d->terms.only.port != 0 && !addr_equal(&d->terms.only, holder)))
+    if (d == NULL || d->is_dropped)
+        return DI_OK;
+    if (d->terms.only.port != 0 && !addr_equal(&d->terms.only, holder))
         return DI_OK;
     return plan_offer(s, d, holder, size_bytes, edition);
 }

@@ -1,8 +1,9 @@
-/* Decides whether a document that cannot come waits or fails. Pure, under the caller's lock. */
+/* Decides whether a document without a usable holder waits or fails. Pure, under the caller's lock. */
 #include "backoff.h"
 
 #include <utlist.h>
 
+/* Is this kind of failure temporary, so that the same holder may deliver later? */
 static bool is_forgivable(enum sched_why why)
 {
     return why == SCHED_REFUSED || why == SCHED_UNREACHABLE || why == SCHED_TIMEOUT ||
@@ -29,10 +30,15 @@ void sched_forgive(struct sched *s, const struct addr *holder)
 
 bool sched_on_heard(struct sched *s, const struct addr *holder)
 {
-    const struct holder *h = s->parked > 0 ? plan_holder(s, holder) : NULL;
+    if (s->parked == 0)
+        return false;
 
-    /* A holder that had left has to offer the document again. */
-    for (const struct offer *o = h != NULL ? h->offers : NULL; o != NULL; o = o->holder_next) {
+    const struct holder *h = plan_holder(s, holder);
+
+    if (h == NULL)
+        return false;
+    for (const struct offer *o = h->offers; o != NULL; o = o->holder_next) {
+        /* A holder that had left has to offer the document again. */
         if (o->doc->is_parked && is_forgivable(o->why) && o->why != SCHED_LEFT) {
             sched_forgive(s, holder);
             return true;
@@ -49,7 +55,11 @@ static bool waits_without_end(const struct wanted_doc *d)
     return d->offers == NULL && d->terms.timeout == SCHED_EVEN_UNKNOWN;
 }
 
-/* May one of its holders still be restarting? A silent one has had its time (backoff_is_outage). */
+/*
+ * May a holder of the document still be restarting? Starts the wait for each holder that refuses
+ * connections or has left, and puts its address into *lost. A silent holder gets no such wait,
+ * since it was retried for long already (backoff_is_outage).
+ */
 static bool awaits_return(const struct wanted_doc *d, int64_t now_us, struct addr *lost)
 {
     bool awaits = false;
@@ -61,7 +71,8 @@ static bool awaits_return(const struct wanted_doc *d, int64_t now_us, struct add
             o->holder->lost_us = now_us;
             *lost = o->holder->addr;
         }
-        awaits = awaits || now_us < o->holder->lost_us + SCHED_RETURN_US;
+        if (now_us < o->holder->lost_us + SCHED_RETURN_US)
+            awaits = true;
     }
     return awaits;
 }
@@ -71,9 +82,12 @@ void sched_apply_timeouts(struct sched *s, int64_t now_us, struct addr *lost)
     struct wanted_doc *d = NULL, *next = NULL;
 
     DL_FOREACH_SAFE (s->exhausted, d, next) {
-        d->has_time =
-            !d->is_hopeless && d->terms.timeout == SCHED_SHORT && awaits_return(d, now_us, lost);
-        if (!d->is_hopeless && waits_without_end(d))
+        d->has_time = false;
+        if (d->is_hopeless)
+            continue;
+        if (d->terms.timeout == SCHED_SHORT)
+            d->has_time = awaits_return(d, now_us, lost);
+        if (waits_without_end(d))
             plan_park(s, d, true);
     }
 }
@@ -85,11 +99,13 @@ size_t sched_parked(const struct sched *s)
 
 static struct wanted_doc *first_to_fail(const struct sched *s, bool only_local)
 {
-    struct wanted_doc *d = s->exhausted;
+    for (struct wanted_doc *d = s->exhausted; d != NULL; d = d->next) {
+        const bool fails = only_local ? d->is_hopeless : !d->has_time;
 
-    while (d != NULL && (only_local ? !d->is_hopeless : d->has_time))
-        d = d->next;
-    return d;
+        if (fails)
+            return d;
+    }
+    return NULL;
 }
 
 struct sched_terms sched_exhausted_terms(const struct sched *s, bool only_local)

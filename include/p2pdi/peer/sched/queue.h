@@ -4,28 +4,31 @@
 
 #include "p2pdi/peer/sched/sched.h"
 
-/* From the best to the worst. */
+/* What a wanted document waits for. The values go from the most hopeful to the least hopeful. */
 enum sched_wait {
-    SCHED_WAIT_TURN,   /* a link to the holder is at work */
-    SCHED_WAIT_LINK,   /* no link to it is open */
-    SCHED_WAIT_BUSY,   /* it serves others first */
-    SCHED_WAIT_SILENT, /* nothing comes from it */
-    SCHED_WAIT_HOLDER, /* no holder is known, or all have failed */
-    SCHED_WAIT_RETURN, /* the same, and a search has found none */
-    SCHED_WAIT_LOCK,   /* another process has its file */
-    SCHED_WAIT_LIBRARY /* the library is away; the caller knows that */
+    SCHED_WAIT_TURN,   /* a connection to a holder is at work; the document's turn will come */
+    SCHED_WAIT_LINK,   /* no connection to a holder is open */
+    SCHED_WAIT_BUSY,   /* the holder serves other peers first */
+    SCHED_WAIT_SILENT, /* the holder sends nothing */
+    SCHED_WAIT_HOLDER, /* no holder is known, or all holders have failed */
+    SCHED_WAIT_RETURN, /* a search has found no holder; the document waits until one appears */
+    SCHED_WAIT_LOCK,   /* another process has locked the document's partial file */
+    SCHED_WAIT_LIBRARY /* the library's directory is missing; set by the caller */
 };
 
 struct sched_queued {
     uint32_t rfc;
     enum sched_wait wait;
-    uint32_t holders;    /* that may be asked */
-    struct addr holder;  /* the one that was asked, or else the best one; port 0: none */
-    uint64_t kept_bytes; /* that earlier requests have stored */
-    int64_t silent_us;   /* since when it is silent; 0: unknown */
+    uint32_t holders;    /* number of holders that may be asked for the document */
+    struct addr holder;  /* the holder that was asked, or else the best holder; port 0: none */
+    uint64_t kept_bytes; /* bytes of the document that earlier requests have stored */
+    int64_t silent_us;   /* when the holder fell silent; 0: unknown, or not silent */
 };
 
-/* Writes sched_pending entries, in the order of sched_wanted. */
+/*
+ * Writes one entry for each wanted document, in the order of sched_wanted. `out` must have room for
+ * sched_pending() entries.
+ */
 void sched_queue(const struct sched *s, int64_t now_us, struct sched_queued *out);
 
 #endif
