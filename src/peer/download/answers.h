@@ -6,8 +6,8 @@
 
 /*
  * Receives the answer to the oldest request in flight. After an error the connection cannot be
- * used. DI_CLOSED with may_reconnect: the requests that are still in flight can be repeated over a
- * new one.
+ * used. If the error is DI_CLOSED and s->may_reconnect is set, the caller may repeat the remaining
+ * requests over a new connection.
  */
 enum di_err answers_receive(struct session *s) DI_MUST_CHECK;
 

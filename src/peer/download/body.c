@@ -11,8 +11,10 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/library/compressed/compressed.h"
 
-#define WHOLE_US (50 * CLOCK_US_PER_MS)   /* at most as long does a body wait for its last byte */
-#define SENT_KEPT_MAX ((size_t)256 << 10) /* more memory is freed after each body */
+/* A short compressed body is buffered for at most this time before streaming decompression starts. */
+#define WHOLE_US (50 * CLOCK_US_PER_MS)
+/* A receive buffer above this size is freed after the body. */
+#define SENT_KEPT_MAX ((size_t)256 << 10)
 
 void body_begin(struct body *b, struct transfer *t, const struct wire_response *head)
 {
@@ -48,7 +50,9 @@ static enum di_err store_text(void *arg, const void *bytes, size_t len)
 
 static struct slice dictionary_of(const struct body *b)
 {
-    return b->dictionary != NULL ? compressed_bytes(b->dictionary) : (struct slice){0};
+    if (b->dictionary == NULL)
+        return (struct slice){0};
+    return compressed_bytes(b->dictionary);
 }
 
 static enum di_err decode_more(struct body *b, const char *bytes, size_t len)
@@ -60,7 +64,9 @@ static enum di_err decode_more(struct body *b, const char *bytes, size_t len)
     if (b->local == DI_OK && b->decoded == 0)
         b->local = decoder_use(b->decoder, dictionary_of(b));
     b->decoded += len;
-    return b->local != DI_OK ? b->local : decoder_feed(b->decoder, bytes, len, store_text, b);
+    if (b->local != DI_OK)
+        return b->local;
+    return decoder_feed(b->decoder, bytes, len, store_text, b);
 }
 
 static enum di_err decode_rest(struct body *b)
@@ -72,7 +78,7 @@ static enum di_err add_compressed(struct body *b, const char *bytes, size_t len)
 {
     uint64_t size = b->transfer->request.size_bytes;
     buf_append(&b->sent, bytes, len);
-    if (buf_status(&b->sent) != DI_OK) /* too long to be kept, or no memory */
+    if (buf_status(&b->sent) != DI_OK) /* the body is too long to buffer, or memory is short */
         return decode_more(b, bytes, len);
     if (b->decoded == 0 && size <= CODING_SHORT) {
         if (b->sent.len == b->length) {
@@ -87,12 +93,17 @@ static enum di_err add_compressed(struct body *b, const char *bytes, size_t len)
     return decode_rest(b);
 }
 
-/* What the holder is to blame for. A lack of memory is not. */
+/*
+ * Returns `err` if the holder is to blame for it, and otherwise DI_OK. A lack of memory is recorded
+ * in b->local.
+ */
 static enum di_err fault_of_holder(struct body *b, enum di_err err)
 {
     if (err == DI_NOMEM)
         b->local = err;
-    return b->local == DI_OK ? err : DI_OK;
+    if (b->local != DI_OK)
+        return DI_OK;
+    return err;
 }
 
 enum di_err body_add(struct body *b, const char *bytes, size_t len)
@@ -101,13 +112,14 @@ enum di_err body_add(struct body *b, const char *bytes, size_t len)
     stats_window_add(&b->session->owner->env->stats.downloaded, len);
     if (b->local != DI_OK)
         return DI_OK;
-    return fault_of_holder(b, b->compressed ? add_compressed(b, bytes, len)
-                                            : store_text(b, bytes, len));
+    if (b->compressed)
+        return fault_of_holder(b, add_compressed(b, bytes, len));
+    return fault_of_holder(b, store_text(b, bytes, len));
 }
 
 enum di_err body_break_off(struct body *b)
 {
-    /* `sent` is empty if it could not be kept. */
+    /* Only buffered bytes can be left to decode. b->sent is empty if the body was not buffered. */
     if (!b->compressed || b->local != DI_OK || b->sent.len <= b->decoded)
         return DI_OK;
     return fault_of_holder(b, decode_rest(b));
@@ -115,9 +127,10 @@ enum di_err body_break_off(struct body *b)
 
 enum di_err body_end(struct body *b)
 {
-    bool complete = b->local != DI_OK || !b->compressed || b->is_whole ||
-                    (b->decoded > 0 && decoder_is_complete(b->decoder));
-    return complete ? DI_OK : DI_PROTOCOL;
+    if (b->local != DI_OK || !b->compressed || b->is_whole)
+        return DI_OK;
+    const bool has_frame_ended = b->decoded > 0 && decoder_is_complete(b->decoder);
+    return has_frame_ended ? DI_OK : DI_PROTOCOL;
 }
 
 void body_keep_compressed(struct body *b)

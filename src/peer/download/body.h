@@ -1,10 +1,9 @@
 /*
- * Stores the bodies of answers. Each thread has one struct body, which it uses for one answer after
- * another.
+ * Stores the bodies of answers. Each download thread reuses one struct body for all its answers.
  *
- * Errors that these functions return are the holder's: DI_PROTOCOL if the body is not what it
- * should be. What goes wrong here, such as a full disk, is in `local`; the rest of the body is then
- * ignored.
+ * These functions return only errors for which the holder is to blame, such as DI_PROTOCOL for a
+ * malformed body. A local error, such as a full disk, goes into the field `local`, and the rest of
+ * the body is then ignored.
  */
 #ifndef P2PDI_DOWNLOAD_BODY_H
 #define P2PDI_DOWNLOAD_BODY_H
@@ -16,33 +15,33 @@
 struct body {
     struct session *session;
 
-    /* of the answer that comes, or came last */
+    /* These fields describe the answer that is being received, or was received last. */
     struct transfer *transfer;
     bool compressed;
-    enum di_err local;
+    enum di_err local; /* an error of this machine in storing the body, or DI_OK */
 
-    /* if compressed */
-    const struct compressed *dictionary; /* the session's; NULL: the body refers to none */
-    struct buf sent;                     /* the body as it was sent */
-    size_t decoded;                      /* so many bytes of it were decompressed */
-    size_t length;                       /* of all of it */
+    /* The remaining fields are valid only for a compressed body. */
+    const struct compressed *dictionary; /* borrowed from the session; NULL: the body needs none */
+    struct buf sent;                     /* the compressed bytes that have been received */
+    size_t decoded; /* number of compressed bytes that were fed to the decoder */
+    size_t length;  /* length of the whole compressed body */
     int64_t start_us;
-    struct decoder *decoder; /* NULL: the body will be decompressed in one piece */
-    bool is_whole;           /* that was done */
+    struct decoder *decoder; /* the streaming decoder; NULL until one is needed */
+    bool is_whole;           /* the whole body was decompressed in a single call */
 };
 
-/* A body begins, whose head was checked. */
+/* Prepares to receive the body of an answer whose head has been checked. */
 void body_begin(struct body *b, struct transfer *t, const struct wire_response *head);
 enum di_err body_add(struct body *b, const char *bytes, size_t len) DI_MUST_CHECK;
-/* No more will come: stores what came, so that another holder can continue from there. */
+/* Stores what has arrived of a body that broke off, so that another holder can send the rest. */
 enum di_err body_break_off(struct body *b) DI_MUST_CHECK;
-/* All of it has come. */
+/* Ends a body whose bytes have all arrived. Returns DI_PROTOCOL if its zstd frame is incomplete. */
 enum di_err body_end(struct body *b) DI_MUST_CHECK;
-/* The document was verified: keeps it compressed, as it came, for other peers. */
+/* Caches the compressed body of a verified document, to serve it to other peers. */
 void body_keep_compressed(struct body *b);
-/* Is done with this body. */
+/* Resets `b` after an answer. A small buffer is kept for the next answer. */
 void body_release(struct body *b);
-/* Frees all memory. It may be used again. */
+/* Frees all memory of `b`. The struct may be used again afterwards. */
 void body_fini(struct body *b);
 
 #endif

@@ -1,24 +1,29 @@
-/* See dictionary.h. */
+/*
+ * Downloads a holder's zstd dictionary if a download is large enough to gain from it. One session
+ * fetches the dictionary while the others wait. Runs on a session's thread.
+ */
 #include "dictionary.h"
 
 #include "p2pdi/common/base/timeout.h"
 #include "p2pdi/library/compressed/compressed.h"
 
-/* Between two downloads of a dictionary, so that a holder with useless ones wastes little. */
+/* The least time between two downloads of a dictionary, so that useless ones waste little. */
 #define GAP_US (60 * CLOCK_US_PER_S)
-/* A dictionary that takes longer than WAIT_DICTIONARY is given up for so long. */
+/* After the download of a dictionary has timed out, no dictionary is downloaded for this time. */
 #define LONG_GAP_US (3600 * CLOCK_US_PER_S)
 /*
- * A document that comes without the dictionary is larger, and is passed on to other peers as it came.
- * So the other sessions wait for the dictionary: at most so long, and once in GAP_US.
+ * How long other sessions wait for a dictionary that is being downloaded, at most once in GAP_US.
+ * Waiting pays, since a document without the dictionary is larger, and is passed on as it came.
  */
 #define AWAIT_US (3 * CLOCK_US_PER_S)
 
-/* A reference to the one that a new session begins with; may be NULL. */
+/* Returns a reference to the dictionary with which a new session begins, or NULL. */
 static struct compressed *get_current(const struct session *s)
 {
     struct compressed *d = compressed_dictionary(s->owner->with.compressed, DICTIONARY_RECEIVED);
-    return d != NULL ? d : compressed_dictionary(s->owner->with.compressed, DICTIONARY_OWN);
+    if (d != NULL)
+        return d;
+    return compressed_dictionary(s->owner->with.compressed, DICTIONARY_OWN);
 }
 
 static bool is_current(const struct session *s, const struct sha256 *name)
@@ -29,7 +34,10 @@ static bool is_current(const struct session *s, const struct sha256 *name)
     return is_it;
 }
 
-/* Is the download worth a dictionary? One that fills a library may not know its documents yet. */
+/*
+ * Is the download large enough to gain from a dictionary? A download into a nearly empty library
+ * also counts while the number of wanted documents may still grow.
+ */
 static bool is_large(const struct session *s)
 {
     struct catalog_counts counts;
@@ -41,6 +49,7 @@ static bool is_large(const struct session *s)
     return counts.owned < COMPRESSED_DICTIONARY_FROM;
 }
 
+/* Should the session wait for a dictionary that another session is downloading? */
 static bool is_awaited_locked(const struct session *s)
 {
     struct downloads *d = s->owner;
@@ -94,25 +103,34 @@ void dictionary_name(const struct session *s, struct wire_request *q)
         q->accept |= WIRE_DICTIONARY;
 }
 
+/* Makes this session download the dictionary, unless another session does so or did so lately. */
+static void claim_fetch_locked(struct session *s, int64_t now_us)
+{
+    struct downloads *d = s->owner;
+    if (d->is_dictionary_coming || now_us < d->next_dictionary_us)
+        return;
+    if (d->dictionary_due_us == 0 || now_us >= d->dictionary_due_us + GAP_US)
+        d->dictionary_due_us = now_us + AWAIT_US;
+    d->is_dictionary_coming = true;
+    s->fetches_dictionary = true;
+}
+
 void dictionary_on_offer(struct session *s, const struct sha256 *name)
 {
-    if (s->changes_dictionary ||
-        (s->dictionary != NULL && sha256_equal(name, compressed_name(s->dictionary))))
+    const bool is_in_use =
+        s->dictionary != NULL && sha256_equal(name, compressed_name(s->dictionary));
+    if (s->changes_dictionary || is_in_use)
         return;
     struct downloads *d = s->owner;
     const int64_t now_us = clock_mono_us();
     const bool is_large_download = is_large(s);
+    const bool is_here = is_current(s, name);
     s->offered = *name;
-    s->changes_dictionary = is_current(s, name);
     lock_acquire(&d->lock);
-    if (!s->changes_dictionary && !d->is_dictionary_coming && now_us >= d->next_dictionary_us &&
-        is_large_download) {
-        if (d->dictionary_due_us == 0 || now_us >= d->dictionary_due_us + GAP_US)
-            d->dictionary_due_us = now_us + AWAIT_US;
-        d->is_dictionary_coming = true;
-        s->fetches_dictionary = true;
-    }
-    s->changes_dictionary |= s->fetches_dictionary || is_awaited_locked(s);
+    if (!is_here && is_large_download)
+        claim_fetch_locked(s, now_us);
+    const bool is_coming = s->fetches_dictionary || is_awaited_locked(s);
+    s->changes_dictionary = is_here || is_coming;
     lock_release(&d->lock);
 }
 
@@ -125,9 +143,14 @@ enum di_err dictionary_fetch(struct session *s)
     if (!s->fetches_dictionary || is_current(s, &s->offered))
         return DI_OK;
     const int64_t now_us = clock_mono_us();
-    /* A relay takes three round trips. That pays only if others may want the dictionary, too. */
     lock_acquire(&d->lock);
-    const uint16_t port = s->is_far && d->neighbours.count <= 1 ? 0 : env_offered_port(d->env);
+    /*
+     * Naming our port lets the holder pass the dictionary from peer to peer, which takes three
+     * round trips. With a distant holder that pays only if other peers may want the dictionary,
+     * too.
+     */
+    const bool is_far_and_alone = s->is_far && d->neighbours.count <= 1;
+    const uint16_t port = is_far_and_alone ? 0 : env_offered_port(d->env);
     lock_release(&d->lock);
     sha256_format(&s->offered, hex);
     buf_init(&bytes, COMPRESSED_DICTIONARY_MAX);
@@ -141,7 +164,9 @@ enum di_err dictionary_fetch(struct session *s)
     buf_fini(&bytes);
     lock_acquire(&d->lock);
     d->next_dictionary_us = now_us + (err == DI_TIMEOUT ? LONG_GAP_US : GAP_US);
-    d->dictionary_holder = (struct addr){0}; /* by the next download it may have another one */
+    d->dictionary_holder = (struct addr){0}; /* the holder's dictionary may change by next time */
     lock_release(&d->lock);
-    return err == DI_NOT_FOUND || err == DI_REMOTE ? DI_OK : err;
+    if (err == DI_NOT_FOUND || err == DI_REMOTE)
+        return DI_OK; /* a refusal leaves the connection usable */
+    return err;
 }

@@ -1,22 +1,37 @@
 /*
- * The dictionary that a session names in its requests (PROTOCOL.md, "Dictionaries"). A session keeps
- * the one that it began with. For a better one it ends, and the next session uses the same connection.
- * Runs on the session's thread.
+ * Manages the compression dictionary that a session names in its requests (PROTOCOL.md,
+ * "Dictionaries"). A session keeps the dictionary with which it began. To change the dictionary the
+ * session ends, and the next session reuses the connection. Runs on the session's thread.
  */
 #ifndef P2PDI_DOWNLOAD_DICTIONARY_H
 #define P2PDI_DOWNLOAD_DICTIONARY_H
 
 #include "session.h"
 
-/* Takes the one that this peer has, if any. Waits some seconds if another session downloads one. */
+/*
+ * Gives the session this peer's current compression dictionary, if there is one. First waits a few
+ * seconds if another session is downloading a dictionary.
+ */
 void dictionary_begin(struct session *s);
-/* Releases it. If this session was to download one and did not get that far, another may. */
+/*
+ * Releases the session's dictionary. If the session was to download a new dictionary, wakes the
+ * sessions that wait for that download.
+ */
 void dictionary_end(struct session *s);
-/* Names it in a request. Without one, a large download says that it would take one. */
+/*
+ * Names the session's dictionary in the request. Without a dictionary, a large download says that
+ * it would accept one.
+ */
 void dictionary_name(const struct session *s, struct wire_request *q);
-/* The holder offers that one. Sets s->changes_dictionary if it is worth having. */
+/*
+ * Handles a holder's offer of the dictionary with digest `name`. Sets s->changes_dictionary if the
+ * session should switch to that dictionary.
+ */
 void dictionary_on_offer(struct session *s, const struct sha256 *name);
-/* No request is in flight: downloads it, unless another session does. Errors are the connection's. */
+/*
+ * Downloads the offered dictionary, if that is this session's job. No request may be in flight.
+ * Returns an error only if the connection has become unusable.
+ */
 enum di_err dictionary_fetch(struct session *s) DI_MUST_CHECK;
 
 #endif

@@ -1,4 +1,7 @@
-/* Gets the verdict on a document that has come. Runs on a session's thread. */
+/*
+ * Compares a downloaded document with the other offered editions, by its text and by a vote of the
+ * holders. Runs on a session's thread.
+ */
 #include "dispute.h"
 
 #include "p2pdi/library/companion/trust.h"
@@ -6,7 +9,7 @@
 
 #include <stdlib.h>
 
-/* Has the user named the one holder that it may come from? */
+/* Has the user named the only holder from which the document may come? */
 static bool has_named_holder(struct session *s, const struct transfer *t)
 {
     lock_acquire(&s->owner->lock);
@@ -15,13 +18,18 @@ static bool has_named_holder(struct session *s, const struct transfer *t)
     return is_named;
 }
 
-/* A text that cannot be read proves nothing, and is not asked for again as evidence. */
+/*
+ * Examines the downloaded text, all[0], for evidence of which edition is right. A text that cannot
+ * be read counts as flawless, so that it is not downloaded again for examination.
+ */
 static void read_part(const struct transfer *t, struct candidate *all, size_t count)
 {
     size_t len = (size_t)t->request.size_bytes;
-    char *text = t->request.size_bytes <= VERDICT_TEXT_MAX ? malloc(len + 1) : NULL;
 
     all[0].evidence.text = TEXT_ENDS_PROPERLY;
+    if (t->request.size_bytes > VERDICT_TEXT_MAX)
+        return;
+    char *text = malloc(len + 1);
     if (text != NULL && library_part_read(t->part, text) == DI_OK)
         verdict_read(all, count, 0, (struct slice){text, len});
     free(text);
@@ -32,8 +40,9 @@ bool dispute_is_won(struct session *s, const struct transfer *t)
     struct downloads *d = s->owner;
     struct candidate all[VERDICT_CANDIDATES_MAX];
 
-    if (has_named_holder(s, t) ||
-        (trust_is_on() && trust_judge(t->request.rfc, &t->request.edition) == TRUST_RIGHT))
+    if (has_named_holder(s, t))
+        return true;
+    if (trust_is_on() && trust_judge(t->request.rfc, &t->request.edition) == TRUST_RIGHT)
         return true;
     d->events.hear_others(d->events.arg, &t->holder, t->start_us);
     lock_acquire(&d->lock);

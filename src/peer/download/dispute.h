@@ -1,12 +1,16 @@
-/* A document has come whose holders may differ. Runs on a session's thread. */
+/*
+ * Decides whether to keep a downloaded document whose holders offer differing editions. Runs on a
+ * session's thread.
+ */
 #ifndef P2PDI_DOWNLOAD_DISPUTE_H
 #define P2PDI_DOWNLOAD_DISPUTE_H
 
 #include "session.h"
 
 /*
- * Is the edition that t has brought the one that is wanted (rfc/metadata/verdict.h)? If not, the scheduler
- * knows which one is. Holders that are being asked for the first time get a moment to answer.
+ * Does the edition that `t` has fetched win against the other offered editions
+ * (rfc/metadata/verdict.h)? If not, the scheduler learns which edition to fetch. Holders that are
+ * being asked for the first time get a moment to say what they have.
  */
 bool dispute_is_won(struct session *s, const struct transfer *t);
 

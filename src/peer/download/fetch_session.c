@@ -1,6 +1,6 @@
 /*
- * One session from the connection to its end. Runs on a pool's thread ("fetch N"), and holds no
- * lock.
+ * Runs the loop of one download session: connects to a holder, sends pipelined requests and
+ * receives the answers. Runs on a pool's thread ("fetch N"), and holds no lock.
  */
 #include "fetch_session.h"
 
@@ -11,7 +11,7 @@
 #include "dictionary.h"
 #include "requests.h"
 
-#define FEW_REQUESTS 4 /* with no more in flight, each answer is followed by the next request */
+#define FEW_REQUESTS 4 /* a window of up to this many requests is refilled after every answer */
 
 static enum di_err connect_anew(struct session *s)
 {
@@ -27,7 +27,7 @@ static enum di_err connect_anew(struct session *s)
     return err;
 }
 
-/* Uses the idle connection if it is still open. */
+/* Takes the idle connection *kept if it is still open, and otherwise connects anew. */
 static enum di_err connect(struct session *s, struct client **kept)
 {
     s->client = *kept;
@@ -35,13 +35,13 @@ static enum di_err connect(struct session *s, struct client **kept)
     if (s->client == NULL || !client_is_idle_alive(s->client))
         return connect_anew(s);
     client_limit(s->client, s->owner->env->down);
-    s->may_reconnect = true; /* it may have been idle too long for the holder */
+    s->may_reconnect = true; /* the holder may be about to close the connection as idle */
     return DI_OK;
 }
 
 /*
- * Is the holder still there, and may it be downloaded from? The RS or other sessions may have told
- * otherwise.
+ * May this peer still download from the holder? The registration server may have reported that the
+ * holder has left, or another session may have got wrong content from it.
  */
 static bool is_holder_usable(const struct session *s)
 {
@@ -49,31 +49,49 @@ static bool is_holder_usable(const struct session *s)
     return s->owner->events.usable(s->owner->events.arg, &any, 1) == 1;
 }
 
-static enum di_err run(struct session *s)
+/* Is it time to send more requests? `window` requests were in flight after the last refill. */
+static bool should_refill(const struct session *s, size_t window)
+{
+    const bool is_stale_tunnel =
+        client_is_tunnel(s->client) && net_stream_is_stale(client_stream(s->client));
+    if (is_stale_tunnel || s->changes_dictionary)
+        return false;
+    /* A large window is refilled in batches, since each message wakes threads on both sides. */
+    return s->is_far || window <= FEW_REQUESTS || s->count <= window / 2;
+}
+
+/*
+ * Repeats the requests in flight over a new connection, after the old one was closed. Returns
+ * DI_CLOSED if the session should end instead.
+ */
+static enum di_err reconnect(struct session *s)
+{
+    if (!s->may_reconnect || s->count == 0 || session_is_called_off(s) || !is_holder_usable(s))
+        return DI_CLOSED;
+    const enum di_err err = connect_anew(s);
+    if (err != DI_OK)
+        return err;
+    return requests_repeat(s);
+}
+
+/* Sends requests and receives answers until no request is left, or the connection fails. */
+static enum di_err fetch_documents(struct session *s)
 {
     enum di_err err = DI_OK;
-    size_t asked = 0; /* requests that were in flight after the last were sent */
+    size_t window = 0;
     while (err == DI_OK) {
-        const bool is_stale =
-            client_is_tunnel(s->client) && net_stream_is_stale(client_stream(s->client));
-        /* Of many requests, several go out at once: each message wakes threads on both sides. */
-        if (!s->changes_dictionary && !is_stale &&
-            (s->is_far || s->count <= asked / 2 || asked <= FEW_REQUESTS)) {
+        if (should_refill(s, window)) {
             err = requests_fill_window(s);
-            asked = s->count;
+            window = s->count;
         }
         if (err == DI_OK && s->count == 0)
             break;
         if (err == DI_OK)
             err = answers_receive(s);
-        if (err == DI_CLOSED && s->may_reconnect && s->count > 0 && !session_is_called_off(s) &&
-            is_holder_usable(s)) {
-            err = connect_anew(s);
-            if (err == DI_OK)
-                err = requests_repeat(s);
-        }
+        if (err == DI_CLOSED)
+            err = reconnect(s);
     }
-    return err == DI_OK && s->changes_dictionary ? dictionary_fetch(s) : err;
+    return err;
 }
 
 void fetch_run(struct session *s, struct client **kept)
@@ -83,10 +101,13 @@ void fetch_run(struct session *s, struct client **kept)
     if (err == DI_OK) {
         session_connected(s);
         dictionary_begin(s);
-        err = run(s);
+        err = fetch_documents(s);
+        if (err == DI_OK && s->changes_dictionary)
+            err = dictionary_fetch(s);
         dictionary_end(s);
     }
     enum sched_why why = session_why(s, err);
+    /* Only the oldest request can have failed. The holder had not begun to answer the others. */
     if (s->count > 0 && (s->ring[s->first]->is_range || !session_is_called_off(s)))
         session_fail(s, session_pop(s), why, 0);
     while (s->count > 0)

@@ -5,9 +5,9 @@
 #include "session.h"
 
 /*
- * Runs s until its holder has nothing more. Set before: pool, owner, holder, link, body. kept: an
- * idle connection to that holder, or NULL. It is taken; afterwards *kept is one that can be used
- * again, or NULL.
+ * Runs the session until its holder has nothing more that is wanted. The caller sets the fields
+ * pool, owner, holder, link, epoch and body. Takes *kept, which is an idle connection to the holder
+ * or NULL. On return *kept is a connection that can be reused, or NULL.
  */
 void fetch_run(struct session *s, struct client **kept);
 

@@ -1,6 +1,6 @@
 /*
- * Remembers what happened to documents that are not here. `sync` asks for all documents again and
- * again: it reports a failure once, and leaves out what the user has cancelled. Any thread.
+ * Remembers which documents have failed or were cancelled. Sync asks for all documents again and
+ * again, but must report each failure only once, and leave out cancelled documents. Any thread.
  */
 #include "pools.h"
 
@@ -16,12 +16,15 @@ static struct missing *find_locked(struct downloads *d, uint32_t rfc)
     return m;
 }
 
-/* NULL: no memory. */
+/* Returns the record of the RFC, and adds it if it is new. Returns NULL without memory. */
 static struct missing *find_or_add_locked(struct downloads *d, uint32_t rfc)
 {
     struct missing *m = find_locked(d, rfc);
-    if (m != NULL || (m = calloc(1, sizeof(*m))) == NULL)
+    if (m != NULL)
         return m;
+    m = calloc(1, sizeof(*m));
+    if (m == NULL)
+        return NULL;
     m->rfc = rfc;
     HASH_ADD(hh, d->missing, rfc, sizeof(m->rfc), m);
     if (hash_was_added(m))
@@ -65,15 +68,17 @@ const struct missing *missing_look_locked(struct downloads *d, uint32_t rfc)
 void missing_forget_locked(struct downloads *d, const struct numbers *rfcs)
 {
     struct numbers sorted = {0};
-    bool any = false; /* nearly always there is none */
+    bool has_cancelled = false;
     for (size_t i = 0; i < rfcs->count; i++) {
         struct missing *m = find_locked(d, rfcs->n[i]);
         if (m != NULL)
             HASH_DEL(d->missing, m);
         free(m);
-        any = any || numbers_have(&d->refused, rfcs->n[i]);
+        if (numbers_have(&d->refused, rfcs->n[i]))
+            has_cancelled = true;
     }
-    if (any && numbers_sorted(rfcs, &sorted) == DI_OK)
+    /* Usually none of the documents was cancelled, which saves the sorting. */
+    if (has_cancelled && numbers_sorted(rfcs, &sorted) == DI_OK)
         numbers_remove(&d->refused, &sorted);
     numbers_fini(&sorted);
 }
@@ -83,13 +88,14 @@ void missing_refuse_locked(struct downloads *d, const struct numbers *rfcs)
     missing_forget_locked(d, rfcs);
     for (size_t i = 0; i < rfcs->count; i++)
         numbers_add(&d->refused, rfcs->n[i]);
-    if (numbers_sort(&d->refused) != DI_OK) /* no memory: sync wants the others again */
+    /* Without memory some cancellations are not recorded, and sync wants those documents again. */
+    if (numbers_sort(&d->refused) != DI_OK)
         d->refused.err = DI_OK;
 }
 
 void downloads_failed(struct downloads *d, struct numbers *out)
 {
-    /* A failure counts for as long as an offer would: the document may have been deleted everywhere. */
+    /* A failure expires after the TTL of an offer, since all holders may have deleted the document. */
     const int64_t since_us = clock_mono_us() - RFC_TTL_S * CLOCK_US_PER_S;
     lock_acquire(&d->lock);
     for (const struct missing *m = d->missing; m != NULL; m = m->hh.next)
@@ -101,14 +107,14 @@ void downloads_failed(struct downloads *d, struct numbers *out)
 bool downloads_is_cancelled(struct downloads *d, uint32_t rfc)
 {
     lock_acquire(&d->lock);
-    const bool is = numbers_have(&d->refused, rfc);
+    const bool is_cancelled = numbers_have(&d->refused, rfc);
     lock_release(&d->lock);
-    return is;
+    return is_cancelled;
 }
 
 void downloads_allow(struct downloads *d, const struct numbers *rfcs)
 {
-    struct numbers ended = {0}; /* those that are under way keep their times */
+    struct numbers ended = {0}; /* leaves out running downloads, which keep their start times */
     lock_acquire(&d->lock);
     for (size_t i = 0; i < rfcs->count; i++)
         if (missing_look_locked(d, rfcs->n[i])->start_us == 0)

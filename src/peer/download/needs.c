@@ -1,19 +1,23 @@
 /*
- * Tells the threads that ask other peers for news whether the downloads have a use for them. A
- * question takes about as much processor time as a document. Any thread.
+ * Delays the polls of other peers while the downloads have no use for new offers. A poll takes
+ * about as much processor time as a document. Any thread.
  */
 #include "transfers.h"
 
 #include <utlist.h>
 
-/* While one holder brings all, news would only fill slow uplinks. Then questions are that far apart. */
+/*
+ * The extra pause between polls of other peers while one fast holder delivers everything. The polls
+ * would only fill slow uplinks then.
+ */
 #define SOURCE_PAUSE_US (2 * CLOCK_US_PER_S)
 
-/* Could news of that peer (NULL: of any) give an idle thread of the pool work? */
+/* Could new offers from `peer`, or from any peer if it is NULL, give an idle thread work? */
 static bool has_use_locked(const struct pool *pool, const struct addr *peer)
 {
     bool wants_all = pool->owner->wants_all;
-    if (peer == NULL) /* another holder may also help with a slow request */
+    /* Requested documents count, too, since a new holder may help with a slow request. */
+    if (peer == NULL)
         return wants_all || sched_pending(pool->sched) > 0;
     return (wants_all || sched_has_unrequested(pool->sched)) &&
            !sched_has_work_at(pool->sched, peer);

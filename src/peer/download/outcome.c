@@ -1,19 +1,23 @@
 /*
- * The end of a download. The library publishes a document, and its thread tells when that is
- * durable and visible. The thread "seeker" gives up documents that nobody can deliver.
+ * Ends downloads: publishes verified documents, and reports failed ones. The library's thread calls
+ * back once a document is durable and visible. The thread "seeker" gives up documents that no
+ * holder can deliver.
  */
 #include "outcome.h"
 
 #include "p2pdi/common/base/log.h"
+#include "p2pdi/common/base/minmax.h"
 
 #include <stdlib.h>
 #include <utlist.h>
 
-#define TRIED_MAX 64 /* holders that a failure names */
+#define TRIED_MAX 64 /* most holders that the report of a failed download names */
 
 /*
- * Tells the callers that wait for the document from that pool (NULL: from any). count 0: nobody had
- * it. only: the one holder that was allowed to deliver it, or NULL.
+ * Reports a failed document as an event, and to the gets that wait for it in `pool` (NULL: in any
+ * pool). `tried` lists the `count` holders that have failed. If `count` is 0, no holder had the
+ * document, and `tried` needs room for TRIED_MAX entries. `only` is the one permitted holder, or
+ * NULL.
  */
 static void report_failed(struct downloads *d, const struct pool *pool, uint32_t rfc,
                           const struct addr *only, struct sched_tried *tried, size_t count)
@@ -22,16 +26,17 @@ static void report_failed(struct downloads *d, const struct pool *pool, uint32_t
     const char *why = NULL;
     if (failure.nobody)
         count = d->events.asked(d->events.arg, only, tried, TRIED_MAX);
-    if (count > TRIED_MAX)
-        count = TRIED_MAX;
+    count = DI_MIN(count, (size_t)TRIED_MAX);
     for (size_t i = 0; i < count; i++) {
-        failure.mismatch = failure.mismatch || tried[i].why == SCHED_MISMATCH;
-        if (tried[i].why == SCHED_LOCAL)
+        if (tried[i].why == SCHED_MISMATCH)
+            failure.mismatch = true;
+        else if (tried[i].why == SCHED_LOCAL)
             why = di_err_text((enum di_err)d->env->unstored);
         else if (tried[i].why == SCHED_LOCKED)
             why = "another process has locked its file, which has not grown for 40 s";
+        /* A peer that was not asked, or a named holder that did not answer, may have the RFC. */
         if (tried[i].why == SCHED_SHUNNED || (only != NULL && tried[i].why != SCHED_NOT_FOUND))
-            failure.nobody = false; /* it may well have had it */
+            failure.nobody = false;
     }
     STATS_ADD(&d->env->stats, downloads_failed_total, 1);
     failure.local = why != NULL;
@@ -43,40 +48,68 @@ static void report_failed(struct downloads *d, const struct pool *pool, uint32_t
     waits_on_failed(d->with.waits, pool, rfc, failure);
 }
 
-/* Gives up the exhausted documents. since NULL: only those that cannot be stored. */
-static bool give_up(struct downloads *d, const struct plan_mark *since)
+/* A document that is given up, with the details for the report. */
+struct exhausted {
+    struct pool *pool;
+    uint32_t rfc;
+    struct addr only; /* the only holder that was permitted; port 0: any holder */
+    struct sched_tried tried[TRIED_MAX];
+    size_t count;
+    struct transfer *unused; /* failed transfers, to be freed after the lock is released */
+};
+
+/*
+ * Removes from the pools one document that no known holder can deliver, or with only_local one that
+ * cannot be stored. Returns false if there is none.
+ */
+static bool pop_exhausted_locked(struct downloads *d, bool only_local, struct exhausted *out)
 {
-    for (bool any = false;; any = true) {
-        struct sched_tried tried[TRIED_MAX];
-        struct transfer *unused = NULL;
-        struct pool *pool = NULL;
-        struct addr only = {0};
-        uint32_t rfc = 0;
-        size_t count = 0;
-        lock_acquire(&d->lock);
-        bool has_new_plan = since != NULL && d->planned.count != since->count;
-        if (!has_new_plan && !d->is_paused) /* by the end of a pause a holder may be back */
-            DL_FOREACH (d->pools, pool) {
-                only = sched_exhausted_terms(pool->sched, since == NULL).only;
-                if (pool->plans == 0 &&
-                    sched_pop_exhausted(pool->sched, since == NULL, &rfc, tried, TRIED_MAX, &count))
-                    break;
-            }
-        if (pool != NULL)
-            transfers_drop_locked(pool, rfc, &unused);
-        lock_release(&d->lock);
-        if (pool == NULL && any)
-            downloads_tell_change(d, 0, true);
-        if (pool == NULL)
-            return !has_new_plan;
-        transfers_free(d, unused);
-        report_failed(d, pool, rfc, only.port != 0 ? &only : NULL, tried, count);
+    if (d->is_paused)
+        return false; /* a holder may be back by the end of the pause */
+    for (struct pool *pool = d->pools; pool != NULL; pool = pool->next) {
+        if (pool->plans > 0)
+            continue;
+        out->only = sched_exhausted_terms(pool->sched, only_local).only;
+        if (sched_pop_exhausted(pool->sched, only_local, &out->rfc, out->tried, TRIED_MAX,
+                                &out->count)) {
+            out->pool = pool;
+            transfers_drop_locked(pool, out->rfc, &out->unused);
+            return true;
+        }
     }
+    return false;
+}
+
+/*
+ * Gives up the documents that no known holder can deliver. Stops and returns false if a get has
+ * added documents after the mark `since`. With only_local, gives up only the documents that cannot
+ * be stored, and ignores the mark.
+ */
+static bool give_up(struct downloads *d, bool only_local, struct plan_mark since)
+{
+    bool has_new_plan = false;
+    bool has_given_up = false;
+    for (;;) {
+        struct exhausted doc = {0};
+        lock_acquire(&d->lock);
+        has_new_plan = !only_local && d->planned.count != since.count;
+        const bool is_found = !has_new_plan && pop_exhausted_locked(d, only_local, &doc);
+        lock_release(&d->lock);
+        if (!is_found)
+            break;
+        transfers_free(d, doc.unused);
+        const struct addr *only = doc.only.port != 0 ? &doc.only : NULL;
+        report_failed(d, doc.pool, doc.rfc, only, doc.tried, doc.count);
+        has_given_up = true;
+    }
+    if (has_given_up)
+        downloads_tell_change(d, 0, true);
+    return !has_new_plan;
 }
 
 void downloads_give_up_unstored(struct downloads *d)
 {
-    (void)give_up(d, NULL);
+    (void)give_up(d, true, (struct plan_mark){0});
 }
 
 bool downloads_give_up(struct downloads *d, struct plan_mark since)
@@ -84,9 +117,9 @@ bool downloads_give_up(struct downloads *d, struct plan_mark since)
     char name[ADDR_TEXT_SIZE];
     struct addr lost = {0};
     lock_acquire(&d->lock);
-    for (struct pool *pool = d->pools; pool != NULL && d->planned.count == since.count;
-         pool = pool->next)
-        if (pool->plans == 0)
+    const bool has_new_plan = d->planned.count != since.count;
+    for (struct pool *pool = d->pools; pool != NULL; pool = pool->next)
+        if (!has_new_plan && pool->plans == 0)
             sched_apply_timeouts(pool->sched, clock_mono_us(), &lost);
     lock_release(&d->lock);
     addr_format(&lost, name);
@@ -95,7 +128,7 @@ bool downloads_give_up(struct downloads *d, struct plan_mark since)
                   (int)(SCHED_RETURN_US / CLOCK_US_PER_S));
     if (downloads_parked(d) > 0)
         waits_on_stall(d->with.waits);
-    return give_up(d, &since);
+    return give_up(d, false, since);
 }
 
 void downloads_fail(struct downloads *d, struct pool *pool, const struct numbers *rfcs)
@@ -105,21 +138,39 @@ void downloads_fail(struct downloads *d, struct pool *pool, const struct numbers
         if (!waits_for(d->with.waits, pool, rfcs->n[i]))
             continue;
         downloads_drop(d, rfcs->n[i]);
-        report_failed(d, NULL, rfcs->n[i], NULL, &(struct sched_tried){d->env->addr, SCHED_LOCAL},
-                      1);
+        struct sched_tried self = {.holder = d->env->addr, .why = SCHED_LOCAL};
+        report_failed(d, NULL, rfcs->n[i], NULL, &self, 1);
     }
     downloads_tell_change(d, 0, true);
 }
 
-/* Runs in the library's thread: the document is durable and visible, or it could not be stored. */
+/*
+ * Reports a document that is durable and visible. If the document has replaced a file that the
+ * library did not offer, `kept` says where that file is kept. Otherwise `kept` is NULL.
+ */
+static void report_done(struct downloads *d, const struct publishing *p, const char *kept)
+{
+    d->env->told_unstored = false;
+    STATS_ADD(&d->env->stats, downloads_done_total, 1);
+    STATS_ADD(&d->env->stats, download_bytes_total, (int64_t)p->done.bytes);
+    emit(d->env, p->done);
+    if (kept != NULL)
+        emit(d->env,
+             (struct peer_event){
+                 .kind = PEER_EV_REPLACED, .rfc = p->rfc, .addr = p->done.addr, .what = kept});
+    downloads_drop(d, p->rfc);
+    waits_on_done(d->with.waits, p->rfc, p->done.bytes);
+}
+
+/* Runs on the library's thread once a document is durable and visible, or could not be stored. */
 static void on_published(void *arg, enum di_err err, const char *kept)
 {
     struct publishing *p = arg;
     struct downloads *d = p->owner;
     const struct numbers one = {.n = &p->rfc, .count = 1};
     /*
-     * This comes first. A get that still finds the document being published is told below. A later
-     * one finds it in the library.
+     * Remove the document from d->publishing before the waiting gets are told. A get that still
+     * found the document there is then told, too, and a later get finds it in the library.
      */
     lock_acquire(&d->lock);
     if (hash_was_added(p))
@@ -133,16 +184,7 @@ static void on_published(void *arg, enum di_err err, const char *kept)
         cond_broadcast(&d->needs);
     lock_release(&d->lock);
     if (err == DI_OK) {
-        d->env->told_unstored = false;
-        STATS_ADD(&d->env->stats, downloads_done_total, 1);
-        STATS_ADD(&d->env->stats, download_bytes_total, (int64_t)p->done.bytes);
-        emit(d->env, p->done);
-        if (kept != NULL) /* a file that the library did not offer */
-            emit(d->env,
-                 (struct peer_event){
-                     .kind = PEER_EV_REPLACED, .rfc = p->rfc, .addr = p->done.addr, .what = kept});
-        downloads_drop(d, p->rfc);
-        waits_on_done(d->with.waits, p->rfc, p->done.bytes);
+        report_done(d, p, kept);
     } else if (again == NULL || pool_want(d, again, &one, &one, &p->terms) != DI_OK) {
         struct sched_tried tried[TRIED_MAX] = {{.holder = p->done.addr, .why = SCHED_LOCAL}};
         emit_unstored(d->env, err);
@@ -171,7 +213,7 @@ bool outcome_publish(struct pool *pool, uint32_t link, struct transfer *t)
                  .sha256 = t->request.edition},
     };
     lock_acquire(&d->lock);
-    while (is_publishing_locked(d, p->rfc)) /* another pool's, for example */
+    while (is_publishing_locked(d, p->rfc)) /* another pool may be publishing the same RFC */
         cond_wait(&d->published, &d->lock);
     HASH_ADD(hh, d->publishing, rfc, sizeof(p->rfc), p);
     p->terms = sched_terms(pool->sched, p->rfc);

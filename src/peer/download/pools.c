@@ -1,15 +1,20 @@
 /*
- * The pools and their schedulers: wanted documents, their holders, and idle connections. Any
- * thread.
+ * Passes wanted documents, offers and changes of holders to the scheduler of each pool. Also keeps
+ * the idle connections, the pause and the rate limit. Any thread.
  */
 #include "transfers.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/net/route.h"
 
 #include <stdlib.h>
 #include <utlist.h>
 
-#define LINK_RATE_MIN 4000 /* bytes/s of one connection: a holder may close a slower one */
+/*
+ * The bytes a second that each further connection needs under a download limit. A holder may close
+ * a slower connection.
+ */
+#define LINK_RATE_MIN 4000
 
 enum di_err downloads_new(struct peer_env *env, const struct download_parts *parts,
                           const struct download_events *events, struct downloads **out)
@@ -17,7 +22,8 @@ enum di_err downloads_new(struct peer_env *env, const struct download_parts *par
     struct downloads *d = calloc(1, sizeof(*d));
     if (d == NULL)
         return DI_NOMEM;
-    d->finished = malloc(TRANSFERS_KEPT * sizeof(*d->finished)); /* calloc would write to it */
+    /* Use malloc, since calloc would touch pages that may never be needed. */
+    d->finished = malloc(TRANSFERS_KEPT * sizeof(*d->finished));
     if (d->finished == NULL) {
         free(d);
         return DI_NOMEM;
@@ -60,8 +66,9 @@ void downloads_free(struct downloads *d)
 bool pool_is_stuck_locked(struct pool *pool)
 {
     lock_assert_held(&pool->owner->lock);
-    return pool_room_locked(pool) > 0 && pool->plans == 0 &&
-           sched_pending(pool->sched) > sched_parked(pool->sched) && !sched_is_busy(pool->sched);
+    const bool may_work = pool_room_locked(pool) > 0 && pool->plans == 0;
+    const bool wants_documents = sched_pending(pool->sched) > sched_parked(pool->sched);
+    return may_work && wants_documents && !sched_is_busy(pool->sched);
 }
 
 void pool_free(struct pool *pool)
@@ -81,10 +88,13 @@ size_t pool_room_locked(const struct pool *pool)
     lock_assert_held(&d->lock);
     if (d->is_paused || d->is_library_away)
         return 0;
+    if (d->rate == 0)
+        return pool->thread_count;
     const uint64_t links = 1 + d->rate / LINK_RATE_MIN;
-    return d->rate != 0 && links < pool->thread_count ? (size_t)links : pool->thread_count;
+    return (size_t)DI_MIN(links, pool->thread_count);
 }
 
+/* Applies a change in how many threads may download. If too many are working, all sessions end. */
 static void on_room_locked(struct downloads *d)
 {
     struct pool *pool = NULL;
@@ -148,7 +158,7 @@ void downloads_keep(struct downloads *d, struct client *c)
     if (gone == NULL)
         gone = idle_conns_expire(&d->idle_conns, clock_mono_us());
     if (first && c != NULL && d->pools != NULL)
-        cond_signal(&d->pools->work); /* an idle thread closes it when its time is over */
+        cond_signal(&d->pools->work); /* an idle thread must time the connection's expiry */
     lock_release(&d->lock);
     client_close(gone);
 }
@@ -170,8 +180,10 @@ void downloads_close_unused(struct downloads *d)
     if (net_tunnels_are_scarce())
         downloads_close_tunnels(d);
     do {
+        c = NULL;
         lock_acquire(&d->lock);
-        c = d->pools == NULL ? idle_conns_expire(&d->idle_conns, INT64_MAX) : NULL;
+        if (d->pools == NULL)
+            c = idle_conns_expire(&d->idle_conns, INT64_MAX);
         lock_release(&d->lock);
         client_close(c);
     } while (c != NULL);
@@ -292,10 +304,11 @@ bool downloads_hurry(struct downloads *d, uint32_t rfc)
     struct pool *pool = NULL;
     lock_acquire(&d->lock);
     DL_FOREACH (d->pools, pool) {
-        is_wanted = sched_hurry(pool->sched, rfc) || is_wanted;
+        if (sched_hurry(pool->sched, rfc))
+            is_wanted = true;
         cond_signal(&pool->work);
     }
-    cond_broadcast(&d->dictionary_came); /* that document does not wait for it */
+    cond_broadcast(&d->dictionary_came); /* an urgent document does not wait for a dictionary */
     lock_release(&d->lock);
     return is_wanted;
 }
@@ -325,7 +338,7 @@ void downloads_drop(struct downloads *d, uint32_t rfc)
 void downloads_on_here(struct downloads *d, uint32_t rfc)
 {
     lock_acquire(&d->lock);
-    /* Callers hear of a download once it is durable. */
+    /* A downloaded document that is still being published is reported later, once it is durable. */
     const bool is_news = d->pools != NULL && !is_publishing_locked(d, rfc);
     if (is_news && missing_look_locked(d, rfc)->start_us != 0)
         missing_forget_locked(d, &(struct numbers){.n = &rfc, .count = 1});
@@ -337,7 +350,10 @@ void downloads_on_here(struct downloads *d, uint32_t rfc)
     downloads_tell_change(d, rfc, true);
 }
 
-/* Under one lock: threads that each document woke would get in the way of the next. */
+/*
+ * Holds the lock for the whole list. Otherwise the threads that each dropped document wakes would
+ * contend for the lock.
+ */
 void downloads_cancel(struct downloads *d, const struct numbers *rfcs)
 {
     struct transfer *unused = NULL;
@@ -357,29 +373,36 @@ struct outlook downloads_outlook(struct downloads *d)
                             .list_here = s->list_here};
 }
 
+/* Adds to `out` the RFCs from `first` to `last` that the scheduler wants. */
+static void list_wanted(const struct sched *sched, uint32_t first, uint32_t last,
+                        struct numbers *out)
+{
+    const size_t count = sched_pending(sched);
+    /* Look up a short range number by number, since a user may cancel thousands of them. */
+    if (last - first < count) {
+        for (uint32_t i = 0; i <= last - first; i++)
+            if (sched_is_wanted(sched, first + i))
+                numbers_add(out, first + i);
+        return;
+    }
+    uint32_t *rfcs = malloc((count + 1) * sizeof(*rfcs));
+    if (rfcs == NULL) {
+        out->err = DI_NOMEM;
+        return;
+    }
+    sched_wanted(sched, rfcs);
+    for (size_t i = 0; i < count; i++)
+        if (rfcs[i] >= first && rfcs[i] <= last)
+            numbers_add(out, rfcs[i]);
+    free(rfcs);
+}
+
 void downloads_list(struct downloads *d, uint32_t first, uint32_t last, struct numbers *out)
 {
-    struct pool *pool = NULL;
+    const struct pool *pool = NULL;
     lock_acquire(&d->lock);
-    DL_FOREACH (d->pools, pool) {
-        size_t count = sched_pending(pool->sched);
-        if (last - first < count) { /* a user may cancel thousands of short ranges */
-            for (uint32_t i = 0; i <= last - first; i++)
-                if (sched_is_wanted(pool->sched, first + i))
-                    numbers_add(out, first + i);
-            continue;
-        }
-        uint32_t *rfcs = malloc((count + 1) * sizeof(*rfcs));
-        if (rfcs == NULL) {
-            out->err = DI_NOMEM;
-            break;
-        }
-        sched_wanted(pool->sched, rfcs);
-        for (size_t i = 0; i < count; i++)
-            if (rfcs[i] >= first && rfcs[i] <= last)
-                numbers_add(out, rfcs[i]);
-        free(rfcs);
-    }
+    DL_FOREACH (d->pools, pool)
+        list_wanted(pool->sched, first, last, out);
     lock_release(&d->lock);
 }
 
@@ -389,7 +412,8 @@ bool downloads_lack_holders(struct downloads *d)
     struct pool *pool = NULL;
     lock_acquire(&d->lock);
     DL_FOREACH (d->pools, pool)
-        lack = lack || sched_has_exhausted(pool->sched);
+        if (sched_has_exhausted(pool->sched))
+            lack = true;
     lock_release(&d->lock);
     return lack;
 }
@@ -399,33 +423,35 @@ size_t downloads_lacking(struct downloads *d, uint32_t *out, size_t max)
     size_t count = 0;
     struct pool *pool = NULL;
     lock_acquire(&d->lock);
-    DL_FOREACH (d->pools, pool)
-        count += sched_exhausted(pool->sched, out + (count < max ? count : max),
-                                 count < max ? max - count : 0);
+    DL_FOREACH (d->pools, pool) {
+        const size_t copied = DI_MIN(count, max);
+        count += sched_exhausted(pool->sched, out + copied, max - copied);
+    }
     lock_release(&d->lock);
     return count;
 }
 
-/* A connection may take that long. */
+/* Newly wanted documents count as on their way for this time, which connecting may take. */
 #define BEGIN_US CLOCK_US_PER_S
 
 bool downloads_are_coming(struct downloads *d, size_t most)
 {
     size_t wanted = 0, coming = 0;
+    bool lacks_holder = false;
     struct pool *pool = NULL;
     const struct transfer *t = NULL;
     lock_acquire(&d->lock);
     DL_FOREACH (d->pools, pool) {
-        wanted += sched_has_exhausted(pool->sched) || sched_parked(pool->sched) > 0
-                      ? most + 1
-                      : sched_pending(pool->sched);
+        if (sched_has_exhausted(pool->sched) || sched_parked(pool->sched) > 0)
+            lacks_holder = true;
+        wanted += sched_pending(pool->sched);
         DL_FOREACH (pool->transfers, t)
             coming++;
     }
-    bool is_new = clock_mono_us() < d->planned.last_us + BEGIN_US;
-    bool are_coming = wanted <= most && !d->is_redirected && (coming >= wanted || is_new);
+    const bool is_new = clock_mono_us() < d->planned.last_us + BEGIN_US;
+    const bool needs_search = lacks_holder || d->is_redirected;
     lock_release(&d->lock);
-    return are_coming;
+    return !needs_search && wanted <= most && (coming >= wanted || is_new);
 }
 
 void downloads_on_round(struct downloads *d)
@@ -443,7 +469,8 @@ bool downloads_are_stuck(struct downloads *d)
     struct pool *pool = NULL;
     lock_acquire(&d->lock);
     DL_FOREACH (d->pools, pool)
-        stuck = stuck || (pool->search == POOL_STUCK && pool_is_stuck_locked(pool));
+        if (pool->search == POOL_STUCK && pool_is_stuck_locked(pool))
+            stuck = true;
     lock_release(&d->lock);
     return stuck;
 }

@@ -1,13 +1,13 @@
 /*
- * The state of all downloads, and the pools. Each file of this module calls only those above it in
- * this list:
+ * Declares the state of all downloads, and their thread pools. Each file of this module calls only
+ * the files above it in this list:
  *
  *     missing        remembers which documents failed, and which the user does not want
  *     waits          callers that wait for documents
  *     transfers      what is under way, what is finished, and ranges that outlive a failed transfer
  *     pools          the schedulers, and what they are told about offers and holders
  *     queue          what is wanted, for those who report it
- *     needs          tells whether news of other peers would give a thread work
+ *     needs          tells whether a poll of other peers could give a thread work
  *     outcome        publishes a document, or gives it up
  *     session        tells the scheduler how one connection to a holder goes
  *     dictionary     gets the dictionary that a holder offers
@@ -15,10 +15,10 @@
  *     dispute        gets the verdict if the holders of a complete document differ
  *     verify         checks a complete document
  *     requests       asks the holder for documents
- *     answers        receives them
+ *     answers        receives the holder's answers
  *     fetch_session  uses one connection as long as its holder has something
  *     workers        the threads
- *     plan           what is wanted
+ *     wanted         takes in the documents that a get or sync wants
  */
 #ifndef P2PDI_DOWNLOAD_POOLS_H
 #define P2PDI_DOWNLOAD_POOLS_H
@@ -31,11 +31,11 @@
 #include "p2pdi/peer/download/download.h"
 #include "p2pdi/peer/download/waits.h"
 
-/* What a pool without work means for the search for holders (p2pdi/peer/discover/seek.h). */
+/* Says whether a pool needs a new search for holders (p2pdi/peer/discover/seek.h). */
 enum pool_search {
-    POOL_CHANGED,   /* something happened, and no thread has looked for work since */
-    POOL_STUCK,     /* there is no work although something is wanted: a search may help */
-    POOL_SEARCHING, /* a search has begun, and nothing has happened since */
+    POOL_CHANGED,   /* the pool's state has changed, and no thread has looked for work since */
+    POOL_STUCK,     /* documents are wanted, but no holder is left to try: a search may help */
+    POOL_SEARCHING, /* a search for holders has begun, and nothing has happened since */
 };
 
 /* A scheduler and the threads that carry out what it decides. */
@@ -43,27 +43,29 @@ struct pool {
     struct downloads *owner;
     struct sched *sched;
     struct cond work;
-    bool serial; /* one document at a time, in the order asked for */
+    bool serial; /* the pool fetches one document at a time, in the order wanted */
     bool stop;
-    unsigned plans; /* being made: see pool_plan_begin */
+    /* Callers between pool_plan_begin and pool_plan_end; nothing is given up meanwhile. */
+    unsigned plans;
     enum pool_search search;
-    size_t thread_count; /* at most: each is started when all others have a holder */
+    size_t thread_count; /* most threads; another is started only when all started ones are busy */
     size_t started;
-    size_t working; /* of them: those that have a holder */
+    size_t working; /* number of threads that are downloading from a holder */
     struct thread *threads;
-    struct transfer *transfers; /* under way */
-    struct transfer *failed;    /* kept for their ranges, which the next transfer goes on with */
+    struct transfer *transfers; /* list of the running transfers */
+    /* Failed transfers, kept so that the next transfer can use their stored ranges. */
+    struct transfer *failed;
     struct pool *prev, *next;
 };
 
 /* A document that a holder did not deliver, and that has not come since. */
 struct missing {
-    uint32_t rfc;        /* key */
-    bool failed;         /* nobody delivered it, and that was reported */
-    int64_t failed_us;   /* when it last failed */
-    int64_t start_us;    /* of the first request; 0: the next one is the first */
-    uint64_t wire_bytes; /* that the failed requests since then have brought */
-    int64_t own_us;      /* and that these have taken: see struct peer_transfer */
+    uint32_t rfc;      /* key of the hash table */
+    bool failed;       /* the document was given up, and the failure was reported */
+    int64_t failed_us; /* when the document was last given up */
+    int64_t start_us;  /* when the document was first requested; 0: the next request is the first */
+    uint64_t wire_bytes; /* bytes that the failed requests for the document have received */
+    int64_t own_us;      /* time that the failed requests for the document have spent receiving */
     UT_hash_handle hh;
 };
 
@@ -71,38 +73,40 @@ struct downloads {
     struct peer_env *env;
     struct download_parts with;
     struct download_events events;
-    _Atomic(bool) wants_all;     /* sync */
-    _Atomic(uint32_t) sync_last; /* the highest number that sync wants; 0: any */
-    _Atomic(bool) is_paused;     /* written under lock, as epoch */
-    _Atomic(unsigned) epoch; /* sessions of an earlier one end at once, and nobody is to blame */
+    _Atomic(bool) wants_all;     /* sync is on: every offered document is wanted */
+    _Atomic(uint32_t) sync_last; /* the highest RFC number that sync wants; 0: no limit */
+    _Atomic(bool) is_paused;     /* written with the lock held, but may be read without it */
+    /* Incremented, with the lock held, to end all running sessions without blaming their holders. */
+    _Atomic(unsigned) epoch;
 
-    struct lock lock;    /* not held during I/O */
-    struct pool *pools;  /* guarded by lock, as all below and everything in pools */
-    struct pool *common; /* of pools; NULL before the first use */
+    struct lock lock;    /* guards all fields below, and all pools; never held during I/O */
+    struct pool *pools;  /* list of all pools */
+    struct pool *common; /* the pool that all parallel downloads share; NULL before its first use */
     bool is_library_away;
     struct idle_conns idle_conns;
     uint64_t seed;
-    uint64_t rate; /* the limit, in bytes a second; 0: none */
+    uint64_t rate; /* the download limit in bytes a second; 0: no limit */
     struct sched_neighbours neighbours;
-    struct peer_transfer *finished; /* ring of TRANSFERS_KEPT */
-    size_t finished_count;          /* ever */
-    struct publishing *publishing;  /* table by number */
+    struct peer_transfer *finished; /* ring buffer of the last TRANSFERS_KEPT finished transfers */
+    size_t finished_count;          /* number of transfers that have finished since the start */
+    struct publishing *publishing;  /* documents being made durable; hashed by RFC number */
     struct cond published;
-    struct cond needs;       /* news of other peers may have become useful */
-    struct missing *missing; /* table by number */
-    struct numbers refused;  /* documents that the user does not want; ascending */
+    struct cond needs;       /* signalled when a poll of other peers may have become useful */
+    struct missing *missing; /* documents with failed requests; hashed by RFC number */
+    struct numbers refused;  /* RFCs that the user has cancelled, ascending */
     struct plan_mark planned;
-    int64_t next_dictionary_us; /* no dictionary is downloaded before then */
-    bool is_dictionary_coming;  /* a session has undertaken to download one */
-    int64_t dictionary_due_us;  /* other sessions wait for it until then */
+    int64_t next_dictionary_us; /* no compression dictionary is downloaded before this time */
+    bool is_dictionary_coming;  /* one session is downloading a compression dictionary */
+    int64_t dictionary_due_us;  /* sessions wait until this time for a dictionary that is coming */
     struct cond dictionary_came;
-    struct addr dictionary_holder; /* the last one that named its dictionary beside its index */
+    struct addr dictionary_holder; /* the last holder that announced a compression dictionary */
     struct sha256 dictionary_announced;
-    bool is_redirected; /* since the last plan a holder was busy, or named another one */
+    bool is_redirected; /* a holder was busy or has redirected since the last downloads_plan */
 };
 
 /*
- * Something happened that may give the pool work. One thread wakes, and the next if there is more.
+ * Wakes one thread of the pool after an event that may give it work. A thread that finds work wakes
+ * the next thread.
  */
 static inline void pool_wake_locked(struct pool *pool)
 {
@@ -111,44 +115,51 @@ static inline void pool_wake_locked(struct pool *pool)
     cond_signal(&pool->work);
 }
 
-/* Call it without the lock. */
+/* Reports a change of the download queue. The caller must not hold d->lock. */
 static inline void downloads_tell_change(const struct downloads *d, uint32_t ended, bool is_last)
 {
     d->events.changed(d->events.arg, ended, is_last);
 }
 
-/* How many of its threads may have a holder at present? */
+/* Returns how many of the pool's threads may download at present, given pause and rate limit. */
 size_t pool_room_locked(const struct pool *pool);
-/* Is something wanted, but nothing under way and nothing to try? */
+/* Does the pool want documents, while it has no connection and no holder to try? */
 bool pool_is_stuck_locked(struct pool *pool);
-void pool_free(struct pool *pool); /* its threads have ended */
+/* Frees a pool whose threads have ended. */
+void pool_free(struct pool *pool);
 
 /*
- * The pool wants those documents.
- * Tell the known offers next, and then call pool_plan_end, also after a failure. Until then the
- * pool gives up nothing.
+ * Adds wanted documents to the pool. Next report the known offers, and then call pool_plan_end,
+ * even after a failure. Until then the pool gives up no document.
  */
 enum di_err pool_plan_begin(struct pool *pool, const struct numbers *rfcs,
                             const struct sched_terms *terms) DI_MUST_CHECK;
 void pool_plan_end(struct pool *pool);
-/* Does all three steps, with the offers in the catalog. sorted: the numbers of order, ascending. */
+/*
+ * Adds wanted documents to the pool, together with their offers from the catalog. `sorted` has the
+ * RFC numbers of `order` in ascending order.
+ */
 enum di_err pool_want(struct downloads *d, struct pool *pool, const struct numbers *order,
                       const struct numbers *sorted, const struct sched_terms *terms) DI_MUST_CHECK;
 
-/*
- * Tells every pool what holders offer; offers of unwanted documents are ignored. Reorders offers.
- */
+/* Passes offers to every pool, which ignores those of unwanted documents. Reorders the array. */
 void pools_offer(struct downloads *d, struct holding *offers, size_t count);
 
-/* They are here, or wanted: forgets that they failed, or that the user did not want them. */
+/*
+ * Forgets that these documents have failed or were cancelled. Call it when they have arrived, or
+ * are wanted again.
+ */
 void missing_forget_locked(struct downloads *d, const struct numbers *rfcs);
-/* A request has failed. The next one goes on with the document. */
+/* Records the time and bytes of a failed request, so that they count in the document's totals. */
 void missing_note_request_locked(struct downloads *d, const struct peer_transfer *t);
-/* Returns what the failed requests for a document add up to; all zero if there were none. */
+/* Returns the totals of the failed requests for a document; all zero if there were none. */
 const struct missing *missing_look_locked(struct downloads *d, uint32_t rfc);
-/* The user does not want them. */
+/* Records that the user has cancelled these documents, so that sync leaves them out. */
 void missing_refuse_locked(struct downloads *d, const struct numbers *rfcs);
-/* Is it the first failure since the document was here or a caller asked for it? */
+/*
+ * Records that the document was given up. Returns whether that is its first failure since it was
+ * last in the library, or since a get last asked for it.
+ */
 bool missing_is_first_failure(struct downloads *d, uint32_t rfc);
 
 #endif

@@ -1,11 +1,17 @@
-/* Tells what the pools want. A document that several of them want counts once. Any thread. */
+/*
+ * Counts and lists the wanted documents. A document that several pools want counts once. Any
+ * thread.
+ */
 #include "p2pdi/peer/download/queue.h"
 
 #include "transfers.h"
 
 #include <stdlib.h>
 
-/* Does the document count for this pool? One that has requested it goes first, then the oldest. */
+/*
+ * Is the document counted for this pool? If several pools want a document, it counts for the pool
+ * that has requested it, or else for the oldest pool.
+ */
 static bool counts_for_locked(const struct pool *pool, uint32_t rfc)
 {
     const struct pool *best = NULL;
@@ -18,7 +24,10 @@ static bool counts_for_locked(const struct pool *pool, uint32_t rfc)
 static size_t count_locked(const struct pool *pool)
 {
     const size_t all = sched_pending(pool->sched);
-    uint32_t *rfcs = pool->owner->pools->next != NULL ? calloc(all + 1, sizeof(*rfcs)) : NULL;
+    const bool is_only_pool = pool->owner->pools->next == NULL;
+    if (is_only_pool)
+        return all;
+    uint32_t *rfcs = calloc(all + 1, sizeof(*rfcs));
     size_t count = 0;
     if (rfcs == NULL)
         return all;
@@ -50,6 +59,24 @@ size_t downloads_parked(struct downloads *d)
     return parked;
 }
 
+/*
+ * Writes the pool's wanted documents, except those that another pool lists, and returns how many.
+ * `out` must have room for sched_pending() entries.
+ */
+static size_t list_locked(const struct pool *pool, struct sched_queued *out)
+{
+    const size_t pending = sched_pending(pool->sched);
+    size_t count = 0;
+    sched_queue(pool->sched, clock_mono_us(), out);
+    for (size_t i = 0; i < pending; i++) {
+        if (pool->owner->is_library_away)
+            out[i].wait = SCHED_WAIT_LIBRARY;
+        if (counts_for_locked(pool, out[i].rfc))
+            out[count++] = out[i];
+    }
+    return count;
+}
+
 struct sched_queued *downloads_queue(struct downloads *d, size_t *count)
 {
     size_t room = 1;
@@ -58,14 +85,9 @@ struct sched_queued *downloads_queue(struct downloads *d, size_t *count)
         room += sched_pending(pool->sched);
     struct sched_queued *all = calloc(room, sizeof(*all));
     *count = 0;
-    for (const struct pool *pool = d->pools; pool != NULL && all != NULL; pool = pool->next) {
-        sched_queue(pool->sched, clock_mono_us(), all + *count);
-        for (size_t i = *count, end = i + sched_pending(pool->sched); i < end; i++) {
-            if (d->is_library_away)
-                all[i].wait = SCHED_WAIT_LIBRARY;
-            if (counts_for_locked(pool, all[i].rfc))
-                all[(*count)++] = all[i];
-        }
+    if (all != NULL) {
+        for (const struct pool *pool = d->pools; pool != NULL; pool = pool->next)
+            *count += list_locked(pool, all + *count);
     }
     lock_release(&d->lock);
     return all;

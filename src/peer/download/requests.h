@@ -1,4 +1,4 @@
-/* Asks the holder for documents. Errors are those of client_send. */
+/* Sends pipelined requests to a holder. The functions return the errors of client_send. */
 #ifndef P2PDI_DOWNLOAD_REQUESTS_H
 #define P2PDI_DOWNLOAD_REQUESTS_H
 
@@ -6,10 +6,7 @@
 
 /* Sends as many requests as the scheduler allows. */
 enum di_err requests_fill_window(struct session *s) DI_MUST_CHECK;
-/*
- * Sends all requests in flight once more, over a new connection. Drops those that are unwanted by
- * now.
- */
+/* Sends the requests in flight again over a new connection, except those that became unwanted. */
 enum di_err requests_repeat(struct session *s) DI_MUST_CHECK;
 
 #endif

@@ -1,4 +1,7 @@
-/* What a session's thread tells its pool's scheduler, and learns from it. */
+/*
+ * Reports the events of one connection to the scheduler, and gets its next requests. Runs on a
+ * session's thread, and takes the downloads' lock for each call of the scheduler.
+ */
 #include "session.h"
 
 #include <stdlib.h>
@@ -37,7 +40,7 @@ bool session_next(struct session *s, struct sched_request *out)
     return some;
 }
 
-/* The ranges of the transfer that brings that document from the front, with a reference. */
+/* Returns a new reference to the range store of the document's main transfer, or NULL. */
 static struct library_ranges *ranges_locked(struct pool *pool, const struct sched_request *r)
 {
     struct transfer *t = NULL;
@@ -60,7 +63,7 @@ bool session_next_range(struct session *s, struct sched_request *out,
         if (*ranges == NULL)
             sched_help_ended(pool->sched, s->link, out->id, false, now_us);
         else
-            cond_signal(&pool->work); /* another idle thread may help, too */
+            cond_signal(&pool->work); /* another idle thread may fetch a range, too */
     }
     lock_release(&s->owner->lock);
     return *ranges != NULL;
@@ -106,7 +109,9 @@ struct library_ranges *session_take_ranges(struct session *s, const struct sched
     if (t != NULL)
         DL_DELETE(s->pool->failed, t);
     lock_release(&s->owner->lock);
-    struct library_ranges *ranges = t != NULL ? t->ranges : NULL;
+    if (t == NULL)
+        return NULL;
+    struct library_ranges *ranges = t->ranges;
     free(t);
     return ranges;
 }
@@ -119,7 +124,7 @@ void session_begin_transfer(struct session *s, struct transfer *t)
         sched_on_resumed(s->pool->sched, s->link, t->request.id, t->have);
     DL_APPEND(s->pool->transfers, t);
     if (t->ranges != NULL || (s->is_far && s->count == 0))
-        cond_signal(&s->pool->work); /* an idle thread may help soon */
+        cond_signal(&s->pool->work); /* an idle thread may fetch a range, or add a connection */
     lock_release(&s->owner->lock);
     emit(s->owner->env, (struct peer_event){.kind = PEER_EV_START,
                                             .rfc = t->request.rfc,
@@ -131,14 +136,21 @@ void session_begin_transfer(struct session *s, struct transfer *t)
 
 /* ---- during a transfer ----------------------------------------------------------------------- */
 
+/* Have other holders sent, as ranges, all the bytes that the transfer still lacks? */
+static bool is_rest_here_locked(const struct session *s, const struct transfer *t)
+{
+    if (t->ranges == NULL || t->have >= t->request.size_bytes)
+        return false;
+    return t->have >= sched_rest_from(s->pool->sched, s->link, t->request.id);
+}
+
 static void update_state_locked(struct session *s, struct transfer *t)
 {
     const struct sched *sched = s->pool->sched;
     lock_assert_held(&s->owner->lock);
     if (!sched_is_wanted(sched, t->request.rfc) || session_is_called_off(s))
         t->state = TRANSFER_UNWANTED;
-    else if (t->ranges != NULL && t->have < t->request.size_bytes &&
-             t->have >= sched_rest_from(sched, s->link, t->request.id))
+    else if (is_rest_here_locked(s, t))
         t->state = TRANSFER_REST_IS_HERE;
     else
         t->state = TRANSFER_RUNS;
@@ -150,11 +162,12 @@ void session_check(struct session *s, struct transfer *t)
     lock_acquire(&s->owner->lock);
     if (now_us >= s->check_us)
         s->late = sched_is_late(s->pool->sched, s->link, now_us, &s->check_us);
-    s->yields = s->yields || sched_must_yield(s->pool->sched, s->link, now_us);
+    if (!s->yields)
+        s->yields = sched_must_yield(s->pool->sched, s->link, now_us);
     if (!t->is_range)
         update_state_locked(s, t);
     else if (session_is_called_off(s))
-        s->late = true; /* a late range is held against nobody */
+        s->late = true; /* ends the range request without counting a failure of the holder */
     lock_release(&s->owner->lock);
 }
 
@@ -195,7 +208,7 @@ void session_restart(struct session *s, struct transfer *t)
 
 /* ---- the end of a transfer ------------------------------------------------------------------- */
 
-/* Closes the part, and returns how many of its bytes stay on the disk. */
+/* Closes the transfer's partial file, and returns how many of its bytes stay on the disk. */
 static uint64_t close_part(struct transfer *t)
 {
     uint64_t kept = t->part != NULL ? t->have : 0;
@@ -223,8 +236,9 @@ void session_note_taker(struct session *s, const struct transfer *t, struct slic
 {
     struct downloads *d = s->owner;
     struct addr named;
-    const enum sched_taker taker =
-        addr_parse(location, &named) ? d->events.taker(d->events.arg, &named) : SCHED_TAKER_UNKNOWN;
+    enum sched_taker taker = SCHED_TAKER_UNKNOWN;
+    if (addr_parse(location, &named))
+        taker = d->events.taker(d->events.arg, &named);
     lock_acquire(&d->lock);
     sched_on_redirect(s->pool->sched, s->link, t->request.id, taker, clock_mono_us());
     lock_release(&d->lock);

@@ -1,52 +1,54 @@
 /*
- * A session: one connection to one holder, and the requests in flight on it. Here are the struct,
- * and what the session's thread tells the scheduler and learns from it. None of these functions
- * does I/O, except that they close files.
+ * Passes events between a session and the scheduler. A session is one thread's use of a connection
+ * to one holder, with the requests in flight on it. These functions do no I/O, except that they
+ * close files.
  */
 #ifndef P2PDI_DOWNLOAD_SESSION_H
 #define P2PDI_DOWNLOAD_SESSION_H
 
 #include "transfers.h"
 
-#define SESSION_WINDOW SCHED_FAR_WINDOW /* requests in flight */
-/* Before a busy holder is asked again, unless it says when. */
+#define SESSION_WINDOW SCHED_FAR_WINDOW /* most requests in flight in one session */
+/* The pause before a busy holder is asked again, unless its answer has Retry-After. */
 #define SESSION_BUSY_US CLOCK_US_PER_S
 
 struct session {
     struct pool *pool;
     struct downloads *owner;
     struct addr holder;
-    uint32_t link;  /* the scheduler's number for it */
-    unsigned epoch; /* of the downloads, when it began */
+    uint32_t link;  /* the scheduler's id of this connection */
+    unsigned epoch; /* owner->epoch at the session's start; the session ends if that changes */
 
     struct client *client;
-    struct body *body; /* the thread's */
-    /* Answers come in the order of the requests: a ring, the oldest first. */
+    struct body *body; /* stores the bodies of answers; borrowed from the thread */
+    /* Ring buffer of the transfers in flight, oldest first. The answers come in this order. */
     struct transfer *ring[SESSION_WINDOW];
     size_t first, count;
     /*
-     * The connection has carried an answer, or this side ended it early. If it is closed, that is
-     * nobody's failure: the requests in flight are sent again over a new one.
+     * If the connection closes, the requests in flight are repeated over a new one, and the holder
+     * is not blamed. Set once the connection has carried an answer, or this side has ended it
+     * early.
      */
     bool may_reconnect;
-    size_t answers; /* that have begun on this connection */
+    size_t answers; /* number of answers that have begun on this connection */
     /*
-     * The holder seems to close after each answer, so it gets one request at a time. With unread
-     * requests its close is a reset, which loses the end of the body.
+     * The holder seems to close after each answer, so it gets one request at a time. Closing with
+     * unread requests would cause a TCP reset, which loses the end of the body.
      */
     bool asks_singly;
-    bool is_far;    /* see sched_link_rtt */
-    size_t pending; /* documents that the pool wanted when the last request was chosen */
-    struct compressed *dictionary; /* the one that its requests name; NULL: none */
-    bool fetches_dictionary;       /* it downloads that one, and other sessions wait for it */
-    bool changes_dictionary;       /* to `offered`: it sends no more requests for documents */
-    struct sha256 offered;
-    bool late;        /* other holders would be quicker: the session ends */
-    int64_t check_us; /* when to ask the scheduler for that again */
-    bool yields;      /* to a document that the user waits for */
+    bool is_far;    /* the round trip to the holder is long, so more requests are kept in flight */
+    size_t pending; /* number of documents that the pool wanted when the last request was chosen */
+    struct compressed *dictionary; /* the compression dictionary that requests name, or NULL */
+    bool fetches_dictionary;       /* this session downloads a dictionary for all sessions */
+    /* The session ends to switch dictionaries, so it requests no more documents. */
+    bool changes_dictionary;
+    struct sha256 offered; /* digest of the dictionary that the holder has offered */
+    bool late;             /* other holders would be quicker: the session ends */
+    int64_t check_us;      /* when to ask the scheduler again whether the holder is too slow */
+    bool yields;           /* the session ends to make way for a document that the user waits for */
 };
 
-/* Has a pause, a lower limit or a more urgent document ended it? */
+/* Has a pause, a lower rate limit or a more urgent document ended the session? */
 static inline bool session_is_called_off(const struct session *s)
 {
     return s->yields || s->epoch != s->owner->epoch;
@@ -65,60 +67,72 @@ static inline struct transfer *session_pop(struct session *s)
     return t;
 }
 
-/* What a failed connection means for the scheduler. */
+/* Translates the error that ended the connection into the scheduler's reason for a failure. */
 enum sched_why session_why(const struct session *s, enum di_err err);
 
 void session_connected(struct session *s);
-/* It has ended. why: see sched_link_closed. */
+/* Tells the scheduler that the session has ended. `why` matters only if the connection failed. */
 void session_closed(struct session *s, enum sched_why why);
 
 /* ---- before a request is sent ---- */
 
-/* What to ask for next. false: nothing for now. */
+/* Gets the next request from the scheduler. Returns false if there is none at present. */
 bool session_next(struct session *s, struct sched_request *out);
-/* There is nothing else to ask for: a range that helps another session, and where to store it. */
+/*
+ * Gets a request for a range of a document that another session fetches slowly, and a reference to
+ * the store for that range. Returns false if there is none. Call it when session_next has nothing.
+ */
 bool session_next_range(struct session *s, struct sched_request *out,
                         struct library_ranges **ranges);
-/* The document is here already, by other means. */
+/* Ends a request without sending it, because the library has the document already. */
 void session_skip(struct session *s, const struct sched_request *r);
-/* The request will not be sent, since its part cannot be opened. bytes: its size, with DI_IN_USE. */
+/*
+ * Ends a request without sending it, because opening the partial file has failed with `err`. If
+ * `err` is DI_IN_USE, `bytes` is the size of that file.
+ */
 void session_cancel(struct session *s, const struct sched_request *r, enum di_err err,
                     uint64_t bytes);
-/* Ranges that a failed transfer of the same edition has left. The caller owns them. NULL: none. */
+/*
+ * Returns the ranges that a failed transfer of the same edition has left, or NULL. The caller owns
+ * them.
+ */
 struct library_ranges *session_take_ranges(struct session *s, const struct sched_request *r);
-/* Its part is open, and the request goes out. Lists the transfer. */
+/* Adds the transfer to the pool's list, and reports its start. Its partial file must be open. */
 void session_begin_transfer(struct session *s, struct transfer *t);
 
 /* ---- during a transfer ---- */
 
-/* Bytes were stored. Updates its state, too. */
+/* Reports that the transfer has stored `bytes` more bytes, and updates t->state. */
 void session_progress(struct session *s, struct transfer *t, size_t bytes);
-/* So many bytes of an answer have come over the line. */
+/* Reports received bytes of an answer, so that the scheduler can measure the holder's rate. */
 void session_on_wire(struct session *s, size_t bytes);
-/* Bytes came that may not be stored for a while. */
+/* Reports that compressed bytes are arriving, even if none can be decoded and stored yet. */
 void session_on_bytes(struct session *s);
 /*
- * Updates its state. If check_us has come, asks whether other holders are quicker: late, and the
- * next check_us.
+ * Updates t->state and s->yields. Once s->check_us has come, also asks the scheduler whether the
+ * holder is too slow, which sets s->late and the next s->check_us.
  */
 void session_check(struct session *s, struct transfer *t);
-/* What was stored is deleted. */
+/* Resets the transfer to byte 0. The caller deletes the stored bytes. */
 void session_restart(struct session *s, struct transfer *t);
+/* Tells the scheduler that the holder has redirected the request to the peer at `location`. */
+void session_note_taker(struct session *s, const struct transfer *t, struct slice location);
+/* Asks for a search for more holders, because this holder is busy or has redirected. */
+void session_redirected(struct session *s);
 
-/* ---- the end of a transfer: each takes t, and closes its part; the part's file stays ---- */
+/* ---- the end of a transfer: each function takes `t`; the partial file stays on disk ---- */
 
-/* retry_after_us: with SCHED_BUSY and SCHED_ELSEWHERE. */
+/*
+ * Ends the transfer as failed. With SCHED_BUSY and SCHED_ELSEWHERE, retry_after_us is the pause
+ * before the holder is asked again.
+ */
 void session_fail(struct session *s, struct transfer *t, enum sched_why why,
                   int64_t retry_after_us);
-/* The holder serves others first: other holders are worth looking for. */
-void session_redirected(struct session *s);
-/* The holder says that the peer at `location` has that document. */
-void session_note_taker(struct session *s, const struct transfer *t, struct slice location);
-/* The document cannot be stored here: reports why. */
+/* Ends the transfer because this machine cannot store the document, and reports the error. */
 void session_fail_here(struct session *s, struct transfer *t, enum di_err err);
-/* Nobody is to blame: the document is unwanted, or the session ends. */
+/* Ends the transfer without blaming the holder: the document is unwanted, or the session ends. */
 void session_abandon(struct session *s, struct transfer *t);
-/* came: all of the range is stored. */
+/* Ends the transfer of a range. `came` says that the whole range is stored. */
 void session_end_range(struct session *s, struct transfer *t, bool came);
 
 #endif

@@ -1,10 +1,12 @@
-/* Transfers under way, finished ones, and ranges that outlive a failed transfer. Any thread. */
+/* Tracks running and finished transfers, and keeps the ranges of failed ones. Any thread. */
 #include "transfers.h"
+
+#include "p2pdi/common/base/minmax.h"
 
 #include <stdlib.h>
 #include <utlist.h>
 
-#define FAILED_MAX 16 /* failed transfers that are kept: each has a descriptor */
+#define FAILED_MAX 16 /* most failed transfers that are kept; each holds a file descriptor */
 
 bool is_publishing_locked(struct downloads *d, uint32_t rfc)
 {
@@ -28,7 +30,10 @@ void transfers_free(struct downloads *d, struct transfer *list)
         transfer_free(d, t);
 }
 
-/* t is in no list. The scheduler must not count on its ranges if the edition is asked for again. */
+/*
+ * Tells the scheduler that the transfer's stored ranges are lost, and adds the transfer to the list
+ * *unused. The transfer must not be in another list.
+ */
 static void drop_ranges_locked(struct pool *pool, struct transfer *t, struct transfer **unused)
 {
     const struct sched_request *r = &t->request;
@@ -49,8 +54,9 @@ void transfers_drop_locked(struct pool *pool, uint32_t rfc, struct transfer **un
 }
 
 /*
- * Do its ranges have bytes, or will they? If not, keeping them would waste a descriptor: a holder
- * may list any number of large documents and refuse them all.
+ * Does the transfer's range store have bytes, or will it get some? Keeping an empty store would
+ * waste a file descriptor, and a holder may offer any number of large documents and refuse them
+ * all.
  */
 static bool has_useful_ranges_locked(const struct pool *pool, const struct transfer *t)
 {
@@ -86,15 +92,17 @@ struct peer_transfer transfer_snapshot_locked(struct downloads *d, const struct 
                                               int64_t now_us, bool done)
 {
     const struct missing *earlier = missing_look_locked(d, t->request.rfc);
-    const int64_t turn_us = t->turn_us, end_us = t->end_us != 0 ? t->end_us : now_us;
-    const int64_t answer_us = turn_us != 0 && end_us > turn_us ? end_us - turn_us : 0;
+    const int64_t start_us = earlier->start_us != 0 ? earlier->start_us : t->start_us;
+    const int64_t turn_us = t->turn_us;
+    const int64_t end_us = t->end_us != 0 ? t->end_us : now_us;
+    const int64_t answer_us = turn_us != 0 ? DI_MAX(end_us - turn_us, 0) : 0;
     return (struct peer_transfer){
         .rfc = t->request.rfc,
         .holder = t->holder,
         .size_bytes = t->request.size_bytes,
         .have_bytes = t->have,
-        .before_bytes = t->have > t->received ? t->have - t->received : 0,
-        .us = now_us - (earlier->start_us != 0 ? earlier->start_us : t->start_us),
+        .before_bytes = t->have - DI_MIN(t->received, t->have),
+        .us = now_us - start_us,
         .own_us = earlier->own_us + answer_us,
         .at_us = now_us,
         .wire_bytes = t->wire_bytes,
@@ -113,7 +121,7 @@ void downloads_walk(struct downloads *d, bool (*visit)(void *arg, const struct p
     size_t count = 0;
 
     lock_acquire(&d->lock);
-    size_t kept = d->finished_count < TRANSFERS_KEPT ? d->finished_count : TRANSFERS_KEPT;
+    size_t kept = DI_MIN(d->finished_count, (size_t)TRANSFERS_KEPT);
     size_t room = kept;
     DL_FOREACH (d->pools, pool)
         DL_FOREACH (pool->transfers, t)
@@ -127,7 +135,8 @@ void downloads_walk(struct downloads *d, bool (*visit)(void *arg, const struct p
                 copy[count++] = transfer_snapshot_locked(d, t, now_us, false);
     }
     lock_release(&d->lock);
-    for (size_t i = 0; i < count && visit(arg, &copy[i]); i++)
-        continue;
+    for (size_t i = 0; i < count; i++)
+        if (!visit(arg, &copy[i]))
+            break;
     free(copy);
 }

@@ -1,4 +1,4 @@
-/* Transfers: each brings a document, or a range of one, from one holder. */
+/* Tracks transfers. A transfer fetches one document, or one range of it, from one holder. */
 #ifndef P2PDI_DOWNLOAD_TRANSFERS_H
 #define P2PDI_DOWNLOAD_TRANSFERS_H
 
@@ -6,22 +6,23 @@
 
 #include "p2pdi/library/store/library.h"
 
-#define TRANSFERS_KEPT 1024 /* finished ones that the user can look at */
+#define TRANSFERS_KEPT 1024 /* number of finished transfers that are kept for display */
 
-/* Does the transfer go on? */
+/* Says whether the holder's answer is still needed for a transfer. */
 enum transfer_state {
     TRANSFER_RUNS,
-    TRANSFER_REST_IS_HERE, /* other holders have brought the rest: the answer is not needed */
-    TRANSFER_UNWANTED,     /* the document was cancelled or paused, or came by other means */
+    TRANSFER_REST_IS_HERE, /* other holders have sent the rest of the document as ranges */
+    TRANSFER_UNWANTED,     /* the download was cancelled or paused, or the document is here */
 };
 
 /*
- * A large document can come from several holders. One transfer brings it from the front and has its
- * part. Others bring ranges from the back; is_range is true for these. They share `ranges`, where
- * those bytes lie until the first transfer gets there.
+ * One request for a document or a range. A large document can come from several holders. The main
+ * transfer fetches the document from its start, and owns the partial file `part`. Other transfers,
+ * with is_range set, fetch ranges from its end. All share `ranges`, which stores those bytes until
+ * the main transfer reaches them.
  *
- * Only the thread of its session uses a transfer. But the lists, and `have` of those that are
- * listed, are guarded by downloads.lock. Ranges are not listed.
+ * Only the thread of its session uses a transfer. But downloads.lock guards the pool's lists of
+ * transfers, and `have` of each transfer in them. Transfers of ranges are in no list.
  */
 struct transfer {
     struct sched_request request;
@@ -29,49 +30,56 @@ struct transfer {
     bool is_range;
     bool is_tunnelled;
     struct library_part *part;
-    struct library_ranges *ranges; /* NULL: no other holder can help */
+    struct library_ranges *ranges; /* stores ranges from other holders; NULL: none can come */
     uint64_t have;                 /* the next byte to store, counted from the document's start */
     enum transfer_state state;
     uint64_t received; /* bytes stored by this transfer */
-    /* Screens read these four. */
-    _Atomic(uint64_t) wire_bytes; /* the same as they were sent: compressed, perhaps */
-    _Atomic(uint64_t) wire_size;  /* of the whole body; 0: the head has not come */
-    _Atomic(int64_t) turn_us;     /* when the answers before it had ended; 0: not yet */
-    _Atomic(int64_t) end_us;      /* when its last byte had come; 0: not yet */
+    /* The atomic fields are also read by the threads that draw the screens. */
+    _Atomic(uint64_t) wire_bytes; /* received bytes of the body, before decompression */
+    _Atomic(uint64_t) wire_size;  /* Content-Length of the answer; 0 until its head has arrived */
+    _Atomic(int64_t) turn_us;     /* when the connection's earlier answers had ended; 0: not yet */
+    _Atomic(int64_t) end_us;      /* when the document was complete; 0: not yet */
     bool resumed; /* some bytes came from elsewhere: a wrong digest is not this holder's fault */
     int64_t start_us;
     struct transfer *prev, *next;
 };
 
-/* A verified document that the library makes durable. */
+/* A verified document that the library is still writing durably to disk. */
 struct publishing {
-    uint32_t rfc; /* key */
+    uint32_t rfc; /* key of the hash table */
     struct downloads *owner;
-    struct peer_event done; /* is reported once it is durable */
+    struct peer_event done; /* the event to report once the document is durable */
     struct sched_terms terms;
     UT_hash_handle hh;
 };
 bool is_publishing_locked(struct downloads *d, uint32_t rfc);
 
-/* Does a document stay wanted after this error in storing it? A folder that is gone may come back. */
+/*
+ * Does a document stay wanted although storing it has failed with `err`? A document that waits
+ * indefinitely does so if the library's directory is missing, since the directory may return.
+ */
 static inline bool outlasts(enum sched_timeout timeout, enum di_err err)
 {
     return timeout >= SCHED_ENDLESS && err == DI_NOT_FOUND;
 }
 
-/* Frees it, and counts the bytes in its ranges that were of no use. Without the lock. */
+/* Frees the transfer, and counts its unused range bytes in the statistics. Do not hold d->lock. */
 void transfer_free(struct downloads *d, struct transfer *t);
 void transfers_free(struct downloads *d, struct transfer *list);
 /*
- * Takes out a transfer that failed. If it has ranges, they are kept for the next transfer of that
- * edition. Transfers that are of no use are added to unused: free them without the lock.
+ * Removes a failed transfer from the pool. Its stored ranges are kept for the next transfer of the
+ * same edition. Useless transfers go into the list *unused; free them after releasing the lock.
  */
 void transfer_end_locked(struct pool *pool, struct transfer *t, struct transfer **unused);
 /*
- * Nobody will go on with that document: moves the failed transfers that were kept for it to unused.
+ * Moves the failed transfers that were kept for this RFC to the list *unused. Call it when the RFC
+ * is dropped or given up.
  */
 void transfers_drop_locked(struct pool *pool, uint32_t rfc, struct transfer **unused);
-/* Its time runs from the first request for the document, whichever holder got it. */
+/*
+ * Returns a snapshot of the transfer. The elapsed time counts from the first request for the
+ * document, to whichever holder.
+ */
 struct peer_transfer transfer_snapshot_locked(struct downloads *d, const struct transfer *t,
                                               int64_t now_us, bool done);
 

@@ -11,7 +11,8 @@
 #include "p2pdi/common/base/log.h"
 
 /*
- * The holder sent another text than it had announced. From then on nothing is downloaded from it.
+ * Fails a transfer whose content does not match the announced digest. Nothing more is downloaded
+ * from that holder.
  */
 static void blame_holder(struct session *s, struct transfer *t)
 {
@@ -24,7 +25,10 @@ static void blame_holder(struct session *s, struct transfer *t)
     session_fail(s, t, SCHED_MISMATCH, 0);
 }
 
-/* Older programs offer error pages under the names of RFCs. Another holder may have the RFC. */
+/*
+ * Rejects a download that is not the text of an RFC, so that another holder is asked. Older
+ * versions offer saved error pages under the names of RFCs.
+ */
 static void refuse_text(struct session *s, struct transfer *t)
 {
     char holder[ADDR_TEXT_SIZE];
@@ -55,7 +59,7 @@ bool verify_document(struct session *s, struct transfer *t)
     } else if (library_part_why_no_text(t->part) != NULL) {
         refuse_text(s, t);
     } else if (!dispute_is_won(s, t)) {
-        session_abandon(s, t); /* its part stays, in case the other edition cannot be had */
+        session_abandon(s, t); /* the file is kept in case the winning edition cannot be had */
     } else {
         body_keep_compressed(s->body);
         if (!outcome_publish(s->pool, s->link, t))

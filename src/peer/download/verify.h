@@ -1,13 +1,13 @@
-/* Checks a complete document. */
+/* Checks the SHA-256 of a complete document. */
 #ifndef P2PDI_DOWNLOAD_VERIFY_H
 #define P2PDI_DOWNLOAD_VERIFY_H
 
 #include "session.h"
 
 /*
- * All bytes of t are stored: publishes the document if they are right. true: t has ended, well or
- * not. false: bytes from an earlier transfer were wrong. They are deleted, and t has to be
- * requested again from its first byte.
+ * Checks the digest of a completely stored document, and publishes the document if it is right.
+ * Returns true if the transfer has ended, in success or failure. Returns false if a resumed
+ * document was wrong: its bytes are deleted, and the caller must request `t` again from byte 0.
  */
 bool verify_document(struct session *s, struct transfer *t) DI_MUST_CHECK;
 

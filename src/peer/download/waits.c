@@ -1,6 +1,7 @@
 /*
- * Callers that wait for documents, and what came of them. The callers' threads wait. The library's
- * thread reports documents that are here, and the thread "seeker" those that failed.
+ * Lets each get wait for its documents, and counts their outcomes. The threads of the gets wait
+ * here. The library's thread reports documents that have arrived, and the thread "seeker" reports
+ * those that have failed.
  */
 #include "p2pdi/peer/download/waits.h"
 
@@ -13,7 +14,7 @@ struct waits {
 
     struct lock lock;
     struct cond changed;
-    struct get_wait *list; /* guarded by lock, as all below */
+    struct get_wait *list; /* the waiting gets; `lock` guards this field and those below */
     uint64_t cancels;      /* how often the user has cancelled everything */
 };
 
@@ -45,14 +46,17 @@ void waits_wake(struct waits *s)
     lock_release(&s->lock);
 }
 
-/* The flag that w waits for that document. NULL: it does not. */
+/* Returns the flag that says that get `w` still waits for the RFC, or NULL if it does not wait. */
 static bool *open_locked(struct waits *s, const struct get_wait *w, uint32_t rfc)
 {
     lock_assert_held(&s->lock);
     if (w->left == 0)
         return NULL;
     const uint32_t *at = bsearch(&rfc, w->rfcs.n, w->rfcs.count, sizeof(rfc), numbers_compare);
-    return at != NULL && w->open[at - w->rfcs.n] ? &w->open[at - w->rfcs.n] : NULL;
+    if (at == NULL)
+        return NULL;
+    bool *open = &w->open[at - w->rfcs.n];
+    return *open ? open : NULL;
 }
 
 bool waits_for(struct waits *s, const struct pool *pool, uint32_t rfc)
@@ -60,19 +64,21 @@ bool waits_for(struct waits *s, const struct pool *pool, uint32_t rfc)
     bool waits = false;
     lock_acquire(&s->lock);
     for (const struct get_wait *w = s->list; w != NULL; w = w->next)
-        waits = waits || ((pool == NULL || w->pool == pool) && open_locked(s, w, rfc) != NULL);
+        if ((pool == NULL || w->pool == pool) && open_locked(s, w, rfc) != NULL)
+            waits = true;
     lock_release(&s->lock);
     return waits;
 }
 
-/* w need not wait for that document any longer. false: it did not. */
+/* Ends the wait of get `w` for the RFC. Returns false if `w` was not waiting for that RFC. */
 static bool close_one_locked(struct waits *s, struct get_wait *w, uint32_t rfc)
 {
     bool *open = open_locked(s, w, rfc);
     if (open == NULL)
         return false;
     *open = false;
-    if (--w->left == 0)
+    w->left--;
+    if (w->left == 0)
         cond_broadcast(&s->changed);
     return true;
 }
@@ -93,7 +99,8 @@ void waits_on_voted(struct waits *s, uint32_t rfc)
 {
     lock_acquire(&s->lock);
     for (struct get_wait *w = s->list; w != NULL; w = w->next)
-        w->result.voted += open_locked(s, w, rfc) != NULL;
+        if (open_locked(s, w, rfc) != NULL)
+            w->result.voted++;
     lock_release(&s->lock);
 }
 
@@ -108,7 +115,8 @@ void waits_skip(struct waits *s, uint32_t rfc)
 void waits_cancel(struct waits *s, const struct numbers *rfcs, bool all)
 {
     lock_acquire(&s->lock);
-    s->cancels += all;
+    if (all)
+        s->cancels++;
     for (struct get_wait *w = s->list; w != NULL; w = w->next) {
         for (size_t i = 0; i < rfcs->count; i++) {
             if (close_one_locked(s, w, rfcs->n[i])) {
@@ -136,9 +144,12 @@ void waits_on_failed(struct waits *s, const struct pool *pool, uint32_t rfc, str
         if ((pool == NULL || w->pool == pool) && close_one_locked(s, w, rfc)) {
             w->result.failed++;
             numbers_add(&w->failed, rfc);
-            w->result.nobody += why.nobody ? 1 : 0;
-            w->result.mismatch += why.mismatch ? 1 : 0;
-            w->result.local += why.local ? 1 : 0;
+            if (why.nobody)
+                w->result.nobody++;
+            if (why.mismatch)
+                w->result.mismatch++;
+            if (why.local)
+                w->result.local++;
         }
     }
     lock_release(&s->lock);
@@ -177,6 +188,29 @@ void waits_add(struct waits *s, struct get_wait *w)
     lock_release(&s->lock);
 }
 
+/*
+ * Merges the ascending RFC numbers of `w` and `more` into `rfcs`. open[i] gets whether rfcs[i] is
+ * still awaited, which is true for all of `more`.
+ */
+static void merge_locked(const struct get_wait *w, const struct numbers *more, uint32_t *rfcs,
+                         bool *open)
+{
+    size_t old = 0, added = 0;
+    for (size_t i = 0; i < w->rfcs.count + more->count; i++) {
+        const bool is_old_next =
+            old < w->rfcs.count && (added == more->count || w->rfcs.n[old] < more->n[added]);
+        if (is_old_next) {
+            rfcs[i] = w->rfcs.n[old];
+            open[i] = w->open[old];
+            old++;
+        } else {
+            rfcs[i] = more->n[added];
+            open[i] = true;
+            added++;
+        }
+    }
+}
+
 enum di_err waits_extend(struct waits *s, struct get_wait *w, struct pool *pool,
                          const struct numbers *more)
 {
@@ -190,13 +224,7 @@ enum di_err waits_extend(struct waits *s, struct get_wait *w, struct pool *pool,
         return DI_NOMEM;
     }
     lock_acquire(&s->lock);
-    for (size_t i = 0, old = 0; i < count; i++) {
-        bool is_old =
-            old < w->rfcs.count && (i - old == more->count || w->rfcs.n[old] < more->n[i - old]);
-        all.n[i] = is_old ? w->rfcs.n[old] : more->n[i - old];
-        open[i] = !is_old || w->open[old];
-        old += is_old;
-    }
+    merge_locked(w, more, all.n, open);
     wait_fini(w);
     w->pool = pool;
     w->rfcs = all;
@@ -218,7 +246,8 @@ bool waits_any_growing(struct waits *s)
     bool grows = false;
     lock_acquire(&s->lock);
     for (const struct get_wait *w = s->list; w != NULL; w = w->next)
-        grows = grows || w->grows;
+        if (w->grows)
+            grows = true;
     lock_release(&s->lock);
     return grows;
 }
@@ -232,7 +261,7 @@ void wait_fini(struct get_wait *w)
 
 void wait_tell_missing(struct get_wait *w)
 {
-    (void)numbers_sort(&w->failed); /* without memory it names fewer */
+    (void)numbers_sort(&w->failed); /* if memory was short, the result names fewer documents */
     w->result.missing_count = numbers_ranges(&w->failed, w->result.missing, PEER_MISSING_MAX);
     numbers_fini(&w->failed);
 }

@@ -1,4 +1,4 @@
-/* Plans: which documents are wanted, and which holders are known to have them. Any thread. */
+/* Hands the documents that a get or sync wants to a pool, with their known offers. Any thread. */
 #include "pools.h"
 
 enum di_err downloads_plan(struct downloads *d, struct pool *pool, const struct numbers *order,
@@ -20,7 +20,7 @@ struct plan_mark downloads_last_plan(struct downloads *d)
     return mark;
 }
 
-/* ---- sync ------------------------------------------------------------------------------------ */
+/* ---- sync, which wants every offered document ------------------------------------------------ */
 
 void downloads_want_all(struct downloads *d, bool on)
 {
@@ -36,10 +36,12 @@ enum di_err downloads_want(struct downloads *d, const struct numbers *rfcs)
 {
     struct pool *pool = NULL;
     enum di_err err = downloads_pool(d, &pool);
-    return err == DI_OK ? pool_want(d, pool, rfcs, rfcs, &(struct sched_terms){0}) : err;
+    if (err != DI_OK)
+        return err;
+    return pool_want(d, pool, rfcs, rfcs, &(struct sched_terms){0});
 }
 
-/* Wants the offered documents that are not here. */
+/* Makes the common pool download the offered documents that the library lacks. */
 static enum di_err want_offered(struct downloads *d, struct holding *offers, size_t count)
 {
     struct numbers numbers = {0};
@@ -54,7 +56,8 @@ static enum di_err want_offered(struct downloads *d, struct holding *offers, siz
     err = pool_plan_begin(pool, &numbers, &(struct sched_terms){0});
     pools_offer(d, offers, count);
     pool_plan_end(pool);
-    err = err != DI_OK ? err : numbers.err;
+    if (err == DI_OK)
+        err = numbers.err;
     numbers_fini(&numbers);
     return err;
 }

@@ -1,11 +1,12 @@
 /*
- * The threads "fetch N". Each takes the next holder from its pool's scheduler, and uses one
- * connection to it. A thread without work waits for an event, or for the time that the scheduler
- * named.
+ * Runs the thread pools that download. Each thread "fetch N" gets the next holder from its pool's
+ * scheduler, and uses one connection to that holder. A thread without work waits for an event, or
+ * until the time that the scheduler has named.
  */
 #include "body.h"
 #include "fetch_session.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/net/route.h"
 
 #include <stdio.h>
@@ -13,9 +14,12 @@
 #include <utlist.h>
 
 #define LINKS_PER_HOLDER 2
-#define NEAR_WINDOW 16
+#define NEAR_WINDOW 16 /* most requests in flight on a connection with a short round trip */
 
-/* Reports that the pool is stuck, if nobody knows yet. false: the pool has changed meanwhile. */
+/*
+ * Asks once for a search for holders if the pool has none left to try. Releases the lock meanwhile.
+ * Returns false if the pool has changed in that time, so that the caller must not sleep.
+ */
 static bool report_stuck_locked(struct pool *pool)
 {
     struct downloads *d = pool->owner;
@@ -37,9 +41,9 @@ static void rest_locked(struct pool *pool, int64_t retry_us, struct body *body)
     if (retry_us == INT64_MAX && !report_stuck_locked(pool))
         return;
     int64_t idle_us = idle_conns_when(&d->idle_conns);
-    int64_t until_us = retry_us < idle_us ? retry_us : idle_us;
+    int64_t until_us = DI_MIN(retry_us, idle_us);
     if (until_us == INT64_MAX || sched_pending(pool->sched) == 0)
-        body_fini(body); /* an idle peer needs little memory */
+        body_fini(body); /* frees the buffers, so that an idle peer uses little memory */
     if (until_us == INT64_MAX)
         cond_wait(&pool->work, &d->lock);
     else
@@ -54,18 +58,19 @@ static void rest_locked(struct pool *pool, int64_t retry_us, struct body *body)
 
 static void run(void *arg);
 
-/* The thread waits for the lock. */
+/* Starts one more download thread, which begins once the caller has released the lock. */
 static enum di_err start_thread_locked(struct pool *pool)
 {
     char name[16];
     lock_assert_held(&pool->owner->lock);
     snprintf(name, sizeof(name), "fetch %u", (unsigned)pool->started % 1000);
     enum di_err err = thread_start(&pool->threads[pool->started], name, run, pool);
-    pool->started += err == DI_OK;
+    if (err == DI_OK)
+        pool->started++;
     return err;
 }
 
-/* Releases the lock meanwhile. */
+/* Runs one download session to its end, and releases the lock meanwhile. */
 static void work_locked(struct session *s)
 {
     struct downloads *d = s->owner;
@@ -90,13 +95,18 @@ static void run(void *arg)
         int64_t retry_us = INT64_MAX;
         if (pool->working < pool_room_locked(pool) &&
             sched_link_open(pool->sched, clock_mono_us(), &s.holder, &s.link, &retry_us) == DI_OK) {
-            if (++pool->working == pool->started && pool->started < pool->thread_count)
-                (void)start_thread_locked(pool); /* the others can do its work */
+            pool->working++;
+            /* Keep one thread spare. If it cannot be started, the running threads do the work. */
+            if (pool->working == pool->started && pool->started < pool->thread_count)
+                (void)start_thread_locked(pool);
             STATS_ADD(&d->env->stats, downloaders_busy, 1);
             work_locked(&s);
             STATS_ADD(&d->env->stats, downloaders_busy, -1);
             pool->working--;
-            /* The pollers get the lock only when this thread works or rests again. */
+            /*
+             * Wake the threads that poll other peers. They get the lock only after this thread has
+             * looked for new work, so they see whether it is really idle.
+             */
             cond_broadcast(&d->needs);
         } else {
             rest_locked(pool, retry_us, &body);
@@ -140,7 +150,9 @@ static enum di_err pool_new_locked(struct downloads *d, unsigned threads, bool s
     *pool = (struct pool){.owner = d, .serial = serial, .thread_count = threads};
     cond_init(&pool->work);
     pool->threads = calloc(threads, sizeof(*pool->threads));
-    enum di_err err = pool->threads == NULL ? DI_NOMEM : sched_new(&cfg, d->seed, &pool->sched);
+    enum di_err err = DI_NOMEM;
+    if (pool->threads != NULL)
+        err = sched_new(&cfg, d->seed, &pool->sched);
     if (err == DI_OK)
         err = start_thread_locked(pool);
     if (err != DI_OK) {

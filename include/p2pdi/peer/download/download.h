@@ -19,38 +19,43 @@ struct downloads;
 struct compressed_cache;
 struct waits;
 
-/* Threads with a scheduler. There is a common pool, and one more for each serial get. */
+/* A scheduler with its download threads. There is one common pool, and one for each serial get. */
 struct pool;
 
-/* Called by the downloading threads, without a lock. */
+/* Callbacks that the download threads call while they hold no lock. */
 struct download_events {
-    /* Something is wanted, but a pool has nothing left to try, or its holders serve others first. */
+    /*
+     * Asks for a search for more holders: a pool has no holder left to try for a wanted document,
+     * or its holders are busy.
+     */
     void (*stuck)(void *arg);
-    /* Keeps only the offers of holders that may be downloaded from, and returns how many. */
+    /* Removes the offers of holders that must not be used, and returns how many offers remain. */
     size_t (*usable)(void *arg, struct holding *offers, size_t count);
-    /* The holder sent another text than it had announced. */
+    /* Reports that a holder sent content that does not match the digest that it had announced. */
     void (*lied)(void *arg, const struct addr *holder);
     /*
-     * Peers that were asked for their indexes, and what came of it. Copies at most max; returns how
-     * many there are. only: just that peer; may be NULL.
+     * Lists the peers that were asked what they hold, each with the reason why it did not help.
+     * Copies at most `max`, and returns the full count. Unless `only` is NULL, lists just that
+     * peer.
      */
     size_t (*asked)(void *arg, const struct addr *only, struct sched_tried *out, size_t max);
-    /* Tells what is known of a peer that a holder has named in a redirect. */
+    /* Returns whether the target of a redirect is known to answer, or to fail. */
     enum sched_taker (*taker)(void *arg, const struct addr *peer);
     /*
-     * Waits until the peers that are being asked for the first time have told what they hold.
-     * start_us: when the document was requested from that holder.
+     * Waits until the peers that are being asked for the first time have said what they hold, so
+     * that their editions take part in the vote. start_us is when the document was requested from
+     * `holder`.
      */
     void (*hear_others)(void *arg, const struct addr *holder, int64_t start_us);
     /*
-     * The queue has changed. ended, unless 0: that document is here, or has failed. is_last: no further
-     * call need follow. Any thread calls it.
+     * Reports a change of the download queue, from any thread. `ended` is an RFC that has arrived
+     * or failed, or 0. is_last says that this may be the last call for a while.
      */
     void (*changed)(void *arg, uint32_t ended, bool is_last);
     void *arg;
 };
 
-/* The parts of the peer that downloads work with. They live longer than the downloads. */
+/* The other modules of the peer that the downloads use. They must outlive the downloads. */
 struct download_parts {
     struct catalog *catalog;
     struct compressed_cache *compressed;
@@ -60,155 +65,184 @@ struct download_parts {
 enum di_err downloads_new(struct peer_env *env, const struct download_parts *parts,
                           const struct download_events *events, struct downloads **out)
     DI_MUST_CHECK;
-/* Ends all threads. */
+/* Stops and joins all download threads. */
 void downloads_stop(struct downloads *d);
 void downloads_free(struct downloads *d);
-/* Wakes all idle threads. */
+/* Wakes an idle download thread in each pool, so that it looks for work. */
 void downloads_wake(struct downloads *d);
-/* See peer_pause, peer_limit and peer_hurry. */
+/* Pauses or resumes all downloads. A pause ends their connections, but keeps the stored bytes. */
 void downloads_pause(struct downloads *d, bool on);
 bool downloads_are_paused(const struct downloads *d);
-/* Nothing is downloaded while the library is away. */
+/* Reports whether the library's directory is missing. Nothing is downloaded while it is. */
 void downloads_on_library(struct downloads *d, bool is_away);
+/* Limits all downloads together to `rate` bytes a second; 0: no limit. */
 void downloads_limit(struct downloads *d, uint64_t rate);
+/* Moves a document to the front of the queue. Returns false if the document is not wanted. */
 bool downloads_hurry(struct downloads *d, uint32_t rfc);
 
 /* ---- pools and connections ------------------------------------------------------------------- */
 
-/* The common pool. The first call starts its threads. */
+/* Gets the pool that all parallel downloads share. The first call creates the pool. */
 enum di_err downloads_pool(struct downloads *d, struct pool **out) DI_MUST_CHECK;
-/* A new pool with one thread, which brings one document at a time. */
+/* Creates a pool with one thread, which fetches one document at a time. */
 enum di_err downloads_serial_pool(struct downloads *d, struct pool **out) DI_MUST_CHECK;
 void downloads_serial_pool_end(struct downloads *d, struct pool *pool);
 /*
- * An idle connection to that holder, which may be closed by now. The caller owns it. NULL: there is
- * none.
+ * Returns an idle connection to the holder, or NULL. The caller owns the connection, which the
+ * holder may have closed meanwhile.
  */
 struct client *downloads_borrow(struct downloads *d, const struct addr *holder);
-/* Takes an idle connection (may be NULL), for the next request to its holder. */
+/* Takes an idle connection, and keeps it for the next request to its holder. `c` may be NULL. */
 void downloads_keep(struct downloads *d, struct client *c);
-/* Closes the idle connections if there are no threads, which would close them in time. */
+/*
+ * Closes all idle connections if there is no download thread that would close them later. Closes
+ * idle tunnels whenever tunnels are scarce.
+ */
 void downloads_close_unused(struct downloads *d);
-/* Closes those that are tunnels. */
+/* Closes the idle connections that go through tunnels. */
 void downloads_close_tunnels(struct downloads *d);
 
 /* ---- holders --------------------------------------------------------------------------------- */
 
 /*
- * What holders offer. Unwanted documents are ignored, unless sync is on, which wants them all.
- * Reorders offers.
+ * Passes holders' offers to the schedulers. Offers of unwanted documents are ignored, but while
+ * sync is on every offered document becomes wanted. Reorders the array.
  */
 void downloads_on_offers(struct downloads *d, struct holding *offers, size_t count);
-/* The holder compresses against that dictionary. A large download gets it before its first document. */
+/*
+ * Records the digest of a holder's compression dictionary, so that a large download can fetch the
+ * dictionary before its first document.
+ */
 void downloads_on_dictionary(struct downloads *d, const struct addr *holder,
                              const struct sha256 *name);
 void downloads_holder_gone(struct downloads *d, const struct addr *holder);
-/* The holder registered anew: requests that failed because of its connection may be tried again. */
+/* Reports that a holder has registered anew, so that requests whose connection failed are retried. */
 void downloads_holder_back(struct downloads *d, const struct addr *holder);
-/* The holder has answered a question: see sched_on_heard. */
+/* Reports a sign of life from a holder, so that documents that await its return are retried. */
 void downloads_holder_heard(struct downloads *d, const struct addr *holder);
-/* Peers that may want the same documents, by the RS's numbers: see sched_set_neighbours. */
+/* Tells all schedulers which other peers may want the same documents. Copies the struct. */
 void downloads_set_neighbours(struct downloads *d, const struct sched_neighbours *neighbours);
 
 /* ---- what is wanted -------------------------------------------------------------------------- */
 
-/* The pool wants those documents. order: as the user asked for them; sorted: the same, ascending. */
+/*
+ * Makes the pool download documents for a get. `order` has the RFC numbers as the user asked for
+ * them, and `sorted` has the same numbers in ascending order.
+ */
 enum di_err downloads_plan(struct downloads *d, struct pool *pool, const struct numbers *order,
                            const struct numbers *sorted, const struct sched_terms *terms)
     DI_MUST_CHECK;
-/* The common pool wants those documents: for sync, which looks for what it missed. */
+/* Makes the common pool download these RFCs, which are ascending. Sync uses this to catch up. */
 enum di_err downloads_want(struct downloads *d, const struct numbers *rfcs) DI_MUST_CHECK;
-/* Turns sync on or off: every document is wanted that a holder offers. */
+/* Turns sync on or off. While sync is on, every document that a holder offers is wanted. */
 void downloads_want_all(struct downloads *d, bool on);
-/* From now on sync leaves out the numbers above last. */
+/* Makes sync leave out the RFC numbers above `last`. */
 void downloads_limit_sync(struct downloads *d, uint32_t last);
 uint32_t downloads_sync_last(const struct downloads *d);
 bool downloads_wants_all(const struct downloads *d);
 void downloads_drop(struct downloads *d, uint32_t rfc);
-/* The library has the document, perhaps by other means than a download. */
+/* Reports that the library has the document, perhaps by other means than a download. */
 void downloads_on_here(struct downloads *d, uint32_t rfc);
-/* The library is away: gives up those of these documents for which a call waits in that pool. */
+/*
+ * Gives up each of these documents for which a get waits in the pool. Call it when the library's
+ * directory is missing.
+ */
 void downloads_fail(struct downloads *d, struct pool *pool, const struct numbers *rfcs);
-/* Drops documents that the user does not want. sync leaves them out until a get wants them. */
+/* Drops documents that the user has cancelled. Sync leaves them out until a get wants them. */
 void downloads_cancel(struct downloads *d, const struct numbers *rfcs);
 bool downloads_is_cancelled(struct downloads *d, uint32_t rfc);
+/* Forgets that these documents were cancelled or have failed, because a get wants them. */
 void downloads_allow(struct downloads *d, const struct numbers *rfcs);
+/* Removes from `rfcs` the documents that the user has cancelled, or that are above sync's limit. */
 void downloads_leave_out_refused(struct downloads *d, struct numbers *rfcs);
-/* Adds the documents that were given up. Some may have come since. */
+/* Adds to `out` the RFCs whose download was given up lately. Some may have arrived since. */
 void downloads_failed(struct downloads *d, struct numbers *out);
-/* How many documents are wanted and not here? */
+/* Counts the documents that are wanted, and not yet in the library. */
 size_t downloads_pending(struct downloads *d);
-/* How many of them wait without end for a holder? */
+/* Counts the wanted documents that wait indefinitely for a holder. */
 size_t downloads_parked(struct downloads *d);
-/* What the number of wanted documents depends on. */
+/* Says whether the number of wanted documents may still grow, for a progress display. */
 struct outlook {
-    bool grows;                     /* a `get all` still hears what holders have */
-    uint64_t list_bytes, list_here; /* how long the lists are that are coming; how much has come */
+    bool grows; /* a get is still learning what the holders have */
+    /* The total size of the holders' document lists that are arriving, and the bytes received. */
+    uint64_t list_bytes, list_here;
 };
 struct outlook downloads_outlook(struct downloads *d);
-/* Adds their numbers, from first to last. */
+/* Adds to `out` the wanted RFC numbers in the range from `first` to `last`. */
 void downloads_list(struct downloads *d, uint32_t first, uint32_t last, struct numbers *out);
 
 /* ---- documents without a holder -------------------------------------------------------------- */
 
 /* Is anything wanted that no known holder can deliver? */
 bool downloads_lack_holders(struct downloads *d);
-/* Copies the numbers of at most max such documents, and returns how many there are. */
+/*
+ * Counts the wanted documents that no known holder can deliver, and copies at most `max` of their
+ * RFC numbers to `out`.
+ */
 size_t downloads_lacking(struct downloads *d, uint32_t *out, size_t max);
 /*
- * Are there at most that many wanted documents, and is each on its way? No, if a holder has named
- * another one: then it pays to know more of them.
+ * Are at most `most` documents wanted, and is each being transferred? The answer is no if a holder
+ * was busy or has redirected, since it then pays to search for more holders.
  */
 bool downloads_are_coming(struct downloads *d, size_t most);
-/* A search for holders begins. It helps all pools that are stuck by then. */
+/*
+ * Reports that a search for holders begins. Pools that lack holders then need no further search
+ * until something changes.
+ */
 void downloads_on_round(struct downloads *d);
-/* Has a pool become stuck since the last search began? */
+/* Has a pool run out of holders to try since the last search for holders began? */
 bool downloads_are_stuck(struct downloads *d);
 
-/* Which plans there are. A search for holders remembers that when it begins. */
+/*
+ * Identifies the latest call of downloads_plan. A search for holders keeps the mark from its start,
+ * to notice documents that were wanted later.
+ */
 struct plan_mark {
-    uint64_t count;
-    int64_t last_us; /* when the last one was made */
+    uint64_t count;  /* calls of downloads_plan so far */
+    int64_t last_us; /* when downloads_plan was last called */
 };
 struct plan_mark downloads_last_plan(struct downloads *d);
 /*
- * Gives up the documents that no known holder can deliver and whose time is over, and reports each.
- * false: a plan was made
- * since that mark. Other peers may have its documents, so another search has to come first.
+ * Gives up and reports each document that no known holder can deliver and whose timeout is over.
+ * Returns false if downloads_plan was called after the mark `since`. Other peers may have the newly
+ * wanted documents, so another search for holders must come first.
  */
 bool downloads_give_up(struct downloads *d, struct plan_mark since);
-/* Gives up the documents that cannot be stored. No search could help them. */
+/* Gives up the documents that this machine cannot store, since no other holder could help. */
 void downloads_give_up_unstored(struct downloads *d);
 
-/* ---- the need for news ----------------------------------------------------------------------- */
+/* ---- when it pays to poll other peers -------------------------------------------------------- */
 
-/* Counts the threads that have no holder to ask. SIZE_MAX: nothing is wanted. */
+/* Counts the download threads that lack a holder. Returns SIZE_MAX if nothing is wanted. */
 size_t downloads_count_idle(struct downloads *d);
 /*
- * Waits while documents are coming and news of that peer would give no thread work, at most until
- * then. false: *over is set. Call downloads_wake_awaiting after setting it.
+ * Delays a poll of `peer` while downloads are running and its answer could give no thread work.
+ * Waits until until_us at most, or a little longer while one much faster holder delivers
+ * everything. Returns false if *over is set. To end the wait, set *over and call
+ * downloads_wake_awaiting.
  */
 bool downloads_await_need(struct downloads *d, const struct addr *peer, int64_t until_us,
                           const _Atomic(bool) *over);
 void downloads_wake_awaiting(struct downloads *d);
 
-/* ---- looking --------------------------------------------------------------------------------- */
+/* ---- snapshots of transfers ------------------------------------------------------------------ */
 
 struct peer_transfer {
     uint32_t rfc;
     struct addr holder;
     uint64_t size_bytes, have_bytes;
-    uint64_t before_bytes; /* of these, how many are from an earlier transfer */
-    int64_t us;            /* since its begin, or until its end if done */
-    int64_t own_us;      /* the same without pauses, and without the wait behind other documents */
-    int64_t at_us;       /* when all this was so */
-    uint64_t wire_bytes; /* of this answer, as they were sent */
-    uint64_t wire_size;  /* of its whole body; 0: unknown */
-    int64_t answer_us;   /* since the answers before it ended; 0: they have not */
+    uint64_t before_bytes; /* the part of have_bytes that earlier transfers have stored */
+    int64_t us;            /* time from the first request for the document to at_us */
+    int64_t own_us; /* transfer time without pauses, and without waits behind other documents */
+    int64_t at_us;  /* when this snapshot was taken */
+    uint64_t wire_bytes; /* received bytes of this answer's body, before decompression */
+    uint64_t wire_size;  /* size of this answer's whole body as sent; 0: unknown */
+    int64_t answer_us;   /* time spent on this answer; 0 while earlier answers are still arriving */
     bool done;
 };
 /*
- * Shows copies of the transfers under way and of the last finished ones, until visit returns false.
+ * Calls `visit` with a snapshot of each recently finished transfer and each running transfer, until
+ * `visit` returns false.
  */
 void downloads_walk(struct downloads *d, bool (*visit)(void *arg, const struct peer_transfer *t),
                     void *arg);
