@@ -1,11 +1,13 @@
 /*
- * The RFC index behind a lock. The library's thread reports the documents that this peer holds; the
- * threads that ask other peers report what those hold. Any thread.
+ * Guards the index of documents and holders with a lock, and expires its rows by TTL. The library's
+ * thread reports this peer's documents. The threads that ask other peers report their documents.
+ * Any thread.
  */
 #include "p2pdi/peer/catalog/catalog.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/random.h"
 
 #include <inttypes.h>
@@ -20,14 +22,16 @@ struct catalog {
     struct peer_env *env;
     struct catalog_events events;
     _Atomic(bool) scanned;
-    _Atomic(bool) is_large; /* as of the last call of enter() */
+    /* The index had at least CATALOG_LARGE entries at the last expiry check. */
+    _Atomic(bool) is_large;
     _Atomic(bool) told_full;
 
     struct lock lock;
     struct cond owned_changed;
-    /* guarded by lock */
+    /* `lock` guards the fields below. */
     struct rfc_index *index;
-    size_t awaited; /* the least number of own documents that a thread waits for; SIZE_MAX: none */
+    /* The lowest count of own documents that any thread waits for; SIZE_MAX: no thread waits. */
+    size_t awaited;
 };
 
 enum di_err catalog_new(struct peer_env *env, const struct catalog_events *events,
@@ -62,7 +66,7 @@ void catalog_free(struct catalog *c)
     free(c);
 }
 
-/* Takes the lock and drops the entries whose TTL is over. Returns the time. */
+/* Takes the lock, and drops the entries whose TTL is over. Returns the current monotonic time. */
 static int64_t enter(struct catalog *c)
 {
     int64_t now_us = clock_mono_us();
@@ -101,7 +105,8 @@ static void own_changed_locked(struct catalog *c)
     lock_assert_held(&c->lock);
     size_t owned = rfc_index_owned(c->index);
     STATS_SET(&c->env->stats, documents_held, (int64_t)owned);
-    if (owned < c->awaited) /* else a scan would wake the thread for each document */
+    /* Wake a waiting thread only when its count is reached, not for each document of a scan. */
+    if (owned < c->awaited)
         return;
     c->awaited = SIZE_MAX;
     cond_broadcast(&c->owned_changed);
@@ -135,7 +140,7 @@ enum di_err catalog_wait_owned(struct catalog *c, size_t n, int64_t deadline_us)
     enum di_err err = DI_OK;
     lock_acquire(&c->lock);
     while (err == DI_OK && rfc_index_owned(c->index) < n) {
-        c->awaited = n < c->awaited ? n : c->awaited;
+        c->awaited = DI_MIN(c->awaited, n);
         if (stop_is_requested(&c->env->stop))
             err = DI_CANCELLED;
         else if (!cond_wait_until(&c->owned_changed, &c->lock, deadline_us) &&
@@ -194,9 +199,10 @@ enum di_err catalog_merge_add(struct catalog *c, const struct rfc_entry *rows, s
         bool own = addr_equal(&rows[i].holder, holder);
         err = rfc_index_learn(c->index, &rows[i], own, now_us);
         believed[i] = own || rfc_index_knows(c->index, &rows[i]);
-        is_full = is_full || err == DI_LIMIT;
-        if (err == DI_LIMIT)
-            err = DI_OK; /* the row is left out */
+        if (err == DI_LIMIT) {
+            is_full = true;
+            err = DI_OK; /* a full index leaves the row out, and the merge goes on */
+        }
     }
     lock_release(&c->lock);
     if (is_full && !atomic_exchange(&c->told_full, true))
@@ -259,7 +265,7 @@ enum sched_why catalog_why(enum di_err err)
     }
 }
 
-/* ---- looking --------------------------------------------------------------------------------- */
+/* ---- reading the index ----------------------------------------------------------------------- */
 
 void catalog_version(struct catalog *c, enum rfc_scope scope, char out[CHANGES_VERSION_SIZE])
 {

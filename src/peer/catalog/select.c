@@ -1,4 +1,7 @@
-/* Which documents a request means, and which peers offer them. Any thread. */
+/*
+ * Finds the documents that a get asks for, and the peers that offer them. Also keeps lists of RFC
+ * numbers. Any thread.
+ */
 #include "p2pdi/peer/catalog/select.h"
 
 #include "p2pdi/common/base/array.h"
@@ -8,7 +11,7 @@
 
 #include <stdlib.h>
 
-#define FEW 32 /* so many documents are looked up one by one, and not by a walk through all rows */
+#define FEW 32 /* up to this many RFCs are looked up one by one; more need a walk of the index */
 
 void numbers_add(struct numbers *s, uint32_t n)
 {
@@ -23,7 +26,9 @@ void numbers_add(struct numbers *s, uint32_t n)
 int numbers_compare(const void *a, const void *b)
 {
     const uint32_t *x = a, *y = b;
-    return (*x > *y) - (*x < *y);
+    if (*x == *y)
+        return 0;
+    return *x < *y ? -1 : 1;
 }
 
 enum di_err numbers_sort(struct numbers *s)
@@ -63,12 +68,15 @@ void numbers_remove(struct numbers *s, const struct numbers *those)
 size_t numbers_ranges(const struct numbers *sorted, struct rfc_range *out, size_t max)
 {
     size_t count = 0;
+    uint32_t first = 0;
     for (size_t i = 0; i < sorted->count; i++) {
-        const bool is_new = i == 0 || sorted->n[i] != sorted->n[i - 1] + 1;
-        count += is_new;
+        const bool begins_range = i == 0 || sorted->n[i] != sorted->n[i - 1] + 1;
+        if (begins_range) {
+            first = sorted->n[i];
+            count++;
+        }
         if (count <= max)
-            out[count - 1] =
-                (struct rfc_range){is_new ? sorted->n[i] : out[count - 1].first, sorted->n[i]};
+            out[count - 1] = (struct rfc_range){first, sorted->n[i]};
     }
     return count;
 }
@@ -81,13 +89,19 @@ void numbers_fini(struct numbers *s)
 
 /* ---- documents ------------------------------------------------------------------------------- */
 
-/* A walk that collects the documents of a range which this peer does not hold. */
+static bool ends_with(const struct numbers *s, uint32_t n)
+{
+    return s->count > 0 && s->n[s->count - 1] == n;
+}
+
+/* The state of a walk of the index that collects the RFCs of a range which this peer lacks. */
 struct selection {
-    struct numbers *numbers; /* NULL: only count */
+    struct numbers *numbers; /* gets the RFC numbers; NULL if the walk only counts */
     uint32_t first, last;
-    const struct addr *from; /* only what this peer offers; NULL: any peer */
-    uint32_t own;            /* the last document with a row of our own, which comes first */
-    uint32_t seen, known;    /* the last document with a row; how many of the range have one */
+    const struct addr *from; /* collect only what this holder offers; NULL: any holder */
+    uint32_t own;  /* the last visited RFC that we hold; our row comes before other holders' rows */
+    uint32_t seen; /* the RFC of the last accepted row, so that each RFC counts once */
+    uint32_t known; /* number of RFCs in the range that we hold, or that are offered */
 };
 
 static bool select_row(void *arg, const struct rfc_entry *e)
@@ -99,15 +113,17 @@ static bool select_row(void *arg, const struct rfc_entry *e)
         s->own = e->rfc;
     else if (!trust_allows(e->rfc, &e->sha256))
         return true;
-    if (e->rfc >= s->first && e->rfc != s->seen)
+    if (e->rfc < s->first)
+        return true;
+    if (e->rfc != s->seen)
         s->known++;
     s->seen = e->rfc;
-    bool wanted = e->rfc >= s->first && e->rfc != s->own &&
-                  (s->from == NULL || addr_equal(s->from, &e->holder));
-    struct numbers *to = s->numbers;
-    if (to != NULL && wanted && (to->count == 0 || to->n[to->count - 1] != e->rfc))
-        numbers_add(to, e->rfc);
-    return to == NULL || to->err == DI_OK;
+    if (s->numbers == NULL)
+        return true;
+    const bool is_holder_allowed = s->from == NULL || addr_equal(s->from, &e->holder);
+    if (e->rfc != s->own && is_holder_allowed && !ends_with(s->numbers, e->rfc))
+        numbers_add(s->numbers, e->rfc);
+    return s->numbers->err == DI_OK;
 }
 
 enum di_err select_known(struct catalog *c, uint32_t first, uint32_t last, const struct addr *from,
@@ -153,7 +169,9 @@ void select_held(struct catalog *c, const struct peer_get *what, struct numbers 
 
 bool select_is_final(struct catalog *c, const struct peer_get *what)
 {
-    for (size_t i = 0; i < what->count && !what->all; i++) {
+    if (what->all)
+        return false;
+    for (size_t i = 0; i < what->count; i++) {
         struct selection s = {.first = what->ranges[i].first, .last = what->ranges[i].last};
         if (s.first == s.last)
             continue;
@@ -161,7 +179,7 @@ bool select_is_final(struct catalog *c, const struct peer_get *what)
         if (s.known != s.last - s.first + 1)
             return false;
     }
-    return !what->all;
+    return true;
 }
 
 enum di_err select_wanted(struct catalog *c, const struct peer_get *what, bool known_only,
@@ -183,20 +201,24 @@ enum di_err select_wanted(struct catalog *c, const struct peer_get *what, bool k
 struct refusals {
     const struct peer_get *what;
     struct numbers *numbers;
-    uint32_t allowed; /* the last document that is here, or of which a version is allowed */
+    /* The last visited RFC that we hold, or that has a trusted edition on offer. */
+    uint32_t allowed;
 };
 
 static bool refuse_row(void *arg, const struct rfc_entry *e)
 {
     struct refusals *r = arg;
     struct numbers *to = r->numbers;
-    const bool is_noted = to->count > 0 && to->n[to->count - 1] == e->rfc;
-    if (e->format != 0 || e->rfc == r->allowed || !select_means(r->what, e->rfc) ||
-        (!e->own && r->what->has_from && !addr_equal(&e->holder, &r->what->from)))
+    const bool is_noted = ends_with(to, e->rfc);
+    const bool is_wanted_text = e->format == 0 && select_means(r->what, e->rfc);
+    const bool is_other_holder =
+        !e->own && r->what->has_from && !addr_equal(&e->holder, &r->what->from);
+    if (!is_wanted_text || is_other_holder || e->rfc == r->allowed)
         return true;
     if (e->own || trust_allows(e->rfc, &e->sha256)) {
         r->allowed = e->rfc;
-        to->count -= is_noted;
+        if (is_noted)
+            to->count--;
     } else if (!is_noted) {
         numbers_add(to, e->rfc);
     }
@@ -210,8 +232,12 @@ void select_refused(struct catalog *c, const struct peer_get *what, struct numbe
 
 void select_listed(struct catalog *c, const struct peer_get *what, struct numbers *out)
 {
-    struct sums *list = trust_is_on() ? trust_list() : NULL;
-    for (size_t i = 0; list != NULL && i < list->count; i++) {
+    if (!trust_is_on())
+        return;
+    struct sums *list = trust_list();
+    if (list == NULL)
+        return;
+    for (size_t i = 0; i < list->count; i++) {
         const uint32_t file = list->entries[i].file;
         if (file < SUMS_COMPANION(0) && select_means(what, file) && !catalog_has(c, file))
             numbers_add(out, file);
@@ -228,7 +254,7 @@ struct holding holding_of(const struct rfc_entry *e)
 }
 
 struct collection {
-    const struct numbers *of; /* ascending */
+    const struct numbers *of; /* the RFCs whose offers are collected, in ascending order */
     struct holding *offers;
     size_t count, cap;
     enum di_err err;
@@ -251,10 +277,12 @@ enum di_err select_offers(struct catalog *c, const struct numbers *of, struct ho
                           size_t *count)
 {
     struct collection found = {.of = of};
-    if (of->count > FEW)
+    if (of->count > FEW) {
         catalog_walk(c, RFC_SCOPE_ALL, NULL, collect_row, &found);
-    for (size_t i = 0; of->count <= FEW && i < of->count; i++)
-        catalog_find(c, of->n[i], collect_row, &found);
+    } else {
+        for (size_t i = 0; i < of->count; i++)
+            catalog_find(c, of->n[i], collect_row, &found);
+    }
     if (found.err != DI_OK) {
         free(found.offers);
         return found.err;

@@ -1,4 +1,4 @@
-/* What all modules of a peer share, and the events that they report. Any thread. */
+/* Sets up the state that all modules of a peer share, and reports their events. Any thread. */
 #include "p2pdi/peer/env/env.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -34,7 +34,9 @@ enum di_err env_init(struct peer_env *env, const struct peer_config *cfg)
         err = originals_new(true, &env->sink.originals);
     for (size_t i = 0; i < cfg->rs_count && err == DI_OK; i++)
         originals_note(env->sink.originals, &cfg->rs[i], cfg->classic);
-    return env->library_dir != NULL ? err : DI_NOMEM;
+    if (env->library_dir == NULL)
+        return DI_NOMEM;
+    return err;
 }
 
 void env_fini(struct peer_env *env)
@@ -52,7 +54,10 @@ void emit(struct peer_env *env, struct peer_event ev)
         return;
     ev.at_us = clock_mono_us();
     lock_acquire(&s->tracer.lock);
-    /* Scripts expect "listening" first, but the library's thread may find the signed list sooner. */
+    /*
+     * Scripts expect PEER_EV_LISTENING as the first event. The library's thread may report
+     * PEER_EV_LIST sooner, so that event is held back.
+     */
     if (ev.kind == PEER_EV_LIST && !env->is_announced)
         env->early_list = ev;
     else

@@ -1,4 +1,4 @@
-/* The signal that ends a peer. Any thread. */
+/* Signals a peer's threads to stop, and interrupts their waits. Any thread. */
 #include "p2pdi/peer/env/stop.h"
 
 #include "p2pdi/common/net/stream.h"

@@ -1,6 +1,6 @@
 /*
- * What this peer knows: which documents there are, in which edition, and which peers hold them. The
- * RFC index behind a lock. Any thread.
+ * Keeps this peer's index behind a lock: which documents exist, in which editions, and which peers
+ * hold them. A row of the index says that one peer holds one document. Any thread.
  */
 #ifndef P2PDI_CATALOG_CATALOG_H
 #define P2PDI_CATALOG_CATALOG_H
@@ -15,9 +15,9 @@ struct catalog_counts {
     size_t documents, entries, owned;
 };
 
-/* The catalog holds no lock during these calls. */
+/* Callbacks of the catalog, which holds no lock while it calls them. */
 struct catalog_events {
-    void (*changed)(void *arg); /* rows have changed: long polls may have an answer */
+    void (*changed)(void *arg); /* the index has changed, so long polls may have an answer */
     void *arg;
 };
 
@@ -28,51 +28,60 @@ void catalog_count(struct catalog *c, struct catalog_counts *out);
 /* Are there so many entries that a walk through all takes long? Takes no lock. */
 bool catalog_is_large(const struct catalog *c);
 bool catalog_has(struct catalog *c, uint32_t rfc);
-/* This peer holds the document (e->own), or has lost it. */
+/* Records that this peer holds the document of `e`; e->own must be set. */
 void catalog_own_put(struct catalog *c, const struct rfc_entry *e);
+/* Records that this peer has lost the document. */
 void catalog_own_drop(struct catalog *c, uint32_t rfc);
-/* Waits until this peer holds n documents. DI_TIMEOUT, DI_CANCELLED. */
+/*
+ * Waits until this peer holds `n` documents. Returns DI_TIMEOUT at the deadline, and DI_CANCELLED
+ * if the peer is stopping.
+ */
 enum di_err catalog_wait_owned(struct catalog *c, size_t n, int64_t deadline_us) DI_MUST_CHECK;
-/* The first scan of the library is over: all documents that it holds are known. */
+/* Reports that the first scan of the library is over, so all of this peer's documents are known. */
 void catalog_on_scanned(struct catalog *c);
 bool catalog_is_scanned(const struct catalog *c);
-/* Waits for that. DI_CANCELLED. */
+/* Waits until the first scan of the library is over. Returns DI_CANCELLED if the peer is stopping. */
 enum di_err catalog_wait_scanned(struct catalog *c) DI_MUST_CHECK;
-/* Wakes the threads that wait here, after a stop was requested. */
+/* Wakes the threads in the catalog_wait_* functions. Call it after a stop was requested. */
 void catalog_wake(struct catalog *c);
 
 /*
- * These take in the rows that one holder sent: begin, add, end. If the answer breaks off, do not
- * call end. full: the answer has all rows of the holder, so end drops the others.
+ * Begins to merge the index rows that one holder has sent. Next call catalog_merge_add, and then
+ * catalog_merge_end unless the answer breaks off. `full` says that the answer has all of the
+ * holder's rows, so that catalog_merge_end drops the rows that it did not repeat.
  */
 void catalog_merge_begin(struct catalog *c, const struct addr *holder, bool full);
 /*
- * believed[i]: the row is in the index. A row about a third peer is left out if that peer says
- * otherwise.
+ * Adds rows that `holder` has sent, and sets believed[i] if row i was accepted. A row about a third
+ * peer is left out if that peer itself says otherwise.
  */
 enum di_err catalog_merge_add(struct catalog *c, const struct rfc_entry *rows, size_t count,
                               const struct addr *holder, bool *believed) DI_MUST_CHECK;
 void catalog_merge_end(struct catalog *c, const struct addr *holder, bool full);
-/* Nothing has changed at the holder: its rows start their TTL again. */
+/* Restarts the TTL of all rows of a holder that has reported no change. */
 void catalog_renew(struct catalog *c, const struct addr *holder);
 void catalog_drop_holder(struct catalog *c, const struct addr *holder);
-/* Why nothing comes from a holder, by the error of the last request to it. */
+/* Translates the error of a request to a holder into the scheduler's reason for a failure. */
 enum sched_why catalog_why(enum di_err err);
 
 void catalog_version(struct catalog *c, enum rfc_scope scope, char out[CHANGES_VERSION_SIZE]);
 /*
- * These call visit for each row, until it returns false, with the lock held: visit is quick and
- * does not call other modules. version: of these rows; may be NULL for catalog_walk.
+ * Calls `visit` for each row until it returns false. The lock is held, so `visit` must be quick and
+ * must not call other modules. Unless `version` is NULL, it gets the version of the visited rows.
  */
 void catalog_walk(struct catalog *c, enum rfc_scope scope, char version[CHANGES_VERSION_SIZE],
                   bool (*visit)(void *arg, const struct rfc_entry *e), void *arg);
-/* Only what changed since that version. False: the version is unknown or too old. */
+/*
+ * Works like catalog_walk, but visits only the rows that have changed after version `since`.
+ * `version` must not be NULL. Returns false if `since` is unknown or too old.
+ */
 bool catalog_walk_since(struct catalog *c, enum rfc_scope scope, struct slice since,
                         char version[CHANGES_VERSION_SIZE],
                         bool (*visit)(void *arg, const struct rfc_entry *e), void *arg);
+/* Works like catalog_walk, but visits only the rows of one RFC. */
 void catalog_find(struct catalog *c, uint32_t rfc,
                   bool (*visit)(void *arg, const struct rfc_entry *e), void *arg);
-/* The title, from the first row that has one; else empty. */
+/* Copies the RFC's title from the first row that has one, or else an empty string. */
 void catalog_title(struct catalog *c, uint32_t rfc, char out[RFC_TITLE_SIZE]);
 
 #endif

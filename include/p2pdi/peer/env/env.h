@@ -1,6 +1,7 @@
 /*
- * What all modules of a peer share: its configuration and address, its counters, where its events go, and the
- * signal to stop. Each module gets a pointer when it is built, and keeps it.
+ * Holds what all modules of a peer share: the configuration, the address, the counters, the
+ * receiver of events, and the signal to stop. Each module gets a pointer at its creation, and keeps
+ * it.
  */
 #ifndef P2PDI_ENV_ENV_H
 #define P2PDI_ENV_ENV_H
@@ -20,110 +21,129 @@ struct net_server;
 struct state_dir;
 
 #define PEER_RS_MAX 8
-#define PEER_RS_NAME_SIZE 300 /* of a host name with its port */
-#define PEER_RS_PORT 65423    /* unless the user names another one */
+#define PEER_RS_NAME_SIZE 300 /* buffer size for a server's host name with its port */
+#define PEER_RS_PORT 65423    /* default port of the registration server */
 
-/* When documents and lists are sent compressed to other peers, and requested compressed from them. */
+/* Says when documents and lists are sent compressed, and requested compressed. */
 enum peer_compress {
-    PEER_COMPRESS_AUTO, /* if the link is slower than the compressor */
+    PEER_COMPRESS_AUTO, /* compress if the network is slower than the compressor */
     PEER_COMPRESS_ALWAYS,
     PEER_COMPRESS_NEVER
 };
 
 struct peer_config {
-    struct addr rs[PEER_RS_MAX]; /* tried in order */
+    struct addr rs[PEER_RS_MAX]; /* the registration servers, tried in this order */
     size_t rs_count;
     /*
-     * As the user wrote them, to look up the names again when no server answers. Outlives the peer.
-     * NULL: rs stays as it is.
+     * The servers' names as the user wrote them, which are resolved again when no server answers.
+     * The string must outlive the peer. NULL: the addresses in `rs` never change.
      */
     const char *rs_names;
-    bool classic; /* these are the original's, and speak only its one-line form */
+    bool classic; /* the servers run the original program, and speak only its one-line protocol */
     struct addr listen;
-    uint16_t announced_port;    /* at which others reach it; 0: the one on which it listens */
-    const char *library;        /* directory */
-    const char *second_library; /* for the pages of a peer that only its user reaches; or NULL */
-    bool may_only_serve;        /* if it cannot be written to; otherwise that is an error */
-    bool only_downloads;        /* never registers, and tells nobody where it listens */
-    bool keeps_words;     /* its user has not chosen the servers, so their peers get no search */
-    bool may_tunnel;      /* its owner can let it give through these servers, */
-    bool tunnels;         /* and has done so */
-    bool is_manual;       /* sends no message that is not needed */
-    bool hashes_anew;     /* reads all files, whatever the cache of hashes says */
-    bool announces_later; /* the caller calls peer_announce */
-    uint16_t twin_port;   /* of another peer that serves the same library; 0: there is none */
-    const struct state_dir *state; /* opened (locked) by the caller, outlives the peer */
-    /* What --state names, for notes on the library. Outlives the peer. NULL: it keeps none. */
+    uint16_t announced_port; /* the port at which others reach this peer; 0: the listening port */
+    const char *library;     /* path of the directory with the RFCs */
+    /* A second directory of RFCs for the web pages of a peer that only its user reaches; or NULL. */
+    const char *second_library;
+    bool may_only_serve; /* a read-only library is no error; the peer then only serves */
+    bool only_downloads; /* the peer never registers, and tells no other peer its port */
+    /* Search queries are not sent to other peers, since the user has not chosen the servers. */
+    bool keeps_words;
+    bool may_tunnel;  /* the user can let this peer upload through tunnels at its servers */
+    bool tunnels;     /* the user has allowed uploads through tunnels */
+    bool is_manual;   /* the peer sends only the messages that the user's commands need */
+    bool hashes_anew; /* hash all files of the library again, ignoring the cache of hashes */
+    /* The caller, not peer_start, reports PEER_EV_LISTENING by peer_announce. */
+    bool announces_later;
+    uint16_t twin_port; /* port of another peer that serves the same library; 0: there is none */
+    /* The state directory. The caller opens and locks it, and it must outlive the peer. */
+    const struct state_dir *state;
+    /*
+     * The directory of --state, in which the peer keeps data about its library; NULL: it keeps
+     * none. The string must outlive the peer.
+     */
     const char *state_root;
-    /* What --state names, for the cards and the full-text index. Outlives the peer. NULL: it has neither. */
+    /*
+     * The directory of --state, for the database of RFC metadata (cards) and the full-text index;
+     * NULL: the peer has neither. The string must outlive the peer.
+     */
     const char *search_state;
-    bool indexes;       /* it keeps a full-text index; that needs search_state */
-    bool precompresses; /* it compresses a large library beforehand; that needs search_state, too */
-    bool only_uses_precompressed; /* but it only uses what another peer of the library has made */
+    bool indexes;       /* the peer keeps a full-text index; needs search_state */
+    bool precompresses; /* the peer compresses a large library in advance; needs search_state */
+    /* With `precompresses`, only use the copies that another peer of the library has compressed. */
+    bool only_uses_precompressed;
     unsigned workers, downloads;
     enum peer_compress compress;
-    uint64_t up_rate;   /* bytes/s that its port sends to all clients together; 0: no limit */
-    uint64_t down_rate; /* bytes/s of documents and lists that it receives; 0: no limit */
-    uint64_t seed;      /* of random choices; 0: from the kernel */
+    uint64_t up_rate;   /* upload limit for all clients together, in bytes/s; 0: no limit */
+    uint64_t down_rate; /* download limit for documents and lists, in bytes/s; 0: no limit */
+    uint64_t seed;      /* seed of the random choices; 0: draw one from the kernel */
     peer_event_fn *on_event;
-    peer_trace_fn *trace; /* may be NULL */
-    void *arg;            /* for both */
+    peer_trace_fn *trace; /* gets the protocol messages for tracing; may be NULL */
+    void *arg;            /* passed to on_event and to trace */
 };
 
 #define ENV_TOO_LARGE_MAX 16
 
 struct peer_env {
-    /* Set before threads start, constant afterwards. */
+    /* This group of fields is set before any thread starts, and is constant afterwards. */
     struct peer_config cfg;
-    char *library_dir;         /* what cfg.library points to */
+    char *library_dir;         /* owned copy of the library's path; cfg.library points to it */
     struct addr addr;          /* where the peer listens */
-    struct net_server *server; /* that listens there */
-    uint64_t tunnel_tag;       /* of this process: see wire_tunnel_tag */
-    struct net_limit *down;    /* limits what it receives; NULL: no limit */
+    struct net_server *server; /* the server that accepts this peer's connections */
+    uint64_t tunnel_tag;       /* the public number that identifies this process in tunnels */
+    struct net_limit *down;    /* limits the download rate; NULL: no limit */
 
     struct stop stop;
     struct stats_counters stats;
     struct sink sink;
-    bool is_announced; /* these two are for emit, under the lock of sink.tracer */
+    bool is_announced; /* PEER_EV_LISTENING has been reported; guarded by sink.tracer.lock */
+    /* A PEER_EV_LIST that is held back until PEER_EV_LISTENING; guarded by sink.tracer.lock. */
     struct peer_event early_list;
-    _Atomic(struct library *) library; /* NULL while the peer starts: the port answers already */
-    _Atomic(int) unstored; /* why (enum di_err) the latest document was not stored that was not */
-    _Atomic(uint16_t) alias_port; /* under which its first server lists it; 0: its own */
-    atomic_bool has_far_server;   /* each connection to it has taken RTT_FAR_US or more */
-    atomic_bool told_unstored;    /* the user knows, and none was stored since */
-    /* The latest documents that other peers offered with more than LIBRARY_DOCUMENT_MAX; 0: none. */
+    /* NULL while the peer starts, although its port accepts requests already. */
+    _Atomic(struct library *) library;
+    _Atomic(int) unstored; /* the enum di_err of the latest failure to store a document */
+    /* The substitute port under which the first server lists this peer; 0: the peer's own port. */
+    _Atomic(uint16_t) alias_port;
+    /* A registration server is distant: connecting always took RTT_FAR_US or more. */
+    atomic_bool has_far_server;
+    atomic_bool told_unstored; /* a failure to store was reported, and nothing was stored since */
+    /* Ring of the latest RFCs that were offered larger than LIBRARY_DOCUMENT_MAX; 0: unused entry. */
     _Atomic(uint32_t) too_large[ENV_TOO_LARGE_MAX];
-    atomic_size_t too_large_count; /* of all such offers */
-    atomic_bool
-        has_other_formats; /* a peer has listed an RFC that it has only as PDF, HTML or XML */
+    atomic_size_t too_large_count; /* number of all offers that were above the size limit */
+    atomic_bool has_other_formats; /* some peer has an RFC only as PDF, HTML or XML */
 };
 
-/* Initialises all but addr, down and library, with copies of what cfg points to, except for cfg->state. */
+/*
+ * Initialises a zeroed `env`. Copies `cfg` and the path cfg->library; the other pointers in `cfg`
+ * stay the caller's. The caller sets addr, server, tunnel_tag, down and library.
+ */
 enum di_err env_init(struct peer_env *env, const struct peer_config *cfg) DI_MUST_CHECK;
 void env_fini(struct peer_env *env);
 
-/* The port that this peer tells others. */
+/* Returns the port at which other peers are told to reach this peer. */
 static inline uint16_t env_port(const struct peer_env *env)
 {
     return env->cfg.announced_port != 0 ? env->cfg.announced_port : env->addr.port;
 }
 
-/* The port that it names in requests to other peers. 0: it passes nothing on. */
+/* Returns the port that this peer names in requests to other peers, or 0 if it only downloads. */
 static inline uint16_t env_offered_port(const struct peer_env *env)
 {
     const uint16_t alias = env->alias_port;
-    return env->cfg.only_downloads ? 0 : alias != 0 ? alias : env_port(env);
+    if (env->cfg.only_downloads)
+        return 0;
+    return alias != 0 ? alias : env_port(env);
 }
 
 /*
- * Each of these reports an event. Any thread, without a lock: one event is reported at a time, and the receiver must
- * not call the peer back.
+ * Sets ev.at_us, and passes the event to cfg.on_event. Any thread may call the emit functions, but
+ * must hold no lock. Events are delivered one at a time, and the receiver must not call the peer.
  */
-void emit(struct peer_env *env, struct peer_event ev); /* sets at_us, and why if it cannot store */
+void emit(struct peer_env *env, struct peer_event ev);
 void emit_error(struct peer_env *env, const char *what, const char *why, const char *hint);
-/* Reports a failure on this machine, with a hint for the user what to do about err. */
+/* Reports a failure on this machine, with a hint on what the user can do about `err`. */
 void emit_trouble(struct peer_env *env, const char *what, enum di_err err);
-/* Reports that no document can be stored: once, until one is stored again. */
+/* Reports that a document cannot be stored. Stays silent afterwards until storing has worked again. */
 void emit_unstored(struct peer_env *env, enum di_err err);
 
 #endif

@@ -1,4 +1,4 @@
-/* What a peer tells the program that runs it: its events. */
+/* Defines the events that a peer reports to the program that runs it. */
 #ifndef P2PDI_ENV_EVENT_H
 #define P2PDI_ENV_EVENT_H
 
@@ -12,31 +12,73 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* What happened (man page, "EVENTS"), and which fields of struct peer_event say more. */
+/*
+ * The kinds of events (man page, "EVENTS"). Each comment names the fields of struct peer_event that
+ * the kind sets.
+ */
 enum peer_event_kind {
-    PEER_EV_LISTENING,  /* addr */
-    PEER_EV_LIBRARY,    /* documents: offered ones; files: others; what: the directory */
-    PEER_EV_REGISTERED, /* peer_id, ttl_s, reachable */
+    /* The peer listens at `addr`. */
+    PEER_EV_LISTENING,
+    /* The library in directory `what` has `documents` offered RFCs and `files` other files. */
+    PEER_EV_LIBRARY,
+    /* The peer has registered with a server. Sets peer_id, ttl_s, reachable and tunnel. */
+    PEER_EV_REGISTERED,
+    /* The peer has ended its registration. */
     PEER_EV_LEFT,
-    PEER_EV_PEERS, /* rows, count: all other active peers that are known */
-    PEER_EV_INDEX, /* documents, entries; after a question to all: answered, and tried, count for the others */
-    PEER_EV_RECEIVING, /* addr, bytes, here: a list that comes slowly; every few seconds */
-    PEER_EV_START,     /* rfc, addr = holder, bytes and sha256 as announced; here: kept bytes */
-    PEER_EV_DONE,      /* rfc, addr = holder, bytes, wire_bytes, sha256, us from the first request,
-                       * whichever holder got it, to the last byte; comes after rename and sync */
-    PEER_EV_FAILED,    /* rfc; tried, count: which holders failed, and how; why: documents cannot be
-                       * stored on this machine, NULL if they can */
-    PEER_EV_DROPPED,   /* rfc: by peer_drop; count: of documents that were cancelled with it */
-    PEER_EV_VOTED,     /* rfc; candidates, count: the first one is taken, and only by the vote */
-    PEER_EV_DIFFERS,   /* rfc, flaw; candidates, count: the first one is the own copy, which loses;
-                      * why: it could not be replaced, NULL if that was not tried */
-    PEER_EV_REPLACED, /* rfc, addr = holder, flaw of the old file; what: where that is kept, or NULL */
-    PEER_EV_LIST,     /* serial, files, sha256 = the signer: that signed list is in force */
-    PEER_EV_COMPLETE, /* files, bytes, us, voted, differing, replaced, ok: once for each get */
-    PEER_EV_ERROR     /* what, why, hint */
+    /* `rows` lists all `count` other active peers that are known. */
+    PEER_EV_PEERS,
+    /*
+     * The index has `documents` RFCs in `entries` rows. After a query to all peers, `answered`
+     * counts those that answered, and `tried` lists the `count` others.
+     */
+    PEER_EV_INDEX,
+    /*
+     * A list from `addr` is arriving slowly: `here` of its `bytes` have come. Repeats every few
+     * seconds.
+     */
+    PEER_EV_RECEIVING,
+    /*
+     * The download of `rfc` from holder `addr` starts. `bytes` and `sha256` are as the holder has
+     * announced them, and `here` bytes are stored already.
+     */
+    PEER_EV_START,
+    /*
+     * `rfc` has arrived from holder `addr`, and is renamed and synced. Sets bytes, wire_bytes and
+     * sha256. `us` is the time from the first request, to whichever holder, to the last byte.
+     */
+    PEER_EV_DONE,
+    /*
+     * `rfc` was given up, and `tried` lists the `count` holders that failed. `why` says why this
+     * machine cannot store the document, or is NULL.
+     */
+    PEER_EV_FAILED,
+    /* peer_drop has cancelled `rfc`, as one of `count` documents. */
+    PEER_EV_DROPPED,
+    /*
+     * Only the holders' vote has decided among the `count` editions of `rfc` in `candidates`. The
+     * first candidate has won.
+     */
+    PEER_EV_VOTED,
+    /*
+     * Our copy of `rfc`, the first of the `count` editions in `candidates`, has lost to another
+     * edition. Sets flaw. `why` says why the copy could not be replaced; NULL if that was not
+     * tried.
+     */
+    PEER_EV_DIFFERS,
+    /*
+     * A copy from holder `addr` has replaced our file of `rfc`, which had `flaw`. `what` says where
+     * the old file is kept, or is NULL.
+     */
+    PEER_EV_REPLACED,
+    /* A signed list of digests has come into force. Sets serial and files; sha256 is the signer. */
+    PEER_EV_LIST,
+    /* A get has ended. Sets files, bytes, us, voted, differing, replaced and ok. */
+    PEER_EV_COMPLETE,
+    /* An error: `what` has failed because of `why`, and `hint` is advice for the user. */
+    PEER_EV_ERROR
 };
 
-/* Pointers are valid during the call. Times are monotonic, in microseconds. */
+/* One event. Its pointers are valid only during the callback. Times are monotonic microseconds. */
 struct peer_event {
     enum peer_event_kind kind;
     int64_t at_us;
@@ -45,12 +87,16 @@ struct peer_event {
     uint64_t bytes, wire_bytes, here;
     uint64_t serial;
     int64_t us;
-    int64_t own_us; /* of PEER_EV_DONE: see struct peer_transfer */
+    int64_t own_us; /* PEER_EV_DONE: transfer time without pauses and waits behind other RFCs */
     size_t answered;
     struct sha256 sha256;
     uint32_t peer_id, ttl_s;
     enum wire_reachable reachable;
-    bool tunnel; /* REGISTERED: it gives through that server; DONE: it came through one */
+    /*
+     * With PEER_EV_REGISTERED, this peer uploads through the server's tunnels. With PEER_EV_DONE,
+     * the document came through a tunnel.
+     */
+    bool tunnel;
     const struct wire_peer_row *rows;
     const struct sched_tried *tried;
     const struct candidate *candidates;

@@ -1,4 +1,4 @@
-/* The signal that ends a peer: threads that sleep or wait for another program return early. */
+/* Signals a peer to stop, so that threads that sleep or wait for the network return early. */
 #ifndef P2PDI_ENV_STOP_H
 #define P2PDI_ENV_STOP_H
 
@@ -12,22 +12,22 @@
 struct net_waker;
 
 struct stop {
-    struct net_waker *waker; /* for threads that wait for another program (net/stream.h) */
+    struct net_waker *waker; /* interrupts threads that wait for the network (net/stream.h) */
     _Atomic(bool) requested;
     _Atomic(int64_t) done_by_us; /* when the peer must have stopped; 0: no stop was requested */
     struct lock lock;
-    struct cond changed; /* wakes the threads that sleep */
+    struct cond changed; /* wakes the threads in stop_sleep */
 };
 
 enum di_err stop_init(struct stop *s) DI_MUST_CHECK;
 void stop_fini(struct stop *s);
-/* Only the first call sets the time by which the peer must have stopped. */
+/* Requests the stop, and wakes waiting threads. Only the first call sets the deadline done_by_us. */
 void stop_request(struct stop *s, int64_t done_by_us);
 static inline bool stop_is_requested(const struct stop *s)
 {
     return s->requested;
 }
-/* Sleeps until then. DI_CANCELLED: a stop was requested, which ends the sleep. */
+/* Sleeps until until_us. Returns DI_CANCELLED as soon as a stop is requested. */
 enum di_err stop_sleep(struct stop *s, int64_t until_us) DI_MUST_CHECK;
 
 #endif
