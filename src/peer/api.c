@@ -1,10 +1,11 @@
 /*
- * The calls of peer.h except for downloading and starting: looking, registering, waiting, asking.
- * The caller's thread.
+ * Implements the calls of peer.h that look at the peer, register it, wait, or ask other peers. The
+ * caller's thread.
  */
 #include "parts.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/client.h"
 #include "p2pdi/common/net/route.h"
@@ -17,7 +18,7 @@
 
 #define UNANSWERED_MAX 256
 #define PAUSE_FIRST_US (2 * CLOCK_US_PER_MS)
-#define POLL_S 5 /* how long the RS holds an answer back from a call that waits for peers */
+#define POLL_S 5 /* seconds of one long poll to the server, while a call waits for peers */
 
 /* ---- looking --------------------------------------------------------------------------------- */
 
@@ -41,7 +42,10 @@ struct peer_modules peer_modules(struct peer *p)
                                  .rtt = &p->env.sink.rtt};
 }
 
-/* Only if all servers are silent is the RS silent. */
+/*
+ * Fills in what the status says about servers. The first server that lists this peer gives the peer
+ * id and the TTL.
+ */
 static void look_at_servers(struct peer *p, struct peer_status *out)
 {
     out->server_count = rs_client_count(p->rs);
@@ -53,10 +57,13 @@ static void look_at_servers(struct peer *p, struct peer_status *out)
         s->registered = own.registered;
         s->peer_id = own.peer_id;
         s->reachable = own.reachable;
-        out->gives = out->gives || own.gives;
+        if (own.gives)
+            out->gives = true;
         out->allows_tunnels = own.allows_tunnels;
-        out->registered_count += own.registered;
-        out->rs_silent = out->rs_silent && s->is_silent;
+        if (own.registered)
+            out->registered_count++;
+        if (!s->is_silent)
+            out->rs_silent = false;
         if (!own.registered && out->registered)
             continue;
         out->registered = own.registered;
@@ -124,7 +131,9 @@ static enum di_err resolve_name(struct slice word, struct addr *out)
 enum di_err peer_resolve(struct peer *p, struct slice word, struct addr *out)
 {
     enum di_err err = neighbours_resolve(p->neighbours, word, out);
-    return err == DI_NOT_FOUND ? resolve_name(word, out) : err;
+    if (err == DI_NOT_FOUND)
+        return resolve_name(word, out);
+    return err;
 }
 
 /* ---- registering ----------------------------------------------------------------------------- */
@@ -159,7 +168,19 @@ bool peer_is_registered(struct peer *p)
 static int64_t deadline_of(int64_t timeout_us)
 {
     int64_t now_us = clock_mono_us();
-    return timeout_us < 0 || timeout_us > INT64_MAX - now_us ? INT64_MAX : now_us + timeout_us;
+    const bool is_endless = timeout_us < 0 || timeout_us > INT64_MAX - now_us;
+    return is_endless ? INT64_MAX : now_us + timeout_us;
+}
+
+/* Asks the servers for changes of their lists, by a long poll that ends before the deadline. */
+static enum di_err poll_servers(struct peer *p, int64_t now_us, int64_t deadline_us, bool *changed)
+{
+    const int64_t left_s = (deadline_us - now_us) / CLOCK_US_PER_S;
+    const int64_t call_us = now_us + POLL_S * CLOCK_US_PER_S + timeout_of(WAIT_CALL);
+    const struct call_limits limits = {.deadline_us = DI_MIN(call_us, deadline_us),
+                                       .waker = p->env.stop.waker,
+                                       .wait_s = (unsigned)DI_MIN(left_s, POLL_S)};
+    return neighbours_refresh(p->neighbours, &limits, false, changed);
 }
 
 enum di_err peer_wait_peers(struct peer *p, size_t n, int64_t timeout_us)
@@ -175,36 +196,29 @@ enum di_err peer_wait_peers(struct peer *p, size_t n, int64_t timeout_us)
             return DI_CANCELLED;
         if (now_us >= deadline_us)
             return DI_TIMEOUT;
-        int64_t left_us = deadline_us - now_us;
-        unsigned wait_s =
-            left_us < POLL_S * CLOCK_US_PER_S ? (unsigned)(left_us / CLOCK_US_PER_S) : POLL_S;
-        int64_t call_us = now_us + POLL_S * CLOCK_US_PER_S + timeout_of(WAIT_CALL);
-        struct call_limits limits = {.deadline_us = call_us < deadline_us ? call_us : deadline_us,
-                                     .waker = p->env.stop.waker,
-                                     .wait_s = wait_s};
         bool changed = false;
-        enum di_err err = neighbours_refresh(p->neighbours, &limits, false, &changed);
+        enum di_err err = poll_servers(p, now_us, deadline_us, &changed);
         if (err == DI_CANCELLED)
             return err;
         if (err != DI_OK && !complained && clock_mono_us() < deadline_us) {
             complained = true;
             (void)rs_report(p->rs, "waiting for peers", err);
         }
-        /* The RS holds back only answers to questions that name an earlier version. */
+        /* The first list came at once, since a long poll needs the version of an earlier list. */
         if (err == DI_OK && !asked) {
             asked = true;
             continue;
         }
+        if (changed) {
+            pause_us = 0;
+            continue;
+        }
         /*
-         * An answer may tell only that a known peer can be reached. A server that does not hold its
-         * answers back is soon asked once a second.
-         */
-        pause_us = changed ? 0 : 2 * pause_us + PAUSE_FIRST_US;
-        if (pause_us > CLOCK_US_PER_S)
-            pause_us = CLOCK_US_PER_S;
-        int64_t again_us = now_us + pause_us;
-        if (!changed &&
-            stop_sleep(&p->env.stop, again_us < deadline_us ? again_us : deadline_us) != DI_OK)
+ * No peer has come or gone. The pause is short at first, because the answer may have told of
+ * another change. It grows to a second for a server that does not support long polls.
+ */
+        pause_us = DI_MIN(2 * pause_us + PAUSE_FIRST_US, CLOCK_US_PER_S);
+        if (stop_sleep(&p->env.stop, DI_MIN(now_us + pause_us, deadline_us)) != DI_OK)
             return DI_CANCELLED;
     }
 }
@@ -285,7 +299,10 @@ static void report_no_index(struct peer *p, const struct addr *from, enum di_err
     emit_error(&p->env, "no index could be had", why, hint);
 }
 
-/* Most peers answer at once. The others get the time that is left. */
+/*
+ * Asks all neighbours for their indexes with a short timeout. Those that fail get a second try,
+ * until the deadline.
+ */
 static enum di_err ask_everyone(struct peer *p, enum rfc_scope scope,
                                 const struct call_limits *limits)
 {
@@ -297,7 +314,9 @@ static enum di_err ask_everyone(struct peer *p, enum rfc_scope scope,
         return err;
     query.whom.kind = WHOM_FAILED;
     enum di_err late = query_many(&p->queries, &query);
-    return err == DI_OK && late != DI_CANCELLED ? DI_OK : late;
+    if (err == DI_OK && late != DI_CANCELLED)
+        return DI_OK;
+    return late;
 }
 
 bool peer_needs_tunnel(struct peer *p, const struct addr *other)
@@ -305,14 +324,17 @@ bool peer_needs_tunnel(struct peer *p, const struct addr *other)
     return neighbours_dealings(p->neighbours, other).needs_tunnel;
 }
 
-/* Only the server's list tells whether a tunnel leads to a peer that the user has named. */
+/*
+ * Asks the peer that the user has named for its index. If that peer cannot be reached, it gets the
+ * server's list, which may name a tunnel to that peer, and tries again.
+ */
 static enum di_err ask_named(struct peer *p, const struct addr *from,
                              const struct call_limits *limits)
 {
     neighbours_add_named(p->neighbours, from);
     const enum di_err err = query_in_turn(&p->queries, from, RFC_SCOPE_ALL, limits);
-    if ((err != DI_TIMEOUT && err != DI_REFUSED && err != DI_UNREACHABLE) ||
-        net_route_has_tunnel(from))
+    const bool is_unreached = err == DI_TIMEOUT || err == DI_REFUSED || err == DI_UNREACHABLE;
+    if (!is_unreached || net_route_has_tunnel(from))
         return err;
     (void)!neighbours_refresh(p->neighbours, limits, true, NULL);
     if (!net_route_has_tunnel(from))
@@ -347,8 +369,8 @@ enum di_err peer_rfcquery(struct peer *p, const struct addr *from, int64_t timeo
         emit(&p->env, ev);
     else if (err != DI_CANCELLED)
         report_no_index(p, from, err, &ev);
-    seeker_pause_polls(p->seeker,
-                       false); /* only here, so that the event counts what the answers brought */
+    /* The polls resume after the event, so that the event counts only what the answers brought. */
+    seeker_pause_polls(p->seeker, false);
     return err;
 }
 
@@ -362,7 +384,8 @@ enum di_err peer_verify(struct peer *p, bool repair, struct copies_result *out)
                                        .waker = p->env.stop.waker};
     if (err == DI_OK)
         err = ask_everyone(p, RFC_SCOPE_OWN, &limits);
-    if (err == DI_CANCELLED || err == DI_NOMEM) /* peer_silent tells of other errors */
+    /* The caller learns of peers that failed from peer_silent. */
+    if (err == DI_CANCELLED || err == DI_NOMEM)
         return err;
     if (repair && trust_is_on())
         companion_sync_get(p->companion_sync);

@@ -1,6 +1,6 @@
 /*
- * The last steps of a download, for a get and for a resumed queue: compares the copies here, replaces
- * flawed ones, and gets the companions. The caller's thread.
+ * Runs the last steps of a get or of a resumed queue: compares the copies here with other peers'
+ * editions, replaces flawed copies, and gets the companions. The caller's thread.
  */
 #include "finish.h"
 #include "missed.h"
@@ -13,8 +13,13 @@
 
 #include <stdlib.h>
 
+/* A neighbour gets this many times as long as the server took to answer, besides a fixed time. */
 #define GLANCE_JOINS 4
-#define AGAIN_US (10 * CLOCK_US_PER_S) /* a locked file causes a stall each second */
+/*
+ * The least time between two runs of the last steps while no document comes. Without it, a locked
+ * file would cause a run each second.
+ */
+#define AGAIN_US (10 * CLOCK_US_PER_S)
 
 /* Are these copies few, and do they all end as a whole text does? */
 static bool look_whole(struct peer *p, const struct numbers *held)
@@ -26,8 +31,9 @@ static bool look_whole(struct peer *p, const struct numbers *held)
 }
 
 /*
- * How long a silent neighbour may delay a get of documents that are here. If they all look whole, only
- * a warning is at stake. joining_us tells how slow the network and the machine are; 0: not known.
+ * Returns how long a silent neighbour may delay a get of documents that are here. The wait is short
+ * if all copies look whole, since only a warning is at stake. joining_us is the time that the
+ * server took to answer, or 0 if that is not known.
  */
 static int64_t wait_for_held_us(struct peer *p, const struct numbers *held, int64_t joining_us)
 {
@@ -70,16 +76,17 @@ static void list_cut(struct peer *p, const struct peer_get *what, struct numbers
 static bool is_one_busy(struct peer *p)
 {
     struct sched_tried silent[PEER_SILENT_MAX] = {0};
-    bool is = false;
     (void)neighbours_silent(p->neighbours, NULL, silent, PEER_SILENT_MAX);
     for (size_t i = 0; i < PEER_SILENT_MAX; i++)
-        is = is || silent[i].why == SCHED_BUSY;
-    return is;
+        if (silent[i].why == SCHED_BUSY)
+            return true;
+    return false;
 }
 
 /*
- * For texts that look cut, the neighbours that were not heard since then get some seconds. So do those
- * whose last answer failed: their earlier answers may have been about other documents.
+ * If texts here look cut, it asks for better copies, and waits some seconds. It asks the neighbours
+ * that have not answered since since_us. It also asks those whose last answer failed, because their
+ * earlier answers may have been about other documents.
  */
 static void ask_about_cut(struct peer *p, const struct peer_get *what, int64_t since_us)
 {
@@ -91,7 +98,10 @@ static void ask_about_cut(struct peer *p, const struct peer_get *what, int64_t s
         .few = cut.count <= LOOKUP_MAX ? &cut : NULL,
         .scope = RFC_SCOPE_OWN,
         .limits = {.deadline_us = until_us, .first_us = until_us}};
-    while (cut.count > 0 && (query.prompt_us = until_us - clock_mono_us()) > 0) {
+    while (cut.count > 0) {
+        query.prompt_us = until_us - clock_mono_us();
+        if (query.prompt_us <= 0)
+            break;
         (void)query_many(&p->queries, &query);
         if (!is_one_busy(p) ||
             stop_sleep(&p->env.stop, clock_mono_us() + TIMEOUT_RETRY_US) != DI_OK)
@@ -103,7 +113,7 @@ static void ask_about_cut(struct peer *p, const struct peer_get *what, int64_t s
 /* Asks the neighbours for their editions of the copies here, unless the search has done so. */
 static void ask_for_editions(struct peer *p, struct finish *f)
 {
-    /* The downloads began with one server's peers. Another's may have other editions. */
+    /* The downloads began with one server's peers. Another server's peers may have other editions. */
     if (f->is_early && (waits_result(p->waits, f->get).done > 0 || !look_whole(p, &f->held))) {
         numbers_fini(&f->held);
         select_held(p->catalog, f->what, &f->held);
@@ -112,8 +122,9 @@ static void ask_for_editions(struct peer *p, struct finish *f)
     }
     if (f->held.count > 0 || f->needs_indexes)
         ask_about_held(p, &f->held, f->joining_us);
-    if (f->needs_indexes || missed_has_tunnel(p, f->what) ||
-        select_is_final(p->catalog, f->what)) /* otherwise the search has waited for all */
+    const bool has_waited_for_all = !f->needs_indexes && !missed_has_tunnel(p, f->what) &&
+                                    !select_is_final(p->catalog, f->what);
+    if (!has_waited_for_all)
         ask_about_cut(p, f->what, f->start_us);
 }
 
@@ -135,7 +146,10 @@ static enum di_err compare_copies(struct peer *p, struct finish *f)
     return err;
 }
 
-/* Returns the companions that are lacking. Their holder may restart, as that of a document may. */
+/*
+ * Gets the companions, such as rfc-index.txt, and waits a while for a holder that restarts. Returns
+ * the bit 1 << c for each companion c that is still lacking.
+ */
 static unsigned get_companions(struct peer *p, const struct peer_get *what,
                                const struct get_wait *get)
 {
@@ -143,7 +157,7 @@ static unsigned get_companions(struct peer *p, const struct peer_get *what,
     const int64_t until_us = clock_mono_us() + SCHED_RETURN_US;
     if (lacking == 0 || what->timeout == SCHED_NO_WAIT || waits_result(p->waits, get).failed > 0)
         return lacking;
-    seeker_need(p->seeker, true); /* it may return at another port */
+    seeker_need(p->seeker, true); /* the holder may return at another port */
     while (lacking != 0 && clock_mono_us() < until_us &&
            companion_sync_retry_lost(p->companion_sync) &&
            stop_sleep(&p->env.stop, clock_mono_us() + CLOCK_US_PER_S) == DI_OK)
@@ -156,7 +170,9 @@ enum di_err finish_run(struct peer *p, struct finish *f)
 {
     if (waits_cancels(p->waits) != f->get->cancels)
         return DI_OK;
-    const enum di_err err = f->what->has_from ? DI_OK : compare_copies(p, f);
+    enum di_err err = DI_OK;
+    if (!f->what->has_from)
+        err = compare_copies(p, f);
     if (err == DI_OK && f->wants_companions)
         f->get->result.companions = get_companions(p, f->what, f->get);
     return err;
@@ -169,13 +185,15 @@ enum di_err finish_await(struct peer *p, struct finish *f)
     int64_t again_us = 0;
     for (;;) {
         if (!is_endless && f->get->pool != NULL && library_is_away(p->env.library))
-            downloads_fail(p->downloads, f->get->pool, &f->get->rfcs); /* a script does not wait */
+            /* A script does not wait for a disk that is gone. */
+            downloads_fail(p->downloads, f->get->pool, &f->get->rfcs);
         const enum di_err err = waits_await(p->waits, f->get);
         if (err != DI_BUSY)
             return err;
         const size_t done = waits_result(p->waits, f->get).done;
-        if (downloads_are_paused(p->downloads) || library_is_away(p->env.library) ||
-            (done == last_done && clock_mono_us() < again_us))
+        if (downloads_are_paused(p->downloads) || library_is_away(p->env.library))
+            continue;
+        if (done == last_done && clock_mono_us() < again_us)
             continue;
         (void)finish_run(p, f);
         last_done = done;
@@ -187,18 +205,20 @@ enum di_err finish_await(struct peer *p, struct finish *f)
 static bool is_confirmed(struct peer *p, uint32_t rfc)
 {
     const struct library_doc *doc = library_get(p->env.library, rfc, LIBRARY_TXT);
+    const struct numbers one = {.n = &rfc, .count = 1};
     struct holding *offers = NULL;
     size_t count = 0;
-    bool is = false;
-    if (doc != NULL && select_offers(p->catalog, &(struct numbers){.n = &rfc, .count = 1}, &offers,
-                                     &count) == DI_OK)
-        for (size_t i = 0; i < count && !is; i++)
-            is = sha256_equal(&offers[i].sha256, &doc->sha256) &&
-                 offers[i].holder.port != p->env.cfg.twin_port &&
-                 neighbours_silent(p->neighbours, &offers[i].holder, NULL, 0) == 0;
+    bool is_same = false;
+    if (doc == NULL || select_offers(p->catalog, &one, &offers, &count) != DI_OK)
+        count = 0;
+    for (size_t i = 0; i < count && !is_same; i++) {
+        const bool serves_this_library = offers[i].holder.port == p->env.cfg.twin_port;
+        if (!serves_this_library && sha256_equal(&offers[i].sha256, &doc->sha256))
+            is_same = neighbours_silent(p->neighbours, &offers[i].holder, NULL, 0) == 0;
+    }
     free(offers);
     library_doc_unref(doc);
-    return is;
+    return is_same;
 }
 
 void finish_list_doubtful(struct peer *p, const struct peer_get *what, const struct numbers *fresh,

@@ -10,7 +10,7 @@
 #include "p2pdi/common/client/at_once.h"
 #include "p2pdi/peer/discover/holder_search.h"
 
-/* A get that ends this soon after it has given up on a peer does not even glance at that peer. */
+/* A get that ends this soon after a peer's timeout does not ask that peer again. */
 #define RETRY_AFTER_US CLOCK_US_PER_S
 
 static int64_t glance_us(const struct peer *p)
@@ -68,7 +68,7 @@ static void note_servers(struct last_look *look)
 /* What the missed peers are asked. */
 struct question {
     struct last_look *look;
-    struct numbers few; /* the documents of short ranges; none: the peers' indexes */
+    struct numbers few; /* the RFCs to ask for one by one; if empty, whole indexes are asked for */
     bool retries;       /* also ask the peers that have cost the get a timeout */
 };
 
@@ -124,7 +124,8 @@ static void ask_peer(void *arg, size_t i)
     }
     /* An answer about single documents does not replace an index that the get needs. */
     state->is_silent = now.is_silent || (q->few.count == 0 && !now.has_told);
-    if (!has_cost_time) /* a glance is too short to show why a peer fails */
+    /* Keep an earlier error, since a short second try can only show a timeout. */
+    if (!has_cost_time)
         state->outcome = now.outcome != DI_OK ? now.outcome : DI_TIMEOUT;
 }
 
@@ -175,7 +176,8 @@ static enum di_err note_missed(struct last_look *look, bool only_silent)
 enum di_err last_look_begin(struct last_look *look)
 {
     look->asked_us = clock_mono_us();
-    note_servers(look); /* for a get that is interrupted */
+    /* An interrupted get takes no last look, but still reports the dead peers. */
+    note_servers(look);
     look->may_ask = !look->what->has_from;
     if (look->may_ask && has_incomplete_list(look->peer))
         look->has_missed = look->must_ask = true;
@@ -193,7 +195,10 @@ enum di_err last_look_take(struct last_look *look)
 
     if (asks)
         ask_servers(p);
-    /* Servers come first: the peers of each server that is not noted here are listed below. */
+    /*
+     * Note the silent servers before asking the peers. Then the peers of all other servers are
+     * asked.
+     */
     note_servers(look);
     if (asks) {
         err = missed_list(p, what, &look->peers);

@@ -7,7 +7,10 @@
 
 #include "missed.h"
 
-/* Set peer and what, and zero the rest. */
+/*
+ * What a get knows about the machines that it has missed. The caller sets `peer` and `what`, and
+ * zeroes the rest.
+ */
 struct last_look {
     struct peer *peer;
     const struct peer_get *what;

@@ -5,12 +5,16 @@
 
 #include "p2pdi/library/companion/trust.h"
 
-/* Adds what is offered or listed, and not here. What failed counts also if its holder has gone. */
+/*
+ * Adds the RFCs that are offered or in the signed list, and not here. An RFC whose download has
+ * failed counts even if its holder has gone.
+ */
 static void find_lacking(struct peer *p, struct numbers *out)
 {
     const struct rfc_range all = {1, downloads_sync_last(p->downloads)};
     struct numbers missed = {0};
-    (void)select_known(p->catalog, all.first, all.last, NULL, out); /* out->err tells */
+    /* An error stays in out->err. */
+    (void)select_known(p->catalog, all.first, all.last, NULL, out);
     select_listed(p->catalog, &(struct peer_get){.ranges = &all, .count = 1}, out);
     downloads_failed(p->downloads, &missed);
     for (size_t i = 0; i < ENV_TOO_LARGE_MAX; i++)
@@ -63,7 +67,10 @@ void peer_mirror_status(struct peer *p, struct mirror_status *out)
     struct peer_status status;
     bool is_fetching = false;
 
-    /* What comes in between makes it look busy: a peer's rows are there before it counts as heard. */
+    /*
+     * Look at the neighbours first. A peer's rows are merged before that peer counts as heard, so
+     * an index that arrives during this function cannot make the mirror look complete.
+     */
     const struct neighbours_survey others = neighbours_survey(p->neighbours, 1);
     *out = (struct mirror_status){.is_trusting = trust_is_on(),
                                   .serial = trust_is_on() ? trust_serial() : 0,

@@ -41,7 +41,10 @@ enum di_err missed_list(struct peer *p, const struct peer_get *what, struct miss
     return m->list != NULL ? DI_OK : DI_NOMEM;
 }
 
-/* Is the peer out of reach although it is not firewalled? A wrong or busy answer is never excused. */
+/*
+ * Can this peer not connect to that peer, or get no answer, although that peer is not firewalled? A
+ * wrong or busy answer does not count.
+ */
 static bool is_out_of_reach(const struct missed_peer *peer)
 {
     return peer->state.is_silent && !peer->state.is_firewalled &&

@@ -10,7 +10,7 @@
 struct missed_peer {
     struct missed_neighbour state;
     char holds[WIRE_HOLDS_MAX + 1]; /* the peer's Holds value; empty: no server has a valid one */
-    struct holds_surplus surplus;   /* valid unless `holds` is empty */
+    struct holds_surplus surplus;   /* what only this peer has; valid unless `holds` is empty */
 };
 
 struct missed_peers {
@@ -25,7 +25,10 @@ struct missed_peers {
 enum di_err missed_list(struct peer *p, const struct peer_get *what, struct missed_peers *m)
     DI_MUST_CHECK;
 void missed_fini(struct missed_peers *m);
-/* Asks the servers for the Holds values of the other silent peers, if those could be excused. */
+/*
+ * Asks the servers what the silent peers hold that are not firewalled, and compares that with the
+ * get.
+ */
 void missed_ask_holds(struct peer *p, const struct peer_get *what, struct missed_peers *m);
 /* May that peer add something to the get, for all that its server knows? */
 bool missed_may_have_more(const struct missed_peer *peer);
@@ -37,8 +40,8 @@ bool missed_needs_firewalled(struct peer *p, const struct peer_get *what);
 /* Is a peer silent that allows tunnels? A search gives such a peer too little time at first. */
 bool missed_has_tunnel(struct peer *p, const struct peer_get *what);
 /*
- * Have all failing peers had their time to connect, and are all of them excused? It asks the
- * servers. start_us: when the get began to ask peers.
+ * Have all failing peers had their time to connect, and do their servers know that they hold
+ * nothing that the get lacks? start_us is when the get began to ask peers.
  */
 bool missed_are_excused(struct peer *p, const struct peer_get *what, int64_t start_us);
 

@@ -1,10 +1,18 @@
 /*
- * The peer's parts; only this directory knows them all. peer.c builds and connects them.
+ * Declares the modules that make up a peer. Only this directory knows them all, and peer.c builds
+ * and connects them.
  *
  * Each module has its own lock, which it does not hold during I/O or while it calls another module.
- * The exceptions, and so the order of locks: queries (a long table is decoded and merged) and
- * copies (a check is running) before all others; seeker before downloads; companion_sync before companions.
- * The sink's lock comes last: it is held during the callback, which must not call the peer.
+ * These are the exceptions, and they give the order of locks:
+ *
+ *   get_jobs        comes before all other locks. It is held while a get, a resumed queue or an undo
+ *                   plans downloads, and while peer_drop cancels them. Those steps also write files.
+ *   queries         is held while a long index is decoded and merged into the other modules.
+ *   copies          is held during a whole check of the copies, which calls the other modules.
+ *   saved_queue     is held while the queue's file is written.
+ *   seeker          comes before the lock of downloads.
+ *   companion_sync  comes before the lock of companions.
+ *   sink            comes last. It is held during the event callback, which must not call the peer.
  */
 #ifndef P2PDI_PEER_PARTS_H
 #define P2PDI_PEER_PARTS_H
@@ -39,8 +47,8 @@ struct peer {
     struct compressed_cache *compressed;
     struct serve *serve;
     struct relay relay;
-    struct precompress *precompress; /* NULL: it compresses nothing beforehand */
-    struct indexer *indexer;         /* NULL: it keeps no full-text index */
+    struct precompress *precompress; /* NULL: the peer compresses no texts in advance */
+    struct indexer *indexer;         /* NULL: the peer keeps no full-text index */
     struct web *web;
     struct rs_client *rs;
     struct registrar *registrar;
@@ -54,19 +62,33 @@ struct peer {
 
     struct saved_queue saved_queue;
     _Atomic(peer_queue_fn *) on_queue;
-    bool is_finished;     /* by peer_finish */
-    struct lock get_jobs; /* held while a get plans or peer_drop cancels; before all other locks */
-    _Atomic(uint64_t) list_serial;  /* of the signed list with which the catalog agrees */
-    _Atomic(unsigned) library_told; /* see tell_library */
-    size_t offered, left_out; /* by the first scan: documents, files; constant once that is told */
+    bool is_finished;     /* peer_finish has been called */
+    struct lock get_jobs; /* keeps the planning of downloads apart from their cancelling */
+    /* The serial number of the signed list that the catalog was last checked against. */
+    _Atomic(uint64_t) list_serial;
+    /* Counts the two steps that PEER_EV_LIBRARY waits for: scanning and listening. */
+    _Atomic(unsigned) library_told;
+    /*
+     * How many documents the first scan has offered, and how many files it has left out. Both are
+     * constant after PEER_EV_LIBRARY.
+     */
+    size_t offered, left_out;
 };
 
-/* Asks the servers for peers once more, and waits for the slower ones as the stake says. */
+/*
+ * Asks the servers for their peers once more. The stake decides how long it waits for slow servers.
+ */
 void peer_hear_servers(struct peer *p, enum stake stake);
 
-/* Notes for later gets of this library who offers these documents, which are ascending (planned.c). */
+/*
+ * Records in a file which peers offer these RFCs, for later gets of this library. rfcs is
+ * ascending.
+ */
 void planned_add(struct peer *p, const struct numbers *rfcs);
-/* Forgets these documents. Adds those that were noted, and are not here, to `removed`. */
+/*
+ * Removes the ranges from the file of planned RFCs. Adds each removed RFC that is not here to
+ * `removed`.
+ */
 void planned_remove(struct peer *p, const struct rfc_range *ranges, size_t count,
                     struct numbers *removed);
 /*

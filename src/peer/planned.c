@@ -16,7 +16,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define LOCK_TRIES 100 /* a process that was stopped with the lock must not stop the others */
+/*
+ * How often to try the file lock before going on without it. A suspended process that holds the
+ * lock must not block the others.
+ */
+#define LOCK_TRIES 100
 
 struct plans {
     char dir[STATE_PATH_SIZE], name[STATE_DIGEST_SIZE];
@@ -24,7 +28,10 @@ struct plans {
     struct queue_file queue;
 };
 
-/* Locks and loads the file. false: this peer keeps none, or there is none and none is to be made. */
+/*
+ * Locks and loads the file of planned RFCs. Returns false if this peer keeps no state, or if the
+ * file's directory is missing. With `makes` it creates that directory.
+ */
 static bool open_plans(struct peer *p, bool makes, struct plans *out)
 {
     const struct peer_config *cfg = &p->env.cfg;
@@ -38,9 +45,11 @@ static bool open_plans(struct peer *p, bool makes, struct plans *out)
     out->lock_fd = open(out->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (out->lock_fd < 0)
         return false;
-    for (int i = 0;
-         i < LOCK_TRIES && flock(out->lock_fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK; i++)
+    for (int i = 0; i < LOCK_TRIES; i++) {
+        if (flock(out->lock_fd, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK)
+            break;
         clock_nap();
+    }
     if (queue_file_load(out->dir, out->name, &out->queue) != DI_OK)
         log_write(LOG_INFO, "%s/%s cannot be read, and is ignored", out->dir, out->name);
     return true;
@@ -103,7 +112,7 @@ struct rfc_summary planned_settle(struct peer *p, const struct peer_get *what, b
     for (size_t i = 0; i < plans.queue.count; i++) {
         struct queue_line *l = &plans.queue.lines[i];
         const struct dealings holder = neighbours_dealings(p->neighbours, &l->holder);
-        /* What nobody offers although its holder answers has been withdrawn. */
+        /* If the holder answers, it has withdrawn each planned RFC that nobody offers. */
         const bool has_no_more = is_over &&
                                  neighbours_silent(p->neighbours, &l->holder, NULL, 0) == 0 &&
                                  holder.asked && !holder.failed;
@@ -121,7 +130,8 @@ struct rfc_summary planned_settle(struct peer *p, const struct peer_get *what, b
             if (is_meant && is_dead)
                 (void)number_set_add(&owed, rfc);
         }
-        plans.queue.is_changed |= kept < l->rfcs.count;
+        if (kept < l->rfcs.count)
+            plans.queue.is_changed = true;
         l->rfcs.count = kept;
     }
     close_plans(&plans);

@@ -1,4 +1,4 @@
-/* How far a mirror is from its goal (docs/MIRROR.md). Any thread. */
+/* Tells how far a mirror is from its goal (docs/MIRROR.md). Any thread. */
 #ifndef P2PDI_PEER_MIRROR_STATUS_H
 #define P2PDI_PEER_MIRROR_STATUS_H
 
@@ -9,22 +9,26 @@
 struct mirror_status {
     size_t held, pending;
     bool is_paused, is_library_away;
-    bool is_trusting; /* it follows a signed list, or waits for one */
-    uint64_t serial;  /* of the trusted list; 0: there is none */
+    bool is_trusting; /* the mirror follows a signed list, or waits for one */
+    uint64_t serial;  /* the serial number of the trusted list; 0: there is no list */
     bool has_heard;   /* some peer has told what it holds */
-    bool has_unasked; /* some have not been asked for that yet, or are still answering */
-    size_t silent;    /* peers that were asked, and have never told it */
-    bool is_busy;     /* it reads or downloads, and what follows is not known */
+    /* Some peers have not been asked for their indexes yet, or are still answering. */
+    bool has_unasked;
+    size_t silent; /* peers that were asked, and have never sent their indexes */
+    bool is_busy;  /* the mirror scans or downloads, so the members below are not filled in */
 
     bool needs_tunnel; /* --tunnel would help one of the silent peers */
     size_t skipped;    /* generated samples that peers offer, and that the mirror leaves out */
     size_t lacking;    /* RFCs that a peer has offered, or that the trusted list names */
-    struct rfc_range ranges[MIRROR_RANGES_MAX]; /* the first of them */
-    size_t range_count;                         /* of all */
-    unsigned companions;                        /* 1 << c for each one that is lacking */
+    struct rfc_range ranges[MIRROR_RANGES_MAX]; /* the lowest ranges of lacking RFCs */
+    size_t range_count;  /* all ranges of lacking RFCs, also those that `ranges` has no room for */
+    unsigned companions; /* the bit 1 << c for each lacking companion c, such as rfc-index.txt */
 };
 
-/* Walks through the whole index, unless the peer is busy. Asks nobody. */
+/*
+ * Fills in the status without asking other machines. Unless the peer is busy, it reads the whole
+ * index.
+ */
 void peer_mirror_status(struct peer *p, struct mirror_status *out);
 
 #endif

@@ -29,13 +29,14 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define PEER_LONG_INDEX_HINT "ask its owner to offer fewer RFCs" /* for DI_LONG_INDEX */
+/* The advice to the user if another peer's index is too long (DI_LONG_INDEX). */
+#define PEER_LONG_INDEX_HINT "ask its owner to offer fewer RFCs"
 
 struct peer;
 
 /*
- * Listens (see peer_announce), starts the threads, and scans the library in the background. Copies
- * what cfg points to, except for state. why gets a sentence on failure.
+ * Opens the peer's port, starts its threads, and scans the library in the background. Copies what
+ * cfg points to, except for cfg->state. On failure, `why` gets a sentence for the user.
  */
 enum di_err peer_start(const struct peer_config *cfg, struct peer **out, char why[DI_WHY_SIZE])
     DI_MUST_CHECK;
@@ -51,8 +52,9 @@ void peer_announce(struct peer *p);
  */
 void peer_stop(struct peer *p);
 /*
- * Does all of peer_stop that others can notice, and frees nothing. false: work in the background has
- * not ended in time, as on a busy machine. Its files survive a kill, so the process may end at once.
+ * Does the part of peer_stop that other machines can notice, and frees nothing. Returns false if
+ * background work has not ended in time, as on a busy machine. The files of that work survive a
+ * kill, so the process may exit at once.
  */
 bool peer_finish(struct peer *p);
 /* Makes every waiting call return DI_CANCELLED from now on. Any thread, not in a signal handler. */
@@ -63,8 +65,8 @@ const struct stats_counters *peer_stats(const struct peer *p);
 /* ---- the registration server ----------------------------------------------------------------- */
 
 /*
- * These wait at most timeout_us, and also report errors as events. DI_REFUSED, DI_UNREACHABLE,
- * DI_TIMEOUT, DI_CLOSED, DI_PROTOCOL, DI_CANCELLED.
+ * The calls in this section wait at most timeout_us, and also report their errors as events:
+ * DI_REFUSED, DI_UNREACHABLE, DI_TIMEOUT, DI_CLOSED, DI_PROTOCOL, DI_CANCELLED.
  */
 
 /* Registers until peer_leave. A thread renews, and goes on trying after a failure or an outage. */
@@ -78,8 +80,8 @@ enum di_err peer_pquery(struct peer *p, int64_t timeout_us) DI_MUST_CHECK;
 /* ---- other peers ----------------------------------------------------------------------------- */
 
 /*
- * Gets the whole index of one peer; NULL: of all known active peers at once. Returns the first
- * error if all failed, DI_OK if none is known.
+ * Gets the whole index of the peer `from`, or with NULL those of all known active peers at once.
+ * Returns the first error if all peers have failed, and DI_OK if no peer is known.
  */
 enum di_err peer_rfcquery(struct peer *p, const struct addr *from, int64_t timeout_us)
     DI_MUST_CHECK;
@@ -96,26 +98,26 @@ enum di_err peer_do_without_server(struct peer *p, struct wire_peer_row *rows, s
     DI_MUST_CHECK;
 struct client;
 /*
- * Saves round trips if a server is far: begins with the list that has just come over these connections
- * (reply_detach), and takes those of them that it can use. Returns whether it has taken the list.
+ * Saves round trips if a server is far. The peer begins with `rows`, the list of peers that the
+ * caller has just fetched over the connections in `kept`. It takes the connections that it can use,
+ * and sets their entries to NULL. Returns whether it has taken the list.
  */
 bool peer_begin_with(struct peer *p, struct wire_peer_row *rows, size_t count,
                      struct client *kept[PEER_RS_MAX]);
 /*
- * Downloads, and waits until each document is here or given up (man page, "get"). Registers first
- * if need be. With serial it gets one document at a time, in the order asked for. Always ends with
- * PEER_EV_COMPLETE.
- * DI_OK: see result for the documents that failed. DI_CANCELLED. Another error: the RS cannot be
- * asked, and no peer is known.
+ * Downloads, and waits until each document is here or given up (docs/GET.md). Registers first if
+ * need be. Always ends with PEER_EV_COMPLETE. After DI_OK, `result` tells which documents have
+ * failed. DI_CANCELLED, DI_NOMEM. Any other error means that no server can be asked, and no peer is
+ * known.
  */
 enum di_err peer_get(struct peer *p, const struct peer_get *what, struct peer_result *result)
     DI_MUST_CHECK;
 /*
- * Asks all known peers for their indexes, and compares the own copies with them. repair: replaces those
- * that lose. DI_NOMEM, DI_CANCELLED.
+ * Asks all known peers for their indexes, and compares the copies here with their editions. With
+ * `repair` it replaces each copy that is flawed or outvoted. DI_NOMEM, DI_CANCELLED.
  */
 enum di_err peer_verify(struct peer *p, bool repair, struct copies_result *out) DI_MUST_CHECK;
-/* Neighbours that do not answer. Copies the first max, and returns how many there are. */
+/* Returns how many neighbours do not answer, and copies the first `max` of them to `out`. */
 size_t peer_silent(struct peer *p, struct sched_tried *out, size_t max);
 /* Has the last question to the peer `other` failed, and would --tunnel at that peer help? */
 bool peer_needs_tunnel(struct peer *p, const struct addr *other);
@@ -124,9 +126,12 @@ bool peer_needs_tunnel(struct peer *p, const struct addr *other);
  * answers, the peer goes on asking. DI_CANCELLED.
  */
 enum di_err peer_sync(struct peer *p) DI_MUST_CHECK;
-/* The same for the numbers up to last. It does not register, and does not wait for an RS. */
+/*
+ * Works like peer_sync, but only for RFC numbers up to `last`. It does not register, and does not
+ * wait for a server.
+ */
 void peer_mirror(struct peer *p, uint32_t last);
-/* Documents that appeared before this call are still downloaded. */
+/* Ends peer_sync. Documents that appeared before this call are still downloaded. */
 void peer_sync_end(struct peer *p);
 /*
  * For a screen: the peer learns at once which peers come and go and what they get, although it
@@ -135,15 +140,22 @@ void peer_sync_end(struct peer *p);
 void peer_watch(struct peer *p);
 void peer_watch_end(struct peer *p);
 
-/* Keeps the RFCs that are wanted with SCHED_ENDLESS in a file. A dashboard calls it once. */
+/*
+ * Saves the download queue in a file from this call on. The file has the RFCs that are wanted
+ * without a time limit (SCHED_ENDLESS). A dashboard calls this once.
+ */
 void peer_keep_queue(struct peer *p);
 /*
- * Wants what that file had, and calls on_planned with the number of documents. Then it waits for them,
- * and ends as a get does. awaits_user: all stays paused until the user resumes, or asks for any download.
+ * peer_resume_queue queues the downloads that the last run has saved, and calls on_planned with
+ * their number. Then it waits for them, and ends as a get does. With awaits_user the downloads stay
+ * paused until the user resumes them, or asks for any download.
  */
 typedef void peer_resumed_fn(void *arg, bool has_work, size_t count);
 void peer_resume_queue(struct peer *p, bool awaits_user, peer_resumed_fn *on_planned, void *arg);
-/* Any thread calls fn when the queue changes, with the argument of on_event. It must not call the peer. */
+/*
+ * Any thread calls fn when the download queue changes, with the `arg` of the peer's configuration.
+ * fn must not call the peer.
+ */
 typedef void peer_queue_fn(void *arg);
 void peer_on_queue(struct peer *p, peer_queue_fn *fn);
 
@@ -158,12 +170,14 @@ enum di_err peer_wait_rfcs(struct peer *p, size_t n, int64_t timeout_us) DI_MUST
 /* Waits until the library has been scanned for the first time. DI_CANCELLED. */
 enum di_err peer_wait_scanned(struct peer *p) DI_MUST_CHECK;
 
-/* Visit copies of rows until visit returns false. No lock is held during visit. */
+/*
+ * Visits a copy of each active peer's row, until visit returns false. No lock is held during visit.
+ */
 void peer_walk_peers(struct peer *p, bool (*visit)(void *arg, const struct wire_peer_row *row),
                      void *arg);
 /*
- * Visits only the peers that may hear what the user has typed (docs/SECURITY.md). Without a key it asks
- * the servers first, and returns false if it leaves some out.
+ * Visits only the peers that may be sent the user's search words (docs/SECURITY.md). Without a
+ * network key it asks the servers first. Returns false if it leaves out some peers.
  */
 bool peer_walk_search_peers(struct peer *p,
                             bool (*visit)(void *arg, const struct wire_peer_row *row), void *arg);
@@ -173,35 +187,43 @@ void peer_walk_transfers(struct peer *p, bool (*visit)(void *arg, const struct p
 void peer_walk_index(struct peer *p, bool (*visit)(void *arg, const struct rfc_entry *e),
                      void *arg);
 
-/* See registrar_allow_tunnels. */
+/*
+ * Allows or forbids tunnels to this peer through its servers. Does not wait. Returns NULL, or the
+ * reason why tunnels cannot be allowed.
+ */
 const char *peer_allow_tunnels(struct peer *p, bool allows);
 
 /* One of the registration servers. */
 struct peer_server {
-    struct addr addr; /* port 0: its name does not resolve */
+    struct addr addr; /* port 0: the server's name does not resolve */
     bool registered;
-    bool is_silent; /* the last call to it had no answer */
+    bool is_silent; /* the last call to this server had no answer */
     uint32_t peer_id;
     enum wire_reachable reachable;
 };
 
 struct peer_status {
-    bool registered; /* with any server; those below are of the first one that has this peer */
-    bool rs_silent;  /* the last call to each RS had no answer */
+    /*
+     * Some server lists this peer. The first such server gives peer_id, rs, rs_version, ttl_s and
+     * reachable.
+     */
+    bool registered;
+    bool rs_silent; /* the last call to each RS had no answer */
     uint32_t peer_id;
     struct addr rs;
-    struct peer_server servers[PEER_RS_MAX]; /* in the user's order */
+    struct peer_server servers[PEER_RS_MAX]; /* in the order in which the user named them */
     size_t server_count, registered_count;
-    char rs_version[WIRE_VERSION_SIZE]; /* empty: unknown */
+    char rs_version[WIRE_VERSION_SIZE]; /* the version of the server's program; empty: unknown */
     uint32_t ttl_s;
     enum wire_reachable reachable;
-    bool allows_tunnels, gives; /* its owner has agreed; some server has, too */
+    /* allows_tunnels: the user allows tunnels to this peer. gives: a server makes them, too. */
+    bool allows_tunnels, gives;
     size_t peers, documents, held;
     size_t pending; /* documents that are wanted, until they are safe on the disk */
     struct stats_load load;
     bool is_library_away;
     bool scanned;
-    bool only_downloads; /* it offers nothing, and so it never registers */
+    bool only_downloads; /* the peer offers nothing, and so never registers */
     bool syncing;        /* between peer_sync and peer_sync_end */
 };
 void peer_status(struct peer *p, struct peer_status *out);
@@ -227,7 +249,7 @@ bool peer_hurry(struct peer *p, uint32_t rfc);
  */
 void peer_pause(struct peer *p, bool on);
 bool peer_paused(struct peer *p);
-/* Limits what it sends (up) or receives, in bytes a second; 0: no limit. */
+/* Limits what the peer sends (up) or receives, in bytes a second; 0: no limit. */
 void peer_limit(struct peer *p, bool up, uint64_t rate);
 /* Counts the uploads of RFCs and of companions, such as rfc-index.txt. */
 struct net_uploads peer_uploads(struct peer *p);
@@ -241,7 +263,7 @@ struct peer_modules {
     struct downloads *downloads;
     struct serve *serve;
     struct registrar *registrar;
-    const struct rtt *rtt; /* of the other peers */
+    const struct rtt *rtt; /* the round-trip time to the other peers */
 };
 struct peer_modules peer_modules(struct peer *p);
 

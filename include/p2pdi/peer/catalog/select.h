@@ -1,6 +1,6 @@
 /*
- * Which documents a request means, and which peers offer them. An offer that the signed list does not
- * allow (companion/trust.h) counts as none. Any thread.
+ * Finds out which documents a request means, and which peers offer them. It ignores each offer that
+ * the signed list does not allow (companion/trust.h). Any thread.
  */
 #ifndef P2PDI_CATALOG_SELECT_H
 #define P2PDI_CATALOG_SELECT_H
@@ -17,20 +17,23 @@ struct holding {
     struct addr holder;
     uint64_t size_bytes;
     struct sha256 sha256;
-    uint32_t holder_id; /* at the RS; 0: not known */
-    bool is_fresh;      /* the holder has got it since it was last asked */
+    uint32_t holder_id; /* the holder's peer id at the server; 0: not known */
+    bool is_fresh;      /* the holder has got the document since this peer last asked that holder */
 };
 struct holding holding_of(const struct rfc_entry *e);
 
 struct get_snapshot;
 
 struct peer_get {
-    /* A range means the documents in it that the catalog knows. A single number needs no row. */
+    /*
+     * A range means those of its documents that the catalog knows. A single number is wanted even
+     * if no known peer offers it.
+     */
     const struct rfc_range *ranges;
     size_t count;
     bool all; /* all documents that the catalog knows and this peer lacks ("all", "missing") */
     bool has_from;
-    struct addr from; /* only this holder */
+    struct addr from; /* with has_from: the only peer to download from */
     bool serial;
     enum sched_timeout timeout;
     /*
@@ -52,20 +55,20 @@ struct numbers {
 void numbers_fini(struct numbers *s);
 /* Adds a number. s->err says whether there was memory for all. */
 void numbers_add(struct numbers *s, uint32_t n);
-/* For qsort and bsearch. */
+/* Compares two uint32_t, for qsort and bsearch. */
 int numbers_compare(const void *a, const void *b);
 /* Removes the numbers in `those`, which are ascending. */
 void numbers_remove(struct numbers *s, const struct numbers *those);
 bool numbers_have(const struct numbers *sorted, uint32_t n);
 /* Puts the numbers in ascending order, each once. Returns s->err. */
 enum di_err numbers_sort(struct numbers *s);
-/* The same with a copy. out is empty before. */
+/* Copies s to `out`, which must be empty, in ascending order and without repeats. DI_NOMEM. */
 enum di_err numbers_sorted(const struct numbers *s, struct numbers *out) DI_MUST_CHECK;
 /* Joins ascending numbers into ranges. Writes the first max, and returns how many there are. */
 size_t numbers_ranges(const struct numbers *sorted, struct rfc_range *out, size_t max);
 /*
- * Adds the documents from first to last that other peers offer and this one lacks. from (may be
- * NULL): only those that this peer offers.
+ * Adds the documents from first to last that other peers offer and the library lacks. Unless `from`
+ * is NULL, only the offers of the peer at that address count.
  */
 enum di_err select_known(struct catalog *c, uint32_t first, uint32_t last, const struct addr *from,
                          struct numbers *out);
@@ -75,19 +78,25 @@ bool select_can_have(struct catalog *c, uint32_t rfc);
 bool select_means(const struct peer_get *what, uint32_t rfc);
 /* Adds the documents that the request names and this peer holds. */
 void select_held(struct catalog *c, const struct peer_get *what, struct numbers *out);
-/* Does the request mean the same documents whatever rows may still come? */
+/*
+ * Does the request mean the same documents whatever offers may still come? That holds for single
+ * numbers, and for ranges whose numbers are all here or offered.
+ */
 bool select_is_final(struct catalog *c, const struct peer_get *what);
 /*
- * The documents that the request means, in its order. known_only: without the single numbers that no
- * known peer has.
+ * Adds the lacking documents that the request means, in the request's order. With known_only it
+ * leaves out the single numbers that no known peer offers.
  */
 enum di_err select_wanted(struct catalog *c, const struct peer_get *what, bool known_only,
                           struct numbers *out) DI_MUST_CHECK;
-/* Adds those of its documents that are not here, and are offered only in versions that are not allowed. */
+/*
+ * Adds the requested documents that are not here, and that peers offer only in editions that the
+ * signed list does not allow.
+ */
 void select_refused(struct catalog *c, const struct peer_get *what, struct numbers *out);
-/* Adds those of its documents that the trusted list names and that are not here, ascending. */
+/* Adds the requested documents that the signed list names and that are not here, ascending. */
 void select_listed(struct catalog *c, const struct peer_get *what, struct numbers *out);
-/* All offers of these documents, which are ascending, in a heap array. */
+/* Makes a heap array of all offers of the documents in `of`, which are ascending. DI_NOMEM. */
 enum di_err select_offers(struct catalog *c, const struct numbers *of, struct holding **out,
                           size_t *count) DI_MUST_CHECK;
 

@@ -1,4 +1,7 @@
-/* Calls of peer_get that wait until each of their documents is here or given up. Any thread. */
+/*
+ * Lets each call of peer_get wait until its documents are here or given up, and counts the results.
+ * Any thread.
+ */
 #ifndef P2PDI_DOWNLOAD_WAITS_H
 #define P2PDI_DOWNLOAD_WAITS_H
 
@@ -16,34 +19,35 @@ struct waits;
 
 struct peer_result {
     size_t done, failed;
-    size_t nobody;   /* of the failed: no known peer had them */
-    size_t mismatch; /* of the failed: a holder sent wrong content */
-    size_t local;    /* of the failed: could not be written here */
-    size_t voted;    /* holders differed, and only the vote decided */
-    /* Of the copies that were here: see struct copies_result. */
-    size_t differing, replaced;
-    uint32_t last_flawed, last_undecided;
-    unsigned companions;  /* the bit 1 << c for each companion that is still lacking */
-    size_t silent_count;  /* peers that have not told what they hold, and do not answer */
-    size_t missing_count; /* ranges of documents that failed */
-    struct rfc_range missing[PEER_MISSING_MAX]; /* the first of them */
-    bool cancelled;                             /* peer_drop cancelled some of its documents */
-    bool is_called_off;                         /* it cancelled everything */
+    size_t nobody;           /* failed documents that no known peer had */
+    size_t mismatch;         /* failed documents of which a holder sent wrong content */
+    size_t local;            /* failed documents that could not be written here */
+    size_t voted;            /* documents whose holders differed, so that the majority decided */
+    size_t differing;        /* copies here that lose to another edition, and were not replaced */
+    size_t replaced;         /* copies here that were replaced by a better edition */
+    uint32_t last_flawed;    /* an RFC whose flawed copy could not be replaced; 0: none */
+    uint32_t last_undecided; /* an RFC whose copy could not be compared; 0: none */
+    unsigned companions;     /* the bit 1 << c for each companion that is still lacking */
+    size_t silent_count;     /* peers that have not told what they hold, and do not answer */
+    size_t missing_count;    /* how many ranges of numbers have failed */
+    struct rfc_range missing[PEER_MISSING_MAX]; /* the lowest ranges that have failed */
+    bool cancelled;     /* the user has cancelled some documents of the get */
+    bool is_called_off; /* the user has cancelled all downloads */
     uint64_t bytes;
     int64_t us;
 };
 
-/* One call that waits. It is on its caller's stack, zeroed at first. */
+/* One waiting call of peer_get. The struct is on the caller's stack, and is zeroed at first. */
 struct get_wait {
-    struct pool *pool;   /* NULL: it waits for nothing yet */
-    struct numbers rfcs; /* ascending */
-    bool *open;          /* for each: it is neither here nor given up */
+    struct pool *pool;   /* the workers that download for the call; NULL: none yet */
+    struct numbers rfcs; /* the documents of the call, ascending */
+    bool *open;          /* open[i]: document i of `rfcs` is neither here nor given up */
     size_t left;
     bool grows;      /* answers that are under way may name more documents */
-    bool is_stalled; /* see waits_on_stall */
+    bool is_stalled; /* a download may take long, so waits_await returns DI_BUSY once */
     struct numbers failed;
     struct peer_result result;
-    uint64_t cancels; /* waits_cancels when the call began */
+    uint64_t cancels; /* how often the user had cancelled everything when the call began */
     struct get_wait *next;
 };
 
@@ -58,37 +62,49 @@ void wait_fini(struct get_wait *w);
 /* Puts the documents that failed into the result. The call has ended. */
 void wait_tell_missing(struct get_wait *w);
 /*
- * It waits for these documents too, from that pool. They are ascending, and it did not wait for any
- * of them.
+ * Makes the call w also wait for the documents in `more`, which that pool downloads. The numbers
+ * are ascending, and w has none of them yet.
  */
 enum di_err waits_extend(struct waits *s, struct get_wait *w, struct pool *pool,
                          const struct numbers *more) DI_MUST_CHECK;
 void waits_set_growing(struct waits *s, struct get_wait *w, bool grows);
-/* May any call find more documents to wait for? Then their number so far is no total. */
+/* May any call find more documents to wait for? Then the number of wanted documents is not final. */
 bool waits_any_growing(struct waits *s);
-/* Some download may have to wait for long. Each waits_await returns once, so that its caller can act. */
+/*
+ * Reports a stall: a download may have to wait for long. Each waits_await returns DI_BUSY once, so
+ * that its caller can do other work.
+ */
 void waits_on_stall(struct waits *s);
-/* Waits until each of its documents is here or given up. DI_CANCELLED: by a stop. DI_BUSY: a stall. */
+/*
+ * Waits until each document of w is here or given up. DI_CANCELLED: the peer stops. DI_BUSY:
+ * waits_on_stall was called.
+ */
 enum di_err waits_await(struct waits *s, struct get_wait *w) DI_MUST_CHECK;
-/* Returns its result so far, which other threads may still change. */
+/* Returns a copy of the call's result so far. Other threads may still change that result. */
 struct peer_result waits_result(struct waits *s, const struct get_wait *w);
 
 void waits_on_done(struct waits *s, uint32_t rfc, uint64_t bytes);
-/* Only the vote has decided which edition of it is taken. */
+/* Notes that the holders of that RFC differ, and that only their majority has chosen the edition. */
 void waits_on_voted(struct waits *s, uint32_t rfc);
 /* Why a document did not come. */
 struct failure {
-    bool nobody;   /* it had no holder */
+    bool nobody;   /* no peer offered the document */
     bool mismatch; /* a holder sent wrong content */
-    bool local;    /* could not be written here */
+    bool local;    /* the document could not be written here */
 };
-/* Tells the callers that wait for the document from that pool (NULL: from any). */
+/*
+ * Tells the calls that wait for the RFC from that pool that the RFC has failed. NULL means any
+ * pool.
+ */
 void waits_on_failed(struct waits *s, const struct pool *pool, uint32_t rfc, struct failure why);
 /* Does a call wait for that document, from that pool (NULL: any)? */
 bool waits_for(struct waits *s, const struct pool *pool, uint32_t rfc);
 /* The document came by other means: the callers need not wait for it, and do not count it. */
 void waits_skip(struct waits *s, uint32_t rfc);
-/* The user cancelled those documents. all: and whatever the callers would still find. */
+/*
+ * Tells the calls that the user has cancelled these documents. With `all`, the user has also
+ * cancelled the documents that the calls have yet to find.
+ */
 void waits_cancel(struct waits *s, const struct numbers *rfcs, bool all);
 /* How often has the user cancelled everything? */
 uint64_t waits_cancels(struct waits *s);
