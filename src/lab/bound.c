@@ -10,6 +10,7 @@
 #include <math.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 /* How many bytes each peer sends, and how many leave and enter each computer. */
 struct load {
@@ -185,4 +186,63 @@ void bound_set(const struct experiment *e, struct experiment_run *run, uint64_t 
 
     run->bound_us = add_rounds(e, run, all_bytes, true);
     run->is_unfair = run->bound_us > direct_us + direct_us / 50; /* runs differ by more than 2% */
+}
+
+/* Makes up a run in which each share comes as one file. */
+int64_t bound_predict_us(const struct experiment *e, enum experiment_task task,
+                         const uint64_t *share_bytes)
+{
+    struct experiment_run run = {.task = task};
+    struct experiment_file *files = calloc(e->peers * e->peers, sizeof(*files));
+    uint64_t all_bytes = 0;
+
+    if (files == NULL)
+        return 0;
+    for (size_t i = 0; i < e->peers; i++) {
+        struct experiment_peer *p = &run.peer[i];
+
+        all_bytes += share_bytes[i];
+        p->files = files + i * e->peers;
+        for (uint32_t share = 0; share < e->peers; share++) {
+            if (share != i && plan_downloads(task, i))
+                p->files[p->count++] =
+                    (struct experiment_file){.holder = plan_is_distributed(task) ? share : 0,
+                                             .bytes = share_bytes[share],
+                                             .wire_bytes = share_bytes[share]};
+        }
+    }
+    run.rounds = plan_rounds(task, e->peers);
+
+    const int64_t us = add_rounds(e, &run, all_bytes, false);
+
+    free(files);
+    return us;
+}
+
+static bool is_held_up_by_channel(const struct experiment *e, const struct experiment_run *run)
+{
+    double bytes = 0;
+
+    if (run == NULL)
+        return false;
+    for (size_t i = 0; i < e->peers; i++)
+        bytes += received(&run->peer[i], PLAN_ANYONE);
+
+    const double us = (double)experiment_run_us(run);
+    const double central_us = (double)experiment_run_us(e->runs[EXPERIMENT_CENTRALISED]);
+    const bool is_slow = us > 0.9 * central_us && us > 1.5 * (double)run->bound_us;
+    /* What guests send each other crosses the channel twice. */
+    const double channel_us = 2e6 * bytes / (double)e->computer[0].up_bps;
+
+    return is_slow && us < 3 * channel_us;
+}
+
+bool bound_suggests_channel(const struct experiment *e)
+{
+    const struct experiment_run *central = e->runs[EXPERIMENT_CENTRALISED];
+
+    if (e->computers < 3 || central == NULL || experiment_run_us(central) > 2 * central->bound_us)
+        return false;
+    return is_held_up_by_channel(e, e->runs[EXPERIMENT_BEST]) ||
+           is_held_up_by_channel(e, e->runs[EXPERIMENT_SWARM]);
 }

@@ -10,5 +10,16 @@
  * documents.
  */
 void bound_set(const struct experiment *e, struct experiment_run *run, uint64_t all_bytes);
+/*
+ * Returns the bound that a run of the task will have if no tunnel limits it. share_bytes has the size of
+ * each peer's share. 0: nothing is known to limit the run, or memory is lacking.
+ */
+int64_t bound_predict_us(const struct experiment *e, enum experiment_task task,
+                         const uint64_t *share_bytes);
+/*
+ * Could one channel for all computers explain the times? Then the links set the pace of the centralised
+ * run, while the best case or the swarm was hardly faster, and far from its own bound.
+ */
+bool bound_suggests_channel(const struct experiment *e);
 
 #endif

@@ -163,21 +163,31 @@ static enum di_err take_from_directory(struct documents *d, const struct lab_con
 
 /* ---- all documents --------------------------------------------------------------------------- */
 
-static enum di_err generate(struct documents *d, const struct lab_config *cfg,
+static enum di_err list_generated(struct documents *d, uint64_t seed)
+{
+    d->list = calloc(d->count, sizeof(*d->list));
+    if (d->list == NULL)
+        return DI_NOMEM;
+    for (size_t i = 0; i < d->count; i++)
+        d->list[i].number = LAB_RFC_FIRST + (uint32_t)i;
+    choose(d, d->count, seed);
+    return DI_OK;
+}
+
+static enum di_err generate(const struct documents *d, const struct lab_config *cfg,
                             char why[DI_LONG_WHY_SIZE])
 {
     struct buf b;
     enum di_err err = DI_OK;
     char path[4200];
 
-    d->list = calloc(d->count, sizeof(*d->list));
-    if (d->list == NULL)
-        return DI_NOMEM;
     buf_init(&b, DOCUMENT_BYTES_MAX);
     for (size_t i = 0; i < d->count && err == DI_OK; i++) {
-        d->list[i].number = LAB_RFC_FIRST + (uint32_t)i;
         buf_clear(&b);
-        lab_generate_rfc(cfg->seed, d->list[i].number, &b);
+        if (cfg->size_bytes == 0)
+            lab_generate_rfc(cfg->seed, d->list[i].number, &b);
+        else
+            lab_generate_sized(cfg->seed, d->list[i].number, (size_t)cfg->size_bytes, &b);
         path_of(path, d->dir, d->list[i].number);
         err = buf_status(&b) == DI_OK ? write_file(path, buf_bytes(&b), b.len) : buf_status(&b);
     }
@@ -185,8 +195,6 @@ static enum di_err generate(struct documents *d, const struct lab_config *cfg,
     if (err != DI_OK)
         snprintf(why, DI_LONG_WHY_SIZE, "cannot write documents to %.300s: %s", d->dir,
                  di_err_text(err));
-    else
-        choose(d, d->count, cfg->seed);
     return err;
 }
 
@@ -198,15 +206,16 @@ enum di_err documents_init(struct documents *d, size_t peers, size_t files, cons
     return mkdir(d->dir, 0700) == 0 ? DI_OK : di_err_from_errno(errno);
 }
 
-enum di_err documents_open(struct documents *d, const struct lab_config *cfg, const char *tempdir,
-                           char why[DI_LONG_WHY_SIZE])
+/* Generates the listed documents unless they were copied. Sets their sizes and hashes, and d->text. */
+static enum di_err fill(struct documents *d, const struct lab_config *cfg,
+                        char why[DI_LONG_WHY_SIZE])
 {
-    enum di_err err = documents_init(d, cfg->peers, cfg->files, tempdir);
+    enum di_err err = DI_OK;
     char path[4200], human[TEXT_HUMAN_SIZE];
 
-    if (err != DI_OK)
-        return err;
-    err = cfg->rfcs != NULL ? take_from_directory(d, cfg, why) : generate(d, cfg, why);
+    if (cfg->rfcs == NULL)
+        err = generate(d, cfg, why);
+    d->bytes = 0;
     for (size_t i = 0; i < d->count && err == DI_OK; i++) {
         path_of(path, d->dir, d->list[i].number);
         err = hash_document(path, &d->list[i]);
@@ -214,10 +223,8 @@ enum di_err documents_open(struct documents *d, const struct lab_config *cfg, co
         if (err != DI_OK)
             snprintf(why, DI_LONG_WHY_SIZE, "cannot read %.300s: %s", path, di_err_text(err));
     }
-    if (err != DI_OK) {
-        documents_close(d);
+    if (err != DI_OK)
         return err;
-    }
     text_human_bytes(d->bytes, human);
     if (cfg->rfcs == NULL) {
         snprintf(d->text, sizeof(d->text), "%zu generated documents, %s", d->count, human);
@@ -233,6 +240,41 @@ enum di_err documents_open(struct documents *d, const struct lab_config *cfg, co
                  shown, human);
     }
     return DI_OK;
+}
+
+enum di_err documents_open(struct documents *d, const struct lab_config *cfg, const char *tempdir,
+                           char why[DI_LONG_WHY_SIZE])
+{
+    enum di_err err = documents_init(d, cfg->peers, cfg->files, tempdir);
+
+    if (err != DI_OK)
+        return err;
+    if (cfg->rfcs != NULL)
+        err = take_from_directory(d, cfg, why);
+    else
+        err = list_generated(d, cfg->seed);
+    if (err == DI_OK)
+        err = fill(d, cfg, why);
+    if (err != DI_OK)
+        documents_close(d);
+    return err;
+}
+
+void documents_remove(const struct documents *d)
+{
+    char path[4200];
+
+    for (size_t i = 0; i < d->count; i++) {
+        path_of(path, d->dir, d->list[i].number);
+        (void)unlink(path); /* a guest has only some of them */
+    }
+}
+
+enum di_err documents_regenerate(struct documents *d, const struct lab_config *cfg,
+                                 char why[DI_LONG_WHY_SIZE])
+{
+    documents_remove(d);
+    return fill(d, cfg, why);
 }
 
 void documents_close(struct documents *d)

@@ -32,6 +32,11 @@ enum di_err documents_open(struct documents *d, const struct lab_config *cfg, co
 enum di_err documents_init(struct documents *d, size_t peers, size_t files, const char *tempdir)
     DI_MUST_CHECK;
 void documents_close(struct documents *d);
+/* Removes the files, and keeps the list. */
+void documents_remove(const struct documents *d);
+/* Generates the documents anew. Their numbers stay, so other threads may call documents_read meanwhile. */
+enum di_err documents_regenerate(struct documents *d, const struct lab_config *cfg,
+                                 char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 
 /* For bringing the document at that index to another computer. Any thread. out is initialised. */
 enum di_err documents_read(const struct documents *d, size_t index, struct buf *out) DI_MUST_CHECK;

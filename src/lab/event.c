@@ -67,6 +67,16 @@ static void read_peers(const json_t *rows, struct lab_event *ev)
     }
 }
 
+static void read_unanswered(const json_t *rows, struct lab_event *ev)
+{
+    for (size_t i = 0; i < json_array_size(rows) && i < EXPERIMENT_PEERS_MAX; i++) {
+        const char *from = json_string_value(json_object_get(json_array_get(rows, i), "from"));
+
+        if (from != NULL)
+            (void)addr_parse(slice_of(from), &ev->unanswered[i]);
+    }
+}
+
 static bool read_event(json_t *o, struct lab_event *ev)
 {
     json_int_t port = 0, count = 1, files = 0, rfc = 0, us = 0, bytes = 0, wire_bytes = 0;
@@ -122,6 +132,7 @@ static bool read_event(json_t *o, struct lab_event *ev)
     ev->id = id_of(o);
     ev->tunnel = json_is_true(json_object_get(o, "tunnel"));
     read_peers(json_object_get(o, "peers"), ev);
+    read_unanswered(json_object_get(o, "unanswered"), ev);
     ev->us = us;
     const json_int_t own_us = json_integer_value(json_object_get(o, "own_us"));
     ev->own_us = own_us > 0 && own_us < us ? own_us : us; /* older peers tell none */

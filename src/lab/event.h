@@ -35,8 +35,9 @@ struct lab_event {
     struct addr addr; /* listening: its own; start, done, failed: the (first) holder */
     uint64_t count;   /* peers: others active; index: RFCs known; otherwise 1 */
     struct lab_neighbour peers[EXPERIMENT_PEERS_MAX];
-    uint32_t id; /* registered */
-    bool tunnel; /* registered, done; older peers tell none */
+    struct addr unanswered[EXPERIMENT_PEERS_MAX]; /* index: the silent peers; then port 0 */
+    uint32_t id;                                  /* registered */
+    bool tunnel;                                  /* registered, done; older peers tell none */
     uint32_t rfc;
     uint64_t bytes, wire_bytes;
     int64_t us, own_us;

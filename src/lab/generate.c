@@ -12,6 +12,8 @@
 #define TEXT_WIDTH 72
 #define PAGE_BODY 52  /* with three lines of header and three of footer 58 */
 #define HEAD_LINES 12 /* of the first page's body */
+#define FOOTER_BYTES (2 + TEXT_WIDTH + 1)
+#define LINE_ROOM 360 /* bytes for a page break, a line, and the end of that new page */
 
 static const char *const title_adjectives[] = {
     "Simple",    "Extensible", "Distributed",   "Secure",   "Lightweight", "Reliable",
@@ -70,6 +72,7 @@ struct draft {
     uint32_t number;
     char title[64], author[32], month[24];
     size_t lines; /* of the pages' bodies, so far */
+    size_t end;   /* the length that out must not exceed */
 };
 
 /*
@@ -128,8 +131,15 @@ static void end_page(struct draft *d)
     put_spread(d, d->author, "Informational", page);
 }
 
+static bool is_full(const struct draft *d)
+{
+    return d->out->len + LINE_ROOM > d->end || buf_status(d->out) != DI_OK;
+}
+
 static void put_line(struct draft *d, const char *text)
 {
+    if (is_full(d))
+        return;
     if (d->lines > 0 && d->lines % PAGE_BODY == 0) {
         char rfc[24];
 
@@ -191,27 +201,45 @@ static void put_paragraph(struct draft *d)
     put_line(d, "");
 }
 
-void lab_generate_rfc(uint64_t seed, uint32_t number, struct buf *out)
+/* Writes all but the end of the last page. A size of 0 is drawn. */
+static void put_text(struct draft *d, uint64_t seed, uint64_t size)
 {
-    struct draft d = {.out = out, .number = number};
-    size_t before = out->len;
+    const size_t before = d->out->len;
 
-    prng_seed(&d.p, seed ^ (uint64_t)number * UINT64_C(0x9e3779b97f4a7c15));
-    name_document(&d);
-
-    uint64_t size = draw_size(&d.p);
-
-    put_head(&d);
-    for (unsigned section = 1; out->len - before < size && buf_status(out) == DI_OK; section++) {
+    prng_seed(&d->p, seed ^ (uint64_t)d->number * UINT64_C(0x9e3779b97f4a7c15));
+    name_document(d);
+    if (size == 0)
+        size = draw_size(&d->p);
+    put_head(d);
+    for (unsigned section = 1; d->out->len - before < size && !is_full(d); section++) {
         char heading[TEXT_WIDTH + 1];
-        const char *adjective = PICK(&d.p, title_adjectives);
-        const char *noun = PICK(&d.p, title_nouns);
+        const char *adjective = PICK(&d->p, title_adjectives);
+        const char *noun = PICK(&d->p, title_nouns);
 
         snprintf(heading, sizeof(heading), "%u.  %s %s", section, adjective, noun);
-        put_line(&d, heading);
-        put_line(&d, "");
-        for (uint64_t n = 2 + prng_below(&d.p, 8); n > 0 && out->len - before < size; n--)
-            put_paragraph(&d);
+        put_line(d, heading);
+        put_line(d, "");
+        for (uint64_t n = 2 + prng_below(&d->p, 8); n > 0 && d->out->len - before < size; n--)
+            put_paragraph(d);
     }
+}
+
+void lab_generate_rfc(uint64_t seed, uint32_t number, struct buf *out)
+{
+    struct draft d = {.out = out, .number = number, .end = SIZE_MAX};
+
+    put_text(&d, seed, 0);
+    end_page(&d);
+}
+
+void lab_generate_sized(uint64_t seed, uint32_t number, size_t bytes, struct buf *out)
+{
+    struct draft d = {.out = out, .number = number, .end = out->len + bytes};
+
+    put_text(&d, seed, bytes);
+
+    const size_t empty_lines = (PAGE_BODY - d.lines % PAGE_BODY) % PAGE_BODY;
+
+    buf_printf(out, "%*s", (int)(d.end - out->len - empty_lines - FOOTER_BYTES), "");
     end_page(&d);
 }

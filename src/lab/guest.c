@@ -32,8 +32,9 @@ struct visit {
     struct station station;
     size_t started;  /* peers in this run */
     bool is_cut_off; /* it could not reach a peer, and waits for the end of this run */
-    bool is_waiting; /* it has joined, and the experiment has not begun */
+    bool is_waiting; /* for the start of the experiment, or of a repeat */
     bool is_over;
+    bool takes_new_list; /* between two runs: the next document begins the list for a repeat */
     struct experiment_progress progress;
     int64_t start_us, shown_us;
 };
@@ -100,6 +101,12 @@ static enum di_err list_document(struct visit *v, const struct lab_message *m)
 {
     struct lab_document doc = {.number = (uint32_t)m->n[0], .bytes = m->n[1]};
 
+    if (v->takes_new_list) {
+        v->takes_new_list = false;
+        documents_remove(&v->docs);
+        v->docs.count = 0;
+        v->docs.bytes = 0;
+    }
     if (v->docs.count == v->documents || doc.bytes > v->bytes - v->docs.bytes ||
         !sha256_parse(slice_of(m->text), &doc.sha256))
         return DI_PROTOCOL;
@@ -160,6 +167,7 @@ static enum di_err prepare(struct visit *v, const struct lab_message *m)
 {
     if (v->docs.count < v->documents)
         return DI_PROTOCOL;
+    v->takes_new_list = m->kind == LAB_RESET;
     switch (m->kind) {
     case LAB_TASK:
         if (m->n[0] >= EXPERIMENT_TASKS)
@@ -202,6 +210,7 @@ static enum di_err obey(struct visit *v, const struct lab_message *m)
     case LAB_PROBE:
         return probe(v, m->n[0], m->n[1]);
     case LAB_RESULT:
+        v->is_waiting = true;
         text_clean(clean, sizeof(clean), slice_of(m->text));
         v->cfg->on_result(v->cfg->arg, clean);
         return DI_OK;

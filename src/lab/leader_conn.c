@@ -3,18 +3,22 @@
 
 #include "workplace.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/timeout.h"
+#include "p2pdi/common/net/waker.h"
 #include "p2pdi/common/system/system.h"
 #include "p2pdi/lab/lab.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
 #define PIECE ((size_t)16 << 10)
 #define ADDRESSES_MAX 8
+#define RETRY_PAUSE_MS 250
 #define JOIN_TRIES 10 /* a second apart, while the leader says wait */
 
 static int64_t silence_ends_us(void)
@@ -64,7 +68,7 @@ static enum di_err receive_line(struct net_stream *s, struct buf *in, char **lin
 static void poll_for_orders(void *arg)
 {
     struct leader_conn *t = arg;
-    struct lab_message next = {LAB_NEXT, .n = {t->token}}, order = {.kind = LAB_OVER};
+    struct lab_message next = {LAB_NEXT, {t->token}, LAB_REPEATS}, order = {.kind = LAB_OVER};
     enum di_err err = DI_OK;
     struct buf in;
     char *line = NULL;
@@ -95,6 +99,29 @@ bool lab_split_invitation(const char *invitation, struct slice *host, uint16_t *
            host->n > 0 && *port != 0 && code->p != NULL && code->n > 0;
 }
 
+/*
+ * Connects to the leader, and outlasts a gap in the network. Each attempt is short, since TCP's own
+ * pauses double. A refusal of the first connection is final: the user has typed a wrong port.
+ */
+static enum di_err connect_to_leader(struct leader_conn *t, struct net_stream **out)
+{
+    const int64_t until_us = silence_ends_us();
+    struct pollfd cancel = {.fd = net_waker_fd(t->cancel), .events = POLLIN};
+
+    for (;;) {
+        const int64_t attempt_us = clock_mono_us() + timeout_of(WAIT_LAB_REACH);
+        const enum di_err err =
+            net_stream_open(&t->leader, DI_MIN(attempt_us, until_us), t->cancel, out);
+        const bool may_pass =
+            err == DI_TIMEOUT || err == DI_UNREACHABLE || (err == DI_REFUSED && t->polls != NULL);
+
+        if (!may_pass || clock_mono_us() >= until_us)
+            return err;
+        if (err != DI_TIMEOUT && poll(&cancel, 1, RETRY_PAUSE_MS) > 0)
+            return DI_CANCELLED;
+    }
+}
+
 static enum di_err find_leader(struct leader_conn *t, struct slice host, uint16_t port)
 {
     struct addr list[ADDRESSES_MAX];
@@ -110,7 +137,7 @@ static enum di_err find_leader(struct leader_conn *t, struct slice host, uint16_
     if (count > 1)
         (void)net_prefer(list, count, silence_ends_us());
     t->leader = list[0];
-    return net_stream_open(&t->leader, silence_ends_us(), t->cancel, &t->polls);
+    return connect_to_leader(t, &t->polls);
 }
 
 static enum di_err ask_to_join(struct leader_conn *t, struct slice code, struct lab_message *answer,
@@ -163,9 +190,9 @@ enum di_err leader_conn_open(struct leader_conn *t, const char *invitation,
     if (err == DI_OK)
         err = ask_to_join(t, code, welcome, why);
     if (err == DI_OK)
-        err = net_stream_open(&t->leader, silence_ends_us(), cancel, &t->requests);
+        err = connect_to_leader(t, &t->requests);
     if (err == DI_OK)
-        err = net_stream_open(&t->leader, silence_ends_us(), cancel, &t->stay);
+        err = connect_to_leader(t, &t->stay);
     if (err == DI_OK)
         err = send_message(t->stay, &(struct lab_message){LAB_STAY, .n = {welcome->n[0]}});
     if (err != DI_OK && why[0] == '\0')

@@ -11,13 +11,31 @@
 #include <string.h>
 #include <unistd.h>
 
+/* Are there several guests, and has none of them been heard for so long? */
+static bool are_all_silent_locked(const struct leader_server *r, int64_t us)
+{
+    size_t silent = 0;
+
+    for (const struct guest *g = r->guest; g < r->guest + GUESTS_MAX; g++) {
+        if (!is_there(g))
+            continue;
+        if (clock_mono_us() - g->heard_us < us)
+            return false;
+        silent++;
+    }
+    return silent > 1;
+}
+
 static void lose_silent_locked(struct leader_server *r)
 {
     const int64_t silence_us = timeout_of(WAIT_LAB_SILENCE);
-    char how[100];
+    const char *cause = "it sleeps, or its network is gone";
+    char how[120];
 
-    snprintf(how, sizeof(how), "has been silent for %d s: it sleeps, or its network is gone",
-             (int)(silence_us / CLOCK_US_PER_S));
+    if (are_all_silent_locked(r, silence_us / 2))
+        cause = "so have all guests, so the leader's own network may be gone";
+    snprintf(how, sizeof(how), "has been silent for %d s: %s", (int)(silence_us / CLOCK_US_PER_S),
+             cause);
     for (struct guest *g = r->guest; g < r->guest + GUESTS_MAX; g++) {
         if (is_there(g) && clock_mono_us() - g->heard_us > silence_us)
             leader_lose_guest_locked(r, g, how);
@@ -46,6 +64,7 @@ enum di_err leader_server_open(const struct lab_config *cfg, const struct docume
         return DI_NOMEM;
     r->cfg = cfg;
     r->docs = docs;
+    r->most_bytes = docs->bytes;
     make_code(r->code);
     lock_init(&r->lock);
     for (size_t i = 0; i < GUESTS_MAX; i++) {
@@ -139,7 +158,12 @@ size_t leader_server_begin(struct leader_server *r, struct experiment_computer *
 {
     lock_acquire(&r->lock);
     size_t guests = number_guests_locked(r, out);
-    r->has_begun = true;
+    r->phase = LEADER_RUNNING;
+    for (size_t i = 1; i <= guests; i++) {
+        r->computer[i]->takes_part = true;
+        buf_clear(&r->computer[i]->reports);
+        leader_list_documents_locked(r, r->computer[i]);
+    }
     for (size_t i = 1; i <= guests && addr_is_loopback(own); i++)
         *own = r->computer[i]->leader;
     lock_release(&r->lock);
@@ -198,18 +222,37 @@ void leader_server_order_all(struct leader_server *r, const struct lab_message *
         return;
     lock_acquire(&r->lock);
     for (struct guest *g = r->guest; g < r->guest + GUESTS_MAX; g++) {
-        if (is_there(g))
+        if (is_there(g) && (g->takes_part || order->kind != LAB_RESET))
             order_locked(g, order);
     }
     lock_release(&r->lock);
 }
 
-void leader_server_dismiss(struct leader_server *r, size_t computer, const char *why)
+void leader_server_end(struct leader_server *r, size_t culprit, const char *why)
 {
     lock_acquire(&r->lock);
-    order_locked(r->computer[computer], &(struct lab_message){LAB_BYE, .text = why});
-    leader_lose_guest_locked(r, r->computer[computer], "was dismissed");
+    r->phase = LEADER_AFTER_RUNS;
+    for (size_t i = 1; i < r->computers; i++) {
+        struct guest *g = r->computer[i];
+
+        if (i == culprit) {
+            order_locked(g, &(struct lab_message){LAB_BYE, .text = why});
+            leader_lose_guest_locked(r, g, "was dismissed");
+        } else if (!is_there(g)) {
+            g->token = 0; /* if it wakes up, its next request ends the connection */
+        }
+        g->takes_part = false;
+    }
     lock_release(&r->lock);
+    leader_server_flush(r);
+}
+
+bool leader_server_repeats(struct leader_server *r, size_t computer)
+{
+    lock_acquire(&r->lock);
+    const bool repeats = r->computer[computer]->repeats;
+    lock_release(&r->lock);
+    return repeats;
 }
 
 int leader_server_fd(const struct leader_server *r)

@@ -24,11 +24,18 @@ const char *leader_server_invitation(const struct leader_server *r);
 /* Copies the guests that are there, and returns how many they are. */
 size_t leader_server_guests(struct leader_server *r, struct experiment_computer *out);
 /*
- * The same, and these become the computers 1, 2 and so on. Nobody can join any more. *own is set to
- * the address by which they reach the leader, if there are any.
+ * The same, and these become the computers 1, 2 and so on. Guests that join later wait for the
+ * next call. *own is set to the address by which guests reach the leader, if there are any.
  */
 size_t leader_server_begin(struct leader_server *r, struct experiment_computer *out,
                            struct addr *own);
+/* Has that guest sent LAB_REPEATS? Programs before 1.6.0 do not. */
+bool leader_server_repeats(struct leader_server *r, size_t computer);
+/*
+ * Ends the runs. Tells the culprit why it has to go, unless culprit is 0. Until the next
+ * leader_server_begin, the caller may make the documents smaller.
+ */
+void leader_server_end(struct leader_server *r, size_t culprit, const char *why);
 
 /* Starts the RS of a run in this process, with its records in dir. It shares the leader's *port. */
 enum di_err leader_server_start_rs(struct leader_server *r, const char *dir, uint16_t *port,
@@ -38,12 +45,10 @@ void leader_server_stop_rs(struct leader_server *r);
 
 /* Queues an order. After LAB_RESET, reports of the task before it are dropped. */
 void leader_server_order(struct leader_server *r, size_t computer, const struct lab_message *order);
-/* Queues an order for all guests. NULL is fine. */
+/* Queues an order for all guests; those that wait get no LAB_RESET. NULL is fine. */
 void leader_server_order_all(struct leader_server *r, const struct lab_message *order);
 /* Sends what is queued. */
 void leader_server_flush(struct leader_server *r);
-/* Tells a guest why it has to go, and forgets it. */
-void leader_server_dismiss(struct leader_server *r, size_t computer, const char *why);
 
 /* Is readable when leader_server_read has something. */
 int leader_server_fd(const struct leader_server *r);

@@ -9,7 +9,8 @@
 #include "p2pdi/common/system/system.h"
 #include "p2pdi/rs/rs.h"
 
-#define GUESTS_MAX (EXPERIMENT_COMPUTERS_MAX - 1)
+/* A guest that is gone keeps its record until the runs end, and a latecomer may wait in its stead. */
+#define GUESTS_MAX ((size_t)2 * (EXPERIMENT_COMPUTERS_MAX - 1))
 #define QUEUE_MAX ((size_t)128 << 20)
 #define CODE_LENGTH 6
 /*
@@ -29,13 +30,17 @@ struct guest {
     bool is_staying; /* it has a request that is never answered */
     struct net_token stay;
     int64_t heard_us, parked_us;
-    unsigned resets; /* that it has not confirmed */
-    char gone[300];  /* how it went; "": it is there */
+    bool takes_part;       /* in the runs that are under way */
+    bool repeats;          /* it has sent LAB_REPEATS */
+    uint64_t listed_bytes; /* of the documents whose list it has got; 0: it has no list */
+    unsigned resets;       /* that it has not confirmed */
+    char gone[300];        /* how it went; "": it is there */
 };
 
 struct leader_server {
     const struct lab_config *cfg;
     const struct documents *docs;
+    uint64_t most_bytes; /* of all documents; a repeat may take smaller ones */
     struct net_server *server;
     struct stats_counters stats;
     char code[CODE_LENGTH + 1];
@@ -46,7 +51,7 @@ struct leader_server {
 
     struct lock lock; /* guards what follows */
     struct guest guest[GUESTS_MAX];
-    bool has_begun;
+    enum { LEADER_GATHERING, LEADER_RUNNING, LEADER_AFTER_RUNS } phase;
     struct rs *rs; /* of the current run; NULL: none */
     int64_t barred_until_us[PENALTY_PLACES];
 };
@@ -60,5 +65,7 @@ extern const struct net_service leader_service;
 
 /* Notes that the guest is gone. how is a text that can follow its name. */
 void leader_lose_guest_locked(struct leader_server *r, struct guest *g, const char *how);
+/* Queues the list of documents for the guest, unless it has that list. */
+void leader_list_documents_locked(const struct leader_server *r, struct guest *g);
 
 #endif

@@ -11,14 +11,32 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define WHY_WAIT "The experiment is running. This computer waits, and takes part in a repeat."
+
 void leader_lose_guest_locked(struct leader_server *r, struct guest *g, const char *how)
 {
     if (is_there(g))
         text_clean(g->gone, sizeof(g->gone), slice_of(how));
     /* If it wakes up, its next request ends the connection. Then it joins again. */
-    if (!r->has_begun)
+    if (!g->takes_part)
         g->token = 0;
     wake_fd_signal(r->news);
+}
+
+void leader_list_documents_locked(const struct leader_server *r, struct guest *g)
+{
+    char hex[SHA256_HEX_SIZE];
+
+    if (g->listed_bytes == r->docs->bytes)
+        return;
+    g->listed_bytes = r->docs->bytes;
+    for (size_t i = 0; i < r->docs->count; i++) {
+        const struct lab_document *d = &r->docs->list[i];
+
+        sha256_format(&d->sha256, hex);
+        lab_message_format(&g->orders,
+                           &(struct lab_message){LAB_DOCUMENT, {d->number, d->bytes}, hex});
+    }
 }
 
 /* Any thread. */
@@ -51,7 +69,7 @@ static void admit_locked(struct leader_server *r, struct guest *g, struct net_co
                          struct slice about)
 {
     struct slice machine;
-    char name[64], host[ADDR_HOST_SIZE], hex[SHA256_HEX_SIZE];
+    char name[64], host[ADDR_HOST_SIZE];
 
     buf_clear(&g->orders);
     *g = (struct guest){.token = 1 + random_cookie() % LAB_NUMBER_MAX,
@@ -64,13 +82,26 @@ static void admit_locked(struct leader_server *r, struct guest *g, struct net_co
     text_clean(g->about.machine, sizeof(g->about.machine), machine);
     addr_format_host(net_conn_remote(c), host);
     snprintf(g->about.name, sizeof(g->about.name), "%s (%s)", name, host);
-    for (size_t i = 0; i < r->docs->count; i++) {
-        const struct lab_document *d = &r->docs->list[i];
+    /* A latecomer gets the list when the repeat begins, since the documents may change until then. */
+    if (r->phase == LEADER_GATHERING)
+        leader_list_documents_locked(r, g);
+    else if (r->phase == LEADER_RUNNING)
+        lab_message_format(&g->orders, &(struct lab_message){LAB_RESULT, .text = WHY_WAIT});
+}
 
-        sha256_format(&d->sha256, hex);
-        lab_message_format(&g->orders,
-                           &(struct lab_message){LAB_DOCUMENT, {d->number, d->bytes}, hex});
+/* Returns a free record, or NULL if as many computers are there as --machines says. */
+static struct guest *find_place_locked(struct leader_server *r)
+{
+    struct guest *place = NULL;
+    size_t computers = 1;
+
+    for (struct guest *g = r->guest; g < r->guest + GUESTS_MAX; g++) {
+        if (is_there(g))
+            computers++;
+        else if (place == NULL && !g->takes_part)
+            place = g;
     }
+    return computers < r->cfg->machines ? place : NULL;
 }
 
 static struct lab_message join_locked(struct leader_server *r, struct net_conn *c,
@@ -79,7 +110,7 @@ static struct lab_message join_locked(struct leader_server *r, struct net_conn *
     const struct addr *from = net_conn_remote(c);
     int64_t *barred_us = &r->barred_until_us[hash_bytes(from->ip, 16) % PENALTY_PLACES];
     struct slice about, code = slice_split(slice_of(m->text), '\t', &about);
-    struct guest *g = r->guest, *end = r->guest + r->cfg->machines - 1;
+    struct guest *g = find_place_locked(r);
 
     if (m->n[0] != LAB_VERSION)
         return (struct lab_message){LAB_REFUSED, .text = "the leader runs another version"};
@@ -87,15 +118,14 @@ static struct lab_message join_locked(struct leader_server *r, struct net_conn *
         return (struct lab_message){.kind = LAB_WAIT};
     if (about.p == NULL || !slice_equal_nocase(code, slice_of(r->code))) {
         *barred_us = clock_mono_us() + PENALTY_US;
-        return (struct lab_message){LAB_REFUSED, .text = "the code is wrong"};
+        return (struct lab_message){LAB_REFUSED, .text = LAB_WRONG_CODE};
     }
-    while (g < end && is_there(g))
-        g++;
-    if (r->has_begun || g == end)
-        return (struct lab_message){LAB_REFUSED, .text = "the experiment has begun"};
+    if (g == NULL)
+        return (struct lab_message){LAB_REFUSED,
+                                    .text = "all places are taken (the leader's --machines)"};
     admit_locked(r, g, c, about);
     return (struct lab_message){LAB_WELCOME,
-                                .n = {g->token, r->cfg->peers, r->cfg->files, r->docs->bytes}};
+                                .n = {g->token, r->cfg->peers, r->cfg->files, r->most_bytes}};
 }
 
 /* Notes what a guest says. false: the token is nobody's. */
@@ -113,6 +143,7 @@ static bool hear_locked(struct leader_server *r, struct net_conn *c, const struc
         g->poll = net_conn_park(c);
         g->is_parked = true;
         g->parked_us = g->heard_us;
+        g->repeats = strcmp(m->text, LAB_REPEATS) == 0;
     } else if (m->kind == LAB_STAY) {
         g->stay = net_conn_park(c);
         g->is_staying = true;
@@ -121,7 +152,7 @@ static bool hear_locked(struct leader_server *r, struct net_conn *c, const struc
         leader_lose_guest_locked(r, g, how);
     } else if (m->kind == LAB_CLEAN && g->resets > 0) {
         g->resets--;
-    } else if (m->kind >= LAB_EVENT && g->resets == 0 && r->has_begun) {
+    } else if (m->kind >= LAB_EVENT && g->resets == 0 && g->takes_part) {
         lab_message_format(&g->reports, m);
         wake_fd_signal(r->news);
     }

@@ -4,6 +4,7 @@
  */
 #include "links.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/timeout.h"
 
 #define FIRST_BYTES ((uint64_t)32 << 10)
@@ -11,6 +12,8 @@
 #define ENOUGH_US (250 * CLOCK_US_PER_MS)
 #define AIM_US (350 * CLOCK_US_PER_MS)
 #define GROWTH_MAX 8
+#define STALLED_US (2 * CLOCK_US_PER_S) /* a longer transfer may have met a gap in the network */
+#define CHANNEL_TRIALS 2
 
 enum direction { TO_LEADER, FROM_LEADER };
 
@@ -18,6 +21,7 @@ struct probe {
     struct lab *lab;
     char *why;
     size_t first, count; /* computers */
+    struct lab_message order[EXPERIMENT_COMPUTERS_MAX];
     bool is_due[EXPERIMENT_COMPUTERS_MAX];
 };
 
@@ -46,23 +50,45 @@ static enum di_err wait_for_answers(struct probe *p)
     return err;
 }
 
-/* Times one transfer of so many bytes with each of the computers. */
-static enum di_err time_transfer(struct probe *p, enum direction d, uint64_t bytes, int64_t *us)
+static struct lab_message probe_order(enum direction d, uint64_t bytes)
 {
     /* It pulls a byte at least, so that every transfer has the same round trips. */
-    struct lab_message order = {LAB_PROBE,
-                                .n = {d == TO_LEADER ? bytes : 0, d == TO_LEADER ? 1 : bytes}};
+    if (d == TO_LEADER)
+        return (struct lab_message){LAB_PROBE, .n = {bytes, 1}};
+    return (struct lab_message){LAB_PROBE, .n = {0, bytes}};
+}
+
+static enum di_err time_once(struct probe *p, int64_t *us)
+{
     int64_t start_us = clock_mono_us();
 
     for (size_t c = p->first; c < p->first + p->count; c++) {
         p->is_due[c] = true;
-        leader_server_order(p->lab->leader_server, c, &order);
+        leader_server_order(p->lab->leader_server, c, &p->order[c]);
     }
 
     enum di_err err = wait_for_answers(p);
 
     *us = clock_mono_us() - start_us + 1;
     return err;
+}
+
+/* Times the orders of the computers, which carry them out at once. Repeats a transfer that stalled. */
+static enum di_err time_orders(struct probe *p, int64_t *us)
+{
+    const enum di_err err = time_once(p, us);
+
+    if (err != DI_OK || *us < STALLED_US)
+        return err;
+    return time_once(p, us);
+}
+
+/* Times one transfer of so many bytes with each of the computers. */
+static enum di_err time_transfer(struct probe *p, enum direction d, uint64_t bytes, int64_t *us)
+{
+    for (size_t c = p->first; c < p->first + p->count; c++)
+        p->order[c] = probe_order(d, bytes);
+    return time_orders(p, us);
 }
 
 /*
@@ -115,4 +141,34 @@ enum di_err links_measure(struct lab *lab, char why[DI_LONG_WHY_SIZE])
     if (err == DI_OK && p.count > 1)
         err = measure(&p, FROM_LEADER, &leader->up_bps);
     return err;
+}
+
+/*
+ * One guest sends for half a second, then another one receives, and then both do so at once. On a
+ * switch that takes as long as the slower one alone. On one channel the two times add up.
+ */
+bool links_share_channel(struct lab *lab)
+{
+    char why[DI_LONG_WHY_SIZE];
+    const struct experiment *e = lab->out;
+    struct probe p = {.lab = lab, .why = why, .first = 1, .count = 1};
+    int64_t up_us = 0, down_us = 0, both_us = 0;
+    enum di_err err =
+        time_transfer(&p, TO_LEADER, DI_MIN(e->computer[1].up_bps / 2, LAB_PROBE_MAX), &up_us);
+
+    p.first = 2;
+    if (err == DI_OK)
+        err = time_transfer(&p, FROM_LEADER, DI_MIN(e->computer[2].down_bps / 2, LAB_PROBE_MAX),
+                            &down_us);
+
+    const int64_t halfway_us = (DI_MAX(up_us, down_us) + up_us + down_us) / 2;
+
+    p.first = 1;
+    p.count = 2;
+    for (int i = 0; i < CHANNEL_TRIALS && err == DI_OK; i++) {
+        err = time_orders(&p, &both_us);
+        if (both_us < halfway_us)
+            return false;
+    }
+    return err == DI_OK;
 }

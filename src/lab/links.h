@@ -9,5 +9,7 @@
  * run_task does.
  */
 enum di_err links_measure(struct lab *lab, char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
+/* Do the first two guests share one channel, as on Wi-Fi? It takes about three seconds. A failure means no. */
+bool links_share_channel(struct lab *lab);
 
 #endif

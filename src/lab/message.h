@@ -17,6 +17,8 @@
 /* Each side hears from the other this often. After WAIT_LAB_SILENCE it takes the other for gone. */
 #define LAB_HEARTBEAT_US (3 * CLOCK_US_PER_S)
 #define LAB_SAME_PORT "here" /* the RS shares the port on which the guest has joined */
+/* Text of `next`: the guest takes an order again after a failure, and a new list of documents. */
+#define LAB_REPEATS "repeats"
 
 /* X(NAME, word, how many numbers) */
 #define LAB_MESSAGE_MAP(X)                                                                         \
@@ -45,7 +47,7 @@
     /* Requests of a guest. The first number of all that follow join is its token. */              \
     X(JOIN, "join", 1) /* LAB_VERSION; code, name and machine between tabs */                      \
     X(STAY, "stay", 1)                                                                             \
-    X(NEXT, "next", 1)                                                                             \
+    X(NEXT, "next", 1)   /* LAB_REPEATS */                                                         \
     X(FETCH, "fetch", 2) /* index of a document */                                                 \
     X(PUSH, "push", 2)   /* bytes that follow */                                                   \
     X(PULL, "pull", 2)   /* bytes to answer with */                                                \

@@ -10,28 +10,22 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-static enum di_err order(struct run *r, size_t computer, const struct lab_message *m)
+/* Gives a peer its order for the next step, and keeps the order for a repeat. */
+static enum di_err order_peer(struct run *r, size_t i, struct lab_message m)
 {
-    if (computer == 0)
-        return station_obey(&r->lab->station, m, r->why);
-    leader_server_order(r->lab->leader_server, computer, m);
-    return DI_OK;
+    struct told *t = &r->told[i];
+
+    t->order = m;
+    t->repeat_us = 0;
+    t->failed_us = 0;
+    return run_order(r, t->computer, &m);
 }
 
 static enum di_err order_all(struct run *r, const struct lab_message *m)
 {
     for (size_t c = 1; c < r->lab->out->computers; c++)
         leader_server_order(r->lab->leader_server, c, m);
-    return order(r, 0, m);
-}
-
-static enum di_err order_peers(struct run *r, enum lab_kind kind)
-{
-    enum di_err err = DI_OK;
-
-    for (size_t i = 0; i < run_peers(r) && err == DI_OK; i++)
-        err = order(r, r->told[i].computer, &(struct lab_message){kind, .n = {i}});
-    return err;
+    return run_order(r, 0, m);
 }
 
 /* With guests the RS is no child, since it has to share the leader's port. */
@@ -58,8 +52,9 @@ static enum di_err start(struct run *r)
     if (err == DI_OK)
         err = start_rs(r);
     for (size_t i = 0; i < run_peers(r) && err == DI_OK; i++)
-        err = order(r, r->told[i].computer,
-                    &(struct lab_message){LAB_START, {i, r->told[RS].addr.port}, LAB_SAME_PORT});
+        err =
+            run_order(r, r->told[i].computer,
+                      &(struct lab_message){LAB_START, {i, r->told[RS].addr.port}, LAB_SAME_PORT});
     return err == DI_OK ? run_wait_peers(r, LAB_EV_LISTENING, 1, "starting") : err;
 }
 
@@ -78,7 +73,7 @@ static enum di_err try_ways(struct run *r)
 
             addr_format(run_address(r, from, to), where);
             if (to != from && !(r->told[from].has_tunnels && r->told[to].has_tunnels))
-                err = order(r, from, &(struct lab_message){LAB_REACH, {to}, where});
+                err = run_order(r, from, &(struct lab_message){LAB_REACH, {to}, where});
         }
     }
     return err;
@@ -87,8 +82,12 @@ static enum di_err try_ways(struct run *r)
 static enum di_err step(struct run *r, enum lab_kind kind, enum lab_event_kind answer,
                         uint64_t least, const char *what)
 {
-    const enum di_err err = order_peers(r, kind);
+    enum di_err err = DI_OK;
 
+    for (size_t i = 0; i < run_peers(r) && err == DI_OK; i++) {
+        r->told[i].missed = MISSED_ALL;
+        err = order_peer(r, i, (struct lab_message){kind, .n = {i}});
+    }
     return err == DI_OK ? run_wait_peers(r, answer, least, what) : err;
 }
 
@@ -119,15 +118,19 @@ static enum di_err begin_round(struct run *r, size_t round)
     enum di_err err = DI_OK;
 
     for (size_t i = 0; i < run_peers(r) && err == DI_OK; i++) {
-        char holder[ADDR_TEXT_SIZE] = "";
+        struct told *t = &r->told[i];
         struct plan_get get;
         bool asks = plan_get(r->task, round, i, run_peers(r), &get);
 
-        r->told[i].said[LAB_EV_COMPLETE] = !asks; /* nothing to wait for */
-        if (asks && get.from != PLAN_ANYONE)
-            addr_format(run_address(r, i, get.from), holder);
-        if (asks)
-            err = order(r, r->told[i].computer, &(struct lab_message){LAB_GET, {i, round}, holder});
+        t->said[LAB_EV_COMPLETE] = !asks; /* nothing to wait for */
+        t->missed = 0;
+        if (!asks)
+            continue;
+        if (get.from != PLAN_ANYONE)
+            addr_format(run_address(r, i, get.from), t->holder);
+        t->files_due +=
+            get.only_group == PLAN_ALL_BUT_OWN ? r->lab->cfg.files : r->lab->docs.group_size;
+        err = order_peer(r, i, (struct lab_message){LAB_GET, {i, round}, t->holder});
     }
     return err;
 }
@@ -285,6 +288,7 @@ enum di_err run_task(struct lab *lab, enum experiment_task task, struct experime
     r->progress = (struct experiment_progress){.task = task,
                                                .run = lab->run,
                                                .runs = lab->runs,
+                                               .least_us = lab->least_us,
                                                .peers = lab->cfg.peers,
                                                .files = lab->cfg.files,
                                                .up_bps = lab->up_bps};

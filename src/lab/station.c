@@ -161,6 +161,12 @@ static enum di_err reach(const struct station *s, size_t peer, const char *where
     return err == DI_OK ? DI_OK : report(s, LAB_UNREACHED, peer, 0, di_err_text(err));
 }
 
+/* Between computers, "-" keeps the peer running if the command fails: the leader then orders it again. */
+static void begin_command(struct station *s, size_t i, const char *text)
+{
+    buf_printf(&s->child[i].to, "%s%s", s->is_spread ? "-" : "", text);
+}
+
 static enum di_err send_get(struct station *s, size_t i, size_t round, const char *holder)
 {
     struct buf *to = &s->child[i].to;
@@ -171,7 +177,7 @@ static enum di_err send_get(struct station *s, size_t i, size_t round, const cha
     if (round >= plan_rounds(s->task, s->peers) || !plan_get(s->task, round, i, s->peers, &get) ||
         (get.from != PLAN_ANYONE && !parse_peer_addr(s, holder, &addr)))
         return DI_PROTOCOL;
-    buf_append_str(to, "get");
+    begin_command(s, i, "get");
     for (size_t k = 0; k < s->docs->count; k++) {
         size_t group = k / s->docs->group_size;
 
@@ -213,19 +219,20 @@ static enum di_err obey_for_peer(struct station *s, size_t i, const struct lab_m
     case LAB_REACH:
         return reach(s, i, order->text);
     case LAB_REGISTER:
-        buf_append_str(&s->child[i].to, "register\n");
+        begin_command(s, i, "register\n");
         return DI_OK;
     case LAB_PQUERY:
-        buf_append_str(&s->child[i].to, "pquery\n");
+        begin_command(s, i, "pquery\n");
         return DI_OK;
     case LAB_RFCQUERY:
-        buf_append_str(&s->child[i].to, "rfcquery all\n");
+        begin_command(s, i, "rfcquery all\n");
         return DI_OK;
     case LAB_GET:
         return send_get(s, i, (size_t)order->n[1], order->text);
     case LAB_CHECK:
         return check(s, i, why);
     case LAB_END:
+        buf_append_str(&s->child[i].to, "quit\n"); /* or the peer would serve on for a while */
         child_close_input(&s->child[i]);
         return DI_OK;
     default:

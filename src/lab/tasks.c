@@ -1,7 +1,7 @@
 /* The tasks of the experiment. Pure. */
 #include "tasks.h"
 
-static bool is_distributed(enum experiment_task task)
+bool plan_is_distributed(enum experiment_task task)
 {
     return task == EXPERIMENT_BEST || task == EXPERIMENT_WORST;
 }
@@ -9,14 +9,14 @@ static bool is_distributed(enum experiment_task task)
 struct plan_share plan_share(enum experiment_task task, size_t peer, size_t peers,
                              size_t group_size)
 {
-    if (is_distributed(task))
+    if (plan_is_distributed(task))
         return (struct plan_share){peer * group_size, group_size};
     return (struct plan_share){0, peer == 0 ? peers * group_size : 0};
 }
 
 bool plan_downloads(enum experiment_task task, size_t peer)
 {
-    return is_distributed(task) || peer != 0;
+    return plan_is_distributed(task) || peer != 0;
 }
 
 size_t plan_rounds(enum experiment_task task, size_t peers)
@@ -27,7 +27,7 @@ size_t plan_rounds(enum experiment_task task, size_t peers)
 bool plan_get(enum experiment_task task, size_t round, size_t peer, size_t peers,
               struct plan_get *out)
 {
-    if (!is_distributed(task)) {
+    if (!plan_is_distributed(task)) {
         out->from = task == EXPERIMENT_CENTRALISED ? 0 : PLAN_ANYONE;
         out->only_group = PLAN_ALL_BUT_OWN;
         return peer != 0;

@@ -16,6 +16,8 @@ struct plan_get {
     size_t only_group; /* or PLAN_ALL_BUT_OWN */
 };
 
+/* Does each peer hold its share at the start? Otherwise P0 holds all shares. */
+bool plan_is_distributed(enum experiment_task task);
 /* What the peer holds before the run. */
 struct plan_share plan_share(enum experiment_task task, size_t peer, size_t peers,
                              size_t group_size);

@@ -1,6 +1,6 @@
 /*
- * The loop of a run: reads the children's events, notices when a child ends or fails, and reports
- * progress. Runs in the lab's thread.
+ * The loop of a run: reads the children's events, notices when a child ends or fails, repeats
+ * orders that failed, and reports progress. Runs in the lab's thread.
  */
 #include "watch.h"
 
@@ -12,6 +12,7 @@
 #include <sys/wait.h>
 
 #define PROGRESS_US (33 * CLOCK_US_PER_MS)
+#define REPEAT_PAUSE_US CLOCK_US_PER_S
 
 enum di_err lab_listen(struct lab *lab, lab_report_fn *take, void *arg)
 {
@@ -55,6 +56,14 @@ size_t run_peers(const struct run *r)
     return r->lab->cfg.peers;
 }
 
+enum di_err run_order(struct run *r, size_t computer, const struct lab_message *m)
+{
+    if (computer == 0)
+        return station_obey(&r->lab->station, m, r->why);
+    leader_server_order(r->lab->leader_server, computer, m);
+    return DI_OK;
+}
+
 /* ---- progress -------------------------------------------------------------------------------- */
 
 static void show(struct run *r, bool now)
@@ -73,6 +82,82 @@ void run_enter_phase(struct run *r, enum experiment_phase phase)
 {
     r->progress.phase = phase;
     show(r, true);
+}
+
+/* ---- who is to blame ------------------------------------------------------------------------- */
+
+static uint64_t bit_of(size_t peer)
+{
+    return UINT64_C(1) << peer;
+}
+
+static bool misses(const struct run *r, size_t asker, size_t holder)
+{
+    return asker != holder && (r->told[asker].missed & bit_of(holder)) != 0;
+}
+
+/* Counts the failures of this step in which that peer was the asker or the holder. */
+static size_t count_failures(const struct run *r, size_t peer)
+{
+    size_t count = 0;
+
+    for (size_t other = 0; other < run_peers(r); other++) {
+        if (misses(r, peer, other))
+            count++;
+        if (misses(r, other, peer))
+            count++;
+    }
+    return count;
+}
+
+/*
+ * Returns the peer with the most failures, among the asker and the holders that it misses. In a tie
+ * that is a holder. It is no holder on the leader's computer: without the leader there is no repeat.
+ */
+static size_t find_suspect(const struct run *r, size_t asker)
+{
+    size_t suspect = asker;
+
+    for (size_t holder = 0; holder < run_peers(r); holder++) {
+        if (!misses(r, asker, holder) || r->told[holder].computer == 0)
+            continue;
+        if (count_failures(r, holder) >= count_failures(r, suspect))
+            suspect = holder;
+    }
+    return suspect;
+}
+
+/* Are there several guests, and has each of their peers missed P0, or been missed by P0? */
+static bool is_leader_cut_off(const struct run *r)
+{
+    for (size_t i = 1; i < run_peers(r); i++) {
+        if (r->told[i].computer != 0 && !misses(r, i, 0) && !misses(r, 0, i))
+            return false;
+    }
+    return r->lab->out->computers > 2;
+}
+
+/* Are the peers registering, or asking for peers or indexes? */
+static bool is_meeting(const struct run *r)
+{
+    return r->awaited == LAB_EV_REGISTERED || r->awaited == LAB_EV_PEERS ||
+           r->awaited == LAB_EV_INDEX;
+}
+
+/* Fails the run, since that child has not finished its step in time. */
+static enum di_err fail_step(struct run *r, size_t late, const char *what)
+{
+    if (is_meeting(r) && is_leader_cut_off(r))
+        return lab_fail(r->why, DI_REMOTE,
+                        "%s took too long: the leader, %s, has no new connection with any guest",
+                        what, r->lab->out->computer[0].name);
+
+    const struct told *t = &r->told[is_meeting(r) ? find_suspect(r, late) : late];
+
+    r->lab->culprit = t->computer;
+    if (t != &r->told[late])
+        return lab_fail(r->why, DI_TIMEOUT, "%s took too long: %s does not answer", what, t->name);
+    return lab_fail(r->why, DI_TIMEOUT, "%s took too long for %s", what, t->name);
 }
 
 /* ---- what children say ----------------------------------------------------------------------- */
@@ -94,6 +179,8 @@ static void on_neighbour(struct run *r, size_t i, const struct lab_neighbour *n)
         if (r->told[k].id != n->id)
             continue;
         r->told[i].sees[k] = n->addr;
+        if (r->awaited == LAB_EV_PEERS)
+            r->told[i].missed &= ~bit_of(k);
         if (n->is_tunnelled && holder != 0) {
             computers[holder].is_carried = r->progress.peer[k].is_carried = true;
             r->out->tunnelled[asker] |= UINT64_C(1) << holder;
@@ -111,14 +198,48 @@ static size_t peer_at(const struct run *r, size_t asker, const struct addr *addr
     return i;
 }
 
-/* Blames a holder that fails, unless it is the leader's: without the leader there is no repeat. */
+static void on_index(struct run *r, size_t i, const struct lab_event *ev)
+{
+    r->told[i].missed = 0;
+    for (size_t k = 0; k < EXPERIMENT_PEERS_MAX && ev->unanswered[k].port != 0; k++) {
+        const size_t holder = peer_at(r, i, &ev->unanswered[k]);
+
+        if (holder < run_peers(r))
+            r->told[i].missed |= bit_of(holder);
+    }
+}
+
+/* Does that peer keep running after a command has failed? */
+static bool outlasts_failure(const struct run *r, size_t i)
+{
+    const size_t computer = r->told[i].computer;
+
+    if (computer == 0)
+        return r->lab->station.is_spread;
+    return leader_server_repeats(r->lab->leader_server, computer);
+}
+
+static void plan_repeat(struct told *t)
+{
+    t->repeat_us = clock_mono_us() + REPEAT_PAUSE_US;
+}
+
+/* A failed download ends the run only if its repeats fail, too. */
 static enum di_err on_failed(struct run *r, size_t i, const struct lab_event *ev)
 {
+    struct told *t = &r->told[i];
     size_t holder = peer_at(r, i, &ev->addr);
     char what[512];
 
-    if (holder == run_peers(r) || r->told[holder].computer == 0)
-        return lab_fail(r->why, DI_PROTOCOL, "%s could not get %s", r->told[i].name, ev->text);
+    if (holder < run_peers(r))
+        t->missed |= bit_of(holder);
+    if (t->failed_us == 0)
+        t->failed_us = clock_mono_us();
+    if (outlasts_failure(r, i) && clock_mono_us() - t->failed_us < timeout_of(WAIT_LAB_RETRY))
+        return DI_OK;
+    holder = find_suspect(r, i);
+    if (holder == i)
+        return lab_fail(r->why, DI_PROTOCOL, "%s could not get %s", t->name, ev->text);
     snprintf(what, sizeof(what), "failed to serve %s with %s", r->told[i].name, ev->text);
     return lab_blame(r->lab, r->told[holder].computer, what, r->why);
 }
@@ -151,6 +272,8 @@ static enum di_err on_done(struct run *r, size_t i, const struct lab_event *ev)
         .published_us = ev->t_us};
     r->lab->out->computer[r->told[holder].computer].is_carried |=
         peer->files[peer->count - 1].is_carried;
+    r->told[i].failed_us = 0;
+    r->told[i].missed &= ~bit_of(holder);
     r->progress.peer[i].done = peer->count;
     r->progress.peer[i].bytes += ev->bytes;
     r->progress.peer[holder].sent += ev->bytes;
@@ -173,10 +296,15 @@ static enum di_err on_event(struct run *r, size_t i, const struct lab_event *ev,
         r->progress.registered += t->said[LAB_EV_REGISTERED] == 0;
         t->id = ev->id;
         t->has_tunnels = ev->tunnel;
+        if (r->awaited == LAB_EV_REGISTERED)
+            t->missed = 0;
         break;
     case LAB_EV_PEERS:
         for (size_t k = 0; k < EXPERIMENT_PEERS_MAX; k++)
             on_neighbour(r, i, &ev->peers[k]);
+        break;
+    case LAB_EV_INDEX:
+        on_index(r, i, ev);
         break;
     case LAB_EV_START:
         doc = documents_find(&r->lab->docs, ev->rfc);
@@ -187,6 +315,10 @@ static enum di_err on_event(struct run *r, size_t i, const struct lab_event *ev,
     case LAB_EV_DONE:
         return i == RS ? DI_OK : on_done(r, i, ev);
     case LAB_EV_COMPLETE:
+        if (i != RS && r->out->peer[i].count < t->files_due && outlasts_failure(r, i)) {
+            plan_repeat(t);
+            return DI_OK;
+        }
         t->last_complete_t_us = ev->t_us;
         break;
     case LAB_EV_FAILED:
@@ -200,6 +332,8 @@ static enum di_err on_event(struct run *r, size_t i, const struct lab_event *ev,
     default:
         break;
     }
+    if (is_meeting(r) && (ev->kind == r->awaited || ev->kind == LAB_EV_ERROR))
+        plan_repeat(t); /* repeat_orders skips a peer that has said enough */
     t->said[ev->kind] = ev->count;
     return DI_OK;
 }
@@ -298,6 +432,21 @@ enum di_err run_on_report(void *arg, size_t computer, const struct lab_message *
 
 /* ---- the loop -------------------------------------------------------------------------------- */
 
+/* Gives the orders again whose pause is over, to the peers that have said less than `least`. */
+static enum di_err repeat_orders(struct run *r, uint64_t least)
+{
+    enum di_err err = DI_OK;
+
+    for (struct told *t = r->told; t < r->told + run_peers(r) && err == DI_OK; t++) {
+        if (t->repeat_us == 0 || clock_mono_us() < t->repeat_us)
+            continue;
+        t->repeat_us = 0;
+        if (t->said[r->awaited] < least)
+            err = run_order(r, t->computer, &t->order);
+    }
+    return err;
+}
+
 /* Waits for that many children from first on. */
 static enum di_err wait_for(struct run *r, size_t first, size_t count, enum lab_event_kind kind,
                             uint64_t least, const char *what)
@@ -309,13 +458,14 @@ static enum di_err wait_for(struct run *r, size_t first, size_t count, enum lab_
     if (deadline > r->deadline_us || kind == LAB_EV_COMPLETE ||
         (kind == LAB_EV_LISTENING && r->lab->station.is_spread))
         deadline = r->deadline_us;
-    for (const struct told *t = &r->told[first]; t < &r->told[first + count]; t++) {
-        while (err == DI_OK && t->said[kind] < least) {
-            if (clock_mono_us() >= deadline) {
-                r->lab->culprit = t->computer;
-                return lab_fail(r->why, DI_TIMEOUT, "%s took too long for %s", what, t->name);
-            }
+    r->awaited = kind;
+    for (size_t i = first; i < first + count; i++) {
+        while (err == DI_OK && r->told[i].said[kind] < least) {
+            if (clock_mono_us() >= deadline)
+                return fail_step(r, i, what);
             err = lab_listen(r->lab, run_on_report, r);
+            if (err == DI_OK)
+                err = repeat_orders(r, least);
             show(r, false);
         }
     }

@@ -21,7 +21,8 @@ struct lab {
     struct experiment *out;
     int64_t timeout_s; /* of a run */
     size_t run, runs;
-    size_t culprit; /* the computer because of which it failed; 0: no guest */
+    int64_t least_us; /* the bounds of all runs together; 0: not known */
+    size_t culprit;   /* the computer because of which it failed; 0: no guest */
 };
 
 /* Sends queued orders, waits a moment, and gives take all reports. DI_CANCELLED: the interrupt. */
@@ -32,6 +33,8 @@ enum di_err lab_fail(char why[DI_LONG_WHY_SIZE], enum di_err err, const char *fm
 /* Writes the guest's name and what into why, and makes it the culprit. Returns DI_REMOTE. */
 enum di_err lab_blame(struct lab *lab, size_t computer, const char *what,
                       char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
+
+#define MISSED_ALL UINT64_MAX
 
 /* What a child has told us. */
 struct told {
@@ -49,6 +52,13 @@ struct told {
     int64_t clock_offset_us;
     bool may_end; /* it was told to */
     char complaint[300];
+    size_t files_due; /* how many documents it must have got at the end of this round */
+    /* The current step: */
+    struct lab_message order;
+    char holder[ADDR_TEXT_SIZE]; /* the text of an order to get */
+    int64_t repeat_us;           /* when the order is given again; 0: no repeat is planned */
+    int64_t failed_us;           /* the first failed download since its last document; 0: none */
+    uint64_t missed;             /* a bit for each peer that it has not heard from, or MISSED_ALL */
 };
 
 struct run {
@@ -60,6 +70,7 @@ struct run {
     int64_t start_us;                             /* when the start signals left */
     int64_t started_us[EXPERIMENT_COMPUTERS_MAX]; /* when each came, by that computer's clock */
     struct told told[CHILDREN];
+    enum lab_event_kind awaited; /* the event that ends the current step */
     struct experiment_progress progress;
     int64_t shown_us;
 };
@@ -68,11 +79,13 @@ size_t run_peers(const struct run *r);
 /* Under which address does the asker know the holder? Behind NAT it is not where that one listens. */
 const struct addr *run_address(const struct run *r, size_t asker, size_t holder);
 void run_enter_phase(struct run *r, enum experiment_phase phase);
+enum di_err run_order(struct run *r, size_t computer, const struct lab_message *m) DI_MUST_CHECK;
 /* Takes a report; arg is the run. */
 lab_report_fn run_on_report;
 
 /*
  * Listens to all children until the RS, or every peer, has said at least that number (struct told).
+ * A peer that fails, or says less, gets its order again after a pause.
  * Only downloading (LAB_EV_COMPLETE) may take longer than WAIT_LAB_STEP. r->why says what went
  * wrong: DI_TIMEOUT ("what took too long"), DI_CANCELLED, and what a child's lines or end amount
  * to.

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Two computers sleep while the class gathers. One wakes in time and joins again. The other says that it is out.
+# Two computers sleep while the class gathers. One wakes in time and joins again. The other waits for a repeat.
 # shellcheck source=tests/integration/classroom.sh
 source "$(dirname "$0")/classroom.sh"
 
@@ -19,9 +19,8 @@ say leader ''
 says guest3.err downloading
 
 kill -CONT "${pid[guest4]}"
-gone 1 4
-has guest4.err 'this computer is out' 'the experiment has begun'
+timeout "$patience" grep -q 'This computer waits' <&"${out[guest4]}" || fail 'the latecomer is not told why it waits'
 kill -INT "${pid[leader]}"
 ended leader 130
-gone 1 3
+gone 1 3 4
 clean 1 3 4

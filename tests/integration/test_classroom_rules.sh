@@ -11,3 +11,4 @@ text=$(<rfcs/rfc1001.txt)
 for number in {1002..1063}; do echo "${text//1001/$number}" >"rfcs/rfc$number.txt"; done
 PRELOAD=$preload python3 "$experiment/visiting.py"
 PRELOAD=$preload python3 "$experiment/leading.py"
+PRELOAD=$preload python3 "$experiment/repeating.py"

@@ -84,6 +84,10 @@ expect 0 given experiment --task 2 --peers 2 --files 4 --rfcs links
 has given.log '8 RFCs from links'
 expect 2 few experiment --task 1 --peers 3 --files 10 --rfcs given
 has few.err 'holds 8 documents' '  try: '
+expect 0 sized experiment --task 2 --peers 2 --files 9 --size 2k --json
+jq -e '[.runs[].peers[].files[].bytes] | unique == [2000]' sized.log >/dev/null || fail '--size does not set the size'
+expect 2 size experiment --size 1999
+expect 2 size experiment --size 2k --rfcs given
 expect 2 none experiment --rfcs nowhere
 expect 2 peers experiment --peers 1
 rc=0

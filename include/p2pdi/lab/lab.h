@@ -13,6 +13,7 @@
 #define LAB_FILES_MAX 1000000
 /* What a peer says if its own disk fails. Then lab_run's why has these words. */
 #define LAB_UNSTORED "a download cannot be stored"
+#define LAB_WRONG_CODE "the code is wrong" /* one of the reasons why a leader refuses a guest */
 
 /* Called when something has changed, at most 30 times a second. */
 typedef void lab_progress_fn(void *arg, const struct experiment_progress *p);
@@ -26,8 +27,9 @@ struct lab_config {
     size_t repeat;      /* runs of each task; 0: 1 */
     size_t files;  /* each peer downloads, a multiple of peers - 1; 0: ten from each other peer */
     uint64_t seed; /* of documents and of their distribution over the peers */
-    int64_t timeout_s; /* of a run, besides what limited links need; 0: WAIT_LAB_RUN */
-    uint64_t up_bps;   /* each peer sends at most so many bytes a second; 0: any amount, or: */
+    uint64_t size_bytes; /* of each generated document; 0: sizes like those of real RFCs */
+    int64_t timeout_s;   /* of a run, besides what limited links need; 0: WAIT_LAB_RUN */
+    uint64_t up_bps;     /* each peer sends at most so many bytes a second; 0: any amount, or: */
     /* Peers send no faster than a centralised run of so many seconds needs; 0: without limit. */
     int64_t centralised_s;
     const char *program;          /* what to run as `PROGRAM rs ...`; NULL: this program */
@@ -57,8 +59,9 @@ enum di_err lab_open(const struct lab_config *cfg, struct lab **out, char why[DI
 void lab_close(struct lab *lab, const char *trouble);
 /* Replaces these members of the configuration. */
 void lab_observe(struct lab *lab, int interrupt_fd, lab_progress_fn *on_progress, void *arg);
-/* Replaces up_bps. */
-void lab_limit(struct lab *lab, uint64_t up_bps);
+/* Takes the rate and the documents that e proposes for a fair repeat. After a failure only lab_close may follow. */
+enum di_err lab_make_fair(struct lab *lab, const struct experiment *e, char why[DI_LONG_WHY_SIZE])
+    DI_MUST_CHECK;
 
 /*
  * Runs the tasks with the guests that are there, and fills *out. Call experiment_fini also after a
@@ -105,7 +108,7 @@ bool lab_split_invitation(const char *invitation, struct slice *host, uint16_t *
 /*
  * Runs peers for the leader until it ends the experiment. No process and no temporary file is left
  * on any path. DI_ACCESS: the leader refused; DI_REMOTE: its experiment failed; DI_CANCELLED; errors
- * of the network and the system. *was_dropped: the connection ended before the experiment began,
+ * of the network and the system. *was_dropped: the connection ended while no run was under way,
  * as when this computer sleeps. It may join again, with a new cfg->cancel.
  */
 enum di_err lab_join(const struct lab_join_config *cfg, bool *was_dropped,
@@ -121,5 +124,7 @@ enum di_err lab_join(const struct lab_join_config *cfg, bool *was_dropped,
  * the same bytes anywhere. Errors stick in out.
  */
 void lab_generate_rfc(uint64_t seed, uint32_t number, struct buf *out);
+/* The same with exactly so many bytes, from EXPERIMENT_SIZE_MIN to EXPERIMENT_SIZE_MAX. */
+void lab_generate_sized(uint64_t seed, uint32_t number, size_t bytes, struct buf *out);
 
 #endif

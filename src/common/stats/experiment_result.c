@@ -1,6 +1,10 @@
 /* Names of the experiment's tasks, and freeing a result. Pure. */
 #include "p2pdi/common/stats/experiment.h"
 
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/minmax.h"
+
+#include <stdio.h>
 #include <stdlib.h>
 
 static const struct {
@@ -76,24 +80,44 @@ uint64_t experiment_carried_bytes(const struct experiment_run *run)
     return bytes;
 }
 
-/* All peers together then fill half of the leader's link. Two digits are easy to type. */
+bool experiment_is_unfair(const struct experiment *e)
+{
+    for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
+        if (e->runs[t] != NULL && e->runs[t]->is_unfair)
+            return true;
+    }
+    return false;
+}
+
+/* All peers together then fill half of the leader's link, or of the channel. Two digits are easy to type. */
 uint64_t experiment_fair_up_bps(const struct experiment *e)
 {
     const struct experiment_computer *leader = &e->computer[0];
-    bool is_unfair = false;
     uint64_t unit = 1000;
 
-    for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++)
-        is_unfair = is_unfair || (e->runs[t] != NULL && e->runs[t]->is_unfair);
-    if (!is_unfair)
+    if (!experiment_is_unfair(e) && !e->shares_channel)
         return 0;
 
-    const uint64_t bps =
-        (leader->up_bps < leader->down_bps ? leader->up_bps : leader->down_bps) / (2 * e->peers);
+    uint64_t bps = DI_MIN(leader->up_bps, leader->down_bps) / (2 * e->peers);
 
+    if (e->shares_channel)
+        bps /= 2; /* what guests send each other crosses the channel twice */
     while (bps / unit >= 100)
         unit *= 10;
     return bps < unit ? unit : bps / unit * unit;
+}
+
+const char *experiment_time_text(int64_t us, char out[EXPERIMENT_TIME_SIZE])
+{
+    const intmax_t s = us / CLOCK_US_PER_S;
+
+    if (s == 0)
+        snprintf(out, EXPERIMENT_TIME_SIZE, "%jd ms", (intmax_t)(us / CLOCK_US_PER_MS));
+    else if (s < 60)
+        snprintf(out, EXPERIMENT_TIME_SIZE, "%jd s", s);
+    else
+        snprintf(out, EXPERIMENT_TIME_SIZE, "%jd min %jd s", s / 60, s % 60);
+    return out;
 }
 
 size_t experiment_runs(const struct experiment *e)

@@ -59,6 +59,7 @@ static void begin_run_locked(struct demo_run *d, const struct experiment_progres
     s->task = p->task;
     s->run = p->run;
     s->runs = p->runs;
+    s->least_us = p->least_us;
     s->peers = p->peers;
     s->files = p->files;
     s->up_limit_bps = p->up_bps;

@@ -115,6 +115,8 @@ const char *const manual_options[OPTION_COUNT] = {
                   "each computer if there are more.",
     [OPT_FILES] = "Sets how many files each peer gets. Without this option that is 50 in an "
                   "experiment with six peers, and 100 in the demo.",
+    [OPT_SIZE] = "Gives each generated document this many bytes, from `2k` to `10m`. Without this "
+                 "option their sizes vary like those of real RFCs.",
     [OPT_SEED] = "Chooses the documents and who holds them. The same number gives the same choice. "
                  "The default is 1.",
     [OPT_TRY] =

@@ -180,6 +180,13 @@ bool options_parse_rate(struct slice text, uint64_t *out)
     return text_parse_size(text, out) && (*out == 0 || *out >= 1000);
 }
 
+static bool is_document_size(const char *text)
+{
+    uint64_t n = 0;
+    return text_parse_size(slice_of(text), &n) && n >= EXPERIMENT_SIZE_MIN &&
+           n <= EXPERIMENT_SIZE_MAX;
+}
+
 static bool are_servers(const char *text)
 {
     struct slice rest = slice_of(text), host = {0};
@@ -213,6 +220,7 @@ bool option_value_is_good(enum option_kind kind, const char *text, const char **
         [KIND_RESULTS] = "a number from 1 to 100",
         [KIND_SEED] = "a number",
         [KIND_RATE] = "a rate: write 2MB for bytes, 16Mbit for bits; at least 1k, 0 for no limit",
+        [KIND_SIZE] = "a size from 2k to 10m",
         [KIND_SERVERS] = "HOST or HOST:PORT with a port from 1 to 65535, at most 8 between commas",
         [KIND_LISTEN] = "ADDR, PORT or ADDR:PORT with a port up to 65535",
         [KIND_PORT] = "a port from 1024 to 65535, or 0 for the one it listens on",
@@ -255,6 +263,8 @@ bool option_value_is_good(enum option_kind kind, const char *text, const char **
         return is_number(text, 0, UINT64_MAX);
     case KIND_RATE:
         return options_parse_rate(slice_of(text), &(uint64_t){0});
+    case KIND_SIZE:
+        return is_document_size(text);
     case KIND_SERVERS:
         return are_servers(text);
     case KIND_PEER:

@@ -169,7 +169,13 @@ void report_json_members(struct buf *out, const struct experiment *e)
     json_array_end(out);
     if (experiment_fair_up_bps(e) != 0)
         json_u64(out, "fair_up_bytes_per_s", experiment_fair_up_bps(e));
-    if (e->lost != 0)
+    if (e->fair.size_bytes != 0)
+        json_u64(out, "fair_size_bytes", e->fair.size_bytes);
+    if (e->fair.least_us != 0)
+        json_i64(out, "fair_bound_us", e->fair.least_us);
+    if (e->shares_channel)
+        json_bool(out, "shared_channel", true);
+    if (e->failure[0] != '\0')
         json_text(out, "incomplete", e->failure);
 }
 

@@ -98,7 +98,7 @@ void put_question(struct page *p, const struct experiment *e)
              "other? In this experiment %s.",
              e->peers, e->files, links_text(e).s);
     page_paragraph(p);
-    if (e->lost != 0) {
+    if (e->failure[0] != '\0') {
         page_say(p, "The experiment is incomplete: %s.", e->failure);
         page_paragraph(p);
     }
@@ -106,7 +106,6 @@ void put_question(struct page *p, const struct experiment *e)
 
 static void put_tunnels(struct page *p, const struct experiment *e)
 {
-    const uint64_t fair_bps = experiment_fair_up_bps(e);
     uint64_t bytes = 0, all_bytes = 0;
     size_t carried = 0;
 
@@ -122,14 +121,42 @@ static void put_tunnels(struct page *p, const struct experiment *e)
              "%zu of the %zu computers could not be reached directly by all others. So %s of %s "
              "passed through the leader on the way between peers of other computers. ",
              carried, e->computers, bytes_text(bytes).s, bytes_text(all_bytes).s);
-    if (fair_bps == 0)
-        page_say(p, "The leader's link had room for that.");
+    if (experiment_is_unfair(e))
+        page_say(p, "The leader's link then limited the peers, as it limits one server.");
     else
-        page_say(p,
-                 "The leader's link then limited the peers, as it limits one server. For a fair "
-                 "comparison, repeat the experiment with --up %juk.",
-                 (uintmax_t)fair_bps / 1000);
+        page_say(p, "The leader's link had room for that.");
     page_paragraph(p);
+}
+
+static void put_proposal(struct page *p, const struct experiment *e)
+{
+    char time[EXPERIMENT_TIME_SIZE];
+
+    page_say(p, "For a fair comparison, repeat the experiment with --up %juk",
+             (uintmax_t)experiment_fair_up_bps(e) / 1000);
+    if (e->fair.size_bytes != 0)
+        page_say(p, " and documents of %ju kB", (uintmax_t)e->fair.size_bytes / 1000);
+    page_say(p, ". ");
+    if (e->fair.least_us != 0)
+        page_say(p, "That takes at least %s.", experiment_time_text(e->fair.least_us, time));
+    page_paragraph(p);
+    if (e->fair.command[0] != '\0')
+        page_command(p, e->fair.command);
+}
+
+/* Says how the network has affected the comparison, and what helps. */
+static void put_network(struct page *p, const struct experiment *e)
+{
+    put_tunnels(p, e);
+    if (e->shares_channel) {
+        page_say(
+            p, "The peers were much slower than their links. The likely cause is a shared channel, "
+               "as on Wi-Fi, where only one computer sends at a time. What peers send each other "
+               "crosses that channel twice. What a server on a cable sends crosses it once.");
+        page_paragraph(p);
+    }
+    if (experiment_fair_up_bps(e) != 0)
+        put_proposal(p, e);
 }
 
 void put_answer(struct page *p, const struct experiment *e)
@@ -145,7 +172,7 @@ void put_answer(struct page *p, const struct experiment *e)
     }
     if (compared == 0)
         page_say(p, "An answer needs the times of centralised and of another arrangement.");
-    else if (experiment_fair_up_bps(e) != 0)
+    else if (experiment_is_unfair(e))
         page_say(p, "Answer: none, since this network did not allow a fair comparison.");
     else if (wins > 0)
         page_say(p, "Answer: from each other%s.",
@@ -156,7 +183,7 @@ void put_answer(struct page *p, const struct experiment *e)
         page_say(p, "Answer: neither way was clearly faster.");
     page_paragraph(p);
     if (p->format == PAGE_TEXT) /* there the verdicts come much later */
-        put_tunnels(p, e);
+        put_network(p, e);
     if (compared > 0 && e->up_bps == 0 && e->computers == 0) {
         page_say(p, "No link was limited: on one machine this compares processors, disk and "
                     "waiting, not networks. --up 1m gives each peer an uplink, and --machines 6 "
@@ -168,12 +195,12 @@ void put_answer(struct page *p, const struct experiment *e)
 void put_verdicts(struct page *p, const struct experiment *e)
 {
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
-        if (is_compared(e, t) && experiment_fair_up_bps(e) == 0) {
+        if (is_compared(e, t) && !experiment_is_unfair(e)) {
             say_verdict(p, e, t);
             page_paragraph(p);
         }
     }
-    put_tunnels(p, e);
+    put_network(p, e);
 }
 
 void put_explanation(struct page *p, const struct experiment *e)

@@ -97,6 +97,14 @@ void page_paragraph(struct page *p)
     }
 }
 
+void page_command(struct page *p, const char *command)
+{
+    if (p->format == PAGE_HTML)
+        html_put(p->out, "<p><code>%s</code></p>\n", command);
+    else
+        buf_printf(p->out, "\n    %s\n", command);
+}
+
 void page_legend(struct page *p)
 {
     struct slice text = slice_trim(take_text(p));

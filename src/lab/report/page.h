@@ -20,6 +20,8 @@ void page_fini(struct page *p);
 void page_say(struct page *p, const char *fmt, ...) DI_PRINTF(2, 3);
 
 void page_heading(struct page *p, const char *title);
+/* Writes a command on one line, so that it can be copied. */
+void page_command(struct page *p, const char *command);
 /* Writes the collected text as a paragraph. */
 void page_paragraph(struct page *p);
 /*

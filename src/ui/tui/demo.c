@@ -99,6 +99,14 @@ static void draw_header(struct rect r, const struct moment *m)
     fitted_line_draw(&p, r, 2);
 }
 
+static void draw_least_time(struct rect r, int64_t us)
+{
+    char time[EXPERIMENT_TIME_SIZE], line[80];
+
+    snprintf(line, sizeof(line), "All runs take at least %s.", experiment_time_text(us, time));
+    draw_text(r.y, r.x, r.w, STYLE_TEXT, line);
+}
+
 /* ---- the table: the RS, then the peers ------------------------------------------------------- */
 
 struct row {
@@ -376,6 +384,8 @@ void demo_draw(struct demo *d, struct rect all, const struct curves *c, const st
     draw_header(cut_top(&all, 1), m);
     if (!over && demo->runs == 0)
         return;
+    if (demo->least_us > 0 && all.h >= 10)
+        draw_least_time(cut_top(&all, 1), demo->least_us);
     if (all.h >= 4)
         footer = (struct rect){all.y + --all.h, all.x, 1, all.w};
     more = over ? draw_comparison(all, demo, &d->top) : draw_progress(all, d->page, c, m, &d->top);

@@ -12,8 +12,8 @@ ROUND_TRIP_S = 0.01
 
 
 class Leader(Stopped):
-    def __init__(self, *arguments, **how):
-        super().__init__("--listen", "127.0.0.1:0", "--out", "R", "--rfcs", "../rfcs", *arguments, **how)
+    def __init__(self, *arguments, documents=("--rfcs", "../rfcs"), **how):
+        super().__init__("--listen", "127.0.0.1:0", "--out", "R", *documents, *arguments, **how)
         self.guests = []
 
     def __enter__(self):
@@ -55,6 +55,13 @@ class Leader(Stopped):
             else:
                 guest.obey()
 
+    def finish(self, last_task):
+        """Plays until the run of that task has ended."""
+        self.play(f"task {last_task}")
+        self.play("end")
+        for guest in self.guests:
+            guest.obey()
+
     def report(self, directory="R"):
         return json.loads((self.dir / directory / "report.json").read_text())
 
@@ -62,7 +69,8 @@ class Leader(Stopped):
 class Guest:
     """Guest N has the address 127.0.0.N+1. Its peer takes one of `times` for each run, and gets all from P0."""
 
-    def __init__(self, leader, number, has_tunnels=True, is_walled=False, times=(1, 1, 1, 1)):
+    def __init__(self, leader, number, has_tunnels=True, is_walled=False, times=(1, 1, 1, 1), repeats=True):
+        """Without `repeats` it is a guest of 1.5.0."""
         self.leader, self.number, self.has_tunnels, self.is_walled = leader, number, has_tunnels, is_walled
         self.times, self.orders, self.documents, self.trips = iter(times), [], [], 0
         self.clock_us = number * 10**12
@@ -73,15 +81,21 @@ class Guest:
         assert word == "welcome", word
         self.stay = leader.ask("stay", self.token, host=number + 1)
         self.requests = leader.ask("alive", self.token, host=number + 1)
-        self.polls.send("next", self.token)
+        self.poll = f"next {self.token} repeats" if repeats else f"next {self.token}"
+        self.polls.send(self.poll)
         while self.next_order() != "over":
-            self.documents.append(self.last.split()[1:])
+            self.obey()
         self.obey()
 
     def next_order(self):
         self.last = self.polls.line()
         self.orders.append(self.last)
         return self.last
+
+    def hear(self, words):
+        """Obeys until an order begins with these words."""
+        while not self.next_order().startswith(words):
+            self.obey()
 
     def tell(self, word, *rest):
         self.requests.send(word, self.token, *rest)
@@ -101,7 +115,7 @@ class Guest:
     def download(self):
         """The start signal came when the peer was 5 s old. Its computer reads these events late."""
         end = 5 + next(self.times)
-        for share, (rfc, size, sha256) in enumerate(self.documents):
+        for share, (rfc, size, sha256) in enumerate(self.documents[-3:]):
             if share != self.number:
                 self.event("done", end - 0.1, 0.3, rfc=int(rfc), bytes=int(size), wire_bytes=int(size), us=1000,
                            sha256=sha256, **{"from": "127.0.0.1:1000"})
@@ -113,7 +127,8 @@ class Guest:
                   for guest in self.leader.guests if guest is not self]
         assert word != "bye", self.last
         {
-            "over": lambda: self.polls.send("next", self.token),
+            "over": lambda: self.polls.send(self.poll),
+            "document": lambda: self.documents.append(rest),
             "probe": lambda: self.probe(*map(int, rest)),
             "reset": lambda: self.tell("clean"),
             "start": lambda: self.event("listening", host="127.0.0.1", port=self.port),

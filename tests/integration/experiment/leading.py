@@ -55,7 +55,7 @@ def test_a_line_beyond_the_protocol_ends_its_connection():
         same(leader.ask("pull", token, "5\njoin 0").take(12), b"\0" * 5 + b"refused")
 
 
-def test_a_poll_lasts_three_seconds_and_a_sleeper_is_forgotten_after_ten():
+def test_a_poll_lasts_three_seconds_and_a_sleeper_is_forgotten_after_fifteen():
     with Leader("--machines", 4) as leader:
         sleeper, awake = Guest(leader, 1), Guest(leader, 2)
         leader.skip(1.9, 1)
@@ -64,17 +64,13 @@ def test_a_poll_lasts_three_seconds_and_a_sleeper_is_forgotten_after_ten():
         same(sleeper.next_order(), "over")
         leader.says("pc3 (127.0.0.3) has joined: 3 of 4")
         awake.tell("alive")
-        leader.skip(6)
+        leader.skip(11)
         assert "has left" not in leader.output()
         leader.skip(0.2)
         leader.says("pc2 (127.0.0.2) has left: 2 of 4")
         sleeper.obey()
         same(sleeper.next_order(), None)
         assert Guest(leader, 1).token != sleeper.token
-
-        leader.type("")
-        leader.says("measuring the links")
-        same(leader.join(4).line(), "refused the experiment has begun")
 
 
 def test_links_times_and_skew_are_measured_exactly():
@@ -139,8 +135,8 @@ def test_each_fault_is_blamed_on_its_computer():
 
     faults = [
         ("has left: its program was killed", "1", is_killed),
-        ("has been silent for 10 s", "1", lambda: is_silent(10)),
-        ("has been silent for 30 s", "3", lambda: is_silent(30)),
+        ("has been silent for 15 s", "1", lambda: is_silent(15)),
+        ("has been silent for 45 s", "3", lambda: is_silent(45)),
         ("has failed", "1", lambda: second.event("error", what="a download cannot be stored", why="no space")),
         ("failed to serve P1", "1", lambda: first.event("failed", rfc=1, tried=[{"from": f"127.0.0.1:{second.port}"}])),
         ("cannot reach pc2", "1", lambda: second.tell("unreached", 1, 0, "timed out")),
@@ -149,7 +145,7 @@ def test_each_fault_is_blamed_on_its_computer():
     ]
     for words, factor, happen in faults:
         with Leader(*THREE, "-q", P2PDI_TIMEOUT_FACTOR=factor) as leader:
-            first, second = leader.gather()
+            first, second = leader.gather(repeats=False)
             second.has_tunnels = False
             leader.play("get")
             for guest, peers in (first, ["2"]), (second, ["0", "1"]):
@@ -178,7 +174,7 @@ def waits_two_minutes(leader, question, status):
 
 
 def test_without_an_answer_a_failure_ends_after_two_minutes():
-    with Leader(*THREE) as leader:
+    with Leader(*THREE, P2PDI_TIMEOUT_FACTOR="3") as leader:
         leader.gather()
         leader.play("get")
         leader.guests.pop().tell("leave", "it is late")
@@ -197,21 +193,16 @@ def test_the_answer_no_ends_a_failed_experiment():
 
 
 def test_without_an_answer_an_unfair_experiment_ends_well_after_two_minutes():
-    with Leader(*THREE, "--task", 3, terminal=ASKED) as leader:
+    with Leader(*THREE, "--task", 3, terminal=ASKED, P2PDI_TIMEOUT_FACTOR="3") as leader:
         leader.gather(is_walled=True)
-        leader.play("end")
-        for guest in leader.guests:
-            guest.obey()
+        leader.finish(3)
         waits_two_minutes(leader, "Repeat the experiment with --up", 0)
 
 
 def test_a_fair_repeat_fills_half_of_the_leaders_link():
     with Leader(*THREE, "--task", "1,3", terminal=ASKED) as leader:
         first, _ = leader.gather(is_walled=True)
-        leader.play("task 3")
-        leader.play("end")
-        for guest in leader.guests:
-            guest.obey()
+        leader.finish(3)
         leader.says("Repeat the experiment with --up 95k?")
         leader.says("pc2 (127.0.0.2) is reached through the leader")
         leader.says("Answer: none")
@@ -242,6 +233,7 @@ def test_the_screen_marks_the_computers_that_the_leader_carries():
         leader.play("get")
         eventually(lambda: leader.move(0.02) or "~pc3" in leader.output())
         assert "~pc2" not in leader.output()
+        leader.says("All runs take at least")
 
 
 for name, test in list(globals().items()):

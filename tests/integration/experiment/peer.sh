@@ -5,7 +5,7 @@ tell() { printf '{"event":"%s","t":0,%s}\n' "$@"; }
 tell listening "\"host\":\"127.0.0.1\",\"port\":1000,\"arguments\":\"$*\",\"factor\":\"${P2PDI_TIMEOUT_FACTOR-}\",\"pid\":$$"
 while read -r command; do
     heard="\"command\":\"$command\""
-    case $command in
+    case ${command#-} in
     register) tell registered "$heard"',"peer":1,"tunnel":true' ;;
     pquery) tell peers "$heard"',"count":99' ;;
     rfcquery*) tell index "$heard"',"rfcs":99' ;;

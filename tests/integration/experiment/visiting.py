@@ -6,7 +6,7 @@ import signal
 import socket
 from pathlib import Path
 
-from stopped import NOW, PATIENCE_S, Connection, Stopped, eventually, same
+from stopped import NOW, PATIENCE_S, WAKEUPS, Connection, Stopped, eventually, same
 
 TEXTS = [b"first text", b"other text"]
 LIST = [f"document {n} 10 {hashlib.sha256(text).hexdigest()}" for n, text in enumerate(TEXTS, 1)]
@@ -27,9 +27,9 @@ class Guest(Stopped):
         self.hear_join()
         self.polls.send("welcome 7 2 1 20")
         self.requests, self.stay = (Connection(self.server.accept()[0]) for _ in range(2))
-        same((self.stay.line(), self.polls.line()), ("stay 7", "next 7"))
+        same((self.stay.line(), self.polls.line()), ("stay 7", "next 7 repeats"))
         same(self.order(*LIST, "over"), "alive 7")
-        same(self.polls.line(), "next 7")
+        same(self.polls.line(), "next 7 repeats")
 
     def order(self, *orders):
         """Returns the first line that the guest sends after these orders."""
@@ -73,7 +73,7 @@ def test_each_order_has_its_report():
         for order, command in (("register 1", "register"), ("pquery 1", "pquery"), ("rfcquery 1", "rfcquery all"),
                                ("get 1 0 127.0.0.1:9", "get 1 from 127.0.0.1:9 serial")):
             guest.move(0.1)
-            same(guest.event(guest.order(order))["command"], command)
+            same(guest.event(guest.order(order))["command"], "-" + command)
         same(guest.order(f"reach 0 {guest.address}", "go"), f"started 7 0 {guest.shared[NOW]}")
         (library / "rfc1.txt").write_bytes(TEXTS[0])
         same(guest.order("check 1"), "checked 7 1 0")
@@ -118,13 +118,49 @@ def test_each_end_leaves_no_peer_and_no_file():
             assert not is_running(peer)
 
 
+def test_a_repeat_may_have_other_documents_but_not_more_bytes():
+    with Guest() as guest:
+        guest.welcome()
+        guest.start_peer()
+        same(guest.order("reset"), "clean 7")
+        smaller = [f"document {n} 4 {hashlib.sha256(b'text').hexdigest()}" for n in (1, 2)]
+        same(guest.order(*smaller, "task 1 0 1 1", "start 1 9 here"), "fetch 7 1")
+        guest.requests.sock.sendall(b"text")
+        same(guest.event(guest.requests.line())["event"], "listening")
+        same(guest.order("reset"), "clean 7")
+        assert "no part" in guest.order(LIST[0], LIST[1].replace(" 10 ", " 11 "))
+        guest.ends(1)
+
+
+def test_it_waits_for_a_port_that_refuses_after_the_welcome():
+    with Guest() as guest:
+        guest.hear_join()
+        address = guest.server.getsockname()
+        guest.server.close()
+        guest.polls.send("welcome 7 2 1 20")
+        wakeups = guest.shared[WAKEUPS]
+        eventually(lambda: guest.shared[WAKEUPS] > wakeups + 20)  # each refusal wakes the guest
+        guest.move(10)
+        with socket.create_server(address):
+            same(guest.polls.line(), "next 7 repeats")
+
+
+def test_only_a_wrong_code_sends_the_user_to_the_leader():
+    for why, has_hint in ("the code is wrong", True), ("the experiment has begun", False):
+        with Guest() as guest:
+            guest.hear_join()
+            guest.polls.send("refused", why)
+            guest.ends(2)
+            same("ask the leader" in guest.output(), has_hint)
+
+
 def test_it_takes_the_longest_line_and_the_largest_probe():
     with Guest() as guest:
         guest.welcome()
         same(guest.order("result short", "result ".ljust(65535, "x"), f"probe {2**26} {2**26}"), f"push 7 {2**26}")
 
 
-def test_it_gives_up_a_peer_after_four_seconds_and_the_leader_after_ten():
+def test_it_gives_up_a_peer_after_four_seconds_and_the_leader_after_fifteen():
     for factor in 1, 3:
         # A port whose queue is full drops further attempts to connect.
         full = socket.create_server(("127.0.0.1", 0), backlog=0)
@@ -136,7 +172,7 @@ def test_it_gives_up_a_peer_after_four_seconds_and_the_leader_after_ten():
                 assert guest.requests.is_quiet()
                 guest.move(0.2)
                 same(guest.requests.line(), "unreached 7 0 0 timed out")
-            guest.skip(6 * factor - 0.2)
+            guest.skip(11 * factor - 0.2)
             assert guest.stay.is_quiet()
             guest.move(0.2)
             same(guest.stay.line(), None)
@@ -153,7 +189,7 @@ def test_before_the_start_it_joins_again_or_is_out():
             guest.settle()
             if not is_leader_there:
                 guest.server.close()
-            guest.move(10.1)
+            guest.move(15.1)
             if is_leader_there:
                 guest.hear_join()
                 guest.polls.send("refused the experiment has begun")

@@ -61,7 +61,8 @@
     /* in an experiment */ \
     X(LAB_FAREWELL,       2000) /* the guests fetch the leader's last orders */ \
     X(LAB_REACH,          4000) /* a peer of another computer accepts, at TCP's third try */ \
-    X(LAB_SILENCE,       10000) /* then the leader and a guest take each other for gone */ \
+    X(LAB_SILENCE,       15000) /* leader and guest give each other up; TCP can make a gap of 5 s last 11 s */ \
+    X(LAB_RETRY,         30000) /* a peer whose download has failed gets a document again */ \
     X(LAB_STEP,          60000) /* the peers start, meet or end */ \
     X(LAB_RUN,          600000) /* a whole run, besides what limited links need */ \
     /* by `doctor` */ \

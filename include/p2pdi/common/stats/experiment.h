@@ -15,6 +15,9 @@
 #define EXPERIMENT_PEERS_MAX 64
 #define EXPERIMENT_COMPUTERS_MAX 61 /* the leader and its guests */
 #define EXPERIMENT_REPEAT_MAX 99
+/* Bytes of a generated document. Below the minimum, the heads of messages would set the pace. */
+#define EXPERIMENT_SIZE_MIN 2000
+#define EXPERIMENT_SIZE_MAX 10000000
 
 /* X(NAME, values of --task, file name, title): in the order in which they run. */
 #define EXPERIMENT_TASK_MAP(X)                                                                     \
@@ -103,8 +106,16 @@ struct experiment {
     size_t repeats[EXPERIMENT_TASKS];
     size_t computers; /* 0: all peers ran on this machine; otherwise the first is the leader */
     struct experiment_computer computer[EXPERIMENT_COMPUTERS_MAX];
-    size_t lost;       /* the computer because of which it ended early; 0: none */
-    char failure[512]; /* what happened to that one */
+    size_t lost;             /* the computer because of which it ended early; 0: none */
+    char failure[512];       /* why it ended early; "": it is complete */
+    int64_t without_lost_us; /* the least time of a repeat without that computer; 0: not known */
+    bool shares_channel;     /* one channel for all, as on Wi-Fi, has likely held the peers up */
+    /* The repeat with experiment_fair_up_bps: */
+    struct {
+        int64_t least_us;    /* the sum of its bounds; 0: not known */
+        uint64_t size_bytes; /* of each document; 0: the documents stay */
+        char command[400];   /* that starts such an experiment; "" if the documents stay */
+    } fair;
 };
 
 /* The computer that runs a peer. They take turns, so the leader has P0. */
@@ -116,8 +127,13 @@ static inline size_t experiment_computer_of(const struct experiment *e, size_t p
 int64_t experiment_run_us(const struct experiment_run *run);
 /* Bytes that passed through the leader, from one guest to another. NULL is fine. */
 uint64_t experiment_carried_bytes(const struct experiment_run *run);
-/* If some run is unfair: an --up at which the leader carries all with ease, in whole kB. Else 0. */
+/* Have tunnels raised the bound of some run? */
+bool experiment_is_unfair(const struct experiment *e);
+/* If tunnels or a shared channel have limited the peers: an --up at which they do not, in whole kB. Else 0. */
 uint64_t experiment_fair_up_bps(const struct experiment *e);
+/* Writes a least time, rounded down: "250 ms", "45 s", "2 min 53 s". Returns out. */
+#define EXPERIMENT_TIME_SIZE 40
+const char *experiment_time_text(int64_t us, char out[EXPERIMENT_TIME_SIZE]);
 /* How many tasks were run to their ends. */
 size_t experiment_runs(const struct experiment *e);
 /* NULL is fine. */
@@ -139,6 +155,7 @@ struct experiment_progress {
     size_t peers;       /* bars to draw */
     size_t registered;  /* of them, with the RS */
     size_t files;       /* that each downloading peer gets */
+    int64_t least_us;   /* that all runs take together; 0: not known */
     int64_t elapsed_us; /* since the run's start */
     uint64_t up_bps;    /* what each peer may send a second; 0: any amount */
     struct {

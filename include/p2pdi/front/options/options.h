@@ -98,6 +98,7 @@ enum option_kind {
     KIND_RESULTS, /* 1 .. 100, which is SEARCH_LIMIT_MAX */
     KIND_SEED,    /* 64 bits */
     KIND_RATE,    /* bytes a second, as text_parse_size takes them; 0: no limit */
+    KIND_SIZE,    /* bytes of a generated document */
     KIND_SERVERS, /* addresses as addr_split takes them, between commas */
     KIND_LISTEN,  /* one of them */
     KIND_PORT,    /* that a registration server accepts: 1024 .. 65535 */
@@ -236,6 +237,8 @@ enum option_kind {
       "documents to use (generated from the seed)")                                                \
     X(PEERS, 0, "peers", COUNTED, "N", NULL, ANYWHERE, ON_LAB, "how many peers (6)")               \
     X(FILES, 0, "files", COUNTED, "N", NULL, ANYWHERE, ON_LAB, "files that each peer gets")        \
+    X(SIZE, 0, "size", SIZE, "BYTES", NULL, LINE, ON(EXPERIMENT),                                  \
+      "of each generated document (as real RFCs)")                                                 \
     X(SEED, 0, "seed", SEED, "N", "1", ANYWHERE, ON_LAB, "for generated documents and order")      \
     X(TRY, 0, "try", FLAG, NULL, "no", ANYWHERE, ON(DEMO), "then run a peer yourself")             \
     X(OUT, 0, "out", DIR, "DIR", NULL, ANYWHERE, ON(EXPERIMENT),                                   \
@@ -264,6 +267,7 @@ enum option_kind {
     X("m", MANUAL, ON(PEER))                                                                       \
     X("j", JSON, ON(EXPERIMENT))                                                                   \
     X("r", RFCS, ON(EXPERIMENT))                                                                   \
+    X("s", SEED, ON(EXPERIMENT))                                                                   \
     X("r", RS, ON(READ))                                                                           \
     X("w", WORKERS, ON_RUN)                                                                        \
     X("t", TRACE, ON_RUN | ON(DOCTOR) | ON(LS) | ON(TOP))                                          \

@@ -4,7 +4,6 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/json.h"
 #include "p2pdi/front/console/event_format.h"
-#include "p2pdi/front/options/options.h"
 
 #include <string.h>
 
@@ -48,6 +47,16 @@ static void tell_changes(struct events *e, const struct roll *before, const stru
     }
 }
 
+/* Brings the roll up to date, and prints who has come or gone. */
+static void call_roll(struct lab *lab, size_t machines, struct roll *roll, struct events *e)
+{
+    struct roll now;
+
+    now.count = lab_guests(lab, now.guest);
+    tell_changes(e, roll, &now, machines);
+    *roll = now;
+}
+
 /* Nobody can join without this, so it is a result: -q and --json do not hide it. */
 static void invite(struct lab *lab, size_t machines, struct events *e)
 {
@@ -75,16 +84,14 @@ static void invite(struct lab *lab, size_t machines, struct events *e)
 
 bool classroom_wait(struct lab *lab, size_t machines, struct events *e, struct input *in)
 {
-    struct roll before = {0}, now;
+    struct roll roll = {0};
     enum input_event ev = INPUT_TIMEOUT;
     struct slice line;
 
     invite(lab, machines, e);
     for (;;) {
-        now.count = lab_guests(lab, now.guest);
-        tell_changes(e, &before, &now, machines);
-        before = now;
-        if (ev == INPUT_LINE || ev == INPUT_SIGNAL || 1 + now.count == machines)
+        call_roll(lab, machines, &roll, e);
+        if (ev == INPUT_LINE || ev == INPUT_SIGNAL || 1 + roll.count == machines)
             return ev != INPUT_SIGNAL;
         ev = ev == INPUT_END || ev == INPUT_TOO_LONG ? input_sleep(LOOK_US)
                                                      : input_line_within(in, LOOK_US, &line);
@@ -105,15 +112,73 @@ void classroom_tell_carried(const struct experiment_progress *p, struct events *
     }
 }
 
-bool classroom_ask_to_repeat(const char *how, const char *what, struct events *e, struct input *in)
+void classroom_word_command(const struct options *o, struct experiment *x)
 {
-    struct slice line;
+    static const enum option_id kept[] = {OPT_MACHINES, OPT_LISTEN, OPT_PEERS, OPT_FILES,
+                                          OPT_TASK,     OPT_REPEAT, OPT_SEED};
+    const uintmax_t up_kb = experiment_fair_up_bps(x) / 1000;
+    struct buf line;
+
+    if (x->fair.size_bytes == 0)
+        return;
+    buf_init(&line, sizeof(x->fair.command));
+    buf_append_str(&line, "p2pdi experiment");
+    for (size_t i = 0; i < sizeof(kept) / sizeof(kept[0]); i++) {
+        const struct setting *s = &o->set[kept[i]];
+
+        if (s->source != SOURCE_LINE)
+            continue;
+
+        const char *quote = strchr(s->value, '[') != NULL ? "'" : "";
+
+        buf_printf(&line, " --%s %s%s%s", option_info(kept[i])->name, quote, s->value, quote);
+    }
+    buf_printf(&line, " --up %juk --size %juk --out up-%juk", up_kb,
+               (uintmax_t)x->fair.size_bytes / 1000, up_kb);
+    if (buf_status(&line) == DI_OK)
+        text_clean(x->fair.command, sizeof(x->fair.command), buf_slice(&line));
+    buf_fini(&line);
+}
+
+static void offer_repeat(const struct experiment *x, struct events *e)
+{
+    const int64_t least_us = x->lost != 0 ? x->without_lost_us : x->fair.least_us;
+    const uintmax_t up_kb = experiment_fair_up_bps(x) / 1000;
+    char time[EXPERIMENT_TIME_SIZE];
+
+    if (least_us > 0)
+        events_say(e, "A repeat takes at least %s.", experiment_time_text(least_us, time));
+    if (x->lost != 0)
+        events_say(e, "Repeat the experiment without %s? [Y/n]", x->computer[x->lost].name);
+    else if (x->fair.size_bytes != 0)
+        events_say(e, "Repeat the experiment with --up %juk --size %juk? [Y/n]", up_kb,
+                   (uintmax_t)x->fair.size_bytes / 1000);
+    else
+        events_say(e, "Repeat the experiment with --up %juk? [Y/n]", up_kb);
+}
+
+bool classroom_ask_to_repeat(struct lab *lab, size_t machines, const struct experiment *x,
+                             struct events *e, struct input *in)
+{
+    const int64_t until_us = clock_mono_us() + ANSWER_S * CLOCK_US_PER_S;
+    enum input_event ev = INPUT_TIMEOUT;
+    struct roll roll = {0};
+    struct slice line = {0};
     bool yes = true;
 
     if (e->level == EVENTS_QUIET)
         return false;
-    events_say(e, "Repeat the experiment %s %s? [Y/n]", how, what);
-    if (input_line_within(in, ANSWER_S * CLOCK_US_PER_S, &line) != INPUT_LINE)
+    for (size_t c = 1; c < x->computers; c++) {
+        if (c != x->lost)
+            roll.guest[roll.count++] = x->computer[c];
+    }
+    call_roll(lab, machines, &roll, e);
+    offer_repeat(x, e);
+    while (ev == INPUT_TIMEOUT && clock_mono_us() < until_us) {
+        ev = input_line_within(in, LOOK_US, &line);
+        call_roll(lab, machines, &roll, e);
+    }
+    if (ev != INPUT_LINE)
         return false;
     line = slice_trim(line);
     return line.n == 0 || (options_parse_typed_flag(line, &yes) && yes);

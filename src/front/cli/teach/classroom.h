@@ -4,6 +4,7 @@
 
 #include "p2pdi/front/console/events.h"
 #include "p2pdi/front/console/input.h"
+#include "p2pdi/front/options/options.h"
 #include "p2pdi/lab/lab.h"
 
 /*
@@ -13,7 +14,13 @@
 bool classroom_wait(struct lab *lab, size_t machines, struct events *e, struct input *in);
 /* Names each computer that others reach only through tunnels. */
 void classroom_tell_carried(const struct experiment_progress *p, struct events *e);
-/* Asks whether to repeat, as "without" a computer. Without an answer in time it is no. */
-bool classroom_ask_to_repeat(const char *how, const char *what, struct events *e, struct input *in);
+/* Sets x->fair.command if the fair repeat has other documents. o has the options of the leader. */
+void classroom_word_command(const struct options *o, struct experiment *x);
+/*
+ * Asks whether to repeat x: without the computer that was lost, or else at the fair rate. Meanwhile it
+ * prints who comes and goes. Without an answer in time it is no.
+ */
+bool classroom_ask_to_repeat(struct lab *lab, size_t machines, const struct experiment *x,
+                             struct events *e, struct input *in);
 
 #endif

@@ -29,6 +29,7 @@ struct session {
     char why[DI_LONG_WHY_SIZE];
     char step[REPORT_STEP_SIZE]; /* that was printed last */
     char fair_up[32];            /* with which the experiment is being repeated; "": it is not */
+    bool has_told_time;          /* how long the runs of this attempt take */
     bool has_joined;
     bool goes_on; /* from the demo to a peer of the user's own */
 };
@@ -52,8 +53,12 @@ static void draw_bars(struct events *e, const struct experiment_progress *progre
 static void show_progress(void *arg, const struct experiment_progress *progress)
 {
     struct session *s = arg;
-    char step[REPORT_STEP_SIZE];
+    char step[REPORT_STEP_SIZE], time[EXPERIMENT_TIME_SIZE];
 
+    if (progress->least_us > 0 && !s->has_told_time)
+        events_say(s->e, "All runs take at least %s.",
+                   experiment_time_text(progress->least_us, time));
+    s->has_told_time = progress->least_us > 0;
     if (s->e->json || s->e->level == EVENTS_QUIET)
         return;
     report_step(step, progress);
@@ -132,6 +137,7 @@ static enum cli_exit open_lab(struct session *s, struct lab_config *cfg)
     cfg->machines = (size_t)options_number(o, OPT_MACHINES);
     cfg->repeat = (size_t)options_number(o, OPT_REPEAT);
     cfg->seed = options_number(o, OPT_SEED);
+    cfg->size_bytes = options_number(o, OPT_SIZE);
     cfg->up_bps = options_number(o, OPT_UP);
 
     enum di_err err = lab_open(cfg, &s->lab, s->why);
@@ -258,6 +264,7 @@ static enum cli_exit attempt(struct session *s, struct experiment *x, unsigned n
 {
     enum di_err err = run(s, x);
 
+    classroom_word_command(s->o, x);
     if (err == DI_OK || x->lost != 0)
         tell_guests(s, x);
     if (err == DI_OK) {
@@ -270,9 +277,22 @@ static enum cli_exit attempt(struct session *s, struct experiment *x, unsigned n
 
     enum cli_exit code = conclude(s, err, x);
 
-    if (x->lost != 0)
-        (void)write_report(s, x, number); /* it says what failed, and code is a failure already */
-    return code;
+    if (x->lost == 0 && experiment_runs(x) == 0)
+        return code;
+
+    const enum cli_exit written = write_report(s, x, number);
+
+    return code != CLI_EXIT_OK ? code : written;
+}
+
+static enum cli_exit prepare_fair_repeat(struct session *s, const struct experiment *x)
+{
+    const enum di_err err = lab_make_fair(s->lab, x, s->why);
+
+    if (err != DI_OK)
+        return fail(s, err);
+    snprintf(s->fair_up, sizeof(s->fair_up), "%juk", (uintmax_t)experiment_fair_up_bps(x) / 1000);
+    return CLI_EXIT_OK;
 }
 
 /* Waits for the other computers, if there are to be any, and goes on without those that fail. */
@@ -292,13 +312,15 @@ static enum cli_exit lead(struct session *s, size_t machines)
         struct experiment x = {0};
 
         code = attempt(s, &x, number);
-        goes_on =
-            x.lost != 0 && classroom_ask_to_repeat("without", x.computer[x.lost].name, s->e, &in);
-        if (code == CLI_EXIT_OK && s->why[0] == '\0' && offers_fair_repeat(s, &x)) {
-            snprintf(s->fair_up, sizeof(s->fair_up), "%juk",
-                     (uintmax_t)experiment_fair_up_bps(&x) / 1000);
-            lab_limit(s->lab, experiment_fair_up_bps(&x));
-            goes_on = classroom_ask_to_repeat("with --up", s->fair_up, s->e, &in);
+
+        const bool offers_fair =
+            code == CLI_EXIT_OK && s->why[0] == '\0' && offers_fair_repeat(s, &x);
+
+        goes_on = (x.lost != 0 || offers_fair) &&
+                  classroom_ask_to_repeat(s->lab, machines, &x, s->e, &in);
+        if (goes_on && offers_fair) {
+            code = prepare_fair_repeat(s, &x);
+            goes_on = code == CLI_EXIT_OK;
         }
         experiment_fini(&x);
     }
@@ -360,6 +382,13 @@ static enum di_err take_part(struct session *s, bool *was_dropped)
     return err;
 }
 
+static const char *join_hint(enum di_err err, const char *why)
+{
+    if (err != DI_ACCESS)
+        return "check the address, and the leader's firewall";
+    return strcmp(why, LAB_WRONG_CODE) == 0 ? "ask the leader for the command" : "";
+}
+
 static enum cli_exit join(struct session *s)
 {
     struct slice host, code;
@@ -386,9 +415,7 @@ static enum cli_exit join(struct session *s)
         return events_fail(s->e, CLI_EXIT_INCOMPLETE, "", s->why, "this computer is out");
     if (!s->has_joined && strstr(s->why, "TMPDIR") == NULL)
         return events_fail(s->e, err == DI_ACCESS ? CLI_EXIT_USAGE : CLI_EXIT_INCOMPLETE,
-                           err == DI_ACCESS ? "ask the leader for the command"
-                                            : "check the address, and the leader's firewall",
-                           s->why, "cannot join %.*s", shown(host), host.p);
+                           join_hint(err, s->why), s->why, "cannot join %.*s", shown(host), host.p);
     return fail(s, code_of(err) == CLI_EXIT_INCOMPLETE ? DI_REMOTE : err);
 }
 

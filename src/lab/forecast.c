@@ -1,0 +1,64 @@
+/* Adds up the bounds of runs that have not begun. Pure. */
+#include "forecast.h"
+
+#include "bound.h"
+
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/minmax.h"
+
+/* Three minutes, less a margin: the real bounds also count bytes that come twice. */
+#define FAIR_MOST_US (176 * CLOCK_US_PER_S)
+
+/* size_bytes is the size of each document; 0: the documents stay as they are. */
+static int64_t add_bounds(const struct lab_config *cfg, const struct documents *docs,
+                          const struct experiment *e, uint64_t size_bytes)
+{
+    uint64_t share_bytes[EXPERIMENT_PEERS_MAX] = {0};
+    int64_t us = 0;
+
+    for (size_t i = 0; i < docs->count; i++)
+        share_bytes[i / docs->group_size] += size_bytes != 0 ? size_bytes : docs->list[i].bytes;
+    for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
+        if ((cfg->tasks & EXPERIMENT_BIT(t)) != 0)
+            us += bound_predict_us(e, t, share_bytes);
+    }
+    return us * (int64_t)cfg->repeat;
+}
+
+int64_t forecast_us(const struct lab_config *cfg, const struct documents *docs,
+                    const struct experiment *e)
+{
+    return add_bounds(cfg, docs, e, 0);
+}
+
+/* Returns the largest size in whole kB that keeps the runs short enough; 0: there is none. */
+static uint64_t fitting_size(const struct lab_config *cfg, const struct documents *docs,
+                             const struct experiment *e)
+{
+    const int64_t us_per_kb = add_bounds(cfg, docs, e, 1000) + 1;
+    /* The guests have agreed to the bytes of the present documents. A new list must have fewer. */
+    const uint64_t most_kb = (docs->bytes - 1) / docs->count / 1000;
+    const uint64_t bytes = 1000 * DI_MIN((uint64_t)(FAIR_MOST_US / us_per_kb), most_kb);
+
+    return bytes >= EXPERIMENT_SIZE_MIN ? bytes : 0;
+}
+
+void forecast_repeats(const struct lab_config *cfg, const struct documents *docs, bool may_resize,
+                      struct experiment *e)
+{
+    struct experiment next = *e;
+
+    if (e->lost != 0) {
+        next.computers--;
+        for (size_t c = e->lost; c < next.computers; c++)
+            next.computer[c] = e->computer[c + 1];
+        if (next.computers > 1) /* alone, the peers may compress */
+            e->without_lost_us = forecast_us(cfg, docs, &next);
+    }
+    next.up_bps = experiment_fair_up_bps(e);
+    if (next.up_bps == 0)
+        return;
+    if (may_resize && forecast_us(cfg, docs, &next) > FAIR_MOST_US)
+        e->fair.size_bytes = fitting_size(cfg, docs, &next);
+    e->fair.least_us = add_bounds(cfg, docs, &next, e->fair.size_bytes);
+}
