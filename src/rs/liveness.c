@@ -21,7 +21,7 @@
 struct liveness {
     struct rs *rs;
     int64_t interval_us;
-    struct thread thread;    /* is started under the registry's lock */
+    struct thread thread;    /* the registry's lock guards the start of this thread */
     struct net_waker *waker; /* ends the attempts to connect */
     _Atomic(bool) stop;
     struct wake_fd wake_fd; /* wakes the thread when `stop` is set or checks were added */

@@ -22,7 +22,7 @@
 #define DELTA_ROWS_MAX (RS_OWN_ROWS_MAX + 1)
 #define SAMPLE_TEXT_MAX ((size_t)2 << 20)
 
-/* Where a peer's row begins in the text. */
+/* The offset of a peer's row in the text of the list. */
 struct row_at {
     uint32_t peer;
     uint32_t at;

@@ -214,7 +214,7 @@ struct registry_time registry_tick_locked(struct registry *g)
     struct registry_time t = {clock_mono_us(), clock_wall_s()};
     lock_assert_held(&g->lock);
     follow_clock_locked(g, &t);
-    /* Nothing is written: the store has the time at which a record runs out. */
+    /* An expiry needs no write to the disk, since the store has the expiry times already. */
     peer_index_expire(g->index, t.mono_us, t.wall_s, on_expired, g);
     delete_old_locked(g, t.wall_s);
     STATS_SET(g->stats, peers_active, (int64_t)peer_index_active(g->index));

@@ -106,7 +106,7 @@ static void on_changed(void *arg, const struct peer_record *r)
     tell(v);
 }
 
-/* Fills the table with all records, and follows their changes. The registry's lock is held. */
+/* Shows all records in the dashboard, and follows their changes. Needs the registry's lock. */
 static void fill(struct registry *g, struct rs_view *v)
 {
     lock_acquire(&v->lock);

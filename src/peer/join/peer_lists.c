@@ -304,8 +304,11 @@ static struct progress look_locked(struct registrar *r, bool all, const struct c
         const struct rtt *d = &r->with[i].rtt;
         if (l->is_running) {
             const enum stake stake = stake_for(l, limits);
-            const int64_t own_us = l->err == DI_OK ? l->asked_us + timeout_for(d, STAKE_ANSWER) : 0;
-            const int64_t due_us = stake != STAKE_NOTHING ? l->asked_us + timeout_for(d, stake) : 0;
+            int64_t own_us = 0, due_us = 0;
+            if (l->err == DI_OK)
+                own_us = l->asked_us + timeout_for(d, STAKE_ANSWER);
+            if (stake != STAKE_NOTHING)
+                due_us = l->asked_us + timeout_for(d, stake);
             p.busy++;
             if (now_us < DI_MAX(own_us, due_us))
                 p.hopeful++;

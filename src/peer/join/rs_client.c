@@ -306,7 +306,7 @@ enum di_err rs_call(struct rs_client *c, size_t server, struct wire_request *req
     for (;;) {
         c->events.sign(c->events.arg, server, request);
         enum di_err err = try_all(c, server, request, limits, out);
-        /* With a key, a busy server may refuse the handshake: then there is no reply. */
+        /* A busy server with a network key may refuse the TLS handshake, and send no reply. */
         const bool is_busy = err == DI_BUSY || (err == DI_OK && reply_fault(out) == DI_BUSY);
         if (!is_busy)
             return err;
