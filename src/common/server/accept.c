@@ -1,8 +1,12 @@
-/* The listening socket. The thread that starts the server opens it; then it is the listener's. */
+/*
+ * Opens the listening socket and accepts connections, with exponential backoff when descriptors run
+ * out. The thread that starts the server opens the socket; then only the listener uses it.
+ */
 #include "accept.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/net/connect.h"
 #include "p2pdi/common/net/sockaddr.h"
 
@@ -15,8 +19,8 @@
 #include <unistd.h>
 
 /*
- * Unsent bytes that the system keeps for a client. Without a bound it would copy megabytes for each
- * slow reader.
+ * The most unsent bytes that the kernel keeps for a client. Without this limit the kernel would
+ * copy megabytes for each slow reader.
  */
 #define UNSENT_MAX (256 << 10)
 #define BACKLOG 4096
@@ -33,24 +37,33 @@ void net_limit_unsent(int fd)
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &(int){UNSENT_MAX}, sizeof(int));
 }
 
-/* Returns the descriptor, or -1 with errno. */
+static bool set_option(int fd, int level, int option, int value)
+{
+    return setsockopt(fd, level, option, &value, sizeof(value)) == 0;
+}
+
+static bool set_listening_options(int fd, int family)
+{
+    if (!set_option(fd, SOL_SOCKET, SO_REUSEADDR, 1))
+        return false;
+    if (family == AF_INET6 && !set_option(fd, IPPROTO_IPV6, IPV6_V6ONLY, 0))
+        return false;
+    /* Accepted sockets inherit these two options from the listening socket. */
+    return set_option(fd, IPPROTO_TCP, TCP_NODELAY, 1) &&
+           set_option(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, UNSENT_MAX);
+}
+
+/* Returns the listening socket, or -1 with errno set. */
 static int bind_and_listen(const struct addr *a)
 {
     struct sockaddr_storage sa;
     socklen_t len = sockaddr_from_addr(a, &sa);
-    const int on = 1, off = 0;
-    const int unsent = UNSENT_MAX;
     int fd = system_socket(sa.ss_family, SOCK_STREAM);
 
     if (fd < 0)
         return -1;
-    if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) != 0 ||
-        (sa.ss_family == AF_INET6 &&
-         setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof(off)) != 0) ||
-        /* What is accepted inherits these. */
-        setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on)) != 0 ||
-        setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent, sizeof(unsent)) != 0 ||
-        bind(fd, (struct sockaddr *)&sa, len) != 0 || listen(fd, BACKLOG) != 0) {
+    if (!set_listening_options(fd, sa.ss_family) || bind(fd, (struct sockaddr *)&sa, len) != 0 ||
+        listen(fd, BACKLOG) != 0) {
         close_if_open(fd);
         return -1;
     }
@@ -70,11 +83,12 @@ enum di_err net_acceptor_open(struct net_acceptor *a, const struct addr *listen,
     enum di_err err;
     struct addr links[CONNECT_MAX];
     size_t count = on_each_link(listen, links);
+    const bool is_dual_stack = addr_is_any(listen) && !addr_is_ipv4(listen);
 
     *a = (struct net_acceptor){.fd = -1, .spare_fd = -1};
     for (size_t i = 0; i < count && a->fd < 0; i++)
         a->fd = bind_and_listen(&links[i]);
-    if (a->fd < 0 && addr_is_any(listen) && !addr_is_ipv4(listen) && is_ipv6_missing(errno)) {
+    if (a->fd < 0 && is_dual_stack && is_ipv6_missing(errno)) {
         struct addr any4 = addr_ipv4(0, 0, 0, 0, listen->port);
 
         a->fd = bind_and_listen(&any4);
@@ -108,8 +122,8 @@ void net_acceptor_close(struct net_acceptor *a)
     a->fd = a->spare_fd = -1;
 }
 
-/* Did only this one connection fail, before it was accepted? */
-static bool is_passing(int errnum)
+/* Does this error of accept() concern only one connection, so that the next call may succeed? */
+static bool is_transient(int errnum)
 {
     switch (errnum) {
     case EINTR:
@@ -124,7 +138,8 @@ static bool is_passing(int errnum)
     case ENETUNREACH:
         return true;
     default:
-        return errnum == ENONET; /* no number of its own on some systems */
+        /* ENONET cannot be a case label: on some systems it equals one of the other errors. */
+        return errnum == ENONET;
     }
 }
 
@@ -140,7 +155,7 @@ static int accept_one(struct net_acceptor *a, struct addr *remote)
             return fd;
         if (fd >= 0)
             close(fd);
-        else if (!is_passing(errno))
+        else if (!is_transient(errno))
             return -1;
     }
     errno = EAGAIN;
@@ -173,9 +188,10 @@ void net_acceptor_restore(struct net_acceptor *a)
 
 void net_acceptor_pause(struct net_acceptor *a, struct poller *p, int64_t now_us)
 {
-    a->pause_us = a->pause_us == 0 ? PAUSE_MIN_US : 2 * a->pause_us;
-    if (a->pause_us > PAUSE_MAX_US)
-        a->pause_us = PAUSE_MAX_US;
+    if (a->pause_us == 0)
+        a->pause_us = PAUSE_MIN_US;
+    else
+        a->pause_us = DI_MIN(2 * a->pause_us, PAUSE_MAX_US);
     a->resume_us = now_us + a->pause_us;
     a->paused = poller_watch(p, a->fd, EVENT_LISTEN, POLLER_STEADY, &a->watched) == 0;
 }

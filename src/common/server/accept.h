@@ -1,4 +1,4 @@
-/* The listening socket: opening it, accepting from it, and pausing when descriptors run out. */
+/* Opens the listening socket, accepts from it, and pauses when descriptors run out. */
 #ifndef P2PDI_SERVER_ACCEPT_H
 #define P2PDI_SERVER_ACCEPT_H
 
@@ -12,16 +12,20 @@
 #define NET_WHY_SIZE 160
 
 /*
- * The poller's id for what is no connection. That of a connection is its slot, with its generation
- * above.
+ * The poller's ids for the listening socket and for the waker. A connection's id has its slot in
+ * the low 32 bits, and its generation in the high ones.
  */
 #define EVENT_LISTEN UINT32_MAX
 #define EVENT_WAKER (UINT32_MAX - 1)
 
 struct net_acceptor {
     int fd;
-    int spare_fd;     /* closed for a moment when there is no other for a client to be refused */
-    uint32_t watched; /* see poller_watch */
+    /*
+     * A descriptor in reserve. When descriptors run out, closing it lets us accept and refuse a
+     * client.
+     */
+    int spare_fd;
+    uint32_t watched; /* poller_watch notes here which events it has registered */
     bool paused;
     int64_t resume_us;
     int64_t pause_us; /* length of the last pause; 0: none since accepting last succeeded */
@@ -30,23 +34,26 @@ struct net_acceptor {
 enum net_accepted {
     ACCEPTED,
     ACCEPTED_NONE,
-    ACCEPTED_SPARE, /* to be refused; then call net_acceptor_restore */
-    ACCEPTED_FAILED /* no descriptor, no memory: pause */
+    /* Accepted with the reserve descriptor: refuse the client, then call net_acceptor_restore. */
+    ACCEPTED_SPARE,
+    ACCEPTED_FAILED /* descriptors or memory have run out: pause accepting */
 };
 
-/* Binds and listens; *bound is where. why as in net_server_start. */
+/* Binds, listens, and stores the real address in *bound. On failure, why gets a sentence. */
 enum di_err net_acceptor_open(struct net_acceptor *a, const struct addr *listen, struct addr *bound,
                               char why[NET_WHY_SIZE]) DI_MUST_CHECK;
 void net_acceptor_close(struct net_acceptor *a);
 
-/* Bounds what the system keeps for a slow reader, as on the sockets that are accepted. */
+/* Limits the unsent bytes that the kernel keeps for fd. Accepted sockets inherit that limit. */
 void net_limit_unsent(int fd);
 
 enum net_accepted net_acceptor_take(struct net_acceptor *a, int *fd, struct addr *remote);
+/* Opens the reserve descriptor again, if net_acceptor_take has used it up. */
 void net_acceptor_restore(struct net_acceptor *a);
 
 /*
- * The listener is to resume at resume_us: after 10 ms, and twice as long each time, up to 100 ms.
+ * Stops watching the listening socket, and sets resume_us. The first pause lasts 10 ms, and each
+ * further one twice as long, up to 100 ms.
  */
 void net_acceptor_pause(struct net_acceptor *a, struct poller *p, int64_t now_us);
 void net_acceptor_resume(struct net_acceptor *a, struct poller *p);

@@ -1,4 +1,4 @@
-/* What the service may ask of a connection and do with it while it serves. A worker runs it. */
+/* Lets the service inspect a connection and queue its answer. A worker runs this inside serve(). */
 #include "server_impl.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -44,7 +44,9 @@ void net_conn_send_buf(struct net_conn *c, struct buf *b)
 void net_conn_send_later(struct net_conn *c, struct buf *b)
 {
     assert(c->later.len == 0);
-    c->out.failed |= buf_status(b) != DI_OK; /* else the client would wait for it */
+    /* Close the connection if b is incomplete, or the client would wait for the missing bytes. */
+    if (buf_status(b) != DI_OK)
+        c->out.failed = true;
     c->later = *b;
     buf_init(b, b->max);
 }

@@ -1,7 +1,11 @@
-/* One connection: who owns it, what it waits for, its end. */
+/*
+ * Opens and closes connections, and passes them between threads so that each has one owner at a
+ * time. It also sets their deadlines. Any thread may claim a connection; the rest is for its owner.
+ */
 #include "server_impl.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/net/keys.h"
 
 #include <string.h>
@@ -45,7 +49,7 @@ struct net_conn *net_conn_open(struct net_server *s, int fd, const struct addr *
 
     if (c == NULL)
         return NULL;
-    /* All that is the owner's: server is the first of it. */
+    /* Zero the fields from `server` on. Other threads may be using the locked fields before it. */
     memset(&c->server, 0, sizeof(*c) - offsetof(struct net_conn, server));
     c->server = s;
     c->link = (struct net_link){.fd = fd, .state = net_keys_are_used() ? LINK_UNKNOWN : LINK_PLAIN};
@@ -128,7 +132,7 @@ bool net_conn_claim_late(struct net_conn *c, int64_t now_us)
     return is_late;
 }
 
-/* The request comes before what has arrived since, as if it had just come. */
+/* Puts a parked request back at the front of c's input, so that it is served again. */
 static void take_request(struct net_conn *c, struct buf *request)
 {
     buf_append(request, buf_bytes(&c->in), c->in.len);
@@ -139,13 +143,14 @@ static void take_request(struct net_conn *c, struct buf *request)
     buf_fini(&c->in);
     c->in = *request;
     buf_init(request, 0);
-    c->skip_left = 0; /* its body has not been read yet */
+    c->skip_left = 0; /* the request's body is still unread; serving the request sets this again */
     c->ending = ENDING_NONE;
 }
 
 static void take_answer(struct net_conn *c, struct net_answer *a)
 {
-    if (c->parked) { /* else it is answered twice */
+    /* Ignore a second answer to the same request. */
+    if (c->parked) {
         c->parked = false;
         STATS_ADD(c->server->stats, connections_parked, -1);
         c->phase = PHASE_NEW;
@@ -212,7 +217,7 @@ static int64_t deadline_of(const struct net_conn *c)
     const struct net_server_config *cfg = &c->server->cfg;
 
     if (c->gone)
-        return 0; /* the listener is to close it */
+        return 0; /* due at once, so that the listener closes the broken connection */
     switch (c->phase) {
     case PHASE_LINGER:
         return c->since_us + LINGER_US;
@@ -223,17 +228,15 @@ static int64_t deadline_of(const struct net_conn *c)
     case PHASE_LATER:
         return c->since_us + LATER_US;
     case PHASE_PARKED:
-        /* A client that sends no more may read on (`nc -N`), or be gone: both look the same. */
+        /* A half-closed client may still read (`nc -N`), or be gone. TCP does not tell which. */
         return c->half_closed ? c->since_us + HALF_CLOSED_US : INT64_MAX;
     case PHASE_SKIP:
         return c->since_us + cfg->head_us +
-               (int64_t)(c->mark / cfg->send_rate_min) * CLOCK_US_PER_S;
-    case PHASE_HEAD: {
-        int64_t pause_us = c->frame.ends_by_pause ? clock_mono_us() + NET_PAUSE_US : INT64_MAX;
-        int64_t head_us = c->since_us + cfg->head_us;
-
-        return pause_us < head_us ? pause_us : head_us;
-    }
+               (int64_t)(c->skip_at_start / cfg->send_rate_min) * CLOCK_US_PER_S;
+    case PHASE_HEAD:
+        if (c->frame.ends_by_pause)
+            return DI_MIN(clock_mono_us() + NET_PAUSE_US, c->since_us + cfg->head_us);
+        return c->since_us + cfg->head_us;
     case PHASE_IDLE:
     case PHASE_NEW:
         break;
@@ -245,10 +248,33 @@ static bool watch(struct net_conn *c)
 {
     const struct net_token token = net_conn_token(c);
     const uint64_t id = (uint64_t)token.generation << 32 | token.slot;
-    const unsigned wants = (c->readable ? 0U : POLLER_INPUT) | (c->blocked ? POLLER_ROOM : 0U) |
-                           (c->half_closed ? 0U : POLLER_END);
+    unsigned wants = 0;
 
+    if (!c->readable)
+        wants |= POLLER_INPUT;
+    if (c->blocked)
+        wants |= POLLER_ROOM;
+    if (!c->half_closed)
+        wants |= POLLER_END;
     return poller_watch(c->server->poller, c->link.fd, id, wants, &c->watched) == 0;
+}
+
+static void begin_phase(struct net_conn *c, enum net_phase phase)
+{
+    c->phase = phase;
+    c->since_us = clock_mono_us();
+    c->skip_at_start = c->skip_left;
+    if (phase == PHASE_SEND)
+        c->taken_at_start = net_link_taken(&c->link);
+}
+
+/* Makes the listener check the deadlines every NET_LOOK_US, until deadline_us has passed. */
+static void request_frequent_checks(struct net_server *s, int64_t deadline_us)
+{
+    const int64_t was_until_us = atomic_exchange(&s->look_until_us, deadline_us + NET_LOOK_US);
+
+    if (was_until_us < clock_mono_us())
+        net_waker_wake(s->waker);
 }
 
 bool net_conn_release(struct net_conn *c)
@@ -260,12 +286,10 @@ bool net_conn_release(struct net_conn *c)
     net_throttle_return(&c->server->throttle, c);
     if (!watch(c))
         c->gone = true;
-    if (phase != c->phase) {
-        c->phase = phase;
-        c->since_us = clock_mono_us();
-        c->mark = phase == PHASE_SEND ? net_link_taken(&c->link) : c->skip_left;
-    }
+    if (phase != c->phase)
+        begin_phase(c, phase);
 
+    /* Read c's fields first: once c is NET_IDLE, another thread may claim and change it. */
     struct net_server *s = c->server;
     int64_t deadline_us = deadline_of(c);
     bool is_brief = phase == PHASE_LATER || (phase == PHASE_HEAD && c->frame.ends_by_pause);
@@ -278,8 +302,7 @@ bool net_conn_release(struct net_conn *c)
         c->deadline_us = deadline_us;
     }
     lock_release(&c->lock);
-    if (is_quiet && is_brief &&
-        atomic_exchange(&s->look_until_us, deadline_us + NET_LOOK_US) < clock_mono_us())
-        net_waker_wake(s->waker);
+    if (is_quiet && is_brief)
+        request_frequent_checks(s, deadline_us);
     return is_quiet;
 }

@@ -1,36 +1,53 @@
 /*
- * What the owner of a connection does with it until it would have to wait: sends, serves, reads,
- * and so on. Workers run it, and the listener until a message is whole.
+ * Runs a connection's state machine: it sends, serves pipelined requests and reads until the socket
+ * would block, as edge-triggered epoll demands. A connection has one owner at a time, and that
+ * thread runs this file: the listener until a message is whole, and then a worker.
  */
 #include "server_impl.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/net/key_use.h"
 #include "p2pdi/common/net/tls.h"
 
 #include <assert.h>
 
-#define WORK_US (5 * CLOCK_US_PER_MS)    /* no message is begun later */
-#define SEND_BYTES (UINT64_C(256) << 10) /* then the other connections come first */
-#define BATCH_BYTES                                                                                \
-    (UINT64_C(64) << 10) /* answers to pipelined requests leave together up to here */
+/* Once a worker has served one connection for this long, the next message waits for a new turn. */
+#define WORK_US (5 * CLOCK_US_PER_MS)
+/* Once a connection has sent this much, the other connections get their turn. */
+#define SEND_BYTES (UINT64_C(256) << 10)
+/* Answers to pipelined requests are collected up to this size, and then sent together. */
+#define BATCH_BYTES (UINT64_C(64) << 10)
+/* The most input that a closing connection discards while it waits for the client to close. */
 #define LINGER_BYTES (UINT64_C(16) << 20)
 #define READ_BYTES 16384
-#define READS 32
+#define READS 32 /* the most reads from one connection before the others get their turn */
 #define REFUSAL_MAX 4096
 
-enum step { STEP_ON, STEP_WAIT, STEP_QUEUE, STEP_THROTTLE, STEP_CLOSE };
-
-struct work {
-    bool is_listener;
-    unsigned reads;   /* that are left */
-    uint64_t bytes;   /* to send that are left */
-    int64_t until_us; /* 0: no message yet */
+/* What the owner of a connection does after a step of the state machine. */
+enum step {
+    STEP_ON,       /* take the next step at once */
+    STEP_WAIT,     /* release the connection until an event or its deadline */
+    STEP_QUEUE,    /* put the connection into the workers' queue */
+    STEP_THROTTLE, /* queue the connection until the rate limit lets it send */
+    STEP_CLOSE
 };
 
-/* ---- with keys: the beginning ---- */
+/* The budget of one thread's turn with one connection. */
+struct work {
+    bool is_listener;
+    unsigned reads;   /* how many more reads this turn may make */
+    uint64_t bytes;   /* how many more bytes this turn may send */
+    bool has_served;  /* this turn has begun to serve messages */
+    int64_t until_us; /* when this turn stops serving; valid if has_served */
+};
 
-/* Finds out whether the client begins a handshake, and leaves that to a worker. */
+/* ---- the TLS handshake, if the process has keys ---- */
+
+/*
+ * Finds out whether the client begins a TLS handshake, and takes the handshake's next step. The
+ * listener leaves the handshake to a worker, since it costs processor time.
+ */
 static enum step open_link(struct net_conn *c, const struct work *w)
 {
     const bool is_shaking = c->link.state == LINK_SHAKING;
@@ -42,10 +59,15 @@ static enum step open_link(struct net_conn *c, const struct work *w)
     if (is_shaking && w->is_listener)
         return STEP_QUEUE;
 
-    enum net_io result = is_shaking ? net_link_shake(&c->link) : net_link_look(&c->link);
+    enum net_io result;
 
+    if (is_shaking)
+        result = net_link_shake(&c->link);
+    else
+        result = net_link_look(&c->link);
     if (result == NET_IO_ENDED || result == NET_IO_BROKEN) {
-        STATS_ADD(c->server->stats, handshakes_failed_total, is_shaking);
+        if (is_shaking)
+            STATS_ADD(c->server->stats, handshakes_failed_total, 1);
         return STEP_CLOSE;
     }
     if (c->link.state == LINK_SECURE)
@@ -57,7 +79,7 @@ static enum step open_link(struct net_conn *c, const struct work *w)
 
 /* ---- sending ---- */
 
-/* How much may be sent now. 0: nothing, until the server's limit allows it. */
+/* Returns how many bytes c may send now; 0 if c has to wait for the server's rate limit. */
 static uint64_t allowed(struct net_conn *c, const struct work *w)
 {
     struct net_throttle *t = &c->server->throttle;
@@ -66,7 +88,7 @@ static uint64_t allowed(struct net_conn *c, const struct work *w)
         return w->bytes;
     if (c->allowance == 0 && !net_throttle_take(t, c))
         return 0;
-    return c->allowance < w->bytes ? c->allowance : w->bytes;
+    return DI_MIN(c->allowance, w->bytes);
 }
 
 static void count_sent(struct net_conn *c, struct work *w, uint64_t n)
@@ -78,10 +100,20 @@ static void count_sent(struct net_conn *c, struct work *w, uint64_t n)
     if (c->count != NULL)
         atomic_fetch_add_explicit(c->count, n, memory_order_relaxed);
     w->bytes -= n;
-    if (t->portion > 0 && c->refused)
+    if (t->portion > 0 && c->refused) {
         net_throttle_spend(t, n);
-    else /* the limit may be newer than these bytes */
-        c->allowance -= n < c->allowance ? n : c->allowance;
+    } else {
+        /* n may exceed the allowance if there was no rate limit when the bytes were sent. */
+        c->allowance -= DI_MIN(n, c->allowance);
+    }
+}
+
+/* Will the TCP connection close right after a send of at most max bytes? */
+static bool is_last_send(const struct net_conn *c, uint64_t max)
+{
+    const bool more_follows = c->parked || c->later.len > 0 || c->out.size > max;
+
+    return c->ending == ENDING_CLOSE && !more_follows && !c->is_tether;
 }
 
 static enum step send_output(struct net_conn *c, struct work *w)
@@ -97,12 +129,11 @@ static enum step send_output(struct net_conn *c, struct work *w)
 
     if (max == 0)
         return STEP_THROTTLE;
-    if (c->ending == ENDING_CLOSE && !c->parked && c->later.len == 0 && max >= c->out.size &&
-        !c->is_tether) {
-        /* The last packet waits for the close, which comes at once, so that it can say that it is
-         * the last. Should this fail, there is one packet more. A tether's end does not come. */
+    /*
+     * Let the last data packet carry the FIN. If the hint fails, that only costs one more packet.
+     */
+    if (is_last_send(c, max))
         system_socket_hint(c->link.fd, SOCKET_ENDS_SOON);
-    }
 
     enum net_io result = net_output_send(&c->out, &c->link, max, &sent);
 
@@ -113,7 +144,7 @@ static enum step send_output(struct net_conn *c, struct work *w)
 
 /* ---- reading ---- */
 
-/* Reads once into bytes, of which there are READ_BYTES. */
+/* Reads once from c into bytes, which must have room for READ_BYTES. */
 static enum step receive(struct net_conn *c, char *bytes, size_t *got)
 {
     enum net_io result = net_link_receive(&c->link, bytes, READ_BYTES, got);
@@ -124,14 +155,17 @@ static enum step receive(struct net_conn *c, char *bytes, size_t *got)
     }
     if (result != NET_IO_DONE)
         return STEP_CLOSE;
-    /* There is no more, and the poller will tell of what comes; but not once it has told of the end. */
+    /*
+     * Once the socket is empty, the poller will report new input. But a half-closed socket gets no
+     * further event, so keep reading until its end.
+     */
     if (c->link.is_drained && !c->half_closed)
         c->readable = false;
     STATS_ADD(c->server->stats, bytes_received_total, (int64_t)*got);
     return STEP_ON;
 }
 
-/* Is it this thread's to read on? */
+/* Returns STEP_ON if c has input and this turn's budget allows another read. Counts that read. */
 static enum step may_read(const struct net_conn *c, struct work *w)
 {
     if (!c->readable)
@@ -164,39 +198,50 @@ static enum step read_more(struct net_conn *c, struct work *w)
     return buf_status(&c->in) == DI_OK ? STEP_ON : STEP_CLOSE;
 }
 
-/* Reads once and throws away. */
+/* Reads once from c, and throws the bytes away. */
 static enum step discard(struct net_conn *c)
 {
     char bytes[READ_BYTES];
     size_t got;
     enum step next = receive(c, bytes, &got);
 
-    c->skip_left -= got < c->skip_left ? got : c->skip_left;
+    c->skip_left -= DI_MIN(got, c->skip_left);
     return next;
 }
 
-/* ---- the end ---- */
+/* ---- closing ---- */
 
 static enum step linger(struct net_conn *c, struct work *w)
 {
-    enum step next = c->skip_left == 0 ? STEP_CLOSE : may_read(c, w);
+    if (c->skip_left == 0)
+        return STEP_CLOSE;
 
-    return next == STEP_ON ? discard(c) : next;
+    const enum step next = may_read(c, w);
+
+    if (next != STEP_ON)
+        return next;
+    return discard(c);
 }
 
 /*
- * Everything is sent. Closing with something unread would make a reset, which may overtake the
- * answer.
+ * Ends a connection whose output is sent. Closing a socket with unread input sends a TCP reset,
+ * which may destroy the answer. So if more input may come, this begins a lingering close.
  */
 static enum step finish(struct net_conn *c)
 {
-    /* What comes on a tether is for its new owner. */
-    if (c->ending == ENDING_CLOSE && c->skip_left == 0 && c->in.len == 0 &&
-        (c->is_tether || discard(c) != STEP_ON))
-        return STEP_CLOSE;
+    const bool is_input_used_up = c->skip_left == 0 && c->in.len == 0;
+
+    if (c->ending == ENDING_CLOSE && is_input_used_up) {
+        /* Do not read from a tether: its input is for the holder of the duplicated socket. */
+        if (c->is_tether)
+            return STEP_CLOSE;
+        if (discard(c) != STEP_ON)
+            return STEP_CLOSE;
+    }
     net_link_end(&c->link);
     buf_fini(&c->in);
-    c->lingering = c->readable = true;
+    c->lingering = true;
+    c->readable = true;
     c->skip_left = LINGER_BYTES;
     return STEP_ON;
 }
@@ -219,7 +264,9 @@ void net_conn_refuse(struct net_conn *c, enum net_refusal why)
 
 /* ---- messages ---- */
 
-/* What is at the front of the input? */
+/*
+ * Skips the body of the previous message, and tells whether a whole message is next in c's input.
+ */
 static enum net_verdict find_message(struct net_conn *c)
 {
     const struct net_server *s = c->server;
@@ -227,7 +274,7 @@ static enum net_verdict find_message(struct net_conn *c)
     if (c->frame.message_len > 0)
         return NET_WHOLE;
     if (c->skip_left > 0) {
-        size_t n = c->skip_left < c->in.len ? (size_t)c->skip_left : c->in.len;
+        size_t n = (size_t)DI_MIN(c->skip_left, c->in.len);
 
         buf_consume(&c->in, n);
         c->skip_left -= n;
@@ -245,7 +292,9 @@ static enum net_verdict find_message(struct net_conn *c)
         assert(c->frame.message_len > 0 && c->frame.message_len <= c->in.len);
         c->phase = PHASE_NEW;
     }
-    return verdict == NET_MORE && c->in.len >= s->cfg.message_max ? NET_BAD : verdict;
+    if (verdict == NET_MORE && c->in.len >= s->cfg.message_max)
+        return NET_BAD;
+    return verdict;
 }
 
 static void serve_one(struct net_conn *c)
@@ -260,13 +309,24 @@ static void serve_one(struct net_conn *c)
     buf_consume(&c->in, len);
 }
 
+/* Has this turn time left for another message? The first call starts the turn's clock. */
 static bool is_in_time(struct work *w)
 {
     int64_t now_us = clock_mono_us();
 
-    if (w->until_us == 0)
+    if (!w->has_served) {
+        w->has_served = true;
         w->until_us = now_us + WORK_US;
+    }
     return now_us < w->until_us;
+}
+
+/* May the answer to the next pipelined request join c's output before that output is sent? */
+static bool may_batch_more(const struct net_conn *c)
+{
+    const bool is_answer_complete = !c->parked && c->later.len == 0 && !c->out.failed;
+
+    return is_answer_complete && c->ending == ENDING_NONE && c->out.size < BATCH_BYTES;
 }
 
 static enum step serve(struct net_conn *c, struct work *w)
@@ -275,17 +335,18 @@ static enum step serve(struct net_conn *c, struct work *w)
         return STEP_QUEUE;
     do
         serve_one(c);
-    while (!c->parked && c->later.len == 0 && c->ending == ENDING_NONE && !c->out.failed &&
-           c->out.size < BATCH_BYTES && is_in_time(w) && find_message(c) == NET_WHOLE);
+    while (may_batch_more(c) && is_in_time(w) && find_message(c) == NET_WHOLE);
     return STEP_ON;
 }
 
 bool net_conn_continue(struct net_conn *c, int64_t now_us)
 {
+    const bool pause_ends_message = c->phase == PHASE_HEAD && c->frame.ends_by_pause &&
+                                    now_us < c->since_us + c->server->cfg.head_us;
+
     if (c->phase == PHASE_LATER)
         net_output_take(&c->out, &c->later);
-    else if (c->phase == PHASE_HEAD && c->frame.ends_by_pause &&
-             now_us < c->since_us + c->server->cfg.head_us)
+    else if (pause_ends_message)
         c->frame.message_len = c->in.len;
     else
         return false;
@@ -293,7 +354,7 @@ bool net_conn_continue(struct net_conn *c, int64_t now_us)
     return true;
 }
 
-/* ---- all of it ---- */
+/* ---- the state machine ---- */
 
 static enum step step(struct net_conn *c, struct work *w)
 {
@@ -326,31 +387,47 @@ static enum step step(struct net_conn *c, struct work *w)
     return STEP_ON;
 }
 
+/*
+ * Handles c's new events, and takes steps until one does not return STEP_ON. Returns that result.
+ */
+static enum step run_steps(struct net_conn *c, struct work *w)
+{
+    enum step next = STEP_ON;
+
+    net_conn_hear(c);
+    while (next == STEP_ON)
+        next = step(c, w);
+    return next;
+}
+
 bool net_conn_work(struct net_conn *c, bool is_listener)
 {
     struct net_server *s = c->server;
     struct work w = {.is_listener = is_listener, .reads = READS, .bytes = SEND_BYTES};
-    enum step next;
 
     do {
-        net_conn_hear(c);
-        do
-            next = step(c, &w);
-        while (next == STEP_ON);
-
-        if (next == STEP_QUEUE)
+        switch (run_steps(c, &w)) {
+        case STEP_QUEUE:
             return true;
-        if (next == STEP_THROTTLE) {
+        case STEP_THROTTLE:
             if (net_throttle_wait(&s->throttle, c))
                 net_waker_wake(s->waker);
             return false;
+        case STEP_CLOSE:
+            if (is_listener || !c->parked) {
+                net_conn_close(c);
+                return false;
+            }
+            /*
+             * Leave a parked connection for the listener to close, because only the listener may
+             * call the service's dropped().
+             */
+            c->gone = true;
+            break;
+        case STEP_WAIT:
+        case STEP_ON:
+            break;
         }
-        if (next == STEP_CLOSE && (is_listener || !c->parked)) {
-            net_conn_close(c);
-            return false;
-        }
-        /* The service hears only from the listener that a parked connection closed. */
-        c->gone = c->gone || next == STEP_CLOSE;
     } while (!net_conn_release(c));
     return false;
 }

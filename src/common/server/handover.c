@@ -44,7 +44,8 @@ bool net_server_take_adopted(struct net_server *s, struct net_adopted *out)
 {
     lock_acquire(&s->lock);
     struct net_adopted *a = s->adopted;
-    s->adopted = a != NULL ? a->next : NULL;
+    if (a != NULL)
+        s->adopted = a->next;
     lock_release(&s->lock);
     if (a == NULL)
         return false;

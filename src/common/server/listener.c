@@ -1,11 +1,15 @@
 /*
- * The listener thread: accepts connections, reads what arrives, watches the deadlines. It waits for
- * nothing but the poller (and a moment for the workers, see net_pool_wait_drained), without bound while
- * there is no connection.
+ * Runs the server's event loop, with edge-triggered epoll on Linux and one owner for each
+ * connection. The listener thread accepts connections, reads what arrives, queues whole messages
+ * for the workers and checks the deadlines.
+ *
+ * It blocks only in the poller, and for a moment in net_pool_wait_drained. While no connection is
+ * open, it sleeps without a timeout.
  */
 #include "server_impl.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/server/tunnel.h"
 
 #include <errno.h>
@@ -17,19 +21,19 @@
 #define STOP_LOOK_US (10 * CLOCK_US_PER_MS)
 #define REFUSAL_MAX 4096
 
-/* Connections of one address: a class behind one NAT router stays far below. */
+/* How often one address may connect. A classroom behind one NAT router stays far below this. */
 static const struct quota_rate arrival_rate = {.at_once = 5000, .per_s = 500};
 
 struct loop {
     struct net_server *s;
-    struct net_queue jobs; /* for the workers, pushed together at the end of a round */
-    int64_t now_us;        /* of the round */
-    int64_t sweep_us;      /* between looks at the deadlines */
-    int64_t swept_us;      /* the last one */
+    struct net_queue jobs; /* connections for the workers, collected during one round of the loop */
+    int64_t now_us;        /* when the poller last returned */
+    int64_t sweep_us;      /* the usual time between two checks of all deadlines */
+    int64_t swept_us;      /* when all deadlines were last checked */
     int64_t next_tick_us;
 };
 
-/* The listener owns c. */
+/* Does the listener's share of the work on c, which it must own. Queues the rest for a worker. */
 static void work_on(struct loop *l, struct net_conn *c)
 {
     if (net_conn_work(c, true))
@@ -39,8 +43,8 @@ static void work_on(struct loop *l, struct net_conn *c)
 /* ---- accepting ---- */
 
 /*
- * Tells a client why it gets no slot, if it listens at once. That is plain text also with keys: a
- * handshake would cost what the refusal is to save.
+ * Sends a refusal to a client that gets no slot, without waiting, and closes fd. The refusal is
+ * plain text even with keys, since a TLS handshake would add to the overload.
  */
 static void turn_away(struct net_server *s, int fd, enum net_refusal why)
 {
@@ -49,7 +53,7 @@ static void turn_away(struct net_server *s, int fd, enum net_refusal why)
     struct buf answer;
     size_t n;
 
-    /* Errors come in the form of the request, if it is there already. */
+    /* Read the request if it has arrived, so that the refusal can use the client's protocol. */
     (void)net_link_receive(&link, bytes, sizeof(bytes), &n);
     buf_init(&answer, REFUSAL_MAX);
     s->service.refuse(s->ctx, why, bytes, n, &answer);
@@ -60,53 +64,95 @@ static void turn_away(struct net_server *s, int fd, enum net_refusal why)
         (void)net_link_send(&link, &v, 1, false, &n);
     buf_fini(&answer);
     net_link_end(&link);
-    /* Something unread would make the close a reset. */
-    for (int i = 0; i < 16 && net_link_receive(&link, bytes, sizeof(bytes), &n) == NET_IO_DONE; i++)
-        ;
+    /* Discard unread input, or closing would send a TCP reset. */
+    for (int i = 0; i < 16; i++)
+        if (net_link_receive(&link, bytes, sizeof(bytes), &n) != NET_IO_DONE)
+            break;
     net_link_close(&link);
+}
+
+static void refuse_as_busy(struct net_server *s, int fd)
+{
+    STATS_ADD(s->stats, connections_refused_total, 1);
+    turn_away(s, fd, NET_REFUSE_BUSY);
+}
+
+/*
+ * Makes a connection of fd, or refuses the client and closes fd. Returns DI_LIMIT if the client's
+ * address connects too often, and DI_BUSY if all slots are in use.
+ */
+static enum di_err admit(const struct loop *l, int fd, const struct addr *remote,
+                         struct net_conn **out)
+{
+    struct net_server *s = l->s;
+
+    if (!quota_take(&s->arrivals, arrival_rate, remote, l->now_us)) {
+        STATS_ADD(s->stats, connections_limited_total, 1);
+        turn_away(s, fd, NET_REFUSE_LIMIT);
+        return DI_LIMIT;
+    }
+    *out = net_conn_open(s, fd, remote);
+    if (*out == NULL) {
+        refuse_as_busy(s, fd);
+        return DI_BUSY;
+    }
+    return DI_OK;
+}
+
+/*
+ * Accepts up to ACCEPT_ROUND clients, and adds their connections to fresh. Once slots or
+ * descriptors run out, refuses the remaining clients and returns false.
+ */
+static bool accept_clients(const struct loop *l, struct net_queue *fresh)
+{
+    struct net_server *s = l->s;
+    bool has_room = true;
+
+    for (int i = 0; i < ACCEPT_ROUND; i++) {
+        struct addr remote;
+        int fd = -1;
+        const enum net_accepted result = net_acceptor_take(&s->acceptor, &fd, &remote);
+
+        if (result == ACCEPTED_SPARE || result == ACCEPTED_FAILED) {
+            STATS_ADD(s->stats, accept_paused_total, 1);
+            has_room = false;
+        }
+        if (fd < 0)
+            break;
+        if (!has_room) {
+            refuse_as_busy(s, fd);
+            continue;
+        }
+
+        struct net_conn *c = NULL;
+        const enum di_err err = admit(l, fd, &remote, &c);
+
+        if (err == DI_OK)
+            net_queue_add(fresh, c);
+        else if (err == DI_BUSY)
+            has_room = false;
+    }
+    return has_room;
 }
 
 static void accept_round(struct loop *l)
 {
     struct net_server *s = l->s;
-    enum net_accepted result = ACCEPTED;
     struct net_queue fresh;
     struct net_conn *c;
-    bool full = false;
 
     net_queue_init(&fresh);
-    for (int i = 0; i < ACCEPT_ROUND && (result == ACCEPTED || result == ACCEPTED_SPARE); i++) {
-        struct addr remote;
-        int fd = -1;
+    const bool is_full = !accept_clients(l, &fresh);
 
-        result = net_acceptor_take(&s->acceptor, &fd, &remote);
-        if (result == ACCEPTED_SPARE || result == ACCEPTED_FAILED) {
-            STATS_ADD(s->stats, accept_paused_total, 1);
-            full = true;
-        }
-        if (fd < 0)
-            continue;
-        if (!full && !quota_take(&s->arrivals, arrival_rate, &remote, l->now_us)) {
-            STATS_ADD(s->stats, connections_limited_total, 1);
-            turn_away(s, fd, NET_REFUSE_LIMIT);
-            continue;
-        }
-        c = full ? NULL : net_conn_open(s, fd, &remote);
-        if (c != NULL) {
-            net_queue_add(&fresh, c);
-        } else {
-            STATS_ADD(s->stats, connections_refused_total, 1);
-            turn_away(s, fd, NET_REFUSE_BUSY);
-            full = true;
-        }
-    }
     net_acceptor_restore(&s->acceptor);
-    /* Clients that come back at once must not keep the listener from its work. */
-    if (full)
+    /*
+     * A full server pauses accepting, or clients that retry at once would keep the listener busy.
+     */
+    if (is_full)
         net_acceptor_pause(&s->acceptor, s->poller, l->now_us);
     else
         s->acceptor.pause_us = 0;
-    /* Only now, since by now more of them have sent their request. */
+    /* Read from the new connections last, because more of their requests have arrived by then. */
     while ((c = net_queue_take(&fresh)) != NULL)
         work_on(l, c);
 }
@@ -118,18 +164,13 @@ void net_conn_exempt(struct net_conn *c)
 
 static void adopt(struct loop *l, struct net_adopted *a)
 {
-    struct net_server *s = l->s;
+    struct net_conn *c = NULL;
 
-    if (a->is_tunnel && !s->allows_tunnels) {
+    if (a->is_tunnel && !l->s->allows_tunnels) {
         net_link_close(&(struct net_link){.fd = a->fd});
         return;
     }
-    const bool is_allowed = quota_take(&s->arrivals, arrival_rate, &a->remote, l->now_us);
-    struct net_conn *c = is_allowed ? net_conn_open(s, a->fd, &a->remote) : NULL;
-    if (c == NULL) {
-        STATS_ADD(s->stats, connections_limited_total, !is_allowed);
-        STATS_ADD(s->stats, connections_refused_total, is_allowed);
-        turn_away(s, a->fd, is_allowed ? NET_REFUSE_BUSY : NET_REFUSE_LIMIT);
+    if (admit(l, a->fd, &a->remote, &c) != DI_OK) {
         buf_fini(&a->in);
         return;
     }
@@ -140,17 +181,26 @@ static void adopt(struct loop *l, struct net_adopted *a)
 
 /* ---- events ---- */
 
+static void close_tunnels(struct loop *l)
+{
+    for (uint32_t i = 0; i < l->s->used; i++) {
+        struct net_conn *c = &l->s->conns[i];
+
+        if (c->is_tunnel && net_conn_claim(c, c->generation, POLLER_GONE, NULL))
+            work_on(l, c);
+    }
+}
+
 static void on_woken(struct loop *l)
 {
     struct net_server *s = l->s;
+    struct net_adopted adopted;
 
     net_waker_reset(s->waker);
     if (atomic_exchange(&s->cuts_tunnels, false))
-        for (struct net_conn *c = s->conns; c < s->conns + s->used; c++)
-            if (c->is_tunnel && net_conn_claim(c, c->generation, POLLER_GONE, NULL))
-                work_on(l, c);
-    for (struct net_adopted a; net_server_take_adopted(s, &a);)
-        adopt(l, &a);
+        close_tunnels(l);
+    while (net_server_take_adopted(s, &adopted))
+        adopt(l, &adopted);
 }
 
 static void on_event(struct loop *l, const struct poller_event *ev)
@@ -161,33 +211,36 @@ static void on_event(struct loop *l, const struct poller_event *ev)
         work_on(l, c);
 }
 
-/* ---- deadlines: the table is at enum net_phase ---- */
+/* ---- deadlines; enum net_phase in server_impl.h lists them ---- */
 
 static bool reads_fast_enough(const struct net_conn *c)
 {
     const struct net_server_config *cfg = &c->server->cfg;
     uint64_t least = cfg->send_rate_min * (uint64_t)cfg->send_us / CLOCK_US_PER_S;
 
-    return net_link_taken(&c->link) >= c->mark + (least > 0 ? least : 1);
+    return net_link_taken(&c->link) >= c->taken_at_start + DI_MAX(least, UINT64_C(1));
 }
 
-/* The listener owns c, and its time is over. */
+/* Continues, refuses or closes c, whose deadline has passed. The listener must own c. */
 static void on_deadline(struct loop *l, struct net_conn *c)
 {
-    bool is_late = !c->gone && c->phase != PHASE_PARKED && c->phase != PHASE_LINGER;
+    const bool is_finished = c->gone || c->phase == PHASE_PARKED || c->phase == PHASE_LINGER;
 
-    if (!c->gone && net_conn_continue(c, l->now_us)) {
+    if (is_finished) {
+        net_conn_close(c);
+        return;
+    }
+    if (net_conn_continue(c, l->now_us)) {
         work_on(l, c);
         return;
     }
-    if (is_late && c->phase == PHASE_SEND && reads_fast_enough(c)) {
+    if (c->phase == PHASE_SEND && reads_fast_enough(c)) {
         c->phase = PHASE_NEW;
         work_on(l, c);
         return;
     }
-    if (is_late)
-        STATS_ADD(l->s->stats, connections_timed_out_total, 1);
-    if (is_late && c->phase == PHASE_HEAD) {
+    STATS_ADD(l->s->stats, connections_timed_out_total, 1);
+    if (c->phase == PHASE_HEAD) {
         net_conn_refuse(c, NET_REFUSE_TIMEOUT);
         work_on(l, c);
         return;
@@ -195,7 +248,7 @@ static void on_deadline(struct loop *l, struct net_conn *c)
     net_conn_close(c);
 }
 
-/* Looks at all deadlines. */
+/* Checks the deadlines of all connections, and handles those that have passed. */
 static void sweep(struct loop *l)
 {
     l->swept_us = l->now_us;
@@ -204,22 +257,23 @@ static void sweep(struct loop *l)
             on_deadline(l, &l->s->conns[i]);
 }
 
-/* When to look again. */
+/* Returns when the listener has to check the connections' deadlines again. */
 static int64_t next_sweep_us(const struct loop *l)
 {
-    bool is_soon = atomic_load(&l->s->look_until_us) > l->swept_us && l->sweep_us > NET_LOOK_US;
+    const bool has_short_timeout = atomic_load(&l->s->look_until_us) > l->swept_us;
 
-    return l->swept_us + (is_soon ? NET_LOOK_US : l->sweep_us);
+    if (has_short_timeout)
+        return l->swept_us + DI_MIN(l->sweep_us, NET_LOOK_US);
+    return l->swept_us + l->sweep_us;
 }
 
 static int64_t sweep_interval_us(const struct net_server_config *cfg)
 {
-    int64_t us = cfg->idle_us < cfg->head_us ? cfg->idle_us : cfg->head_us;
+    const int64_t receive_us = DI_MIN(cfg->idle_us, cfg->head_us);
+    const int64_t shortest_us = DI_MIN(receive_us, cfg->send_us);
+    const int64_t interval_us = DI_MIN(shortest_us / 4, TICK_US);
 
-    us = (us < cfg->send_us ? us : cfg->send_us) / 4;
-    if (us > TICK_US)
-        return TICK_US;
-    return us < SWEEP_MIN_US ? SWEEP_MIN_US : us;
+    return DI_MAX(interval_us, SWEEP_MIN_US);
 }
 
 static void on_time(struct loop *l)
@@ -241,23 +295,24 @@ static void on_time(struct loop *l)
 
 /* ---- the loop ---- */
 
+/* Returns how long the poller may wait for the next timer or latest_us; -1 means for ever. */
 static int timeout_ms(const struct loop *l, int64_t latest_us)
 {
     struct net_server *s = l->s;
-    int64_t at = net_throttle_when(&s->throttle);
+    int64_t wake_us = DI_MIN(net_throttle_when(&s->throttle), latest_us);
 
-    if (latest_us < at)
-        at = latest_us;
-    if (atomic_load_explicit(&s->open, memory_order_relaxed) > 0 && next_sweep_us(l) < at)
-        at = next_sweep_us(l);
-    if (s->acceptor.paused && s->acceptor.resume_us < at)
-        at = s->acceptor.resume_us;
+    if (atomic_load_explicit(&s->open, memory_order_relaxed) > 0)
+        wake_us = DI_MIN(wake_us, next_sweep_us(l));
+    if (s->acceptor.paused)
+        wake_us = DI_MIN(wake_us, s->acceptor.resume_us);
     if (atomic_load_explicit(&s->stopping, memory_order_relaxed))
-        at = l->now_us + STOP_LOOK_US;
-    if (at == INT64_MAX)
+        wake_us = l->now_us + STOP_LOOK_US;
+    if (wake_us == INT64_MAX)
         return -1;
-    at -= clock_mono_us();
-    return at <= 0 ? 0 : (int)((at + CLOCK_US_PER_MS - 1) / CLOCK_US_PER_MS);
+
+    const int64_t left_us = DI_MAX(wake_us - clock_mono_us(), 0);
+
+    return (int)((left_us + CLOCK_US_PER_MS - 1) / CLOCK_US_PER_MS);
 }
 
 static void round_of_events(struct loop *l)
@@ -266,11 +321,13 @@ static void round_of_events(struct loop *l)
     struct poller_event events[POLLER_EVENTS];
     bool accepting = false;
 
-    int64_t latest_us = net_pool_wait_drained(&s->pool) ? l->now_us + NET_LOOK_US : INT64_MAX;
+    const bool is_worker_waking = net_pool_wait_drained(&s->pool);
+    const int64_t latest_us = is_worker_waking ? l->now_us + NET_LOOK_US : INT64_MAX;
     int n = poller_wait(s->poller, events, timeout_ms(l, latest_us));
 
+    /* If the poller fails, sleep briefly and go on, so that timers run and the server can stop. */
     if (n < 0 && errno != EINTR)
-        clock_nap(); /* the rest is still done, above all the end of the server */
+        clock_nap();
     l->now_us = clock_mono_us();
     for (int i = 0; i < n; i++) {
         if (events[i].id == EVENT_LISTEN)
@@ -289,8 +346,11 @@ static void round_of_events(struct loop *l)
 
 /* ---- stopping ---- */
 
-/* Closes what only waits for its client. true: what is still open waits for the service. */
-static bool is_quiet(struct loop *l)
+/*
+ * Closes the connections that only wait for a request. Returns true if all remaining connections
+ * are parked, so that a stopping server need not wait any longer.
+ */
+static bool close_idle(struct loop *l)
 {
     struct net_server *s = l->s;
     unsigned parked = 0;
@@ -300,8 +360,9 @@ static bool is_quiet(struct loop *l)
 
         if (!net_conn_claim_late(c, INT64_MAX))
             continue;
-        parked += c->phase == PHASE_PARKED;
-        /* Once the server stops, this closes a connection that has nothing to send. */
+        if (c->phase == PHASE_PARKED)
+            parked++;
+        /* In a stopping server, work_on closes a connection instead of reading a request. */
         work_on(l, c);
     }
     return atomic_load(&s->open) <= parked;
@@ -314,7 +375,7 @@ static void close_all(struct loop *l)
 
     net_pool_push(&s->pool, &l->jobs);
     net_pool_stop(&s->pool);
-    /* An answer that comes meanwhile may make one more connection a job: then look again. */
+    /* Repeat until all are closed, since net_server_answer may queue a connection meanwhile. */
     while (atomic_load(&s->open) > 0) {
         while ((c = net_pool_drop(&s->pool)) != NULL)
             net_conn_close(c);
@@ -338,7 +399,7 @@ void net_listener_run(void *arg)
     poller_forget(s->poller, s->acceptor.fd);
     net_acceptor_close(&s->acceptor);
     s->acceptor.paused = false;
-    while (!is_quiet(&l) && l.now_us < s->stop_us)
+    while (!close_idle(&l) && l.now_us < s->stop_us)
         round_of_events(&l);
     close_all(&l);
 }

@@ -1,7 +1,11 @@
-/* The pieces that a connection has to send. The thread that owns the connection runs it. */
+/*
+ * Queues a connection's output as pieces, and sends them by scatter-gather I/O. The thread that
+ * owns the connection runs it.
+ */
 #include "output.h"
 
 #include "p2pdi/common/base/array.h"
+#include "p2pdi/common/base/minmax.h"
 
 #include <stdlib.h>
 
@@ -29,7 +33,8 @@ void net_output_add(struct net_output *o, const struct net_piece *p)
         o->size += p->len;
         return;
     }
-    o->failed = o->failed || p->len > 0;
+    if (p->len > 0)
+        o->failed = true;
     release(p);
 }
 
@@ -55,7 +60,7 @@ void net_output_take(struct net_output *o, struct buf *b)
                    &(struct net_piece){.bytes = bytes, .len = len, .release = free, .arg = block});
 }
 
-/* n bytes of the first pieces were sent. */
+/* Removes n sent bytes from the front of the output, and releases the pieces that are finished. */
 static void drop(struct net_output *o, uint64_t n)
 {
     o->size -= n;
@@ -78,8 +83,9 @@ static void drop(struct net_output *o, uint64_t n)
 }
 
 /*
- * Sends at most max bytes in one call: pieces in memory together with the first part of one that
- * has to be read, into chunk. *taken is how many the link took.
+ * Sends at most max bytes in one call. It gathers the pieces that are in memory, up to the first
+ * piece that has to be read. It reads the start of that piece into chunk, and sends that, too. Sets
+ * *taken to the number of bytes that the link took.
  */
 static enum net_io send_pieces(const struct net_output *o, struct net_link *l, uint64_t max,
                                char *chunk, size_t *taken)
@@ -90,24 +96,27 @@ static enum net_io send_pieces(const struct net_output *o, struct net_link *l, u
 
     for (size_t i = o->first; i < o->count && count < VECTORS && asked < max && !has_read; i++) {
         const struct net_piece *p = &o->pieces[i];
-        uint64_t left = max - asked;
-        size_t len = (size_t)(p->len < left ? p->len : left);
+        size_t len = (size_t)DI_MIN(p->len, max - asked);
         const char *bytes = p->bytes;
 
         if (bytes == NULL) {
-            len = len < READ_BYTES ? len : READ_BYTES;
+            len = DI_MIN(len, READ_BYTES);
             has_read = p->read(p->arg, p->offset, chunk, len);
+            /* After a failed read, send the earlier pieces. The next call retries the read. */
             if (!has_read)
-                break; /* what is before it is good: the next call finds this piece first */
+                break;
             bytes = chunk;
         }
         v[count++] = net_link_vector(bytes, len);
         asked += len;
     }
     if (count == 0)
-        return NET_IO_BROKEN; /* what was announced cannot be kept */
-    /* A small packet may wait for the rest, but not for what max holds back. */
-    return net_link_send(l, v, count, asked < o->size && asked < max, taken);
+        return NET_IO_BROKEN; /* a read has failed, so the answer cannot be completed */
+
+    /* The kernel may delay a small packet for more bytes, but only if max lets them follow. */
+    const bool more_follows = asked < o->size && asked < max;
+
+    return net_link_send(l, v, count, more_follows, taken);
 }
 
 static enum net_io send_reading(const struct net_output *o, struct net_link *l, uint64_t max,
@@ -118,7 +127,10 @@ static enum net_io send_reading(const struct net_output *o, struct net_link *l, 
     return send_pieces(o, l, max, chunk, taken);
 }
 
-/* Most answers are in memory: they do without the large chunk, whose pages cost time. */
+/*
+ * Sends the next bytes. Only output that has to be read gets the large buffer on the stack, because
+ * touching its pages costs time, and most answers are in memory.
+ */
 static enum net_io send_some(const struct net_output *o, struct net_link *l, uint64_t max,
                              size_t *taken)
 {

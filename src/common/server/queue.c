@@ -1,4 +1,4 @@
-/* Connections in a line. Not locked. */
+/* Keeps connections in a first-in, first-out queue, as an intrusive list. The caller locks. */
 #include "server_impl.h"
 
 void net_queue_init(struct net_queue *q)

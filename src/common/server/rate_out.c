@@ -1,11 +1,14 @@
-/* Who may send next under a limit. Any thread; the lock is held for a few instructions. */
+/*
+ * Limits what a server sends by a token bucket, which the connections share round robin. Any
+ * thread; the lock is held for a few instructions.
+ */
 #include "server_impl.h"
 
 #include "p2pdi/common/base/clock.h"
 
 /*
- * A busy machine may hand out portions late. As long as a connection has something to send, the
- * limit makes up for so much lost time; not for time in which there was nothing to send.
+ * A busy machine may let connections send later than the rate allows. They may then catch up on at
+ * most this much lost time. Time in which there was nothing to send does not count.
  */
 #define LATE_US (500 * CLOCK_US_PER_MS)
 
@@ -17,7 +20,8 @@ void net_throttle_set(struct net_throttle *t, uint64_t rate)
     bucket_init(&t->bucket, rate, now_us);
     if (t->sharing > 0)
         bucket_hold(&t->bucket, LATE_US, now_us);
-    t->was_limited = t->was_limited || rate != 0;
+    if (rate != 0)
+        t->was_limited = true;
     t->portion = rate == 0 ? 0 : bucket_portion(&t->bucket);
     lock_release(&t->lock);
 }
@@ -42,15 +46,20 @@ bool net_throttle_take(struct net_throttle *t, struct net_conn *c)
     lock_acquire(&t->lock);
     bool is_new = !c->sharing;
 
-    if (is_new && t->sharing++ == 0)
-        bucket_hold(&t->bucket, LATE_US, now_us);
-    c->sharing = true;
+    if (is_new) {
+        if (t->sharing == 0)
+            bucket_hold(&t->bucket, LATE_US, now_us);
+        t->sharing++;
+        c->sharing = true;
+    }
     /*
-     * Even if there is enough, a connection does not pass those that wait. Nor does it get a second
-     * portion while others share the limit: they may be waiting for a worker.
+     * Even if the bucket is full, a connection does not overtake the waiting ones. Nor does it get
+     * two turns in a row while other connections are sending, since those may be waiting for a
+     * worker.
      */
-    bool taken = t->waiting.first == NULL && (is_new || t->sharing == 1) &&
-                 bucket_take(&t->bucket, t->portion, now_us);
+    const bool is_next = t->waiting.first == NULL && (is_new || t->sharing == 1);
+    const bool taken = is_next && bucket_take(&t->bucket, t->portion, now_us);
+
     if (taken)
         c->allowance = t->portion;
     lock_release(&t->lock);

@@ -1,7 +1,11 @@
-/* Starting and stopping a server, and what other threads may ask of it. */
+/*
+ * Starts and stops a worker-pool server, and takes the answers to parked requests. The caller's
+ * thread runs it.
+ */
 #include "server_impl.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/net/connect.h"
 
 #include <assert.h>
@@ -11,49 +15,42 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#define CONNECTIONS_MOST 16384
+#define CONNECTIONS_MOST 16384U
 
-/*
- * What is left of the descriptor limit for other files: a quarter for documents that are served, of
- * which no more than this are kept open, and some for the rest.
- */
-#define DOCUMENT_FDS 16384
-#define OTHER_FDS 320
+/* Connections leave a quarter of the descriptors to open documents, but at most this many. */
+#define DOCUMENT_FDS ((rlim_t)16384)
+/* Connections leave three eighths of the descriptors to all other uses, but at most this many. */
+#define OTHER_FDS ((rlim_t)320)
 
 #define IDLE_US (60 * CLOCK_US_PER_S)
 #define HEAD_US (10 * CLOCK_US_PER_S)
 #define SEND_US (10 * CLOCK_US_PER_S)
-#define SEND_RATE_MIN 100 /* as little as a client waits for: 1 KB in 10 s */
+#define SEND_RATE_MIN 100 /* bytes/s; our clients demand the same of a server: 1 KB in 10 s */
 
 static unsigned connections_by_limit(void)
 {
     struct rlimit limit;
-    rlim_t n = CONNECTIONS_MOST;
 
-    if (getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY) {
-        rlim_t documents = limit.rlim_cur / 4;
-        rlim_t other = limit.rlim_cur / 8 * 3;
-
-        n = limit.rlim_cur - (documents < DOCUMENT_FDS ? documents : DOCUMENT_FDS) -
-            (other < OTHER_FDS ? other : OTHER_FDS);
-    }
-    if (n > CONNECTIONS_MOST)
+    if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur == RLIM_INFINITY)
         return CONNECTIONS_MOST;
-    return n < 1 ? 1 : (unsigned)n;
+
+    const rlim_t documents = DI_MIN(limit.rlim_cur / 4, DOCUMENT_FDS);
+    const rlim_t other = DI_MIN(limit.rlim_cur / 8 * 3, OTHER_FDS);
+    const rlim_t left = DI_MAX(limit.rlim_cur - documents - other, 1U);
+
+    return (unsigned)DI_MIN(left, CONNECTIONS_MOST);
 }
 
 static void fill_in(struct net_server_config *cfg)
 {
     if (cfg->workers == 0)
         cfg->workers = 1;
+    if (cfg->connections_max == 0)
+        cfg->connections_max = CONNECTIONS_MOST;
     /*
-     * More are of no use, whatever was asked for: there would be no descriptor left for the
-     * documents.
+     * More connections than the descriptor limit allows would leave no descriptors for documents.
      */
-    unsigned most = connections_by_limit();
-
-    if (cfg->connections_max == 0 || cfg->connections_max > most)
-        cfg->connections_max = most;
+    cfg->connections_max = DI_MIN(cfg->connections_max, connections_by_limit());
     if (cfg->idle_us == 0)
         cfg->idle_us = IDLE_US;
     if (cfg->head_us == 0)
@@ -79,19 +76,22 @@ static enum di_err open_poller(struct net_server *s)
     return DI_OK;
 }
 
-/* All but the threads. */
+/* Creates the server's slots, waker, listening socket and poller, but starts no thread. */
 static enum di_err prepare(struct net_server *s, char why[NET_WHY_SIZE])
 {
     enum di_err err;
 
-    /* Memory of slots that were never used is never touched. */
+    /* A slot's pages stay untouched, and cost no memory, until a connection uses the slot. */
     s->conns = calloc(s->cfg.connections_max, sizeof(*s->conns));
     if (s->conns == NULL)
         return DI_NOMEM;
     err = net_waker_new(&s->waker);
-    if (err == DI_OK)
-        err = net_acceptor_open(&s->acceptor, &s->cfg.listen, &s->addr, why);
-    return err == DI_OK ? open_poller(s) : err;
+    if (err != DI_OK)
+        return err;
+    err = net_acceptor_open(&s->acceptor, &s->cfg.listen, &s->addr, why);
+    if (err != DI_OK)
+        return err;
+    return open_poller(s);
 }
 
 static enum di_err start_threads(struct net_server *s)
@@ -102,7 +102,7 @@ static enum di_err start_threads(struct net_server *s)
     if (err != DI_OK)
         return err;
     snprintf(name, sizeof(name), "%.8s-net", s->cfg.name);
-    s->cfg.name = NULL; /* it is the caller's */
+    s->cfg.name = NULL; /* the string belongs to the caller, and may not outlive this call */
     err = thread_start(&s->listener, name, net_listener_run, s);
     if (err != DI_OK) {
         net_pool_stop(&s->pool);
@@ -111,11 +111,15 @@ static enum di_err start_threads(struct net_server *s)
     return err;
 }
 
-/* All but the pool. */
+/* Frees the server and all its parts except the worker pool. */
 static void free_server(struct net_server *s)
 {
-    for (struct net_adopted a; net_server_take_adopted(s, &a); buf_fini(&a.in))
-        net_link_close(&(struct net_link){.fd = a.fd});
+    struct net_adopted adopted;
+
+    while (net_server_take_adopted(s, &adopted)) {
+        net_link_close(&(struct net_link){.fd = adopted.fd});
+        buf_fini(&adopted.in);
+    }
     poller_free(s->poller);
     net_acceptor_close(&s->acceptor);
     net_waker_free(s->waker);
@@ -136,27 +140,31 @@ enum di_err net_server_start(const struct net_server_config *cfg, const struct n
 
     *out = NULL;
     why[0] = '\0';
-    if (s != NULL) {
-        s->cfg = *cfg;
-        fill_in(&s->cfg);
-        s->service = *service;
-        s->ctx = ctx;
-        s->stats = stats;
-        s->acceptor.fd = s->acceptor.spare_fd = -1;
-        lock_init(&s->lock);
-        net_queue_init(&s->free);
-        net_throttle_init(&s->throttle, cfg->send_rate_max);
-        err = prepare(s, why);
-    }
-    if (err == DI_OK) {
-        /* The first callback may need these. */
-        *out = s;
-        if (cfg->addr != NULL)
-            *cfg->addr = s->addr;
-        err = start_threads(s);
-    }
-    if (err == DI_OK)
-        return DI_OK;
+    if (s == NULL)
+        goto fail;
+    s->cfg = *cfg;
+    fill_in(&s->cfg);
+    s->service = *service;
+    s->ctx = ctx;
+    s->stats = stats;
+    s->acceptor.fd = s->acceptor.spare_fd = -1;
+    lock_init(&s->lock);
+    net_queue_init(&s->free);
+    net_throttle_init(&s->throttle, cfg->send_rate_max);
+    err = prepare(s, why);
+    if (err != DI_OK)
+        goto fail;
+
+    /* Set the caller's results before the threads start, since the first callback may need them. */
+    *out = s;
+    if (cfg->addr != NULL)
+        *cfg->addr = s->addr;
+    err = start_threads(s);
+    if (err != DI_OK)
+        goto fail;
+    return DI_OK;
+
+fail:
     *out = NULL;
     if (s != NULL)
         free_server(s);
@@ -192,10 +200,14 @@ static void give(struct net_server *s, struct net_token token, struct net_answer
 {
     struct net_conn *c = &s->conns[token.slot];
 
-    /* If all workers that may run are held up, the listener soon wakes more. */
-    if (net_conn_claim(c, token.generation, 0, answer) && !net_pool_add(&s->pool, c))
-        net_waker_wake(s->waker);
-    net_answer_free(answer); /* what the connection did not take */
+    if (net_conn_claim(c, token.generation, 0, answer)) {
+        const bool woke_worker = net_pool_add(&s->pool, c);
+
+        /* The running workers may be blocked. The listener wakes more if the job stays queued. */
+        if (!woke_worker)
+            net_waker_wake(s->waker);
+    }
+    net_answer_free(answer); /* does nothing if the connection has taken the answer */
 }
 
 void net_server_answer(struct net_server *s, struct net_token token, struct buf *head,

@@ -1,16 +1,23 @@
 /*
- * The insides of a server. Each file calls only files below it in this list:
+ * Declares what the files of the worker-pool server share. Each file calls only files below it:
  *
- *     server.c      starts and stops it; answers to parked requests enter here
- *     listener.c    the thread that accepts, waits for events and watches the deadlines
- *     tunnel_pickup.c, handover.c    connections that do not come from accepting
- *     worker_pool.c the worker threads, which serve and send
- *     conn_io.c     what a thread does with a connection until it would have to wait
- *     answer.c      what the service may do with a connection while it serves
- *     conn.c        one connection: who owns it, what it waits for, its end
- *     rate_out.c    who may send next under a limit
- *     queue.c       connections in a line
- *     accept.c, output.c, link.c, keys.c, tls.c, waker.c, sockaddr.c
+ *     server.c          starts and stops the server, and takes the answers to parked requests
+ *     listener.c        the event loop: accepts, waits for events and checks the deadlines
+ *     tunnel_pickup.c   opens a peer's end of tunnels
+ *     tunnel_socket.c   copies the bytes of tunnels at the registration server
+ *     tether.c          keeps a connection open after its last answer
+ *     handover.c        moves a connection into or out of a server
+ *     worker_pool.c     the worker threads and their job queue
+ *     conn_io.c         a connection's state machine: sends, serves and reads until it would block
+ *     answer.c          the calls by which the service answers a request
+ *     uploads.c         counts the uploads that are still running
+ *     conn.c            a connection's slot, owner and deadline
+ *     rate_out.c        the token bucket that limits sending
+ *     queue.c           a queue of connections
+ *     accept.c          the listening socket
+ *     output.c          the bytes that a connection still has to send
+ *
+ * All bytes pass through net/link.c, which adds TLS.
  */
 #ifndef P2PDI_SERVER_IMPL_H
 #define P2PDI_SERVER_IMPL_H
@@ -27,15 +34,15 @@
 
 #include <stdatomic.h>
 
-/* ---- queue.c: connections in a line, first in, first out; linked by net_conn.next ---- */
+/* ---- queue.c: a queue of connections, first in, first out; linked by net_conn.next ---- */
 
 struct net_queue {
-    struct net_conn *first; /* NULL: empty */
+    struct net_conn *first; /* NULL if the queue is empty */
     struct net_conn **end;
 };
 void net_queue_init(struct net_queue *q);
 void net_queue_add(struct net_queue *q, struct net_conn *c);
-/* NULL: empty. */
+/* Removes and returns the first connection, or NULL if the queue is empty. */
 struct net_conn *net_queue_take(struct net_queue *q);
 
 /* ---- conn.c ---- */
@@ -46,34 +53,36 @@ struct net_conn *net_queue_take(struct net_queue *q);
  *
  *     FREE --open--> BUSY --release--> IDLE --claim--> BUSY --close--> FREE
  *
- * Whatever happens to a BUSY connection is kept as news. Its owner cannot release it before it has
- * looked at them. So no event is lost, though the poller tells each only once.
+ * Events for a BUSY connection collect in net_conn.news. The owner cannot release the connection
+ * before it has handled them. So no event is lost, although the poller is edge-triggered.
  */
 enum net_state { NET_FREE, NET_IDLE, NET_BUSY };
 
-/* News are those of the poller, and this: net_conn.answer holds the answer to a parked request. */
+/* A bit in net_conn.news, beside the POLLER_* events: net_conn.answer holds an answer. */
 #define NEWS_ANSWER (1U << 8)
 
+/* How often the listener wakes up while a short timeout runs, or while a worker is being woken. */
+#define NET_LOOK_US (50 * CLOCK_US_PER_MS)
+
 /*
- * What a connection waits for, for how long, and what the listener does then. The time starts anew
- * with each phase, and whenever a message, a body or an answer is complete.
+ * What a connection waits for, for how long, and what the listener does at the deadline. The timeout
+ * restarts with each phase, and whenever a message, a body or an answer is complete.
  *
- *     phase    waits for                 at most                        then
+ *     phase    waits for                 at most                        then the listener
  *     IDLE     the next message          idle_us                        closes
  *     SHAKE    the rest of a handshake   head_us                        closes
  *     HEAD     the rest of a message     head_us                        refuses, then closes
- *              or a pause that ends it   NET_PAUSE_US, from each byte   takes it as whole
+ *              or a pause that ends it   NET_PAUSE_US, from each byte   takes the message as whole
  *     SKIP     a body to throw away      head_us, more for a long one   closes
  *     SEND     room in the socket        send_us; again if the client   closes
- *                                        took send_rate_min meanwhile
- *     LATER    net_conn_send_later       100 ms                         sends on
+ *                                        read at send_rate_min
+ *     LATER    net_conn_send_later       100 ms                         has the delayed part sent
  *     PARKED   net_server_answer         for ever; 2 s if the client    closes, tells the service
  *                                        sends no more
- *     LINGER   the client's end          2 s                            closes
+ *     LINGER   the client's close        2 s                            closes
  */
-#define NET_LOOK_US (50 * CLOCK_US_PER_MS)
 enum net_phase {
-    PHASE_NEW, /* the time starts anew */
+    PHASE_NEW, /* differs from every real phase, so net_conn_release restarts the timeout */
     PHASE_IDLE,
     PHASE_SHAKE,
     PHASE_HEAD,
@@ -84,144 +93,175 @@ enum net_phase {
     PHASE_LINGER
 };
 
-/* What happens once the output is sent. */
+/* What happens to a connection once its output is sent. */
 enum net_ending {
     ENDING_NONE,
-    ENDING_CLOSE, /* close; linger if the client has sent more */
-    ENDING_LINGER /* read on and throw away: a reset could overtake the answer */
+    ENDING_CLOSE, /* close the connection; first discard any input that is unread */
+    /* Discard input until the client closes, since a reset could destroy the answer. */
+    ENDING_LINGER
 };
 
 /* The answer to a parked request. */
 struct net_answer {
     struct buf head;
-    struct net_shared pieces[NET_SHARED_MAX]; /* behind it */
+    struct net_shared pieces[NET_SHARED_MAX]; /* sent after head */
     size_t count;
-    bool is_request; /* head is the request itself, to be served once more */
+    bool is_request; /* head holds no answer but the request, for serve() to handle again */
 };
 void net_answer_free(struct net_answer *a);
 
 struct net_conn {
     struct lock lock;
-    /* Below: under lock. */
+    /* The lock guards the fields from here to has_upload. */
     enum net_state state;
     uint32_t generation; /* counts the connections that had this slot */
-    unsigned news;
+    unsigned news;       /* events that the owner has yet to handle: POLLER_*, NEWS_ANSWER */
     struct net_answer answer;
-    int64_t deadline_us; /* while IDLE */
+    int64_t deadline_us; /* when the connection times out; valid in the state NET_IDLE */
     bool has_upload;     /* an upload has begun, and net_server_uploads has not yet seen its end */
 
-    /* Below: the owner's. */
+    /*
+     * The fields from here on belong to the thread that owns the connection. In the state NET_IDLE
+     * there is no owner, and a thread that holds the lock may read them.
+     */
     struct net_server *server;
-    struct net_conn *next; /* in the queue that owns it */
+    struct net_conn *next; /* the next connection in the same net_queue */
     struct net_link link;
     struct addr remote;
-    struct addr local; /* port 0: not asked for yet */
+    struct addr local; /* our end's address; its port is 0 until net_conn_local looks it up */
     struct buf in;
     struct net_output out;
-    struct buf later;         /* to be sent 100 ms after out */
-    struct net_frame frame;   /* message_len > 0: a whole message is at the front of in */
-    uint64_t skip_left;       /* bytes to throw away: of a body or, lingering, at most */
-    _Atomic(uint64_t) *count; /* see net_conn_count; NULL: nobody counts */
-    uint64_t allowance;       /* bytes that the server's limit lets it send */
-    bool sharing;             /* the limit counts it among those that send */
+    struct buf later;       /* bytes to send 100 ms after the rest of the answer */
+    struct net_frame frame; /* if message_len > 0, the input begins with a whole message */
+    /*
+     * How much input is still to be discarded: the rest of a request's body, or the most that a
+     * lingering close reads.
+     */
+    uint64_t skip_left;
+    _Atomic(uint64_t) *count; /* the service's counter of sent bytes (net_conn_count), or NULL */
+    uint64_t allowance;       /* bytes that the rate limit still lets this connection send */
+    bool sharing;             /* net_throttle.sharing counts this connection as a sender */
     enum net_phase phase;
-    int64_t since_us; /* start of the phase */
-    uint64_t mark;    /* then: bytes that the client had taken, or that were to be skipped */
+    int64_t since_us;        /* when the current phase began */
+    uint64_t taken_at_start; /* bytes that the client had acknowledged when PHASE_SEND began */
+    uint64_t skip_at_start;  /* bytes of input to discard when the current phase began */
     enum net_ending ending;
-    uint32_t watched; /* see poller_watch */
-    bool readable;    /* the link may have something that the poller will not tell of */
-    bool blocked;     /* the socket is full */
-    bool half_closed; /* the client sends no more */
-    bool gone;        /* broken: to be closed */
-    bool parked;      /* waits for net_server_answer */
-    bool lingering;   /* everything is sent; see ENDING_LINGER */
-    bool refused;     /* the output is a refusal, which is short: the listener may send it */
-    bool is_tether;   /* another descriptor keeps the connection open */
-    bool is_tunnel;   /* only the listener writes it */
+    uint32_t watched; /* poller_watch notes here which events it has registered */
+    bool readable;    /* input may be waiting, and the poller will not report it again */
+    bool blocked;     /* the socket's send buffer is full */
+    bool half_closed; /* the client has shut down its sending side */
+    bool gone;        /* the connection is broken or detached, and must be closed */
+    bool parked;      /* a request waits for net_server_answer */
+    bool lingering;   /* all is sent, and input is discarded until the client closes */
+    bool refused;     /* the output is a short refusal, which the listener may send itself */
+    bool is_tether;   /* a duplicate of the socket keeps the TCP connection open */
+    bool is_tunnel;   /* the client came through a tunnel; only the listener sets this */
 };
 
-/* Listener. An open connection, owned by the caller; takes fd. NULL: there are too many. */
+/*
+ * Makes a connection of fd, and takes fd. Only the listener may call this, and it owns the new
+ * connection. Returns NULL, and leaves fd open, if all slots are in use.
+ */
 struct net_conn *net_conn_open(struct net_server *s, int fd, const struct addr *remote);
-/* Owner; of a parked connection the listener. Closes it and gives the slot back. */
+/*
+ * Closes c and frees its slot. Only the owner may call this. Only the listener may close a parked
+ * connection.
+ */
 void net_conn_close(struct net_conn *c);
 
 /*
- * Any thread. Leaves news for the connection of that generation, if it is still open; true: it was
- * IDLE, and the caller owns it from here on. Takes what is in answer (NULL: none) if the connection
- * can have it.
+ * Posts the events in news to c, unless the connection of that generation has closed. Returns true
+ * if c had no owner; the caller then owns c. Moves *answer to c and empties it, unless c holds an
+ * answer already. answer may be NULL. Any thread.
  */
 bool net_conn_claim(struct net_conn *c, uint32_t generation, unsigned news,
                     struct net_answer *answer);
-/* Listener. The same for a connection whose deadline has passed by then. */
+/*
+ * Makes the listener the owner of c, if c has no owner and its deadline is not after now_us.
+ * Returns whether the listener got c.
+ */
 bool net_conn_claim_late(struct net_conn *c, int64_t now_us);
-/* Owner. Takes the news in. */
+/*
+ * Applies the events and the answer that net_conn_claim has posted to c. Only c's owner may call
+ * this.
+ */
 void net_conn_hear(struct net_conn *c);
 /*
- * Owner. Asks the poller for events and gives the connection up. false: there are news, it is still the
- * caller's.
+ * Has the poller watch c, sets c's deadline, and ends the caller's ownership. Returns false if new
+ * events have come; the caller then still owns c and must handle them.
  */
 bool net_conn_release(struct net_conn *c);
 
-/* Owner. */
+/* Returns what c has to wait for next. Only c's owner may call this. */
 enum net_phase net_conn_phase(const struct net_conn *c);
-/* Owner. Names it for the poller and for net_server_answer. */
+/* Returns c's handle for the poller and for net_server_answer. Only c's owner may call this. */
 struct net_token net_conn_token(const struct net_conn *c);
 
 /* ---- rate_out.c ---- */
 
 /*
- * The limit of what a server sends. A connection gets a portion of it at a time; if there is none
- * it joins a queue, from which the listener hands out portions as time brings them. The queue owns
- * it meanwhile, so no deadline runs and no thread waits.
+ * A token bucket that limits what a server sends. A connection takes one "portion" of bytes at a
+ * time. If the bucket has no portion, the connection joins a queue, and the listener hands out
+ * portions as the bucket refills. The queue owns its connections, so no deadline runs and no thread
+ * waits.
  */
 struct net_throttle {
-    _Atomic(uint64_t) portion; /* 0: no limit; written under lock */
-    atomic_bool was_limited;   /* ever, so a connection may be waiting */
+    /* Bytes that a connection may send in one turn; 0: no limit. Written under lock. */
+    _Atomic(uint64_t) portion;
+    atomic_bool was_limited; /* a limit was set at some time, so connections may be waiting */
     struct lock lock;
-    /* Below: under lock. */
+    /* The lock guards the fields from here on. */
     struct bucket bucket;
     struct net_queue waiting;
-    unsigned sharing; /* connections that are sending, or wait for a portion */
+    unsigned sharing; /* how many connections are sending, or wait for their turn */
 };
 void net_throttle_init(struct net_throttle *t, uint64_t rate);
 void net_throttle_fini(struct net_throttle *t);
-/* Any thread. Wake the listener afterwards. */
+/* Sets the limit in bytes/s; 0 removes it. Any thread. Wake the listener afterwards. */
 void net_throttle_set(struct net_throttle *t, uint64_t rate);
 
-/* Owner. A portion for c at once; false: it has to wait. */
+/*
+ * Gives c its next allowance of bytes to send. Returns false if c has to wait for its turn. Only
+ * c's owner may call this.
+ */
 bool net_throttle_take(struct net_throttle *t, struct net_conn *c);
 /*
- * Owner, who gives c up to the queue. true: it is the first there, which the listener does not know
- * yet.
+ * Puts c into the throttle's queue, which takes over the caller's ownership of c. Returns true if
+ * the queue was empty; the caller must then wake the listener.
  */
 bool net_throttle_wait(struct net_throttle *t, struct net_conn *c);
-/* Owner. c has nothing to send: what is left of its portion goes back. */
+/* Puts c's unused allowance back into the bucket. c's owner calls this when c stops sending. */
 void net_throttle_return(struct net_throttle *t, struct net_conn *c);
-/* Any thread. n bytes were sent without asking. */
+/* Charges the limit for n bytes that were sent without an allowance. Any thread. */
 void net_throttle_spend(struct net_throttle *t, uint64_t n);
 
-/* Listener. Moves those that get a portion to jobs. */
+/*
+ * Gives an allowance to as many waiting connections as the limit permits, and moves them to jobs.
+ * The listener calls this.
+ */
 void net_throttle_grant(struct net_throttle *t, int64_t now_us, struct net_queue *jobs);
-/* Listener. When the next portion is due; INT64_MAX: nobody waits. */
+/* Returns when the next waiting connection may send, or INT64_MAX if none waits. */
 int64_t net_throttle_when(struct net_throttle *t);
-/* Listener, which owns it then. The first that waits, without a portion; NULL: nobody. */
+/* Removes the first waiting connection, for the listener to close. Returns NULL if none waits. */
 struct net_conn *net_throttle_drop(struct net_throttle *t);
 
 /* ---- conn_io.c ---- */
 
 /*
- * Owner. Sends, serves and reads until the connection would have to wait, and gives it up. true:
- * there is more to do, for a worker; c is still the caller's, to be put into the pool's queue. The
- * listener leaves serving and sending (but for refusals) to the workers; a worker leaves off after
- * a few milliseconds, so that others come next.
+ * Sends, serves and reads on c, which the caller owns, until c would block. Then gives c up and
+ * returns false.
+ *
+ * Returns true if a worker has to go on; the caller still owns c and must put it into the pool's
+ * queue. That happens because the listener never serves, and sends only refusals. A worker also
+ * stops after a few milliseconds, so that other connections get their turn.
  */
 bool net_conn_work(struct net_conn *c, bool is_listener);
 /*
- * Owner, after a deadline. Does the connection go on, because it was a brief one? Its message is
- * whole, or the rest of its answer is due.
+ * Handles the two deadlines that are no error: a pause has ended a message, or the delayed part of
+ * an answer is due. Returns false for any other deadline. Only c's owner may call this.
  */
 bool net_conn_continue(struct net_conn *c, int64_t now_us);
-/* Owner. The next that is sent is the answer that says why this connection ends. */
+/* Queues the error answer for `why`, after which c closes. Only c's owner may call this. */
 void net_conn_refuse(struct net_conn *c, enum net_refusal why);
 
 /* ---- worker_pool.c ---- */
@@ -229,35 +269,36 @@ void net_conn_refuse(struct net_conn *c, enum net_refusal why);
 struct net_pool {
     struct thread *workers;
     unsigned count;
-    unsigned at_once; /* workers that the processors can run together */
+    unsigned at_once; /* how many workers can run at a time: the number of processors */
     struct lock lock;
-    /* Below: under lock. */
+    /* The lock guards the fields from here on. */
     struct cond wake, drained;
     struct net_queue jobs; /* connections with work to do; the queue owns them */
     unsigned idle;         /* workers without a job */
-    bool waking;           /* one of them has been signalled and is not up yet */
-    int64_t waking_us;     /* since then */
-    bool listener_waits;   /* for drained */
+    bool waking;           /* an idle worker has been signalled, and has not woken up yet */
+    int64_t waking_us;     /* when an idle worker was last signalled */
+    bool listener_waits;   /* the listener waits on `drained` for the job queue to empty */
     bool stop;
 };
 
-/* name: of the threads. */
+/* Starts the worker threads. name is the prefix of the threads' names. */
 enum di_err net_pool_start(struct net_pool *p, unsigned workers, const char *name) DI_MUST_CHECK;
-/* The workers end after the job they are at; joins them. */
+/* Lets each worker finish its current job, and joins the workers. */
 void net_pool_stop(struct net_pool *p);
 void net_pool_free(struct net_pool *p);
 
-/* Any thread. Takes all connections from jobs. False: no worker was woken. */
+/* Moves all of jobs to the pool's queue. Returns whether it woke a worker. Any thread. */
 bool net_pool_push(struct net_pool *p, struct net_queue *jobs);
-/* The same with one connection. */
+/* Adds c to the pool's queue. Returns whether it woke a worker. Any thread. */
 bool net_pool_add(struct net_pool *p, struct net_conn *c);
-/* Listener, after net_pool_stop. A job that is left over; NULL: none. */
+/* Removes a job that is left after net_pool_stop, for the listener to close. NULL: none is left. */
 struct net_conn *net_pool_drop(struct net_pool *p);
 /*
- * Listener, before it looks for more. Reading further messages while jobs wait for a worker only
- * makes the two take turns on the processor. So it waits until a worker has nothing left, a
- * millisecond at most. true: it did not wait for a single job that a worker is about to take, and
- * has to call this again soon, in case that worker does not wake.
+ * Holds the listener back until the job queue is empty, for a millisecond at most. If the listener
+ * read further messages while jobs wait, it would only compete with the workers for the processors.
+ *
+ * Returns true, without waiting, if a worker has just been signalled for the only job. The listener
+ * must then call again soon, in case that worker does not wake up.
  */
 bool net_pool_wait_drained(struct net_pool *p);
 
@@ -272,18 +313,26 @@ struct net_adopted {
     bool is_tunnel;
 };
 
-/* Owner. Returns the socket without its TLS. The server forgets the connection. */
+/*
+ * Takes the socket out of c and returns it, without its TLS. The server then frees c's slot. Only
+ * c's owner may call this.
+ */
 int net_conn_detach(struct net_conn *c);
-/* Any thread. Takes fd. received: what has been read from it; NULL: it is a tunnel. */
+/*
+ * Makes s serve the connected socket fd, and takes fd. Copies received, the bytes that were read
+ * from fd already. For a tunnel, received is NULL. Any thread.
+ */
 void net_server_adopt(struct net_server *s, int fd, const struct addr *remote,
                       const struct buf *received);
-/* false: there is none. */
+/*
+ * Removes the oldest connection that net_server_adopt has queued. Returns false if there is none.
+ */
 bool net_server_take_adopted(struct net_server *s, struct net_adopted *out);
 
 /* ---- tunnel_pickup.c ---- */
 
 struct net_pickups;
-/* Once the server is stopping. NULL is fine. */
+/* Joins the thread that opens tunnels, and frees p. The server must be stopping. NULL is fine. */
 void net_pickups_free(struct net_pickups *p);
 
 /* ---- the server ---- */
@@ -297,30 +346,33 @@ struct net_server {
     struct poller *poller;
     struct net_waker *waker; /* ends the listener's wait */
     struct net_acceptor acceptor;
-    struct quota arrivals; /* of connections, for each address */
+    struct quota arrivals; /* limits how often each address may connect */
     struct net_throttle throttle;
     struct net_pool pool;
     struct thread listener;
-    _Atomic(bool) tick; /* net_server_wake was called */
-    /* Until then the listener looks at the deadlines every NET_LOOK_US: a pause may end a message. */
+    _Atomic(bool) tick; /* net_server_wake has asked for a call of the service's tick() */
+    /*
+     * Until this time a short timeout may be running, so the listener checks the deadlines every
+     * NET_LOOK_US.
+     */
     _Atomic(int64_t) look_until_us;
-    _Atomic(bool) stopping; /* set after stop_us */
-    int64_t stop_us;        /* when to give up waiting for answers under way */
+    _Atomic(bool) stopping; /* net_server_stop sets this once it has written stop_us */
+    int64_t stop_us;        /* when a stopping server gives up on unfinished answers */
     _Atomic(bool) allows_tunnels;
-    _Atomic(bool) cuts_tunnels; /* the listener is to close them */
+    _Atomic(bool) cuts_tunnels; /* asks the listener to close all open tunnels */
 
-    struct net_conn *conns; /* slots */
+    struct net_conn *conns; /* an array of cfg.connections_max slots */
     _Atomic(uint32_t) used; /* how many slots of `conns` are initialised; the listener raises it */
     _Atomic(uint64_t) uploads_begun;
     _Atomic(unsigned) open;
     struct lock lock;
-    /* Below: under lock. */
-    struct net_queue free; /* slots that were used */
+    /* The lock guards the fields from here on. */
+    struct net_queue free; /* the slots of closed connections, for reuse */
     struct net_adopted *adopted;
-    struct net_pickups *pickups; /* NULL before the first ring */
+    struct net_pickups *pickups; /* NULL until the server has to open its first tunnel */
 };
 
-/* The listener thread. */
+/* Runs the listener's event loop until the server stops. arg is the struct net_server. */
 void net_listener_run(void *arg);
 
 #endif

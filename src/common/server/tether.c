@@ -1,7 +1,12 @@
-/* Keeps a connection open as a tether after its request has been answered. Any thread. */
+/*
+ * Keeps a connection open after its last answer, as a tether that TCP keep-alive watches. Any
+ * thread.
+ */
 #include "p2pdi/common/server/tether.h"
 
 #include "server_impl.h"
+
+#include "p2pdi/common/base/minmax.h"
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -9,9 +14,12 @@
 #include <sys/socket.h>
 
 #define MOST 100000
-#define SERVER_FDS ((rlim_t)24576) /* a server uses no more, whatever the limit */
-/* The system asks a silent client so often whether it is there. That also keeps NAT routers from
- * forgetting the connection. */
+/* The most descriptors that a server is assumed to need for itself. */
+#define SERVER_FDS ((rlim_t)24576)
+/*
+ * Seconds of silence before the kernel sends a TCP keep-alive probe. The probes also keep NAT
+ * routers from forgetting the connection.
+ */
 #define ASK_S 60
 #define ASK_AGAIN_S 10
 #define ASK_TIMES 3
@@ -22,10 +30,9 @@ size_t net_tethers_max(void)
 
     if (getrlimit(RLIMIT_NOFILE, &limit) != 0)
         return 0;
-    if (limit.rlim_cur > MOST + SERVER_FDS)
-        return MOST;
-    return (size_t)(limit.rlim_cur > 2 * SERVER_FDS ? limit.rlim_cur - SERVER_FDS
-                                                    : limit.rlim_cur / 8);
+    if (limit.rlim_cur <= 2 * SERVER_FDS)
+        return (size_t)(limit.rlim_cur / 8);
+    return (size_t)DI_MIN(limit.rlim_cur - SERVER_FDS, (rlim_t)MOST);
 }
 
 int net_tether_new(struct net_conn *c)
@@ -35,7 +42,7 @@ int net_tether_new(struct net_conn *c)
 
     if (fd < 0)
         return -1;
-    /* Without these a client that vanished is noticed later. */
+    /* If a keep-alive option fails, it only takes longer to notice that the client has vanished. */
     (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &ask_s, sizeof(ask_s));
     (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &again_s, sizeof(again_s));
     (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &times, sizeof(times));

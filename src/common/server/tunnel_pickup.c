@@ -1,6 +1,7 @@
 /*
- * A peer's end of tunnels. For each ring, the thread "tunnels" connects to the registration server, and
- * hands the connection to the listener. It starts with the first ring.
+ * Opens a peer's end of tunnels, by reverse connections. The registration server "rings" when a
+ * client waits there for this peer. For each ring, the thread "tunnels" connects to that server and
+ * hands the connection to the listener. The thread starts with the first ring.
  */
 #include "server_impl.h"
 
@@ -10,7 +11,8 @@
 
 #include <stdlib.h>
 
-#define RINGS_MAX 256 /* that wait; a server makes no more tunnels to one peer */
+/* The most tunnels that wait to be opened. A registration server asks one peer for no more. */
+#define RINGS_MAX 256
 #define DIALS_MAX 64
 
 struct net_pickups {
@@ -18,7 +20,7 @@ struct net_pickups {
     struct thread thread;
     struct net_waker *waker;
     struct dial dials[DIALS_MAX];
-    /* Below: under the server's lock. */
+    /* The server's lock guards the fields from here on. */
     struct dial_request rings[RINGS_MAX];
     size_t count;
 };
@@ -33,41 +35,59 @@ static bool take_ring(struct net_pickups *p, struct dial_request *out)
     return has_one;
 }
 
-static void go_on(struct net_server *s, struct dial *d, bool is_ready)
+/* Takes the next step of opening a tunnel. Once the tunnel is open, hands it to the listener. */
+static void advance_dial(struct net_server *s, struct dial *d, bool is_ready)
 {
     dial_step(d, is_ready);
     if (clock_mono_us() >= d->began_us + NET_PICK_UP_US)
         dial_cancel(d);
     if (d->state != DIAL_OVER || d->err != DI_OK)
         return;
-    /* An asker on the server's machine must not pass for one on this machine. */
+    /*
+     * The registration server sees a client on its own machine at a loopback address. Use the
+     * server's address then, or we would trust that client as a local one.
+     */
     const struct addr *asker = addr_is_loopback(&d->other) ? &d->to.server : &d->other;
     net_limit_unsent(d->link.fd);
     net_server_adopt(s, d->link.fd, asker, NULL);
+}
+
+/*
+ * Begins to open the waiting tunnels in the free dials, and fills fds with what each dial waits
+ * for. Returns when the dials need their next step, even without an event.
+ */
+static int64_t begin_dials(struct net_pickups *p, struct pollfd fds[DIALS_MAX])
+{
+    int64_t until_us = INT64_MAX;
+    struct dial_request ring;
+
+    for (size_t i = 0; i < DIALS_MAX; i++) {
+        while (p->dials[i].state == DIAL_OVER && take_ring(p, &ring))
+            dial_begin(&p->dials[i], &ring);
+        fds[i] = dial_pollfd(&p->dials[i]);
+        if (fds[i].fd >= 0)
+            until_us = clock_mono_us() + TIMEOUT_LOOK_US;
+    }
+    return until_us;
 }
 
 static void run(void *arg)
 {
     struct net_pickups *p = arg;
     struct pollfd fds[DIALS_MAX + 1];
-    struct dial_request ring;
 
-    for (net_waker_reset(p->waker); !p->server->stopping; net_waker_reset(p->waker)) {
-        int64_t until_us = INT64_MAX;
+    net_waker_reset(p->waker);
+    while (!p->server->stopping) {
+        const int64_t until_us = begin_dials(p, fds);
 
-        for (size_t i = 0; i < DIALS_MAX; i++) {
-            while (p->dials[i].state == DIAL_OVER && take_ring(p, &ring))
-                dial_begin(&p->dials[i], &ring);
-            fds[i] = dial_pollfd(&p->dials[i]);
-            until_us = fds[i].fd >= 0 ? clock_mono_us() + TIMEOUT_LOOK_US : until_us;
-        }
         fds[DIALS_MAX] = (struct pollfd){.fd = net_waker_fd(p->waker), .events = POLLIN};
         const enum di_err err = poll_until(fds, DIALS_MAX + 1, until_us);
         if (err != DI_OK && err != DI_TIMEOUT)
             clock_nap();
         for (size_t i = 0; i < DIALS_MAX; i++)
             if (fds[i].fd >= 0)
-                go_on(p->server, &p->dials[i], fds[i].revents != 0);
+                advance_dial(p->server, &p->dials[i], fds[i].revents != 0);
+        net_waker_reset(p->waker);
     }
     for (size_t i = 0; i < DIALS_MAX; i++)
         dial_cancel(&p->dials[i]);
@@ -103,7 +123,11 @@ void net_server_pick_up(struct net_server *s, const struct addr *rs, int64_t rtt
     if (!s->allows_tunnels)
         return;
     lock_acquire(&s->lock);
-    struct net_pickups *p = s->pickups = s->pickups != NULL ? s->pickups : start(s);
+    if (s->pickups == NULL)
+        s->pickups = start(s);
+
+    struct net_pickups *p = s->pickups;
+
     if (p != NULL && p->count < RINGS_MAX) {
         p->rings[p->count++] =
             (struct dial_request){.server = *rs, .rtt_us = rtt_us, .cookie = cookie};

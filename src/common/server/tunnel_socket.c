@@ -1,7 +1,12 @@
-/* What the registration server does with the sockets of tunnels. Any thread; no call waits. */
+/*
+ * Relays bytes between the two sockets of a tunnel, at the registration server. Any thread; no call
+ * waits.
+ */
 #include "p2pdi/common/server/tunnel.h"
 
 #include "server_impl.h"
+
+#include "p2pdi/common/base/minmax.h"
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -9,18 +14,24 @@
 
 #define TUNNELS_MAX 4096
 #define COPY_BYTES 65536
-/* Without these bounds, a reader that pauses would cost megabytes. Linux doubles the buffers. */
+/*
+ * The kernel's buffers for a tunnel's sockets; Linux doubles these sizes. Without the limits, a
+ * reader that pauses would cost megabytes.
+ */
 #define ANSWERS_BUFFER (128 << 10)
 #define REQUESTS_BUFFER (16 << 10)
 #define UNSENT_BYTES (32 << 10)
 
-/* They take the quarter of the descriptors that a peer would use for its documents. */
+/*
+ * A tunnel needs two descriptors. Tunnels get the quarter of the descriptor limit that a server
+ * leaves to documents, since a registration server has no documents.
+ */
 size_t net_tunnels_max(void)
 {
     struct rlimit limit = {0};
 
     (void)getrlimit(RLIMIT_NOFILE, &limit);
-    return limit.rlim_cur / 8 < TUNNELS_MAX ? (size_t)limit.rlim_cur / 8 : TUNNELS_MAX;
+    return (size_t)DI_MIN(limit.rlim_cur / 8, (rlim_t)TUNNELS_MAX);
 }
 
 int net_tunnel_take(struct net_conn *c, bool is_asker)
@@ -47,13 +58,15 @@ void net_tunnel_close(int fd)
     net_link_close(&(struct net_link){.fd = fd});
 }
 
-/* It takes from one socket only what the other has taken. So a tunnel needs no buffer of its own. */
+/*
+ * Peeks at `from`, and consumes only what `to` has taken. So a tunnel needs no buffer of its own.
+ */
 enum net_copy net_tunnel_copy(int from, int to, size_t max, size_t *moved)
 {
     struct net_link in = {.fd = from}, out = {.fd = to};
     char bytes[COPY_BYTES];
     size_t got = 0, taken = 0;
-    enum net_io result = net_link_peek(&in, bytes, max < COPY_BYTES ? max : COPY_BYTES, &got);
+    enum net_io result = net_link_peek(&in, bytes, DI_MIN(max, sizeof(bytes)), &got);
     struct iovec v = net_link_vector(bytes, got);
 
     if (result == NET_IO_DONE)
@@ -63,8 +76,10 @@ enum net_copy net_tunnel_copy(int from, int to, size_t max, size_t *moved)
     *moved += taken;
     if (result == NET_IO_DONE)
         return NET_COPY_MORE;
-    if (result == NET_IO_WANTS_READ || result == NET_IO_WANTS_WRITE)
-        return result == NET_IO_WANTS_READ ? NET_COPY_WANTS_INPUT : NET_COPY_WANTS_ROOM;
+    if (result == NET_IO_WANTS_READ)
+        return NET_COPY_WANTS_INPUT;
+    if (result == NET_IO_WANTS_WRITE)
+        return NET_COPY_WANTS_ROOM;
     net_link_end(&out);
     return NET_COPY_OVER;
 }

@@ -1,8 +1,10 @@
 /*
- * The worker threads and their queue. Whoever adds jobs wakes one worker; a worker that leaves jobs
- * behind wakes the next. No more are woken than there are processors: more would only take turns on
- * them. But a worker may wait for the disk, so all are woken when jobs have waited for a
- * millisecond.
+ * Runs a fixed pool of worker threads, which take connections from one job queue.
+ *
+ * A thread that adds jobs wakes one worker, and a worker that leaves jobs behind wakes the next.
+ * That stops when as many workers are busy as there are processors, since more would only take
+ * turns. But a busy worker may be waiting for the disk. So the listener wakes all workers when jobs
+ * have waited for a millisecond.
  */
 #include "server_impl.h"
 
@@ -18,10 +20,13 @@ static bool has_jobs(const struct net_pool *p)
     return p->jobs.first != NULL;
 }
 
-/* True: the caller is to signal, after the lock. */
+/* Should one more worker wake up? If so, the caller must signal p->wake after it has unlocked. */
 static bool wants_waking_locked(struct net_pool *p)
 {
-    if (!has_jobs(p) || p->idle == 0 || p->waking || p->count - p->idle >= p->at_once)
+    const unsigned busy = p->count - p->idle;
+    const bool can_run_another = p->idle > 0 && busy < p->at_once;
+
+    if (!has_jobs(p) || p->waking || !can_run_another)
         return false;
     p->waking = true;
     p->waking_us = clock_mono_us();
@@ -74,9 +79,9 @@ bool net_pool_wait_drained(struct net_pool *p)
     bool in_time = true;
 
     lock_acquire(&p->lock);
-    bool is_left = has_jobs(p) && is_handed_over_locked(p);
+    const bool is_handed_over = has_jobs(p) && is_handed_over_locked(p);
 
-    if (has_jobs(p) && !is_left) {
+    if (has_jobs(p) && !is_handed_over) {
         int64_t deadline_us = clock_mono_us() + MAX_WAIT_US;
 
         while (has_jobs(p) && in_time) {
@@ -84,43 +89,49 @@ bool net_pool_wait_drained(struct net_pool *p)
             in_time = cond_wait_until(&p->drained, &p->lock, deadline_us);
         }
         p->listener_waits = false;
-        /* This makes up for a wake-up that glibc lost, too (its bug 25847). */
+        /*
+         * If jobs still wait, the busy workers may be blocked, so wake all idle ones. That also
+         * makes up for a signal that glibc has lost (its bug 25847).
+         */
         if (has_jobs(p) && p->idle > 0)
             cond_broadcast(&p->wake);
     }
     lock_release(&p->lock);
-    return is_left;
+    return is_handed_over;
 }
 
-/* Until there is a job, or the pool stops. */
+/* Makes the calling worker wait until there is a job, or until the pool stops. */
 static void idle_locked(struct net_pool *p)
 {
     p->idle++;
     if (p->listener_waits) {
         p->listener_waits = false;
-        /* Not under the lock: the listener would wake up only to wait for it. */
+        /* Signal without the lock, or the listener would wake up only to wait for the lock. */
         lock_release(&p->lock);
         cond_signal(&p->drained);
         lock_acquire(&p->lock);
     }
     while (!p->stop && !has_jobs(p)) {
-        p->waking = false; /* no job is left for a worker that was woken */
+        p->waking = false; /* the queue is empty, so the next job needs a new signal */
         cond_wait(&p->wake, &p->lock);
     }
     p->waking = false;
     p->idle--;
 }
 
-/* NULL: the pool stops. */
+/* Waits for the next job and returns it. Returns NULL when the pool stops. */
 static struct net_conn *wait_for_job(struct net_pool *p)
 {
+    struct net_conn *c = NULL;
+
     lock_acquire(&p->lock);
     if (!p->stop && !has_jobs(p))
         idle_locked(p);
+    if (!p->stop)
+        c = net_queue_take(&p->jobs);
 
-    struct net_conn *c = p->stop ? NULL : net_queue_take(&p->jobs);
-    bool wake_next = wants_waking_locked(p);
-    const unsigned busy = c != NULL ? p->count - p->idle : 0;
+    const bool wake_next = wants_waking_locked(p);
+    const unsigned busy = p->count - p->idle;
 
     lock_release(&p->lock);
     if (wake_next)
@@ -137,7 +148,7 @@ static void run_worker(void *arg)
 
     while ((c = wait_for_job(p)) != NULL)
         if (net_conn_work(c, false))
-            net_pool_add(p, c); /* at the end of the queue: the others first */
+            net_pool_add(p, c); /* c has more to do, but the other queued connections come first */
 }
 
 enum di_err net_pool_start(struct net_pool *p, unsigned workers, const char *name)

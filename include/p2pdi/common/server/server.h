@@ -1,26 +1,29 @@
 /*
- * The server side of a port: one listener thread and a fixed number of workers.
+ * Serves a TCP port with one listener thread and a fixed pool of worker threads. The protocol comes
+ * from the "service", a struct of callbacks.
  *
- * The listener accepts connections, reads what is there and asks the service where the message
- * ends. Only a whole message makes a connection a job for the workers. A worker serves it and sends
- * without ever waiting for the client. When the socket is full, the listener waits for room and
- * queues the connection again. So an idle, slow or hostile client costs memory, never a worker.
+ * The listener runs an event loop (edge-triggered epoll on Linux). It accepts connections, reads
+ * what has arrived and asks the service where the message ends. Only a whole message makes a
+ * connection a job for the workers. A worker serves the message and sends without ever waiting for
+ * the client. When the socket is full, the listener waits for room and queues the connection again.
+ * So an idle, slow or hostile client costs memory, never a worker.
  *
- * A request can be parked: serve() returns without an answer, and net_server_answer brings it
- * later. Clients use this to wait for news (long polls).
+ * A request can be "parked": serve() returns without an answer, and net_server_answer brings the
+ * answer later. Long polls work this way.
  *
- * With all connections in use, further ones are accepted, refused with NET_REFUSE_BUSY and closed.
- * So are those of an address that connects too often, with NET_REFUSE_LIMIT. When descriptors run out,
- * accepting pauses for 10 to 100 ms.
+ * At the limit of connections, the listener accepts further ones, refuses them with NET_REFUSE_BUSY
+ * and closes them. It refuses an address that connects too often with NET_REFUSE_LIMIT. When
+ * connections or descriptors run out, accepting pauses for 10 to 100 ms.
  *
- * The limit send_rate_max counts all bytes handed to the system, heads included. Connections that
- * have something to send get portions of 10 ms of it, one after the other. So a short answer waits
- * for one portion of each connection that was there before. Unused time is kept for 20 ms at most.
+ * The limit send_rate_max counts all bytes handed to the kernel, heads included. Connections that
+ * have something to send take turns, and each turn is worth 10 ms of that rate. So a short answer
+ * waits for one turn of each connection before it. An idle server saves up 20 ms at most.
  *
- * With keys (keys.h) a client may begin with a TLS handshake, which a worker does. The service sees
- * the same messages either way, and asks net_conn_has_key.
+ * With keys (net/keys.h) a client may begin with a TLS handshake, which a worker does. The service
+ * sees the same messages either way, and can ask net_conn_has_key.
  *
- * Counted here: connections_*, handshakes_failed, accept_paused, requests (calls of serve()), bytes_*.
+ * The server keeps these counters: connections_*, handshakes_failed, accept_paused, requests (calls
+ * of serve()) and bytes_*.
  */
 #ifndef P2PDI_SERVER_SERVER_H
 #define P2PDI_SERVER_SERVER_H
@@ -37,93 +40,117 @@
 struct net_server;
 struct net_conn;
 
-/* Bytes that the server borrows until it calls release(arg): from any thread, exactly once. */
+/* Bytes that the server borrows. It calls release(arg) exactly once, from any thread. */
 struct net_shared {
     const void *bytes;
     size_t len;
     void (*release)(void *arg);
     void *arg;
 };
-#define NET_SHARED_MAX 2 /* behind one answer */
+#define NET_SHARED_MAX 2 /* the most shared pieces that net_server_answer takes at a time */
 
 /*
- * Brings all of the len bytes at offset into out, or returns false. Any thread; must not block for
- * long.
+ * Reads exactly len bytes of an answer's body, from offset on, into out. Returns false on failure.
+ * Any thread may call the function, and it must not block for long.
  */
 typedef bool net_read_fn(void *arg, uint64_t offset, void *out, size_t len);
 
-/* Names a parked connection. Once that has closed, the token names none. */
+/*
+ * A handle to a parked connection. The server ignores the handle once that connection has closed.
+ */
 struct net_token {
     uint32_t slot;
     uint32_t generation;
 };
 
+/* What frame() finds in the input: a part of a message, a whole message, or malformed bytes. */
 enum net_verdict { NET_MORE, NET_WHOLE, NET_BAD };
 /* Filled by the service's frame callback; zeroed by the server before each message. */
 struct net_frame {
-    size_t scanned;     /* for the service: how far it has looked */
-    size_t message_len; /* NET_WHOLE: bytes to hand to serve() */
-    uint64_t skip_len;  /* NET_WHOLE: bytes after it that are read and thrown away */
-    bool ends_by_pause; /* NET_MORE: it is whole if nothing comes for NET_PAUSE_US, or ever again */
+    size_t scanned;     /* for the service's own use: how many bytes it has searched */
+    size_t message_len; /* with NET_WHOLE: how many bytes to hand to serve() */
+    uint64_t skip_len;  /* with NET_WHOLE: the length of a body to read and discard */
+    /*
+     * With NET_MORE: take the input as a whole message if the client pauses for NET_PAUSE_US, or
+     * closes its end.
+     */
+    bool ends_by_pause;
 };
 #define NET_PAUSE_US ((int64_t)150000)
 
 enum net_refusal {
-    NET_REFUSE_BAD,     /* frame() said NET_BAD */
-    NET_REFUSE_TIMEOUT, /* the message was not whole in time: 408 */
-    NET_REFUSE_BUSY,    /* too many connections: 503 */
-    NET_REFUSE_LIMIT    /* too many in a short time from this address: 429 */
+    NET_REFUSE_BAD,     /* the service's frame() found malformed input (NET_BAD) */
+    NET_REFUSE_TIMEOUT, /* the message was not whole in time (status 408) */
+    NET_REFUSE_BUSY,    /* too many connections are open (status 503) */
+    NET_REFUSE_LIMIT    /* the client's address connects too often (status 429) */
 };
 
-/* What a program puts behind a port. All callbacks must be quick and never block. */
+/* The protocol that a server speaks. All callbacks must be quick and never block. */
 struct net_service {
-    /* Listener or worker. Pure: where does the message that starts at data end? */
+    /*
+     * Finds the end of the message that starts at data, and changes nothing but *f. The listener or
+     * a worker calls it.
+     */
     enum net_verdict (*frame)(void *ctx, struct net_frame *f, const char *data, size_t len);
-    /* Worker. Answers by net_conn_send*, or net_conn_park; may call net_conn_close_after. */
+    /*
+     * Serves one whole message, on a worker. It must answer by net_conn_send* or put the answer off
+     * by net_conn_park. It may call net_conn_close_after.
+     */
     void (*serve)(void *ctx, struct net_conn *c, const char *message, size_t len);
-    /* Listener or worker. Appends the answer to give before closing; data is what came so far. */
+    /*
+     * Appends to out the error answer that the client gets before its connection closes. data is
+     * what the client has sent so far. The listener or a worker calls it.
+     */
     void (*refuse)(void *ctx, enum net_refusal why, const char *data, size_t len, struct buf *out);
-    /* Listener or worker. Sees that data and answer, if the connection was admitted. May be NULL. */
+    /*
+     * Shows the service the input and the answer after refuse(), for its log. Clients that are
+     * turned away on arrival are left out. The listener or a worker calls it. May be NULL.
+     */
     void (*refused)(void *ctx, struct net_conn *c, const struct buf *data,
                     const struct buf *answer);
-    /* Listener. A parked connection has closed. May be NULL. */
+    /* The listener calls this when a connection closes while its request is parked. May be NULL. */
     void (*dropped)(void *ctx, struct net_token token);
-    /* Listener, once a second while connections are open and after net_server_wake. May be NULL. */
+    /*
+     * The listener calls this once a second while connections are open, and after net_server_wake.
+     * May be NULL.
+     */
     void (*tick)(void *ctx, int64_t now_us);
 };
 
 struct net_server_config {
-    struct addr listen;       /* port 0: any; :: listens on IPv4 as well */
-    unsigned workers;         /* at least 1 */
-    unsigned connections_max; /* 0: from the descriptor limit, never more than that */
-    size_t message_max;       /* largest head that frame() may wait for */
-    int64_t idle_us;          /* between messages; 0: default 60 s */
-    int64_t head_us;          /* first to last byte of a head; 0: default 10 s */
-    int64_t send_us;          /* how often a client's pace of reading is checked; 0: default 10 s */
-    uint64_t send_rate_min;   /* bytes/s that it must have taken meanwhile; 0: default 100 */
+    struct addr listen;       /* port 0 picks a free port; the host :: includes IPv4 */
+    unsigned workers;         /* the number of worker threads; 0 counts as 1 */
+    unsigned connections_max; /* capped by the descriptor limit; 0 asks for that cap */
+    size_t message_max;       /* the server refuses an unfinished head of this many bytes */
+    int64_t idle_us;          /* the timeout between two messages; 0: 60 s */
+    int64_t head_us;          /* the timeout from a head's first byte to its last; 0: 10 s */
+    int64_t send_us;          /* how often the server checks that a client reads; 0: 10 s */
+    uint64_t send_rate_min;   /* bytes/s; a client that reads more slowly is cut off; 0: 100 */
     uint64_t send_rate_max;   /* bytes/s to all connections together; 0: no limit */
-    const char *name;         /* of the threads, at most 8 characters */
-    struct addr *addr; /* set to what net_server_addr tells, before a thread starts; or NULL */
+    const char *name;         /* the prefix of the threads' names, at most 8 characters */
+    struct addr *addr;        /* receives the bound address before a thread starts; may be NULL */
 };
 
 /*
- * Binds and starts the threads; *out is set before the first callback runs. service and cfg are
- * copied. On failure why gets a sentence: DI_IN_USE, DI_ACCESS, DI_UNREACHABLE (no such address
- * here), DI_LIMIT, DI_NOMEM.
+ * Binds the port and starts the threads. Sets *out before the first callback runs. Copies service
+ * and cfg. On failure, writes a sentence for the user into why, and returns DI_IN_USE, DI_ACCESS,
+ * DI_UNREACHABLE (this machine has no such address), DI_LIMIT or DI_NOMEM.
  */
 enum di_err net_server_start(const struct net_server_config *cfg, const struct net_service *service,
                              void *ctx, struct stats_counters *stats, struct net_server **out,
                              char why[160]) DI_MUST_CHECK;
-/* Where it listens (the port that was given for 0). */
+/* Returns the address where the server listens, with the real port if port 0 was asked for. */
 const struct addr *net_server_addr(const struct net_server *s);
 /* Changes send_rate_max, also for the answers that are being sent. Any thread. */
 void net_server_limit(struct net_server *s, uint64_t rate);
 /*
- * Stops accepting and closes idle connections. Requests under way may end and their answers be
- * sent, for at most grace_us; parked requests are not waited for. Then closes all and joins the
- * threads. From then on no callback runs, and net_server_answer only frees its buffer: so whatever
- * still brings answers (a store that commits) can be closed before net_server_free. Not from a
- * callback.
+ * Stops accepting and closes idle connections. Requests in progress get at most grace_us to finish;
+ * the server does not wait for parked requests. Then it closes all connections and joins its
+ * threads.
+ *
+ * Afterwards no callback runs, and net_server_answer only frees its buffer. So the caller can stop
+ * the threads that still bring answers before it calls net_server_free. A callback must not call
+ * this function.
  */
 void net_server_stop(struct net_server *s, int64_t grace_us);
 /* Frees a server that was stopped; NULL is fine. */
@@ -135,51 +162,61 @@ const struct addr *net_conn_remote(const struct net_conn *c);
 const struct addr *net_conn_local(struct net_conn *c);
 /* Has the client shown that it has one of our keys? */
 bool net_conn_has_key(const struct net_conn *c);
-/* How long a packet to the client and its answer take, as the system measures it. 0: not known. */
+/* Returns the round-trip time to the client as the kernel measures it, or 0 if it is unknown. */
 int64_t net_conn_rtt_us(const struct net_conn *c);
-/* Takes the buffer's memory (leaves it empty). A buffer that has failed closes the connection. */
+/*
+ * Queues b for sending. Takes the buffer's memory and leaves it empty. If the buffer is in error,
+ * the connection closes.
+ */
 void net_conn_send_buf(struct net_conn *c, struct buf *b);
-/* Borrows bytes as struct net_shared says. */
+/* Queues bytes for sending, without a copy. Borrows them until it calls release(arg). */
 void net_conn_send_shared(struct net_conn *c, const void *bytes, size_t len,
                           void (*release)(void *arg), void *arg);
 /*
- * Sends len bytes from offset on. read(arg, ...) brings them piece by piece when there is room for
- * them. If it fails, the connection closes before the end. Borrows arg until release(arg), as
- * above.
+ * Queues len bytes, from offset on, for sending. The server gets them piece by piece from read(arg,
+ * ...) whenever the socket has room. If read fails, the connection closes before the end. Borrows
+ * arg until it calls release(arg).
  */
 void net_conn_send_read(struct net_conn *c, net_read_fn *read, uint64_t offset, uint64_t len,
                         void (*release)(void *arg), void *arg);
 /*
- * Sends b 100 ms after the rest, for clients that expect it in a recv() of its own. Once for each
- * request. Takes the buffer's memory.
+ * Sends b 100 ms after the rest of the answer, for clients that expect b in a recv() of its own.
+ * Call it at most once for a request. Takes the buffer's memory.
  */
 void net_conn_send_later(struct net_conn *c, struct buf *b);
-/* From now on, what is sent on this connection is added to *sent, which outlives the server. */
+/* Adds all bytes that c sends from now on to the counter *sent, which must outlive the server. */
 void net_conn_count(struct net_conn *c, _Atomic(uint64_t) *sent);
 /* The connection closes once everything is sent, the answer to a parked request included. */
 void net_conn_close_after(struct net_conn *c);
-/* In place of an answer: that server goes on with this plain connection, from this message on. */
+/*
+ * Hands the connection to the server `to`, which serves the current message and all later ones.
+ * Call it in place of answering. The connection must not use TLS.
+ */
 void net_conn_pass(struct net_conn *c, struct net_server *to);
-/* Parks the request: later messages on this connection wait until net_server_answer. */
+/*
+ * Puts the answer off until net_server_answer gets the returned token. Later messages on this
+ * connection wait until then.
+ */
 struct net_token net_conn_park(struct net_conn *c);
 
 /* ---- any thread ------------------------------------------------------------------------------ */
 
 /*
- * Answers a parked request; then the messages behind it are served. Takes the buffer's memory. A
- * token whose connection has closed is ignored. May be called before the serve() that parked has
- * returned. A client that sends no more (it said so, or vanished without a reset) counts as gone
- * after two seconds of being parked. Behind head come count shared pieces, at most NET_SHARED_MAX.
- * The server releases them in any case.
+ * Answers a parked request with head and then count shared pieces, at most NET_SHARED_MAX. Takes
+ * head's memory, and releases the pieces in any case. The connection's later messages are served
+ * next. The call may come before the serve() that parked the request has returned.
+ *
+ * The server ignores a token whose connection has closed. It closes a parked connection two seconds
+ * after the client has shut down its sending side.
  */
 void net_server_answer(struct net_server *s, struct net_token token, struct buf *head,
                        const struct net_shared *pieces, size_t count);
 /*
- * Gives a parked request to serve() again, as if it had just come. Copies it: all of the message
- * that serve() got.
+ * Gives a parked request to serve() again, as if it had just arrived. Copies request, which must be
+ * the whole message that serve() got.
  */
 void net_server_serve_again(struct net_server *s, struct net_token token, struct slice request);
-/* Makes the next tick() come at once; many calls may end in one tick. */
+/* Makes the listener call the service's tick() at once. Several calls may lead to one tick. */
 void net_server_wake(struct net_server *s);
 
 #endif

@@ -1,7 +1,7 @@
 /*
- * A tether is a TCP connection on which nothing is sent, but for the calls to pick up a tunnel.
- * It stays open so that each end notices when the other program ends. It costs a
- * descriptor and some kilobytes of the system's memory, but no thread, and nobody wakes up for it.
+ * Keeps a client's connection as a "tether": an idle TCP connection that stays open so that each
+ * end notices when the other program ends. It carries only the single bytes that announce tunnels.
+ * A tether costs a descriptor and some kilobytes in the kernel, but no thread and no wake-ups.
  */
 #ifndef P2PDI_SERVER_TETHER_H
 #define P2PDI_SERVER_TETHER_H
@@ -11,14 +11,15 @@
 
 struct net_conn;
 
-/* How many tethers a program with a server can have, by its limit of descriptors. */
+/* Returns how many tethers (idle connections) the descriptor limit leaves room for. */
 size_t net_tethers_max(void);
 /*
- * Called by serve(). Keeps the connection as a tether once its answer is sent: the server closes its
- * own descriptor, and the returned one keeps the connection open. -1: there is none left.
+ * Keeps c open as a tether once its answer is sent. The server closes its own descriptor, and the
+ * returned duplicate belongs to the caller. Returns -1 if the socket cannot be duplicated. Only
+ * serve() may call this.
  */
 int net_tether_new(struct net_conn *c);
-/* Is the client still there? Does not wait. */
+/* Is the client at the other end of the tether fd still connected? Does not wait. */
 bool net_tether_holds(int fd);
 void net_tether_cut(int fd);
 

@@ -1,6 +1,7 @@
 /*
- * A tunnel is a connection to a peer that passes through its registration server (PROTOCOL.md,
- * "Tunnels"). These calls are for that peer and that server; route.h has the side that asks.
+ * Serves connections that come through tunnels. A tunnel is a connection to a peer that its
+ * registration server relays (PROTOCOL.md, "Tunnels"). These calls are for that peer and that
+ * server. net/route.h has the calls for the "asker", the client that wants to reach the peer.
  */
 #ifndef P2PDI_SERVER_TUNNEL_H
 #define P2PDI_SERVER_TUNNEL_H
@@ -9,34 +10,51 @@
 #include "p2pdi/common/base/err.h"
 #include "p2pdi/common/net/stream.h"
 
-#define NET_PICK_UP_US INT64_C(5000000) /* an asker waits so long at the server */
+/* How long a client waits at the registration server for the peer to open its end of a tunnel. */
+#define NET_PICK_UP_US INT64_C(5000000)
 
 struct net_conn;
 struct net_server;
 
 /* ---- the peer -------------------------------------------------------------------------------- */
 
-/* Any thread. At first tunnels are forbidden. Forbidding closes those that are open. */
+/*
+ * Allows or forbids tunnels to s; a new server forbids them. Forbidding closes the open tunnels.
+ * Any thread.
+ */
 void net_server_allow_tunnels(struct net_server *s, bool allows);
-/* Any thread, until the server stops. Has another thread pick up one tunnel, which s then serves. */
+/*
+ * Opens the peer's end of one tunnel: a background thread connects to the registration server rs,
+ * and s then serves that connection. Any thread may call this until s stops.
+ */
 void net_server_pick_up(struct net_server *s, const struct addr *rs, int64_t rtt_us,
                         uint64_t cookie);
 bool net_conn_is_tunnel(const struct net_conn *c);
 
 /* ---- the registration server ----------------------------------------------------------------- */
 
-/* How many tunnels it can have, by its limit of descriptors. */
+/* Returns how many tunnels the descriptor limit lets a registration server relay at a time. */
 size_t net_tunnels_max(void);
-/* Called by serve(), in place of an answer. Returns the socket, without TLS and with small buffers. */
+/*
+ * Takes c's socket out of the server to be one end of a tunnel. Returns the socket, without TLS and
+ * with small buffers. is_asker is true for the client's end, and false for the peer's. serve()
+ * calls this in place of answering.
+ */
 int net_tunnel_take(struct net_conn *c, bool is_asker);
-/* Called by serve(). This connection does not count in the limit for its address. */
+/* Exempts c from the limit on how often one address may connect. Only serve() may call this. */
 void net_conn_exempt(struct net_conn *c);
-/* Takes the byte of net_stream_expect_rings from a tether, if it has come. */
+/*
+ * Has the peer sent the LF which says that it is ready for tunnels (net_stream_expect_rings)?
+ * Consumes that byte from fd, the peer's tether.
+ */
 bool net_tunnel_is_ready(int fd);
 void net_tunnel_close(int fd);
 
 enum net_copy { NET_COPY_MORE, NET_COPY_WANTS_INPUT, NET_COPY_WANTS_ROOM, NET_COPY_OVER };
-/* Moves at most max bytes without waiting, and adds them to *moved. Passes the end of `from` on. */
+/*
+ * Copies at most max bytes between two sockets without waiting, and adds their number to *moved.
+ * When `from` ends, shuts down the sending side of `to`.
+ */
 enum net_copy net_tunnel_copy(int from, int to, size_t max, size_t *moved);
 
 #endif
