@@ -13,7 +13,7 @@
 #define LOOK_MS 10
 #define IDLE_S 1 /* the shortest silence after which TCP sends a probe */
 
-/* Has the other machine been silent for that long? *is_open: the connection has not ended. */
+/* Has no packet come for IDLE_S seconds? Also sets *is_open to whether fd is still connected. */
 static bool is_silent(int fd, bool *is_open)
 {
     const struct tcp_facts facts = system_tcp_facts(fd);
@@ -28,10 +28,15 @@ bool net_is_alive(int fd, int64_t wait_us)
     const int64_t until_us = clock_mono_us() + wait_us;
     int usual_s = 0;
     socklen_t len = sizeof(usual_s);
-    bool is_open = false, silent = is_silent(fd, &is_open);
+    bool is_open = false;
+    bool silent = is_silent(fd, &is_open);
 
-    if (!is_open || !silent || getsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &usual_s, &len) != 0)
-        return is_open && !silent;
+    if (!is_open)
+        return false;
+    if (!silent)
+        return true;
+    if (getsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &usual_s, &len) != 0)
+        return false;
     (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof(idle_s));
     while (is_open && silent && clock_mono_us() < until_us) {
         (void)poll(NULL, 0, LOOK_MS);

@@ -1,4 +1,7 @@
-/* Connects sockets: to one address, or to the first of several that accepts. Any thread. */
+/*
+ * Opens a TCP connection by racing attempts to one or several addresses, as in Happy Eyeballs (RFC
+ * 8305). Any thread.
+ */
 #include "p2pdi/common/net/connect.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -12,8 +15,9 @@
 #include <stdatomic.h>
 #include <unistd.h>
 
-static struct addr own_address; /* see net_connect_from; "any": the system chooses */
-/* The link on which a link-local address was reached last. Others are probably there, too. */
+/* The source address that net_connect_from has set. If it is the wildcard, the kernel chooses. */
+static struct addr own_address;
+/* The interface on which we last reached a link-local address. We try that interface first. */
 static _Atomic(uint16_t) last_link;
 
 enum di_err socket_error(int errnum)
@@ -41,8 +45,9 @@ enum di_err poll_until(struct pollfd *fds, size_t count, int64_t deadline_us)
 /* ---- several addresses ----------------------------------------------------------------------- */
 
 /*
- * Another machine may vanish without closing the connection. After 50 s of silence the kernel notices
- * it, and the connection ends with an error. Without that, the connection only takes longer to end.
+ * Turns TCP keep-alive on, because the other machine may vanish without closing the connection.
+ * After 50 s of silence the connection then ends with an error. If an option fails, the connection
+ * only takes longer to end.
  */
 static void notice_silence(int fd)
 {
@@ -61,7 +66,9 @@ void connect_keep_mapped(int fd)
     (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof(idle_s));
 }
 
-/* If the address is gone, the system chooses another one. */
+/*
+ * Binds fd to own_address. If this machine has lost that address, the kernel chooses another one.
+ */
 static void bind_own(int fd)
 {
     struct sockaddr_storage sa;
@@ -72,7 +79,8 @@ static void bind_own(int fd)
 }
 
 /*
- * *is_open: it is connected already. After an error there is no descriptor. 
+ * Creates a socket and begins to connect it. Sets *is_open if it has connected at once. After an
+ * error, *fd is -1.
  */
 static enum di_err begin(const struct addr *to, bool from_own, int *fd, bool *is_open)
 {
@@ -88,7 +96,7 @@ static enum di_err begin(const struct addr *to, bool from_own, int *fd, bool *is
         bind_own(*fd);
     *is_open = setsockopt(*fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on)) == 0 &&
                connect(*fd, (struct sockaddr *)&sa, len) == 0;
-    /* After a signal it goes on connecting, too. */
+    /* A connect() that a signal interrupts also goes on in the background. */
     if (*is_open || errno == EINPROGRESS || errno == EINTR)
         return DI_OK;
 
@@ -119,7 +127,7 @@ static size_t lane_of(const struct race *r, size_t attempt)
     return lane;
 }
 
-/* An address that has failed is given up with both of its attempts. */
+/* Records the result of attempt i. A failure also ends the other attempt to the same address. */
 static void end_attempt(struct race *r, size_t i, enum di_err err)
 {
     const size_t lane = lane_of(r, i);
@@ -127,10 +135,13 @@ static void end_attempt(struct race *r, size_t i, enum di_err err)
     if (err == DI_OK || lane == 0)
         r->took_us = clock_mono_us() - r->began_us[i];
     if (err == DI_OK) {
+        r->is_won = true;
         r->won = i;
         return;
     }
-    for (size_t k = i - i % 2; k < i - i % 2 + 2; k++) {
+    const size_t first = i - i % 2;
+
+    for (size_t k = first; k < first + 2; k++) {
         close_if_open(r->fds[k].fd);
         r->fds[k].fd = -1;
     }
@@ -143,7 +154,9 @@ static void begin_attempt(struct race *r, struct race_lane *lane)
 {
     const size_t i = lane->next++;
     const struct addr *to = &r->to[i / 2];
-    const bool from_own = i / 2 + 1 < lane->end / 2 && addr_equal(to, to + 1); /* see race_begin */
+    const bool is_last_address = i / 2 + 1 >= lane->end / 2;
+    /* If race_begin has listed an address twice, the first entry means "from own_address". */
+    const bool from_own = !is_last_address && addr_equal(to, to + 1);
     const bool is_second = i % 2 == 1;
     bool is_open = false;
 
@@ -176,10 +189,31 @@ static bool has_open_attempt(const struct race *r, size_t lane)
     return false;
 }
 
+/*
+ * Works like poll_until, but polls once more at the deadline. On a busy machine the deadline may
+ * pass although a socket is ready.
+ */
+static enum di_err poll_with_last_look(struct pollfd *fds, size_t count, int64_t deadline_us)
+{
+    const enum di_err err = poll_until(fds, count, deadline_us);
+
+    if (err == DI_TIMEOUT && system_poll(fds, count, 0) > 0)
+        return DI_OK;
+    return err;
+}
+
+static void end_ready_attempts(struct race *r)
+{
+    for (size_t i = 0; i < r->count && !r->is_won; i++)
+        if (r->fds[i].fd >= 0 && r->fds[i].revents != 0)
+            end_attempt(r, i, connect_outcome(r->fds[i].fd));
+}
+
 enum di_err race_step(struct race *r, int64_t deadline_us, struct pollfd *beside, size_t count)
 {
     struct race_lane *next = next_lane(r);
-    const bool is_short = next != NULL && next->next_us < deadline_us;
+    const bool has_attempt_ahead = next != NULL && next->next_us < deadline_us;
+    const int64_t until_us = has_attempt_ahead ? next->next_us : deadline_us;
     const size_t own = r->count + 1;
 
     if (next != NULL && !has_open_attempt(r, lane_of(r, next->next))) {
@@ -188,11 +222,8 @@ enum di_err race_step(struct race *r, int64_t deadline_us, struct pollfd *beside
     }
     for (size_t i = 0; i < count; i++)
         r->fds[own + i] = beside[i];
-    /* On a busy machine the time may be over although the answer is here. */
-    enum di_err err = poll_until(r->fds, own + count, is_short ? next->next_us : deadline_us);
-    if (err == DI_TIMEOUT && system_poll(r->fds, own + count, 0) > 0)
-        err = DI_OK;
-    if (err == DI_TIMEOUT && is_short) {
+    const enum di_err err = poll_with_last_look(r->fds, own + count, until_us);
+    if (err == DI_TIMEOUT && has_attempt_ahead) {
         begin_attempt(r, next);
         return DI_OK;
     }
@@ -202,15 +233,13 @@ enum di_err race_step(struct race *r, int64_t deadline_us, struct pollfd *beside
         return DI_CANCELLED;
     for (size_t i = 0; i < count; i++)
         beside[i] = r->fds[own + i];
-    for (size_t i = 0; i < r->count && !race_is_won(r); i++)
-        if (r->fds[i].fd >= 0 && r->fds[i].revents != 0)
-            end_attempt(r, i, connect_outcome(r->fds[i].fd));
+    end_ready_attempts(r);
     return DI_OK;
 }
 
 /*
- * The first of the addresses that accepts wins (RFC 8305). The lane begins with the first one, and with
- * each other one 200 ms later, or as soon as all before it have failed.
+ * Adds a lane that tries the addresses in order (RFC 8305). Each address begins NET_STAGGER_US
+ * after the one before, or as soon as all earlier addresses have failed.
  */
 static void add_lane(struct race *r, const struct addr *to, size_t count)
 {
@@ -224,20 +253,19 @@ static void add_lane(struct race *r, const struct addr *to, size_t count)
     lane->end = r->count;
 }
 
-/* Completes a race that has its lanes. */
+/* Initializes the race's descriptors and result. Call it after the last add_lane. */
 static void prepare(struct race *r, const struct net_waker *cancel)
 {
     for (size_t i = 0; i < r->count; i++)
         r->fds[i] = (struct pollfd){.fd = -1, .events = POLLOUT};
     r->fds[r->count].fd = cancel == NULL ? -1 : net_waker_fd(cancel);
     r->fds[r->count].events = POLLIN;
-    r->won = r->count;
     r->err = DI_UNREACHABLE;
 }
 
 bool race_is_won(const struct race *r)
 {
-    return r->won < r->count;
+    return r->is_won;
 }
 
 bool race_lane_has_failed(const struct race *r, size_t lane)
@@ -247,9 +275,11 @@ bool race_lane_has_failed(const struct race *r, size_t lane)
 
 bool race_is_over(const struct race *r)
 {
+    if (r->is_won)
+        return true;
     for (size_t lane = 0; lane < r->lane_count; lane++)
         if (!race_lane_has_failed(r, lane))
-            return race_is_won(r);
+            return false;
     return true;
 }
 
@@ -260,10 +290,13 @@ size_t race_winner(const struct race *r)
 
 enum di_err race_end(struct race *r, enum di_err err, int *fd, int64_t *took_us)
 {
-    for (size_t i = 0; i < r->count; i++)
-        if (i != r->won)
+    *fd = -1;
+    for (size_t i = 0; i < r->count; i++) {
+        if (r->is_won && i == r->won)
+            *fd = r->fds[i].fd;
+        else
             close_if_open(r->fds[i].fd);
-    *fd = race_is_won(r) ? r->fds[r->won].fd : -1;
+    }
     *took_us = r->took_us;
     if (*fd < 0)
         return err != DI_OK ? err : r->err;
@@ -312,7 +345,8 @@ size_t on_each_link(const struct addr *a, struct addr out[CONNECT_MAX])
     if (!addr_is_link_local(a) || addr_zone(a) != 0)
         return 1;
     addr_set_zone(&out[0], last);
-    count += last != 0;
+    if (last != 0)
+        count = 1;
 
     struct if_nameindex *links = if_nameindex();
 
@@ -346,7 +380,10 @@ void race_begin(struct race *r, const struct addr *to, size_t count, const struc
         struct addr all[CONNECT_MAX];
         size_t ways = on_each_link(&to[i], all);
 
-        /* First from the own address, then from any: the other side may have no route back to it. */
+        /*
+         * Try from own_address first, and then from any source address, because the other machine
+         * may have no route back to own_address.
+         */
         if (ways == 1 && has_own_for(&to[i]))
             all[ways++] = all[0];
         add_lane(r, all, ways);

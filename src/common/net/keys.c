@@ -1,4 +1,7 @@
-/* The keys of this process, and the sockets that use each. The thread "keys" follows the file. */
+/*
+ * Holds the pre-shared keys of this process, and shuts down the sockets of a revoked key. The
+ * thread "keys" polls the key file; any thread may use the keys.
+ */
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
@@ -13,29 +16,32 @@
 #include <sys/socket.h>
 
 #define LOOK_US CLOCK_US_PER_S
-/* Then a client tries the newest key first again: the others may have got it meanwhile. */
+/*
+ * How long a client prefers an older key that a server accepted. Afterwards it tries the newest key
+ * first again, since the server may have got that key meanwhile.
+ */
 #define PREFER_US (10 * CLOCK_US_PER_S)
 
 struct name {
-    char text[KEY_NAME_SIZE]; /* empty: none */
+    char text[KEY_NAME_SIZE]; /* the name of a key, or empty for no key */
 };
 
 static struct {
-    char *path; /* NULL: no keys; constant while there are connections */
+    char *path; /* the key file, or NULL without keys; constant while there are connections */
     struct thread thread;
     struct lock lock;
-    /* Below: under lock. */
+    /* The lock guards the fields from here on. */
     struct cond wake;
     bool stop;
     struct key_list list;
-    uint64_t accepted[KEYS_MAX]; /* connections, by the key's place in list */
+    uint64_t accepted[KEYS_MAX]; /* how many connections came with each key, in the order of list */
     struct name preferred;
     int64_t preferred_until_us;
     struct name *bound; /* the key of each socket, by its descriptor */
     size_t bound_count, bound_cap;
 } keys = {.lock = LOCK_INITIALIZER};
 
-/* Returns the place of a key in the list; KEYS_MAX: it is not there. */
+/* Returns the index of the named key in keys.list, or KEYS_MAX if there is no such key. */
 static size_t place_locked(struct slice name)
 {
     const struct key *k = key_list_find(&keys.list, name);
@@ -56,7 +62,10 @@ static bool find_key(struct slice name, struct key *out)
 
 /* ---- following the file ---------------------------------------------------------------------- */
 
-/* Whoever waits for a socket that is shut down wakes up, and closes it. */
+/*
+ * Replaces the keys, and shuts down the sockets whose key is gone. That wakes the thread which
+ * waits on such a socket, and that thread closes the socket.
+ */
 static void replace_locked(const struct key_list *list)
 {
     uint64_t accepted[KEYS_MAX] = {0};
@@ -94,7 +103,7 @@ static void take(const struct key_list *list)
     log_write(LOG_WARN, "the key file has changed; keys in use:%s", names);
 }
 
-/* Waits until it is time to look at the file. false: the thread is to end. */
+/* Waits until it is time to read the key file again. Returns false if the thread must end. */
 static bool rest(void)
 {
     const int64_t until_us = clock_mono_us() + LOOK_US;
@@ -133,9 +142,12 @@ enum di_err net_keys_open(const char *path, char why[KEY_WHY_SIZE])
     if (err != DI_OK)
         return err;
     keys.path = strdup(path);
-    if (keys.path != NULL)
+    if (keys.path == NULL) {
+        err = DI_NOMEM;
+    } else {
         cond_init(&keys.wake);
-    err = keys.path != NULL ? tls_start(find_key) : DI_NOMEM;
+        err = tls_start(find_key);
+    }
     if (err == DI_OK)
         err = thread_start(&keys.thread, "keys", follow, NULL);
     if (err != DI_OK) {
@@ -163,7 +175,7 @@ void net_keys_close(void)
     lock_init(&keys.lock);
 }
 
-/* ---- for links ------------------------------------------------------------------------------- */
+/* ---- the keys of connections (key_use.h) ----------------------------------------------------- */
 
 void net_keys_to_try(struct key_list *out)
 {
@@ -221,7 +233,7 @@ void net_keys_unbind(int fd)
     lock_release(&keys.lock);
 }
 
-/* ---- for others ------------------------------------------------------------------------------ */
+/* ---- names, metrics and hints (keys.h) ------------------------------------------------------- */
 
 bool net_keys_are_used(void)
 {

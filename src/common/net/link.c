@@ -1,6 +1,10 @@
-/* Sends and receives the bytes of a connection. The thread that owns the connection runs it. */
+/*
+ * Sends and receives on a non-blocking socket, with or without TLS. The thread that owns the
+ * connection runs it.
+ */
 #include "p2pdi/common/net/link.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/net/connect.h"
 #include "p2pdi/common/net/key_use.h"
 #include "p2pdi/common/net/tls.h"
@@ -11,7 +15,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
-/* ---- the wire -------------------------------------------------------------------------------- */
+/* ---- the bare socket ------------------------------------------------------------------------- */
 
 static enum net_io receive_with(int fd, int flags, void *bytes, size_t cap, size_t *got)
 {
@@ -20,7 +24,7 @@ static enum net_io receive_with(int fd, int flags, void *bytes, size_t cap, size
     do
         n = recv(fd, bytes, cap, flags);
     while (n < 0 && errno == EINTR);
-    *got = n > 0 ? (size_t)n : 0;
+    *got = (size_t)DI_MAX(n, 0);
     if (n < 0)
         return errno == EAGAIN ? NET_IO_WANTS_READ : NET_IO_BROKEN;
     return n == 0 ? NET_IO_ENDED : NET_IO_DONE;
@@ -53,7 +57,7 @@ static enum net_io wire_send(struct net_link *l, struct iovec *v, size_t count, 
     do
         n = sendmsg(l->fd, &m, MSG_NOSIGNAL | (is_more ? system_send_more : 0));
     while (n < 0 && errno == EINTR);
-    *taken = n > 0 ? (size_t)n : 0;
+    *taken = (size_t)DI_MAX(n, 0);
     l->sent += *taken;
     if (n < 0 && errno != EAGAIN)
         return NET_IO_BROKEN;
@@ -96,7 +100,7 @@ enum net_io net_link_flush(struct net_link *l)
     return flush(l, false);
 }
 
-/* Encrypts a batch for each call of the system. So a slow reader costs the memory of one batch. */
+/* Encrypts and sends TLS_BATCH_BYTES at a time, so a slow reader costs only that much memory. */
 static enum net_io secure_send(struct net_link *l, const struct iovec *v, size_t count,
                                bool is_more, size_t *taken)
 {
@@ -105,7 +109,7 @@ static enum net_io secure_send(struct net_link *l, const struct iovec *v, size_t
 
     *taken = 0;
     for (size_t i = 0, at = 0; result == NET_IO_DONE && i < count;) {
-        size_t len = v[i].iov_len - at < room ? v[i].iov_len - at : room;
+        size_t len = DI_MIN(v[i].iov_len - at, room);
 
         if (len > 0 && !tls_write(l->tls, (const char *)v[i].iov_base + at, len))
             return NET_IO_BROKEN;
@@ -124,7 +128,9 @@ static enum net_io secure_send(struct net_link *l, const struct iovec *v, size_t
     return result;
 }
 
-/* Is there nothing left, neither in the socket nor in OpenSSL, where the poller would not see it? */
+/*
+ * Is all input read, both from the socket and from OpenSSL's buffer, which the poller cannot see?
+ */
 static bool is_all_read(const struct net_link *l)
 {
     return l->is_drained && !tls_has_pending(l->tls);
@@ -172,12 +178,14 @@ enum net_io net_link_look(struct net_link *l)
 enum net_io net_link_shake(struct net_link *l)
 {
     enum net_io result = tls_shake(l->tls);
-    enum net_io sent = flush(l, false); /* after a failure: the alert that says why */
+    enum net_io sent = flush(l, false); /* after a failed handshake, this sends the TLS alert */
 
     if (result != NET_IO_DONE && result != NET_IO_WANTS_READ)
         return result;
-    if (sent != NET_IO_DONE || result != NET_IO_DONE)
-        return sent != NET_IO_DONE ? sent : result;
+    if (sent != NET_IO_DONE)
+        return sent;
+    if (result == NET_IO_WANTS_READ)
+        return result;
     if (!net_keys_bind(l->fd, tls_key_name(l->tls)))
         return NET_IO_ENDED;
     l->state = LINK_SECURE;
@@ -189,7 +197,9 @@ enum net_io net_link_shake(struct net_link *l)
 enum net_io net_link_receive(struct net_link *l, void *bytes, size_t cap, size_t *got)
 {
     assert(l->state == LINK_PLAIN || l->state == LINK_SECURE);
-    return l->tls == NULL ? wire_receive(l, bytes, cap, got) : secure_receive(l, bytes, cap, got);
+    if (l->tls == NULL)
+        return wire_receive(l, bytes, cap, got);
+    return secure_receive(l, bytes, cap, got);
 }
 
 enum net_io net_link_peek(const struct net_link *l, void *bytes, size_t cap, size_t *got)
@@ -201,11 +211,15 @@ enum net_io net_link_send(struct net_link *l, struct iovec *v, size_t count, boo
                           size_t *taken)
 {
     assert(l->state == LINK_PLAIN || l->state == LINK_SECURE);
-    return l->tls == NULL ? wire_send(l, v, count, is_more, taken)
-                          : secure_send(l, v, count, is_more, taken);
+    if (l->tls == NULL)
+        return wire_send(l, v, count, is_more, taken);
+    return secure_send(l, v, count, is_more, taken);
 }
 
-/* A member sends no records besides its messages and its end, so any byte counts. */
+/*
+ * Any waiting byte counts as input, without decrypting it. That is right because p2pdi sends no TLS
+ * records after the handshake except messages and close_notify.
+ */
 bool net_link_is_quiet(const struct net_link *l)
 {
     uint8_t byte;
@@ -217,12 +231,12 @@ uint64_t net_link_taken(const struct net_link *l)
 {
     const uint64_t queued = host_socket_queued(l->fd);
 
-    return l->sent > queued ? l->sent - queued : 0;
+    return l->sent - DI_MIN(queued, l->sent);
 }
 
-/* ---- the end --------------------------------------------------------------------------------- */
+/* ---- closing --------------------------------------------------------------------------------- */
 
-/* Tells the end in TLS, if there is room. It leaves in one packet with the end of TCP. */
+/* Sends TLS's close_notify if the socket has room, in one packet with the FIN that follows. */
 static void say_end(struct net_link *l)
 {
     if (l->state != LINK_SECURE || !net_link_is_flushed(l))

@@ -1,4 +1,4 @@
-/* Local sockets, and who is at their other end. The calling thread. */
+/* Opens Unix domain sockets, and checks which user is at their other end. Any thread. */
 #include "p2pdi/common/net/local.h"
 
 #include "p2pdi/common/net/connect.h"
@@ -17,14 +17,16 @@
 #define BACKLOG 8
 
 /*
- * Calls bind or connect for dir/name. The system takes names of about 100 bytes, so a longer one
- * begins with a link to the opened directory. Without /proc that fails.
+ * Calls use, which is bind or connect, for dir/name. A socket's path has room for about 100 bytes,
+ * so a longer one goes through /proc/self/fd and the opened directory. Without /proc a long path
+ * fails.
  */
 static int use_name(int (*use)(int fd, const struct sockaddr *to, socklen_t len), int fd,
                     const char *dir, const char *name)
 {
     struct sockaddr_un to = {.sun_family = AF_UNIX};
-    int opened = -1, n = snprintf(to.sun_path, sizeof(to.sun_path), "%s/%s", dir, name);
+    int opened = -1, result = -1;
+    int n = snprintf(to.sun_path, sizeof(to.sun_path), "%s/%s", dir, name);
 
     if (n >= (int)sizeof(to.sun_path)) {
         opened = open(dir, HOST_O_SEARCH | O_CLOEXEC);
@@ -32,22 +34,24 @@ static int use_name(int (*use)(int fd, const struct sockaddr *to, socklen_t len)
             return -1;
         n = snprintf(to.sun_path, sizeof(to.sun_path), "/proc/self/fd/%d/%s", opened, name);
     }
-    errno = ENAMETOOLONG;
-    int result = n < (int)sizeof(to.sun_path)
-                     ? use(fd, (const struct sockaddr *)&to, (socklen_t)sizeof(to))
-                     : -1;
+    if (n < (int)sizeof(to.sun_path))
+        result = use(fd, (const struct sockaddr *)&to, (socklen_t)sizeof(to));
+    else
+        errno = ENAMETOOLONG;
     close_if_open(opened);
     return result;
 }
 
 static enum di_err fail(int fd)
 {
-    enum di_err err = errno == ECONNREFUSED ? DI_REFUSED
-                      : errno == EAGAIN     ? DI_BUSY
-                                            : di_err_from_errno(errno);
+    const int errnum = errno;
 
     close_if_open(fd);
-    return err;
+    if (errnum == ECONNREFUSED)
+        return DI_REFUSED;
+    if (errnum == EAGAIN)
+        return DI_BUSY;
+    return di_err_from_errno(errnum);
 }
 
 static bool remove_old(const char *dir, const char *name)
@@ -66,7 +70,10 @@ enum di_err net_local_listen(const char *dir, const char *name, int *out_fd)
 
     if (fd < 0 || !remove_old(dir, name) || use_name(bind, fd, dir, name) != 0)
         return fail(fd);
-    /* Nobody can connect before listen. On a disk without modes, net_local_accept keeps others out. */
+    /*
+     * Setting the mode after bind is safe, because no client can connect before listen. On a file
+     * system without modes, net_local_accept keeps other users out.
+     */
     if (snprintf(path, sizeof(path), "%s/%s", dir, name) < (int)sizeof(path))
         (void)chmod(path, 0600);
     if (fcntl(fd, F_SETOWN, getpid()) != 0 || fcntl(fd, F_SETFL, O_NONBLOCK | O_ASYNC) != 0 ||
@@ -115,7 +122,8 @@ enum di_err net_local_connect(const char *dir, const char *name, int *out_fd)
 
     if (fd < 0 || use_name(connect, fd, dir, name) != 0)
         return fail(fd);
-    if (geteuid() != 0 && !is_own(fd)) { /* somebody set a trap */
+    /* Another user's program may be listening there to pose as ours. */
+    if (geteuid() != 0 && !is_own(fd)) {
         close(fd);
         return DI_ACCESS;
     }

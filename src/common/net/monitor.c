@@ -1,4 +1,6 @@
-/* The thread "surroundings", which passes on what the system tells of the machine. */
+/*
+ * Reports changes of the machine's network and clock to a callback, on the thread "surroundings".
+ */
 #include "p2pdi/common/net/monitor.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -36,9 +38,12 @@ enum di_err net_monitor_watch(net_changed_fn *changed, void *arg, struct net_mon
         return DI_NOMEM;
     *s = (struct net_monitor){.changed = changed, .arg = arg};
 
-    enum di_err err =
-        machine_watch_start(&s->watch) != 0 ? di_err_from_errno(errno) : net_waker_new(&s->end);
+    enum di_err err;
 
+    if (machine_watch_start(&s->watch) == 0)
+        err = net_waker_new(&s->end);
+    else
+        err = di_err_from_errno(errno);
     if (err == DI_OK)
         err = thread_start(&s->thread, "surroundings", run, s);
     if (err != DI_OK) {
@@ -75,8 +80,8 @@ bool net_source(const struct addr *to, struct addr *out)
     bool found = connect(fd, (struct sockaddr *)&sa, len) == 0;
 
     len = sizeof(sa);
-    found =
-        found && getsockname(fd, (struct sockaddr *)&sa, &len) == 0 && sockaddr_to_addr(&sa, out);
+    if (found)
+        found = getsockname(fd, (struct sockaddr *)&sa, &len) == 0 && sockaddr_to_addr(&sa, out);
     close(fd);
     return found;
 }

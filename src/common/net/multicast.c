@@ -1,4 +1,7 @@
-/* A socket for IPv4 and one for IPv6, and the links that they use. */
+/*
+ * Sends and receives UDP multicast on the local network, with one socket for IPv4 and one for IPv6.
+ * In this file a "link" is a network interface. The caller's thread runs it.
+ */
 #include "p2pdi/common/net/multicast.h"
 
 #include "p2pdi/common/base/thread.h"
@@ -17,10 +20,10 @@
 #include <unistd.h>
 
 /*
- * 239.255.80.50 is of the smallest scope that needs no assignment (RFC 2365, section 6.1; those of
- * 224.0.0.0/24 do, RFC 5771, section 4). A time to live of 1 keeps it on the link. ff12::fd32:5044
- * has the scope of a link, and a number for private use (RFC 10028). Releases up to 0.3 know only
- * ff12::d032:5044.
+ * The multicast groups. 239.255.80.50 has the smallest scope that needs no assignment (RFC 2365,
+ * section 6.1); an address in 224.0.0.0/24 would need one (RFC 5771, section 4). A time to live of
+ * 1 keeps its messages on the link. ff12::fd32:5044 has link scope, and a number for private use
+ * (RFC 10028). Releases up to 0.3 know only ff12::d032:5044.
  */
 static const struct addr group4 = {{[10] = 255, 255, 239, 255, 80, 50}, 0};
 static const struct addr groups6[] = {{{0xff, 0x12, [12] = 0xfd, 0x32, 0x50, 0x44}, 0},
@@ -28,9 +31,13 @@ static const struct addr groups6[] = {{{0xff, 0x12, [12] = 0xfd, 0x32, 0x50, 0x4
 #define GROUPS6 (sizeof(groups6) / sizeof(groups6[0]))
 
 #define LINKS_MAX 256
-#define LINKS_EACH 16 /* Linux lets one socket join 20 times (igmp_max_memberships) */
+/* How many interfaces one socket joins the group on. Linux allows 20 (igmp_max_memberships). */
+#define LINKS_EACH 16
 
-/* Sockets that only hold memberships. They are of use only if system_shares_groups. */
+/*
+ * Extra sockets that only hold group memberships. They are used where a socket also receives for
+ * the groups that other sockets have joined (system_shares_groups).
+ */
 struct members {
     int fds[2 * LINKS_MAX / LINKS_EACH];
     size_t count;
@@ -39,7 +46,7 @@ struct members {
 struct net_multicast {
     struct addr own;
     bool listens;
-    int fd4, fd6; /* -1: not of this kind */
+    int fd4, fd6; /* the sockets for IPv4 and IPv6; -1 if that family is not used */
     struct lock lock;
     struct members members; /* guarded by lock */
 };
@@ -62,54 +69,100 @@ static bool address_of(const struct ifaddrs *i, struct addr *out)
     return true;
 }
 
+/* Can g use this interface address for multicast in the given IP version? */
+static bool is_usable(const struct net_multicast *g, const struct ifaddrs *i, bool ipv4)
+{
+    struct addr a;
+
+    if (!address_of(i, &a) || addr_is_ipv4(&a) != ipv4 || (i->ifa_flags & IFF_MULTICAST) == 0)
+        return false;
+    return addr_is_any(&g->own) || addr_same_host(&a, &g->own);
+}
+
+static bool has_link(const unsigned *links, size_t count, unsigned link)
+{
+    for (size_t i = 0; i < count; i++)
+        if (links[i] == link)
+            return true;
+    return false;
+}
+
 /*
- * The numbers of the links on which the group can be reached, each once. A service may not be allowed
- * to list them: then the only one is 0, for which the system takes that of the default route.
+ * Lists the indexes of the interfaces that reach the group, each once, and returns their number. A
+ * sandbox may forbid listing interfaces. Then the only index is 0, which stands for the interface
+ * of the default route.
  */
 static size_t find_links(const struct net_multicast *g, bool ipv4, unsigned out[LINKS_MAX])
 {
     struct ifaddrs *all = NULL;
     size_t count = 0;
 
+    if ((ipv4 ? g->fd4 : g->fd6) < 0)
+        return 0;
     if (getifaddrs(&all) != 0) {
         out[0] = 0;
         return 1;
     }
     for (const struct ifaddrs *i = all; i != NULL && count < LINKS_MAX; i = i->ifa_next) {
-        struct addr a;
-        size_t known = 0;
-
-        if (!address_of(i, &a) || addr_is_ipv4(&a) != ipv4 || (i->ifa_flags & IFF_MULTICAST) == 0 ||
-            (!addr_is_any(&g->own) && !addr_same_host(&a, &g->own)))
+        if (!is_usable(g, i, ipv4))
             continue;
-        out[count] = if_nametoindex(i->ifa_name);
-        while (out[known] != out[count])
-            known++;
-        count += known == count && out[count] != 0;
+
+        const unsigned link = if_nametoindex(i->ifa_name);
+
+        if (link != 0 && !has_link(out, count, link))
+            out[count++] = link;
     }
     freeifaddrs(all);
     return count;
 }
 
-/* Has it a default route or a gateway, even if a VPN overrides them? Only Linux tells that. */
+/*
+ * Does the adapter have a default route or a gateway, even one that a VPN overrides? Always false
+ * on systems other than Linux.
+ */
 static bool leads_outside(const char *adapter)
 {
     FILE *routes = fopen("/proc/net/route", "re");
     char name[32], gateway[9], mask[9];
-    bool does = false;
+    bool is_found = false;
 
-    while (routes != NULL && !does &&
-           fscanf(routes, "%31s %*s %8s %*s %*s %*s %*s %8s%*[^\n]", name, gateway, mask) == 3)
-        does = strcmp(name, adapter) == 0 &&
-               (strcmp(mask, "00000000") == 0 || strcmp(gateway, "00000000") != 0);
-    if (routes != NULL)
-        (void)fclose(routes);
-    return does;
+    if (routes == NULL)
+        return false;
+    while (!is_found &&
+           fscanf(routes, "%31s %*s %8s %*s %*s %*s %*s %8s%*[^\n]", name, gateway, mask) == 3) {
+        const bool is_default = strcmp(mask, "00000000") == 0;
+        const bool has_gateway = strcmp(gateway, "00000000") != 0;
+
+        is_found = strcmp(name, adapter) == 0 && (is_default || has_gateway);
+    }
+    (void)fclose(routes);
+    return is_found;
+}
+
+/*
+ * Rates how likely others reach this machine at the address a of the interface i; at least 1.
+ * source is the address that the default route uses.
+ */
+static int address_worth(const struct ifaddrs *i, const struct addr *a, const struct addr *source)
+{
+    const bool is_vpn = (i->ifa_flags & IFF_POINTOPOINT) != 0;
+    int worth = 2;
+
+    if (is_vpn)
+        return 1;
+    if (addr_is_ipv4(a))
+        worth += 1;
+    if (addr_same_host(a, source))
+        worth += 2;
+    if (leads_outside(i->ifa_name))
+        worth += 2;
+    return worth;
 }
 
 bool net_own_address(struct addr *out)
 {
-    const struct addr far = addr_ipv4(192, 0, 2, 1, 9); /* nothing is sent there */
+    /* This address only serves to look up the default route; nothing is sent to it. */
+    const struct addr far = addr_ipv4(192, 0, 2, 1, 9);
     struct ifaddrs *all = NULL;
     struct addr a, source = {0};
     int best = 0;
@@ -123,10 +176,7 @@ bool net_own_address(struct addr *out)
     for (const struct ifaddrs *i = all; i != NULL; i = i->ifa_next) {
         if (!address_of(i, &a) || addr_is_link_local(&a))
             continue;
-        bool is_tunnel = (i->ifa_flags & IFF_POINTOPOINT) != 0;
-        int worth = is_tunnel ? 1
-                              : 2 + addr_is_ipv4(&a) + 2 * addr_same_host(&a, &source) +
-                                    2 * leads_outside(i->ifa_name);
+        const int worth = address_worth(i, &a, &source);
         if (worth > best) {
             best = worth;
             *out = a;
@@ -143,7 +193,20 @@ static bool set(int fd, int level, int option, int value)
     return setsockopt(fd, level, option, &value, sizeof(value)) == 0;
 }
 
-/* -1: errno tells why. */
+static bool set_options(const struct net_multicast *g, int fd, bool ipv4)
+{
+    /* Share the port, so that several servers on one machine all receive the group's messages. */
+    if (g->listens && !set(fd, SOL_SOCKET, HOST_SO_SHARE_PORT, 1))
+        return false;
+    if (ipv4)
+        return set(fd, IPPROTO_IP, IP_PKTINFO, 1) && set(fd, IPPROTO_IP, IP_TTL, 1) &&
+               set(fd, IPPROTO_IP, IP_MULTICAST_TTL, 1);
+    return set(fd, IPPROTO_IPV6, IPV6_V6ONLY, 1) && set(fd, IPPROTO_IPV6, IPV6_RECVPKTINFO, 1) &&
+           set(fd, IPPROTO_IPV6, IPV6_UNICAST_HOPS, 1) &&
+           set(fd, IPPROTO_IPV6, IPV6_MULTICAST_HOPS, 1);
+}
+
+/* Returns a UDP socket that is bound to port, or -1 with errno set. */
 static int open_socket(const struct net_multicast *g, int family, uint16_t port)
 {
     struct addr any = {.port = port};
@@ -156,17 +219,7 @@ static int open_socket(const struct net_multicast *g, int family, uint16_t port)
     int fd = system_socket(family, SOCK_DGRAM);
     if (fd < 0)
         return -1;
-    /* Several servers on one machine all get what comes to the group. */
-    bool good = !g->listens || set(fd, SOL_SOCKET, HOST_SO_SHARE_PORT, 1);
-    if (ipv4)
-        good = good && set(fd, IPPROTO_IP, IP_PKTINFO, 1) && set(fd, IPPROTO_IP, IP_TTL, 1) &&
-               set(fd, IPPROTO_IP, IP_MULTICAST_TTL, 1);
-    else
-        good = good && set(fd, IPPROTO_IPV6, IPV6_V6ONLY, 1) &&
-               set(fd, IPPROTO_IPV6, IPV6_RECVPKTINFO, 1) &&
-               set(fd, IPPROTO_IPV6, IPV6_UNICAST_HOPS, 1) &&
-               set(fd, IPPROTO_IPV6, IPV6_MULTICAST_HOPS, 1);
-    if (good && bind(fd, (struct sockaddr *)&sa, len) == 0)
+    if (set_options(g, fd, ipv4) && bind(fd, (struct sockaddr *)&sa, len) == 0)
         return fd;
     close_if_open(fd);
     return -1;
@@ -179,7 +232,7 @@ enum di_err net_multicast_open(const struct addr *own, uint16_t port, struct net
     if (g == NULL)
         return DI_NOMEM;
     *g = (struct net_multicast){.own = *own, .listens = port != 0, .fd4 = -1, .fd6 = -1};
-    /* "::" stands for IPv4 as well. */
+    /* The IPv6 wildcard address "::" includes IPv4. */
     if (addr_is_ipv4(own) || addr_is_any(own))
         g->fd4 = open_socket(g, AF_INET, port);
     if (!addr_is_ipv4(own))
@@ -213,14 +266,18 @@ void net_multicast_close(struct net_multicast *g)
 
 static void join_link(int fd, bool ipv4, unsigned link)
 {
-    /* Here macOS reads only the addresses. It takes one in 0.0.0.0/8 for the number of a link. */
+    /*
+     * macOS ignores imr_ifindex here, but reads an imr_address in 0.0.0.0/8 as an interface index.
+     */
     struct ip_mreqn at4 = {.imr_address.s_addr = htonl(link), .imr_ifindex = (int)link};
     struct ipv6_mreq at6 = {.ipv6mr_interface = link};
 
-    memcpy(&at4.imr_multiaddr, group4.ip + 12, 4);
-    if (ipv4)
+    if (ipv4) {
+        memcpy(&at4.imr_multiaddr, group4.ip + 12, 4);
         (void)setsockopt(fd, IPPROTO_IP, IP_ADD_MEMBERSHIP, &at4, sizeof(at4));
-    for (size_t i = 0; i < GROUPS6 && !ipv4; i++) {
+        return;
+    }
+    for (size_t i = 0; i < GROUPS6; i++) {
         memcpy(&at6.ipv6mr_multiaddr, groups6[i].ip, 16);
         (void)setsockopt(fd, IPPROTO_IPV6, IPV6_JOIN_GROUP, &at6, sizeof(at6));
     }
@@ -230,16 +287,20 @@ static void join_links(const struct net_multicast *g, bool ipv4, struct members 
 {
     unsigned links[LINKS_MAX];
     int fd = ipv4 ? g->fd4 : g->fd6;
-    const size_t count = fd < 0 ? 0 : find_links(g, ipv4, links);
+    const size_t count = find_links(g, ipv4, links);
 
     for (size_t i = 0; i < count; i++) {
-        if (system_shares_groups && i % LINKS_EACH == 0)
-            fd = m->fds[m->count++] = system_socket(ipv4 ? AF_INET : AF_INET6, SOCK_DGRAM);
+        if (system_shares_groups && i % LINKS_EACH == 0) {
+            fd = system_socket(ipv4 ? AF_INET : AF_INET6, SOCK_DGRAM);
+            m->fds[m->count++] = fd;
+        }
         join_link(fd, ipv4, links[i]);
     }
 }
 
-/* Takes new sockets each time, because a socket keeps its memberships on links that are gone. */
+/*
+ * Joins with new sockets each time, because a socket keeps its memberships on vanished interfaces.
+ */
 void net_multicast_join(struct net_multicast *g)
 {
     lock_acquire(&g->lock);
@@ -251,27 +312,47 @@ void net_multicast_join(struct net_multicast *g)
     close_members(&old);
 }
 
-bool net_multicast_send(struct net_multicast *g, uint16_t port, const void *bytes, size_t len)
+static bool send_ipv4(const struct net_multicast *g, uint16_t port, const void *bytes, size_t len)
 {
     unsigned links[LINKS_MAX];
-    struct sockaddr_in to4 = {.sin_family = AF_INET, .sin_port = htons(port)};
-    struct sockaddr_in6 to6 = {.sin6_family = AF_INET6, .sin6_port = htons(port)};
+    struct sockaddr_in to = {.sin_family = AF_INET, .sin_port = htons(port)};
     bool sent = false;
 
-    memcpy(&to4.sin_addr, group4.ip + 12, 4);
-    for (size_t i = g->fd4 < 0 ? 0 : find_links(g, true, links); i-- > 0;) {
-        struct ip_mreqn at = {.imr_ifindex = (int)links[i]};
-        if (setsockopt(g->fd4, IPPROTO_IP, IP_MULTICAST_IF, &at, sizeof(at)) == 0)
-            sent |= sendto(g->fd4, bytes, len, 0, (struct sockaddr *)&to4, sizeof(to4)) >= 0;
+    memcpy(&to.sin_addr, group4.ip + 12, 4);
+    for (size_t i = find_links(g, true, links); i > 0; i--) {
+        struct ip_mreqn at = {.imr_ifindex = (int)links[i - 1]};
+
+        if (setsockopt(g->fd4, IPPROTO_IP, IP_MULTICAST_IF, &at, sizeof(at)) != 0)
+            continue;
+        if (sendto(g->fd4, bytes, len, 0, (struct sockaddr *)&to, sizeof(to)) >= 0)
+            sent = true;
     }
-    for (size_t i = g->fd6 < 0 ? 0 : find_links(g, false, links); i-- > 0;) {
-        to6.sin6_scope_id = links[i];
+    return sent;
+}
+
+static bool send_ipv6(const struct net_multicast *g, uint16_t port, const void *bytes, size_t len)
+{
+    unsigned links[LINKS_MAX];
+    struct sockaddr_in6 to = {.sin6_family = AF_INET6, .sin6_port = htons(port)};
+    bool sent = false;
+
+    for (size_t i = find_links(g, false, links); i > 0; i--) {
+        to.sin6_scope_id = links[i - 1];
         for (size_t k = 0; k < GROUPS6; k++) {
-            memcpy(&to6.sin6_addr, groups6[k].ip, 16);
-            sent |= sendto(g->fd6, bytes, len, 0, (struct sockaddr *)&to6, sizeof(to6)) >= 0;
+            memcpy(&to.sin6_addr, groups6[k].ip, 16);
+            if (sendto(g->fd6, bytes, len, 0, (struct sockaddr *)&to, sizeof(to)) >= 0)
+                sent = true;
         }
     }
     return sent;
+}
+
+bool net_multicast_send(struct net_multicast *g, uint16_t port, const void *bytes, size_t len)
+{
+    const bool sent_ipv4 = send_ipv4(g, port, bytes, len);
+    const bool sent_ipv6 = send_ipv6(g, port, bytes, len);
+
+    return sent_ipv4 || sent_ipv6;
 }
 
 /* ---- messages -------------------------------------------------------------------------------- */
@@ -281,7 +362,7 @@ union control {
     struct cmsghdr align;
 };
 
-/* Makes own the sender's address. */
+/* Sets the source address of the message m to own. */
 static void set_sender(struct msghdr *m, const struct addr *own)
 {
     struct cmsghdr *c = CMSG_FIRSTHDR(m);
@@ -317,7 +398,7 @@ bool net_multicast_reply(struct net_multicast *g, const struct addr *to, const v
                        .msg_iov = &part,
                        .msg_iovlen = 1};
 
-    memcpy(&part.iov_base, &bytes, sizeof(bytes)); /* it is not written to */
+    memcpy(&part.iov_base, &bytes, sizeof(bytes)); /* drops const; sendmsg only reads the bytes */
     if (!addr_is_any(&g->own)) {
         m.msg_control = &control;
         m.msg_controllen = sizeof(control);
@@ -326,7 +407,10 @@ bool net_multicast_reply(struct net_multicast *g, const struct addr *to, const v
     return sendmsg(addr_is_ipv4(to) ? g->fd4 : g->fd6, &m, 0) == (ssize_t)len;
 }
 
-/* Is it on a link of this machine? Anybody there can write any sender into a message. */
+/*
+ * Is the address in a directly attached network? A message's sender needs this check, because any
+ * machine nearby can forge the source address.
+ */
 static bool is_on_link(const struct addr *a)
 {
     struct sockaddr_storage sa;
@@ -335,14 +419,17 @@ static bool is_on_link(const struct addr *a)
     if (!addr_is_ipv4(a))
         return addr_is_link_local(a);
     int fd = system_socket(AF_INET, SOCK_DGRAM);
-    /* Connecting a datagram socket only looks up the route, here without routers. */
+    /* Connecting a datagram socket only looks up the route. SO_DONTROUTE excludes routers. */
     bool found = fd >= 0 && set(fd, SOL_SOCKET, SO_DONTROUTE, 1) &&
                  connect(fd, (struct sockaddr *)&sa, len) == 0;
     close_if_open(fd);
     return found;
 }
 
-/* Was it sent to the group? A socket asks for one kind of control message only. */
+/*
+ * Was the message m sent to our multicast group? Our sockets ask only for the destination address,
+ * so that is in the first control message.
+ */
 static bool is_for_group(struct msghdr *m)
 {
     struct cmsghdr *c = CMSG_FIRSTHDR(m);
@@ -362,7 +449,7 @@ static bool is_for_group(struct msghdr *m)
     return false;
 }
 
-/* false: nothing is there, or it is not for us. */
+/* Receives one datagram into part. Returns false if none waits, or if it is not meant for us. */
 static bool take(const struct net_multicast *g, int fd, struct iovec part, size_t *got,
                  struct addr *from)
 {

@@ -1,28 +1,30 @@
 /*
- * The limit of what streams receive. A stream receives first and counts the bytes afterwards; the
- * next are received once the limit has caught up. So nobody waits with the lock, and the streams
- * receive one after the other.
+ * Limits what streams receive by a shared token bucket. A stream receives first, and pays for the
+ * bytes afterwards. It receives again once the bucket is out of debt. So no thread waits while it
+ * holds the lock, and the streams take turns. Any thread.
  */
 #include "rate_in.h"
 
 #include "p2pdi/common/base/bucket.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/thread.h"
 
 #include <stdlib.h>
 
 /*
- * A busy machine may let a stream wait too long: so much lost time is made up for while there is
- * something to receive.
+ * A busy machine may let a stream wait too long. Streams that have input may then catch up on at
+ * most this much lost time.
  */
 #define LATE_US (250 * CLOCK_US_PER_MS)
 #define OWED_MAX_US (5 * CLOCK_US_PER_S)
 
 struct net_limit {
-    _Atomic(uint64_t) portion; /* UINT64_MAX: no limit; written under lock */
+    /* The most bytes that a stream receives at a time; UINT64_MAX: no limit. Written under lock. */
+    _Atomic(uint64_t) portion;
     struct lock lock;
-    /* Below: under lock. */
+    /* The lock guards the fields from here on. */
     struct bucket bucket;
-    unsigned joined; /* streams that have something to receive */
+    unsigned joined; /* how many streams have something to receive */
 };
 
 void net_limit_set(struct net_limit *l, uint64_t rate)
@@ -68,11 +70,14 @@ int64_t net_limit_take(struct net_limit *l, bool *joined, uint64_t n)
     int64_t now_us = clock_mono_us();
 
     lock_acquire(&l->lock);
-    if (!*joined && l->joined++ == 0)
-        bucket_hold(&l->bucket, LATE_US, now_us);
-    *joined = true;
-    /* More than a portion came under an earlier limit. */
-    bucket_spend(&l->bucket, n < l->portion ? n : l->portion, now_us);
+    if (!*joined) {
+        if (l->joined == 0)
+            bucket_hold(&l->bucket, LATE_US, now_us);
+        l->joined++;
+        *joined = true;
+    }
+    /* n exceeds a portion only if the limit was just lowered. Do not charge for the excess. */
+    bucket_spend(&l->bucket, DI_MIN(n, net_limit_portion(l)), now_us);
     int64_t at_us = bucket_when(&l->bucket, 0);
     lock_release(&l->lock);
     return at_us;

@@ -1,4 +1,6 @@
-/* Turns names into addresses. */
+/*
+ * Resolves host names, and orders their addresses for Happy Eyeballs. It blocks the calling thread.
+ */
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/net/connect.h"
 #include "p2pdi/common/net/sockaddr.h"
@@ -23,7 +25,10 @@ static enum di_err error_of(int rc)
     }
 }
 
-/* One dead network must not hold up all addresses of the other (RFC 8305, section 4). */
+/*
+ * Reorders the list so that IPv6 and IPv4 addresses alternate. Then a broken IP version does not
+ * delay all addresses of the other (RFC 8305, section 4).
+ */
 static void take_turns(struct addr *list, size_t count)
 {
     for (size_t i = 1; i < count; i++) {
@@ -59,7 +64,7 @@ enum di_err net_resolve(const char *host, uint16_t port, struct addr *out, size_
 
     int rc = getaddrinfo(host, NULL, &hints, &found);
 
-    /* RFC 6761, 6.3: this machine, even where the system's table of hosts does not say so. */
+    /* "localhost" means this machine even if /etc/hosts lacks the name (RFC 6761, section 6.3). */
     if (rc != 0 && strcasecmp(host, "localhost") == 0) {
         out[(*count)++] = addr_ipv4(127, 0, 0, 1, port);
         return DI_OK;

@@ -1,4 +1,4 @@
-/* Between the system's socket addresses and struct addr. Pure. */
+/* Converts between the system's socket addresses and struct addr. Pure. */
 #include "p2pdi/common/net/sockaddr.h"
 
 #include <netinet/in.h>

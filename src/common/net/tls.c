@@ -1,5 +1,6 @@
 /*
- * All that calls libssl, for OpenSSL 1.1.1 and 3. The thread that owns a connection runs it.
+ * Speaks TLS 1.3 with an external pre-shared key. Only this file calls libssl, of OpenSSL 1.1.1 or 3.
+ * The thread that owns a connection runs it.
  *
  * A client's identity is "p2pdi1.<name of the key>.<number of its process>". The pre-shared key is the
  * HMAC of that identity under the network's key.
@@ -24,8 +25,8 @@
 #define ALERT_BYTE 21
 #define OUTPUT_MAX (2 * TLS_BATCH_BYTES)
 /*
- * A client sees nothing of a record until it is whole, and gives up after 10 s without a byte. With the
- * usual 16 KB, a line of 10 kbit/s would look dead.
+ * The largest TLS record that we send. A client sees nothing of a record until it is whole, and
+ * gives up after 10 s without a byte. With the usual 16 KB, a line of 10 kbit/s would look dead.
  */
 #define RECORD_BYTES 4096
 
@@ -35,21 +36,21 @@ struct tls {
     struct net_link *link;
     struct buf output;
     struct key key;
-    char identity[IDENTITY_LEN + 1]; /* a client's */
-    char first[16];                  /* the first bytes from the wire, and NUL */
+    char identity[IDENTITY_LEN + 1]; /* the PSK identity that a client sends; empty in a server */
+    char first[16]; /* the first received bytes as a string, to explain a failed handshake */
     size_t first_len;
-    enum net_io over; /* how it ended or broke; NET_IO_DONE: it has not */
-    int errnum;       /* why it broke */
-    bool has_failed;  /* OpenSSL has given up: it must not be asked again */
+    enum net_io over; /* how the connection ended or broke; NET_IO_DONE while it works */
+    int errnum;       /* the errno with which the connection broke */
+    bool has_failed;  /* OpenSSL had a fatal error, and allows no more I/O on this session */
     bool saw_certificate;
 };
 
-/* Constant between tls_start and tls_stop. */
+/* What all TLS sessions share. It is constant between tls_start and tls_stop. */
 static struct {
     SSL_CTX *ctx;
     BIO_METHOD *method;
     tls_find_fn *find;
-    char number[NUMBER_DIGITS + 1]; /* of this process */
+    char number[NUMBER_DIGITS + 1]; /* a random id of this process, in hexadecimal */
 } all;
 
 /* ---- the bytes on the wire ------------------------------------------------------------------- */
@@ -71,7 +72,7 @@ static int bio_read(BIO *b, char *bytes, size_t cap, size_t *got)
     return result == NET_IO_DONE;
 }
 
-/* It takes everything, so OpenSSL never has to be called again with the same bytes. */
+/* Buffers all of OpenSSL's output, so that a write never has to be retried with the same bytes. */
 static int bio_write(BIO *b, const char *bytes, size_t len, size_t *taken)
 {
     struct tls *t = BIO_get_data(b);
@@ -91,7 +92,7 @@ static long bio_control(BIO *b, int command, long number, void *pointer)
 
 /* ---- the pre-shared key ---------------------------------------------------------------------- */
 
-/* OpenSSL takes a pre-shared key in the form of a session. NULL: memory is short. */
+/* Wraps a pre-shared key in a session, as OpenSSL demands. Returns NULL if memory is short. */
 static SSL_SESSION *session_new(SSL *ssl, const struct key *key, struct slice identity)
 {
     static const unsigned char aes_128_gcm_sha256[] = {0x13, 0x01};
@@ -121,8 +122,9 @@ static int on_client_key(SSL *ssl, const EVP_MD *md, const unsigned char **ident
 }
 
 /*
- * Without a session the handshake fails, since the server has no certificate. It refuses the number of
- * its own process: else an outsider could send its requests back to it (RFC 9257, section 4.1).
+ * Finds the pre-shared key for the identity that a client has sent. If *out stays NULL, the
+ * handshake fails, since the server has no certificate. An identity from this very process is
+ * refused, or an outsider could reflect our own requests back to us (RFC 9257, section 4.1).
  */
 static int on_server_key(SSL *ssl, const unsigned char *bytes, size_t len, SSL_SESSION **out)
 {
@@ -130,14 +132,21 @@ static int on_server_key(SSL *ssl, const unsigned char *bytes, size_t len, SSL_S
     const char *identity = (const char *)bytes;
 
     *out = NULL;
-    if (len == IDENTITY_LEN && memcmp(identity, PREFIX, NAME_AT) == 0 &&
-        memcmp(identity + NUMBER_AT, all.number, NUMBER_DIGITS) != 0 &&
-        all.find((struct slice){identity + NAME_AT, KEY_NAME_SIZE - 1}, &t->key))
+    if (len != IDENTITY_LEN || memcmp(identity, PREFIX, NAME_AT) != 0)
+        return 1;
+
+    const bool is_reflected = memcmp(identity + NUMBER_AT, all.number, NUMBER_DIGITS) == 0;
+    const struct slice key_name = {identity + NAME_AT, KEY_NAME_SIZE - 1};
+
+    if (!is_reflected && all.find(key_name, &t->key))
         *out = session_new(ssl, &t->key, (struct slice){identity, len});
     return 1;
 }
 
-/* By default a client would go on with any server that shows a certificate in place of the key. */
+/*
+ * Rejects every certificate. By default a client would accept any server that shows a certificate
+ * in place of the key.
+ */
 static int on_certificate(X509_STORE_CTX *store, void *arg)
 {
     const SSL *ssl = X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx());
@@ -162,7 +171,7 @@ enum di_err tls_start(tls_find_fn *find)
     all.ctx = SSL_CTX_new(TLS_method());
     if (all.method == NULL || all.ctx == NULL)
         return DI_NOMEM;
-    /* No tickets: any byte behind its answer would end a tether. */
+    /* Send no session tickets: an unexpected byte makes an idle connection count as ended. */
     if (BIO_meth_set_read_ex(all.method, bio_read) != 1 ||
         BIO_meth_set_write_ex(all.method, bio_write) != 1 ||
         BIO_meth_set_ctrl(all.method, bio_control) != 1 ||
@@ -174,7 +183,7 @@ enum di_err tls_start(tls_find_fn *find)
         return DI_INVALID;
     SSL_CTX_set_session_cache_mode(all.ctx, SSL_SESS_CACHE_OFF);
     SSL_CTX_set_mode(all.ctx, SSL_MODE_RELEASE_BUFFERS);
-    SSL_CTX_set_read_ahead(all.ctx, 1); /* else each record takes two calls of the system */
+    SSL_CTX_set_read_ahead(all.ctx, 1); /* without read-ahead, a record takes two system calls */
     SSL_CTX_set_psk_use_session_callback(all.ctx, on_client_key);
     SSL_CTX_set_psk_find_session_callback(all.ctx, on_server_key);
     SSL_CTX_set_cert_verify_callback(all.ctx, on_certificate, NULL);
@@ -197,8 +206,10 @@ struct tls *tls_new(const struct key *key, tls_wire_fn *wire, struct net_link *l
     *t = (struct tls){.ssl = SSL_new(all.ctx), .wire = wire, .link = l};
     buf_init(&t->output, OUTPUT_MAX);
 
-    BIO *b = t->ssl != NULL && SSL_set_app_data(t->ssl, t) == 1 ? BIO_new(all.method) : NULL;
+    BIO *b = NULL;
 
+    if (t->ssl != NULL && SSL_set_app_data(t->ssl, t) == 1)
+        b = BIO_new(all.method);
     if (b == NULL) {
         tls_free(t);
         return NULL;
@@ -244,7 +255,7 @@ static enum net_io give_up(struct tls *t)
     return t->over;
 }
 
-/* Tells what a call of OpenSSL has returned. It leaves the thread's queue of errors empty. */
+/* Translates what an OpenSSL call has returned, and leaves the thread's error queue empty. */
 static enum net_io result_of(struct tls *t, int returned)
 {
     if (returned == 1)
@@ -255,7 +266,9 @@ static enum net_io result_of(struct tls *t, int returned)
     if (error == SSL_ERROR_WANT_READ)
         return NET_IO_WANTS_READ;
     ERR_clear_error();
-    return error == SSL_ERROR_ZERO_RETURN ? NET_IO_ENDED : give_up(t);
+    if (error == SSL_ERROR_ZERO_RETURN)
+        return NET_IO_ENDED;
+    return give_up(t);
 }
 
 enum net_io tls_shake(struct tls *t)
@@ -264,7 +277,12 @@ enum net_io tls_shake(struct tls *t)
 
     enum net_io result = result_of(t, SSL_do_handshake(t->ssl));
 
-    return result == NET_IO_DONE && SSL_session_reused(t->ssl) != 1 ? give_up(t) : result;
+    /*
+     * Insist that the handshake used the pre-shared key, which OpenSSL reports as a reused session.
+     */
+    if (result == NET_IO_DONE && SSL_session_reused(t->ssl) != 1)
+        return give_up(t);
+    return result;
 }
 
 const char *tls_key_name(const struct tls *t)
@@ -282,15 +300,18 @@ enum di_err tls_refusal(const struct tls *t)
         return DI_CLOSED;
     if (strncmp(t->first, "P2P-D", strlen("P2P-D")) != 0)
         return DI_PROTOCOL;
-    /* A server that turns a client away spends no handshake on it. */
-    return strstr(t->first, " 429") != NULL || strstr(t->first, " 503") != NULL ? DI_BUSY
-                                                                                : DI_KEY_NONE;
+    /* An overloaded server refuses in plain text, even if it has a key. */
+    if (strstr(t->first, " 429") != NULL || strstr(t->first, " 503") != NULL)
+        return DI_BUSY;
+    return DI_KEY_NONE;
 }
 
 enum net_io tls_read(struct tls *t, void *bytes, size_t cap, size_t *got)
 {
     *got = 0;
-    return t->has_failed ? give_up(t) : result_of(t, SSL_read_ex(t->ssl, bytes, cap, got));
+    if (t->has_failed)
+        return give_up(t);
+    return result_of(t, SSL_read_ex(t->ssl, bytes, cap, got));
 }
 
 bool tls_has_pending(const struct tls *t)

@@ -1,4 +1,7 @@
-/* Opens one end of a tunnel: see tunnel_dial.h. One thread at a time. */
+/*
+ * Opens one end of a tunnel at a registration server, as a non-blocking state machine. One thread
+ * at a time.
+ */
 #include "p2pdi/common/net/tunnel_dial.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -18,7 +21,10 @@ static void end(struct dial *d, enum di_err err)
         net_link_let_go(&d->link);
 }
 
-/* TCP would repeat a lost first packet only after a second, so there is a second attempt. */
+/*
+ * Begins a new connection to the server. Unless is_second is set, also schedules a second attempt,
+ * because TCP would resend a lost SYN only after a second.
+ */
 static void connect_anew(struct dial *d, bool is_second)
 {
     net_link_let_go(&d->link);
@@ -31,7 +37,7 @@ static void connect_anew(struct dial *d, bool is_second)
         end(d, err);
 }
 
-/* A new socket has room for the request. The answer comes without TLS. */
+/* Sends TUNNEL in one call, since a new socket has room for it. The answer comes without TLS. */
 static void send_request(struct dial *d)
 {
     const struct wire_request request = {.method = WIRE_TUNNEL,
@@ -95,12 +101,19 @@ static enum di_err parse_answer(struct dial *d)
 
     if (wire_response_parse(d->answer, d->len, &head, &(struct wire_fault){0}) != DI_OK)
         return DI_PROTOCOL;
+    if (head.status == 503 || head.status == 429)
+        return DI_BUSY;
     if (head.status != 200)
-        return head.status == 503 || head.status == 429 ? DI_BUSY : DI_NOT_FOUND;
-    return head.location.p != NULL && addr_parse(head.location, &d->other) ? DI_OK : DI_PROTOCOL;
+        return DI_NOT_FOUND;
+    if (head.location.p == NULL || !addr_parse(head.location, &d->other))
+        return DI_PROTOCOL;
+    return DI_OK;
 }
 
-/* What follows the head is from the other end, and stays in the socket. */
+/*
+ * Reads the server's answer up to the end of its head. Later bytes come from the tunnel's other
+ * end, so they must stay in the socket.
+ */
 static void read_answer(struct dial *d)
 {
     char *room = d->answer + d->len;
@@ -110,7 +123,8 @@ static void read_answer(struct dial *d)
 
     if (result == NET_IO_WANTS_READ)
         return;
-    got = last != NULL ? (size_t)(last + 4 - room) : got;
+    if (last != NULL)
+        got = (size_t)(last + 4 - room);
     d->len += got;
     if (result != NET_IO_DONE || net_link_receive(&d->link, room, got, &got) != NET_IO_DONE)
         end(d, DI_CLOSED);

@@ -1,4 +1,7 @@
-/* Ends waits early: a wake_fd for threads that poll, and a flag for those that only look. */
+/*
+ * Lets one thread end another's wait, by the self-pipe trick (an eventfd on Linux). A flag beside
+ * the descriptor serves threads that check without waiting. Any thread.
+ */
 #include "p2pdi/common/net/waker.h"
 
 #include "p2pdi/common/system/system.h"

@@ -1,4 +1,4 @@
-/* Asks the system whether the other end of a TCP connection is still there, without sending it a byte. */
+/* Checks by a TCP keep-alive probe whether a connection's other end is still there. */
 #ifndef P2PDI_NET_ALIVE_H
 #define P2PDI_NET_ALIVE_H
 
@@ -6,8 +6,9 @@
 #include <stdint.h>
 
 /*
- * The connection must have SO_KEEPALIVE. Waits until the other machine has acknowledged a probe, which
- * takes a round trip, or for wait_us. Where the system does not tell of that, an open connection counts.
+ * Does the other machine acknowledge a keep-alive probe on fd within wait_us? That takes a round
+ * trip, and sends no data. fd must have SO_KEEPALIVE. On systems that do not report the
+ * acknowledgement, every open connection counts as alive.
  */
 bool net_is_alive(int fd, int64_t wait_us);
 

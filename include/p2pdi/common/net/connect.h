@@ -1,4 +1,4 @@
-/* Connects sockets, and waits for them. Any thread. */
+/* Opens TCP connections by racing several attempts, as in Happy Eyeballs (RFC 8305). Any thread. */
 #ifndef P2PDI_NET_CONNECT_H
 #define P2PDI_NET_CONNECT_H
 
@@ -8,72 +8,99 @@
 
 #include <poll.h>
 
-#define CONNECT_MAX 32 /* addresses at once */
+#define CONNECT_MAX 32 /* the most addresses that one race of connections can try */
 
 /*
- * Connects, with a second attempt if the first is silent. An address that is link-local and has no zone
- * is tried on every link. *took_us: how long the attempt took that ended last. cancel may be NULL.
+ * Connects to `to`, with a second attempt if the first gets no answer. A link-local address without
+ * a zone is tried on every interface. Sets *took_us to the duration of the attempt that ended last.
+ * cancel may be NULL.
  */
 enum di_err connect_one(const struct addr *to, int64_t deadline_us, const struct net_waker *cancel,
                         int *fd, int64_t *took_us) DI_MUST_CHECK;
 
-#define RACE_BESIDE_MAX 4
+#define RACE_BESIDE_MAX 4 /* the most descriptors of the caller that race_step can also poll */
 #define RACE_LANES_MAX 8
 
-/* Attempts that begin one after the other. All lanes of a race start at the same time. */
+/*
+ * A series of connection attempts that begin one after the other. A race runs its lanes in
+ * parallel.
+ */
 struct race_lane {
-    size_t next, end; /* the attempts that have not begun */
-    int64_t next_us;  /* when the next one begins */
+    size_t next, end; /* the attempts from next to end - 1 have not begun yet */
+    int64_t next_us;  /* when the lane's next attempt is due */
 };
 
-/* Attempts 2 * i and 2 * i + 1 go to address i. The second begins only if the first is silent. */
+/*
+ * Connection attempts that compete; the first that connects wins. Attempts 2 * i and 2 * i + 1 go
+ * to address i. The second of them begins only if the first gets no answer.
+ */
 struct race {
     struct addr to[CONNECT_MAX];
-    struct pollfd fds[2 * CONNECT_MAX + 1 + RACE_BESIDE_MAX]; /* attempts, waker, the caller's */
+    /*
+     * One socket for each attempt, then the waker, then the descriptors that race_step was given.
+     */
+    struct pollfd fds[2 * CONNECT_MAX + 1 + RACE_BESIDE_MAX];
     int64_t began_us[2 * CONNECT_MAX];
     struct race_lane lanes[RACE_LANES_MAX];
     size_t count, lane_count;
-    size_t won;      /* the attempt that was accepted; count: none yet */
-    int64_t took_us; /* of that attempt, else of the last one that failed in the first lane */
-    /* Of the first lane: DI_REFUSED if any address refused, for somebody is there; else the last. */
+    bool is_won; /* an attempt has connected */
+    size_t won;  /* the index of the attempt that has connected; valid if is_won */
+    /* How long the winning attempt took. Without a winner: the first lane's last failed attempt. */
+    int64_t took_us;
+    /*
+     * Why the first lane has failed. It is DI_REFUSED if any address refused, since that shows that
+     * a machine is there. Otherwise it is the latest error.
+     */
     enum di_err err;
 };
 
 /*
- * These are connect_one in steps, for a caller that waits for other sockets, too. Each address gets a
- * lane, so the nearest one wins. count: 0 to RACE_LANES_MAX.
+ * Prepares a race to count addresses, 0 to RACE_LANES_MAX. Each address gets its own lane, so the
+ * nearest one wins. With race_step and race_end, a caller can connect while it also waits for other
+ * sockets.
  */
 void race_begin(struct race *r, const struct addr *to, size_t count,
                 const struct net_waker *cancel);
-/* Begins the next attempt if it is time, else waits for the others and for those beside them. */
+/*
+ * Begins the next attempt if it is due, or else waits for the running attempts. It also polls the
+ * caller's count descriptors in beside, and sets their revents.
+ */
 enum di_err race_step(struct race *r, int64_t deadline_us, struct pollfd *beside, size_t count)
     DI_MUST_CHECK;
 bool race_is_won(const struct race *r);
 bool race_is_over(const struct race *r);
-/* Have all attempts of that lane failed? */
+/* Have all connection attempts of the given lane failed? */
 bool race_lane_has_failed(const struct race *r, size_t lane);
 /* Returns the lane of the attempt that has won. */
 size_t race_winner(const struct race *r);
-/* err: what has ended it early, or DI_OK. */
+/*
+ * Closes the losing attempts, and puts the winner's socket into *fd. Without a winner, returns an
+ * error. Pass in err the error that has ended the race early, or DI_OK.
+ */
 enum di_err race_end(struct race *r, enum di_err err, int *fd, int64_t *took_us) DI_MUST_CHECK;
-/* Takes all steps, and ends it. */
+/* Calls race_step until the race is over, and then race_end. */
 enum di_err race_run(struct race *r, int64_t deadline_us, int *fd, int64_t *took_us) DI_MUST_CHECK;
 
-/* Begins a single attempt; from_own: see net_connect_from. It has an outcome once fd has room. */
+/*
+ * Begins a single non-blocking connect. With from_own, it uses the source address that
+ * net_connect_from has set. Once *fd is writable, connect_outcome tells the result.
+ */
 enum di_err connect_begin(const struct addr *to, bool from_own, int *fd) DI_MUST_CHECK;
 enum di_err connect_outcome(int fd);
-/* Has the system send something often enough for routers that soon forget an idle connection. */
+/*
+ * Has TCP send keep-alive probes often enough for NAT routers that soon forget an idle connection.
+ */
 void connect_keep_mapped(int fd);
 
 /*
- * Lists a link-local address without a zone with the zone of each link, the likeliest first; any
- * other address alone. Returns how many there are.
+ * Expands a link-local address without a zone into one address for each interface, the likeliest
+ * first. Any other address is just copied. Returns the number of addresses in out.
  */
 size_t on_each_link(const struct addr *a, struct addr out[CONNECT_MAX]);
 
-/* Waits until one of them is ready. DI_TIMEOUT. */
+/* Waits until one of fds is ready. Returns DI_TIMEOUT at the deadline. */
 enum di_err poll_until(struct pollfd *fds, size_t count, int64_t deadline_us) DI_MUST_CHECK;
-/* What the errno of a call on a connection means; never DI_OK. */
+/* Translates the errno of a failed socket call. Never returns DI_OK. */
 enum di_err socket_error(int errnum);
 
 #endif

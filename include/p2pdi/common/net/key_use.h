@@ -1,4 +1,4 @@
-/* How links use the keys of the process. Any thread. */
+/* Gives connections the TLS keys of this process, and records which key each uses. Any thread. */
 #ifndef P2PDI_NET_KEY_USE_H
 #define P2PDI_NET_KEY_USE_H
 
@@ -6,17 +6,20 @@
 
 /* Copies the keys in the order in which a client tries them. */
 void net_keys_to_try(struct key_list *out);
-/* Notes that a server knew this key, and not those that were tried before it. */
+/*
+ * Puts the named key first in net_keys_to_try for a while. Call it when a server has accepted that
+ * key after it refused others.
+ */
 void net_keys_prefer(const char *name);
-/* Counts a connection that a client made with this key. */
+/* Counts, for /metrics, a connection that a client made with the named key. */
 void net_keys_count(const char *name);
 
 /*
- * Has the socket shut down when that key is dropped. false: the key is gone already, or memory is
- * short.
+ * Registers the socket fd to be shut down when the named key leaves the key file. Returns false if
+ * the key is gone already, or if memory is short.
  */
 bool net_keys_bind(int fd, const char *name) DI_MUST_CHECK;
-/* Undoes that, if it was done. Call it before the socket is closed. */
+/* Undoes net_keys_bind for fd, if fd was bound. Call it before the socket is closed. */
 void net_keys_unbind(int fd);
 
 #endif

@@ -1,7 +1,7 @@
 /*
- * The keys of this process. Once it has some, every stream that it opens uses TLS with one of them,
- * and its servers can tell members from outsiders. No caller has to ask for that, and none can opt
- * out (PROTOCOL.md "A network with a key").
+ * Holds the pre-shared TLS keys of this process. Once the process has keys, every stream that it
+ * opens uses TLS, and its servers can tell members from outsiders. No caller has to ask for TLS,
+ * and none can opt out (PROTOCOL.md "A network with a key").
  */
 #ifndef P2PDI_NET_KEYS_H
 #define P2PDI_NET_KEYS_H
@@ -9,12 +9,13 @@
 #include "p2pdi/common/base/key.h"
 
 /*
- * Takes the keys of that file, with the errors of key_list_load. From then on the thread "keys" reads
- * the file once a second, and ends the connections of a key that has left it. A file that is missing or
- * damaged changes nothing. Main thread, before there is a connection.
+ * Loads the keys from the file at path, with the errors of key_list_load. From then on the thread
+ * "keys" reads the file once a second, and ends the connections whose key has left the file. If the
+ * file goes missing or is damaged, the keys stay. Call it on the main thread, before the first
+ * connection.
  */
 enum di_err net_keys_open(const char *path, char why[KEY_WHY_SIZE]) DI_MUST_CHECK;
-/* Main thread, after the last connection. Does nothing without keys. */
+/* Forgets the keys, if any. Call it on the main thread, after the last connection has closed. */
 void net_keys_close(void);
 
 /* ---- any thread ------------------------------------------------------------------------------ */
@@ -22,9 +23,9 @@ void net_keys_close(void);
 bool net_keys_are_used(void);
 /* Copies the names of the keys, the newest first. Returns how many there are. */
 size_t net_keys_names(char out[KEYS_MAX][KEY_NAME_SIZE]);
-/* Copies the name of the newest key; it is empty if there is none. */
+/* Copies the name of the newest key, or an empty string if there are no keys. */
 void net_keys_newest(char out[KEY_NAME_SIZE]);
-/* Is that the name of one of the keys? */
+/* Does this process have a key of this name? */
 bool net_keys_have(struct slice name);
 /* Appends to the text of /metrics how many connections came with each key. */
 void net_keys_format_prometheus(struct buf *out, const char *role);

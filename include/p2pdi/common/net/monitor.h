@@ -13,18 +13,27 @@
 
 struct net_monitor;
 
-/* Called by the thread. woke: the machine woke up, or its clock was set; else a route changed. */
+/*
+ * The monitor's thread calls this after a change. woke is true if the machine woke up or its clock
+ * was set, and false if an address or a route changed.
+ */
 typedef void net_changed_fn(void *arg, bool woke);
 
-/* Fails where the system does not tell: DI_UNREACHABLE, DI_LIMIT, DI_NOMEM and others. */
+/*
+ * Starts a thread that calls changed(arg, ...) after each change of the network or the clock. Fails
+ * if the system cannot report changes: DI_UNREACHABLE, DI_LIMIT, DI_NOMEM and others.
+ */
 enum di_err net_monitor_watch(net_changed_fn *changed, void *arg, struct net_monitor **out)
     DI_MUST_CHECK;
-/* Ends the thread. NULL is fine. */
+/* Ends the monitor's thread and frees the monitor. NULL is fine. */
 void net_monitor_free(struct net_monitor *s);
 
-/* The address from which this machine would connect there. false: there is no way. Sends nothing. */
+/*
+ * Finds the source address that this machine would use to reach `to`. Returns false if there is no
+ * route. Sends nothing.
+ */
 bool net_source(const struct addr *to, struct addr *out);
-/* Is it an address of this machine? */
+/* Does the address belong to this machine? */
 static inline bool net_is_here(const struct addr *a)
 {
     struct addr self;

@@ -1,4 +1,4 @@
-/* Between the system's socket addresses and struct addr. Pure. */
+/* Converts between the system's socket addresses and struct addr. Pure. */
 #ifndef P2PDI_NET_SOCKADDR_H
 #define P2PDI_NET_SOCKADDR_H
 
@@ -6,14 +6,14 @@
 
 #include <sys/socket.h>
 
-/* In the family that fits: IPv4-mapped addresses become AF_INET. Returns the length. */
+/* Converts a, and returns the length of *out. An IPv4-mapped address becomes AF_INET. */
 socklen_t sockaddr_from_addr(const struct addr *a, struct sockaddr_storage *out);
 /*
- * False for a family that is neither IPv4 nor IPv6. Leaves the zone out, because the addresses of
- * clients are told to other machines.
+ * Converts sa. Returns false if its family is neither IPv4 nor IPv6. Leaves the IPv6 zone out,
+ * because we pass the addresses of clients on to other machines.
  */
 bool sockaddr_to_addr(const struct sockaddr_storage *sa, struct addr *out);
-/* The zone that it leaves out. */
+/* Returns the IPv6 zone (scope id) of sa, or 0 if sa has none. */
 uint32_t sockaddr_zone(const struct sockaddr_storage *sa);
 
 #endif

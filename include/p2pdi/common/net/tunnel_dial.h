@@ -1,6 +1,7 @@
 /*
- * Opens one end of a tunnel step by step, without waiting: connects to the server, shows the key, sends
- * TUNNEL, and reads the answer. One thread at a time.
+ * Opens one end of a tunnel step by step, without waiting. Such a "dial" connects to the
+ * registration server, does the TLS handshake if there is a key, sends TUNNEL, and reads the
+ * answer. One thread at a time.
  */
 #ifndef P2PDI_NET_TUNNEL_DIAL_H
 #define P2PDI_NET_TUNNEL_DIAL_H
@@ -13,36 +14,48 @@
 
 struct dial_request {
     struct addr server;
-    int64_t rtt_us; /* to the server */
-    uint32_t peer;  /* with its listed port; 0: the cookie picks a tunnel up */
-    uint16_t port;
+    int64_t rtt_us; /* the round-trip time to the server */
+    /*
+     * The id of the peer to reach. It is 0 if we are the peer that a client wants to reach; then
+     * cookie identifies us.
+     */
+    uint32_t peer;
+    uint16_t port; /* the port that the server lists for the peer to reach */
     uint64_t cookie;
 };
 
-/* All zero is fine. It must not move until it is over. */
+/*
+ * One attempt to open a tunnel. A zeroed struct is in the state DIAL_OVER. In any other state, the
+ * struct must not move in memory.
+ */
 struct dial {
     enum { DIAL_OVER, DIAL_CONNECTS, DIAL_SHAKES, DIAL_READS } state;
     struct dial_request to;
     struct net_link link;
     short events;
-    size_t key; /* of net_keys_to_try */
+    size_t key; /* the index of the key in use, in the order of net_keys_to_try */
     int64_t began_us;
-    int64_t again_us;   /* call dial_step then, even without an event */
-    int64_t connect_us; /* how long the server took to accept; 0: it has not */
+    int64_t again_us;   /* when to call dial_step even if the socket has no event */
+    int64_t connect_us; /* how long connecting to the server took; 0 until connected */
     char answer[256];
     size_t len;
 
-    /* Once it is over. With DI_OK, link.fd belongs to the caller. DI_NO_TUNNEL: a limit is reached. */
+    /*
+     * The result, in the state DIAL_OVER. With DI_OK, link.fd belongs to the caller. DI_NO_TUNNEL
+     * means that the server has reached a limit.
+     */
     enum di_err err;
-    struct addr other; /* the other end, as the server sees it */
+    struct addr other; /* the address of the tunnel's other end, as the server sees it */
 };
 
 void dial_begin(struct dial *d, const struct dial_request *to);
-/* Says what to wait for; fd is -1 if it is over. */
+/* Returns what to poll for before the next dial_step. Its fd is -1 if d has ended. */
 struct pollfd dial_pollfd(const struct dial *d);
-/* is_ready: that has happened. */
+/*
+ * Takes the next step of opening the tunnel. is_ready says that dial_pollfd's event has occurred.
+ */
 void dial_step(struct dial *d, bool is_ready);
-/* Does nothing if it is over. */
+/* Gives up opening the tunnel, with DI_CANCELLED. Does nothing if d has ended already. */
 void dial_cancel(struct dial *d);
 
 #endif
