@@ -1,31 +1,39 @@
-/* See relay.h. Runs on the thread that asked the holder. */
+/*
+ * Downloads a body by pipelined range requests from the previous peer in a chain, and falls back to
+ * the holder. Runs on the thread that asked the holder.
+ */
 #include "p2pdi/peer/relay/relay.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/client.h"
 #include "p2pdi/library/compressed/compressed.h"
 
-/* A peer passes a piece on once it has all of it. Each peer in the chain adds the time of one piece. */
+/*
+ * The smallest range that we request. A peer sends a range only once it has all of it, so each peer
+ * in the chain delays the body by the time of one range.
+ */
 #define PIECE_MIN ((size_t)4 << 10)
 #define PIECES_MAX 64
 /*
- * The previous peer may be WAIT_S behind one that sends at RATE_MIN. Connecting must fail much sooner,
- * or a firewall at one peer would send all later ones to the holder.
+ * How many seconds the previous peer in the chain may lag behind a sender at RATE_MIN. Connecting
+ * must fail much sooner, or a firewall at one peer would send all later peers to the holder.
  */
 #define WAIT_S 2
-#define RATE_MIN 100000 /* bytes a second */
+#define RATE_MIN 100000 /* bytes/s that we expect at least from the previous peer in the chain */
 
-/* One try to get a body. */
+/* One attempt to download a relayed body. */
 struct receipt {
     const struct relay *with;
     const struct relayed *body;
     struct compressed *bytes;
-    struct pace pace; /* of all answers together */
-    int64_t tell_us;  /* sink_tell_progress */
-    int64_t begun_us; /* with the previous peer; 0 while the holder sends */
+    struct pace pace;      /* checks the sender's speed, over all its answers together */
+    int64_t tell_us;       /* sink_tell_progress uses this time to space its reports */
+    bool is_from_previous; /* the previous peer in the chain is sending, not the holder */
+    int64_t begun_us;      /* when we turned to the previous peer in the chain */
 };
 
-/* Asks for all that is missing, in pieces of that size. */
+/* Requests all missing bytes of the body at once, as ranges of `piece` bytes. */
 static enum di_err ask_for_rest(const struct receipt *r, struct client *c, size_t piece)
 {
     const size_t len = r->body->len;
@@ -37,7 +45,7 @@ static enum di_err ask_for_rest(const struct receipt *r, struct client *c, size_
         const struct wire_request q = {
             .method = WIRE_GET_COMPANION,
             .target = slice_of(name),
-            .range = {WIRE_RANGE_FROM_TO, at, (len - at > piece ? at + piece : len) - 1},
+            .range = {WIRE_RANGE_FROM_TO, at, DI_MIN(at + piece, len) - 1},
             .wait_s = WAIT_S};
         wire_request_format(&out, &q);
     }
@@ -46,18 +54,16 @@ static enum di_err ask_for_rest(const struct receipt *r, struct client *c, size_
     return err;
 }
 
-static int64_t sooner(int64_t a_us, int64_t b_us)
-{
-    return a_us < b_us ? a_us : b_us;
-}
-
-/* When must the next bytes be here? The holder may be as slow as for any answer. */
+/*
+ * Returns the deadline for the next bytes. The holder gets as much time as for any answer, but the
+ * previous peer in the chain must keep up with RATE_MIN.
+ */
 static int64_t due_us(const struct receipt *r)
 {
+    if (!r->is_from_previous)
+        return DI_MIN(r->pace.deadline_us, r->body->end_us);
     const int64_t sent_us = (int64_t)compressed_filled(r->bytes) * CLOCK_US_PER_S / RATE_MIN;
-    return sooner(r->begun_us != 0 ? r->begun_us + WAIT_S * CLOCK_US_PER_S + sent_us
-                                   : r->pace.deadline_us,
-                  r->body->end_us);
+    return DI_MIN(r->begun_us + WAIT_S * CLOCK_US_PER_S + sent_us, r->body->end_us);
 }
 
 static enum di_err receive_piece(struct receipt *r, struct client *c)
@@ -68,10 +74,13 @@ static enum di_err receive_piece(struct receipt *r, struct client *c)
     enum di_err err = client_head(c, &head, due_us(r));
     if (err != DI_OK)
         return err;
-    if (head.status != 206) /* 404: the holder has dropped the body, and makes it anew if asked */
-        return head.status == 404 ? DI_BUSY : reply_fault(&(struct reply){.head = head});
-    if (head.range_first != at || head.range_total != r->body->len ||
-        head.content_length != head.range_last + 1 - at)
+    /* The body has left the sender's cache. The holder makes it anew if the caller asks again. */
+    if (head.status == 404)
+        return DI_BUSY;
+    if (head.status != 206)
+        return reply_fault(&(struct reply){.head = head});
+    const bool is_next_range = head.range_first == at && head.range_total == r->body->len;
+    if (!is_next_range || head.content_length != head.range_last + 1 - at)
         return DI_PROTOCOL;
     while (at <= head.range_last) {
         struct slice got;
@@ -95,7 +104,7 @@ static enum di_err receive_rest(struct receipt *r, const struct addr *from, size
     if (compressed_filled(r->bytes) == r->body->len)
         return DI_OK;
     enum di_err err = client_open(r->with->sink, from, CLIENT_BUFFER, r->body->waker,
-                                  sooner(clock_mono_us() + connect_us, r->body->end_us), &c);
+                                  DI_MIN(clock_mono_us() + connect_us, r->body->end_us), &c);
     if (err != DI_OK)
         return err;
     client_limit(c, r->body->limit);
@@ -107,14 +116,14 @@ static enum di_err receive_rest(struct receipt *r, const struct addr *from, size
     return err;
 }
 
-/* Takes as much as the previous peer brings in time. */
+/* Receives as much of the body as the previous peer in the chain sends in time. */
 static void receive_from_previous(struct receipt *r)
 {
-    const size_t piece = r->body->len / PIECES_MAX + 1;
+    const size_t piece = DI_MAX(r->body->len / PIECES_MAX + 1, PIECE_MIN);
+    r->is_from_previous = true;
     r->begun_us = clock_mono_us();
-    (void)receive_rest(r, &r->body->previous, piece > PIECE_MIN ? piece : PIECE_MIN,
-                       timeout_of(WAIT_SILENCE));
-    r->begun_us = 0;
+    (void)receive_rest(r, &r->body->previous, piece, timeout_of(WAIT_SILENCE));
+    r->is_from_previous = false;
 }
 
 static enum di_err receive(const struct relay *with, const struct relayed *body, bool uses_previous,
@@ -133,14 +142,17 @@ static enum di_err receive(const struct relay *with, const struct relayed *body,
     with->sink->list_here -= compressed_filled(r.bytes);
     if (err == DI_OK) {
         sha256_of(compressed_bytes(r.bytes).p, body->len, &digest);
-        err = sha256_equal(&digest, &body->name) ? DI_OK : DI_MISMATCH;
+        if (!sha256_equal(&digest, &body->name))
+            err = DI_MISMATCH;
     }
-    if (err == DI_OK)
+    if (err == DI_OK) {
         buf_append(out, compressed_bytes(r.bytes).p, body->len);
-    else
+        err = buf_status(out);
+    } else {
         compressed_drop(with->cache, r.bytes);
+    }
     compressed_unref(r.bytes);
-    return err == DI_OK ? buf_status(out) : err;
+    return err;
 }
 
 enum di_err relay_get(void *relay, const struct relayed *body, struct buf *out)

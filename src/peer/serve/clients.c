@@ -1,14 +1,16 @@
 /*
- * Which clients take documents, for a screen. Workers and the listener write; the screen's thread
- * reads.
+ * Records which clients download documents, in a table with LRU eviction. Workers and the listener
+ * write the table, and any thread may read it.
  */
 #include "internal.h"
+
+#include "p2pdi/common/base/minmax.h"
 
 #include <string.h>
 
 /*
- * The client's place: its own, or that of the one that asked longest ago. from_port, unless it is 0,
- * tells clients with the same address apart.
+ * Returns the client's entry. A new client replaces the one that asked longest ago. from_port,
+ * unless it is 0, tells clients with the same address apart.
  */
 static struct client_place *find_place_locked(struct serve_clients *c, const struct addr *client,
                                               uint16_t from_port)
@@ -17,12 +19,13 @@ static struct client_place *find_place_locked(struct serve_clients *c, const str
 
     lock_assert_held(&c->lock);
     for (struct client_place *p = c->at; p < c->at + SERVE_CLIENTS_MAX; p++) {
-        if (p->documents > 0 && addr_equal(&p->addr, client) &&
-            (from_port == 0 || p->port == from_port))
+        const bool is_same_port = from_port == 0 || p->port == from_port;
+
+        if (p->documents > 0 && addr_equal(&p->addr, client) && is_same_port)
             return p;
         if (p->asked < oldest->asked)
             oldest = p;
-        if (p->documents == 0) /* so are all behind it */
+        if (p->documents == 0) /* this entry is unused, and so are all later ones */
             break;
     }
     oldest->addr = *client;
@@ -36,7 +39,7 @@ void clients_on_document(struct service_request *q, uint32_t rfc, uint64_t answe
     struct serve_clients *c = &serve_of(q)->clients;
     struct addr client = *net_conn_remote(q->conn);
     const uint16_t from_port = client.port;
-    /* A peer that must not be redirected does not say where it listens. */
+    /* A peer may leave out its listening port, so that we do not redirect it. */
     const bool is_unnamed = q->wire->form == WIRE_FRAMED && !q->wire->has_port;
 
     client.port = q->wire->has_port ? q->wire->port : 0;
@@ -48,7 +51,7 @@ void clients_on_document(struct service_request *q, uint32_t rfc, uint64_t answe
     p->port = from_port;
     memmove(p->answers + 1, p->answers, sizeof(p->answers) - sizeof(p->answers[0]));
     p->answers[0].rfc = rfc;
-    p->answers[0].end = (p->answers[1].end > p->sent ? p->answers[1].end : p->sent) + answer_bytes;
+    p->answers[0].end = DI_MAX(p->answers[1].end, atomic_load(&p->sent)) + answer_bytes;
     p->documents++;
     p->asked = ++c->asked;
     lock_release(&c->lock);

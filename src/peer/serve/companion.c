@@ -1,10 +1,12 @@
 /*
- * GET Companion, the same files over HTTP, and the field that tells which companions are here. Worker
+ * Serves the "companions", the files beside the RFCs such as rfc-index.txt and the errata, to peers
+ * and over HTTP. GET Companion also serves the signed list and compression dictionaries. Worker
  * threads and the listener.
  */
 #include "internal.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/server/tunnel.h"
 #include "p2pdi/library/companion/trust.h"
 
@@ -16,10 +18,13 @@
 /* A file that is being sent. */
 struct sending {
     int fd;
-    struct file_id id; /* in which it was judged */
+    struct file_id id; /* the file's size and times when its content was checked */
 };
 
-/* Sends only the bytes that were judged: checked after reading, since a write changes the times first. */
+/*
+ * Reads a part of the file, and fails if the file has changed since its content was checked. It
+ * compares the file's times after the read, because a write changes the times before the bytes.
+ */
 static bool read_file(void *arg, uint64_t offset, void *out, size_t len)
 {
     const struct sending *s = arg;
@@ -39,7 +44,7 @@ static void close_file(void *arg)
     free(s);
 }
 
-/* NULL: the client has got an error. */
+/* Opens the file f for sending. On failure, answers q with 503 and returns NULL. */
 static struct sending *open_file(struct service_request *q, const struct companion_file *f)
 {
     struct library *lib = serve_of(q)->env->library;
@@ -65,7 +70,10 @@ static bool encode(struct sending *s, enum coding c, struct buf *out)
     return is_done;
 }
 
-/* Must the body follow? Not if it is relayed. Its p is NULL if it comes from a file. */
+/*
+ * Sends the head of a 200 answer. Returns whether the caller must send the body; if not, the client
+ * fetches the body from a chain of peers. body.p is NULL for a body that must not be relayed.
+ */
 static bool send_head(struct service_request *q, const struct sha256 *sha256, struct slice body,
                       enum coding coding)
 {
@@ -95,7 +103,7 @@ static void send_coded(struct service_request *q, const struct sha256 *sha256, s
         net_conn_send_buf(q->conn, coded);
 }
 
-/* Takes the list. */
+/* Answers q with the signed list of checksums. Takes the caller's reference to list. */
 static void send_list(struct service_request *q, struct sums *list)
 {
     if (send_head(q, &list->sha256, list->body, CODING_IDENTITY))
@@ -117,12 +125,17 @@ static struct compressed *find_dictionary(const struct service_request *q,
     return NULL;
 }
 
-/* A dictionary is asked for by its name. false: there is none of that name. */
+/*
+ * Sends the compression dictionary whose SHA-256 is q's target. Returns false, and sends nothing,
+ * if there is no such dictionary.
+ */
 static bool send_dictionary(struct service_request *q)
 {
     struct sha256 name;
     struct buf coded;
-    struct compressed *d = sha256_parse(q->wire->target, &name) ? find_dictionary(q, &name) : NULL;
+    if (!sha256_parse(q->wire->target, &name))
+        return false;
+    struct compressed *d = find_dictionary(q, &name);
     if (d == NULL)
         return false;
     const struct slice bytes = compressed_bytes(d);
@@ -140,26 +153,12 @@ static bool send_dictionary(struct service_request *q)
     return true;
 }
 
-void serve_companion(struct service_request *q)
+static void send_companion_file(struct service_request *q)
 {
     struct library *lib = serve_of(q)->env->library;
     enum companion c = COMPANION_INDEX;
     struct companion_file f;
     struct buf coded;
-    struct sha256 name;
-    net_conn_begin_upload(q->conn);
-    if (!net_conn_is_tunnel(q->conn) && q->wire->range.kind != WIRE_RANGE_NONE &&
-        sha256_parse(q->wire->target, &name)) {
-        serve_relayed(q, &name);
-        return;
-    }
-    struct sums *list = slice_equal(q->wire->target, SLICE(SUMS_FILE)) ? trust_list() : NULL;
-    if (list != NULL) {
-        send_list(q, list);
-        return;
-    }
-    if (send_dictionary(q))
-        return;
     if (lib == NULL || !companion_find(q->wire->target, &c) ||
         !companions_newest(library_companions(lib), c, &f)) {
         service_send_error(q, 404, "that companion is not held here");
@@ -183,14 +182,40 @@ void serve_companion(struct service_request *q)
     service_close_if_asked(q->conn, q->wire);
 }
 
+void serve_companion(struct service_request *q)
+{
+    struct sha256 name;
+    const bool has_range = q->wire->range.kind != WIRE_RANGE_NONE;
+    net_conn_begin_upload(q->conn);
+    if (has_range && !net_conn_is_tunnel(q->conn) && sha256_parse(q->wire->target, &name)) {
+        serve_relayed(q, &name);
+        return;
+    }
+    if (slice_equal(q->wire->target, SLICE(SUMS_FILE))) {
+        struct sums *list = trust_list();
+        if (list != NULL) {
+            send_list(q, list);
+            return;
+        }
+    }
+    if (!send_dictionary(q))
+        send_companion_file(q);
+}
+
+static bool is_signed(enum companion c, const struct companion_file *f)
+{
+    return trust_is_on() && trust_judge(SUMS_COMPANION(c), &f->sha256) == TRUST_RIGHT;
+}
+
 /*
- * In a copy of /rfc/ a received index would be the user's own, and would confirm the numbers of
- * private files. So a received edition is sent only if it is signed.
+ * HTTP clients get a file that came from another peer only if it is signed. Someone may copy /rfc/
+ * into a library, where rfc-index.txt is then trusted as the user's own. A forged index could make
+ * private files there pass for RFCs.
  */
 bool serve_find_public(struct library *lib, enum companion c, struct companion_file *out)
 {
     if (companions_newest(library_companions(lib), c, out) && out->is_received &&
-        !(trust_is_on() && trust_judge(SUMS_COMPANION(c), &out->sha256) == TRUST_RIGHT))
+        !is_signed(c, out))
         companions_own(library_companions(lib), c, out);
     return out->edition.count > 0 && trust_judge(SUMS_COMPANION(c), &out->sha256) != TRUST_DIFFERS;
 }
@@ -211,7 +236,7 @@ void serve_public_companion(struct service_request *q, const char *name)
         return;
     }
     const int64_t now_s = clock_wall_s(), mtime_s = f.id.mtime_ns / 1000000000;
-    const struct wire_validators now = {&f.sha256, mtime_s < now_s ? mtime_s : now_s, now_s};
+    const struct wire_validators now = {&f.sha256, DI_MIN(mtime_s, now_s), now_s};
     const int status = wire_check_conditions(q->wire, &now);
     if (status == 412) {
         service_send_error(q, status, "the file is another edition than the request names");

@@ -1,9 +1,10 @@
 /*
  * Decides whether documents are compressed for a client. Pure.
  *
- * While the compressor is mostly idle, the link is the limit, and they are. Otherwise the link may be
- * waiting for it. Then plain bytes get a short trial, and the way that moves more text goes on. The
- * loser is tried again, ever more rarely. So no rate of a link or a processor is assumed.
+ * While the compressor is mostly idle, the link is the bottleneck, so documents are compressed.
+ * Otherwise the link may be waiting for the compressor. Then plain sending gets a short trial, and
+ * the mode that moves more text goes on. The slower mode is tried again, ever more rarely. So no
+ * speed of a link or a processor is assumed.
  */
 #ifndef P2PDI_SERVE_COMPRESS_CHOICE_H
 #define P2PDI_SERVE_COMPRESS_CHOICE_H
@@ -11,17 +12,22 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Begin with all zero. */
+/*
+ * Measures whether compressed or plain sending is faster for one client. Initialize it with zeros.
+ */
 struct compress_choice {
-    bool is_plain, is_trial;
-    int64_t from_us, until_us; /* the lap that is being measured */
-    int64_t last_us;           /* when the client asked last */
-    int64_t bytes, busy_us;    /* in that lap: of text; of the compressor */
-    int64_t rate_to_beat;      /* in a trial, in bytes a millisecond */
-    int64_t lead_us;           /* how long the last winner ran */
+    bool has_begun;            /* the client has asked for a document */
+    bool is_plain;             /* documents are sent uncompressed at present */
+    bool is_trial;             /* the present mode is on trial against the other mode */
+    int64_t from_us, until_us; /* the start and the end of the current measuring period */
+    int64_t last_us;           /* when the client last asked for a document */
+    int64_t bytes;             /* uncompressed bytes requested in the current period */
+    int64_t busy_us;           /* processor time spent on compressing in the current period */
+    int64_t rate_to_beat;      /* bytes/ms that the other mode reached before this trial */
+    int64_t lead_us;           /* how long the faster mode runs until the next trial */
 };
 
-/* Counts a document that the client asks for. Is it to be compressed? */
+/* Counts a document that the client asks for. Returns whether to compress that document. */
 bool compress_choice_next(struct compress_choice *r, uint64_t size_bytes, int64_t now_us);
 
 #endif

@@ -1,31 +1,31 @@
 /*
- * GET RFC and its HTTP forms: conditions and ranges; the bytes come from memory, from the file, or
- * compressed. Worker threads.
+ * Answers GET RFC and its HTTP forms, with conditional requests and byte ranges. The bytes come
+ * from memory, from the file, or from a compressed copy. Worker threads.
  */
 #include "internal.h"
 
 #include "p2pdi/common/base/bg_task.h"
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/text.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #define HEAD_MAX ((size_t)2048)
-/* So long after its download a document counts as one that a swarm is passing on. */
+/* For this long after we downloaded a document, we assume that a swarm is still spreading it. */
 #define PASSED_ON_US (60 * CLOCK_US_PER_S)
 
 /*
- * Last-Modified. A file may come with a time in the future, but no answer may name one (RFC 9110,
- * 8.8.2.1).
+ * Returns doc's time for Last-Modified. A file's time may lie in the future, but that field must
+ * not (RFC 9110, 8.8.2.1).
  */
 static int64_t modified_s(const struct library_doc *doc)
 {
-    const int64_t now_s = clock_wall_s();
-    return doc->mtime_s < now_s ? doc->mtime_s : now_s;
+    return DI_MIN(doc->mtime_s, clock_wall_s());
 }
 
-/* Begins a 200, 206 or 304. is_coded: the client gets other bytes than the document's. */
+/* Begins the head of a 200, 206 or 304 answer. is_coded says that the body is compressed. */
 static void head_begin(struct buf *head, struct service_request *q, int status,
                        const struct library_doc *doc, bool is_coded)
 {
@@ -44,7 +44,8 @@ static void head_begin(struct buf *head, struct service_request *q, int status,
         wire_head_field(head, "SHA-256", hex);
     }
     wire_head_field(head, "Last-Modified", date);
-    if (q->wire->form == WIRE_HTTP) /* else a browser keeps an old file for months, unasked */
+    /* Without no-cache, a browser may use its old copy for months without asking. */
+    if (q->wire->form == WIRE_HTTP)
         wire_head_field(head, "Cache-Control", "no-cache");
 }
 
@@ -58,7 +59,7 @@ static void send_not_modified(struct service_request *q, const struct library_do
     service_send(q, &head, NULL);
 }
 
-/* Answers with one field and a line of text. */
+/* Answers q with the status, one extra header field, and a line of text as the body. */
 static void send_line(struct service_request *q, int status, const char *field, const char *value,
                       const char *line)
 {
@@ -90,7 +91,7 @@ static void send_elsewhere(struct service_request *q, const struct addr *other)
 
 /* ---- the document's bytes -------------------------------------------------------------------- */
 
-/* range: Content-Range of a 206; NULL: 200. */
+/* Sends the head for len bytes of doc. range is the Content-Range of a 206, or NULL for a 200. */
 static void send_document_head(struct service_request *q, const struct library_doc *doc,
                                enum coding c, uint64_t len, const char *range)
 {
@@ -99,12 +100,13 @@ static void send_document_head(struct service_request *q, const struct library_d
     bg_task_on_serving();
     if (q->wire->form == WIRE_LINE) {
         clients_on_document(q, doc->rfc, len);
-        return; /* the answer is the document alone, and ends with the connection */
+        return; /* the one-line protocol has no head: closing the connection ends the document */
     }
     head_begin(&head, q, range != NULL ? 206 : 200, doc, c != CODING_IDENTITY);
-    wire_head_field(&head, "Content-Type",
-                    q->wire->form == WIRE_HTTP ? library_doc_mime(serve_of(q)->env->library, doc)
-                                               : library_format_mime(doc->format));
+    if (q->wire->form == WIRE_HTTP)
+        wire_head_field(&head, "Content-Type", library_doc_mime(serve_of(q)->env->library, doc));
+    else
+        wire_head_field(&head, "Content-Type", library_format_mime(doc->format));
     wire_head_field_u64(&head, "Content-Length", len);
     if (coded_may_vary(doc->format))
         service_coding_fields(&head, q->wire->form, c);
@@ -119,7 +121,7 @@ static void send_document_head(struct service_request *q, const struct library_d
     net_conn_send_buf(q->conn, &head);
 }
 
-/* Takes coded. */
+/* Answers q with coded, a compressed copy of doc. Takes the caller's reference to coded. */
 static void send_coded(struct service_request *q, const struct library_doc *doc, enum coding c,
                        struct compressed *coded)
 {
@@ -133,7 +135,7 @@ static void send_coded(struct service_request *q, const struct library_doc *doc,
     STATS_ADD(q->service->stats, encoded_total, 1);
 }
 
-/* Takes the file. */
+/* Answers q with len uncompressed bytes from the offset first. Takes the reference to file. */
 static void send_plain(struct service_request *q, const struct library_doc *doc,
                        struct library_file *file, int status, uint64_t first, uint64_t len)
 {
@@ -154,12 +156,15 @@ static void send_plain(struct service_request *q, const struct library_doc *doc,
 
 /* ---- which answer ---------------------------------------------------------------------------- */
 
-/* Is it another peer's turn, and does one have the document already? Then *other is its address. */
+/*
+ * Should q be redirected, because our upload slots are busy and another peer has doc already? If
+ * so, *other is that peer's address.
+ */
 static bool is_sent_elsewhere(struct service_request *q, const struct library_doc *doc,
                               uint64_t len, struct addr *other)
 {
     struct serve *s = serve_of(q);
-    /* Only peers say where they serve, and know what to do with the answer. */
+    /* Only peers name their listening port, and understand our redirect. */
     if (q->wire->form != WIRE_FRAMED || !q->wire->has_port)
         return false;
     struct slots_client client = {.addr = *net_conn_remote(q->conn),
@@ -179,8 +184,9 @@ static bool is_sent_elsewhere(struct service_request *q, const struct library_do
 }
 
 /*
- * Is a compressed answer possible, and is one kept? Ranges count bytes of the document, so they are
- * sent as they are. So is a whole document over HTTP if the client names its strong ETag.
+ * Returns the content coding for the answer, and sets *coded to a cached compressed copy or NULL. A
+ * range is never compressed, since it counts the document's own bytes. Nor is an HTTP answer to
+ * If-Match, since the strong ETag stands for the plain bytes.
  */
 static enum coding find_coding(const struct service_request *q, const struct library_doc *doc,
                                const struct wire_range *range, struct compressed **coded)
@@ -191,33 +197,43 @@ static enum coding find_coding(const struct service_request *q, const struct lib
     return coded_kept(q, doc, coded);
 }
 
-/* Takes coded, and the file, which may be NULL if coded is not. */
+/*
+ * Sends doc, a range of it, or a redirect. Takes the references to file and to coded, the cached
+ * compressed copy. One of the two may be NULL.
+ */
 static void answer(struct service_request *q, const struct library_doc *doc,
                    const struct wire_range *range, struct library_file *file, enum coding c,
                    struct compressed *coded)
 {
-    struct compressed *unused = coded;
     struct addr other;
     uint64_t first = 0;
     uint64_t len = doc->size_bytes;
     int status = wire_range_apply(range, doc->size_bytes, &first, &len);
 
-    if (status != 416 && is_sent_elsewhere(q, doc, len, &other)) {
-        send_elsewhere(q, &other);
-    } else if (coded != NULL || (c = coded_make(q, doc, file, c, &coded)) != CODING_IDENTITY) {
-        send_coded(q, doc, c, coded);
-        unused = NULL;
-    } else if (status == 416) {
+    if (status == 416) {
         send_bad_range(q, doc);
-    } else {
-        send_plain(q, doc, file, status, first, len);
-        file = NULL;
+        goto release;
     }
-    compressed_unref(unused);
+    if (is_sent_elsewhere(q, doc, len, &other)) {
+        send_elsewhere(q, &other);
+        goto release;
+    }
+    if (coded == NULL)
+        c = coded_make(q, doc, file, c, &coded);
+    if (c == CODING_IDENTITY) {
+        send_plain(q, doc, file, status, first, len);
+    } else {
+        send_coded(q, doc, c, coded);
+        library_file_release(file);
+    }
+    return;
+
+release:
+    compressed_unref(coded);
     library_file_release(file);
 }
 
-/* Says in which other form the document is here, if any. */
+/* Answers q with 404. If the library has the RFC in another format, the text names that file. */
 static void send_missing(struct service_request *q, struct library *lib, uint32_t rfc)
 {
     char text[80];
@@ -237,45 +253,32 @@ static void send_missing(struct service_request *q, struct library *lib, uint32_
 
 static bool is_found_or_missing(struct serve *s, const struct postponed *until)
 {
-    const bool is_scanned = catalog_is_scanned(s->catalog); /* before the look */
+    /*
+     * Ask this before the look-up, or a scan that ends in between would make the RFC seem missing.
+     */
+    const bool is_scanned = catalog_is_scanned(s->catalog);
     const struct library_doc *doc = library_get(s->env->library, until->rfc, until->format);
     const bool is_found = doc != NULL;
     library_doc_unref(doc);
     return is_found || is_scanned;
 }
 
-void serve_document(struct service_request *q, uint32_t rfc, enum library_format format)
+/* Checks doc's file and q's conditions, such as If-None-Match, and then answers q. */
+static void check_and_answer(struct service_request *q, struct library *lib,
+                             const struct library_doc *doc)
 {
-    struct library *lib = serve_of(q)->env->library;
     struct library_file *file = NULL;
     struct compressed *coded = NULL;
-    if (lib == NULL) {
-        service_send_error(q, 503, "starting: try again in a second");
-        return;
-    }
-    bool is_scanned = catalog_is_scanned(serve_of(q)->catalog); /* before the look */
-    const struct library_doc *doc = library_get(lib, rfc, format);
-    if (doc == NULL) {
-        if (is_scanned)
-            send_missing(q, lib, rfc);
-        else
-            postpone(q,
-                     &(struct postponed){.has_come = is_found_or_missing,
-                                         .rfc = rfc,
-                                         .format = format,
-                                         .status = 503,
-                                         .why = "the library is being read: try again in a second"},
-                     SERVE_SCAN_US);
-        return;
-    }
+    enum di_err err = DI_OK;
     const struct wire_validators now = {&doc->sha256, modified_s(doc), clock_wall_s()};
     const struct wire_range range = wire_wanted_range(q->wire, &now);
     enum coding c = find_coding(q, doc, &range, &coded);
     /*
-     * This checks that the file is as it was hashed, since all answers but errors name its SHA-256.
-     * A compressed document that is kept has that text, whatever happens to the file.
+     * Opening checks that the file is unchanged since it was hashed, because the answer names its
+     * SHA-256. A cached compressed copy needs no check: it has the hashed text in any case.
      */
-    enum di_err err = coded != NULL ? DI_OK : library_file_open(lib, doc, &file);
+    if (coded == NULL)
+        err = library_file_open(lib, doc, &file);
     const int status = wire_check_conditions(q->wire, &now);
     if (err == DI_IN_USE) {
         service_send_error(q, 503, "the document has just changed: try again in a second");
@@ -289,10 +292,33 @@ void serve_document(struct service_request *q, uint32_t rfc, enum library_format
         service_send_error(q, status, "the document is another edition than the request names");
     } else {
         answer(q, doc, &range, file, c, coded);
-        file = NULL;
-        coded = NULL;
+        return;
     }
     compressed_unref(coded);
     library_file_release(file);
-    library_doc_unref(doc);
+}
+
+void serve_document(struct service_request *q, uint32_t rfc, enum library_format format)
+{
+    struct library *lib = serve_of(q)->env->library;
+    if (lib == NULL) {
+        service_send_error(q, 503, "starting: try again in a second");
+        return;
+    }
+    /* Ask this before the look-up, or a scan that ends in between would cause a false 404. */
+    const bool is_scanned = catalog_is_scanned(serve_of(q)->catalog);
+    const struct library_doc *doc = library_get(lib, rfc, format);
+    if (doc != NULL) {
+        check_and_answer(q, lib, doc);
+        library_doc_unref(doc);
+    } else if (is_scanned) {
+        send_missing(q, lib, rfc);
+    } else {
+        const struct postponed until = {.has_come = is_found_or_missing,
+                                        .rfc = rfc,
+                                        .format = format,
+                                        .status = 503,
+                                        .why = "the library is being read: try again in a second"};
+        postpone(q, &until, SERVE_SCAN_US);
+    }
 }

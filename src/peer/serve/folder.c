@@ -1,6 +1,6 @@
 /*
- * The page /rfc/, which lists the library's files for programs that mirror them. Their names are
- * those that a peer offers, so a copy can be shared as it is. Worker threads.
+ * Writes the directory listing /rfc/, for programs that mirror the library's files. It uses the
+ * file names that a peer looks for, so a mirrored copy can be shared as it is. Worker threads.
  */
 #include "internal.h"
 
@@ -62,7 +62,9 @@ enum di_err folder_write(const struct serve *s, struct buf *out, struct page_abo
     html_put(out, "</table></main>\n");
     site_end(out, &page);
     service_page_describe(about, out, HTML_POLICY);
-    enum di_err err = own.err != DI_OK ? own.err : buf_status(out);
+    enum di_err err = own.err;
+    if (err == DI_OK)
+        err = buf_status(out);
     numbers_fini(&own);
     return err;
 }

@@ -1,4 +1,4 @@
-/* What a browser or a script gets from a peer (PROTOCOL.md "HTTP"). Worker threads. */
+/* Routes the HTTP requests of browsers and scripts (PROTOCOL.md "HTTP"). Worker threads. */
 #include "internal.h"
 
 #include "p2pdi/common/html/site.h"
@@ -12,9 +12,20 @@
 #define PATH_SIZE 128
 #define LOCATION_MAX ((size_t)256)
 
+static bool parse_format(struct slice suffix, enum library_format *out)
+{
+    for (enum library_format f = 0; f < LIBRARY_FORMATS; f++) {
+        if (slice_equal_nocase(suffix, slice_of(library_format_suffix(f)))) {
+            *out = f;
+            return true;
+        }
+    }
+    return false;
+}
+
 /*
- * "/rfc/8609.txt", "/rfc8609.txt" and other formats. The number may be written as for a command:
- * "/rfc/RFC8609.txt", "/rfc-8609.txt".
+ * Parses a document's path, such as "/rfc/8609.txt" or "/rfc8609.pdf". The number may be written as
+ * on the command line: "/rfc/RFC8609.txt", "/rfc-8609.txt".
  */
 static bool parse_document(struct slice path, uint32_t *rfc, enum library_format *format)
 {
@@ -28,18 +39,20 @@ static bool parse_document(struct slice path, uint32_t *rfc, enum library_format
 
     if (path.n <= from || !isalnum((unsigned char)path.p[from]))
         return false;
-    const char *end = path.p + path.n;
-    const struct slice suffix =
-        dot != NULL ? (struct slice){dot + 1, (size_t)(end - dot) - 1} : SLICE("txt");
-    path = (struct slice){path.p + from, (size_t)((dot != NULL ? dot : end) - path.p) - from};
-    if (rfc_set_next(&path, WIRE_RFC_MAX, &range, &word) != RFC_SET_RANGE || path.n > 0 ||
-        range.first != range.last)
+    struct slice name = {path.p + from, path.n - from};
+    struct slice suffix = SLICE("txt");
+    if (dot != NULL) {
+        const size_t dot_at = (size_t)(dot - name.p);
+        suffix = (struct slice){dot + 1, name.n - dot_at - 1};
+        name.n = dot_at;
+    }
+    if (rfc_set_next(&name, WIRE_RFC_MAX, &range, &word) != RFC_SET_RANGE)
+        return false;
+    const bool is_one_number = name.n == 0 && range.first == range.last;
+    if (!is_one_number)
         return false;
     *rfc = range.first;
-    for (*format = 0; *format < LIBRARY_FORMATS; ++*format)
-        if (slice_equal_nocase(suffix, slice_of(library_format_suffix(*format))))
-            return true;
-    return false;
+    return parse_format(suffix, format);
 }
 
 static bool lacks_file(const struct serve *s, uint32_t rfc, enum library_format format)
@@ -53,21 +66,23 @@ static bool lacks_file(const struct serve *s, uint32_t rfc, enum library_format 
 }
 
 /*
- * Does the address lead this client to a page? A browser gets one unless it names a file that is
- * here. Scripts rely on getting the document, so only a few addresses lead them.
- * format: of the document that the path names; LIBRARY_FORMATS: none.
+ * Should q be redirected to the web page for the address a? A browser is, unless it names a file
+ * that the library has. Scripts rely on getting the document itself, so only a few paths redirect
+ * them. format counts only if is_document says that the path names a document.
  */
-static bool leads_to_page(struct service_request *q, const struct rfc_address *a,
+static bool leads_to_page(struct service_request *q, const struct rfc_address *a, bool is_document,
                           enum library_format format)
 {
     const struct slice path = q->wire->target;
-    if (format == LIBRARY_FORMATS)
-        return (a->series != RFC_SERIES_NONE && slice_starts_with(path, SLICE("/info/"))) ||
-               service_is_browser(q);
+    if (!is_document) {
+        const bool is_series_info =
+            a->series != RFC_SERIES_NONE && slice_starts_with(path, SLICE("/info/"));
+        return is_series_info || service_is_browser(q);
+    }
     const bool is_lacking = lacks_file(serve_of(q), a->number, format);
-    if (is_lacking && format == LIBRARY_HTML &&
-        (slice_starts_with(path, SLICE("/rfc/rfc")) ||
-         slice_starts_with(path, SLICE("/doc/html/rfc"))))
+    const bool is_official_path = slice_starts_with(path, SLICE("/rfc/rfc")) ||
+                                  slice_starts_with(path, SLICE("/doc/html/rfc"));
+    if (is_lacking && format == LIBRARY_HTML && is_official_path)
         return true;
     return (a->format == NULL || is_lacking) && service_is_browser(q);
 }
@@ -99,10 +114,10 @@ void serve_http(struct service_request *q)
         {"/index.tsv", PEER_LIST_ROWS, "text/tab-separated-values; charset=utf-8"},
         {"/index.json", PEER_LIST_JSON, "application/json"},
     };
-    char room[PATH_SIZE]; /* what does not fit is no name of a document */
+    char room[PATH_SIZE]; /* for the decoded path; a longer path cannot name a document */
     struct slice path;
     uint32_t rfc = 0;
-    enum library_format format = LIBRARY_FORMATS;
+    enum library_format format = LIBRARY_TXT;
     struct rfc_address address;
 
     STATS_ADD(q->service->stats, http_total, 1);
@@ -118,7 +133,7 @@ void serve_http(struct service_request *q)
         return;
     const char *companion = rfc_address_list(q->wire->target);
     if (rfc_address_parse(q->wire->target, q->wire->query, &address) &&
-        leads_to_page(q, &address, format)) {
+        leads_to_page(q, &address, is_document, format)) {
         lead_to_page(q, &address);
     } else if (is_document) {
         serve_document(q, rfc, format);

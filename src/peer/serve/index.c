@@ -1,7 +1,7 @@
 /*
- * GET RFC-Index (PROTOCOL.md "Changes"): all rows, what changed since a version, or no answer until
- * something changes. A worker answers at once or parks the connection; the listener answers long
- * polls.
+ * Answers GET RFC-Index with all rows, with the delta since a version, or by a long poll that waits
+ * for a change (PROTOCOL.md "Changes"). A worker answers at once or parks the connection. The
+ * listener answers the parked requests.
  */
 #include "internal.h"
 
@@ -12,44 +12,69 @@
 #include <string.h>
 
 #define HEAD_MAX ((size_t)2048)
-/* Clients stop polling a peer that answers 304 sooner: they take it for one that cannot wait. */
+/*
+ * The shortest time that a long poll is held before a 304. After a quicker 304, clients conclude
+ * that this peer cannot do long polls, and stop polling it.
+ */
 #define HELD_MIN_US CLOCK_US_PER_S
 
 /* What a client asks for; kept while its connection is parked. */
 struct index_query {
     enum serve_wait what;
-    struct list_key rows; /* with the version that the client has; empty: it wants all rows */
+    struct list_key rows; /* rows.since is the client's version of the index; empty for all rows */
     struct addr remote;
-    struct addr relay_to; /* relay_client */
+    struct addr relay_to; /* where the client can pass the index on to others; port 0: it cannot */
     bool takes_numbers;
     bool close;
     enum coding coding;
     enum wire_form form;
     int64_t asked_us;
-    uint64_t companions; /* how often they had changed by then */
+    uint64_t companions; /* the change count of the companion files when the request came */
 };
 
 static uint64_t count_companion_changes(const struct serve *s)
 {
-    return s->env->library != NULL ? companions_changes(library_companions(s->env->library)) : 0;
+    if (s->env->library == NULL)
+        return 0;
+    return companions_changes(library_companions(s->env->library));
 }
 
-/* All rows, or what changed if that is asked for and possible. */
+static bool wants_all_rows(const struct index_query *k)
+{
+    return k->rows.since[0] == '\0';
+}
+
+/* Gets the index changes that key asks for. Sets *out to NULL if no such delta can be made. */
+static enum di_err get_delta(struct service *s, const struct list_key *key, int64_t asked_us,
+                             struct service_page **out)
+{
+    const enum di_err err = list_cache_get(s->lists, key, asked_us, out);
+    if (err == DI_OK && service_page_text(*out)->len == 0) {
+        service_page_unref(*out);
+        *out = NULL;
+    }
+    return err;
+}
+
+/* Gets the shortest answer that k allows: the changes as numbers, the changed rows, or all rows. */
 static enum di_err get_rows(struct service *s, const struct index_query *k, int64_t asked_us,
                             struct service_page **out)
 {
-    struct list_key key = k->rows;
-    if (k->takes_numbers)
-        key.kind = PEER_LIST_OWN_NUMBERS;
-    for (;;) {
-        const enum di_err err = list_cache_get(s->lists, &key, asked_us, out);
-        if (err != DI_OK || key.since[0] == '\0' || service_page_text(*out)->len > 0)
+    if (k->takes_numbers) {
+        struct list_key numbers = k->rows;
+        numbers.kind = PEER_LIST_OWN_NUMBERS;
+        const enum di_err err = get_delta(s, &numbers, asked_us, out);
+        if (err != DI_OK || *out != NULL)
             return err;
-        service_page_unref(*out);
-        if (key.kind == k->rows.kind)
-            key.since[0] = '\0';
-        key.kind = k->rows.kind;
     }
+    if (!wants_all_rows(k)) {
+        const enum di_err err = get_delta(s, &k->rows, asked_us, out);
+        if (err != DI_OK || *out != NULL)
+            return err;
+    }
+    struct list_key all = k->rows;
+    all.since[0] = '\0';
+    return list_cache_get(s->lists, &all, asked_us, out);
 }
 
 static bool is_news(struct service_page *page)
@@ -59,12 +84,32 @@ static bool is_news(struct service_page *page)
 }
 
 /*
- * Formats the answer's head, and returns what follows it: nothing behind a 304, if there is no
- * news.
+ * Appends the fields that describe the body to head. Returns false if the client fetches the body
+ * from a chain of peers, so that the body must not follow.
  */
+static bool describe_body(struct serve *s, const struct index_query *k,
+                          const struct page_about *about, struct slice body, enum coding c,
+                          struct buf *head)
+{
+    if (about->delta)
+        wire_head_field(head, "Delta", about->has_only_numbers ? "numbers" : "yes");
+    else if (c != CODING_IDENTITY)
+        coded_tell_dictionary(s, head);
+    if (!about->has_only_numbers)
+        wire_head_field(head, "Content-Type", "text/tab-separated-values; charset=utf-8");
+    const bool is_relayed =
+        !about->delta && relay_announce(s, &k->relay_to, body, WIRE_RELAYED_INDEX_MAX, head);
+    if (!is_relayed)
+        wire_head_field_u64(head, "Content-Length", body.n);
+    service_coding_fields(head, WIRE_FRAMED, c);
+    return !is_relayed;
+}
+
+/* Formats the answer's head and returns its body. If nothing has changed, that is an empty 304. */
 static struct service_body make_answer(const struct service *s, const struct index_query *k,
                                        struct service_page *page, struct buf *head)
 {
+    struct serve *serve = s->owner;
     const struct page_about *about = service_page_about(page);
     enum coding c = k->coding;
     struct service_body body = {0};
@@ -72,65 +117,67 @@ static struct service_body make_answer(const struct service *s, const struct ind
         body = service_encode(s, page, &c);
     buf_init(head, HEAD_MAX);
     if (k->form == WIRE_LINE)
-        return body; /* the pickle alone */
+        return body; /* the one-line protocol has no head */
     wire_head_begin(head, WIRE_FRAMED, body.page != NULL ? 200 : 304);
     wire_head_field(head, "Index-Version", about->version);
-    serve_tell_companions(s->owner, head);
-    if (!catalog_is_scanned(((const struct serve *)s->owner)->catalog))
-        wire_head_field_u64(head, "Retry-After", WIRE_RETRY_AFTER_S); /* more will be found */
+    serve_tell_companions(serve, head);
+    /* While the library is being scanned, tell the client to ask again for more documents. */
+    if (!catalog_is_scanned(serve->catalog))
+        wire_head_field_u64(head, "Retry-After", WIRE_RETRY_AFTER_S);
     if (body.page != NULL) {
-        if (about->delta)
-            wire_head_field(head, "Delta", about->has_only_numbers ? "numbers" : "yes");
-        else if (c != CODING_IDENTITY)
-            coded_tell_dictionary(s->owner, head);
-        if (!about->has_only_numbers)
-            wire_head_field(head, "Content-Type", "text/tab-separated-values; charset=utf-8");
-        if (!about->delta &&
-            relay_announce(s->owner, &k->relay_to, body.part[0], WIRE_RELAYED_INDEX_MAX, head))
+        const bool body_follows = describe_body(serve, k, about, body.part[0], c, head);
+        if (!body_follows)
             body = (struct service_body){0};
-        else
-            wire_head_field_u64(head, "Content-Length", body.part[0].n);
-        service_coding_fields(head, WIRE_FRAMED, c);
     }
     service_head_end(head, k->close);
     return body;
 }
 
-/* Has something changed since that version? Without one: is the first scan over? */
-static bool has_changed(struct serve *s, const struct list_key *key, const char *seen)
+/* Parks q until the first scan of the library is over. Returns false if memory is short. */
+static bool wait_for_scan(struct service_request *q, const struct index_query *k)
 {
-    char version[PAGE_VERSION_SIZE];
-    if (seen == NULL)
-        return catalog_is_scanned(s->catalog);
-    (void)peer_lists.look(s, key, version);
-    return strcmp(version, seen) != 0;
-}
-
-/* Parks the connection until there is news, or until wait_us is over. False: no memory. */
-static bool wait_for_news(struct service_request *q, const struct index_query *k, const char *seen,
-                          int64_t wait_us)
-{
-    if (!service_wait(q, wait_us, k, sizeof(*k)))
+    if (!service_wait(q, SERVE_SCAN_US, k, sizeof(*k)))
         return false;
-    /*
-     * Something may have changed between our look and the parking. Otherwise the listener need not
-     * look at all long polls because of one more.
-     */
-    if (has_changed(serve_of(q), &k->rows, seen))
+    /* The scan may have ended just before the request was parked. */
+    if (catalog_is_scanned(serve_of(q)->catalog))
         net_server_wake(q->service->server);
     return true;
 }
 
-/* Does the peer hold more documents than that, or may it find more? */
+/*
+ * Parks q as a long poll, until the index's version differs from seen or q's time is over. Returns
+ * false if memory is short.
+ */
+static bool wait_for_change(struct service_request *q, const struct index_query *k,
+                            const char *seen)
+{
+    char version[PAGE_VERSION_SIZE];
+    if (!service_wait(q, q->wire->wait_s * CLOCK_US_PER_S, k, sizeof(*k)))
+        return false;
+    /*
+     * The index may have changed just before the request was parked. Wake the listener only in that
+     * case, because it then checks every long poll.
+     */
+    (void)peer_lists.look(serve_of(q), &k->rows, version);
+    if (strcmp(version, seen) != 0)
+        net_server_wake(q->service->server);
+    return true;
+}
+
+/* Does the peer hold more than limit documents, or is its library still being scanned? */
 static bool holds_more(struct serve *s, uint64_t limit)
 {
     struct catalog_counts n;
-    bool is_scanned = catalog_is_scanned(s->catalog); /* before the look */
+    /* Ask this before counting, or a scan that ends in between would leave the count too low. */
+    bool is_scanned = catalog_is_scanned(s->catalog);
     catalog_count(s->catalog, &n);
     return !is_scanned || n.owned > limit;
 }
 
-/* A client that wants only to hear of the signed list asks with a low limit. */
+/*
+ * Answers 416, because the index is longer than the request's Limit. The answer still names our
+ * signed list of checksums, since a client that only wants to know of that list sets a low Limit.
+ */
 static void decline(struct service_request *q)
 {
     struct buf head;
@@ -146,20 +193,20 @@ static void decline(struct service_request *q)
     service_send(q, &head, NULL);
 }
 
-void serve_index(struct service_request *q)
+static enum peer_list_kind kind_of_rows(const struct wire_request *w)
 {
-    struct serve *s = serve_of(q);
+    if (w->form == WIRE_LINE)
+        return PEER_LIST_PICKLE;
+    return w->scope_own ? PEER_LIST_OWN_ROWS : PEER_LIST_ROWS;
+}
+
+static struct index_query read_query(const struct service_request *q, const struct addr *local)
+{
+    const struct serve *s = serve_of(q);
     const struct wire_request *w = q->wire;
-    const struct addr *local = net_conn_local(q->conn);
-    struct service_page *page = NULL;
-    struct buf head;
-    q->wire->scope_own |= net_conn_is_tunnel(q->conn);
     struct index_query k = {
         .what = SERVE_WAIT_INDEX,
-        .rows = {.kind = w->form == WIRE_LINE ? PEER_LIST_PICKLE
-                         : w->scope_own       ? PEER_LIST_OWN_ROWS
-                                              : PEER_LIST_ROWS,
-                 .local = serve_address(s, local)},
+        .rows = {.kind = kind_of_rows(w), .local = serve_address(s, local)},
         .remote = *net_conn_remote(q->conn),
         .relay_to = relay_client(q),
         .close = w->close,
@@ -168,9 +215,23 @@ void serve_index(struct service_request *q)
         .asked_us = q->now_us,
         .companions = count_companion_changes(s),
     };
-    changes_copy_version(k.rows.since, w->since); /* a longer one is none of ours */
-    k.takes_numbers = w->takes_numbers && w->scope_own && k.rows.since[0] != '\0';
+    /* A version that is too long for this copy cannot be one that we gave out. */
+    changes_copy_version(k.rows.since, w->since);
+    k.takes_numbers = w->takes_numbers && w->scope_own && !wants_all_rows(&k);
+    return k;
+}
 
+void serve_index(struct service_request *q)
+{
+    struct serve *s = serve_of(q);
+    const struct wire_request *w = q->wire;
+    const struct addr *local = net_conn_local(q->conn);
+    struct service_page *page = NULL;
+    struct buf head;
+
+    if (net_conn_is_tunnel(q->conn))
+        q->wire->scope_own = true;
+    const struct index_query k = read_query(q, local);
     STATS_ADD(&s->env->stats, rfcquery_total, 1);
     if (!net_conn_is_tunnel(q->conn))
         s->events.reached_at(s->events.arg, local);
@@ -178,25 +239,33 @@ void serve_index(struct service_request *q)
         decline(q);
         return;
     }
-    /* A peer that has just started would seem to hold less than it does. */
-    if (k.rows.since[0] == '\0' && !catalog_is_scanned(s->catalog) &&
-        wait_for_news(q, &k, NULL, SERVE_SCAN_US))
+    /* Wait for the first scan, or a peer that has just started would list too few documents. */
+    if (wants_all_rows(&k) && !catalog_is_scanned(s->catalog) && wait_for_scan(q, &k))
         return;
     enum di_err err = get_rows(q->service, &k, q->now_us, &page);
     if (err != DI_OK) {
         service_send_failure(q, err);
-    } else if (!is_news(page) && w->wait_s > 0 &&
-               wait_for_news(q, &k, service_page_about(page)->version,
-                             w->wait_s * CLOCK_US_PER_S)) {
-        service_page_unref(page);
-    } else {
+        return;
+    }
+    const bool should_wait = !is_news(page) && w->wait_s > 0;
+    const bool is_parked = should_wait && wait_for_change(q, &k, service_page_about(page)->version);
+    if (!is_parked) {
         const struct service_body body = make_answer(q->service, &k, page, &head);
         service_send(q, &head, &body);
-        service_page_unref(page);
     }
+    service_page_unref(page);
 }
 
 /* ---- long polls ------------------------------------------------------------------------------ */
+
+/*
+ * Should the long poll k end because a companion file, such as rfc-index.txt, has changed? Such a
+ * change does not wake the listener, which finds it by checking all long polls once a second.
+ */
+static bool has_new_companions(const struct serve *s, const struct index_query *k, int64_t now_us)
+{
+    return k->companions != count_companion_changes(s) && now_us >= k->asked_us + HELD_MIN_US;
+}
 
 bool serve_answer_index(struct service *s, struct net_token token, const void *request,
                         bool expired, int64_t round_us)
@@ -205,16 +274,15 @@ bool serve_answer_index(struct service *s, struct net_token token, const void *r
     struct serve *serve = s->owner;
     struct service_page *page = NULL;
     struct buf head;
-    if (k->rows.since[0] == '\0' && !catalog_is_scanned(serve->catalog) && !expired)
+    if (wants_all_rows(k) && !catalog_is_scanned(serve->catalog) && !expired)
         return false;
     enum di_err err = get_rows(s, k, round_us, &page);
-    /* Nobody wakes the listener for companions: it looks at all polls once a second. */
-    bool is_ready =
-        expired || err != DI_OK || is_news(page) ||
-        (k->companions != count_companion_changes(serve) && round_us >= k->asked_us + HELD_MIN_US);
     if (err != DI_OK) {
         service_answer_failure(s, token, &k->remote, err);
-    } else if (is_ready) {
+        return true;
+    }
+    const bool is_ready = expired || is_news(page) || has_new_companions(serve, k, round_us);
+    if (is_ready) {
         const struct service_body body = make_answer(s, k, page, &head);
         service_answer(s, token, &k->remote, &head, &body);
     }

@@ -1,10 +1,12 @@
 /*
- * The catalog as text: index rows, or JSON. The cache of lists has each written once for all
- * clients. A walk holds the catalog's lock while it writes. Worker and listener threads.
+ * Serializes the catalog as index rows or as JSON. The list cache calls this once, and shares the
+ * text among all clients. The catalog stays locked while its rows are written. Worker threads and
+ * the listener.
  */
 #include "internal.h"
 
 #include "p2pdi/common/base/json.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/text.h"
 #include "p2pdi/common/wire/line.h"
 #include "p2pdi/library/store/library.h"
@@ -13,25 +15,28 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Instead of a longer delta the client gets all rows, of which all clients share one copy. */
+/*
+ * The longest delta of the index. Beyond that the client gets all rows, which are cached for all.
+ */
 #define DELTA_MAX ((size_t)64 << 10)
 
 struct list_writer {
     struct buf *out;
-    const struct addr *local; /* stands as the holder of our own rows */
+    const struct addr *local; /* the address to list for the documents that this peer holds */
     void (*write)(struct buf *out, const struct wire_index_row *row);
-    size_t count;     /* rows */
-    size_t len_max;   /* the walk ends behind so many bytes ... */
-    size_t count_max; /* ... or rows */
+    size_t count;     /* how many rows have been written */
+    size_t len_max;   /* writing stops once the text is longer than this many bytes */
+    size_t count_max; /* writing stops after this many rows */
 };
 
-/* Appends " (PDF)", in place of the end of a long title. */
+/* Appends the format to the title, such as " (PDF)". Cuts a long title to make room. */
 static void append_format(char title[RFC_TITLE_SIZE], size_t len, enum library_format f)
 {
     char format[16];
     int n = snprintf(format, sizeof(format), " (%s)", library_format_suffix(f));
-    size_t at = len + (size_t)n < RFC_TITLE_SIZE ? len : RFC_TITLE_SIZE - (size_t)n - 1;
-    while (at > 0 && ((unsigned char)title[at] & 0xC0) == 0x80) /* not inside a letter */
+    size_t at = DI_MIN(len, RFC_TITLE_SIZE - (size_t)n - 1);
+    /* Do not cut the title inside a UTF-8 character. */
+    while (at > 0 && ((unsigned char)title[at] & 0xC0) == 0x80)
         at--;
     for (int i = 0; i <= n; i++)
         title[at + (size_t)i] = (char)toupper((unsigned char)format[i]);
@@ -48,7 +53,8 @@ static bool write_entry(void *arg, const struct rfc_entry *e)
     };
     size_t len = strnlen(e->title, sizeof(row.title) - 1);
     memcpy(row.title, e->title, len);
-    if (e->format != LIBRARY_TXT) /* the only place in a row where `p2pdi ls` can see it */
+    /* An index row has no column for the format, so the title carries it for `p2pdi ls`. */
+    if (e->format != LIBRARY_TXT)
         append_format(row.title, len, (enum library_format)e->format);
     w->write(w->out, &row);
     w->count++;
@@ -79,21 +85,28 @@ static enum rfc_scope scope_of(const struct list_key *key)
                                                                       : RFC_SCOPE_OWN;
 }
 
-/* Our own rows have a constant TTL. */
+/*
+ * Tells the list cache the current version of a list, and how long a cached copy stays valid. A
+ * list of our own rows does not age, because those rows have a constant TTL.
+ */
 static enum list_life look(void *ctx, const struct list_key *key, char version[PAGE_VERSION_SIZE])
 {
     const struct serve *s = ctx;
     _Static_assert(PAGE_VERSION_SIZE == CHANGES_VERSION_SIZE, "the same versions");
     version[0] = '\0';
-    /* For its version this thread would have to wait until a walk through all rows is over. */
+    /* Skip the version of a huge list: reading it could block behind a walk through all rows. */
     if (scope_of(key) == RFC_SCOPE_ALL && key->since[0] == '\0' && catalog_is_large(s->catalog))
         return LIST_HUGE;
     catalog_version(s->catalog, scope_of(key), version);
-    /* The catalog does not change when a PDF comes to stand beside a text. */
-    return scope_of(key) == RFC_SCOPE_OWN && key->kind != PEER_LIST_HTML ? LIST_EXACT : LIST_AGES;
+    /* The HTML listing must age, because a new PDF beside a text leaves the version unchanged. */
+    if (key->kind == PEER_LIST_HTML)
+        return LIST_AGES;
+    return scope_of(key) == RFC_SCOPE_OWN ? LIST_EXACT : LIST_AGES;
 }
 
-/* A delta as numbers, and the digest of the editions that they mean. */
+/*
+ * Writes a delta of the index as bare RFC numbers, with one digest that identifies their contents.
+ */
 struct number_writer {
     struct buf *out;
     struct sha256_stream editions;
@@ -145,7 +158,7 @@ static enum di_err write_list(void *ctx, const struct list_key *key, struct buf 
         .local = &key->local,
         .write = key->kind == PEER_LIST_JSON ? wire_index_row_json : wire_index_row_format,
         .len_max = key->since[0] != '\0' ? DELTA_MAX : SIZE_MAX,
-        /* Others refuse a longer list of one holder. */
+        /* Other peers refuse an index with more rows from one holder. */
         .count_max = scope_of(key) == RFC_SCOPE_OWN ? RFC_HOLDER_ENTRIES_MAX : SIZE_MAX};
     bool is_known = true;
     begin(text, key);

@@ -1,5 +1,5 @@
 /*
- * The inside of the peer's port, shared by its files only. Each file calls only those below it:
+ * Declares what the files of the peer's server share. Each file calls only those below it:
  *
  *   serve.c       builds the rest, and names the handler of each message
  *   http.c        browsers and scripts
@@ -31,31 +31,38 @@
 
 #include "compress_choice.h"
 
-#define COMPRESS_CHOICES 16 /* among more clients than that, none keeps the compressor busy */
-#define CLIENT_ANSWERS 8    /* see struct client_place */
+/*
+ * For how many client machines the peer measures whether compressing pays. Among more clients, no
+ * single one keeps the compressor busy.
+ */
+#define COMPRESS_CHOICES 16
+#define CLIENT_ANSWERS 8 /* how many pipelined answers the peer remembers for each client */
 
-/* See serve_look_at_clients. */
+/* The clients that have recently downloaded from this peer, for serve_look_at_clients. */
 struct serve_clients {
-    struct lock lock;
-    uint64_t asked; /* guarded by lock, as all below: documents that were asked for */
+    struct lock lock; /* guards the fields from here on */
+    uint64_t asked;   /* how many documents all clients have asked for */
     struct client_place {
-        /* The last answers on the connection from that port, the newest first: requests come ahead. */
-        uint16_t port;
+        uint16_t port; /* the source port of the connection on which the client last asked */
+        /*
+         * The latest answers on the client's connection, newest first. With pipelining, an older
+         * answer may still be on its way.
+         */
         struct {
             uint32_t rfc;
-            uint64_t end; /* it has left when `sent` gets there */
+            uint64_t end; /* the answer is out once the client's `sent` reaches this value */
         } answers[CLIENT_ANSWERS];
         struct addr addr;
         uint32_t rfc, documents;
-        uint64_t asked;         /* the count at its last request */
-        _Atomic(uint64_t) sent; /* connections add to it without the lock */
+        uint64_t asked; /* serve_clients.asked at this client's last request, for LRU eviction */
+        _Atomic(uint64_t) sent; /* bytes sent to the client; updated without the lock */
     } at[SERVE_CLIENTS_MAX];
 };
 
-/* The peers that get one relayed body from each other. */
+/* A chain of peers that pass one response body on, each to the next, so that we send it once. */
 struct chain {
     struct sha256 name;
-    struct addr last; /* the peer that asked last */
+    struct addr last; /* the end of the chain: the peer that last asked for the body */
     int64_t asked_us;
 };
 #define CHAINS_MAX 8
@@ -65,18 +72,19 @@ struct serve {
     struct peer_env *env;
     struct catalog *catalog;
     struct compressed_cache *compressed;
-    struct precompress *precompress; /* may be NULL */
+    struct precompress *precompress; /* keeps documents that were compressed ahead; may be NULL */
     struct serve_events events;
-    _Atomic(bool) listening; /* the server runs */
+    _Atomic(bool) listening; /* true between serve_start and serve_stop */
 
     struct lock compress_choices_lock;
     struct serve_compress_choice {
-        struct addr host; /* its connections share one link */
+        /* The client's machine, since all its connections share one network link. */
+        struct addr host;
         struct compress_choice compress_choice;
     } compress_choices[COMPRESS_CHOICES];
 
     struct lock slots_lock;
-    struct slots *slots; /* guarded by slots_lock, as the chains */
+    struct slots *slots; /* the upload slots; slots_lock guards them and `chains` */
     struct chain chains[CHAINS_MAX];
     struct serve_clients clients;
 };
@@ -90,101 +98,125 @@ static inline struct serve *serve_of(const struct service_request *q)
 enum peer_list_kind {
     PEER_LIST_ROWS,
     PEER_LIST_OWN_ROWS,
-    PEER_LIST_OWN_NUMBERS, /* only deltas, and only those that add texts */
+    PEER_LIST_OWN_NUMBERS, /* just the numbers of our new texts since a version of the index */
     PEER_LIST_JSON,
     PEER_LIST_HTML,
-    PEER_LIST_PICKLE /* our own rows, for programs of the original experiment */
+    PEER_LIST_PICKLE /* our own index rows as a Python pickle, for the original programs */
 };
 
 /*
- * For the cache of lists; its context is struct serve. The rows have deltas. An empty text: the
- * version is not known, or too much changed for a delta.
+ * Writes the peer's index for the list cache, whose context is struct serve. A delta (the rows that
+ * changed since a version) comes out as empty text if the version is unknown, or if too much has
+ * changed.
  */
 extern const struct list_source peer_lists;
-/* Where this peer serves, for a client that reached it at that address. */
+/* Returns this peer's address for a client that reached it at `local`: that host, with our port. */
 struct addr serve_address(const struct serve *s, const struct addr *local);
 
 /* ---- folder.c -------------------------------------------------------------------------------- */
 
-/* Writes PEER_LIST_HTML. */
+/* Writes the HTML page /rfc/, which lists the library's files. */
 enum di_err folder_write(const struct serve *s, struct buf *out, struct page_about *about)
     DI_MUST_CHECK;
 
 /* ---- coded.c --------------------------------------------------------------------------------- */
 
-/* The coding in which this client gets index rows. */
+/* Returns the content coding (compression) in which q's client gets index rows. */
 enum coding coded_list(const struct service_request *q);
-/* May documents of that format be compressed for some client (HTTP's Vary), or for this one? */
+/* Can a document of format f be sent compressed at all? If so, HTTP answers need a Vary field. */
 bool coded_may_vary(enum library_format f);
+/* May q's client get a document of format f compressed? */
 bool coded_may_be(const struct service_request *q, enum library_format f);
 /*
- * The coding in which this client may get the document. *out: the compressed document, for
- * compressed_unref, if one is kept; else NULL.
+ * Returns the content coding in which q's client may get doc. Sets *out to a cached copy in that
+ * coding, or to NULL if there is none. The caller releases the copy with compressed_unref.
  */
 enum coding coded_kept(const struct service_request *q, const struct library_doc *doc,
                        struct compressed **out);
 /*
- * None was kept: compresses the document, unless that takes longer than sending it plain. Returns
- * the coding to send it in.
+ * Compresses doc into *out, unless that takes longer than sending it plain. Call it if coded_kept
+ * found no cached copy. Returns the content coding in which to send doc.
  */
 enum coding coded_make(const struct service_request *q, const struct library_doc *doc,
                        struct library_file *file, enum coding c, struct compressed **out);
-/* Appends the field Shared-Dictionary, if the document can be had against a dictionary, and c uses none. */
+/*
+ * Appends the field Shared-Dictionary to head, if this peer could send doc compressed with a
+ * dictionary, but the coding c uses none.
+ */
 void coded_offer_dictionary(const struct service_request *q, const struct library_doc *doc,
                             enum coding c, struct buf *head);
 
-/* Appends the field Shared-Dictionary, if the library is compressed against a dictionary of its own. */
+/* Appends the field Shared-Dictionary to head, if this peer has made a compression dictionary. */
 void coded_tell_dictionary(const struct serve *s, struct buf *head);
 
 /* ---- companion.c ----------------------------------------------------------------------------- */
 
-/* Appends the field Companions, if the library has any. */
+/*
+ * Appends the field Companions to head, if the library has files such as rfc-index.txt or errata.
+ */
 void serve_tell_companions(const struct serve *s, struct buf *head);
 
 /* ---- relay.c --------------------------------------------------------------------------------- */
 
-/* Where the client serves. The port is 0 if it takes no relayed body, or its link is too fast for that. */
+/*
+ * Returns where q's client listens, so that it can pass a response body on to other peers. The port
+ * is 0 if the client did not name one, came through a tunnel, or gets its lists uncompressed.
+ */
 struct addr relay_client(const struct service_request *q);
 /*
- * Appends the fields that say where that client gets the body, and Content-Length. Returns false, and
- * appends nothing, if the body has to follow the head. max: the longest one that may be relayed.
+ * Lets `peer` fetch the body from the peer that asked before, or from us by ranges. Appends the
+ * fields that say so, and Content-Length, to head. Returns false, and appends nothing, if the body
+ * has to follow the head as usual. A body longer than max bytes is never relayed.
  */
 bool relay_announce(struct serve *s, const struct addr *peer, struct slice body, size_t max,
                     struct buf *head);
-/* Answers GET Companion with a Range. */
+/* Answers a request for a byte range of the relayed body whose SHA-256 is name. */
 void serve_relayed(struct service_request *q, const struct sha256 *name);
 
 /* ---- clients.c ------------------------------------------------------------------------------- */
 
-/* The answer to q brings that document, or a part of it. */
+/* Records that the answer to q sends the document rfc, or a part of it. */
 void clients_on_document(struct service_request *q, uint32_t rfc, uint64_t answer_bytes);
 
 /* ---- requests that wait ---------------------------------------------------------------------- */
 
-/* What a parked request waits for. This is the first member of what is kept of it. */
+/*
+ * What a parked request waits for. Each struct that stores a parked request begins with this tag.
+ */
 enum serve_wait { SERVE_WAIT_INDEX, SERVE_WAIT_POSTPONED };
 /*
- * A request may wait that long for the first scan of the library. Then it gets what is known: the
- * documents that were found so far, or 503 for one that was not.
+ * How long a request may wait for the first scan of the library. Afterwards the client gets the
+ * documents that were found so far, or 503 for a document that was not found yet.
  */
 #define SERVE_SCAN_US (5 * CLOCK_US_PER_S)
 
 /* What a request waits for before it is served again. */
 struct postponed {
-    bool (*has_come)(struct serve *s, const struct postponed *until); /* runs on the listener */
-    uint32_t rfc; /* a document that the scan may still find */
+    /* Can the request be served now? The listener calls this. */
+    bool (*has_come)(struct serve *s, const struct postponed *until);
+    uint32_t rfc; /* in a wait for a document: the RFC that the library's scan may still find */
     enum library_format format;
-    struct sha256 name; /* or a relayed body, up to that byte */
-    uint64_t last;
-    int status; /* of the error if it does not come in time */
+    struct sha256 name; /* in a wait for relayed bytes: the SHA-256 of their body */
+    uint64_t last;      /* in a wait for relayed bytes: the offset of the last byte needed */
+    int status;         /* the status of the error answer if the wait times out */
     const char *why;
 };
-/* Worker. Parks the request, or answers with that error. */
+/*
+ * Parks q for at most wait_us, until until->has_come returns true. If q cannot wait, answers at
+ * once with until->status. A worker calls this.
+ */
 void postpone(struct service_request *q, const struct postponed *until, int64_t wait_us);
 
-/* Listener: answer such a request (struct service_role). */
+/*
+ * Answers a parked request for the index, if the index has changed or the wait has expired. Returns
+ * false if the request waits on. The listener calls this.
+ */
 bool serve_answer_index(struct service *s, struct net_token token, const void *request,
                         bool expired, int64_t round_us);
+/*
+ * Has a postponed request served again, or refuses it once the wait has expired. Returns false if
+ * the request waits on. The listener calls this.
+ */
 bool serve_answer_postponed(struct service *s, struct net_token token, const void *request,
                             bool expired);
 
@@ -192,9 +224,11 @@ bool serve_answer_postponed(struct service *s, struct net_token token, const voi
 
 void serve_document(struct service_request *q, uint32_t rfc, enum library_format format);
 void serve_companion(struct service_request *q);
-/* Answers an HTTP request for the companion of that name. */
+/* Answers an HTTP request for the named companion file, such as rfc-index.txt. */
 void serve_public_companion(struct service_request *q, const char *name);
-/* Tells the edition that HTTP clients get. false: there is none. */
+/*
+ * Finds the copy of the companion file c that HTTP clients may get. Returns false if there is none.
+ */
 bool serve_find_public(struct library *lib, enum companion c, struct companion_file *out);
 void serve_index(struct service_request *q);
 void serve_http(struct service_request *q);

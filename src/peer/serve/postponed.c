@@ -1,6 +1,6 @@
 /*
- * Requests for something that is not here yet. A worker parks the connection. Once the thing has
- * come, the listener has the request served again.
+ * Holds back requests for a document or for relayed bytes that are not here yet. A worker parks the
+ * connection. Once the data has come, the listener has the request served again.
  */
 #include "internal.h"
 
@@ -12,7 +12,7 @@ struct parked {
     enum serve_wait what;
     struct postponed until;
     struct addr remote;
-    struct wire_request form; /* only what an error answer depends on */
+    struct wire_request form; /* only those fields of the request that an error answer needs */
     size_t len;
     char message[WIRE_HTTP_HEAD_MAX];
 };
@@ -32,7 +32,7 @@ static bool park(struct service_request *q, const struct postponed *until, int64
     memcpy(k.message, q->message.p, k.len);
     if (!service_wait(q, wait_us, &k, offsetof(struct parked, message) + k.len))
         return false;
-    /* It may have come between the caller's look and the parking. */
+    /* The data may have come just before the request was parked, so have the listener check. */
     net_server_wake(q->service->server);
     return true;
 }

@@ -1,29 +1,46 @@
 /*
- * Relayed bodies (PROTOCOL.md): a holder names the peer that asked before, and each peer sends ranges
- * of a body while it still receives the rest. Worker threads and the listener.
+ * Spreads a large response body along a pipelined chain of peers (PROTOCOL.md, "Relayed bodies").
+ * The holder refers each client to the peer that asked before. Each peer serves ranges of the body
+ * while it still receives the rest. Worker threads and the listener.
  */
 #include "internal.h"
 
 #include "p2pdi/common/server/tunnel.h"
 
 #define HEAD_MAX ((size_t)2048)
-#define RELAYED_MIN ((size_t)16 << 10) /* a shorter body leaves in TCP's first flight or two */
-/* The previous peer keeps the bytes three times as long (compressed.h). */
+/* A shorter body is not worth relaying: TCP sends it within its first two round trips. */
+#define RELAYED_MIN ((size_t)16 << 10)
+/*
+ * For how long after a peer has asked for a body we refer the next client to that peer. The peer
+ * keeps the body three times as long (compressed.h).
+ */
 #define CHAIN_US (10 * CLOCK_US_PER_S)
 
-/* Makes the peer the last one in the chain of that body. Returns the previous one; port 0: none. */
+/* Returns the chain of peers for the named body, or else the chain that was used longest ago. */
+static struct chain *find_chain_locked(struct serve *s, const struct sha256 *name)
+{
+    struct chain *oldest = s->chains;
+    for (struct chain *c = s->chains; c < s->chains + CHAINS_MAX; c++) {
+        if (sha256_equal(&c->name, name))
+            return c;
+        if (c->asked_us < oldest->asked_us)
+            oldest = c;
+    }
+    return oldest;
+}
+
+/*
+ * Appends peer to the chain of peers that pass the named body on. Returns the peer before it, or an
+ * address with port 0 if there is none.
+ */
 static struct addr join_chain(struct serve *s, const struct sha256 *name, const struct addr *peer)
 {
     const int64_t now_us = clock_mono_us();
-    struct chain *c = s->chains;
     struct addr previous = {0};
     lock_acquire(&s->slots_lock);
-    for (struct chain *other = c; other < s->chains + CHAINS_MAX; other++)
-        if (!sha256_equal(&c->name, name) &&
-            (sha256_equal(&other->name, name) || other->asked_us < c->asked_us))
-            c = other;
-    if (sha256_equal(&c->name, name) && now_us - c->asked_us < CHAIN_US &&
-        !addr_equal(&c->last, peer))
+    struct chain *c = find_chain_locked(s, name);
+    const bool is_current = sha256_equal(&c->name, name) && now_us - c->asked_us < CHAIN_US;
+    if (is_current && !addr_equal(&c->last, peer))
         previous = c->last;
     *c = (struct chain){*name, *peer, now_us};
     lock_release(&s->slots_lock);
@@ -47,9 +64,12 @@ bool relay_announce(struct serve *s, const struct addr *peer, struct slice body,
         return false;
     sha256_of(body.p, body.n, &name);
     struct compressed *kept = compressed_get(s->compressed, &name, CODING_IDENTITY);
-    if (kept == NULL && (kept = compressed_begin(s->compressed, &name, body.n)) != NULL)
-        compressed_fill(kept, body);
-    /* What another peer is still sending under that name may be wrong, or never end. */
+    if (kept == NULL) {
+        kept = compressed_begin(s->compressed, &name, body.n);
+        if (kept != NULL)
+            compressed_fill(kept, body);
+    }
+    /* Check the cached copy: if another peer is still sending it, it may be wrong or never end. */
     const bool is_kept = kept != NULL && compressed_filled(kept) == body.n &&
                          slice_equal(compressed_bytes(kept), body);
     compressed_unref(kept);
@@ -65,7 +85,10 @@ bool relay_announce(struct serve *s, const struct addr *peer, struct slice body,
     return true;
 }
 
-/* A reference to the body if it is here up to that byte, or to its end; else NULL. */
+/*
+ * Returns a reference to the named body if it has arrived up to the offset last, or to its end.
+ * Otherwise returns NULL.
+ */
 static struct compressed *find_up_to(struct serve *s, const struct sha256 *name, uint64_t last)
 {
     struct compressed *body = compressed_get(s->compressed, name, CODING_IDENTITY);

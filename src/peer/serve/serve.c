@@ -1,6 +1,6 @@
 /*
- * The peer's port: starts and stops it, and names the handler of each message. Listener and worker
- * threads of net; no handler waits.
+ * Starts and stops the peer's server, and dispatches each method to its handler. The listener and
+ * the workers of common/server run the handlers; no handler waits.
  */
 #include "internal.h"
 
@@ -18,10 +18,10 @@ static void serve_rfc(struct service_request *q)
     serve_document(q, q->wire->rfc, LIBRARY_TXT);
 }
 
-/* With PROBE the RS finds out which peer answers at a port. */
+/* Answers PROBE, by which a registration server or a client checks who listens at this port. */
 static void serve_probe(struct service_request *q)
 {
-    char nonce[128]; /* longer than wire_request_parse lets it be */
+    char nonce[128]; /* longer than any nonce that wire_request_parse accepts */
     struct buf head;
     (void)text_clean(nonce, sizeof(nonce), q->wire->nonce);
     buf_init(&head, HEAD_MAX);
@@ -38,8 +38,9 @@ static bool answer_waiting(struct service *s, struct net_token token, const void
                            bool expired, int64_t round_us)
 {
     const enum serve_wait *what = request;
-    return *what == SERVE_WAIT_INDEX ? serve_answer_index(s, token, request, expired, round_us)
-                                     : serve_answer_postponed(s, token, request, expired);
+    if (*what == SERVE_WAIT_INDEX)
+        return serve_answer_index(s, token, request, expired, round_us);
+    return serve_answer_postponed(s, token, request, expired);
 }
 
 static const struct service_role role = {
@@ -95,7 +96,7 @@ enum di_err serve_start(struct serve *s, char why[DI_WHY_SIZE])
         .workers = s->env->cfg.workers,
         .idle_us = IDLE_US,
         .send_rate_max = s->env->cfg.up_rate,
-        .addr = &s->env->addr, /* workers read it from their first request on */
+        .addr = &s->env->addr, /* workers need the bound address from their first request on */
     };
     enum di_err err = service_start(&s->service, cfg, why);
     if (err == DI_OK)

@@ -1,7 +1,7 @@
 /*
- * Receives a body that a whole class wants from one holder: its index, its dictionary, or a companion
- * (PROTOCOL.md, "Relayed bodies"). The peers form a chain, and each passes the bytes on while they come.
- * So the holder sends them once. Any thread.
+ * Receives a response body that many peers want from one holder: its index, its dictionary, or a
+ * file such as rfc-index.txt (PROTOCOL.md, "Relayed bodies"). The peers form a chain, and each
+ * passes the bytes on as they arrive. So the holder sends them once. Any thread.
  */
 #ifndef P2PDI_RELAY_RELAY_H
 #define P2PDI_RELAY_RELAY_H
@@ -10,20 +10,21 @@
 
 struct compressed_cache;
 
-/* What receiving works with. The peer sets it up. */
+/* What relay_get needs from the peer, which fills this struct in. */
 struct relay {
     struct sink *sink;
-    struct compressed_cache *cache; /* the peer's server takes the bytes from there */
-    /* May this peer connect to that one? A holder must not send it to any address. */
+    struct compressed_cache *cache; /* keeps the received bytes for our server to pass on */
+    /* May we connect to peer? This keeps a holder from sending us to an arbitrary address. */
     bool (*may_ask)(void *arg, const struct addr *peer);
-    /* More bytes are in the cache: a request of the next peer may wait for them. */
+    /* Reports that more bytes are in the cache. The next peer's request may be waiting for them. */
     void (*arrived)(void *arg);
     void *arg;
 };
 
 /*
- * Appends the body to the empty out; it is sink.get_relayed for a struct relay. What the previous peer
- * does not bring, or brings wrongly, comes from the holder. So all errors are the holder's or our own.
+ * Downloads the body from the previous peer in the chain into out, which must be empty. Whatever
+ * that peer fails to send, or sends wrongly, comes from the holder. So an error is never the
+ * previous peer's fault. This is the callback sink.get_relayed, and relay points to a struct relay.
  */
 enum di_err relay_get(void *relay, const struct relayed *body, struct buf *out) DI_MUST_CHECK;
 
