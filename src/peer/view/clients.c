@@ -1,9 +1,9 @@
-/* The table of clients that take documents from this peer. The screen's thread. */
+/* Updates the table of uploads: the clients that download from this peer. The screen's thread. */
 #include "view_impl.h"
 
 #include "p2pdi/peer/serve/serve.h"
 
-#define STAYS_US (5 * CLOCK_US_PER_S) /* a client that takes nothing more */
+#define STAYS_US (5 * CLOCK_US_PER_S) /* how long an idle client stays in the table of uploads */
 
 static struct shared_text *title_of(const struct peer_view *v, uint32_t rfc)
 {
@@ -11,13 +11,21 @@ static struct shared_text *title_of(const struct peer_view *v, uint32_t rfc)
     return r != NULL ? r->title : NULL;
 }
 
-/* Writes the row if it has changed. */
+/* Returns the view's record of the client, or NULL if the client is no peer or memory is short. */
+static struct holder_row *peer_of(struct peer_view *v, const struct serve_client *c)
+{
+    if (c->addr.port == 0)
+        return NULL;
+    return view_holder(v, &c->addr);
+}
+
+/* Writes the client into row `at` of the uploads, or appends a row if the table is shorter. */
 static void put_row(struct peer_view *v, size_t at, const struct serve_client *c,
                     const struct client_rate *r)
 {
     struct rows *rows = &v->board.content.uploads;
-    struct holder_row *h = c->addr.port != 0 ? view_holder(v, &c->addr) : NULL;
-    struct snap_upload *to = at < rows->count ? rows_edit(rows, at) : rows_append(rows);
+    struct holder_row *h = peer_of(v, c);
+    struct snap_upload *to = view_edit_or_append(rows, at);
     if (to == NULL)
         return;
     view_set_text(&to->name, h != NULL ? h->name : NULL);
@@ -34,12 +42,42 @@ static void put_row(struct peer_view *v, size_t at, const struct serve_client *c
         h->up_bps = r->bps;
 }
 
+static bool is_recent(const struct client_rate *r, int64_t now_us)
+{
+    return r->moved_us != 0 && now_us - r->moved_us < STAYS_US;
+}
+
+/* Updates r from the bytes that the client c has got in the last elapsed_us. */
+static void measure_client(struct peer_view *v, const struct serve_client *c, struct client_rate *r,
+                           int64_t elapsed_us, int64_t now_us)
+{
+    const bool is_new_client = !addr_equal(&r->addr, &c->addr) || c->sent_bytes < r->sent_bytes;
+    if (is_new_client)
+        *r = (struct client_rate){.addr = c->addr};
+    const uint64_t new_bytes = c->sent_bytes - r->sent_bytes;
+    r->sent_bytes = c->sent_bytes;
+    r->bps = 0;
+    if (new_bytes == 0)
+        return;
+
+    struct holder_row *h = peer_of(v, c);
+    if (h != NULL)
+        h->sent_bytes += new_bytes;
+    /* After a long gap between snapshots the bytes may be old, so they give no rate. */
+    if (elapsed_us >= STAYS_US)
+        return;
+    r->bps = new_bytes * CLOCK_US_PER_S / (uint64_t)elapsed_us;
+    if (!is_recent(r, now_us))
+        r->start_us = now_us - CLOCK_US_PER_S / 2; /* the upload began within the last second */
+    r->moved_us = now_us;
+}
+
 void view_look_at_clients(struct peer_view *v, struct peer *p, int64_t now_us)
 {
     struct serve_client clients[SERVE_CLIENTS_MAX];
     size_t count = 0;
-    int64_t us = now_us - v->clients_at_us;
-    if (us < CLOCK_US_PER_S)
+    const int64_t elapsed_us = now_us - v->clients_at_us;
+    if (elapsed_us < CLOCK_US_PER_S)
         return;
     v->clients_at_us = now_us;
     for (struct holder_row *h = v->holders; h != NULL; h = h->hh.next)
@@ -50,21 +88,8 @@ void view_look_at_clients(struct peer_view *v, struct peer *p, int64_t now_us)
         struct client_rate *r = &v->clients[i];
         if (c->documents == 0)
             continue;
-        if (!addr_equal(&r->addr, &c->addr) || c->sent_bytes < r->sent_bytes)
-            *r = (struct client_rate){.addr = c->addr};
-        uint64_t came = c->sent_bytes - r->sent_bytes;
-        r->sent_bytes = c->sent_bytes;
-        struct holder_row *h = c->addr.port != 0 && came > 0 ? view_holder(v, &c->addr) : NULL;
-        if (h != NULL)
-            h->sent_bytes += came;
-        if (us >= STAYS_US) /* nobody has looked meanwhile, so these bytes may be old */
-            came = 0;
-        r->bps = came * CLOCK_US_PER_S / (uint64_t)us;
-        if (came > 0 && (r->moved_us == 0 || now_us - r->moved_us >= STAYS_US))
-            r->start_us = now_us - CLOCK_US_PER_S / 2; /* within the last second */
-        if (came > 0)
-            r->moved_us = now_us;
-        if (r->moved_us != 0 && now_us - r->moved_us < STAYS_US)
+        measure_client(v, c, r, elapsed_us, now_us);
+        if (is_recent(r, now_us))
             put_row(v, count++, c, r);
     }
     view_cut_rows(&v->board.content.uploads, count);

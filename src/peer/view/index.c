@@ -15,6 +15,13 @@ void view_cut_rows(struct rows *rows, size_t count)
         continue;
 }
 
+void *view_edit_or_append(struct rows *rows, size_t at)
+{
+    if (at < rows->count)
+        return rows_edit(rows, at);
+    return rows_append(rows);
+}
+
 void view_set_text(struct shared_text **to, struct shared_text *text)
 {
     shared_text_ref(text);
@@ -46,7 +53,7 @@ struct peer_walk_state {
     struct peer_view *v;
     struct neighbours *neighbours;
     int64_t now_us;
-    bool knows_all; /* the table of documents has all that the peer knows */
+    bool knows_all; /* the screen's index is up to date with the catalog */
     size_t count;
 };
 
@@ -67,6 +74,45 @@ static bool is_isolated(const struct wire_peer_row *row, const struct dealings *
     return lacks_direct_way && unreached_why(row, DI_TIMEOUT).cause == UNREACHED_ISOLATED;
 }
 
+/* Copies a peer's id and name from the server's list into h, and notes if either has changed. */
+static void update_holder(struct peer_view *v, struct holder_row *h,
+                          const struct wire_peer_row *row)
+{
+    if (h->peer != row->peer) {
+        h->peer = row->peer;
+        v->look_again = true;
+    }
+    if (strcmp(shared_text_str(h->name), row->name) != 0) {
+        shared_text_unref(h->name);
+        h->name = NULL;
+        if (row->name[0] != '\0')
+            h->name = shared_text_new(slice_of(row->name));
+        v->look_again = true;
+    }
+}
+
+/* Writes want into row `at` of the peers, unless the row is the same already. */
+static void put_peer(struct rows *rows, size_t at, struct snap_peer want)
+{
+    if (at < rows->count) {
+        const struct snap_peer *is = rows_at(rows, at);
+        /*
+         * The server gives the TTL in whole seconds. Ignore the jitter that this rounding causes.
+         */
+        const bool is_same_expiry =
+            llabs(is->expires_us - want.expires_us) < 3 * CLOCK_US_PER_S / 2;
+        if (is->peer == want.peer && is_same_expiry)
+            want.expires_us = is->expires_us;
+        if (same_peer(is, &want))
+            return;
+    }
+    struct snap_peer *to = view_edit_or_append(rows, at);
+    if (to == NULL)
+        return;
+    view_set_text(&to->name, want.name);
+    *to = want;
+}
+
 static bool see_peer(void *arg, const struct wire_peer_row *row)
 {
     struct peer_walk_state *w = arg;
@@ -74,17 +120,9 @@ static bool see_peer(void *arg, const struct wire_peer_row *row)
     struct holder_row *h = view_holder(w->v, &row->addr);
     if (!row->active || h == NULL)
         return true;
-    if (h->peer != row->peer) {
-        h->peer = row->peer;
-        w->v->look_again = true;
-    }
 
     struct dealings dealings = neighbours_dealings(w->neighbours, &row->addr);
-    if (strcmp(shared_text_str(h->name), row->name) != 0) {
-        shared_text_unref(h->name);
-        h->name = *row->name != '\0' ? shared_text_new(slice_of(row->name)) : NULL;
-        w->v->look_again = true;
-    }
+    update_holder(w->v, h, row);
     struct snap_peer want = {.peer = row->peer,
                              .documents = h->documents,
                              .addr = row->addr,
@@ -100,21 +138,9 @@ static bool see_peer(void *arg, const struct wire_peer_row *row)
                              .rfc = h->rfc,
                              .is_silent = h->is_silent,
                              .sent_bytes = h->sent_bytes};
-    const struct snap_peer *is = w->count < rows->count ? rows_at(rows, w->count) : NULL;
-    /* The RS tells whole seconds: while the TTL runs down as it should, the shown end stays. */
-    if (is != NULL && is->peer == want.peer &&
-        llabs(is->expires_us - want.expires_us) < 3 * CLOCK_US_PER_S / 2)
-        want.expires_us = is->expires_us;
-    if (is == NULL || !same_peer(is, &want)) {
-        struct snap_peer *to = is != NULL ? rows_edit(rows, w->count) : rows_append(rows);
-        if (to != NULL) {
-            struct shared_text *name = to->name;
-            *to = want;
-            to->name = name;
-            view_set_text(&to->name, want.name);
-        } else if (is == NULL)
-            return false;
-    }
+    put_peer(rows, w->count, want);
+    if (w->count == rows->count)
+        return false; /* there was no memory for a new row */
     w->count++;
     return true;
 }
@@ -132,17 +158,18 @@ void view_look_at_peers(struct peer_view *v, struct peer *p, int64_t now_us)
 /* ---- index ----------------------------------------------------------------------------------- */
 
 /*
- * The document that is being read. The catalog names documents by number, so the table's rows are
- * in that order. The rows of a document follow each other; first comes that of this peer.
+ * Collects the catalog's entries for one document into one row of the screen's index. The catalog
+ * lists documents by ascending number, so the rows have that order, too. A document's entries
+ * follow each other, and this peer's own entry comes first.
  */
 struct index_walk_state {
     struct peer_view *v;
-    size_t count; /* documents read before */
+    size_t count; /* how many documents have been written before the current one */
     struct snap_rfc doc;
     char title[RFC_TITLE_SIZE];
 };
 
-/* The row where the document goes, as it is; NULL: there is none yet. */
+/* Returns the old row at the current document's position, or NULL if the table ends before it. */
 static const struct snap_rfc *row_before(const struct index_walk_state *w)
 {
     const struct rows *rows = &w->v->board.content.rfcs;
@@ -153,38 +180,69 @@ static void take_title(struct index_walk_state *w, const char *title)
 {
     const struct snap_rfc *is = row_before(w);
     size_t n = strnlen(title, sizeof(w->title));
-    /* Cleaning takes long. What is on the screen already is clean. */
+    /* Cleaning a title is slow, so skip that if the old row, which is clean, has the same title. */
     if (is != NULL && n < sizeof(w->title) && strcmp(shared_text_str(is->title), title) == 0)
         memcpy(w->title, title, n + 1);
     else
         (void)text_clean(w->title, sizeof(w->title), slice_of(title));
 }
 
+static bool same_except_title(const struct snap_rfc *a, const struct snap_rfc *b)
+{
+    return a->rfc == b->rfc && a->state == b->state && a->size_bytes == b->size_bytes &&
+           a->format == b->format && a->holders == b->holders &&
+           memcmp(a->holder, b->holder, sizeof(a->holder)) == 0;
+}
+
+/*
+ * Writes the collected document into the next row of the index, unless that row is the same
+ * already.
+ */
 static void put_rfc(struct index_walk_state *w)
 {
-    struct rows *rows = &w->v->board.content.rfcs;
     struct snap_rfc *d = &w->doc;
     const struct snap_rfc *is = row_before(w);
     if (d->rfc == 0)
         return;
-    bool same_title = is != NULL && strcmp(shared_text_str(is->title), w->title) == 0;
-    if (is != NULL && is->rfc == d->rfc && d->state == SNAP_RFC_KNOWN &&
-        is->state == SNAP_RFC_WANTED)
-        d->state = SNAP_RFC_WANTED; /* view_look_at_wanted corrects it */
-    if (!same_title || is->rfc != d->rfc || is->state != d->state ||
-        is->size_bytes != d->size_bytes || is->format != d->format || is->holders != d->holders ||
-        memcmp(is->holder, d->holder, sizeof(d->holder)) != 0) {
-        struct snap_rfc *row = is != NULL ? rows_edit(rows, w->count) : rows_append(rows);
-        if (row == NULL)
-            return;
-        d->title = row->title;
-        if (!same_title) {
-            shared_text_unref(row->title);
-            d->title = shared_text_new(slice_of(w->title));
-        }
-        *row = *d;
+    /* The catalog does not know what is wanted. Keep that mark until view_look_at_wanted runs. */
+    const bool was_wanted = is != NULL && is->rfc == d->rfc && is->state == SNAP_RFC_WANTED;
+    if (was_wanted && d->state == SNAP_RFC_KNOWN)
+        d->state = SNAP_RFC_WANTED;
+    const bool same_title = is != NULL && strcmp(shared_text_str(is->title), w->title) == 0;
+    if (same_title && same_except_title(is, d)) {
+        w->count++;
+        return;
     }
+
+    struct snap_rfc *row = view_edit_or_append(&w->v->board.content.rfcs, w->count);
+    if (row == NULL)
+        return;
+    if (same_title) {
+        d->title = row->title;
+    } else {
+        shared_text_unref(row->title);
+        d->title = shared_text_new(slice_of(w->title));
+    }
+    *row = *d;
     w->count++;
+}
+
+/*
+ * Inserts peer into doc's sorted list of holders, unless its id is unknown (0). A full list keeps
+ * the lowest ids, but never drops the chosen peer.
+ */
+static void insert_holder(struct snap_rfc *doc, uint32_t peer, uint32_t chosen)
+{
+    uint32_t unplaced = peer;
+    for (size_t i = 0; i < SNAP_HOLDERS_MAX && unplaced != 0; i++) {
+        const uint32_t present = doc->holder[i];
+        if (present == 0 || present > unplaced) {
+            doc->holder[i] = unplaced;
+            unplaced = present;
+        }
+    }
+    if (unplaced != 0 && unplaced == chosen)
+        doc->holder[SNAP_HOLDERS_MAX - 1] = chosen;
 }
 
 static bool see_entry(void *arg, const struct rfc_entry *e)
@@ -205,25 +263,16 @@ static bool see_entry(void *arg, const struct rfc_entry *e)
             w->doc.format = library_format_suffix((enum library_format)e->format);
         return true;
     }
-    if (w->doc.format != NULL) { /* others have the text */
+    /* If we hold only another format, such as PDF, show the text that this holder offers. */
+    if (w->doc.format != NULL) {
         w->doc.format = NULL;
         w->doc.state = SNAP_RFC_KNOWN;
         w->doc.size_bytes = e->size_bytes;
     }
     struct holder_row *h = view_holder(w->v, &e->holder);
-    if (h != NULL)
+    if (h != NULL) {
         h->documents++;
-    if (h != NULL && h->peer != 0) {
-        /* Keeps the lowest ids, in order. */
-        uint32_t peer = h->peer;
-        for (size_t i = 0; i < SNAP_HOLDERS_MAX && peer != 0; i++)
-            if (w->doc.holder[i] == 0 || w->doc.holder[i] > peer) {
-                uint32_t swap = w->doc.holder[i];
-                w->doc.holder[i] = peer;
-                peer = swap;
-            }
-        if (peer != 0 && peer == w->v->chosen)
-            w->doc.holder[SNAP_HOLDERS_MAX - 1] = peer;
+        insert_holder(&w->doc, h->peer, w->v->chosen);
     }
     w->doc.holders++;
     return true;
@@ -231,7 +280,7 @@ static bool see_entry(void *arg, const struct rfc_entry *e)
 
 const struct snap_rfc *view_find_rfc(const struct peer_view *v, uint32_t rfc)
 {
-    const struct rows *rows = &v->board.content.rfcs; /* by number */
+    const struct rows *rows = &v->board.content.rfcs; /* sorted by RFC number */
     size_t low = 0, high = rows->count;
     while (low < high) {
         size_t middle = low + (high - low) / 2;
@@ -267,7 +316,8 @@ void view_look_at_index(struct peer_view *v, struct peer *p, int64_t now_us)
     catalog_walk(peer_modules(p).catalog, RFC_SCOPE_SCREEN, v->index_version, see_entry, &w);
     put_rfc(&w);
     view_cut_rows(&v->board.content.rfcs, w.count);
-    v->look_again = v->look_again || v->lack_titles;
+    if (v->lack_titles)
+        v->look_again = true;
     v->indexed_at_us = now_us;
     v->index_cost_us = clock_mono_us() - begin_us;
 }

@@ -1,10 +1,15 @@
-/* Names the peers in the log as the peer index does. The screen's thread. */
+/* Rewrites addresses in the screen's log as "peer N", as in the peer index. The screen's thread. */
 #include "view_impl.h"
+
+#include "p2pdi/common/base/minmax.h"
 
 #include <stdio.h>
 #include <string.h>
 
-/* Finds the peer with that address, and cuts the word behind it. NULL: it is unknown, or no address. */
+/*
+ * Strips trailing punctuation from *word, and returns the peer whose address the word is. Returns
+ * NULL if the word is no address, or if the peer's id is unknown.
+ */
 static const struct holder_row *find_peer(const struct peer_view *v, struct slice *word)
 {
     struct holder_row *h = NULL;
@@ -17,7 +22,10 @@ static const struct holder_row *find_peer(const struct peer_view *v, struct slic
     return h != NULL && h->peer != 0 ? h : NULL;
 }
 
-/* Only routine lines lose the address: after a problem the peer index may not have it any more. */
+/*
+ * Writes "peer N" for the first known address in the log line. Only routine lines lose the address,
+ * because after a problem the user may not find that peer in the peer index any more.
+ */
 static void name_line_locked(struct peer_view *v, size_t line)
 {
     struct rows *log = &v->board.content.log;
@@ -27,7 +35,9 @@ static void name_line_locked(struct peer_view *v, size_t line)
         char named[2048];
         struct slice word = slice_split(rest, ' ', &rest);
         const struct holder_row *h = find_peer(v, &word);
-        struct snap_line *row = h != NULL ? rows_edit(log, line) : NULL;
+        if (h == NULL)
+            continue;
+        struct snap_line *row = rows_edit(log, line);
         if (row == NULL)
             continue;
         const bool is_routine = row->level == SNAP_INFO || row->level == SNAP_MESSAGE;
@@ -44,7 +54,7 @@ void view_name_log_locked(struct peer_view *v)
 {
     const struct rows *log = &v->board.content.log;
     uint64_t end = log->first + log->count;
-    uint64_t from = v->log_named > log->first ? v->log_named : log->first;
+    uint64_t from = DI_MAX(v->log_named, log->first);
     lock_assert_held(&v->lock);
     for (; from < end; from++)
         name_line_locked(v, (size_t)(from - log->first));

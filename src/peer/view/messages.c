@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-/* The messages that have a line, by the names that the batch language has for them. */
+/* The methods that get a line in the log, with their names in the batch language. */
 static const struct {
     const char *name;
     bool is_for_rs;
@@ -20,10 +20,14 @@ static void log_exchange(void *view, const struct service_exchange *x)
     if (messages[method].name == NULL)
         return;
     snap_format_host(NULL, &x->remote, remote);
-    snprintf(line, sizeof(line), "%s %s%s  %s%.0u  %.0d%s%s", x->is_received ? "<-" : "->",
-             messages[method].is_for_rs && !x->is_received ? "RS " : "", remote,
-             messages[method].name, x->request->rfc, x->status, x->status != 0 ? " " : "",
-             x->status != 0 ? wire_status_phrase(x->status) : di_err_text(x->err));
+    const char *arrow = x->is_received ? "<-" : "->";
+    const bool goes_to_rs = messages[method].is_for_rs && !x->is_received;
+    const bool has_status = x->status != 0;
+    const char *outcome = has_status ? wire_status_phrase(x->status) : di_err_text(x->err);
+    /* The precision ".0" prints nothing for an RFC number or a status of 0. */
+    snprintf(line, sizeof(line), "%s %s%s  %s%.0u  %.0d%s%s", arrow, goes_to_rs ? "RS " : "",
+             remote, messages[method].name, x->request->rfc, x->status, has_status ? " " : "",
+             outcome);
     peer_view_log(view, SNAP_MESSAGE, slice_of(line));
 }
 

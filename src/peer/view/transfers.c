@@ -1,32 +1,21 @@
-/* The table of downloads: events begin and end its rows, and snapshots update their progress. */
+/*
+ * Keeps the screen's table of downloads. Events begin and end its rows, on any thread. The screen's
+ * thread updates their progress for each snapshot. The view's lock guards the table.
+ */
 #include "view_impl.h"
+
+#include "p2pdi/common/base/minmax.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 /* ---- the row of a document ------------------------------------------------------------------- */
 
-struct place {
-    UT_hash_handle hh;
-    uint32_t rfc; /* key */
-    uint32_t row;
-    uint64_t counted;                   /* bytes of its text that were counted */
-    uint64_t wire_before, wire_counted; /* of earlier answers; that holders are credited with */
-    uint64_t look; /* the last one that found it under way; see view_look_at_transfers */
-    bool changed;  /* since the last snapshot; then it is in the view's list */
-    struct place *next_changed;
-};
-
 static struct place *find_place(const struct peer_view *v, uint32_t rfc)
 {
     struct place *p = NULL;
     HASH_FIND(hh, v->transfers, &rfc, sizeof(rfc), p);
     return p;
-}
-
-static const struct snap_transfer *row_of(const struct peer_view *v, const struct place *p)
-{
-    return rows_at(&v->board.content.transfers, p->row);
 }
 
 static void note_change_locked(struct peer_view *v, struct place *p)
@@ -39,18 +28,20 @@ static void note_change_locked(struct peer_view *v, struct place *p)
     v->changed = p;
 }
 
-/* Adds the row to the counts (by 1), or takes it out of them (by -1) before it changes. */
+/* Adds the row t to the view's totals if by is 1, or takes it out if by is -1. */
 static void count_locked(struct peer_view *v, const struct snap_transfer *t, int by)
 {
     struct snap_peer_status *s = &v->board.content.peer;
     lock_assert_held(&v->lock);
-    bool failed = t->state == SNAP_TRANSFER_FAILED && !t->cancelled; /* as a get counts */
+    bool failed = t->state == SNAP_TRANSFER_FAILED && !t->cancelled;
     bool in_run = s->run_start_us != 0 && t->end_us >= s->run_start_us;
     v->count[t->state] += by;
     if (t->state == SNAP_TRANSFER_ACTIVE || t->state == SNAP_TRANSFER_QUEUED)
         v->begun_bytes += (uint64_t)by * t->have_bytes;
-    v->failed += failed ? by : 0;
-    v->run_failed += failed && in_run ? by : 0;
+    if (failed)
+        v->failed += by;
+    if (failed && in_run)
+        v->run_failed += by;
     if (t->state != SNAP_TRANSFER_DONE || !in_run)
         return;
     v->run_done += by;
@@ -59,7 +50,7 @@ static void count_locked(struct peer_view *v, const struct snap_transfer *t, int
     s->wire_bytes += (uint64_t)by * t->wire_bytes;
 }
 
-/* Sets the times of the run. Its figures are those of the rows that ended since its start. */
+/* Sets the times of the run of downloads, and totals the rows that have ended since start_us. */
 static void set_run_locked(struct peer_view *v, int64_t start_us, int64_t end_us)
 {
     struct snap_content *c = &v->board.content;
@@ -72,7 +63,7 @@ static void set_run_locked(struct peer_view *v, int64_t start_us, int64_t end_us
     snap_board_touch(&v->board);
 }
 
-/* The document's row, made if need be; NULL: no memory. */
+/* Returns the RFC's row for writing, and creates it if need be. Returns NULL if memory is short. */
 static struct snap_transfer *edit_locked(struct peer_view *v, uint32_t rfc)
 {
     struct rows *rows = &v->board.content.transfers;
@@ -83,7 +74,9 @@ static struct snap_transfer *edit_locked(struct peer_view *v, uint32_t rfc)
         return rows_edit(rows, p->row);
     }
     p = calloc(1, sizeof(*p));
-    struct snap_transfer *t = p == NULL ? NULL : rows_append(rows);
+    if (p == NULL)
+        return NULL;
+    struct snap_transfer *t = rows_append(rows);
     if (t == NULL) {
         free(p);
         return NULL;
@@ -101,7 +94,7 @@ static struct snap_transfer *edit_locked(struct peer_view *v, uint32_t rfc)
     return t;
 }
 
-/* Changes the state of a row. Only after a failure there is a reason. */
+/* Changes the state of a row, and clears the reason for any earlier failure. */
 static void set_state(struct snap_transfer *t, enum snap_transfer_state state, int64_t end_us)
 {
     view_set_text(&t->why, NULL);
@@ -119,30 +112,41 @@ static void set_failed(struct snap_transfer *t, int64_t end_us, const char *why,
     t->word = shared_text_new(slice_of(word));
 }
 
-/* Has it begun, and not ended? It may wait for another holder meanwhile. */
+static bool has_ended(const struct snap_transfer *t)
+{
+    return t->state == SNAP_TRANSFER_FAILED || t->state == SNAP_TRANSFER_DONE;
+}
+
+/* Has the download begun, and not ended? It may be waiting for another holder meanwhile. */
 static bool is_under_way(const struct snap_transfer *t)
 {
-    return t->start_us != 0 && t->state != SNAP_TRANSFER_FAILED && t->state != SNAP_TRANSFER_DONE;
+    return t->start_us != 0 && !has_ended(t);
 }
 
 /* ---- the queue ------------------------------------------------------------------------------- */
+
+/* Did the download t end before listed_us, and does this peer still lack the document? */
+static bool may_queue_again(const struct peer_view *v, const struct snap_transfer *t,
+                            int64_t listed_us)
+{
+    if (!has_ended(t) || t->end_us >= listed_us)
+        return false;
+    const struct snap_rfc *known = view_find_rfc(v, t->rfc);
+    return known == NULL || known->state != SNAP_RFC_HELD;
+}
 
 void view_queue_locked(struct peer_view *v, uint32_t rfc, int64_t listed_us)
 {
     struct place *p = find_place(v, rfc);
     lock_assert_held(&v->lock);
-    const struct snap_transfer *is = p != NULL ? row_of(v, p) : NULL;
-    /* A download that ended since then is no longer wanted. */
-    if (is != NULL && (is->state < SNAP_TRANSFER_FAILED || is->end_us >= listed_us))
-        return;
-    const struct snap_rfc *known = is != NULL ? view_find_rfc(v, rfc) : NULL;
-    if (known != NULL && known->state == SNAP_RFC_HELD)
+    if (p != NULL && !may_queue_again(v, row_of(v, p), listed_us))
         return;
     struct snap_transfer *t = edit_locked(v, rfc);
     if (t == NULL)
         return;
     count_locked(v, t, -1);
-    if (t->state == SNAP_TRANSFER_DONE) /* its file was deleted */
+    /* A finished RFC is wanted again, so its file was deleted. */
+    if (t->state == SNAP_TRANSFER_DONE)
         t->have_bytes = 0;
     set_state(t, SNAP_TRANSFER_QUEUED, 0);
     t->start_us = t->took_us = 0;
@@ -155,20 +159,24 @@ void view_explain_locked(struct peer_view *v, const struct sched_queued *q, uint
     _Static_assert((int)SNAP_WAIT_LIBRARY == (int)SCHED_WAIT_LIBRARY, "both name the same");
     const enum snap_wait wait = (enum snap_wait)q->wait;
     const struct place *p = find_place(v, q->rfc);
-    struct holder_row *silent = wait == SNAP_WAIT_SILENT ? view_holder(v, &q->holder) : NULL;
-    if (silent != NULL)
-        silent->is_silent = true;
-    if (p == NULL || row_of(v, p)->state > SNAP_TRANSFER_QUEUED)
+    if (wait == SNAP_WAIT_SILENT) {
+        struct holder_row *silent = view_holder(v, &q->holder);
+        if (silent != NULL)
+            silent->is_silent = true;
+    }
+    if (p == NULL || has_ended(row_of(v, p)))
         return;
     const struct snap_transfer *is = row_of(v, p);
     const struct addr from = is->state == SNAP_TRANSFER_QUEUED ? q->holder : is->addr;
     /* Compressed bytes that were not decoded yet are lost when a download breaks off. */
     const bool is_broken_off = is->state == SNAP_TRANSFER_QUEUED && is->start_us != 0;
     const uint64_t have_bytes = is_broken_off ? q->kept_bytes : is->have_bytes;
-    /* Rows keep their places while the queue only gets shorter. */
-    *place = is->place > *place ? is->place : *place + 1;
-    if (is->wait == wait && is->silent_us == q->silent_us && is->holders == q->holders &&
-        is->place == *place && is->have_bytes == have_bytes && addr_equal(&is->addr, &from))
+    /* A row keeps its sort position if possible, so a shrinking queue rewrites no rows. */
+    *place = DI_MAX(is->place, *place + 1);
+    const bool is_unchanged = is->wait == wait && is->silent_us == q->silent_us &&
+                              is->holders == q->holders && is->place == *place &&
+                              is->have_bytes == have_bytes && addr_equal(&is->addr, &from);
+    if (is_unchanged)
         return;
     struct snap_transfer *t = edit_locked(v, q->rfc);
     if (t == NULL)
@@ -219,7 +227,8 @@ static void on_start_locked(struct peer_view *v, const struct peer_event *ev)
         return;
     count_locked(v, t, -1);
     struct place *p = find_place(v, ev->rfc);
-    if (!is_under_way(t)) { /* else another holder goes on with it */
+    /* Reset the progress, unless another holder takes over a download that had begun. */
+    if (!is_under_way(t)) {
         t->start_us = ev->at_us;
         t->took_us = 0;
         t->have_bytes = t->before_bytes = ev->here;
@@ -240,7 +249,7 @@ static void on_done_locked(struct peer_view *v, const struct peer_event *ev)
 {
     struct snap_peer_status *s = &v->board.content.peer;
     struct snap_transfer *t = edit_locked(v, ev->rfc);
-    /* The run seemed to be over a moment ago. */
+    /* Extend the run of downloads if a snapshot declared it over just before this event came. */
     if (s->run_end_us != 0 && s->run_end_us < ev->at_us)
         s->run_end_us = ev->at_us;
     if (t == NULL)
@@ -256,14 +265,19 @@ static void on_done_locked(struct peer_view *v, const struct peer_event *ev)
     count_locked(v, t, 1);
 }
 
-/* word: a short form of why, for narrow columns. */
+/* Marks ev's download as failed or cancelled. word is a short form of why, for narrow columns. */
 static void end_badly_locked(struct peer_view *v, const struct peer_event *ev, const char *why,
                              const char *word)
 {
     struct place *p = find_place(v, ev->rfc);
-    if (p != NULL && row_of(v, p)->state == SNAP_TRANSFER_DONE &&
-        (ev->kind == PEER_EV_DROPPED || ev->at_us - row_of(v, p)->end_us < CLOCK_US_PER_S))
-        return; /* it has come all the same, by another pool */
+    /*
+     * Keep a finished download as it is: another fetch may have got the RFC just before this event.
+     */
+    if (p != NULL && row_of(v, p)->state == SNAP_TRANSFER_DONE) {
+        const bool has_just_come = ev->at_us - row_of(v, p)->end_us < CLOCK_US_PER_S;
+        if (ev->kind == PEER_EV_DROPPED || has_just_come)
+            return;
+    }
     struct snap_transfer *t = edit_locked(v, ev->rfc);
     if (t == NULL)
         return;
@@ -277,7 +291,7 @@ static void end_badly_locked(struct peer_view *v, const struct peer_event *ev, c
     count_locked(v, t, 1);
 }
 
-/* Says in a narrow column why a document cannot be stored. */
+/* Shortens the reason why a document cannot be stored, for a narrow column. */
 static const char *local_word(const char *why)
 {
     static const struct {
@@ -294,7 +308,7 @@ static const char *local_word(const char *why)
 
 static void on_failed_locked(struct peer_view *v, const struct peer_event *ev)
 {
-    enum sched_why why = SCHED_NOT_FOUND; /* which says least */
+    enum sched_why why = SCHED_NOT_FOUND; /* the vaguest reason, so any other reason replaces it */
     for (size_t i = 0; i < ev->count && why != SCHED_MISMATCH && why != SCHED_LOCKED; i++)
         if (ev->tried[i].why != SCHED_NOT_FOUND)
             why = ev->tried[i].why;
@@ -308,16 +322,17 @@ static void on_failed_locked(struct peer_view *v, const struct peer_event *ev)
 }
 
 /*
- * A run covers each of its gets, from the command to the answer. So a single get has the time that
- * the log names, and gets that overlap have the time from the first command to the last answer.
+ * Stretches the run of downloads over the `get` command that has just ended. So the screen shows
+ * the same time as the log for a single get. For gets that overlap, it shows the time from the
+ * first command to the last answer.
  */
 static void on_complete_locked(struct peer_view *v, const struct peer_event *ev)
 {
     const struct snap_peer_status *s = &v->board.content.peer;
     int64_t start_us = ev->at_us - ev->us;
     bool goes_on = s->run_start_us != 0 && s->run_end_us == 0;
-    if ((goes_on || s->run_end_us >= start_us) && s->run_start_us < start_us)
-        start_us = s->run_start_us;
+    if (goes_on || s->run_end_us >= start_us)
+        start_us = DI_MIN(start_us, s->run_start_us);
     v->got_us = ev->at_us;
     set_run_locked(v, start_us, goes_on ? 0 : ev->at_us);
 }
@@ -352,19 +367,23 @@ static uint64_t average_bps(const struct peer_transfer *t)
     return t->answer_us > 0 ? t->wire_bytes * CLOCK_US_PER_S / (uint64_t)t->answer_us : 0;
 }
 
-/* Compressed text is decoded in large blocks. Until then its share of the body tells how far it is. */
+/*
+ * Returns how many bytes of the document to show as received. Compressed text is decoded in large
+ * blocks, so this estimates from the share of the compressed body that has arrived.
+ */
 static uint64_t bytes_come(const struct peer_transfer *t)
 {
-    const uint64_t share =
-        t->wire_bytes < t->wire_size
-            ? (uint64_t)((double)t->size_bytes * (double)t->wire_bytes / (double)t->wire_size)
-            : 0;
-    return share > t->have_bytes ? share : t->have_bytes;
+    if (t->wire_bytes >= t->wire_size)
+        return t->have_bytes;
+    const double estimate = (double)t->size_bytes * (double)t->wire_bytes / (double)t->wire_size;
+    return DI_MAX((uint64_t)estimate, t->have_bytes);
 }
 
 static void put_progress_locked(struct peer_view *v, struct place *p, const struct peer_transfer *t)
 {
-    struct holder_row *h = !t->done && t->answer_us > 0 ? view_holder(v, &t->holder) : NULL;
+    struct holder_row *h = NULL;
+    if (!t->done && t->answer_us > 0)
+        h = view_holder(v, &t->holder);
     struct snap_transfer *row = edit_locked(v, t->rfc);
     if (row == NULL)
         return;
@@ -376,52 +395,68 @@ static void put_progress_locked(struct peer_view *v, struct place *p, const stru
     row->is_behind = t->answer_us == 0;
     row->bps = average_bps(t);
     count_locked(v, row, 1);
-    if (p->counted < t->before_bytes)
-        p->counted = t->before_bytes;
+    p->counted = DI_MAX(p->counted, t->before_bytes);
     if (h == NULL)
         return;
-    /* A holder's rate is measured once a second. It is that of a document only if no other comes. */
     h->rfc = t->rfc;
     h->coming++;
-    if (!h->sends_several && (h->bps > 0 || t->answer_us > 2 * CLOCK_US_PER_S))
+    /* Show the holder's rate of the last second, if the holder sends only this document. */
+    const bool is_measured = h->bps > 0 || t->answer_us > 2 * CLOCK_US_PER_S;
+    if (!h->sends_several && is_measured)
         row->bps = h->bps;
 }
 
-/*
- * Finished downloads come first. If the event of one has not come, the document is being written to
- * the disk.
- */
-static bool see_progress(void *arg, const struct peer_transfer *t)
+static void see_running_locked(struct peer_view *v, const struct peer_transfer *t)
 {
-    struct transfer_walk *w = arg;
-    struct peer_view *v = w->v;
-    if (!t->done)
-        w->active++;
-    lock_acquire(&v->lock);
     struct place *p = find_place(v, t->rfc);
-    const struct snap_transfer *is = p == NULL ? NULL : row_of(v, p);
-    if (!t->done && (is == NULL || is->state == SNAP_TRANSFER_QUEUED)) {
-        /* It began before anybody looked, or its event is about to come. */
+    if (p == NULL || row_of(v, p)->state == SNAP_TRANSFER_QUEUED) {
+        /* The download began while no screen was attached, or its start event has yet to come. */
         on_start_locked(v, &(struct peer_event){.rfc = t->rfc,
                                                 .addr = t->holder,
                                                 .bytes = t->size_bytes,
                                                 .here = t->before_bytes,
                                                 .at_us = clock_mono_us() - t->us});
         p = find_place(v, t->rfc);
-        is = p == NULL ? NULL : row_of(v, p);
     }
-    if (is != NULL && t->done && t->at_us < is->start_us)
-        is = NULL; /* that was an earlier download of it */
-    if (is != NULL)
-        p->look = v->looks;
-    if (is != NULL && is_under_way(is)) {
+    if (p == NULL)
+        return;
+    p->look = v->looks;
+    if (is_under_way(row_of(v, p)))
         put_progress_locked(v, p, t);
-    } else if (is != NULL && t->done && is->took_us == t->own_us && is->bps != average_bps(t)) {
-        struct snap_transfer *row = edit_locked(v, t->rfc); /* it ended between two looks */
+}
+
+/* Updates the row of t, whose bytes have all come. The row shows "saving" until PEER_EV_DONE. */
+static void see_finished_locked(struct peer_view *v, const struct peer_transfer *t)
+{
+    struct place *p = find_place(v, t->rfc);
+    if (p == NULL)
+        return;
+    const struct snap_transfer *is = row_of(v, p);
+    if (t->at_us < is->start_us)
+        return; /* t is an earlier download of the same RFC */
+    p->look = v->looks;
+    if (is_under_way(is)) {
+        put_progress_locked(v, p, t);
+    } else if (is->took_us == t->own_us && is->bps != average_bps(t)) {
+        /* The download ended between two snapshots, so its row lacks the final rate. */
+        struct snap_transfer *row = edit_locked(v, t->rfc);
         if (row != NULL)
             row->bps = average_bps(t);
     }
-    lock_release(&v->lock);
+}
+
+/* Updates the row of one download, for peer_walk_transfers. Finished downloads come first. */
+static bool see_progress(void *arg, const struct peer_transfer *t)
+{
+    struct transfer_walk *w = arg;
+    lock_acquire(&w->v->lock);
+    if (t->done) {
+        see_finished_locked(w->v, t);
+    } else {
+        w->active++;
+        see_running_locked(w->v, t);
+    }
+    lock_release(&w->v->lock);
     return true;
 }
 
@@ -429,9 +464,9 @@ void view_wait_again_locked(struct peer_view *v)
 {
     lock_assert_held(&v->lock);
     for (struct place *p = v->transfers; p != NULL; p = p->hh.next) {
-        struct snap_transfer *t = row_of(v, p)->state == SNAP_TRANSFER_ACTIVE && p->look != v->looks
-                                      ? edit_locked(v, p->rfc)
-                                      : NULL;
+        if (row_of(v, p)->state != SNAP_TRANSFER_ACTIVE || p->look == v->looks)
+            continue;
+        struct snap_transfer *t = edit_locked(v, p->rfc);
         if (t == NULL)
             continue;
         count_locked(v, t, -1);
@@ -454,68 +489,26 @@ size_t view_look_at_transfers(struct peer_view *v, struct peer *p)
     }
     peer_walk_transfers(p, see_progress, &w);
     lock_acquire(&v->lock);
-    /* One that has just begun is in the table only. */
+    /* Requeue active rows that are not running, unless the walk may have missed a new download. */
     if (v->starts == starts && v->count[SNAP_TRANSFER_ACTIVE] > (int64_t)w.active)
         view_wait_again_locked(v);
     lock_release(&v->lock);
     return w.active;
 }
 
-/* Credits the holder with what came. Writes its name, and what the index knows, into the row. */
-static void complete_locked(struct peer_view *v, struct place *p)
-{
-    const struct snap_transfer *is = row_of(v, p);
-    struct holder_row *h = is->addr.port != 0 ? view_holder(v, &is->addr) : NULL;
-    const bool lacks_title =
-        shared_text_str(is->title)[0] == '\0'; /* a single look-up tells none */
-    const struct snap_rfc *r = lacks_title ? view_find_rfc(v, is->rfc) : NULL;
-    if (h != NULL && is->wire_bytes > p->wire_counted)
-        h->bytes += is->wire_bytes - p->wire_counted;
-    if (is->have_bytes > p->counted)
-        v->text_bytes += is->have_bytes - p->counted;
-    p->wire_counted = is->wire_bytes;
-    p->counted = is->have_bytes;
-    v->lack_titles =
-        v->lack_titles || (lacks_title && (r == NULL || shared_text_str(r->title)[0] == '\0'));
-    if (r == NULL && (h == NULL || (h->name == is->name && h->peer == is->from)))
-        return;
-    struct snap_transfer *t = rows_edit(&v->board.content.transfers, p->row);
-    if (t != NULL && r != NULL) {
-        view_set_text(&t->title, r->title);
-        t->size_bytes = t->size_bytes == 0 ? r->size_bytes : t->size_bytes;
-    }
-    if (t != NULL && h != NULL) {
-        view_set_text(&t->name, h->name);
-        t->from = h->peer;
-    }
-}
-
-static void complete_changed_locked(struct peer_view *v)
-{
-    struct place *p = v->look_again ? v->transfers : NULL;
-    if (v->look_again)
-        v->lack_titles = false;
-    v->look_again = false;
-    for (; p != NULL; p = p->hh.next)
-        complete_locked(v, p);
-    for (p = v->changed; p != NULL; p = p->next_changed) {
-        p->changed = false;
-        complete_locked(v, p);
-    }
-    v->changed = NULL;
-}
-
-/* Ends the run of downloads on the screen. Those that are still active were cancelled. */
+/* Ends the run of downloads on the screen, and marks unfinished downloads as cancelled. */
 static void end_run_locked(struct peer_view *v)
 {
     struct snap_peer_status *s = &v->board.content.peer;
     struct rows *rows = &v->board.content.transfers;
-    s->run_end_us = v->got_us > s->run_start_us ? v->got_us : s->run_start_us;
+    s->run_end_us = DI_MAX(v->got_us, s->run_start_us);
     snap_board_touch(&v->board);
     for (size_t i = 0; i < rows->count; i++) {
         const struct snap_transfer *t = rows_at(rows, i);
-        s->run_end_us = t->end_us > s->run_end_us ? t->end_us : s->run_end_us;
-        struct snap_transfer *row = is_under_way(t) ? rows_edit(rows, i) : NULL;
+        s->run_end_us = DI_MAX(s->run_end_us, t->end_us);
+        if (!is_under_way(t))
+            continue;
+        struct snap_transfer *row = rows_edit(rows, i);
         if (row == NULL)
             continue;
         count_locked(v, row, -1);
@@ -529,14 +522,14 @@ void view_count_transfers_locked(struct peer_view *v, size_t pending, bool over)
 {
     struct snap_peer_status *s = &v->board.content.peer;
     lock_assert_held(&v->lock);
-    complete_changed_locked(v);
+    view_complete_transfers_locked(v);
     if (over && s->run_start_us != 0 && s->run_end_us == 0)
         end_run_locked(v);
     s->active = (size_t)(v->count[SNAP_TRANSFER_ACTIVE] + v->count[SNAP_TRANSFER_SAVING]);
     s->done = (size_t)v->count[SNAP_TRANSFER_DONE];
     s->failed = (size_t)v->failed;
-    s->queued = pending > s->active ? pending - s->active : 0;
-    /* What is wanted after the end of a run belongs to the next one. */
+    s->queued = pending - DI_MIN(s->active, pending);
+    /* Documents that are wanted after a run of downloads has ended belong to the next run. */
     bool is_next = s->run_end_us != 0 && pending > 0;
     s->run_done = is_next ? 0 : (size_t)v->run_done;
     s->run_failed = is_next ? 0 : (size_t)v->run_failed;

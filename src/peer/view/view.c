@@ -1,6 +1,10 @@
-/* Collects events and log lines for a peer's screen, and builds snapshots. Locking: view_impl.h. */
+/*
+ * Collects events and log lines for a peer's screen, and builds its copy-on-write snapshots. Events
+ * come on any thread, and the screen's thread takes snapshots; view_impl.h explains the lock.
+ */
 #include "view_impl.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/net/keys.h"
 #include "p2pdi/peer/download/download.h"
 
@@ -15,7 +19,10 @@ static void tell(struct peer_view *v)
 
 /* ---- events ---------------------------------------------------------------------------------- */
 
-/* A service has no screen most of the time. So long without one, and nothing is kept for it. */
+/*
+ * After this long without a snapshot, the view stops keeping downloads. A peer that runs as a
+ * service has no screen most of the time.
+ */
 #define FORGET_US (600 * CLOCK_US_PER_S)
 
 void peer_view_on_event(struct peer_view *v, const struct peer_event *ev)
@@ -55,15 +62,32 @@ void peer_view_choose(struct peer_view *v, uint32_t peer)
 
 /* ---- snapshot -------------------------------------------------------------------------------- */
 
-#define SENDING 4000 /* bytes a second; answers to questions for news take less */
-#define PAUSE_S 10   /* without a snapshot: nobody looked */
+/* From this many bytes/s on, the peer may count as uploading. Answering long polls takes less. */
+#define SENDING 4000
+/* A gap of this many seconds between snapshots means that no screen was attached. */
+#define PAUSE_S 10
+
+/* Adds a sample for each of the last `seconds` to the histories of rates. ms is the exact time. */
+static void push_samples_locked(struct peer_view *v, int64_t seconds, uint64_t ms)
+{
+    struct snap_peer_status *s = &v->board.content.peer;
+    const int64_t text_bps = seconds < PAUSE_S ? (int64_t)(v->text_bytes * 1000 / ms) : 0;
+    for (int64_t i = 0; i < seconds && i < SNAP_SAMPLES; i++) {
+        const bool is_last = i + 1 == seconds;
+        if (!v->was_paused) /* paused downloads say nothing about the link's rate */
+            snap_history_push(&v->text, text_bps);
+        snap_history_push(&s->down, is_last ? (int64_t)s->load.down_bps : 0);
+        snap_history_push(&s->up, is_last ? (int64_t)s->load.up_bps : 0);
+    }
+}
 
 static void sample_locked(struct peer_view *v, struct peer *p, int64_t now_us)
 {
     struct snap_peer_status *s = &v->board.content.peer;
     int64_t s_gone = (now_us - v->second_us) / CLOCK_US_PER_S;
     lock_assert_held(&v->lock);
-    v->was_paused = v->was_paused || s->load.paused != 0;
+    if (s->load.paused != 0)
+        v->was_paused = true;
     if (s_gone < 1)
         return;
 
@@ -74,17 +98,13 @@ static void sample_locked(struct peer_view *v, struct peer *p, int64_t now_us)
         h->bps = (h->bytes - h->bytes_before) * 1000 / ms;
         h->bytes_before = h->bytes;
     }
-    for (int64_t i = 0; i < s_gone && i < SNAP_SAMPLES; i++) {
-        bool last = i + 1 == s_gone;
-        if (!v->was_paused) /* a pause says nothing about the rate */
-            snap_history_push(&v->text,
-                              s_gone < PAUSE_S ? (int64_t)(v->text_bytes * 1000 / ms) : 0);
-        snap_history_push(&s->down, last ? (int64_t)s->load.down_bps : 0);
-        snap_history_push(&s->up, last ? (int64_t)s->load.up_bps : 0);
-    }
+    push_samples_locked(v, s_gone, ms);
     s->polls = serve_tracer(peer_modules(p).serve)->polls;
-    /* It sends documents, not only its index, if one was requested since it began to send much. */
-    s->sending = up - v->up_before >= SENDING && (s->sending || served > v->served_before);
+    /* Much traffic may be just the index. It counts as an upload once a document is requested. */
+    if (up - v->up_before < SENDING)
+        s->sending = false;
+    else if (served > v->served_before)
+        s->sending = true;
     v->second_us = now_us;
     v->text_bytes = 0;
     v->was_paused = s->load.paused != 0;
@@ -93,25 +113,40 @@ static void sample_locked(struct peer_view *v, struct peer *p, int64_t now_us)
     snap_board_touch(&v->board);
 }
 
-#define RATE_SAMPLES 8
+#define RATE_SAMPLES ((size_t)8)
 
-/* How much is left of the run of downloads, and how fast it comes. */
+/* Estimates how many bytes are left to download, and the download rate as a moving average. */
 static void estimate_locked(struct peer_view *v, const struct outlook *outlook, int64_t now_us)
 {
     struct snap_peer_status *s = &v->board.content.peer;
     size_t n = (size_t)((now_us - s->run_start_us) / CLOCK_US_PER_S);
     int64_t sum = 0;
     lock_assert_held(&v->lock);
-    s->left_bytes = v->left_bytes > v->begun_bytes ? v->left_bytes - v->begun_bytes : 0;
+    s->left_bytes = v->left_bytes - DI_MIN(v->begun_bytes, v->left_bytes);
     s->more_left = v->left_unsized > 0 || outlook->grows;
     s->grows = outlook->grows;
     s->list_bytes = outlook->list_bytes;
     s->list_here = outlook->list_here;
-    n = n < RATE_SAMPLES ? n : RATE_SAMPLES;
-    n = n < v->text.count ? n : v->text.count;
+    n = DI_MIN(n, RATE_SAMPLES);
+    n = DI_MIN(n, v->text.count);
     for (size_t i = v->text.count - n; i < v->text.count; i++)
         sum += v->text.sample[i];
     s->down_bps = n > 0 ? (uint64_t)sum / n : 0;
+}
+
+/*
+ * Does the peer's status `is` differ from the shown status s, so that the screen must be redrawn?
+ */
+static bool has_status_changed(const struct snap_peer_status *s, const struct peer_status *is)
+{
+    const bool is_same_registration = s->registrations == is->registered_count &&
+                                      s->rs_silent == is->rs_silent && s->peer == is->peer_id;
+    const bool is_same_index =
+        s->known == is->documents && s->held == is->held && s->syncing == is->syncing;
+    const bool is_same_reach = s->gives == is->gives && s->allows_tunnels == is->allows_tunnels &&
+                               s->reachable == (enum snap_reachable)is->reachable;
+    const bool is_same_load = memcmp(&s->load, &is->load, sizeof(s->load)) == 0;
+    return !(is_same_registration && is_same_index && is_same_reach && is_same_load);
 }
 
 static void status_locked(struct peer_view *v, struct peer *p, const struct peer_status *is,
@@ -122,12 +157,7 @@ static void status_locked(struct peer_view *v, struct peer *p, const struct peer
     char key[KEY_NAME_SIZE];
     lock_assert_held(&v->lock);
     net_keys_newest(key);
-    if (strcmp(s->key, key) != 0 || s->registrations != is->registered_count ||
-        s->rs_silent != is->rs_silent || s->peer != is->peer_id || s->known != is->documents ||
-        s->held != is->held || s->syncing != is->syncing || s->gives != is->gives ||
-        s->allows_tunnels != is->allows_tunnels ||
-        memcmp(&s->load, &is->load, sizeof(s->load)) != 0 ||
-        s->reachable != (enum snap_reachable)is->reachable)
+    if (strcmp(s->key, key) != 0 || has_status_changed(s, is))
         snap_board_touch(&v->board);
     s->load = is->load;
     s->peer = is->peer_id;

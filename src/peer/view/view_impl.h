@@ -1,7 +1,9 @@
 /*
- * What the files of a peer's view share. Events write the table of transfers from any thread, under
- * the view's lock. The screen's thread brings the tables of peers and documents up to date when it
- * takes a snapshot. No function of the peer is called while the view's lock is held.
+ * Declares what the files of a peer's view share. Events write the table of transfers from any
+ * thread, under the view's lock. The screen's thread updates the tables of peers and documents when
+ * it takes a snapshot. No function of the peer is called while the view's lock is held.
+ *
+ * A "run" is a stretch of downloading: it ends when nothing is wanted or under way any more.
  */
 #ifndef P2PDI_VIEW_VIEW_IMPL_H
 #define P2PDI_VIEW_VIEW_IMPL_H
@@ -18,90 +20,110 @@
 
 #include <stdatomic.h>
 
-struct place; /* transfers.c */
+/* Locates an RFC's row in the table of transfers, and keeps the view's own notes on that row. */
+struct place {
+    UT_hash_handle hh;
+    uint32_t rfc; /* the key in the hash table */
+    uint32_t row;
+    uint64_t counted;      /* uncompressed bytes of this document that the view has counted */
+    uint64_t wire_before;  /* bytes on the wire from earlier attempts at this download */
+    uint64_t wire_counted; /* bytes on the wire that have been credited to their senders */
+    uint64_t look; /* the value of peer_view.looks when this download was last seen running */
+    bool changed;  /* the row has changed since the last snapshot, and is in peer_view.changed */
+    struct place *next_changed;
+};
 
-/* A peer that documents come from. */
+/* What the screen knows of another peer, and of the traffic with that peer. */
 struct holder_row {
     UT_hash_handle hh;
     struct addr addr;
-    uint32_t peer;            /* 0: unknown */
-    struct shared_text *name; /* of its machine; NULL: unknown */
+    uint32_t peer;            /* the peer's id at the registration server; 0 if unknown */
+    struct shared_text *name; /* the name of the peer's machine; NULL if unknown */
     uint32_t documents;
-    uint64_t bytes;        /* received from it on the wire, */
-    uint64_t bytes_before; /* and those until the last second began */
-    uint64_t bps;          /* in the last second */
+    uint64_t bytes;        /* bytes received from the peer, as counted on the wire */
+    uint64_t bytes_before; /* the value of `bytes` when the rate was last measured */
+    uint64_t bps;          /* bytes/s received from the peer in the last second */
     uint64_t up_bps, sent_bytes;
-    uint32_t rfc; /* that comes from it; 0: none */
+    uint32_t rfc; /* the RFC that the peer is sending us; 0 if none */
     bool is_silent;
-    uint32_t coming;    /* documents that it sends, counted during a look */
-    bool sends_several; /* at the look before */
+    uint32_t coming;    /* how many documents the peer is sending us in this snapshot */
+    bool sends_several; /* the peer was sending several documents in the previous snapshot */
 };
 
-/* What a client takes. */
+/* How fast one client downloads from this peer. */
 struct client_rate {
     struct addr addr;
-    uint64_t sent_bytes; /* until the last look */
+    uint64_t sent_bytes; /* bytes sent to the client up to the last measurement */
     uint64_t bps;
-    int64_t start_us, moved_us; /* as in struct snap_upload */
+    int64_t start_us, moved_us; /* when the client began to download, and when it last got bytes */
 };
 
 struct peer_view {
     void (*news)(void *arg);
     void *news_arg;
-    _Atomic(bool) told; /* since the last snapshot */
+    _Atomic(bool) told; /* news() has been called since the last snapshot */
 
     struct lock lock;
-    struct snap_board board;               /* transfers, log, peer: guarded by lock */
-    bool index_changed;                    /* guarded by lock, as all that follows: */
-    struct place *transfers;               /* where the rows of documents are */
-    struct place *changed;                 /* of these, since the last snapshot */
-    int64_t looked_us;                     /* when the last snapshot was taken */
-    uint64_t starts;                       /* downloads that began */
-    uint64_t looks;                        /* calls of view_look_at_transfers */
-    int64_t count[SNAP_TRANSFER_DONE + 1]; /* rows by state */
-    int64_t failed;                        /* of these rows; cancelled ones have not failed */
-    int64_t run_done, run_failed;          /* in this run of downloads */
-    uint64_t begun_bytes;                  /* that the active and the queued rows have */
-    int64_t got_us;                        /* when the last get ended */
+    struct snap_board board; /* the lock guards the board's transfers, log and peer */
+    /* The lock guards the fields from here to got_us. */
+    bool index_changed;
+    struct place *transfers; /* a hash table from an RFC's number to its row of transfers */
+    struct place *changed;   /* a list of the transfers that changed since the last snapshot */
+    int64_t looked_us;       /* when the last snapshot was taken */
+    uint64_t starts;         /* how many downloads have begun */
+    uint64_t looks;          /* how often view_look_at_transfers has run */
+    int64_t count[SNAP_TRANSFER_DONE + 1]; /* how many transfers are in each state */
+    int64_t failed; /* how many transfers have failed, not counting cancelled ones */
+    /* Finished and failed transfers in the current run of downloads. */
+    int64_t run_done, run_failed;
+    uint64_t begun_bytes; /* bytes that the active and the queued transfers have received */
+    int64_t got_us;       /* when the last `get` command ended */
 
-    /* Used only by the screen's thread, as the board's peers and rfcs. */
+    /* Only the screen's thread uses the fields from here on, and the board's peers and rfcs. */
     struct holder_row *holders;
-    bool lack_titles; /* some rows of transfers: the index did not have them */
-    bool look_again;  /* for titles, or for names and numbers of holders */
+    bool lack_titles; /* some transfers have no title, because the index did not have it yet */
+    bool look_again;  /* titles, or peers' names or ids, may have changed: update all transfers */
     char index_version[CHANGES_VERSION_SIZE];
     int64_t indexed_at_us, index_cost_us;
-    uint32_t chosen; /* documents always name this holder (peer_view_choose); 0: none */
+    uint32_t chosen; /* the peer that lists of holders never omit (peer_view_choose); 0: none */
     bool was_pending;
     int64_t wanted_at_us, wanted_cost_us;
-    uint64_t left_bytes; /* of the documents that are wanted, */
-    size_t left_unsized; /* except for so many, whose sizes are unknown */
+    uint64_t left_bytes; /* the sum of the known sizes of the wanted documents */
+    size_t left_unsized; /* how many wanted documents have no known size */
     struct client_rate clients[SERVE_CLIENTS_MAX];
     int64_t clients_at_us;
-    uint64_t log_named; /* lines of the log whose machines have their names */
-    int64_t second_us;
-    uint64_t text_bytes;      /* of documents, received since then */
-    bool was_paused;          /* since then */
-    struct snap_history text; /* the same for the seconds before */
-    uint64_t up_before;
-    int64_t served_before; /* documents, or parts of them */
+    uint64_t log_named;       /* how many log lines view_name_log_locked has handled */
+    int64_t second_us;        /* when the rates were last sampled */
+    uint64_t text_bytes;      /* uncompressed bytes of documents received since the last sample */
+    bool was_paused;          /* downloads were paused at some time since the last sample */
+    struct snap_history text; /* uncompressed bytes received in each of the last seconds */
+    uint64_t up_before;       /* the peer's total of sent bytes at the last sample */
+    int64_t served_before; /* the peer's total of served documents and ranges at the last sample */
 };
+
+static inline const struct snap_transfer *row_of(const struct peer_view *v, const struct place *p)
+{
+    return rows_at(&v->board.content.transfers, p->row);
+}
 
 /* ---- index.c: the screen's thread ------------------------------------------------------------ */
 
-/* Leaves the first count rows. */
+/* Removes all rows but the first count. */
 void view_cut_rows(struct rows *rows, size_t count);
-/* *to gets a reference to the text (may be NULL), and gives up the one that it has. */
+/* Returns row `at` for writing, or a new last row if the table is shorter. NULL: memory is short. */
+void *view_edit_or_append(struct rows *rows, size_t at);
+/* Makes *to a new reference to text, which may be NULL, and drops the old reference. */
 void view_set_text(struct shared_text **to, struct shared_text *text);
-/* The holder at that address, made if need be; NULL: no memory. */
+/* Finds or creates the record of the peer at address a. Returns NULL if memory is short. */
 struct holder_row *view_holder(struct peer_view *v, const struct addr *a);
 void view_look_at_peers(struct peer_view *v, struct peer *p, int64_t now_us);
 void view_look_at_index(struct peer_view *v, struct peer *p, int64_t now_us);
-/* The document in the index; NULL: it is not there yet. */
+/* Returns the RFC's row in the screen's index, or NULL if it has no row yet. */
 const struct snap_rfc *view_find_rfc(const struct peer_view *v, uint32_t rfc);
 
 /* ---- wanted.c: the screen's thread ----------------------------------------------------------- */
 
-/* pending: how many documents are wanted. */
+/* Shows the download queue in the index and among the transfers. pending is the queue's length. */
 void view_look_at_wanted(struct peer_view *v, struct peer *p, size_t pending, int64_t now_us);
 
 /* ---- clients.c: the screen's thread ---------------------------------------------------------- */
@@ -110,27 +132,47 @@ void view_look_at_clients(struct peer_view *v, struct peer *p, int64_t now_us);
 
 /* ---- log.c: the screen's thread -------------------------------------------------------------- */
 
-/* Names the peers in the lines that came since the last call. */
+/* Puts peer ids in place of addresses, or before them, in the log lines since the last call. */
 void view_name_log_locked(struct peer_view *v);
+
+/* ---- transfer_details.c: the screen's thread ------------------------------------------------- */
+
+/* Counts the new bytes of the changed transfers, and fills in their titles and senders' names. */
+void view_complete_transfers_locked(struct peer_view *v);
 
 /* ---- transfers.c ----------------------------------------------------------------------------- */
 
-/* A download has begun, ended, failed or was cancelled, or a get is over. Ignores other events. */
+/*
+ * Updates the transfers when a download begins, ends, fails or is cancelled, or when a `get`
+ * command ends. Ignores other events.
+ */
 void view_on_transfer_locked(struct peer_view *v, const struct peer_event *ev);
-/* Empties the table. Under the lock, or without other threads. */
+/* Empties the table of transfers. The caller holds the view's lock, or is the only thread. */
 void view_forget_transfers(struct peer_view *v);
-/* The document was wanted at that time, and has to wait. Nothing happens if it is under way. */
+/*
+ * Shows the RFC as queued, since it was wanted at listed_us. Does nothing if its download is under
+ * way, or has ended since then.
+ */
 void view_queue_locked(struct peer_view *v, uint32_t rfc, int64_t listed_us);
-/* Writes into its row what it waits for. *place: that of the one before it, and then its own. */
+/*
+ * Writes into q's row of transfers what the download waits for. Call it in the queue's order:
+ * *place brings the sort position of the previous download, and gets that of q.
+ */
 void view_explain_locked(struct peer_view *v, const struct sched_queued *q, uint32_t *place);
-/* Nobody wants it: takes it out of the table if it is in the queue. */
+/* Removes the RFC's row of transfers if its state is queued. Call it when the RFC is not wanted. */
 void view_unqueue_locked(struct peer_view *v, uint32_t rfc);
 
-/* Downloads that the last look did not find: their holder failed, and they wait for another one. */
+/*
+ * Marks as queued the active transfers that the last view_look_at_transfers did not find running.
+ * Their holder has failed, so they wait for another holder.
+ */
 void view_wait_again_locked(struct peer_view *v);
-/* Updates how far the downloads under way are, and returns their number. */
+/* Updates the progress of the running downloads, and returns their number. */
 size_t view_look_at_transfers(struct peer_view *v, struct peer *p);
-/* Counts the downloads. over: nothing was wanted or under way, and nothing has begun since. */
+/*
+ * Updates the totals of downloads in the peer's status. over says that nothing is wanted or running
+ * any more, which ends the current run of downloads.
+ */
 void view_count_transfers_locked(struct peer_view *v, size_t pending, bool over);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * What is still to be downloaded: marks it in the index, adds up its bytes, and puts it
- * into the table of downloads. The screen's thread.
+ * Shows what is still to be downloaded: marks those documents in the index, adds up their bytes,
+ * and puts them into the table of transfers. The screen's thread.
  */
 #include "view_impl.h"
 
@@ -9,18 +9,19 @@
 
 #include <stdlib.h>
 
-/* Sets the state of an index row that is not held. */
+/* Marks row i of the index as wanted or not, unless this peer holds that document. */
 static void mark(struct rows *rows, size_t i, bool wanted)
 {
     enum snap_rfc_state state = wanted ? SNAP_RFC_WANTED : SNAP_RFC_KNOWN;
     const struct snap_rfc *is = rows_at(rows, i);
-    struct snap_rfc *row =
-        is->state == SNAP_RFC_HELD || is->state == state ? NULL : rows_edit(rows, i);
+    if (is->state == SNAP_RFC_HELD || is->state == state)
+        return;
+    struct snap_rfc *row = rows_edit(rows, i);
     if (row != NULL)
         row->state = state;
 }
 
-/* Both the index and the numbers are in ascending order. */
+/* Adds up the sizes of the wanted documents, and marks them in the index. wanted must be sorted. */
 static void add_up(struct peer_view *v, const struct numbers *wanted)
 {
     struct rows *rows = &v->board.content.rfcs;
@@ -29,7 +30,8 @@ static void add_up(struct peer_view *v, const struct numbers *wanted)
     v->left_unsized = wanted->count;
     for (size_t i = 0; i < rows->count; i++) {
         const struct snap_rfc *r = rows_at(rows, i);
-        while (at < wanted->count && wanted->n[at] < r->rfc) /* the index does not have these */
+        /* Skip the wanted numbers that the index does not have. */
+        while (at < wanted->count && wanted->n[at] < r->rfc)
             at++;
         bool is_wanted = at < wanted->count && wanted->n[at] == r->rfc;
         if (is_wanted && r->size_bytes > 0) {
@@ -40,15 +42,15 @@ static void add_up(struct peer_view *v, const struct numbers *wanted)
     }
 }
 
-/* listed_us: before the numbers were asked for. */
+/* Makes the queued transfers match list, the scheduler's queue as read just after listed_us. */
 static void queue(struct peer_view *v, const struct numbers *wanted,
                   const struct sched_queued *list, size_t count, int64_t listed_us)
 {
     uint32_t place = 0;
     const struct rows *rows = &v->board.content.transfers;
     lock_acquire(&v->lock);
-    for (size_t i = rows->count; i-- > 0 && v->count[SNAP_TRANSFER_QUEUED] > 0;) {
-        const struct snap_transfer *t = rows_at(rows, i);
+    for (size_t i = rows->count; i > 0 && v->count[SNAP_TRANSFER_QUEUED] > 0; i--) {
+        const struct snap_transfer *t = rows_at(rows, i - 1);
         if (t->state == SNAP_TRANSFER_QUEUED && !numbers_have(wanted, t->rfc))
             view_unqueue_locked(v, t->rfc);
     }
@@ -64,8 +66,9 @@ static void queue(struct peer_view *v, const struct numbers *wanted,
 void view_look_at_wanted(struct peer_view *v, struct peer *p, size_t pending, int64_t now_us)
 {
     struct numbers wanted = {0};
-    if ((pending == 0 && !v->was_pending) ||
-        !rows_are_due(pending, now_us - v->wanted_at_us, v->wanted_cost_us))
+    if (pending == 0 && !v->was_pending)
+        return;
+    if (!rows_are_due(pending, now_us - v->wanted_at_us, v->wanted_cost_us))
         return;
     int64_t begin_us = clock_mono_us();
     size_t count = 0;

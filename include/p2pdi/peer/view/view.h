@@ -1,4 +1,6 @@
-/* What a peer's screen shows (stats/snapshot.h): peers, the index, downloads. */
+/*
+ * Builds the snapshots that a peer's screen shows: peers, index and downloads (stats/snapshot.h).
+ */
 #ifndef P2PDI_VIEW_VIEW_H
 #define P2PDI_VIEW_VIEW_H
 
@@ -13,21 +15,28 @@ struct peer_view;
 struct snapshot;
 
 /*
- * Build it before the peer, so that it gets all events. Any thread calls news(arg) when a snapshot
- * would show something new, at most once between two snapshots. It must be quick and not call back.
+ * Creates a view. Do that before the peer starts, so that the view gets all events. Any thread
+ * calls news(arg) when a snapshot would show something new, at most once between two snapshots.
+ * news must be quick, and must not call the view.
  */
 enum di_err peer_view_new(void (*news)(void *arg), void *arg, struct peer_view **out) DI_MUST_CHECK;
 void peer_view_free(struct peer_view *v);
-/* The receiver of the peer's events passes each on to this. */
+/* Updates the view. The receiver of the peer's events must pass each event to this function. */
 void peer_view_on_event(struct peer_view *v, const struct peer_event *ev);
 void peer_view_on_queue(struct peer_view *v);
-/* Adds a line to the log; level: enum snap_level. Any thread. */
+/* Adds a line to the screen's log. level is an enum snap_level. Any thread. */
 void peer_view_log(struct peer_view *v, int level, struct slice line);
-/* Turns the lines about requests on or off. They are off at the start, and cost nothing then. */
+/* Turns the logging of each request on or off. It is off at the start, and then costs nothing. */
 void peer_view_log_messages(struct peer_view *v, struct peer *p, bool on);
-/* The caller owns one reference. NULL: no memory. For one thread, at least once a second. */
+/*
+ * Returns a new snapshot, to which the caller owns one reference, or NULL if memory is short. Only
+ * one thread may call this, and it should do so at least once a second.
+ */
 struct snapshot *peer_view_snapshot(struct peer_view *v, struct peer *p);
-/* Documents name this holder even if they have many others. For the thread of snapshots. */
+/*
+ * Makes each document that `peer` holds list that peer, even if the list of holders is cut short.
+ * Only the thread that takes snapshots may call this.
+ */
 void peer_view_choose(struct peer_view *v, uint32_t peer);
 
 #endif
