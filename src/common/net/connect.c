@@ -350,7 +350,9 @@ size_t on_each_link(const struct addr *a, struct addr out[CONNECT_MAX])
 
     struct if_nameindex *links = if_nameindex();
 
-    for (size_t i = 0; links != NULL && links[i].if_index != 0 && count < CONNECT_MAX; i++) {
+    if (links == NULL)
+        return count;
+    for (size_t i = 0; links[i].if_index != 0 && count < CONNECT_MAX; i++) {
         if (links[i].if_index == last)
             continue;
         out[count] = *a;
