@@ -81,8 +81,8 @@ sees_own_peer lab2
 rm home/.config/p2pdi/config
 
 echo 'a read-only home keeps the computers apart, too'
-chmod a-w "$state" "$state/hosts"
 rm -r "$state/host-3"
+chmod a-w "$state" "$state/hosts"
 sees_own_peer lab1
 sees_own_peer lab2
 on lab3 expect 0 status status
