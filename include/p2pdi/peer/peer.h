@@ -12,7 +12,6 @@
 #include "p2pdi/common/base/err.h"
 #include "p2pdi/common/base/sha256.h"
 #include "p2pdi/common/index/rfc_index.h"
-#include "p2pdi/common/server/uploads.h"
 #include "p2pdi/common/state/state.h"
 #include "p2pdi/common/stats/counters.h"
 #include "p2pdi/common/wire/rows.h"
@@ -24,6 +23,7 @@
 #include "p2pdi/peer/get_snapshot.h"
 #include "p2pdi/peer/join/registrar.h"
 #include "p2pdi/peer/sched/sched.h"
+#include "p2pdi/peer/serve/serve.h"
 
 #include <stdbool.h>
 #include <stddef.h>
