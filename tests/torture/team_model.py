@@ -59,6 +59,10 @@ class Team:
         self.holders = [self.draw_holder() for _ in range(r.randint(1, 4))]
         self.holders[0].router = self.draw_router(1)
         self.holders[0].is_isolated = self.has_wifi
+        if self.has_wifi and self.mishaps.random() < 0.7:  # as in a class, they have only what the teacher has
+            for holder in self.hidden:
+                holder.library = {n: state for n, state in holder.library.items() if self.offered(n)}
+                holder.has_index = holder.has_index and self.offers_index()
 
     def draw_server_release(self):
         dice = self.setting.random()

@@ -376,6 +376,8 @@ def try_team(seed, signer):
             new, action = lab.team.draw_newcomer(), lab.team.random.choice(ACTIONS)
             if not new.trusts and lab.team.mishaps.random() < 0.15:  # no signed list has the long RFC
                 action = get_with_return
+            elif lab.team.has_wifi and i == 0:  # only without --trust can a silent holder be excused
+                new.trusts, action = False, get
             did.append(action.__name__)
             lab.fill(f"new{i}", new)
             lab.newcomer = lab.add_host(f"new{i}", new.router, new.is_isolated)
