@@ -6,6 +6,7 @@
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/minmax.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -61,16 +62,26 @@ static void format_local_time(int64_t wall_s, bool is_short, char out[32])
 
 #define LAST_COLUMNS_SIZE (WIRE_VERSION_SIZE + sizeof("  Tunnel"))
 
-static bool any_allows_tunnels(const struct peer_table *t)
+/* What the columns Version and Tunnel of one table look like. */
+struct last_columns {
+    int version_width;
+    bool has_tunnels; /* some peer allows tunnels */
+};
+
+static struct last_columns measure_last_columns(const struct peer_table *t)
 {
-    for (size_t i = 0; i < t->count; i++)
+    struct last_columns columns = {.version_width = (int)strlen("Version")};
+
+    for (size_t i = 0; i < t->count; i++) {
+        columns.version_width = DI_MAX(columns.version_width, (int)strlen(t->rows[i].version));
         if (t->rows[i].tunnel.tag != 0)
-            return true;
-    return false;
+            columns.has_tunnels = true;
+    }
+    return columns;
 }
 
 /* Formats the column Version, and perhaps Tunnel, of a row. NULL stands for the heading. */
-static void format_last_columns(const struct wire_peer_row *r, bool has_tunnels,
+static void format_last_columns(const struct wire_peer_row *r, struct last_columns columns,
                                 char out[LAST_COLUMNS_SIZE])
 {
     const char *version = "Version", *tunnel = "Tunnel";
@@ -79,8 +90,8 @@ static void format_last_columns(const struct wire_peer_row *r, bool has_tunnels,
         version = r->version[0] != '\0' ? r->version : "unknown";
         tunnel = r->tunnel.tag != 0 ? "yes" : "no";
     }
-    if (has_tunnels)
-        snprintf(out, LAST_COLUMNS_SIZE, "%-7s  %s", version, tunnel);
+    if (columns.has_tunnels)
+        snprintf(out, LAST_COLUMNS_SIZE, "%-*s  %s", columns.version_width, version, tunnel);
     else
         snprintf(out, LAST_COLUMNS_SIZE, "%s", version);
 }
@@ -88,10 +99,10 @@ static void format_last_columns(const struct wire_peer_row *r, bool has_tunnels,
 /* The original's table is too wide for most terminals. */
 static void format_narrow(const struct peer_table *t, int widest, struct buf *out)
 {
-    const bool has_tunnels = any_allows_tunnels(t);
+    const struct last_columns columns = measure_last_columns(t);
     char when[32], last[LAST_COLUMNS_SIZE], text[sizeof(when) + 2 + sizeof(last)];
 
-    format_last_columns(NULL, has_tunnels, last);
+    format_last_columns(NULL, columns, last);
     snprintf(text, sizeof(text), "Registered    %s", last);
     buf_printf(out, "%-*s   Port  Peer    TTL  Regs  ", widest, "Hostname");
     output_cut(out, (size_t)widest + 28, slice_of(text));
@@ -106,7 +117,7 @@ static void format_narrow(const struct peer_table *t, int widest, struct buf *ou
             snprintf(ttl, sizeof(ttl), "%" PRIu32, r->ttl_s);
         buf_printf(out, "%-*s  %5u  %4" PRIu32 "  %5s  %4" PRIu32 "  ", widest, host,
                    (unsigned)r->addr.port, r->peer, ttl, r->registrations);
-        format_last_columns(r, has_tunnels, last);
+        format_last_columns(r, columns, last);
         snprintf(text, sizeof(text), "%s  %s", when, last);
         output_cut(out, out->len - start, slice_of(text));
         buf_append_char(out, '\n');
@@ -116,8 +127,8 @@ static void format_narrow(const struct peer_table *t, int widest, struct buf *ou
 void peer_table_format(struct peer_table *t, const struct events *e, struct buf *out)
 {
     size_t widest = strlen("Hostname");
-    const bool has_tunnels = any_allows_tunnels(t);
-    bool has_versions = has_tunnels; /* an RS of version 0.1 does not tell them */
+    const struct last_columns columns = measure_last_columns(t);
+    bool has_versions = columns.has_tunnels; /* an RS of version 0.1 does not tell them */
     char last[LAST_COLUMNS_SIZE];
 
     if (t->count > 1)
@@ -141,7 +152,7 @@ void peer_table_format(struct peer_table *t, const struct events *e, struct buf 
     }
     buf_printf(out, "%-*s  %6s  Active Flag  %5s  Listening Port  Registrations  %s", (int)widest,
                "Hostname", "Peer", "TTL", "Most Recent Registration");
-    format_last_columns(NULL, has_tunnels, last);
+    format_last_columns(NULL, columns, last);
     if (has_versions)
         buf_printf(out, "  %s", last);
     buf_append_char(out, '\n');
@@ -153,7 +164,7 @@ void peer_table_format(struct peer_table *t, const struct events *e, struct buf 
         buf_printf(out, "%-*s  %6" PRIu32 "  %-11s  %5" PRIu32 "  %14u  %13" PRIu32 "  %s",
                    (int)widest, host, r->peer, r->active ? "Active" : "Inactive", r->ttl_s,
                    (unsigned)r->addr.port, r->registrations, when);
-        format_last_columns(r, has_tunnels, last);
+        format_last_columns(r, columns, last);
         if (has_versions)
             buf_printf(out, "  %s", last);
         buf_append_char(out, '\n');
