@@ -75,13 +75,18 @@ int64_t tunnel_fails(int server_hangs)
 
 static void ask_holder(void *peer)
 {
-    (void)!peer_rfcquery(peer, NULL, SECOND);
+    (void)!peer_rfcquery(peer, NULL, 10 * SECOND);
 }
 
 int64_t consent_is_noticed(int is_being_asked)
 {
     struct peer *p = start_with_walled_holder();
+
+    w.host[HOLDER].is_firewalled =
+        false; /* a peer that the server has reached is awaited longest */
+    (void)scene_listen(HOLDER, NULL);
     const char *cookie = scene_register(HOLDER, "");
+    w.host[HOLDER].is_firewalled = true;
 
     timeout_set_factor(1); /* the scene needs questions that time out */
     peer_watch(p);
@@ -91,7 +96,7 @@ int64_t consent_is_noticed(int is_being_asked)
     scene_sleep(5 * SECOND);
     if (is_being_asked)
         (void)task_start(task_proc(), "rfcquery", ask_holder, p);
-    scene_sleep(100 * MS);
+    scene_sleep(1500 * MS);
     const int64_t start_us = scene_mark();
     (void)scene_ask(HOLDER, SERVER, "KEEP-ALIVE" V1 "Cookie: %s\r\n" GIVES, cookie);
     return scene_await(PEER, SERVER, "TUNNEL") - start_us;

@@ -269,17 +269,39 @@ static void note_winner(const struct race *r, const struct addr *name,
     out->needs_probe = !addr_equal(&out->at, name) || route_table_doubts(name);
 }
 
-enum di_err route_connect_directly(const struct route_target *to, int64_t deadline_us,
-                                   const struct net_waker *cancel, struct connected *out)
+/*
+ * Connects without a tunnel. With yields, the attempt times out as soon as a server
+ * offers a tunnel: the owner of a silent peer may allow tunnels while the attempt waits.
+ */
+static enum di_err connect_directly(const struct route_target *to, int64_t deadline_us, bool yields,
+                                    const struct net_waker *cancel, struct connected *out)
 {
     struct route_addresses all;
+    enum di_err err = DI_OK;
     struct race r;
 
     *out = (struct connected){.fd = -1};
     list_addresses(to, &all);
     race_begin(&r, all.at, all.count, cancel);
-    const enum di_err err = race_run(&r, deadline_us, &out->fd, &out->took_us);
+    while (err == DI_OK && !race_is_over(&r)) {
+        const int64_t look_us = DI_MIN(deadline_us, clock_mono_us() + TIMEOUT_TWO_TRIES_US);
+
+        err = race_step(&r, look_us, NULL, 0);
+        if (err != DI_TIMEOUT || look_us == deadline_us)
+            continue;
+        if (!yields || !net_route_has_tunnel(&to->name))
+            err = DI_OK;
+    }
+    err = race_end(&r, err, &out->fd, &out->took_us);
     note_winner(&r, &to->name, &all, out);
+    return err;
+}
+
+enum di_err route_connect_directly(const struct route_target *to, int64_t deadline_us,
+                                   const struct net_waker *cancel, struct connected *out)
+{
+    const enum di_err err = connect_directly(to, deadline_us, false, cancel, out);
+
     if (err == DI_OK)
         route_table_note_loss(&to->name, 0);
     return err;
@@ -316,8 +338,15 @@ enum di_err route_connect(const struct route_target *to, int64_t deadline_us,
 
     *out = (struct connected){.fd = -1};
     a.count = route_table_copy(&to->name, a.routes);
-    if (a.count == 0)
-        return route_connect_directly(to, deadline_us, cancel, out);
+    if (a.count == 0) {
+        const enum di_err direct_err = connect_directly(to, deadline_us, true, cancel, out);
+
+        if (direct_err == DI_OK || direct_err == DI_CANCELLED)
+            return direct_err;
+        a.count = route_table_copy(&to->name, a.routes);
+        if (a.count == 0)
+            return direct_err;
+    }
     const int64_t now_us = clock_mono_us();
     a.next_us = now_us + head_start_us(a.routes);
     a.is_hurried = deadline_us - now_us <= TIMEOUT_RETRY_US;

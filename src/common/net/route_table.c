@@ -263,11 +263,6 @@ bool net_route_has_tunnel(const struct addr *peer)
     return has_route;
 }
 
-bool net_route_lacks_tunnel(const struct addr *peer)
-{
-    return !net_route_has_tunnel(peer) && !addr_is_loopback(peer);
-}
-
 bool net_route_is_tunnel(const struct addr *peer)
 {
     (void)pthread_mutex_lock(&routes.lock);

@@ -35,8 +35,6 @@ bool net_route_alias(struct wire_peer_row *row);
 /* Turns a random number into a made-up port. Such a port names a peer, but nobody listens on it. */
 uint16_t net_route_alias_port(uint64_t random);
 
-/* Is that peer on another machine, and not known to give through tunnels? */
-bool net_route_lacks_tunnel(const struct addr *peer);
 /* Does a server offer a tunnel to the peer? */
 bool net_route_has_tunnel(const struct addr *peer);
 /* Was the last connection to that peer a tunnel? */
