@@ -22,7 +22,7 @@ echo 'the peer beside the server needs a tunnel'
 gets 1 anna all
 has get.log --tunnel
 on anna expect 0 doctor doctor --rs "$rs" --tunnel
-has doctor.log 127.0.0.1:20001 "only the server's port" 'peer --tunnel there'
+has doctor.log 127.0.0.1:20001 "only the server's port" 'peer --tunnel there' 'only through tunnels'
 
 echo 'a local peer with its port does not hide that'
 holder anna --listen :20001 --tunnel
@@ -48,4 +48,6 @@ kill -KILL "${pid[hub]}"
 ended hub 137
 ./p2pdi@hub ls --rs "$rs" &>ls.log || true
 has ls.log 127.0.0.1:20001
-has_not ls.log --tunnel
+if grep -q '/rs/top$' /proc/net/unix; then # a very long path hides the server
+    has_not ls.log --tunnel
+fi

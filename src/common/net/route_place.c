@@ -13,28 +13,22 @@
 #include <stdio.h>
 #include <string.h>
 
-static bool no_server_runs_here; /* set once; stays false on a system that does not tell */
+static bool no_server_runs_here; /* stays false on a system without /proc/net/unix */
 
 /*
- * May this line of /proc/net/unix be a server's socket for `p2pdi top`? A socket with a long path is
- * bound through /proc/self/fd, which hides whether a server or a peer has it.
+ * Looks for a server's socket for `p2pdi top` in the system's list of local sockets. That list hides
+ * paths of more than 107 bytes, so a server with so long a state path is missed.
  */
-static bool may_be_server(const char *line)
-{
-    return strstr(line, "/" NET_LOCAL_TOP "\n") != NULL &&
-           (strstr(line, "/rs/" NET_LOCAL_TOP) != NULL || strstr(line, "/proc/self/fd/") != NULL);
-}
-
 static void look_for_server(void)
 {
     FILE *sockets = fopen(text_file_of_system("/proc/net/unix", (char[PATH_MAX]){0}), "re");
-    char line[256]; /* a socket's path has at most 108 bytes */
+    char line[256];
     bool is_found = false;
 
     if (sockets == NULL)
         return;
     while (!is_found && fgets(line, sizeof(line), sockets) != NULL)
-        is_found = may_be_server(line);
+        is_found = strstr(line, "/rs/" NET_LOCAL_TOP "\n") != NULL;
     (void)fclose(sockets);
     no_server_runs_here = !is_found;
 }

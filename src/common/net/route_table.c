@@ -26,8 +26,8 @@ static struct {
     struct route at[ROUTES_MAX];
     size_t count;
     uint64_t notes; /* counts the updates of routes */
-    /* One bit for each port that was last listed behind a port forward, and without a tag. */
-    uint8_t forwarded_ports[(UINT16_MAX + 1) / 8];
+    /* One bit for each loopback port at which a server has reached a peer that has no tag. */
+    uint8_t untagged_ports[(UINT16_MAX + 1) / 8];
     uint64_t displaced_tag; /* this process's tag, if another peer is listed at its port; else 0 */
 } routes = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
@@ -94,10 +94,10 @@ static void note_locked(const struct wire_peer_row *row, const struct addr *serv
 
 static void note_port_locked(const struct wire_peer_row *row)
 {
-    uint8_t *byte = &routes.forwarded_ports[row->addr.port / 8];
+    uint8_t *byte = &routes.untagged_ports[row->addr.port / 8];
     const unsigned bit = 1U << row->addr.port % 8;
 
-    if (row->place == WIRE_PLACE_FORWARDED && row->tunnel.tag == 0)
+    if (row->reachable == WIRE_REACHABLE_YES && row->tunnel.tag == 0)
         *byte |= (uint8_t)bit;
     else
         *byte &= (uint8_t)~bit;
@@ -305,7 +305,7 @@ static bool doubts_locked(const struct addr *name)
     if (listed != NULL && listed->ends_us == INT64_MAX)
         return !listed->is_proven;
     /* Without a tag to compare with, PROBE can only expose a peer that is known to be another. */
-    if ((routes.forwarded_ports[name->port / 8] >> name->port % 8 & 1) == 0)
+    if ((routes.untagged_ports[name->port / 8] >> name->port % 8 & 1) == 0)
         return false;
     for (size_t i = 0; i < routes.count; i++)
         if (is_displaced(&routes.at[i]))

@@ -224,12 +224,18 @@ static void check_reachable(struct doctor *d, const struct peer_server *rs, bool
     const struct addr *own = peer_addr(d->peer);
     const unsigned announced = (unsigned)options_number(d->options, OPT_ANNOUNCE);
     const unsigned port = announced != 0 ? announced : own->port;
+    /* A server that really runs on this machine reaches the port on which the peer listens. */
+    const bool is_forwarded = addr_is_loopback(&rs->addr) && rs->reachable == WIRE_REACHABLE_NO &&
+                              announced == 0 && addr_is_any(own);
     char name[ADDR_TEXT_SIZE];
 
     addr_format(own, name);
     if (addr_is_loopback(own))
         doctor_report(d, NOTE, "reachable", "p2pdi peer --listen :PORT",
                       "%s: only for peers on this machine", name);
+    else if (is_forwarded)
+        doctor_report(d, NOTE, "reachable", gives ? "" : "p2pdi peer --tunnel",
+                      "only through tunnels: the server seems to be behind a port forward");
     else if (net_is_here(&rs->addr))
         doctor_report(d, NOTE, "reachable", "",
                       "not known: the server runs on this machine, so no firewall lies between");
