@@ -8,7 +8,7 @@
 
 #define REFUSALS_MAX 12  /* a holder is given up after this many refusals in a row */
 #define REDIRECTS_MAX 40 /* a holder is given up after this many redirects in a row */
-#define SHORT_PAUSES 4u  /* a holder's first redirects, up to this many, get shorter pauses */
+#define SHORT_PAUSES 4U  /* a holder's first redirects, up to this many, get shorter pauses */
 #define BACKOFF_MIN_US INT64_C(250000)
 #define BACKOFF_MAX_US INT64_C(30000000)
 #define RETRY_AFTER_MAX_US INT64_C(10000000)

@@ -20,7 +20,7 @@
 
 #include <utlist.h>
 
-#define PIECES_MAX 64u
+#define PIECES_MAX 64U
 #define PIECE_MIN (UINT64_C(64) * 1024)
 /* A piece is not requested separately if the document's main request will reach it in this time. */
 #define SOON_US INT64_C(100000)
