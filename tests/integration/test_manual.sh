@@ -31,6 +31,9 @@ has search.log --limit --trust 'p2pdi help options'
 has_not search.log SIGNER ./rfcs
 expect 0 get help get
 has get.log '(./rfcs)'
+has_not get.log 'in tunnels' 'in all tunnels'
+expect 0 peer help peer
+has peer.log '(no; with a key yes)'
 expect 0 options help options
 has options.log '--trust SIGNER'
 has_not options.log --limit

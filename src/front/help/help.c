@@ -1,7 +1,10 @@
 /* Help and settings as text. Main thread. */
 #include "p2pdi/front/help/help.h"
 
+#include "manual_text.h"
+
 #include "p2pdi/front/batch/batch.h"
+#include "p2pdi/front/console/output.h"
 #include "p2pdi/front/options/config.h"
 
 #include <stdio.h>
@@ -86,6 +89,9 @@ static const struct {
     {OPT_LISTEN, ON_ALL, "a free port"},
     {OPT_LIMIT, ON_ALL, "a screenful; in a pipe 10"},
     {OPT_PRECOMPRESS, ON(PEER), "yes"},
+    {OPT_UP, ON(RS), "in all tunnels; no limit"},
+    {OPT_TUNNEL, ON(RS), "yes"},
+    {OPT_TUNNEL, ON_ALL, "no; with a key yes"},
     {OPT_FILES, ON(DEMO), "100"},
     {OPT_FILES, ON_ALL, "10 from each other"},
 };
@@ -161,6 +167,33 @@ void help_shared_options(struct buf *out)
     for (enum option_id i = 0; i < OPTION_COUNT; i++)
         if (group_of(i) == GROUP_SHARED)
             explain_option(out, option_info(i), NULL);
+}
+
+/* Is the word that name, or its plural? */
+static bool is_name(const char *word, const char *name)
+{
+    const size_t len = strlen(name);
+
+    if (strncasecmp(word, name, len) != 0)
+        return false;
+    return word[len] == '\0' || strcasecmp(word + len, "s") == 0;
+}
+
+bool help_option(struct buf *out, const char *word)
+{
+    bool is_known = false;
+
+    for (enum option_id i = 0; i < OPTION_COUNT; i++) {
+        if (!is_name(word, option_info(i)->name))
+            continue;
+        explain_option(out, option_info(i), NULL);
+        output_wrap(out, 0, slice_of(manual_options[i]));
+        buf_append_char(out, '\n');
+        is_known = true;
+    }
+    if (is_known)
+        buf_append_str(out, "`man p2pdi` tells more.\n");
+    return is_known;
 }
 
 void help_command(struct buf *out, enum command c)

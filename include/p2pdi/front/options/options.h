@@ -173,14 +173,13 @@ enum option_kind {
       ON(PEER) | ON(GET) | ON(VERIFY), "always, never, or on slow links")                          \
     X(PRECOMPRESS, 0, "precompress", FLAG, NULL, "yes", ANYWHERE, ON(PEER),                        \
       "compress the library beforehand")                                                           \
-    X(UP, 0, "up", RATE, "RATE", NULL, ANYWHERE, ON_RUN | ON(EXPERIMENT),                          \
-      "most bytes/s to send (rs: in tunnels)")                                                     \
+    X(UP, 0, "up", RATE, "RATE", NULL, ANYWHERE, ON_RUN | ON(EXPERIMENT), "most bytes/s to send")  \
     X(DOWN, 0, "down", RATE, "RATE", NULL, ANYWHERE, ON(PEER) | ON(GET) | ON(VERIFY),              \
       "most bytes/s received")                                                                     \
     X(ANNOUNCE, 0, "announce", PORT, "PORT", NULL, ANYWHERE, ON(PEER) | ON(GET) | ON(DOCTOR),      \
       "a router's outer port")                                                                     \
     X(TUNNEL, 0, "tunnel", FLAG, NULL, NULL, ANYWHERE, ON(PEER) | ON(DOCTOR) | ON(RS),             \
-      "let peers be reached through the server")                                                   \
+      "allow tunnels via the server")                                                              \
     X(KEY, 0, "key", KEY, "FILE", NULL, ANYWHERE, ON_KEYED,                                        \
       "the network's key, or none (~/.config/p2pdi/key)")                                          \
     X(TRUST, 0, "trust", SIGNERS, "SIGNER", NULL, ANYWHERE, ON_TRUST,                              \
