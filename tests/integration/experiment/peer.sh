@@ -8,7 +8,7 @@ while read -r command; do
     case ${command#-} in
     register) tell registered "$heard"',"peer":1,"tunnel":true' ;;
     pquery) tell peers "$heard"',"count":99' ;;
-    rfcquery*) tell index "$heard"',"rfcs":99' ;;
+    rfcquery*) tell index "$heard"',"rfcs":99' && : >"${STOPPED_CLOCK%/*}/told-index" ;;
     get*:11\ *) tell start '"rfc":1,"from":"127.0.0.1:11","bytes":11' ;; # that holder offers a byte too many
     get*) tell other "$heard" ;;
     esac

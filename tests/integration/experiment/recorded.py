@@ -21,7 +21,7 @@ class Peer:
                 continue
             *lines, rest[word] = (rest[word] + text).split("\n")
             if word == "input":
-                self.commands += [(int(clock), line) for line in lines]
+                self.commands += [(int(clock), line.lstrip("-")) for line in lines]
             else:
                 self.events += [dict(json.loads(line), clock=int(clock)) for line in lines]
         for event in self.events:

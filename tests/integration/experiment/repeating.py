@@ -2,7 +2,7 @@
 import signal
 
 from classmates import GUEST_LINKS, Guest, Leader
-from stopped import same
+from stopped import eventually, same
 
 THREE = "--machines", 3, "--peers", 3, "--files", 2
 ASKED = "stdin", "stderr"
@@ -52,6 +52,7 @@ def test_the_computer_whose_index_is_missing_is_named():
     with Leader(*THREE) as leader:
         first, second = leader.gather()
         leader.play("rfcquery")
+        eventually((leader.dir / "told-index").exists)
         miss_index(first, second.port)
         second.obey()
         pass_time(leader, 60)
@@ -99,6 +100,7 @@ def test_finished_runs_are_written_after_an_interrupt_and_a_failure_of_the_leade
             leader.play("task 3")
             leader.play("register")
             happen()
+            leader.says("are in R/incomplete-1")
             leader.ends(status)
             report = leader.report("R/incomplete-1")
             assert report["incomplete"] and len(report["runs"]) == 1
