@@ -1,4 +1,4 @@
-/* Has TCP send a keep-alive probe at once, and waits for its acknowledgement. Any thread. */
+/* Makes TCP send a keep-alive probe at once, and waits for its acknowledgement. Any thread. */
 #include "p2pdi/common/net/alive.h"
 
 #include "p2pdi/common/base/clock.h"

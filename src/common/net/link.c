@@ -169,9 +169,10 @@ enum net_io net_link_look(struct net_link *l)
 
     if (result != NET_IO_DONE)
         return result;
-    if (byte == TLS_HANDSHAKE_BYTE)
-        return net_link_offer(l, NULL) ? NET_IO_DONE : NET_IO_BROKEN;
-    l->state = LINK_PLAIN;
+    if (byte != TLS_HANDSHAKE_BYTE)
+        l->state = LINK_PLAIN;
+    else if (!net_link_offer(l, NULL))
+        return NET_IO_BROKEN;
     return NET_IO_DONE;
 }
 

@@ -47,6 +47,29 @@ static void take_turns(struct addr *list, size_t count)
     }
 }
 
+/* Copies the distinct addresses that getaddrinfo has found, with port. Returns their number. */
+static size_t collect_addresses(const struct addrinfo *found, uint16_t port,
+                                struct addr out[CONNECT_MAX])
+{
+    size_t count = 0;
+
+    for (const struct addrinfo *i = found; i != NULL && count < CONNECT_MAX; i = i->ai_next) {
+        struct sockaddr_storage sa = {0};
+        struct addr a;
+
+        if (i->ai_addrlen > sizeof(sa))
+            continue;
+        memcpy(&sa, i->ai_addr, i->ai_addrlen);
+        if (!sockaddr_to_addr(&sa, &a))
+            continue;
+        a.port = port;
+        addr_set_zone(&a, sockaddr_zone(&sa));
+        if (!addr_is_among(out, count, &a))
+            out[count++] = a;
+    }
+    return count;
+}
+
 enum di_err net_resolve(const char *host, uint16_t port, struct addr *out, size_t max,
                         size_t *count)
 {
@@ -71,19 +94,7 @@ enum di_err net_resolve(const char *host, uint16_t port, struct addr *out, size_
     }
     if (rc != 0)
         return error_of(rc);
-    for (const struct addrinfo *i = found; i != NULL && *count < CONNECT_MAX; i = i->ai_next) {
-        struct sockaddr_storage sa = {0};
-
-        if (i->ai_addrlen > sizeof(sa))
-            continue;
-        memcpy(&sa, i->ai_addr, i->ai_addrlen);
-        if (!sockaddr_to_addr(&sa, &a))
-            continue;
-        a.port = port;
-        addr_set_zone(&a, sockaddr_zone(&sa));
-        if (!addr_is_among(all, *count, &a))
-            all[(*count)++] = a;
-    }
+    *count = collect_addresses(found, port, all);
     freeaddrinfo(found);
     take_turns(all, *count);
     if (*count > max) {

@@ -250,8 +250,8 @@ static void on_done_locked(struct peer_view *v, const struct peer_event *ev)
     struct snap_peer_status *s = &v->board.content.peer;
     struct snap_transfer *t = edit_locked(v, ev->rfc);
     /* Extend the run of downloads if a snapshot declared it over just before this event came. */
-    if (s->run_end_us != 0 && s->run_end_us < ev->at_us)
-        s->run_end_us = ev->at_us;
+    if (s->run_end_us != 0)
+        s->run_end_us = DI_MAX(s->run_end_us, ev->at_us);
     if (t == NULL)
         return;
     count_locked(v, t, -1);
