@@ -106,7 +106,8 @@ bool lab_split_invitation(const char *invitation, struct slice *host, uint16_t *
 static enum di_err connect_to_leader(struct leader_conn *t, struct net_stream **out)
 {
     const int64_t until_us = silence_ends_us();
-    struct pollfd cancel = {.fd = net_waker_fd(t->cancel), .events = POLLIN};
+    struct pollfd cancel = {.fd = t->cancel == NULL ? -1 : net_waker_fd(t->cancel),
+                            .events = POLLIN};
 
     for (;;) {
         const int64_t attempt_us = clock_mono_us() + timeout_of(WAIT_LAB_REACH);
