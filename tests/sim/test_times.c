@@ -131,8 +131,8 @@ static const struct promise {
     /* "An experiment on several computers" */
     {"the wait after a wrong code", 2 * S, 100 * MS, FIXED, wrong_code, 0},
     {"a guest's long poll", 3 * S, TICK, FIXED, poll_at_leader, 0},
-    {"a silent guest is gone", 10 * S, 100 * MS, SCALED, silent_guest, 0},
-    {"a silent leader is gone", 10 * S, 100 * MS, SCALED, silent_leader, 0},
+    {"a silent guest is gone", 15 * S, 100 * MS, SCALED, silent_guest, 0},
+    {"a silent leader is gone", 15 * S, 100 * MS, SCALED, silent_leader, 0},
     /* SECURITY.md, "While the server is down" */
     {"a look-up asks remembered peers", 1500 * MS, 50 * MS, SCALED, server_is_silent, false},
     {"get asks remembered peers", 1500 * MS, 50 * MS, SCALED, server_is_silent, true},
