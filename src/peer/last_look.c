@@ -78,23 +78,37 @@ static bool is_worth_asking(const struct missed_peer *peer)
     return !peer->state.is_silent || missed_may_have_more(peer);
 }
 
-/* Asks a peer for its index. If another thread is asking already, it waits for that answer. */
-static void ask_for_index(struct peer *p, const struct missed_neighbour *before, int64_t wait_us)
+/* Has the get already waited for that peer in vain? A refused connection takes no time. */
+static bool has_cost_time(const struct missed_neighbour *peer)
+{
+    return peer->outcome != DI_OK && peer->outcome != DI_REFUSED;
+}
+
+/* Asks a peer for its index. Returns false if another thread is asking that peer. */
+static bool try_index(struct peer *p, const struct addr *peer, int64_t wait_us)
 {
     const struct call_limits limits = {.deadline_us = clock_mono_us() + timeout_of(WAIT_CALL),
                                        .first_us = clock_mono_us() + wait_us,
                                        .waker = p->env.stop.waker};
-    struct missed_neighbour now;
     bool changed = false;
 
-    while (query_one(&p->queries, &before->addr, RFC_SCOPE_OWN, &limits, NULL, &changed) ==
-           DI_IN_USE) {
+    return query_one(&p->queries, peer, RFC_SCOPE_OWN, &limits, NULL, &changed) != DI_IN_USE;
+}
+
+/* Asks a peer for its index. If another thread is asking already, it waits for that answer. */
+static void ask_for_index(struct peer *p, const struct missed_neighbour *before, int64_t wait_us)
+{
+    /* A first index may take minutes on a slow line. The other thread has its own timeouts. */
+    const bool may_take_long = !before->has_told && !has_cost_time(before);
+    const int64_t until_us = may_take_long ? INT64_MAX : clock_mono_us() + wait_us;
+    struct missed_neighbour now;
+
+    while (!try_index(p, &before->addr, wait_us) && clock_mono_us() < until_us) {
         if (stop_sleep(&p->env.stop, clock_mono_us() + TIMEOUT_LOOK_US) != DI_OK)
             return;
-        const bool has_ended = !neighbours_is_missed(p->neighbours, &before->addr, &now) ||
-                               (now.outcome != DI_OK && now.outcome != before->outcome);
-
-        if (has_ended || clock_mono_us() >= limits.first_us)
+        if (!neighbours_is_missed(p->neighbours, &before->addr, &now))
+            return;
+        if (now.outcome != DI_OK && now.outcome != before->outcome)
             return;
     }
 }
@@ -106,10 +120,9 @@ static void ask_peer(void *arg, size_t i)
     struct peer *p = q->look->peer;
     struct missed_peer *peer = &q->look->peers.list[i];
     struct missed_neighbour *state = &peer->state, now;
-    const bool has_cost_time = state->outcome != DI_OK && state->outcome != DI_REFUSED;
-    const int64_t wait_us = has_cost_time ? glance_us(p) : timeout_of(WAIT_CALL);
+    const int64_t wait_us = has_cost_time(state) ? glance_us(p) : timeout_of(WAIT_CALL);
 
-    if (!is_worth_asking(peer) || (has_cost_time && !q->retries))
+    if (!is_worth_asking(peer) || (has_cost_time(state) && !q->retries))
         return;
     if (q->few.count > 0)
         (void)query_many(&p->queries, &(struct query){.whom = {.only = &state->addr, .others = 1},
@@ -125,7 +138,7 @@ static void ask_peer(void *arg, size_t i)
     /* An answer about single documents does not replace an index that the get needs. */
     state->is_silent = now.is_silent || (q->few.count == 0 && !now.has_told);
     /* Keep an earlier error, since a short second try can only show a timeout. */
-    if (!has_cost_time)
+    if (!has_cost_time(state))
         state->outcome = now.outcome != DI_OK ? now.outcome : DI_TIMEOUT;
 }
 
