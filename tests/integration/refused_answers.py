@@ -269,6 +269,14 @@ def a_firewalled_peer_fills_gaps_until_its_numbers_fit():
 
 
 @step
+def a_peer_fills_gaps_first_with_numbers_that_others_offer():
+    numbers = range(1001, 1821, 2)
+    server = server_of(holder_of(HEADER + row(1002) + row(1004)).address, reachable="no")
+    batch(server, f"wait rfcs {len(numbers)}; register; rfcquery; keepalive", share=library(numbers))
+    same(server.asked("KEEP-ALIVE")[-1].fields["Holds"], "1001-" + ",".join(map(str, numbers[2:])))
+
+
+@step
 def a_command_remembers_256_peers():
     state = library()
     server = server_of(*(f"127.0.0.1:{2000 + n}" for n in range(257)))
