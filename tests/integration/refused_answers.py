@@ -246,7 +246,7 @@ def a_peer_tells_what_it_holds_in_the_field_for_its_reach():
     for reachable, field in ("no", "Holds"), ("yes", "Holds-On-Request"), ("unknown", None):
         for options in [], ["--manual"], ["--listen", "127.0.0.1:0"]:
             server = server_of(reachable=reachable)
-            batch(server, "wait rfcs 4; register; keepalive", *options, share=library([1, 2, 3, 9]))
+            batch(server, "index; register; keepalive", *options, share=library([1, 2, 3, 9]))
             told = {name: value for name, value in server.asked("KEEP-ALIVE")[-1].fields.items() if "Holds" in name}
             same(told, {field: "1-3,9"} if field and not options else {}, (reachable, options))
 
@@ -272,7 +272,7 @@ def a_firewalled_peer_fills_gaps_until_its_numbers_fit():
 def a_peer_fills_gaps_first_with_numbers_that_others_offer():
     numbers = range(1001, 1821, 2)
     server = server_of(holder_of(HEADER + row(1002) + row(1004)).address, reachable="no")
-    batch(server, f"wait rfcs {len(numbers)}; register; rfcquery; keepalive", share=library(numbers))
+    batch(server, "index; register; rfcquery; keepalive", share=library(numbers))
     same(server.asked("KEEP-ALIVE")[-1].fields["Holds"], "1001-" + ",".join(map(str, numbers[2:])))
 
 

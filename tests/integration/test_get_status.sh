@@ -11,7 +11,8 @@ sed -n '/^## Exit status/,$p' "$here/../../docs/GET.md" | grep -E '\| [0-9] \|$'
 # The member `ok` of its last event `complete` agrees. Afterwards `got` is empty, and no peers are remembered.
 row() {
     local found status ok=false
-    found=$(grep -F -e "$1" table) && [[ $found != *$'\n'* ]] || fail "not one row says '$1'"
+    found=$(grep -F -e "$1" table) || fail "no row says '$1'"
+    [[ $found != *$'\n'* ]] || fail "several rows say '$1'"
     echo "$found" | tee -a tried
     status=${found: -3:1}
     expect "$status" get get --json ${rs:+--rs "$rs"} "${own[@]}" "${@:3}"
@@ -73,12 +74,12 @@ document ben.rfcs 8601
 document ben.rfcs 8602 199
 start_peer ben --listen :0
 offer ben 2
-say ben keepalive status
-event ben status
 with_list
 row 'only wrong editions' 'cannot get RFC 8602' all "${trust[@]}"
 sed 's/Line 7 /Lime 7 /' master/rfc8601.txt >got/rfc8601.txt
 row 'loses the vote' '"differing":1' all
+say ben keepalive status # ben has sent its index, so it has scanned its library
+event ben status
 crash ben
 row 'silent peer that has more' "no answer from $at" all
 document got 8602

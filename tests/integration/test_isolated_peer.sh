@@ -10,12 +10,22 @@ document mate.rfcs 8601
 server rs
 holder hub
 
+# server_knows NUMBERS: has the classmate told just these?
+server_knows() {
+    exec {link}<>/dev/tcp/127.0.0.1/65423
+    printf 'PQUERY P2P-DI/1.0\r\nLimit: 9\r\nHolds: all\r\nConnection: close\r\n\r\n' >&"$link"
+    cat <&"$link" >rows
+    exec {link}<&-
+    grep -q "^${outer[mate]}.*[[:blank:]]$1$" rows
+}
+
 echo 'a get that meets no silent peer does not ask what the peers hold'
 gets 0 student all --trace
 has_not get.err 'Holds: all'
 
 echo 'the classmate has nothing new'
 holder mate
+eventually server_knows 8601
 gets 0 student all --trace
 has get.log '"ok":true'
 has get.err "no answer from ${outer[mate]}" 'nothing is missing because of that'
@@ -23,13 +33,6 @@ has get.err "no answer from ${outer[mate]}" 'nothing is missing because of that'
 (($(grep -c 'Holds: all' get.err) <= 2)) || fail 'the search does not end at the first excuse'
 
 echo 'the classmate gets an RFC of its own, and tells the server by itself'
-server_knows() {
-    exec {link}<>/dev/tcp/127.0.0.1/65423
-    printf 'PQUERY P2P-DI/1.0\r\nLimit: 9\r\nHolds: all\r\nConnection: close\r\n\r\n' >&"$link"
-    cat <&"$link" >rows
-    exec {link}<&-
-    grep -qF "$1" rows
-}
 document mate.rfcs 8700
 eventually server_knows 8601,8700
 gets 0 student 8600-8650

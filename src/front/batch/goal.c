@@ -55,7 +55,7 @@ static struct phrase name_rfcs(const struct rfc_summary *rfcs)
 
 static struct phrase name_peer(const struct addr *peer)
 {
-    struct phrase name;
+    struct phrase name = {""};
 
     addr_format(peer, name.text);
     return name;
