@@ -80,18 +80,14 @@ commands=("${commands[@]//HOST/127.0.0.1}")
 mkdir second laptop
 bash -c "${commands[0]} --from $work/source/" >update.log 2>&1
 open rs "${commands[1]}"
-terminal new-session -d -s first "${commands[2]}"
-terminal new-session -d -s second "export HOME=$work/second XDG_STATE_HOME=; ${commands[2]}"
+open first "${commands[2]}"
+open second "export HOME=$work/second XDG_STATE_HOME=; ${commands[2]}"
 eventually has_all home/rfcs second/rfcs
 [[ -s second/rfcs/rfc8601.txt ]] || fail "the mirror is empty"
 ln -s "$P2PDI" laptop/p2pdi
 open laptop "cd laptop; export HOME=$work/laptop XDG_STATE_HOME=; ${commands[3]}"
 eventually shows laptop 'registered as peer'
-for name in first second; do
-    terminal send-keys -t "$name:" C-c
-    eventually has_ended "$name"
-done
-quit laptop rs
+quit laptop second first rs
 
 section docs/DASHBOARD.md 'two tasks by hand' 1
 open rs "${commands[0]}"
