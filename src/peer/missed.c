@@ -3,7 +3,6 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/timeout.h"
-#include "p2pdi/library/companion/trust.h"
 
 #include <stdlib.h>
 
@@ -70,8 +69,7 @@ void missed_ask_holds(struct peer *p, const struct peer_get *what, struct missed
 
     for (size_t i = 0; i < m->count && !is_needed; i++)
         is_needed = is_out_of_reach(&m->list[i]);
-    /* A Holds value is not signed, so it excuses nobody under --trust. */
-    if (is_needed && !trust_is_on() && !what->has_from)
+    if (is_needed && select_believes_holds() && !what->has_from)
         registrar_ask_holds(p->registrar, take_holds, m);
     for (size_t i = 0; i < m->count; i++)
         compare_holds(p, what, &m->list[i]);
@@ -84,9 +82,7 @@ static bool is_excused(const struct missed_peer *peer)
 
 bool missed_may_have_more(const struct missed_peer *peer)
 {
-    const bool takes_unlisted = trust_is_on() && !trust_is_strict();
-
-    return takes_unlisted || !is_excused(peer);
+    return select_takes_unlisted() || !is_excused(peer);
 }
 
 /* ---- for the verdict ------------------------------------------------------------------------- */
@@ -190,7 +186,7 @@ bool missed_are_excused(struct peer *p, const struct peer_get *what, int64_t sta
     struct missed_peers m = {0};
     bool are_excused = true;
 
-    if (trust_is_on() || missed_list(p, what, &m) != DI_OK)
+    if (!select_believes_holds() || missed_list(p, what, &m) != DI_OK)
         return false;
     missed_ask_holds(p, what, &m);
     for (size_t i = 0; i < m.count && are_excused; i++) {

@@ -230,6 +230,16 @@ void select_refused(struct catalog *c, const struct peer_get *what, struct numbe
     catalog_walk(c, RFC_SCOPE_ALL, NULL, refuse_row, &(struct refusals){what, out, 0});
 }
 
+bool select_believes_holds(void)
+{
+    return !trust_is_on();
+}
+
+bool select_takes_unlisted(void)
+{
+    return trust_is_on() && !trust_is_strict();
+}
+
 void select_listed(struct catalog *c, const struct peer_get *what, struct numbers *out)
 {
     if (!trust_is_on())

@@ -1,4 +1,4 @@
-/* The same as system.h, for the module net: linux_sockets.c or posix_sockets.c. */
+/* The same as system.h, for the modules net and server: linux_sockets.c or posix_sockets.c. */
 #ifndef P2PDI_SYSTEM_SOCKETS_H
 #define P2PDI_SYSTEM_SOCKETS_H
 

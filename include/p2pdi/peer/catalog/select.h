@@ -100,4 +100,9 @@ void select_listed(struct catalog *c, const struct peer_get *what, struct number
 enum di_err select_offers(struct catalog *c, const struct numbers *of, struct holding **out,
                           size_t *count) DI_MUST_CHECK;
 
+/* May a Holds value excuse a silent peer? Not under --trust, since nobody has signed that value. */
+bool select_believes_holds(void);
+/* Does this peer go by a signed list, but also take the RFCs that the list lacks? */
+bool select_takes_unlisted(void);
+
 #endif
