@@ -34,6 +34,8 @@ has get.log '(./rfcs)'
 has_not get.log 'in tunnels' 'in all tunnels'
 expect 0 peer help peer
 has peer.log '(no; with a key yes)'
+expect 0 tunnels help tunnels
+has tunnels.log --tunnel NAT
 expect 0 options help options
 has options.log '--trust SIGNER'
 has_not options.log --limit
