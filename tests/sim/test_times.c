@@ -75,6 +75,7 @@ static const struct promise {
     {"a waiting mirror leaves its tunnel", 0, 2 * MINUTE, FIXED, tunnel_is_left, 0},
     {"the direct way after a tunnel has won", 40 * S, 1100 * MS, FIXED, direct_way_is_put_off, 0},
     {"the direct way after a tunnel fails", 0, 50 * MS, FIXED, tunnel_fails, false},
+    {"the direct way at a full server", 0, 50 * MS, FIXED, server_is_full, 0},
     {"the direct way while the server hangs", S, 50 * MS, FIXED, tunnel_fails, true},
     {"a later tunnel gives way to the direct way", 50 * S, 300 * MS, FIXED, later_tunnel_gets_stale, 0},
     {"a dashboard notices consent", 0, 3 * S, FIXED, consent_is_noticed, false},

@@ -29,8 +29,8 @@ scene_fn peer_renews, tether_closes, server_returns_empty, firewalled_peer_tells
     dictionary_is_given_up, next_dictionary, dictionary_is_awaited, previous_peer_stalls;
 
 /* times_reach.c */
-scene_fn direct_way_is_put_off, later_tunnel_gets_stale, tunnel_fails, consent_is_noticed,
-    tether_is_cut, poll_is_cut;
+scene_fn direct_way_is_put_off, later_tunnel_gets_stale, tunnel_fails, server_is_full,
+    consent_is_noticed, tether_is_cut, poll_is_cut;
 
 /* times_wrapped.c */
 scene_fn no_server_answers, further_servers_answer, discoveries_after_burst, unfinished_handshake,

@@ -73,6 +73,23 @@ int64_t tunnel_fails(int server_hangs)
     return w.now_us - start_us;
 }
 
+static void refuse_tunnel(void *sock)
+{
+    (void)scene_receive(sock);
+    scene_send(sock, "P2P-DI/1.0 503 Service Unavailable\r\nRetry-After: 1\r\n\r\n");
+}
+
+int64_t server_is_full(UNUSED)
+{
+    (void)let_tunnel_win();
+    w.host[HOLDER].is_firewalled = false;
+    scene_stop_server();
+    (void)scene_listen(SERVER, refuse_tunnel);
+    const int64_t start_us = w.now_us;
+    EXPECT(!net_stream_is_tunnel(open_to_holder()));
+    return w.now_us - start_us;
+}
+
 static void ask_holder(void *peer)
 {
     (void)!peer_rfcquery(peer, NULL, 10 * SECOND);
@@ -82,8 +99,8 @@ int64_t consent_is_noticed(int is_being_asked)
 {
     struct peer *p = start_with_walled_holder();
 
-    w.host[HOLDER].is_firewalled =
-        false; /* a peer that the server has reached is awaited longest */
+    /* A peer that the server has reached is awaited longest. */
+    w.host[HOLDER].is_firewalled = false;
     (void)scene_listen(HOLDER, NULL);
     const char *cookie = scene_register(HOLDER, "");
     w.host[HOLDER].is_firewalled = true;

@@ -226,6 +226,20 @@ static enum di_err await_further_addresses(struct attempt *a, int64_t now_us)
     return err;
 }
 
+/* Ends the race after a server had no tunnel left. A direct way that was put off gets a short try. */
+static enum di_err end_at_full_server(struct attempt *a, int64_t now_us)
+{
+    pause_begin(now_us);
+    if (!a->puts_off_direct)
+        return DI_NO_TUNNEL;
+    begin_direct(a, now_us);
+    const enum di_err err = await_further_addresses(a, now_us);
+
+    if (err == DI_OK && !is_connected(a))
+        return DI_NO_TUNNEL;
+    return err;
+}
+
 /* Runs the race. DI_OK: one way is open, or all have failed and the direct way has the error. */
 static enum di_err run(struct attempt *a, struct rtt *d)
 {
@@ -237,12 +251,10 @@ static enum di_err run(struct attempt *a, struct rtt *d)
         const int64_t now_us = clock_mono_us();
         const bool all_tunnels_failed = a->begun == a->count && !has_pending_dial(a);
 
+        if (all_tunnels_failed && has_dial_result(a, DI_NO_TUNNEL))
+            return end_at_full_server(a, now_us);
         if (a->puts_off_direct && (all_tunnels_failed || now_us >= a->direct_us))
             begin_direct(a, now_us);
-        if (all_tunnels_failed && has_dial_result(a, DI_NO_TUNNEL)) {
-            pause_begin(now_us);
-            return DI_NO_TUNNEL;
-        }
         if (all_tunnels_failed && race_lane_has_failed(&a->direct, 0))
             return await_further_addresses(a, now_us);
         err = advance(a, d, now_us);
