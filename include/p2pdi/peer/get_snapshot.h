@@ -86,8 +86,8 @@ struct get_snapshot {
     bool has_other_formats; /* a peer has an RFC only as PDF, HTML or XML */
     uint32_t first_absent;  /* the first number of the get's ranges that is not here; 0: none */
     uint32_t too_large;     /* a lacking RFC that is offered above the size limit; 0: none */
-    struct rfc_summary
-        owed; /* lacking RFCs that an earlier get had planned to take from dead peers */
+    /* lacking RFCs that an earlier get had planned to take from dead peers */
+    struct rfc_summary owed;
     /* Texts here that look cut, each with a silent peer that may have a better copy. */
     struct holding cut[PEER_SILENT_MAX];
     size_t cut_count;

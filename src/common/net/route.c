@@ -72,10 +72,10 @@ struct attempt {
     struct route_addresses addresses;
     const struct net_waker *cancel;
     struct race direct; /* has no addresses while the direct way is put off */
-    bool
-        puts_off_direct; /* the direct way has not begun, since it has lately lost against a tunnel */
-    int64_t
-        direct_us; /* when a direct way that is put off begins, though a tunnel may still come */
+    /* the direct way has not begun, since it has lately lost against a tunnel */
+    bool puts_off_direct;
+    /* when a direct way that is put off begins, though a tunnel may still come */
+    int64_t direct_us;
     struct route routes[ROUTE_SERVERS_MAX];
     struct dial dials[ROUTE_SERVERS_MAX]; /* dials[i] opens the tunnel of routes[i] */
     size_t count;                         /* number of routes */

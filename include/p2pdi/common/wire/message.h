@@ -146,8 +146,8 @@ struct wire_request {
     bool close;          /* the connection ends after the answer, or the client says so */
     bool keep_alive;     /* Connection: keep-alive; HTTP/1.0 closes without it */
     uint32_t rfc;        /* WIRE_GET_RFC */
-    struct slice
-        target; /* WIRE_HTTP: path as sent, begins with '/' , query cut off. WIRE_GET_COMPANION: name */
+    /* WIRE_HTTP: path as sent, begins with '/' , query cut off. WIRE_GET_COMPANION: name */
+    struct slice target;
     struct slice query;    /* WIRE_HTTP: what follows the '?', as sent; p NULL: there is none */
     struct slice host, os; /* empty: not sent. Not cleaned yet: text_clean before showing */
     struct slice agent;    /* User-Agent, as sent: wire_version */

@@ -43,8 +43,8 @@ struct consult_gaps {
     bool is_unchecked; /* with --trust: the list does not vouch for the briefs, notes or text */
     bool lacks_later;  /* the findings did not get every later RFC */
     char old_index[RFC_INDEX_DATE_SIZE]; /* the date of the answer's index, if that is old; or "" */
-    bool
-        lacks_standing; /* the caller says RFC_UNKNOWN_SENTENCE, which is not among the sentences */
+    /* the caller says RFC_UNKNOWN_SENTENCE, which is not among the sentences */
+    bool lacks_standing;
 
     /* These help to explain an empty answer. */
     bool has_texts;   /* a library has some */

@@ -33,8 +33,8 @@ struct sheet {
     char library[PATH_MAX];
     struct consult_stock stock;
     size_t unused; /* directories of the state */
-    bool
-        is_beside_service; /* the system's peer runs, and this sheet is about another state directory */
+    /* the system's peer runs, and this sheet is about another state directory */
+    bool is_beside_service;
 };
 
 static void row(struct sheet *s, const char *label, const char *fmt, ...) DI_PRINTF(3, 4);
