@@ -13,11 +13,11 @@
 
 #include <stdlib.h>
 
-/* A neighbour gets this many times as long as the server took to answer, besides a fixed time. */
+/* A neighbour's time to answer is a fixed time, plus this multiple of the server's time. */
 #define GLANCE_JOINS 4
 /*
- * The least time between two runs of the last steps while no document comes. Without it, a locked
- * file would cause a run each second.
+ * The least time between two calls of finish_run while no document comes. Without it, a locked file
+ * would cause a run each second.
  */
 #define AGAIN_US (10 * CLOCK_US_PER_S)
 
@@ -84,9 +84,9 @@ static bool is_one_busy(struct peer *p)
 }
 
 /*
- * If texts here look cut, it asks for better copies, and waits some seconds. It asks the neighbours
- * that have not answered since since_us. It also asks those whose last answer failed, because their
- * earlier answers may have been about other documents.
+ * If texts here look truncated, it asks for better copies, and waits some seconds. It asks the
+ * neighbours that have not answered since since_us. It also asks those whose last answer failed,
+ * because their earlier answers may have been about other documents.
  */
 static void ask_about_cut(struct peer *p, const struct peer_get *what, int64_t since_us)
 {

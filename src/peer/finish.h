@@ -11,9 +11,9 @@
 #define ASKED_ABOUT_HELD 48
 
 struct finish {
-    /* The request, whose RFCs are compared unless it names one holder. */
+    /* The request. Its RFCs are compared with other peers' editions, unless it names one holder. */
     const struct peer_get *what;
-    struct get_wait *get; /* the last steps write into its result */
+    struct get_wait *get; /* finish_run writes into get->result */
     struct numbers held;  /* the RFCs here whose editions the neighbours are asked for */
     bool wants_companions;
     bool needs_indexes; /* no search for holders has fetched the neighbours' indexes yet */
@@ -36,8 +36,9 @@ enum di_err finish_await(struct peer *p, struct finish *f) DI_MUST_CHECK;
  */
 enum di_err finish_run(struct peer *p, struct finish *f);
 /*
- * Lists the texts here that look cut, so that a silent peer may have a better copy. It leaves out a
- * text that another holder confirms, unless the text is among `fresh`, the ones just downloaded.
+ * Lists the texts here that look truncated, and of which a silent peer may have a better copy. It
+ * leaves out a text of which another holder has the same bytes, unless the text is among `fresh`,
+ * the ones just downloaded.
  */
 void finish_list_doubtful(struct peer *p, const struct peer_get *what, const struct numbers *fresh,
                           struct numbers *out);

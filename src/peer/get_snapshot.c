@@ -1,4 +1,7 @@
-/* Copies all that the verdict on a get needs from the catalog and the signed list. The get's thread. */
+/*
+ * Copies the facts that decide a get's exit status from the catalog and the signed list. The get's
+ * thread.
+ */
 #include "finish.h"
 #include "last_look.h"
 
@@ -92,7 +95,11 @@ static uint32_t find_too_large(struct peer *p, const struct peer_get *what)
     return 0;
 }
 
-/* Pairs silent peers with texts here that look cut. fresh: the texts that the get has downloaded. */
+/*
+ * Finds the peers that have not answered, and that may have a whole copy of an RFC whose local text
+ * looks truncated. Puts each into out->cut, with one such RFC. `fresh` lists the RFCs that this get
+ * has downloaded.
+ */
 static void find_cut(const struct last_look *look, const struct numbers *fresh,
                      struct get_snapshot *out)
 {

@@ -51,8 +51,8 @@ void holds_write(void *arg, struct buf *out)
     select_held(p->catalog, &(struct peer_get){.all = true}, &held);
     write_value(&held, 1, editions, out);
     /*
-     * A library in the middle of a download has too many gaps for the field. Numbers that other
-     * peers offer fill the gaps first, because no get will lack those numbers.
+     * A library in the middle of a download has too many gaps to fit into the Holds header. Numbers
+     * that other peers offer fill the gaps first, because no get will lack those numbers.
      */
     if (buf_status(out) == DI_LIMIT)
         (void)select_known(p->catalog, 1, WIRE_RFC_MAX, NULL, &held);

@@ -1,7 +1,7 @@
 /*
- * Asks the servers and peers that a get has missed, all at once. A machine that has already cost the
- * get a timeout gets only a *glance*: just the time that an answer takes from a machine that is back.
- * The get's thread, and the threads "ask N".
+ * Asks the servers and peers that have not answered a get, all at once. A machine that has already
+ * cost the get a timeout gets only a *glance*: just the time that an answer takes from a machine
+ * that is back. The get's thread, and the threads "ask N".
  */
 #include "last_look.h"
 
@@ -28,7 +28,7 @@ static bool is_any_server_heard(struct peer *p)
     return false;
 }
 
-/* May a new list name further peers? A server may come back, and so may a dead peer. */
+/* Could asking the servers again reveal more peers? A silent server or a dead peer may be back. */
 static bool has_incomplete_list(struct peer *p)
 {
     struct unheard_server servers[PEER_RS_MAX];
@@ -38,7 +38,7 @@ static bool has_incomplete_list(struct peer *p)
            registrar_dead(p->registrar, &dead) > 0;
 }
 
-/* Asks all servers for their lists, since a missed peer may be back at another port. */
+/* Asks all servers for their lists, since a silent peer may be back at another port. */
 static void ask_servers(struct peer *p)
 {
     const int64_t wait_us = is_any_server_heard(p) ? timeout_of(WAIT_VERDICT) : glance_us(p);
@@ -65,7 +65,7 @@ static void note_servers(struct last_look *look)
 
 /* ---- peers ----------------------------------------------------------------------------------- */
 
-/* What the missed peers are asked. */
+/* What a get asks the peers that have not answered it so far. */
 struct question {
     struct last_look *look;
     struct numbers few; /* the RFCs to ask for one by one; if empty, whole indexes are asked for */
@@ -113,7 +113,7 @@ static void ask_for_index(struct peer *p, const struct missed_neighbour *before,
     }
 }
 
-/* Asks missed peer number i, and notes whether that peer is still silent. */
+/* Asks peer i of look->peers again, and notes whether that peer is still silent. */
 static void ask_peer(void *arg, size_t i)
 {
     const struct question *q = arg;
@@ -167,8 +167,8 @@ static void ask_peers(struct last_look *look, bool retries)
 /* ---- the look -------------------------------------------------------------------------------- */
 
 /*
- * Lists the missed peers, and notes whether the get has to ask again. only_silent: leaves out the
- * peers that have failed only after they had answered the get.
+ * Lists the peers whose answers are missing, and notes whether the get has to ask again.
+ * only_silent: leaves out the peers that have failed only after they had answered the get.
  */
 static enum di_err note_missed(struct last_look *look, bool only_silent)
 {
@@ -189,7 +189,7 @@ static enum di_err note_missed(struct last_look *look, bool only_silent)
 enum di_err last_look_begin(struct last_look *look)
 {
     look->asked_us = clock_mono_us();
-    /* An interrupted get takes no last look, but still reports the dead peers. */
+    /* An interrupted get skips last_look_take, but still reports the dead peers. */
     note_servers(look);
     look->may_ask = !look->what->has_from;
     if (look->may_ask && has_incomplete_list(look->peer))
@@ -209,8 +209,8 @@ enum di_err last_look_take(struct last_look *look)
     if (asks)
         ask_servers(p);
     /*
-     * Note the silent servers before asking the peers. Then the peers of all other servers are
-     * asked.
+     * Note the silent servers before asking the peers. In the other order, a server that answers
+     * late would count as heard, although nobody has asked its peers.
      */
     note_servers(look);
     if (asks) {

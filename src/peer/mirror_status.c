@@ -1,4 +1,7 @@
-/* Compares the library of a mirror with its goal, and sets the gauge of /metrics. The caller's thread. */
+/*
+ * Finds out which documents a mirror still lacks, and updates the mirror's gauge in /metrics. The
+ * caller's thread.
+ */
 #include "p2pdi/peer/mirror_status.h"
 
 #include "missed.h"

@@ -1,4 +1,7 @@
-/* Lists the peers that a get has missed, and finds out which of them matter. The get's thread. */
+/*
+ * Lists the peers that have not answered a get, and finds out which of them may have something that
+ * the get lacks. The get's thread.
+ */
 #include "missed.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -41,8 +44,8 @@ enum di_err missed_list(struct peer *p, const struct peer_get *what, struct miss
 }
 
 /*
- * Can this peer not connect to that peer, or get no answer, although that peer is not firewalled? A
- * wrong or busy answer does not count.
+ * Is `peer` unreachable or silent, although it is not firewalled? A wrong or busy answer does not
+ * count.
  */
 static bool is_out_of_reach(const struct missed_peer *peer)
 {
@@ -87,7 +90,10 @@ bool missed_may_have_more(const struct missed_peer *peer)
 
 /* ---- for the verdict ------------------------------------------------------------------------- */
 
-/* Does the verdict blame that peer's firewall? It blames the server if that had no tunnel left. */
+/*
+ * Should the get's final message blame the peer's firewall? If the server had no tunnel left, the
+ * message blames the server instead.
+ */
 static bool counts_as_firewalled(const struct missed_peer *peer)
 {
     if (!peer->state.is_firewalled || peer->holds[0] == '\0')
@@ -95,7 +101,10 @@ static bool counts_as_firewalled(const struct missed_peer *peer)
     return peer->state.outcome != DI_NO_TUNNEL || is_excused(peer);
 }
 
-/* Counts a firewalled peer. The verdict names one, preferably a peer with RFCs of its own. */
+/*
+ * Counts a firewalled peer. The get's final message names only one such peer, preferably one with
+ * RFCs that nobody else has.
+ */
 static void add_firewalled(struct silent_peers *s, const struct missed_peer *peer,
                            bool needs_tunnel)
 {

@@ -9,8 +9,9 @@
 
 struct missed_peer {
     struct missed_neighbour state;
-    char holds[WIRE_HOLDS_MAX + 1]; /* the peer's Holds value; empty: no server has a valid one */
-    struct holds_surplus surplus;   /* what only this peer has; valid unless `holds` is empty */
+    /* The server's summary of the peer's library (holds.h); empty: no server has a valid one. */
+    char holds[WIRE_HOLDS_MAX + 1];
+    struct holds_surplus surplus; /* what only this peer has; valid unless `holds` is empty */
 };
 
 struct missed_peers {
@@ -19,20 +20,20 @@ struct missed_peers {
 };
 
 /*
- * Replaces `m`, which is zeroed at first, with the peers that are missed at this moment. It knows
- * the Holds values of firewalled peers only. DI_NOMEM.
+ * Replaces `m`, which is zeroed at first, with the peers whose answers the get lacks at this
+ * moment. It knows the Holds values of firewalled peers only. DI_NOMEM.
  */
 enum di_err missed_list(struct peer *p, const struct peer_get *what, struct missed_peers *m)
     DI_MUST_CHECK;
 void missed_fini(struct missed_peers *m);
 /*
- * Asks the servers what the silent peers hold that are not firewalled, and compares that with the
- * get.
+ * For each silent peer that is not firewalled, asks the servers what that peer holds, and notes
+ * which of those documents the get lacks.
  */
 void missed_ask_holds(struct peer *p, const struct peer_get *what, struct missed_peers *m);
 /* May that peer add something to the get, for all that its server knows? */
 bool missed_may_have_more(const struct missed_peer *peer);
-/* Counts and names the silent peers for the verdict. */
+/* Counts and names the silent peers for the get's exit status and final messages. */
 struct silent_peers missed_sum_up(struct peer *p, const struct missed_peers *m);
 
 /* Is a firewalled peer silent that may add something to the get? */

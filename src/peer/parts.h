@@ -78,7 +78,8 @@ struct peer {
 };
 
 /*
- * Asks the servers for their peers once more. The stake decides how long it waits for slow servers.
+ * Asks the servers for their peers once more. `stake` says how much depends on the answers, and so
+ * how long to wait for slow servers.
  */
 void peer_hear_servers(struct peer *p, enum stake stake);
 
@@ -94,8 +95,9 @@ void planned_add(struct peer *p, const struct numbers *rfcs);
 void planned_remove(struct peer *p, const struct rfc_range *ranges, size_t count,
                     struct numbers *removed);
 /*
- * Forgets the planned documents that have come, at the end of a get. Returns those that the get means
- * and that only dead peers have offered. is_over: the get was not cut short.
+ * Forgets the planned documents that have come, at the end of a get. Returns those that the get
+ * means and that only dead peers have offered. is_over: the get has ended without an error or an
+ * interrupt.
  */
 struct rfc_summary planned_settle(struct peer *p, const struct peer_get *what, bool is_over);
 

@@ -1,6 +1,7 @@
 /*
- * Takes up downloads again: the queue of the last run, or what the user has just cancelled. It plans the
- * RFCs, waits for them, and runs the last steps of a get (finish.h). The caller's thread.
+ * Takes up downloads again: the queue of the last run, or what the user has just cancelled. It
+ * plans the RFCs, waits for them, and then compares copies and gets companion files (finish.h). The
+ * caller's thread.
  */
 #include "finish.h"
 
@@ -14,13 +15,17 @@ struct resume_job {
     struct peer *peer;
     const struct queue_file *source; /* what is resumed; read it under the saved queue's lock */
     size_t line_count;               /* lines that `source` had when the job began */
-    bool has_steps;                  /* `source` asked for last steps when the job began */
-    struct pool *serial_pool;        /* downloads one RFC at a time; NULL: use the common pool */
+    /*
+     * When the job began, `source` asked for work after the downloads: to compare local copies with
+     * those of other peers, or to get companion files such as rfc-index.txt.
+     */
+    bool has_steps;
+    struct pool *serial_pool; /* downloads one RFC at a time; NULL: use the common pool */
     struct peer_get what;
     struct get_wait get;
     struct finish finish;
-    struct numbers
-        compared; /* RFCs whose copies the last steps compare with those of other peers */
+    /* RFCs whose local copies are compared with those of other peers after the downloads. */
+    struct numbers compared;
 };
 
 static void job_init(struct resume_job *job, struct peer *p, const struct queue_file *source)
@@ -95,7 +100,10 @@ static size_t plan(struct resume_job *job, const struct numbers *rfcs,
     return count;
 }
 
-/* Copies the RFCs of line i of the job's queue. Returns the terms that name the line's holder. */
+/*
+ * Copies the RFCs of line i of the job's queue. Returns the scheduler's options for them, which
+ * name the holder that the user chose, if any.
+ */
 static struct sched_terms copy_line(struct resume_job *job, size_t i, struct numbers *rfcs)
 {
     lock_acquire(&job->peer->saved_queue.lock);
@@ -119,7 +127,8 @@ static size_t plan_lines(struct resume_job *job)
 
         numbers_remove(&rfcs, &job->get.rfcs);
         count += plan(job, &rfcs, &terms);
-        if (terms.only.port == 0) /* no vote may replace a copy from a holder that the user chose */
+        /* The majority's edition must not replace a copy from a holder that the user chose. */
+        if (terms.only.port == 0)
             for (size_t k = 0; k < rfcs.count; k++)
                 numbers_add(&job->compared, rfcs.n[k]);
         numbers_fini(&rfcs);
@@ -130,8 +139,9 @@ static size_t plan_lines(struct resume_job *job)
 /* ---- the last steps -------------------------------------------------------------------------- */
 
 /*
- * Waits until another peer is known and the queue does not wait for the user. A queue that has only its
- * last steps left needs this. Returns false after a stop or a cancel.
+ * Waits until another peer is known and the queue does not wait for the user. finish_run needs
+ * peers, and a queue without downloads has not looked for any. Returns false after a stop or a
+ * cancel.
  */
 static bool await_peers(const struct resume_job *job)
 {
@@ -153,7 +163,7 @@ static bool await_peers(const struct resume_job *job)
     return false;
 }
 
-/* Waits for the planned RFCs, and then runs the last steps. Returns whether those steps have run. */
+/* Waits for the planned RFCs, and then calls finish_run. Returns whether both have succeeded. */
 static bool finish_job(struct resume_job *job)
 {
     struct rfc_range *ranges = calloc(job->compared.count + 1, sizeof(*ranges));

@@ -225,7 +225,10 @@ void peer_keep_queue(struct peer *p)
                   di_err_text(err));
     else if (!is_of_this_network(&q))
         queue_file_fini(&q); /* the file stays until the user asks for another download */
-    /* A file of version 1 does not say which last steps were wanted, so all of them run. */
+    /*
+     * A file of version 1 does not say what to do after the downloads. So compare all copies, and
+     * get the companion files.
+     */
     if (!q.is_version_2 && q.count > 0)
         q.wants_companions = q.compares_all = true;
     q.is_version_2 = true;

@@ -1,6 +1,6 @@
 /*
- * What a get knows at its end. This snapshot is plain data, and the verdict reads nothing else of
- * the peer (docs/GET.md, "Exit status").
+ * What a get knows at its end. This snapshot is plain data, and it alone decides the get's exit
+ * status and final messages (docs/GET.md, "Exit status").
  */
 #ifndef P2PDI_PEER_GET_SNAPSHOT_H
 #define P2PDI_PEER_GET_SNAPSHOT_H
@@ -27,13 +27,14 @@ static inline struct rfc_summary rfc_summary_of(const struct numbers *sorted)
 
 /* The peers that have not answered a get. Each such peer is in one of the three groups. */
 struct silent_peers {
-    /* Peers that their server cannot reach either. The server repeats what these peers hold. */
+    /* Peers that their server cannot reach either. The server still knows what they hold. */
     struct {
         size_t count;
         struct addr one;         /* the peer that a message names */
-        struct rfc_summary rfcs; /* the wanted RFCs that only the named peer has */
-        unsigned companions; /* the bit 1 << c if only the named peer has the newest companion c */
-        bool needs_tunnel;   /* --tunnel at the named peer would help */
+        struct rfc_summary rfcs; /* the wanted RFCs that only the peer `one` has */
+        /* Has the bit 1 << c if only the peer `one` has the newest companion file c. */
+        unsigned companions;
+        bool needs_tunnel; /* --tunnel at the named peer would help */
     } firewalled;
     /* Peers that their server has reached, and that hold nothing that the get lacks. */
     struct {
@@ -49,7 +50,7 @@ struct silent_peers {
     } unheard;
 };
 
-/* The machines that a get has not heard, as of its last look. */
+/* The servers and peers that a get has still not heard from at its end. */
 struct get_gaps {
     bool is_open; /* further peers could add to the get: it means all RFCs, or a range with gaps */
     struct silent_peers silent;
@@ -69,9 +70,10 @@ struct list_facts {
     bool is_whole;                /* each wanted RFC of the list is here */
     struct rfc_summary differing; /* listed RFCs that peers offer only in other editions */
     struct rfc_summary lacking;   /* the other listed RFCs that are not here */
-    struct rfc_summary refused;   /* single numbers of the get that are neither listed nor here */
-    size_t left_out;              /* RFCs that peers offer, but that are not listed */
-    unsigned companions;          /* the bit 1 << c for each companion that the list names */
+    /* RFCs that the user has named singly, and that are in neither the list nor the library. */
+    struct rfc_summary refused;
+    size_t left_out;     /* RFCs that peers offer, but that are not listed */
+    unsigned companions; /* the bit 1 << c for each companion that the list names */
 };
 
 struct get_snapshot {
@@ -86,9 +88,9 @@ struct get_snapshot {
     bool has_other_formats; /* a peer has an RFC only as PDF, HTML or XML */
     uint32_t first_absent;  /* the first number of the get's ranges that is not here; 0: none */
     uint32_t too_large;     /* a lacking RFC that is offered above the size limit; 0: none */
-    /* lacking RFCs that an earlier get had planned to take from dead peers */
+    /* Lacking RFCs that an earlier get had planned to download from peers that have died since. */
     struct rfc_summary owed;
-    /* Texts here that look cut, each with a silent peer that may have a better copy. */
+    /* Local texts that look truncated, each with a silent peer that may have a better copy. */
     struct holding cut[PEER_SILENT_MAX];
     size_t cut_count;
 };

@@ -1,4 +1,4 @@
-/* Tells how far a mirror is from its goal (docs/MIRROR.md). Any thread. */
+/* Tells which documents a mirror still lacks (docs/MIRROR.md). Any thread. */
 #ifndef P2PDI_PEER_MIRROR_STATUS_H
 #define P2PDI_PEER_MIRROR_STATUS_H
 
@@ -19,7 +19,7 @@ struct mirror_status {
 
     bool needs_tunnel; /* --tunnel would help one of the silent peers */
     size_t skipped;    /* generated samples that peers offer, and that the mirror leaves out */
-    size_t lacking;    /* RFCs that a peer has offered, or that the trusted list names */
+    size_t lacking;    /* RFCs that are not here, though offered or in the trusted list */
     struct rfc_range ranges[MIRROR_RANGES_MAX]; /* the lowest ranges of lacking RFCs */
     size_t range_count;  /* all ranges of lacking RFCs, also those that `ranges` has no room for */
     unsigned companions; /* the bit 1 << c for each lacking companion c, such as rfc-index.txt */

@@ -1,5 +1,5 @@
 /*
- * A peer: it serves its library, learns what other peers hold, and downloads. Each has one port.
+ * A peer: it serves its library, learns what other peers hold, and downloads. It has one port.
  *
  * Calls that talk to others may wait until their deadline, so a screen makes them in a thread of
  * their own. Results and news are events. Any of the peer's threads reports them, one at a time,
@@ -135,7 +135,7 @@ void peer_mirror(struct peer *p, uint32_t last);
 void peer_sync_end(struct peer *p);
 /*
  * For a screen: the peer learns at once which peers come and go and what they get, although it
- * downloads nothing. Costs long polls, and a round of questions a minute.
+ * downloads nothing. For that it keeps long polls open, and queries its neighbours once a minute.
  */
 void peer_watch(struct peer *p);
 void peer_watch_end(struct peer *p);
@@ -216,7 +216,10 @@ struct peer_status {
     char rs_version[WIRE_VERSION_SIZE]; /* the version of the server's program; empty: unknown */
     uint32_t ttl_s;
     enum wire_reachable reachable;
-    /* allows_tunnels: the user allows tunnels to this peer. gives: a server makes them, too. */
+    /*
+     * allows_tunnels: the user allows tunnels to this peer. gives: besides, a server offers such
+     * tunnels.
+     */
     bool allows_tunnels, gives;
     size_t peers, documents, held;
     size_t pending; /* documents that are wanted, until they are safe on the disk */
@@ -237,8 +240,9 @@ enum di_err peer_read(struct peer *p, uint32_t rfc, char **bytes, size_t *len) D
  */
 size_t peer_drop(struct peer *p, const struct rfc_range *ranges, size_t count);
 /*
- * Restores what peer_drop last cancelled, and calls on_planned. Then it waits for the documents without
- * a time limit, and ends with PEER_EV_COMPLETE. Returns false at once if there is nothing to restore.
+ * Queues the downloads again that peer_drop last cancelled, and calls on_planned. Then it waits for
+ * the documents without a time limit, and ends with PEER_EV_COMPLETE. Returns false at once if
+ * there is nothing to restore.
  */
 bool peer_undo(struct peer *p, void (*on_planned)(void *arg), void *arg);
 /* Moves a wanted document to the front of its queue. false: it is not wanted. */

@@ -19,8 +19,9 @@
 /* How long tunnels count as scarce after a server has refused one with 503. */
 #define SCARCE_US (30 * CLOCK_US_PER_S)
 /*
- * How long the direct way is put off after it has lost against a tunnel. The NAT of a virtual machine
- * keeps a socket for each unanswered attempt. This time must be below TUNNEL_LIFE_US in stream.c.
+ * For this long after a tunnel has opened first, new connections try tunnels before the direct way.
+ * The NAT of a virtual machine keeps a socket for each unanswered attempt. This time must be below
+ * TUNNEL_LIFE_US in stream.c.
  */
 #define DIRECT_PAUSE_US (40 * CLOCK_US_PER_S)
 
@@ -72,9 +73,9 @@ struct attempt {
     struct route_addresses addresses;
     const struct net_waker *cancel;
     struct race direct; /* has no addresses while the direct way is put off */
-    /* the direct way has not begun, since it has lately lost against a tunnel */
+    /* No direct connection is being tried yet, because a tunnel has lately opened first. */
     bool puts_off_direct;
-    /* when a direct way that is put off begins, though a tunnel may still come */
+    /* With puts_off_direct: when to try a direct connection, even if a tunnel may still open. */
     int64_t direct_us;
     struct route routes[ROUTE_SERVERS_MAX];
     struct dial dials[ROUTE_SERVERS_MAX]; /* dials[i] opens the tunnel of routes[i] */

@@ -1,4 +1,4 @@
-/* Connects to a peer by the best way. Any thread. */
+/* Connects to a peer directly or through a tunnel, whichever opens first. Any thread. */
 #ifndef P2PDI_NET_ROUTE_IMPL_H
 #define P2PDI_NET_ROUTE_IMPL_H
 
@@ -8,7 +8,11 @@
 /* The peer to connect to. */
 struct route_target {
     struct addr name;
-    bool has_stranger; /* another program has answered at the name, so only other ways are tried */
+    /*
+     * Another program has answered at the address `name`, so only the peer's other addresses and
+     * tunnels are tried.
+     */
+    bool has_stranger;
 };
 
 struct connected {
@@ -17,9 +21,10 @@ struct connected {
     bool is_tunnel;
     /* For a tunnel: when the direct way to the peer was last tried in vain. */
     int64_t direct_lost_us;
-    struct addr at;   /* the address that has accepted a direct connection */
-    bool needs_probe; /* the connection counts only once route_judge_probe has accepted it */
-    uint64_t tag;     /* the tag that PROBE must return at a further address of the peer */
+    struct addr at; /* the address that has accepted a direct connection */
+    /* Another program may have accepted. Send PROBE and call route_judge_probe before any use. */
+    bool needs_probe;
+    uint64_t tag; /* the tag that PROBE must return at a further address of the peer */
 };
 
 /*

@@ -18,7 +18,10 @@
 #define UNKNOWN_RTT_US (300 * CLOCK_US_PER_MS)
 /* How long a further address of a peer is left out after PROBE has failed there. */
 #define REST_US (60 * CLOCK_US_PER_S)
-/* How long a route outlives its tag. A restarted server learns only later who allows tunnels. */
+/*
+ * How long a route stays after its server has stopped listing a tunnel to the peer. A restarted
+ * server learns only later who allows tunnels.
+ */
 #define GRACE_US (30 * CLOCK_US_PER_S)
 
 static struct {
@@ -31,7 +34,10 @@ static struct {
     uint64_t displaced_tag; /* this process's tag, if another peer is listed at its port; else 0 */
 } routes = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
-/* Returns the route with this name and server. Adds an empty route if there is none. */
+/*
+ * Returns the route to the peer address `name` through this server. Adds an empty route if there is
+ * none.
+ */
 static struct route *place_locked(const struct addr *name, const struct addr *server)
 {
     struct route *oldest = routes.at;
@@ -304,7 +310,10 @@ static bool doubts_locked(const struct addr *name)
 
     if (listed != NULL && listed->ends_us == INT64_MAX)
         return !listed->is_proven;
-    /* Without a tag to compare with, PROBE can only expose a peer that is known to be another. */
+    /*
+     * The server lists no tag to identify the peer at this address. So PROBE can only reveal a
+     * wrong peer whose tag is known to belong elsewhere.
+     */
     if ((routes.untagged_ports[name->port / 8] >> name->port % 8 & 1) == 0)
         return false;
     for (size_t i = 0; i < routes.count; i++)

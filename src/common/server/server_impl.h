@@ -352,8 +352,8 @@ struct net_server {
     struct thread listener;
     _Atomic(bool) tick; /* net_server_wake has asked for a call of the service's tick() */
     /*
-     * Until this time a short timeout may be running, so the listener checks the deadlines every
-     * NET_LOOK_US.
+     * Until this time, the listener thread checks the connections for timeouts every NET_LOOK_US,
+     * because some connection has a deadline that the usual, rarer checks would notice too late.
      */
     _Atomic(int64_t) look_until_us;
     _Atomic(bool) stopping; /* net_server_stop sets this once it has written stop_us */

@@ -111,8 +111,9 @@ int64_t policy_await_others_until_us(int64_t asked_us, int64_t heard_us, int64_t
 /* ---- between rounds -------------------------------------------------------------------------- */
 
 /*
- * Returns the pause after a round of queries. The pause doubles while is_quiet says that nothing
- * has changed or is wanted. Its limit is higher if the user only watches the dashboard.
+ * Returns how long to pause before the neighbours are asked again what they hold. If nothing has
+ * changed and no RFC is wanted (is_quiet), the pause doubles up to a limit. That limit is higher if
+ * the answers only keep the dashboard up to date (only_watches).
  */
 int64_t policy_pause_us(int64_t last_pause_us, bool is_quiet, bool only_watches);
 

@@ -35,7 +35,11 @@ static enum di_err connect(struct session *s, struct client **kept)
     if (s->client == NULL || !client_is_idle_alive(s->client))
         return connect_anew(s);
     client_limit(s->client, s->owner->env->down);
-    s->may_reconnect = true; /* the holder may be about to close the connection as idle */
+    /*
+     * This connection has been idle, so the other peer may close it just as our requests go out. In
+     * that case the session may repeat the requests over a new connection.
+     */
+    s->may_reconnect = true;
     return DI_OK;
 }
 

@@ -232,7 +232,10 @@ static void wait_locked(struct membership *m, int64_t until_us)
             registrar_jitter_locked(r, is_needed_locked(m) ? BACKOFF_FIRST_US : TETHER_LOST_US);
 }
 
-/* Sends the last LEAVE when the peer stops. registrar_stop can cancel that call by the waker. */
+/*
+ * Sends LEAVE to the server when the peer stops, if the peer is registered there. registrar_stop
+ * can interrupt that request by waking m->waker.
+ */
 static void end_locked(struct membership *m)
 {
     struct registrar *r = m->all;

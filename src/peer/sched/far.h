@@ -5,8 +5,9 @@
 #include "link.h"
 
 /*
- * May the holder get another connection? Returns if_near unless the holder is distant and has a
- * connection already. Lowers *retry_us to the time at which the answer may change.
+ * May this peer open another connection to the holder h? This function decides only for a holder
+ * that has a long round trip and a connection already. For other holders it returns if_near, the
+ * caller's own decision. Lowers *retry_us to the time at which the answer may change.
  */
 bool far_wants_link(const struct sched *s, const struct holder *h, bool if_near, int64_t now_us,
                     int64_t *retry_us);

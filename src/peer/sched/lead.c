@@ -191,7 +191,8 @@ void lead_on_wire(struct sched *s, struct link *l, size_t bytes, int64_t now_us)
 
     /*
      * In TCP's slow start, the sender waits a round trip after each burst, and then doubles the
-     * burst. That wait must not lower the neighbours' measured rate.
+     * burst. The current burst ends when the connection has received flight_end bytes in all. The
+     * wait after that is left out of the measured download rate.
      */
     const uint64_t flight_end = 2 * l->flown_bytes + FLIGHT_BYTES;
 

@@ -86,8 +86,9 @@ static enum rfc_scope scope_of(const struct list_key *key)
 }
 
 /*
- * Tells the list cache the current version of a list, and how long a cached copy stays valid. A
- * list of our own rows does not age, because those rows have a constant TTL.
+ * A callback for the cache of rendered RFC indexes. Writes the current version of the index that
+ * `key` names, and returns how long a cached copy stays valid. An index of only this peer's RFCs
+ * stays valid until its version changes, because its TTLs do not count down.
  */
 static enum list_life look(void *ctx, const struct list_key *key, char version[PAGE_VERSION_SIZE])
 {

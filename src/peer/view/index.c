@@ -204,7 +204,10 @@ static void put_rfc(struct index_walk_state *w)
     const struct snap_rfc *is = row_before(w);
     if (d->rfc == 0)
         return;
-    /* The catalog does not know what is wanted. Keep that mark until view_look_at_wanted runs. */
+    /*
+     * The catalog does not know which RFCs are queued for download. So a row keeps the state
+     * SNAP_RFC_WANTED until view_look_at_wanted reads the queue again.
+     */
     const bool was_wanted = is != NULL && is->rfc == d->rfc && is->state == SNAP_RFC_WANTED;
     if (was_wanted && d->state == SNAP_RFC_KNOWN)
         d->state = SNAP_RFC_WANTED;

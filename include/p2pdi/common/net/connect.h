@@ -27,7 +27,7 @@ enum di_err connect_one(const struct addr *to, int64_t deadline_us, const struct
  */
 struct race_lane {
     size_t next, end; /* the attempts from next to end - 1 have not begun yet */
-    int64_t next_us;  /* when the lane's next attempt is due */
+    int64_t next_us;  /* when the next connection attempt of this series begins */
 };
 
 /*

@@ -10,17 +10,24 @@
 struct wire_peer_row;
 
 /*
- * Sets row->place. If the server is on another machine, a loopback address in the row is replaced by
- * the server's address (PROTOCOL.md, "Older programs"). Call this before net_route_note.
+ * Sets row->place, which tells on which machine the listed peer runs. If the server is on another
+ * machine, a loopback address in the row is replaced by the server's address (PROTOCOL.md, "Older
+ * programs"). Call this before net_route_note.
  */
 void net_route_place(struct wire_peer_row *row, const struct addr *server);
 /* Notes that a server has listed the row. rtt_us is the round trip to that server. */
 void net_route_note(const struct wire_peer_row *row, const struct addr *server, int64_t rtt_us);
 /* Notes that a server lists another peer at this process's loopback port, as behind `ssh -L`. */
 void net_route_note_displaced(uint64_t own_tag);
-/* Makes the row's address mean the row's peer, even if other servers list other peers there. */
+/*
+ * Makes connections to the row's address go to the row's peer, even if other servers list other
+ * peers at that address.
+ */
 void net_route_choose(const struct wire_peer_row *row);
-/* Is the row's peer the one that net_route_choose last picked for the row's address? */
+/*
+ * Servers may list different peers at one address. Do connections to row->addr go to the peer that
+ * this row describes? net_route_choose decides that.
+ */
 bool net_route_is_chosen(const struct wire_peer_row *row);
 /*
  * Maps any address at which a server has reached a peer to the address that net_route_choose has

@@ -5,10 +5,10 @@
 #include "p2pdi/common/base/err.h"
 #include "p2pdi/common/wire/rows.h"
 
-/* The likeliest cause. */
+/* The likeliest reason why a peer cannot be reached. */
 enum unreached_cause {
-    UNREACHED_UNKNOWN,      /* nothing points to the network, or to the peer's end */
-    UNREACHED_ENDED,        /* the peer has ended without leaving */
+    UNREACHED_UNKNOWN,      /* no sign of a network fault, or that the peer has exited */
+    UNREACHED_ENDED,        /* the peer has exited without sending LEAVE */
     UNREACHED_TUNNEL_LIMIT, /* the server has no tunnel left */
     UNREACHED_BEHIND_NAT,   /* NAT or a firewall keeps the server out, too */
     UNREACHED_ISOLATED,     /* the server reaches the peer, but this machine does not */

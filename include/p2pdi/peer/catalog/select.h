@@ -37,16 +37,20 @@ struct peer_get {
     bool serial;
     enum sched_timeout timeout;
     /*
- * Returns the member `ok` of the event `complete`. A get that returns DI_OK calls this once, just
- * before that event. With NULL, the get is a success unless a download has failed or was cancelled.
- */
+     * Decides whether the get has succeeded; PEER_EV_COMPLETE reports that as `ok`. A get that
+     * returns DI_OK calls this once, just before that event. With NULL, the get is a success unless
+     * a download has failed or was cancelled.
+     */
     bool (*judge)(void *arg, const struct peer_get *get, const struct get_snapshot *end);
-    /* If set, the get first plans what is known, and calls this before it waits for anything. */
+    /*
+     * If set, the get first queues the downloads whose holders are known already, and then calls
+     * this function before it waits for anything.
+     */
     void (*on_planned)(void *arg);
     void *arg;
 };
 
-/* Numbers of RFCs on the heap. Zeroed: none. */
+/* A growing array of RFC numbers. A zeroed struct is an empty array. */
 struct numbers {
     uint32_t *n;
     size_t count, cap;
@@ -72,7 +76,7 @@ size_t numbers_ranges(const struct numbers *sorted, struct rfc_range *out, size_
  */
 enum di_err select_known(struct catalog *c, uint32_t first, uint32_t last, const struct addr *from,
                          struct numbers *out);
-/* Is that document here, or offered? */
+/* Is the RFC in the library, or does another peer offer it? */
 bool select_can_have(struct catalog *c, uint32_t rfc);
 /* Does the request name that document? */
 bool select_means(const struct peer_get *what, uint32_t rfc);
@@ -100,7 +104,10 @@ void select_listed(struct catalog *c, const struct peer_get *what, struct number
 enum di_err select_offers(struct catalog *c, const struct numbers *of, struct holding **out,
                           size_t *count) DI_MUST_CHECK;
 
-/* May a Holds value excuse a silent peer? Not under --trust, since nobody has signed that value. */
+/*
+ * May a get do without a silent peer if the server's summary of that peer's library (its Holds
+ * value) has nothing new? Not under --trust, since nobody has signed that summary.
+ */
 bool select_believes_holds(void);
 /* Does this peer go by a signed list, but also take the RFCs that the list lacks? */
 bool select_takes_unlisted(void);

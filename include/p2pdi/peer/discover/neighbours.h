@@ -257,10 +257,14 @@ struct missed_neighbour {
     struct addr addr;
     uint64_t tunnel_tag; /* 0: the neighbour allows no tunnels */
     enum di_err outcome; /* how the last question to the neighbour ended; DI_OK before the first */
-    bool is_silent;      /* the neighbour fails, and this peer does not know what it holds */
-    bool is_firewalled;  /* neither the server nor this peer has reached the neighbour directly */
-    bool has_told;       /* the neighbour's index has come at some time */
-    bool owes_index;     /* the neighbour has failed, and has sent no index since */
+    /*
+     * The last request to the neighbour has failed, and this peer does not know which RFCs the
+     * neighbour holds at present.
+     */
+    bool is_silent;
+    bool is_firewalled; /* neither the server nor this peer has reached the neighbour directly */
+    bool has_told;      /* the neighbour's index has come at some time */
+    bool owes_index;    /* the neighbour has failed, and has sent no index since */
 };
 /*
  * Makes a heap array of the neighbours whose current index we lack. If `only` is not NULL,

@@ -19,18 +19,25 @@ struct waits;
 
 struct peer_result {
     size_t done, failed;
-    size_t nobody;           /* failed documents that no known peer had */
-    size_t mismatch;         /* failed documents of which a holder sent wrong content */
-    size_t local;            /* failed documents that could not be written here */
-    size_t voted;            /* documents whose holders differed, so that the majority decided */
-    size_t differing;        /* copies here that lose to another edition, and were not replaced */
+    size_t nobody;   /* failed documents that no known peer had */
+    size_t mismatch; /* failed documents of which a holder sent wrong content */
+    size_t local;    /* failed documents that could not be written here */
+    size_t voted;    /* documents whose holders differed, so that the majority decided */
+    /* Local copies that were kept, although other peers have a better or more common edition. */
+    size_t differing;
     size_t replaced;         /* copies here that were replaced by a better edition */
     uint32_t last_flawed;    /* an RFC whose flawed copy could not be replaced; 0: none */
     uint32_t last_undecided; /* an RFC whose copy could not be compared; 0: none */
-    unsigned companions;     /* the bit 1 << c for each companion that is still lacking */
-    size_t silent_count;     /* peers that have not told what they hold, and do not answer */
-    size_t missing_count;    /* how many ranges of numbers have failed */
-    struct rfc_range missing[PEER_MISSING_MAX]; /* the lowest ranges that have failed */
+    /*
+     * Has the bit 1 << c for each companion file c, such as rfc-index.txt, that is still lacking.
+     */
+    unsigned companions;
+    size_t silent_count;  /* peers that have not told what they hold, and do not answer */
+    size_t missing_count; /* how many ranges the numbers of all failed RFCs form */
+    /*
+     * The numbers of the RFCs whose downloads have failed, as ranges. Only the lowest ranges fit.
+     */
+    struct rfc_range missing[PEER_MISSING_MAX];
     bool cancelled;     /* the user has cancelled some documents of the get */
     bool is_called_off; /* the user has cancelled all downloads */
     uint64_t bytes;
@@ -43,7 +50,7 @@ struct get_wait {
     struct numbers rfcs; /* the documents of the call, ascending */
     bool *open;          /* open[i]: document i of `rfcs` is neither here nor given up */
     size_t left;
-    bool grows;      /* answers that are under way may name more documents */
+    bool grows;      /* peers are still answering, so `rfcs` may grow */
     bool is_stalled; /* a download may take long, so waits_await returns DI_BUSY once */
     struct numbers failed;
     struct peer_result result;
@@ -59,7 +66,7 @@ void waits_wake(struct waits *s);
 void waits_add(struct waits *s, struct get_wait *w);
 void waits_remove(struct waits *s, struct get_wait *w);
 void wait_fini(struct get_wait *w);
-/* Puts the documents that failed into the result. The call has ended. */
+/* Fills in w->result.missing from the failed documents. Call this at the end of the get. */
 void wait_tell_missing(struct get_wait *w);
 /*
  * Makes the call w also wait for the documents in `more`, which that pool downloads. The numbers
