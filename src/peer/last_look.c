@@ -6,6 +6,7 @@
 #include "last_look.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/at_once.h"
 #include "p2pdi/peer/discover/holder_search.h"
@@ -100,7 +101,7 @@ static void ask_for_index(struct peer *p, const struct missed_neighbour *before,
 {
     /* A first index may take minutes on a slow line. The other thread has its own timeouts. */
     const bool may_take_long = !before->has_told && !has_cost_time(before);
-    const int64_t until_us = may_take_long ? INT64_MAX : clock_mono_us() + wait_us;
+    int64_t until_us = may_take_long ? INT64_MAX : clock_mono_us() + wait_us;
     struct missed_neighbour now;
 
     while (!try_index(p, &before->addr, wait_us) && clock_mono_us() < until_us) {
@@ -110,6 +111,9 @@ static void ask_for_index(struct peer *p, const struct missed_neighbour *before,
             return;
         if (now.outcome != DI_OK && now.outcome != before->outcome)
             return;
+        /* A list that is arriving may be this peer's first index. Merging it takes time, too. */
+        if (!now.has_told && p->env.sink.list_bytes > 0)
+            until_us = DI_MAX(until_us, clock_mono_us() + timeout_of(WAIT_WORK));
     }
 }
 
@@ -122,7 +126,7 @@ static void ask_peer(void *arg, size_t i)
     struct missed_neighbour *state = &peer->state, now;
     const int64_t wait_us = has_cost_time(state) ? glance_us(p) : timeout_of(WAIT_CALL);
 
-    if (!is_worth_asking(peer) || (has_cost_time(state) && !q->retries))
+    if (peer->is_asked || !is_worth_asking(peer) || (has_cost_time(state) && !q->retries))
         return;
     if (q->few.count > 0)
         (void)query_many(&p->queries, &(struct query){.whom = {.only = &state->addr, .others = 1},
@@ -146,22 +150,55 @@ static void ask_peers(struct last_look *look, bool retries)
 {
     struct peer *p = look->peer;
     struct question q = {.look = look, .retries = retries};
-    const size_t silent = neighbours_silent(p->neighbours, NULL, NULL, 0);
 
     holder_search_list_few(look->what, &q.few);
     at_once_run(&(struct at_once){.count = look->peers.count, .ask = ask_peer, .arg = &q});
     numbers_fini(&q.few);
     downloads_close_unused(p->downloads);
+}
 
-    /* A peer that has just failed may have left its server, which is no failure. */
-    if (neighbours_silent(p->neighbours, NULL, NULL, 0) > silent)
-        ask_servers(p);
+/* Gets the servers' lists again, and asks the peers that are new in them. DI_NOMEM. */
+static enum di_err ask_new_peers(struct last_look *look, bool retries)
+{
+    struct missed_peers asked = look->peers;
+
+    ask_servers(look->peer);
+    note_servers(look);
+    look->peers = (struct missed_peers){0};
+    const enum di_err err = missed_list(look->peer, look->what, &look->peers);
+
+    for (size_t i = 0; i < look->peers.count; i++) {
+        struct missed_peer *peer = &look->peers.list[i];
+        const struct missed_peer *before = missed_find(&asked, &peer->state);
+
+        if (before != NULL) {
+            peer->state = before->state;
+            peer->is_asked = true;
+        }
+    }
+    missed_fini(&asked);
+    ask_peers(look, retries);
+    return err;
+}
+
+/* Lists and asks the peers whose answers the get lacks. DI_NOMEM. */
+static enum di_err ask_missed_peers(struct last_look *look, bool retries)
+{
+    struct peer *p = look->peer;
+    enum di_err err = missed_list(p, look->what, &look->peers);
+    const size_t silent = neighbours_silent(p->neighbours, NULL, NULL, 0);
+
+    ask_peers(look, retries);
+    /* A peer that has just failed may have left its server, or be back at another port. */
+    if (err == DI_OK && neighbours_silent(p->neighbours, NULL, NULL, 0) > silent)
+        err = ask_new_peers(look, retries);
     for (size_t i = 0; i < look->peers.count; i++) {
         struct missed_neighbour *state = &look->peers.list[i].state;
 
         if (!neighbours_may_ask(p->neighbours, &state->addr))
             state->is_silent = false;
     }
+    return err;
 }
 
 /* ---- the look -------------------------------------------------------------------------------- */
@@ -214,9 +251,8 @@ enum di_err last_look_take(struct last_look *look)
      */
     note_servers(look);
     if (asks) {
-        err = missed_list(p, what, &look->peers);
-        ask_peers(look, retries);
-        missed_ask_holds(p, what, &look->peers);
+        err = ask_missed_peers(look, retries);
+        missed_ask_holds(p, what, &look->peers, &look->told);
     }
     if (asks && retries)
         look->asked_us = clock_mono_us();
@@ -228,4 +264,5 @@ enum di_err last_look_take(struct last_look *look)
 void last_look_fini(struct last_look *look)
 {
     missed_fini(&look->peers);
+    missed_fini(&look->told);
 }

@@ -21,6 +21,7 @@ struct last_look {
     int64_t asked_us; /* when the get last gave up waiting for silent machines */
 
     struct missed_peers peers;
+    struct missed_peers told; /* the silent peers' last Holds values, for missed_ask_holds */
     struct get_gaps gaps;
 };
 

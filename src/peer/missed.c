@@ -8,11 +8,23 @@
 #include "p2pdi/common/base/timeout.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 void missed_fini(struct missed_peers *m)
 {
     free(m->list);
     *m = (struct missed_peers){0};
+}
+
+struct missed_peer *missed_find(const struct missed_peers *m, const struct missed_neighbour *peer)
+{
+    for (size_t i = 0; i < m->count; i++) {
+        const struct missed_neighbour *state = &m->list[i].state;
+
+        if (addr_equal(&state->addr, &peer->addr) && state->tunnel_tag == peer->tunnel_tag)
+            return &m->list[i];
+    }
+    return NULL;
 }
 
 static void compare_holds(struct peer *p, const struct peer_get *what, struct missed_peer *peer)
@@ -66,14 +78,39 @@ static void take_holds(void *arg, const struct wire_peer_row *row, struct slice 
     }
 }
 
-void missed_ask_holds(struct peer *p, const struct peer_get *what, struct missed_peers *m)
+/* Gives each peer that is out of reach the Holds value that it has in `told`. */
+static void recall_holds(struct missed_peers *m, const struct missed_peers *told)
+{
+    for (size_t i = 0; i < m->count; i++) {
+        struct missed_peer *peer = &m->list[i];
+        const struct missed_peer *earlier = missed_find(told, &peer->state);
+
+        if (earlier != NULL && is_out_of_reach(peer))
+            memcpy(peer->holds, earlier->holds, sizeof(peer->holds));
+    }
+}
+
+/* Replaces `told` with a copy of `m`. Without memory `told` is empty, and so excuses nobody. */
+static void remember_holds(const struct missed_peers *m, struct missed_peers *told)
+{
+    missed_fini(told);
+    told->list = calloc(m->count + 1, sizeof(*told->list));
+    for (; told->list != NULL && told->count < m->count; told->count++)
+        told->list[told->count] = m->list[told->count];
+}
+
+void missed_ask_holds(struct peer *p, const struct peer_get *what, struct missed_peers *m,
+                      struct missed_peers *told)
 {
     bool is_needed = false;
 
     for (size_t i = 0; i < m->count && !is_needed; i++)
         is_needed = is_out_of_reach(&m->list[i]);
-    if (is_needed && select_believes_holds() && !what->has_from)
+    if (is_needed && select_believes_holds() && !what->has_from) {
+        recall_holds(m, told);
         registrar_ask_holds(p->registrar, take_holds, m);
+        remember_holds(m, told);
+    }
     for (size_t i = 0; i < m->count; i++)
         compare_holds(p, what, &m->list[i]);
 }
@@ -189,7 +226,8 @@ bool missed_has_tunnel(struct peer *p, const struct peer_get *what)
     return has_silent(p, what, allows_tunnels);
 }
 
-bool missed_are_excused(struct peer *p, const struct peer_get *what, int64_t start_us)
+bool missed_are_excused(struct peer *p, const struct peer_get *what, int64_t start_us,
+                        struct missed_peers *told)
 {
     const bool had_time = clock_mono_us() >= start_us + timeout_of(WAIT_CONNECT_HOLDER);
     struct missed_peers m = {0};
@@ -197,7 +235,7 @@ bool missed_are_excused(struct peer *p, const struct peer_get *what, int64_t sta
 
     if (!select_believes_holds() || missed_list(p, what, &m) != DI_OK)
         return false;
-    missed_ask_holds(p, what, &m);
+    missed_ask_holds(p, what, &m, told);
     for (size_t i = 0; i < m.count && are_excused; i++) {
         const struct missed_peer *peer = &m.list[i];
 

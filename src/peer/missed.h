@@ -12,6 +12,7 @@ struct missed_peer {
     /* The server's summary of the peer's library (holds.h); empty: no server has a valid one. */
     char holds[WIRE_HOLDS_MAX + 1];
     struct holds_surplus surplus; /* what only this peer has; valid unless `holds` is empty */
+    bool is_asked;                /* the get's final questions have already covered this peer */
 };
 
 struct missed_peers {
@@ -26,11 +27,15 @@ struct missed_peers {
 enum di_err missed_list(struct peer *p, const struct peer_get *what, struct missed_peers *m)
     DI_MUST_CHECK;
 void missed_fini(struct missed_peers *m);
+/* Returns the entry of `m` for that peer, or NULL. */
+struct missed_peer *missed_find(const struct missed_peers *m, const struct missed_neighbour *peer);
 /*
  * For each silent peer that is not firewalled, asks the servers what that peer holds, and notes
- * which of those documents the get lacks.
+ * which of those documents the get lacks. `told`, which is zeroed at first, keeps the last value of
+ * each peer during one get. That value counts if no server has one, as after a server's restart.
  */
-void missed_ask_holds(struct peer *p, const struct peer_get *what, struct missed_peers *m);
+void missed_ask_holds(struct peer *p, const struct peer_get *what, struct missed_peers *m,
+                      struct missed_peers *told);
 /* May that peer add something to the get, for all that its server knows? */
 bool missed_may_have_more(const struct missed_peer *peer);
 /* Counts and names the silent peers for the get's exit status and final messages. */
@@ -42,8 +47,10 @@ bool missed_needs_firewalled(struct peer *p, const struct peer_get *what);
 bool missed_has_tunnel(struct peer *p, const struct peer_get *what);
 /*
  * Have all failing peers had their time to connect, and do their servers know that they hold
- * nothing that the get lacks? start_us is when the get began to ask peers.
+ * nothing that the get lacks? start_us is when the get began to ask peers. `told` is passed to
+ * missed_ask_holds.
  */
-bool missed_are_excused(struct peer *p, const struct peer_get *what, int64_t start_us);
+bool missed_are_excused(struct peer *p, const struct peer_get *what, int64_t start_us,
+                        struct missed_peers *told);
 
 #endif

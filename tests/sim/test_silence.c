@@ -1,13 +1,15 @@
-/* How long a get waits for a peer that only the server reaches, in virtual time (scene.h). */
+/* How a get treats silent peers, and when peers tell what they hold, in virtual time (scene.h). */
 /* ld: @tests/sim/world.ld */
 #include "../support/test.h"
 
 #include "times.h"
 
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
 #define SIZE 20000 /* bytes of an RFC */
+#define MOVED (CLIENT + 1) /* the host to which the peer of CLIENT moves */
 
 /* HOLDER has RFC 1, and OTHER has `rfcs` RFCs. OTHER accepts no connection after the server's. */
 static struct peer *start_class(int rfcs, uint64_t down_rate)
@@ -25,6 +27,7 @@ static struct peer *start_class(int rfcs, uint64_t down_rate)
 static bool keep_silent_peers(void *arg, const struct peer_get *get, const struct get_snapshot *end)
 {
     (void)get;
+    EXPECT(!end->gaps.has_no_server && end->gaps.server_count == 0);
     *(struct silent_peers *)arg = end->gaps.silent;
     return true;
 }
@@ -74,6 +77,109 @@ static int64_t time_without_requests(UNUSED)
     return scene_await(HOLDER, SERVER, CONNECTS) - start_us;
 }
 
+/* ---- changes during a download of 26 seconds ------------------------------------------------- */
+
+static void stop_server_midway(void *hangs)
+{
+    scene_sleep(20 * SECOND);
+    scene_stop_server();
+    if (*(const int *)hangs)
+        (void)scene_listen(SERVER, NULL);
+}
+
+static int64_t excused_without_server(int hangs)
+{
+    struct peer *p = start_class(1, SIZE / 30);
+
+    (void)task_start(task_proc(), "stop", stop_server_midway, &hangs);
+    return (int64_t)get_all(p).excused.count;
+}
+
+/* Sends an index without rows, which takes eight seconds. */
+static void send_slow_index(void *sock)
+{
+    const char *table = "RFC\tTitle\tHostname\tPort\tTTL\tSize\tSHA-256\n";
+
+    while (scene_has(scene_receive(sock), "RFC-Index")) {
+        scene_send(sock, OK "Content-Length: %zu\r\n\r\n", strlen(table));
+        scene_sleep(8 * SECOND);
+        scene_send(sock, "%s", table);
+    }
+}
+
+/* CLIENT is back just before the download ends, and this thread asks for its index. */
+static void ask_returned_peer(void *peer)
+{
+    const struct addr client = scene_addr(CLIENT);
+
+    scene_sleep(23 * SECOND);
+    w.host[CLIENT].is_firewalled = false;
+    EXPECT(peer_rfcquery(peer, &client, MINUTE) == DI_OK);
+}
+
+static int64_t unheard_while_index_comes(UNUSED)
+{
+    struct peer *p = start_class(1, SIZE / 30);
+
+    (void)scene_listen(CLIENT, send_slow_index);
+    (void)scene_register(CLIENT, "");
+    w.host[CLIENT].is_firewalled = true;
+    (void)task_start(task_proc(), "ask", ask_returned_peer, p);
+    return (int64_t)get_all(p).unheard.count;
+}
+
+static const char *client_cookie;
+
+static void move_when_asked(void *sock)
+{
+    if (scene_has(scene_receive(sock), "RFC-Index")) {
+        (void)scene_ask(CLIENT, SERVER, "LEAVE" V1 "Cookie: %s\r\n", client_cookie);
+        (void)scene_register(MOVED, "");
+    }
+    sock_close(sock);
+}
+
+static void register_midway(void *arg)
+{
+    (void)arg;
+    scene_sleep(23 * SECOND); /* after the last round of the seeker thread */
+    client_cookie = scene_register(CLIENT, "");
+}
+
+static int64_t time_of_moved_index(UNUSED)
+{
+    struct peer *p = start_class(1, SIZE / 30);
+
+    (void)scene_listen(CLIENT, move_when_asked);
+    (void)scene_listen(MOVED, send_slow_index);
+    (void)task_start(task_proc(), "register", register_midway, NULL);
+    EXPECT(get_all(p).unheard.count == 0);
+    return scene_last(MOVED, PEER, "Title");
+}
+
+/* ---- what a peer tells a played server ------------------------------------------------------- */
+
+static const char *server_reaches = "no";
+
+static void play_server(void *sock)
+{
+    while (scene_receive(sock)[0] != '\0')
+        scene_send(sock,
+                   OK "Cookie: 1\r\nPeer: 1\r\nTTL: 7200\r\nReachable: %s\r\n"
+                      "Content-Length: 0\r\n\r\n",
+                   server_reaches);
+}
+
+static int64_t time_to_tell_once_reached(UNUSED)
+{
+    (void)scene_listen(SERVER, play_server);
+    (void)scene_join(PEER, (struct peer_config){0});
+    server_reaches = "yes";
+    const int64_t start_us = scene_await(SERVER, PEER, "Reachable: yes");
+
+    return scene_await(PEER, SERVER, "Holds-On-Request: ") - start_us;
+}
+
 static int64_t play(scene_fn *scene)
 {
     test_needs_linux("the kernel that the world simulates");
@@ -93,6 +199,27 @@ TEST(a_peer_that_is_still_silent_costs_no_second_wait)
 TEST(an_idle_peer_tells_what_it_holds_only_when_it_renews)
 {
     assert_in_range(play(time_without_requests), 30 * MINUTE, 2 * HOUR);
+}
+
+TEST(a_peer_stays_excused_when_the_server_stops_or_hangs)
+{
+    assert_int_equal(play(excused_without_server), 1);
+    assert_int_equal(scene_play(excused_without_server, true, 1), 1);
+}
+
+TEST(a_get_waits_for_an_index_that_another_thread_receives)
+{
+    assert_int_equal(play(unheard_while_index_comes), 0);
+}
+
+TEST(a_peer_that_moves_during_the_last_look_is_asked)
+{
+    assert_true(play(time_of_moved_index) > 0);
+}
+
+TEST(a_peer_tells_again_what_it_holds_once_it_is_reached)
+{
+    assert_in_range(play(time_to_tell_once_reached), 0, SECOND);
 }
 
 /* What runs at the end of a program must not write to the world's disks. */

@@ -341,6 +341,9 @@ enum di_err exchange_keepalive(struct membership *m, int64_t deadline_us)
     lock_acquire(&m->all->lock);
     if (is_reached)
         m->reachable = WIRE_REACHABLE_YES;
+    /* The server drops the Holds of a peer that it reaches, so send Holds-On-Request at once. */
+    if (is_reached && q.holds.n > 0)
+        m->holds_us = 0;
     registrar_on_renewed_locked(m, ttl_s);
     lock_release(&m->all->lock);
     return DI_OK;
