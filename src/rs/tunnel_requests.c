@@ -30,10 +30,9 @@ void rs_note_consent_locked(const struct service_request *q, const struct peer_r
 }
 
 /*
- * Can the server announce a tunnel to this peer, at present or in a moment? A proxy cuts the peer's
- * idle standing connection, and the peer soon reconnects. But the server never reaches a peer
- * behind a proxy. So if a reachable peer's connection has closed, that peer has more likely
- * ended.
+ * Can the server announce a tunnel to this peer, at present or in a moment? If the peer's idle
+ * connection to the server has just closed, a TCP proxy may have cut it, and the peer will reconnect.
+ * A peer whose port the server could connect to is not behind a proxy, so that peer has probably ended.
  */
 static bool may_pick_up_locked(struct registry *g, const struct peer_record *r)
 {

@@ -100,7 +100,10 @@ static inline bool neighbour_is_new(const struct neighbour *e)
     return !neighbour_has_told(e) && !neighbour_has_failed(e);
 }
 
-/* Does the neighbour fail, while this peer does not know what the neighbour holds by now? */
+/*
+ * Has the last request to the neighbour failed, so that this peer may not know all its RFCs? That is
+ * so if the neighbour has not said what it holds, or if it is behind a firewall.
+ */
 static inline bool neighbour_is_silent(const struct neighbour *e)
 {
     return neighbour_has_failed(e) && (!neighbour_has_told(e) || neighbour_is_firewalled(e));

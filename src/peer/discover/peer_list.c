@@ -75,8 +75,8 @@ static bool is_namesake(const struct peer_env *env, const struct wire_peer_row *
     if (row->tunnel.tag != 0)
         return row->tunnel.tag != env->tunnel_tag;
     /*
-     * A row without a tunnel tag means another peer if we have not registered with the row's
-     * port.
+     * Behind a port forward, the server lists every peer at a loopback address. Such a row cannot
+     * be this peer's own row unless this peer has registered with the row's port.
      */
     return row->place == WIRE_PLACE_FORWARDED && env_offered_port(env) != row->addr.port;
 }
