@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define SIZE 20000 /* bytes of an RFC */
+#define SIZE 20000         /* bytes of an RFC */
 #define MOVED (CLIENT + 1) /* the host to which the peer of CLIENT moves */
 
 /* HOLDER has RFC 1, and OTHER has `rfcs` RFCs. OTHER accepts no connection after the server's. */
