@@ -71,9 +71,15 @@ echo 1234 >clone/proc/sys/kernel/random/boot_id
 P2PDI_SYSTEM_ROOT=$work/clone on lab1 expect 0 status status
 has status.log 'none is running'
 
+echo 'the computer that exports the home takes a slot, too'
+LAB_NFS=no on exporter expect 0 status status
+has status.log 'none is running'
+
 echo 'a named state directory is refused, unless the shared configuration names it'
 on lab1 expect 0 named search document --state "$state"
 on lab2 expect 6 named search document --state "$state"
+has named.err 'is using it on lab1'
+on lab2 expect 6 named top --state "$state" "${port[lab2]}"
 has named.err 'is using it on lab1'
 mkdir -p home/.config/p2pdi
 echo "state = $state" >home/.config/p2pdi/config
@@ -156,3 +162,6 @@ log_in laptop
 on container expect 0 status status
 has status.log "http://127.0.0.1:${port[laptop]}/"
 [[ -z $(find local -name 'host*') ]] || fail 'a local disk has got slots'
+echo lab1 >local/hosts
+on laptop expect 0 status status --state local
+cmp local/hosts <<<lab1 || fail "a user's own file has changed"

@@ -176,14 +176,27 @@ static bool is_remote(const char *directory)
     return kind == DISK_REMOTE;
 }
 
-/* Sets hosts_fd if the file can be opened at all. Returns whether the file can be written. */
-static bool open_hosts(const char *root, enum slot_group group)
+/*
+ * Has a computer written its identity into that file? An identity ends with a null byte, which tells
+ * it from a user's text file of the same name.
+ */
+static bool has_identity(const char *path)
 {
-    char path[STATE_PATH_SIZE];
-    const char *name = group == SLOTS_OF_SERVERS ? STATE_HOSTS_FILE "-rs" : STATE_HOSTS_FILE;
+    char content[IDENTITY_SIZE];
+    const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
 
-    if (snprintf(path, sizeof path, "%s/%s", root, name) >= (int)sizeof path ||
-        state_make_path(root) != DI_OK)
+    if (fd < 0)
+        return false;
+    const ssize_t len = read(fd, content, sizeof content);
+
+    (void)close(fd);
+    return len > 0 && content[len - 1] == '\0';
+}
+
+/* Sets hosts_fd if the file can be opened at all. Returns whether the file can be written. */
+static bool open_hosts(const char *root, const char *path)
+{
+    if (state_make_path(root) != DI_OK)
         return false;
     hosts_fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (hosts_fd >= 0)
@@ -196,11 +209,16 @@ enum di_err state_slot_take(const char *root, enum slot_group group, bool may_st
                             char holder[STATE_HOST_NAME_SIZE])
 {
     char identity[IDENTITY_SIZE];
+    char path[STATE_PATH_SIZE];
+    const char *name = group == SLOTS_OF_SERVERS ? STATE_HOSTS_FILE "-rs" : STATE_HOSTS_FILE;
     bool has_slot = false;
 
-    if (!is_remote(root))
+    if (snprintf(path, sizeof path, "%s/%s", root, name) >= (int)sizeof path)
         return DI_OK;
-    const bool can_write = open_hosts(root, group);
+    /* The computer that exports the directory sees a local disk, but also its clients' file. */
+    if (!is_remote(root) && !has_identity(path))
+        return DI_OK;
+    const bool can_write = open_hosts(root, path);
 
     if (hosts_fd < 0)
         return DI_OK; /* a command that needs the directory reports what is wrong with it */

@@ -23,8 +23,8 @@ enum slot_group { SLOTS_OF_PEERS, SLOTS_OF_SERVERS };
 
 /*
  * Takes the slot that this computer holds already, or else the first free one, until the process
- * ends. It does nothing on a local disk, or where files cannot be locked. Call it once, before any
- * thread uses the state.
+ * ends. It does nothing on a local disk that no other computer has used, or where files cannot be
+ * locked. Call it once, before any thread uses the state.
  *
  * DI_IN_USE: no slot is free, or another computer holds slot 1 and may_step_aside is false. holder
  * then has the name of the computer in slot 1, or "" if that name is unknown.

@@ -1,6 +1,7 @@
 /* `p2pdi top`: shows a peer or RS that another process runs. Main thread. */
 #include "p2pdi/front/cli/commands.h"
 #include "p2pdi/front/console/event_format.h"
+#include "p2pdi/front/setup/home.h"
 #include "p2pdi/front/top/daemons.h"
 #include "p2pdi/front/top/top.h"
 
@@ -85,6 +86,13 @@ static bool has_terminal(struct events *e)
 
 static enum cli_exit show(const struct options *o, struct events *e, const struct daemon *d)
 {
+    /* A peer's dashboard opens the same databases as a search. */
+    if (d->understood && !d->is_rs) {
+        const enum cli_exit code = home_take_slot(needs_of(COMMAND_SEARCH), o, e);
+
+        if (code != CLI_EXIT_OK)
+            return code;
+    }
     if (d->understood)
         return has_terminal(e) ? top_daemon_show(e, d, options_text(o, OPT_STATE)) : CLI_EXIT_USAGE;
     return events_fail(e, CLI_EXIT_OPEN, "restart it, or use the program that it was started with",
