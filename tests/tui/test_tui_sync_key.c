@@ -28,8 +28,10 @@ TEST_WITH(s_asks_above_100_rfcs_whatever_the_filter_shows, programs_prepare, NUL
     static const struct vt_step steps[] = {
         {0, "2\\90101" ENTER, SHOWS, "Number 101"},
         {0, "s", SHOWS, "download 101 RFCs"},
-        {0, "n:get 90101" ENTER, SHOWS, "● 90101"},
-        {0, "Ps", SHOWS, "sync  "},
+        {0, "nP:get 90101" ENTER, SHOWS, "1 queued"},
+        {0, "s", SHOWS, "download 101 RFCs"},
+        {0, "n:resume" ENTER, SHOWS, "● 90101"},
+        {0, ":pause" ENTER "s", SHOWS, "sync  "},
         {0, "s", HIDES, "sync  "},
         {0},
     };

@@ -378,7 +378,8 @@ static void begin_sync(struct app *a)
     for (size_t i = 0; i < c->rfcs.count; i++) {
         const struct snap_rfc *r = rows_at(&c->rfcs, i);
 
-        if (r->state == SNAP_RFC_KNOWN)
+        /* Queued RFCs count, too: sync starts the paused queue of the last run. */
+        if (r->state != SNAP_RFC_HELD)
             missing++;
     }
     if (missing > MUCH_DOCUMENTS)
