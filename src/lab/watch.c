@@ -127,14 +127,30 @@ static size_t find_suspect(const struct run *r, size_t asker)
     return suspect;
 }
 
-/* Are there several guests, and has each of their peers missed P0, or been missed by P0? */
+/*
+ * Has each peer of a guest missed P0, or been missed by P0? Peers that have finished their downloads
+ * do not count. The other peers must belong to several guests.
+ */
 static bool is_leader_cut_off(const struct run *r)
 {
+    size_t first_guest = 0;
+    bool are_several = false;
+
     for (size_t i = 1; i < run_peers(r); i++) {
-        if (r->told[i].computer != 0 && !misses(r, i, 0) && !misses(r, 0, i))
+        const struct told *t = &r->told[i];
+        const bool has_finished =
+            r->awaited == LAB_EV_COMPLETE && r->out->peer[i].count >= t->files_due;
+
+        if (t->computer == 0 || has_finished)
+            continue;
+        if (!misses(r, i, 0) && !misses(r, 0, i))
             return false;
+        if (first_guest == 0)
+            first_guest = t->computer;
+        else if (t->computer != first_guest)
+            are_several = true;
     }
-    return r->lab->out->computers > 2;
+    return are_several;
 }
 
 /* Are the peers registering, or asking for peers or indexes? */
@@ -147,7 +163,7 @@ static bool is_meeting(const struct run *r)
 /* Fails the run, since that child has not finished its step in time. */
 static enum di_err fail_step(struct run *r, size_t late, const char *what)
 {
-    if (is_meeting(r) && is_leader_cut_off(r))
+    if ((is_meeting(r) || r->awaited == LAB_EV_COMPLETE) && is_leader_cut_off(r))
         return lab_fail(r->why, DI_REMOTE,
                         "%s took too long: the leader, %s, has no new connection with any guest",
                         what, r->lab->out->computer[0].name);
@@ -237,6 +253,9 @@ static enum di_err on_failed(struct run *r, size_t i, const struct lab_event *ev
         t->failed_us = clock_mono_us();
     if (outlasts_failure(r, i) && clock_mono_us() - t->failed_us < timeout_of(WAIT_LAB_RETRY))
         return DI_OK;
+    if (is_leader_cut_off(r))
+        return lab_blame(r->lab, 0, "is the leader, and its transfers with the guests fail",
+                         r->why);
     holder = find_suspect(r, i);
     if (holder == i)
         return lab_fail(r->why, DI_PROTOCOL, "%s could not get %s", t->name, ev->text);
@@ -425,7 +444,8 @@ enum di_err run_on_report(void *arg, size_t computer, const struct lab_message *
 
     enum di_err err = on_child_report(r, i, m);
 
-    if (err != DI_OK && r->lab->culprit == 0)
+    /* After DI_REMOTE, lab_blame has chosen the culprit, which may be the leader. */
+    if (err != DI_OK && err != DI_REMOTE && r->lab->culprit == 0)
         r->lab->culprit = computer;
     return err;
 }

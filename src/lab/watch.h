@@ -30,7 +30,7 @@ enum di_err lab_listen(struct lab *lab, lab_report_fn *take, void *arg) DI_MUST_
 /* Writes a sentence into why, and returns err. */
 enum di_err lab_fail(char why[DI_LONG_WHY_SIZE], enum di_err err, const char *fmt, ...)
     DI_PRINTF(3, 4);
-/* Writes the guest's name and what into why, and makes it the culprit. Returns DI_REMOTE. */
+/* Writes the computer's name and what into why, and makes it the culprit. Returns DI_REMOTE. */
 enum di_err lab_blame(struct lab *lab, size_t computer, const char *what,
                       char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 

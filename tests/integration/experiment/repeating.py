@@ -82,6 +82,19 @@ def test_a_download_that_keeps_failing_ends_the_run():
         leader.says("pc3 (127.0.0.3) failed to serve P1")
 
 
+def test_no_guest_is_blamed_if_the_leader_stops_serving():
+    with Leader(*THREE) as leader:
+        first, second = leader.gather()
+        leader.play("get")
+        fail_download(first)
+        fail_download(second)
+        pass_time(leader, 30)
+        fail_download(first)
+        leader.says("is the leader, and its transfers with the guests fail")
+        leader.ends(1)
+        assert "Repeat the experiment without" not in leader.output()
+
+
 def test_a_gap_does_not_spoil_the_measurement_of_a_link():
     with Leader(*THREE, "--task", 1) as leader:
         first, _ = leader.gather()
