@@ -15,7 +15,8 @@ size_t peer_drop(struct peer *p, const struct rfc_range *ranges, size_t range_co
     const enum di_err err = numbers_sort(&wanted); /* two gets may want the same document */
     size_t count = wanted.count;
 
-    saved_queue_cancel(p, &wanted, is_all);
+    if (count > 0)
+        (void)saved_queue_cancel(p, &wanted, is_all);
     downloads_cancel(p->downloads, &wanted);
     for (size_t i = 0; i < count; i++)
         emit(&p->env,
@@ -23,9 +24,14 @@ size_t peer_drop(struct peer *p, const struct rfc_range *ranges, size_t range_co
     saved_queue_remove(p, ranges, range_count, true);
     planned_remove(p, ranges, range_count, &planned);
     /* If nothing was being downloaded, the user has cancelled what an earlier get left undone. */
-    if (count == 0 && numbers_sort(&planned) == DI_OK) {
+    if (count == 0) {
+        if (numbers_sort(&planned) != DI_OK)
+            planned.count = 0;
+        const bool drops_early_get = saved_queue_cancel(p, &planned, is_all);
+
         count = planned.count;
-        saved_queue_cancel(p, &planned, false);
+        if (count == 0 && drops_early_get)
+            count = 1; /* so that the screen offers an undo */
     }
     waits_cancel(p->waits, &wanted, is_all);
     lock_release(&p->get_jobs);

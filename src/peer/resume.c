@@ -238,6 +238,9 @@ static void search_again(struct resume_job *job)
     struct peer *p = job->peer;
     const struct get_search search = {
         .what = &job->what, .hurries_firewalled = true, .on_news = plan_found, .arg = job};
+
+    if (catalog_wait_scanned(p->catalog) != DI_OK || !await_peers(job))
+        return;
     const enum di_err err = holder_search_for_get(&p->queries, &search);
 
     if (err != DI_OK && err != DI_CANCELLED)

@@ -39,6 +39,7 @@ void saved_queue_add(struct peer *p, const struct numbers *rfcs, const struct ad
         queue_file_remove(&c->queue, rfcs->n[i], rfcs->n[i]);
         queue_file_add(&c->queue, rfcs->n[i], &only.holder, only.holder_id);
     }
+    c->awaits_first_rfc = false;
     save_locked(p);
     lock_release(&c->lock);
 }
@@ -82,7 +83,7 @@ void saved_queue_begin(struct peer *p, const struct peer_get *what)
     if (what->all) {
         c->queue.wants_companions = c->queue.is_changed = true;
         if (!what->has_from)
-            c->queue.compares_all = true;
+            c->queue.compares_all = c->awaits_first_rfc = true;
     }
     save_locked(p);
     lock_release(&c->lock);
@@ -114,6 +115,7 @@ static void drop_steps_locked(struct peer *p)
         q->is_changed = true;
     q->wants_companions = q->compares_all = false;
     q->compared.count = 0;
+    p->saved_queue.awaits_first_rfc = false;
     save_locked(p);
 }
 
@@ -163,7 +165,7 @@ static bool are_serial(struct peer *p, const struct numbers *rfcs)
     return true;
 }
 
-void saved_queue_cancel(struct peer *p, const struct numbers *rfcs, bool is_all)
+bool saved_queue_cancel(struct peer *p, const struct numbers *rfcs, bool is_all)
 {
     struct saved_queue *c = &p->saved_queue;
     struct dropped dropped = {.is_serial = are_serial(p, rfcs),
@@ -172,6 +174,9 @@ void saved_queue_cancel(struct peer *p, const struct numbers *rfcs, bool is_all)
     lock_acquire(&c->lock);
     for (size_t i = 0; i < rfcs->count; i++)
         add_with_holder(&dropped.queue, &c->queue, rfcs->n[i]);
+    const bool drops_early_get = is_all && c->awaits_first_rfc;
+    if (drops_early_get)
+        dropped.was_searching = true;
     if (is_all) {
         add_steps(&dropped.queue, &c->queue);
         drop_steps_locked(p);
@@ -181,6 +186,7 @@ void saved_queue_cancel(struct peer *p, const struct numbers *rfcs, bool is_all)
         c->dropped = dropped;
     }
     lock_release(&c->lock);
+    return drops_early_get;
 }
 
 struct dropped saved_queue_restore(struct peer *p)
@@ -192,6 +198,8 @@ struct dropped saved_queue_restore(struct peer *p)
 
     c->dropped = (struct dropped){0};
     c->gets++;
+    if (dropped.was_searching && dropped.queue.compares_all && dropped.queue.count == 0)
+        c->awaits_first_rfc = true;
     add_steps(&c->queue, &dropped.queue);
     for (size_t i = 0; i < dropped.queue.count; i++) {
         const struct number_set *rfcs = &dropped.queue.lines[i].rfcs;

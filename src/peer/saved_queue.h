@@ -29,6 +29,7 @@ struct saved_queue {
     size_t gets;            /* gets that have not ended; a resumed queue counts as one */
     int64_t saved_us;       /* when the file was last written */
     enum di_err told;       /* the result of the last write, so that a failure is logged once */
+    bool awaits_first_rfc;  /* a `get all` has begun, and no RFC has been queued since */
 };
 
 /* Adds RFCs to the queue. from: the only holder that may send them, or NULL. */
@@ -49,8 +50,9 @@ void saved_queue_release(struct peer *p);
 /*
  * Remembers the RFCs that are about to be cancelled, for an undo. They are ascending. is_all: the
  * user cancels everything, so the queue also forgets to compare copies and to get companion files.
+ * Returns whether this cancel drops a `get all` that has queued no RFC yet.
  */
-void saved_queue_cancel(struct peer *p, const struct numbers *rfcs, bool is_all);
+bool saved_queue_cancel(struct peer *p, const struct numbers *rfcs, bool is_all);
 /*
  * Puts back into the queue what was last cancelled, and returns it. The caller plans the downloads,
  * calls saved_queue_end after finish_run, and frees the result's queue.

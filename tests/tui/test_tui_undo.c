@@ -3,7 +3,11 @@
 
 #include "programs.h"
 
+#include <glob.h>
+#include <limits.h>
 #include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
 
 static struct vt rs, holder, v;
 
@@ -45,17 +49,17 @@ static void cancel_and_undo(void)
     vt_wait(&v, "3 queued");
 }
 
+/* arg: the text with which the screen counts the RFCs that are here. */
 static bool has_the_rest(struct vt *screen, void *arg)
 {
-    (void)arg;
-    return vt_find(screen, "4 here") >= 0 && program_same_file("full", "mine", "rfc90002.txt") &&
+    return vt_find(screen, arg) >= 0 && program_same_file("full", "mine", "rfc90002.txt") &&
            program_same_file("full", "mine", ".p2pdi/rfc-index.txt") &&
            program_same_file("full", "mine", ".p2pdi/errata.json");
 }
 
 static void await_the_rest(void)
 {
-    vt_wait_for(&v, "RFCs, index, errata and the whole text", has_the_rest, NULL);
+    vt_wait_for(&v, "RFCs, index, errata and the whole text", has_the_rest, (char[]){"4 here"});
     assert_false(program_same_file("full", "mine", "rfc90005.txt"));
 }
 
@@ -138,4 +142,50 @@ TEST_WITH(undo_gets_the_rfcs_of_a_peer_that_had_not_answered_yet, programs_prepa
     assert_true(program_same_file("late", "mine", "rfc90009.txt"));
     program_quit(&late);
     end_all();
+}
+
+/* Removes the file of the saved queue. Returns whether there was one. */
+static bool remove_queue(struct vt *screen, void *arg)
+{
+    char pattern[PATH_MAX];
+    glob_t found = {0};
+
+    (void)screen;
+    (void)arg;
+    snprintf(pattern, sizeof pattern, "%s/mine-state/peer-*/queue", getenv("DIR"));
+    const bool is_removed = glob(pattern, 0, NULL, &found) == 0 && remove(found.gl_pathv[0]) == 0;
+    globfree(&found);
+    return is_removed;
+}
+
+/* Begins a `get all` while a program is silent, cancels the get, and undoes that. */
+static void undo_before_the_first_index(struct vt *silent, const char *message)
+{
+    vt_freeze(silent);
+    program_peer(&v, 40, 100, "mine", "");
+    vt_wait(&v, "1 here");
+    vt_send(&v, "D");
+    vt_wait_for(&v, "the get to save its queue", remove_queue, NULL);
+    vt_send(&v, "X");
+    vt_wait(&v, message);
+    vt_send(&v, "d");
+    assert_int_equal(kill(silent->child, SIGCONT), 0);
+    vt_wait_for(&v, "RFCs, index, errata and the whole text", has_the_rest, (char[]){"5 here"});
+    end_all();
+}
+
+TEST_WITH(undo_restores_a_get_that_knew_no_peer_yet, programs_prepare, NULL)
+{
+    start_network();
+    undo_before_the_first_index(&rs, "1 download cancelled (d: undo)");
+}
+
+TEST_WITH(undo_restores_a_get_beside_the_plans_of_an_earlier_one, programs_prepare, NULL)
+{
+    start_network();
+    program_peer(&v, 40, 100, "mine", "");
+    queue_rfcs("D");
+    program_quit(&v);
+    assert_true(remove_queue(NULL, NULL));
+    undo_before_the_first_index(&holder, "cancelled (d: undo)");
 }

@@ -236,7 +236,8 @@ enum di_err peer_read(struct peer *p, uint32_t rfc, char **bytes, size_t *len) D
 /*
  * Cancels the downloads of the documents in all ranges. peer_sync does not want them again, and
  * calls of peer_get go on without them. A later peer_get resumes them. Returns how many were wanted,
- * or else how many an earlier get had planned.
+ * or else how many an earlier get had planned. A screen's `get all` that has queued no RFC yet
+ * counts as one.
  */
 size_t peer_drop(struct peer *p, const struct rfc_range *ranges, size_t count);
 /*
