@@ -12,14 +12,19 @@
 static struct vt rs, holder, v;
 
 /* A holder has five RFCs, the index and the errata. The library `mine` has a cut copy of RFC 90002. */
-static void start_network(void)
+static void start_holder(void)
 {
     program_library("full", 5);
     program_companions("full");
     program_cut_copy("full", "mine", 90002);
-    program_rs(&rs);
     program_peer(&holder, 24, 100, "full", "");
     vt_wait(&holder, "reachable yes");
+}
+
+static void start_network(void)
+{
+    program_rs(&rs);
+    start_holder();
 }
 
 static void end_all(void)
@@ -127,11 +132,12 @@ TEST_WITH(undo_gets_the_rfcs_of_a_peer_that_had_not_answered_yet, programs_prepa
 {
     struct vt late;
 
-    start_network();
+    program_rs(&rs);
     program_document("late", 90009, "Late", "Text.", 5);
     program_peer(&late, 24, 100, "late", "");
     vt_wait(&late, "reachable yes");
     vt_freeze(&late);
+    start_holder(); /* an earlier holder could learn the late peer's index, and pass it on */
     program_peer(&v, 40, 100, "mine", "");
     queue_rfcs("D");
     vt_wait(&v, "of at least 4"); /* the get is waiting for an index */
