@@ -65,7 +65,7 @@ begin_task() {
 section README.md 'Three terminals' 4
 open rs "${commands[0]}"
 open holder "${commands[1]}"
-eventually shows holder 'registered as peer'
+eventually shows holder 'registered +TTL'
 open mine "${commands[2]}"
 join mine
 press D '2 of 2 done' mine
@@ -86,7 +86,7 @@ eventually has_all home/rfcs second/rfcs
 [[ -s second/rfcs/rfc8601.txt ]] || fail "the mirror is empty"
 ln -s "$P2PDI" laptop/p2pdi
 open laptop "cd laptop; export HOME=$work/laptop XDG_STATE_HOME=; ${commands[3]}"
-eventually shows laptop 'registered as peer'
+eventually shows laptop 'registered +TTL.*by tunnel'
 quit laptop second first rs
 
 section docs/DASHBOARD.md 'two tasks by hand' 1
