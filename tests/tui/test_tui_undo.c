@@ -128,6 +128,14 @@ TEST_WITH(undo_keeps_the_chosen_holder, programs_prepare, NULL)
     end_all();
 }
 
+/* The screen counts an RFC once it is checked, which is before its file gets its name. */
+static bool has_late_rfc(struct vt *screen, void *arg)
+{
+    (void)arg;
+    return vt_find(screen, "6 known, 5 here") >= 0 &&
+           program_same_file("late", "mine", "rfc90009.txt");
+}
+
 TEST_WITH(undo_gets_the_rfcs_of_a_peer_that_had_not_answered_yet, programs_prepare, NULL)
 {
     struct vt late;
@@ -144,8 +152,7 @@ TEST_WITH(undo_gets_the_rfcs_of_a_peer_that_had_not_answered_yet, programs_prepa
     cancel_and_undo();
     assert_int_equal(kill(late.child, SIGCONT), 0);
     vt_send(&v, ":resume" ENTER);
-    vt_wait(&v, "6 known, 5 here");
-    assert_true(program_same_file("late", "mine", "rfc90009.txt"));
+    vt_wait_for(&v, "the late peer's RFC", has_late_rfc, NULL);
     program_quit(&late);
     end_all();
 }
