@@ -11,6 +11,8 @@
 #include "tasks.h"
 #include "workplace.h"
 
+#include "p2pdi/common/base/timeout.h"
+#include "p2pdi/common/net/connect.h"
 #include "p2pdi/common/net/monitor.h"
 #include "p2pdi/common/system/host.h"
 
@@ -291,9 +293,21 @@ static enum di_err take_part(struct visit *v)
     return err;
 }
 
+/* Will the next read of orders return at once? Waits until until_us for the thread "orders". */
+static bool await_orders(struct leader_conn *t, int64_t until_us)
+{
+    struct pollfd orders = {.fd = t->pipe[0], .events = POLLIN};
+
+    if (t->end != DI_OK)
+        return true;
+    return orders.fd >= 0 && clock_mono_us() < until_us &&
+           poll_until(&orders, 1, until_us) == DI_OK;
+}
+
 /* A leader that is done does not wait for a slow guest. Its last words may still be on their way. */
 static enum di_err hear_last_words(struct visit *v)
 {
+    const int64_t until_us = clock_mono_us() + timeout_of(WAIT_LAB_FAREWELL);
     enum di_err err = DI_CLOSED;
     struct lab_message m;
 
@@ -302,7 +316,8 @@ static enum di_err hear_last_words(struct visit *v)
             if (lab_message_parse(line, &m) == DI_OK && (m.kind == LAB_RESULT || m.kind == LAB_BYE))
                 err = obey(v, &m);
         }
-    } while (v->leader_conn.end != DI_OK && leader_conn_read_orders(&v->leader_conn) == DI_OK);
+    } while (await_orders(&v->leader_conn, until_us) &&
+             leader_conn_read_orders(&v->leader_conn) == DI_OK);
     return v->is_over ? err : DI_CLOSED;
 }
 

@@ -118,6 +118,17 @@ def test_each_end_leaves_no_peer_and_no_file():
             assert not is_running(peer)
 
 
+def test_the_last_orders_may_come_after_another_connection_has_closed():
+    with Guest() as guest:
+        guest.welcome()
+        same(guest.order("task 1 5000 1 1", "start 1 9 here"), "fetch 7 1")
+        guest.requests.sock.close()
+        guest.settle()
+        guest.polls.send("result All is well\nbye")
+        guest.says("All is well")
+        guest.ends(0)
+
+
 def test_a_repeat_may_have_other_documents_but_not_more_bytes():
     with Guest() as guest:
         guest.welcome()
