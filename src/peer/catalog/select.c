@@ -208,12 +208,15 @@ struct refusals {
 static bool refuse_row(void *arg, const struct rfc_entry *e)
 {
     struct refusals *r = arg;
+    if (e->rfc == r->allowed)
+        return true;
+
     struct numbers *to = r->numbers;
     const bool is_noted = ends_with(to, e->rfc);
     const bool is_wanted_text = e->format == 0 && select_means(r->what, e->rfc);
     const bool is_other_holder =
         !e->own && r->what->has_from && !addr_equal(&e->holder, &r->what->from);
-    if (!is_wanted_text || is_other_holder || e->rfc == r->allowed)
+    if (!is_wanted_text || is_other_holder)
         return true;
     if (e->own || trust_allows(e->rfc, &e->sha256)) {
         r->allowed = e->rfc;
