@@ -214,9 +214,9 @@ enum di_err peer_wait_peers(struct peer *p, size_t n, int64_t timeout_us)
             continue;
         }
         /*
- * No peer has come or gone. The pause is short at first, because the answer may have told of
- * another change. It grows to a second for a server that does not support long polls.
- */
+         * No peer has come or gone. The pause is short at first, because the answer may have told
+         * of another change. It grows to a second for a server that does not support long polls.
+         */
         pause_us = DI_MIN(2 * pause_us + PAUSE_FIRST_US, CLOCK_US_PER_S);
         if (stop_sleep(&p->env.stop, DI_MIN(now_us + pause_us, deadline_us)) != DI_OK)
             return DI_CANCELLED;

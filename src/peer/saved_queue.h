@@ -15,7 +15,7 @@ struct dropped {
      * The cancelled RFCs. If everything was cancelled, also the work that was left for finish_run.
      */
     struct queue_file queue;
-    bool is_serial;     /* the RFCs were to come one at a time */
+    bool is_serial;     /* the saved get downloads one RFC at a time */
     bool was_searching; /* a get was still finding out which RFCs the peers have */
 };
 

@@ -58,7 +58,10 @@ void probes_free(struct probes *p);
  */
 void probes_ask(struct probes *p, const struct addr *at, int64_t rtt_us,
                 void (*done)(void *arg, enum wire_reachable r), void *arg);
-/* Works like probes_ask, for a result that nobody waits for. Probes only if a thread is free. */
+/*
+ * Works like probes_ask, for a result that nobody waits for. Reports "unknown" at once if another
+ * probe already waits for a busy thread.
+ */
 void probes_ask_if_idle(struct probes *p, const struct addr *at,
                         void (*done)(void *arg, enum wire_reachable r), void *arg);
 /* Works like probes_ask, but the peer that answers must identify itself by this tunnel tag. */
@@ -225,8 +228,8 @@ enum di_err registry_save_locked(struct registry *g, void (*durable)(void *arg, 
  * Restarts the TTL of the record with the request's cookie, and copies the record to *r.
  * DI_NOT_FOUND: the cookie is missing or unknown. DI_CLOSED: the record is inactive, or lists
  * another port than the request, or another host than `from`; it is copied but not renewed. If
- * `from` is NULL, any host will do. A peer whose record is inactive only because another peer
- * shares its address (registry_is_shadowed_locked) gets DI_OK.
+ * `from` is NULL, any host will do. A record may be inactive only because another peer shares its
+ * address (registry_is_shadowed_locked). That is DI_OK if `from` is set and the peer uses no tunnels.
  */
 enum di_err registry_renew(struct registry *g, const struct wire_request *w,
                            const struct addr *from, struct peer_record *r) DI_MUST_CHECK;
@@ -354,7 +357,7 @@ void rs_page_write(struct buf *out, struct page_about *about, const struct rs *r
  * request is redirected to a peer.
  */
 bool rs_is_forwarded(const struct wire_request *r);
-/* Redirects a browser to the peer with the most documents that will show it pages. */
+/* Redirects a browser to the largest library among the peers that allow this browser access. */
 void rs_lead_to_library(struct service_request *q);
 
 /* ---- peer_list_text.c ------------------------------------------------------------------------ */

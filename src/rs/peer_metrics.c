@@ -1,5 +1,5 @@
 /*
- * Scrapes the peers' /metrics, to learn how many documents they hold and to whom they show pages.
+ * Scrapes the peers' /metrics, to learn how many documents they hold and who may see their pages.
  * The thread "census" asks only when a browser needs the answers; the request waits meanwhile.
  */
 #include "internal.h"

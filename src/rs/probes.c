@@ -122,7 +122,10 @@ void probes_free(struct probes *p)
     free(p);
 }
 
-/* Queues the probe, or reports "unknown" at once. Only an urgent probe waits for a busy thread. */
+/*
+ * Queues the probe, or reports "unknown" at once. A probe that is not urgent is queued only if no
+ * other probe waits for a busy thread.
+ */
 static void submit(struct probes *p, const struct question *q, bool is_urgent)
 {
     lock_acquire(&p->lock);

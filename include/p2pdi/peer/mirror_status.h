@@ -15,10 +15,10 @@ struct mirror_status {
     /* Some peers have not been asked for their indexes yet, or are still answering. */
     bool has_unasked;
     size_t silent; /* peers that were asked, and have never sent their indexes */
-    bool is_busy;  /* the mirror scans or downloads, so the members below are not filled in */
+    bool is_busy;  /* the mirror scans or downloads, so of the rest only `companions` is set */
 
     bool needs_tunnel; /* --tunnel would help one of the silent peers */
-    size_t skipped;    /* generated samples that peers offer, and that the mirror leaves out */
+    size_t skipped;    /* generated demo documents that peers offer; a mirror takes none */
     size_t lacking;    /* RFCs that are not here, though offered or in the trusted list */
     struct rfc_range ranges[MIRROR_RANGES_MAX]; /* the lowest ranges of lacking RFCs */
     size_t range_count;  /* all ranges of lacking RFCs, also those that `ranges` has no room for */

@@ -177,7 +177,8 @@ void peer_walk_peers(struct peer *p, bool (*visit)(void *arg, const struct wire_
                      void *arg);
 /*
  * Visits only the peers that may be sent the user's search words (docs/SECURITY.md). Without a
- * network key it asks the servers first. Returns false if it leaves out some peers.
+ * network key it asks the servers first. Returns false if it leaves out some peers. With
+ * cfg.keeps_words it visits no peer, and returns true.
  */
 bool peer_walk_search_peers(struct peer *p,
                             bool (*visit)(void *arg, const struct wire_peer_row *row), void *arg);

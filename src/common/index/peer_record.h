@@ -45,7 +45,7 @@ struct record {
 };
 _Static_assert(sizeof(struct record) <= 136, "a record has grown");
 
-/* An active peer that gives through tunnels. */
+/* An active peer that serves through tunnels. */
 struct giver {
     uint32_t peer, rtt_us;
     uint64_t tag;

@@ -52,7 +52,7 @@ static void pause_end(void)
     paused_until_us = 0;
 }
 
-/* Returns when the next thread may ask for a tunnel; 0: there is no pause. */
+/* Returns the time at which the next thread may ask for a tunnel after a 503; 0: at once. */
 static int64_t pause_turn_us(void)
 {
     return net_tunnels_are_scarce() ? paused_until_us : 0;

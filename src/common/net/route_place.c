@@ -41,7 +41,11 @@ static enum wire_place place_of(const struct wire_peer_row *row, const struct ad
         return WIRE_PLACE_ELSEWHERE;
     if (!net_is_here(server))
         return WIRE_PLACE_AT_SERVER;
-    /* Other implementations have no socket for `top`, but most of them do not try ports either. */
+    /*
+     * look_for_server finds only p2pdi's own server, so another P2P-DI server would look like a port
+     * forward. Most other servers never mark a peer as reachable. So suspect a forward only if the
+     * server has reached the peer at a loopback address.
+     */
     if (!addr_is_loopback(&row->addr) || row->reachable != WIRE_REACHABLE_YES)
         return WIRE_PLACE_HERE;
     (void)pthread_once(&once, look_for_server);

@@ -17,7 +17,8 @@
 #define NEAR_WINDOW 16 /* most requests in flight on a connection with a short round trip */
 
 /*
- * Asks once for a search for holders if the pool has none left to try. Releases the lock meanwhile.
+ * Calls events.stuck if the pool has no holder left to try, so that the peer searches for holders.
+ * Does so once for each change of the pool, and releases the lock meanwhile.
  * Returns false if the pool has changed in that time, so that the caller must not sleep.
  */
 static bool report_stuck_locked(struct pool *pool)

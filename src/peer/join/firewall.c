@@ -1,4 +1,7 @@
-/* Finds out which tool manages the firewall, and writes its commands. Any thread. */
+/*
+ * Finds out which tool manages the firewall, and writes the commands by which the user can open a
+ * port. Any thread.
+ */
 #include "p2pdi/peer/join/firewall.h"
 
 #include "p2pdi/common/base/buf.h"

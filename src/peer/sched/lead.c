@@ -270,7 +270,10 @@ bool lead_spares(const struct sched *s, const struct holder *h, int64_t now_us)
     if (front != NULL && !lead_outpaces(s, plan_find_offer(front, h)))
         return false;
 
-    /* The slow holder is still asked if the fastest holder cannot deliver its rarest document. */
+    /*
+     * The slow holder would next be asked for the rarest document that it offers. Leave out that
+     * request only if the fastest holder can deliver the same document.
+     */
     const struct offer *same = plan_find_offer(offer_of(h->ready.at[0])->doc, s->lead);
 
     return same != NULL && ready_has(&same->ready);

@@ -27,9 +27,9 @@ struct call_limits {
     int64_t linger_us; /* how long a request that was sent still waits for its answer after that */
     size_t rows_max;   /* of an index: a longer one is not waited for, DI_LIMIT. 0: any */
     /*
- * For an index: a failure does not count against the peer. For lists of peers: a server that was
- * silent last time gets only a moment, whatever the stake.
- */
+     * For an index: a failure does not count against the peer. For lists of peers: a server that
+     * was silent last time gets only a moment, whatever the stake.
+     */
     bool is_glance;
     bool hurries_firewalled; /* a firewalled peer (wire/rows.h) gets only a moment to accept */
     struct rtt *rtt;         /* learns the round trip; NULL: that of the sink */

@@ -46,8 +46,8 @@ void neighbours_free(struct neighbours *n);
 
 /*
  * Asks the servers for peers (PQUERY), and updates the table. If peers came or went, sets *changed,
- * unless `changed` is NULL, and emits PEER_EV_PEERS. With `always`, emits that event in any
- * case.
+ * unless `changed` is NULL, and emits PEER_EV_PEERS. With `always`, also emits that event for an
+ * answer without changes.
  */
 enum di_err neighbours_refresh(struct neighbours *n, const struct call_limits *limits, bool always,
                                bool *changed) DI_MUST_CHECK;
@@ -75,7 +75,7 @@ void neighbours_walk(struct neighbours *n,
                      bool (*visit)(void *arg, const struct wire_peer_row *row), void *arg);
 /*
  * Converts a peer id or an address with a port, as the user typed it, to an address. DI_NOT_FOUND:
- * `word` is neither.
+ * `word` is neither an address nor the id of a listed peer.
  */
 enum di_err neighbours_resolve(struct neighbours *n, struct slice word, struct addr *out)
     DI_MUST_CHECK;
@@ -107,10 +107,11 @@ bool neighbours_may_ask(struct neighbours *n, const struct addr *peer);
 struct dealings {
     uint64_t tunnel_tag; /* identifies the neighbour in tunnels; 0 if it accepts none */
     bool has_answered;   /* the neighbour has answered, and has not left since */
-    bool is_firewalled;  /* neither the server nor this peer has reached the neighbour directly */
-    bool asked;          /* the neighbour has sent its index, or a request to it has failed */
-    bool failed;         /* the last answer did not come or was useless */
-    bool needs_tunnel;   /* the last question failed, and --tunnel at that neighbour would help */
+    /* The neighbour has sent Holds, but neither the server nor this peer reaches it directly. */
+    bool is_firewalled;
+    bool asked;        /* the neighbour has sent its index, or a request to it has failed */
+    bool failed;       /* the last answer did not come or was useless */
+    bool needs_tunnel; /* the last question failed, and --tunnel at that neighbour would help */
 };
 struct dealings neighbours_dealings(struct neighbours *n, const struct addr *a);
 
@@ -262,9 +263,10 @@ struct missed_neighbour {
      * neighbour holds at present.
      */
     bool is_silent;
-    bool is_firewalled; /* neither the server nor this peer has reached the neighbour directly */
-    bool has_told;      /* the neighbour's index has come at some time */
-    bool owes_index;    /* the neighbour has failed, and has sent no index since */
+    /* The neighbour has sent Holds, but neither the server nor this peer reaches it directly. */
+    bool is_firewalled;
+    bool has_told;   /* the neighbour's index has come at some time */
+    bool owes_index; /* the neighbour has failed, and has sent no index since */
 };
 /*
  * Makes a heap array of the neighbours whose current index we lack. If `only` is not NULL,

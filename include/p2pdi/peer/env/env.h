@@ -32,7 +32,7 @@ enum peer_compress {
 };
 
 struct peer_config {
-    struct addr rs[PEER_RS_MAX]; /* the registration servers, tried in this order */
+    struct addr rs[PEER_RS_MAX]; /* the addresses of all registration servers */
     size_t rs_count;
     /*
      * The servers' names as the user wrote them, which are resolved again when no server answers.

@@ -72,7 +72,10 @@ enum peer_event_kind {
     PEER_EV_REPLACED,
     /* A signed list of digests has come into force. Sets serial and files; sha256 is the signer. */
     PEER_EV_LIST,
-    /* A get has ended. Sets files, bytes, us, voted, differing, replaced and ok. */
+    /*
+     * A get has ended. Sets files, bytes, us, voted, differing, replaced, dead and ok. `what` is the
+     * library's directory.
+     */
     PEER_EV_COMPLETE,
     /* An error: `what` has failed because of `why`, and `hint` is advice for the user. */
     PEER_EV_ERROR
