@@ -372,7 +372,7 @@ static const struct section sections[] = {
      "machine makes all its visitors local. With `--web all`, the default without a key, anybody "
      "can read pages, lists and documents. With `--web off` nobody can.\n"
      "A program with a key uses a server of its network that has the key, without asking its user. "
-     "A peer with a key gives through tunnels, unless it has `--tunnel=no`.",
+     "A peer with a key serves through tunnels, unless it has `--tunnel=no`.",
      NULL, NULL},
     {"A SIGNED LIST",
      "Without a list, the holders of an RFC decide which text is right. `p2pdi sign --with KEY` "

@@ -59,7 +59,9 @@ const char *const manual_options[OPTION_COUNT] = {
                 "many texts, and with another key than the last list.",
     [OPT_BATCH] = "Runs the commands in the file, or those from standard input if no file is "
                   "named. p2pdi-batch(7) lists the commands.",
-    [OPT_COMMAND] = "Runs these commands of the batch language, with `;` between them, and ends.",
+    [OPT_COMMAND] =
+        "Runs these commands of the batch language, with `;` between them, and ends. "
+        "Unless the last one is `quit`, the peer may first serve others for up to two minutes.",
     [OPT_WEB] = "Says who gets pages in a browser: `all`, only this machine with `local`, or "
                 "nobody with `off`. Without this option it is `all`, or `local` if there is a key.",
     [OPT_MANUAL] = "Keeps the peer from registering by itself. It registers when you tell it to.",
