@@ -36,6 +36,8 @@ expect 0 peer help peer
 has peer.log '(no; with a key yes)'
 expect 0 tunnels help tunnels
 has tunnels.log --tunnel NAT
+expect 0 dashes help --tunnel
+has dashes.log --tunnel NAT
 expect 0 options help options
 has options.log '--trust SIGNER'
 has_not options.log --limit

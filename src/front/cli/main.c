@@ -230,7 +230,7 @@ static enum cli_exit run_word(struct events *e, int argc, char **argv, struct bu
         help_batch(text); /* from `p2pdi help batch` */
     else if (strcasecmp(word, "options") == 0 && strcmp(next, "--help") == 0)
         help_shared_options(text);
-    else if (strcmp(next, "--help") == 0 && help_option(text, word))
+    else if (strcmp(next, "--help") == 0 && help_option(text, name))
         return CLI_EXIT_OK;
     else if (strcasecmp(word, "completion") != 0)
         return fail_unknown(e, argv + 1);
