@@ -135,10 +135,12 @@ void host_mount_point(const char *path, char out[PATH_MAX])
     while (getmntent_r(all, &m, line, sizeof line) != NULL) {
         const size_t n = strlen(m.mnt_dir);
 
+        if (n >= PATH_MAX)
+            continue;
         /* An automounter keeps the place of a disk that is not there. */
         if (n > strlen(out) && strncmp(path, m.mnt_dir, n) == 0 &&
             (n == 1 || path[n] == '/' || path[n] == '\0') && strcmp(m.mnt_type, "autofs") != 0)
-            (void)snprintf(out, PATH_MAX, "%s", m.mnt_dir);
+            memcpy(out, m.mnt_dir, n + 1);
     }
     (void)endmntent(all);
 }

@@ -21,8 +21,8 @@ static bool has_answered_last_time(struct registrar *r, size_t server)
 
 static void ask_server(struct registrar *r, size_t server, registrar_holds_fn *visit, void *arg)
 {
-    struct wire_request request = {
-        .method = WIRE_PQUERY, .limit = SAMPLE_MAX, .holds = SLICE("all")};
+    const struct slice all = SLICE("all");
+    struct wire_request request = {.method = WIRE_PQUERY, .limit = SAMPLE_MAX, .holds = all};
     const struct call_limits limits = {.deadline_us = clock_mono_us() + timeout_of(WAIT_VERDICT),
                                        .waker = r->env->stop.waker};
     struct wire_rows cursor = {0};
