@@ -177,9 +177,10 @@ static enum di_err poll_servers(struct peer *p, int64_t now_us, int64_t deadline
 {
     const int64_t left_s = (deadline_us - now_us) / CLOCK_US_PER_S;
     const int64_t call_us = now_us + POLL_S * CLOCK_US_PER_S + timeout_of(WAIT_CALL);
-    const struct call_limits limits = {.deadline_us = DI_MIN(call_us, deadline_us),
-                                       .waker = p->env.stop.waker,
-                                       .wait_s = (unsigned)DI_MIN(left_s, POLL_S)};
+    struct call_limits limits = {.deadline_us = DI_MIN(call_us, deadline_us),
+                                 .waker = p->env.stop.waker};
+    if (rs_client_count(p->rs) == 1) /* a long poll to several servers would wake that waker */
+        limits.wait_s = (unsigned)DI_MIN(left_s, POLL_S);
     return neighbours_refresh(p->neighbours, &limits, false, changed);
 }
 
@@ -246,14 +247,6 @@ enum di_err peer_pquery(struct peer *p, int64_t timeout_us)
     return rs_report(p->rs, "the peer list could not be had", err);
 }
 
-void peer_hear_servers(struct peer *p, enum stake stake)
-{
-    const struct call_limits limits = {.deadline_us = clock_mono_us() + timeout_of(WAIT_CALL),
-                                       .waker = p->env.stop.waker,
-                                       .stake = stake};
-    (void)!neighbours_refresh(p->neighbours, &limits, false, NULL);
-}
-
 #define PQUERY_HINT "ask for the peer list again (pquery): the peer may have left"
 
 /* Would --tunnel help the peer `from`, or with NULL one of the peers that the event lists as tried? */
@@ -300,6 +293,15 @@ static void report_no_index(struct peer *p, const struct addr *from, enum di_err
     emit_error(&p->env, "no index could be had", why, hint);
 }
 
+static enum di_err ask_until(struct peer *p, enum purpose purpose, enum rfc_scope scope,
+                             int64_t deadline_us)
+{
+    struct query query = purpose_query(purpose, clock_mono_us());
+    query.scope = scope;
+    query.limits.deadline_us = deadline_us;
+    return query_many(&p->queries, &query);
+}
+
 /*
  * Asks all neighbours for their indexes with a short timeout. Those that fail get a second try,
  * until the deadline.
@@ -307,14 +309,10 @@ static void report_no_index(struct peer *p, const struct addr *from, enum di_err
 static enum di_err ask_everyone(struct peer *p, enum rfc_scope scope,
                                 const struct call_limits *limits)
 {
-    struct query query = {
-        .whom = {.others = SIZE_MAX}, .insists = true, .scope = scope, .limits = *limits};
-    query.limits.first_us = clock_mono_us() + timeout_of(WAIT_PROMPT);
-    enum di_err err = query_many(&p->queries, &query);
+    enum di_err err = ask_until(p, ASK_EVERYONE, scope, limits->deadline_us);
     if (err == DI_CANCELLED || !neighbours_survey(p->neighbours, 0).any_failed)
         return err;
-    query.whom.kind = WHOM_FAILED;
-    enum di_err late = query_many(&p->queries, &query);
+    enum di_err late = ask_until(p, ASK_EVERYONE_AGAIN, scope, limits->deadline_us);
     if (err == DI_OK && late != DI_CANCELLED)
         return DI_OK;
     return late;
@@ -333,14 +331,14 @@ static enum di_err ask_named(struct peer *p, const struct addr *from,
                              const struct call_limits *limits)
 {
     neighbours_add_named(p->neighbours, from);
-    const enum di_err err = query_in_turn(&p->queries, from, RFC_SCOPE_ALL, limits);
+    const enum di_err err = query_in_turn(&p->queries, from, RFC_SCOPE_ALL, limits, TURN_ALWAYS);
     const bool is_unreached = err == DI_TIMEOUT || err == DI_REFUSED || err == DI_UNREACHABLE;
     if (!is_unreached || net_route_has_tunnel(from))
         return err;
     (void)!neighbours_refresh(p->neighbours, limits, true, NULL);
     if (!net_route_has_tunnel(from))
         return err;
-    return query_in_turn(&p->queries, from, RFC_SCOPE_ALL, limits);
+    return query_in_turn(&p->queries, from, RFC_SCOPE_ALL, limits, TURN_ALWAYS);
 }
 
 enum di_err peer_rfcquery(struct peer *p, const struct addr *from, int64_t timeout_us)
@@ -379,10 +377,9 @@ enum di_err peer_verify(struct peer *p, bool repair, struct copies_result *out)
 {
     struct unheard_server unheard[PEER_RS_MAX];
     if (neighbours_is_partial(p->neighbours) || registrar_unheard(p->registrar, unheard) > 0)
-        peer_hear_servers(p, STAKE_VERDICT);
+        (void)purpose_ask_servers(&p->queries, LIST_FOR_VERDICT);
     enum di_err err = catalog_wait_scanned(p->catalog);
-    const struct call_limits limits = {.deadline_us = clock_mono_us() + timeout_of(WAIT_CALL),
-                                       .waker = p->env.stop.waker};
+    const struct call_limits limits = purpose_limits(&p->env, ASK_EVERYONE);
     if (err == DI_OK)
         err = ask_everyone(p, RFC_SCOPE_OWN, &limits);
     /* The caller learns of peers that failed from peer_silent. */

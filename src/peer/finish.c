@@ -31,34 +31,20 @@ static bool look_whole(struct peer *p, const struct numbers *held)
 }
 
 /*
- * Returns how long a silent neighbour may delay a get of documents that are here. The wait is short
- * if all copies look whole, since only a warning is at stake. joining_us is the time that the
- * server took to answer, or 0 if that is not known.
- */
-static int64_t wait_for_held_us(struct peer *p, const struct numbers *held, int64_t joining_us)
-{
-    const int64_t short_us = timeout_of(WAIT_SILENCE) + GLANCE_JOINS * joining_us;
-    bool is_short = joining_us > 0 && short_us < timeout_of(WAIT_PROMPT) && look_whole(p, held);
-    return is_short ? short_us : timeout_of(WAIT_PROMPT);
-}
-
-/*
  * Asks which editions others have of these documents, which are here. Without any documents it asks for
  * whole indexes. Neighbours that fail are left out.
  */
 static void ask_about_held(struct peer *p, const struct numbers *held, int64_t joining_us)
 {
-    const int64_t wait_us = wait_for_held_us(p, held, joining_us);
-    int64_t now_us = clock_mono_us();
-    const struct query query = {.whom = {.others = ASKED_ABOUT_HELD},
-                                .few = held->count > 0 && held->count <= LOOKUP_MAX ? held : NULL,
-                                .prompt_us = wait_us,
-                                .awaits_first = held->count == 0,
-                                .scope = RFC_SCOPE_OWN,
-                                .limits = {.deadline_us = now_us + timeout_of(WAIT_CALL),
-                                           .first_us = now_us + wait_us,
-                                           .hurries_firewalled = true,
-                                           .waker = p->env.stop.waker}};
+    const int64_t now_us = clock_mono_us();
+    struct query query =
+        purpose_query(held->count > 0 ? ASK_EDITIONS : ASK_EDITIONS_OF_QUEUE, now_us);
+    struct query brief = purpose_query(ASK_EDITIONS_OF_WHOLE, now_us);
+    brief.limits.first_us += GLANCE_JOINS * joining_us;
+    if (joining_us > 0 && brief.limits.first_us < query.limits.first_us && look_whole(p, held))
+        query = brief;
+    if (held->count > 0 && held->count <= LOOKUP_MAX)
+        query.few = held;
     (void)query_many(&p->queries, &query);
     downloads_close_unused(p->downloads);
 }
@@ -90,18 +76,12 @@ static bool is_one_busy(struct peer *p)
  */
 static void ask_about_cut(struct peer *p, const struct peer_get *what, int64_t since_us)
 {
-    const int64_t until_us = clock_mono_us() + timeout_for(NULL, STAKE_VERDICT);
+    struct query query = purpose_query(ASK_ABOUT_CUT, clock_mono_us());
     struct numbers cut = {0};
     list_cut(p, what, &cut);
-    struct query query = {
-        .whom = {.kind = WHOM_UNHEARD_OR_FAILED, .since_us = since_us, .others = ASKED_ABOUT_HELD},
-        .few = cut.count <= LOOKUP_MAX ? &cut : NULL,
-        .scope = RFC_SCOPE_OWN,
-        .limits = {.deadline_us = until_us, .first_us = until_us}};
-    while (cut.count > 0) {
-        query.prompt_us = until_us - clock_mono_us();
-        if (query.prompt_us <= 0)
-            break;
+    query.whom.since_us = since_us;
+    query.few = cut.count <= LOOKUP_MAX ? &cut : NULL;
+    while (cut.count > 0 && clock_mono_us() < query.limits.deadline_us) {
         (void)query_many(&p->queries, &query);
         if (!is_one_busy(p) ||
             stop_sleep(&p->env.stop, clock_mono_us() + TIMEOUT_RETRY_US) != DI_OK)
@@ -117,7 +97,8 @@ static void ask_for_editions(struct peer *p, struct finish *f)
     if (f->is_early && (waits_result(p->waits, f->get).done > 0 || !look_whole(p, &f->held))) {
         numbers_fini(&f->held);
         select_held(p->catalog, f->what, &f->held);
-        peer_hear_servers(p, look_whole(p, &f->held) ? STAKE_MORE : STAKE_VERDICT);
+        (void)purpose_ask_servers(&p->queries,
+                                  look_whole(p, &f->held) ? LIST_FOR_MORE : LIST_FOR_VERDICT);
         f->joining_us = 0;
     }
     if (f->held.count > 0 || f->needs_indexes)

@@ -7,9 +7,6 @@
 
 #include "parts.h"
 
-/* How many neighbours, besides the partners, are asked for their editions of the copies here. */
-#define ASKED_ABOUT_HELD 48
-
 struct finish {
     /* The request. Its RFCs are compared with other peers' editions, unless it names one holder. */
     const struct peer_get *what;

@@ -6,18 +6,12 @@
 #include "last_look.h"
 
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/at_once.h"
 #include "p2pdi/peer/discover/holder_search.h"
 
 /* A get that ends this soon after a peer's timeout does not ask that peer again. */
 #define RETRY_AFTER_US CLOCK_US_PER_S
-
-static int64_t glance_us(const struct peer *p)
-{
-    return timeout_of(WAIT_GLANCE) + timeout_extra_us(&p->env.sink.rtt);
-}
 
 /* ---- servers --------------------------------------------------------------------------------- */
 
@@ -42,12 +36,11 @@ static bool has_incomplete_list(struct peer *p)
 /* Asks all servers for their lists, since a silent peer may be back at another port. */
 static void ask_servers(struct peer *p)
 {
-    const int64_t wait_us = is_any_server_heard(p) ? timeout_of(WAIT_VERDICT) : glance_us(p);
-    const struct call_limits limits = {.deadline_us = clock_mono_us() + wait_us,
-                                       .stake = STAKE_VERDICT,
-                                       .is_glance = true,
-                                       .waker = p->env.stop.waker};
+    const bool glances = !is_any_server_heard(p);
+    struct call_limits limits = purpose_limits(&p->env, glances ? LIST_LAST_GLANCE : LIST_LAST);
 
+    if (glances)
+        limits.deadline_us += timeout_extra_us(&p->env.sink.rtt);
     neighbours_refresh_anyway(p->neighbours, &limits);
 }
 
@@ -79,44 +72,6 @@ static bool is_worth_asking(const struct missed_peer *peer)
     return !peer->state.is_silent || missed_may_have_more(peer);
 }
 
-/* Has the get already waited for that peer in vain? A refused connection takes no time. */
-static bool has_cost_time(const struct missed_neighbour *peer)
-{
-    return peer->outcome != DI_OK && peer->outcome != DI_REFUSED;
-}
-
-/* Asks a peer for its index. Returns false if another thread is asking that peer. */
-static bool try_index(struct peer *p, const struct addr *peer, int64_t wait_us)
-{
-    const struct call_limits limits = {.deadline_us = clock_mono_us() + timeout_of(WAIT_CALL),
-                                       .first_us = clock_mono_us() + wait_us,
-                                       .waker = p->env.stop.waker};
-    bool changed = false;
-
-    return query_one(&p->queries, peer, RFC_SCOPE_OWN, &limits, NULL, &changed) != DI_IN_USE;
-}
-
-/* Asks a peer for its index. If another thread is asking already, it waits for that answer. */
-static void ask_for_index(struct peer *p, const struct missed_neighbour *before, int64_t wait_us)
-{
-    /* A first index may take minutes on a slow line. The other thread has its own timeouts. */
-    const bool may_take_long = !before->has_told && !has_cost_time(before);
-    int64_t until_us = may_take_long ? INT64_MAX : clock_mono_us() + wait_us;
-    struct missed_neighbour now;
-
-    while (!try_index(p, &before->addr, wait_us) && clock_mono_us() < until_us) {
-        if (stop_sleep(&p->env.stop, clock_mono_us() + TIMEOUT_LOOK_US) != DI_OK)
-            return;
-        if (!neighbours_is_missed(p->neighbours, &before->addr, &now))
-            return;
-        if (now.outcome != DI_OK && now.outcome != before->outcome)
-            return;
-        /* A list that is arriving may be this peer's first index. Merging it takes time, too. */
-        if (!now.has_told && p->env.sink.list_bytes > 0)
-            until_us = DI_MAX(until_us, clock_mono_us() + timeout_of(WAIT_WORK));
-    }
-}
-
 /* Asks peer i of look->peers again, and notes whether that peer is still silent. */
 static void ask_peer(void *arg, size_t i)
 {
@@ -124,16 +79,16 @@ static void ask_peer(void *arg, size_t i)
     struct peer *p = q->look->peer;
     struct missed_peer *peer = &q->look->peers.list[i];
     struct missed_neighbour *state = &peer->state, now;
-    const int64_t wait_us = has_cost_time(state) ? glance_us(p) : timeout_of(WAIT_CALL);
+    const bool glances = neighbours_has_cost_time(state->outcome);
+    struct query query = purpose_query(glances ? ASK_LAST_GLANCE : ASK_LAST, clock_mono_us());
 
-    if (peer->is_asked || !is_worth_asking(peer) || (has_cost_time(state) && !q->retries))
+    if (peer->is_asked || !is_worth_asking(peer) || (glances && !q->retries))
         return;
-    if (q->few.count > 0)
-        (void)query_many(&p->queries, &(struct query){.whom = {.only = &state->addr, .others = 1},
-                                                      .few = &q->few,
-                                                      .prompt_us = wait_us});
-    else
-        ask_for_index(p, state, wait_us);
+    query.whom.only = &state->addr;
+    query.few = q->few.count > 0 ? &q->few : NULL;
+    if (glances)
+        query.limits.first_us += timeout_extra_us(&p->env.sink.rtt);
+    (void)query_many(&p->queries, &query);
 
     if (!neighbours_is_missed(p->neighbours, &state->addr, &now)) {
         state->is_silent = false;
@@ -142,7 +97,7 @@ static void ask_peer(void *arg, size_t i)
     /* An answer about single documents does not replace an index that the get needs. */
     state->is_silent = now.is_silent || (q->few.count == 0 && !now.has_told);
     /* Keep an earlier error, since a short second try can only show a timeout. */
-    if (!has_cost_time(state))
+    if (!glances)
         state->outcome = now.outcome != DI_OK ? now.outcome : DI_TIMEOUT;
 }
 

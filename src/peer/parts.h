@@ -28,7 +28,7 @@
 #include "p2pdi/peer/companion_sync/companion_sync.h"
 #include "p2pdi/peer/copies/copies.h"
 #include "p2pdi/peer/discover/neighbours.h"
-#include "p2pdi/peer/discover/query.h"
+#include "p2pdi/peer/discover/purpose.h"
 #include "p2pdi/peer/discover/seek.h"
 #include "p2pdi/peer/download/download.h"
 #include "p2pdi/peer/download/waits.h"
@@ -76,12 +76,6 @@ struct peer {
      */
     size_t offered, left_out;
 };
-
-/*
- * Asks the servers for their peers once more. `stake` says how much depends on the answers, and so
- * how long to wait for slow servers.
- */
-void peer_hear_servers(struct peer *p, enum stake stake);
 
 /*
  * Records in a file which peers offer these RFCs, for later gets of this library. rfcs is

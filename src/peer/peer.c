@@ -28,8 +28,6 @@
 #define COMPRESSED_BYTES ((size_t)64 << 20)
 #define DOWNLOADS_DEFAULT 4
 #define WORKERS_DEFAULT 4
-/* How many peers are asked for their index when a web page needs to know what others hold. */
-#define LOOK_PEERS 48
 
 /* ---- events of the library ------------------------------------------------------------------- */
 
@@ -171,14 +169,10 @@ static bool on_page(void *arg, struct service_request *q)
 static void look_around(void *arg)
 {
     struct peer *p = arg;
-    struct query all = {.whom = {.kind = WHOM_ALL, .others = LOOK_PEERS}, .scope = RFC_SCOPE_OWN};
-    all.limits = (struct call_limits){.deadline_us = clock_mono_us() + timeout_of(WAIT_WORK),
-                                      .waker = p->env.stop.waker};
     /* If the server does not answer, go on with the peers that we already know. */
-    if (neighbours_refresh(p->neighbours, &all.limits, false, NULL) == DI_CANCELLED)
+    if (purpose_ask_servers(&p->queries, LIST_FOR_READER) == DI_CANCELLED)
         return;
-    all.limits.first_us = clock_mono_us() + timeout_of(WAIT_WORK);
-    all.limits.deadline_us = clock_mono_us() + timeout_of(WAIT_ROUND);
+    const struct query all = purpose_query(ASK_FOR_READER, clock_mono_us());
     if (query_many(&p->queries, &all) != DI_OK)
         log_write(LOG_DEBUG, "no other peer has told what it holds");
 }

@@ -156,7 +156,7 @@ static bool await_peers(const struct resume_job *job)
         if (p->saved_queue.awaits_user || has_asked) {
             neighbours_wait_news(p->neighbours, seen, clock_mono_us() + CLOCK_US_PER_S);
         } else {
-            peer_hear_servers(p, STAKE_MORE);
+            (void)purpose_ask_servers(&p->queries, LIST_FOR_MORE);
             has_asked = true;
         }
     }
@@ -236,8 +236,7 @@ static enum di_err plan_found(void *arg, bool grows)
 static void search_again(struct resume_job *job)
 {
     struct peer *p = job->peer;
-    const struct get_search search = {
-        .what = &job->what, .hurries_firewalled = true, .on_news = plan_found, .arg = job};
+    const struct get_search search = {.what = &job->what, .on_news = plan_found, .arg = job};
 
     if (catalog_wait_scanned(p->catalog) != DI_OK || !await_peers(job))
         return;

@@ -35,8 +35,6 @@ bool peer_walk_search_peers(struct peer *p,
                             bool (*visit)(void *arg, const struct wire_peer_row *row), void *arg)
 {
     struct search_peers h = {p, clock_mono_us(), visit, arg, false};
-    const struct call_limits limits = {.deadline_us = h.since_us + timeout_for(NULL, STAKE_ANSWER),
-                                       .waker = p->env.stop.waker};
     if (p->env.cfg.keeps_words)
         return true;
     if (net_keys_are_used()) {
@@ -45,7 +43,7 @@ bool peer_walk_search_peers(struct peer *p,
     }
     registrar_want_whole_lists(p->registrar);
     /* If this fails, no peer counts as freshly listed, and so no peer gets the query. */
-    (void)!neighbours_refresh(p->neighbours, &limits, false, NULL);
+    (void)purpose_ask_servers(&p->queries, LIST_FOR_READER);
     neighbours_walk(p->neighbours, pass_if_named, &h);
     return !h.has_left_out;
 }

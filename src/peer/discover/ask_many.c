@@ -38,32 +38,12 @@ static struct call_limits limits_of(const struct answers *a)
     return p;
 }
 
-/* Is the peer's first index still outstanding, and should the query go on waiting for it? */
-static bool awaits_first_index(const struct answers *a, const struct addr *peer,
-                               int64_t deadline_us)
+static void ask_for_index(struct answers *a, const struct addr *peer,
+                          const struct call_limits *limits)
 {
-    return a->query->awaits_first && !neighbours_dealings(a->q->neighbours, peer).asked &&
-           clock_mono_us() < deadline_us;
-}
-
-static void ask_for_index(struct answers *a, const struct addr *peer)
-{
-    bool changed = false;
-    struct call_limits now = limits_of(a);
-    if (clock_mono_us() >= now.deadline_us)
+    if (clock_mono_us() >= limits->deadline_us)
         return;
-    enum di_err err;
-    if (a->query->insists)
-        err = query_in_turn(a->q, peer, a->query->scope, &now);
-    else
-        err = query_one(a->q, peer, a->query->scope, &now, NULL, &changed);
-    /* Keep trying while another thread asks the peer, since that thread may drop its request. */
-    while (err == DI_IN_USE && awaits_first_index(a, peer, now.deadline_us)) {
-        if (stop_sleep(&a->q->env->stop, clock_mono_us() + TIMEOUT_LOOK_US) != DI_OK)
-            break;
-        const struct call_limits later = limits_of(a);
-        err = query_one(a->q, peer, a->query->scope, &later, NULL, &changed);
-    }
+    const enum di_err err = query_in_turn(a->q, peer, a->query->scope, limits, a->query->turn);
     /* DI_IN_USE is no failure: another thread is asking the peer, and merges the answer for us. */
     if (err != DI_OK && err != DI_IN_USE) {
         int none = DI_OK;
@@ -76,10 +56,11 @@ static void ask(void *arg, size_t i)
 {
     struct answers *a = arg;
     if (!stop_is_requested(&a->q->env->stop)) {
+        const struct call_limits limits = limits_of(a);
         if (a->query->few != NULL)
-            ask_for_documents(a->q, &a->peers[i], a->query);
+            ask_for_documents(a->q, &a->peers[i], a->query->few, &limits);
         else
-            ask_for_index(a, &a->peers[i]);
+            ask_for_index(a, &a->peers[i], &limits);
     }
     if (++a->ended == a->count && a->query->meanwhile != NULL)
         neighbours_tell_news(a->q->neighbours);

@@ -8,7 +8,7 @@
 #include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/lookup.h"
 #include "p2pdi/common/client/originals.h"
-#include "p2pdi/peer/discover/neighbours.h"
+#include "p2pdi/peer/discover/purpose.h"
 #include "p2pdi/peer/download/download.h"
 
 #include "merge.h"
@@ -19,12 +19,12 @@
  */
 #define INDEX_FROM 16
 
-/* Returns how long the peer may take to answer. A peer that was silent last time gets longer. */
-static int64_t prompt_us(const struct query *query, const struct claim *claim)
+/* Returns how long the peer may take to answer. A peer that was not reached last time gets longer. */
+static int64_t prompt_us(const struct call_limits *limits, const struct claim *claim)
 {
-    if (query->prompt_us != 0)
-        return query->prompt_us;
-    return timeout_of(claim->is_silent ? WAIT_CALL : WAIT_PROMPT);
+    if (limits->first_us != 0)
+        return limits->first_us - claim->asked_us;
+    return timeout_of(claim->was_unreached ? WAIT_CALL : WAIT_PROMPT);
 }
 
 static void on_found(void *arg, struct wire_index_row *row, struct slice head)
@@ -35,18 +35,17 @@ static void on_found(void *arg, struct wire_index_row *row, struct slice head)
 }
 
 /*
- * Asks the peer for each document of query->few. An idle connection may have closed, and a peer may
+ * Asks the peer for each document of `rfcs`. An idle connection may have closed, and a peer may
  * close a connection after any answer. The remaining requests then go over a new connection.
  */
-static enum di_err look_up(struct queries *q, const struct addr *peer, const struct query *query,
-                           struct claim *claim)
+static enum di_err look_up(struct queries *q, const struct addr *peer, const struct numbers *rfcs,
+                           const struct call_limits *limits, struct claim *claim)
 {
-    const struct numbers *rfcs = query->few;
     struct peer_env *env = q->env;
     struct lookup rest = {
         .rfcs = rfcs->n, .count = rfcs->count, .head_bytes = 1, .found = on_found, .arg = q};
     int64_t now_us = clock_mono_us(), connect_us = now_us + claim->connect_us;
-    int64_t deadline_us = now_us + prompt_us(query, claim);
+    int64_t deadline_us = now_us + prompt_us(limits, claim);
     struct client *c = downloads_borrow(q->downloads, peer);
     bool is_new = false;
     enum di_err err = DI_CLOSED;
@@ -88,34 +87,29 @@ static enum di_err look_up(struct queries *q, const struct addr *peer, const str
 static bool ask_short_index(struct queries *q, const struct addr *peer, const struct numbers *rfcs,
                             int64_t first_us)
 {
-    int64_t now_us = clock_mono_us();
-    bool changed = false;
-    struct call_limits limits = {.deadline_us = now_us + timeout_of(WAIT_CALL),
-                                 .first_us = now_us + first_us,
-                                 .waker = q->env->stop.waker,
-                                 .rows_max = 2 * rfcs->count};
-    enum di_err err = query_one(q, peer, RFC_SCOPE_OWN, &limits, NULL, &changed);
+    struct call_limits limits = purpose_limits(q->env, ASK_FEW);
+    limits.first_us = clock_mono_us() + first_us;
+    limits.rows_max = 2 * rfcs->count;
+    const enum di_err err = query_in_turn(q, peer, RFC_SCOPE_OWN, &limits, TURN_NEVER);
     return err != DI_LIMIT && err != DI_IN_USE;
 }
 
-void ask_for_documents(struct queries *q, const struct addr *peer, const struct query *query)
+void ask_for_documents(struct queries *q, const struct addr *peer, const struct numbers *rfcs,
+                       const struct call_limits *limits)
 {
-    const struct numbers *rfcs = query->few;
     enum di_err err = DI_PROTOCOL;
-    struct claim claim = {.hurries_firewalled = query->limits.hurries_firewalled};
+    struct claim claim = {.hurries_firewalled = limits->hurries_firewalled};
     if (!originals_has(q->env->sink.originals, peer)) {
         if (neighbours_lookup_begin(q->neighbours, peer, &claim) != DI_OK)
             return;
-        const bool prefers_index = rfcs->count >= INDEX_FROM && !claim.is_silent;
-        if (prefers_index && ask_short_index(q, peer, rfcs, prompt_us(query, &claim)))
+        const bool prefers_index = rfcs->count >= INDEX_FROM && !claim.was_unreached;
+        if (prefers_index && ask_short_index(q, peer, rfcs, prompt_us(limits, &claim)))
             return;
-        err = look_up(q, peer, query, &claim);
+        err = look_up(q, peer, rfcs, limits, &claim);
         neighbours_lookup_end(q->neighbours, peer, err, &claim);
     }
     if (err == DI_PROTOCOL) { /* the peer cannot be asked for single documents: get its index */
-        bool changed = false;
-        struct call_limits limits = {.deadline_us = clock_mono_us() + timeout_of(WAIT_CALL),
-                                     .waker = q->env->stop.waker};
-        (void)query_one(q, peer, RFC_SCOPE_OWN, &limits, NULL, &changed);
+        const struct call_limits for_index = purpose_limits(q->env, ASK_NAMED);
+        (void)query_in_turn(q, peer, RFC_SCOPE_OWN, &for_index, TURN_NEVER);
     }
 }

@@ -18,8 +18,7 @@
 
 static void begin_locked(struct neighbour *e, struct claim *out)
 {
-    const bool was_unreached = e->outcome == DI_TIMEOUT || e->outcome == DI_UNREACHABLE;
-    out->is_silent = was_unreached && !e->was_hurried && !e->has_untried_tunnel;
+    out->was_unreached = neighbour_was_unreached(e) && !e->has_untried_tunnel;
     e->has_untried_tunnel = false;
     if (!neighbour_is_firewalled(e))
         out->hurries_firewalled = false;
@@ -67,14 +66,59 @@ static void end_locked(struct neighbours *n, struct neighbour *e, enum di_err ou
                      claim->hurries_firewalled && e->row.tunnel.tag != 0;
 }
 
-enum di_err neighbours_claim(struct neighbours *n, const struct addr *a, struct claim *out)
+/* Is a request of our own still wanted? `before` is the neighbour's outcome when the wait began. */
+static bool wants_turn(const struct neighbour *e, enum turn turn, enum di_err before)
+{
+    if (turn == TURN_IF_NEW)
+        return neighbour_is_new(e);
+    if (turn == TURN_IF_MISSED)
+        return neighbour_is_missed(e) && (e->outcome == DI_OK || e->outcome == before);
+    return turn == TURN_ALWAYS;
+}
+
+static int64_t turn_until_us(const struct neighbour *e, enum turn turn,
+                             const struct call_limits *limits)
+{
+    if (turn != TURN_IF_MISSED)
+        return limits->deadline_us;
+    /* A first index may take minutes on a slow line. The other thread has its own timeouts. */
+    if (!neighbour_has_told(e) && !neighbours_has_cost_time(e->outcome))
+        return INT64_MAX;
+    return limits->first_us;
+}
+
+/* Waits until no other thread asks the neighbour. Returns false if the caller should not ask. */
+static bool await_turn_locked(struct neighbours *n, const struct addr *a, enum turn turn,
+                              const struct call_limits *limits)
+{
+    const struct neighbour *e = neighbours_find_locked(n, a);
+    if (e == NULL || !neighbour_is_being_asked(e))
+        return true;
+    const enum di_err before = e->outcome;
+    int64_t until_us = turn_until_us(e, turn, limits);
+    while (e != NULL && neighbour_is_usable(e) && wants_turn(e, turn, before)) {
+        if (!neighbour_is_being_asked(e))
+            return true;
+        /* A list that is arriving may be this peer's first index. Merging it takes time, too. */
+        if (turn == TURN_IF_MISSED && !neighbour_has_told(e) && n->env->sink.list_bytes > 0)
+            until_us = DI_MAX(until_us, clock_mono_us() + timeout_of(WAIT_WORK));
+        if (stop_is_requested(&n->env->stop) || !timeout_wait(&n->unclaimed, &n->lock, until_us))
+            break;
+        e = neighbours_find_locked(n, a);
+    }
+    return false;
+}
+
+enum di_err neighbours_claim(struct neighbours *n, const struct addr *a, enum turn turn,
+                             const struct call_limits *limits, struct claim *out)
 {
     enum di_err err = DI_OK;
     lock_acquire(&n->lock);
+    const bool has_turn = await_turn_locked(n, a, turn, limits);
     struct neighbour *e = neighbours_find_locked(n, a);
     if (e == NULL || !neighbour_is_usable(e)) {
         err = DI_ACCESS;
-    } else if (neighbour_is_being_asked(e)) {
+    } else if (!has_turn) {
         err = DI_IN_USE;
     } else {
         e->index = policy_index_after(e->index, INDEX_ON_ASK);
@@ -111,6 +155,7 @@ static void release_claim_locked(struct neighbours *n, struct neighbour *e, enum
     e->index =
         policy_index_after(e->index, outcome == DI_OK ? INDEX_ON_ANSWER : INDEX_ON_NO_ANSWER);
     neighbours_release_locked(n, e);
+    cond_broadcast(&n->unclaimed);
 }
 
 static void log_failure(const struct addr *a, enum di_err outcome)

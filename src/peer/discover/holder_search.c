@@ -5,7 +5,6 @@
 #include "p2pdi/peer/discover/holder_search.h"
 
 #include "p2pdi/common/base/minmax.h"
-#include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/lookup.h"
 #include "p2pdi/peer/download/download.h"
 
@@ -33,12 +32,14 @@ static struct policy_facts gather(const struct holder_search *s)
     f.neighbours = neighbours_survey(q->neighbours, s->state.since_us);
     if (s->lacks_memory)
         f.neighbours.any_unasked = false;
-    if (f.neighbours.any_second_try && !s->get.hurries_firewalled)
+    if (f.neighbours.any_second_try && !s->state.hurries_firewalled)
         f.neighbours.any_first_index = true;
     if (s->state.last == POLICY_LIST)
         f.may_answer = neighbours_may_answer(q->neighbours, s->state.only, s->needed_us);
     if (f.may_answer && s->state.has_retried && s->get.are_excused != NULL)
         f.may_answer = !s->get.are_excused(s->get.arg);
+    if (s->state.last == POLICY_UNHURRY && s->get.needs_firewalled != NULL)
+        f.needs_firewalled = s->get.needs_firewalled(s->get.arg);
     return f;
 }
 
@@ -70,7 +71,6 @@ enum policy_step holder_search_step(struct holder_search *s)
         struct query query = policy_query(&s->state, clock_mono_us());
         query.meanwhile = s->get.on_news != NULL ? follow_news : NULL;
         query.arg = s;
-        query.limits.hurries_firewalled = s->get.hurries_firewalled;
         /* Errors other than DI_NOMEM are noted for each neighbour in the table. */
         s->lacks_memory = query_many(s->with, &query) == DI_NOMEM;
     }
@@ -95,27 +95,25 @@ void holder_search_list_few(const struct peer_get *what, struct numbers *out)
         numbers_fini(out);
 }
 
-static void remove_held(struct catalog *c, struct numbers *rfcs)
+/* Lets only later answers count, and leaves out the documents that are here. */
+static void begin_pass(struct holder_search *s)
 {
+    struct numbers *rfcs = &s->state.few;
     size_t kept = 0;
     for (size_t i = 0; i < rfcs->count; i++)
-        if (!catalog_has(c, rfcs->n[i]))
+        if (!catalog_has(s->with->catalog, rfcs->n[i]))
             rfcs->n[kept++] = rfcs->n[i];
     rfcs->count = kept;
+    s->state.since_us = s->needed_us = clock_mono_us();
 }
 
 /* Asks the servers for peers. If that fails, the search goes on with the known neighbours. */
 static void ask_rs(struct holder_search *s)
 {
-    int64_t now_us = clock_mono_us();
-    const struct call_limits limits = {.deadline_us = now_us + timeout_of(WAIT_CALL),
-                                       .first_us = now_us + timeout_of(WAIT_PROMPT),
-                                       .stake =
-                                           s->state.only == NULL ? STAKE_VERDICT : STAKE_NOTHING,
-                                       .waker = s->with->env->stop.waker};
+    const enum purpose purpose = s->state.only == NULL ? LIST_FOR_SEARCH : LIST_FOR_NAMED;
     if (neighbours_is_partial(s->with->neighbours))
         neighbours_want_all(s->with->neighbours);
-    if (neighbours_refresh(s->with->neighbours, &limits, false, NULL) == DI_CANCELLED)
+    if (purpose_ask_servers(s->with, purpose) == DI_CANCELLED)
         s->err = DI_CANCELLED;
 }
 
@@ -131,9 +129,9 @@ enum di_err holder_search_for_get(struct queries *with, const struct get_search 
     const struct peer_get *what = get->what;
     struct holder_search s = {.with = with, .get = *get};
     s.state.only = what->has_from ? &what->from : NULL;
-    s.state.since_us = s.needed_us = clock_mono_us();
+    s.state.hurries_firewalled = true;
     holder_search_list_few(what, &s.state.few);
-    remove_held(with->catalog, &s.state.few);
+    begin_pass(&s);
     for (enum policy_step step = POLICY_BEGIN; step != POLICY_END;) {
         uint64_t seen = neighbours_news(with->neighbours);
         step = holder_search_step(&s);
@@ -145,6 +143,8 @@ enum di_err holder_search_for_get(struct queries *with, const struct get_search 
             pause_search(&s);
         } else if (step == POLICY_AWAIT) {
             follow_news(&s, seen);
+        } else if (step == POLICY_UNHURRY) {
+            begin_pass(&s);
         }
     }
     numbers_fini(&s.state.few);

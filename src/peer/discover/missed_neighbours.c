@@ -3,11 +3,6 @@
 
 #include <stdlib.h>
 
-static bool is_missed(const struct neighbour *e)
-{
-    return neighbour_is_usable(e) && (e->owes_index || !neighbour_has_told(e));
-}
-
 static struct missed_neighbour describe(const struct neighbour *e)
 {
     return (struct missed_neighbour){.addr = e->addr,
@@ -26,7 +21,7 @@ enum di_err neighbours_list_missed(struct neighbours *n, const struct addr *only
     lock_acquire(&n->lock);
     *out = calloc(HASH_COUNT(n->table) + 1, sizeof(**out));
     for (const struct neighbour *e = n->table; e != NULL && *out != NULL; e = e->hh.next)
-        if (is_missed(e) && (only == NULL || addr_equal(only, &e->addr)))
+        if (neighbour_is_missed(e) && (only == NULL || addr_equal(only, &e->addr)))
             (*out)[(*count)++] = describe(e);
     lock_release(&n->lock);
     return *out != NULL ? DI_OK : DI_NOMEM;
@@ -36,7 +31,7 @@ bool neighbours_is_missed(struct neighbours *n, const struct addr *a, struct mis
 {
     lock_acquire(&n->lock);
     const struct neighbour *e = neighbours_find_locked(n, a);
-    const bool is = e != NULL && is_missed(e);
+    const bool is = e != NULL && neighbour_is_missed(e);
     if (is)
         *out = describe(e);
     lock_release(&n->lock);

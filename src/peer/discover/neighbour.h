@@ -94,6 +94,18 @@ static inline bool neighbour_has_failed(const struct neighbour *e)
     return e->outcome != DI_OK;
 }
 
+/* Did the last request run out of time, or find no route? A hurried request proves nothing. */
+static inline bool neighbour_was_unreached(const struct neighbour *e)
+{
+    return (e->outcome == DI_TIMEOUT || e->outcome == DI_UNREACHABLE) && !e->was_hurried;
+}
+
+/* May the neighbour be asked, and do we lack its current index? */
+static inline bool neighbour_is_missed(const struct neighbour *e)
+{
+    return neighbour_is_usable(e) && (e->owes_index || !neighbour_has_told(e));
+}
+
 /* Has the neighbour neither sent its index nor failed? */
 static inline bool neighbour_is_new(const struct neighbour *e)
 {

@@ -15,6 +15,7 @@ enum di_err neighbours_new(struct peer_env *env, const struct neighbours_parts *
     n->env = env;
     n->with = *parts;
     cond_init(&n->more_news);
+    cond_init(&n->unclaimed);
     prng_seed(&n->prng, env->cfg.seed);
     lock_init(&n->lock);
     *out = n;
@@ -26,6 +27,7 @@ void neighbours_free(struct neighbours *n)
     if (n == NULL)
         return;
     HASH_FREE_ALL(neighbour, n->table);
+    cond_fini(&n->unclaimed);
     cond_fini(&n->more_news);
     lock_fini(&n->lock);
     free(n);

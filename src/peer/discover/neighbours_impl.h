@@ -35,6 +35,7 @@ struct neighbours {
     int64_t heard_us; /* when any neighbour last answered */
     uint64_t news;    /* counts the events that wake neighbours_wait_news */
     struct cond more_news;
+    struct cond unclaimed; /* a request for an index has ended */
 };
 
 struct neighbour *neighbours_find_locked(struct neighbours *n, const struct addr *a);

@@ -10,12 +10,6 @@
 
 /* ---- one search ------------------------------------------------------------------------------ */
 
-/*
- * How many neighbours a round asks besides the long-polled ones: ASKED_BESIDES as a routine, and
- * ASKED_IN_NEED when a document lacks a holder.
- */
-#define ASKED_BESIDES 4
-#define ASKED_IN_NEED 48
 /* A neighbour that has answered about single documents is not asked again within this time. */
 #define AGAIN_US (5 * CLOCK_US_PER_S)
 
@@ -42,15 +36,17 @@ static enum policy_step finish(const struct policy_search *s, const struct polic
      * After queries for single documents, an outstanding index would add nothing, so do not
      * wait.
      */
-    return s->few.count == 0 && f->neighbours.any_first_index ? POLICY_AWAIT : POLICY_END;
+    if (s->few.count == 0 && f->neighbours.any_first_index)
+        return POLICY_AWAIT;
+    return s->hurries_firewalled ? POLICY_UNHURRY : POLICY_END;
 }
 
 /* Should the neighbours that have failed be asked again at once? */
 static bool should_retry(const struct policy_search *s, const struct policy_facts *f)
 {
     /* If nobody has one of a few wanted RFCs, the user should learn that soon. */
-    const bool is_hurried = s->gives_up && s->few.count > 0;
-    return f->neighbours.any_failed && !s->has_retried && !is_hurried;
+    const bool ends_soon = s->gives_up && s->few.count > 0;
+    return f->neighbours.any_failed && !s->has_retried && !ends_soon;
 }
 
 static enum policy_step decide(const struct policy_search *s, const struct policy_facts *f)
@@ -76,6 +72,8 @@ static enum policy_step decide(const struct policy_search *s, const struct polic
         if (f->may_answer)
             return POLICY_PAUSE;
         break;
+    case POLICY_UNHURRY:
+        return f->needs_firewalled ? POLICY_ASK : POLICY_END;
     case POLICY_PAUSE:
         return POLICY_RETRY;
     /* The thread whose request we waited for may have dropped it, or got no answer. */
@@ -100,29 +98,28 @@ enum policy_step policy_next(struct policy_search *s, const struct policy_facts 
         s->has_retried = s->last == POLICY_RETRY;
     if (s->last == POLICY_LIST)
         s->has_listed = true;
+    if (s->last == POLICY_UNHURRY)
+        s->hurries_firewalled = s->has_listed = false;
     return s->last;
 }
 
-static struct query query_index(enum whom_kind kind, size_t others, int64_t now_us)
+static enum purpose purpose_of(const struct policy_search *s)
 {
-    return (struct query){.whom = {.kind = kind, .others = others},
-                          .scope = RFC_SCOPE_OWN,
-                          .limits = {.deadline_us = now_us + timeout_of(WAIT_CALL)}};
+    if (s->few.count > 0)
+        return ASK_FEW;
+    if (s->only != NULL)
+        return ASK_NAMED;
+    return s->last == POLICY_RETRY ? ASK_INDEX_AGAIN : ASK_INDEX;
 }
 
 struct query policy_query(const struct policy_search *s, int64_t now_us)
 {
-    struct query q = query_index(WHOM_ALL, ASKED_IN_NEED, now_us);
+    struct query q = purpose_query(purpose_of(s), now_us);
     q.whom.only = s->only;
+    q.limits.hurries_firewalled = s->hurries_firewalled;
     if (s->few.count > 0) {
         q.few = &s->few;
-        q.whom.kind = WHOM_UNHEARD;
         q.whom.since_us = DI_MAX(s->since_us, now_us - AGAIN_US);
-    } else if (s->only == NULL && s->last == POLICY_RETRY) {
-        q = query_index(WHOM_FAILED, SIZE_MAX, now_us);
-    } else if (s->only == NULL) {
-        /* Most peers answer at once. A slow peer gets more time in the step POLICY_RETRY. */
-        q.limits.first_us = now_us + timeout_of(WAIT_PROMPT);
     }
     return q;
 }
@@ -134,7 +131,8 @@ struct query policy_query(const struct policy_search *s, int64_t now_us)
  */
 struct query policy_query_news(size_t idle, bool downloads, int64_t now_us)
 {
-    struct query q = query_index(WHOM_NOT_POLLED, DI_MIN(idle, ASKED_BESIDES), now_us);
+    struct query q = purpose_query(ASK_NEWS, now_us);
+    q.whom.others = DI_MIN(idle, q.whom.others);
     q.whom.newcomers = downloads;
     return q;
 }
@@ -312,10 +310,9 @@ int64_t policy_connect_us(const struct neighbour *e)
 int64_t policy_await_until_us(const struct neighbour *e, int64_t since_us, int64_t others_us,
                               bool is_online)
 {
-    bool is_silent = e->outcome == DI_TIMEOUT || e->outcome == DI_UNREACHABLE;
     if (e->outcome == DI_BUSY)
         return since_us + BUSY_US;
-    if (!is_silent || e->was_hurried || (is_online && is_doubtful(e)))
+    if (!neighbour_was_unreached(e) || (is_online && is_doubtful(e)))
         return 0;
     if (e->heard_us >= since_us)
         return e->heard_us + SCHED_OUTAGE_US;

@@ -6,7 +6,7 @@
 #define P2PDI_DISCOVER_POLICY_H
 
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/peer/discover/query.h"
+#include "p2pdi/peer/discover/purpose.h"
 
 #include "neighbour.h"
 
@@ -24,6 +24,7 @@ enum policy_step {
     POLICY_RETRY,   /* ask the neighbours that failed again, with more time */
     POLICY_PAUSE,   /* a failed neighbour may answer soon: wait for ROUND_EVERY_US */
     POLICY_AWAIT,   /* wait for an index that another thread has asked for */
+    POLICY_UNHURRY, /* begin anew if a hurried neighbour is needed, and give it the usual time */
     POLICY_GIVE_UP, /* no peer that answers has the missing documents */
     POLICY_END,
 };
@@ -34,6 +35,7 @@ struct policy_search {
      * If false, the search finds out which documents exist, for a get of a range or of all.
      */
     bool gives_up;
+    bool hurries_firewalled; /* a firewalled peer gets only a moment to accept a connection */
     struct numbers few;      /* the documents to ask for one by one; if empty, ask for indexes */
     const struct addr *only; /* the only peer to ask, or NULL */
     int64_t since_us;        /* answers from before this time do not count */
@@ -46,6 +48,8 @@ struct policy_facts {
     bool lacks; /* something is still missing; if not, the other facts are not read */
     struct neighbours_survey neighbours;
     bool may_answer; /* a failed neighbour may answer soon; read only after POLICY_LIST */
+    bool
+        needs_firewalled; /* a silent firewalled peer may have more; read only after POLICY_UNHURRY */
 };
 
 /* Decides the next step, and notes it in s. */

@@ -14,8 +14,6 @@
 
 #include <string.h>
 
-#define IN_USE_US (10 * CLOCK_US_PER_MS) /* pause while another thread asks the same peer */
-
 static enum di_err connect(struct queries *q, const struct addr *to,
                            const struct call_limits *limits, int64_t connect_us, size_t cap,
                            struct client **out)
@@ -176,22 +174,33 @@ static enum di_err ask(struct queries *q, const struct addr *from, enum rfc_scop
     return err;
 }
 
+/* Gives a request back the time that it has waited for its turn. */
+static void make_up_for_wait(struct call_limits *limits, enum turn turn, int64_t waited_us)
+{
+    if (turn != TURN_ALWAYS)
+        limits->deadline_us += waited_us;
+    if (limits->first_us != 0)
+        limits->first_us = DI_MIN(limits->first_us + waited_us, limits->deadline_us);
+}
+
 static enum di_err query_once(struct queries *q, const struct addr *from, enum rfc_scope scope,
-                              const struct call_limits *limits, struct client **kept, bool *changed,
-                              bool *reused)
+                              const struct call_limits *limits, enum turn turn,
+                              struct client **kept, bool *changed, bool *reused)
 {
     struct claim claim = {.hurries_firewalled = limits->hurries_firewalled};
     struct call_limits now = *limits;
     *changed = *reused = false;
     const bool is_first = !neighbours_dealings(q->neighbours, from).asked;
-    enum di_err err = neighbours_claim(q->neighbours, from, &claim);
+    const int64_t start_us = clock_mono_us();
+    enum di_err err = neighbours_claim(q->neighbours, from, turn, limits, &claim);
     if (err != DI_OK)
         return err;
+    make_up_for_wait(&now, turn, claim.asked_us - start_us);
     /*
-     * A peer that was silent last time gets a short timeout, so that it does not hold up the round
-     * of queries. A long poll keeps its time.
+     * A peer that was not reached last time gets a short timeout, so that it does not hold up the
+     * round of queries. A long poll keeps its time.
      */
-    if (claim.is_silent && now.first_us == 0 && now.wait_s == 0)
+    if (claim.was_unreached && now.first_us == 0 && now.wait_s == 0)
         now.first_us = clock_mono_us() + timeout_of(WAIT_PROMPT);
     err = ask(q, from, scope, &now, kept, &claim, changed, reused);
     /*
@@ -218,30 +227,31 @@ static enum di_err query_once(struct queries *q, const struct addr *from, enum r
     return err;
 }
 
-enum di_err query_one(struct queries *q, const struct addr *from, enum rfc_scope scope,
-                      const struct call_limits *limits, struct client **kept, bool *changed)
+static enum di_err query_or_reconnect(struct queries *q, const struct addr *from,
+                                      enum rfc_scope scope, const struct call_limits *limits,
+                                      enum turn turn, struct client **kept, bool *changed)
 {
     bool reused = false;
-    enum di_err err = query_once(q, from, scope, limits, kept, changed, &reused);
+    enum di_err err = query_once(q, from, scope, limits, turn, kept, changed, &reused);
     if (err != DI_CLOSED || !reused)
         return err;
     /* The peer may have closed the idle connection. Try a new one, unless the peer has left. */
-    enum di_err again = query_once(q, from, scope, limits, kept, changed, &reused);
+    enum di_err again = query_once(q, from, scope, limits, turn, kept, changed, &reused);
     return again == DI_ACCESS ? err : again;
 }
 
-enum di_err query_in_turn(struct queries *q, const struct addr *from, enum rfc_scope scope,
-                          const struct call_limits *limits)
+enum di_err query_one(struct queries *q, const struct addr *from, enum rfc_scope scope,
+                      const struct call_limits *limits, struct client **kept, bool *changed)
 {
-    struct call_limits now = *limits;
+    return query_or_reconnect(q, from, scope, limits, TURN_NEVER, kept, changed);
+}
+
+enum di_err query_in_turn(struct queries *q, const struct addr *from, enum rfc_scope scope,
+                          const struct call_limits *limits, enum turn turn)
+{
     bool changed = false;
-    enum di_err err = DI_OK;
-    while ((err = query_one(q, from, scope, &now, NULL, &changed)) == DI_IN_USE) {
-        if (clock_mono_us() >= now.deadline_us)
-            return DI_TIMEOUT;
-        if (stop_sleep(&q->env->stop, clock_mono_us() + IN_USE_US) != DI_OK)
-            return DI_CANCELLED;
-        now.first_us = now.deadline_us;
-    }
+    const enum di_err err = query_or_reconnect(q, from, scope, limits, turn, NULL, &changed);
+    if (err == DI_IN_USE && turn == TURN_ALWAYS)
+        return stop_is_requested(&q->env->stop) ? DI_CANCELLED : DI_TIMEOUT;
     return err;
 }

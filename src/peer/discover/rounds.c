@@ -68,11 +68,9 @@ static void set_pause(struct rounds *r)
 static bool ask_rs(struct rounds *r)
 {
     bool changed = false;
-    struct call_limits limits = {.deadline_us = clock_mono_us() + timeout_of(WAIT_CALL),
-                                 .waker = r->with->env->stop.waker};
+    const struct call_limits limits =
+        purpose_limits(r->with->env, r->rs_silent ? LIST_AFTER_FAILURE : LIST_FOR_NEWS);
     r->listed_us = clock_mono_us();
-    if (r->rs_silent) /* a server that was silent before gets little time */
-        limits.first_us = clock_mono_us() + timeout_of(WAIT_PROMPT);
     enum di_err err = neighbours_refresh(r->with->neighbours, &limits, false, &changed);
     if (err == DI_OK) {
         r->rs_silent = false;

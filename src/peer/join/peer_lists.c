@@ -248,17 +248,17 @@ static void run(void *arg)
 
 /*
  * Starts a thread that asks for the list of each server that is not being asked already. With
- * only_hurried, asks only the servers that timed out because an earlier caller gave them little
+ * only_cut_short, asks only the servers that timed out because an earlier caller gave them little
  * time.
  */
 static void begin_locked(struct registrar *r, uint64_t limit, const struct call_limits *limits,
-                         bool only_hurried)
+                         bool only_cut_short)
 {
     lock_assert_held(&r->lock);
     for (size_t i = 0; i < r->count; i++) {
         struct roster *l = &r->with[i].roster;
-        const bool was_hurried = l->err == DI_TIMEOUT && l->limits.first_us != 0;
-        if (l->is_running || (only_hurried && !was_hurried))
+        const bool was_cut_short = l->err == DI_TIMEOUT && l->limits.first_us != 0;
+        if (l->is_running || (only_cut_short && !was_cut_short))
             continue;
         thread_join(&l->thread); /* does not block: the previous thread has finished */
         int64_t now_us = clock_mono_us();
@@ -464,7 +464,7 @@ enum di_err registrar_ask_lists(struct registrar *r, uint64_t limit,
     enum di_err err = DI_NOT_FOUND;
     if (r->count == 1)
         err = ask(&r->with[0], limit, limits);
-    else if (limits->wait_s > 0 && limits->waker != r->env->stop.waker)
+    else if (limits->wait_s > 0)
         err = await_news(r, limit, limits);
     if (r->count > 1 && err == DI_NOT_FOUND)
         err = ask_all(r, limit, limits, &out->is_partial);

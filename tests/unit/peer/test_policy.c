@@ -9,9 +9,9 @@
 #define NOW (1000 * S)
 
 /* What a search finds before a step. Something is missing, unless it is FOUND. */
-enum { FOUND = 1, UNASKED = 2, FAILED = 4, MAY_ANSWER = 8, FIRST_INDEX = 16 };
+enum { FOUND = 1, UNASKED = 2, FAILED = 4, MAY_ANSWER = 8, FIRST_INDEX = 16, WALLED = 32 };
 /* What kind of search it is. */
-enum { GET = 0, SEEKER = 1, FEW = 2, ONLY = 4 };
+enum { GET = 0, SEEKER = 1, FEW = 2, ONLY = 4, HURRIES = 8 };
 
 static uint32_t rfcs[] = {8601, 8609};
 static const struct addr holder = {.port = 4000};
@@ -19,6 +19,7 @@ static const struct addr holder = {.port = 4000};
 static struct policy_search search_of(unsigned kind)
 {
     return (struct policy_search){.gives_up = kind & SEEKER,
+                                  .hurries_firewalled = kind & HURRIES,
                                   .few = {.n = rfcs, .count = kind & FEW ? 2 : 0},
                                   .only = kind & ONLY ? &holder : NULL};
 }
@@ -29,6 +30,7 @@ static struct policy_facts facts_of(unsigned is)
                                  .neighbours = {.any_unasked = is & UNASKED,
                                                 .any_failed = is & FAILED,
                                                 .any_first_index = is & FIRST_INDEX},
+                                 .needs_firewalled = is & WALLED,
                                  .may_answer = is & MAY_ANSWER};
 }
 
@@ -65,6 +67,10 @@ static const struct {
     {"a get waits for the index that another thread asked for", GET,
      {THEN(0, ASK), THEN(0, LIST), THEN(FIRST_INDEX, AWAIT), THEN(FIRST_INDEX, AWAIT), THEN(0, END)}},
     {"a short range needs no index", GET | FEW, {THEN(0, ASK), THEN(0, LIST), THEN(FIRST_INDEX, END)}},
+    {"a hurried peer with nothing new is left alone", GET | HURRIES,
+     {THEN(0, ASK), THEN(0, LIST), THEN(0, UNHURRY), THEN(FAILED, END)}},
+    {"one that is needed gets one more pass", GET | HURRIES,
+     {THEN(0, ASK), THEN(0, LIST), THEN(0, UNHURRY), THEN(WALLED, ASK), THEN(0, LIST), THEN(WALLED, END)}},
     {"the seeker stops at the first holder", SEEKER | FEW, {THEN(0, ASK), THEN(FOUND, END)}},
     {"it asks all before it gives up", SEEKER, {THEN(0, ASK), THEN(UNASKED, MORE)}},
     {"also those that have just come", SEEKER, {THEN(0, ASK), THEN(0, LIST), THEN(UNASKED, MORE)}},

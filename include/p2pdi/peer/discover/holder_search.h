@@ -10,7 +10,6 @@
 /* The parameters of one get's search for holders. The callbacks run on the caller's thread. */
 struct get_search {
     const struct peer_get *what;
-    bool hurries_firewalled; /* a firewalled peer gets only a moment to accept a connection */
     /*
      * Called repeatedly while peers answer. `grows` says that further answers may name more
      * documents. An error ends the search, which returns that error.
@@ -18,6 +17,8 @@ struct get_search {
     enum di_err (*on_news)(void *arg, bool grows);
     /* Can the get do without the peers that still fail after a second try? If NULL, it cannot. */
     bool (*are_excused)(void *arg);
+    /* Is a firewalled peer silent that may add something to the get? If NULL, none is. */
+    bool (*needs_firewalled)(void *arg);
     void *arg;
 };
 

@@ -153,10 +153,18 @@ struct neighbours_survey neighbours_survey(struct neighbours *n, int64_t since_u
 
 /* ---- asking, and waiting for answers (await_answers.c) --------------------------------------- */
 
+/* Says whether a thread waits for its turn while another thread asks the same neighbour. */
+enum turn {
+    TURN_NEVER,     /* the other thread merges the answer for both */
+    TURN_IF_NEW,    /* while the neighbour has neither sent its index nor failed */
+    TURN_IF_MISSED, /* while we lack its current index, unless it fails in a new way */
+    TURN_ALWAYS,    /* the user wants an answer to a request of their own */
+};
+
 /* One request to a neighbour: what the table knew beforehand, and what the caller reports back. */
 struct claim {
     char since[CHANGES_VERSION_SIZE]; /* the version of the neighbour's index that we have */
-    bool is_silent;                   /* the neighbour did not answer last time */
+    bool was_unreached;               /* the last request had enough time, and got no answer */
     int64_t connect_us;               /* the timeout for connecting to the neighbour */
     /*
      * Set by the caller beforehand: a firewalled neighbour gets only a moment to accept the
@@ -185,11 +193,12 @@ struct claim {
  */
 bool neighbours_may_poll(struct neighbours *n, const struct addr *a);
 /*
- * Claims the sole right to ask the neighbour for its index, until neighbours_unclaim. DI_IN_USE:
- * another thread is asking the neighbour. DI_ACCESS: the neighbour must not be asked.
+ * Claims the sole right to ask the neighbour for its index, until neighbours_unclaim. It waits for
+ * that right as `turn` says, within the limits. DI_IN_USE: the request is left to another thread.
+ * DI_ACCESS: the neighbour must not be asked.
  */
-enum di_err neighbours_claim(struct neighbours *n, const struct addr *a, struct claim *out)
-    DI_MUST_CHECK;
+enum di_err neighbours_claim(struct neighbours *n, const struct addr *a, enum turn turn,
+                             const struct call_limits *limits, struct claim *out) DI_MUST_CHECK;
 /*
  * Ends a request that neighbours_claim began, and notes its outcome. claim->since must be the
  * version of the neighbour's index that we have after the request.
@@ -268,6 +277,11 @@ struct missed_neighbour {
     bool has_told;   /* the neighbour's index has come at some time */
     bool owes_index; /* the neighbour has failed, and has sent no index since */
 };
+/* Has a request with this outcome made us wait in vain? A refused connection takes no time. */
+static inline bool neighbours_has_cost_time(enum di_err outcome)
+{
+    return outcome != DI_OK && outcome != DI_REFUSED;
+}
 /*
  * Makes a heap array of the neighbours whose current index we lack. If `only` is not NULL,
  * considers just that neighbour. May fail with DI_NOMEM.

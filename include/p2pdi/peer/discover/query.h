@@ -46,24 +46,21 @@ enum di_err query_one(struct queries *q, const struct addr *from, enum rfc_scope
                       const struct call_limits *limits, struct client **kept, bool *changed);
 
 /*
- * Works like query_one, but waits while another thread is asking the peer. DI_TIMEOUT: that thread
- * was not done by the deadline.
+ * Works like query_one, but first waits for its turn. With TURN_ALWAYS the deadline includes that
+ * wait, and DI_TIMEOUT replaces DI_IN_USE. Otherwise the limits count from the end of the wait.
  */
 enum di_err query_in_turn(struct queries *q, const struct addr *from, enum rfc_scope scope,
-                          const struct call_limits *limits);
+                          const struct call_limits *limits, enum turn turn);
 
-/* A question to several neighbours. */
+/* A question to several neighbours. purpose_query makes one. */
 struct query {
     struct whom whom;
     /* Ask which of these documents each peer holds; NULL: ask for indexes. */
     const struct numbers *few;
-    /* With `few`: how long each peer may take to begin its answer. 0 for the default. */
-    int64_t prompt_us;
-    bool insists;      /* if another thread is asking a peer, wait and then ask that peer again */
-    bool awaits_first; /* wait for a neighbour's first index, if another thread is getting it */
+    enum turn turn;
     enum rfc_scope scope; /* whether to ask for a peer's own documents, or for all that it knows */
     /*
-     * The time limits for each index. They count from when that index is requested, so a silent
+     * The time limits for each peer. They count from when that peer is asked, so a silent
      * peer takes no time from later peers. With WHOM_FAILED, all peers share one deadline. A stop
      * cancels the requests.
      */

@@ -100,8 +100,7 @@ struct merged_list {
  * asks for all.
  *
  * With limits->wait_s this is a long poll. With several servers, the first answer wakes
- * limits->waker to cancel the other polls. So several servers are not long-polled if that waker is
- * the one that stops the whole peer.
+ * limits->waker to cancel the other polls. So that waker must not be the one that stops the peer.
  */
 enum di_err registrar_ask_lists(struct registrar *r, uint64_t limit,
                                 const struct call_limits *limits, struct merged_list *out)

@@ -1,0 +1,49 @@
+/*
+ * Says whom a peer asks for which purpose, and how long it waits. Only long polls and the commands
+ * `pquery` and `rfcquery` get their time from elsewhere. Any thread.
+ */
+#ifndef P2PDI_DISCOVER_PURPOSE_H
+#define P2PDI_DISCOVER_PURPOSE_H
+
+#include "p2pdi/peer/discover/query.h"
+
+/* A purpose LIST_ asks the servers for their peers, and ASK_ asks peers what they hold. */
+enum purpose {
+    LIST_TO_JOIN,
+    LIST_IN_OUTAGE,
+    LIST_FOR_SEARCH,
+    LIST_FOR_NAMED,
+    LIST_FOR_MORE,
+    LIST_FOR_VERDICT,
+    LIST_LAST,
+    LIST_LAST_GLANCE,
+    LIST_FOR_NEWS,
+    LIST_AFTER_FAILURE,
+    LIST_FOR_READER,
+
+    ASK_SIGNED_LIST,
+    ASK_ANY_SIGNED_LIST,
+    ASK_INDEX,
+    ASK_INDEX_AGAIN,
+    ASK_NAMED,
+    ASK_FEW,
+    ASK_EDITIONS,
+    ASK_EDITIONS_OF_WHOLE,
+    ASK_EDITIONS_OF_QUEUE,
+    ASK_ABOUT_CUT,
+    ASK_LAST,
+    ASK_LAST_GLANCE,
+    ASK_NEWS,
+    ASK_EVERYONE,
+    ASK_EVERYONE_AGAIN,
+    ASK_FOR_READER,
+};
+
+/* Returns the query for a purpose ASK_, with times that count from now_us. Pure. */
+struct query purpose_query(enum purpose purpose, int64_t now_us);
+/* Returns the limits for a request that begins at this moment. A stop cancels the request. */
+struct call_limits purpose_limits(const struct peer_env *env, enum purpose purpose);
+/* Asks the servers for a purpose LIST_, and updates the neighbours. */
+enum di_err purpose_ask_servers(struct queries *q, enum purpose purpose);
+
+#endif

@@ -1,0 +1,107 @@
+/* Has the table of whom a peer asks for which purpose, and how long it waits. Any thread. */
+#include "p2pdi/peer/discover/purpose.h"
+
+#include "p2pdi/common/base/clock.h"
+
+#define SOME 4
+#define MANY 48
+#define ALL SIZE_MAX
+
+struct row {
+    enum answer_wait whole; /* for the whole answer */
+    /*
+     * For the answer's first bytes. Without has_first the machine gets `whole`, unless its last
+     * answer suggests another time (query.c, ask_single.c).
+     */
+    enum answer_wait first;
+    bool has_first;
+    bool is_glance, hurries_firewalled; /* as in struct call_limits */
+    enum stake stake;                   /* how long further servers get, once one has answered */
+    enum whom_kind whom;
+    enum turn turn;
+    size_t others; /* the most neighbours to ask besides the partners */
+    size_t rows_max;
+};
+
+#define WHOLE(wait) .whole = WAIT_##wait
+#define FIRST(wait) .has_first = true, .first = WAIT_##wait
+#define WHOM(kind, count) .whom = WHOM_##kind, .others = (count)
+
+/* clang-format off */
+static const struct row rows[] = {
+    /* A get knows no peer yet. */
+    [LIST_TO_JOIN]          = {WHOLE(CALL), FIRST(PROMPT)},
+    [LIST_IN_OUTAGE]        = {WHOLE(CALL), FIRST(CALL)},
+    /* Each answer to a request for an index names the signed list, so one row is enough. */
+    [ASK_SIGNED_LIST]       = {WHOLE(PROMPT), WHOM(ALL, MANY), .rows_max = 1, .is_glance = true},
+    [ASK_ANY_SIGNED_LIST]   = {WHOLE(CALL), WHOM(ALL, ALL), .rows_max = 1, .is_glance = true},
+
+    /* The search for holders. Most peers answer at once, and the others get more time later. */
+    [ASK_INDEX]             = {WHOLE(CALL), FIRST(PROMPT), WHOM(ALL, MANY)},
+    [ASK_INDEX_AGAIN]       = {WHOLE(CALL), WHOM(FAILED, ALL)},
+    [ASK_FEW]               = {WHOLE(CALL), WHOM(UNHEARD, MANY)},
+    [LIST_FOR_SEARCH]       = {WHOLE(CALL), FIRST(PROMPT), .stake = STAKE_VERDICT},
+    /* One peer alone is asked, such as the holder that the user has named. */
+    [ASK_NAMED]             = {WHOLE(CALL), WHOM(ALL, 1)},
+    [LIST_FOR_NAMED]        = {WHOLE(CALL), FIRST(PROMPT)},
+
+    /* A server has not answered yet. Its peers may know more, or may have a text that is cut here. */
+    [LIST_FOR_MORE]         = {WHOLE(CALL), .stake = STAKE_MORE},
+    [LIST_FOR_VERDICT]      = {WHOLE(CALL), .stake = STAKE_VERDICT},
+    /* A get compares the copies here. If all look whole, only a warning is at stake. */
+    [ASK_EDITIONS]          = {WHOLE(CALL), FIRST(PROMPT), WHOM(ALL, MANY), .hurries_firewalled = true},
+    [ASK_EDITIONS_OF_WHOLE] = {WHOLE(CALL), FIRST(SILENCE), WHOM(ALL, MANY), .hurries_firewalled = true},
+    [ASK_EDITIONS_OF_QUEUE] = {WHOLE(CALL), FIRST(PROMPT), WHOM(ALL, MANY), .hurries_firewalled = true,
+                               .turn = TURN_IF_NEW},
+    [ASK_ABOUT_CUT]         = {WHOLE(VERDICT), FIRST(VERDICT), WHOM(UNHEARD_OR_FAILED, MANY)},
+
+    /* The last look of a get. A machine that has already cost a timeout gets only a glance. */
+    [LIST_LAST]             = {WHOLE(VERDICT), .stake = STAKE_VERDICT, .is_glance = true},
+    [LIST_LAST_GLANCE]      = {WHOLE(GLANCE), .stake = STAKE_VERDICT, .is_glance = true},
+    [ASK_LAST]              = {WHOLE(CALL), FIRST(CALL), WHOM(ALL, 1), .turn = TURN_IF_MISSED},
+    [ASK_LAST_GLANCE]       = {WHOLE(CALL), FIRST(GLANCE), WHOM(ALL, 1), .turn = TURN_IF_MISSED},
+
+    /* The regular rounds of the thread "seeker". */
+    [LIST_FOR_NEWS]         = {WHOLE(CALL)},
+    [LIST_AFTER_FAILURE]    = {WHOLE(CALL), FIRST(PROMPT)},
+    [ASK_NEWS]              = {WHOLE(CALL), WHOM(NOT_POLLED, SOME)},
+    /* `rfcquery` and `verify`. */
+    [ASK_EVERYONE]          = {WHOLE(CALL), FIRST(PROMPT), WHOM(ALL, ALL), .turn = TURN_ALWAYS},
+    [ASK_EVERYONE_AGAIN]    = {WHOLE(CALL), WHOM(FAILED, ALL), .turn = TURN_ALWAYS},
+    /* Somebody waits for a web page or for the hits of a search. */
+    [LIST_FOR_READER]       = {WHOLE(WORK)},
+    [ASK_FOR_READER]        = {WHOLE(ROUND), FIRST(WORK), WHOM(ALL, MANY)},
+};
+/* clang-format on */
+
+struct query purpose_query(enum purpose purpose, int64_t now_us)
+{
+    const struct row *row = &rows[purpose];
+    struct query query = {.whom = {.kind = row->whom, .others = row->others},
+                          .turn = row->turn,
+                          .scope = RFC_SCOPE_OWN,
+                          .limits = {.deadline_us = now_us + timeout_of(row->whole),
+                                     .rows_max = row->rows_max,
+                                     .is_glance = row->is_glance,
+                                     .hurries_firewalled = row->hurries_firewalled,
+                                     .stake = row->stake}};
+
+    if (row->has_first)
+        query.limits.first_us = now_us + timeout_of(row->first);
+    return query;
+}
+
+struct call_limits purpose_limits(const struct peer_env *env, enum purpose purpose)
+{
+    struct call_limits limits = purpose_query(purpose, clock_mono_us()).limits;
+
+    limits.waker = env->stop.waker;
+    return limits;
+}
+
+enum di_err purpose_ask_servers(struct queries *q, enum purpose purpose)
+{
+    const struct call_limits limits = purpose_limits(q->env, purpose);
+
+    return neighbours_refresh(q->neighbours, &limits, false, NULL);
+}
