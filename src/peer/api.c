@@ -318,6 +318,24 @@ static enum di_err ask_everyone(struct peer *p, enum rfc_scope scope,
     return late;
 }
 
+enum di_err peer_do_without_server(struct peer *p, struct wire_peer_row *rows, size_t count)
+{
+    return neighbours_fix_list(p->neighbours, rows, count);
+}
+
+bool peer_begin_with(struct peer *p, struct wire_peer_row *rows, size_t count,
+                     struct client *kept[PEER_RS_MAX])
+{
+    const bool has_all = rs_client_adopt(p->rs, kept);
+    return p->env.has_far_server && count > 0 &&
+           neighbours_begin_with(p->neighbours, rows, count, !has_all);
+}
+
+size_t peer_silent(struct peer *p, struct sched_tried *out, size_t max)
+{
+    return neighbours_silent(p->neighbours, NULL, out, max);
+}
+
 bool peer_needs_tunnel(struct peer *p, const struct addr *other)
 {
     return neighbours_dealings(p->neighbours, other).needs_tunnel;

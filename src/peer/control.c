@@ -1,58 +1,41 @@
-/* Lets the user steer the transfers: cancel, move to the front, pause, limit. Any thread. */
+/* Lets the user steer the transfers: get, sync, cancel, move to the front, pause, limit. Any thread. */
 #include "parts.h"
 
-size_t peer_drop(struct peer *p, const struct rfc_range *ranges, size_t range_count)
+enum di_err peer_get(struct peer *p, const struct peer_get *what, struct peer_result *result)
 {
-    struct numbers wanted = {0}, planned = {0};
-    bool is_all = false;
+    return get_run(&p->getter, what, result);
+}
 
-    lock_acquire(&p->get_jobs);
-    for (size_t i = 0; i < range_count; i++) {
-        downloads_list(p->downloads, ranges[i].first, ranges[i].last, &wanted);
-        if (ranges[i].first <= 1 && ranges[i].last >= WIRE_RFC_MAX)
-            is_all = true;
-    }
-    const enum di_err err = numbers_sort(&wanted); /* two gets may want the same document */
-    size_t count = wanted.count;
+void peer_keep_queue(struct peer *p)
+{
+    saved_queue_keep(&p->getter);
+}
 
-    if (count > 0)
-        (void)saved_queue_cancel(p, &wanted, is_all);
-    downloads_cancel(p->downloads, &wanted);
-    for (size_t i = 0; i < count; i++)
-        emit(&p->env,
-             (struct peer_event){.kind = PEER_EV_DROPPED, .rfc = wanted.n[i], .count = count});
-    saved_queue_remove(p, ranges, range_count, true);
-    planned_remove(p, ranges, range_count, &planned);
-    /* If nothing was being downloaded, the user has cancelled what an earlier get left undone. */
-    if (count == 0) {
-        if (numbers_sort(&planned) != DI_OK)
-            planned.count = 0;
-        const bool drops_early_get = saved_queue_cancel(p, &planned, is_all);
+void peer_resume_queue(struct peer *p, bool awaits_user, peer_resumed_fn *on_planned, void *arg)
+{
+    get_resume(&p->getter, awaits_user, on_planned, arg);
+}
 
-        count = planned.count;
-        if (count == 0 && drops_early_get)
-            count = 1; /* so that the screen offers an undo */
-    }
-    waits_cancel(p->waits, &wanted, is_all);
-    lock_release(&p->get_jobs);
+size_t peer_drop(struct peer *p, const struct rfc_range *ranges, size_t count)
+{
+    return get_cancel(&p->getter, ranges, count);
+}
 
-    numbers_fini(&planned);
-    numbers_fini(&wanted);
-    if (err != DI_OK)
-        emit_trouble(&p->env, "not all downloads could be cancelled", err);
-    return count;
+bool peer_undo(struct peer *p, void (*on_planned)(void *arg), void *arg)
+{
+    return get_undo(&p->getter, on_planned, arg);
 }
 
 bool peer_hurry(struct peer *p, uint32_t rfc)
 {
-    saved_queue_release(p);
+    saved_queue_release(&p->getter);
     return downloads_hurry(p->downloads, rfc);
 }
 
 void peer_pause(struct peer *p, bool on)
 {
     if (!on)
-        saved_queue_release(p);
+        saved_queue_release(&p->getter);
     downloads_pause(p->downloads, on);
 }
 
@@ -80,4 +63,50 @@ struct net_uploads peer_uploads(struct peer *p)
 void peer_on_queue(struct peer *p, peer_queue_fn *fn)
 {
     p->on_queue = fn;
+}
+
+/* ---- peer_sync ------------------------------------------------------------------------------- */
+
+static void begin_sync(struct peer *p)
+{
+    seeker_sync(p->seeker, true);
+    copies_on_change(p->copies);
+}
+
+enum di_err peer_sync(struct peer *p)
+{
+    bool joining = false;
+    saved_queue_release(&p->getter);
+    enum di_err err = catalog_wait_scanned(p->catalog);
+    if (err == DI_OK)
+        err = get_begin_joining(&p->getter, true, &joining);
+    if (err != DI_CANCELLED) {
+        err = DI_OK; /* without a server, the seeker thread keeps asking for one */
+        begin_sync(p);
+    }
+    if (joining)
+        get_end_joining(&p->getter);
+    return err;
+}
+
+void peer_mirror(struct peer *p, uint32_t last)
+{
+    downloads_limit_sync(p->downloads, last);
+    if (catalog_wait_scanned(p->catalog) == DI_OK)
+        begin_sync(p);
+}
+
+void peer_sync_end(struct peer *p)
+{
+    seeker_sync(p->seeker, false);
+}
+
+void peer_watch(struct peer *p)
+{
+    seeker_watch(p->seeker, true);
+}
+
+void peer_watch_end(struct peer *p)
+{
+    seeker_watch(p->seeker, false);
 }

@@ -4,7 +4,7 @@
  */
 #include "p2pdi/peer/mirror_status.h"
 
-#include "missed.h"
+#include "parts.h"
 
 #include "p2pdi/library/companion/trust.h"
 
@@ -49,15 +49,13 @@ static size_t count_skipped(struct peer *p)
 /* Takes the firewalled peers out of the silent ones if they have nothing for the mirror. */
 static void judge_silent(struct peer *p, struct mirror_status *out)
 {
-    struct missed_peers missed = {0};
+    struct silent_peers silent;
 
-    if (missed_list(p, &(struct peer_get){.all = true}, &missed) != DI_OK)
+    if (!get_sum_up_silent(&p->getter, &silent))
         return;
-    const struct silent_peers silent = missed_sum_up(p, &missed);
     const bool needs_firewalled =
         silent.firewalled.rfcs.count > 0 || silent.firewalled.companions != 0;
 
-    missed_fini(&missed);
     if (!out->is_trusting && !needs_firewalled)
         out->silent = silent.unheard.count;
     out->needs_tunnel =
@@ -87,7 +85,7 @@ void peer_mirror_status(struct peer *p, struct mirror_status *out)
     out->held = status.held;
     out->pending = status.pending;
     out->is_busy =
-        !status.scanned || status.pending > 0 || is_fetching || p->list_serial < out->serial;
+        !status.scanned || status.pending > 0 || is_fetching || p->getter.list_serial < out->serial;
     if (out->pending > 0)
         STATS_SET(&p->env.stats, mirror_lacking, (int64_t)out->pending);
     if (out->is_busy)

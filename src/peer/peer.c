@@ -2,7 +2,6 @@
  * Builds a peer from its modules, connects them by callbacks, starts them, and stops them in
  * reverse order. The callbacks run on the modules' threads.
  */
-#include "holds.h"
 #include "parts.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -34,8 +33,14 @@
 static void on_holds_changed(void *arg)
 {
     struct peer *p = arg;
-    if (holds_may_tell(p))
+    if (holds_may_tell(&p->getter))
         registrar_on_library_changed(p->registrar);
+}
+
+static void write_holds(void *arg, struct buf *out)
+{
+    struct peer *p = arg;
+    holds_write(&p->getter, out);
 }
 
 static void on_added(void *arg, const struct library_doc *doc)
@@ -97,7 +102,7 @@ static void on_listed(void *arg, uint64_t serial, const struct sums *list)
                                       .serial = list->serial,
                                       .files = list->count,
                                       .sha256 = list->signer});
-    p->list_serial = serial;
+    p->getter.list_serial = serial;
     neighbours_tell_news(p->neighbours);
     if (downloads_wants_all(p->downloads))
         seeker_look(p->seeker);
@@ -200,7 +205,7 @@ static void on_queue_changed(void *arg, uint32_t ended, bool is_last)
 {
     struct peer *p = arg;
     peer_queue_fn *tell = p->on_queue;
-    saved_queue_remove(p, &(struct rfc_range){ended, ended}, 1, is_last);
+    saved_queue_remove(&p->getter, &(struct rfc_range){ended, ended}, 1, is_last);
     if (is_last) {
         const size_t parked = downloads_parked(p->downloads);
         if (parked > 0 && parked >= downloads_pending(p->downloads))
@@ -300,7 +305,7 @@ static enum di_err make_serving(struct peer *p)
 static enum di_err make_joining(struct peer *p)
 {
     const struct join_events join_events = {
-        .numbered = on_numbered, .write_holds = holds_write, .arg = p};
+        .numbered = on_numbered, .write_holds = write_holds, .arg = p};
     enum di_err err = rs_client_new(&p->env, &p->rs);
     if (err == DI_OK)
         err = registrar_new(&p->env, p->rs, &join_events, &p->registrar);
@@ -348,6 +353,22 @@ static enum di_err make_discovering(struct peer *p)
     return err;
 }
 
+static void connect_getter(struct peer *p)
+{
+    struct getter *g = &p->getter;
+    g->env = &p->env;
+    g->queries = &p->queries;
+    g->catalog = p->catalog;
+    g->rs = p->rs;
+    g->registrar = p->registrar;
+    g->waits = p->waits;
+    g->downloads = p->downloads;
+    g->companion_sync = p->companion_sync;
+    g->neighbours = p->neighbours;
+    g->seeker = p->seeker;
+    g->copies = p->copies;
+}
+
 static enum di_err make_parts(struct peer *p)
 {
     enum di_err err = make_serving(p);
@@ -361,6 +382,7 @@ static enum di_err make_parts(struct peer *p)
         .catalog = p->catalog, .downloads = p->downloads, .neighbours = p->neighbours};
     if (err == DI_OK)
         err = copies_new(&p->env, &known, &p->copies);
+    connect_getter(p);
     return err;
 }
 
@@ -403,8 +425,8 @@ enum di_err peer_start(const struct peer_config *cfg, struct peer **out, char wh
     if (p == NULL)
         return DI_NOMEM;
     lock_init(&p->queries.decoding);
-    lock_init(&p->get_jobs);
-    lock_init(&p->saved_queue.lock);
+    lock_init(&p->getter.planning);
+    lock_init(&p->getter.saved_queue.lock);
     enum di_err err = env_init(&p->env, cfg);
     struct peer_config *own = &p->env.cfg;
     own->workers = cfg->workers != 0 ? cfg->workers : WORKERS_DEFAULT;
@@ -496,10 +518,10 @@ void peer_stop(struct peer *p)
     seeker_free(p->seeker);
     companion_sync_free(p->companion_sync);
     lock_fini(&p->queries.decoding);
-    lock_fini(&p->get_jobs);
-    lock_fini(&p->saved_queue.lock);
-    queue_file_fini(&p->saved_queue.queue);
-    queue_file_fini(&p->saved_queue.dropped.queue);
+    lock_fini(&p->getter.planning);
+    lock_fini(&p->getter.saved_queue.lock);
+    queue_file_fini(&p->getter.saved_queue.queue);
+    queue_file_fini(&p->getter.saved_queue.dropped.queue);
     neighbours_free(p->neighbours);
     downloads_free(p->downloads);
     waits_free(p->waits);

@@ -91,8 +91,7 @@ static void get_all(void *peer)
 {
     struct peer_result result = {0};
 
-    EXPECT(peer_get(peer, &(struct peer_get){.all = true, .timeout = SCHED_SHORT}, &result) ==
-           DI_OK);
+    EXPECT(peer_get(peer, &(struct peer_get){.all = true, .origin = GET_SCRIPT}, &result) == DI_OK);
 }
 
 static void begin_get_all(struct peer *p)

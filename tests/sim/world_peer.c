@@ -54,7 +54,7 @@ static void get_some(struct proc *p)
 {
     struct rfc_range ranges[2] = {draw_range(), draw_range()};
     struct peer_get what = {
-        .ranges = ranges, .count = 1 + chance(300), .serial = chance(150), .timeout = SCHED_SHORT};
+        .ranges = ranges, .count = 1 + chance(300), .serial = chance(150), .origin = GET_SCRIPT};
 
     if (chance(400)) {
         what.count = 0;
@@ -117,7 +117,7 @@ static void act(struct proc *p)
 /* Does this peer know all others, and has it all documents? */
 static bool converge(struct proc *p)
 {
-    struct peer_get all = {.all = true, .timeout = SCHED_SHORT};
+    struct peer_get all = {.all = true, .origin = GET_SCRIPT};
     struct peer_status status;
 
     p->doing = "register";

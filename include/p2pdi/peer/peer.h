@@ -20,7 +20,7 @@
 #include "p2pdi/peer/download/download.h"
 #include "p2pdi/peer/download/waits.h"
 #include "p2pdi/peer/env/env.h"
-#include "p2pdi/peer/get_snapshot.h"
+#include "p2pdi/peer/get/get.h"
 #include "p2pdi/peer/join/registrar.h"
 #include "p2pdi/peer/sched/sched.h"
 #include "p2pdi/peer/serve/serve.h"
@@ -141,8 +141,8 @@ void peer_watch(struct peer *p);
 void peer_watch_end(struct peer *p);
 
 /*
- * Saves the download queue in a file from this call on. The file has the RFCs that are wanted
- * without a time limit (SCHED_ENDLESS). A dashboard calls this once.
+ * Saves the download queue in a file from this call on. The file has the RFCs that the user of a
+ * screen has asked for. A dashboard calls this once.
  */
 void peer_keep_queue(struct peer *p);
 /*
@@ -150,7 +150,6 @@ void peer_keep_queue(struct peer *p);
  * their number. Then it waits for them, and ends as a get does. With awaits_user the downloads stay
  * paused until the user resumes them, or asks for any download.
  */
-typedef void peer_resumed_fn(void *arg, bool has_work, size_t count);
 void peer_resume_queue(struct peer *p, bool awaits_user, peer_resumed_fn *on_planned, void *arg);
 /*
  * Any thread calls fn when the download queue changes, with the `arg` of the peer's configuration.

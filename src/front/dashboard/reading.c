@@ -168,7 +168,7 @@ static void run(void *arg)
     struct peer *peer = t->all->peer;
     struct rfc_range range = {t->told.rfc, t->told.rfc};
     struct peer_get get = {
-        .ranges = &range, .count = 1, .timeout = SCHED_ENDLESS, .on_planned = on_planned, .arg = t};
+        .ranges = &range, .count = 1, .origin = GET_SCREEN, .on_planned = on_planned, .arg = t};
     struct peer_result result = {0};
     struct peer_status status;
     struct copies copies = {.rfc = t->told.rfc};

@@ -24,6 +24,15 @@ struct holding holding_of(const struct rfc_entry *e);
 
 struct get_snapshot;
 
+/* Who has begun a get. That decides how long it waits for a holder that is gone. */
+enum get_origin {
+    GET_REPAIR,  /* `verify --repair`, which does not wait */
+    GET_SCRIPT,  /* a script or `p2pdi get`, which waits for a restart */
+    GET_SCREEN,  /* a key or a typed line; this and the following wait for ever */
+    GET_RESUMED, /* the queue of the last run */
+    GET_UNDO,    /* the downloads that the user has just cancelled */
+};
+
 struct peer_get {
     /*
      * A range means those of its documents that the catalog knows. A single number is wanted even
@@ -35,7 +44,7 @@ struct peer_get {
     bool has_from;
     struct addr from; /* with has_from: the only peer to download from */
     bool serial;
-    enum sched_timeout timeout;
+    enum get_origin origin;
     /*
      * Decides whether the get has succeeded; PEER_EV_COMPLETE reports that as `ok`. A get that
      * returns DI_OK calls this once, just before that event. With NULL, the get is a success unless
@@ -43,8 +52,8 @@ struct peer_get {
      */
     bool (*judge)(void *arg, const struct peer_get *get, const struct get_snapshot *end);
     /*
-     * If set, the get first queues the downloads whose holders are known already, and then calls
-     * this function before it waits for anything.
+     * A get calls this before it waits for anything. A screen's get has by then queued the downloads
+     * whose holders are known. May be NULL.
      */
     void (*on_planned)(void *arg);
     void *arg;

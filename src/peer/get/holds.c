@@ -6,6 +6,8 @@
 
 #include "p2pdi/common/base/minmax.h"
 #include "p2pdi/library/store/library.h"
+#include "p2pdi/peer/catalog/catalog.h"
+#include "p2pdi/peer/companion_sync/companion_sync.h"
 
 #include <inttypes.h>
 
@@ -14,10 +16,10 @@
 
 /* ---- this peer ------------------------------------------------------------------------------- */
 
-bool holds_may_tell(struct peer *p)
+bool holds_may_tell(struct getter *g)
 {
-    return catalog_is_scanned(p->catalog) && !addr_is_loopback(&p->env.addr) &&
-           !p->env.cfg.is_manual;
+    return catalog_is_scanned(g->catalog) && !addr_is_loopback(&g->env->addr) &&
+           !g->env->cfg.is_manual;
 }
 
 /* Replaces `out` with a Holds value. Numbers that lie at most `step` apart make one range. */
@@ -39,23 +41,22 @@ static void write_value(struct numbers *s, uint32_t step, const char *editions, 
         buf_printf(out, "; %s", editions);
 }
 
-void holds_write(void *arg, struct buf *out)
+void holds_write(struct getter *g, struct buf *out)
 {
-    struct peer *p = arg;
     struct numbers held = {0};
     char editions[COMPANION_FIELD_SIZE];
 
-    if (!holds_may_tell(p))
+    if (!holds_may_tell(g))
         return;
-    companions_format_field(library_companions(p->env.library), editions);
-    select_held(p->catalog, &(struct peer_get){.all = true}, &held);
+    companions_format_field(library_companions(g->env->library), editions);
+    select_held(g->catalog, &(struct peer_get){.all = true}, &held);
     write_value(&held, 1, editions, out);
     /*
      * A library in the middle of a download has too many gaps to fit into the Holds header. Numbers
      * that other peers offer fill the gaps first, because no get will lack those numbers.
      */
     if (buf_status(out) == DI_LIMIT)
-        (void)select_known(p->catalog, 1, WIRE_RFC_MAX, NULL, &held);
+        (void)select_known(g->catalog, 1, WIRE_RFC_MAX, NULL, &held);
     for (uint32_t step = 1; buf_status(out) == DI_LIMIT && step / 2 <= WIRE_RFC_MAX; step *= 2)
         write_value(&held, step, editions, out);
     numbers_fini(&held);
@@ -86,7 +87,7 @@ static enum rfc_set_part next_range(struct slice *rest, struct rfc_range *out)
     return rfc_set_next(rest, WIRE_RFC_MAX, out, &word);
 }
 
-bool holds_compare(struct peer *p, const char *holds, const struct peer_get *what,
+bool holds_compare(struct getter *g, const char *holds, const struct peer_get *what,
                    struct holds_surplus *out)
 {
     struct numbers lacking = {0};
@@ -99,15 +100,15 @@ bool holds_compare(struct peer *p, const char *holds, const struct peer_get *wha
         return false;
     while ((part = next_range(&rest, &held)) == RFC_SET_RANGE) {
         if (what->all)
-            add_lacking(p->catalog, held, held, &lacking);
+            add_lacking(g->catalog, held, held, &lacking);
         for (size_t i = 0; i < what->count; i++)
-            add_lacking(p->catalog, held, what->ranges[i], &lacking);
+            add_lacking(g->catalog, held, what->ranges[i], &lacking);
     }
     const bool is_valid = part == RFC_SET_END && numbers_sort(&lacking) == DI_OK;
 
     out->rfcs = rfc_summary_of(&lacking);
     if (what->all)
-        out->companions = companion_sync_unoffered(p->companion_sync, editions);
+        out->companions = companion_sync_unoffered(g->companion_sync, editions);
     numbers_fini(&lacking);
     return is_valid;
 }

@@ -27,20 +27,20 @@ struct missed_peer *missed_find(const struct missed_peers *m, const struct misse
     return NULL;
 }
 
-static void compare_holds(struct peer *p, const struct peer_get *what, struct missed_peer *peer)
+static void compare_holds(struct getter *g, const struct peer_get *what, struct missed_peer *peer)
 {
-    if (!holds_compare(p, peer->holds, what, &peer->surplus))
+    if (!holds_compare(g, peer->holds, what, &peer->surplus))
         peer->holds[0] = '\0';
 }
 
-enum di_err missed_list(struct peer *p, const struct peer_get *what, struct missed_peers *m)
+enum di_err missed_list(struct getter *g, const struct peer_get *what, struct missed_peers *m)
 {
     const struct addr *only = what->has_from ? &what->from : NULL;
     struct missed_neighbour *found = NULL;
     size_t count = 0;
 
     missed_fini(m);
-    if (neighbours_list_missed(p->neighbours, only, &found, &count) != DI_OK)
+    if (neighbours_list_missed(g->neighbours, only, &found, &count) != DI_OK)
         return DI_NOMEM;
     m->list = calloc(count + 1, sizeof(*m->list));
     for (; m->list != NULL && m->count < count; m->count++) {
@@ -48,8 +48,8 @@ enum di_err missed_list(struct peer *p, const struct peer_get *what, struct miss
 
         peer->state = found[m->count];
         if (peer->state.is_firewalled &&
-            registrar_holds(p->registrar, &peer->state.addr, peer->state.tunnel_tag, peer->holds))
-            compare_holds(p, what, peer);
+            registrar_holds(g->registrar, &peer->state.addr, peer->state.tunnel_tag, peer->holds))
+            compare_holds(g, what, peer);
     }
     free(found);
     return m->list != NULL ? DI_OK : DI_NOMEM;
@@ -99,7 +99,7 @@ static void remember_holds(const struct missed_peers *m, struct missed_peers *to
         told->list[told->count] = m->list[told->count];
 }
 
-void missed_ask_holds(struct peer *p, const struct peer_get *what, struct missed_peers *m,
+void missed_ask_holds(struct getter *g, const struct peer_get *what, struct missed_peers *m,
                       struct missed_peers *told)
 {
     bool is_needed = false;
@@ -108,11 +108,11 @@ void missed_ask_holds(struct peer *p, const struct peer_get *what, struct missed
         is_needed = is_out_of_reach(&m->list[i]);
     if (is_needed && select_believes_holds() && !what->has_from) {
         recall_holds(m, told);
-        registrar_ask_holds(p->registrar, take_holds, m);
+        registrar_ask_holds(g->registrar, take_holds, m);
         remember_holds(m, told);
     }
     for (size_t i = 0; i < m->count; i++)
-        compare_holds(p, what, &m->list[i]);
+        compare_holds(g, what, &m->list[i]);
 }
 
 static bool is_excused(const struct missed_peer *peer)
@@ -159,7 +159,7 @@ static void add_firewalled(struct silent_peers *s, const struct missed_peer *pee
     s->firewalled.count++;
 }
 
-struct silent_peers missed_sum_up(struct peer *p, const struct missed_peers *m)
+struct silent_peers missed_sum_up(struct getter *g, const struct missed_peers *m)
 {
     struct silent_peers s = {0};
 
@@ -169,7 +169,7 @@ struct silent_peers missed_sum_up(struct peer *p, const struct missed_peers *m)
         if (!peer->state.is_silent)
             continue;
         const bool needs_tunnel =
-            neighbours_dealings(p->neighbours, &peer->state.addr).needs_tunnel;
+            neighbours_dealings(g->neighbours, &peer->state.addr).needs_tunnel;
 
         if (counts_as_firewalled(peer)) {
             add_firewalled(&s, peer, needs_tunnel);
@@ -189,16 +189,26 @@ struct silent_peers missed_sum_up(struct peer *p, const struct missed_peers *m)
     return s;
 }
 
+bool get_sum_up_silent(struct getter *g, struct silent_peers *out)
+{
+    struct missed_peers m = {0};
+    const enum di_err err = missed_list(g, &(struct peer_get){.all = true}, &m);
+
+    *out = missed_sum_up(g, &m);
+    missed_fini(&m);
+    return err == DI_OK;
+}
+
 /* ---- for the search -------------------------------------------------------------------------- */
 
 /* Does a silent peer pass the test? Without memory the answer is no. */
-static bool has_silent(struct peer *p, const struct peer_get *what,
+static bool has_silent(struct getter *g, const struct peer_get *what,
                        bool (*test)(const struct missed_peer *peer))
 {
     struct missed_peers m = {0};
     bool has = false;
 
-    if (missed_list(p, what, &m) != DI_OK)
+    if (missed_list(g, what, &m) != DI_OK)
         return false;
     for (size_t i = 0; i < m.count && !has; i++)
         has = m.list[i].state.is_silent && test(&m.list[i]);
@@ -211,9 +221,9 @@ static bool is_needed_firewalled(const struct missed_peer *peer)
     return peer->state.is_firewalled && missed_may_have_more(peer);
 }
 
-bool missed_needs_firewalled(struct peer *p, const struct peer_get *what)
+bool missed_needs_firewalled(struct getter *g, const struct peer_get *what)
 {
-    return has_silent(p, what, is_needed_firewalled);
+    return has_silent(g, what, is_needed_firewalled);
 }
 
 static bool allows_tunnels(const struct missed_peer *peer)
@@ -221,21 +231,21 @@ static bool allows_tunnels(const struct missed_peer *peer)
     return peer->state.tunnel_tag != 0;
 }
 
-bool missed_has_tunnel(struct peer *p, const struct peer_get *what)
+bool missed_has_tunnel(struct getter *g, const struct peer_get *what)
 {
-    return has_silent(p, what, allows_tunnels);
+    return has_silent(g, what, allows_tunnels);
 }
 
-bool missed_are_excused(struct peer *p, const struct peer_get *what, int64_t start_us,
+bool missed_are_excused(struct getter *g, const struct peer_get *what, int64_t start_us,
                         struct missed_peers *told)
 {
     const bool had_time = clock_mono_us() >= start_us + timeout_of(WAIT_CONNECT_HOLDER);
     struct missed_peers m = {0};
     bool are_excused = true;
 
-    if (!select_believes_holds() || missed_list(p, what, &m) != DI_OK)
+    if (!select_believes_holds() || missed_list(g, what, &m) != DI_OK)
         return false;
-    missed_ask_holds(p, what, &m, told);
+    missed_ask_holds(g, what, &m, told);
     for (size_t i = 0; i < m.count && are_excused; i++) {
         const struct missed_peer *peer = &m.list[i];
 

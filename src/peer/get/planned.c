@@ -2,9 +2,8 @@
  * Remembers what the gets of a library have planned, and who offered it. A later get then knows what
  * a dead peer had. Several processes share the file. The thread of a get, or of a cancel.
  */
-#include "parts.h"
+#include "job.h"
 
-#include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/state/mounts.h"
 
@@ -32,9 +31,9 @@ struct plans {
  * Locks and loads the file of planned RFCs. Returns false if this peer keeps no state, or if the
  * file's directory is missing. With `makes` it creates that directory.
  */
-static bool open_plans(struct peer *p, bool makes, struct plans *out)
+static bool open_plans(struct getter *g, bool makes, struct plans *out)
 {
-    const struct peer_config *cfg = &p->env.cfg;
+    const struct peer_config *cfg = &g->env->cfg;
 
     if (cfg->state_root == NULL)
         return false;
@@ -65,36 +64,36 @@ static void close_plans(struct plans *plans)
     (void)close(plans->lock_fd);
 }
 
-void planned_add(struct peer *p, const struct numbers *rfcs)
+void planned_add(struct getter *g, const struct numbers *rfcs)
 {
     struct holding *offers = NULL;
     size_t count = 0;
     struct plans plans;
 
-    if (select_offers(p->catalog, rfcs, &offers, &count) == DI_OK && count > 0 &&
-        open_plans(p, true, &plans)) {
+    if (select_offers(g->catalog, rfcs, &offers, &count) == DI_OK && count > 0 &&
+        open_plans(g, true, &plans)) {
         for (size_t i = 0; i < count; i++)
-            if (!catalog_has(p->catalog, offers[i].rfc) &&
-                !downloads_is_cancelled(p->downloads, offers[i].rfc))
+            if (!catalog_has(g->catalog, offers[i].rfc) &&
+                !downloads_is_cancelled(g->downloads, offers[i].rfc))
                 queue_file_add(&plans.queue, offers[i].rfc, &offers[i].holder, 0);
         close_plans(&plans);
     }
     free(offers);
 }
 
-void planned_remove(struct peer *p, const struct rfc_range *ranges, size_t count,
+void planned_remove(struct getter *g, const struct rfc_range *ranges, size_t count,
                     struct numbers *removed)
 {
     const struct peer_get meant = {.ranges = ranges, .count = count};
     struct plans plans;
 
-    if (!open_plans(p, false, &plans))
+    if (!open_plans(g, false, &plans))
         return;
     for (size_t i = 0; i < plans.queue.count; i++) {
         const struct number_set *rfcs = &plans.queue.lines[i].rfcs;
 
         for (size_t k = 0; k < rfcs->count; k++)
-            if (select_means(&meant, rfcs->at[k]) && !catalog_has(p->catalog, rfcs->at[k]))
+            if (select_means(&meant, rfcs->at[k]) && !catalog_has(g->catalog, rfcs->at[k]))
                 numbers_add(removed, rfcs->at[k]);
     }
     for (size_t i = 0; i < count; i++)
@@ -102,29 +101,29 @@ void planned_remove(struct peer *p, const struct rfc_range *ranges, size_t count
     close_plans(&plans);
 }
 
-struct rfc_summary planned_settle(struct peer *p, const struct peer_get *what, bool is_over)
+struct rfc_summary planned_settle(struct getter *g, const struct peer_get *what, bool is_over)
 {
     struct number_set owed = {0};
     struct plans plans;
 
-    if (!open_plans(p, false, &plans))
+    if (!open_plans(g, false, &plans))
         return (struct rfc_summary){0};
     for (size_t i = 0; i < plans.queue.count; i++) {
         struct queue_line *l = &plans.queue.lines[i];
-        const struct dealings holder = neighbours_dealings(p->neighbours, &l->holder);
+        const struct dealings holder = neighbours_dealings(g->neighbours, &l->holder);
         /* If the holder answers, it has withdrawn each planned RFC that nobody offers. */
         const bool has_no_more = is_over &&
-                                 neighbours_silent(p->neighbours, &l->holder, NULL, 0) == 0 &&
+                                 neighbours_silent(g->neighbours, &l->holder, NULL, 0) == 0 &&
                                  holder.asked && !holder.failed;
-        const bool is_dead = registrar_names_dead(p->registrar, &l->holder);
+        const bool is_dead = registrar_names_dead(g->registrar, &l->holder);
         size_t kept = 0;
 
         for (size_t k = 0; k < l->rfcs.count; k++) {
             const uint32_t rfc = l->rfcs.at[k];
             const bool is_meant = !what->has_from && select_means(what, rfc);
 
-            if (catalog_has(p->catalog, rfc) ||
-                (is_meant && has_no_more && !select_can_have(p->catalog, rfc)))
+            if (catalog_has(g->catalog, rfc) ||
+                (is_meant && has_no_more && !select_can_have(g->catalog, rfc)))
                 continue;
             l->rfcs.at[kept++] = rfc;
             if (is_meant && is_dead)

@@ -2,8 +2,7 @@
  * Copies the facts that decide a get's exit status from the catalog and the signed list. The get's
  * thread.
  */
-#include "finish.h"
-#include "last_look.h"
+#include "job.h"
 
 #include "p2pdi/library/companion/trust.h"
 
@@ -74,22 +73,22 @@ static bool note_row(void *arg, const struct rfc_entry *e)
     return search->ranges.count > 0 || !out->is_any_offered;
 }
 
-static uint32_t find_absent(struct peer *p, const struct peer_get *what)
+static uint32_t find_absent(struct getter *g, const struct peer_get *what)
 {
     for (size_t i = 0; i < what->count; i++)
         for (uint32_t rfc = what->ranges[i].first; rfc <= what->ranges[i].last; rfc++)
-            if (!catalog_has(p->catalog, rfc))
+            if (!catalog_has(g->catalog, rfc))
                 return rfc;
     return 0;
 }
 
-static uint32_t find_too_large(struct peer *p, const struct peer_get *what)
+static uint32_t find_too_large(struct getter *g, const struct peer_get *what)
 {
     for (size_t i = 0; i < ENV_TOO_LARGE_MAX; i++) {
-        const uint32_t rfc = p->env.too_large[i];
+        const uint32_t rfc = g->env->too_large[i];
         const bool is_wanted = rfc != 0 && select_means(what, rfc) && trust_allows(rfc, NULL);
 
-        if (is_wanted && !catalog_has(p->catalog, rfc))
+        if (is_wanted && !catalog_has(g->catalog, rfc))
             return rfc;
     }
     return 0;
@@ -97,17 +96,15 @@ static uint32_t find_too_large(struct peer *p, const struct peer_get *what)
 
 /*
  * Finds the peers that have not answered, and that may have a whole copy of an RFC whose local text
- * looks truncated. Puts each into out->cut, with one such RFC. `fresh` lists the RFCs that this get
- * has downloaded.
+ * looks truncated. Puts each into out->cut, with one such RFC.
  */
-static void find_cut(const struct last_look *look, const struct numbers *fresh,
-                     struct get_snapshot *out)
+static void find_cut(const struct get_job *job, struct get_snapshot *out)
 {
     struct numbers cut = {0};
 
-    finish_list_doubtful(look->peer, look->what, fresh, &cut);
-    for (size_t i = 0; i < look->peers.count && cut.count > 0; i++) {
-        const struct missed_peer *peer = &look->peers.list[i];
+    job_list_doubtful(job, &cut);
+    for (size_t i = 0; i < job->missed.count && cut.count > 0; i++) {
+        const struct missed_peer *peer = &job->missed.list[i];
         uint32_t rfc = cut.n[0];
 
         if (peer->holds[0] != '\0')
@@ -118,33 +115,32 @@ static void find_cut(const struct last_look *look, const struct numbers *fresh,
     numbers_fini(&cut);
 }
 
-enum di_err get_snapshot_take(const struct last_look *look, const struct get_wait *get,
-                              struct get_snapshot *out)
+enum di_err job_take_snapshot(const struct get_job *job, struct get_snapshot *out)
 {
-    struct peer *p = look->peer;
-    const struct peer_get *what = look->what;
-    const struct silent_peers *silent = &look->gaps.silent;
+    struct getter *g = job->with;
+    const struct peer_get *what = &job->what;
+    const struct silent_peers *silent = &job->gaps.silent;
     struct row_search search = {.ranges = {.ranges = what->ranges, .count = what->count},
                                 .out = out};
 
-    *out = (struct get_snapshot){.result = get->result,
-                                 .gaps = look->gaps,
-                                 .peers = neighbours_active(p->neighbours),
-                                 .has_other_formats = p->env.has_other_formats,
-                                 .first_absent = find_absent(p, what),
-                                 .too_large = find_too_large(p, what)};
+    *out = (struct get_snapshot){.result = job->wait.result,
+                                 .gaps = job->gaps,
+                                 .peers = neighbours_active(g->neighbours),
+                                 .has_other_formats = g->env->has_other_formats,
+                                 .first_absent = find_absent(g, what),
+                                 .too_large = find_too_large(g, what)};
     out->result.silent_count =
         silent->unheard.count + silent->firewalled.count + silent->excused.count;
     /* If every peer is silent, the get cannot claim that nobody has the failed documents. */
     if (out->result.silent_count > 0 && out->result.silent_count >= out->peers)
         out->result.nobody = 0;
     if (out->result.silent_count > 0 && !what->has_from)
-        find_cut(look, &get->rfcs, out);
+        find_cut(job, out);
     if (out->result.done == 0)
-        catalog_walk(p->catalog, RFC_SCOPE_ALL, NULL, note_row, &search);
+        catalog_walk(g->catalog, RFC_SCOPE_ALL, NULL, note_row, &search);
     else
         out->has_wanted = out->is_wanted_offered = out->is_any_offered = true;
     if (!trust_is_on())
         return DI_OK;
-    return compare_with_list(p->catalog, what, &out->list);
+    return compare_with_list(g->catalog, what, &out->list);
 }

@@ -2,10 +2,12 @@
  * The peers that a get has missed: their answers have not come. A missed peer is *excused* if its
  * server knows that it holds nothing that the get lacks. The thread of the get.
  */
-#ifndef P2PDI_PEER_MISSED_H
-#define P2PDI_PEER_MISSED_H
+#ifndef P2PDI_GET_MISSED_H
+#define P2PDI_GET_MISSED_H
 
 #include "holds.h"
+
+#include "p2pdi/peer/discover/neighbours.h"
 
 struct missed_peer {
     struct missed_neighbour state;
@@ -24,7 +26,7 @@ struct missed_peers {
  * Replaces `m`, which is zeroed at first, with the peers whose answers the get lacks at this
  * moment. It knows the Holds values of firewalled peers only. DI_NOMEM.
  */
-enum di_err missed_list(struct peer *p, const struct peer_get *what, struct missed_peers *m)
+enum di_err missed_list(struct getter *g, const struct peer_get *what, struct missed_peers *m)
     DI_MUST_CHECK;
 void missed_fini(struct missed_peers *m);
 /* Returns the entry of `m` for that peer, or NULL. */
@@ -34,23 +36,23 @@ struct missed_peer *missed_find(const struct missed_peers *m, const struct misse
  * which of those documents the get lacks. `told`, which is zeroed at first, keeps the last value of
  * each peer during one get. That value counts if no server has one, as after a server's restart.
  */
-void missed_ask_holds(struct peer *p, const struct peer_get *what, struct missed_peers *m,
+void missed_ask_holds(struct getter *g, const struct peer_get *what, struct missed_peers *m,
                       struct missed_peers *told);
 /* May that peer add something to the get, for all that its server knows? */
 bool missed_may_have_more(const struct missed_peer *peer);
 /* Counts and names the silent peers for the get's exit status and final messages. */
-struct silent_peers missed_sum_up(struct peer *p, const struct missed_peers *m);
+struct silent_peers missed_sum_up(struct getter *g, const struct missed_peers *m);
 
 /* Is a firewalled peer silent that may add something to the get? */
-bool missed_needs_firewalled(struct peer *p, const struct peer_get *what);
+bool missed_needs_firewalled(struct getter *g, const struct peer_get *what);
 /* Is a peer silent that allows tunnels? A search gives such a peer too little time at first. */
-bool missed_has_tunnel(struct peer *p, const struct peer_get *what);
+bool missed_has_tunnel(struct getter *g, const struct peer_get *what);
 /*
  * Have all failing peers had their time to connect, and do their servers know that they hold
  * nothing that the get lacks? start_us is when the get began to ask peers. `told` is passed to
  * missed_ask_holds.
  */
-bool missed_are_excused(struct peer *p, const struct peer_get *what, int64_t start_us,
+bool missed_are_excused(struct getter *g, const struct peer_get *what, int64_t start_us,
                         struct missed_peers *told);
 
 #endif

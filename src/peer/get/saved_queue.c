@@ -2,22 +2,22 @@
  * Records which downloads the user of a screen has asked for, and which were last cancelled. A dashboard
  * also writes this queue to a file, so that the next dashboard can resume it. Any thread.
  */
-#include "parts.h"
+#include "job.h"
 
-#include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/net/keys.h"
+#include "p2pdi/common/state/state.h"
 
 #define FILE_NAME "queue"
 #define SAVE_EVERY_US CLOCK_US_PER_S /* least time between writes while downloads keep ending */
 
-static void save_locked(struct peer *p)
+static void save_locked(struct getter *g)
 {
-    struct saved_queue *c = &p->saved_queue;
+    struct saved_queue *c = &g->saved_queue;
 
     if (!c->is_kept)
         return;
-    const char *dir = p->env.cfg.state->path;
+    const char *dir = g->env->cfg.state->path;
 
     net_keys_newest(c->queue.key);
     const enum di_err err = queue_file_save(dir, FILE_NAME, &c->queue);
@@ -27,56 +27,52 @@ static void save_locked(struct peer *p)
     c->saved_us = clock_mono_us();
 }
 
-void saved_queue_add(struct peer *p, const struct numbers *rfcs, const struct addr *from)
+void saved_queue_add(struct getter *g, const struct numbers *rfcs, const struct addr *from)
 {
-    struct saved_queue *c = &p->saved_queue;
-    const struct addr anyone = {.port = 0};
-    struct holding only = {.holder = from != NULL ? *from : anyone};
+    struct saved_queue *c = &g->saved_queue;
+    struct holding only = {.holder = *from};
 
-    (void)neighbours_filter(p->neighbours, &only, 1); /* fills in the holder's peer id */
+    (void)neighbours_filter(g->neighbours, &only, 1); /* fills in the holder's peer id */
     lock_acquire(&c->lock);
     for (size_t i = 0; i < rfcs->count; i++) {
         queue_file_remove(&c->queue, rfcs->n[i], rfcs->n[i]);
         queue_file_add(&c->queue, rfcs->n[i], &only.holder, only.holder_id);
     }
     c->awaits_first_rfc = false;
-    save_locked(p);
+    save_locked(g);
     lock_release(&c->lock);
 }
 
-void saved_queue_remove(struct peer *p, const struct rfc_range *ranges, size_t count, bool is_last)
+void saved_queue_remove(struct getter *g, const struct rfc_range *ranges, size_t count,
+                        bool is_last)
 {
-    struct saved_queue *c = &p->saved_queue;
+    struct saved_queue *c = &g->saved_queue;
 
     lock_acquire(&c->lock);
     for (size_t i = 0; i < count; i++)
         queue_file_remove(&c->queue, ranges[i].first, ranges[i].last);
     if (is_last || clock_mono_us() - c->saved_us >= SAVE_EVERY_US)
-        save_locked(p);
+        save_locked(g);
     lock_release(&c->lock);
 }
 
-void saved_queue_release(struct peer *p)
+void saved_queue_release(struct getter *g)
 {
-    if (!atomic_exchange(&p->saved_queue.awaits_user, false))
+    if (!atomic_exchange(&g->saved_queue.awaits_user, false))
         return;
-    downloads_pause(p->downloads, false);
-    seeker_finish(p->seeker);
+    downloads_pause(g->downloads, false);
+    seeker_finish(g->seeker);
 }
 
 /* ---- the last steps -------------------------------------------------------------------------- */
 
-/* Does the get come from a screen? Only those gets wait without a time limit. */
-static bool is_from_screen(const struct peer_get *what)
+void saved_queue_begin(struct get_job *job)
 {
-    return what->timeout >= SCHED_ENDLESS;
-}
+    struct getter *g = job->with;
+    const struct peer_get *what = &job->what;
+    struct saved_queue *c = &g->saved_queue;
 
-void saved_queue_begin(struct peer *p, const struct peer_get *what)
-{
-    struct saved_queue *c = &p->saved_queue;
-
-    if (!is_from_screen(what))
+    if (!job_is_queued(job))
         return;
     lock_acquire(&c->lock);
     c->gets++;
@@ -85,48 +81,52 @@ void saved_queue_begin(struct peer *p, const struct peer_get *what)
         if (!what->has_from)
             c->queue.compares_all = c->awaits_first_rfc = true;
     }
-    save_locked(p);
+    save_locked(g);
     lock_release(&c->lock);
 }
 
-void saved_queue_add_held(struct peer *p, const struct peer_get *what, const struct get_wait *get)
+void saved_queue_add_held(const struct get_job *job)
 {
-    struct saved_queue *c = &p->saved_queue;
+    struct getter *g = job->with;
+    const struct peer_get *what = &job->what;
+    struct saved_queue *c = &g->saved_queue;
     struct numbers held = {0};
-    const bool compares_some = is_from_screen(what) && !what->all && !what->has_from;
+    const bool compares_some = job_is_queued(job) && !what->all && !what->has_from;
 
-    if (!compares_some || waits_cancels(p->waits) != get->cancels)
+    if (!compares_some || job_is_called_off(job))
         return;
-    select_held(p->catalog, what, &held);
+    select_held(g->catalog, what, &held);
     lock_acquire(&c->lock);
     for (size_t i = 0; i < held.count; i++)
         if (number_set_add(&c->queue.compared, held.n[i]))
             c->queue.is_changed = true;
-    save_locked(p);
+    save_locked(g);
     lock_release(&c->lock);
     numbers_fini(&held);
 }
 
-static void drop_steps_locked(struct peer *p)
+static void drop_steps_locked(struct getter *g)
 {
-    struct queue_file *q = &p->saved_queue.queue;
+    struct queue_file *q = &g->saved_queue.queue;
 
     if (queue_file_has_steps(q))
         q->is_changed = true;
     q->wants_companions = q->compares_all = false;
     q->compared.count = 0;
-    p->saved_queue.awaits_first_rfc = false;
-    save_locked(p);
+    g->saved_queue.awaits_first_rfc = false;
+    save_locked(g);
 }
 
-void saved_queue_end(struct peer *p, const struct peer_get *what)
+void saved_queue_end(const struct get_job *job)
 {
-    if (!is_from_screen(what) || stop_is_requested(&p->env.stop))
+    struct getter *g = job->with;
+
+    if (!job_is_queued(job) || stop_is_requested(&g->env->stop))
         return;
-    lock_acquire(&p->saved_queue.lock);
-    if (--p->saved_queue.gets == 0)
-        drop_steps_locked(p);
-    lock_release(&p->saved_queue.lock);
+    lock_acquire(&g->saved_queue.lock);
+    if (--g->saved_queue.gets == 0)
+        drop_steps_locked(g);
+    lock_release(&g->saved_queue.lock);
 }
 
 /* ---- cancel and undo ------------------------------------------------------------------------- */
@@ -153,23 +153,23 @@ static void add_with_holder(struct queue_file *to, const struct queue_file *from
 }
 
 /* Are all of these RFCs wanted only by gets with `serial`? Each of those gets has a pool of its own. */
-static bool are_serial(struct peer *p, const struct numbers *rfcs)
+static bool are_serial(struct getter *g, const struct numbers *rfcs)
 {
     struct pool *common = NULL;
 
-    if (rfcs->count == 0 || downloads_pool(p->downloads, &common) != DI_OK)
+    if (rfcs->count == 0 || downloads_pool(g->downloads, &common) != DI_OK)
         return false;
     for (size_t i = 0; i < rfcs->count; i++)
-        if (!waits_for(p->waits, NULL, rfcs->n[i]) || waits_for(p->waits, common, rfcs->n[i]))
+        if (!waits_for(g->waits, NULL, rfcs->n[i]) || waits_for(g->waits, common, rfcs->n[i]))
             return false;
     return true;
 }
 
-bool saved_queue_cancel(struct peer *p, const struct numbers *rfcs, bool is_all)
+bool saved_queue_cancel(struct getter *g, const struct numbers *rfcs, bool is_all)
 {
-    struct saved_queue *c = &p->saved_queue;
-    struct dropped dropped = {.is_serial = are_serial(p, rfcs),
-                              .was_searching = waits_any_growing(p->waits)};
+    struct saved_queue *c = &g->saved_queue;
+    struct dropped dropped = {.is_serial = are_serial(g, rfcs),
+                              .was_searching = waits_any_growing(g->waits)};
 
     lock_acquire(&c->lock);
     for (size_t i = 0; i < rfcs->count; i++)
@@ -179,7 +179,7 @@ bool saved_queue_cancel(struct peer *p, const struct numbers *rfcs, bool is_all)
         dropped.was_searching = true;
     if (is_all) {
         add_steps(&dropped.queue, &c->queue);
-        drop_steps_locked(p);
+        drop_steps_locked(g);
     }
     if (rfcs->count > 0 || queue_file_has_steps(&dropped.queue)) {
         queue_file_fini(&c->dropped.queue);
@@ -189,9 +189,9 @@ bool saved_queue_cancel(struct peer *p, const struct numbers *rfcs, bool is_all)
     return drops_early_get;
 }
 
-struct dropped saved_queue_restore(struct peer *p)
+struct dropped saved_queue_restore(struct getter *g)
 {
-    struct saved_queue *c = &p->saved_queue;
+    struct saved_queue *c = &g->saved_queue;
 
     lock_acquire(&c->lock);
     const struct dropped dropped = c->dropped;
@@ -207,7 +207,7 @@ struct dropped saved_queue_restore(struct peer *p)
         for (size_t k = 0; k < rfcs->count; k++)
             add_with_holder(&c->queue, &dropped.queue, rfcs->at[k]);
     }
-    save_locked(p);
+    save_locked(g);
     lock_release(&c->lock);
     return dropped;
 }
@@ -222,10 +222,10 @@ static bool is_of_this_network(const struct queue_file *q)
     return net_keys_have(slice_of(q->key));
 }
 
-void peer_keep_queue(struct peer *p)
+void saved_queue_keep(struct getter *g)
 {
     struct queue_file q = {0};
-    const char *dir = p->env.cfg.state->path;
+    const char *dir = g->env->cfg.state->path;
     const enum di_err err = queue_file_load(dir, FILE_NAME, &q);
 
     if (err != DI_OK)
@@ -241,10 +241,10 @@ void peer_keep_queue(struct peer *p)
         q.wants_companions = q.compares_all = true;
     q.is_version_2 = true;
 
-    lock_acquire(&p->saved_queue.lock);
-    queue_file_fini(&p->saved_queue.queue);
-    p->saved_queue.queue = q;
-    p->saved_queue.gets++; /* peer_resume_queue counts as a get */
-    p->saved_queue.is_kept = true;
-    lock_release(&p->saved_queue.lock);
+    lock_acquire(&g->saved_queue.lock);
+    queue_file_fini(&g->saved_queue.queue);
+    g->saved_queue.queue = q;
+    g->saved_queue.gets++; /* peer_resume_queue counts as a get */
+    g->saved_queue.is_kept = true;
+    lock_release(&g->saved_queue.lock);
 }

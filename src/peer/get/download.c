@@ -1,0 +1,47 @@
+/* Waits for the downloads of a get, which the threads "fetch" carry out. The get's thread. */
+#include "job.h"
+
+#include "p2pdi/library/store/library.h"
+
+/*
+ * The least time between two calls of job_compare while no document comes. Without it, a locked file
+ * would cause a run each second.
+ */
+#define AGAIN_US (10 * CLOCK_US_PER_S)
+
+/* While some documents wait for a holder, the others are compared already. DI_CANCELLED. */
+static enum di_err await_documents(struct get_job *job)
+{
+    struct getter *g = job->with;
+    size_t last_done = 0;
+    int64_t again_us = 0;
+    for (;;) {
+        if (!job_is_queued(job) && job->wait.pool != NULL && library_is_away(g->env->library))
+            /* A script does not wait for a disk that is gone. */
+            downloads_fail(g->downloads, job->wait.pool, &job->wait.rfcs);
+        const enum di_err err = waits_await(g->waits, &job->wait);
+        if (err != DI_BUSY)
+            return err;
+        const size_t done = waits_result(g->waits, &job->wait).done;
+        if (downloads_are_paused(g->downloads) || library_is_away(g->env->library))
+            continue;
+        if (done == last_done && clock_mono_us() < again_us)
+            continue;
+        (void)job_compare(job);
+        last_done = done;
+        again_us = clock_mono_us() + AGAIN_US;
+    }
+}
+
+enum di_err job_download(struct get_job *job)
+{
+    const enum di_err err = await_documents(job);
+
+    job_end_waiting(job);
+    if (job->wait.result.done < job->wait.rfcs.count) /* note the holders that came meanwhile */
+        planned_add(job->with, &job->wait.rfcs);
+    /* The comparison needs peers, and a restored queue without downloads has not looked for any. */
+    if (err == DI_OK && !job_searches(job))
+        return job_await_peers(job);
+    return err;
+}

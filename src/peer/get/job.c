@@ -1,0 +1,120 @@
+/* Runs the phases of a get in their order, and has the result judged. The caller's thread. */
+#include "job.h"
+
+#include "p2pdi/library/companion/trust.h"
+
+#include <stdlib.h>
+
+/* Is there nobody to ask, or no signed list to go by? The verdict then says so. */
+static bool is_hopeless(const struct get_job *job)
+{
+    struct neighbours *neighbours = job->with->neighbours;
+
+    if (job_is_restored(job)) /* a restored queue waits for both */
+        return false;
+    if (trust_is_on() && trust_serial() == 0)
+        return true;
+    return neighbours_list_is_fixed(neighbours) && neighbours_active(neighbours) == 0;
+}
+
+static enum di_err run_phases(struct get_job *job)
+{
+    enum di_err err = job_queue(job);
+
+    if (err == DI_OK)
+        err = job_join(job);
+    if (err == DI_OK && is_hopeless(job))
+        return job_report(job, "the result was not checked", job_take_last_look(job));
+    if (err == DI_OK)
+        err = job_search(job);
+    if (err == DI_OK)
+        err = job_download(job);
+    if (err == DI_OK)
+        err = job_compare(job);
+    if (err == DI_OK)
+        err = job_ask_again(job);
+    return err;
+}
+
+static bool judge(const struct peer_get *what, const struct get_snapshot *end)
+{
+    if (what->judge != NULL)
+        return what->judge(what->arg, what, end);
+    if (what->origin == GET_UNDO && end->result.companions != 0)
+        return false;
+    return !end->result.cancelled && end->result.failed == 0;
+}
+
+static void emit_complete(struct getter *g, const struct get_snapshot *end, bool ok)
+{
+    emit(g->env, (struct peer_event){.kind = PEER_EV_COMPLETE,
+                                     .ok = ok,
+                                     .files = end->result.done,
+                                     .dead = end->gaps.dead,
+                                     .what = g->env->cfg.library,
+                                     .bytes = end->result.bytes,
+                                     .us = end->result.us,
+                                     .voted = end->result.voted,
+                                     .differing = end->result.differing,
+                                     .replaced = end->result.replaced});
+}
+
+void job_init(struct get_job *job, struct getter *g, const struct peer_get *what)
+{
+    const int64_t now_us = clock_mono_us();
+
+    *job = (struct get_job){.with = g,
+                            .what = *what,
+                            .wait = {.cancels = waits_cancels(g->waits)},
+                            .start_us = now_us,
+                            .joined_us = now_us,
+                            .wants_companions = what->all};
+    /* The majority's edition must not replace a copy from a holder that the user chose. */
+    if (!what->has_from)
+        job->compared = *what;
+    waits_add(g->waits, &job->wait);
+}
+
+void job_fini(struct get_job *job)
+{
+    job_end_waiting(job);
+    saved_queue_end(job);
+    missed_fini(&job->missed);
+    missed_fini(&job->told);
+    free(job->ranges);
+    numbers_fini(&job->held);
+    numbers_fini(&job->wait.failed);
+    wait_fini(&job->wait);
+}
+
+enum di_err job_run(struct get_job *job)
+{
+    struct getter *g = job->with;
+    enum di_err err = run_phases(job);
+
+    job_end_waiting(job);
+    wait_tell_missing(&job->wait);
+    struct get_snapshot end = {.result = job->wait.result, .gaps = job->gaps};
+    if (err == DI_OK)
+        err = job_report(job, "the result was not checked", job_take_snapshot(job, &end));
+    end.owed = planned_settle(g, &job->what, err == DI_OK);
+    job_fini(job);
+
+    if (job->is_joining)
+        get_end_joining(g);
+    end.result.us = clock_mono_us() - job->start_us;
+    if (job->what.origin != GET_RESUMED)
+        emit_complete(g, &end, err == DI_OK && judge(&job->what, &end));
+    job->wait.result = end.result;
+    return err;
+}
+
+enum di_err get_run(struct getter *g, const struct peer_get *what, struct peer_result *result)
+{
+    struct get_job job;
+
+    job_init(&job, g, what);
+    const enum di_err err = job_run(&job);
+    *result = job.wait.result;
+    return err;
+}

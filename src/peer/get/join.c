@@ -1,0 +1,162 @@
+/* Finds other peers for a get, and with --trust their newest signed list. The get's thread. */
+#include "job.h"
+
+#include "p2pdi/common/base/log.h"
+#include "p2pdi/library/companion/trust.h"
+#include "p2pdi/peer/join/rs_client.h"
+
+/* Is the address of any server known? A server's name may not have resolved. */
+static bool has_address(struct getter *g)
+{
+    bool is_silent = false;
+    for (size_t i = 0; i < rs_client_count(g->rs); i++)
+        if (rs_client_address(g->rs, i, &is_silent).port != 0)
+            return true;
+    return false;
+}
+
+/* Asks the servers for peers, and registers first if `joining` is set. */
+static enum di_err ask_rs(struct getter *g, bool joining, enum purpose purpose)
+{
+    const int64_t start_us = clock_mono_us();
+    enum di_err err = DI_OK;
+    if (joining) {
+        registrar_begin(g->registrar);
+        /*
+         * Once this peer is registered, the server leaves it out of the list. get_end_joining
+         * reports a failure to register.
+         */
+        err = registrar_await(g->registrar, clock_mono_us() + timeout_of(WAIT_JOIN));
+    }
+    if (err == DI_REFUSED)
+        return err;
+    const bool was_unreachable = err == DI_UNREACHABLE;
+    struct call_limits limits = purpose_limits(g->env, purpose);
+    limits.deadline_us -= clock_mono_us() - start_us; /* the time includes the REGISTER */
+    err = neighbours_refresh(g->neighbours, &limits, false, NULL);
+    if (was_unreachable && err == DI_OK) /* the network has come back after the REGISTER */
+        registrar_begin(g->registrar);
+    return err;
+}
+
+/*
+ * Asks the servers for peers. Unless `once` is set, it keeps trying during an outage of the
+ * network.
+ */
+static enum di_err find_peers(struct getter *g, bool joining, bool once)
+{
+    int64_t until_us = clock_mono_us() + SCHED_OUTAGE_US;
+    enum di_err err = ask_rs(g, joining, LIST_TO_JOIN);
+    bool is_told = false;
+    while ((err == DI_TIMEOUT || err == DI_UNREACHABLE) && !once && has_address(g) &&
+           clock_mono_us() < until_us) {
+        if (!is_told)
+            log_write(LOG_WARN, "the registration server does not answer: %s; trying for %d s",
+                      di_err_text(err), (int)(SCHED_OUTAGE_US / CLOCK_US_PER_S));
+        is_told = true;
+        if (stop_sleep(&g->env->stop, clock_mono_us() + CLOCK_US_PER_S) != DI_OK)
+            return DI_CANCELLED;
+        err = ask_rs(g, joining, LIST_IN_OUTAGE);
+    }
+    return err;
+}
+
+enum di_err get_begin_joining(struct getter *g, bool once, bool *joining)
+{
+    *joining = !g->env->cfg.only_downloads && !registrar_is_registered(g->registrar);
+    if (neighbours_active(g->neighbours) == 0) {
+        enum di_err err = find_peers(g, *joining, once);
+        if (err != DI_OK) {
+            *joining = false;
+            (void)rs_report(g->rs, "joining failed", err);
+        }
+        if (err != DI_OK && neighbours_active(g->neighbours) == 0)
+            return err;
+    } else if (*joining) {
+        registrar_begin(g->registrar);
+    }
+    return stop_is_requested(&g->env->stop) ? DI_CANCELLED : DI_OK;
+}
+
+void get_end_joining(struct getter *g)
+{
+    enum di_err err = registrar_await(g->registrar, clock_mono_us() + timeout_of(WAIT_CALL));
+    (void)rs_report(g->rs, "registering failed", err);
+}
+
+/* ---- the signed list ------------------------------------------------------------------------- */
+
+static void ask_for_list(struct getter *g, enum purpose purpose)
+{
+    const struct query query = purpose_query(purpose, clock_mono_us());
+    (void)query_many(g->queries, &query);
+}
+
+void job_await_list(const struct get_job *job)
+{
+    struct getter *g = job->with;
+    uint64_t seen = neighbours_news(g->neighbours);
+    while (g->list_serial < trust_serial() && !stop_is_requested(&g->env->stop)) {
+        neighbours_wait_news(g->neighbours, seen, clock_mono_us() + CLOCK_US_PER_S);
+        seen = neighbours_news(g->neighbours);
+    }
+}
+
+/*
+ * Gets the newest signed list of some neighbours. If none has a list, it asks all and waits longer.
+ */
+static void get_list(const struct get_job *job)
+{
+    struct getter *g = job->with;
+
+    if (neighbours_is_partial(g->neighbours))
+        (void)purpose_ask_servers(g->queries, LIST_FOR_MORE);
+    ask_for_list(g, ASK_SIGNED_LIST);
+    if (trust_serial() == 0) {
+        (void)purpose_ask_servers(g->queries, LIST_TO_JOIN);
+        ask_for_list(g, ASK_ANY_SIGNED_LIST);
+    }
+    job_await_list(job);
+}
+
+/* ---- the phase ------------------------------------------------------------------------------- */
+
+enum di_err job_await_peers(const struct get_job *job)
+{
+    struct getter *g = job->with;
+    bool has_asked = false;
+
+    while (!stop_is_requested(&g->env->stop) && !job_is_called_off(job)) {
+        const uint64_t seen = neighbours_news(g->neighbours);
+
+        if (!g->saved_queue.awaits_user && neighbours_active(g->neighbours) > 0)
+            return DI_OK;
+        if (g->saved_queue.awaits_user || has_asked) {
+            neighbours_wait_news(g->neighbours, seen, clock_mono_us() + CLOCK_US_PER_S);
+        } else {
+            (void)purpose_ask_servers(g->queries, LIST_FOR_MORE);
+            has_asked = true;
+        }
+    }
+    return DI_CANCELLED;
+}
+
+enum di_err job_join(struct get_job *job)
+{
+    struct getter *g = job->with;
+    const bool knows_holder = job->what.has_from;
+    const bool asks_rs = neighbours_active(g->neighbours) == 0;
+    const int64_t asked_us = clock_mono_us();
+
+    if (job_is_restored(job)) /* a restored queue registers nobody, and outlasts any outage */
+        return job_searches(job) && !knows_holder ? job_await_peers(job) : DI_OK;
+    const enum di_err err = get_begin_joining(g, knows_holder, &job->is_joining);
+    if (err == DI_CANCELLED || (err != DI_OK && !knows_holder))
+        return err;
+    job->joined_us = clock_mono_us();
+    if (asks_rs)
+        job->joining_us = job->joined_us - asked_us;
+    if (trust_is_on())
+        get_list(job);
+    return stop_is_requested(&g->env->stop) ? DI_CANCELLED : DI_OK;
+}

@@ -1,0 +1,257 @@
+/*
+ * Takes the *last look* of a get: asks the servers and peers that have not answered, all at once.
+ * A machine that has already cost a timeout gets only a *glance*: the time that an answer takes
+ * from a machine that is back. The get's thread, and the threads "ask N".
+ */
+#include "job.h"
+
+#include "p2pdi/common/client/at_once.h"
+#include "p2pdi/peer/discover/holder_search.h"
+#include "p2pdi/peer/join/rs_client.h"
+
+/* A get that ends this soon after a peer's timeout does not ask that peer again. */
+#define RETRY_AFTER_US CLOCK_US_PER_S
+
+/* ---- servers --------------------------------------------------------------------------------- */
+
+static bool is_any_server_heard(struct getter *g)
+{
+    for (size_t i = 0; i < rs_client_count(g->rs); i++)
+        if (rs_client_is_heard(g->rs, i))
+            return true;
+    return false;
+}
+
+/* Could asking the servers again reveal more peers? A silent server or a dead peer may be back. */
+static bool has_incomplete_list(struct getter *g)
+{
+    struct unheard_server servers[PEER_RS_MAX];
+    struct addr dead;
+
+    return !is_any_server_heard(g) || registrar_unheard(g->registrar, servers) > 0 ||
+           registrar_dead(g->registrar, &dead) > 0;
+}
+
+/* Asks all servers for their lists, since a silent peer may be back at another port. */
+static void ask_servers(struct getter *g)
+{
+    const bool glances = !is_any_server_heard(g);
+    struct call_limits limits = purpose_limits(g->env, glances ? LIST_LAST_GLANCE : LIST_LAST);
+
+    if (glances)
+        limits.deadline_us += timeout_extra_us(&g->env->sink.rtt);
+    neighbours_refresh_anyway(g->neighbours, &limits);
+}
+
+static void note_servers(struct get_job *job)
+{
+    struct getter *g = job->with;
+    struct get_gaps *gaps = &job->gaps;
+
+    gaps->has_no_server = neighbours_list_is_fixed(g->neighbours);
+    if (job->what.has_from)
+        return;
+    gaps->is_sample = neighbours_is_sample(g->neighbours);
+    gaps->server_count = registrar_unheard(g->registrar, gaps->servers);
+    gaps->dead = registrar_dead(g->registrar, &gaps->one_dead);
+}
+
+/* ---- peers ----------------------------------------------------------------------------------- */
+
+/* What a get asks the peers that have not answered it so far. */
+struct question {
+    struct get_job *job;
+    struct numbers few; /* the RFCs to ask for one by one; if empty, whole indexes are asked for */
+    bool retries;       /* also ask the peers that have cost the get a timeout */
+};
+
+/* Could an answer of that peer change the result of the get? */
+static bool is_worth_asking(const struct missed_peer *peer)
+{
+    return !peer->state.is_silent || missed_may_have_more(peer);
+}
+
+/* Asks peer i of job->missed again, and notes whether that peer is still silent. */
+static void ask_peer(void *arg, size_t i)
+{
+    const struct question *q = arg;
+    struct getter *g = q->job->with;
+    struct missed_peer *peer = &q->job->missed.list[i];
+    struct missed_neighbour *state = &peer->state, now;
+    const bool glances = neighbours_has_cost_time(state->outcome);
+    struct query query = purpose_query(glances ? ASK_LAST_GLANCE : ASK_LAST, clock_mono_us());
+
+    if (peer->is_asked || !is_worth_asking(peer) || (glances && !q->retries))
+        return;
+    query.whom.only = &state->addr;
+    query.few = q->few.count > 0 ? &q->few : NULL;
+    if (glances)
+        query.limits.first_us += timeout_extra_us(&g->env->sink.rtt);
+    (void)query_many(g->queries, &query);
+
+    if (!neighbours_is_missed(g->neighbours, &state->addr, &now)) {
+        state->is_silent = false;
+        return;
+    }
+    /* An answer about single documents does not replace an index that the get needs. */
+    state->is_silent = now.is_silent || (q->few.count == 0 && !now.has_told);
+    /* Keep an earlier error, since a short second try can only show a timeout. */
+    if (!glances)
+        state->outcome = now.outcome != DI_OK ? now.outcome : DI_TIMEOUT;
+}
+
+static void ask_peers(struct get_job *job, bool retries)
+{
+    struct getter *g = job->with;
+    struct question q = {.job = job, .retries = retries};
+
+    holder_search_list_few(&job->what, &q.few);
+    at_once_run(&(struct at_once){.count = job->missed.count, .ask = ask_peer, .arg = &q});
+    numbers_fini(&q.few);
+    downloads_close_unused(g->downloads);
+}
+
+/* Gets the servers' lists again, and asks the peers that are new in them. DI_NOMEM. */
+static enum di_err ask_new_peers(struct get_job *job, bool retries)
+{
+    struct missed_peers asked = job->missed;
+
+    ask_servers(job->with);
+    note_servers(job);
+    job->missed = (struct missed_peers){0};
+    const enum di_err err = missed_list(job->with, &job->what, &job->missed);
+
+    for (size_t i = 0; i < job->missed.count; i++) {
+        struct missed_peer *peer = &job->missed.list[i];
+        const struct missed_peer *before = missed_find(&asked, &peer->state);
+
+        if (before != NULL) {
+            peer->state = before->state;
+            peer->is_asked = true;
+        }
+    }
+    missed_fini(&asked);
+    ask_peers(job, retries);
+    return err;
+}
+
+/* Lists and asks the peers whose answers the get lacks. DI_NOMEM. */
+static enum di_err ask_missed_peers(struct get_job *job, bool retries)
+{
+    struct getter *g = job->with;
+    enum di_err err = missed_list(g, &job->what, &job->missed);
+    const size_t silent = neighbours_silent(g->neighbours, NULL, NULL, 0);
+
+    ask_peers(job, retries);
+    /* A peer that has just failed may have left its server, or be back at another port. */
+    if (err == DI_OK && neighbours_silent(g->neighbours, NULL, NULL, 0) > silent)
+        err = ask_new_peers(job, retries);
+    for (size_t i = 0; i < job->missed.count; i++) {
+        struct missed_neighbour *state = &job->missed.list[i].state;
+
+        if (!neighbours_may_ask(g->neighbours, &state->addr))
+            state->is_silent = false;
+    }
+    return err;
+}
+
+/* ---- the look -------------------------------------------------------------------------------- */
+
+/*
+ * Lists the peers whose answers are missing, and notes whether the get has to ask again.
+ * only_silent: leaves out the peers that have failed only after they had answered the get.
+ */
+static enum di_err note_missed(struct get_job *job, bool only_silent)
+{
+    const enum di_err err = missed_list(job->with, &job->what, &job->missed);
+
+    for (size_t i = 0; i < job->missed.count; i++) {
+        const struct missed_peer *peer = &job->missed.list[i];
+        const bool counts = only_silent ? peer->state.is_silent : peer->state.owes_index;
+
+        if (counts)
+            job->has_missed = true;
+        if (counts && is_worth_asking(peer))
+            job->must_ask = true;
+    }
+    return err;
+}
+
+enum di_err job_note_missed(struct get_job *job)
+{
+    job->asked_us = clock_mono_us();
+    /* An interrupted get skips job_take_last_look, but still reports the dead peers. */
+    note_servers(job);
+    if (!job->what.has_from && has_incomplete_list(job->with))
+        job->has_missed = job->must_ask = true;
+    return note_missed(job, false);
+}
+
+enum di_err job_take_last_look(struct get_job *job)
+{
+    struct getter *g = job->with;
+    const struct peer_get *what = &job->what;
+    const bool is_open = !select_is_final(g->catalog, what);
+    const bool retries = clock_mono_us() >= job->asked_us + RETRY_AFTER_US;
+    enum di_err err = note_missed(job, true);
+    const bool may_ask = job->has_asked && !what->has_from && !job_is_called_off(job);
+    const bool asks = err == DI_OK && may_ask && job->must_ask && is_open;
+
+    if (asks)
+        ask_servers(g);
+    /*
+     * Note the silent servers before asking the peers. In the other order, a server that answers
+     * late would count as heard, although nobody has asked its peers.
+     */
+    note_servers(job);
+    if (asks) {
+        err = ask_missed_peers(job, retries);
+        missed_ask_holds(g, what, &job->missed, &job->told);
+    }
+    if (asks && retries)
+        job->asked_us = clock_mono_us();
+    job->gaps.is_open = !select_is_final(g->catalog, what);
+    job->gaps.silent = missed_sum_up(g, &job->missed);
+    return err;
+}
+
+/* ---- the phase ------------------------------------------------------------------------------- */
+
+/* Downloads the documents that were first offered after the search for holders. */
+static enum di_err get_late_offers(struct get_job *job)
+{
+    const size_t planned = job->wait.rfcs.count;
+
+    job_await_list(job); /* a late peer may have brought a newer signed list */
+    waits_add(job->with->waits, &job->wait);
+    enum di_err err = job_plan_known(job, false);
+    if (err == DI_OK && job->wait.rfcs.count > planned) {
+        planned_add(job->with, &job->wait.rfcs);
+        err = job_download(job);
+    }
+    job_end_waiting(job);
+    return err;
+}
+
+/* It downloads after asking, so each peer is either noted as silent or has had its offers taken. */
+enum di_err job_ask_again(struct get_job *job)
+{
+    enum di_err err = DI_OK;
+    bool has_grown = job_searches(job);
+
+    job->has_asked = true;
+    while (err == DI_OK && has_grown) {
+        const size_t planned = job->wait.rfcs.count;
+
+        err = job_take_last_look(job);
+        if (err == DI_OK && job->has_missed)
+            err = get_late_offers(job);
+        if (err != DI_OK || !job->has_missed)
+            return job_report(job, "the late downloads were not planned", err);
+        has_grown = job->wait.rfcs.count > planned;
+        /* A peer that is back may have no new document, but a better copy or a newer companion. */
+        if (has_grown || neighbours_has_arrived(job->with->neighbours, job->compared_us))
+            err = job_compare(job);
+    }
+    return err;
+}

@@ -1,0 +1,174 @@
+/*
+ * Cancels downloads, and fills in the job that restores some: those of the last run, or those that
+ * the user has just cancelled. The caller's thread.
+ */
+#include "job.h"
+
+#include <stdlib.h>
+
+size_t get_cancel(struct getter *g, const struct rfc_range *ranges, size_t range_count)
+{
+    struct numbers wanted = {0}, planned = {0};
+    bool is_all = false;
+
+    lock_acquire(&g->planning);
+    for (size_t i = 0; i < range_count; i++) {
+        downloads_list(g->downloads, ranges[i].first, ranges[i].last, &wanted);
+        if (ranges[i].first <= 1 && ranges[i].last >= WIRE_RFC_MAX)
+            is_all = true;
+    }
+    const enum di_err err = numbers_sort(&wanted); /* two gets may want the same document */
+    size_t count = wanted.count;
+
+    if (count > 0)
+        (void)saved_queue_cancel(g, &wanted, is_all);
+    downloads_cancel(g->downloads, &wanted);
+    for (size_t i = 0; i < count; i++)
+        emit(g->env,
+             (struct peer_event){.kind = PEER_EV_DROPPED, .rfc = wanted.n[i], .count = count});
+    saved_queue_remove(g, ranges, range_count, true);
+    planned_remove(g, ranges, range_count, &planned);
+    /* If nothing was being downloaded, the user has cancelled what an earlier get left undone. */
+    if (count == 0) {
+        if (numbers_sort(&planned) != DI_OK)
+            planned.count = 0;
+        const bool drops_early_get = saved_queue_cancel(g, &planned, is_all);
+
+        count = planned.count;
+        if (count == 0 && drops_early_get)
+            count = 1; /* so that the screen offers an undo */
+    }
+    waits_cancel(g->waits, &wanted, is_all);
+    lock_release(&g->planning);
+
+    numbers_fini(&planned);
+    numbers_fini(&wanted);
+    if (err != DI_OK)
+        emit_trouble(g->env, "not all downloads could be cancelled", err);
+    return count;
+}
+
+/* Plans a line of a queue. Returns how many of its RFCs the library lacks. */
+static size_t plan_line_locked(struct get_job *job, struct numbers *rfcs,
+                               const struct queue_line *line)
+{
+    struct getter *g = job->with;
+    const struct sched_terms terms = {
+        .timeout = SCHED_EVEN_UNKNOWN, .only = line->holder, .only_id = line->holder_id};
+    size_t count = 0;
+    enum di_err err = rfcs->err;
+
+    numbers_remove(rfcs, &job->wait.rfcs);
+    if (terms.only.port != 0 && terms.only_id == 0)
+        neighbours_add_named(g->neighbours, &terms.only);
+    if (err == DI_OK)
+        err = job_plan_locked(job, rfcs, rfcs, &terms);
+    if (job_report(job, "the downloads were not resumed", err) != DI_OK)
+        return 0;
+    for (size_t i = 0; i < rfcs->count; i++) {
+        if (catalog_has(g->catalog, rfcs->n[i]))
+            downloads_on_here(g->downloads, rfcs->n[i]);
+        else
+            count++;
+    }
+    return count;
+}
+
+static void add_set(struct numbers *to, const struct number_set *set)
+{
+    for (size_t i = 0; i < set->count; i++)
+        numbers_add(to, set->at[i]);
+}
+
+/*
+ * Gives the job the RFCs and the last steps of a queue. Returns how many of the RFCs the library
+ * lacks. The caller holds the lock `planning`.
+ */
+static size_t restore_locked(struct get_job *job, const struct queue_file *queue)
+{
+    struct lock *queue_lock = &job->with->saved_queue.lock;
+    struct numbers compared = {0};
+    size_t count = 0;
+
+    lock_acquire(queue_lock);
+    job->compared.all = queue->compares_all;
+    job->wants_companions = queue->wants_companions;
+    add_set(&compared, &queue->compared);
+    for (size_t i = 0; i < queue->count; i++) {
+        const struct queue_line line = queue->lines[i];
+        struct numbers rfcs = {0};
+
+        add_set(&rfcs, &line.rfcs);
+        /* The majority's edition must not replace a copy from a holder that the user chose. */
+        if (line.holder.port == 0)
+            add_set(&compared, &line.rfcs);
+        lock_release(queue_lock); /* planning removes the RFCs that are here from the queue */
+        count += plan_line_locked(job, &rfcs, &line);
+        numbers_fini(&rfcs);
+        lock_acquire(queue_lock);
+    }
+    lock_release(queue_lock);
+
+    job->compared.ranges = job->ranges = calloc(compared.count + 1, sizeof(*job->ranges));
+    if (job->ranges != NULL && numbers_sort(&compared) == DI_OK)
+        job->compared.count = numbers_ranges(&compared, job->ranges, compared.count);
+    numbers_fini(&compared);
+    return count;
+}
+
+void get_resume(struct getter *g, bool awaits_user, peer_resumed_fn *on_planned, void *arg)
+{
+    const struct queue_file *queue = &g->saved_queue.queue;
+    struct get_job job;
+    size_t count = 0;
+
+    job_init(&job, g, &(struct peer_get){.origin = GET_RESUMED});
+    lock_acquire(&g->saved_queue.lock);
+    bool has_work = queue_file_has_steps(queue);
+    const bool has_lines = queue->count > 0;
+    lock_release(&g->saved_queue.lock);
+    if ((has_work || has_lines) && catalog_wait_scanned(g->catalog) == DI_OK) {
+        lock_acquire(&g->planning);
+        count = restore_locked(&job, queue);
+        has_work = has_work || count > 0;
+        if (has_work && awaits_user) {
+            g->saved_queue.awaits_user = true;
+            downloads_pause(g->downloads, true);
+        } else if (has_work) {
+            seeker_finish(g->seeker);
+        }
+        lock_release(&g->planning);
+    }
+    on_planned(arg, has_work, count);
+    if (has_work)
+        (void)job_run(&job);
+    else
+        job_fini(&job);
+}
+
+bool get_undo(struct getter *g, void (*on_planned)(void *arg), void *arg)
+{
+    struct get_job job;
+
+    lock_acquire(&g->planning);
+    struct dropped dropped = saved_queue_restore(g);
+    job_init(&job, g,
+             &(struct peer_get){.origin = GET_UNDO,
+                                .serial = dropped.is_serial,
+                                .all = dropped.was_searching && dropped.queue.compares_all});
+    (void)restore_locked(&job, &dropped.queue);
+    lock_release(&g->planning);
+
+    const bool has_work = queue_file_has_steps(&dropped.queue) || dropped.queue.count > 0;
+    queue_file_fini(&dropped.queue);
+    if (!has_work) {
+        job_fini(&job);
+        return false;
+    }
+    saved_queue_release(g);
+    seeker_finish(g->seeker);
+    on_planned(arg);
+    planned_add(g, &job.wait.rfcs);
+    (void)job_run(&job);
+    return true;
+}

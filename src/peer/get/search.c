@@ -1,0 +1,81 @@
+/*
+ * Searches for the holders of a get. Each download begins as soon as a holder is known, so a
+ * neighbour that answers late delays only what nobody else has. The get's thread.
+ */
+#include "job.h"
+
+#include "p2pdi/peer/discover/holder_search.h"
+
+/* An index counts as slow if a search has planned nothing after this time. */
+#define SLOW_INDEX_US (300 * CLOCK_US_PER_MS)
+
+/* Does the first index take long, or will it because the server is far? */
+static bool is_index_slow(const struct get_job *job)
+{
+    const struct peer_env *env = job->with->env;
+    const bool is_far = env->has_far_server && !job->what.serial && !env->cfg.is_manual;
+    return is_far || clock_mono_us() - job->search_us >= SLOW_INDEX_US;
+}
+
+static enum di_err on_news(void *arg, bool grows)
+{
+    struct get_job *job = arg;
+    const bool awaits_first_index = grows && job->wait.pool == NULL && !job->what.has_from;
+    /*
+     * The index of a crowded or far holder takes long. The seeker thread can meanwhile find
+     * documents at neighbours that have begun to download earlier.
+     */
+    if (awaits_first_index && !job->needs_seeker && is_index_slow(job)) {
+        job_need_seeker(job, true);
+        seeker_look(job->with->seeker);
+    }
+    if (job->wait.rfcs.count > job->noted && clock_mono_us() - job->noted_us >= CLOCK_US_PER_S) {
+        planned_add(job->with,
+                    &job->wait.rfcs); /* a search may take long, and the get may be killed */
+        job->noted = job->wait.rfcs.count;
+        job->noted_us = clock_mono_us();
+    }
+    waits_set_growing(job->with->waits, &job->wait, grows);
+    return job_plan_known(job, false);
+}
+
+static bool are_excused(void *arg)
+{
+    struct get_job *job = arg;
+    return missed_are_excused(job->with, &job->what, job->search_us, &job->told);
+}
+
+static bool needs_firewalled(void *arg)
+{
+    const struct get_job *job = arg;
+    return missed_needs_firewalled(job->with, &job->what);
+}
+
+enum di_err job_search(struct get_job *job)
+{
+    struct getter *g = job->with;
+    const struct get_search search = {.what = &job->what,
+                                      .on_news = on_news,
+                                      .are_excused = are_excused,
+                                      .needs_firewalled = needs_firewalled,
+                                      .arg = job};
+
+    if (!job_searches(job))
+        return DI_OK;
+    if (!job->what.all) { /* a get of all learns of other editions from the whole indexes */
+        select_held(g->catalog, &job->what, &job->held);
+        job->is_early = neighbours_is_partial(g->neighbours);
+        job->follows_vote = job->is_early && job->held.count == 0 && job->held.err == DI_OK;
+    }
+    job->search_us = job->noted_us = clock_mono_us();
+    enum di_err err = holder_search_for_get(g->queries, &search);
+    if (err == DI_OK)
+        err = job_note_missed(job);
+    waits_set_growing(g->waits, &job->wait, false);
+    if (err == DI_OK && !stop_is_requested(&g->env->stop))
+        err = job_plan_known(job, true);
+    if (stop_is_requested(&g->env->stop))
+        err = DI_CANCELLED;
+    planned_add(g, &job->wait.rfcs);
+    return job_report(job, "the downloads were not planned", err);
+}
