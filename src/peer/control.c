@@ -26,10 +26,10 @@ bool peer_undo(struct peer *p, void (*on_planned)(void *arg), void *arg)
     return get_undo(&p->getter, on_planned, arg);
 }
 
-bool peer_hurry(struct peer *p, uint32_t rfc)
+bool peer_promote(struct peer *p, uint32_t rfc)
 {
     saved_queue_release(&p->getter);
-    return downloads_hurry(p->downloads, rfc);
+    return downloads_promote(p->downloads, rfc);
 }
 
 void peer_pause(struct peer *p, bool on)

@@ -247,7 +247,7 @@ size_t peer_drop(struct peer *p, const struct rfc_range *ranges, size_t count);
  */
 bool peer_undo(struct peer *p, void (*on_planned)(void *arg), void *arg);
 /* Moves a wanted document to the front of its queue. false: it is not wanted. */
-bool peer_hurry(struct peer *p, uint32_t rfc);
+bool peer_promote(struct peer *p, uint32_t rfc);
 /*
  * Pauses or resumes the downloads of RFCs. A pause ends their connections, and keeps the stored
  * bytes and all requests. Nothing is given up meanwhile, so calls of peer_get go on waiting.

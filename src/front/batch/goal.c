@@ -111,11 +111,11 @@ static void check_unlisted(const struct goal *g, struct goal_verdict *v)
 {
     const struct list_facts *list = &g->end->list;
 
-    if (list->refused.count > 0) {
+    if (list->unlisted.count > 0) {
         const struct phrase why = phrase(
-            "%s not in %s", list->refused.count == 1 ? "it is" : "they are", name_list(g).text);
+            "%s not in %s", list->unlisted.count == 1 ? "it is" : "they are", name_list(g).text);
 
-        fail(v, CLI_EXIT_NOBODY, cannot_get(&list->refused).text, why.text,
+        fail(v, CLI_EXIT_NOBODY, cannot_get(&list->unlisted).text, why.text,
              "the same command with --unlisted");
     } else if (list->left_out > 0) {
         const struct phrase line =

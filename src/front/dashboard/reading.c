@@ -175,7 +175,7 @@ static void run(void *arg)
 
     peer_status(peer, &status);
     /* It moves to the front of the queue, or else gets a connection of its own. */
-    get.serial = !peer_hurry(peer, range.first) && status.pending > 0;
+    get.serial = !peer_promote(peer, range.first) && status.pending > 0;
     enum di_err err = peer_get(peer, &get, &result);
     if (result.nobody > 0)
         find_copies(t, &copies);

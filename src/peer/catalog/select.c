@@ -198,16 +198,16 @@ enum di_err select_wanted(struct catalog *c, const struct peer_get *what, bool k
     return out->err;
 }
 
-struct refusals {
+struct untrusted {
     const struct peer_get *what;
     struct numbers *numbers;
     /* The last visited RFC that we hold, or that has a trusted edition on offer. */
     uint32_t allowed;
 };
 
-static bool refuse_row(void *arg, const struct rfc_entry *e)
+static bool note_untrusted(void *arg, const struct rfc_entry *e)
 {
-    struct refusals *r = arg;
+    struct untrusted *r = arg;
     if (e->rfc == r->allowed)
         return true;
 
@@ -228,9 +228,9 @@ static bool refuse_row(void *arg, const struct rfc_entry *e)
     return true;
 }
 
-void select_refused(struct catalog *c, const struct peer_get *what, struct numbers *out)
+void select_untrusted(struct catalog *c, const struct peer_get *what, struct numbers *out)
 {
-    catalog_walk(c, RFC_SCOPE_ALL, NULL, refuse_row, &(struct refusals){what, out, 0});
+    catalog_walk(c, RFC_SCOPE_ALL, NULL, note_untrusted, &(struct untrusted){what, out, 0});
 }
 
 bool select_believes_holds(void)

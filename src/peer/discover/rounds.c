@@ -39,7 +39,7 @@ void rounds_want_missing(struct rounds *r)
     if (!downloads_wants_all(d))
         return;
     enum di_err err = select_known(r->with->catalog, 1, WIRE_RFC_MAX, NULL, &missing);
-    downloads_leave_out_refused(d, &missing);
+    downloads_leave_out_cancelled(d, &missing);
     if (err == DI_OK && policy_sync_is_due(&r->retry, missing.count, clock_mono_us()))
         err = downloads_want(d, &missing);
     numbers_fini(&missing);

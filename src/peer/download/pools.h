@@ -91,9 +91,9 @@ struct downloads {
     size_t finished_count;          /* number of transfers that have finished since the start */
     struct publishing *publishing;  /* documents being made durable; hashed by RFC number */
     struct cond published;
-    struct cond needs;       /* signalled when a poll of other peers may have become useful */
-    struct missing *missing; /* documents with failed requests; hashed by RFC number */
-    struct numbers refused;  /* RFCs that the user has cancelled, ascending */
+    struct cond needs;        /* signalled when a poll of other peers may have become useful */
+    struct missing *missing;  /* documents with failed requests; hashed by RFC number */
+    struct numbers cancelled; /* RFCs that the user has cancelled, ascending */
     struct plan_mark planned;
     int64_t next_dictionary_us; /* no compression dictionary is downloaded before this time */
     bool is_dictionary_coming;  /* one session is downloading a compression dictionary */
@@ -155,7 +155,7 @@ void missing_note_request_locked(struct downloads *d, const struct peer_transfer
 /* Returns the totals of the failed requests for a document; all zero if there were none. */
 const struct missing *missing_look_locked(struct downloads *d, uint32_t rfc);
 /* Records that the user has cancelled these documents, so that sync leaves them out. */
-void missing_refuse_locked(struct downloads *d, const struct numbers *rfcs);
+void missing_cancel_locked(struct downloads *d, const struct numbers *rfcs);
 /*
  * Records that the document was given up. Returns whether that is its first failure since it was
  * last in the library, or since a get last asked for it.

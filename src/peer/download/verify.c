@@ -29,7 +29,7 @@ static void blame_holder(struct session *s, struct transfer *t)
  * Rejects a download that is not the text of an RFC, so that another holder is asked. Older
  * versions offer saved error pages under the names of RFCs.
  */
-static void refuse_text(struct session *s, struct transfer *t)
+static void reject_text(struct session *s, struct transfer *t)
 {
     char holder[ADDR_TEXT_SIZE];
     addr_format(&t->holder, holder);
@@ -57,7 +57,7 @@ bool verify_document(struct session *s, struct transfer *t)
     } else if (err != DI_OK) {
         session_fail_here(s, t, err);
     } else if (library_part_why_no_text(t->part) != NULL) {
-        refuse_text(s, t);
+        reject_text(s, t);
     } else if (!dispute_is_won(s, t)) {
         session_abandon(s, t); /* the file is kept in case the winning edition cannot be had */
     } else {

@@ -52,7 +52,7 @@ static enum di_err want_offered(struct downloads *d, struct holding *offers, siz
     for (size_t i = 0; i < count; i++)
         if (!catalog_has(d->with.catalog, offers[i].rfc))
             numbers_add(&numbers, offers[i].rfc);
-    downloads_leave_out_refused(d, &numbers);
+    downloads_leave_out_cancelled(d, &numbers);
     err = pool_plan_begin(pool, &numbers, &(struct sched_terms){0});
     pools_offer(d, offers, count);
     pool_plan_end(pool);

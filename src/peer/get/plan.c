@@ -74,7 +74,7 @@ static enum di_err plan_known_locked(struct get_job *job, bool last)
 
     numbers_remove(&order, &job->wait.rfcs);
     if (job->what.origin == GET_UNDO) /* an undo takes back only the last cancel */
-        downloads_leave_out_refused(g->downloads, &order);
+        downloads_leave_out_cancelled(g->downloads, &order);
     if (err == DI_OK)
         err = numbers_sorted(&order, &sorted);
     if (err == DI_OK && sorted.count > 0) {

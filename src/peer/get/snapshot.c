@@ -20,11 +20,11 @@ static struct rfc_summary take_summary(struct numbers *rfcs, enum di_err *err)
 static enum di_err compare_with_list(struct catalog *catalog, const struct peer_get *what,
                                      struct list_facts *out)
 {
-    struct numbers not_taken = {0}, differing = {0}, lacking = {0}, refused = {0};
+    struct numbers not_taken = {0}, differing = {0}, lacking = {0}, unlisted = {0};
 
     *out = (struct list_facts){
         .is_on = true, .is_strict = trust_is_strict(), .serial = trust_serial()};
-    select_refused(catalog, what, &not_taken);
+    select_untrusted(catalog, what, &not_taken);
     for (size_t i = 0; i < not_taken.count; i++) {
         if (trust_allows(not_taken.n[i], NULL))
             numbers_add(&differing, not_taken.n[i]);
@@ -38,7 +38,7 @@ static enum di_err compare_with_list(struct catalog *catalog, const struct peer_
         const uint32_t rfc = what->ranges[i].first;
 
         if (rfc == what->ranges[i].last && !trust_allows(rfc, NULL) && !catalog_has(catalog, rfc))
-            numbers_add(&refused, rfc);
+            numbers_add(&unlisted, rfc);
     }
     for (enum companion c = 0; c < COMPANION_COUNT; c++)
         if (trust_judge(SUMS_COMPANION(c), NULL) == TRUST_RIGHT)
@@ -49,7 +49,7 @@ static enum di_err compare_with_list(struct catalog *catalog, const struct peer_
     numbers_fini(&not_taken);
     out->differing = take_summary(&differing, &err);
     out->lacking = take_summary(&lacking, &err);
-    out->refused = take_summary(&refused, &err);
+    out->unlisted = take_summary(&unlisted, &err);
     return err;
 }
 

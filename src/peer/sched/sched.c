@@ -89,7 +89,7 @@ struct sched_terms sched_terms(const struct sched *s, uint32_t rfc)
     return d != NULL && !d->is_dropped ? d->terms : (struct sched_terms){0};
 }
 
-bool sched_hurry(struct sched *s, uint32_t rfc)
+bool sched_promote(struct sched *s, uint32_t rfc)
 {
     struct wanted_doc *d = plan_doc(s, rfc);
 

@@ -93,7 +93,7 @@ TEST(an_urgent_document_passes_the_window_and_further_links_yield_to_another_hol
     struct sched_request r;
 
     (void)begin(0, 0, true);
-    assert_true(sched_hurry(s, RFCS / 2));
+    assert_true(sched_promote(s, RFCS / 2));
     offer(2, RFCS + 1);
     assert_false(sched_next(s, links[1], now_us, &r));
     sched_drop(s, RFCS + 1);
@@ -134,7 +134,7 @@ TEST(links_yield_to_the_document_that_the_user_waits_for)
 
     (void)begin(0, 0, true);
     assert_false(sched_must_yield(s, links[0], now_us + 2000000));
-    assert_true(sched_hurry(s, RFCS / 2));
+    assert_true(sched_promote(s, RFCS / 2));
     assert_int_equal(fill(), 1); /* behind many others */
     assert_false(sched_must_yield(s, links[0], now_us));
     now_us += 1000000;
@@ -167,7 +167,7 @@ TEST(the_awaited_document_passes_an_idle_link_and_stays_first_after_a_failure)
                          DI_OK);
         sched_link_up(s, link);
         if (i == 0) { /* this link gets the dictionary */
-            assert_true(sched_hurry(s, RFCS / 2));
+            assert_true(sched_promote(s, RFCS / 2));
             continue;
         }
         assert_true(sched_next(s, link, now_us, &r));

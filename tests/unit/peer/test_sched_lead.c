@@ -198,7 +198,7 @@ TEST(a_document_that_the_user_waits_for_comes_from_the_lead)
 {
     struct team t = begin_with_useless_neighbour();
 
-    assert_true(sched_hurry(t.sched, 1));
+    assert_true(sched_promote(t.sched, 1));
     run(&t, 0.06);
     assert_false(sched_is_wanted(t.sched, 1));
     assert_int_equal(t.holder[NEIGHBOUR].asked, 1);

@@ -106,7 +106,7 @@ enum di_err select_wanted(struct catalog *c, const struct peer_get *what, bool k
  * Adds the requested documents that are not here, and that peers offer only in editions that the
  * signed list does not allow.
  */
-void select_refused(struct catalog *c, const struct peer_get *what, struct numbers *out);
+void select_untrusted(struct catalog *c, const struct peer_get *what, struct numbers *out);
 /* Adds the requested documents that the signed list names and that are not here, ascending. */
 void select_listed(struct catalog *c, const struct peer_get *what, struct numbers *out);
 /* Makes a heap array of all offers of the documents in `of`, which are ascending. DI_NOMEM. */

@@ -78,7 +78,7 @@ void downloads_on_library(struct downloads *d, bool is_away);
 /* Limits all downloads together to `rate` bytes a second; 0: no limit. */
 void downloads_limit(struct downloads *d, uint64_t rate);
 /* Moves a document to the front of the queue. Returns false if the document is not wanted. */
-bool downloads_hurry(struct downloads *d, uint32_t rfc);
+bool downloads_promote(struct downloads *d, uint32_t rfc);
 
 /* ---- pools and connections ------------------------------------------------------------------- */
 
@@ -154,7 +154,7 @@ bool downloads_is_cancelled(struct downloads *d, uint32_t rfc);
 /* Forgets that these documents were cancelled or have failed, because a get wants them. */
 void downloads_allow(struct downloads *d, const struct numbers *rfcs);
 /* Removes from `rfcs` the documents that the user has cancelled, or that are above sync's limit. */
-void downloads_leave_out_refused(struct downloads *d, struct numbers *rfcs);
+void downloads_leave_out_cancelled(struct downloads *d, struct numbers *rfcs);
 /* Adds to `out` the RFCs whose download was given up lately. Some may have arrived since. */
 void downloads_failed(struct downloads *d, struct numbers *out);
 /* Counts the documents that are wanted, and not yet in the library. */

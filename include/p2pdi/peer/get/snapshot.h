@@ -71,7 +71,7 @@ struct list_facts {
     struct rfc_summary differing; /* listed RFCs that peers offer only in other editions */
     struct rfc_summary lacking;   /* the other listed RFCs that are not here */
     /* RFCs that the user has named singly, and that are in neither the list nor the library. */
-    struct rfc_summary refused;
+    struct rfc_summary unlisted;
     size_t left_out;     /* RFCs that peers offer, but that the signed list lacks */
     unsigned companions; /* the bit 1 << c for each companion that the list names */
 };
