@@ -16,14 +16,14 @@ void peer_resume_queue(struct peer *p, bool awaits_user, peer_resumed_fn *on_pla
     get_resume(&p->getter, awaits_user, on_planned, arg);
 }
 
-size_t peer_drop(struct peer *p, const struct rfc_range *ranges, size_t count)
+size_t peer_drop(struct peer *p, const struct rfc_range *ranges, size_t count, bool *ends_get_all)
 {
-    return get_cancel(&p->getter, ranges, count);
+    return get_cancel(&p->getter, ranges, count, ends_get_all);
 }
 
-bool peer_undo(struct peer *p, void (*on_planned)(void *arg), void *arg)
+bool peer_undo(struct peer *p, const struct peer_get *callbacks)
 {
-    return get_undo(&p->getter, on_planned, arg);
+    return get_undo(&p->getter, callbacks);
 }
 
 bool peer_promote(struct peer *p, uint32_t rfc)

@@ -89,7 +89,7 @@ static void child_command(void *ctx, const char *line)
 }
 
 /* As add_transfer in scenes.c has it. */
-static size_t child_cancel(void *ctx, const struct rfc_range *ranges, size_t count)
+static struct tui_cancelled child_cancel(void *ctx, const struct rfc_range *ranges, size_t count)
 {
     struct model_shared *s = ((struct child *)ctx)->shared;
     size_t under_way = 0;
@@ -102,7 +102,7 @@ static size_t child_cancel(void *ctx, const struct rfc_range *ranges, size_t cou
     child_command(ctx, line);
     if (count > 1) /* a slow call, longer than any message stays */
         atomic_fetch_add(&s->now_us, 60 * CLOCK_US_PER_S);
-    return under_way;
+    return (struct tui_cancelled){.count = under_way};
 }
 
 #define WITH_NOTES 8626

@@ -190,7 +190,7 @@ static void undo_before_the_first_index(struct vt *silent, const char *message)
 TEST_WITH(undo_restores_a_get_that_knew_no_peer_yet, programs_prepare, NULL)
 {
     start_network();
-    undo_before_the_first_index(&rs, "1 download cancelled (d: undo)");
+    undo_before_the_first_index(&rs, "get all is cancelled (d: undo)");
 }
 
 TEST_WITH(undo_restores_a_get_beside_the_plans_of_an_earlier_one, programs_prepare, NULL)

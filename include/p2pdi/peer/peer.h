@@ -236,16 +236,16 @@ enum di_err peer_read(struct peer *p, uint32_t rfc, char **bytes, size_t *len) D
 /*
  * Cancels the downloads of the documents in all ranges. peer_sync does not want them again, and
  * calls of peer_get go on without them. A later peer_get resumes them. Returns how many were wanted,
- * or else how many an earlier get had planned. A screen's `get all` that has queued no RFC yet
- * counts as one.
+ * or else how many an earlier get had planned. *ends_get_all says whether a screen's `get all` was
+ * cancelled, which may not have queued any RFC yet.
  */
-size_t peer_drop(struct peer *p, const struct rfc_range *ranges, size_t count);
+size_t peer_drop(struct peer *p, const struct rfc_range *ranges, size_t count, bool *ends_get_all);
 /*
- * Queues the downloads again that peer_drop last cancelled, and calls on_planned. Then it waits for
- * the documents without a time limit, and ends with PEER_EV_COMPLETE. Returns false at once if
- * there is nothing to restore.
+ * Queues the downloads again that peer_drop last cancelled, waits for them without a time limit,
+ * and ends with PEER_EV_COMPLETE. Of `callbacks` it uses on_planned, and for a `get all` the judge.
+ * Returns false at once if there is nothing to restore.
  */
-bool peer_undo(struct peer *p, void (*on_planned)(void *arg), void *arg);
+bool peer_undo(struct peer *p, const struct peer_get *callbacks);
 /* Moves a wanted document to the front of its queue. false: it is not wanted. */
 bool peer_promote(struct peer *p, uint32_t rfc);
 /*

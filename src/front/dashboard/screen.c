@@ -154,9 +154,12 @@ static void on_command(void *ctx, const char *text)
     screen_commands_put(((struct screen *)ctx)->commands, text, true);
 }
 
-static size_t on_cancel(void *ctx, const struct rfc_range *ranges, size_t count)
+static struct tui_cancelled on_cancel(void *ctx, const struct rfc_range *ranges, size_t count)
 {
-    return peer_drop(((struct screen *)ctx)->peer, ranges, count);
+    struct tui_cancelled c = {0};
+
+    c.count = peer_drop(((struct screen *)ctx)->peer, ranges, count, &c.ends_get_all);
+    return c;
 }
 
 static void on_choose(void *ctx, uint32_t peer)

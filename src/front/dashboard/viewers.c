@@ -113,9 +113,9 @@ static void on_request(struct viewers *v, struct viewer *w, const struct viewer_
         screen->fetch(screen->ctx, m->number);
     } else if (m->request == VIEWER_CANCEL && (bytes = malloc((size_t)m->len + 1)) != NULL) {
         memcpy(bytes, sent, (size_t)m->len); /* sent may begin at any byte */
-        n = screen->cancel(screen->ctx, (const void *)bytes,
-                           (size_t)m->len / sizeof(struct rfc_range));
-        answer(w, m, DI_OK, &n, sizeof(n));
+        const struct tui_cancelled c = screen->cancel(screen->ctx, (const void *)bytes,
+                                                      (size_t)m->len / sizeof(struct rfc_range));
+        answer(w, m, DI_OK, &c, c.count > 0 ? sizeof(c.count) : sizeof(c.count) + 1);
         free(bytes);
     } else if (m->request == VIEWER_OPEN) {
         err = screen->open(screen->ctx, m->number, &bytes, &n);

@@ -203,16 +203,18 @@ static void on_choose(void *ctx, uint32_t peer)
     (void)request(ctx, VIEWER_CHOOSE, peer, NULL, 0);
 }
 
-static size_t on_cancel(void *ctx, const struct rfc_range *ranges, size_t range_count)
+static struct tui_cancelled on_cancel(void *ctx, const struct rfc_range *ranges, size_t range_count)
 {
     char *bytes = NULL;
-    size_t len = 0, count = 0;
+    size_t len = 0;
+    struct tui_cancelled c = {0};
 
     if (ask(ctx, VIEWER_CANCEL, 0, ranges, range_count * sizeof(*ranges), &bytes, &len) == DI_OK &&
-        len == sizeof(count))
-        memcpy(&count, bytes, sizeof(count));
+        len >= sizeof(c.count))
+        memcpy(&c.count, bytes, sizeof(c.count));
+    c.ends_get_all = len > sizeof(c.count) && bytes[sizeof(c.count)] != 0;
     free(bytes);
-    return count;
+    return c;
 }
 
 static enum di_err on_open(void *ctx, uint32_t rfc, char **bytes, size_t *len)

@@ -324,12 +324,12 @@ static void on_fetch(void *ctx, uint32_t rfc)
 }
 
 /* The screen only cancels the document that it waits for. */
-static size_t on_cancel(void *ctx, const struct rfc_range *ranges, size_t count)
+static struct tui_cancelled on_cancel(void *ctx, const struct rfc_range *ranges, size_t count)
 {
     if (count == 0 || !is_coming(ctx, ranges[0].first))
-        return 0;
+        return (struct tui_cancelled){0};
     forget_text(ctx);
-    return 1;
+    return (struct tui_cancelled){.count = 1};
 }
 
 static void on_fetched(void *ctx, uint32_t rfc, struct tui_fetch *out)

@@ -88,6 +88,8 @@ static void ask_about_cut(struct getter *g, const struct peer_get *what, int64_t
 static void ask_for_editions(struct get_job *job)
 {
     struct getter *g = job->with;
+    const bool has_searched = job_searches(job) && !job->what.has_from;
+
     /* The downloads began with one server's peers. Another server's peers may have other editions. */
     if (job->is_early &&
         (waits_result(g->waits, &job->wait).done > 0 || !look_whole(g, &job->held))) {
@@ -97,10 +99,9 @@ static void ask_for_editions(struct get_job *job)
                                   look_whole(g, &job->held) ? LIST_FOR_MORE : LIST_FOR_VERDICT);
         job->joining_us = 0;
     }
-    if (job->held.count > 0 || job_is_restored(job))
+    if (job->held.count > 0 || !has_searched)
         ask_about_held(g, &job->held, job->joining_us);
-    const bool has_waited_for_all = !job_is_restored(job) &&
-                                    !missed_has_tunnel(g, &job->compared) &&
+    const bool has_waited_for_all = has_searched && !missed_has_tunnel(g, &job->compared) &&
                                     !select_is_final(g->catalog, &job->compared);
     if (!has_waited_for_all)
         ask_about_cut(g, &job->compared, job->joined_us);

@@ -10,7 +10,7 @@ static bool is_hopeless(const struct get_job *job)
 {
     struct neighbours *neighbours = job->with->neighbours;
 
-    if (job_is_restored(job)) /* a restored queue waits for both */
+    if (job_is_restored(job)) /* its downloads are planned, and wait for both */
         return false;
     if (trust_is_on() && trust_serial() == 0)
         return true;

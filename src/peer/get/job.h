@@ -18,6 +18,7 @@ struct get_job {
     struct peer_get what;
     struct get_wait wait; /* the planned RFCs, and the result */
     int64_t start_us;
+    struct get_job *next; /* in saved_queue.gets_of_all, under that lock */
 
     /* join */
     bool is_joining;    /* the job has begun to register */
@@ -154,12 +155,12 @@ void saved_queue_add_held(const struct get_job *job);
 /*
  * Remembers the RFCs that are about to be cancelled, for an undo. They are ascending. is_all: the
  * user cancels everything, so the queue also forgets to compare copies and to get companion files.
- * Returns whether this cancel drops a `get all` that has queued no RFC yet.
+ * Returns whether this cancel drops a `get all`.
  */
 bool saved_queue_cancel(struct getter *g, const struct numbers *rfcs, bool is_all);
 /*
- * Puts back into the queue what was last cancelled, and returns it. The caller plans the downloads,
- * calls saved_queue_end, and frees the result's queue.
+ * Puts back into the queue what was last cancelled, and returns it. The caller runs a job for it,
+ * and frees the result's queue.
  */
 struct dropped saved_queue_restore(struct getter *g);
 

@@ -147,14 +147,18 @@ enum di_err job_join(struct get_job *job)
     const bool knows_holder = job->what.has_from;
     const bool asks_rs = neighbours_active(g->neighbours) == 0;
     const int64_t asked_us = clock_mono_us();
+    enum di_err err = DI_OK;
 
-    if (job_is_restored(job)) /* a restored queue registers nobody, and outlasts any outage */
-        return job_searches(job) && !knows_holder ? job_await_peers(job) : DI_OK;
-    const enum di_err err = get_begin_joining(g, knows_holder, &job->is_joining);
+    if (!job_searches(job))
+        return DI_OK;
+    if (!job_is_restored(job))
+        err = get_begin_joining(g, knows_holder, &job->is_joining);
+    else if (!knows_holder) /* an undo does not register, and outlasts any outage */
+        err = job_await_peers(job);
     if (err == DI_CANCELLED || (err != DI_OK && !knows_holder))
         return err;
     job->joined_us = clock_mono_us();
-    if (asks_rs)
+    if (asks_rs && !job_is_restored(job))
         job->joining_us = job->joined_us - asked_us;
     if (trust_is_on())
         get_list(job);

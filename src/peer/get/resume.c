@@ -6,7 +6,8 @@
 
 #include <stdlib.h>
 
-size_t get_cancel(struct getter *g, const struct rfc_range *ranges, size_t range_count)
+size_t get_cancel(struct getter *g, const struct rfc_range *ranges, size_t range_count,
+                  bool *ends_get_all)
 {
     struct numbers wanted = {0}, planned = {0};
     bool is_all = false;
@@ -21,7 +22,7 @@ size_t get_cancel(struct getter *g, const struct rfc_range *ranges, size_t range
     size_t count = wanted.count;
 
     if (count > 0)
-        (void)saved_queue_cancel(g, &wanted, is_all);
+        *ends_get_all = saved_queue_cancel(g, &wanted, is_all);
     downloads_cancel(g->downloads, &wanted);
     for (size_t i = 0; i < count; i++)
         emit(g->env,
@@ -32,11 +33,8 @@ size_t get_cancel(struct getter *g, const struct rfc_range *ranges, size_t range
     if (count == 0) {
         if (numbers_sort(&planned) != DI_OK)
             planned.count = 0;
-        const bool drops_early_get = saved_queue_cancel(g, &planned, is_all);
-
+        *ends_get_all = saved_queue_cancel(g, &planned, is_all);
         count = planned.count;
-        if (count == 0 && drops_early_get)
-            count = 1; /* so that the screen offers an undo */
     }
     waits_cancel(g->waits, &wanted, is_all);
     lock_release(&g->planning);
@@ -146,16 +144,17 @@ void get_resume(struct getter *g, bool awaits_user, peer_resumed_fn *on_planned,
         job_fini(&job);
 }
 
-bool get_undo(struct getter *g, void (*on_planned)(void *arg), void *arg)
+bool get_undo(struct getter *g, const struct peer_get *callbacks)
 {
     struct get_job job;
 
     lock_acquire(&g->planning);
     struct dropped dropped = saved_queue_restore(g);
-    job_init(&job, g,
-             &(struct peer_get){.origin = GET_UNDO,
-                                .serial = dropped.is_serial,
-                                .all = dropped.was_searching && dropped.queue.compares_all});
+    dropped.what.origin = GET_UNDO;
+    dropped.what.judge = dropped.what.all ? callbacks->judge : NULL;
+    dropped.what.arg = callbacks->arg;
+    job_init(&job, g, &dropped.what);
+    saved_queue_begin(&job);
     (void)restore_locked(&job, &dropped.queue);
     lock_release(&g->planning);
 
@@ -167,7 +166,8 @@ bool get_undo(struct getter *g, void (*on_planned)(void *arg), void *arg)
     }
     saved_queue_release(g);
     seeker_finish(g->seeker);
-    on_planned(arg);
+    if (callbacks->on_planned != NULL)
+        callbacks->on_planned(callbacks->arg);
     planned_add(g, &job.wait.rfcs);
     (void)job_run(&job);
     return true;

@@ -8,6 +8,8 @@
 #include "p2pdi/common/net/keys.h"
 #include "p2pdi/common/state/state.h"
 
+#include <utlist.h>
+
 #define FILE_NAME "queue"
 #define SAVE_EVERY_US CLOCK_US_PER_S /* least time between writes while downloads keep ending */
 
@@ -38,7 +40,6 @@ void saved_queue_add(struct getter *g, const struct numbers *rfcs, const struct 
         queue_file_remove(&c->queue, rfcs->n[i], rfcs->n[i]);
         queue_file_add(&c->queue, rfcs->n[i], &only.holder, only.holder_id);
     }
-    c->awaits_first_rfc = false;
     save_locked(g);
     lock_release(&c->lock);
 }
@@ -75,11 +76,13 @@ void saved_queue_begin(struct get_job *job)
     if (!job_is_queued(job))
         return;
     lock_acquire(&c->lock);
-    c->gets++;
+    if (!job_is_restored(job)) /* such a job has counted since its queue was restored */
+        c->gets++;
     if (what->all) {
+        LL_PREPEND(c->gets_of_all, job);
         c->queue.wants_companions = c->queue.is_changed = true;
         if (!what->has_from)
-            c->queue.compares_all = c->awaits_first_rfc = true;
+            c->queue.compares_all = true;
     }
     save_locked(g);
     lock_release(&c->lock);
@@ -113,7 +116,6 @@ static void drop_steps_locked(struct getter *g)
         q->is_changed = true;
     q->wants_companions = q->compares_all = false;
     q->compared.count = 0;
-    g->saved_queue.awaits_first_rfc = false;
     save_locked(g);
 }
 
@@ -121,10 +123,12 @@ void saved_queue_end(const struct get_job *job)
 {
     struct getter *g = job->with;
 
-    if (!job_is_queued(job) || stop_is_requested(&g->env->stop))
+    if (!job_is_queued(job))
         return;
     lock_acquire(&g->saved_queue.lock);
-    if (--g->saved_queue.gets == 0)
+    if (g->saved_queue.gets_of_all != NULL)
+        LL_DELETE(g->saved_queue.gets_of_all, job);
+    if (!stop_is_requested(&g->env->stop) && --g->saved_queue.gets == 0)
         drop_steps_locked(g);
     lock_release(&g->saved_queue.lock);
 }
@@ -165,19 +169,29 @@ static bool are_serial(struct getter *g, const struct numbers *rfcs)
     return true;
 }
 
+/* Notes in `what` which `get all` an undo repeats. One from all peers covers the others. */
+static void drop_gets_of_all_locked(struct saved_queue *c, struct peer_get *what)
+{
+    for (const struct get_job *job = c->gets_of_all; job != NULL; job = job->next) {
+        what->all = true;
+        what->has_from = job->what.has_from;
+        what->from = job->what.from;
+        if (!what->has_from)
+            break;
+    }
+    c->gets_of_all = NULL;
+}
+
 bool saved_queue_cancel(struct getter *g, const struct numbers *rfcs, bool is_all)
 {
     struct saved_queue *c = &g->saved_queue;
-    struct dropped dropped = {.is_serial = are_serial(g, rfcs),
-                              .was_searching = waits_any_growing(g->waits)};
+    struct dropped dropped = {.what.serial = are_serial(g, rfcs)};
 
     lock_acquire(&c->lock);
     for (size_t i = 0; i < rfcs->count; i++)
         add_with_holder(&dropped.queue, &c->queue, rfcs->n[i]);
-    const bool drops_early_get = is_all && c->awaits_first_rfc;
-    if (drops_early_get)
-        dropped.was_searching = true;
     if (is_all) {
+        drop_gets_of_all_locked(c, &dropped.what);
         add_steps(&dropped.queue, &c->queue);
         drop_steps_locked(g);
     }
@@ -186,7 +200,7 @@ bool saved_queue_cancel(struct getter *g, const struct numbers *rfcs, bool is_al
         c->dropped = dropped;
     }
     lock_release(&c->lock);
-    return drops_early_get;
+    return dropped.what.all;
 }
 
 struct dropped saved_queue_restore(struct getter *g)
@@ -198,8 +212,6 @@ struct dropped saved_queue_restore(struct getter *g)
 
     c->dropped = (struct dropped){0};
     c->gets++;
-    if (dropped.was_searching && dropped.queue.compares_all && dropped.queue.count == 0)
-        c->awaits_first_rfc = true;
     add_steps(&c->queue, &dropped.queue);
     for (size_t i = 0; i < dropped.queue.count; i++) {
         const struct number_set *rfcs = &dropped.queue.lines[i].rfcs;

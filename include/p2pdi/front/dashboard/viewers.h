@@ -30,7 +30,7 @@ enum viewer_request {
     VIEWER_COMMAND, /* has the line, with its NUL */
     VIEWER_CHOOSE,
     VIEWER_FETCH,
-    VIEWER_CANCEL, /* has the ranges; the answer has a size_t */
+    VIEWER_CANCEL, /* has the ranges; the answer has the count, and after 0 the byte ends_get_all */
     VIEWER_OPEN,   /* the document */
     VIEWER_FETCHED /* a struct tui_fetch */
 };

@@ -14,8 +14,8 @@ struct dropped {
      * The cancelled RFCs. If everything was cancelled, also the last steps.
      */
     struct queue_file queue;
-    bool is_serial;     /* the saved get downloads one RFC at a time */
-    bool was_searching; /* a get was still finding out which RFCs the peers have */
+    struct peer_get
+        what; /* has `serial`; if a `get all` was cancelled, also `all` and its `from` */
 };
 
 /*
@@ -32,7 +32,7 @@ struct saved_queue {
     size_t gets;            /* gets that have not ended; a resumed queue counts as one */
     int64_t saved_us;       /* when the file was last written */
     enum di_err told;       /* the result of the last write, so that a failure is logged once */
-    bool awaits_first_rfc;  /* a `get all` has begun, and no RFC has been queued since */
+    struct get_job *gets_of_all; /* those that have neither ended nor been cancelled */
 };
 
 /* What all gets of a peer share. peer.c fills in the modules. */
@@ -59,8 +59,9 @@ enum di_err get_run(struct getter *g, const struct peer_get *what, struct peer_r
     DI_MUST_CHECK;
 typedef void peer_resumed_fn(void *arg, bool has_work, size_t count);
 void get_resume(struct getter *g, bool awaits_user, peer_resumed_fn *on_planned, void *arg);
-size_t get_cancel(struct getter *g, const struct rfc_range *ranges, size_t range_count);
-bool get_undo(struct getter *g, void (*on_planned)(void *arg), void *arg);
+size_t get_cancel(struct getter *g, const struct rfc_range *ranges, size_t range_count,
+                  bool *ends_get_all);
+bool get_undo(struct getter *g, const struct peer_get *callbacks);
 
 /*
  * Begins to register, and asks the servers for peers if none are known. With `once` it does not

@@ -38,6 +38,11 @@ struct tui_fetch {
     size_t asked_count;
 };
 
+struct tui_cancelled {
+    size_t count;      /* downloads */
+    bool ends_get_all; /* a `get all` is cancelled, which may not have queued any download yet */
+};
+
 /* What a line is that the user has typed after `:`. */
 struct tui_line {
     /* The line is this one command, which the screen may carry out itself. */
@@ -80,8 +85,8 @@ struct tui_config {
      * runs the line, and later snapshots show its effect. `quit` is never passed on.
      */
     void (*command)(void *ctx, const char *line);
-    /* Cancels the downloads of the RFCs in all ranges. Returns how many there were. */
-    size_t (*cancel)(void *ctx, const struct rfc_range *ranges, size_t count);
+    /* Cancels the downloads of the RFCs in all ranges. */
+    struct tui_cancelled (*cancel)(void *ctx, const struct rfc_range *ranges, size_t count);
     /* The user looks at the documents of that peer, so snapshots must name it among the holders. */
     void (*choose)(void *ctx, uint32_t peer);
     /* Reads a document; *bytes are for free(). DI_NOT_FOUND: it is not here. */
