@@ -183,15 +183,17 @@ static bool has_found_nothing(const struct goal *g)
 static void fail_with_nothing(const struct goal *g, struct goal_verdict *v)
 {
     struct phrase hint = {"p2pdi ls"};
+    const char *why = "none of the active peers that answer has it as text";
 
+    if (g->get->has_from && g->end->result.silent_count > 0)
+        why = "that peer does not answer";
+    else if (g->get->has_from)
+        why = "that peer does not have it as text";
     if (would_tunnel_help(&g->end->gaps.silent))
         hint = phrase("p2pdi peers; " DI_TUNNEL_HINT);
     else if (is_one_number(g->get)) /* that command also lists the other formats */
         hint = phrase("p2pdi ls %" PRIu32, g->get->ranges[0].first);
-    fail(v, CLI_EXIT_NOBODY, "nothing to download",
-         g->get->has_from ? "that peer does not have it as text"
-                          : "none of the active peers that answer has it as text",
-         hint.text);
+    fail(v, CLI_EXIT_NOBODY, "nothing to download", why, hint.text);
 }
 
 static void fail_downloads(const struct goal *g, struct goal_verdict *v)

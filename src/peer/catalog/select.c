@@ -98,7 +98,7 @@ static bool ends_with(const struct numbers *s, uint32_t n)
 struct selection {
     struct numbers *numbers; /* gets the RFC numbers; NULL if the walk only counts */
     uint32_t first, last;
-    const struct addr *from; /* collect only what this holder offers; NULL: any holder */
+    const struct addr *from; /* count only what this holder offers; NULL: any holder */
     uint32_t own;  /* the last visited RFC that we hold; our row comes before other holders' rows */
     uint32_t seen; /* the RFC of the last accepted row, so that each RFC counts once */
     uint32_t known; /* number of RFCs in the range that we hold, or that are offered */
@@ -109,9 +109,10 @@ static bool select_row(void *arg, const struct rfc_entry *e)
     struct selection *s = arg;
     if (e->rfc > s->last)
         return false;
+    const bool is_holder_allowed = s->from == NULL || addr_equal(s->from, &e->holder);
     if (e->own)
         s->own = e->rfc;
-    else if (!trust_allows(e->rfc, &e->sha256))
+    else if (!is_holder_allowed || !trust_allows(e->rfc, &e->sha256))
         return true;
     if (e->rfc < s->first)
         return true;
@@ -120,8 +121,7 @@ static bool select_row(void *arg, const struct rfc_entry *e)
     s->seen = e->rfc;
     if (s->numbers == NULL)
         return true;
-    const bool is_holder_allowed = s->from == NULL || addr_equal(s->from, &e->holder);
-    if (e->rfc != s->own && is_holder_allowed && !ends_with(s->numbers, e->rfc))
+    if (e->rfc != s->own && !ends_with(s->numbers, e->rfc))
         numbers_add(s->numbers, e->rfc);
     return s->numbers->err == DI_OK;
 }
@@ -172,7 +172,9 @@ bool select_is_final(struct catalog *c, const struct peer_get *what)
     if (what->all)
         return false;
     for (size_t i = 0; i < what->count; i++) {
-        struct selection s = {.first = what->ranges[i].first, .last = what->ranges[i].last};
+        struct selection s = {.first = what->ranges[i].first,
+                              .last = what->ranges[i].last,
+                              .from = what->has_from ? &what->from : NULL};
         if (s.first == s.last)
             continue;
         catalog_walk(c, RFC_SCOPE_ALL, NULL, select_row, &s);

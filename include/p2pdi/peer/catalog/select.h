@@ -93,7 +93,8 @@ bool select_means(const struct peer_get *what, uint32_t rfc);
 void select_held(struct catalog *c, const struct peer_get *what, struct numbers *out);
 /*
  * Does the request mean the same documents whatever offers may still come? That holds for single
- * numbers, and for ranges whose numbers are all here or offered.
+ * numbers, and for ranges whose numbers are all here or offered. With `from`, only that peer's
+ * offers count.
  */
 bool select_is_final(struct catalog *c, const struct peer_get *what);
 /*
