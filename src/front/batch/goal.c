@@ -394,9 +394,12 @@ static struct phrase no_answer_from(const struct addr *one, size_t count)
 
 static void excuse(struct goal_verdict *v, const char *what, bool needs_tunnel)
 {
-    const char *advice = needs_tunnel ? " (with --tunnel there it would give, too)" : "";
+    const char *advice =
+        needs_tunnel ? " (if that peer is running, with --tunnel it would give, too)" : "";
 
-    say(v, GOAL_REMARK, phrase("%s; nothing is missing because of that%s", what, advice).text);
+    say(v, GOAL_REMARK,
+        phrase("%s; as far as its server knows, nothing is missing because of that%s", what, advice)
+            .text);
 }
 
 /* Says what only the named firewalled peer may have. An empty text: nothing. */
@@ -429,8 +432,8 @@ static void check_firewalled(const struct goal *g, struct goal_verdict *v)
         hint = "p2pdi peer --tunnel there, or p2pdi doctor on that machine";
     if (why.text[0] != '\0')
         miss(g, v, what.text, why.text, hint);
-    else if (silent->firewalled.needs_tunnel)
-        excuse(v, what.text, true);
+    else
+        excuse(v, what.text, silent->firewalled.needs_tunnel);
 }
 
 static void check_excused(const struct goal *g, struct goal_verdict *v)

@@ -61,6 +61,7 @@ static enum di_err look_up(struct queries *q, const struct addr *peer, const str
         }
         /* Connecting may take seconds, in which the neighbour may have left. */
         if (c != NULL) {
+            claim->has_accepted = true;
             if (neighbours_may_ask(q->neighbours, peer))
                 err = client_look_up(c, &rest, deadline_us, &answers);
             else

@@ -62,6 +62,7 @@ static void end_locked(struct neighbours *n, struct neighbour *e, enum di_err ou
     }
     e->outcome = outcome;
     e->is_tunnelled = net_route_is_tunnel(&e->addr);
+    e->has_accepted = claim->has_accepted && !e->is_tunnelled;
     e->was_hurried = (outcome == DI_TIMEOUT || outcome == DI_NO_TUNNEL) &&
                      claim->hurries_firewalled && e->row.tunnel.tag != 0;
 }

@@ -55,6 +55,7 @@ struct neighbour {
     enum di_err outcome; /* the result of the last request; DI_OK before the first */
     bool owes_index;     /* the neighbour has failed, and has sent no index since */
     int64_t arrived_us;  /* when the neighbour last answered while we lacked its current index */
+    bool has_accepted;   /* the last request had a connection, so no firewall is in the way */
     bool is_tunnelled;   /* the last request to the neighbour went through a tunnel */
     bool was_hurried;    /* the last request failed, but its timeout was too short for a tunnel */
     bool is_awaited;     /* the user was told that we wait for this neighbour */

@@ -179,7 +179,8 @@ struct dealings neighbours_dealings(struct neighbours *n, const struct addr *a)
                               .has_answered = neighbour_is_usable(e) && e->heard_us != 0,
                               .is_firewalled = neighbour_is_firewalled(e),
                               .tunnel_tag = e->row.tunnel.tag};
-        d.needs_tunnel = e->listed && unreached_why(&e->row, e->outcome).needs_tunnel;
+        d.needs_tunnel =
+            e->listed && !e->has_accepted && unreached_why(&e->row, e->outcome).needs_tunnel;
     }
     lock_release(&n->lock);
     return d;

@@ -150,6 +150,7 @@ static enum di_err ask(struct queries *q, const struct addr *from, enum rfc_scop
         err = connect(q, from, limits, claim->connect_us, cap, link);
     if (err != DI_OK)
         return err;
+    claim->has_accepted = true;
     /* Connecting may take seconds, in which the neighbour may have left. */
     if (!neighbours_may_ask(q->neighbours, from)) {
         client_close(*link);

@@ -172,6 +172,7 @@ struct claim {
      */
     bool hurries_firewalled;
     int64_t asked_us;
+    bool has_accepted; /* set by the caller: there was a connection to the neighbour */
     bool heard;    /* set by the caller: an answer began to come, though it may have broken off */
     size_t rows;   /* set by the caller: the number of rows in the answer */
     bool is_whole; /* set by the caller: the answer was a whole index, not a delta */
