@@ -71,9 +71,13 @@ static void take_holds(void *arg, const struct wire_peer_row *row, struct slice 
 
     for (size_t i = 0; i < m->count; i++) {
         struct missed_peer *peer = &m->list[i];
+        const struct missed_neighbour *state = &peer->state;
+        const bool is_its_row = registrar_is_row_of(row, &state->addr, state->tunnel_tag);
+        const bool may_have_moved = row->peer == state->id && row->addr.port == state->addr.port;
 
-        if (is_out_of_reach(peer) &&
-            registrar_is_row_of(row, &peer->state.addr, peer->state.tunnel_tag))
+        if (is_its_row || may_have_moved || addr_equal(&row->addr, &state->addr))
+            peer->has_row = true;
+        if (is_its_row && is_out_of_reach(peer) && holds.n > 0)
             (void)text_clean(peer->holds, sizeof(peer->holds), holds);
     }
 }
@@ -102,17 +106,22 @@ static void remember_holds(const struct missed_peers *m, struct missed_peers *to
 void missed_ask_holds(struct getter *g, const struct peer_get *what, struct missed_peers *m,
                       struct missed_peers *told)
 {
-    bool is_needed = false;
+    bool is_needed = false, is_whole = false;
 
     for (size_t i = 0; i < m->count && !is_needed; i++)
         is_needed = is_out_of_reach(&m->list[i]);
     if (is_needed && select_believes_holds() && !what->has_from) {
         recall_holds(m, told);
-        registrar_ask_holds(g->registrar, take_holds, m);
+        is_whole = registrar_ask_holds(g->registrar, take_holds, m);
         remember_holds(m, told);
     }
-    for (size_t i = 0; i < m->count; i++)
-        compare_holds(g, what, &m->list[i]);
+    for (size_t i = 0; i < m->count; i++) {
+        struct missed_peer *peer = &m->list[i];
+
+        compare_holds(g, what, peer);
+        if (is_whole && peer->state.id != 0 && !peer->has_row)
+            peer->state.is_silent = false;
+    }
 }
 
 static bool is_excused(const struct missed_peer *peer)

@@ -14,6 +14,7 @@ struct missed_peer {
     /* The server's summary of the peer's library (holds.h); empty: no server has a valid one. */
     char holds[WIRE_HOLDS_MAX + 1];
     struct holds_surplus surplus; /* what only this peer has; valid unless `holds` is empty */
+    bool has_row;                 /* the answer to missed_ask_holds lists this peer */
     bool is_asked;                /* the get's final questions have already covered this peer */
 };
 
@@ -35,6 +36,7 @@ struct missed_peer *missed_find(const struct missed_peers *m, const struct misse
  * For each silent peer that is not firewalled, asks the servers what that peer holds, and notes
  * which of those documents the get lacks. `told`, which is zeroed at first, keeps the last value of
  * each peer during one get. That value counts if no server has one, as after a server's restart.
+ * A peer that turns out to have left is not silent any more.
  */
 void missed_ask_holds(struct getter *g, const struct peer_get *what, struct missed_peers *m,
                       struct missed_peers *told);

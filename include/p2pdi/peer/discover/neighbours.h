@@ -266,6 +266,7 @@ size_t neighbours_unanswered(struct neighbours *n, int64_t since_us, size_t *ans
 /* A neighbour whose index has never come, or has not come since the neighbour last failed. */
 struct missed_neighbour {
     struct addr addr;
+    uint32_t id;         /* at its server; 0: no server has listed the neighbour */
     uint64_t tunnel_tag; /* 0: the neighbour allows no tunnels */
     enum di_err outcome; /* how the last question to the neighbour ended; DI_OK before the first */
     /*

@@ -130,10 +130,11 @@ bool registrar_holds(struct registrar *r, const struct addr *peer, uint64_t tag,
                      char out[WIRE_HOLDS_MAX + 1]);
 /*
  * Asks each server that has answered last time for the Holds values of all its peers, and waits for
- * the answers. Calls visit for each row that has a value. A server that fails adds no rows.
+ * the answers. Calls visit for each row; the value may be empty. Returns whether the answers are
+ * whole, so that a peer of the merged list that has no row has left.
  */
 typedef void registrar_holds_fn(void *arg, const struct wire_peer_row *row, struct slice holds);
-void registrar_ask_holds(struct registrar *r, registrar_holds_fn *visit, void *arg);
+bool registrar_ask_holds(struct registrar *r, registrar_holds_fn *visit, void *arg);
 /* Does a server's row describe the peer with this address and tunnel tag? */
 bool registrar_is_row_of(const struct wire_peer_row *row, const struct addr *peer, uint64_t tag);
 /* Does some server list the peer as dead, while none lists it as alive? */
