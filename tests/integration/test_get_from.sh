@@ -26,3 +26,15 @@ for peer in 1 "$holder"; do
 done
 expect 2 twice get all from 1 --from 2 --rs "$rs" --share only
 has twice.err "both 'from' and --from"
+
+echo 'the named peer is asked for a range, although another peer is known to have all of it'
+mkdir twin.rfcs
+cp holder.rfcs/rfc860[123].txt twin.rfcs
+start_peer twin
+twin=$at
+offer twin 3
+for first in '' "get 8601 from $holder;"; do
+    rm -rf only
+    expect 0 only peer --rs "$rs" --share only -c "rfcquery $holder; $first get 8601-8603 from $twin"
+    [[ -e only/rfc8603.txt ]] || fail "the range has not come after '$first'"
+done

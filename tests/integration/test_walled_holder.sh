@@ -55,6 +55,14 @@ echo 'a newer index counts as more'
 printf '(CREATED ON: 01/02/2020.)\n\n8601 A Title. A. Author. May 2019. (Status: UNKNOWN)\n\n' >walled.rfcs/rfc-index.txt
 eventually fails_with 'a newer rfc-index.txt'
 
-echo 'a library with more gaps than the field can name is overstated'
+echo 'a library with more gaps than ranges can name is told exactly'
 for n in {10000..11000..2}; do document walled.rfcs "$n" 5; done
-eventually fails_with 'its RFC 10000-11000'
+eventually fails_with 'its RFC 10000, 10002, 10004'
+echo 'beyond the bitmap no number is left out'
+document walled.rfcs 90000 5
+lacks_far_rfc() {
+    forget_peers
+    ! with_factor 2 "$P2PDI" get 80000-99000 --rs "$rs" --share got --state "$work/got.state" 2>far.err &&
+        grep -qF 'its RFC 90000' far.err
+}
+eventually lacks_far_rfc

@@ -157,6 +157,21 @@ static int64_t time_of_moved_index(UNUSED)
     return scene_last(MOVED, PEER, "Title");
 }
 
+/* CLIENT hangs, so its system still accepts connections; or else a firewall drops them. */
+static int64_t is_tunnel_advised(int is_walled)
+{
+    scene_start_server();
+    scene_put_rfcs(HOLDER, 1, SIZE);
+    (void)scene_join(HOLDER, (struct peer_config){0});
+    (void)scene_listen(CLIENT, NULL);
+    (void)scene_register(CLIENT, "");
+    w.host[CLIENT].is_firewalled = is_walled;
+    const struct silent_peers silent = get_all(scene_join(PEER, (struct peer_config){0}));
+
+    EXPECT(silent.unheard.count == 1);
+    return silent.unheard.needs_tunnel;
+}
+
 /* ---- what a peer tells a played server ------------------------------------------------------- */
 
 static const char *server_reaches = "no";
@@ -215,6 +230,12 @@ TEST(a_get_waits_for_an_index_that_another_thread_receives)
 TEST(a_peer_that_moves_during_the_last_look_is_asked)
 {
     assert_true(play(time_of_moved_index) > 0);
+}
+
+TEST(only_a_peer_that_accepts_no_connection_needs_a_tunnel)
+{
+    assert_int_equal(play(is_tunnel_advised), false);
+    assert_int_equal(scene_play(is_tunnel_advised, true, 1), true);
 }
 
 TEST(a_peer_tells_again_what_it_holds_once_it_is_reached)
