@@ -1,5 +1,5 @@
 #!/bin/bash
-# No command advises --tunnel for a peer that has crashed. doctor advises it for a peer beside a firewalled server.
+# No command advises --tunnel for a peer that has crashed or hangs. doctor advises it for a peer beside a firewalled server.
 # shellcheck source=tests/integration/campus.sh
 source "$(dirname "$0")/campus.sh"
 host anna open
@@ -9,6 +9,21 @@ document ben.rfcs 8602
 server rs
 holder anna --listen :20001
 has anna.log '"reachable":"yes"'
+
+echo 'a peer that accepts connections, and then says nothing, needs no tunnel'
+freeze "${pid[anna]}"
+askers=()
+for command in ls 'search document' 'read 8601'; do
+    # shellcheck disable=SC2086 # its words
+    with_factor 2 ./p2pdi@ben $command --rs "$rs" --state "state.${command% *}" &>"hung.${command% *}" &
+    askers+=($!)
+done
+wait "${askers[@]}" || true
+kill -CONT "${pid[anna]}"
+for said in hung.*; do
+    has "$said" "${outer[anna]}:20001"
+    has_not "$said" --tunnel
+done
 
 echo 'a port that refuses is not blamed on the network'
 # The peer stays alive behind the refusal, or the server would soon leave it out as dead.

@@ -73,6 +73,12 @@ void asker_know_peers(struct asker *a, const struct wire_peer_row *rows, size_t 
         asker_note_peer(a, &rows[i]);
 }
 
+void asker_note_accepts(struct asker *a, _Atomic(bool) *accepted, size_t count)
+{
+    a->sink.accepted = accepted;
+    a->sink.accepted_count = count;
+}
+
 const struct rtt *asker_rtt(const struct asker *a)
 {
     return &a->sink.rtt;

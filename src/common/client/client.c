@@ -78,6 +78,9 @@ static enum di_err open_measured(struct sink *sink, struct rtt *d, const struct 
         free(c);
         return err;
     }
+    for (size_t i = 0; i < sink->accepted_count; i++)
+        if (addr_equal(&sink->peers[i].addr, to))
+            sink->accepted[i] = true;
     *out = c;
     return DI_OK;
 }

@@ -184,6 +184,7 @@ bool consult_next_unheard(const struct consult *c, size_t *at, char name[ADDR_TE
 
 enum di_err consult_run_round(struct consult *c, struct consult_round *r)
 {
+    r->others = c->others;
     const enum di_err err = others_run_round(&c->cfg, &c->at->place, c->peers, c->peer_count, r);
     return err == DI_OK && c->is_cancelled ? DI_CANCELLED : err;
 }

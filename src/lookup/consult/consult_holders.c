@@ -196,10 +196,12 @@ static void name_silent(const struct survey *s, struct consult_holders *h)
         const struct unreached why = unreached_why(&s->consult->peers[i], err);
         if (err == DI_TIMEOUT && why.cause == UNREACHED_TUNNEL_LIMIT)
             err = DI_NO_TUNNEL;
+        const struct others *o = s->consult->others;
+        const bool has_accepted = o != NULL && i < o->count && o->has_accepted[i];
         addr_format(&s->consult->peers[i].addr, name);
         if (err != DI_OK && err != DI_CANCELLED && h->silent++ < SILENT_NAMED_MAX)
             consult_say(&h->gaps, "%s does not tell what it has: %s%s", name, di_err_text(err),
-                        why.needs_tunnel ? "; " DI_TUNNEL_HINT : "");
+                        why.needs_tunnel && !has_accepted ? "; " DI_TUNNEL_HINT : "");
     }
     if (h->silent > SILENT_NAMED_MAX)
         consult_say(&h->gaps, "%zu more peers do not tell what they have",

@@ -117,7 +117,7 @@ void others_note_result(const struct others *o, struct other *p, enum di_err err
 {
     const struct unreached why = unreached_why(&o->peers[p - o->at], err);
 
-    p->needs_tunnel = why.needs_tunnel;
+    p->needs_tunnel = why.needs_tunnel && !o->has_accepted[p - o->at];
     if (err == DI_OK)
         p->state = OTHER_ANSWERED;
     else if (err == DI_BUSY)
@@ -208,6 +208,8 @@ enum di_err others_run_round(const struct consult_config *cfg, const struct sear
     if (err != DI_OK)
         return err;
     asker_know_peers(r->asker, peers, count);
+    if (r->others != NULL)
+        asker_note_accepts(r->asker, r->others->has_accepted, r->others->count);
     r->asking.cancel = cancel_round;
     r->asking.stake = r->asking.stake != STAKE_NOTHING ? r->asking.stake : STAKE_ANSWER;
     r->asking.rtt = asker_rtt(r->asker);
@@ -222,6 +224,7 @@ enum di_err others_run_round(const struct consult_config *cfg, const struct sear
 static void run_round(struct round *r)
 {
     struct others *o = r->others;
+    r->all.others = o;
     r->all.asking = (struct at_once){.count = o->count, .ask = ask_one, .stake = r->stake};
     if (others_run_round(o->cfg, o->place, o->peers, o->count, &r->all) != DI_OK)
         for (size_t i = 0; i < o->count; i++)

@@ -38,6 +38,7 @@ struct other {
 
 struct others {
     struct other at[OTHERS_MAX];
+    _Atomic(bool) has_accepted[OTHERS_MAX]; /* a connection; such a peer needs no tunnel */
     const struct wire_peer_row *peers;
     size_t count;
     const struct consult_config *cfg;
@@ -49,6 +50,7 @@ struct others {
 struct consult_round {
     struct at_once asking; /* the caller sets count, ask and perhaps stake */
     struct asker *asker;
+    struct others *others; /* learns which of its peers accept a connection; may be NULL */
 };
 /* The argument of ask is r, so the caller makes it the first member of its own struct. */
 enum di_err others_run_round(const struct consult_config *cfg, const struct search_place *place,

@@ -34,6 +34,8 @@ void asker_note_peer(struct asker *a, const struct wire_peer_row *row);
  * to accept a connection. Call it before the first request.
  */
 void asker_know_peers(struct asker *a, const struct wire_peer_row *rows, size_t count);
+/* Sets accepted[i] when the known peer i accepts a connection, for the first `count` peers. */
+void asker_note_accepts(struct asker *a, _Atomic(bool) *accepted, size_t count);
 /* Returns how far the machines are that it has connected to. */
 const struct rtt *asker_rtt(const struct asker *a);
 /* Makes all calls return DI_CANCELLED, also later ones. Any thread. */

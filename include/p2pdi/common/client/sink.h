@@ -47,6 +47,8 @@ struct sink {
     struct originals *originals;       /* servers that speak only the one-line form; may be NULL */
     const struct wire_peer_row *peers; /* see asker_know_peers */
     size_t peer_count;
+    _Atomic(bool) *accepted; /* see asker_note_accepts */
+    size_t accepted_count;
     /* Of the lists that are on their way: how long they are, and how much has come. */
     _Atomic(uint64_t) list_bytes, list_here;
 };
