@@ -1,8 +1,8 @@
 /*
- * Sends one query to several neighbours in parallel (scatter-gather). Runs on the caller's thread,
- * and on the threads "ask N".
+ * Sends one query to several neighbours or servers in parallel (scatter-gather). Runs on the
+ * caller's thread, and on the threads "ask N".
  */
-#include "p2pdi/peer/discover/query.h"
+#include "p2pdi/peer/discover/purpose.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/client/at_once.h"
@@ -89,4 +89,11 @@ enum di_err query_many(struct queries *q, const struct query *query)
         return DI_CANCELLED;
     const bool have_all_failed = a.count > 0 && a.failed == a.count;
     return have_all_failed ? (enum di_err)a.first_error : DI_OK;
+}
+
+enum di_err purpose_ask_servers(struct queries *q, enum purpose purpose)
+{
+    const struct call_limits limits = purpose_limits(q->env, purpose);
+
+    return neighbours_refresh(q->neighbours, &limits, false, NULL);
 }

@@ -98,10 +98,3 @@ struct call_limits purpose_limits(const struct peer_env *env, enum purpose purpo
     limits.waker = env->stop.waker;
     return limits;
 }
-
-enum di_err purpose_ask_servers(struct queries *q, enum purpose purpose)
-{
-    const struct call_limits limits = purpose_limits(q->env, purpose);
-
-    return neighbours_refresh(q->neighbours, &limits, false, NULL);
-}
