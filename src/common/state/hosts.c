@@ -12,6 +12,7 @@
 #include "p2pdi/common/base/sha256.h"
 #include "p2pdi/common/base/text_file.h"
 #include "p2pdi/common/base/timeout.h"
+#include "p2pdi/common/state/owner.h"
 #include "p2pdi/common/system/system.h"
 
 #include <errno.h>
@@ -198,7 +199,7 @@ static bool open_hosts(const char *root, const char *path)
 {
     if (state_make_path(root) != DI_OK)
         return false;
-    hosts_fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    hosts_fd = state_open_file(path, O_RDWR | O_CREAT);
     if (hosts_fd >= 0)
         return true;
     hosts_fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);

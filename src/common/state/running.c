@@ -5,6 +5,7 @@
 #include "p2pdi/common/state/state.h"
 
 #include "p2pdi/common/state/hosts.h"
+#include "p2pdi/common/state/owner.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -20,7 +21,7 @@ int state_running_tell(const struct state_dir *d, const char *library, const cha
 {
     char path[STATE_PATH_SIZE + sizeof NAME], *real = realpath(library, NULL);
     (void)snprintf(path, sizeof path, "%s/" NAME, d->path);
-    int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
+    int fd = state_open_file(path, O_WRONLY | O_CREAT | O_TRUNC);
     if (fd >= 0 && (real == NULL || dprintf(fd, "%s%c%s%c", real, '\0', rs, '\0') < 0 ||
                     fcntl(fd, F_OFD_SETLK, &(struct flock){.l_type = F_WRLCK}) != 0)) {
         (void)close(fd);

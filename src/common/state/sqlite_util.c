@@ -4,6 +4,7 @@
 #include "sync.h"
 
 #include "p2pdi/common/base/buf.h"
+#include "p2pdi/common/state/owner.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -137,7 +138,7 @@ static enum di_err make_file(const char *path, const struct sqlite_schema *schem
 {
     sqlite3 *db = NULL;
     (void)unlink(path);
-    int fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
+    int fd = state_open_file(path, O_RDWR | O_CREAT | O_EXCL);
     if (fd < 0)
         return di_err_from_errno(errno);
     (void)close(fd);

@@ -7,6 +7,7 @@
 #include "sync.h"
 
 #include "p2pdi/common/base/sha256.h"
+#include "p2pdi/common/state/owner.h"
 #include "p2pdi/common/system/host.h"
 #include "p2pdi/common/system/system.h"
 
@@ -65,7 +66,7 @@ static enum di_err make_directories(const char *path, size_t *there)
         part[i] = '\0';
         struct stat st;
         /* Some systems answer EROFS or EACCES for a directory that exists. */
-        if (mkdir(part, 0700) != 0) {
+        if (state_mkdir(part) != 0) {
             enum di_err err = di_err_from_errno(errno);
             if (err != DI_EXISTS && stat(part, &st) != 0)
                 return err;
@@ -100,7 +101,7 @@ static enum di_err lock_directory(const char *path, int *out_fd, char why[DI_WHY
     enum di_err err = join(name, path, LOCK_NAME);
     if (err != DI_OK)
         return err;
-    int fd = open(name, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    int fd = state_open_file(name, O_RDWR | O_CREAT);
     if (fd < 0) {
         err = di_err_from_errno(errno);
         (void)snprintf(why, DI_WHY_SIZE, "its lock cannot be opened: %s", strerror(errno));

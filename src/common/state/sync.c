@@ -3,6 +3,8 @@
 
 #include "p2pdi/common/state/disk.h"
 
+#include "p2pdi/common/state/owner.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -58,7 +60,7 @@ enum di_err sync_directory(const char *path)
 
 enum di_err sync_replace(const char *path, const char *fresh, struct slice text, bool lasts)
 {
-    int fd = open(fresh, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
+    int fd = state_open_file(fresh, O_WRONLY | O_CREAT | O_TRUNC);
     if (fd < 0)
         return di_err_from_errno(errno);
     ssize_t n = write(fd, text.p, text.n);

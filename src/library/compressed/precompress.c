@@ -11,6 +11,7 @@
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/base/power_source.h"
 #include "p2pdi/common/base/text_file.h"
+#include "p2pdi/common/state/owner.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -300,7 +301,7 @@ static enum di_err prepare(struct precompress *p, struct pass *w)
         (void)unlink(p->path);
         return DI_CANCELLED;
     }
-    w->fd = open(p->path, O_RDWR | O_CLOEXEC | O_NOFOLLOW | (p->cfg.only_uses ? 0 : O_CREAT), 0600);
+    w->fd = state_open_file(p->path, O_RDWR | (p->cfg.only_uses ? 0 : O_CREAT));
     if (w->fd < 0)
         return p->cfg.only_uses ? DI_CANCELLED : di_err_from_errno(errno);
     const bool is_taken =

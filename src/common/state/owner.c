@@ -1,0 +1,78 @@
+/*
+ * Gives what root makes to the owner of the directory. That user may replace names meanwhile, so all
+ * steps go through one descriptor of the directory, and follow no link. Any thread.
+ */
+#include "p2pdi/common/state/owner.h"
+
+#include "p2pdi/common/system/system.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+
+struct parent_directory {
+    int fd;
+    struct stat st;
+    const char *entry; /* the last name of the path */
+};
+
+/* Does root run this, and does path lie in another user's directory? Then this opens the directory. */
+static bool open_foreign_parent(const char *path, struct parent_directory *out)
+{
+    const char *slash = strrchr(path, '/');
+    char dir[PATH_MAX];
+
+    if (geteuid() != 0 || strlen(path) >= sizeof dir)
+        return false;
+    out->entry = slash != NULL ? slash + 1 : path;
+    (void)snprintf(dir, sizeof dir, "%.*s.", (int)(out->entry - path), path);
+    if (lstat(dir, &out->st) != 0 || out->st.st_uid == 0)
+        return false;
+    out->fd = open(dir, HOST_O_SEARCH | O_CLOEXEC);
+    if (out->fd >= 0 && fstat(out->fd, &out->st) == 0)
+        return true;
+    close_if_open(out->fd);
+    return false;
+}
+
+static void give_away(int fd, const struct parent_directory *parent)
+{
+    (void)!fchown(fd, parent->st.st_uid, parent->st.st_gid); /* some disks keep no owners */
+}
+
+int state_open_file(const char *path, int flags)
+{
+    struct parent_directory parent;
+
+    flags |= O_CLOEXEC | O_NOFOLLOW;
+    if ((flags & O_CREAT) == 0 || !open_foreign_parent(path, &parent))
+        return open(path, flags, 0600);
+    /* A file that was there keeps its owner: it may be a hard link to one of root's. */
+    int fd = openat(parent.fd, parent.entry, flags | O_EXCL, 0600);
+
+    if (fd >= 0)
+        give_away(fd, &parent);
+    else if (errno == EEXIST && (flags & O_EXCL) == 0)
+        fd = openat(parent.fd, parent.entry, flags & ~O_CREAT);
+    close_if_open(parent.fd);
+    return fd;
+}
+
+int state_mkdir(const char *path)
+{
+    struct parent_directory parent;
+
+    if (!open_foreign_parent(path, &parent))
+        return mkdir(path, 0700);
+    const int rc = mkdirat(parent.fd, parent.entry, 0700);
+    int fd = -1;
+
+    if (rc == 0)
+        fd = openat(parent.fd, parent.entry, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
+    if (fd >= 0)
+        give_away(fd, &parent);
+    close_if_open(fd);
+    close_if_open(parent.fd);
+    return rc;
+}
