@@ -15,6 +15,7 @@
 #include "p2pdi/library/store/library.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -57,13 +58,47 @@ bool home_is_same(const char *one, const char *other)
            a.st_ino == b.st_ino;
 }
 
+/* Does the directory exist whose path is the start of path, up to end? */
+static bool has_directory(const char *path, const char *end)
+{
+    char start[STATE_PATH_SIZE];
+    (void)snprintf(start, sizeof start, "%.*s/", (int)(end - path), path);
+    return access(start, F_OK) == 0 || errno != ENOENT;
+}
+
+/* Any directory above the library that is gone may have been the home. */
+static void follow_renamed_home(char library[STATE_PATH_SIZE])
+{
+    const char *home = getenv("HOME");
+    char moved[2 * STATE_PATH_SIZE], real[PATH_MAX];
+    if (home == NULL)
+        return;
+    for (const char *rest = library; rest != NULL; rest = strchr(rest + 1, '/')) {
+        (void)snprintf(moved, sizeof moved, "%s%s", home, rest);
+        if (!has_directory(library, rest) && realpath(moved, real) != NULL && home_has_rfcs(real)) {
+            (void)snprintf(library, STATE_PATH_SIZE, "%s", real);
+            return;
+        }
+    }
+}
+
+bool home_find_remembered(const char *state, char out[STATE_PATH_SIZE])
+{
+    struct absent_mount disk;
+    if (!state_home_load(state, out))
+        return false;
+    if (access(out, F_OK) != 0 && !library_disk_is_away(state, out, &disk))
+        follow_renamed_home(out);
+    return true;
+}
+
 bool home_remember(const struct where *w)
 {
     const char *state = options_text(w->options, OPT_STATE), *library = w->library;
     char home[STATE_PATH_SIZE];
     if (state == NULL)
         return false;
-    if (state_home_load(state, home) && look_for_rfcs(home) != DI_NOT_FOUND)
+    if (home_find_remembered(state, home) && look_for_rfcs(home) != DI_NOT_FOUND)
         return home_is_same(home, library);
     return home_has_rfcs(library) && state_home_save(state, library) == DI_OK;
 }
@@ -108,7 +143,7 @@ static void find_libraries(const struct options *o, const char *state, struct fa
     (void)state_running_find(
         state, o->set[OPT_SHARE].source != SOURCE_DEFAULT ? options_text(o, OPT_SHARE) : "",
         &f->peer);
-    if (o->set[OPT_SHARE].source != SOURCE_DEFAULT || !state_home_load(state, f->remembered))
+    if (o->set[OPT_SHARE].source != SOURCE_DEFAULT || !home_find_remembered(state, f->remembered))
         return;
     f->remembered_has_rfcs = look_for_rfcs(f->remembered) != DI_NOT_FOUND;
     f->share = look_at(options_text(o, OPT_SHARE), f->remembered);

@@ -22,6 +22,11 @@ bool home_has_rfcs(const char *library);
 /* Do both paths lead to the same directory? */
 bool home_is_same(const char *one, const char *other);
 /*
+ * Tells the real path of the remembered library, which may be gone. After the user's home was renamed,
+ * that is the library's path in the new home. False: none is remembered. Any thread.
+ */
+bool home_find_remembered(const char *state, char out[STATE_PATH_SIZE]);
+/*
  * Remembers the first library if it has RFCs, unless another one is remembered and still
  * there. Returns whether it is the home library. Any thread.
  */

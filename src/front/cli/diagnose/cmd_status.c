@@ -94,7 +94,7 @@ static void add_library(struct sheet *s, const char *state)
         row(s, "server", "%s; `p2pdi doctor` tries it", s->where->servers);
         json_text(&s->json, "rs", s->where->servers);
     }
-    if (state == NULL || !state_home_load(state, home))
+    if (state == NULL || !home_find_remembered(state, home))
         return;
     json_text(&s->json, "remembered", home);
     if (!home_has_rfcs(home))

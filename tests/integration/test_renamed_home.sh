@@ -1,0 +1,27 @@
+#!/bin/bash
+# After the home is renamed, commands find the remembered library in the new home.
+# shellcheck source=tests/integration/lib.sh
+source "$(dirname "$0")/lib.sh"
+
+unset XDG_STATE_HOME XDG_CONFIG_HOME
+start_rs rs
+document source 8601
+document old/rfcs 8602
+mkdir old/docs users
+HOME=$work/old expect 0 update update --from source --share old/docs/rfcs
+
+echo 'a library that is gone from its directory is not replaced'
+mv old/docs/{rfcs,away}
+HOME=$work/old expect 0 status status
+has status.log 'old/docs/rfcs is remembered, but is not found'
+mv old/docs/{away,rfcs}
+
+echo 'a library that has moved with the home is found, and stays remembered'
+mv old users/new
+export HOME=$work/users/new
+expect 0 read read 8601 --rs "$rs"
+has_not read.err old/docs
+expect 0 update update --from source --share second
+expect 0 status status
+has status.log 'users/new/docs/rfcs, with 1 RFC'
+has_not status.log remembered
