@@ -120,6 +120,7 @@ indexes() { find "$state" -name search.db -printf '%p %i\n' | sort; }
 before=$(indexes)
 ended lab1 0
 sees_own_peer lab2
+on lab2 expect 6 twice peer --rs "$rs" --share library -c status
 log_in lab3
 kill -KILL "${pid[lab2]}"
 ended lab2 137
@@ -146,6 +147,48 @@ log_in lab{5..8}
 [[ $(slots) == 'host-2 host-3 host-4' ]] || fail "four computers have made: $(slots)"
 for host in lab{5..8}; do ended "$host" 0; done
 unset XDG_STATE_HOME
+
+echo 'a peer keeps its id and port while another computer holds the first slot'
+export HOME=$work/seats
+state=$HOME/.local/state/p2pdi
+mkdir seats
+log_in seat
+ended seat 0
+first=${id[seat]}:${port[seat]}
+is_first() { [[ ${id[$1]}:${port[$1]} == "$first" ]] || fail "$1 has ${id[$1]}:${port[$1]}, not $first"; }
+on desk start mcp mcp --share library --rs "$rs"
+say mcp '{"jsonrpc":"2.0","id":1,"method":"ping"}'
+read -r -t "$patience" -u "${out[mcp]}" _
+log_in seat
+is_first seat
+sees_own_peer seat
+
+echo "look-ups take the library of another computer's peer, if it exists here"
+on desk expect 0 status status
+has status.log 'none is running' "$work/library, with 1 RFC"
+mv library unseen
+on desk expect 0 status status
+has status.log 'rfcs has no RFCs'
+mv unseen library
+
+echo 'the computer in the first slot can start the later peer'
+log_in desk
+sees_own_peer desk
+sees_own_peer seat
+for name in mcp desk seat; do ended $name 0; done
+
+echo 'a directory that 1.6.0 has left in a further slot is found, and a later peer does not displace it'
+rm -r "$state"/host-2/peer-* "$state"/peer-*/process
+mkdir "$state/host-3"
+mv "$state"/peer-* "$state/host-3"
+log_in seat
+is_first seat
+log_in desk
+for name in desk seat; do ended $name 0; done
+mkdir "$state/$(basename "$state"/host-3/peer-*)" # as after a `verify` in the first slot
+log_in desk
+is_first desk
+ended desk 0
 
 echo 'the locks at the default place do not keep a peer from following the note "moved"'
 export HOME=$work/moving

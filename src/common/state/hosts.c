@@ -15,6 +15,7 @@
 #include "p2pdi/common/state/owner.h"
 #include "p2pdi/common/system/system.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
@@ -22,13 +23,13 @@
 #include <string.h>
 #include <unistd.h>
 
-#define SLOTS_MAX 1000
 #define SLOT_BYTES ((off_t)1 << 48)
 #define HASH_BYTES 5      /* so a computer's byte lies well inside the range of a slot */
 #define IDENTITY_SIZE 320 /* the file's content is the identity of the computer in slot 1 */
-#define TURN_BYTE 4096    /* a process locks this byte while it chooses a slot */
+#define TURN_BYTE 4096    /* a process locks this byte for its turn */
 
 static int hosts_fd = -1; /* stays open, since closing it would drop the lock */
+static bool can_write;    /* to hosts_fd */
 static unsigned own_slot = 1;
 
 /* ---- computers ------------------------------------------------------------------------------- */
@@ -64,6 +65,14 @@ static off_t byte_of(const char *identity, unsigned slot)
     return start_of(slot) + 1 + hash;
 }
 
+off_t state_host_byte(void)
+{
+    char identity[IDENTITY_SIZE];
+
+    read_own_identity(identity);
+    return byte_of(identity, 0);
+}
+
 /* ---- locks ----------------------------------------------------------------------------------- */
 
 static bool set_lock(off_t byte, short type)
@@ -96,21 +105,24 @@ static bool is_held_by_others(const char *identity, unsigned slot)
     return is_locked(start_of(slot), byte) || is_locked(byte + 1, start_of(slot + 1));
 }
 
-/*
- * Waits until no other process chooses a slot. Otherwise two computers that start together could
- * both pass over slot 1. try_slot is safe without this lock, so a stopped process only delays others.
- */
-static void await_turn(bool can_write)
+/* Without turns, two computers that start together could both pass over slot 1. */
+void state_turn_begin(void)
 {
     const int64_t until_us = clock_mono_us() + timeout_of(WAIT_CALL);
 
-    while (!set_lock(TURN_BYTE, can_write ? F_WRLCK : F_RDLCK)) {
+    while (hosts_fd >= 0 && !set_lock(TURN_BYTE, can_write ? F_WRLCK : F_RDLCK)) {
         const bool is_busy = errno == EAGAIN || errno == EACCES;
 
         if (!is_busy || clock_mono_us() >= until_us)
             return;
         clock_nap();
     }
+}
+
+void state_turn_end(void)
+{
+    if (hosts_fd >= 0)
+        (void)set_lock(TURN_BYTE, F_UNLCK);
 }
 
 /* ---- taking a slot --------------------------------------------------------------------------- */
@@ -131,9 +143,9 @@ static bool try_slot(const char *identity, unsigned slot)
 
 static bool join_own_slot(const char *identity)
 {
-    const off_t end = start_of(SLOTS_MAX + 1);
+    const off_t end = start_of(STATE_SLOTS_MAX + 1);
 
-    for (unsigned slot = 1; slot <= SLOTS_MAX && is_locked(start_of(slot), end); slot++)
+    for (unsigned slot = 1; slot <= STATE_SLOTS_MAX && is_locked(start_of(slot), end); slot++)
         if (is_held_by(identity, slot))
             return try_slot(identity, slot);
     return false;
@@ -141,7 +153,7 @@ static bool join_own_slot(const char *identity)
 
 static bool take_free_slot(const char *identity)
 {
-    for (unsigned slot = 1; slot <= SLOTS_MAX; slot++)
+    for (unsigned slot = 1; slot <= STATE_SLOTS_MAX; slot++)
         if (try_slot(identity, slot))
             return true;
     return false;
@@ -219,40 +231,69 @@ enum di_err state_slot_take(const char *root, enum slot_group group, bool may_st
     /* The computer that exports the directory sees a local disk, but also its clients' file. */
     if (!is_remote(root) && !has_identity(path))
         return DI_OK;
-    const bool can_write = open_hosts(root, path);
-
+    can_write = open_hosts(root, path);
     if (hosts_fd < 0)
         return DI_OK; /* a command that needs the directory reports what is wrong with it */
     read_own_identity(identity);
-    await_turn(can_write);
+    state_turn_begin();
     if (may_step_aside || !is_held_by_others(identity, 1))
         has_slot = join_own_slot(identity) || take_free_slot(identity);
     if (!has_slot)
         name_first_holder(holder);
     else if (own_slot == 1 && can_write)
         (void)!pwrite(hosts_fd, identity, strlen(identity) + 1, 0);
-    (void)set_lock(TURN_BYTE, F_UNLCK); /* on NFS this also sends the identity to the server */
+    state_turn_end(); /* on NFS this also sends the identity to the server */
     return has_slot ? DI_OK : DI_IN_USE;
 }
 
 /* ---- the directories of the slots ------------------------------------------------------------ */
 
-const char *state_slot_directory(const char *root, char buffer[STATE_PATH_SIZE])
+const char *state_slot_path(const char *root, unsigned slot, char buffer[STATE_PATH_SIZE])
 {
-    if (own_slot == 1)
+    if (slot == 1)
         return root;
     /* A path that is cut off here leaves no room for a file's name, so every use of it fails. */
-    (void)snprintf(buffer, STATE_PATH_SIZE, "%s/" STATE_SLOT_PREFIX "%u", root, own_slot);
+    (void)snprintf(buffer, STATE_PATH_SIZE, "%s/" STATE_SLOT_PREFIX "%u", root, slot);
     return buffer;
+}
+
+const char *state_slot_directory(const char *root, char buffer[STATE_PATH_SIZE])
+{
+    return state_slot_path(root, own_slot, buffer);
+}
+
+unsigned state_slot_own(void)
+{
+    return hosts_fd >= 0 ? own_slot : 0;
+}
+
+static bool parse_slot(const char *name, uint32_t *slot)
+{
+    const size_t prefix_len = strlen(STATE_SLOT_PREFIX);
+
+    return strncmp(name, STATE_SLOT_PREFIX, prefix_len) == 0 &&
+           text_parse_u32(slice_of(name + prefix_len), STATE_SLOTS_MAX, slot);
+}
+
+unsigned state_slot_last(const char *root)
+{
+    DIR *all = opendir(root);
+    uint32_t last = 1, slot = 0;
+
+    if (all == NULL)
+        return last;
+    for (const struct dirent *e; (e = readdir(all)) != NULL;)
+        if (parse_slot(e->d_name, &slot) && slot > last)
+            last = slot;
+    (void)closedir(all);
+    return last;
 }
 
 bool state_slot_is_vacant(const char *name)
 {
-    const size_t prefix_len = strlen(STATE_SLOT_PREFIX);
     uint32_t slot = 0;
 
-    if (hosts_fd < 0 || strncmp(name, STATE_SLOT_PREFIX, prefix_len) != 0 ||
-        !text_parse_u32(slice_of(name + prefix_len), SLOTS_MAX, &slot))
+    if (hosts_fd < 0 || !parse_slot(name, &slot))
         return false;
     return slot != own_slot && !is_locked(start_of(slot), start_of(slot + 1));
 }

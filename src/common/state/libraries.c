@@ -95,7 +95,7 @@ static bool is_of_known_library(const struct looking *k, const char *directory)
     DIR *all = opendir(k->slot);
     for (const struct dirent *e; all != NULL && !is && (e = readdir(all)) != NULL;) {
         (void)snprintf(peer, sizeof peer, "%s/%s", k->slot, e->d_name);
-        is = state_note_load(peer, "running", library, sizeof library) &&
+        is = state_note_load(peer, STATE_RUNNING_FILE, library, sizeof library) &&
              belongs_to(k->root, library, directory);
     }
     if (all != NULL)

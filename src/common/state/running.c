@@ -5,6 +5,7 @@
 #include "p2pdi/common/state/state.h"
 
 #include "p2pdi/common/state/hosts.h"
+#include "p2pdi/common/state/occupant.h"
 #include "p2pdi/common/state/owner.h"
 
 #include <dirent.h>
@@ -15,7 +16,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define NAME "running"
+#define NAME STATE_RUNNING_FILE
 
 int state_running_tell(const struct state_dir *d, const char *library, const char *rs)
 {
@@ -60,32 +61,65 @@ static time_t read_running(int root_fd, const char *peer, struct state_running *
     return st.st_mtime;
 }
 
-/* library: NULL if any will do. */
-static bool find(const char *root, const char *library, bool needs_site, struct state_running *out)
+struct peer_search {
+    char library[PATH_MAX]; /* the real path of the library that goes first, or "" */
+    bool needs_site;
+    int rank; /* of the best peer so far; 0: there is none */
+    time_t started;
+    struct state_running *best;
+};
+
+/* Returns 0 for a peer that does not count, and more for a better one. */
+static int rank_of(const struct peer_search *s, const struct state_running *peer)
 {
-    char real[PATH_MAX] = "", buffer[STATE_PATH_SIZE];
-    const char *slot = state_slot_directory(root, buffer);
-    DIR *dir = library == NULL || realpath(library, real) != NULL ? opendir(slot) : NULL;
-    time_t latest = 0;
+    const bool has_library = strcmp(peer->library, s->library) == 0;
+    if (s->needs_site && (peer->is_elsewhere || !has_library || peer->site[0] == '\0'))
+        return 0;
+    if (!peer->is_elsewhere)
+        return has_library ? 4 : 3;
+    if (access(peer->library, F_OK) != 0)
+        return 0;
+    return has_library ? 2 : 1;
+}
+
+static void search_slot(struct peer_search *s, const char *root, unsigned slot)
+{
+    char buffer[STATE_PATH_SIZE];
+    const char *path = state_slot_path(root, slot, buffer);
+    DIR *dir = opendir(path);
     if (dir == NULL)
-        return false;
+        return;
     for (const struct dirent *entry = readdir(dir); entry != NULL; entry = readdir(dir)) {
         struct state_running one = {0};
-        time_t started = read_running(dirfd(dir), entry->d_name, &one);
-        if (started > latest && (!needs_site || one.site[0] != '\0') &&
-            (library == NULL || strcmp(one.library, real) == 0)) {
-            latest = started;
-            *out = one;
-            (void)snprintf(out->directory, sizeof out->directory, "%s/%s", slot, entry->d_name);
-        }
+        const time_t started = read_running(dirfd(dir), entry->d_name, &one);
+        if (started == 0)
+            continue;
+        (void)snprintf(one.directory, sizeof one.directory, "%s/%s", path, entry->d_name);
+        one.is_elsewhere = state_occupant_is_elsewhere(one.directory, slot);
+        const int rank = rank_of(s, &one);
+        if (rank == 0 || rank < s->rank || (rank == s->rank && started <= s->started))
+            continue;
+        s->rank = rank;
+        s->started = started;
+        *s->best = one;
     }
     (void)closedir(dir);
-    return latest > 0;
+}
+
+static bool find(const char *root, const char *library, bool needs_site, struct state_running *out)
+{
+    struct peer_search s = {.needs_site = needs_site, .best = out};
+    const unsigned last = state_slot_last(root);
+    if (realpath(library, s.library) == NULL)
+        s.library[0] = '\0';
+    for (unsigned slot = 1; slot <= last; slot++)
+        search_slot(&s, root, slot);
+    return s.rank > 0;
 }
 
 bool state_running_find(const char *root, const char *library, struct state_running *out)
 {
-    return find(root, library, false, out) || find(root, NULL, false, out);
+    return find(root, library, false, out);
 }
 
 bool state_running_find_site(const char *root, const char *library, struct state_running *out)

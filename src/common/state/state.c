@@ -126,6 +126,7 @@ enum di_err state_dir_open(const char *root, const char *name, struct state_dir 
                            char why[DI_WHY_SIZE])
 {
     out->lock_fd = -1;
+    out->process_fd = -1;
     out->there = 0;
     why[0] = '\0';
     enum di_err err = join(out->path, root, name);
@@ -141,7 +142,10 @@ enum di_err state_dir_open(const char *root, const char *name, struct state_dir 
 
 void state_dir_close(struct state_dir *d)
 {
+    if (d->lock_fd < 0)
+        return;
     close_if_open(d->lock_fd);
+    close_if_open(d->process_fd);
     d->lock_fd = -1;
 }
 

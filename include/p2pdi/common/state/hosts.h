@@ -1,7 +1,7 @@
 /*
  * Lets several computers use one state directory on a network disk (docs/FILES.md). SQLite's
  * write-ahead log needs all users of a database on one computer. So each computer that runs p2pdi
- * holds a numbered slot, and keeps its databases and peers in the directory of that slot. Slot 1 is
+ * holds a numbered slot, and keeps its shared databases in the directory of that slot. Slot 1 is
  * the state directory itself, and slot N is its subdirectory "host-N".
  *
  * In all functions, root is the state directory that --state names.
@@ -11,8 +11,11 @@
 
 #include "p2pdi/common/state/state.h"
 
+#include <sys/types.h>
+
 #define STATE_HOSTS_FILE "hosts"
 #define STATE_SLOT_PREFIX "host-"
+#define STATE_SLOTS_MAX 1000
 #define STATE_HOST_NAME_SIZE 256
 
 /*
@@ -35,7 +38,24 @@ enum di_err state_slot_take(const char *root, enum slot_group group, bool may_st
 /* Returns the directory of this computer's slot: root, or a path in buffer. Any thread. */
 const char *state_slot_directory(const char *root, char buffer[STATE_PATH_SIZE]);
 
+/* The same for any slot. */
+const char *state_slot_path(const char *root, unsigned slot, char buffer[STATE_PATH_SIZE]);
+/* Returns the highest slot that has a directory; at least 1. Any thread. */
+unsigned state_slot_last(const char *root);
+/* Returns this computer's slot; 0 if the state directory has no slots. Any thread. */
+unsigned state_slot_own(void);
+
 /* Is that entry of the state directory the directory of a slot that no computer holds? Any thread. */
 bool state_slot_is_vacant(const char *name);
+
+/* Returns the offset by which this computer marks a lock as its own. Any thread. */
+off_t state_host_byte(void);
+
+/*
+ * Between these calls no other process chooses a slot or a peer's directory. The wait has a limit, so
+ * a stopped process only delays others. Without slots they do nothing. Main thread.
+ */
+void state_turn_begin(void);
+void state_turn_end(void);
 
 #endif

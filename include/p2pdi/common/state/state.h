@@ -17,6 +17,7 @@ struct state_dir {
     char path[STATE_PATH_SIZE];
     size_t there; /* so many characters of path are a directory that was there before */
     int lock_fd;
+    int process_fd; /* see occupant.h; it counts only while lock_fd is open */
 };
 
 /*
@@ -71,20 +72,26 @@ enum di_err state_cookie_forget(const struct state_dir *d, unsigned server) DI_M
 uint16_t state_port_load(const struct state_dir *d);
 enum di_err state_port_save(const struct state_dir *d, uint16_t port) DI_MUST_CHECK;
 
+#define STATE_RUNNING_FILE "running"
+
 /* What a peer that runs tells the commands of its user. */
 struct state_running {
     char directory[STATE_PATH_SIZE]; /* its own, below the state directory */
     char library[STATE_PATH_SIZE];   /* its real path */
     char rs[1024];                   /* the servers that it is registered with; "": none */
-    char site[96]; /* "http://127.0.0.1:PORT"; "": it shows no pages, or has not told */
+    char site[96];     /* "http://127.0.0.1:PORT"; "": it shows no pages, or has not told */
+    bool is_elsewhere; /* it runs on another computer */
 };
 /* Tells that until the descriptor that it returns is closed, or the process ends. -1: it failed. */
 int state_running_tell(const struct state_dir *d, const char *library, const char *rs);
 /* Adds the site once the peer listens. */
 void state_running_tell_site(int fd, const char *site);
-/* Finds this computer's latest peer with this state directory. One on that library (or "") goes first. */
+/*
+ * Finds the latest peer with this state directory. This computer's peers go first, and then one on that
+ * library (or ""). Another computer's peer counts only if its library exists here.
+ */
 bool state_running_find(const char *root, const char *library, struct state_running *out);
-/* The same among the peers that show the pages of that library. */
+/* The same among this computer's peers that show the pages of that library. */
 bool state_running_find_site(const char *root, const char *library, struct state_running *out);
 /*
  * Older releases keep a cache of this name for each peer. Moves the largest one among the library's

@@ -206,7 +206,7 @@ static void add_peer(struct sheet *s, const char *state)
         row(s, "key", "%s", names[0]);
         json_text(&s->json, "key", names[0]);
     }
-    if (state == NULL || !state_running_find(state, s->library, &peer)) {
+    if (state == NULL || !state_running_find(state, s->library, &peer) || peer.is_elsewhere) {
         row(s, "peer", "none is running%s",
             s->is_beside_service ? " but the system's service" : "");
         return;
