@@ -17,6 +17,6 @@ expect 0 get get 90001 --share mine
 cmp mine/rfc90001.txt rfcs/rfc90001.txt
 expect 0 beside get 90001
 expect 6 same peer
-has same.err 'cannot use library ./rfcs' 'another p2pdi' '  try: p2pdi peer --share OTHER-DIR'
+has same.err 'cannot use library ./rfcs' 'another p2pdi' '; or p2pdi peer --share OTHER-DIR'
 kill -TERM "${pid[peer]}"
 ended peer 143

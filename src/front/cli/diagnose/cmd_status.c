@@ -16,6 +16,7 @@
 #include "p2pdi/common/base/text_file.h"
 #include "p2pdi/common/net/keys.h"
 #include "p2pdi/common/state/disk.h"
+#include "p2pdi/common/state/occupant.h"
 #include "p2pdi/library/companion/companions.h"
 #include "p2pdi/library/compressed/precompress.h"
 #include "p2pdi/library/folder/hidden.h"
@@ -214,12 +215,17 @@ static void add_peer(struct sheet *s, const char *state)
     const bool is_of_library = strcmp(peer.library, s->library) == 0;
     row(s, "peer", "running%s%s%s%s", is_of_library ? "" : " on ",
         is_of_library ? "" : peer.library, *peer.rs != '\0' ? ", for the server " : "", peer.rs);
+    const pid_t id = state_occupant_id(peer.directory);
+    if (id != 0)
+        row(s, "process", "%d", (int)id);
     if (*peer.site != '\0')
         row(s, "web", "%s/", peer.site);
     json_object_begin(&s->json, "peer");
     json_text(&s->json, "library", peer.library);
     json_text(&s->json, "rs", peer.rs);
     json_text(&s->json, "web", peer.site);
+    if (id != 0)
+        json_i64(&s->json, "pid", id);
     json_array_begin(&s->json, "work");
     if (state_note_load(peer.directory, MIRROR_NOTE, mirror + begun, sizeof(mirror) - begun))
         add_work(s, &count, mirror);
