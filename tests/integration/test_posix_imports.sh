@@ -6,7 +6,7 @@ source "$(dirname "$0")/lib.sh"
 
 also_on_macos='asprintf vasprintf flock fstatfs getentropy getifaddrs freeifaddrs getopt_long_only ioctl memmem
     pthread_setname_np strcasestr strsep timegm'
-only_in_linux_host='setmntent getmntent_r endmntent' # darwin.c replaces that file
+only_in_linux_host='setmntent getmntent_r endmntent gnu_dev_major gnu_dev_minor' # darwin.c replaces that file
 from_the_compiler='bcmp sincos getdelim errno_location assert_fail ctype_.*_loc cxa_.* libc_start_main stack_chk_.* fdelt
     tls_get_addr [fl]?xstat(at)?'
 

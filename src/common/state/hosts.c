@@ -31,6 +31,7 @@
 static int hosts_fd = -1; /* stays open, since closing it would drop the lock */
 static bool can_write;    /* to hosts_fd */
 static unsigned own_slot = 1;
+static const char *unfit_disk;
 
 /* ---- computers ------------------------------------------------------------------------------- */
 
@@ -123,6 +124,35 @@ void state_turn_end(void)
 {
     if (hosts_fd >= 0)
         (void)set_lock(TURN_BYTE, F_UNLCK);
+}
+
+/* Does the disk refuse to turn a read lock into a write lock? SQLite does that, with this kind of lock. */
+static bool refuses_upgrade(void)
+{
+    struct flock lock = {.l_type = F_RDLCK, .l_whence = SEEK_SET, .l_len = 1};
+
+    lock.l_start = TURN_BYTE + state_host_byte() + getpid(); /* no other process locks this byte */
+    if (fcntl(hosts_fd, F_SETLK, &lock) != 0)
+        return false;
+    lock.l_type = F_WRLCK;
+    const bool refuses =
+        fcntl(hosts_fd, F_SETLK, &lock) != 0 && (errno == EAGAIN || errno == EACCES);
+
+    lock.l_type = F_UNLCK;
+    (void)fcntl(hosts_fd, F_SETLK, &lock);
+    return refuses;
+}
+
+const char *state_unfit_disk(void)
+{
+    return unfit_disk;
+}
+
+const char *state_why_not_kept(enum di_err err)
+{
+    if (unfit_disk != NULL && (err == DI_READ_ONLY || err == DI_IN_USE))
+        return "it needs a local disk";
+    return di_err_text(err);
 }
 
 /* ---- taking a slot --------------------------------------------------------------------------- */
@@ -236,6 +266,8 @@ enum di_err state_slot_take(const char *root, enum slot_group group, bool may_st
         return DI_OK; /* a command that needs the directory reports what is wrong with it */
     read_own_identity(identity);
     state_turn_begin();
+    if (can_write && refuses_upgrade())
+        (void)disk_kind(hosts_fd, &unfit_disk);
     if (may_step_aside || !is_held_by_others(identity, 1))
         has_slot = join_own_slot(identity) || take_free_slot(identity);
     if (!has_slot)

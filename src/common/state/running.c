@@ -17,14 +17,16 @@
 #include <unistd.h>
 
 #define NAME STATE_RUNNING_FILE
+#define LOCKED_BYTE (1 << 30) /* far behind the text, since SMB lets nobody read locked bytes */
 
 int state_running_tell(const struct state_dir *d, const char *library, const char *rs)
 {
     char path[STATE_PATH_SIZE + sizeof NAME], *real = realpath(library, NULL);
+    struct flock lock = {.l_type = F_WRLCK, .l_start = LOCKED_BYTE, .l_len = 1};
     (void)snprintf(path, sizeof path, "%s/" NAME, d->path);
     int fd = state_open_file(path, O_WRONLY | O_CREAT | O_TRUNC);
     if (fd >= 0 && (real == NULL || dprintf(fd, "%s%c%s%c", real, '\0', rs, '\0') < 0 ||
-                    fcntl(fd, F_OFD_SETLK, &(struct flock){.l_type = F_WRLCK}) != 0)) {
+                    fcntl(fd, F_OFD_SETLK, &lock) != 0)) {
         (void)close(fd);
         fd = -1;
     }

@@ -4,6 +4,7 @@
 #include "sync.h"
 
 #include "p2pdi/common/base/buf.h"
+#include "p2pdi/common/state/hosts.h"
 #include "p2pdi/common/state/owner.h"
 
 #include <errno.h>
@@ -284,11 +285,14 @@ enum di_err sqlite_open_reading(const char *path, const struct sqlite_schema *sc
     (void)snprintf(memory, sizeof memory, "%s-shm", path);
     if (!is_frozen && access(memory, F_OK) != 0) /* SQLite might make one that nobody can write */
         return DI_NOT_FOUND;
+    const bool is_immutable = is_frozen && !has_log(path);
+    if (!is_immutable && state_unfit_disk() != NULL) /* SQLite would wait for its locks in vain */
+        return DI_READ_ONLY;
     buf_init(&uri, (size_t)4 * PATH_SIZE);
     buf_append_str(&uri, "file:");
     for (const char *p = path; *p != '\0'; p++)
         buf_printf(&uri, "%%%02X", (unsigned char)*p);
-    buf_printf(&uri, "?immutable=%d%c", is_frozen && !has_log(path), '\0');
+    buf_printf(&uri, "?immutable=%d%c", is_immutable, '\0');
     enum di_err err = buf_status(&uri);
     if (err == DI_OK) {
         const int rc =

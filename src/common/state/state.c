@@ -108,7 +108,8 @@ static enum di_err lock_directory(const char *path, int *out_fd, char why[DI_WHY
         return err;
     }
     if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
-        err = errno == EWOULDBLOCK ? DI_IN_USE : di_err_from_errno(errno);
+        /* SMB answers EACCES for a lock that is taken. */
+        err = errno == EWOULDBLOCK || errno == EACCES ? DI_IN_USE : di_err_from_errno(errno);
         if (err == DI_IN_USE)
             (void)snprintf(why, DI_WHY_SIZE, "another p2pdi is using it");
         else

@@ -5,10 +5,13 @@
 #include <linux/sockios.h>
 #include <mntent.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <sys/vfs.h>
 
 /* The numbers are those of statfs(2) and linux/magic.h, which does not have all of them. */
@@ -35,7 +38,45 @@ static const struct {
     {0x00c36400, DISK_REMOTE, "Ceph"},        {0x0bd00bd0, DISK_REMOTE, "Lustre"},
     {0x5346414f, DISK_REMOTE, "AFS"},         {0x6b414653, DISK_REMOTE, "AFS"},
     {0x786f4256, DISK_FOREIGN, "VirtualBox"}, {0xbacbacbc, DISK_FOREIGN, "VMware"},
+    {0x47504653, DISK_REMOTE, "GPFS"},        {0x19830326, DISK_REMOTE, "BeeGFS"},
+    {0x01161970, DISK_REMOTE, "GFS2"},        {0x7461636f, DISK_REMOTE, "OCFS2"},
+    {0xaad7aaea, DISK_REMOTE, "PanFS"},
 };
+
+/* In a line of mountinfo, the device stands before the first path, and the type behind a dash (proc(5)). */
+static bool lists_as_9p(FILE *mounts, dev_t device)
+{
+    char numbers[32], *line = NULL;
+    size_t size = 0;
+    bool is_listed = false;
+
+    (void)snprintf(numbers, sizeof numbers, " %u:%u /", major(device), minor(device));
+    while (!is_listed && getline(&line, &size, mounts) > 0)
+        is_listed = strstr(line, numbers) != NULL && strstr(line, " - 9p ") != NULL;
+    free(line);
+    return is_listed;
+}
+
+/* Is the file on a mount of 9p? Each thread keeps its last answer, since a peer asks for every file. */
+static bool is_on_9p(int fd)
+{
+    static _Thread_local dev_t last_device;
+    static _Thread_local bool last_answer;
+    struct stat st;
+
+    if (fstat(fd, &st) != 0)
+        return false;
+    if (st.st_dev == last_device)
+        return last_answer;
+    FILE *mounts = fopen("/proc/self/mountinfo", "re");
+
+    if (mounts == NULL)
+        return false;
+    last_device = st.st_dev;
+    last_answer = lists_as_9p(mounts, st.st_dev);
+    (void)fclose(mounts);
+    return last_answer;
+}
 
 enum disk_kind disk_kind(int fd, const char **name)
 {
@@ -47,10 +88,15 @@ enum disk_kind disk_kind(int fd, const char **name)
     if (fstatfs(fd, &fs) != 0)
         return DISK_FOREIGN;
     for (size_t i = 0; i < sizeof disks / sizeof disks[0]; i++) {
-        if (disks[i].type == (uint32_t)fs.f_type) { /* signed on some machines */
-            *name = disks[i].name;
-            return disks[i].kind;
+        if (disks[i].type != (uint32_t)fs.f_type) /* signed on some machines */
+            continue;
+        /* QEMU's 9p passes on the type of the host's disk. */
+        if (disks[i].kind < DISK_FOREIGN && is_on_9p(fd)) {
+            *name = "9p";
+            return DISK_FOREIGN;
         }
+        *name = disks[i].name;
+        return disks[i].kind;
     }
     return DISK_FOREIGN;
 }

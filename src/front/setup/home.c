@@ -105,6 +105,13 @@ bool home_remember(const struct where *w)
 
 /* ---- choosing -------------------------------------------------------------------------------- */
 
+static void warn_of_unfit_disk(struct events *e)
+{
+    if (state_unfit_disk() != NULL)
+        events_say(e, "p2pdi: warning: " STATE_UNFIT_FORMAT "\n  try: " STATE_UNFIT_HINT,
+                   state_unfit_disk());
+}
+
 enum cli_exit home_take_slot(const struct needs *n, const struct options *o, struct events *e)
 {
     const char *state = options_text(o, OPT_STATE);
@@ -117,8 +124,10 @@ enum cli_exit home_take_slot(const struct needs *n, const struct options *o, str
 
     if (state == NULL || (n->library == LIBRARY_UNUSED && !n->is_server))
         return CLI_EXIT_OK;
-    if (state_slot_take(state, group, !is_named, holder) == DI_OK)
+    if (state_slot_take(state, group, !is_named, holder) == DI_OK) {
+        warn_of_unfit_disk(e);
         return CLI_EXIT_OK;
+    }
     problem_set(&p, "", "", "cannot use state directory %.150s", state);
     (void)snprintf(p.why, sizeof p.why, "p2pdi is using it on %.100s",
                    holder[0] != '\0' ? holder : "another computer");

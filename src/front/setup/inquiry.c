@@ -9,6 +9,7 @@
 #include "p2pdi/front/setup/setup.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/state/hosts.h"
 #include "p2pdi/front/setup/unusable.h"
 #include "p2pdi/rfc/cite/rfc_set.h"
 
@@ -159,7 +160,8 @@ static enum cli_exit report(const struct inquiry *q, enum di_err err)
                     "no place to keep the search index");
         problem_hint(&p, "p2pdi %s --state DIR", command_info(o->command)->name);
     } else {
-        problem_set(&p, "", di_err_text(err), "cannot keep the search index in %.150s", state);
+        problem_set(&p, "", state_why_not_kept(err), "cannot keep the search index in %.150s",
+                    state);
         setup_hint_directory(o, OPT_STATE, err, state, &p);
     }
     events_problem(q->events, &p);

@@ -178,7 +178,8 @@ static enum di_err lock_fd(int fd)
 {
     if (flock(fd, LOCK_EX | LOCK_NB) == 0)
         return DI_OK;
-    return errno == EWOULDBLOCK ? DI_IN_USE : di_err_from_errno(errno);
+    /* SMB answers EACCES for a lock that is taken. */
+    return errno == EWOULDBLOCK || errno == EACCES ? DI_IN_USE : di_err_from_errno(errno);
 }
 
 /*

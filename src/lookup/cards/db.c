@@ -6,6 +6,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
+#include "p2pdi/common/state/hosts.h"
 #include "p2pdi/common/state/owner.h"
 
 #include <assert.h>
@@ -123,8 +124,12 @@ static enum di_err open_locks(struct db *db, const char *name)
     if (snprintf(db->path, sizeof db->path, "%s/%s", dir, name) >= (int)sizeof db->path)
         return DI_LIMIT;
     (void)snprintf(locks, sizeof locks, "%s.lock", db->path);
-    db->lock_fd = state_open_file(locks, O_RDWR | O_CREAT);
-    err = db->lock_fd < 0 ? di_err_from_errno(errno) : DI_OK;
+    if (state_unfit_disk() != NULL) {
+        err = DI_READ_ONLY;
+    } else {
+        db->lock_fd = state_open_file(locks, O_RDWR | O_CREAT);
+        err = db->lock_fd < 0 ? di_err_from_errno(errno) : DI_OK;
+    }
     db->why_unwritable = err == DI_ACCESS || err == DI_READ_ONLY ? err : DI_OK;
     if (db->why_unwritable != DI_OK) /* to see whether others write */
         db->lock_fd = open(locks, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);

@@ -3,6 +3,8 @@
 
 #include "p2pdi/common/base/clock.h"
 
+#include "p2pdi/common/state/hosts.h"
+
 #include <stdio.h>
 
 #define MISSING "something may be missing: "
@@ -121,7 +123,7 @@ static void say_cards(const struct consult_library *l, struct consult_gaps *g)
 
 static const char *why_not_kept(const struct consult_library *l, enum di_err err)
 {
-    return l->place.state == NULL ? "there is none" : di_err_text(err);
+    return l->place.state == NULL ? "there is none" : state_why_not_kept(err);
 }
 
 static void say_library(const struct consult_library *l, struct consult_gaps *g)

@@ -3,6 +3,7 @@
 
 #include "p2pdi/common/base/bg_task.h"
 #include "p2pdi/common/base/log.h"
+#include "p2pdi/common/state/hosts.h"
 #include "p2pdi/lookup/fulltext/fulltext.h"
 
 #include <stdlib.h>
@@ -60,7 +61,7 @@ static bool update(void *arg)
         return true;
     if (err != DI_OK && err != DI_CANCELLED && is_new)
         log_write(LOG_WARN, "the texts cannot be indexed in %s: %s; --search=no does without",
-                  x->place.state, di_err_text(err));
+                  x->place.state, state_why_not_kept(err));
     return false;
 }
 

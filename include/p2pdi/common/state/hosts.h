@@ -48,6 +48,17 @@ unsigned state_slot_own(void);
 /* Is that entry of the state directory the directory of a slot that no computer holds? Any thread. */
 bool state_slot_is_vacant(const char *name);
 
+/*
+ * Returns the name of the state's disk, such as "SMB", if state_slot_take has found that SQLite cannot
+ * lock files there. Else NULL. Any thread.
+ */
+const char *state_unfit_disk(void);
+/* Says why a database of the state has failed with err. Any thread. */
+const char *state_why_not_kept(enum di_err err);
+#define STATE_UNFIT_FORMAT "the state directory is on %s, whose locks do not work for databases"
+#define STATE_UNFIT_HINT                                                                           \
+    "a local directory, by --state DIR or the line `state = DIR` in the configuration"
+
 /* Returns the offset by which this computer marks a lock as its own. Any thread. */
 off_t state_host_byte(void);
 
