@@ -1,14 +1,23 @@
 #!/bin/bash
 # What root makes in another user's state belongs to that user.
+here=$(realpath "$(dirname "$0")")
 # shellcheck source=tests/integration/lib.sh
-source "$(dirname "$0")/lib.sh"
+source "$here/lib.sh"
+# shellcheck source=tests/integration/signed.sh
+source "$here/signed.sh"
 
 mkdir theirs
 if ((EUID != 0)) || ! chown 65533:65534 theirs; then
     echo 'only root can give files to another user'
     exit 77
 fi
-offering holder 8601 8602
+document holder.rfcs 8601
+index 01/01/2026 Title >holder.rfcs/rfc-index.txt
+signer librarian
+sign holder.rfcs
+start_rs rs
+start_peer holder --trust "$signer"
+offer holder 1
 document source 8603
 state=$work/theirs/new/state
 
@@ -28,16 +37,18 @@ leaves_nothing update --from source --search=no
 leaves_nothing status
 leaves_nothing search document --rs "$rs"
 leaves_nothing ls --rs "$rs"
+leaves_nothing info 8601 --rs "$rs" --trust "$signer"
 leaves_nothing get all --rs "$rs" --listen 127.0.0.1:0
-leaves_nothing peer --rs "$rs" --listen 127.0.0.1:0 -c register
+leaves_nothing peer --rs "$rs" --listen 127.0.0.1:0 -c 'wait rfcs 2'
 start server rs --json --listen 127.0.0.1:0 --state "$state"
 event server listening
 kill "${pid[server]}"
 ended server 143
 check_owners rs
+ls -d "$state"/{planned,signed/rfc-index.txt,peer-*/companions} >/dev/null
 
 echo 'a file that was there keeps its owner'
 touch roots
-ln -f roots "$state"/library-*/cards.db.lock
+for lock in "$state"/library-*/cards.db.lock; do ln -f roots "$lock"; done
 expect 0 status status --share library --state "$state"
 [[ -O roots ]] || fail "root's file was given away"

@@ -13,7 +13,6 @@
 
 struct parent_directory {
     int fd;
-    struct stat st;
     const char *entry; /* the last name of the path */
 };
 
@@ -22,23 +21,24 @@ static bool open_foreign_parent(const char *path, struct parent_directory *out)
 {
     const char *slash = strrchr(path, '/');
     char dir[PATH_MAX];
+    struct stat st;
 
     if (geteuid() != 0 || strlen(path) >= sizeof dir)
         return false;
     out->entry = slash != NULL ? slash + 1 : path;
     (void)snprintf(dir, sizeof dir, "%.*s.", (int)(out->entry - path), path);
-    if (lstat(dir, &out->st) != 0 || out->st.st_uid == 0)
+    if (lstat(dir, &st) != 0 || st.st_uid == 0)
         return false;
     out->fd = open(dir, HOST_O_SEARCH | O_CLOEXEC);
-    if (out->fd >= 0 && fstat(out->fd, &out->st) == 0)
-        return true;
-    close_if_open(out->fd);
-    return false;
+    return out->fd >= 0;
 }
 
-static void give_away(int fd, const struct parent_directory *parent)
+void state_give_away(int fd, int dir_fd)
 {
-    (void)!fchown(fd, parent->st.st_uid, parent->st.st_gid); /* some disks keep no owners */
+    struct stat dir;
+
+    if (geteuid() == 0 && fstat(dir_fd, &dir) == 0 && dir.st_uid != 0)
+        (void)!fchown(fd, dir.st_uid, dir.st_gid); /* some disks keep no owners */
 }
 
 int state_open_file(const char *path, int flags)
@@ -52,7 +52,7 @@ int state_open_file(const char *path, int flags)
     int fd = openat(parent.fd, parent.entry, flags | O_EXCL, 0600);
 
     if (fd >= 0)
-        give_away(fd, &parent);
+        state_give_away(fd, parent.fd);
     else if (errno == EEXIST && (flags & O_EXCL) == 0)
         fd = openat(parent.fd, parent.entry, flags & ~O_CREAT);
     close_if_open(parent.fd);
@@ -71,7 +71,7 @@ int state_mkdir(const char *path)
     if (rc == 0)
         fd = openat(parent.fd, parent.entry, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
     if (fd >= 0)
-        give_away(fd, &parent);
+        state_give_away(fd, parent.fd);
     close_if_open(fd);
     close_if_open(parent.fd);
     return rc;

@@ -8,6 +8,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/thread.h"
+#include "p2pdi/common/state/owner.h"
 #include "p2pdi/library/companion/trust.h"
 #include "p2pdi/library/folder/hidden.h"
 
@@ -63,23 +64,29 @@ static bool recall(const struct companions *all, struct companion_file *f)
 static void remember(struct companions *all)
 {
     struct companion_file files[FILES];
-    FILE *memo = all->memo_path != NULL ? fopen(all->memo_path, "we") : NULL;
-    if (memo == NULL)
+    struct buf memo;
+    if (all->memo_path == NULL)
+        return;
+    const int fd = state_open_file(all->memo_path, O_WRONLY | O_CREAT | O_TRUNC);
+    if (fd < 0)
         return;
     lock_acquire(&all->lock);
     memcpy(files, all->files, sizeof files);
     lock_release(&all->lock);
-    (void)fputs("1", memo);
+    buf_init(&memo, sizeof all->memo);
+    buf_append_str(&memo, "1");
     for (const struct companion_file *f = files; f < files + FILES; f++) {
         char key[KEY_SIZE], hex[SHA256_HEX_SIZE];
         format_key(f, key);
         sha256_format(&f->sha256, hex);
         if (f->edition.count > 0)
-            (void)fprintf(memo, "%s%" PRId64 " %" PRIu64 " %s", key, f->edition.date_s,
-                          f->edition.count, hex);
+            buf_printf(&memo, "%s%" PRId64 " %" PRIu64 " %s", key, f->edition.date_s,
+                       f->edition.count, hex);
     }
-    (void)fputs("\n", memo);
-    (void)fclose(memo);
+    buf_append_str(&memo, "\n");
+    (void)!file_write(fd, 0, buf_bytes(&memo), memo.len);
+    buf_fini(&memo);
+    (void)close(fd);
 }
 
 /* ---- life ------------------------------------------------------------------------------------ */

@@ -130,8 +130,7 @@ static bool is_lacking(struct consult *c, enum cards_part part, enum companion f
     struct consult_library *l = &c->libraries[CONSULT_SIGNED];
     if (trust_judge(SUMS_COMPANION(file), NULL) != TRUST_RIGHT)
         return false;
-    const enum di_err err = state_make_directory(c->signed_dir, 0700);
-    return (err == DI_OK || err == DI_EXISTS) && access(c->signed_dir, W_OK) == 0 &&
+    return state_make_path(c->signed_dir) == DI_OK && access(c->signed_dir, W_OK) == 0 &&
            consult_open_cards(c, l, part) == DI_OK && l->from.cards != NULL &&
            !cards_are_signed(l->from.cards, part);
 }
