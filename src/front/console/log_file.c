@@ -2,6 +2,7 @@
 #include "p2pdi/front/console/log_file.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/state/owner.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -13,7 +14,7 @@
 
 static int open_path(const char *path)
 {
-    return open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0600);
+    return state_open_file(path, O_WRONLY | O_CREAT | O_APPEND);
 }
 
 enum di_err log_file_open(struct log_file *f, const char *dir)

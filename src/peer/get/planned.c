@@ -6,6 +6,7 @@
 
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/state/mounts.h"
+#include "p2pdi/common/state/owner.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -40,7 +41,7 @@ static bool open_plans(struct getter *g, bool makes, struct plans *out)
     (void)snprintf(out->dir, sizeof(out->dir), "%s/planned", cfg->state_root);
     state_path_digest(cfg->library, out->name);
     if (makes)
-        (void)mkdir(out->dir, 0700);
+        (void)state_mkdir(out->dir);
     out->lock_fd = open(out->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (out->lock_fd < 0)
         return false;
