@@ -31,6 +31,7 @@
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/net/waker.h"
 #include "p2pdi/common/server/server.h"
+#include "p2pdi/common/server/uploads.h"
 
 #include <stdatomic.h>
 
@@ -112,13 +113,14 @@ void net_answer_free(struct net_answer *a);
 
 struct net_conn {
     struct lock lock;
-    /* The lock guards the fields from here to has_upload. */
+    /* The lock guards the fields from here to upload_until_us. */
     enum net_state state;
     uint32_t generation; /* counts the connections that had this slot */
     unsigned news;       /* events that the owner has yet to handle: POLLER_*, NEWS_ANSWER */
     struct net_answer answer;
     int64_t deadline_us; /* when the connection times out; valid in the state NET_IDLE */
-    bool has_upload;     /* an upload has begun, and net_server_uploads has not yet seen its end */
+    enum net_upload_end upload_end;
+    int64_t upload_until_us; /* when the upload ends; INT64_MAX: not known yet; 0: there is none */
 
     /*
      * The fields from here on belong to the thread that owns the connection. In the state NET_IDLE
@@ -374,5 +376,8 @@ struct net_server {
 
 /* Runs the listener's event loop until the server stops. arg is the struct net_server. */
 void net_listener_run(void *arg);
+
+/* Works like net_conn_expire_upload, for a caller that holds c->lock. */
+void net_conn_expire_upload_locked(struct net_conn *c);
 
 #endif

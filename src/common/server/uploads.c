@@ -1,42 +1,57 @@
 /*
- * Counts a server's uploads. An upload runs until the client has acknowledged its last byte, because
- * on a slow link the socket's send buffer holds several seconds of data. Any thread.
+ * Counts a server's uploads. An upload lasts until its connection closes. What TCP has acknowledged
+ * proves nothing: it may still lie in a tunnel, in a proxy or in the client's buffers. Any thread.
  */
 #include "p2pdi/common/server/uploads.h"
 
 #include "server_impl.h"
 
-void net_conn_begin_upload(struct net_conn *c)
+#include "p2pdi/common/base/clock.h"
+
+#define AFTER_ANSWER_US (15 * CLOCK_US_PER_S)
+
+void net_conn_begin_upload(struct net_conn *c, enum net_upload_end end)
 {
     lock_acquire(&c->lock);
-    c->has_upload = true;
+    c->upload_end = end;
+    c->upload_until_us = INT64_MAX;
     lock_release(&c->lock);
     atomic_fetch_add(&c->server->uploads_begun, 1);
 }
 
-/* Has the client acknowledged all answers? No other thread may own the connection. */
-static bool has_delivered_all(const struct net_conn *c)
+void net_conn_expire_upload_locked(struct net_conn *c)
 {
-    return net_conn_phase(c) != PHASE_SEND && net_link_taken(&c->link) == c->link.sent;
+    lock_assert_held(&c->lock);
+    if (c->upload_until_us == INT64_MAX)
+        c->upload_until_us = clock_mono_us() + AFTER_ANSWER_US;
 }
 
-static bool is_uploading(struct net_conn *c)
+void net_conn_expire_upload(struct net_conn *c)
 {
     lock_acquire(&c->lock);
-    /* An idle connection has no owner, and the lock keeps other threads from claiming it. */
-    if (c->has_upload && c->state == NET_IDLE && has_delivered_all(c))
-        c->has_upload = false;
-    const bool has_upload = c->has_upload;
+    net_conn_expire_upload_locked(c);
     lock_release(&c->lock);
-    return has_upload;
+}
+
+/* Does c have an upload? Then its idle timeout begins anew, since the client may still be reading. */
+static bool keep_upload(struct net_conn *c, int64_t now_us)
+{
+    lock_acquire(&c->lock);
+    const bool is_running = now_us < c->upload_until_us;
+
+    if (is_running && c->state == NET_IDLE && c->phase == PHASE_IDLE)
+        c->deadline_us = now_us + c->server->cfg.idle_us;
+    lock_release(&c->lock);
+    return is_running;
 }
 
 struct net_uploads net_server_uploads(struct net_server *s)
 {
+    const int64_t now_us = clock_mono_us();
     struct net_uploads uploads = {.begun = s->uploads_begun};
 
     for (uint32_t i = 0; i < s->used; i++)
-        if (is_uploading(&s->conns[i]))
+        if (keep_upload(&s->conns[i], now_us))
             uploads.running++;
     return uploads;
 }

@@ -190,8 +190,11 @@ void downloads_serial_pool_end(struct downloads *d, struct pool *pool)
     pool_stop(pool);
     lock_acquire(&d->lock);
     DL_DELETE(d->pools, pool);
+    if (d->pools != NULL)
+        cond_signal(&d->pools->work); /* another thread must time the idle connections' expiry */
     lock_release(&d->lock);
     pool_free(pool);
+    downloads_close_unused(d);
 }
 
 void downloads_stop(struct downloads *d)

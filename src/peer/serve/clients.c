@@ -56,7 +56,8 @@ void clients_on_document(struct service_request *q, uint32_t rfc, uint64_t answe
     p->asked = ++c->asked;
     lock_release(&c->lock);
     net_conn_count(q->conn, &p->sent);
-    net_conn_begin_upload(q->conn);
+    net_conn_begin_upload(q->conn,
+                          q->wire->form == WIRE_HTTP ? UPLOAD_EXPIRES : UPLOAD_UNTIL_CLOSE);
 }
 
 struct net_uploads serve_uploads(struct serve *s)

@@ -229,6 +229,7 @@ void serve_index(struct service_request *q)
     struct service_page *page = NULL;
     struct buf head;
 
+    net_conn_expire_upload(q->conn);
     if (net_conn_is_tunnel(q->conn))
         q->wire->scope_own = true;
     const struct index_query k = read_query(q, local);

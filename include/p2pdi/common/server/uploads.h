@@ -6,12 +6,26 @@
 
 struct net_uploads {
     uint64_t begun; /* uploads since the server started */
-    size_t running; /* connections whose client has not yet received all of an upload */
+    size_t running; /* connections whose upload has not ended */
+};
+
+/* When an upload ends. */
+enum net_upload_end {
+    UPLOAD_UNTIL_CLOSE, /* when the connection closes */
+    UPLOAD_EXPIRES /* then, or 15 s after the answer has left: browsers keep idle connections */
 };
 
 /* Counts the answer to the current request as an upload. Call it from serve(). */
-void net_conn_begin_upload(struct net_conn *c);
-/* Counts the uploads. It looks at every connection, so do not call it for each request. Any thread. */
+void net_conn_begin_upload(struct net_conn *c, enum net_upload_end end);
+/*
+ * Lets the connection's upload end within 15 s. Call it from serve() for requests that could keep
+ * the connection open for ever.
+ */
+void net_conn_expire_upload(struct net_conn *c);
+/*
+ * Counts the uploads, and restarts the idle timeouts of their connections. It looks at every
+ * connection, so do not call it for each request. Any thread.
+ */
 struct net_uploads net_server_uploads(struct net_server *s);
 
 #endif

@@ -99,6 +99,8 @@ void downloads_keep(struct downloads *d, struct client *c);
  * idle tunnels whenever tunnels are scarce.
  */
 void downloads_close_unused(struct downloads *d);
+/* Closes all idle connections, which tells their holders that the uploads are over. */
+void downloads_close_idle(struct downloads *d);
 /* Closes the idle connections that go through tunnels. */
 void downloads_close_tunnels(struct downloads *d);
 
