@@ -12,6 +12,9 @@ enum named_peer { NAMED_REFUSES, NAMED_IS_UNKNOWN, NAMED_ANSWERS };
 
 extern int64_t times_search_us; /* so long a peer works on a search */
 
+/* Gives all programs of the scene two keys. */
+void times_use_keys(void);
+
 /* times_server.c */
 scene_fn unused_connection, idle_connection, unfinished_head, poll_at_server, poll_at_peer,
     connections_after_burst, registrations_after_burst, record_expires, tether_expires,

@@ -157,7 +157,7 @@ enum di_err __wrap_key_list_load(const char *path, struct key_list *out, char wh
     return DI_OK;
 }
 
-static void use_keys(void)
+void times_use_keys(void)
 {
     char why[KEY_WHY_SIZE];
 
@@ -167,7 +167,7 @@ static void use_keys(void)
 
 int64_t unfinished_handshake(UNUSED)
 {
-    use_keys();
+    times_use_keys();
     scene_start_server();
     struct sock *s = scene_connect(CLIENT, SERVER);
     const int64_t start_us = w.now_us;
@@ -215,7 +215,7 @@ int64_t older_key_comes_first(UNUSED)
     const int64_t start_us = w.now_us;
     struct net_stream *s = NULL;
 
-    use_keys();
+    times_use_keys();
     (void)scene_listen(SERVER, shake_with_older_key);
     while (newest_tried_us < start_us + 250 * MS && w.now_us < start_us + MINUTE) {
         EXPECT(net_stream_open(&server, w.now_us + SECOND, NULL, &s) == DI_OK);

@@ -263,6 +263,11 @@ static void prepare(struct race *r, const struct net_waker *cancel)
     r->err = DI_UNREACHABLE;
 }
 
+void race_forget_waker(struct race *r)
+{
+    r->fds[r->count].fd = -1;
+}
+
 bool race_is_won(const struct race *r)
 {
     return r->is_won;

@@ -2,10 +2,11 @@
  * Connects to a peer by racing connections, as in Happy Eyeballs (RFC 8305). The direct way gets a
  * head start, and its attempts stay open while the peer's servers are asked for a tunnel, one after
  * the other. The direct way leads to the address that the caller names, and to each further address
- * at which a server has reached the peer. After a tunnel has won, tunnels get the head start for a
- * while. Any thread.
+ * at which a server has reached the peer. If a tunnel wins, the direct attempt goes on. Tunnels then get
+ * the head start for a while, unless that attempt connects. Any thread.
  */
 #include "route_impl.h"
+#include "route_pending.h"
 #include "route_table.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -320,10 +321,13 @@ enum di_err route_connect_directly(const struct route_target *to, int64_t deadli
     return err;
 }
 
-/* Ends the race, hands the winner to the caller, and closes all other sockets. */
+/* Hands the winner to the caller. Closes all other sockets, but for a direct attempt that may yet connect. */
 static enum di_err finish(struct attempt *a, enum di_err err, struct connected *out)
 {
-    err = race_end(&a->direct, err, &out->fd, &out->took_us);
+    if (has_dial_result(a, DI_OK) && !race_is_over(&a->direct))
+        route_pending_keep(&a->routes[0].name, &a->direct, &a->addresses);
+    else
+        err = race_end(&a->direct, err, &out->fd, &out->took_us);
     note_winner(&a->direct, &a->routes[0].name, &a->addresses, out);
     for (size_t i = 0; i < a->begun; i++) {
         dial_cancel(&a->dials[i]);
@@ -341,7 +345,52 @@ static enum di_err finish(struct attempt *a, enum di_err err, struct connected *
 
 static bool has_lately_lost(const struct route *r, int64_t now_us)
 {
-    return r->direct_lost_us != 0 && now_us < r->direct_lost_us + DIRECT_PAUSE_US;
+    if (r->direct_lost_us == 0 || r->direct_opened_us > r->direct_lost_us)
+        return false;
+    return now_us < r->direct_lost_us + DIRECT_PAUSE_US;
+}
+
+/* Copies the routes to a peer, with what its pending attempt has shown. Returns their number. */
+static size_t current_routes(const struct addr *name, struct route out[ROUTE_SERVERS_MAX])
+{
+    if (!net_route_has_tunnel(name))
+        return 0;
+    route_pending_look(name);
+    return route_table_copy(name, out);
+}
+
+bool net_route_is_tunnel(const struct addr *peer)
+{
+    struct route routes[ROUTE_SERVERS_MAX];
+
+    return current_routes(peer, routes) > 0 && routes[0].is_tunnel;
+}
+
+bool route_is_direct_since(const struct addr *name, int64_t since_us)
+{
+    struct route routes[ROUTE_SERVERS_MAX];
+
+    return current_routes(name, routes) > 0 && routes[0].direct_opened_us > since_us;
+}
+
+/* Takes the connection that the peer's pending attempt has opened. A new attempt might lose again. */
+static bool take_pending(const struct route *r, struct connected *out)
+{
+    struct route_addresses addresses;
+    struct race race;
+    struct net_link link = {.fd = -1};
+
+    if (!route_pending_take(&r->name, &race, &addresses))
+        return false;
+    if (race_end(&race, DI_OK, &link.fd, &(int64_t){0}) != DI_OK || !net_link_is_quiet(&link)) {
+        close_if_open(link.fd);
+        return false;
+    }
+    /* The attempt's own duration is no round trip, and would lengthen the timeouts. */
+    *out = (struct connected){.fd = link.fd, .took_us = r->rtt_us};
+    note_winner(&race, &r->name, &addresses, out);
+    route_table_note_way(&r->name, false);
+    return true;
 }
 
 enum di_err route_connect(const struct route_target *to, int64_t deadline_us,
@@ -350,7 +399,9 @@ enum di_err route_connect(const struct route_target *to, int64_t deadline_us,
     struct attempt a = {.cancel = cancel, .deadline_us = DI_MIN(deadline_us, INT64_MAX / 2)};
 
     *out = (struct connected){.fd = -1};
-    a.count = route_table_copy(&to->name, a.routes);
+    a.count = current_routes(&to->name, a.routes);
+    if (a.count > 0 && take_pending(a.routes, out))
+        return DI_OK;
     if (a.count == 0) {
         const enum di_err direct_err = connect_directly(to, deadline_us, true, cancel, out);
 

@@ -39,6 +39,8 @@ enum di_err route_connect(const struct route_target *to, int64_t deadline_us,
 enum di_err route_connect_directly(const struct route_target *to, int64_t deadline_us,
                                    const struct net_waker *cancel, struct connected *out)
     DI_MUST_CHECK;
+/* Has a direct connection to the peer opened after that time? Does not wait. */
+bool route_is_direct_since(const struct addr *name, int64_t since_us);
 /*
  * Has the wanted peer answered PROBE on this connection? tag is NULL if no answer came. After false,
  * the next connection to the target leaves that address out.

@@ -237,7 +237,9 @@ void route_table_note_way(const struct addr *name, bool is_tunnel)
         if (!addr_equal(&r->name, name))
             continue;
         r->is_tunnel = is_tunnel;
-        if (is_tunnel && clock_mono_us() < r->ends_us)
+        if (!is_tunnel)
+            r->direct_opened_us = clock_mono_us();
+        else if (clock_mono_us() < r->ends_us)
             r->ends_us = INT64_MAX;
     }
     (void)pthread_mutex_unlock(&routes.lock);
@@ -267,15 +269,6 @@ bool net_route_has_tunnel(const struct addr *peer)
     const bool has_route = find_locked(peer) != NULL;
     (void)pthread_mutex_unlock(&routes.lock);
     return has_route;
-}
-
-bool net_route_is_tunnel(const struct addr *peer)
-{
-    (void)pthread_mutex_lock(&routes.lock);
-    const struct route *r = find_locked(peer);
-    const bool is_tunnel = r != NULL && r->is_tunnel;
-    (void)pthread_mutex_unlock(&routes.lock);
-    return is_tunnel;
 }
 
 bool net_route_is_at_server(const struct addr *peer)

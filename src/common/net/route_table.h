@@ -27,10 +27,11 @@ struct route {
      * connection at once.
      */
     int64_t direct_lost_us;
-    bool is_reached; /* the server could connect to the peer at the address `name` */
-    bool is_proven;  /* PROBE has shown that this peer answers at the loopback address `name` */
-    bool is_chosen;  /* among several peers at one address, net_route_choose has picked this peer */
-    bool is_tunnel;  /* the last connection to the peer went through a tunnel */
+    int64_t direct_opened_us; /* when a direct connection last opened; 0: never */
+    bool is_reached;          /* the server could connect to the peer at the address `name` */
+    bool is_proven; /* PROBE has shown that this peer answers at the loopback address `name` */
+    bool is_chosen; /* among several peers at one address, net_route_choose has picked this peer */
+    bool is_tunnel; /* the last connection to the peer went through a tunnel */
 };
 
 /* The addresses at which a peer may accept a direct connection. */

@@ -215,6 +215,10 @@ static enum di_err end_document(struct session *s, struct transfer *t,
     }
     if (t->state != TRANSFER_RUNS)
         return end_early(s, t);
+    if (err == DI_CLOSED && session_has_stale_tunnel(s)) {
+        session_abandon(s, t); /* leaving a tunnel is no failure of the holder */
+        return err;
+    }
 
     const bool may_lack_pipelining = err == DI_CLOSED && s->answers == 1 && s->count > 0;
     if (may_lack_pipelining) {

@@ -56,9 +56,7 @@ static bool is_holder_usable(const struct session *s)
 /* Is it time to send more requests? `window` requests were in flight after the last refill. */
 static bool should_refill(const struct session *s, size_t window)
 {
-    const bool is_stale_tunnel =
-        client_is_tunnel(s->client) && net_stream_is_stale(client_stream(s->client));
-    if (is_stale_tunnel || s->changes_dictionary)
+    if (session_has_stale_tunnel(s) || s->changes_dictionary)
         return false;
     /* A large window is refilled in batches, since each message wakes threads on both sides. */
     return s->is_far || window <= FEW_REQUESTS || s->count <= window / 2;

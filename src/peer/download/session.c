@@ -12,6 +12,11 @@ enum sched_why session_why(const struct session *s, enum di_err err)
     return s->late ? SCHED_SLOW : catalog_why(err);
 }
 
+bool session_has_stale_tunnel(const struct session *s)
+{
+    return client_is_tunnel(s->client) && net_stream_is_stale(client_stream(s->client));
+}
+
 void session_connected(struct session *s)
 {
     lock_acquire(&s->owner->lock);

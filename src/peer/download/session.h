@@ -69,6 +69,8 @@ static inline struct transfer *session_pop(struct session *s)
 
 /* Translates the error that ended the connection into the scheduler's reason for a failure. */
 enum sched_why session_why(const struct session *s, enum di_err err);
+/* Is the connection a tunnel that should get no more requests? */
+bool session_has_stale_tunnel(const struct session *s);
 
 void session_connected(struct session *s);
 /* Tells the scheduler that the session has ended. `why` matters only if the connection failed. */

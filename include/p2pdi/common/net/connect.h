@@ -67,6 +67,8 @@ void race_begin(struct race *r, const struct addr *to, size_t count,
  */
 enum di_err race_step(struct race *r, int64_t deadline_us, struct pollfd *beside, size_t count)
     DI_MUST_CHECK;
+/* Lets the race outlive the waker that race_begin was given. */
+void race_forget_waker(struct race *r);
 bool race_is_won(const struct race *r);
 bool race_is_over(const struct race *r);
 /* Have all connection attempts of the given lane failed? */

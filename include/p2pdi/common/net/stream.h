@@ -123,12 +123,13 @@ enum di_err net_stream_recv(struct net_stream *s, void *bytes, size_t cap, size_
                             int64_t deadline_us) DI_MUST_CHECK;
 bool net_stream_is_tunnel(const struct net_stream *s);
 /*
- * Is s a tunnel so old that it should get no more requests? A new stream tries to connect directly.
+ * Is s a tunnel that should get no more requests, because it is old or the direct way has opened? A
+ * new stream tries to connect directly.
  */
 bool net_stream_is_stale(const struct net_stream *s);
 /*
- * Can the peer `to`, which s reaches through a tunnel, be reached directly by now? It tries at most
- * once a minute, which blocks for a moment. In between it returns false.
+ * Can the peer `to`, which s reaches through a tunnel, be reached directly by now? Unless another
+ * attempt has shown that, it tries once a minute, which blocks for a moment.
  */
 bool net_stream_finds_direct_way(struct net_stream *s, const struct addr *to);
 /* Can the idle stream be reused: is it open, without input, and no stale tunnel? Does not wait. */
