@@ -38,6 +38,10 @@ expect 0 tunnels help tunnels
 has tunnels.log --tunnel NAT
 expect 0 dashes help --tunnel
 has dashes.log --tunnel NAT
+expect 0 undo help undo
+has undo.log 'on a dashboard'
+expect 2 bare_undo undo
+has_not bare_undo.err "peer -c"
 expect 0 options help options
 has options.log '--trust SIGNER'
 has_not options.log --limit

@@ -398,7 +398,7 @@ bool batch_is_script(struct slice text)
         char why[BATCH_WHY_SIZE];
         const char *hint = NULL;
 
-        good = batch_command_parse(one, &c, why, &hint) == DI_OK;
+        good = batch_command_parse(one, &c, why, &hint) == DI_OK && c.verb != BATCH_UNDO;
         batch_command_fini(&c);
         if (!good)
             break;

@@ -179,6 +179,22 @@ static bool is_name(const char *word, const char *name)
     return word[len] == '\0' || strcasecmp(word + len, "s") == 0;
 }
 
+/* Explains a command of the batch language. Returns false if the word is none. */
+static bool explain_batch_word(struct buf *out, const char *word)
+{
+    for (enum batch_verb i = 0; i < BATCH_VERBS; i++) {
+        const struct batch_info *b = batch_info(i);
+
+        if (strcasecmp(word, b->word) != 0)
+            continue;
+        buf_printf(out, "  %s%s%s\n", b->word, *b->arguments == '\0' ? "" : " ", b->arguments);
+        output_wrap(out, 0, slice_of(b->help));
+        buf_append_str(out, "\nThis is a command for a peer. `p2pdi help batch` lists them all.\n");
+        return true;
+    }
+    return false;
+}
+
 bool help_option(struct buf *out, const char *word)
 {
     bool is_known = false;
@@ -191,9 +207,10 @@ bool help_option(struct buf *out, const char *word)
         buf_append_char(out, '\n');
         is_known = true;
     }
-    if (is_known)
-        buf_append_str(out, "`man p2pdi` tells more.\n");
-    return is_known;
+    if (!is_known)
+        return explain_batch_word(out, word);
+    buf_append_str(out, "`man p2pdi` tells more.\n");
+    return true;
 }
 
 void help_command(struct buf *out, enum command c)

@@ -113,7 +113,7 @@ enum batch_verb batch_take_verb(struct slice *text);
 /* Writes a line of help for each command, or two where its arguments are long. */
 void batch_format_help(struct buf *out);
 
-/* Has the text commands, and is each of them right? */
+/* Has the text commands, and can a script run each of them? */
 bool batch_is_script(struct slice text);
 
 /* Splits a text into commands, at newlines and ";", without comments. Begin with only rest set. */

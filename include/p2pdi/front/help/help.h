@@ -15,7 +15,7 @@ void help_program(struct buf *out);
 void help_command(struct buf *out, enum command c);
 /* `p2pdi help options`: those that the help of a command only names. */
 void help_shared_options(struct buf *out);
-/* `p2pdi help tunnels`: what the manual says about an option. false: no option has that name. */
+/* `p2pdi help tunnels`: what the manual says about an option or a batch command. false: none has that name. */
 bool help_option(struct buf *out, const char *word);
 /* `p2pdi help batch`: the batch commands, and how to give them. */
 void help_batch(struct buf *out);
