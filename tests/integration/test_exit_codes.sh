@@ -33,6 +33,16 @@ has command.err 'no such command' '  try: p2pdi get'
 expect 2 script peer -c 'register; gte 1' "${asked[@]}"
 has script.err "-c: there is no batch command 'gte'" '  try: get'
 has_not script.err listening
+has_not script.err 'not run'
+# A failed script names the first command that it has left.
+failing='wait rfcs 999 timeout 0'
+expect 1 left peer -c "$failing; status; peers" "${asked[@]}"
+has left.err "from 'status' on were not run"
+printf '%s\n' "$failing" '' '# a comment' peers >left.txt
+"$P2PDI" peer --batch "${asked[@]}" <left.txt &>piped.err && fail "the script succeeds"
+has piped.err "from 'peers' on were not run"
+expect 1 none_left peer -c "-$failing; $failing; # a comment" "${asked[@]}"
+has_not none_left.err 'not run'
 expect 0 language help batch
 has language.log '  get N...' '  quit'
 expect 0 helps peer -c 'help; ?' "${asked[@]}"

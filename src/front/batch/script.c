@@ -3,8 +3,12 @@
 
 #include "p2pdi/front/console/signals.h"
 
+#include "p2pdi/common/base/clock.h"
+
 #include <string.h>
 #include <unistd.h>
+
+#define NEXT_LINE_US (10 * CLOCK_US_PER_MS) /* how long a failed script looks for further input */
 
 static enum cli_exit report_wrong(const struct batch_session *s, const char *name, unsigned line,
                                   const char *why, const char *hint)
@@ -15,6 +19,30 @@ static enum cli_exit report_wrong(const struct batch_session *s, const char *nam
     if (line == 1 && strcmp(name, SCRIPT_OPTION) == 0) /* it usually has only one line */
         return events_fail(s->events, CLI_EXIT_USAGE, hint, why, "%s", name);
     return events_fail(s->events, CLI_EXIT_USAGE, hint, why, "%.150s:%u", name, line);
+}
+
+/* Finds the next command in the rest of t, or else in the lines that have come through a pipe or file. */
+static bool find_next(const struct batch_session *s, struct batch_text *t, struct slice *command)
+{
+    const int64_t until_us = clock_mono_us() + NEXT_LINE_US;
+    const bool has_input = s->input != NULL && s->input->keep && isatty(STDIN_FILENO) != 1;
+
+    while (!batch_text_next(t, command))
+        if (!has_input ||
+            input_line_within(s->input, until_us - clock_mono_us(), &t->rest) != INPUT_LINE)
+            return false;
+    return true;
+}
+
+/* Names the first command that a failure has kept from running. */
+static void report_left(const struct batch_session *s, struct batch_text *t)
+{
+    struct slice next = {0};
+
+    if (s->peer != NULL && !s->at_prompt && signals_exit_code() == 0 && find_next(s, t, &next))
+        events_say(s->events,
+                   "the commands from '%.*s' on were not run; a - before a command lets it fail",
+                   shown(next), next.p);
 }
 
 enum cli_exit script_run_text(struct batch_session *s, const char *name, unsigned line,
@@ -40,6 +68,8 @@ enum cli_exit script_run_text(struct batch_session *s, const char *name, unsigne
                        shown(t.doubt), t.doubt.p);
         batch_command_fini(&c);
     }
+    if (code != CLI_EXIT_OK)
+        report_left(s, &t);
     return code;
 }
 
