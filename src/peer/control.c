@@ -60,6 +60,11 @@ struct net_uploads peer_uploads(struct peer *p)
     return serve_uploads(p->serve);
 }
 
+void peer_close_idle(struct peer *p)
+{
+    downloads_close_idle(p->downloads);
+}
+
 void peer_on_queue(struct peer *p, peer_queue_fn *fn)
 {
     p->on_queue = fn;

@@ -11,11 +11,15 @@ mkdir root
 ln -s /proc root/proc # it shows whether a server runs on a host
 export P2PDI_SYSTEM_ROOT=$work/root
 rs=127.0.0.1:65423
-server rs
 python3 "$forwarder" out door 65423 >out.log &
 nsenter -t "${pid[@anna]}" -n python3 "$forwarder" in door 65423 >in.log &
 says out.log listening
 says in.log listening
+
+echo 'the server behind the forward is down'
+gets 3 anna all
+has get.log 'behind a forward'
+server rs
 holder hub --listen :20001
 
 echo 'the peer beside the server needs a tunnel'

@@ -258,6 +258,8 @@ bool peer_paused(struct peer *p);
 void peer_limit(struct peer *p, bool up, uint64_t rate);
 /* Counts the uploads of RFCs and of companions, such as rfc-index.txt. */
 struct net_uploads peer_uploads(struct peer *p);
+/* Closes the idle connections to holders, which count them as uploads. */
+void peer_close_idle(struct peer *p);
 
 /* ---- for a view (view/view.h) ---------------------------------------------------------------- */
 

@@ -7,7 +7,6 @@
 #include "p2pdi/front/console/signals.h"
 
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/peer/download/download.h"
 
 #define QUIET_S 2   /* the peer ends after this time without an upload */
 #define LIMIT_S 120 /* the longest wait: somebody may be copying a whole library */
@@ -45,7 +44,7 @@ static bool await_quiet(struct peer *peer)
         const struct net_uploads uploads = peer_uploads(peer);
 
         /* Other scripts wait for these connections. A stopped download may add one at any time. */
-        downloads_close_idle(peer_modules(peer).downloads);
+        peer_close_idle(peer);
         if (before.running > 0 || uploads.begun > before.begun)
             busy_us = now_us;
         if (now_us - busy_us >= QUIET_S * CLOCK_US_PER_S)

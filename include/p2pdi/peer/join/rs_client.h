@@ -12,7 +12,9 @@
 #include <stdbool.h>
 
 /* The hint for the user if a server answers in another protocol, or closes without an answer. */
-#define RS_STRANGE_HINT "check --rs; a server of the original experiment needs --classic"
+#define RS_STRANGE_HINT                                                                            \
+    "check --rs, and the server behind a forward or proxy; a server of the original experiment "   \
+    "needs --classic"
 /* The hint for the user if a server does not answer in time. */
 #define RS_SILENT_HINT                                                                             \
     "check --rs and the network; a server of the original experiment needs --classic"
