@@ -67,17 +67,18 @@ static void put_out_locked(struct events *e, const struct buf *text, bool hurry)
 /* Erases the bar, writes prefix and text, and draws the new bar below them, all in one write. */
 static void draw_locked(struct events *e, const char *prefix, struct slice text, struct slice bar)
 {
-    const char *old = buf_bytes(&e->bar);
     struct buf whole, message;
-    size_t above = 0;
 
+    /* In the background, a bar would overwrite what the user does in the shell. */
+    if ((bar.n > 0 || e->bar_rows > 0) && signals_in_background(STDERR_FILENO)) {
+        bar.n = 0;
+        e->bar_rows = 0;
+    }
     buf_init(&whole, STDERR_MAX);
-    for (size_t i = 0; i < e->bar.len; i++)
-        above += old[i] == '\n';
-    if (e->bar.len > 0) {
+    if (e->bar_rows > 0) {
         buf_append_char(&whole, '\r');
-        if (above > 0)
-            buf_printf(&whole, "\033[%zuA", above);
+        if (e->bar_rows > 1)
+            buf_printf(&whole, "\033[%zuA", e->bar_rows - 1);
         buf_append_str(&whole, "\033[J");
     }
     buf_init(&message, STDERR_MAX);
@@ -86,6 +87,10 @@ static void draw_locked(struct events *e, const char *prefix, struct slice text,
     output_fold(&whole, STDERR_FILENO, buf_slice(&message));
     buf_fini(&message);
     buf_append(&whole, bar.p, bar.n);
+    e->bar_rows = bar.n > 0 ? 1 : 0;
+    for (size_t i = 0; i < bar.n; i++)
+        if (bar.p[i] == '\n')
+            e->bar_rows++;
     event_writer_put(&e->writer, STDERR_FILENO, buf_bytes(&whole), whole.len, true);
     buf_fini(&whole);
 }

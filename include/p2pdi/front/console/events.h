@@ -36,6 +36,7 @@ struct events {
     struct event_writer writer;
     struct lock lock;     /* guards what follows */
     struct buf bar;       /* the last lines of the terminal; empty: none */
+    size_t bar_rows;      /* of those, how many are on the terminal */
     events_line_fn *line; /* NULL: the streams */
     void *line_arg;
     size_t peers, rfcs; /* the numbers printed last; SIZE_MAX: none yet */
