@@ -40,11 +40,6 @@ __attribute__((constructor)) static void replace_files(void)
 
     if (term == NULL || term[0] == '\0' || is_described())
         return;
-    /* ncurses takes a description from TERMINFO. Nearly all terminals understand what xterm does. */
-    if (strcmp(term, "linux") == 0) {
-        (void)setenv("TERMINFO", TERMINAL_LINUX, 1);
-    } else if (strcmp(term, "dumb") != 0) {
-        (void)setenv("TERMINFO", TERMINAL_XTERM, 1);
-        (void)setenv("TERM", "xterm-256color", 1);
-    }
+    /* ncurses takes a description from TERMINFO. The screen tries xterm's for an unknown TERM. */
+    (void)setenv("TERMINFO", strcmp(term, "linux") == 0 ? TERMINAL_LINUX : TERMINAL_XTERM, 1);
 }

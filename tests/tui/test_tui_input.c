@@ -126,6 +126,41 @@ TEST(alt_with_a_key_works_on_words_and_keeps_the_line_open)
     }
 }
 
+TEST(alt_d_erases_the_word_after_the_cursor)
+{
+    struct vt v;
+
+    vt_open(&v, SCENE_PEER, 24, 80, NULL);
+    write_at_once(&v, ":" ESC "done two six" ESC "b" ESC "b" ESC "dquic");
+    vt_wait(&v, ":one quic six");
+    vt_stop(&v);
+}
+
+TEST(text_arrives_whole_in_any_locale)
+{
+    static const struct {
+        const char *locale, *typed, *shown, *run;
+    } cases[] = {
+        {"UTF-8", ":get 1–5 ü", ":get 1–5 ü", "get 1–5 ü"},
+        {"xx_YY.utf8", ":\033[200~get 1–5\033[201~", ":get 1–5", "get 1–5"},
+        {"C", ":get 1–5 😀.", ":get 1?5 ?.", "get 1–5 😀."},
+        {"xx_YY", ":get 1–5", ":get 1?5", "get 1–5"},
+        {"C", ":get \344 \200 5", ":get ? ? 5", "get � � 5"},
+        {"C.UTF-8", ":get \344" LEFT "5", ":get 5�", "get 5�"},
+    };
+
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        struct vt v;
+
+        vt_start(&v, SCENE_PEER, 24, 80, "xterm", cases[i].locale, NULL);
+        vt_wait(&v, "RFC index");
+        vt_play(&v, (const struct vt_step[]){{0, cases[i].typed, SHOWS, cases[i].shown},
+                                             {0, ENTER, RUNS, cases[i].run},
+                                             {0}});
+        vt_stop(&v);
+    }
+}
+
 TEST(at_a_question_esc_and_f_stay_two_keys)
 {
     struct vt v;

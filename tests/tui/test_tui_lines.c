@@ -117,8 +117,7 @@ TEST(no_progress_bar_where_a_line_cannot_be_redrawn)
 
 TEST(a_terminal_that_cannot_show_the_dashboard_is_refused)
 {
-    static const char *const cases[][2] = {{"TERM=no-such-terminal", "is not known"},
-                                           {"TERM=dumb", "cannot move"},
+    static const char *const cases[][2] = {{"TERM=dumb", "cannot move"},
                                            {"TERM=", "TERM is not set"}};
     struct vt v;
 

@@ -284,6 +284,35 @@ TEST(control_z_gives_the_terminal_to_the_shell)
     }
 }
 
+/* dtach and abduco send the signal or ^L. */
+TEST(a_window_that_is_attached_anew_gets_the_screen_and_its_modes)
+{
+    static const char reset[] = "\033[?1049l\033[?1000l\033[?2004l\033c";
+    struct vt v;
+
+    vt_open(&v, SCENE_PEER, 24, 80, NULL);
+    vt_send(&v, "m:open");
+    vt_wait(&v, ":open");
+    for (int by_key = 0; by_key < 2; by_key++) {
+        char sent[64] = "";
+
+        vterm_input_write(v.term, reset, sizeof(reset) - 1);
+        assert_int_equal(vt_find(&v, ":open"), -1);
+        if (by_key)
+            vt_send(&v, "\014");
+        else
+            kill(v.child, SIGWINCH);
+        vt_wait(&v, ":open");
+        assert_true(v.alternate);
+        assert_true(marks_pastes(&v, NULL));
+        vterm_keyboard_key(v.term, VTERM_KEY_UP, VTERM_MOD_NONE);
+        vterm_mouse_button(v.term, 4, true, VTERM_MOD_NONE);
+        vterm_output_read(v.term, sent, sizeof(sent) - 1);
+        assert_non_null(strstr(sent, UP "\033["));
+    }
+    vt_stop(&v);
+}
+
 TEST(control_z_without_a_shell_does_nothing)
 {
     struct vt v;

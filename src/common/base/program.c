@@ -59,8 +59,10 @@ int program_wait(pid_t pid, bool (*should_stop)(void *arg), void *arg)
     int status = 0;
 
     while (waitpid(pid, &status, WNOHANG) == 0) {
-        if (should_stop(arg) && !is_told)
+        if (should_stop(arg) && !is_told) {
             is_told = kill(pid, SIGTERM) == 0;
+            (void)kill(pid, SIGCONT); /* it may be suspended */
+        }
         clock_nap();
     }
     return WIFEXITED(status) ? WEXITSTATUS(status) : -1;

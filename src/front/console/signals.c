@@ -80,6 +80,7 @@ static void wait_for_signals(void *arg)
         }
         first_sig = sig;
         first_us = clock_mono_us();
+        screen_end_soon();
         wake_fd_signal(came);
         call(&first, true);
     }

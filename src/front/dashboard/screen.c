@@ -267,12 +267,15 @@ struct tui_line screen_read_line(const char *line)
 static void take_lines(struct screen *s, const char *dir)
 {
     enum di_err err = log_file_open(&s->log, dir);
+    char note[DI_WHY_SIZE];
 
     events_redirect(s->events, on_line, s);
     if (err == DI_OK)
         events_say(s->events, "this log is kept in %s", s->log.path);
     else
         log_write(LOG_WARN, "no log file in %s: %s", dir, di_err_text(err));
+    if (screen_is_usable(STDIN_FILENO, STDOUT_FILENO, note) && note[0] != '\0')
+        events_say(s->events, "%s", note);
 }
 
 enum cli_exit screen_run(struct events *e, struct tui_config *cfg, const char *root)

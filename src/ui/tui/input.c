@@ -372,23 +372,23 @@ void input_key(struct app *a, int key, uint32_t ch)
         paste(a, key, ch);
         return;
     }
+    const enum key_action action = keys_find(key, app_context(a));
+
     /* Only the next key undoes a cancellation. */
-    if (keys_find(key, app_context(a)) != KEY_DO_GET)
+    if (action != KEY_DO_GET)
         a->can_undo = false;
     if (key == KEY_MOUSE_PRESS) {
         mouse_event(a);
         return;
     }
-    if (a->prompt.kind != PROMPT_CLOSED) {
+    /* dtach sends ^L when it attaches, and a line may be open then. */
+    if (a->prompt.kind != PROMPT_CLOSED && action != KEY_DO_REPAINT && action != KEY_DO_SUSPEND) {
         a->interrupted = a->interrupted || key == KEY_CTRL('c');
         prompt_input(a, key, ch);
         return;
     }
     a->interrupted = key == KEY_CTRL('c');
     a->message[0] = '\0';
-
-    enum key_action action = keys_find(key, app_context(a));
-
     switch (action) {
     case KEY_NONE:
         break;

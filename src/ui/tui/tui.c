@@ -24,7 +24,8 @@
 #include <unistd.h>
 
 #define FRAME_US (100 * CLOCK_US_PER_MS)
-#define PASTE_PAUSE_US CLOCK_US_PER_S /* ends a paste whose end mark does not come */
+#define BACKGROUND_US (250 * CLOCK_US_PER_MS) /* `fg` need not send a signal */
+#define PASTE_PAUSE_US CLOCK_US_PER_S         /* ends a paste whose end mark does not come */
 
 static int64_t now_us(const struct app *a)
 {
@@ -111,10 +112,48 @@ static void on_signals(struct app *a)
             /* The shell had the terminal. */
             screen_leave();
             screen_return();
+        } else if (screen_is_shown()) {
+            screen_repaint();
+            screen_fit();
         }
-        screen_fit();
         a->dirty = true;
     }
+}
+
+/* Is the screen all that this process still has to do? */
+static bool only_shows(const struct tui_config *cfg)
+{
+    if (cfg->kind != TUI_DEMO)
+        return cfg->elsewhere;
+    struct snapshot *s = cfg->snapshot(cfg->ctx);
+    const bool has_result = s != NULL && s->content.demo.text != NULL;
+
+    snapshot_unref(s);
+    return has_result;
+}
+
+/* Waits while the process is in the background. The other threads work on. false: the screen ends. */
+static bool await_foreground(const struct tui_config *cfg)
+{
+    while (screen_is_in_background(cfg->out_fd)) {
+        if (cfg->stopping(cfg->ctx) || (isatty(cfg->out_fd) != 1 && only_shows(cfg)))
+            return false;
+        (void)system_poll(NULL, 0, BACKGROUND_US);
+    }
+    return true;
+}
+
+/* Brings the screen back if another job has the terminal. false: the screen ends instead. */
+static bool keep_shown(struct app *a)
+{
+    if (screen_is_shown())
+        return true;
+    screen_leave();
+    if (!await_foreground(a->cfg))
+        return false;
+    screen_return();
+    a->dirty = true;
+    return true;
 }
 
 static bool is_over(const struct app *a)
@@ -137,7 +176,7 @@ static bool on_keys(struct app *a)
     int key;
 
     a->pasting = a->pasting && a->moment.now_us - a->keys_us < PASTE_PAUSE_US;
-    while (!is_over(a) && (key = next_key(a, &ch)) != -1) {
+    while (!is_over(a) && screen_is_shown() && (key = next_key(a, &ch)) != -1) {
         if (key == -2)
             return false;
         input_key(a, key, ch);
@@ -155,6 +194,9 @@ static enum di_err loop(struct app *a)
     bool news = true;                    /* something to fetch */
 
     while (!is_over(a)) {
+        if (!keep_shown(a))
+            return DI_OK;
+
         int64_t now = clock_mono_us();
         bool running =
             a->moment.content != NULL && (a->moment.content->peer.active > 0 ||
@@ -214,6 +256,9 @@ static enum di_err loop(struct app *a)
 
 enum di_err tui_run(const struct tui_config *cfg, char why[DI_WHY_SIZE])
 {
+    if (!await_foreground(cfg))
+        return DI_OK;
+
     struct app *a = calloc(1, sizeof(*a));
     struct sigaction note = {.sa_handler = note_signal, .sa_flags = SA_RESTART}, before[CAUGHT];
     enum di_err err = DI_NOMEM;
@@ -237,7 +282,8 @@ enum di_err tui_run(const struct tui_config *cfg, char why[DI_WHY_SIZE])
     reader_init(&a->help);
     prompt_init(&a->prompt, command_word, a);
     a->moment.now_us = now_us(a);
-    screen_fit();
+    if (why[0] != '\0' && (cfg->elsewhere || cfg->kind == TUI_DEMO)) /* these have no own log */
+        app_say(a, "%s", why);
     if (cfg->read_rfc != 0 && cfg->kind == TUI_LIBRARY)
         app_say(a, "%s has several RFCs: q lists them", cfg->title);
     if (cfg->read_rfc != 0)

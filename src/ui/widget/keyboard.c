@@ -8,14 +8,17 @@
 #include "keyboard.h"
 
 #include "p2pdi/common/base/minmax.h"
+#include "p2pdi/common/base/text.h"
 #include "p2pdi/ui/widget/keys.h"
 #include "p2pdi/ui/widget/terminal.h"
 
+#include <langinfo.h>
 #include <string.h>
 
 #define ESCAPE_DELAY_MS 20
 #define SEQUENCE_DELAY_MS 1000 /* a slow link may cut an escape sequence in two */
 #define AHEAD_MAX 64
+#define EXTENDED_KEYS_MAX 512
 #define MODIFIER_BITS 28 /* Shift, Alt and Ctrl, in the number of a button */
 
 static struct {
@@ -28,41 +31,53 @@ static struct {
     size_t count;
     int after_esc;         /* a key that screen_line_key has read too early; 0: none */
     uint32_t after_esc_ch; /* the character of that key */
+    bool reads_utf8;
     bool has_mouse;
     struct mouse_press press;
 } self;
 
+/* In "1;3D", 2 is Shift, 3 Alt, 5 Ctrl and 9 Meta. Small letters and ^ at the end are rxvt's. */
+const struct key_forms screen_key_forms[] = {
+    {KEY_UP, {"\033[A", "\033OA"}},
+    {KEY_DOWN, {"\033[B", "\033OB"}},
+    {KEY_RIGHT, {"\033[C", "\033OC"}},
+    {KEY_LEFT, {"\033[D", "\033OD"}},
+    {KEY_HOME, {"\033[H", "\033OH", "\033[1~", "\033[7~"}},
+    {KEY_END, {"\033[F", "\033OF", "\033[4~", "\033[8~"}},
+    {KEY_DC, {"\033[3~"}},
+    {KEY_PPAGE, {"\033[5~"}},
+    {KEY_NPAGE, {"\033[6~"}},
+    {KEY_F(1), {"\033OP", "\033[11~", "\033[[A"}},
+    {KEY_SR, {"\033[1;2A", "\033[a"}},
+    {KEY_SF, {"\033[1;2B", "\033[b"}},
+    {KEY_WORD_LEFT, {"\033[1;3D", "\033[1;5D", "\033[1;9D", "\033[5D", "\033Od"}},
+    {KEY_WORD_RIGHT, {"\033[1;3C", "\033[1;5C", "\033[1;9C", "\033[5C", "\033Oc"}},
+    {KEY_WORD_DELETE, {"\033[3;3~", "\033[3;5~", "\033[3;9~", "\033[3^"}},
+    {KEY_PASTE_BEGIN, {"\033[200~"}},
+    {KEY_PASTE_END, {"\033[201~"}},
+    {0},
+};
+
 static void define_keys(void)
 {
-    static const struct {
-        const char *bytes;
-        int key;       /* 0: curses returns the single bytes */
-        bool replaces; /* it holds even if terminfo knows these bytes */
-    } more[] = {
-        /* Many descriptions of terminals lack these keys, although the terminals send them. */
-        {"\033[1;2A", KEY_SR, false},
-        {"\033[1;2B", KEY_SF, false},
-        {"\033[a", KEY_SR, false},
-        {"\033[b", KEY_SF, false},
-        {"\033[D", KEY_LEFT, false},
-        {"\033[C", KEY_RIGHT, false},
-        {"\033[200~", KEY_PASTE_BEGIN, false},
-        {"\033[201~", KEY_PASTE_END, false},
-        /* Arrows with Alt or Meta. If terminfo knows them, curses gives them no fixed codes. */
-        {"\033[1;3D", KEY_WORD_LEFT, true},
-        {"\033[1;3C", KEY_WORD_RIGHT, true},
-        {"\033[1;9D", KEY_WORD_LEFT, true},
-        {"\033[1;9C", KEY_WORD_RIGHT, true},
-        {"\033b", 0, true},
-        {"\033f", 0, true},
-    };
-
-    for (size_t i = 0; i < sizeof(more) / sizeof(more[0]); i++) {
-        if (more[i].replaces)
-            define_key(more[i].bytes, 0);
-        if (more[i].key != 0 && key_defined(more[i].bytes) == 0)
-            define_key(more[i].bytes, more[i].key);
+    /* Drops terminfo's extended keys. They have no fixed codes, and some are Esc and another key. */
+    for (int key = KEY_MAX; key < KEY_MAX + EXTENDED_KEYS_MAX; key++)
+        define_key(NULL, key);
+    for (const struct key_forms *row = screen_key_forms; row->key != 0; row++) {
+        for (const char *const *form = row->forms; *form != NULL; form++) {
+            define_key(*form, 0);
+            define_key(*form, row->key);
+        }
     }
+}
+
+/* Is the locale's encoding UTF-8 or ASCII? With ASCII, UTF-8 is the best guess for other bytes. */
+static bool expects_utf8(void)
+{
+    const char *name = nl_langinfo(CODESET);
+
+    return strcmp(name, "UTF-8") == 0 || strcmp(name, "ANSI_X3.4-1968") == 0 ||
+           strstr(name, "ASCII") != NULL;
 }
 
 void keyboard_start(WINDOW *window, FILE *in)
@@ -71,6 +86,7 @@ void keyboard_start(WINDOW *window, FILE *in)
     self.in = in;
     self.count = 0;
     self.after_esc = 0;
+    self.reads_utf8 = expects_utf8();
     set_escdelay(ESCAPE_DELAY_MS);
     keypad(window, TRUE);
     keyok(KEY_MOUSE, FALSE);
@@ -84,6 +100,54 @@ bool screen_set_mouse(bool on)
     return self.has_mouse;
 }
 
+void keyboard_renew_mouse(void)
+{
+    if (self.has_mouse) {
+        screen_set_mouse(false); /* curses sends only changes */
+        screen_set_mouse(true);
+    }
+}
+
+/* Reads the rest of a character of UTF-8. Its first byte has a leading 1 bit for each byte. */
+static uint32_t finish_character(int first)
+{
+    char bytes[4] = {(char)first};
+    size_t len = 1;
+    uint32_t ch = 0;
+
+    wtimeout(self.window, SEQUENCE_DELAY_MS);
+    while (len < sizeof(bytes) && (first & (0x80 >> len)) != 0) {
+        const int byte = wgetch(self.window);
+
+        if (byte == ERR)
+            break;
+        if (byte < 0x80 || byte > 0xbf) {
+            ungetch(byte);
+            break;
+        }
+        bytes[len++] = (char)byte;
+    }
+    (void)text_utf8_next((struct slice){bytes, len}, &ch);
+    return ch;
+}
+
+/* Reads as wget_wch does. That drops bytes which the locale cannot decode, and some after them. */
+static int read_key(wint_t *c)
+{
+    if (!self.reads_utf8)
+        return wget_wch(self.window, c);
+    const int key = wgetch(self.window);
+
+    if (key == ERR)
+        return ERR;
+    *c = (wint_t)key;
+    if (key > 0xff)
+        return KEY_CODE_YES;
+    if (key >= 0x80)
+        *c = (wint_t)finish_character(key);
+    return OK;
+}
+
 /* Returns the key at that place, which is at most self.count. -1: none has come in time. */
 static int peek(size_t at, int wait_ms)
 {
@@ -91,7 +155,7 @@ static int peek(size_t at, int wait_ms)
         wint_t c;
 
         wtimeout(self.window, wait_ms);
-        const int rc = wget_wch(self.window, &c);
+        const int rc = read_key(&c);
 
         if (rc == ERR)
             return -1;
@@ -229,6 +293,9 @@ static int with_alt(int key)
     case '\b':
     case 0x7f:
         return KEY_WORD_ERASE;
+    case 'd':
+    case KEY_DC:
+        return KEY_WORD_DELETE;
     default:
         return 0;
     }

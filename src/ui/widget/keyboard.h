@@ -6,5 +6,7 @@
 
 /* Lets screen_key read from that window, which curses fills from `in`. */
 void keyboard_start(WINDOW *window, FILE *in);
+/* Asks the terminal again for reports of the mouse, if that is on. */
+void keyboard_renew_mouse(void);
 
 #endif

@@ -1,14 +1,26 @@
 /* See pager.h. The pager reads the text from a file without a name, and keys from the terminal. */
 #include "p2pdi/ui/widget/pager.h"
 
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/program.h"
 #include "p2pdi/common/system/system.h"
+#include "p2pdi/ui/widget/terminal.h"
 
 #include <errno.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+
+#define END_WAIT_US (500 * CLOCK_US_PER_MS)
+
+struct pager {
+    pid_t pid;
+    bool (*should_stop)(void *arg);
+    void *arg;
+    int64_t kill_us; /* 0: it was not told to end */
+};
 
 /* Returns a file without a name with the text, to be read from its start; NULL: no memory. */
 static FILE *text_file(const struct rfc_text *t)
@@ -36,34 +48,63 @@ static bool takes_line(const char *pager)
             slice_equal(name, SLICE("most")));
 }
 
+/* Has the terminal stopped the pager? The whole job gets that signal, and the screen blocks it. */
+static bool has_stopped(void)
+{
+    sigset_t pending;
+
+    return sigpending(&pending) == 0 &&
+           (sigismember(&pending, SIGTTIN) == 1 || sigismember(&pending, SIGTTOU) == 1);
+}
+
+/* Looks after the running pager. Returns whether it should end. */
+static bool watch(void *arg)
+{
+    struct pager *p = arg;
+
+    /* The shell takes the job for running, since this process has run on. So `fg` sends nothing. */
+    if (has_stopped() && !screen_is_in_background(STDOUT_FILENO))
+        (void)kill(0, SIGCONT);
+    if (!p->should_stop(p->arg))
+        return false;
+    if (p->kill_us == 0)
+        p->kill_us = clock_mono_us() + END_WAIT_US;
+    else if (clock_mono_us() >= p->kill_us) /* it waits for the terminal */
+        (void)kill(p->pid, SIGKILL);
+    return true;
+}
+
 enum di_err pager_run(const struct rfc_text *t, size_t line, bool (*should_stop)(void *arg),
                       void *arg)
 {
     const char *pager = getenv("PAGER");
     FILE *text = text_file(t);
-    char command[1024];
-    pid_t pid;
+    char command[1024], term[256];
+    struct pager p = {.should_stop = should_stop, .arg = arg};
 
     if (text == NULL)
         return DI_IO;
+    /* With exec, our signals reach the pager itself. */
     if (pager == NULL || pager[0] == '\0') {
-        snprintf(command, sizeof(command), "less +%zu 2>/dev/null || more +%zu", line + 1,
+        snprintf(command, sizeof(command),
+                 "command -v less >/dev/null && exec less +%zu; exec more +%zu", line + 1,
                  line + 1);
         pager = command;
-    } else if (takes_line(pager) && (size_t)snprintf(command, sizeof(command), "%s +%zu", pager,
-                                                     line + 1) < sizeof(command)) {
+    } else if (takes_line(pager) && (size_t)snprintf(command, sizeof(command), "exec %s +%zu",
+                                                     pager, line + 1) < sizeof(command)) {
         pager = command;
     }
 
-    const char *argv[] = {"/bin/sh", "-c", pager, NULL};
+    snprintf(term, sizeof(term), "TERM=%s", screen_type());
+    const char *argv[] = {"/usr/bin/env", term, "/bin/sh", "-c", pager, NULL};
     bool started =
-        program_start(argv, &(struct program_setup){.input_fd = fileno(text)}, &pid) == 0;
+        program_start(argv, &(struct program_setup){.input_fd = fileno(text)}, &p.pid) == 0;
 
     fclose(text);
     if (!started)
         return DI_IO;
 
-    const int code = program_wait(pid, should_stop, arg);
+    const int code = program_wait(p.pid, watch, &p);
 
     return code >= 0 && code != 127 ? DI_OK : DI_IO;
 }

@@ -234,6 +234,9 @@ static enum prompt_outcome edit(struct prompt *p, int key)
     case KEY_WORD_ERASE:
         erase_range(p, word_before(p), p->at);
         break;
+    case KEY_WORD_DELETE:
+        erase_range(p, p->at, word_after(p));
+        break;
     default:
         break;
     }

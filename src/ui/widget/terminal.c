@@ -1,18 +1,21 @@
 /*
- * Takes the terminal and gives it back: at the end, for a shell or pager, and after a crash. The
- * crash handler runs in the thread that crashed. It uses only write and tcsetattr, with bytes saved
- * before.
+ * Takes the terminal and gives it back: at the end, for a shell or pager, and after a crash. In the
+ * thread of tui_run; the crash handler runs in the thread that crashed.
+ *
+ * curses has a descriptor of its own. That leads to the null device unless the screen is shown, so
+ * curses can neither disturb a shell nor wait for a terminal that was given up.
  */
 #include "p2pdi/ui/widget/terminal.h"
 
 #include "keyboard.h"
 #include "p2pdi/common/system/system.h"
 #include "p2pdi/ui/widget/keys.h"
+#include "terminal_type.h"
 
+#include <errno.h>
 #include <fcntl.h>
-#include <langinfo.h>
-#include <locale.h>
 #include <ncurses.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -27,6 +30,22 @@
 #define PASTE_MARKS_ON "\033[?2004h"
 #define PASTE_MARKS_OFF "\033[?2004l"
 
+#define END_WAIT_S 1 /* for the terminal, after a signal has asked the program to end */
+#define RESTORE_TRIES 10
+#define RESTORE_PAUSE_MS 20
+
+enum screen_state {
+    SCREEN_SHOWN,
+    SCREEN_LENT,       /* from screen_leave until screen_return */
+    SCREEN_BACKGROUND, /* another job has the terminal */
+    SCREEN_GIVEN_UP,   /* it has stalled, or the process ends at once; this state is final */
+};
+
+struct sequence {
+    char bytes[256];
+    size_t len;
+};
+
 static const int crash_signals[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT, SIGQUIT};
 #define CRASH_SIGNALS (sizeof(crash_signals) / sizeof(crash_signals[0]))
 
@@ -39,46 +58,96 @@ static struct {
     WINDOW *input; /* a pad, because reading a key from a window redraws it */
     FILE *in, *out;
     int out_fd;
-    int curses_fd; /* curses writes here; a duplicate of out_fd */
-    int null_fd;   /* and here, once another thread has restored the terminal */
+    int curses_fd; /* a duplicate of out_fd or of null_fd */
+    int null_fd;
+    const char *type;
     locale_t locale, locale_before;
     /* For the crash handler; set before it is installed. */
     struct termios before;
-    char restore[256];
-    size_t restore_len;
-    bool is_ansi; /* it ignores modes that it does not know */
+    int flags_before;
+    struct sequence restore;
+    struct sequence renew;   /* enters the second screen, whether or not the terminal is there */
+    struct sequence *saving; /* for the callback of tputs */
+    bool is_ansi;            /* it ignores modes that it does not know */
     /* Where screen_show puts the cursor. */
     bool cursor_shown;
     int cursor_y, cursor_x;
     _Atomic(bool) taken; /* there is a terminal to restore */
-    /* Stays true: the process is about to end. The descriptors used for that stay open. */
-    _Atomic(bool) restoring;
+    _Atomic(enum screen_state) state;
+    _Atomic(bool) ends_soon;
     struct sigaction old[CRASH_SIGNALS];
     struct sigaction on_suspend; /* while the terminal is left, SIGTSTP has its default action */
     stack_t stack_before;
 } self;
 
+bool screen_is_in_background(int fd)
+{
+    const pid_t group = tcgetpgrp(fd);
+
+    /* A job stays in the background when its shell ends and the terminal goes. */
+    if (group < 0)
+        return self.state == SCREEN_BACKGROUND;
+    return group != getpgrp();
+}
+
+static void set_state(enum screen_state state)
+{
+    enum screen_state old = self.state;
+
+    if (old != SCREEN_GIVEN_UP && atomic_compare_exchange_strong(&self.state, &old, state) &&
+        state == SCREEN_SHOWN)
+        (void)system_replace_fd(self.out_fd, self.curses_fd);
+    if (self.state != SCREEN_SHOWN) /* screen_restore may have run just now */
+        (void)system_replace_fd(self.null_fd, self.curses_fd);
+}
+
+/* Drops unread output if there is no room. So a stalled terminal is restored once it reads again. */
+static void send_restore_bytes(void)
+{
+    (void)fcntl(self.out_fd, F_SETFL, self.flags_before | O_NONBLOCK);
+    for (int i = 0; i < RESTORE_TRIES; i++) {
+        if (write(self.out_fd, self.restore.bytes, self.restore.len) == (ssize_t)self.restore.len)
+            break;
+        (void)tcflush(self.out_fd, TCOFLUSH);
+        (void)poll(NULL, 0, RESTORE_PAUSE_MS); /* another thread may be in a write */
+    }
+    (void)fcntl(self.out_fd, F_SETFL, self.flags_before);
+}
+
 void screen_restore(void)
 {
-    /* screen_end uses these flags in the opposite order, so at least one thread sees the other. */
-    atomic_store(&self.restoring, true);
+    /* screen_end uses these two in the opposite order, so at least one thread sees the other. */
+    const enum screen_state old = atomic_exchange(&self.state, SCREEN_GIVEN_UP);
+
     if (!atomic_load(&self.taken))
         return;
-    /* The screen's thread may be drawing, or taking the terminal back after SIGCONT. */
     (void)system_replace_fd(self.null_fd, self.curses_fd);
-
-    const char *p = self.restore;
-    size_t left = self.restore_len;
-
-    while (left > 0) {
-        ssize_t n = write(self.out_fd, p, left);
-
-        if (n <= 0)
-            break;
-        p += n;
-        left -= (size_t)n;
-    }
+    if (old == SCREEN_BACKGROUND || screen_is_in_background(self.out_fd))
+        return;
+    send_restore_bytes();
     tcsetattr(self.out_fd, TCSANOW, &self.before);
+}
+
+/* Runs in the screen's thread, since the others block the signal. So it interrupts a stuck write. */
+static void on_alarm(int sig)
+{
+    const int errnum = errno;
+
+    (void)sig;
+    screen_restore();
+    errno = errnum;
+}
+
+void screen_end_soon(void)
+{
+    struct sigaction sa = {.sa_handler = on_alarm};
+
+    self.ends_soon = true;
+    if (!atomic_load(&self.taken))
+        return;
+    sigemptyset(&sa.sa_mask);
+    sigaction(SIGALRM, &sa, NULL);
+    alarm(END_WAIT_S);
 }
 
 static void on_crash(int sig)
@@ -102,42 +171,38 @@ void screen_send(const char *bytes)
  * curses itself switches the keypad on only when it reads, which is after the first key has come. In
  * the other mode that key has a code that curses does not know.
  */
-static void enter_mode(void)
+static void send_modes(void)
 {
-    reset_prog_mode();
-    sigaction(SIGTSTP, &self.on_suspend, NULL);
     keypad(self.input, TRUE);
     screen_send(PASTE_MARKS_ON);
 }
 
 static int save_char(int c)
 {
-    if (self.restore_len < sizeof(self.restore))
-        self.restore[self.restore_len++] = (char)c;
+    if (self.saving->len < sizeof(self.saving->bytes))
+        self.saving->bytes[self.saving->len++] = (char)c;
     return c;
-}
-
-/* terminfo has NULL or -1 for what the terminal cannot do. */
-static bool has(const char *capability)
-{
-    return capability != NULL && (intptr_t)capability != -1;
 }
 
 static void save_capability(const char *bytes)
 {
-    if (has(bytes))
+    if (terminal_type_has(bytes))
         tputs(bytes, 1, save_char);
 }
 
-static void save_restore_bytes(void)
+static void save_sequences(void)
 {
-    self.restore_len = 0;
+    self.restore.len = self.renew.len = 0;
+    self.saving = &self.renew;
+    save_capability(exit_ca_mode); /* entering twice would lose the shell's cursor */
+    save_capability(enter_ca_mode);
+    self.saving = &self.restore;
     save_capability(keypad_local);
     save_capability(exit_attribute_mode);
     save_capability(cursor_normal);
     save_capability(exit_ca_mode);
     /* Turns both kinds of mouse reports off. Terminals without them ignore it. */
-    if (has(key_mouse))
+    if (terminal_type_has(key_mouse))
         save_capability("\033[?1006;1000l");
     if (self.is_ansi)
         save_capability(PASTE_MARKS_OFF);
@@ -159,49 +224,39 @@ static void catch_crashes(void)
     sigemptyset(&sa.sa_mask);
     for (size_t i = 0; i < CRASH_SIGNALS; i++)
         sigaction(crash_signals[i], &sa, &self.old[i]);
+    if (self.ends_soon)
+        screen_end_soon();
 }
 
 static void release_crashes(void)
 {
     atomic_store(&self.taken, false);
+    if (self.ends_soon)
+        alarm(0);
     for (size_t i = 0; i < CRASH_SIGNALS; i++)
         sigaction(crash_signals[i], &self.old[i], NULL);
     if ((self.stack_before.ss_flags & SS_DISABLE) != 0)
         sigaltstack(&self.stack_before, NULL);
 }
 
-bool screen_is_usable(int in_fd, int out_fd, char why[DI_WHY_SIZE])
+/*
+ * If a pager touches the terminal from the background, the system stops its whole job with these
+ * signals. They stay blocked after the screen's end, so that `stty tostop` cannot stop the last lines.
+ */
+static void block_terminal_stops(void)
 {
-    const char *term = getenv("TERM");
-    int err;
+    sigset_t stops;
 
-    if (!isatty(in_fd) || !isatty(out_fd)) {
-        snprintf(why, DI_WHY_SIZE, "this is not a terminal");
-        return false;
-    }
-    if (term == NULL || term[0] == '\0') {
-        snprintf(why, DI_WHY_SIZE, "TERM is not set; try TERM=xterm");
-        return false;
-    }
-    if (setupterm(term, out_fd, &err) != OK) {
-        snprintf(why, DI_WHY_SIZE, "the terminal '%.60s' (TERM) is not known here; try TERM=xterm",
-                 term);
-        return false;
-    }
-
-    bool can = has(cursor_address);
-
-    del_curterm(cur_term);
-    if (!can)
-        snprintf(why, DI_WHY_SIZE,
-                 "the terminal '%.60s' (TERM) cannot move its cursor; try TERM=xterm", term);
-    return can;
+    sigemptyset(&stops);
+    sigaddset(&stops, SIGTTIN);
+    sigaddset(&stops, SIGTTOU);
+    pthread_sigmask(SIG_BLOCK, &stops, NULL);
 }
 
 static void use_locale(void)
 {
     /* For this thread alone: functions in other threads keep the C locale. */
-    self.locale = newlocale(LC_CTYPE_MASK, "", (locale_t)0);
+    self.locale = terminal_type_new_locale();
     if (self.locale != (locale_t)0)
         self.locale_before = uselocale(self.locale);
 }
@@ -217,13 +272,12 @@ static void drop_locale(void)
 
 static void start_cells(void)
 {
-    const char *no_color = getenv("NO_COLOR"), *term = getenv("TERM");
+    const char *no_color = getenv("NO_COLOR");
     bool colours = has_colors() && (no_color == NULL || no_color[0] == '\0');
-    bool utf8 = strcmp(nl_langinfo(CODESET), "UTF-8") == 0;
     /* The console of Linux has letters and lines, but its font ends at 256 or 512 signs. */
-    bool console = term != NULL && strcmp(term, "linux") == 0;
+    bool console = strcmp(self.type, "linux") == 0;
 
-    cells_start(colours, utf8, !console);
+    cells_start(colours, screen_has_utf8(), !console);
 }
 
 enum di_err screen_start(int in_fd, int out_fd, char why[DI_WHY_SIZE])
@@ -240,11 +294,20 @@ enum di_err screen_start(int in_fd, int out_fd, char why[DI_WHY_SIZE])
         tcgetattr(out_fd, &self.before) != 0)
         goto fail_files;
     self.curses_fd = fileno(self.out);
+    self.flags_before = fcntl(out_fd, F_GETFL);
+    self.type = terminal_type_load(out_fd);
+    if (self.type == NULL)
+        goto fail_files;
+    self.is_ansi = strncmp(cursor_address, "\033[", 2) == 0;
+    save_sequences();
+    del_curterm(cur_term);
+    set_state(SCREEN_SHOWN);
+    catch_crashes();
     use_locale();
 
     for (size_t i = 0; i < CURSES_SIGNALS; i++)
         sigaction(curses_signals[i], NULL, &kept[i]);
-    self.screen = newterm(NULL, self.out, self.in);
+    self.screen = newterm(self.type, self.out, self.in);
     for (size_t i = 0; i < CURSES_SIGNALS; i++)
         sigaction(curses_signals[i], &kept[i], NULL);
     if (self.screen == NULL)
@@ -253,12 +316,11 @@ enum di_err screen_start(int in_fd, int out_fd, char why[DI_WHY_SIZE])
     if (self.input == NULL)
         goto fail_screen;
 
-    self.is_ansi = strncmp(cursor_address, "\033[", 2) == 0;
-    save_restore_bytes();
-    catch_crashes();
     raw(); /* ^C and ^Z come as keys */
     noecho();
     nonl();
+    def_prog_mode();
+    block_terminal_stops();
     keyboard_start(self.input, self.in);
     leaveok(stdscr, FALSE);
     start_cells();
@@ -268,7 +330,7 @@ enum di_err screen_start(int in_fd, int out_fd, char why[DI_WHY_SIZE])
      * After leaving and coming back it does not.
      */
     screen_leave();
-    enter_mode();
+    screen_return();
     return DI_OK;
 
 fail_screen:
@@ -277,6 +339,7 @@ fail_screen:
     self.screen = NULL;
 fail_locale:
     drop_locale();
+    release_crashes();
 fail_files:
     if (self.in != NULL)
         fclose(self.in);
@@ -290,6 +353,8 @@ fail_files:
 
 void screen_end(void)
 {
+    if (screen_is_in_background(self.out_fd))
+        screen_leave();
     screen_set_mouse(false);
     curs_set(1);
     /* A terminal without a second screen goes on writing in the last line. */
@@ -301,7 +366,7 @@ void screen_end(void)
     delwin(self.input);
     delscreen(self.screen);
     fclose(self.in);
-    if (!atomic_load(&self.restoring)) {
+    if (self.state != SCREEN_GIVEN_UP) { /* else another thread may still use them */
         fclose(self.out);
         close(self.null_fd);
     }
@@ -311,17 +376,38 @@ void screen_end(void)
 
 void screen_leave(void)
 {
+    if (self.state != SCREEN_SHOWN)
+        return;
+    if (screen_is_in_background(self.out_fd)) /* after SIGSTOP, the shell has taken it already */
+        set_state(SCREEN_BACKGROUND);
     screen_send(PASTE_MARKS_OFF);
-    def_prog_mode();
     endwin();
+    if (self.state == SCREEN_SHOWN)
+        set_state(SCREEN_LENT);
     sigaction(SIGTSTP, &(struct sigaction){.sa_handler = SIG_DFL}, &self.on_suspend);
 }
 
 void screen_return(void)
 {
-    enter_mode();
+    set_state(screen_is_in_background(self.out_fd) ? SCREEN_BACKGROUND : SCREEN_SHOWN);
+    if (self.state != SCREEN_SHOWN)
+        return;
+    /* Writes first: if another program's write is stuck, no signal ends Linux's wait in tcsetattr. */
+    send_modes();
+    reset_prog_mode();
+    sigaction(SIGTSTP, &self.on_suspend, NULL);
     screen_fit();
-    screen_repaint();
+    clearok(curscr, TRUE);
+}
+
+bool screen_is_shown(void)
+{
+    return self.state == SCREEN_SHOWN && !screen_is_in_background(self.out_fd);
+}
+
+const char *screen_type(void)
+{
+    return self.type;
 }
 
 void screen_fit(void)
@@ -335,6 +421,12 @@ void screen_fit(void)
 
 void screen_repaint(void)
 {
+    if (isendwin()) /* the next screen_show sends all anyway */
+        return;
+    (void)!write(self.curses_fd, self.renew.bytes, self.renew.len);
+    send_modes();
+    keyboard_renew_mouse();
+    curs_set(1); /* as in a new window; curses sends only changes */
     clearok(curscr, TRUE);
 }
 
@@ -375,6 +467,8 @@ void screen_tell_wait(const char *sentence)
 {
     char text[256];
 
+    if (!screen_is_shown())
+        return;
     snprintf(text, sizeof(text), "%s; Esc stops", sentence);
     draw_at_bottom(LINES, COLS, STYLE_BUSY, text);
     screen_show();
@@ -385,6 +479,8 @@ bool screen_ends_wait(void)
     uint32_t ch = 0;
     int key = 0;
 
+    if (!screen_is_shown())
+        return false;
     do
         key = screen_key(&ch);
     while (key >= 0 && key != KEY_ESC && key != 'q' && key != KEY_CTRL('c'));

@@ -9,23 +9,37 @@
 
 /*
  * Restores the terminal before the process ends while tui_run runs. Does nothing otherwise. What
- * the screen writes after that is dropped. Any thread or signal handler may call it: it uses only
- * system_replace_fd, write and tcsetattr.
+ * the screen writes after that is dropped. Any thread or signal handler may call it. It does not wait
+ * for a stalled terminal, and leaves the terminal alone in the background.
  */
 void screen_restore(void);
+/* Has screen_restore called if the screen has not ended a second from now. Any thread. */
+void screen_end_soon(void);
 
-/* Can tui_run use this terminal? If not, why gets a sentence. */
+/*
+ * Can tui_run use this terminal? If not, why gets a sentence. If so, why is empty, or says that an
+ * unknown TERM counts as xterm. Not while the screen runs.
+ */
 bool screen_is_usable(int in_fd, int out_fd, char why[DI_WHY_SIZE]);
+/* Does the screen write UTF-8? */
+bool screen_has_utf8(void);
+/* Does another job have the terminal, as after `bg`? */
+bool screen_is_in_background(int fd);
 
-/* Takes the terminal, if screen_is_usable. DI_INVALID: it is not; why says the reason. */
+/* Takes the terminal, if screen_is_usable, which also fills why. DI_INVALID: it is not. */
 enum di_err screen_start(int in_fd, int out_fd, char why[DI_WHY_SIZE]) DI_MUST_CHECK;
 void screen_end(void);
-/* Gives the terminal to a shell or a pager, and takes it back. */
+/* Gives the terminal to a shell or a pager, and takes it back unless in the background. */
 void screen_leave(void);
 void screen_return(void);
+/* May the screen draw and read keys? */
+bool screen_is_shown(void);
+/* Returns the name of the terminal's description: TERM, or what stands in for it. */
+const char *screen_type(void);
 /* Asks the terminal for its size. */
 void screen_fit(void);
-void screen_repaint(void); /* sends every cell with the next screen_show */
+/* Sends all modes, and every cell with the next screen_show. A newly attached window lacks both. */
+void screen_repaint(void);
 /* Begins a drawing: blanks the screen, hides the cursor and returns the size. */
 struct rect screen_begin(void);
 void screen_show(void);
@@ -48,13 +62,21 @@ void screen_cursor(int y, int x);
 #define KEY_MOUSE_PRESS 0x7002
 #define KEY_WORD_LEFT 0x7003
 #define KEY_WORD_RIGHT 0x7004
-#define KEY_WORD_ERASE 0x7005
+#define KEY_WORD_ERASE 0x7005  /* before the cursor */
+#define KEY_WORD_DELETE 0x7006 /* after it */
 int screen_key(uint32_t *ch);
 /*
  * Returns the next key while the user edits a line. Terminals send Alt as Esc before the key. So an Esc
- * that arrives together with b, f, Left, Right or Backspace gives one of the KEY_WORD_ codes.
+ * that arrives together with b, f, d, Left, Right, Backspace or Delete gives one of the KEY_WORD_ codes.
  */
 int screen_line_key(uint32_t *ch);
+
+/* The sequences that mean a key, whatever TERM says. Each list ends with NULL, the table with key 0. */
+struct key_forms {
+    int key;
+    const char *forms[8];
+};
+extern const struct key_forms screen_key_forms[];
 
 enum { MOUSE_LEFT = 0, MOUSE_WHEEL_UP = 64, MOUSE_WHEEL_DOWN = 65 }; /* xterm's numbers */
 struct mouse_press {

@@ -1,0 +1,111 @@
+/*
+ * Chooses the terminal's description and its locale. Over ssh, the environment often names ones that
+ * only the other computer has. In the thread of tui_run.
+ */
+#include "terminal_type.h"
+
+#include "p2pdi/ui/widget/terminal.h"
+
+#include <langinfo.h>
+#include <ncurses.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <term.h>
+#include <unistd.h>
+
+static const char *variable(const char *name)
+{
+    const char *value = getenv(name);
+
+    return value != NULL ? value : "";
+}
+
+const char *terminal_type_load(int fd)
+{
+    /* Nearly all terminals understand what xterm does. contrib/bundle.c supplies the last one. */
+    const char *const names[] = {variable("TERM"), "xterm", "xterm-256color"};
+    int err = 0;
+
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        if (setupterm(names[i], fd, &err) == OK)
+            return names[i];
+        if (err == 1 || strcmp(names[i], "dumb") == 0) /* 1: it prints on paper */
+            break;
+    }
+    return NULL;
+}
+
+bool terminal_type_has(const char *capability)
+{
+    return capability != NULL && (intptr_t)capability != -1;
+}
+
+bool screen_is_usable(int in_fd, int out_fd, char why[DI_WHY_SIZE])
+{
+    const char *term = variable("TERM");
+
+    if (!isatty(in_fd) || !isatty(out_fd)) {
+        snprintf(why, DI_WHY_SIZE, "this is not a terminal");
+        return false;
+    }
+    if (term[0] == '\0') {
+        snprintf(why, DI_WHY_SIZE, "TERM is not set; try TERM=xterm");
+        return false;
+    }
+    const char *name = terminal_type_load(out_fd);
+
+    if (name == NULL) {
+        snprintf(why, DI_WHY_SIZE, "the terminal '%.60s' (TERM) is not known here; try TERM=xterm",
+                 term);
+        return false;
+    }
+    const bool can = terminal_type_has(cursor_address);
+
+    del_curterm(cur_term);
+    why[0] = '\0';
+    if (!can)
+        snprintf(why, DI_WHY_SIZE,
+                 "the terminal '%.60s' (TERM) cannot move its cursor; try TERM=xterm", term);
+    else if (strcmp(name, term) != 0)
+        snprintf(why, DI_WHY_SIZE, "TERM=%.60s is unknown here, and counts as %s", term, name);
+    return can;
+}
+
+static bool locale_names_utf8(void)
+{
+    const char *name = variable("LC_ALL");
+
+    if (name[0] == '\0')
+        name = variable("LC_CTYPE");
+    if (name[0] == '\0')
+        name = variable("LANG");
+    return strcasestr(name, "UTF-8") != NULL || strcasestr(name, "utf8") != NULL;
+}
+
+locale_t terminal_type_new_locale(void)
+{
+    static const char *const names[] = {"", "C.UTF-8", "en_US.UTF-8"};
+
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        locale_t locale = newlocale(LC_CTYPE_MASK, names[i], (locale_t)0);
+
+        if (locale != (locale_t)0 || !locale_names_utf8())
+            return locale;
+    }
+    return (locale_t)0;
+}
+
+bool screen_has_utf8(void)
+{
+    locale_t locale = terminal_type_new_locale();
+
+    if (locale == (locale_t)0)
+        return false;
+    locale_t before = uselocale(locale);
+    const bool is_utf8 = strcmp(nl_langinfo(CODESET), "UTF-8") == 0;
+
+    uselocale(before);
+    freelocale(locale);
+    return is_utf8;
+}
