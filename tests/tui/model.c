@@ -299,6 +299,11 @@ static int64_t child_clock(void *ctx)
     return atomic_load(&((struct child *)ctx)->shared->now_us);
 }
 
+static int64_t child_wall_s(void *ctx)
+{
+    return MODEL_WALL_S + (child_clock(ctx) - MODEL_NOW_US) / 1000000;
+}
+
 enum di_err model_run(struct model_shared *shared, enum model_scene scene, int wake_fd,
                       char why[256])
 {
@@ -335,6 +340,7 @@ enum di_err model_run(struct model_shared *shared, enum model_scene scene, int w
         .commands = commands,
         .arguments = arguments,
         .mono_us = child_clock,
+        .wall_s = child_wall_s,
     };
     enum di_err err = tui_run(&cfg, why);
 

@@ -9,6 +9,7 @@
 
 #include <stdatomic.h>
 
+#define MODEL_WALL_S INT64_C(1790000000) /* 2026-09-21 14:13:20 UTC */
 #define MODEL_NOW_US INT64_C(1000000000) /* where the clock starts */
 #define MODEL_COMMANDS 32
 #define MODEL_OVERFLOW (-1)       /* the stack of the screen's thread is used up */

@@ -7,7 +7,7 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/random.h"
 
-#define WALL_S INT64_C(1790000000)
+#define WALL_S MODEL_WALL_S
 
 static const char *const titles[] = {
     "CCNx Messages in TLV Format",

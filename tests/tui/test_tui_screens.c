@@ -87,7 +87,14 @@ static const struct vt_step a_download_that_waits_says_why[] = {
     {SECONDS_LATER(3), NULL, SHOWS, "no answer for 15 s"},
     {0}};
 
+static const struct vt_step a_log_line_of_another_day_shows_its_date[] = {
+    {0, "4zg", SHOWS, "14:13:20 I registered"},
+    {SECONDS_LATER(10 * 3600), NULL, SHOWS, "Sep 21   I registered"},
+    {0, ENTER, SHOWS, "2026-09-21 14:13:20 registered"},
+    {0}};
+
 static const struct vt_play plays[] = {
+    PLAY(a_log_line_of_another_day_shows_its_date, SCENE_PEER, 24, 80),
     PLAY_AT_EACH_SIZE(enter_always_ends_in_reading, SCENE_PEER),
     PLAY_AT_EACH_SIZE(keys_act_on_what_is_shown, SCENE_MUCH),
     PLAY_AT_EACH_SIZE(the_layout_follows_the_work, SCENE_PEER),

@@ -242,8 +242,9 @@ static void draw_pane(struct dash *d, enum pane p, const struct moment *m)
 }
 
 /* Draws the newest request of the log. */
-static void draw_last_line(struct rect r, const struct rows *log)
+static void draw_last_line(struct rect r, const struct moment *m)
 {
+    const struct rows *log = &m->content->log;
     const struct snap_line *line = NULL;
     char time[FORMAT_SIZE];
 
@@ -252,7 +253,7 @@ static void draw_last_line(struct rect r, const struct rows *log)
             return;
         line = rows_at(log, i - 1);
     }
-    format_clock(time, line->at_s, false);
+    format_time_or_day(time, line->at_s, m);
     const int n = draw_text(r.y, r.x, r.w, STYLE_DIM, time) + 1;
     draw_text(r.y, r.x + n, r.w - n, STYLE_DIM, shared_text_str(line->text));
 }
@@ -308,7 +309,7 @@ void dash_draw(struct dash *d, struct rect all, const struct moment *m)
     if (d->layout.summary.h > 0)
         whole_draw_line(d->layout.summary, m);
     if (d->layout.last_line.h > 0 && d->layout.pane[PANE_4].h == 0)
-        draw_last_line(d->layout.last_line, &m->content->log);
+        draw_last_line(d->layout.last_line, m);
     if (d->layout.load.h > 0)
         header_draw_load(d->layout.load, d->kind == TUI_RS ? &m->content->rs.load : &s->load);
     if (d->layout.header.h > 0 && d->kind == TUI_PEER)

@@ -433,16 +433,24 @@ static void open_peer(struct app *a, uint32_t peer)
     grid_set_argument(dash_table(&a->dash), peer);
 }
 
+static void open_log_line(struct app *a, const struct snap_line *line)
+{
+    char when[FORMAT_SIZE], whole[sizeof(a->message)];
+
+    format_clock(when, line->at_s, true);
+    snprintf(whole, sizeof(whole), "%s %s", when, shared_text_str(line->text));
+    app_show_line(a, line->level, whole);
+}
+
 void open_row(struct app *a)
 {
     struct grid *t = dash_table(&a->dash);
     const void *row = t == NULL ? NULL : grid_selected(t);
-    const struct snap_line *line = row;
 
     if (row == NULL)
         return;
     if (a->dash.focus == PANE_4) {
-        app_show_line(a, line->level, shared_text_str(line->text));
+        open_log_line(a, row);
     } else if (a->cfg->kind == TUI_RS && a->dash.focus == PANE_1) {
         /* Shows the last requests of that peer. */
         grid_set_argument(&a->dash.table[PANE_3], ((const struct snap_record *)row)->peer);

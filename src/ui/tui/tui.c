@@ -32,6 +32,11 @@ static int64_t now_us(const struct app *a)
     return a->cfg->mono_us != NULL ? a->cfg->mono_us(a->cfg->ctx) : clock_mono_us();
 }
 
+static int64_t wall_s(const struct app *a)
+{
+    return a->cfg->wall_s != NULL ? a->cfg->wall_s(a->cfg->ctx) : clock_wall_s();
+}
+
 /* Did a long download end between two snapshots? */
 static bool has_ended(const struct snap_peer_status *before, const struct snap_peer_status *now)
 {
@@ -213,6 +218,7 @@ static enum di_err loop(struct app *a)
         }
         if ((a->dirty || due) && a->snapshot != NULL) {
             a->moment.now_us = now_us(a);
+            a->moment.wall_s = wall_s(a);
             if (open_update(a))
                 app_draw(a);
             kept_save(a);

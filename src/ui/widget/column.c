@@ -35,6 +35,18 @@ void format_clock(char out[FORMAT_SIZE], int64_t wall_s, bool date)
         strftime(out, FORMAT_SIZE, date ? "%Y-%m-%d %H:%M:%S" : "%H:%M:%S", &tm);
 }
 
+void format_time_or_day(char out[FORMAT_SIZE], int64_t wall_s, const struct moment *m)
+{
+    const time_t then = (time_t)wall_s, now = (time_t)m->wall_s;
+    struct tm day, today;
+
+    if (wall_s > 0 && localtime_r(&then, &day) != NULL && localtime_r(&now, &today) != NULL &&
+        (day.tm_yday != today.tm_yday || day.tm_year != today.tm_year))
+        strftime(out, FORMAT_SIZE, "%b %e", &day);
+    else
+        format_clock(out, wall_s, false);
+}
+
 void host_format(const struct shared_text *name, const struct addr *a, int w, char out[CELL_SIZE])
 {
     char host[ADDR_HOST_SIZE];
@@ -145,8 +157,10 @@ void column_format(const struct column *c, const struct moment *m, const void *r
         addr_format((const void *)((const char *)row + c->offset), out);
         break;
     case KIND_TIME:
+        format_time_or_day(out, (int64_t)read_number(c, row), m);
+        break;
     case KIND_DATE:
-        format_clock(out, (int64_t)read_number(c, row), c->kind == KIND_DATE);
+        format_clock(out, (int64_t)read_number(c, row), true);
         break;
     case KIND_LEFT:
         if (read_number(c, row) != 0)

@@ -134,8 +134,9 @@ struct tui_config {
     /* Words that Tab completes after `:`: first words, and the others. NULL at the end. */
     const char *const *commands;
     const char *const *arguments;
-    /* The monotonic clock; NULL: the real one. */
+    /* The monotonic clock and the wall clock; NULL: the real one. */
     int64_t (*mono_us)(void *ctx);
+    int64_t (*wall_s)(void *ctx);
 };
 
 /*

@@ -19,6 +19,7 @@
 /* The snapshot that is drawn, and when. */
 struct moment {
     int64_t now_us;
+    int64_t wall_s;
     const struct snap_content *content;
 };
 
@@ -29,7 +30,7 @@ enum column_kind {
     KIND_RATE,  /* bytes a second: "3.1 MB/s"; nothing for 0 */
     KIND_TEXT,  /* struct shared_text * */
     KIND_ADDR,  /* struct addr */
-    KIND_TIME,  /* wall clock in seconds: "14:13:20" */
+    KIND_TIME,  /* wall clock in seconds: "14:13:20", or another day's date */
     KIND_DATE,  /* the same with the date */
     KIND_LEFT,  /* a point on the monotonic clock, as what is left until then; nothing for 0 */
     KIND_WORD   /* an enum or bool, as one of the column's words */
@@ -118,6 +119,8 @@ void format_left(char out[FORMAT_SIZE], int64_t left_us);
 void format_rate(char out[FORMAT_SIZE], uint64_t bytes_per_s);
 /* "14:13:20", with or without the date; nothing for 0. */
 void format_clock(char out[FORMAT_SIZE], int64_t wall_s, bool date);
+/* Writes the time of day, or "Jan 2" if that is on another day than the moment. */
+void format_time_or_day(char out[FORMAT_SIZE], int64_t wall_s, const struct moment *m);
 /*
  * Writes the longest name of a machine that fits into w cells: "thinkpad 192.168.1.47:40007", with
  * less of the address, or the address alone. Without a port it is no peer but a browser, for example.
