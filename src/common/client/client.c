@@ -464,9 +464,13 @@ enum di_err client_call(struct sink *sink, const struct addr *to,
                             first_by_us(limits), &out->client);
     if (err == DI_OK)
         err = exchange(out->client, &message, limits, out);
-    service_tell(&sink->tracer,
-                 (struct service_exchange){
-                     .remote = *to, .request = request, .status = out->head.status, .err = err});
+    if (limits->is_routine)
+        sink->tracer.polls++;
+    else
+        service_tell(&sink->tracer, (struct service_exchange){.remote = *to,
+                                                              .request = request,
+                                                              .status = out->head.status,
+                                                              .err = err});
     if (err == DI_OK && limits->rows_max > 0 &&
         out->head.content_length > limits->rows_max * ROW_BYTES)
         err = DI_LIMIT; /* older peers ignore Limit */

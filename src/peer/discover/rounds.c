@@ -68,8 +68,9 @@ static void set_pause(struct rounds *r)
 static bool ask_rs(struct rounds *r)
 {
     bool changed = false;
-    const struct call_limits limits =
+    struct call_limits limits =
         purpose_limits(r->with->env, r->rs_silent ? LIST_AFTER_FAILURE : LIST_FOR_NEWS);
+    limits.is_routine = true;
     r->listed_us = clock_mono_us();
     enum di_err err = neighbours_refresh(r->with->neighbours, &limits, false, &changed);
     if (err == DI_OK) {

@@ -265,6 +265,7 @@ static void begin_locked(struct registrar *r, uint64_t limit, const struct call_
         l->limits =
             (struct call_limits){.deadline_us = now_us + timeout_of(WAIT_CALL),
                                  .first_us = limits->stake == STAKE_VERDICT ? 0 : limits->first_us,
+                                 .is_routine = limits->is_routine,
                                  .rtt = &r->with[i].rtt,
                                  .waker = r->env->stop.waker};
         l->limit = limit;

@@ -31,6 +31,7 @@ struct call_limits {
      * was silent last time gets only a moment, whatever the stake.
      */
     bool is_glance;
+    bool is_routine;         /* a screen's log only counts the request */
     bool hurries_firewalled; /* a firewalled peer (wire/rows.h) gets only a moment to accept */
     struct rtt *rtt;         /* learns the round trip; NULL: that of the sink */
     enum stake stake; /* of a list of peers: if another server has answered, and this one not */

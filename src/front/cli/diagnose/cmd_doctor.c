@@ -26,8 +26,6 @@
 
 #include <errno.h>
 #include <inttypes.h>
-#include <langinfo.h>
-#include <locale.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -382,9 +380,7 @@ static void check_terminal(struct doctor *d)
         doctor_report(d, NOTE, "terminal", "", "no dashboard here: %s", why);
         return;
     }
-    (void)setlocale(LC_CTYPE, "");
-    bool utf8 = strcmp(nl_langinfo(CODESET), "UTF-8") == 0;
-    (void)setlocale(LC_CTYPE, "C");
+    const bool utf8 = screen_has_utf8();
     doctor_report(d, utf8 ? CLI_EXIT_OK : NOTE, "terminal", utf8 ? "" : "export LC_ALL=C.UTF-8",
                   "%s", utf8 ? getenv("TERM") : "no UTF-8: bars and plots in ASCII");
 }
