@@ -87,6 +87,10 @@ static const struct {
      "rs listen share state announce tunnel key trust unlisted web classic discover trace"},
     {"experiment", "listen up task repeat machines join rfcs peers files seed out"},
     {"demo", "rfcs peers files seed try"},
+    /* 71c1b423 */
+    {"get", "rs listen share from state workers downloads compress up down announce key trust "
+            "unlisted web with-references classic discover trace bell"},
+    {"experiment", "listen up task repeat machines join rfcs peers files size seed out"},
 };
 
 static const char *const samples[] = {
