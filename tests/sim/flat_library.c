@@ -1,0 +1,14 @@
+/* Lets a library of the world, which has no inner folders, replace a file. Link with flat_library.ld. */
+#include "p2pdi/library/folder/hidden.h"
+
+#include <stdio.h>
+
+__typeof__(hidden_replace) __wrap_hidden_replace;
+
+/* Does not keep the old file. */
+enum di_err __wrap_hidden_replace(int dir_fd, const char *from, const char *name,
+                                  char kept[HIDDEN_PATH_SIZE])
+{
+    kept[0] = '\0';
+    return renameat(dir_fd, from, dir_fd, name) == 0 ? DI_OK : DI_IO;
+}
