@@ -1,0 +1,225 @@
+/* The verdict on a get: for each kind of snapshot, the status and all lines (docs/GET.md). */
+#include "../../support/test.h"
+
+#include "../../../src/front/batch/goal.h"
+
+#include <fnmatch.h>
+
+/* clang-format off */
+static const struct rfc_range numbers[] = {{7, 7}, {9, 9}}, seven_to_nine = {7, 9};
+static const struct peer_get
+    all = {.all = true},
+    all_from = {.all = true, .has_from = true},
+    all_and_one = {.all = true, .ranges = numbers, .count = 1},
+    one = {.ranges = numbers, .count = 1},
+    two = {.ranges = numbers, .count = 2},
+    range = {.ranges = &seven_to_nine, .count = 1},
+    range_from = {.ranges = &seven_to_nine, .count = 1, .has_from = true};
+
+/* Parts of snapshots. */
+#define AT(n) {.ip = {[15] = 1}, .port = (n)}
+#define RFC_7 {1, 1, {{7, 7}}}
+#define RFCS_7_8 {2, 1, {{7, 8}}}
+#define HERE .has_wanted = true
+#define GOT_ONE .result.done = 1, HERE, .is_wanted_offered = true, .is_any_offered = true
+#define FAILED_7 .result.failed = 1, .result.missing_count = 1, .result.missing = {{7, 7}}
+#define NOBODY_HAS_7 FAILED_7, .result.nobody = 1
+#define EIGHT_RANGES {{1, 2}, {4, 4}, {6, 6}, {8, 8}, {10, 10}, {12, 12}, {14, 14}, {16, 16}}
+#define OPEN .gaps.is_open = true
+#define TRUST .list.is_on = true, .list.serial = 1
+#define WHOLE_LIST TRUST, .list.is_strict = true, .list.is_whole = true
+#define NO_SERVER .gaps.has_no_server = true
+#define UNHEARD(why) .gaps.silent.unheard.count = 1, .gaps.silent.unheard.first = {{AT(1), why}}
+#define FOUR_UNHEARD {{AT(1), SCHED_BUSY}, {AT(2), SCHED_BUSY}, {AT(3), SCHED_BUSY}, {AT(4), SCHED_NO_TUNNEL}}
+#define WALLED(n, ...) .gaps.silent.firewalled = {.count = (n), .one = AT(2), __VA_ARGS__}
+#define DEAD(n) .gaps.dead = (n), .gaps.one_dead = AT(3)
+#define SERVERS(a_hangs, b_hangs) \
+    .gaps.server_count = 2, .gaps.servers = {{"a", DI_TIMEOUT, a_hangs}, {"b", DI_TIMEOUT, b_hangs}}
+
+/*
+ * The verdict's first line is "ok", or else the failure's status, and "short" for a shortfall. An error
+ * is "what | why | hint". A * stands for any text within its line.
+ */
+static const struct row {
+    const struct peer_get *get;
+    struct get_snapshot end;
+    const char *verdict;
+} rows[] = {
+    /* Nothing is lacking. */
+    {&all, {GOT_ONE, OPEN}, "ok"},
+    {&all, {.result.replaced = 1}, "ok"},
+    {&all, {GOT_ONE, .result.replaced = 1, .result.differing = 1}, "ok"},
+    {&one, {HERE}, "ok\nremark: nothing to download: it is here already"},
+    {&one, {HERE, TRUST}, "ok\nremark: *: it is here already"},
+    {&range, {HERE}, "ok\nremark: *: it is here already"},
+    {&range, {HERE, TRUST}, "ok\nremark: *: what the signed list has of these *"},
+    {&two, {HERE, TRUST}, "ok\nremark: *: what the signed list has of these *"},
+    {&all, {TRUST}, "ok\nremark: *: everything in the signed list *"},
+    {&all_from, {TRUST}, "ok\nremark: *: what that peer has of the signed list *"},
+    {&all_from, {.peers = 1}, "ok\nremark: *: that peer has no text that is missing here"},
+    {&all_and_one, {.is_any_offered = true}, "ok\nremark: *: everything that others have *"},
+    {&all, {.result.silent_count = 1}, "ok\nremark: *: everything that others have *"},
+    {&all, {.peers = 0}, "ok\nremark: *: no other peer is active"},
+    {&all, {.peers = 1}, "ok\nremark: *: no other peer has any RFC"},
+    {&all, {.peers = 1, .has_other_formats = true}, "ok\nremark: * any RFC as text *"},
+
+    /* Nothing is found. */
+    {&one, {NOBODY_HAS_7}, "4\nnothing to download | none of the active peers * | p2pdi ls 7"},
+    {&two, {NOBODY_HAS_7}, "4\nnothing * | p2pdi ls"},
+    {&range, {OPEN}, "4\nnothing * | p2pdi ls"},
+    {&range_from, {.is_wanted_offered = true}, "4\nnothing * | that peer does not have it *"},
+    {&range_from, {.result.silent_count = 1}, "4\nnothing * | that peer does not answer | *"},
+    {&range, {.result.silent_count = 1}, "4\nnothing * | none of the active peers *"},
+    {&one, {NOBODY_HAS_7, UNHEARD(SCHED_TIMEOUT)}, "4\nnothing * | p2pdi ls 7"},
+    {&one, {NOBODY_HAS_7, .gaps.silent.unheard.needs_tunnel = true}, "4\n* needs --tunnel *"},
+    {&one, {NOBODY_HAS_7, WALLED(1, .rfcs = RFC_7, .needs_tunnel = true)}, "4\n* needs --tunnel *"},
+    {&one, {NOBODY_HAS_7, WALLED(1, .rfcs = RFC_7)}, "4\n* | p2pdi ls 7"},
+    {&one, {NOBODY_HAS_7, WALLED(1, .needs_tunnel = true)}, "4\n* | p2pdi ls 7"},
+    {&one, {NOBODY_HAS_7, SERVERS(true, false)}, "4\nnothing *\nserver: a\nserver: b"},
+    {&one, {NOBODY_HAS_7, UNHEARD(SCHED_NO_TUNNEL)}, "1\n1 of 1 * | *no tunnel* | *later"},
+    {&one, {NOBODY_HAS_7, .gaps.silent.unheard = {5, FOUR_UNHEARD, false}}, "1\n* | *no tunnel*"},
+    {&one, {NOBODY_HAS_7, .gaps.silent.unheard = {3, FOUR_UNHEARD, false}}, "4\nnothing *"},
+    {&range, {OPEN, UNHEARD(SCHED_TIMEOUT)}, "0 short\nno answer from *"},
+    {&range, {OPEN, WALLED(1, .rfcs = RFC_7)}, "0 short\nno answer from *"},
+
+    /* Downloads fail. */
+    {&one, {FAILED_7}, "1\n1 of 1 RFCs failed (7) | every holder failed* | p2pdi peers"},
+    {&two, {GOT_ONE, NOBODY_HAS_7}, "1\n1 of 2 RFCs failed (7) | *"},
+    {&all, {FAILED_7, .gaps.silent.unheard.needs_tunnel = true}, "1\n* needs --tunnel *"},
+    {&all_from, {FAILED_7}, "1\n* | that peer did not deliver | *"},
+    {&all, {FAILED_7, .result.local = 1}, "1\n* | they could not be stored here | *doctor*"},
+    {&all, {FAILED_7, .result.local = 1, .result.mismatch = 1}, "5\n1 of 1 *"},
+    {&all, {.result = {.failed = 9, .missing_count = 8, .missing = EIGHT_RANGES}},
+     "1\n9 of 9 RFCs failed (1-2, 4, 6, 8, 10, 12, 14, 16) | *"},
+    {&all, {.result = {.failed = 10, .missing_count = 9, .missing = EIGHT_RANGES}},
+     "1\n* 14, 16 and more) | *"},
+    {&one, {NOBODY_HAS_7, .too_large = 1}, "1 short\nRFC 1 is lacking | * too large *"},
+    {&all, {GOT_ONE, .too_large = 7}, "0 short\nRFC 7 is lacking | * too large *"},
+
+    /* The user cancels. */
+    {&range, {OPEN, .result.cancelled = true}, "0"},
+    {&all, {OPEN, UNHEARD(SCHED_BUSY), .result.cancelled = true}, "0"},
+    {&all, {GOT_ONE, OPEN, UNHEARD(SCHED_BUSY), .result.cancelled = true}, "0 short\nno answer *"},
+    {&all, {GOT_ONE, OPEN, UNHEARD(SCHED_BUSY), .result.cancelled = true, .result.is_called_off = true}, "0"},
+    {&all, {FAILED_7, .result.cancelled = true}, "1\n1 of 1 *"},
+    {&all, {GOT_ONE, TRUST, .list.lacking = RFC_7, .result.cancelled = true}, "0"},
+
+    /* Copies and companions. */
+    {&all, {.result.last_flawed = 1, .result.last_undecided = 2}, "0 short\nRFC 1 here still has a flaw *"},
+    {&all, {.result.last_undecided = 1}, "0 short\nRFC 1 here could not be compared *"},
+    {&all, {.result.companions = 1}, "0 short\nthe newest rfc-index.txt is lacking | * | "},
+    {&all, {TRUST, .result.companions = 3, .list.companions = 2},
+     "0 short\nthe newest rfc-index.txt is lacking *\nerrata.json is lacking | * signed list | *"},
+    {&all_from, {GOT_ONE, .result.companions = 3}, "ok"},
+    {&two, {GOT_ONE, .cut_count = 2, .cut = {{.rfc = 7, .holder = AT(1)}, {.rfc = 9, .holder = AT(2)}}},
+     "ok\nwarning: RFC 7 here looks cut *:1 may *\nwarning: RFC 9 here looks cut *:2 may *"},
+
+    /* A signed list. */
+    {&all, {.list.is_on = true}, "4\nnothing is downloaded | * a list by a signer *"},
+    {&one, {TRUST, .list.unlisted = RFC_7}, "4\ncannot get RFC 7 | it is not in the signed list of *"},
+    {&two, {GOT_ONE, TRUST, .list.unlisted = RFCS_7_8, .list.left_out = 2}, "4\n* RFCs 7-8 | they are not *"},
+    {&all, {GOT_ONE, TRUST, .list.left_out = 1}, "ok\nremark: 1 left out, *"},
+    {&range_from, {TRUST, .is_wanted_offered = true, .list.differing = RFC_7}, "5\ncannot get RFC 7 | * differ *"},
+    {&two, {FAILED_7, TRUST, .list.differing = RFC_7}, "5\ncannot get *\n1 of 1 *"},
+    {&all, {TRUST, .list.lacking = RFC_7}, "0 short\n1 RFC is lacking (7) | * lists it, *"},
+    {&all, {FAILED_7, TRUST, .list.lacking = RFC_7}, "1\n1 of 1 *"},
+    {&all, {FAILED_7, TRUST, .list.lacking = RFCS_7_8},
+     "1 short\n1 of 1 *\n2 RFCs are lacking (7-8) | * lists them, *"},
+    {&all_from, {GOT_ONE, TRUST, .list.lacking = RFC_7}, "ok"},
+    {&all, {GOT_ONE, OPEN, WHOLE_LIST, UNHEARD(SCHED_BUSY)}, "ok\nremark: no answer * may be a newer one"},
+    {&all, {OPEN, WHOLE_LIST, UNHEARD(SCHED_BUSY), .result.companions = 2}, "0 short\n*errata*\nno answer *"},
+    {&all, {OPEN, TRUST, .list.is_whole = true, UNHEARD(SCHED_BUSY)}, "0 short\nno answer *"},
+    {&all, {OPEN, TRUST, .list.is_strict = true, UNHEARD(SCHED_BUSY)}, "0 short\nno answer *"},
+    {&all, {OPEN, WHOLE_LIST, DEAD(1), .owed = RFC_7}, "ok\ngap: 1 dead *\nremark: nothing to *"},
+    {&all, {OPEN, TRUST, WALLED(1, .companions = 0)}, "0 short\n* | it may have a newer signed list | *"},
+
+    /* Silent peers. */
+    {&one, {GOT_ONE, UNHEARD(SCHED_BUSY), DEAD(1), SERVERS(true, true)}, "ok"},
+    {&all, {OPEN, UNHEARD(SCHED_BUSY)}, "0 short\nno answer from ?::1?:1 (busy) | * | *later"},
+    {&all, {OPEN, UNHEARD(SCHED_LONG_INDEX)}, "0 short\n* | ask its owner *"},
+    {&all, {OPEN, .gaps.silent.unheard = {4, FOUR_UNHEARD, true}},
+     "0 short\n*:1 (busy), *:2 (busy), *:3 (busy), *:4 (*) | * needs --tunnel *"},
+    {&all, {OPEN, .gaps.silent.unheard = {5, FOUR_UNHEARD, false}}, "0 short\n*:4 (*) and 1 more | *"},
+    {&all, {GOT_ONE, OPEN, .gaps.is_sample = true}, "ok\nwarning: there are too many peers *"},
+    {&all, {GOT_ONE, OPEN, WALLED(1, .companions = 0)}, "ok\nremark: * either; as far as its server knows*[!)]"},
+    {&all, {GOT_ONE, OPEN, WALLED(1, .needs_tunnel = true)}, "ok\nremark: *:2, which the server *--tunnel*"},
+    {&all, {OPEN, WALLED(2, .rfcs = RFC_7, .companions = 1)},
+     "0 short\n*:2 and others, which * | nobody else has its RFC 7 | * may sleep"},
+    {&all, {OPEN, WALLED(1, .companions = 1)}, "0 short\n* | it has a newer rfc-index.txt *"},
+    {&all, {OPEN, WALLED(1, .companions = 2, .needs_tunnel = true)},
+     "0 short\n* | it has a newer errata.json * | p2pdi peer --tunnel there*"},
+    {&all, {GOT_ONE, OPEN, .gaps.silent.excused = {1, AT(4), false}},
+     "ok\nremark: no answer from *:4; as far as its server knows*[!)]"},
+    {&all, {GOT_ONE, OPEN, .gaps.silent.excused = {2, AT(4), true}}, "ok\nremark: *:4 and others; *--tunnel*"},
+
+    /* Dead peers. */
+    {&all, {GOT_ONE, OPEN, DEAD(1)}, "ok\ngap: 1 dead peer is left out (*:3)"},
+    {&all, {OPEN, DEAD(2)}, "0 short\n2 dead peers are left out (*:3 and more) | no living peer *"},
+    {&all, {GOT_ONE, OPEN, DEAD(1), .owed = RFC_7}, "0 short\n1 RFC is lacking that only a dead * (7) | *"},
+    {&all, {GOT_ONE, OPEN, DEAD(1), .owed = RFC_7, FAILED_7}, "1\n1 of 2 *\ngap: 1 dead *"},
+
+    /* Servers. */
+    {&all, {GOT_ONE, OPEN, SERVERS(false, false)}, "ok\nserver: a\nserver: b"},
+    {&all, {OPEN, SERVERS(true, false)}, "0 short\nserver: a\nserver: b\n* accepts connections, *"},
+    {&all, {OPEN, SERVERS(false, true)}, "0 short\nserver: a\nserver: b\n* accepts connections, *"},
+    {&all, {OPEN, SERVERS(true, true), NO_SERVER, .peers = 1}, "0 short\nonly the peers of an earlier list *"},
+    {&all, {NO_SERVER}, "3\ncannot get what others have | it is down | start it"},
+    {&two, {NO_SERVER, .first_absent = 1}, "3\ncannot get RFC 1 | it is down | start it"},
+    {&two, {NO_SERVER, HERE}, "ok\nremark: *: it is here already"},
+    {&one, {NO_SERVER, .peers = 1, .first_absent = 7, NOBODY_HAS_7}, "4\nnothing *"},
+};
+/* clang-format on */
+
+static void describe(const struct goal_verdict *v, struct buf *out)
+{
+    static const char *const kinds[] = {
+        [GOAL_WARNING] = "warning", [GOAL_GAP] = "gap", [GOAL_REMARK] = "remark"};
+
+    if (v->is_reached)
+        buf_append_str(out, "ok");
+    if (!v->is_reached || v->failure != CLI_EXIT_OK)
+        buf_printf(out, "%d", (int)v->failure);
+    if (v->falls_short)
+        buf_append_str(out, " short");
+    for (const struct goal_line *l = v->lines; l < v->lines + v->line_count; l++) {
+        if (l->kind == GOAL_ERROR)
+            buf_printf(out, "\n%s | %s | %s", l->error.what, l->error.why, l->error.hint);
+        else if (l->kind == GOAL_SERVER)
+            buf_printf(out, "\nserver: %s", l->server.name);
+        else
+            buf_printf(out, "\n%s: %s", kinds[l->kind], l->sentence);
+    }
+    buf_append_char(out, '\0');
+}
+
+static size_t count_newlines(const char *text)
+{
+    size_t count = 0;
+
+    for (const char *at = strchr(text, '\n'); at != NULL; at = strchr(at + 1, '\n'))
+        count++;
+    return count;
+}
+
+TEST(each_snapshot_gets_its_status_and_its_lines)
+{
+    static const struct problem no_server = {.why = "it is down", .hint = "start it"};
+    static struct goal_verdict v; /* each verdict has to replace the one before */
+    size_t wrong = 0;
+
+    for (const struct row *r = rows; r < rows + sizeof(rows) / sizeof(rows[0]); r++) {
+        struct buf text;
+
+        goal_judge(&(struct goal){.get = r->get, .end = &r->end, .no_server = &no_server}, &v);
+        buf_init(&text, SIZE_MAX);
+        describe(&v, &text);
+        if (v.line_count != count_newlines(r->verdict) ||
+            fnmatch(r->verdict, buf_bytes(&text), 0) != 0) {
+            print_message("row %td expects:\n%s\nbut gets:\n%s\n\n", r - rows, r->verdict,
+                          buf_bytes(&text));
+            wrong++;
+        }
+        buf_fini(&text);
+    }
+    assert_int_equal(wrong, 0);
+}
