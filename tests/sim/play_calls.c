@@ -1,0 +1,110 @@
+/* The steps of a play that count calls within the user's peer, or let them fail. One thread. */
+#include "play.h"
+
+#include "p2pdi/common/state/queue_file.h"
+#include "p2pdi/library/store/library.h"
+#include "p2pdi/peer/discover/neighbours.h"
+#include "p2pdi/peer/discover/seek.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define FUNCTIONS_MAX 16
+
+static struct function {
+    const char *name;
+    long calls;
+    bool is_broken;
+    long only_call; /* the one that fails, from 1 on; 0: all do */
+} functions[FUNCTIONS_MAX];
+
+/* Finds or adds the function that the text's first word names. */
+static struct function *function_of(const char *text)
+{
+    const struct slice name = {text, strcspn(text, " ")};
+    struct function *f = functions;
+
+    while (f->name != NULL && !slice_equal(slice_of(f->name), name))
+        EXPECT(++f < functions + FUNCTIONS_MAX);
+    if (f->name == NULL)
+        f->name = must(strndup(name.p, name.n));
+    return f;
+}
+
+/* Counts a call. Is it to fail? */
+static bool fails(const char *name)
+{
+    if (task_proc() != w.host[PEER].proc)
+        return false;
+    struct function *f = function_of(name);
+
+    f->calls++;
+    return f->is_broken && (f->only_call == 0 || f->only_call == f->calls);
+}
+
+/* play.ld lists these functions, too. */
+#define MAY_FAIL(name, parameters, ...)                                                            \
+    __typeof__(name) __real_##name, __wrap_##name;                                                 \
+    enum di_err __wrap_##name parameters                                                           \
+    {                                                                                              \
+        if (fails(#name))                                                                          \
+            return DI_NOMEM;                                                                       \
+        return __real_##name(__VA_ARGS__);                                                         \
+    }
+
+/* clang-format off */
+MAY_FAIL(select_wanted, (struct catalog *c, const struct peer_get *what, bool known, struct numbers *out),
+         c, what, known, out)
+MAY_FAIL(numbers_sort, (struct numbers *s), s)
+MAY_FAIL(numbers_sorted, (const struct numbers *s, struct numbers *out), s, out)
+MAY_FAIL(downloads_pool, (struct downloads *d, struct pool **out), d, out)
+MAY_FAIL(downloads_serial_pool, (struct downloads *d, struct pool **out), d, out)
+MAY_FAIL(waits_extend, (struct waits *s, struct get_wait *get, struct pool *pool, const struct numbers *more),
+         s, get, pool, more)
+MAY_FAIL(neighbours_list_missed,
+         (struct neighbours *n, const struct addr *only, struct missed_neighbour **out, size_t *count),
+         n, only, out, count)
+MAY_FAIL(copies_check,
+         (struct copies *c, const struct peer_get *what, enum copies_replace which, struct copies_result *out),
+         c, what, which, out)
+MAY_FAIL(queue_file_save, (const char *dir, const char *name, struct queue_file *q), dir, name, q)
+/* clang-format on */
+
+__typeof__(library_is_away) __wrap_library_is_away;
+__typeof__(seeker_look) __real_seeker_look, __wrap_seeker_look;
+
+bool __wrap_library_is_away(const struct library *lib)
+{
+    (void)lib;
+    return fails("library_is_away");
+}
+
+void __wrap_seeker_look(struct seeker *s)
+{
+    if (!fails("seeker_look"))
+        __real_seeker_look(s);
+}
+
+static void breaks(struct host *h, const char *text)
+{
+    struct function *f = function_of(text);
+
+    (void)h;
+    f->is_broken = true;
+    f->calls = 0;
+    f->only_call = strtol(text + strlen(f->name), NULL, 10);
+}
+
+static void called(struct host *h, const char *text)
+{
+    const struct function *f = function_of(text);
+
+    (void)h;
+    play_expect_number((double)f->calls, text + strlen(f->name));
+}
+
+const struct play_verb play_call_verbs[] = {
+    {"breaks", breaks}, /* that function fails from here on; with a number, only that call of it */
+    {"called", called}, /* that function so often in this play, such as "copies_check 1-2" */
+    {NULL, NULL},
+};

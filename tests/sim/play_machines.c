@@ -1,0 +1,298 @@
+/* The steps of a play that set up machines, and that let them fail. One thread. */
+#include "play.h"
+
+#include "p2pdi/common/base/number_set.h"
+#include "p2pdi/library/companion/trust.h"
+#include "p2pdi/rs/rs.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define SECOND_SERVER 7
+#define SCATTERED_RFCS 300
+#define SCATTERED_FIRST 100000
+
+static const char *options; /* of the program that starts */
+static struct state_dir states[HOSTS_MAX];
+static struct sock *mute_ports[HOSTS_MAX];
+
+static bool is_server(const struct host *h)
+{
+    return h->at == SERVER || h->at == SECOND_SERVER;
+}
+
+/* Reads the first word of the text, such as "1-3,7". */
+static struct number_set numbers_in(const char *text)
+{
+    struct number_set rfcs = {0};
+
+    EXPECT(number_set_parse(&rfcs, (struct slice){text, strcspn(text, " ")}));
+    return rfcs;
+}
+
+/* ---- libraries ------------------------------------------------------------------------------- */
+
+/* The file is a day old, since a peer does not trust one that has just been written. */
+static void put_file(struct host *h, const char *path, const char *bytes, size_t size)
+{
+    h->wall_offset_s -= DAY / SECOND;
+    disk_put(h->disk, path, bytes, size);
+    h->wall_offset_s += DAY / SECOND;
+}
+
+static void has(struct host *h, const char *text)
+{
+    const struct number_set rfcs = numbers_in(text);
+    const size_t size = scene_has(text, "cut") ? PLAY_RFC_BYTES / 2 + 3 : PLAY_RFC_BYTES;
+    char bytes[PLAY_RFC_BYTES], path[32];
+
+    memcpy(bytes, scene_text(size), size);
+    if (scene_has(text, "other"))
+        bytes[0] = 'S';
+    for (size_t i = 0; i < rfcs.count; i++) {
+        (void)snprintf(path, sizeof(path), "/lib/rfc%u.txt", rfcs.at[i]);
+        put_file(h, path, bytes, size);
+    }
+}
+
+static void scatters(struct host *h, const char *text)
+{
+    const long step = strtol(text, NULL, 10);
+    char path[40];
+
+    for (long i = 0; i < SCATTERED_RFCS; i++) {
+        (void)snprintf(path, sizeof(path), "/lib/rfc%ld.txt", SCATTERED_FIRST + i * step);
+        put_file(h, path, "text\n", strlen("text\n"));
+    }
+}
+
+static const char rfc_index[] = "(CREATED ON: 01/02/2020.)\n\n"
+                                "1 Fish. A. Pike. May 2019. (Format: TXT) (Status: UNKNOWN)\n\n";
+
+static void has_index(struct host *h, const char *text)
+{
+    (void)text;
+    put_file(h, "/lib/rfc-index.txt", rfc_index, strlen(rfc_index));
+}
+
+static void loses(struct host *h, const char *text)
+{
+    (void)h;
+    EXPECT(file_unlink(text) == 0);
+}
+
+static void locks(struct host *h, const char *text)
+{
+    EXPECT(inode_lock(must(file_open(text, O_RDONLY, 0)), h));
+}
+
+static void trust(struct host *h, const char *text)
+{
+    struct sums_entry entries[RFCS_MAX];
+    struct sums list = {.serial = WALL_S, .entries = entries};
+    struct buf body;
+
+    (void)h;
+    trust_begin(
+        &(struct trust_config){.signers.count = 1, .takes_unlisted = scene_has(text, "unlisted")});
+    if (text[0] == '\0')
+        return;
+    const struct number_set rfcs = numbers_in(text);
+
+    EXPECT(rfcs.count < RFCS_MAX);
+    for (; list.count < rfcs.count; list.count++) {
+        entries[list.count].file = rfcs.at[list.count];
+        sha256_of(scene_text(PLAY_RFC_BYTES), PLAY_RFC_BYTES, &entries[list.count].sha256);
+    }
+    if (scene_has(text, "index")) {
+        EXPECT(companion_judge(COMPANION_INDEX, slice_of(rfc_index), WALL_S,
+                               &list.editions[COMPANION_INDEX]) == NULL);
+        entries[list.count].file = SUMS_COMPANION(COMPANION_INDEX);
+        sha256_of(rfc_index, strlen(rfc_index), &entries[list.count++].sha256);
+    }
+    buf_init(&body, SUMS_MAX);
+    buf_append_str(&body, SSHSIG_END);
+    sums_format(&list, &body);
+    EXPECT(trust_receive(buf_slice(&body)) == NULL);
+}
+
+/* ---- programs -------------------------------------------------------------------------------- */
+
+static void start_server(void *proc)
+{
+    struct proc *p = proc;
+    const struct rs_config cfg = {
+        .listen = scene_addr((int)p->host->at), .state = "/state", .workers = 2};
+    char why[DI_WHY_SIZE];
+
+    EXPECT(rs_start(&cfg, &p->rs, why) == DI_OK);
+}
+
+static void start_peer(void *proc)
+{
+    struct proc *p = proc;
+    struct peer_config cfg = {.listen = scene_addr((int)p->host->at),
+                              .library = "/lib",
+                              .state = &states[p->host->at],
+                              .state_root = "/state",
+                              .compress = PEER_COMPRESS_NEVER,
+                              .may_tunnel = true,
+                              .is_manual = scene_has(options, "manual"),
+                              .tunnels = scene_has(options, "tunnel"),
+                              .only_downloads = scene_has(options, "taker"),
+                              .up_rate = scene_has(options, "slow") ? PLAY_RFC_BYTES / 5 : 0,
+                              .on_event = play_on_event};
+    char why[DI_WHY_SIZE];
+
+    if (scene_has(options, "S") || !scene_has(options, "T"))
+        cfg.rs[cfg.rs_count++] = scene_addr(SERVER);
+    if (scene_has(options, "T"))
+        cfg.rs[cfg.rs_count++] = scene_addr(SECOND_SERVER);
+    if (scene_has(options, "moved"))
+        cfg.listen.port++;
+    EXPECT(state_dir_open("/state", "peer", &states[p->host->at], why) == DI_OK);
+    EXPECT(peer_start(&cfg, &p->peer, why) == DI_OK);
+    EXPECT(scene_has(options, "unscanned") || peer_wait_scanned(p->peer) == DI_OK);
+    EXPECT(p->host->at == PEER || peer_register(p->peer, MINUTE) == DI_OK);
+}
+
+static void starts(struct host *h, const char *text)
+{
+    EXPECT(h->proc == NULL);
+    if (mute_ports[h->at] != NULL)
+        sock_close(mute_ports[h->at]);
+    mute_ports[h->at] = NULL;
+    h->proc = must(malloc(sizeof(*h->proc)));
+    *h->proc = (struct proc){.host = h, .disk = h->disk};
+    options = text;
+    task_join(task_start(h->proc, "main", is_server(h) ? start_server : start_peer, h->proc));
+}
+
+static void serves(struct host *h, const char *text)
+{
+    has(h, text);
+    starts(h, text);
+    scene_sleep(6 * SECOND); /* it has its tether, and has told its server what it holds */
+}
+
+static void stops(struct host *h, const char *text)
+{
+    (void)text;
+    if (is_server(h)) {
+        rs_stop(h->proc->rs);
+    } else {
+        peer_cancel(h->proc->peer);
+        if (h->at == PEER)
+            play_await_commands();
+        peer_stop(h->proc->peer);
+        state_dir_close(&states[h->at]);
+    }
+    h->proc = NULL;
+}
+
+static void dies(struct host *h, const char *text)
+{
+    (void)text;
+    /* The world drops what a crashed process sends, but a real system ends its connections. */
+    for (struct sock *s = w.socks; s != NULL; s = s->next) {
+        if (s->proc == h->proc && s->other != NULL) {
+            s->other->got_fin = true;
+            sock_wake(s->other);
+        }
+    }
+    world_crash(h->proc, false);
+}
+
+static void hangs(struct host *h, const char *text)
+{
+    dies(h, text);
+    mute_ports[h->at] = scene_listen((int)h->at, NULL);
+}
+
+static const char *answers[HOSTS_MAX];
+
+static void repeat_answer(void *sock)
+{
+    struct sock *s = sock;
+
+    while (scene_receive(s)[0] != '\0')
+        scene_send(s, "%s", answers[s->host->at]);
+}
+
+static void play_peer(struct host *h, const char *status, const char *body)
+{
+    char *answer = NULL;
+
+    EXPECT(asprintf(&answer, "P2P-DI/1.0 %s\r\nContent-Length: %zu\r\n\r\n%s", status, strlen(body),
+                    body) > 0);
+    answers[h->at] = answer;
+    (void)scene_listen((int)h->at, repeat_answer);
+    (void)scene_register((int)h->at, "");
+}
+
+static void answers_with(struct host *h, const char *text)
+{
+    play_peer(h, text, "");
+}
+
+static void offers(struct host *h, const char *text)
+{
+    char rows[256];
+
+    (void)snprintf(rows, sizeof(rows),
+                   "RFC\tTitle\tHostname\tPort\tTTL\tSize\tSHA-256\n%u\tFish\t10.0.0.%"
+                   "u\t4000\t7200\t%d\t%064d\n",
+                   numbers_in(text).at[0], h->at + 1,
+                   scene_has(text, "huge") ? 1 << 30 : PLAY_RFC_BYTES, 1);
+    play_peer(h, "200 OK", rows);
+}
+
+static void claims(struct host *h, const char *text)
+{
+    h->is_firewalled = true;
+    (void)scene_ask((int)h->at, SERVER, "KEEP-ALIVE" V1 "Cookie: %s\r\nHolds: %s\r\n",
+                    scene_register((int)h->at, ""), text);
+}
+
+/* ---- the network ----------------------------------------------------------------------------- */
+
+static void is(struct host *h, const char *text)
+{
+    h->is_firewalled = strcmp(text, "firewalled") == 0;
+    w.cut[PEER][h->at] = w.cut[h->at][PEER] = strcmp(text, "isolated") == 0;
+    EXPECT(h->is_firewalled || w.cut[PEER][h->at] || strcmp(text, "open") == 0);
+}
+
+static void delay(struct host *h, const char *text)
+{
+    (void)h;
+    w.delay_us = (int64_t)(strtod(text, NULL) * SECOND);
+}
+
+const struct play_verb play_machine_verbs[] = {
+    {"has", has},             /* these RFCs; "cut": half of each; "other": another edition */
+    {"scatters", scatters},   /* has 300 RFCs from 100000 on, which lie so far apart */
+    {"has-index", has_index}, /* rfc-index.txt */
+    {"loses", loses},         /* that file */
+    {"locks", locks},         /* that file, as another process would */
+    /* All peers trust a list of these RFCs, or lack a list. Further words: "index", "unlisted". */
+    {"trust", trust},
+    /*
+     * Each peer but the user's registers. "T", "ST": its servers, if not S. "slow": an RFC takes five
+     * seconds. "moved": at another port. "taker": it only downloads. Also "tunnel", "manual"
+     * and "unscanned".
+     */
+    {"starts", starts},
+    {"serves", serves},        /* has, and starts */
+    {"stops", stops},          /* in the regular way */
+    {"dies", dies},            /* its port refuses connections */
+    {"hangs", hangs},          /* its port accepts connections, and answers nothing */
+    {"answers", answers_with}, /* a played peer gives that status to each request */
+    {"offers", offers}, /* a played peer lists an unknown edition of that RFC; "huge": of 1 GiB */
+    {"claims", claims}, /* a played peer behind a firewall sends that value of Holds */
+    {"is", is},         /* "open", "firewalled", or "isolated" from the user's peer */
+    {"delay", delay},   /* of each packet, in seconds */
+    {NULL, NULL},
+};
