@@ -27,6 +27,7 @@ struct holder {
 struct team {
     struct sched *sched;
     struct holder holder[2];
+    bool has_complete_neighbour;
     int threads;
     int64_t now_us;
 };
@@ -36,24 +37,31 @@ static void offer(struct team *t, int holder, uint32_t rfc)
     assert_int_equal(sched_want_on(t->sched, rfc, &(struct sched_terms){0}), DI_OK);
     assert_int_equal(
         sched_on_offer(t->sched, rfc, &t->holder[holder].at, BYTES, &(struct sha256){{1}}), DI_OK);
-    if (holder == NEIGHBOUR)
+    if (holder == NEIGHBOUR && !t->has_complete_neighbour)
         sched_on_fresh_offer(t->sched, rfc, &t->holder[holder].at);
 }
 
-static struct team begin(int neighbour_bytes_a_tick)
+static struct team begin_with(const struct sched_config *cfg, int neighbour_bytes_a_tick,
+                              bool is_complete)
 {
     struct team t = {
         .holder = {{.at = addr_ipv4(10, 0, 0, 1, 1), .bytes_a_tick = FAST},
                    {.at = addr_ipv4(10, 0, 0, 2, 1), .bytes_a_tick = neighbour_bytes_a_tick}},
+        .has_complete_neighbour = is_complete,
         .threads = 2,
         .now_us = START_US};
 
-    assert_int_equal(sched_new(&(struct sched_config){0}, 1, &t.sched), DI_OK);
+    assert_int_equal(sched_new(cfg, 1, &t.sched), DI_OK);
     for (uint32_t rfc = 1; rfc <= DOCS; rfc++)
         offer(&t, LEAD, rfc);
-    for (uint32_t rfc = 1; rfc <= DOCS * 3 / 4; rfc++)
+    for (uint32_t rfc = 1; rfc <= (is_complete ? DOCS : DOCS * 3 / 4); rfc++)
         offer(&t, NEIGHBOUR, rfc);
     return t;
+}
+
+static struct team begin(int neighbour_bytes_a_tick)
+{
+    return begin_with(&(struct sched_config){0}, neighbour_bytes_a_tick, false);
 }
 
 static void end_link(struct team *t, struct holder *h, enum sched_why why)
@@ -213,4 +221,62 @@ TEST(a_slow_neighbour_takes_over_if_the_lead_leaves)
     run(&t, 1.1);
     assert_int_equal(t.holder[NEIGHBOUR].done, 5);
     sched_free(t.sched);
+}
+
+TEST(a_much_slower_neighbour_is_found_out_beside_a_slow_lead_too)
+{
+    struct team t = begin(FAST / 1000);
+
+    t.holder[LEAD].bytes_a_tick = FAST / 50;
+    run(&t, 2);
+    assert_false(sched_needs_news(t.sched));
+    sched_free(t.sched);
+}
+
+static enum sched_way way_by_server(const struct addr *holder)
+{
+    const struct addr lead = addr_ipv4(10, 0, 0, 1, 1);
+
+    return addr_equal(holder, &lead) ? SCHED_WAY_AT_SERVER : SCHED_WAY_TUNNEL;
+}
+
+TEST(a_costly_neighbour_is_asked_only_if_it_is_clearly_faster)
+{
+    static const struct {
+        enum sched_wifi wifi;
+        bool is_wireless[2], has_tunnel, has_far_server, is_complete, is_faster, shares;
+    } cases[] = {
+        {.wifi = SCHED_WIFI_UNKNOWN, .shares = true},
+        {.wifi = SCHED_WIFI_LIKELY},
+        {.wifi = SCHED_WIFI_LIKELY, .is_faster = true, .shares = true},
+        {.wifi = SCHED_WIFI_LIKELY, .is_wireless = {true, true}, .shares = true},
+        {.wifi = SCHED_WIFI_LIKELY, .is_wireless = {false, true}, .is_complete = true},
+        {.wifi = SCHED_WIFI_LIKELY, .is_complete = true, .shares = true}, /* a mirror on a cable */
+        {.wifi = SCHED_WIFI_STATED, .is_complete = true},
+        {.wifi = SCHED_WIFI_UNKNOWN, .has_tunnel = true},
+        {.wifi = SCHED_WIFI_UNKNOWN, .has_tunnel = true, .has_far_server = true, .shares = true},
+        {.wifi = SCHED_WIFI_DENIED, .has_tunnel = true, .shares = true},
+    };
+
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        const struct sched_config cfg = {.way_to = cases[i].has_tunnel ? way_by_server : NULL};
+        struct team t =
+            begin_with(&cfg, cases[i].is_faster ? FAST / 2 : FAST / 5, cases[i].is_complete);
+        const struct sched_neighbours neighbours = {
+            .self = 3,
+            .others = {1, 2},
+            .at = {t.holder[LEAD].at, t.holder[NEIGHBOUR].at},
+            .is_wireless = {cases[i].is_wireless[LEAD], cases[i].is_wireless[NEIGHBOUR]},
+            .has_far_server = cases[i].has_far_server,
+            .wifi = cases[i].wifi,
+            .count = 2};
+
+        sched_set_neighbours(t.sched, &neighbours);
+        t.holder[LEAD].bytes_a_tick = FAST / 5;
+        run(&t, 4);
+        if ((2 * t.holder[NEIGHBOUR].done > t.holder[LEAD].done) != cases[i].shares)
+            fail_msg("case %zu: %d from the neighbour, %d from the lead", i,
+                     t.holder[NEIGHBOUR].done, t.holder[LEAD].done);
+        sched_free(t.sched);
+    }
 }

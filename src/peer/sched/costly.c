@@ -1,0 +1,42 @@
+/* Tells which holders are costly beside the lead. Pure, under the caller's lock. */
+#include "costly.h"
+
+static bool is_wireless(const struct sched *s, const struct holder *h)
+{
+    const struct sched_neighbours *n = &s->neighbours;
+
+    for (size_t i = 0; i < n->count; i++)
+        if (n->is_wireless[i] && addr_equal(&n->at[i], &h->addr))
+            return true;
+    return false;
+}
+
+bool costly_has_detour(const struct sched *s, const struct holder *h)
+{
+    return h->way == SCHED_WAY_TUNNEL || is_wireless(s, h);
+}
+
+static bool are_most_behind_tunnels(const struct sched *s)
+{
+    const unsigned others = HASH_COUNT(s->holders) - 1;
+    unsigned tunnels = 0;
+
+    /* A holder is forgotten whenever it offers nothing that is wanted. */
+    if (others == 0)
+        return s->trial.is_costly;
+    for (const struct holder *h = s->holders; h != NULL; h = h->hh.next)
+        if (h->way == SCHED_WAY_TUNNEL)
+            tunnels++;
+    return 2 * tunnels > others;
+}
+
+bool costly_beside(const struct sched *s, const struct holder *lead)
+{
+    const struct sched_neighbours *n = &s->neighbours;
+
+    if (n->wifi == SCHED_WIFI_DENIED)
+        return false;
+    if (n->wifi != SCHED_WIFI_UNKNOWN && !is_wireless(s, lead))
+        return true;
+    return lead->way == SCHED_WAY_AT_SERVER && !n->has_far_server && are_most_behind_tunnels(s);
+}
