@@ -43,15 +43,16 @@ def open_namespace():
 class Host:
     """Others see it at `ip`. Behind NAT its own address is another, and it gets only answers to what it has sent."""
 
-    def __init__(self, number, has_nat):
+    def __init__(self, number, has_nat, prefix):
         self.number, self.ip = number, f"10.9.0.{number + 1}"
+        self.env = {}  # further variables for its programs
         with ThreadPoolExecutor(1) as thread:
             self.namespace, self.device = thread.submit(open_namespace).result()
         self.enter = ["nsenter", f"--net=/proc/{os.getpid()}/fd/{self.namespace}"]
         own_ip = f"192.168.0.{number + 1}" if has_nat else self.ip
         self.run("ip", "-batch", "-", input="link set lo up\n"
                                             "link set eth0 txqueuelen 10000 up\n"
-                                            f"addr add {own_ip}/24 dev eth0 noprefixroute\n"
+                                            f"addr add {own_ip}/{prefix} dev eth0 noprefixroute\n"
                                             "route add default dev eth0 congctl cubic\n")
         if has_nat:
             self.run("nft", "table ip nat { chain out { type nat hook postrouting priority 100; "
@@ -117,11 +118,12 @@ class Program:
 class Network(contextlib.ExitStack):
     """At its end, its programs, files and hosts go. The homes of the programs are below `directory`."""
 
-    def __init__(self, host_count, behind_nat=(), directory="."):
+    def __init__(self, host_count, behind_nat=(), directory=".", prefix=24):
         super().__init__()
         self.top = Path(self.enter_context(tempfile.TemporaryDirectory(prefix="line.", dir=directory))).absolute()
         self.env, self.programs, self.link_count = dict(os.environ), [], 0
-        self.hosts = [self.enter_context(contextlib.closing(Host(n, n in behind_nat))) for n in range(host_count)]
+        self.hosts = [self.enter_context(contextlib.closing(Host(n, n in behind_nat, prefix)))
+                      for n in range(host_count)]
         self.carrier = self.enter_context(subprocess.Popen([CARRIER], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                                                            text=True, pass_fds=[host.device for host in self.hosts]))
         for host in self.hosts:
@@ -140,6 +142,13 @@ class Network(contextlib.ExitStack):
         """Connects the hosts with these numbers, in one direction."""
         self.order("way", sender, receiver, *links)
 
+    def call_wireless(self, number):
+        """Lets the system of that host tell p2pdi that its interface is Wi-Fi."""
+        interface = self.top / "wireless/sys/class/net/eth0"
+        interface.mkdir(parents=True, exist_ok=True)
+        (interface / "uevent").write_text("DEVTYPE=wlan\n")
+        self.hosts[number].env["P2PDI_SYSTEM_ROOT"] = str(self.top / "wireless")
+
     def set_loss(self, share):
         self.order("loss", share)
 
@@ -152,7 +161,7 @@ class Network(contextlib.ExitStack):
         return Path(tempfile.mkdtemp(dir=self.top))
 
     def start(self, host, command, home=None):
-        program = Program(host, home or self.new_home(), command, self.env)
+        program = Program(host, home or self.new_home(), command, {**self.env, **host.env})
         self.callback(program.close)
         self.programs.append(program)
         return program

@@ -26,6 +26,10 @@ class Net:
     queue_ms: float = 100  # of each link
     limits_only_sending: bool = False  # no host has a limit for what it receives
     air: float = 0  # one channel that all receivers share, for both directions
+    channels: int = 1  # so many access points of that rate, which the hosts take in turn
+    wired: int = 0  # so many receivers, the last ones, have a cable instead
+    hides_air: bool = False  # the system does not tell that a host is on the air, as in a virtual machine
+    has_own_wifi: bool = False  # each receiver has a fast Wi-Fi and a subnet of its own
     hub: float = 0  # a VPN's hub, which has this rate in each direction
     is_holder_inside: bool = False  # the holder is on that channel too, or a client of that VPN
     office_line: float = 0  # to a second office
@@ -35,11 +39,18 @@ class Net:
     has_tunnels: bool = False
     is_last_slow: bool = False  # the last receiver has a tenth of the rates, and its time does not count
     last_up_kb: float = 0  # the last receiver's --up
+    holder_up_kb: float = 0  # the holder's --up
+    mirrors: int = 0  # so many receivers, the first ones, have all documents already
     apart_s: float = 0  # between the starts of the receivers; the longest download counts
     want: str = "all"  # or "one" large RFC; or "shares": each host has a part, and wants the rest
 
+    def on_air(self):
+        if not self.air:
+            return ()
+        return range(0 if self.is_holder_inside else 1, self.receivers + 1 - self.wired)
+
     def scaled(self, factor):
-        rates = ("down", "up", "holder", "server", "air", "hub", "office_line", "last_up_kb")
+        rates = ("down", "up", "holder", "server", "air", "hub", "office_line", "last_up_kb", "holder_up_kb")
         return replace(self, **{rate: getattr(self, rate) * factor for rate in rates})
 
 
@@ -64,7 +75,10 @@ def build(net, directory):
     if net.has_holder_nat:
         behind_nat.add(0)
 
-    network = line.Network(len(rates), behind_nat, directory)
+    network = line.Network(len(rates), behind_nat, directory, 32 if net.has_own_wifi else 24)
+    if not net.hides_air:
+        for host in receivers if net.has_own_wifi else net.on_air():
+            network.call_wireless(host)
     ups = [network.add_link(up, net.trip_ms / 4, net.queue_ms) for up, _ in rates]
     downs = [network.add_link(down, net.trip_ms / 4, net.queue_ms) for _, down in rates]
     shared_links = add_shared_links(network, net)
@@ -78,15 +92,17 @@ def build(net, directory):
 def add_shared_links(network, net):
     """Returns a function that lists the shared links between two hosts."""
     inside = range(0 if net.is_holder_inside else 1, net.receivers + 1)
-    if net.air:
-        inward = outward = network.add_link(net.air, 0, net.queue_ms)
-    elif net.hub:
+    channels = [network.add_link(net.air, 0, net.queue_ms) for _ in range(net.channels) if net.air]
+    if net.hub:
         inward, outward = (network.add_link(net.hub, 0, net.queue_ms) for _ in range(2))
     elif net.office_line:
         inward, outward = (network.add_link(net.office_line, OFFICES_APART_MS / 2, net.queue_ms) for _ in range(2))
         inside = range(1, net.away + 1)
     else:
         inside = ()
+
+    def air_of(host):
+        return [channels[host % net.channels]] if host in net.on_air() else []
 
     def between(sender, receiver):
         if net.office_line and sender in inside and receiver in inside:
@@ -98,7 +114,7 @@ def add_shared_links(network, net):
             links.append(inward)
         return links
 
-    return between
+    return lambda sender, receiver: air_of(sender) + between(sender, receiver) + air_of(receiver)
 
 
 def bound_s(net, size_bytes):
@@ -106,13 +122,15 @@ def bound_s(net, size_bytes):
     mbit = size_bytes * 8e-6 * WITH_HEADERS
     if net.want == "shares":
         return mbit * net.receivers / (net.receivers + 1) / net.down
-    at_once = 1 if net.apart_s else net.receivers
+    at_once = 1 if net.apart_s else net.receivers - net.mirrors
     passed_on = net.receivers * net.up
     if net.wall:
         passed_on = min(passed_on, net.server) if net.has_tunnels else 0
     crossings = 2 if net.is_holder_inside else 1
-    rates = [net.down, net.holder, (net.holder + passed_on) / at_once, net.office_line, net.hub / at_once,
-             net.air * WITH_HEADERS / WITH_ACKS / at_once / crossings]
+    source = (net.holder_up_kb * 0.008 or net.holder) + net.mirrors * net.up
+    air = net.air * net.channels * WITH_HEADERS / WITH_ACKS
+    rates = [net.down, source, (source + passed_on) / at_once, net.office_line, net.hub / at_once,
+             air / max(at_once - net.wired, 1) / crossings]
     return mbit / min(rate for rate in rates if rate)
 
 
@@ -130,6 +148,8 @@ class Download:
         options = ["--json", "-q", "--rs", self.server.ip, "--share", "rfcs"]
         if self.net.last_up_kb and host is self.hosts[-1]:
             options += ["--up", f"{self.net.last_up_kb:g}k"]
+        if self.net.holder_up_kb and host.number == 0:
+            options += ["--up", f"{self.net.holder_up_kb:g}k"]
         self.peers[host] = self.network.start(host, [self.program, *words, *options], self.homes[host])
         return self.peers[host]
 
@@ -150,7 +170,7 @@ class Download:
         for host in self.hosts:
             if self.net.want == "shares":
                 self.start_peer(host, self.files[host.number::len(self.hosts)])
-            elif host.number == 0:
+            elif host.number <= self.net.mirrors:
                 self.start_peer(host, self.files)
             elif not is_fresh:
                 self.start_peer(host, [])
@@ -160,7 +180,7 @@ class Download:
         """Starts the downloads. Returns when each host has begun whose time counts."""
         wish = self.files[0].stem[len("rfc"):] if self.net.want == "one" else "all"
         began = {}
-        for host in self.hosts if self.net.want == "shares" else self.hosts[1:]:
+        for host in self.hosts if self.net.want == "shares" else self.hosts[1 + self.net.mirrors:]:
             if began:
                 time.sleep(self.net.apart_s)
             began[host] = time.monotonic()
@@ -191,6 +211,9 @@ class Download:
 
 
 AIR = Net(down=FAST, up=FAST, holder=FAST, trip_ms=4, air=8)
+THIN = replace(AIR, air=40, holder=4)
+LINE = Net(receivers=13, down=2, up=2, holder=40, trip_ms=40, office_line=0.8, away=7, apart_s=0.3)
+MIRRORS = Net(receivers=2, mirrors=1, down=20, up=2, holder=2)
 HOME = Net(down=5, up=0.5, holder=FAST, trip_ms=30)
 NAT = Net(trip_ms=20, wall="nat")
 TUNNEL = replace(NAT, has_tunnels=True)
@@ -209,11 +232,33 @@ KINDS = {
     "air-all": replace(AIR, air=16, is_holder_inside=True),
     "air-isolated": replace(AIR, wall="isolated"),
     "air-tunnel": replace(AIR, wall="isolated", has_tunnels=True),
+    "air-2": replace(AIR, receivers=2, air=4),
+    "air-30": replace(AIR, receivers=29, air=10),
+    "air-late": replace(AIR, air=4, apart_s=3),
+    "air-trickle": replace(AIR, apart_s=0.5),
+    "air-far": replace(AIR, office_line=FAST, away=6),
+    "air-mixed": replace(AIR, wired=3, air=4),
+    "air-points": replace(AIR, receivers=12, channels=3, holder=20),
+    "air-points-6": replace(AIR, receivers=12, channels=6, holder=10),
+    "air-points-all": replace(AIR, receivers=12, channels=6, is_holder_inside=True),
+    "air-vm": replace(AIR, hides_air=True),
+    "air-vm-tunnel": replace(AIR, hides_air=True, wall="nat", has_tunnels=True),
+    "air-thin": THIN,
+    "air-thin-20": replace(THIN, receivers=20),
+    "air-half": replace(THIN, air=12),
+    "air-mixed-thin": replace(THIN, wired=3),
+    "air-late-thin": replace(THIN, apart_s=3),
+    "air-up": replace(AIR, air=40, holder_up_kb=500),
+    "air-up-tunnel": replace(AIR, air=40, holder_up_kb=500, wall="isolated", has_tunnels=True),
+    "air-branch": replace(AIR, air=40, office_line=4, away=6),
     "home": HOME,
     "home-20": replace(HOME, receivers=20),
     "home-weak": replace(HOME, holder=4),
     "home-nat": replace(HOME, wall="nat"),
     "home-tunnel": replace(HOME, wall="nat", has_tunnels=True),
+    "home-wifi": replace(HOME, has_own_wifi=True),
+    "home-weak-wifi": replace(HOME, holder=4, has_own_wifi=True),
+    "home-trickle": Net(receivers=13, down=10, up=1, holder=50, trip_ms=2, apart_s=0.3),
     "nat": NAT,
     "nat-20": replace(NAT, receivers=20, holder=16),
     "nat-apart": replace(NAT, server=4),
@@ -233,4 +278,13 @@ KINDS = {
     "one-20": Net(want="one", receivers=20),
     "late": Net(apart_s=2),
     "late-home": replace(HOME, apart_s=2),
+    "far-late": Net(receivers=2, down=30, up=3, holder=600, trip_ms=100, hub=30, apart_s=2),
+    "crawl": Net(receivers=10, down=2, up=0.1, trip_ms=2, apart_s=0.3),
+    "crawl-late": Net(receivers=11, down=2, up=0.2, trip_ms=2, apart_s=2),
+    "line-thin": Net(receivers=10, down=5, up=5, holder=2.5, office_line=1, away=5, apart_s=0.3),
+    "line-thinner": LINE,
+    "line-thinnest": replace(LINE, office_line=0.4),
+    "mirrors-2": MIRRORS,
+    "mirrors-2-far": replace(MIRRORS, trip_ms=100),
+    "mirrors-5-far": replace(MIRRORS, receivers=5, mirrors=4, trip_ms=100),
 }

@@ -23,7 +23,7 @@
 
 #define HOSTS_MAX 254
 #define LINKS_MAX 1024
-#define HOPS_MAX 4
+#define HOPS_MAX 6
 #define NUMBERS_MAX (2 + HOPS_MAX)
 #define PACKET_BYTES_MAX 1500
 #define QUEUE_PACKETS_MIN 12 /* on a slow link, a queue of QUEUE_MS would be too short for TCP */
