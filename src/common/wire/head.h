@@ -50,7 +50,8 @@
     X(TTL, "TTL")                                                                                  \
     X(TUNNEL, "Tunnel")                                                                            \
     X(USER_AGENT, "User-Agent")                                                                    \
-    X(WAIT, "Wait")
+    X(WAIT, "Wait")                                                                                \
+    X(WIRELESS, "Wireless")
 
 enum head_field {
 #define X(name, word) HEAD_##name,

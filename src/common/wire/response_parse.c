@@ -8,7 +8,7 @@ static const uint64_t known_fields =
     HEAD_BIT(HEAD_LAST_MODIFIED) | HEAD_BIT(HEAD_LOCATION) | HEAD_BIT(HEAD_NONCE) |
     HEAD_BIT(HEAD_PEER) | HEAD_BIT(HEAD_REACHABLE) | HEAD_BIT(HEAD_RETRY_AFTER) |
     HEAD_BIT(HEAD_SERVER) | HEAD_BIT(HEAD_SHA256) | HEAD_BIT(HEAD_SHARED_DICTIONARY) |
-    HEAD_BIT(HEAD_RELAY) | HEAD_BIT(HEAD_TTL) | HEAD_BIT(HEAD_TUNNEL);
+    HEAD_BIT(HEAD_RELAY) | HEAD_BIT(HEAD_TTL) | HEAD_BIT(HEAD_TUNNEL) | HEAD_BIT(HEAD_WIRELESS);
 
 /* "bytes first-last/total" */
 static bool parse_content_range(struct slice value, struct wire_response *r)
@@ -118,6 +118,9 @@ static bool parse_field(struct head_line line, struct wire_response *r)
     case HEAD_TTL:
         r->has_ttl = text_parse_u32(line.value, WIRE_TTL_MAX_S, &r->ttl_s);
         return r->has_ttl;
+    case HEAD_WIRELESS:
+        r->is_wireless = slice_equal_nocase(line.value, SLICE("yes"));
+        return true;
     default:
         return true;
     }

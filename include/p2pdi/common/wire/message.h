@@ -220,6 +220,7 @@ struct wire_response {
     struct slice companions;
     bool delta;
     bool has_only_numbers; /* Delta: numbers */
+    bool is_wireless;      /* Wireless: yes */
     bool has_sha256;
     struct sha256 sha256;
     int64_t modified_s; /* Last-Modified; 0: none */
