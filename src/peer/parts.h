@@ -12,6 +12,7 @@
  *   saved_queue     is held while the queue's file is written.
  *   seeker          comes before the lock of downloads.
  *   companion_sync  comes before the lock of companions.
+ *   telling         of neighbours comes before the locks of registrar, neighbours and downloads.
  *   registrar       comes before the locks of rs_client, the listener and the table of routes.
  *   neighbours      comes before the lock of the table of routes.
  *   sink            comes last. It is held during the event callback, which must not call the peer.

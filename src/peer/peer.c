@@ -140,6 +140,13 @@ static void on_numbered(void *arg)
     neighbours_tell_ids(p->neighbours);
 }
 
+static void on_network_changed(void *arg)
+{
+    struct peer *p = arg;
+    if (env_refresh_wifi(&p->env))
+        neighbours_tell_ids(p->neighbours);
+}
+
 static void on_reached(void *arg, const struct addr *local)
 {
     struct peer *p = arg;
@@ -304,8 +311,10 @@ static enum di_err make_serving(struct peer *p)
 
 static enum di_err make_joining(struct peer *p)
 {
-    const struct join_events join_events = {
-        .numbered = on_numbered, .write_holds = write_holds, .arg = p};
+    const struct join_events join_events = {.numbered = on_numbered,
+                                            .write_holds = write_holds,
+                                            .network_changed = on_network_changed,
+                                            .arg = p};
     enum di_err err = rs_client_new(&p->env, &p->rs);
     if (err == DI_OK)
         err = registrar_new(&p->env, p->rs, &join_events, &p->registrar);

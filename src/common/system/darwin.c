@@ -62,6 +62,13 @@ uint64_t host_socket_queued(int fd)
     return getsockopt(fd, SOL_SOCKET, SO_NWRITE, &queued, &len) == 0 ? (uint64_t)queued : 0;
 }
 
+bool host_is_wireless(const char *root, const char *interface)
+{
+    (void)root;
+    (void)interface;
+    return false;
+}
+
 void host_name_thread(const char *name)
 {
     (void)pthread_setname_np(name);

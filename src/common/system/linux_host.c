@@ -125,6 +125,26 @@ uint64_t host_socket_queued(int fd)
     return ioctl(fd, SIOCOUTQ, &queued) == 0 && queued > 0 ? (uint64_t)queued : 0;
 }
 
+bool host_is_wireless(const char *root, const char *interface)
+{
+    char path[PATH_MAX], line[64];
+    bool is_found = false;
+
+    /* The name may be the label of an address, such as "wlan0:1". */
+    (void)snprintf(path, sizeof(path), "%s/sys/class/net/%.*s/uevent", root,
+                   (int)strcspn(interface, ":"), interface);
+
+    FILE *uevent = fopen(path, "re");
+
+    if (uevent == NULL)
+        return false;
+    /* Each interface of cfg80211 has this type. Not each has `wireless` or `phy80211`. */
+    while (!is_found && fgets(line, sizeof(line), uevent) != NULL)
+        is_found = strcmp(line, "DEVTYPE=wlan\n") == 0;
+    (void)fclose(uevent);
+    return is_found;
+}
+
 void host_name_thread(const char *name)
 {
     (void)pthread_setname_np(pthread_self(), name);

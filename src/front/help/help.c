@@ -130,7 +130,7 @@ static enum option_group group_of(enum option_id id)
 
     if (id == OPT_SHARE || id == OPT_RS)
         return GROUP_WHERE;
-    if (id == OPT_BELL) /* the help of peer has to fit a screen */
+    if (id == OPT_BELL || id == OPT_WIFI) /* the help of peer has to fit a screen */
         return GROUP_SHARED;
     for (enum command c = 0; c < COMMAND_COUNT; c++)
         commands += option_applies(id, c);

@@ -17,6 +17,7 @@ enum di_err neighbours_new(struct peer_env *env, const struct neighbours_parts *
     cond_init(&n->more_news);
     cond_init(&n->unclaimed);
     prng_seed(&n->prng, env->cfg.seed);
+    lock_init(&n->telling);
     lock_init(&n->lock);
     *out = n;
     return DI_OK;
@@ -30,6 +31,7 @@ void neighbours_free(struct neighbours *n)
     cond_fini(&n->unclaimed);
     cond_fini(&n->more_news);
     lock_fini(&n->lock);
+    lock_fini(&n->telling);
     free(n);
 }
 

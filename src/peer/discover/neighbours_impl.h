@@ -21,6 +21,9 @@ struct neighbours {
     struct neighbours_parts with;
     atomic_bool is_fixed; /* neighbours_fix_list has set the list, so no server is asked */
 
+    /* Keeps an older state from reaching the downloads last. Comes before the lock of each module. */
+    struct lock telling;
+
     struct lock lock; /* guards all below */
     struct neighbour *table;
     struct prng prng;

@@ -29,6 +29,8 @@ enum di_err env_init(struct peer_env *env, const struct peer_config *cfg)
     env->sink.tracer.trace = cfg->trace;
     env->sink.tracer.arg = cfg->arg;
     lock_init(&env->sink.tracer.lock);
+    lock_init(&env->wifi_lock);
+    (void)env_refresh_wifi(env);
     enum di_err err = stop_init(&env->stop);
     if (err == DI_OK)
         err = originals_new(true, &env->sink.originals);
@@ -44,7 +46,28 @@ void env_fini(struct peer_env *env)
     originals_free(env->sink.originals);
     stop_fini(&env->stop);
     lock_fini(&env->sink.tracer.lock);
+    lock_fini(&env->wifi_lock);
     free(env->library_dir);
+}
+
+bool env_refresh_wifi(struct peer_env *env)
+{
+    if (env->cfg.wifi == PEER_WIFI_NO)
+        return false;
+    const struct net_wifi wifi = net_wifi_read();
+    lock_acquire(&env->wifi_lock);
+    const bool has_changed = memcmp(wifi.subnets, env->wifi.subnets, sizeof(wifi.subnets)) != 0;
+    env->wifi = wifi;
+    lock_release(&env->wifi_lock);
+    return has_changed;
+}
+
+struct net_wifi env_wifi(struct peer_env *env)
+{
+    lock_acquire(&env->wifi_lock);
+    const struct net_wifi wifi = env->wifi;
+    lock_release(&env->wifi_lock);
+    return wifi;
 }
 
 void emit(struct peer_env *env, struct peer_event ev)

@@ -415,6 +415,8 @@ enum di_err registrar_await_listed(struct membership *m, int64_t deadline_us)
 static void on_changed(void *arg, bool woke)
 {
     struct registrar *r = arg;
+    if (r->events.network_changed != NULL)
+        r->events.network_changed(r->events.arg);
     for (size_t i = 0; i < r->count; i++)
         membership_on_changed(&r->with[i], woke);
 }

@@ -26,6 +26,7 @@ struct index_query {
     struct addr relay_to; /* where the client can pass the index on to others; port 0: it cannot */
     bool takes_numbers;
     bool close;
+    bool is_wireless; /* the answer leaves this machine over Wi-Fi */
     enum coding coding;
     enum wire_form form;
     int64_t asked_us;
@@ -121,6 +122,8 @@ static struct service_body make_answer(const struct service *s, const struct ind
     wire_head_begin(head, WIRE_FRAMED, body.page != NULL ? 200 : 304);
     wire_head_field(head, "Index-Version", about->version);
     serve_tell_companions(serve, head);
+    if (k->is_wireless)
+        wire_head_field(head, "Wireless", "yes");
     /* While the library is being scanned, tell the client to ask again for more documents. */
     if (!catalog_is_scanned(serve->catalog))
         wire_head_field_u64(head, "Retry-After", WIRE_RETRY_AFTER_S);
@@ -204,12 +207,14 @@ static struct index_query read_query(const struct service_request *q, const stru
 {
     const struct serve *s = serve_of(q);
     const struct wire_request *w = q->wire;
+    const struct net_wifi wifi = env_wifi(s->env);
     struct index_query k = {
         .what = SERVE_WAIT_INDEX,
         .rows = {.kind = kind_of_rows(w), .local = serve_address(s, local)},
         .remote = *net_conn_remote(q->conn),
         .relay_to = relay_client(q),
         .close = w->close,
+        .is_wireless = net_wifi_find(&wifi, local) != NULL,
         .coding = coded_list(q),
         .form = w->form,
         .asked_us = q->now_us,

@@ -77,6 +77,8 @@ const char *host_program_name(void);
 /* Tells where the file system of a real path is mounted, or would be if it were made. "": not known. */
 void host_mount_point(const char *path, char out[PATH_MAX]);
 const char *host_program_path(void);
+/* Does the system call this network interface Wi-Fi? `root` is put before the system's paths. */
+bool host_is_wireless(const char *root, const char *interface);
 
 static inline struct timespec host_timespec(int64_t us)
 {

@@ -64,9 +64,11 @@ bool neighbours_begin_with(struct neighbours *n, struct wire_peer_row *rows, siz
 bool neighbours_list_is_fixed(const struct neighbours *n);
 /*
  * Tells the downloads the ids of this peer and its neighbours. Peers that start downloading
- * together use the ids to divide the documents among themselves.
+ * together use the ids to divide the documents among themselves. Also tells who is on our Wi-Fi.
  */
 void neighbours_tell_ids(struct neighbours *n);
+/* Records whether the neighbour says that it is on Wi-Fi, and tells the downloads of a change. */
+void neighbours_set_wireless(struct neighbours *n, const struct addr *a, bool is_wireless);
 /*
  * Calls `visit` with a copy of each listed peer's row, in the order of peer ids, until `visit`
  * returns false. No lock is held during `visit`.

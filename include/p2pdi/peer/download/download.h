@@ -215,7 +215,10 @@ void downloads_give_up_unstored(struct downloads *d);
 
 /* ---- when it pays to poll other peers -------------------------------------------------------- */
 
-/* Counts the download threads that lack a holder. Returns SIZE_MAX if nothing is wanted. */
+/*
+ * Counts the download threads that lack a holder; none does while one holder delivers everything.
+ * Returns SIZE_MAX if nothing is wanted.
+ */
 size_t downloads_count_idle(struct downloads *d);
 /*
  * Delays a poll of `peer` while downloads are running and its answer could give no thread work.

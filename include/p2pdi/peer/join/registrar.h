@@ -41,6 +41,7 @@ struct join_events {
      * NULL.
      */
     void (*write_holds)(void *arg, struct buf *out);
+    void (*network_changed)(void *arg); /* addresses or routes may have changed; may be NULL */
     void *arg;
 };
 

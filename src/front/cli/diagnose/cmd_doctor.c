@@ -438,6 +438,7 @@ enum cli_exit cmd_doctor(struct where *w, struct events *e)
     }
     if (d.answered != NULL)
         advise_on_firewall(&d, d.answered);
+    doctor_check_link(&d);
     check_terminal(&d);
 
     signals_notify(NULL, NULL);

@@ -34,6 +34,8 @@ void doctor_check_library(struct doctor *d);
 /* Check the signed list that is here, and those of the peers of d->answered (doctor_list.c). */
 void doctor_check_list(struct doctor *d);
 void doctor_check_signers(struct doctor *d);
+/* Says whether a peer would take its link for Wi-Fi (doctor_link.c). */
+void doctor_check_link(struct doctor *d);
 /* Tries the direct way to some peers of d->answered (doctor_peers.c). */
 void doctor_check_peers(struct doctor *d);
 

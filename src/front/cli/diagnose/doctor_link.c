@@ -1,0 +1,22 @@
+/* `p2pdi doctor` says whether a peer would take its link for Wi-Fi. Main thread. */
+#include "doctor.h"
+
+#include "p2pdi/common/net/wifi.h"
+
+void doctor_check_link(struct doctor *d)
+{
+    const struct net_wifi wifi = net_wifi_read();
+    char own[ADDR_HOST_SIZE];
+
+    if (options_flag(d->options, OPT_WIFI)) {
+        doctor_report(d, CLI_EXIT_OK, "link", "", "Wi-Fi, by the setting wifi");
+    } else if (options_text(d->options, OPT_WIFI) != NULL) {
+        doctor_report(d, CLI_EXIT_OK, "link", "", "no Wi-Fi, by the setting wifi");
+    } else if (wifi.count == 0) {
+        doctor_report(d, CLI_EXIT_OK, "link", "",
+                      "no Wi-Fi, as far as the system tells (see --wifi)");
+    } else {
+        addr_format_host(&wifi.subnets[0].own, own);
+        doctor_report(d, CLI_EXIT_OK, "link", "", "Wi-Fi at %s, as the system tells", own);
+    }
+}
