@@ -60,6 +60,7 @@ struct world_config {
     bool is_told; /* prints what happens */
     /* With is_week: starts a scene (scene.h) in its place, with empty disks and a steady network. */
     void (*begin_scene)(void);
+    unsigned scene_hosts; /* 0: as many as in the week */
 };
 
 struct world_result {

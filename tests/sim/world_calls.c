@@ -32,6 +32,8 @@ int __wrap_clock_gettime(clockid_t clock, struct timespec *out)
 
     if (clock == CLOCK_REALTIME)
         us += (WALL_S + (h == NULL ? 0 : h->wall_offset_s)) * SECOND;
+    else if (clock == CLOCK_THREAD_CPUTIME_ID && w.has_fast_processors)
+        us = 0;
     else if (h != NULL)
         us += w.cfg->plant == PLANT_CLOCK ? h->jumps * 86400 * SECOND : -h->slept_us;
     *out = (struct timespec){.tv_sec = us / SECOND, .tv_nsec = us % SECOND * 1000};

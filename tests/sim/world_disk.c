@@ -258,8 +258,11 @@ void disk_sync_now(struct inode *i)
     i->synced_size = i->low_size = i->size;
     if (i->log_count > 0) {
         names_clear(&i->synced);
-        for (size_t k = 0; k < i->now.count; k++)
-            disk_names_set(&i->synced, i->now.entry[k].name, i->now.entry[k].inode);
+        i->synced.entry = must(malloc((i->now.count + 1) * sizeof(struct entry)));
+        for (size_t k = 0; k < i->now.count; k++) {
+            i->synced.entry[i->synced.count++] = i->now.entry[k];
+            (void)inode_ref(i->now.entry[k].inode);
+        }
         log_clear(i);
     }
 }

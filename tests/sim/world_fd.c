@@ -88,6 +88,22 @@ void fd_edge(void *watch)
     }
 }
 
+static void ring(int fd, eventfd_t count)
+{
+    struct fd *f = &fds[fd - FD_FIRST];
+
+    f->count += count;
+    task_wake((const void *)(uintptr_t)fd);
+    if (f->watch != NULL)
+        fd_edge(f->watch);
+}
+
+void fds_notify(const struct proc *p)
+{
+    if (p->inotify_fd != 0)
+        ring(p->inotify_fd, 1);
+}
+
 static unsigned level_of(const struct fd *f)
 {
     switch (f->kind) {
@@ -160,7 +176,11 @@ int __wrap_epoll_ctl(int epoll_fd, int op, int fd, struct epoll_event *ev)
     void **mark = mark_of(f);
     struct watch *a = *mark;
 
-    if (op == EPOLL_CTL_DEL && a != NULL) {
+    if (op == EPOLL_CTL_DEL && a == NULL) {
+        errno = ENOENT;
+        return -1;
+    }
+    if (op == EPOLL_CTL_DEL) {
         *mark = a->other;
         unwatch(a);
         return 0;
@@ -246,10 +266,12 @@ static int poll_until(struct pollfd *p, nfds_t n, int64_t due_us)
 {
     const void *keys[TASK_KEYS] = {NULL};
     size_t count = 0;
+    bool has_more = false; /* descriptors than keys: those are looked at now and then */
 
     /* By number and not by pointer: the table may move. */
     for (nfds_t i = 0; i < n; i++) {
-        CHECK(p[i].fd < 0 || count < TASK_KEYS, "poll for %ju descriptors", (uintmax_t)n);
+        if (p[i].fd >= 0 && count == TASK_KEYS)
+            has_more = true;
         if (p[i].fd >= 0 && count < TASK_KEYS)
             keys[count++] = fd_of(p[i].fd)->kind == FD_SOCK ? key_of(fd_of(p[i].fd))
                                                             : (const void *)(uintptr_t)p[i].fd;
@@ -259,7 +281,9 @@ static int poll_until(struct pollfd *p, nfds_t n, int64_t due_us)
 
         if (found > 0 || due_us <= w.now_us)
             return found;
-        if (!task_wait_any(keys, due_us))
+        if (has_more && due_us > w.now_us + 10 * MS)
+            (void)task_wait_any(keys, w.now_us + 10 * MS);
+        else if (!task_wait_any(keys, due_us))
             return look(p, n);
     }
 }
@@ -280,7 +304,7 @@ int __wrap_ppoll(struct pollfd *p, nfds_t n, const struct timespec *timeout, con
 {
     (void)mask;
     return poll_until(p, n,
-                      timeout == NULL
+                      timeout == NULL || timeout->tv_sec > INT32_MAX
                           ? NEVER
                           : w.now_us + timeout->tv_sec * SECOND + (timeout->tv_nsec + 999) / 1000);
 }
@@ -309,12 +333,8 @@ int __wrap_eventfd_read(int fd, eventfd_t *count)
 
 int __wrap_eventfd_write(int fd, eventfd_t count)
 {
-    struct fd *f = fd_must(fd, FD_EVENT);
-
-    f->count += count;
-    task_wake((const void *)(uintptr_t)fd);
-    if (f->watch != NULL)
-        fd_edge(f->watch);
+    (void)fd_must(fd, FD_EVENT);
+    ring(fd, count);
     return 0;
 }
 
@@ -384,7 +404,7 @@ int __wrap_getsockopt(int fd, int level, int name, void *value, socklen_t *len)
     const uint32_t silent_ms = sock_is_answered(s) ? 0 : 100000;
     struct tcp_info info = {
         .tcpi_delivery_rate = sock_rate(s),
-        .tcpi_rtt = (uint32_t)(2 * w.delay_us),
+        .tcpi_rtt = (uint32_t)(2 * sock_delay_us(s)),
         .tcpi_state =
             (sock_level(s) & (EPOLLERR | EPOLLRDHUP)) == 0 ? 1 : 7, /* established, closed */
         .tcpi_last_ack_recv = silent_ms,
@@ -518,6 +538,19 @@ static bool is_held_by_another(const struct fd *f)
     return false;
 }
 
+void fds_abandon(const struct proc *p)
+{
+    for (size_t i = 0; i < fd_count; i++) {
+        if (fds[i].proc != p)
+            continue;
+        if (fds[i].kind == FD_SOCK)
+            sock_close(fds[i].sock);
+        if (fds[i].kind == FD_FILE)
+            inode_unlock(fds[i].inode, (const void *)(FD_FIRST + i));
+        fds[i].kind = FD_NULL;
+    }
+}
+
 void fd_free(int fd)
 {
     struct fd *f = fd_of(fd);
@@ -538,6 +571,8 @@ void fd_free(int fd)
             sock_close(f->sock);
         break;
     case FD_EVENT:
+        if (fd == f->proc->inotify_fd)
+            f->proc->inotify_fd = 0;
         if (f->watch != NULL)
             unwatch(f->watch);
         break;

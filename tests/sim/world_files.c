@@ -11,6 +11,7 @@
 #include <string.h>
 #include <sys/eventfd.h>
 #include <sys/file.h>
+#include <sys/inotify.h>
 #include <sys/syscall.h>
 #include <sys/vfs.h>
 #include <unistd.h>
@@ -64,6 +65,12 @@ ssize_t __wrap_read(int fd, void *bytes, size_t len)
 
         if (eventfd_read(fd, &count) != 0)
             return -1;
+        if (fd == f->proc->inotify_fd) { /* this event makes the program scan its library */
+            const struct inotify_event lost = {.wd = -1, .mask = IN_Q_OVERFLOW};
+
+            memcpy(bytes, &lost, sizeof(lost));
+            return sizeof(lost);
+        }
         memcpy(bytes, &count, sizeof(count));
         return sizeof(count);
     }
@@ -292,8 +299,10 @@ int __wrap_mkdir(const char *path, mode_t mode)
 int __wrap_inotify_init1(int flags)
 {
     (void)flags;
-    if (w.cfg->is_week)
-        return fd_new(FD_EVENT); /* nobody touches the libraries */
+    if (w.cfg->is_week) {
+        task_proc()->inotify_fd = fd_new(FD_EVENT);
+        return task_proc()->inotify_fd;
+    }
     errno = ENOSYS;
     return -1;
 }

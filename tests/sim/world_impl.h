@@ -19,7 +19,8 @@
 #include <sys/stat.h>
 #include <sys/types.h>
 
-#define HOSTS_MAX 8 /* the RS's is 0 */
+#define HOSTS_MAX 13 /* the RS's is 0 */
+#define WEEK_HOSTS 8
 #define RFCS_MAX 16
 #define RFC_FIRST 8600u
 #define CONTACTS_MAX 64
@@ -39,6 +40,14 @@ struct peer;
 struct rs;
 struct state_dir;
 
+/* A machine's line in a steady network (world.delay_us). Zeroed: it adds no delay. */
+struct host_line {
+    int64_t delay_us;
+    int64_t rate; /* bytes/s in each direction, which all connections share; 0: no limit */
+    int64_t up_free_us, down_free_us; /* when the next segment may cross the line */
+    unsigned lossy_hosts; /* one bit for each host whose next attempt to connect loses a packet */
+};
+
 /* One machine. What runs on it comes and goes, its disk stays. */
 struct host {
     unsigned at;
@@ -55,6 +64,7 @@ struct host {
     int64_t wall_offset_s; /* how wrong its clock is */
     unsigned jumps;        /* of its clock, so far */
     uint16_t next_port;
+    struct host_line line;
 };
 
 /* An address as a peer knows it. */
@@ -72,6 +82,7 @@ struct proc {
     bool is_ghost; /* it crashed: what it still does happens nowhere. It is brought to an end, since
                     * its memory has to be freed */
     bool stop;     /* it is to end: stop is the key to wait with */
+    bool is_suspended; /* its tasks stand still, but its machine accepts connections */
     bool has_ended;
     bool is_finished; /* it has done all that it was to do */
     bool is_away;     /* it has left on purpose */
@@ -81,7 +92,9 @@ struct proc {
     unsigned users;                        /* tasks that use its peer, in the week */
     void (*changed)(void *arg, bool woke); /* it wants to know of its machine's changes */
     void *changed_arg;
-    bool woke; /* it is to be told so */
+    bool woke;      /* it is to be told so */
+    int inotify_fd; /* 0: it has none */
+    void *globals;  /* belongs to world.on_switch */
     struct peer *peer;
     struct rs *rs;
     const struct state_dir *state;
@@ -117,6 +130,7 @@ struct world {
     bool is_ending; /* no process starts from here on */
     bool is_long;   /* hours, so that what is not renewed runs out */
     bool has_liars;
+    bool has_fast_processors; /* threads use no processor time; else all time counts as that */
     unsigned hosts, rfcs;
     struct host host[HOSTS_MAX];
     struct edition edition[RFCS_MAX][2]; /* text NULL: there is none */
@@ -126,6 +140,8 @@ struct world {
     int64_t delay_us; /* of each segment, and none is cut; 0: both are drawn */
     /* Sees each segment that is sent; kind is an enum segment_kind. May be NULL. */
     void (*tap)(const struct sock *from, int kind, const void *bytes, size_t len);
+    /* Is called before a task of that process goes on. May be NULL. */
+    void (*on_switch)(struct proc *to);
 
     struct task *tasks, *current;
     struct task **ready;
@@ -167,8 +183,12 @@ bool task_wait(const void *key, const void *other, int64_t due_us);
 #define TASK_KEYS 8
 bool task_wait_any(const void *const keys[TASK_KEYS], int64_t due_us);
 void task_wake(const void *key);
+void task_wake_one(const void *key);
 void host_sleep(struct host *h);
 void host_wake(struct host *h);
+/* SIGSTOP and SIGCONT. The process's clocks go on meanwhile. */
+void proc_suspend(struct proc *p);
+void proc_continue(struct proc *p);
 
 /* ---- world_net.c, world_sock.c --------------------------------------------------------------- */
 
@@ -185,6 +205,7 @@ unsigned sock_level(const struct sock *s); /* EPOLL bits */
 int sock_take_error(struct sock *s);
 bool sock_is_answered(const struct sock *s); /* by the other side's system, now */
 size_t sock_unsent(const struct sock *s);
+int64_t sock_delay_us(const struct sock *s); /* one way, in a steady network; else 0 */
 uint64_t sock_rate(const struct sock *s);
 const struct addr *sock_local(const struct sock *s);
 const struct addr *sock_remote(const struct sock *s);
@@ -208,6 +229,10 @@ void net_keep_alive(void);
 
 void fd_edge(void *watch); /* tells epoll that something has changed */
 void fds_free(void);
+/* Closes the sockets and unlocks the files of a process that will never run again. */
+void fds_abandon(const struct proc *p);
+/* Tells the process by inotify that its library has changed. */
+void fds_notify(const struct proc *p);
 
 /* ---- world_disk.c, world_crash.c ------------------------------------------------------------- */
 

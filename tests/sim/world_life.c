@@ -421,7 +421,9 @@ bool world_run(const struct world_config *cfg, struct world_result *out)
     }
     vfs_install();
     w.is_long = chance(50);
-    w.hosts = cfg->is_week ? HOSTS_MAX : (unsigned)between(3, 6);
+    w.hosts = cfg->is_week ? WEEK_HOSTS : (unsigned)between(3, 6);
+    if (cfg->scene_hosts != 0)
+        w.hosts = cfg->scene_hosts;
     w.rfcs = (unsigned)between(2, 10);
     make_hosts();
     if (cfg->begin_scene != NULL)

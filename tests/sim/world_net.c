@@ -6,6 +6,8 @@
  */
 #include "world_net.h"
 
+#include "p2pdi/common/base/minmax.h"
+
 #include <errno.h>
 #include <netinet/in.h>
 #include <stdio.h>
@@ -14,6 +16,7 @@
 
 #define RETRY_US (300 * MS)        /* lost segments are sent again after this time */
 #define PATIENCE_US (100 * SECOND) /* the connection breaks when nothing arrived for so long */
+#define HEADER_BYTES 52            /* of IP and TCP */
 
 static struct sock *listeners;
 
@@ -73,6 +76,56 @@ static void fail(struct sock *s, int error)
     sock_wake(s);
 }
 
+/* ---- lines ----------------------------------------------------------------------------------- */
+
+static struct host_line *remote_line(const struct sock *s)
+{
+    static struct host_line none;
+    struct host *to = host_of(&s->remote);
+
+    return to != NULL ? &to->line : &none;
+}
+
+int64_t sock_delay_us(const struct sock *s)
+{
+    return w.delay_us + s->host->line.delay_us + remote_line(s)->delay_us;
+}
+
+bool sock_is_slow(const struct sock *s)
+{
+    return s->host->line.rate != 0 || remote_line(s)->rate != 0;
+}
+
+/* Queues a segment for one direction of a line. Returns when the segment has crossed it. */
+static int64_t take_turn(int64_t *free_us, int64_t rate, size_t len)
+{
+    if (rate == 0)
+        return w.now_us;
+    *free_us = DI_MAX(*free_us, w.now_us) + ((int64_t)len + HEADER_BYTES) * SECOND / rate;
+    return *free_us;
+}
+
+/* Each connection queues one segment at a time, so the connections share a line fairly. */
+static void cross_lines(const struct sock *s, struct segment *g)
+{
+    struct host_line *up = &s->host->line, *down = remote_line(s);
+    const int64_t up_us = take_turn(&up->up_free_us, up->rate, g->len);
+    const int64_t down_us = take_turn(&down->down_free_us, down->rate, g->len);
+
+    g->due_us = DI_MAX(up_us, down_us);
+    g->has_crossed = true;
+}
+
+/* TCP repeats the first packet of a connection after a second. */
+static void lose_first_packet(const struct sock *s, struct segment *g)
+{
+    const unsigned bit = 1U << s->host->at;
+
+    if ((remote_line(s)->lossy_hosts & bit) != 0)
+        g->due_us += SECOND;
+    remote_line(s)->lossy_hosts &= ~bit;
+}
+
 /* ---- on the way ------------------------------------------------------------------------------ */
 
 static void run_head(void *arg);
@@ -88,7 +141,7 @@ static void schedule_head(struct sock *s)
 static int64_t delay_us(const struct sock *s, size_t len)
 {
     if (w.delay_us != 0)
-        return w.delay_us;
+        return sock_delay_us(s);
 
     int64_t us = between(50, 2 * MS) + (int64_t)((uint64_t)len * SECOND / s->rate);
 
@@ -107,6 +160,8 @@ void sock_post(struct sock *s, enum segment_kind kind, const void *bytes, size_t
         .kind = kind, .since_us = w.now_us, .due_us = w.now_us + delay_us(s, len), .len = len};
     if (len > 0)
         memcpy(g->bytes, bytes, len);
+    if (kind == SEG_SYN)
+        lose_first_packet(s, g);
     if (w.tap != NULL)
         w.tap(s, (int)kind, g->bytes, len);
     *s->end = g;
@@ -247,6 +302,11 @@ static void run_head(void *arg)
         } else {
             g->due_us = w.now_us + RETRY_US + between(0, RETRY_US);
         }
+        schedule_head(s);
+        return;
+    }
+    if (!g->has_crossed && sock_is_slow(s)) {
+        cross_lines(s, g);
         schedule_head(s);
         return;
     }

@@ -5,13 +5,15 @@
 #include "world_impl.h"
 
 #define SEND_BUFFER ((size_t)96 << 10)
-#define BACKLOG 64
+#define BACKLOG 256
+#define SLOW_SEGMENT 1400 /* the most bytes in a segment on a slow line */
 
 enum segment_kind { SEG_DATA, SEG_FIN, SEG_RESET, SEG_SYN, SEG_ACCEPTED, SEG_REFUSED };
 
 struct segment {
     enum segment_kind kind;
     int64_t due_us, since_us;
+    bool has_crossed; /* it has had its turn on the slow lines */
     size_t len;
     struct segment *next;
     char bytes[];
@@ -44,6 +46,8 @@ struct sock {
 
 /* Has its owner been killed? */
 bool sock_is_ghost(const struct sock *s);
+/* Does the connection cross a line with a limited rate? */
+bool sock_is_slow(const struct sock *s);
 /* Wakes the tasks that wait for s, and tells epoll. */
 void sock_wake(struct sock *s);
 /* Sends a segment to the other side. Copies the bytes. */

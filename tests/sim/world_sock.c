@@ -78,6 +78,8 @@ ssize_t sock_send(struct sock *s, const void *bytes, size_t len)
 
         if (n > 1 && w.delay_us == 0 && chance(150))
             n = (size_t)between(1, n < 3000 ? (int64_t)n : 3000);
+        if (n > SLOW_SEGMENT && sock_is_slow(s))
+            n = SLOW_SEGMENT;
         sock_post(s, SEG_DATA, (const char *)bytes + done, n);
         done += n;
     }

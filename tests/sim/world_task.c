@@ -5,8 +5,6 @@
  */
 #include "world_impl.h"
 
-#include "p2pdi/common/base/thread.h"
-
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -216,6 +214,8 @@ static void task_free(struct task *t)
 
 static void switch_to(struct task *t)
 {
+    if (w.on_switch != NULL)
+        w.on_switch(t->proc);
     w.current = t;
     before_switch(&main_fake_stack, t->stack, STACK_BYTES);
     if (swapcontext(&main_context, &t->context) != 0)
@@ -246,7 +246,7 @@ static void task_main(void)
 
 static void make_ready(struct task *t)
 {
-    if (t->proc->host->is_asleep) {
+    if (t->proc->host->is_asleep || t->proc->is_suspended) {
         t->state = TASK_ASLEEP;
         return;
     }
@@ -356,7 +356,7 @@ void task_wake(const void *key)
             go_on(t, true);
 }
 
-static void wake_one(const void *key)
+void task_wake_one(const void *key)
 {
     struct task *chosen = NULL;
     uint64_t seen = 0;
@@ -377,19 +377,35 @@ void task_join(struct task *t)
     task_free(t);
 }
 
+/* Puts the ready tasks to sleep that may not run any more. */
+static void sift_ready(void)
+{
+    const size_t count = w.ready_count;
+
+    w.ready_count = 0;
+    for (size_t i = 0; i < count; i++)
+        make_ready(w.ready[i]);
+}
+
+void proc_suspend(struct proc *p)
+{
+    p->is_suspended = true;
+    sift_ready();
+}
+
+void proc_continue(struct proc *p)
+{
+    p->is_suspended = false;
+    for (struct task *t = w.tasks; t != NULL; t = t->next)
+        if (t->proc == p && t->state == TASK_ASLEEP)
+            make_ready(t);
+}
+
 void host_sleep(struct host *h)
 {
-    size_t kept = 0;
-
     h->is_asleep = true;
     h->asleep_us = w.now_us;
-    for (size_t i = 0; i < w.ready_count; i++) {
-        if (w.ready[i]->proc->host == h)
-            w.ready[i]->state = TASK_ASLEEP;
-        else
-            w.ready[kept++] = w.ready[i];
-    }
-    w.ready_count = kept;
+    sift_ready();
 }
 
 /* Timers go on where they stood. */
@@ -479,125 +495,4 @@ void world_loop(void)
         CHECK(++w.result->steps < (w.cfg->is_week ? WEEK_STEPS_MAX : STEPS_MAX),
               "it does not come to an end: after %ju steps", (uintmax_t)w.result->steps);
     }
-}
-
-/* ---- base/thread.h --------------------------------------------------------------------------- */
-
-enum di_err __wrap_thread_start(struct thread *t, const char *name, void (*run)(void *arg),
-                                void *arg);
-void __wrap_thread_join(struct thread *t);
-void __wrap_lock_init(struct lock *l);
-void __wrap_lock_fini(struct lock *l);
-void __wrap_lock_acquire(struct lock *l);
-void __wrap_lock_release(struct lock *l);
-void __wrap_lock_assert_held(struct lock *l);
-void __wrap_cond_init(struct cond *c);
-void __wrap_cond_fini(struct cond *c);
-void __wrap_cond_signal(struct cond *c);
-void __wrap_cond_broadcast(struct cond *c);
-void __wrap_cond_wait(struct cond *c, struct lock *l);
-bool __wrap_cond_wait_until(struct cond *c, struct lock *l, int64_t deadline_us);
-
-enum di_err __wrap_thread_start(struct thread *t, const char *name, void (*run)(void *arg),
-                                void *arg)
-{
-    *t = (struct thread){.run = run, .arg = arg, .started = true};
-    (void)snprintf(t->name, sizeof(t->name), "%s", name);
-    t->id = (pthread_t)task_start(task_proc(), name, run, arg);
-    return DI_OK;
-}
-
-void __wrap_thread_join(struct thread *t)
-{
-    if (t->started)
-        task_join((struct task *)t->id);
-    t->started = false;
-}
-
-/* The world's own thread takes locks too (a log line), but never one that is held. */
-static uintptr_t self(void)
-{
-    return w.current == NULL ? 1 : (uintptr_t)w.current;
-}
-
-void __wrap_lock_init(struct lock *l)
-{
-    l->owner = 0;
-}
-
-void __wrap_lock_fini(struct lock *l)
-{
-    CHECK(l->owner == 0, "a lock is held that goes");
-}
-
-void __wrap_lock_acquire(struct lock *l)
-{
-    if (w.current != NULL && chance(60))
-        task_yield();
-    while (l->owner != 0) {
-        if (l->owner == self() || w.current == NULL)
-            abort();
-        (void)task_wait(l, NULL, NEVER);
-    }
-    l->owner = self();
-}
-
-void __wrap_lock_release(struct lock *l)
-{
-    __wrap_lock_assert_held(l);
-    l->owner = 0;
-    task_wake(l);
-}
-
-void __wrap_lock_assert_held(struct lock *l)
-{
-    if (l->owner != self())
-        abort();
-}
-
-void __wrap_cond_init(struct cond *c)
-{
-    (void)c;
-}
-
-void __wrap_cond_fini(struct cond *c)
-{
-    (void)c;
-}
-
-void __wrap_cond_signal(struct cond *c)
-{
-    wake_one(c);
-}
-
-void __wrap_cond_broadcast(struct cond *c)
-{
-    task_wake(c);
-}
-
-void __wrap_cond_wait(struct cond *c, struct lock *l)
-{
-    (void)__wrap_cond_wait_until(c, l, NEVER);
-}
-
-bool __wrap_cond_wait_until(struct cond *c, struct lock *l, int64_t deadline_us)
-{
-    /* Spurious wake-ups are allowed, so there are some. */
-    int64_t slept_us = w.current == NULL ? 0 : task_proc()->host->slept_us;
-
-    if (deadline_us < NEVER - slept_us)
-        deadline_us += slept_us;
-
-    int64_t due_us = chance(5) ? w.now_us + between(1, SECOND) : deadline_us;
-    bool in_time = true;
-
-    __wrap_lock_release(l);
-    if (due_us < deadline_us)
-        (void)task_wait(c, NULL, due_us);
-    else
-        in_time = task_wait(c, NULL, deadline_us);
-    while (l->owner != 0)
-        (void)task_wait(l, NULL, NEVER);
-    l->owner = self();
-    return in_time;
 }
