@@ -104,7 +104,7 @@ static void begin_pass(struct holder_search *s)
         if (!catalog_has(s->with->catalog, rfcs->n[i]))
             rfcs->n[kept++] = rfcs->n[i];
     rfcs->count = kept;
-    s->state.since_us = s->needed_us = clock_mono_us();
+    s->state.since_us = clock_mono_us();
 }
 
 /* Asks the servers for peers. If that fails, the search goes on with the known neighbours. */
@@ -127,7 +127,7 @@ static void pause_search(struct holder_search *s)
 enum di_err holder_search_for_get(struct queries *with, const struct get_search *get)
 {
     const struct peer_get *what = get->what;
-    struct holder_search s = {.with = with, .get = *get};
+    struct holder_search s = {.with = with, .get = *get, .needed_us = clock_mono_us()};
     s.state.only = what->has_from ? &what->from : NULL;
     s.state.hurries_firewalled = true;
     holder_search_list_few(what, &s.state.few);
