@@ -329,7 +329,7 @@ static void check_unheard(const struct goal *g, struct goal_verdict *v)
         const struct sched_tried *peer = &silent->unheard.first[i];
 
         if (peer->why != SCHED_LONG_INDEX)
-            hint = would_tunnel_help(silent) ? LATER "; " DI_TUNNEL_HINT : LATER;
+            hint = silent->unheard.needs_tunnel ? LATER "; " DI_TUNNEL_HINT : LATER;
         what = phrase("%s%s%s (%s)", what.text, i > 0 ? ", " : "", name_peer(&peer->holder).text,
                       sched_why_text(peer->why));
     }
