@@ -181,8 +181,10 @@ void neighbours_unclaim(struct neighbours *n, const struct addr *a, enum di_err 
             has_failed = outcome != DI_OK && outcome != e->outcome;
             note_index(e, outcome, claim, progress);
             end_locked(n, e, outcome, claim);
-            if (outcome == DI_OK)
-                e->owes_index = false;
+            if (outcome == DI_OK) {
+                e->owes_index = e->is_outdated = false;
+                e->told_us = e->heard_us;
+            }
         } else if (claim->is_dropped) {
             /* A search that relied on this cancelled request must send its own. */
             e->asked_us = claim->asked_before_us;

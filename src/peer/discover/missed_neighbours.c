@@ -15,6 +15,14 @@ static struct missed_neighbour describe(const struct neighbour *e)
                                      .owes_index = e->owes_index};
 }
 
+void neighbours_outdate(struct neighbours *n, int64_t before_us)
+{
+    lock_acquire(&n->lock);
+    for (struct neighbour *e = n->table; e != NULL; e = e->hh.next)
+        e->is_outdated = e->told_us < before_us;
+    lock_release(&n->lock);
+}
+
 enum di_err neighbours_list_missed(struct neighbours *n, const struct addr *only,
                                    struct missed_neighbour **out, size_t *count)
 {

@@ -54,6 +54,8 @@ struct neighbour {
     int64_t heard_us;    /* the time for which the neighbour's last answer holds; 0 if none came */
     enum di_err outcome; /* the result of the last request; DI_OK before the first */
     bool owes_index;     /* the neighbour has failed, and has sent no index since */
+    int64_t told_us;     /* when the neighbour last answered a request for its index */
+    bool is_outdated;    /* that was long before the latest get */
     int64_t arrived_us;  /* when the neighbour last answered while we lacked its current index */
     bool has_accepted;   /* the last request had a connection, so no firewall is in the way */
     bool is_tunnelled;   /* the last request to the neighbour went through a tunnel */
@@ -116,11 +118,12 @@ static inline bool neighbour_is_new(const struct neighbour *e)
 
 /*
  * Has the last request to the neighbour failed, so that this peer may not know all its RFCs? That is
- * so if the neighbour has not said what it holds, or if it is behind a firewall.
+ * so if the neighbour has not lately said what it holds, or if it is behind a firewall.
  */
 static inline bool neighbour_is_silent(const struct neighbour *e)
 {
-    return neighbour_has_failed(e) && (!neighbour_has_told(e) || neighbour_is_firewalled(e));
+    return neighbour_has_failed(e) &&
+           (!neighbour_has_told(e) || e->is_outdated || neighbour_is_firewalled(e));
 }
 
 #endif

@@ -8,6 +8,8 @@
 
 /* An index counts as slow if a search has planned nothing after this time. */
 #define SLOW_INDEX_US (300 * CLOCK_US_PER_MS)
+/* An older index does not show that a peer has nothing new (docs/GET.md). */
+#define CURRENT_US (10 * CLOCK_US_PER_S)
 
 /* Does the first index take long, or will it because the server is far? */
 static bool is_index_slow(const struct get_job *job)
@@ -68,6 +70,7 @@ enum di_err job_search(struct get_job *job)
         job->follows_vote = job->is_early && job->held.count == 0 && job->held.err == DI_OK;
     }
     job->search_us = job->noted_us = clock_mono_us();
+    neighbours_outdate(g->neighbours, job->start_us - CURRENT_US);
     enum di_err err = holder_search_for_get(g->queries, &search);
     if (err == DI_OK)
         err = job_note_missed(job);

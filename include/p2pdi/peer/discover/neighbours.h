@@ -296,6 +296,8 @@ enum di_err neighbours_list_missed(struct neighbours *n, const struct addr *only
 bool neighbours_is_missed(struct neighbours *n, const struct addr *a, struct missed_neighbour *out);
 /* Has a neighbour that was new, or had failed before, answered since since_us? */
 bool neighbours_has_arrived(struct neighbours *n, int64_t since_us);
+/* Lets each neighbour whose last index came before that time count as silent if it fails. */
+void neighbours_outdate(struct neighbours *n, int64_t before_us);
 /* Asks the servers for peers, even after neighbours_fix_list. An answer replaces the fixed list. */
 void neighbours_refresh_anyway(struct neighbours *n, const struct call_limits *limits);
 
