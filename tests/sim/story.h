@@ -1,0 +1,195 @@
+/*
+ * A story is a network in the virtual time of world.h, in which some peers run a get while machines
+ * fail. story_plot.c draws it from a seed, story_play.c and story_get.c play it with the real
+ * programs, and story_judge.c holds each get against the promises of docs/GET.md. A story has a
+ * process of its own, and frees nothing.
+ */
+#ifndef P2PDI_TESTS_SIM_STORY_H
+#define P2PDI_TESTS_SIM_STORY_H
+
+#include "world_net.h"
+
+#include "p2pdi/rfc/cite/rfc_set.h"
+
+#define STORY_SERVERS_MAX 2
+#define STORY_EVENTS_MAX 8
+#define STORY_RANGES_MAX 3
+#define STORY_SMALL_END 13 /* a small library begins with lower numbers */
+#define STORY_GAIN_END 19  /* a peer gains only lower numbers */
+#define STORY_RFC_END 9800 /* all numbers are lower */
+#define STORY_START_US (1000 * SECOND)
+#define STORY_QUEUE_US (120 * SECOND) /* a get that stands still for so long waits for ever */
+
+/* ---- the plot -------------------------------------------------------------------------------- */
+
+enum story_way { WAY_OPEN, WAY_NAT, WAY_ISOLATED };
+enum story_line { LINE_FAST, LINE_FAR, LINE_THIN, LINE_LOSSY };
+enum story_origin { BY_NOBODY, BY_SCRIPT, BY_SCREEN, BY_RESUMING, BY_UNDO };
+enum story_trust { TRUSTS_ALL, TRUSTS_LIST, TRUSTS_UNLISTED };
+/* What a script has done before its get. */
+enum story_past { PAST_NONE, PAST_REGISTERED, PAST_ASKED_ONE, PAST_ASKED_ALL };
+
+struct story_request {
+    enum story_origin origin;
+    enum story_past past;
+    enum story_trust trust;
+    struct rfc_range ranges[STORY_RANGES_MAX];
+    size_t count;  /* 0: all RFCs */
+    unsigned from; /* a machine; 0: any */
+    bool is_serial;
+    bool leaves; /* the peer ends after its get */
+    int64_t at_us;
+    /* The user cancels or quits after break_us, and takes the get up again after pause_us. */
+    int64_t break_us, pause_us;
+};
+
+struct story_machine {
+    enum story_way way;
+    enum story_line line;
+    bool allows_tunnels;
+    bool is_new;      /* only an event starts it */
+    unsigned servers; /* one bit for each server that it names */
+    bool has[STORY_RFC_END];
+    uint32_t cut_rfc; /* its copy of that RFC is cut off; 0: none */
+    struct story_request request;
+};
+
+/* The kinds before GAINS are outages. */
+enum story_event_kind { SUSPENDED, ASLEEP, CUT_OFF, KILLED, STOPPED, GAINS, ARRIVES };
+/* An event's time is so long after the first get's start, before its end, or thousandths into it. */
+enum story_anchor { AFTER_START, BEFORE_END, INTO_GET };
+
+struct story_event {
+    enum story_event_kind kind;
+    unsigned machine;
+    enum story_anchor anchor;
+    int64_t offset;
+    int64_t lasts_us; /* of an outage; NEVER: the machine does not come back */
+    bool moves;       /* a peer comes back at another port */
+    uint32_t rfc;     /* of GAINS */
+};
+
+/* The servers come first, then the holders, then the peers that ask. */
+struct story_plot {
+    unsigned servers, first_asker, machines;
+    struct story_machine machine[HOSTS_MAX];
+    bool is_signed; /* the holders have a signed list */
+    bool is_listed[STORY_RFC_END];
+    int64_t get_us;
+    struct story_event events[STORY_EVENTS_MAX];
+    size_t event_count;
+};
+
+extern struct story_plot plot;
+
+void story_draw(uint64_t seed);
+void story_tell_plot(void);
+const char *story_event_words(enum story_event_kind kind);
+
+/* ---- what has happened ----------------------------------------------------------------------- */
+
+struct story_outage {
+    enum story_event_kind kind;
+    int64_t from_us, until_us; /* until_us is NEVER while it lasts */
+};
+
+/* What the traffic between a peer and a server shows. A time of 0 means "not so". */
+struct story_membership {
+    int64_t registered_us; /* since when, without a LEAVE */
+    int64_t told_us;       /* since when the server's process knows what the peer holds */
+    int64_t left_us;       /* when the server answered its LEAVE */
+    int64_t listed_us;     /* when the peer last asked for the list, other than by a long poll */
+    uint16_t telling_port, leaving_port; /* the peer's ports for these two requests */
+};
+
+struct story_history {
+    int64_t started_us; /* of the machine's latest process; 0: it has had none */
+    struct story_membership at[STORY_SERVERS_MAX];
+    int64_t asked_us[HOSTS_MAX];       /* when it last sent a GET to that machine */
+    int64_t progress_us;               /* when a document or a part of a long index last came */
+    int64_t gained_us[STORY_GAIN_END]; /* when an event gave it that RFC */
+    uint16_t port;
+    struct story_outage outages[STORY_EVENTS_MAX + 1];
+    size_t outage_count;
+};
+
+extern struct story_history history[HOSTS_MAX];
+
+#define STATUS_WAITS 6 /* in place of an exit status: the get has not ended */
+
+/* One get, as its user sees it. */
+struct story_get {
+    unsigned machine;
+    enum story_origin origin;
+    int64_t begin_us;
+    bool has_ended;
+    bool means_queue; /* it wants only is_queued, which it has taken over from an earlier get */
+    bool is_queued[STORY_RFC_END];
+    int status;
+    char words[8192]; /* a line for each message */
+};
+
+void story_note_start(unsigned machine);
+void story_begin_outage(unsigned machine, enum story_event_kind kind);
+void story_end_outage(unsigned machine);
+void story_note_segment(const struct sock *from, const char *text);
+
+#define ANY_OUTAGE (~0U)
+/* Was the machine out at some moment of that time? `kinds` has a bit for each kind that counts. */
+bool story_had_outage(unsigned machine, unsigned kinds, int64_t from_us, int64_t until_us);
+/* Does the network keep these two machines apart? */
+bool story_are_apart(unsigned a, unsigned b);
+/* Returns when the get last made progress, or a machine last came or went. */
+int64_t story_last_change_us(const struct story_get *get);
+
+/* ---- the result ------------------------------------------------------------------------------ */
+
+/* X(name, words): the exceptions of docs/GET.md. story_judge.c says when each applies. */
+#define STORY_EXCEPTION_MAP(X)                                                                     \
+    X(UNTOLD_GAIN, "0: gained while the peer could not talk to its server")                        \
+    X(LAST_GAIN, "0: gained just before that")                                                     \
+    X(DEAD_HOLDER, "0: the holder is dead")                                                        \
+    X(SERVER_DOWN, "0: one of several servers cannot be reached")                                  \
+    X(OLD_LIST, "0: the only server is out, and its last list lacks the holder")                   \
+    X(NO_SERVER, "fails: no server answers")                                                       \
+    X(HANGING_SERVER, "fails: one of several servers hangs")                                       \
+    X(SILENT_SERVER, "fails: a peer and its server are silent")                                    \
+    X(UNKNOWN_HOLDS, "fails: the server does not know what a silent peer has")                     \
+    X(ONLY_DEAD, "fails: dead peers, and no living peer offers anything")                          \
+    X(SILENT_FROM, "fails: the peer of `from` is silent")                                          \
+    X(UNSIGNED, "fails: a silent peer with --trust --unlisted")                                    \
+    X(NO_LIST, "fails: no peer that answers has a signed list")                                    \
+    X(CUT_COPY, "fails: a cut copy could not be compared")                                         \
+    X(SECOND_WAIT, "waits: single numbers beside a range")                                         \
+    X(ALONE, "waits: a restored queue finds no peer")
+
+enum story_exception {
+#define X(name, words) EXCEPT_##name,
+    STORY_EXCEPTION_MAP(X)
+#undef X
+        EXCEPT_NONE
+};
+
+struct story_result {
+    char broken[400]; /* the first broken promise; "" */
+    int64_t took_us;  /* from plot.get_us to the end of the first asker's get */
+    unsigned statuses[STATUS_WAITS + 1], exceptions[EXCEPT_NONE]; /* numbers of gets */
+};
+
+/* Calls world_broken if the get, which ends at this moment, has broken a promise. */
+void story_judge(const struct story_get *get, struct story_result *result);
+
+/* ---- playing --------------------------------------------------------------------------------- */
+
+struct story_config {
+    uint64_t seed;
+    bool tells, tells_traffic;
+    void (*on_switch)(struct proc *to); /* gives each process its own global variables */
+};
+
+struct story_result story_play(const struct story_config *cfg);
+
+/* Runs in a peer's process, and acts as the user. Returns false if the user quits to resume later. */
+bool story_use_peer(struct proc *p, struct story_get *get);
+
+#endif

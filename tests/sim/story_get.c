@@ -1,0 +1,161 @@
+/* The user of a peer in a story: types a get, cancels it, quits, and reads the verdict. One thread. */
+#include "story.h"
+
+#include "../../src/front/batch/goal.h"
+#include "p2pdi/common/state/queue_file.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define CALL_US (10 * SECOND)
+
+static const struct story_request *request_of(const struct story_get *get)
+{
+    return &plot.machine[get->machine].request;
+}
+
+static struct addr addr_of(unsigned machine)
+{
+    struct addr a = w.host[machine].ip;
+
+    a.port = history[machine].port;
+    return a;
+}
+
+static void begin(struct story_get *get, enum story_origin origin, const char *words)
+{
+    world_tell("host %u %s", get->machine, words);
+    get->origin = origin;
+    get->begin_us = w.now_us;
+    get->status = CLI_EXIT_OK;
+    get->words[0] = '\0';
+}
+
+static void note_line(struct story_get *get, const struct goal_line *line)
+{
+    const size_t len = strlen(get->words), room = sizeof(get->words) - len;
+
+    if (line->kind == GOAL_ERROR)
+        (void)snprintf(get->words + len, room, "error: %s: %s; try: %s\n", line->error.what,
+                       line->error.why, line->error.hint);
+    else if (line->kind == GOAL_SERVER)
+        (void)snprintf(get->words + len, room, "server %s is not heard\n", line->server.name);
+    else
+        (void)snprintf(get->words + len, room, "%s\n", line->sentence);
+}
+
+/* Turns the verdict into a status, as the end of a script does. */
+static bool take_verdict(void *arg, const struct peer_get *what, const struct get_snapshot *end)
+{
+    static const struct problem no_server;
+    static struct goal_verdict verdict;
+    struct story_get *get = arg;
+
+    if (get->origin == BY_UNDO && what->origin != GET_UNDO) /* the cancelled get ends late */
+        return false;
+    goal_judge(&(struct goal){.get = what, .end = end, .no_server = &no_server}, &verdict);
+    get->status = (int)verdict.failure;
+    if (verdict.failure == CLI_EXIT_OK && verdict.falls_short)
+        get->status = CLI_EXIT_INCOMPLETE;
+    for (size_t i = 0; i < verdict.line_count; i++)
+        note_line(get, &verdict.lines[i]);
+    return verdict.is_reached;
+}
+
+static void on_resumed(void *arg, bool has_work, size_t count)
+{
+    (void)arg, (void)has_work, (void)count;
+}
+
+static void type_get(void *arg)
+{
+    struct story_get *get = arg;
+    const struct story_request *r = request_of(get);
+    const bool is_script = r->origin == BY_SCRIPT;
+    const struct peer_get what = {.ranges = r->ranges,
+                                  .count = r->count,
+                                  .all = r->count == 0,
+                                  .has_from = r->from != 0,
+                                  .from = addr_of(r->from),
+                                  .serial = r->is_serial,
+                                  .origin = is_script ? GET_SCRIPT : GET_SCREEN,
+                                  .judge = take_verdict,
+                                  .arg = get};
+    struct peer_result result;
+
+    begin(get, is_script ? BY_SCRIPT : BY_SCREEN, "begins its get");
+    if (peer_get(task_proc()->peer, &what, &result) != DI_OK && get->origin != BY_UNDO)
+        get->status = CLI_EXIT_RS;
+    task_wake(get);
+}
+
+static void resume_queue(struct proc *p, struct story_get *get)
+{
+    struct queue_file queue = {0};
+
+    CHECK(queue_file_load("/state/peer", "queue", &queue) == DI_OK, "the queue cannot be read");
+    for (size_t i = 0; i < queue.count; i++)
+        for (size_t k = 0; k < queue.lines[i].rfcs.count; k++)
+            get->is_queued[queue.lines[i].rfcs.at[k]] = true;
+    get->means_queue = true;
+    begin(get, BY_RESUMING, "resumes its queue");
+    peer_keep_queue(p->peer);
+    peer_watch(p->peer);
+    peer_resume_queue(p->peer, false, on_resumed, NULL);
+}
+
+static void cancel_and_undo(struct proc *p, struct story_get *get)
+{
+    bool ends_get_all = false;
+    const struct story_request *r = request_of(get);
+
+    world_tell("host %u cancels all", get->machine);
+    (void)peer_drop(p->peer, &(struct rfc_range){1, UINT32_MAX}, 1, &ends_get_all);
+    (void)proc_sleep(p, r->pause_us);
+    get->means_queue = !ends_get_all;
+    begin(get, BY_UNDO, "undoes that");
+    (void)peer_undo(p->peer, &(struct peer_get){.judge = take_verdict, .arg = get});
+}
+
+/* Any of these calls may fail, which only changes what the peer knows when its get begins. */
+static void prepare(struct peer *peer, const struct story_request *r)
+{
+    const struct addr first = addr_of(plot.servers);
+
+    if (r->origin != BY_SCRIPT) {
+        peer_keep_queue(peer);
+        peer_resume_queue(peer, false, on_resumed, NULL);
+        peer_watch(peer);
+    }
+    if (r->past >= PAST_REGISTERED)
+        (void)!peer_register(peer, CALL_US);
+    if (r->past >= PAST_ASKED_ONE && peer_pquery(peer, CALL_US) == DI_OK)
+        (void)!peer_rfcquery(peer, r->past == PAST_ASKED_ONE ? &first : NULL, CALL_US);
+}
+
+bool story_use_peer(struct proc *p, struct story_get *get)
+{
+    const struct story_request *r = request_of(get);
+
+    if (get->begin_us != 0) {
+        resume_queue(p, get);
+        return true;
+    }
+    prepare(p->peer, r);
+    (void)proc_sleep(p, r->at_us - w.now_us);
+
+    struct task *typed = task_start(p, "get", type_get, get);
+    const bool breaks = r->origin == BY_RESUMING || r->origin == BY_UNDO;
+
+    if (!breaks || task_wait(get, NULL, w.now_us + r->break_us)) {
+        task_join(typed);
+        return true;
+    }
+    if (r->origin == BY_UNDO) {
+        cancel_and_undo(p, get);
+        return true;
+    }
+    peer_cancel(p->peer);
+    task_join(typed);
+    return false;
+}

@@ -1,0 +1,110 @@
+/* Records what happens to the machines of a story, and what their traffic shows. One thread. */
+#include "story.h"
+
+#include "p2pdi/common/base/minmax.h"
+
+#include <string.h>
+
+struct story_history history[HOSTS_MAX];
+static int64_t changed_us;
+
+/* ---- outages --------------------------------------------------------------------------------- */
+
+void story_begin_outage(unsigned machine, enum story_event_kind kind)
+{
+    struct story_history *h = &history[machine];
+
+    world_tell("host %u %s", machine, story_event_words(kind));
+    h->outages[h->outage_count++] = (struct story_outage){kind, w.now_us, NEVER};
+    changed_us = w.now_us;
+}
+
+void story_end_outage(unsigned machine)
+{
+    struct story_history *h = &history[machine];
+
+    world_tell("host %u runs", machine);
+    if (h->outage_count > 0)
+        h->outages[h->outage_count - 1].until_us = w.now_us;
+    changed_us = w.now_us;
+}
+
+void story_note_start(unsigned machine)
+{
+    story_end_outage(machine);
+    history[machine].started_us = w.now_us;
+    if (machine < plot.servers)
+        for (unsigned i = 0; i < plot.machines; i++)
+            history[i].at[machine].told_us = 0;
+}
+
+bool story_had_outage(unsigned machine, unsigned kinds, int64_t from_us, int64_t until_us)
+{
+    for (size_t i = 0; i < history[machine].outage_count; i++) {
+        const struct story_outage *o = &history[machine].outages[i];
+
+        if ((kinds & 1U << o->kind) != 0 && o->from_us <= until_us && o->until_us > from_us)
+            return true;
+    }
+    return false;
+}
+
+int64_t story_last_change_us(const struct story_get *get)
+{
+    const int64_t own_us = DI_MAX(get->begin_us, history[get->machine].progress_us);
+
+    return DI_MAX(own_us, changed_us);
+}
+
+/* ---- traffic --------------------------------------------------------------------------------- */
+
+bool story_are_apart(unsigned a, unsigned b)
+{
+    if (a < plot.servers || b < plot.servers || a == b)
+        return false;
+    return plot.machine[a].way == WAY_ISOLATED || plot.machine[b].way == WAY_ISOLATED;
+}
+
+static bool begins(const char *text, const char *start)
+{
+    return strncmp(text, start, strlen(start)) == 0;
+}
+
+static void note_request(struct story_membership *m, uint16_t port, const char *text)
+{
+    if (begins(text, "LEAVE ")) {
+        m->registered_us = 0;
+        m->leaving_port = port;
+    } else if (begins(text, "KEEP-ALIVE ") && strstr(text, "\nHolds") != NULL) {
+        m->telling_port = port;
+    } else if (begins(text, "PQUERY ") && strstr(text, "\nWait:") == NULL) {
+        m->listed_us = w.now_us;
+    }
+}
+
+/* Only the answer to REGISTER has a cookie. The server then forgets what the peer holds. */
+static void note_consent(struct story_membership *m, uint16_t port, const char *text)
+{
+    if (strstr(text, "\nCookie:") != NULL) {
+        m->told_us = m->left_us = 0;
+        m->telling_port = 0;
+        if (m->registered_us == 0)
+            m->registered_us = w.now_us;
+    } else if (port == m->leaving_port) {
+        m->left_us = w.now_us;
+    } else if (port == m->telling_port && m->told_us == 0) {
+        m->told_us = w.now_us;
+    }
+}
+
+void story_note_segment(const struct sock *from, const char *text)
+{
+    const unsigned sender = from->host->at, receiver = host_of(&from->remote)->at;
+
+    if (begins(text, "GET "))
+        history[sender].asked_us[receiver] = w.now_us;
+    if (from->remote.port == RS_PORT)
+        note_request(&history[sender].at[receiver], from->local.port, text);
+    if (from->local.port == RS_PORT && begins(text, "P2P-DI/1.0 200 "))
+        note_consent(&history[receiver].at[sender], from->remote.port, text);
+}

@@ -1,0 +1,459 @@
+/* Plays a plot: builds its machines, runs their programs, lets its events happen. One thread. */
+#include "story.h"
+
+#include "p2pdi/common/base/minmax.h"
+#include "p2pdi/common/base/timeout.h"
+#include "p2pdi/library/companion/trust.h"
+#include "p2pdi/peer/peer.h"
+#include "p2pdi/rs/rs.h"
+
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define TEXT_SIZE 128
+#define KEEP_ALIVE_US (30 * SECOND)
+
+/* What a story's process shares with its parent. */
+struct report {
+    struct story_result result;
+    bool has_left_out_events;
+};
+
+static struct {
+    struct story_config cfg;
+    int64_t rehearsed_us; /* how long the get took in the rehearsal; 0: this is the rehearsal */
+    struct report *report;
+    struct story_get gets[HOSTS_MAX];
+} stage;
+
+static _Noreturn void end_story(void)
+{
+    memcpy(stage.report->result.broken, w.result->broken, sizeof(w.result->broken));
+    (void)fflush(stdout);
+    _exit(0);
+}
+
+/* ---- libraries ------------------------------------------------------------------------------- */
+
+static size_t write_text(uint32_t rfc, char text[TEXT_SIZE])
+{
+    return (size_t)snprintf(
+        text, TEXT_SIZE,
+        "Request for Comments: %u\n\n     A Title\n\nThis memo has one sentence.\n", rfc);
+}
+
+/* The file is an hour old, since a peer does not trust a file that has just been written. */
+static void put_rfc(unsigned machine, uint32_t rfc)
+{
+    char path[32], text[TEXT_SIZE];
+    size_t len = write_text(rfc, text);
+
+    if (rfc == plot.machine[machine].cut_rfc)
+        len -= 5;
+    (void)snprintf(path, sizeof(path), "/lib/rfc%u.txt", rfc);
+    w.host[machine].wall_offset_s = -3600;
+    disk_put(w.host[machine].disk, path, text, len);
+    w.host[machine].wall_offset_s = 0;
+}
+
+/* The test takes any signature for that of the trusted signer. */
+static void put_signed_list(struct disk *d)
+{
+    static struct sums_entry entries[STORY_RFC_END];
+    struct sums list = {.serial = WALL_S, .entries = entries};
+    char text[TEXT_SIZE];
+    struct buf out;
+
+    for (uint32_t rfc = 1; rfc < STORY_RFC_END; rfc++) {
+        if (!plot.is_listed[rfc])
+            continue;
+        entries[list.count].file = rfc;
+        sha256_of(text, write_text(rfc, text), &entries[list.count++].sha256);
+    }
+    buf_init(&out, SUMS_MAX);
+    sums_format(&list, &out);
+    disk_put(d, "/lib/" SUMS_FILE, buf_bytes(&out), out.len);
+    disk_put(d, "/lib/" SUMS_SIGNATURE_FILE, "signed" SSHSIG_END, strlen("signed" SSHSIG_END));
+    buf_fini(&out);
+}
+
+static void fill_library(unsigned machine)
+{
+    for (uint32_t rfc = 1; rfc < STORY_RFC_END; rfc++)
+        if (plot.machine[machine].has[rfc])
+            put_rfc(machine, rfc);
+    if (plot.is_signed && machine < plot.first_asker)
+        put_signed_list(w.host[machine].disk);
+}
+
+/* ---- the network ----------------------------------------------------------------------------- */
+
+static void lay_cables(void)
+{
+    for (unsigned a = 0; a < plot.machines; a++)
+        for (unsigned b = 0; b < plot.machines; b++)
+            w.cut[a][b] = story_are_apart(a, b) ||
+                          story_had_outage(a, 1U << CUT_OFF, w.now_us, w.now_us) ||
+                          story_had_outage(b, 1U << CUT_OFF, w.now_us, w.now_us);
+}
+
+static void tap(const struct sock *s, int kind, const void *bytes, size_t len)
+{
+    static const char *const names[] = {"", "closes", "resets", "connects", "accepts", "refuses"};
+    char text[4096];
+
+    (void)snprintf(text, sizeof(text), "%s%.*s", names[kind], (int)len, (const char *)bytes);
+    story_note_segment(s, text);
+    if (!stage.cfg.tells_traffic)
+        return;
+    for (char *c = text; *c != '\0'; c++)
+        if (*c < ' ' || *c > '~')
+            *c = ' ';
+    world_tell("    %u:%u > %u:%u %.600s", s->host->at, s->local.port, host_of(&s->remote)->at,
+               s->remote.port, text);
+}
+
+static void keep_alive(void *arg)
+{
+    net_keep_alive();
+    world_at(w.now_us + KEEP_ALIVE_US, keep_alive, arg);
+}
+
+/* ---- the ends of gets ------------------------------------------------------------------------ */
+
+static void end_get(struct story_get *get)
+{
+    if (get->has_ended)
+        return;
+    get->has_ended = true;
+    if (get->status == STATUS_WAITS)
+        world_tell("host %u still waits", get->machine);
+    else
+        world_tell("host %u has status %d\n%s", get->machine, get->status, get->words);
+    if (get->machine == plot.first_asker)
+        stage.report->result.took_us = w.now_us - plot.get_us;
+    story_judge(get, &stage.report->result);
+    for (unsigned i = plot.first_asker; i < plot.machines && !w.is_over; i++)
+        if (!stage.gets[i].has_ended)
+            return;
+    end_story();
+}
+
+static void end_if_stuck(void *arg)
+{
+    struct story_get *get = arg;
+    const int64_t due_us = story_last_change_us(get) + STORY_QUEUE_US;
+
+    if (w.now_us < due_us) {
+        world_at(due_us, end_if_stuck, get);
+        return;
+    }
+    get->status = STATUS_WAITS;
+    end_get(get);
+}
+
+/* ---- programs -------------------------------------------------------------------------------- */
+
+static void start_program(void *host);
+
+static void await_stop(struct proc *p)
+{
+    while (!p->stop)
+        (void)task_wait(&p->stop, NULL, NEVER);
+}
+
+static void expect_start(enum di_err err, const char *why)
+{
+    if (err == DI_OK)
+        return;
+    world_broken("host %u does not start: %s", task_proc()->host->at, why);
+    end_story();
+}
+
+static void run_server(void *proc)
+{
+    const struct rs_config cfg = {
+        .listen = addr_ipv4(0, 0, 0, 0, RS_PORT), .state = "/state", .workers = 2};
+    struct proc *p = proc;
+    char why[DI_WHY_SIZE] = "";
+
+    expect_start(rs_start(&cfg, &p->rs, why), why);
+    await_stop(p);
+    rs_stop(p->rs);
+    p->host->proc = NULL;
+}
+
+static void on_event(void *arg, const struct peer_event *ev)
+{
+    struct story_get *get = arg;
+
+    if (ev->kind == PEER_EV_DONE || ev->kind == PEER_EV_RECEIVING)
+        history[get->machine].progress_us = w.now_us;
+    if (ev->kind == PEER_EV_DROPPED)
+        get->is_queued[ev->rfc] = true;
+    else if (ev->kind == PEER_EV_DONE)
+        world_tell("host %u has RFC %u from host %u", get->machine, ev->rfc, ev->addr.ip[15] - 1U);
+    else if (ev->kind == PEER_EV_FAILED)
+        world_tell("host %u gives up RFC %u", get->machine, ev->rfc);
+    else if (ev->kind == PEER_EV_ERROR)
+        world_tell("host %u: %s: %s", get->machine, ev->what, ev->why);
+}
+
+static void start_peer(struct proc *p, struct state_dir *state)
+{
+    const struct story_machine *m = &plot.machine[p->host->at];
+    struct peer_config cfg = {.listen = addr_ipv4(0, 0, 0, 0, history[p->host->at].port),
+                              .library = "/lib",
+                              .state = state,
+                              .state_root = "/state",
+                              .may_tunnel = true,
+                              .tunnels = m->allows_tunnels,
+                              .workers = 2,
+                              .on_event = on_event,
+                              .arg = &stage.gets[p->host->at]};
+    char why[DI_WHY_SIZE] = "";
+
+    for (unsigned i = 0; i < plot.servers; i++) {
+        if ((m->servers & 1U << i) == 0)
+            continue;
+        cfg.rs[cfg.rs_count] = w.host[i].ip;
+        cfg.rs[cfg.rs_count++].port = RS_PORT;
+    }
+    if (m->request.trust != TRUSTS_ALL)
+        trust_begin(&(struct trust_config){.signers = {.count = 1},
+                                           .takes_unlisted = m->request.trust == TRUSTS_UNLISTED,
+                                           .state = "/state"});
+    expect_start(state_dir_open("/state", "peer", state, why), why);
+    expect_start(peer_start(&cfg, &p->peer, why), why);
+}
+
+static void run_peer(void *proc)
+{
+    struct proc *p = proc;
+    const unsigned machine = p->host->at;
+    const struct story_request *r = &plot.machine[machine].request;
+    struct state_dir state;
+
+    start_peer(p, &state);
+    if (r->origin == BY_NOBODY) {
+        (void)!peer_register(p->peer, 2 * SECOND); /* after a failure the peer goes on trying */
+        await_stop(p);
+    } else if (story_use_peer(p, &stage.gets[machine])) {
+        end_get(&stage.gets[machine]);
+        if (!r->leaves)
+            await_stop(p);
+        story_begin_outage(machine, STOPPED);
+    } else {
+        story_begin_outage(machine, STOPPED);
+        world_at(w.now_us + r->pause_us, start_program, p->host);
+    }
+    peer_stop(p->peer);
+    state_dir_close(&state);
+    p->host->proc = NULL;
+}
+
+static void start_program(void *host)
+{
+    struct host *h = host;
+
+    if (h->proc != NULL) { /* the last process is still ending */
+        world_at(w.now_us + 10 * MS, start_program, h);
+        return;
+    }
+    h->proc = must(calloc(1, sizeof(*h->proc)));
+    h->proc->host = h;
+    h->proc->disk = h->disk;
+    story_note_start(h->at);
+    (void)task_start(h->proc, "main", h->at < plot.servers ? run_server : run_peer, h->proc);
+}
+
+/* ---- events ---------------------------------------------------------------------------------- */
+
+static void tell_wake_up(void *proc)
+{
+    const struct proc *p = proc;
+
+    if (p->changed != NULL)
+        p->changed(p->changed_arg, true);
+}
+
+static void come_back(void *event)
+{
+    const struct story_event *e = event;
+    struct host *h = &w.host[e->machine];
+
+    if (e->kind == KILLED || e->kind == STOPPED) {
+        if (e->moves)
+            history[e->machine].port++;
+        start_program(h);
+        return;
+    }
+    story_end_outage(e->machine);
+    if (e->kind == SUSPENDED) {
+        proc_continue(h->proc);
+    } else if (e->kind == ASLEEP) {
+        host_wake(h);
+        task_detach(task_start(h->proc, "monitor", tell_wake_up, h->proc));
+    } else {
+        lay_cables();
+    }
+}
+
+static void strike(struct story_event *e)
+{
+    struct host *h = &w.host[e->machine];
+
+    story_begin_outage(e->machine, e->kind);
+    if (e->kind == SUSPENDED) {
+        proc_suspend(h->proc);
+    } else if (e->kind == ASLEEP) {
+        host_sleep(h);
+    } else if (e->kind == CUT_OFF) {
+        lay_cables();
+    } else if (e->kind == KILLED) {
+        proc_suspend(h->proc);
+        fds_abandon(h->proc);
+        h->proc = NULL;
+    } else {
+        h->proc->stop = true;
+        task_wake(&h->proc->stop);
+    }
+    if (e->lasts_us != NEVER)
+        world_at(w.now_us + e->lasts_us, come_back, e);
+}
+
+static void gain(const struct story_event *e)
+{
+    if (plot.machine[e->machine].has[e->rfc])
+        return;
+    world_tell("host %u gains RFC %u", e->machine, e->rfc);
+    plot.machine[e->machine].has[e->rfc] = true;
+    history[e->machine].gained_us[e->rfc] = w.now_us;
+    put_rfc(e->machine, e->rfc);
+    if (w.host[e->machine].proc != NULL)
+        fds_notify(w.host[e->machine].proc);
+}
+
+/* A machine has one outage at a time. */
+static void happen(void *event)
+{
+    struct story_event *e = event;
+    const bool has_started = history[e->machine].started_us != 0;
+
+    if (e->kind == GAINS)
+        gain(e);
+    else if (e->kind == ARRIVES && !has_started)
+        start_program(&w.host[e->machine]);
+    else if (e->kind != ARRIVES && has_started &&
+             !story_had_outage(e->machine, ANY_OUTAGE, w.now_us, w.now_us))
+        strike(e);
+}
+
+static void schedule(struct story_event *e)
+{
+    if (e->anchor == AFTER_START)
+        world_at(plot.get_us + e->offset, happen, e);
+    else if (stage.rehearsed_us == 0)
+        stage.report->has_left_out_events = true;
+    else if (e->anchor == BEFORE_END)
+        world_at(plot.get_us + stage.rehearsed_us - e->offset % stage.rehearsed_us, happen, e);
+    else
+        world_at(plot.get_us + stage.rehearsed_us * e->offset / 1000, happen, e);
+}
+
+/* ---- playing --------------------------------------------------------------------------------- */
+
+static void build_machine(unsigned i)
+{
+    static const struct host_line lines[] = {[LINE_FAR] = {.delay_us = 60 * MS},
+                                             [LINE_THIN] = {.delay_us = 10 * MS, .rate = 6000},
+                                             [LINE_LOSSY] = {.lossy_hosts = ~0U}};
+    const struct story_machine *m = &plot.machine[i];
+    int64_t start_us = w.now_us;
+
+    w.host[i].is_up = true;
+    w.host[i].is_firewalled = m->way == WAY_NAT;
+    w.host[i].line = lines[m->line];
+    history[i].port = PEER_PORT;
+    stage.gets[i].machine = i;
+    if (i >= plot.servers) {
+        fill_library(i);
+        start_us += between(100 * MS, SECOND);
+    }
+    if (i >= plot.first_asker) {
+        start_us = m->request.past == PAST_NONE ? m->request.at_us : start_us + 3 * SECOND;
+        world_at(plot.get_us + STORY_QUEUE_US, end_if_stuck, &stage.gets[i]);
+    }
+    if (!m->is_new)
+        world_at(start_us, start_program, &w.host[i]);
+}
+
+static void begin(void)
+{
+    w.delay_us = 200;
+    w.has_fast_processors = true;
+    w.tap = tap;
+    w.on_switch = stage.cfg.on_switch;
+    for (unsigned i = 0; i < plot.machines; i++)
+        build_machine(i);
+    lay_cables();
+    keep_alive(NULL);
+    for (size_t i = 0; i < plot.event_count; i++)
+        schedule(&plot.events[i]);
+}
+
+static _Noreturn void run_world(void)
+{
+    static struct world_config cfg = {.is_week = true, .begin_scene = begin};
+    static struct world_result result;
+
+    (void)signal(SIGSEGV, SIG_DFL); /* cmocka would go on with the next test */
+    timeout_set_factor(1);
+    story_draw(stage.cfg.seed);
+    if (stage.cfg.tells)
+        story_tell_plot();
+    cfg.seed = stage.cfg.seed;
+    cfg.is_told = stage.cfg.tells;
+    cfg.scene_hosts = plot.machines;
+    (void)world_run(&cfg, &result);
+    end_story();
+}
+
+static void play_once(const struct story_config *cfg)
+{
+    int status = 0;
+
+    stage.cfg = *cfg;
+    *stage.report = (struct report){0};
+    (void)fflush(stdout);
+
+    const pid_t pid = fork();
+
+    if (pid == 0)
+        run_world();
+    if (pid < 0 || waitpid(pid, &status, 0) != pid || status != 0)
+        (void)snprintf(stage.report->result.broken, sizeof(stage.report->result.broken),
+                       "the story's process has failed with status %d", status);
+}
+
+/* A rehearsal finds out when the get ends. It lacks the events whose times depend on that. */
+struct story_result story_play(const struct story_config *cfg)
+{
+    if (stage.report == NULL)
+        stage.report = mmap(NULL, sizeof(*stage.report), PROT_READ | PROT_WRITE,
+                            MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    if (stage.report == MAP_FAILED)
+        abort();
+    stage.rehearsed_us = 0;
+    play_once(&(struct story_config){.seed = cfg->seed, .on_switch = cfg->on_switch});
+    if (stage.report->has_left_out_events && stage.report->result.broken[0] == '\0')
+        stage.rehearsed_us = DI_MAX(stage.report->result.took_us, 1);
+    if (stage.rehearsed_us != 0 || cfg->tells)
+        play_once(cfg);
+    return stage.report->result;
+}

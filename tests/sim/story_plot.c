@@ -1,0 +1,287 @@
+/* Draws the plot of a story. It has random numbers of its own, so no change of the program alters it. */
+#include "story.h"
+
+#include <stdio.h>
+
+struct story_plot plot;
+static struct prng dice;
+
+static unsigned draw(unsigned low, unsigned high)
+{
+    return low + (unsigned)prng_below(&dice, high - low + 1);
+}
+
+static bool percent(unsigned n)
+{
+    return draw(0, 99) < n;
+}
+
+/* Draws a time below a second. Each power of two is as likely as any other. */
+static int64_t draw_moment_us(void)
+{
+    const unsigned most_us = 1000000U >> draw(0, 11);
+
+    return draw(most_us / 2, most_us);
+}
+
+static unsigned draw_holder(void)
+{
+    return draw(plot.servers, plot.first_asker - 1);
+}
+
+/* ---- machines -------------------------------------------------------------------------------- */
+
+static void draw_network(void)
+{
+    static const unsigned shares[] = {0, 0, 30, 70};
+    const unsigned hidden_percent = shares[draw(0, 3)], slow_percent = shares[draw(0, 2)];
+
+    for (unsigned i = 0; i < plot.machines; i++) {
+        struct story_machine *m = &plot.machine[i];
+
+        if (percent(slow_percent))
+            m->line = (enum story_line)draw(LINE_FAR, LINE_LOSSY);
+        if (i < plot.servers) {
+            if (m->line == LINE_THIN)
+                m->line = LINE_FAR;
+            continue;
+        }
+        if (percent(hidden_percent)) {
+            m->way = percent(50) ? WAY_NAT : WAY_ISOLATED;
+            m->allows_tunnels = percent(40);
+        }
+        m->servers = (1U << plot.servers) - 1;
+        if (i < plot.first_asker)
+            m->servers = draw(1, m->servers);
+    }
+}
+
+/* Gives the same hundreds of numbers to two holders, and nearly all of them to the asker. */
+static void draw_scattered(void)
+{
+    plot.machine[plot.servers + 1].way = (enum story_way)draw(WAY_OPEN, WAY_ISOLATED);
+    for (unsigned rfc = 1000; rfc < STORY_RFC_END; rfc += draw(2, 34)) {
+        plot.machine[plot.servers].has[rfc] = plot.machine[plot.servers + 1].has[rfc] = true;
+        plot.machine[plot.first_asker].has[rfc] = !percent(1);
+    }
+}
+
+/* Each library has a share of one stock. The shares 0 and 100 make empty and equal libraries. */
+static void draw_libraries(void)
+{
+    static const unsigned shares[] = {0, 0, 20, 50, 50, 100, 100};
+    bool is_in_stock[STORY_SMALL_END] = {false};
+
+    plot.is_signed = percent(12);
+    for (unsigned rfc = 1; rfc < STORY_SMALL_END; rfc++) {
+        is_in_stock[rfc] = percent(75);
+        plot.is_listed[rfc] = is_in_stock[rfc] && percent(85);
+    }
+    for (unsigned i = plot.servers; i < plot.machines; i++) {
+        const unsigned share = shares[i < plot.first_asker ? draw(1, 6) : draw(0, 5)];
+
+        for (unsigned rfc = 1; rfc < STORY_SMALL_END; rfc++)
+            plot.machine[i].has[rfc] = is_in_stock[rfc] && percent(share);
+        if (percent(5))
+            plot.machine[i].cut_rfc = draw(1, STORY_SMALL_END - 1);
+    }
+    if (plot.machines == plot.first_asker + 1 && percent(3))
+        draw_scattered();
+}
+
+/* ---- requests -------------------------------------------------------------------------------- */
+
+static void draw_numbers(struct story_request *r)
+{
+    static const unsigned widths[] = {1, 2, 4, 10, 100, 5000};
+    const bool has_range = percent(65);
+
+    r->count = percent(70) ? 1 : draw(2, STORY_RANGES_MAX);
+    for (size_t i = 0; i < r->count; i++)
+        r->ranges[i].first = r->ranges[i].last = draw(1, STORY_SMALL_END - 1);
+    if (has_range)
+        r->ranges[0].last += widths[draw(0, 5)];
+}
+
+static void draw_request(struct story_request *r)
+{
+    r->origin = percent(70) ? BY_SCRIPT : (enum story_origin)draw(BY_SCREEN, BY_UNDO);
+    r->past = PAST_REGISTERED;
+    if (r->origin == BY_SCRIPT) {
+        r->past = percent(50) ? PAST_NONE : (enum story_past)draw(PAST_REGISTERED, PAST_ASKED_ALL);
+        r->leaves = percent(70);
+    }
+    if (plot.is_signed)
+        r->trust = percent(65) ? TRUSTS_LIST : TRUSTS_UNLISTED;
+    if (percent(50))
+        draw_numbers(r);
+    if (percent(20))
+        r->from = draw_holder();
+    r->is_serial = percent(12);
+    r->break_us = draw_moment_us() / 50;
+    r->pause_us = percent(80) ? draw_moment_us() : 15 * SECOND;
+}
+
+/* ---- events ---------------------------------------------------------------------------------- */
+
+static void draw_time(struct story_event *e)
+{
+    const unsigned lot = draw(0, 99);
+
+    if (lot < 35) {
+        e->offset = -MS * draw(1000, (unsigned)((plot.get_us - STORY_START_US) / MS) - 2000);
+    } else if (lot < 50) {
+        e->offset = -draw_moment_us();
+    } else if (lot < 70) {
+        e->offset = draw_moment_us();
+    } else if (lot < 80) {
+        e->anchor = INTO_GET;
+        e->offset = draw(0, 1000);
+    } else {
+        e->anchor = BEFORE_END;
+        e->offset = draw_moment_us();
+    }
+}
+
+static void draw_event(struct story_event *e)
+{
+    static const enum story_event_kind of_server[] = {SUSPENDED, SUSPENDED, KILLED, STOPPED};
+    static const enum story_event_kind of_peer[] = {SUSPENDED, SUSPENDED, ASLEEP,  CUT_OFF, KILLED,
+                                                    KILLED,    STOPPED,   STOPPED, STOPPED, GAINS,
+                                                    GAINS,     GAINS,     ARRIVES};
+
+    e->machine = draw_holder();
+    if (e > plot.events && percent(30))
+        e->machine = e[-1].machine;
+    else if (percent(15))
+        e->machine = draw(0, plot.servers - 1);
+    e->kind = e->machine < plot.servers ? of_server[draw(0, 3)] : of_peer[draw(0, 12)];
+    draw_time(e);
+    e->lasts_us = NEVER;
+    if (percent(55))
+        e->lasts_us = percent(30) ? draw_moment_us() : MS * draw(1000, 30000);
+    e->moves = e->machine >= plot.servers && percent(30);
+    e->rfc = draw(1, STORY_GAIN_END - 1);
+}
+
+/*
+ * Gives the first two events to the second holder, in one of the combinations that chance would seldom
+ * draw: it is out of reach and goes as the get ends, or it gains an RFC and then falls silent.
+ */
+static void draw_coincidence(void)
+{
+    struct story_event *e = plot.events;
+
+    e[0].machine = e[1].machine = plot.servers + 1;
+    if (percent(50)) {
+        plot.machine[e->machine].way = percent(70) ? WAY_ISOLATED : WAY_NAT;
+        e[0].kind = STOPPED;
+        e[0].anchor = BEFORE_END;
+        e[0].offset = draw_moment_us();
+    } else {
+        e[0].kind = GAINS;
+        e[0].anchor = AFTER_START;
+        e[0].offset = -MS * draw(10000, 20000);
+        e[1].kind = (enum story_event_kind)draw(SUSPENDED, KILLED);
+    }
+}
+
+/* The plot must still be zeroed. */
+void story_draw(uint64_t seed)
+{
+    prng_seed(&dice, seed);
+    plot.servers = percent(25) ? 2 : 1;
+    plot.first_asker = plot.servers + (percent(80) ? draw(2, 3) : draw(4, 8));
+    plot.machines = plot.first_asker + (percent(80) ? 1 : draw(2, 3));
+    /* A long wait lets the server find dead peers. */
+    plot.get_us = STORY_START_US + (percent(80) ? 25 : 90) * SECOND;
+    draw_network();
+    draw_libraries();
+    for (unsigned i = plot.first_asker; i < plot.machines; i++) {
+        draw_request(&plot.machine[i].request);
+        plot.machine[i].request.at_us = plot.get_us;
+        if (i > plot.first_asker)
+            plot.machine[i].request.at_us += draw_moment_us();
+    }
+    plot.event_count = percent(85) ? draw(0, 3) : draw(4, STORY_EVENTS_MAX);
+    for (size_t i = 0; i < plot.event_count; i++)
+        draw_event(&plot.events[i]);
+    if (plot.event_count >= 2 && percent(35))
+        draw_coincidence();
+    for (size_t i = 0; i < plot.event_count; i++)
+        if (plot.events[i].kind == ARRIVES)
+            plot.machine[plot.events[i].machine].is_new = true;
+}
+
+/* ---- in words -------------------------------------------------------------------------------- */
+
+const char *story_event_words(enum story_event_kind kind)
+{
+    static const char *const words[] = {"is suspended", "falls asleep", "is cut off", "is killed",
+                                        "is stopped",   "gains an RFC", "arrives"};
+
+    return words[kind];
+}
+
+static void tell_rfcs(const bool has[STORY_RFC_END])
+{
+    unsigned scattered = 0;
+
+    for (unsigned rfc = 1; rfc < STORY_RFC_END; rfc++) {
+        if (has[rfc] && rfc < STORY_SMALL_END)
+            printf(" %u", rfc);
+        else if (has[rfc])
+            scattered++;
+    }
+    if (scattered > 0)
+        printf(" and %u scattered numbers", scattered);
+    printf("\n");
+}
+
+static void tell_request(const struct story_request *r)
+{
+    static const char *const origins[] = {"", "script", "screen", "resumed queue", "undo"};
+    static const char *const pasts[] = {"", "register; ", "register; rfcquery FIRST; ",
+                                        "register; rfcquery; "};
+    static const char *const trusts[] = {"", " with --trust", " with --trust --unlisted"};
+
+    printf("    %s%s: %sget%s", origins[r->origin], trusts[r->trust], pasts[r->past],
+           r->count == 0 ? " all" : "");
+    for (size_t i = 0; i < r->count; i++)
+        printf(" %u-%u", r->ranges[i].first, r->ranges[i].last);
+    if (r->from != 0)
+        printf(" from %u", r->from);
+    printf("%s\n", r->is_serial ? " serial" : "");
+}
+
+static void tell_peer(const struct story_machine *m)
+{
+    static const char *const ways[] = {"open", "behind NAT", "isolated"};
+    static const char *const servers[] = {"", "server 0", "server 1", "both servers"};
+
+    printf("%s%s, %s", ways[m->way], m->allows_tunnels ? " with a tunnel" : "",
+           servers[m->servers]);
+    if (m->has[m->cut_rfc])
+        printf(", RFC %u is cut", m->cut_rfc);
+    printf(", has:");
+    tell_rfcs(m->has);
+    if (m->request.origin != BY_NOBODY)
+        tell_request(&m->request);
+}
+
+void story_tell_plot(void)
+{
+    static const char *const lines[] = {"fast", "far", "thin", "lossy"};
+
+    for (unsigned i = 0; i < plot.machines; i++) {
+        printf("host %u (10.0.0.%u): %s line, ", i, i + 1, lines[plot.machine[i].line]);
+        if (i < plot.servers)
+            printf("a server\n");
+        else
+            tell_peer(&plot.machine[i]);
+    }
+    if (plot.is_signed) {
+        printf("the signed list has:");
+        tell_rfcs(plot.is_listed);
+    }
+}
