@@ -177,7 +177,7 @@ struct story_result {
 };
 
 /* Calls world_broken if the get, which ends at this moment, has broken a promise. */
-void story_judge(const struct story_get *get, struct story_result *result);
+void story_judge(const struct story_get *ended, struct story_result *result);
 
 /* ---- playing --------------------------------------------------------------------------------- */
 

@@ -12,6 +12,7 @@
 
 #define OFFERED_US (10 * SECOND) /* an offer counts if it is so much older than the get */
 #define TELLING_US (5 * SECOND)  /* a peer has told its server of a change by then */
+#define LEAVING_US (2 * SECOND)  /* a peer that is stopped may serve for so long */
 #define DEAD_US (40 * SECOND)
 #define ENDED (1U << KILLED | 1U << STOPPED)
 /* For a silent holder, for its return, for a request in flight, to connect, and for a server. */
@@ -260,8 +261,9 @@ static bool has_offered(unsigned peer, uint32_t rfc)
     if (h->outage_count == 0)
         return true;
     const struct story_outage *last = &h->outages[h->outage_count - 1];
+    const int64_t end_us = last->from_us + (last->kind == STOPPED ? LEAVING_US : 0);
 
-    return last->until_us != NEVER || written_us[peer][rfc] < last->from_us;
+    return last->until_us != NEVER || written_us[peer][rfc] < end_us;
 }
 
 static bool has_all_there_is(void)
@@ -322,6 +324,13 @@ static bool has_unknown_holds(unsigned peer)
     return false;
 }
 
+/* Has the script named a peer for `rfcquery` that no server has ever listed? */
+static bool blames_named_stranger(void)
+{
+    return request->past == PAST_ASKED_ONE && history[plot.servers].started_us == 0 &&
+           is_blamed(plot.servers);
+}
+
 static bool has_silent_server(unsigned peer)
 {
     return is_blamed(peer) && had_server_outage(peer, get->begin_us, w.now_us);
@@ -375,6 +384,8 @@ static enum story_exception excuse_failure(void)
         return EXCEPT_HANGING_SERVER;
     if (get->status == 4 && request->trust != TRUSTS_ALL && !is_any_source(offers_list))
         return EXCEPT_NO_LIST;
+    if (get->status == 1 && blames_named_stranger())
+        return EXCEPT_UNKNOWN_HOLDS;
     if (get->status != 1 || !is_any_source(is_silent))
         return EXCEPT_NONE;
     if (request->from != 0)
