@@ -89,14 +89,20 @@ static void type_get(void *arg)
     task_wake(get);
 }
 
-static void resume_queue(struct proc *p, struct story_get *get)
+static void read_queue(void *arg)
 {
+    struct story_get *get = arg;
     struct queue_file queue = {0};
 
     CHECK(queue_file_load("/state/peer", "queue", &queue) == DI_OK, "the queue cannot be read");
     for (size_t i = 0; i < queue.count; i++)
         for (size_t k = 0; k < queue.lines[i].rfcs.count; k++)
             get->is_queued[queue.lines[i].rfcs.at[k]] = true;
+}
+
+static void resume_queue(struct proc *p, struct story_get *get)
+{
+    read_queue(get);
     get->means_queue = true;
     begin(get, BY_RESUMING, "resumes its queue");
     peer_keep_queue(p->peer);
@@ -114,7 +120,8 @@ static void cancel_and_undo(struct proc *p, struct story_get *get)
     (void)proc_sleep(p, r->pause_us);
     get->means_queue = !ends_get_all;
     begin(get, BY_UNDO, "undoes that");
-    (void)peer_undo(p->peer, &(struct peer_get){.judge = take_verdict, .arg = get});
+    (void)peer_undo(
+        p->peer, &(struct peer_get){.judge = take_verdict, .on_planned = read_queue, .arg = get});
 }
 
 /* Any of these calls may fail, which only changes what the peer knows when its get begins. */

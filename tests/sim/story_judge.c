@@ -365,6 +365,11 @@ static bool offers_list(unsigned peer)
            (is_registered_at(peer, 0) || is_registered_at(peer, 1));
 }
 
+static bool finds_no_list(void)
+{
+    return get->status == 4 && request->trust != TRUSTS_ALL && !is_any_source(offers_list);
+}
+
 static bool is_any_copy_cut(void)
 {
     for (unsigned i = 0; i < plot.machines; i++)
@@ -382,7 +387,7 @@ static enum story_exception excuse_failure(void)
     if (get->status == 1 && says("other peers may have more") &&
         count_servers_out(1U << SUSPENDED) > 0)
         return EXCEPT_HANGING_SERVER;
-    if (get->status == 4 && request->trust != TRUSTS_ALL && !is_any_source(offers_list))
+    if (finds_no_list())
         return EXCEPT_NO_LIST;
     if (get->status == 1 && blames_named_stranger())
         return EXCEPT_UNKNOWN_HOLDS;
@@ -408,7 +413,7 @@ static void judge_failure(void)
 {
     CHECK(!has_all_there_is() || is_excepted(excuse_failure()),
           "false alarm: host %u has status %d, and lacks nothing", get->machine, get->status);
-    if (had_server_outage(get->machine, get->begin_us, w.now_us))
+    if (had_server_outage(get->machine, get->begin_us, w.now_us) || finds_no_list())
         return;
     for (uint32_t rfc = 1; rfc < rfc_end; rfc++)
         for (unsigned peer = 0; peer < plot.machines && is_lacking(rfc); peer++)
