@@ -187,6 +187,12 @@ enum di_err job_note_missed(struct get_job *job)
     return note_missed(job, false);
 }
 
+/* Has the peer of `from` missed the search, but answered about a single number since? */
+static bool is_named_back(const struct get_job *job)
+{
+    return job->missed.count > 0 && job->missed.list[0].state.outcome == DI_OK;
+}
+
 enum di_err job_take_last_look(struct get_job *job)
 {
     struct getter *g = job->with;
@@ -194,10 +200,11 @@ enum di_err job_take_last_look(struct get_job *job)
     const bool is_open = !select_is_final(g->catalog, what);
     const bool retries = clock_mono_us() >= job->asked_us + RETRY_AFTER_US;
     enum di_err err = note_missed(job, true);
-    const bool may_ask = job->has_asked && !what->has_from && !job_is_called_off(job);
+    const bool may_ask =
+        job->has_asked && (!what->has_from || is_named_back(job)) && !job_is_called_off(job);
     const bool asks = err == DI_OK && may_ask && job->must_ask && is_open;
 
-    if (asks)
+    if (asks && !what->has_from)
         ask_servers(g);
     /*
      * Note the silent servers before asking the peers. In the other order, a server that answers
