@@ -324,11 +324,14 @@ static bool has_unknown_holds(unsigned peer)
     return false;
 }
 
-/* Has the script named a peer for `rfcquery` that no server has ever listed? */
+/* Has the script named a peer for `rfcquery` that was in no list at that time? */
 static bool blames_named_stranger(void)
 {
-    return request->past == PAST_ASKED_ONE && history[plot.servers].started_us == 0 &&
-           is_blamed(plot.servers);
+    const unsigned peer = plot.servers;
+    const int64_t named_us = history[get->machine].started_us;
+
+    return request->past == PAST_ASKED_ONE && is_blamed(peer) &&
+           (plot.machine[peer].is_new || had_lost_contact(peer, named_us, named_us));
 }
 
 static bool has_silent_server(unsigned peer)
