@@ -7,9 +7,10 @@
 
 #include "story.h"
 
-/* These two files have global variables, of which each simulated process needs its own copy. */
-#include "../../src/common/net/route_table.c"  /* NOLINT(bugprone-suspicious-include) */
-#include "../../src/library/companion/trust.c" /* NOLINT(bugprone-suspicious-include) */
+/* These files have global variables, of which each simulated process needs its own copy. */
+#include "../../src/common/net/route_pending.c" /* NOLINT(bugprone-suspicious-include) */
+#include "../../src/common/net/route_table.c"   /* NOLINT(bugprone-suspicious-include) */
+#include "../../src/library/companion/trust.c"  /* NOLINT(bugprone-suspicious-include) */
 
 #include <string.h>
 
@@ -24,6 +25,8 @@ struct globals {
     char trust[sizeof(trust)];
     size_t route_count;
     struct route routes[PROCESS_ROUTES_MAX];
+    size_t attempt_count;
+    struct pending_attempt attempts[PENDING_MAX];
 };
 
 static void switch_globals(struct proc *to)
@@ -37,11 +40,15 @@ static void switch_globals(struct proc *to)
     memcpy(current->trust, &trust, sizeof(trust));
     memcpy(current->routes, routes.at, routes.count * sizeof(struct route));
     current->route_count = routes.count;
+    memcpy(current->attempts, pending.at, pending.count * sizeof(pending.at[0]));
+    current->attempt_count = pending.count;
     if (to->globals == NULL)
         to->globals = memcpy(must(malloc(sizeof(initial))), &initial, sizeof(initial));
     current = to->globals;
     routes.count = current->route_count;
     memcpy(routes.at, current->routes, routes.count * sizeof(struct route));
+    pending.count = current->attempt_count;
+    memcpy(pending.at, current->attempts, pending.count * sizeof(pending.at[0]));
     memcpy(&trust, current->trust, sizeof(trust));
 }
 
