@@ -256,8 +256,9 @@ def a_firewalled_peer_fills_gaps_until_its_numbers_fit():
     odd = list(range(1001, 1819, 2))
     longest = ",".join(map(str, [101, *odd]))
     same(len(longest), 2048)
+    scattered = "1001-1817,9001; bitmap 1001 " + "V" * 136 + "B" + "A" * 1196 + "E"
     for numbers, has_index, holds in (([], False, "none"), ([1], True, "1; rfc-index.txt 1578182400 1"),
-                                      ([101, *odd], False, longest), ([*odd, 9001], False, "1001-1817,9001")):
+                                      ([101, *odd], False, longest), ([*odd, 9001], False, scattered)):
         server, share = server_of(reachable="no"), library(numbers)
         if has_index:
             (share / "rfc-index.txt").write_bytes(rfc_index(5))

@@ -157,6 +157,24 @@ static int64_t time_of_moved_index(UNUSED)
     return scene_last(MOVED, PEER, "Title");
 }
 
+static void leave_during_last_look(void *peer)
+{
+    note_arrival(peer);
+    scene_sleep(SECOND / 4);
+    (void)scene_ask(CLIENT, SERVER, "LEAVE" V1 "Cookie: %s\r\n", client_cookie);
+}
+
+static int64_t unheard_after_leaving(UNUSED)
+{
+    struct peer *p = start_class(1, SIZE / 30);
+
+    (void)scene_listen(CLIENT, NULL);
+    client_cookie = scene_register(CLIENT, "");
+    w.host[CLIENT].is_firewalled = true;
+    (void)task_start(task_proc(), "leave", leave_during_last_look, p);
+    return (int64_t)get_all(p).unheard.count;
+}
+
 /* CLIENT hangs, so its system still accepts connections; or else a firewall drops them. */
 static int64_t is_tunnel_advised(int is_walled)
 {
@@ -230,6 +248,11 @@ TEST(a_get_waits_for_an_index_that_another_thread_receives)
 TEST(a_peer_that_moves_during_the_last_look_is_asked)
 {
     assert_true(play(time_of_moved_index) > 0);
+}
+
+TEST(a_peer_that_leaves_during_the_last_look_is_no_failure)
+{
+    assert_int_equal(play(unheard_after_leaving), 0);
 }
 
 TEST(only_a_peer_that_accepts_no_connection_needs_a_tunnel)

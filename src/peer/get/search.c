@@ -32,8 +32,8 @@ static enum di_err on_news(void *arg, bool grows)
         seeker_look(job->with->seeker);
     }
     if (job->wait.rfcs.count > job->noted && clock_mono_us() - job->noted_us >= CLOCK_US_PER_S) {
-        planned_add(job->with,
-                    &job->wait.rfcs); /* a search may take long, and the get may be killed */
+        /* A search may take long, and the get may be killed. */
+        planned_add(job->with, &job->wait.rfcs);
         job->noted = job->wait.rfcs.count;
         job->noted_us = clock_mono_us();
     }
