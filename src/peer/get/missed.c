@@ -65,15 +65,23 @@ static bool is_out_of_reach(const struct missed_peer *peer)
            sched_why_is_unreached(catalog_why(peer->state.outcome));
 }
 
+struct holds_answer {
+    struct neighbours *neighbours;
+    struct missed_peers *missed;
+};
+
 static void take_holds(void *arg, const struct wire_peer_row *row, struct slice holds)
 {
-    struct missed_peers *m = arg;
+    const struct holds_answer *answer = arg;
+    struct missed_peers *m = answer->missed;
+    const bool is_new_address = !neighbours_may_ask(answer->neighbours, &row->addr);
 
     for (size_t i = 0; i < m->count; i++) {
         struct missed_peer *peer = &m->list[i];
         const struct missed_neighbour *state = &peer->state;
         const bool is_its_row = registrar_is_row_of(row, &state->addr, state->tunnel_tag);
-        const bool may_have_moved = row->peer == state->id && row->addr.port == state->addr.port;
+        const bool may_have_moved =
+            is_new_address && row->peer == state->id && row->addr.port == state->addr.port;
 
         if (is_its_row || may_have_moved || addr_equal(&row->addr, &state->addr))
             peer->has_row = true;
@@ -112,7 +120,8 @@ void missed_ask_holds(struct getter *g, const struct peer_get *what, struct miss
         is_needed = is_out_of_reach(&m->list[i]);
     if (is_needed && select_believes_holds() && !what->has_from) {
         recall_holds(m, told);
-        is_whole = registrar_ask_holds(g->registrar, take_holds, m);
+        is_whole =
+            registrar_ask_holds(g->registrar, take_holds, &(struct holds_answer){g->neighbours, m});
         remember_holds(m, told);
     }
     for (size_t i = 0; i < m->count; i++) {
