@@ -105,8 +105,8 @@ struct story_membership {
 struct story_history {
     int64_t started_us; /* of the machine's latest process; 0: it has had none */
     struct story_membership at[STORY_SERVERS_MAX];
-    int64_t asked_us[HOSTS_MAX];       /* when it last sent a GET to that machine */
-    int64_t progress_us;               /* when a document or a part of a long index last came */
+    int64_t asked_us[HOSTS_MAX]; /* when it last sent a GET to that machine */
+    int64_t progress_us;         /* when a document, a part of one or of a long index last came */
     int64_t gained_us[STORY_GAIN_END]; /* when an event gave it that RFC */
     uint16_t port;
     struct story_outage outages[STORY_EVENTS_MAX + 1];

@@ -117,6 +117,8 @@ static void add_to_survey(struct neighbours_survey *s, const struct neighbour *e
     const bool is_being_asked = neighbour_is_being_asked(e);
     if (e->asked_us < since_us && e->heard_us < since_us && !is_being_asked)
         s->any_unasked = true;
+    if (e->told_us < since_us && !is_being_asked && !neighbour_has_failed(e))
+        s->any_old_index = true;
     if (e->has_untried_tunnel)
         s->any_untried_tunnel = true;
     if (is_being_asked && neighbour_is_new(e))

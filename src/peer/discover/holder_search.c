@@ -31,7 +31,7 @@ static struct policy_facts gather(const struct holder_search *s)
         return f;
     f.neighbours = neighbours_survey(q->neighbours, s->state.since_us);
     if (s->lacks_memory)
-        f.neighbours.any_unasked = false;
+        f.neighbours.any_unasked = f.neighbours.any_old_index = false;
     if (f.neighbours.any_second_try && !s->state.hurries_firewalled)
         f.neighbours.any_first_index = true;
     if (s->state.last == POLICY_LIST)

@@ -7,6 +7,7 @@ static struct missed_neighbour describe(const struct neighbour *e)
 {
     return (struct missed_neighbour){.addr = e->addr,
                                      .id = e->row.peer,
+                                     .listed_us = e->listed_us,
                                      .tunnel_tag = e->row.tunnel.tag,
                                      .outcome = e->outcome,
                                      .is_silent = neighbour_is_silent(e),

@@ -30,6 +30,7 @@ struct neighbour {
     bool listed;              /* a server lists the neighbour as active */
     bool named;               /* the user has named the neighbour by its address */
     bool distrusted;          /* banned, since it sent another text than it had announced */
+    int64_t listed_us;        /* when `listed` was last set */
     int64_t expires_us;       /* when the neighbour's registration expires */
     /*
      * This machine's local address towards the neighbour when it was listed. Set only if our web

@@ -167,7 +167,9 @@ static enum di_err note_missed(struct get_job *job, bool only_silent)
 
     for (size_t i = 0; i < job->missed.count; i++) {
         const struct missed_peer *peer = &job->missed.list[i];
-        const bool counts = only_silent ? peer->state.is_silent : peer->state.owes_index;
+        /* A newcomer may have answered only another thread, which asked about other documents. */
+        const bool is_doubtful = peer->state.owes_index || peer->state.listed_us > job->search_us;
+        const bool counts = only_silent ? peer->state.is_silent : is_doubtful;
 
         if (counts)
             job->has_missed = true;

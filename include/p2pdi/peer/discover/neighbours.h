@@ -145,8 +145,10 @@ enum di_err neighbours_list(struct neighbours *n, const struct whom *whom, struc
 /* Facts about the neighbours that may be asked. Each flag is set if it holds for at least one. */
 struct neighbours_survey {
     bool any_unasked; /* a neighbour was neither asked nor heard since the given time */
-    bool any_failed;  /* a neighbour's last answer did not come or was useless */
-    bool any_absent;  /* a neighbour has stopped answering, and may return without registering */
+    /* A neighbour that has not failed is not being asked, and has sent no index since then. */
+    bool any_old_index;
+    bool any_failed; /* a neighbour's last answer did not come or was useless */
+    bool any_absent; /* a neighbour has stopped answering, and may return without registering */
     bool any_first_index;    /* a thread is waiting for a neighbour's first index */
     bool any_second_try;     /* a failed neighbour that accepts tunnels is being asked again */
     bool any_untried_tunnel; /* a neighbour has allowed tunnels since it was last asked */
@@ -269,6 +271,7 @@ size_t neighbours_unanswered(struct neighbours *n, int64_t since_us, size_t *ans
 struct missed_neighbour {
     struct addr addr;
     uint32_t id;         /* at its server; 0: no server has listed the neighbour */
+    int64_t listed_us;   /* since when the neighbour has been in our list of peers */
     uint64_t tunnel_tag; /* 0: the neighbour allows no tunnels */
     enum di_err outcome; /* how the last question to the neighbour ended; DI_OK before the first */
     /*
