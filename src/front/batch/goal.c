@@ -392,11 +392,15 @@ static struct phrase no_answer_from(const struct addr *one, size_t count)
     return phrase("no answer from %s%s", name_peer(one).text, count > 1 ? " and others" : "");
 }
 
-static void excuse(struct goal_verdict *v, const char *what, bool needs_tunnel)
+/* A download that has failed may have been one from that peer, so then there is no all-clear. */
+static void excuse(const struct goal *g, struct goal_verdict *v, const char *what,
+                   bool needs_tunnel)
 {
     const char *advice =
         needs_tunnel ? " (if that peer is running, with --tunnel it would give, too)" : "";
 
+    if (g->end->result.failed > g->end->result.nobody)
+        return;
     say(v, GOAL_REMARK,
         phrase("%s; as far as its server knows, nothing is missing because of that%s", what, advice)
             .text);
@@ -433,7 +437,7 @@ static void check_firewalled(const struct goal *g, struct goal_verdict *v)
     if (why.text[0] != '\0')
         miss(g, v, what.text, why.text, hint);
     else
-        excuse(v, what.text, silent->firewalled.needs_tunnel);
+        excuse(g, v, what.text, silent->firewalled.needs_tunnel);
 }
 
 static void check_excused(const struct goal *g, struct goal_verdict *v)
@@ -441,7 +445,7 @@ static void check_excused(const struct goal *g, struct goal_verdict *v)
     const struct silent_peers *silent = &g->end->gaps.silent;
 
     if (silent->excused.count > 0)
-        excuse(v, no_answer_from(&silent->excused.one, silent->excused.count).text,
+        excuse(g, v, no_answer_from(&silent->excused.one, silent->excused.count).text,
                silent->excused.needs_tunnel);
 }
 
