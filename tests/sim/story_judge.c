@@ -349,6 +349,14 @@ static unsigned count_servers_out(unsigned kinds)
     return count;
 }
 
+static bool has_server_ended_midway(void)
+{
+    for (unsigned s = 0; s < plot.servers; s++)
+        if (was_out(s, ENDED) && !story_had_outage(s, ENDED, get->begin_us, get->begin_us))
+            return true;
+    return false;
+}
+
 static bool is_present(unsigned peer)
 {
     return answers(peer) && !had_server_outage(peer, 0, w.now_us);
@@ -388,7 +396,7 @@ static enum story_exception excuse_failure(void)
     if (get->status == 3 && count_servers_out(ANY_OUTAGE) == plot.servers)
         return EXCEPT_NO_SERVER;
     if (get->status == 1 && says("other peers may have more") &&
-        count_servers_out(1U << SUSPENDED) > 0)
+        (count_servers_out(1U << SUSPENDED) > 0 || has_server_ended_midway()))
         return EXCEPT_HANGING_SERVER;
     if (finds_no_list())
         return EXCEPT_NO_LIST;
@@ -484,6 +492,25 @@ static bool lacks_number_beside_range(void)
     return false;
 }
 
+static bool has_lacking_rfc(unsigned peer)
+{
+    for (uint32_t rfc = 1; rfc < rfc_end; rfc++)
+        if (is_lacking(rfc) && has_offered(peer, rfc))
+            return true;
+    return false;
+}
+
+/* Counts the peers that have something for the get, and had an outage during it. */
+static unsigned count_lost_holders(void)
+{
+    unsigned count = 0;
+
+    for (unsigned peer = 0; peer < plot.machines; peer++)
+        if (was_out(peer, ANY_OUTAGE) && has_lacking_rfc(peer))
+            count++;
+    return count;
+}
+
 static void judge_time(void)
 {
     const int64_t idle_us = w.now_us - story_last_change_us(get);
@@ -494,6 +521,9 @@ static void judge_time(void)
             most_us = WAITS_US;
     if (idle_us > WAITS_US && lacks_number_beside_range() && is_excepted(EXCEPT_SECOND_WAIT))
         most_us *= 2;
+    if (idle_us > most_us && get->status != STATUS_WAITS && count_lost_holders() > 1 &&
+        is_excepted(EXCEPT_SEVERAL_HOLDERS))
+        most_us = count_lost_holders() * WAITS_US;
     CHECK(idle_us <= most_us, "no end: host %u has waited for %d s", get->machine,
           (int)(idle_us / SECOND));
 }

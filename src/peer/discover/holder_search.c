@@ -17,6 +17,14 @@
 #define LOOK_EVERY_US (20 * CLOCK_US_PER_MS)
 #define LOOK_SHARE 10
 
+/* Should the search wait while another thread tries a tunnel again? The seeker tries for ever. */
+static bool awaits_second_tries(const struct holder_search *s)
+{
+    if (s->state.hurries_firewalled)
+        return false;
+    return clock_mono_us() < s->needed_us + SCHED_OUTAGE_US || s->with->env->sink.list_bytes > 0;
+}
+
 static struct policy_facts gather(const struct holder_search *s)
 {
     struct queries *q = s->with;
@@ -32,7 +40,7 @@ static struct policy_facts gather(const struct holder_search *s)
     f.neighbours = neighbours_survey(q->neighbours, s->state.since_us);
     if (s->lacks_memory)
         f.neighbours.any_unasked = f.neighbours.any_old_index = false;
-    if (f.neighbours.any_second_try && !s->state.hurries_firewalled)
+    if (f.neighbours.any_second_try && awaits_second_tries(s))
         f.neighbours.any_first_index = true;
     if (s->state.last == POLICY_LIST)
         f.may_answer = neighbours_may_answer(q->neighbours, s->state.only, s->needed_us);
