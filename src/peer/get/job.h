@@ -108,8 +108,8 @@ enum di_err job_ask_again(struct get_job *job) DI_MUST_CHECK;
 /* Waits until another peer is known and the queue does not wait for the user. DI_CANCELLED. */
 enum di_err job_await_peers(const struct get_job *job) DI_MUST_CHECK;
 /*
- * Waits until the catalog has been checked against the newest signed list. A copy here that differs
- * from the list then counts as missing.
+ * With --trust, waits until the catalog has been checked against the newest signed list. A copy
+ * here that differs from the list then counts as missing.
  */
 void job_await_list(const struct get_job *job);
 /*

@@ -96,7 +96,7 @@ void job_await_list(const struct get_job *job)
 {
     struct getter *g = job->with;
     uint64_t seen = neighbours_news(g->neighbours);
-    while (g->list_serial < trust_serial() && !stop_is_requested(&g->env->stop)) {
+    while (trust_is_on() && g->list_serial < trust_serial() && !stop_is_requested(&g->env->stop)) {
         neighbours_wait_news(g->neighbours, seen, clock_mono_us() + CLOCK_US_PER_S);
         seen = neighbours_news(g->neighbours);
     }
