@@ -55,6 +55,8 @@ static void has(struct host *h, const char *text)
         (void)snprintf(path, sizeof(path), "/lib/rfc%u.txt", rfcs.at[i]);
         put_file(h, path, bytes, size);
     }
+    if (h->proc != NULL)
+        fds_notify(h->proc);
 }
 
 static void scatters(struct host *h, const char *text)

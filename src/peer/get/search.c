@@ -70,7 +70,8 @@ enum di_err job_search(struct get_job *job)
         job->follows_vote = job->is_early && job->held.count == 0 && job->held.err == DI_OK;
     }
     job->search_us = job->noted_us = clock_mono_us();
-    neighbours_outdate(g->neighbours, job->start_us - CURRENT_US);
+    if (!select_is_final(g->catalog, &job->what))
+        neighbours_outdate(g->neighbours, job->start_us - CURRENT_US);
     enum di_err err = holder_search_for_get(g->queries, &search);
     if (err == DI_OK)
         err = job_note_missed(job);

@@ -149,7 +149,7 @@ struct neighbours_survey {
     bool any_old_index;
     bool any_failed; /* a neighbour's last answer did not come or was useless */
     bool any_absent; /* a neighbour has stopped answering, and may return without registering */
-    bool any_first_index;    /* a thread is waiting for a neighbour's first index */
+    bool any_first_index;    /* a thread awaits a first index, or renews an outdated one */
     bool any_second_try;     /* a failed neighbour that accepts tunnels is being asked again */
     bool any_untried_tunnel; /* a neighbour has allowed tunnels since it was last asked */
 };
