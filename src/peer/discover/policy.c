@@ -43,12 +43,18 @@ static enum policy_step finish(const struct policy_search *s, const struct polic
     return s->hurries_firewalled ? POLICY_UNHURRY : POLICY_END;
 }
 
-/* Should the neighbours that have failed be asked again at once? */
+/* Should the neighbours that have not answered be asked again at once? */
 static bool should_retry(const struct policy_search *s, const struct policy_facts *f)
 {
-    /* If nobody has one of a few wanted RFCs, the user should learn that soon. */
-    const bool ends_soon = s->gives_up && s->few.count > 0;
-    return f->neighbours.any_failed && !s->has_retried && !ends_soon;
+    if (s->has_retried)
+        return false;
+    /*
+     * If nobody has one of a few wanted RFCs, the user should learn that soon. But a newcomer may
+     * only have been asked for its index, by another thread.
+     */
+    if (s->gives_up && s->few.count > 0)
+        return f->neighbours.any_first_index && !f->neighbours.any_failed;
+    return f->neighbours.any_failed;
 }
 
 static enum policy_step decide(const struct policy_search *s, const struct policy_facts *f)

@@ -74,6 +74,8 @@ static const struct {
     {"the seeker stops at the first holder", SEEKER | FEW, {THEN(0, ASK), THEN(FOUND, END)}},
     {"it asks all before it gives up", SEEKER, {THEN(0, ASK), THEN(UNASKED, MORE)}},
     {"also those that have just come", SEEKER, {THEN(0, ASK), THEN(0, LIST), THEN(UNASKED, MORE)}},
+    {"also one that another thread is asking for its index, but only once", SEEKER | FEW,
+     {THEN(0, ASK), THEN(0, LIST), THEN(FIRST_INDEX, RETRY), THEN(FIRST_INDEX, LIST), THEN(FIRST_INDEX, GIVE_UP)}},
     {"a slow index gets more time", SEEKER,
      {THEN(0, ASK), THEN(FAILED, LIST), THEN(FAILED, RETRY), THEN(FAILED, LIST), THEN(FAILED, GIVE_UP)}},
     {"a peer that is gone does not keep a number open", SEEKER | FEW,
