@@ -115,6 +115,8 @@ TEST(a_pager_in_the_background_does_not_stop_the_program)
     vt_send(&v, "P");
     vt_wait(&v, "paging");
     vt_send(&v, CTRL_Z);
+    /* The shell reports the stop of p2pdi alone. A pager that still runs would read the next key. */
+    succeeds("until grep -q 'State:.T' /proc/$(cat $DIR/pager)/status; do :; done");
     when_stopped("bg; until grep -q 'State:.T' /proc/$(cat $DIR/pager)/status; do :; done; jobs");
     vt_wait(&v, "Running");
     vt_send(&v, "fg; exit\n\n");
