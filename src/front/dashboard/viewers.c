@@ -115,6 +115,7 @@ static void on_request(struct viewers *v, struct viewer *w, const struct viewer_
         memcpy(bytes, sent, (size_t)m->len); /* sent may begin at any byte */
         const struct tui_cancelled c = screen->cancel(screen->ctx, (const void *)bytes,
                                                       (size_t)m->len / sizeof(struct rfc_range));
+        /* The `top` of 1.6.0 reads any answer that is longer than the count as 0. */
         answer(w, m, DI_OK, &c, c.count > 0 ? sizeof(c.count) : sizeof(c.count) + 1);
         free(bytes);
     } else if (m->request == VIEWER_OPEN) {
