@@ -70,9 +70,12 @@ static bool begins(const char *text, const char *start)
     return strncmp(text, start, strlen(start)) == 0;
 }
 
+/* REGISTER makes the server forget what the peer holds, well before it answers a peer behind NAT. */
 static void note_request(struct story_membership *m, uint16_t port, const char *text)
 {
-    if (begins(text, "LEAVE ")) {
+    if (begins(text, "REGISTER ")) {
+        m->told_us = 0;
+    } else if (begins(text, "LEAVE ")) {
         m->registered_us = 0;
         m->leaving_port = port;
     } else if (begins(text, "KEEP-ALIVE ") && strstr(text, "\nHolds") != NULL) {
@@ -82,7 +85,7 @@ static void note_request(struct story_membership *m, uint16_t port, const char *
     }
 }
 
-/* Only the answer to REGISTER has a cookie. The server then forgets what the peer holds. */
+/* Only the answer to REGISTER has a cookie. */
 static void note_consent(struct story_membership *m, uint16_t port, const char *text)
 {
     if (strstr(text, "\nCookie:") != NULL) {

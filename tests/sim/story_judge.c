@@ -297,11 +297,16 @@ static bool may_mean(const char *line, unsigned peer)
            strstr(line, " more:") != NULL;
 }
 
-static bool is_blamed(unsigned peer)
+static bool is_address_blamed(unsigned peer)
 {
     const char *error = strstr(get->words, "error: no answer from");
 
-    return error != NULL && may_mean(error, peer) && is_silent(peer);
+    return error != NULL && may_mean(error, peer);
+}
+
+static bool is_blamed(unsigned peer)
+{
+    return is_address_blamed(peer) && is_silent(peer);
 }
 
 /* Had the peer left that server when the get last asked there? */
@@ -329,8 +334,11 @@ static bool blames_named_stranger(void)
 {
     const unsigned peer = plot.servers;
     const int64_t named_us = history[get->machine].started_us;
+    const bool has_moved = history[peer].port != PEER_PORT;
 
-    return request->past == PAST_ASKED_ONE && is_blamed(peer) &&
+    if (!is_silent(peer) && !has_moved)
+        return false;
+    return request->past == PAST_ASKED_ONE && is_address_blamed(peer) &&
            (plot.machine[peer].is_new || had_lost_contact(peer, named_us, named_us));
 }
 
