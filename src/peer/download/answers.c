@@ -3,7 +3,7 @@
  *
  * What becomes of a transfer, step by step:
  *
- *     requested   the head of an answer comes           -> receiving, or failed if it is a refusal
+ *     requested   the head of an answer comes           -> receiving, or failed if it is a denial
  *                 the connection is closed              -> requested again, or failed
  *     receiving   all bytes are stored                  -> complete
  *                 the holder is silent, slow or wrong   -> failed; what came is kept
@@ -270,7 +270,7 @@ static enum sched_why why_of_status(int status)
     }
 }
 
-/* Returns the pause that a holder's refusal calls for, or 0. */
+/* Returns the pause that a holder's denial calls for, or 0. */
 static int64_t retry_after_us(const struct wire_response *head, enum sched_why why)
 {
     if (why == SCHED_ELSEWHERE)
@@ -282,8 +282,8 @@ static int64_t retry_after_us(const struct wire_response *head, enum sched_why w
     return SESSION_BUSY_US;
 }
 
-static enum di_err receive_refusal(struct session *s, struct transfer *t,
-                                   const struct wire_response *head, enum sched_why why)
+static enum di_err receive_denial(struct session *s, struct transfer *t,
+                                  const struct wire_response *head, enum sched_why why)
 {
     const int64_t retry_us = retry_after_us(head, why);
     if (why == SCHED_ELSEWHERE)
@@ -366,15 +366,15 @@ enum di_err answers_receive(struct session *s)
         const enum sched_why why = why_of_status(head.status);
         if (why == SCHED_PROTOCOL)
             explain_answer(&s->holder, "GET RFC got the status %d, not 200 or 404", head.status);
-        return receive_refusal(s, t, &head, why);
+        return receive_denial(s, t, &head, why);
     }
     if (head.has_sha256 && !sha256_equal(&head.sha256, &t->request.edition)) {
         explain_answer(&s->holder, "RFC %u: the field SHA-256 differs from that in the index",
                        t->request.rfc);
-        return receive_refusal(s, t, &head, SCHED_CHANGED);
+        return receive_denial(s, t, &head, SCHED_CHANGED);
     }
     if (check_head(s, t, &head) != DI_OK)
-        return receive_refusal(s, t, &head, SCHED_PROTOCOL);
+        return receive_denial(s, t, &head, SCHED_PROTOCOL);
     if (head.has_dictionary)
         dictionary_on_offer(s, &head.dictionary);
     if (t->is_range)

@@ -167,6 +167,6 @@ enum di_err dictionary_fetch(struct session *s)
     d->dictionary_holder = (struct addr){0}; /* the holder's dictionary may change by next time */
     lock_release(&d->lock);
     if (err == DI_NOT_FOUND || err == DI_REMOTE)
-        return DI_OK; /* a refusal leaves the connection usable */
+        return DI_OK; /* a denial leaves the connection usable */
     return err;
 }

@@ -55,7 +55,7 @@ void transfers_drop_locked(struct pool *pool, uint32_t rfc, struct transfer **un
 
 /*
  * Does the transfer's range store have bytes, or will it get some? Keeping an empty store would
- * waste a file descriptor, and a holder may offer any number of large documents and refuse them
+ * waste a file descriptor, and a holder may offer any number of large documents and deny them
  * all.
  */
 static bool has_useful_ranges_locked(const struct pool *pool, const struct transfer *t)

@@ -6,9 +6,9 @@
 
 #include "p2pdi/common/base/minmax.h"
 
-#define REFUSALS_MAX 12  /* a holder is given up after this many refusals in a row */
-#define REDIRECTS_MAX 40 /* a holder is given up after this many redirects in a row */
-#define SHORT_PAUSES 4U  /* a holder's first redirects, up to this many, get shorter pauses */
+#define BUSY_TRIES_MAX 12 /* a holder is given up after this many busy tries in a row */
+#define REDIRECTS_MAX 40  /* a holder is given up after this many redirects in a row */
+#define SHORT_PAUSES 4U   /* a holder's first redirects, up to this many, get shorter pauses */
 #define BACKOFF_MIN_US INT64_C(250000)
 #define BACKOFF_MAX_US INT64_C(30000000)
 #define RETRY_AFTER_MAX_US INT64_C(10000000)
@@ -55,9 +55,9 @@ void backoff_connection(struct sched *s, struct holder *h, enum sched_why why, u
         return;
     /* The wait for a free tunnel has taken seconds already, so the pause does not grow. */
     if (why == SCHED_NO_TUNNEL) {
-        h->refusals++;
+        h->busy_tries++;
         delay_links(h, now_us + backoff_us(s, 1));
-        give_up_at(s, h, &h->refusals, REFUSALS_MAX, why);
+        give_up_at(s, h, &h->busy_tries, BUSY_TRIES_MAX, why);
         return;
     }
     h->failures += weight;
@@ -89,10 +89,10 @@ void backoff_busy(struct sched *s, struct holder *h, int64_t retry_after_us, int
 
     if (now_us < h->busy_until_us)
         return;
-    h->refusals++;
-    h->busy_until_us = now_us + DI_MAX(wait_us, backoff_us(s, h->refusals));
+    h->busy_tries++;
+    h->busy_until_us = now_us + DI_MAX(wait_us, backoff_us(s, h->busy_tries));
     delay_links(h, h->busy_until_us);
-    give_up_at(s, h, &h->refusals, REFUSALS_MAX, SCHED_BUSY);
+    give_up_at(s, h, &h->busy_tries, BUSY_TRIES_MAX, SCHED_BUSY);
 }
 
 void backoff_slow(struct sched *s, struct holder *h, int64_t now_us)
@@ -112,7 +112,7 @@ void backoff_shun(struct sched *s, struct holder *h)
 void backoff_forget(struct holder *h)
 {
     h->failures = 0;
-    h->refusals = 0;
+    h->busy_tries = 0;
     h->redirects = 0;
     h->slow_links = 0;
 }

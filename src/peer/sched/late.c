@@ -99,7 +99,7 @@ static bool has_other(const struct sched *s, const struct request *r, const stru
 
 /*
  * Has this link received nothing for long, while another holder waits for a link? Without this
- * check, a holder that offers rare documents and refuses them all could keep every thread busy.
+ * check, a holder that offers rare documents and denies them all could keep every thread busy.
  */
 static bool is_needed_elsewhere(const struct sched *s, const struct link *l, int64_t now_us)
 {
