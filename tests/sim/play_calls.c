@@ -68,6 +68,7 @@ MAY_FAIL(copies_check,
          (struct copies *c, const struct peer_get *what, enum copies_replace which, struct copies_result *out),
          c, what, which, out)
 MAY_FAIL(queue_file_save, (const char *dir, const char *name, struct queue_file *q), dir, name, q)
+MAY_FAIL(library_part_append, (struct library_part *part, const void *bytes, size_t len), part, bytes, len)
 /* clang-format on */
 
 __typeof__(library_is_away) __wrap_library_is_away;
