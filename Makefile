@@ -195,11 +195,11 @@ else
 	$(Q)$(MAKE) $(AGAIN) run-tests BRIEF=1
 endif
 
-check-heavy: ## the tests that check leaves out: tests/heavy, and a short form of torture and soak
+check-heavy: ## the tests that check leaves out: tests/lists/heavy, and a short form of torture and soak
 	$(Q)$(MAKE) $(AGAIN) check TESTS=heavy
 
 smoke: all ## a user's first ten minutes, on any system
-	$(Q)sh tests/smoke $(PROGRAM)
+	$(Q)sh tests/integration/smoke $(PROGRAM)
 
 torture: ## what must hold under faults, in full and from a new seed: hours (T=kill_peer: one; SEED=7: again)
 	$(Q)contrib/deps build test
@@ -349,7 +349,7 @@ cross: ## the bundles for 64-bit and 32-bit ARM, tried under qemu-user; needs De
 	$(Q)contrib/deps build bundle cross
 	$(Q)contrib/cross arm64 aarch64-linux-gnu $(MAKE) $(AGAIN) build/p2pdi-$(VERSION)-aarch64
 	$(Q)contrib/cross armhf arm-linux-gnueabihf $(MAKE) $(AGAIN) build/p2pdi-$(VERSION)-armv7l
-	$(Q)tests/cross build/p2pdi-$(VERSION)-aarch64 build/p2pdi-$(VERSION)-armv7l
+	$(Q)tests/packaging/cross build/p2pdi-$(VERSION)-aarch64 build/p2pdi-$(VERSION)-armv7l
 
 MACOS_COMPILE = $(or $(ZIG),zig) cc -target aarch64-macos -isystem build/macos/include $(OUR_CPPFLAGS) \
                 -std=c17 -g0 -fno-sanitize=undefined $(WARN) -Wcomma -Werror
@@ -381,11 +381,11 @@ tests: $(TEST_BIN) $(TOOL_BIN) $(FUZZ_BIN)
 
 # With T, only what it names is built, so that a half-written test elsewhere is not in the way. The
 # program and the proxy are there for tests that run them.
-HEAVY = $(addprefix $(BUILD)/tests/,torture/% $(shell grep '^[a-z]' tests/heavy))
+HEAVY = $(addprefix $(BUILD)/tests/,torture/% $(shell grep '^[a-z]' tests/lists/heavy))
 BIN_all = $(TEST_BIN) $(FUZZ_BIN) $(TOOL_BIN)
 BIN_quick = $(filter-out $(HEAVY),$(TEST_BIN) $(FUZZ_BIN))
 BIN_heavy = $(filter-out $(BIN_quick),$(BIN_all))
-BIN_posix = $(filter $(addprefix $(BUILD)/tests/,$(subst *,%,$(shell grep '^[a-z]' tests/posix))),$(TEST_BIN)) $(TOOL_BIN)
+BIN_posix = $(filter $(addprefix $(BUILD)/tests/,$(subst *,%,$(shell grep '^[a-z]' tests/lists/posix))),$(TEST_BIN)) $(TOOL_BIN)
 WANTED = $(if $(T),$(filter $(addprefix $(BUILD)/tests/,$(T)),$(TEST_BIN) $(FUZZ_BIN)),$(BIN_$(TESTS)))
 WANTED += $(if $(filter torture/%,$(T)),$(TOOL_BIN))
 WANTED += $(if $(JITTER),$(BUILD)/jitter.so)

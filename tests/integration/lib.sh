@@ -11,8 +11,8 @@ patience=60
 
 stopped_clock_c=$(realpath "$(dirname "${BASH_SOURCE[0]}")/preload/stopped_clock.c")
 work=$(mktemp -d)
-# shellcheck source=tests/optional.sh
-source "$(dirname "${BASH_SOURCE[0]}")/../optional.sh"
+# shellcheck source=tests/support/optional.sh
+source "$(dirname "${BASH_SOURCE[0]}")/../support/optional.sh"
 trap_missing_programs "$work/.missing" # for a script that runs without tests/run
 cd "$work"
 declare -A pid in out

@@ -12,7 +12,7 @@ echo "seed $SEED"
 # full SHORT LONG: the count of this run.
 full() { if [[ -n ${FULL-} ]]; then echo "$2"; else echo "$1"; fi; }
 
-# seeds COUNT: the seeds of so many rounds, from SEED on; only SEED if that comes from tests/seeds. A row that begins each
+# seeds COUNT: the seeds of so many rounds, from SEED on; only SEED if that comes from tests/lists/seeds. A row that begins each
 # round with RANDOM=$seed, and prints that seed, can repeat one round of a long run.
 seeds() {
     local count=$1

@@ -7,11 +7,12 @@ top=$(cd "$(dirname "$0")/../.." && pwd)
 tree=$(mktemp -d)
 trap 'rm -rf "$tree"' EXIT
 cd "$tree"
-mkdir -p .ci bin contrib tests/{unit,browser,mcp,linters} build/release/tests/unit
-cp "$top/.ci/run" .ci
-cp "$top"/tests/{run,unrun,unshared,optional.sh} tests
+mkdir -p .ci bin contrib tests/{unit,browser,mcp,linters,lists,packaging,support} build/release/tests/unit
+cp "$top"/.ci/{run,unrun} .ci
+cp "$top/tests/run" tests
+cp "$top"/tests/support/{unshared,optional.sh} tests/support
 cp "$top/tests/linters/tidy" tests/linters
-touch tests/{seeds,sanitized,heavy,posix,excused} tests/unit/test_half.c
+touch tests/lists/{seeds,sanitized,heavy,posix,excused} tests/unit/test_half.c
 unset JITTER FULL V
 export ISOLATED=yes PATH=$tree/bin:$PATH
 
@@ -29,7 +30,7 @@ expect() {
     exit 1
 }
 
-for program in contrib/deps tests/{browser/install,mcp/install,promtool,released,newest,packages,layers}; do
+for program in contrib/deps tests/{browser/install,mcp/install,promtool,released,newest,packaging/packages,layers}; do
     play "$program" </dev/null
 done
 play bin/chrt <<<'shift 2; exec "$@"' # a busy machine has no idle time
@@ -67,13 +68,13 @@ touch flawed
 expect 1 'slow-lint;.* unrun: unit/test_half:b never ran \(too slow\) to repeat it: .ci/run analysis unrun ' .ci/run
 expect 1 'to repeat it: .ci/run analysis 1 passed, 1 failed' .ci/run analysis
 rm flawed
-echo 'unit/test_half:b it needs a year' >tests/excused
+echo 'unit/test_half:b it needs a year' >tests/lists/excused
 expect 0 'excused: unit/test_half:b \(it needs a year\).* 0 failed, 2 skipped$' .ci/run
 
 touch tests/unit/test_new.sh
-expect 1 'FAILED unit/test_new never ran \(no section has started it\)' tests/unrun
-printf 'unit/test_new\nunit/test_half:gone why\n' >>tests/excused
-expect 1 'excused: unit/test_new is no test, or lacks its reason.*unit/test_half:gone is no test' tests/unrun
+expect 1 'FAILED unit/test_new never ran \(no section has started it\)' .ci/unrun
+printf 'unit/test_new\nunit/test_half:gone why\n' >>tests/lists/excused
+expect 1 'excused: unit/test_new is no test, or lacks its reason.*unit/test_half:gone is no test' .ci/unrun
 
 # Only a good verdict of clang-tidy is remembered, and only for the same text, flags and configuration.
 play bin/clang <<<'cat x.c'

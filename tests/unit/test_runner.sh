@@ -6,13 +6,14 @@ set -euo pipefail
 tests=$(cd "$(dirname "$0")/.." && pwd)
 tree=$(mktemp -d)
 trap 'rm -rf "$tree"' EXIT
-mkdir -p "$tree"/tests/{unit,integration,sim,torture} "$tree/build/tests/unit"
-cp "$tests"/{run,isolate,unshared,optional.sh} "$tree/tests"
+mkdir -p "$tree"/tests/{unit,integration,sim,torture,lists,support} "$tree/build/tests/unit"
+cp "$tests"/{run,isolate} "$tree/tests"
+cp "$tests"/support/{unshared,optional.sh} "$tree/tests/support"
 mkdir "$tree/contrib"
 printf '#!/bin/sh\necho cat rare-tool\n' >"$tree/contrib/deps"
 printf '#!/bin/bash\nexit 0\n' >"$tree/tests/layers"
 chmod +x "$tree/tests/layers" "$tree/contrib/deps"
-touch "$tree"/tests/{seeds,sanitized,heavy}
+touch "$tree"/tests/lists/{seeds,sanitized,heavy}
 failures=0
 unset ASAN_OPTIONS UBSAN_OPTIONS TSAN_OPTIONS SEED FULL LIBRARY SYSTEM CI JITTER # those that the outer runner set
 export ISOLATED=yes # saves the time of tests/isolate, where a step is not about it
@@ -182,17 +183,17 @@ for bad in 300 0,20 300,100 1s,20; do
         "tests/run: JITTER=$bad is not MS,PERCENT, such as 300,20 (1 to 99999 ms, 1 to 99 percent)"
 done
 
-echo integration/test_good >"$tree/tests/heavy"
+echo integration/test_good >"$tree/tests/lists/heavy"
 if [[ $("$tree/tests/run" --heavy release "$tree/build") != *$'\n1 passed, 0 failed, 0 skipped' ]]; then
     echo '--heavy does not run just what is listed'
     failures=$((failures + 1))
 fi
-printf 'integration/test_good\nunit/test_go*\n' >"$tree/tests/posix"
+printf 'integration/test_good\nunit/test_go*\n' >"$tree/tests/lists/posix"
 if [[ $("$tree/tests/run" --posix release "$tree/build") != *$'\n3 passed, 0 failed, 0 skipped' ]]; then
     echo '--posix does not run just what is listed'
     failures=$((failures + 1))
 fi
-: >"$tree/tests/heavy"
+: >"$tree/tests/lists/heavy"
 
 # The seed is always the same, but for a full run. Seeds that once failed run as well, unless a seed is given.
 script seeded <<'END'
@@ -200,15 +201,15 @@ script seeded <<'END'
 END
 expect integration/test_seeded 0 '1 passed, 0 failed, 0 skipped'
 FULL=1 expect integration/test_seeded 1 '0 passed, 1 failed, 0 skipped' '| seed '
-printf '# a comment\nintegration/test_seeded 77 why\nintegration/test_good 78\n' >"$tree/tests/seeds"
+printf '# a comment\nintegration/test_seeded 77 why\nintegration/test_good 78\n' >"$tree/tests/lists/seeds"
 expect integration/test_seeded 1 '1 passed, 1 failed, 0 skipped' 'seed 77:1'
 SEED=5 expect integration/test_seeded 1 '0 passed, 1 failed, 0 skipped' 'seed 5:'
-echo 'integration/test_gone 77' >"$tree/tests/seeds"
-expect integration/test_seeded 2 "tests/seeds: there is no test 'integration/test_gone'"
-: >"$tree/tests/seeds"
+echo 'integration/test_gone 77' >"$tree/tests/lists/seeds"
+expect integration/test_seeded 2 "tests/lists/seeds: there is no test 'integration/test_gone'"
+: >"$tree/tests/lists/seeds"
 
 # A sanitizer runs the scripts that are listed for it, or for all.
-printf 'integration/test_good\nintegration/test_bad asan\n' >"$tree/tests/sanitized"
+printf 'integration/test_good\nintegration/test_bad asan\n' >"$tree/tests/lists/sanitized"
 for want in 'asan test_bad.sh test_good.sh' 'tsan test_good.sh'; do
     got=$("$tree/tests/run" --list "${want%% *}" "$tree/build" 2>/dev/null | sed -n 's|^integration/||p' | xargs)
     if [[ $got != "${want#* }" ]]; then

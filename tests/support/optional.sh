@@ -2,7 +2,7 @@
 # Programs that only some tests need may be missing (contrib/deps --optional). A test that runs one is skipped, whether a
 # script, a C program or p2pdi runs it. tests/run and tests/integration/lib.sh source this.
 
-optional_programs=$("$(dirname "${BASH_SOURCE[0]}")/../contrib/deps" --optional)
+optional_programs=$("$(dirname "${BASH_SOURCE[0]}")/../../contrib/deps" --optional)
 
 # trap_missing_programs DIR: puts a script on the PATH for each missing program. That script writes the reason for
 # the skip into DIR/reason, and sends TERM to this shell, so that the test does not wait for a result.
