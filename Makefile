@@ -379,13 +379,15 @@ program: $(LIB) $(PROGRAM) $(if $(and $(PROGRAM),$(filter build/release,$(BUILD)
 objects: $(call obj,$(ALL_C)) ## compile everything, link nothing
 tests: $(TEST_BIN) $(TOOL_BIN) $(FUZZ_BIN)
 
+# The programs that tests/run chooses with that option. It needs a recent bash, so a plain build does not ask it.
+chosen = $(if $(filter wanted-tests run-tests,$(MAKECMDGOALS)),$(filter $(addprefix $(BUILD)/tests/,\
+             $(shell tests/run --list $(1) release $(BUILD))),$(TEST_BIN) $(FUZZ_BIN)))
+BIN_all = $(TEST_BIN) $(FUZZ_BIN) $(TOOL_BIN)
+BIN_quick = $(call chosen,--quick)
+BIN_heavy = $(call chosen,--heavy) $(TOOL_BIN)
+BIN_posix = $(call chosen,--posix) $(TOOL_BIN)
 # With T, only what it names is built, so that a half-written test elsewhere is not in the way. The
 # program and the proxy are there for tests that run them.
-HEAVY = $(addprefix $(BUILD)/tests/,torture/% $(shell grep '^[a-z]' tests/lists/heavy))
-BIN_all = $(TEST_BIN) $(FUZZ_BIN) $(TOOL_BIN)
-BIN_quick = $(filter-out $(HEAVY),$(TEST_BIN) $(FUZZ_BIN))
-BIN_heavy = $(filter-out $(BIN_quick),$(BIN_all))
-BIN_posix = $(filter $(addprefix $(BUILD)/tests/,$(subst *,%,$(shell grep '^[a-z]' tests/lists/posix))),$(TEST_BIN)) $(TOOL_BIN)
 WANTED = $(if $(T),$(filter $(addprefix $(BUILD)/tests/,$(T)),$(TEST_BIN) $(FUZZ_BIN)),$(BIN_$(TESTS)))
 WANTED += $(if $(filter torture/%,$(T)),$(TOOL_BIN))
 WANTED += $(if $(JITTER),$(BUILD)/jitter.so)

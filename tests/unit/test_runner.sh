@@ -193,6 +193,10 @@ if [[ $("$tree/tests/run" --posix release "$tree/build") != *$'\n3 passed, 0 fai
     echo '--posix does not run just what is listed'
     failures=$((failures + 1))
 fi
+if [[ $("$tree/tests/run" --list --heavy release "$tree/build") != integration/test_good.sh ]]; then
+    echo '--list --heavy does not print just what is listed'
+    failures=$((failures + 1))
+fi
 : >"$tree/tests/lists/heavy"
 
 # The seed is always the same, but for a full run. Seeds that once failed run as well, unless a seed is given.
