@@ -1,7 +1,7 @@
 /*
- * Puts text into cells. Strings come from outside. They were cleaned at their entry, but they may
- * be wide, empty, or full of combining accents. Each character gets exactly the cells that wcwidth
- * says, or another sign takes its place, so that no column moves. In the thread of tui_run.
+ * Puts text into cells. Strings from other programs were sanitized on arrival, but they may be
+ * wide, empty, or full of combining accents. Each character gets exactly the cells that wcwidth
+ * says, or a substitute takes its place, so that no column moves. In the thread of tui_run.
  */
 #include "p2pdi/ui/widget/cells.h"
 
@@ -13,7 +13,7 @@
 #include <string.h>
 #include <wchar.h>
 
-/* A character and those that combine with it. curses takes no more of them. */
+/* The most characters that curses takes for one cell: a base character and its combining accents. */
 #define STACK_MAX (CCHARW_MAX - 1)
 
 /* How each style looks without colours and with them. -1: the terminal's own colour. */
@@ -53,7 +53,7 @@ static const struct {
     .bar = {" ", "▏", "▎", "▍", "▌", "▋", "▊", "▉", "█"},                                          \
     .spark = {"▁", "▂", "▃", "▄", "▅", "▆", "▇", "█"}
 
-/* Without UTF-8; with it, but a small font; with all signs. */
+/* The glyphs for an ASCII terminal, for UTF-8 with a small font, and for UTF-8 with a full font. */
 static const struct glyphs sets[] = {
     {ASCII_LINES, ASCII_BLOCKS}, {UTF8_LINES, ASCII_BLOCKS}, {UTF8_LINES, FINE_BLOCKS}};
 
@@ -209,7 +209,7 @@ int draw_text_from(int y, int x, int w, unsigned style, const char *utf8, int sk
     struct slice s = slice_of(utf8);
     const char *found = needle != NULL && needle[0] != '\0' ? strcasestr(utf8, needle) : NULL;
     size_t needle_len = found != NULL ? strlen(needle) : 0;
-    int at = 0; /* the cell of the string, counting skipped ones */
+    int at = 0; /* the current cell within the string, counting skipped cells */
     int drawn = 0;
 
     if (y < 0 || y >= LINES || x < 0 || x >= COLS)
@@ -229,7 +229,7 @@ int draw_text_from(int y, int x, int w, unsigned style, const char *utf8, int sk
         size_t used = 1;
 
         if (width <= 0)
-            continue; /* nothing before it to combine with */
+            continue; /* drops an invisible character, or an accent without a base character */
         while (s.n > 0) {
             struct slice after = s;
             wchar_t c;
@@ -313,7 +313,7 @@ int draw_wrapped(struct rect r, unsigned style, const char *utf8, int skip)
         snprintf(line, sizeof(line), "%.*s", (int)shown, utf8);
         if (lines >= skip && lines - skip < r.h)
             draw_text(r.y + lines - skip, r.x + indent, r.w - indent, style, line);
-        /* The rest of a broken line stands under its first word. */
+        /* The rest of a wrapped line gets the same indentation. */
         if (utf8[n] == '\n')
             indent = 0;
         else if (indent == 0)

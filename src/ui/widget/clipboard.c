@@ -11,7 +11,7 @@
 #include <string.h>
 #include <sys/wait.h>
 
-/* It goes on in the background, since a display may not answer. */
+/* Pipes $1 to the clipboard programs. They run in the background, since a display may not answer. */
 static const char script[] =
     "text=$1; to() { printf %s \"$text\" | \"$@\"; }; exec >/dev/null 2>&1; {"
     " [ -z \"$TMUX\" ] || to tmux load-buffer -w - || to tmux load-buffer -;"

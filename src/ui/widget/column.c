@@ -1,4 +1,4 @@
-/* See column.h. */
+/* Formats the cells of a table, and fits its columns to the width. In the thread of tui_run. */
 #include "p2pdi/ui/widget/column.h"
 
 #include <stdio.h>
@@ -97,7 +97,7 @@ static uint64_t read_number(const struct column *c, const void *row)
     }
 }
 
-/* Address and port in the order of their bytes, as many as fit into a number. */
+/* Returns a sort key made of six bytes of the address, and the port. */
 static uint64_t addr_key(const struct addr *a)
 {
     size_t from = addr_is_ipv4(a) ? 10 : 2;
@@ -172,9 +172,9 @@ void column_format(const struct column *c, const struct moment *m, const void *r
     }
 }
 
-#define WHOLE_FIRST 30 /* cells of a title, before other columns grow */
+#define WHOLE_FIRST 30 /* the column of RFC titles grows to this width before others grow */
 
-/* Gives what is left over to the columns that can use it: first to the title, then in equal shares. */
+/* Gives the spare width to the columns that can grow: first to RFC titles, then in equal shares. */
 static void share_rest(const struct table_type *type, int rest, int widths[COLUMNS_MAX])
 {
     for (size_t c = 0; c < type->column_count; c++) {

@@ -1,4 +1,4 @@
-/* See fitted_line.h. */
+/* Draws a line of texts, and drops those of low rank that do not fit. In the thread of tui_run. */
 #include "p2pdi/ui/widget/fitted_line.h"
 
 #include <stdarg.h>
@@ -21,7 +21,7 @@ void fitted_line_add(struct fitted_line *p, int rank, unsigned style, const char
     va_end(ap);
 }
 
-/* The part of the highest rank that was not looked at yet; NULL: none. */
+/* Returns the part of the highest rank whose bit in `seen` is clear; NULL if there is none. */
 static struct part *next_part(struct fitted_line *p, uint32_t seen)
 {
     struct part *best = NULL;

@@ -1,4 +1,4 @@
-/* See grid.h. */
+/* Keeps the cursor, order, search and marks of a scrolling table. In the thread of tui_run. */
 #include "p2pdi/ui/widget/grid.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PAGE_SMALL 6 /* fewer lines have no room for a row of several */
+#define PAGE_SMALL 6 /* with fewer lines than this, the selected row is not wrapped */
 
 void grid_init(struct grid *t, const struct table_type *type)
 {
@@ -25,13 +25,13 @@ void grid_fini(struct grid *t)
     marks_fini(&t->marks_before);
 }
 
-/* The row's number in the snapshot. */
+/* Returns the index in the snapshot of the row at a position. */
 static size_t row_at(const struct grid *t, size_t position)
 {
     return t->order != NULL ? t->order[position] : position;
 }
 
-/* Names the row for good. */
+/* Returns the number that identifies the row across snapshots. */
 static uint64_t identity(const struct grid *t, size_t row)
 {
     return t->type->identity != NULL ? column_key(t->type->identity, rows_at(t->rows, row))
@@ -83,7 +83,7 @@ static void find_again(struct grid *t, bool by_user)
         at = at < t->shown ? at : 0;
     }
     if (at < t->shown) {
-        /* The screen moves along, so that the eye keeps the row. */
+        /* Scrolls along, so that the selected row stays in the same screen line. */
         size_t above = t->cursor >= t->top ? t->cursor - t->top : 0;
 
         t->top = at >= above ? at - above : 0;
@@ -110,7 +110,7 @@ void grid_update(struct grid *t, const struct rows *rows, int64_t now_us)
 
     free(t->order);
     if (order_rows(&t->by, t->type, rows, &t->order, &t->shown) != DI_OK) {
-        t->order = NULL; /* without memory, all rows are shown as they came */
+        t->order = NULL; /* out of memory: all rows are shown, unsorted */
         t->shown = rows->count;
     }
     t->order_cost_us = clock_mono_us() - begin_us;
@@ -122,7 +122,7 @@ void grid_update(struct grid *t, const struct rows *rows, int64_t now_us)
     t->stale = false;
 }
 
-/* Works out a new order when somebody asks for a row, so that many keys in a row cost it once. */
+/* Sorts and filters only when a row is needed, so that a burst of keys costs one sort. */
 static void settle(struct grid *t)
 {
     if (t->stale && t->rows != NULL)
@@ -150,7 +150,7 @@ static void range_update(struct grid *t)
 
     while (from < t->shown && identity(t, row_at(t, from)) != t->range_from)
         from++;
-    if (from == t->shown) { /* that row is gone: the marks stay as they are */
+    if (from == t->shown) { /* the first row of the range is gone, so the marks stay as they are */
         t->range = RANGE_NONE;
         return;
     }
@@ -246,7 +246,7 @@ void grid_set_argument(struct grid *t, uint64_t argument)
 
 /* ---- search ---------------------------------------------------------------------------------- */
 
-/* Finds the row of the RFC that the search names: "793", "rfc793". Returns shown if there is none. */
+/* Returns the position of the RFC that the search names ("793", "rfc793"), or else t->shown. */
 static size_t named_row(const struct grid *t)
 {
     struct slice rest = slice_of(t->search), word;
@@ -284,7 +284,7 @@ bool grid_search(struct grid *t, bool forward, bool from_here)
         if (at == named || has_search(t, at)) {
             size_t page = (size_t)t->page;
 
-            if (at < t->top || at >= t->top + page) /* in the middle, with what is around it */
+            if (at < t->top || at >= t->top + page) /* centres a match that is out of sight */
                 t->top = at > page / 2 ? at - page / 2 : 0;
             grid_move_to(t, at);
             return true;
@@ -331,7 +331,8 @@ void grid_mark_shown(struct grid *t)
     mark_rows(t, &t->marks, 0, last_of(t));
     if (t->marks.count > before)
         return;
-    mark_rows(t, &shown, 0, last_of(t)); /* all had a mark */
+    /* All shown rows were marked already, so they are unmarked. */
+    mark_rows(t, &shown, 0, last_of(t));
     marks_drop(&t->marks, &shown);
     marks_fini(&shown);
 }
@@ -360,7 +361,7 @@ void grid_range_move(struct grid *t, int by)
 
     if (how == RANGE_NONE)
         range_begin(t, how = RANGE_BY_SHIFT);
-    t->range = RANGE_BY_KEY; /* this move does not end it */
+    t->range = RANGE_BY_KEY; /* grid_move would end a RANGE_BY_SHIFT */
     grid_move(t, by);
     t->range = how;
 }
@@ -410,10 +411,7 @@ static void draw_titles(const struct grid *t, int y, int x, const int widths[COL
     }
 }
 
-/*
- * Breaks a text into lines, draws those that fit into r, and returns how many there are. Like a
- * cell, it shows where `needle` stands.
- */
+/* Wraps a text, and draws the lines that fit into r with `needle` highlighted. Counts all lines. */
 static int draw_lines(struct rect r, unsigned style, const char *text, const char *needle)
 {
     int lines = 0;
@@ -581,7 +579,7 @@ void grid_position_text(const struct grid *t, char out[48])
 bool grid_position_at(const struct grid *t, int y, size_t *position)
 {
     int line = y - t->drawn.y - has_titles(t, t->drawn);
-    int below = line - (int)(t->cursor - t->top); /* the selected row's first line */
+    int below = line - (int)(t->cursor - t->top);
 
     if (line < 0 || line >= t->page)
         return false;

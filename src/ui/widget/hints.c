@@ -1,4 +1,4 @@
-/* See hints.h. Which key it is comes from the table of keys. */
+/* Lists the keys of each view in the bottom line. keys.h names the keys. In the thread of tui_run. */
 #include "p2pdi/ui/widget/hints.h"
 
 #include "p2pdi/ui/widget/fitted_line.h"
@@ -12,13 +12,13 @@
 #define RS_PANES (RS_TABLES | HINTS_RATES)
 #define TEXTS (HINTS_READER | HINTS_CONTENTS)
 
-/* The rank of the key to the next pane where that is hidden. */
+/* The rank of the hint for the next pane while that pane is hidden. */
 #define RANK_PANE_HIDDEN 95
 
 static const struct hint {
     enum key_action action, also; /* also: a second key in the same brackets; 0: none */
     unsigned places;
-    int rank; /* where it is narrow, the lowest goes first */
+    int rank; /* a narrow line drops the hint of the lowest rank first */
     const char *word;
 } hints[] = {
     {KEY_DO_REGISTER, 0, PEER_TABLES, 92, "register"},
@@ -68,13 +68,13 @@ static const struct hint {
     {KEY_DO_SUSPEND, 0, HINTS_DEMO, 40, "shell"},
     {KEY_DO_OPEN, 0, HINTS_DEMO_GOES_ON, 95, "run a peer yourself"},
     {KEY_DO_QUIT, 0, HINTS_DEMO, 90, "quit"},
-    {KEY_DO_HELP, 0, PEER_TABLES, 35, "help"}, /* the first line names it, too */
+    {KEY_DO_HELP, 0, PEER_TABLES, 35, "help"}, /* a low rank, since the header names this key too */
     {KEY_DO_HELP, 0, HINTS_LOG | RS_PANES | TEXTS | HINTS_HITS | HINTS_LIBRARY, 90, "help"},
     {KEY_DO_QUIT, 0, RS_PANES | HINTS_LIBRARY, 85, "quit"},
 };
 #define HINT_COUNT (sizeof(hints) / sizeof(hints[0]))
 
-/* The first key of an action: "?" of "? F1". Returns its length. */
+/* Points *key to the first key of an action, such as "?" in "? F1". Returns its length. */
 static int key_of(enum key_action action, const char **key)
 {
     *key = action == KEY_NONE ? "" : keys[action - 1].shown;

@@ -27,10 +27,10 @@ static struct {
     struct {
         int key;
         uint32_t ch;
-    } ahead[AHEAD_MAX]; /* read, but not yet returned */
+    } ahead[AHEAD_MAX]; /* keys that were read, but not yet returned */
     size_t count;
     int after_esc;         /* a key that screen_line_key has read too early; 0: none */
-    uint32_t after_esc_ch; /* the character of that key */
+    uint32_t after_esc_ch; /* the character of the key in after_esc */
     bool reads_utf8;
     bool has_mouse;
     struct mouse_press press;
@@ -96,7 +96,7 @@ void keyboard_start(WINDOW *window, FILE *in)
 bool screen_set_mouse(bool on)
 {
     self.has_mouse = mousemask(on ? ALL_MOUSE_EVENTS : 0, NULL) != 0 && on;
-    keyok(KEY_MOUSE, FALSE); /* mousemask may have defined it */
+    keyok(KEY_MOUSE, FALSE); /* mousemask may have enabled curses' own decoding of the mouse */
     return self.has_mouse;
 }
 
@@ -131,7 +131,7 @@ static uint32_t finish_character(int first)
     return ch;
 }
 
-/* Reads as wget_wch does. That drops bytes which the locale cannot decode, and some after them. */
+/* Replaces wget_wch, which drops bytes that the locale cannot decode, and some bytes after them. */
 static int read_key(wint_t *c)
 {
     if (!self.reads_utf8)
@@ -148,7 +148,7 @@ static int read_key(wint_t *c)
     return OK;
 }
 
-/* Returns the key at that place, which is at most self.count. -1: none has come in time. */
+/* Returns the key at index `at` of the look-ahead, at most self.count. -1: none has come in time. */
 static int peek(size_t at, int wait_ms)
 {
     if (at == self.count) {
@@ -172,7 +172,7 @@ static void drop(size_t count)
     memmove(self.ahead, self.ahead + count, self.count * sizeof(self.ahead[0]));
 }
 
-/* Does that key end a sequence which began with Esc and `kind`, and has had `last`? */
+/* Does `key` end an escape sequence that began with Esc and `kind`? `last` is the key before. */
 static bool ends_sequence(int kind, int last, int key)
 {
     if (kind == '[' || kind == 'O') /* Linux sends "Esc [ [ A" */
@@ -192,13 +192,14 @@ static bool continues_sequence(int kind, int last, int key)
 /* Returns the length of the complete sequence that comes next; 0 if there is none. */
 static size_t measure_sequence(void)
 {
-    const int kind = peek(0, 0) == KEY_ESC ? peek(1, 0) : -1; /* curses has waited for it already */
+    /* After Esc, curses has already waited for the next byte. */
+    const int kind = peek(0, 0) == KEY_ESC ? peek(1, 0) : -1;
     int last = kind;
 
     if (kind < ' ' || kind > '~' || strchr("[O]P^_", kind) == NULL)
         return 0;
     for (size_t at = 2;; at++) {
-        if (at == AHEAD_MAX) /* nobody types so much at once, so only the end matters */
+        if (at == AHEAD_MAX) /* this is too long to be typed text, so only its end matters */
             at = --self.count;
         const int key = peek(at, kind == '[' || kind == 'O' ? SEQUENCE_DELAY_MS : ESCAPE_DELAY_MS);
 
@@ -223,7 +224,8 @@ static bool read_press(size_t length)
     if (length == 3) {
         wtimeout(self.window, self.has_mouse ? SEQUENCE_DELAY_MS : ESCAPE_DELAY_MS);
         for (size_t i = 0; i < 3; i++) {
-            const int byte = wgetch(self.window); /* they are no UTF-8 */
+            /* Raw bytes, which must not be decoded as UTF-8. */
+            const int byte = wgetch(self.window);
 
             numbers[i] = (byte == KEY_BACKSPACE ? 0x7f : byte) - ' ';
         }

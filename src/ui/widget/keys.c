@@ -1,4 +1,4 @@
-/* See keys.h. */
+/* Maps keys to actions, and applies the movement keys to a position. Pure. */
 #include "p2pdi/ui/widget/keys.h"
 
 #include <ncurses.h>
@@ -19,7 +19,8 @@ bool keys_starts_section(size_t i)
 
 enum key_action keys_find(int code, enum key_context context)
 {
-    if (context == KEY_IN_LIBRARY && code >= '0' && code <= '9') /* more than a row has room for */
+    /* A row of the key table has no room for the codes of ten digits. */
+    if (context == KEY_IN_LIBRARY && code >= '0' && code <= '9')
         return KEY_DO_NUMBER;
     for (size_t i = 0; i < keys_count; i++)
         for (size_t c = 0; c < 3 && (keys[i].contexts & context) != 0; c++)

@@ -1,4 +1,4 @@
-/* See order.h. */
+/* Filters and sorts the rows of a table. In the thread of tui_run. */
 #include "p2pdi/ui/widget/order.h"
 
 #include <stdlib.h>
@@ -8,7 +8,7 @@ struct item {
     uint64_t key;
     const char *text; /* NULL: sorted by key alone */
     uint32_t row;
-    bool falling; /* the same in all: qsort passes no argument on */
+    bool falling; /* the sort direction; each item has it, since qsort passes no context */
 };
 
 /* Equal rows stay in the order in which they came. */

@@ -1,4 +1,4 @@
-/* See pager.h. The pager reads the text from a file without a name, and keys from the terminal. */
+/* Runs the user's pager. The pager reads the text from an unnamed file, and keys from the terminal. */
 #include "p2pdi/ui/widget/pager.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -19,10 +19,10 @@ struct pager {
     pid_t pid;
     bool (*should_stop)(void *arg);
     void *arg;
-    int64_t kill_us; /* 0: it was not told to end */
+    int64_t kill_us; /* when the pager gets SIGKILL; 0: it has not been asked to end */
 };
 
-/* Returns a file without a name with the text, to be read from its start; NULL: no memory. */
+/* Returns an unnamed temporary file with the text, rewound to its start; NULL on failure. */
 static FILE *text_file(const struct rfc_text *t)
 {
     FILE *f = system_scratch_file();
@@ -36,7 +36,7 @@ static FILE *text_file(const struct rfc_text *t)
     return NULL;
 }
 
-/* Is it one command that takes "+LINE"? Another pager might take that for a file. */
+/* Is the pager a single command that understands "+LINE"? Others might take that for a file name. */
 static bool takes_line(const char *pager)
 {
     struct slice name = {pager, strcspn(pager, " ")};
@@ -62,14 +62,14 @@ static bool watch(void *arg)
 {
     struct pager *p = arg;
 
-    /* The shell takes the job for running, since this process has run on. So `fg` sends nothing. */
+    /* This process never stopped, so the shell sees a running job, and `fg` sends no SIGCONT. */
     if (has_stopped() && !screen_is_in_background(STDOUT_FILENO))
         (void)kill(0, SIGCONT);
     if (!p->should_stop(p->arg))
         return false;
     if (p->kill_us == 0)
         p->kill_us = clock_mono_us() + END_WAIT_US;
-    else if (clock_mono_us() >= p->kill_us) /* it waits for the terminal */
+    else if (clock_mono_us() >= p->kill_us) /* the pager is stuck on the terminal */
         (void)kill(p->pid, SIGKILL);
     return true;
 }

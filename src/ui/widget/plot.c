@@ -1,6 +1,6 @@
 /*
- * See plot.h. A cell of braille has 2 by 4 dots, which makes curves smooth. Without braille each
- * curve is drawn with a letter of its own.
+ * Draws curves, sparklines and bars. A cell of braille has 2 by 4 dots, which makes curves smooth.
+ * Without braille each curve is drawn with a letter of its own. In the thread of tui_run.
  */
 #include "p2pdi/ui/widget/plot.h"
 
@@ -14,7 +14,7 @@
 struct canvas {
     int w, h; /* in cells */
     uint8_t dots[PLOT_H_MAX][PLOT_W_MAX];
-    uint8_t curve[PLOT_H_MAX][PLOT_W_MAX]; /* the last one that was drawn there */
+    uint8_t curve[PLOT_H_MAX][PLOT_W_MAX]; /* the last curve that was drawn in each cell */
 };
 
 /* The bits of the dots by column and row, as Unicode has them. */
@@ -49,7 +49,7 @@ static void draw_curve(struct canvas *c, const struct plot_curve *curve, size_t 
         double value = low + (high - low) * (place - (double)below);
         int y = (int)(value / (double)y_max * (rows - 1) + 0.5);
 
-        /* Fills the gaps where it is steep. */
+        /* Fills the vertical gaps where the curve is steep. */
         for (int step = x == 0 ? y : before; step <= y; step++)
             set_dot(c, x, step, number);
         before = y;
@@ -82,7 +82,7 @@ static bool find_room(struct rect *label, const struct rect *others, size_t coun
         if (label->y != o->y || label->x > o->x + o->w || o->x > label->x + label->w)
             continue;
         label->y++;
-        i = SIZE_MAX; /* from the first one again */
+        i = SIZE_MAX; /* restarts the loop at the first label */
     }
     return label->y < end_y;
 }
@@ -105,7 +105,7 @@ static void put_labels(struct rect r, const struct canvas *c, const struct plot_
         int y =
             (int)((double)curve->values_us[curve->count - 1] / (double)y_max * (c->h - 1) + 0.5);
 
-        /* Without fine signs, the letter says which curve it is. */
+        /* Without braille, the label begins with the letter of its curve. */
         snprintf(label, sizeof(label), "%s%s", cells_glyphs()->fine ? "" : "?:", curve->label);
         if (!cells_glyphs()->fine)
             label[0] = (char)('a' + i % 26);
@@ -116,7 +116,7 @@ static void put_labels(struct rect r, const struct canvas *c, const struct plot_
             at.x = r.x + r.w - at.w;
         if (at.x < r.x || !find_room(&at, placed, n, r.y + c->h))
             continue;
-        if (at.x > r.x) /* curves keep clear of it */
+        if (at.x > r.x) /* blanks on both sides separate the label from the curves */
             draw_blank(at.y, at.x - 1, at.x + at.w < r.x + r.w ? at.w + 2 : at.w + 1, STYLE_TEXT);
         draw_text(at.y, at.x, at.w, (STYLE_CURVE_1 + (unsigned)(i % STYLE_CURVES)) | STYLE_BOLD,
                   label);
@@ -150,7 +150,7 @@ static struct rect draw_axes(struct rect r, size_t x_max, int64_t y_max)
     return r;
 }
 
-#define AXES_H 4 /* a smaller plot has only curves */
+#define AXES_H 4 /* a lower plot has no axes */
 #define AXES_W 30
 
 void plot_draw(struct rect r, const struct plot_curve *curves, size_t count, int64_t least_us)

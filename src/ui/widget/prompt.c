@@ -62,7 +62,7 @@ static bool continues(char c)
     return (c & 0xc0) == 0x80;
 }
 
-/* Where the character before the cursor begins, or the one after it ends. */
+/* Returns where the character before the cursor begins. */
 static size_t before(const struct prompt *p)
 {
     size_t i = p->at;
@@ -152,7 +152,7 @@ static enum prompt_outcome complete(struct prompt *p)
     snprintf(line, sizeof(line), "%.*s", (int)start, p->text);
     p->hint[0] = '\0';
 
-    size_t typed = p->at - start; /* bytes of the word */
+    size_t typed = p->at - start; /* the bytes of the word that are typed already */
 
     for (size_t i = 0; (candidate = p->words(p->words_arg, line, i)) != NULL; i++) {
         size_t used = strlen(p->hint);
@@ -269,7 +269,7 @@ enum prompt_outcome prompt_key(struct prompt *p, int key, uint32_t ch)
     case KEY_CTRL('n'):
         if (p->kind == PROMPT_FIND && p->text[0] != '\0' &&
             p->history_at == p->history_count[p->kind])
-            return close_prompt(p, PROMPT_DONE); /* the hits are below it */
+            return close_prompt(p, PROMPT_DONE); /* Down moves on to the search results */
         return history_go(p, false);
     default:
         break;
@@ -289,9 +289,9 @@ enum prompt_outcome prompt_key(struct prompt *p, int key, uint32_t ch)
 
 void prompt_draw(const struct prompt *p, int y, int w)
 {
-    char start[PROMPT_SIZE]; /* up to the cursor */
+    char start[PROMPT_SIZE]; /* the text before the cursor */
 
-    if (p->kind == PROMPT_QUESTION) { /* whole, in as many lines as it needs */
+    if (p->kind == PROMPT_QUESTION) { /* a question is wrapped, never cut */
         draw_at_bottom(y + 1, w, STYLE_TEXT | STYLE_BOLD, p->label);
         screen_cursor(y, text_cells(p->label) < w ? text_cells(p->label) : 0);
         return;

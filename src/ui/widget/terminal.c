@@ -2,7 +2,7 @@
  * Takes the terminal and gives it back: at the end, for a shell or pager, and after a crash. In the
  * thread of tui_run; the crash handler runs in the thread that crashed.
  *
- * curses has a descriptor of its own. That leads to the null device unless the screen is shown, so
+ * curses has a descriptor of its own. It points to the null device unless the screen is shown, so
  * curses can neither disturb a shell nor wait for a terminal that was given up.
  */
 #include "p2pdi/ui/widget/terminal.h"
@@ -30,7 +30,7 @@
 #define PASTE_MARKS_ON "\033[?2004h"
 #define PASTE_MARKS_OFF "\033[?2004l"
 
-#define END_WAIT_S 1 /* for the terminal, after a signal has asked the program to end */
+#define END_WAIT_S 1 /* the wait for a stalled terminal, after a signal to end the program */
 #define RESTORE_TRIES 10
 #define RESTORE_PAUSE_MS 20
 
@@ -38,7 +38,7 @@ enum screen_state {
     SCREEN_SHOWN,
     SCREEN_LENT,       /* from screen_leave until screen_return */
     SCREEN_BACKGROUND, /* another job has the terminal */
-    SCREEN_GIVEN_UP,   /* it has stalled, or the process ends at once; this state is final */
+    SCREEN_GIVEN_UP,   /* the terminal has stalled, or the process is about to end; final */
 };
 
 struct sequence {
@@ -66,9 +66,9 @@ static struct {
     struct termios before;
     int flags_before;
     struct sequence restore;
-    struct sequence renew;   /* enters the second screen, whether or not the terminal is there */
-    struct sequence *saving; /* for the callback of tputs */
-    bool is_ansi;            /* it ignores modes that it does not know */
+    struct sequence renew; /* enters the alternate screen, also if the terminal is in it already */
+    struct sequence *saving; /* the sequence to which the callback of tputs appends */
+    bool is_ansi;            /* the terminal ignores control sequences that it does not know */
     /* Where screen_show puts the cursor. */
     bool cursor_shown;
     int cursor_y, cursor_x;
@@ -76,7 +76,8 @@ static struct {
     _Atomic(enum screen_state) state;
     _Atomic(bool) ends_soon;
     struct sigaction old[CRASH_SIGNALS];
-    struct sigaction on_suspend; /* while the terminal is left, SIGTSTP has its default action */
+    /* The saved action; between screen_leave and screen_return, SIGTSTP has its default action. */
+    struct sigaction on_suspend;
     stack_t stack_before;
 } self;
 
@@ -116,7 +117,7 @@ static void send_restore_bytes(void)
 
 void screen_restore(void)
 {
-    /* screen_end uses these two in the opposite order, so at least one thread sees the other. */
+    /* screen_end uses `state` and `taken` in the opposite order, so one thread sees the other. */
     const enum screen_state old = atomic_exchange(&self.state, SCREEN_GIVEN_UP);
 
     if (!atomic_load(&self.taken))
@@ -357,7 +358,7 @@ void screen_end(void)
         screen_leave();
     screen_set_mouse(false);
     curs_set(1);
-    /* A terminal without a second screen goes on writing in the last line. */
+    /* Without an alternate screen, later output continues in the last line. */
     move(LINES - 1, 0);
     clrtoeol();
     refresh();
@@ -366,7 +367,7 @@ void screen_end(void)
     delwin(self.input);
     delscreen(self.screen);
     fclose(self.in);
-    if (self.state != SCREEN_GIVEN_UP) { /* else another thread may still use them */
+    if (self.state != SCREEN_GIVEN_UP) { /* else screen_restore may still use these descriptors */
         fclose(self.out);
         close(self.null_fd);
     }
@@ -378,7 +379,8 @@ void screen_leave(void)
 {
     if (self.state != SCREEN_SHOWN)
         return;
-    if (screen_is_in_background(self.out_fd)) /* after SIGSTOP, the shell has taken it already */
+    /* After SIGSTOP, the shell has taken the terminal already. */
+    if (screen_is_in_background(self.out_fd))
         set_state(SCREEN_BACKGROUND);
     screen_send(PASTE_MARKS_OFF);
     endwin();
@@ -421,12 +423,12 @@ void screen_fit(void)
 
 void screen_repaint(void)
 {
-    if (isendwin()) /* the next screen_show sends all anyway */
+    if (isendwin()) /* the next screen_show sends everything anyway */
         return;
     (void)!write(self.curses_fd, self.renew.bytes, self.renew.len);
     send_modes();
     keyboard_renew_mouse();
-    curs_set(1); /* as in a new window; curses sends only changes */
+    curs_set(1); /* a new window shows its cursor, and curses sends only changes */
     clearok(curscr, TRUE);
 }
 

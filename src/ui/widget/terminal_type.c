@@ -1,6 +1,6 @@
 /*
- * Chooses the terminal's description and its locale. Over ssh, the environment often names ones that
- * only the other computer has. In the thread of tui_run.
+ * Chooses the terminfo entry and the locale of the terminal. Over ssh, the environment often names
+ * ones that only the other computer has. In the thread of tui_run.
  */
 #include "terminal_type.h"
 
@@ -30,7 +30,7 @@ const char *terminal_type_load(int fd)
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
         if (setupterm(names[i], fd, &err) == OK)
             return names[i];
-        if (err == 1 || strcmp(names[i], "dumb") == 0) /* 1: it prints on paper */
+        if (err == 1 || strcmp(names[i], "dumb") == 0) /* err 1: a hardcopy terminal */
             break;
     }
     return NULL;

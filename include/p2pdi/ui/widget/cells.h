@@ -1,6 +1,6 @@
 /*
- * The cells of the screen: styles, signs, and text that takes exactly the cells it is counted as.
- * What lies outside the screen is left out. In the thread of tui_run.
+ * Draws text and frames into the cells of the screen. A text takes exactly the cells that
+ * text_cells counts. Anything outside the screen is clipped. In the thread of tui_run.
  */
 #ifndef P2PDI_WIDGET_CELLS_H
 #define P2PDI_WIDGET_CELLS_H
@@ -13,12 +13,12 @@ struct rect {
     int y, x, h, w;
 };
 
-/* What a text is. Colour and weight follow from it and from what the terminal can do. */
+/* The role of a text. Its colour and weight depend on the role and on the terminal. */
 enum style {
     STYLE_TEXT,
     STYLE_DIM,
     STYLE_HEAD,  /* header and footer */
-    STYLE_TITLE, /* of a pane */
+    STYLE_TITLE, /* the title of a pane */
     STYLE_FRAME,
     STYLE_GOOD,
     STYLE_BUSY,
@@ -30,7 +30,7 @@ enum style {
     STYLE_CURVE_3,
     STYLE_CURVE_4,
     STYLES,
-    /* Added to one of those above. */
+    /* Flags that can be combined with one of the styles above. */
     STYLE_REVERSE = 0x100,
     STYLE_BOLD = 0x200,
     STYLE_UNDERLINE = 0x400
@@ -47,14 +47,14 @@ struct glyphs {
     const char *horizontal, *vertical, *top_left, *top_right, *bottom_left, *bottom_right;
     const char *tee_left, *tee_right;
     const char *up, *down;
-    /* Does its font also have blocks, braille, circles and combining accents? */
+    /* Does the terminal's font also have blocks, braille, circles and combining accents? */
     bool fine;
     const char *ellipsis, *held, *wanted, *known, *mark;
     const char *bar[9];   /* eighths of a cell, empty to full */
-    const char *spark[8]; /* low to high */
+    const char *spark[8]; /* the bars of a sparkline, from low to high */
 };
 
-/* Sets up styles and signs. curses has been started. */
+/* Sets up styles and glyphs. The caller has started curses. */
 void cells_start(bool colours, bool utf8, bool fine);
 const struct glyphs *cells_glyphs(void);
 /* false: this terminal has no colours, or the user wants none (NO_COLOR). */
@@ -62,7 +62,7 @@ bool cells_set_theme(enum theme t);
 enum theme cells_theme(void);
 const char *cells_theme_name(enum theme t);
 
-/* Writes a character as UTF-8, without an end. Returns how many bytes it takes: 4 at most. */
+/* Writes a character as UTF-8, without a NUL. Returns the number of bytes: 4 at most. */
 size_t text_put(char *out, uint32_t character);
 /* How many cells does the string take? */
 int text_cells(const char *utf8);
@@ -77,11 +77,14 @@ int draw_text(int y, int x, int w, unsigned style, const char *utf8);
 /* Like draw_text, and fills the rest of the w cells with blanks. */
 void draw_field(int y, int x, int w, unsigned style, const char *utf8, bool right,
                 const char *needle);
-/* Returns the bytes of a line of w cells: up to a newline, or to the last blank that fits. */
+/* Returns how many bytes fit into a line of w cells: up to a newline, or the last blank that fits. */
 size_t text_fit(const char *utf8, int w);
-/* Breaks the text into lines and draws those from `skip` on that fit into r. Returns how many. */
+/*
+ * Wraps the text, and draws the lines from `skip` on that fit into r. Returns the number of all
+ * lines.
+ */
 int draw_wrapped(struct rect r, unsigned style, const char *utf8, int skip);
-/* Draws a text over the last of so many rows: as many as it needs, up to half of them. */
+/* Draws a wrapped text at the bottom of a screen of `rows` rows. It takes at most half of them. */
 void draw_at_bottom(int rows, int w, unsigned style, const char *utf8);
 void draw_blank(int y, int x, int w, unsigned style);
 /* Draws a frame with a title in its upper edge. */

@@ -2,7 +2,10 @@
 #ifndef P2PDI_WIDGET_CLIPBOARD_H
 #define P2PDI_WIDGET_CLIPBOARD_H
 
-/* Offers a clean text to the terminal, to tmux and to the desktop. None tells whether it took it. */
+/*
+ * Sends a sanitized text to the clipboards of the terminal, tmux and the desktop. None of them
+ * reports success.
+ */
 void clipboard_copy(const char *text);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * What a table is made of: a type with its columns. A column shows a field of the row, so a new one
- * is a line in the list of its table (view_*.c). In the thread of tui_run.
+ * Describes a table and its columns. A column shows a field of the row, so a new column needs only
+ * a line in the list of its table (view_*.c). In the thread of tui_run.
  */
 #ifndef P2PDI_WIDGET_COLUMN_H
 #define P2PDI_WIDGET_COLUMN_H
@@ -8,15 +8,15 @@
 #include "p2pdi/common/stats/snapshot.h"
 #include "p2pdi/ui/widget/cells.h"
 
-#define CELL_SIZE 512        /* the text of a cell */
-#define ROW_TEXT_SIZE 1024   /* what search and filter look at */
-#define COLUMN_FLEX_MIN 12   /* the width of a text that may be cut */
-#define COLUMN_ALL 10000     /* as `most`: takes all that is left over */
-#define COLUMN_TITLE 100     /* as `most`: the eye can still follow the row */
-#define COLUMN_NONE SIZE_MAX /* as `sort`: as the rows came */
+#define CELL_SIZE 512        /* bytes for the text of a cell */
+#define ROW_TEXT_SIZE 1024   /* bytes for the text of a row that search and filter match */
+#define COLUMN_FLEX_MIN 12   /* the least width of a column whose text may be cut */
+#define COLUMN_ALL 10000     /* for column.most: the column takes all spare width */
+#define COLUMN_TITLE 100     /* for column.most: the widest column of titles that is easy to read */
+#define COLUMN_NONE SIZE_MAX /* no column; as the sort column, it keeps the order of the snapshot */
 #define COLUMNS_MAX 16
 
-/* The snapshot that is drawn, and when. */
+/* The snapshot that is being drawn, and the time of drawing. */
 struct moment {
     int64_t now_us;
     int64_t wall_s;
@@ -31,8 +31,8 @@ enum column_kind {
     KIND_TEXT,  /* struct shared_text * */
     KIND_ADDR,  /* struct addr */
     KIND_TIME,  /* wall clock in seconds: "14:13:20", or another day's date */
-    KIND_DATE,  /* the same with the date */
-    KIND_LEFT,  /* a point on the monotonic clock, as what is left until then; nothing for 0 */
+    KIND_DATE,  /* wall clock in seconds, shown with date and time */
+    KIND_LEFT,  /* a deadline on the monotonic clock, shown as the time left; nothing for 0 */
     KIND_WORD   /* an enum or bool, as one of the column's words */
 };
 
@@ -40,21 +40,25 @@ struct column {
     const char *title;
     int width; /* in cells */
     int most;  /* grows to this width if there is room; 0: does not grow */
-    int rank;  /* where it is narrow, the column of the lowest rank goes first */
+    int rank;  /* a narrow table hides the column of the lowest rank first */
     bool right;
-    bool falling; /* sorting by it puts the largest first */
-    bool whole;   /* in the selected row its text is broken into lines, not cut */
-    /* The field that it shows; FIELD sets all three. */
+    bool falling; /* sorting by this column puts the largest value first */
+    bool whole;   /* the selected row wraps the text of this column instead of cutting it */
+    /* The field of the row that the column shows. FIELD sets kind, offset and size. */
     enum column_kind kind;
     size_t offset, size;
     const char *const *words;
-    /* In place of the field; NULL: the field. */
-    void (*format)(const struct moment *m, const void *row, char out[CELL_SIZE]); /* out is "" */
-    uint64_t (*key)(const void *row);   /* sorts by this number */
-    unsigned (*style)(const void *row); /* NULL: the row's */
+    /*
+     * Optional callbacks that override how the field is shown and sorted. format gets an empty
+     * `out`.
+     */
+    void (*format)(const struct moment *m, const void *row, char out[CELL_SIZE]);
+    uint64_t (*key)(const void *row);   /* returns the number by which the row is sorted */
+    unsigned (*style)(const void *row); /* NULL: the cell has the style of its row */
     void (*draw)(const struct moment *m, const void *row, struct rect cell, unsigned style);
-    bool (*is_unused)(void); /* is it left out, since no row has anything for it? NULL: never */
-    const char *about;       /* for the help; NULL: its title says enough */
+    /* Is the column hidden, because no row has a value for it? NULL: it never is. */
+    bool (*is_unused)(void);
+    const char *about; /* explains the column in the help; NULL: the title says enough */
 };
 #define FIELD(kind_, row_, field_)                                                                 \
     .kind = KIND_##kind_, .offset = offsetof(struct row_, field_),                                 \
@@ -62,7 +66,7 @@ struct column {
 
 /* Explains a state that a table shows by a word, or by a sign: a member of struct glyphs. */
 struct legend {
-    const char *word; /* NULL: the sign */
+    const char *word; /* NULL: the state is shown by the glyph at the offset `glyph` */
     size_t glyph;
     const char *what;
 };
@@ -70,25 +74,26 @@ struct legend {
 struct table_type {
     const struct column *columns;
     size_t column_count;
-    size_t sort; /* the column at the start, or COLUMN_NONE */
-    /* Its number names a row for good; NULL: the order of arrival does. */
+    size_t sort; /* the column by which the table is sorted at first, or COLUMN_NONE */
+    /* The column whose number identifies a row across snapshots. NULL: the order of arrival does. */
     const struct column *identity;
-    bool of_rfcs;     /* that number is an RFC's, so a search for it goes to this row first */
-    const char *hint; /* says why there are no rows */
-    bool needs_rs;    /* it may be that the RS does not answer */
+    /* Rows are identified by RFC number, so a search for a number goes to that RFC first. */
+    bool of_rfcs;
+    const char *hint; /* shown while the table is empty */
+    bool needs_rs;    /* an empty table says so if the RS does not answer */
     bool headless;    /* has no row of titles */
-    int rows_first;   /* so many rows get a line before the titles do */
-    bool at_bottom;   /* starts at the end, and stays there */
-    /* Writes what search and filter look at. */
+    int rows_first;   /* a low pane shows this many rows before it spends a line on the titles */
+    bool at_bottom;   /* the cursor starts at the last row, and follows new rows */
+    /* Writes the text of a row that search and filter match. */
     void (*describe)(const void *row, char out[ROW_TEXT_SIZE]);
-    /* Does the row fit the filter in another way? NULL: no. */
+    /* Does the row match the filter, although its text does not contain the filter? May be NULL. */
     bool (*fits)(const void *row, struct slice filter);
     /* Is the row shown for this argument (a peer)? NULL: always. */
     bool (*wanted)(const void *row, uint64_t argument);
     unsigned (*style)(const void *row); /* NULL: plain */
-    /* Writes a line that the selected row has below its text; NULL: none. */
+    /* Writes an extra line that is shown below the selected row. May be NULL. */
     void (*detail)(const struct moment *m, const void *row, char out[CELL_SIZE]);
-    const struct legend *legend; /* for the help; ends with a zeroed one; NULL: none */
+    const struct legend *legend; /* for the help; ends with a zeroed entry; may be NULL */
 };
 
 /* Sets the columns of a table and their number. */
@@ -98,13 +103,14 @@ bool column_is_unused(const struct column *c);
 /* Writes the cell's text. */
 void column_format(const struct column *c, const struct moment *m, const void *row,
                    char out[CELL_SIZE]);
-/* The number that the column is sorted by. */
+/* Returns the number by which the column sorts this row. */
 uint64_t column_key(const struct column *c, const void *row);
-/* The text that it is sorted by; NULL: a number is. */
+/* Returns the text by which the column sorts this row; NULL if it sorts by number. */
 const char *column_text(const struct column *c, const void *row);
 /*
- * Finds the widths of the columns that fit into w cells; 0: left out. The `shift` columns after the
- * first are scrolled away. Returns whether any was left out because it is narrow.
+ * Computes the widths of the columns for a table of w cells. A hidden column gets 0. The `shift`
+ * columns after the first are scrolled away. Returns whether any column was hidden for lack of
+ * room.
  */
 bool columns_fit(const struct table_type *type, int shift, int w, int widths[COLUMNS_MAX]);
 
@@ -112,21 +118,22 @@ bool columns_fit(const struct table_type *type, int shift, int w, int widths[COL
 
 #define FORMAT_SIZE 64
 
-extern const char *const reachable_words[]; /* of enum snap_reachable */
-/* "1:59:48", rounded up to a second. */
+extern const char *const reachable_words[]; /* indexed by enum snap_reachable */
+/* Writes the time left as "1:59:48", rounded up to a second. */
 void format_left(char out[FORMAT_SIZE], int64_t left_us);
-/* "3.1 MB/s"; nothing for 0. */
+/* Writes a rate as "3.1 MB/s"; nothing for 0. */
 void format_rate(char out[FORMAT_SIZE], uint64_t bytes_per_s);
-/* "14:13:20", with or without the date; nothing for 0. */
+/* Writes a time as "14:13:20", with or without the date; nothing for 0. */
 void format_clock(char out[FORMAT_SIZE], int64_t wall_s, bool date);
-/* Writes the time of day, or "Jan 2" if that is on another day than the moment. */
+/* Writes the time of day, or a date like "Jan 2" if wall_s is not on the day of m->wall_s. */
 void format_time_or_day(char out[FORMAT_SIZE], int64_t wall_s, const struct moment *m);
 /*
- * Writes the longest name of a machine that fits into w cells: "thinkpad 192.168.1.47:40007", with
- * less of the address, or the address alone. Without a port it is no peer but a browser, for example.
+ * Writes the longest name of a machine that fits into w cells. "thinkpad 192.168.1.47:40007" loses
+ * first the port, then the address. Without a name, the address stays. A client that is no peer,
+ * such as a browser, has no port.
  */
 void host_format(const struct shared_text *name, const struct addr *a, int w, char out[CELL_SIZE]);
-/* Names a peer as the peer index does: "peer 2", with its machine if that fits. id 0: by its address. */
+/* Writes "peer 2", with the name of the machine if that fits. Writes the address if id is 0. */
 void peer_format(uint32_t id, const struct shared_text *name, const struct addr *a, int w,
                  char out[CELL_SIZE]);
 

@@ -1,4 +1,7 @@
-/* A line of parts. If it is narrow, the least important go first. In the thread of tui_run. */
+/*
+ * Draws a line of several texts, and drops the least important if they do not fit. In the thread of
+ * tui_run.
+ */
 #ifndef P2PDI_WIDGET_FITTED_LINE_H
 #define P2PDI_WIDGET_FITTED_LINE_H
 
@@ -6,12 +9,12 @@
 #include "p2pdi/ui/widget/cells.h"
 
 #define PARTS_MAX 32
-#define PART_RIGHT 1000 /* added to its rank, puts a part at the right end */
+#define PART_RIGHT 1000 /* add this to the rank of a part to align the part to the right */
 
 struct fitted_line {
     size_t count;
     struct part {
-        int rank; /* the highest stays longest */
+        int rank; /* a narrow line keeps the parts of the highest rank */
         unsigned style;
         char text[120];
     } part[PARTS_MAX];
@@ -20,7 +23,7 @@ struct fitted_line {
 /* Adds a part from left to right. More than PARTS_MAX are left out. */
 void fitted_line_add(struct fitted_line *p, int rank, unsigned style, const char *fmt, ...)
     DI_PRINTF(4, 5);
-/* Draws them with gaps of `gap` cells. */
+/* Draws the parts that fit into r, with gaps of `gap` cells. Empties the others. */
 void fitted_line_draw(struct fitted_line *p, struct rect r, int gap);
 
 #endif

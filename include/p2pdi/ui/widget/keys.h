@@ -161,12 +161,12 @@ struct key_row {
 
 /* Finds the action of a key; KEY_NONE: it does nothing there. */
 enum key_action keys_find(int code, enum key_context context);
-/* The rows in the order of the actions: that of action a is keys[a - 1]. */
+/* The table of keys, in the order of the actions: the row of action a is keys[a - 1]. */
 extern const struct key_row keys[];
 extern const size_t keys_count;
 /* Is keys[i] the first of its section? */
 bool keys_starts_section(size_t i);
-/* Moves *at within 0..last by rows, or to an end. false: the key does not move. */
+/* Applies a movement key to *at, within 0..last. false: the action is no movement. */
 bool keys_move(enum key_action action, size_t page, size_t last, size_t *at);
 
 #endif

@@ -1,4 +1,4 @@
-/* The marked rows of a table: a set of identities. Without memory a mark is lost. Pure. */
+/* Keeps the identities of a table's marked rows. If memory runs out, a mark is lost. Pure. */
 #ifndef P2PDI_WIDGET_MARKS_H
 #define P2PDI_WIDGET_MARKS_H
 
@@ -15,12 +15,12 @@ void marks_fini(struct marks *m);
 bool marks_has(const struct marks *m, uint64_t id);
 /* Marks the row, or takes its mark off. */
 void marks_toggle(struct marks *m, uint64_t id);
-/* Adds one of many rows. After the last one call marks_settle, before anything else. */
+/* Adds a mark without sorting the set. After the last marks_put, call marks_settle first. */
 void marks_put(struct marks *m, uint64_t id);
 void marks_settle(struct marks *m);
 /* Takes off the marks of all rows in others. */
 void marks_drop(struct marks *m, const struct marks *others);
-/* Makes *to the same set. */
+/* Replaces the marks of *to by those of *from. */
 void marks_copy(struct marks *to, const struct marks *from);
 
 #endif

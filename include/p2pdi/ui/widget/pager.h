@@ -7,8 +7,8 @@
 #include <stdbool.h>
 
 /*
- * Runs $PAGER (or less), if it can from that line on, until it ends or should_stop says so.
- * The caller has left the terminal. DI_IO: no pager ran.
+ * Runs $PAGER (or less) until it ends or should_stop returns true. A known pager starts at `line`.
+ * The caller has called screen_leave. DI_IO: no pager ran.
  */
 enum di_err pager_run(const struct rfc_text *t, size_t line, bool (*should_stop)(void *arg),
                       void *arg) DI_MUST_CHECK;

@@ -7,8 +7,8 @@
 
 #define PLOT_LABEL_SIZE 96
 struct plot_curve {
-    char label[PLOT_LABEL_SIZE]; /* stands at its end */
-    const int64_t *values_us;    /* ascending: when each document had come */
+    char label[PLOT_LABEL_SIZE]; /* drawn at the end of the curve */
+    const int64_t *values_us;    /* the arrival time of each document, ascending */
     size_t count;
 };
 

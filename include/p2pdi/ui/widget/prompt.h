@@ -25,8 +25,8 @@ enum prompt_kind {
 enum prompt_outcome {
     PROMPT_MORE,    /* the text is the same */
     PROMPT_CHANGED, /* the text has changed */
-    PROMPT_DONE,    /* Enter or yes has closed it */
-    PROMPT_DROPPED  /* Escape or no has closed it */
+    PROMPT_DONE,    /* Enter or yes has closed the prompt */
+    PROMPT_DROPPED  /* Escape or no has closed the prompt */
 };
 
 /* Returns the i-th word that may follow `before`, the line so far; NULL: there are no more. */
@@ -39,8 +39,8 @@ struct prompt {
     size_t at;                                   /* the byte at the cursor */
     char *history[PROMPT_KINDS][PROMPT_HISTORY]; /* newest last */
     size_t history_count[PROMPT_KINDS];
-    size_t history_at; /* == count: the line being typed */
-    char hint[512];    /* the words that Tab could mean */
+    size_t history_at; /* the history entry shown; equals history_count for a new line */
+    char hint[512];    /* shown above the line, such as the possible completions */
     prompt_words_fn *words;
     void *words_arg;
 };
@@ -48,11 +48,11 @@ struct prompt {
 void prompt_init(struct prompt *p, prompt_words_fn *words, void *arg);
 void prompt_fini(struct prompt *p);
 void prompt_open(struct prompt *p, enum prompt_kind kind, const char *label);
-/* Is a line open for typing? A question is none. */
+/* Is the prompt open for typing? A yes/no question does not count. */
 bool prompt_takes_text(const struct prompt *p);
 /* Carries out a key as screen_key or screen_line_key returns it. */
 enum prompt_outcome prompt_key(struct prompt *p, int key, uint32_t ch);
-/* Draws it in row y, with the words that Tab could mean above it, and sets the cursor. */
+/* Draws the prompt in row y, with its hint above, and sets the cursor. */
 void prompt_draw(const struct prompt *p, int y, int w);
 
 #endif

@@ -13,12 +13,12 @@
  * for a stalled terminal, and leaves the terminal alone in the background.
  */
 void screen_restore(void);
-/* Has screen_restore called if the screen has not ended a second from now. Any thread. */
+/* Sets an alarm that calls screen_restore if the screen has not ended in a second. Any thread. */
 void screen_end_soon(void);
 
 /*
- * Can tui_run use this terminal? If not, why gets a sentence. If so, why is empty, or says that an
- * unknown TERM counts as xterm. Not while the screen runs.
+ * Can tui_run use this terminal? If not, `why` gets the reason. If so, `why` is empty, or says that
+ * an unknown TERM counts as xterm. Do not call this while the screen runs.
  */
 bool screen_is_usable(int in_fd, int out_fd, char why[DI_WHY_SIZE]);
 /* Does the screen write UTF-8? */
@@ -26,7 +26,7 @@ bool screen_has_utf8(void);
 /* Does another job have the terminal, as after `bg`? */
 bool screen_is_in_background(int fd);
 
-/* Takes the terminal, if screen_is_usable, which also fills why. DI_INVALID: it is not. */
+/* Takes the terminal. Fills `why` as screen_is_usable does. DI_INVALID: the terminal is unusable. */
 enum di_err screen_start(int in_fd, int out_fd, char why[DI_WHY_SIZE]) DI_MUST_CHECK;
 void screen_end(void);
 /* Gives the terminal to a shell or a pager, and takes it back unless in the background. */
@@ -38,7 +38,10 @@ bool screen_is_shown(void);
 const char *screen_type(void);
 /* Asks the terminal for its size. */
 void screen_fit(void);
-/* Sends all modes, and every cell with the next screen_show. A newly attached window lacks both. */
+/*
+ * Sends the terminal modes again, and makes the next screen_show send every cell. A newly attached
+ * window needs both.
+ */
 void screen_repaint(void);
 /* Begins a drawing: blanks the screen, hides the cursor and returns the size. */
 struct rect screen_begin(void);
@@ -62,8 +65,8 @@ void screen_cursor(int y, int x);
 #define KEY_MOUSE_PRESS 0x7002
 #define KEY_WORD_LEFT 0x7003
 #define KEY_WORD_RIGHT 0x7004
-#define KEY_WORD_ERASE 0x7005  /* before the cursor */
-#define KEY_WORD_DELETE 0x7006 /* after it */
+#define KEY_WORD_ERASE 0x7005  /* deletes the word before the cursor */
+#define KEY_WORD_DELETE 0x7006 /* deletes the word after the cursor */
 int screen_key(uint32_t *ch);
 /*
  * Returns the next key while the user edits a line. Terminals send Alt as Esc before the key. So an Esc
@@ -80,15 +83,18 @@ extern const struct key_forms screen_key_forms[];
 
 enum { MOUSE_LEFT = 0, MOUSE_WHEEL_UP = 64, MOUSE_WHEEL_DOWN = 65 }; /* xterm's numbers */
 struct mouse_press {
-    int button; /* one of these three */
+    int button; /* MOUSE_LEFT, MOUSE_WHEEL_UP or MOUSE_WHEEL_DOWN */
     int y, x;
 };
-/* Returns what the last KEY_MOUSE_PRESS stood for. */
+/* Returns the button and the position of the last KEY_MOUSE_PRESS. */
 struct mouse_press screen_mouse_press(void);
 
-/* These two are for a callback of tui_run that has to wait. The next drawing removes the sentence. */
+/* Tells the user why a callback of tui_run blocks. The next drawing removes the sentence. */
 void screen_tell_wait(const char *sentence);
-/* Takes all keys that are waiting. Should the wait end? */
+/*
+ * Has the user pressed Esc, q or ^C, or is the terminal gone? Drops other keys. For blocking
+ * callbacks.
+ */
 bool screen_ends_wait(void);
 
 #endif
