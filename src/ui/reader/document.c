@@ -1,4 +1,4 @@
-/* See document.h. */
+/* Makes and frees the documents that the reader shows. In the thread of tui_run. */
 #include "p2pdi/ui/reader/document.h"
 
 #include <stdlib.h>

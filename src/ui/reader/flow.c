@@ -1,4 +1,7 @@
-/* See flow.h. */
+/*
+ * Wraps the prose of an RFC for a narrow screen, and shifts its diagrams, tables and code left.
+ * Pure.
+ */
 #include "p2pdi/ui/reader/flow.h"
 
 #include "p2pdi/common/base/array.h"
@@ -13,20 +16,20 @@
 #include <string.h>
 
 #define CELLS_MIN 24  /* on a narrower screen it is easier to scroll sideways */
-#define CELLS_WIDE 80 /* has room for the lines of RFCs and errata */
+#define CELLS_WIDE 80 /* from this width on, the lines of RFCs and errata fit as they are */
 #define PAGE 72       /* the width for which RFCs are written */
-#define FILLED 64     /* a line goes on in the next one if it would be so long with the next word */
+#define FILLED 64     /* a line counts as full if the next word would bring it to this length */
 #define MARK_LEN (sizeof(RFC_NOTE_MARK) - 1)
 
 struct writer {
     const struct rfc_text *from;
     struct flow *to;
     int cells;
-    struct buf bytes; /* of the rows, each with its NUL */
-    struct buf marks; /* for these bytes, up to the last one that belongs to an erratum */
+    struct buf bytes; /* the text of all rows, each with its NUL */
+    struct buf marks; /* a change mark for each byte of `bytes`, up to the last erratum */
     size_t lines_cap, spots_cap;
-    size_t start; /* of the last row in bytes */
-    int used;     /* cells of that row */
+    size_t start; /* the offset of the last row in `bytes` */
+    int used;     /* the cells that the last row takes so far */
     bool failed;
 };
 
@@ -45,7 +48,7 @@ static void end_row(struct writer *w)
     buf_append_char(&w->bytes, '\0');
 }
 
-/* Begins a row with the mark of a note, if it is one and that is wanted, and with blanks. */
+/* Begins a row with RFC_NOTE_MARK if has_mark is set, and then `indent` blanks. */
 static void begin_row(struct writer *w, size_t line, size_t byte, bool has_mark, int indent)
 {
     struct rfc_text *t = &w->to->text;
@@ -115,13 +118,13 @@ static size_t word_end(const struct rfc_text *t, size_t line, size_t from)
     return to;
 }
 
-/* A deep indentation would leave no room for the words. */
+/* Limits an indentation to a fifth of the width, to leave room for the words. */
 static int narrowed(const struct writer *w, size_t indent)
 {
     return indent < (size_t)w->cells / 5 ? (int)indent : w->cells / 5;
 }
 
-/* Fills rows with the words of some lines. indent: of all rows but the first. */
+/* Fills rows with the words of some lines. `indent` applies to all rows but the first. */
 static void put_words(struct writer *w, size_t first, size_t end, size_t indent)
 {
     const struct rfc_line *lines = w->from->lines;
@@ -138,7 +141,7 @@ static void put_words(struct writer *w, size_t first, size_t end, size_t indent)
         for (size_t from = words_at(&lines[line]); from < lines[line].len;) {
             snprintf(word, sizeof(word), "%.*s", (int)(word_end(w->from, line, from) - from),
                      text + from);
-            word[text_fit(word, room)] = '\0'; /* a long address takes several rows */
+            word[text_fit(word, room)] = '\0'; /* a long URL takes several rows */
 
             const size_t to = from + strlen(word), blanks = strspn(text + to, " ");
             const bool is_first = line == first && from == words_at(&lines[first]);
@@ -159,7 +162,7 @@ static void put_words(struct writer *w, size_t first, size_t end, size_t indent)
     }
 }
 
-/* Is it neither a part of a table or a drawing, nor code? */
+/* Is the line prose, and not part of a table, a drawing or code? */
 static bool is_prose(const struct rfc_line *l)
 {
     const char *words = l->text + words_at(l);
@@ -170,14 +173,14 @@ static bool is_prose(const struct rfc_line *l)
            strstr(words, ". . .") == NULL && strstr(words, "....") == NULL;
 }
 
-/* ---- shapes ---------------------------------------------------------------------------------- */
+/* ---- diagrams, tables and code --------------------------------------------------------------- */
 
 static int excess_of(const struct writer *w, size_t line)
 {
     return text_cells(w->from->lines[line].text) - w->cells;
 }
 
-/* Copies a line without some of the blanks that begin at a byte. */
+/* Copies a line, and drops up to `excess` of the blanks that begin at the byte gap_at. */
 static void put_line(struct writer *w, size_t line, size_t gap_at, int excess)
 {
     const struct rfc_line *l = &w->from->lines[line];
@@ -189,7 +192,10 @@ static void put_line(struct writer *w, size_t line, size_t gap_at, int excess)
     put(w, line, gap_at + (size_t)(spare > 0 ? spare : 0), l->len);
 }
 
-/* The head has two columns, and a title in the middle. Both give up blanks. */
+/*
+ * Fits a line of the RFC's first-page header, with two columns or a centred title, by dropping
+ * blanks.
+ */
 static void put_head(struct writer *w, size_t line)
 {
     const struct rfc_line *l = &w->from->lines[line];
@@ -213,7 +219,7 @@ static void put_head(struct writer *w, size_t line)
     }
 }
 
-/* Returns the line behind those that were filled up to the margin, and so go on in the next one. */
+/* Returns the end of the paragraph that begins at `line`. Only a full line continues in the next. */
 static size_t filled_end(const struct rfc_line *lines, size_t line, size_t end)
 {
     for (const struct rfc_line *l = &lines[line]; line + 1 < end; l++, line++) {
@@ -226,7 +232,7 @@ static size_t filled_end(const struct rfc_line *lines, size_t line, size_t end)
     return line + 1;
 }
 
-/* Lines without an empty one between them are broken only if all of them are prose. */
+/* Puts a run of lines between empty lines. It wraps them only if all are prose; notes count singly. */
 static void put_run(struct writer *w, size_t first, size_t end, int shift)
 {
     const struct rfc_line *lines = w->from->lines;
@@ -243,7 +249,7 @@ static void put_run(struct writer *w, size_t first, size_t end, int shift)
             put_head(w, line);
         } else if (are_prose || (is_note && is_prose(l))) {
             next = filled_end(lines, line, end);
-            /* The rest of a line that stands alone, as in a list, is set off from the next one. */
+            /* A single line among others, as in a list, gets a hanging indent. */
             put_words(w, line, next,
                       words_at(l) + (next == line + 1 && end - first > 1 && !is_note ? 2 : 0));
         } else {
@@ -252,7 +258,7 @@ static void put_run(struct writer *w, size_t first, size_t end, int shift)
     }
 }
 
-/* A shape moves to the left as a whole, as far as that helps. */
+/* Puts a diagram, table or code. All its lines move left together, as far as needed and possible. */
 static void put_shape(struct writer *w, const struct rfc_block *b)
 {
     const struct rfc_line *lines = w->from->lines;
@@ -270,7 +276,7 @@ static void put_shape(struct writer *w, const struct rfc_block *b)
     }
 }
 
-/* ---- the whole ------------------------------------------------------------------------------- */
+/* ---- the whole text -------------------------------------------------------------------------- */
 
 static void put_block(struct writer *w, const struct rfc_block *b)
 {

@@ -1,4 +1,4 @@
-/* See key_help.h. */
+/* Writes the help screen from the table of keys and a pane's columns. In the thread of tui_run. */
 #include "p2pdi/ui/reader/key_help.h"
 
 #include "p2pdi/common/base/buf.h"

@@ -17,7 +17,7 @@ void reader_init(struct reader *r)
     *r = (struct reader){.page = 20}; /* a guess for keys that come before the first drawing */
 }
 
-/* The help and the page about a download are made for their width. */
+/* Wraps an RFC for a narrow screen. The help and the page about a download fit already. */
 static void break_lines(struct reader *r, int cells)
 {
     flow_fini(&r->flow);
@@ -145,7 +145,7 @@ static void show_line(struct reader *r, size_t line)
         go_to(r, line > r->page / 4 ? line - r->page / 4 : 0);
 }
 
-/* Goes to the next link, or the one before, around the end. */
+/* Chooses the next or previous link, wrapping around. */
 static void choose_link(struct reader *r, bool forward)
 {
     size_t count = r->text->count, line = forward ? r->at.top : r->at.top + r->page - 1;
@@ -160,7 +160,7 @@ static void choose_link(struct reader *r, bool forward)
 
         (void)rfc_text_links(r->text, line, &n);
 
-        size_t at = forward ? 0 : n - 1; /* not below n if there is none */
+        size_t at = forward ? 0 : n - 1; /* at >= n if the line has no link */
 
         if (i == 0 && from_chosen)
             at = r->at.link_index + (forward ? 1 : (size_t)-1);
@@ -188,7 +188,8 @@ const struct rfc_link *reader_link(const struct reader *r)
 bool reader_next_erratum(struct reader *r)
 {
     const struct rfc_text *t = r->text;
-    size_t above = r->page / 4; /* lines of what it corrects */
+    /* Lines of the corrected text that stay visible above the erratum. */
+    size_t above = r->page / 4;
     size_t start =
         r->has_found && reader_is_visible(r, r->found_line) ? r->found_line + 1 : r->at.top;
 
@@ -259,7 +260,10 @@ static bool has_search(const struct reader *r, size_t i)
     return (terms_in(r, i) & (r->term != 0 ? r->term : UINT_MAX)) != 0;
 }
 
-/* Searches for the context's rarest term that comes again: "TCP" would stop at each line of its RFC. */
+/*
+ * Sets the search to the snippet's rarest query term that occurs in at least two lines. A common
+ * term like "TCP" would match nearly every line of its RFC.
+ */
 static void search_rarest(struct reader *r, const struct search_query *q, struct slice context)
 {
     size_t lines[QUERY_TERMS_MAX] = {0}, best = 0;
@@ -288,7 +292,7 @@ void reader_show_hit(struct reader *r, const struct search_query *q, const char 
 {
     struct rfc_phrase p;
 
-    if (q->count == 0) /* it only names a place */
+    if (q->count == 0) /* the query has no words, and only names an RFC or a section */
         return;
     search_rarest(r, q, slice_of(context));
     if (!rfc_phrase_of_hit(r->text, r->at.top, r->text->count, slice_of(context), &p))
@@ -303,7 +307,8 @@ void reader_show_hit(struct reader *r, const struct search_query *q, const char 
 static size_t search_start(const struct reader *r, bool from_here)
 {
     const struct rfc_text *t = r->text;
-    const struct rfc_section *named = rfc_text_section(t, r->search); /* "4.2", and not "14.2" */
+    /* A search for "4.2" starts at that section, although "14.2" matches too. */
+    const struct rfc_section *named = rfc_text_section(t, r->search);
 
     if (r->contents)
         return from_here && named != NULL && r->search[strcspn(r->search, "0123456789")] != '\0'

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define WIDE 72 /* cells of a header that has room for the status in words */
+#define WIDE 72 /* from this width on, the header spells out the status */
 
 /* Returns the cell of the body in which a byte of a line stands. */
 static int cell_of(const struct reader *r, const char *text, size_t byte)
@@ -76,7 +76,7 @@ static void draw_links(const struct reader *r, size_t line)
     }
 }
 
-/* Sets off the words that an erratum changes. */
+/* Highlights the words that an erratum changes. */
 static void draw_changes(const struct reader *r, size_t line, unsigned style)
 {
     const struct rfc_line *l = &r->text->lines[line];
@@ -199,7 +199,7 @@ static void draw_header(const struct reader *r, struct rect header)
         draw_text(header.y, header.x + header.w - 6, 6, style, text);
 }
 
-/* This line stays while the text scrolls. */
+/* Draws the fixed line which says that the RFC is obsolete or updated, or that its status is old. */
 static void draw_standing(const struct document *d, struct rect line)
 {
     const struct rfc_notes *notes = &d->notes;
@@ -240,7 +240,8 @@ static unsigned hints_of(const struct reader *r)
 void reader_draw(struct reader *r, struct rect all)
 {
     const struct document *d = r->document;
-    bool has_keys = d->rfc != 0 && !d->waiting; /* else the text names them */
+    /* The help and the page about a download name their keys themselves. */
+    bool has_keys = d->rfc != 0 && !d->waiting;
     bool has_header = all.h >= 3, has_footer = all.h >= 4 && has_keys;
     bool has_notice = all.h >= 5 && (rfc_notes_standing(&d->notes) >= RFC_STANDING_UPDATED ||
                                      d->old_index[0] != '\0');

@@ -10,7 +10,10 @@ size_t reader_last_top(const struct reader *r);
 bool reader_is_visible(const struct reader *r, size_t line);
 /* Writes the row of the contents for a section, and returns it. */
 const char *reader_row_of(const struct rfc_section *s, char out[ROW_SIZE]);
-/* Finds the next match that begins in a line. Returns its terms: all for typed words, 0 if none. */
+/*
+ * Finds the next match that begins in a line. Returns a bit for each query term that it matches,
+ * all bits for a typed search, and 0 if there is no match.
+ */
 unsigned reader_find(const struct reader *r, size_t line, size_t from, struct rfc_phrase *out);
 
 #endif

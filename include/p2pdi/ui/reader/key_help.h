@@ -7,11 +7,11 @@
 #include "p2pdi/ui/widget/keys.h"
 
 struct help_request {
-    enum key_context context;       /* where the user has asked */
-    bool has_dashboard;             /* else only the keys that work there are listed */
-    const char *pane;               /* its name, and what it shows: */
-    const struct table_type *table; /* NULL: no columns */
-    int cells;                      /* of the screen */
+    enum key_context context;       /* the view in which the user has asked for help */
+    bool has_dashboard;             /* false: only the keys that work in `context` are listed */
+    const char *pane;               /* the name of the pane in focus */
+    const struct table_type *table; /* the table that the help explains; NULL: none */
+    int cells;                      /* the width of the screen */
 };
 
 /*
