@@ -6,7 +6,7 @@
 
 /* Runs a typed line: shows the pane that it asks for, or hands it to the caller of tui_run. */
 void command_run(struct app *a, const char *line);
-/* Hands lines of a key to the caller of tui_run, and says what the peer is doing. */
+/* Hands command lines to the caller of tui_run, and shows `doing` as a message. */
 void command_send(struct app *a, const char *lines, const char *doing);
 /* The user has said yes to a question. */
 void command_confirmed(struct app *a);
@@ -15,7 +15,7 @@ void command_confirmed(struct app *a);
  * others are arguments, peers or RFCs.
  */
 const char *command_word(void *arg, const char *before, size_t i);
-/* Runs what a key of a peer stands for. false: it is another key. */
+/* Runs the command of a key on a peer's dashboard. false: the key has no command. */
 bool command_key(struct app *a, enum key_action action);
 
 #endif

@@ -1,4 +1,7 @@
-/* See curves.h. */
+/*
+ * Computes and draws a peer's download curves, and the request rates of the RS. In the thread of
+ * tui_run.
+ */
 #include "curves.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -49,7 +52,7 @@ static int compare_times(const void *pa, const void *pb)
     return (*a > *b) - (*a < *b);
 }
 
-/* This curve ends at the number of documents that the table names. Its values follow the others. */
+/* Adds the curve of all sources together. Its values follow those of the other curves in c->values. */
 static void add_curve_of_all(struct curves *c, const struct arrival *arrivals, size_t n)
 {
     int64_t *values = c->values + n;
@@ -57,7 +60,7 @@ static void add_curve_of_all(struct curves *c, const struct arrival *arrivals, s
     for (size_t i = 0; i < n; i++)
         values[i] = arrivals[i].us;
     qsort(values, n, sizeof(*values), compare_times);
-    /* It comes first, so that no other label takes the place at its end. */
+    /* This curve comes first, so that no other label takes the place of its label. */
     memmove(c->curves + 1, c->curves, c->count++ * sizeof(c->curves[0]));
     c->curves[0] = (struct plot_curve){"all", values, n};
 }
@@ -104,7 +107,8 @@ void curves_update(struct curves *c, const struct snap_content *s, int64_t now_u
         next.values[i] = arrivals[i].us;
         next.curves[next.count - 1].count++;
     }
-    if (next.count > 1 && arrivals[0].row->addr.port != 0) /* the demo's are curves of receivers */
+    /* The demo, whose rows have no port, has a curve for each receiver, and shows no sum. */
+    if (next.count > 1 && arrivals[0].row->addr.port != 0)
         add_curve_of_all(&next, arrivals, n);
     free(arrivals);
     curves_fini(c);
@@ -197,12 +201,13 @@ static void draw_store(struct rect r, const struct snap_rs_status *s)
     draw_text(r.y, r.x, r.w, STYLE_TEXT, text);
 }
 
-#define RATE_LINES 8 /* the kinds of requests but the last, errors, registrations, the store */
+/* A line for each kind of request except "other", and for errors, registrations and the store. */
+#define RATE_LINES 8
 
 void curves_draw_rs(struct rect r, const struct moment *m)
 {
     const struct snap_rs_status *s = &m->content->rs;
-    bool two = r.w >= 76; /* columns */
+    bool two = r.w >= 76; /* is there room for two columns? */
     int w = two ? (r.w - 3) / 2 : r.w;
 
     for (int i = 0; i < RATE_LINES; i++) {

@@ -9,13 +9,13 @@
 
 #include <stdio.h>
 
-#define POSITION_CELLS 10 /* "9823/9823" and a gap */
+#define POSITION_CELLS 10 /* room for the cursor's position, "9823/9823", and a gap */
 
-/* What is in each pane: a table, if it has a type. */
+/* The panes of each kind of dashboard. A pane whose type is NULL has no table. */
 static const struct {
     const char *name;
     const struct table_type *type;
-    size_t rows; /* where the snapshot has them */
+    size_t rows; /* the offset of the table's rows in struct snap_content */
     enum hints_place hints;
 } panes[][PANE_FOCUS_MAX] = {
 #define ROWS(member) offsetof(struct snap_content, member)
@@ -28,7 +28,7 @@ static const struct {
                 {"last requests", &view_requests, ROWS(requests), HINTS_REQUESTS},
                 {"log", &view_log, ROWS(log), HINTS_RS_LOG}},
     [TUI_DEMO] = {{"", NULL, 0, HINTS_DEMO}},
-    /* Its log has no pane. New lines appear at the bottom. */
+    /* A library's log is not shown as a pane. New warnings appear as messages at the bottom. */
     [TUI_LIBRARY] = {[PANE_2] = {"the library", &view_library, ROWS(rfcs), HINTS_LIBRARY},
                      [PANE_4] = {"log", &view_log, ROWS(log), HINTS_LOG}},
 #undef ROWS
@@ -67,7 +67,8 @@ void dash_init(struct dash *d, const struct tui_config *cfg)
     for (enum pane p = PANE_1; p < PANE_FOCUS_MAX; p++)
         if (dash_table_of(d, p) != NULL)
             grid_init(&d->table[p], panes[kind][p].type);
-    if (kind == TUI_LIBRARY && cfg->read_rfc == 0) /* the newest first, but not in a series */
+    /* A library lists the newest RFC first. A series keeps the ascending order. */
+    if (kind == TUI_LIBRARY && cfg->read_rfc == 0)
         grid_sort_reverse(&d->table[PANE_2]);
 }
 
@@ -106,7 +107,7 @@ void dash_focus_sideways(struct dash *d, int by)
 
 enum pane dash_pane_at(const struct dash *d, int y, int x)
 {
-    for (enum pane p = PANES; p-- > PANE_1;) { /* a shared edge has the lower pane's title */
+    for (enum pane p = PANES; p-- > PANE_1;) { /* a shared edge belongs to the lower pane */
         const struct rect *r = &d->layout.pane[p];
 
         if (y >= r->y && y < r->y + r->h && x >= r->x && x < r->x + r->w)
@@ -120,7 +121,7 @@ static const struct snap_record *chosen_record(const struct dash *d, const struc
 {
     const struct grid *t = &d->table[PANE_1];
     uint64_t peer = d->table[PANE_3].by.argument;
-    const struct snap_record *r = grid_shown(t, t->cursor); /* nearly always the one */
+    const struct snap_record *r = grid_shown(t, t->cursor); /* usually the cursor is on that peer */
 
     if (peer == 0 || (r != NULL && r->peer == peer))
         return peer == 0 ? NULL : r;
@@ -145,7 +146,7 @@ static void draw_table(struct dash *d, enum pane p, struct rect inside, const st
 
         inside.y += used;
         inside.h -= used;
-        if (m->content->rs.from_outside) /* it tells nobody about requests */
+        if (m->content->rs.from_outside) /* a remote RS does not reveal its last requests */
             return;
     }
     if (d->kind == TUI_PEER && p == PANE_3) {
@@ -165,7 +166,7 @@ static void draw_table(struct dash *d, enum pane p, struct rect inside, const st
                   position);
 }
 
-/* Is there such a pane? From outside there is little to see, and a pane without rows is left out. */
+/* Does the dashboard have this pane? For a remote peer or RS, panes without rows are left out. */
 static bool has_pane(const struct dash *d, enum pane p, const struct moment *m)
 {
     if (d->kind == TUI_LIBRARY)
@@ -179,7 +180,7 @@ static bool has_pane(const struct dash *d, enum pane p, const struct moment *m)
     return p == PANE_1 || (p == PANE_3 && d->table[PANE_3].by.argument != 0 && d->focus == PANE_3);
 }
 
-/* The first pane that there is, from p on in that direction. */
+/* Returns the first pane that exists, going from p in the direction `by` (1 or -1). */
 static enum pane find_pane(const struct dash *d, int p, int by, const struct moment *m)
 {
     while (!has_pane(d, (enum pane)(p % PANE_FOCUS_MAX), m))
@@ -204,7 +205,7 @@ static void draw_others(const struct dash *d, struct rect r, int taken, const st
         if (d->layout.pane[p].h <= 0 && has_pane(d, p, m))
             n += snprintf(text + n, sizeof(text) - (size_t)n, "%s[%d]%s", n > 0 ? " " : "", p + 1,
                           panes[d->kind][p].name);
-    if (n > 0 && taken + n + 10 <= r.w) { /* with a blank on either side */
+    if (n > 0 && taken + n + 10 <= r.w) {
         draw_blank(r.y, r.x + r.w - n - 4, n + 2, STYLE_DIM);
         draw_text(r.y, r.x + r.w - n - 3, n, STYLE_DIM, text);
     }
@@ -232,7 +233,7 @@ static void draw_pane(struct dash *d, enum pane p, const struct moment *m)
         inside = (struct rect){r.y + 1, r.x + 1, r.h - 2, r.w - 2};
     }
     if (p == d->focus)
-        screen_cursor(r.y, r.x); /* a table puts it on its selected row */
+        screen_cursor(r.y, r.x); /* a table then moves the cursor to its selected row */
     if (dash_table_of(d, p) != NULL)
         draw_table(d, p, inside, m);
     else if (d->kind == TUI_PEER)
@@ -269,7 +270,7 @@ static unsigned hints_of(const struct dash *d, const struct snap_peer_status *s)
     return s->active + s->queued > 0 ? pane | HINTS_WORKING : pane;
 }
 
-/* Takes the first row of the list. */
+/* Draws the line that invites a full-text search, and cuts that line off the top of *list. */
 static void draw_search_line(struct rect *list)
 {
     const int n = draw_text(list->y, list->x, list->w, STYLE_BOLD, "find in the texts: ");

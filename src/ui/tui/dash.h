@@ -10,22 +10,22 @@
 struct dash {
     enum tui_kind kind;
     const struct tui_config *cfg;
-    struct grid table[PANE_FOCUS_MAX]; /* by pane; some panes have none */
+    struct grid table[PANE_FOCUS_MAX]; /* indexed by pane; some panes have no table */
     struct layout layout;
     enum pane focus;
-    enum pane focus_settled; /* where dash_settle_focus left it */
+    enum pane focus_settled; /* the focus after the last dash_settle_focus */
     bool alone;              /* only the pane in focus is shown */
-    struct curves curves;    /* of a peer or the demo */
+    struct curves curves;    /* the download curves; not used for the RS */
 };
 
-/* For the demo, which has a screen of its own, there are only the curves. */
+/* Sets up the tables. The demo has a screen of its own, and uses only the curves. */
 void dash_init(struct dash *d, const struct tui_config *cfg);
 void dash_fini(struct dash *d);
 /* Shows this snapshot, which lives until the next call. */
 void dash_update(struct dash *d, const struct moment *m);
 /* The table of a pane; NULL: it has none. */
 struct grid *dash_table_of(struct dash *d, enum pane p);
-/* The table with the rows of that type, also if it is seen from outside; NULL: there is none. */
+/* Returns the table of this type, or its variant for a remote peer or RS; NULL if there is none. */
 struct grid *dash_table_for(struct dash *d, const struct table_type *type);
 /* The name of a pane: "transfers". */
 const char *dash_pane_name(const struct dash *d, enum pane p);
@@ -33,7 +33,7 @@ const char *dash_pane_name(const struct dash *d, enum pane p);
 struct grid *dash_table(struct dash *d);
 /* Moves the focus to the pane before (by -1) or the next one (by 1), if there is one. */
 void dash_focus_sideways(struct dash *d, int by);
-/* Moves the focus on if it is in a pane that is left out, as some are from outside. */
+/* Moves the focus on if its pane does not exist. A remote peer or RS has fewer panes. */
 void dash_settle_focus(struct dash *d, const struct moment *m);
 void dash_draw(struct dash *d, struct rect all, const struct moment *m);
 /* The pane at a cell of the screen; PANES: there is none. */

@@ -1,4 +1,4 @@
-/* See demo.h. */
+/* Draws the demo's screen: the peers' progress, the finished runs, and the final comparison. */
 #include "demo.h"
 
 #include "layout.h"
@@ -9,8 +9,8 @@
 
 #include <stdio.h>
 
-#define PLOT_ROWS 7  /* of the plot, where not all peers have room beside it */
-#define PLOT_LEAST 5 /* with fewer rows it shows nothing */
+#define PLOT_ROWS 7  /* the rows that the plot keeps if the table of peers has to scroll */
+#define PLOT_LEAST 5 /* with fewer rows the plot is left out */
 /* The cells of the header after the task: "checking every file", the time, "q quit". */
 #define HEADER_REST (2 + 19 + 2 + 8 + 2 + 6)
 
@@ -18,7 +18,7 @@ void demo_key(struct demo *d, enum key_action action)
 {
     size_t top = (size_t)d->top;
 
-    /* Drawing corrects a place behind the end. */
+    /* The next drawing limits `top` to the real number of lines. */
     (void)keys_move(action, (size_t)d->page, 10000, &top);
     d->top = (int)top;
 }
@@ -38,8 +38,8 @@ static struct rect frame(struct rect r, const char *title)
 }
 
 /*
- * Corrects the first visible line and writes into the lower edge of the frame which lines are
- * visible. Returns whether there are others.
+ * Limits *top, the first visible line, and writes the visible range into the lower edge of the
+ * frame. Returns whether some lines are hidden.
  */
 static bool settle(struct rect r, int *top, int visible, int lines)
 {
@@ -111,9 +111,9 @@ static void draw_least_time(struct rect r, int64_t us)
 
 struct row {
     const struct snap_demo *demo;
-    size_t number;              /* of the peer */
-    bool is_rs;                 /* then peer is zeroed */
-    struct snap_demo_peer peer; /* as in the snapshot */
+    size_t number;              /* the peer's number: 0 is P0 */
+    bool is_rs;                 /* the row shows the RS, and `peer` is zeroed */
+    struct snap_demo_peer peer; /* copied from the snapshot */
 };
 
 static bool is_done(const struct row *r)
@@ -121,7 +121,7 @@ static bool is_done(const struct row *r)
     return r->peer.downloads && r->peer.done >= r->demo->files;
 }
 
-/* Does it send as much as it may? Then the others wait for it. */
+/* Is the peer sending at nearly its upload limit? Then the other peers wait for it. */
 static bool is_full(const struct row *r)
 {
     return !r->is_rs && r->demo->up_limit_bps > 0 &&
@@ -234,7 +234,7 @@ static void computer_format(const struct moment *m, const void *row, char out[CE
              r->is_rs ? r->demo->peer[0].computer : r->peer.computer);
 }
 
-/* On several computers their names take the place of the uplink's bar. */
+/* The columns for a run on several computers. The computer's name replaces the bar of the uplink. */
 static const struct column spread_columns[] = {
     NAME_COLUMN,
     {"computer", 10, .most = 20, .rank = 6, .format = computer_format},
@@ -248,7 +248,7 @@ static const struct table_type spread_type = {
     .hint = "",
 };
 
-/* Returns whether there are rows that are not visible. */
+/* Draws the table of the RS and the peers. Returns whether some rows are hidden. */
 static bool draw_peers(struct rect r, const struct moment *m, int *top)
 {
     static const struct rows_type row_type = {.size = sizeof(struct row)};
@@ -282,7 +282,7 @@ static bool draw_peers(struct rect r, const struct moment *m, int *top)
     bool more = settle(r, top, in.h - (in.h >= 3), (int)rows.count);
 
     t.cursor = t.top = (size_t)*top;
-    /* A table leaves its first cell to marks; here there are none. */
+    /* A table reserves its first cell for marks. The demo has none, so the table moves left by one. */
     grid_draw(&t, (struct rect){in.y, in.x - 1, in.h, in.w + 1}, false, m);
     grid_fini(&t);
     rows_fini(&rows);
@@ -359,7 +359,7 @@ static bool draw_progress(struct rect all, int page, const struct curves *c, con
         draw_text(line.y, line.x, line.w, STYLE_DIM, experiment_task_line(d->task));
     }
 
-    /* The table leaves room for the plot, but shows a page, or a page down would skip peers. */
+    /* The table leaves room for the plot, but shows at least a page. Else PgDn would skip peers. */
     int most = all.h - PLOT_ROWS > page + 3 ? all.h - PLOT_ROWS : page + 3;
     bool more = draw_peers(cut_top(&all, whole < most ? whole : most), m, top);
     int left = all.h - (runs + 2);

@@ -1,6 +1,7 @@
 /*
- * See hits.h. A hit has a row for the RFC, one for its best section, up to two of context, one for
- * the updates of that section, one for each further section, and an empty one.
+ * Draws the results of a full-text search. A hit has a row for the RFC, one for its best section,
+ * up to two for the snippet, one for the updates of that section, one for each further section, and
+ * an empty one. In the thread of tui_run.
  */
 #include "hits.h"
 
@@ -13,8 +14,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define MARGIN 8    /* before the title, and the rows below it */
-#define LEAD_MAX 20 /* bytes before the first word, if the line is too long */
+#define MARGIN 8    /* the indentation of a hit's title and of the rows below it */
+#define LEAD_MAX 20 /* a shortened snippet keeps this many bytes before its first match */
 
 void hits_close(struct hits *h)
 {
@@ -27,7 +28,7 @@ const struct search_hit *hits_chosen(const struct hits *h)
     return h->at < h->found.results.count ? &h->found.results.hits[h->at] : NULL;
 }
 
-/* Leaves out the first words of a context, so that a word of the query is in its first `cells`. */
+/* Skips the first words of a snippet, so that a word of the query is within its first `cells`. */
 static const char *visible_part(const struct hits *h, const struct hit_section *s, int cells)
 {
     const char *text = s->text + s->best.from;
@@ -45,7 +46,7 @@ static const char *context_of(const struct hits *h, const struct search_hit *hit
     return visible_part(h, &hit->sections[0], 2 * (h->body.w - MARGIN) - LEAD_MAX);
 }
 
-/* Returns the row of a hit, from its first on, in which its further sections begin. */
+/* Returns the row, counted from the top of the hit, of its second-best section. */
 static int further_row(const struct hits *h, const struct search_hit *hit)
 {
     const int row = text_cells(context_of(h, hit)) > h->body.w - MARGIN ? 4 : 3;
@@ -53,7 +54,7 @@ static int further_row(const struct hits *h, const struct search_hit *hit)
     return hit->sections[0].update_count > 0 ? row + 1 : row;
 }
 
-/* Without the empty row. */
+/* Returns the rows that hit i takes, without the empty row after it. */
 static int rows_of(const struct hits *h, size_t i)
 {
     const struct search_hit *hit = &h->found.results.hits[i];
@@ -61,7 +62,7 @@ static int rows_of(const struct hits *h, size_t i)
     return further_row(h, hit) + (hit->section_count > 1 ? (int)hit->section_count - 1 : 0);
 }
 
-/* Counts the hits from that one on that fit on the screen. One is always shown. */
+/* Counts the hits from `first` on that fit on the screen. Returns at least 1. */
 static size_t count_fitting(const struct hits *h, size_t first)
 {
     size_t end = first;
@@ -142,7 +143,7 @@ static int draw_section(const struct hits *h, int y, int x, const struct search_
     return text_cells(text);
 }
 
-/* Returns how many cells it takes, with a gap. */
+/* Draws which RFCs update the section. Returns the cells that this takes, with a gap. */
 static int draw_updates(const struct hits *h, int y, int x, const struct hit_section *s)
 {
     const int w = h->body.x + h->body.w - x;

@@ -12,19 +12,19 @@ struct hits {
     struct search_query query;
     struct tui_found found;
     size_t at, top;   /* the chosen hit, and the first visible one */
-    size_t section;   /* the chosen one of that hit */
-    size_t page;      /* how many are visible */
-    struct rect body; /* of the last drawing */
+    size_t section;   /* the chosen section of the chosen hit */
+    size_t page;      /* how many hits are visible */
+    struct rect body; /* the area of the hits at the last drawing */
 };
 
 void hits_close(struct hits *h);
-/* NULL: there are none. */
+/* Returns the chosen hit; NULL if there are no hits. */
 const struct search_hit *hits_chosen(const struct hits *h);
-/* Carries out a key that moves. false: it is another key. */
+/* Handles a movement key. Returns false for any other key. */
 bool hits_key(struct hits *h, enum key_action action);
 /* Chooses the hit and the section in that row of the screen. false: there is none. */
 bool hits_click(struct hits *h, int y);
-/* has_peer: it can download the hits. */
+/* Draws the page. has_peer: a peer is running, which can download the hits and ask other peers. */
 void hits_draw(struct hits *h, struct rect all, const struct moment *m, const struct briefs *b,
                bool has_peer);
 

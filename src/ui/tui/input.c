@@ -31,7 +31,7 @@ static bool search(struct app *a, bool forward, bool from_here)
 }
 
 #define MATCH_SIZE 200
-/* Writes which of the matches it is. */
+/* Writes the state of the search: "/word: 2 of 5", or "not found: word". */
 static void format_match(struct app *a, bool found, char out[MATCH_SIZE])
 {
     struct reader *document = app_document(a);
@@ -105,7 +105,7 @@ static void set_word(struct app *a, enum prompt_kind kind, const char *word)
     }
 }
 
-/* Escape: the word and the place are as they were. */
+/* Restores the search or filter, and the position, after the user has cancelled the prompt. */
 static void give_up(struct app *a, enum prompt_kind kind)
 {
     struct reader *document = app_document(a);
@@ -144,7 +144,10 @@ static void prompt_input(struct app *a, int key, uint32_t ch)
         tell_search(a, search(a, true, true));
 }
 
-/* Pasted text is only text, in one line. It answers no question. */
+/*
+ * Inserts a pasted character into the prompt. Line breaks become blanks. A yes/no question ignores
+ * it.
+ */
 static void paste(struct app *a, int key, uint32_t ch)
 {
     a->pasting = key != KEY_PASTE_END;
@@ -158,7 +161,7 @@ static void paste(struct app *a, int key, uint32_t ch)
 
 /* ---- keys of a document ---------------------------------------------------------------------- */
 
-/* The citation stays until the next key, so that the mouse can take it if no clipboard did. */
+/* Copies a citation. It stays on the screen until the next key, so that the user can also select it. */
 static void cite(struct app *a)
 {
     char citation[READER_CITATION_SIZE], line[READER_CITATION_SIZE + 32];
@@ -223,7 +226,7 @@ static void hit_key(struct app *a, enum key_action action)
 
 /* ---- keys of a dashboard --------------------------------------------------------------------- */
 
-/* Clears one thing at a time: what was typed, marks, the large pane, the chosen peer. */
+/* Handles Esc, which clears one thing at a time: range, search, filter, marks, zoom, chosen peer. */
 static void back(struct app *a)
 {
     struct grid *t = dash_table(&a->dash);
@@ -316,7 +319,7 @@ static void dash_key(struct app *a, enum key_action action)
 
 /* ---- keys that work everywhere --------------------------------------------------------------- */
 
-/* Asks first if downloads would stop, here or elsewhere, or if peers need this server. */
+/* Quits, but asks first if downloads or uploads would stop, or if peers need this server. */
 static void quit(struct app *a)
 {
     const struct snap_peer_status *s = &a->moment.content->peer;
@@ -355,7 +358,10 @@ static void change_theme(struct app *a)
 void input_suspend(struct app *a)
 {
     screen_leave();
-    /* As a terminal does it. The system ignores this where no shell could resume the group. */
+    /*
+     * Stops the whole group, as a terminal does. The system ignores this if no shell could resume
+     * it.
+     */
     kill(0, SIGTSTP);
     screen_return();
     a->dirty = true;
@@ -381,7 +387,7 @@ void input_key(struct app *a, int key, uint32_t ch)
         mouse_event(a);
         return;
     }
-    /* dtach sends ^L when it attaches, and a line may be open then. */
+    /* ^L and ^Z bypass an open prompt: dtach sends ^L whenever it attaches. */
     if (a->prompt.kind != PROMPT_CLOSED && action != KEY_DO_REPAINT && action != KEY_DO_SUSPEND) {
         a->interrupted = a->interrupted || key == KEY_CTRL('c');
         prompt_input(a, key, ch);

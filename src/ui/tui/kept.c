@@ -1,4 +1,7 @@
-/* See kept.h. Names and values are words, so that a later version with other columns can read them. */
+/*
+ * Loads and saves the user's settings of the screen. Names and values are words, so that a later
+ * version with other columns can read them. In the thread of tui_run.
+ */
 #include "kept.h"
 
 #include "p2pdi/common/base/text.h"
@@ -10,7 +13,7 @@
 
 #define REVERSED " reversed"
 
-/* An empty value means the default. table: only a dashboard that has it has the setting. */
+/* The saved settings. Each applies only to dashboards with its table. An empty value is the default. */
 static const struct {
     const char *name;
     const struct table_type *table;
@@ -89,7 +92,7 @@ static void set_filter(struct app *a, struct grid *t, const char *value)
         app_say(a, "as last time, only rows with \"%s\" are shown: Esc shows all", clean);
 }
 
-/* Values that mean nothing here are ignored. */
+/* Applies a saved value. Ignores values that this dashboard does not know. */
 static void set(struct app *a, struct grid *t, size_t setting, const char *value)
 {
     switch (settings[setting].what) {
@@ -128,7 +131,7 @@ void kept_load(struct app *a)
 void kept_save(struct app *a)
 {
     if (a->prompt.kind != PROMPT_CLOSED)
-        return; /* a filter that is being typed */
+        return; /* a filter is saved only when the user has finished typing it */
     for (size_t i = 0; i < KEPT_SETTINGS && a->cfg->keep != NULL; i++) {
         struct grid *t = dash_table_for(&a->dash, settings[i].table);
         char value[TUI_KEPT_SIZE];

@@ -9,7 +9,7 @@
 
 /* Sets the screen as the user left it. */
 void kept_load(struct app *a);
-/* Hands what the user has changed since to the caller of tui_run. Costs little if nothing has. */
+/* Saves the changed settings through tui_config.keep. Costs little if none has changed. */
 void kept_save(struct app *a);
 
 #endif

@@ -1,4 +1,4 @@
-/* See layout.h. */
+/* Divides the screen among the panes of each dashboard. Pure. */
 #include "layout.h"
 
 #include <string.h>
@@ -7,13 +7,13 @@
 #define COLS_FOR_MANY 60
 #define ROWS_FOR_MANY 20
 #define ROWS_FOR_LOAD 12
-/* A peer's log and plot are below the tables, or beside them. */
+/* From these sizes on, a peer's log and plot are shown below the tables, or beside them. */
 #define ROWS_FOR_BELOW 32
 #define COLS_FOR_BOTH 120
 #define COLS_FOR_BESIDE 180
-#define COLS_FOR_BESIDE_LOW 130 /* if there is no room below */
+#define COLS_FOR_BESIDE_LOW 130 /* replaces COLS_FOR_BESIDE if there is no room below the tables */
 #define TABLES_COLS 80
-#define ROWS_FOR_LOG 40 /* on the other dashboards */
+#define ROWS_FOR_LOG 40 /* from this height on, an RS or a remote peer always shows its log */
 #define LOG_ROWS 7
 #define RECORD_ROWS 8
 #define TABLES 3
@@ -67,7 +67,7 @@ static struct rect cut_right(struct rect *from, int w)
 
 static void put_lists(struct layout *l, struct rect area, const struct layout_needs *n)
 {
-    int wanted = n->peers > 100 ? 100 : (int)n->peers; /* and a frame, and titles */
+    int wanted = n->peers > 100 ? 100 : (int)n->peers; /* the frame and the titles add 3 lines */
 
     l->pane[PANE_1] = cut_top(&area, clamp(wanted + 3, 4, area.h * 3 / 10));
     l->pane[PANE_2] = area;
@@ -86,7 +86,7 @@ static int lines_for(size_t rows, int most)
 static void put_tables(struct layout *l, struct rect area, const struct layout_needs *n)
 {
     const int lines = area.h - TABLES - 1;
-    /* At 80 by 24 that is five peers, and five downloads with a line of uploads. */
+    /* At 80 by 24 these shares show five peers, five downloads and a line of uploads. */
     const int peers = clamp(lines * 3 / 8, 2, 6 + lines / 8), transfers = (lines - peers) * 3 / 5;
     const int share[TABLES] = {peers, lines - peers - transfers, transfers};
     const size_t rows[TABLES] = {n->peers > 0 ? n->peers : 2, n->rfcs + 2,
@@ -179,7 +179,7 @@ void layout_outside(struct layout *l, int rows, int cols, const struct layout_ne
     }
     if (n->has_log && (rows >= ROWS_FOR_LOG || n->focus == PANE_4))
         l->pane[PANE_4] = cut_bottom(&body, LOG_ROWS);
-    if (n->focus == PANE_3) /* what is known of one peer */
+    if (n->focus == PANE_3) /* pane 3 shows the record of one peer */
         l->pane[PANE_3] = cut_bottom(&body, clamp(body.h / 2, 0, RECORD_ROWS));
     if (index && n->peers > 0)
         put_lists(l, body, n);

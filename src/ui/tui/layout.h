@@ -16,21 +16,21 @@ enum pane { PANE_1, PANE_2, PANE_3, PANE_4, PANE_PLOT, PANES };
 struct layout {
     struct rect header, footer;
     struct rect load;        /* the line about threads and rates; h == 0: there is none */
-    struct rect last_line;   /* for a message, or the last request; h == 0 */
-    struct rect summary;     /* a line about the downloads, while their pane is hidden; h == 0 */
+    struct rect last_line;   /* the line for a message or the last request; h == 0: none */
+    struct rect summary;     /* sums up the downloads while their pane is hidden; h == 0: none */
     struct rect pane[PANES]; /* with their frames; h == 0: hidden */
     bool framed;             /* is there room for frames and titles? */
-    bool joined;             /* panes 2 and 3 begin on the lower edge of the one before */
-    bool alone;              /* the panes are one behind the other */
+    bool joined;             /* panes 2 and 3 share their upper edge with the pane above */
+    bool alone;              /* only the pane in focus is shown */
 };
 
 /* What a layout depends on besides the size. */
 struct layout_needs {
     enum pane focus;
-    bool alone;                             /* the user wants to see only that pane */
+    bool alone;                             /* the user wants to see only the pane in focus */
     bool working;                           /* downloads are under way */
-    size_t peers, rfcs, downloads, uploads; /* rows */
-    bool has_log;                           /* from outside: the log has lines */
+    size_t peers, rfcs, downloads, uploads; /* the number of rows in each table */
+    bool has_log; /* the log pane exists; only layout_outside reads this */
 };
 
 /* Cuts h rows off the top, or as many as there are, and returns them. */
@@ -38,7 +38,7 @@ struct rect cut_top(struct rect *from, int h);
 
 void layout_peer(struct layout *l, int rows, int cols, const struct layout_needs *n);
 void layout_rs(struct layout *l, int rows, int cols, const struct layout_needs *n);
-/* Of a library, or of a peer or RS that is seen from outside. index: pane 2 has documents. */
+/* Lays out a library, or a remote peer or RS. index: pane 2 lists documents. */
 void layout_outside(struct layout *l, int rows, int cols, const struct layout_needs *n, bool index);
 
 #endif

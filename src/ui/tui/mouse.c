@@ -51,7 +51,7 @@ static bool is_double_click(struct app *a, const struct mouse_press *ev)
 
 static void click_in_document(struct app *a, const struct mouse_press *ev)
 {
-    /* After the first half of a double click, another text may stand there. */
+    /* Ignores the second click of a double click: the first may have opened another text. */
     if (a->help.document == NULL && !is_double_click(a, ev) &&
         reader_click(&a->reader, ev->y, ev->x))
         open_link(a);
@@ -81,7 +81,7 @@ void mouse_event(struct app *a)
         a->dash.focus = p;
         if (grid_sort_at(t, ev.y, ev.x) || !grid_position_at(t, ev.y, &position))
             return;
-        /* The first click may have moved the rows: it has chosen the one that is meant. */
+        /* A double click opens the row that its first click chose, since the rows may have moved. */
         if (is_double_click(a, &ev))
             open_row(a);
         else

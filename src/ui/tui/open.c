@@ -1,4 +1,7 @@
-/* See open.h. */
+/*
+ * Opens documents, links, search hits and the help, and fetches missing RFCs. In the thread of
+ * tui_run.
+ */
 #include "open.h"
 
 #include "command.h"
@@ -14,10 +17,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* So long the screen stays as it is: most documents are here by then. */
+/* The page about a download appears only after this time. Most documents have arrived by then. */
 #define BRIEF_US (200 * CLOCK_US_PER_MS)
 
-/* DI_NOT_FOUND: it is not here. Other errors: it cannot be read. */
+/* Reads an RFC with its notes. DI_NOT_FOUND: the library lacks it. Other errors: it is unreadable. */
 static enum di_err read_document(struct app *a, uint32_t rfc, const struct reader_place *at,
                                  struct document **out)
 {
@@ -34,13 +37,14 @@ static enum di_err read_document(struct app *a, uint32_t rfc, const struct reade
     doc.shown = (*out)->text;
     if (a->cfg->look_up != NULL)
         a->cfg->look_up(a->cfg->library, CONSULT_FINDINGS, &doc);
-    if (doc.gaps.count > (doc.gaps.old_index[0] != '\0' ? 1U : 0U)) /* the last tells that date */
+    /* The last sentence about gaps gives the date of an old index, which the reader shows anyway. */
+    if (doc.gaps.count > (doc.gaps.old_index[0] != '\0' ? 1U : 0U))
         app_say(a, "%s", doc.gaps.sentences[0]);
     memcpy((*out)->old_index, doc.gaps.old_index, RFC_INDEX_DATE_SIZE);
     (*out)->lacks_standing = doc.gaps.lacks_standing;
     (*out)->is_unchecked = doc.gaps.is_unchecked;
     err = document_annotate(*out, &doc.notes, at->all_errata);
-    doc.notes = (struct rfc_notes){0}; /* the document has taken them */
+    doc.notes = (struct rfc_notes){0}; /* the document has taken the notes */
     consult_close(&doc);
     if (err != DI_OK) {
         document_free(*out);
@@ -58,7 +62,7 @@ static void show(struct app *a, struct document *d, const struct reader_place *a
         app_say(a, "%s has no section %s", rfc_name(d->rfc).text, at->section);
     if (!at->is_hit || d->waiting || hit == NULL || hit->rfc != d->rfc)
         return;
-    reader_draw(&a->reader, screen_begin()); /* it learns its size */
+    reader_draw(&a->reader, screen_begin()); /* drawing tells the reader its size */
 
     const struct hit_section *s = &hit->sections[a->hits.section];
 
@@ -94,7 +98,7 @@ static bool look_up(struct app *a, uint32_t rfc)
     return r != NULL && r->holders > 0;
 }
 
-/* Has that number no text anywhere? Then the screen says so. */
+/* Is the RFC known to have no text at all? If so, shows the reason as a message. */
 static bool tell_if_absent(struct app *a, uint32_t rfc)
 {
     struct consult_rfc doc = {.rfc = rfc};
@@ -110,7 +114,7 @@ static bool tell_if_absent(struct app *a, uint32_t rfc)
     return absence != RFC_NOT_ABSENT;
 }
 
-/* Has the document downloaded. NULL: that is impossible, and the screen says why. */
+/* Starts the download, and returns the page about it. NULL: that is impossible; a message says why. */
 static struct document *fetch_document(struct app *a, uint32_t rfc, const struct reader_place *at)
 {
     struct tui_fetch f = {.rfc = rfc};
@@ -143,7 +147,7 @@ static struct document *get_document(struct app *a, uint32_t rfc, const struct r
     struct document *d = NULL;
     enum di_err err = read_document(a, rfc, at, &d);
 
-    /* DI_IN_USE: somebody writes to the file, and it will be looked at again. */
+    /* DI_IN_USE: a process is writing the file, so the reader waits as for a download. */
     if (err == DI_NOT_FOUND || err == DI_IN_USE)
         return fetch_document(a, rfc, at);
     if (err != DI_OK)
@@ -153,7 +157,7 @@ static struct document *get_document(struct app *a, uint32_t rfc, const struct r
 
 void open_rfc(struct app *a, uint32_t rfc, const char *section)
 {
-    /* Over the hits, the first document is the chosen one. */
+    /* An RFC that is opened from the search results opens at the chosen hit. */
     struct reader_place at = {.is_hit = app_context(a) == KEY_IN_HITS};
 
     snprintf(at.section, sizeof(at.section), "%s", section);
@@ -220,7 +224,7 @@ bool open_last(struct app *a)
     return true;
 }
 
-/* Says that the document is here which the user did not wait for. The log has failures. */
+/* Announces the arrival of an RFC whose download page the user has left. Failures are in the log. */
 static void tell_left(struct app *a)
 {
     struct tui_fetch f;
@@ -233,7 +237,7 @@ static void tell_left(struct app *a)
     a->wanted.left = 0;
 }
 
-/* Makes the page anew. If the download has failed, it begins again as soon as a holder appears. */
+/* Makes the page about the download anew. Restarts a failed download as soon as a holder appears. */
 static enum di_err renew_page(struct app *a, struct tui_fetch *f, enum di_err why,
                               struct document **out)
 {
@@ -262,7 +266,8 @@ bool open_update(struct app *a)
     uint32_t rfc = a->reader.document->rfc;
     struct reader_place at = a->wanted.at;
 
-    a->cfg->fetched(a->cfg->ctx, rfc, &f); /* first, or its end could fall between the two */
+    /* Asks before reading. Otherwise a download that ends in between would look like a failure. */
+    a->cfg->fetched(a->cfg->ctx, rfc, &f);
 
     enum di_err err = read_document(a, rfc, &at, &d);
 
@@ -384,7 +389,7 @@ void open_hits(struct app *a, enum prompt_outcome outcome)
         app_say(a, "the words have more than %d bytes", QUERY_BYTES_MAX);
     else if (outcome == PROMPT_DONE && !has_words && a->prompt.text[0] != '\0')
         app_say(a, "only letters and digits are searched");
-    /* The hits of fewer letters stay while the user types, but nobody may choose among them. */
+    /* Hits of the shorter query stay visible during typing, but go before the user can choose one. */
     if (!has_words || (outcome == PROMPT_DONE && !h->found.is_over)) {
         hits_close(h);
         *h = no_hits;

@@ -15,20 +15,23 @@ void open_rfc(struct app *a, uint32_t rfc, const char *section);
 bool open_link(struct app *a);
 /* Shows the errata that are not verified, or hides them again. */
 void open_errata(struct app *a);
-/* Carries out a key while the reader waits for a document. false: it does not, or ignores the key. */
+/* Handles a key on the page about a download. false: no such page is open, or it ignores the key. */
 bool open_key(struct app *a, enum key_action action);
 /*
- * Opens the document that the reader waits for if it is here, or shows how far it is. false: the
- * screen is to stay as it is, since the document may come in a moment.
+ * Opens the document that the reader waits for if it has arrived, or else shows its progress.
+ * false: the caller should not draw yet, since the document may come in a moment.
  */
 bool open_update(struct app *a);
 /* Does the reader wait for a document that is on its way? */
 bool open_is_waiting(const struct app *a);
-/* Goes back to the place before; if it cannot be read, this one stays. false: there is none. */
+/* Goes back to the previous place, or stays if its RFC cannot be read. false: the history is empty. */
 bool open_last(struct app *a);
-/* Shows an empty page for hits, with the line for the words. */
+/* Shows an empty page of search results, with the prompt for the query. */
 void open_find(struct app *a);
-/* Searches for what that line has after a key. Other peers hear the words only once it is closed. */
+/*
+ * Searches for the prompt's text after each key. Asks other peers only when the user closes the
+ * prompt.
+ */
 void open_hits(struct app *a, enum prompt_outcome outcome);
 /* Reads the chosen hit, from its sentence on. */
 void open_hit(struct app *a);

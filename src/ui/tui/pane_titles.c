@@ -1,4 +1,4 @@
-/* See pane_titles.h. */
+/* Writes the titles of the panes, and draws the two header lines. In the thread of tui_run. */
 #include "pane_titles.h"
 
 #include "curves.h"
@@ -25,7 +25,7 @@ static void format_holder(const struct rows *peers, uint64_t peer, char out[CELL
     }
 }
 
-/* Filter and marks, which stand in front because the user has just set them. */
+/* Writes the part of a title that names the chosen holder, the filter and the number of marks. */
 static void table_state(const struct grid *t, const struct moment *m, char out[TABLE_TITLE_SIZE])
 {
     char holder[CELL_SIZE];
@@ -44,7 +44,7 @@ static void table_state(const struct grid *t, const struct moment *m, char out[T
         snprintf(out + n, TABLE_TITLE_SIZE - n, "  %zu marked", t->marks.count);
 }
 
-/* From the longest to the shortest. */
+/* The forms of a pane's title, from the longest to the shortest. */
 enum title_form { TITLE_WHOLE, TITLE_NO_ZEROS, TITLE_NO_NAME, TITLE_SHORT, TITLE_FORMS };
 
 static void title_index(const char *table, const struct snap_peer_status *s, enum title_form form,
@@ -117,7 +117,7 @@ static bool has_tunnels(const struct rows *peers)
     return false;
 }
 
-/* Returns what the mark before an id means, if some row of the first pane has one. */
+/* Returns the legend for the "~" before a peer's id, or "" if no peer has that mark. */
 static const char *tunnel_legend(const struct snap_content *c)
 {
     for (size_t i = 0; i < c->records.count; i++)
@@ -180,7 +180,7 @@ static void add_key(struct fitted_line *p, const char name[KEY_NAME_SIZE])
         fitted_line_add(p, 72, STYLE_GOOD, "key %.*s", KEY_NAME_SIZE - 1, name);
 }
 
-/* A Wi-Fi that keeps this machine from another peer also keeps that peer from this machine. */
+/* Does the Wi-Fi seem to block the way to some peer? Then it also blocks that peer's way to us. */
 static bool seems_isolated(const struct rows *peers)
 {
     for (size_t i = 0; i < peers->count; i++)
@@ -283,7 +283,7 @@ void header_draw_rs(struct rect r, const struct moment *m)
 
 /* ---- the second line ------------------------------------------------------------------------- */
 
-/* "164 kB/s", or in the unit of its limit "98/100 kB/s". */
+/* Adds a rate: "164 kB/s". With a limit, both have the unit of the limit: "98/100 kB/s". */
 static void add_rate(struct fitted_line *p, const char *sign, uint64_t bps, uint64_t limit_bps,
                      unsigned style)
 {

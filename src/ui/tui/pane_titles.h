@@ -1,6 +1,6 @@
 /*
- * The first line of a dashboard, and the titles of its panes. Where it is narrow, titles drop words
- * and keep numbers. In the thread of tui_run.
+ * Writes the header of a dashboard, and the titles of its panes. On a narrow screen, titles drop
+ * words and keep numbers. In the thread of tui_run.
  */
 #ifndef P2PDI_TUI_PANE_TITLES_H
 #define P2PDI_TUI_PANE_TITLES_H
@@ -11,7 +11,7 @@
 
 #define TITLE_SIZE 1024
 
-/* Writes the longest form that fits into w cells. t: the table of the pane, or NULL. */
+/* Writes the longest title of the pane that fits into w cells. t: its table, or NULL. */
 void title_format(enum tui_kind kind, enum pane p, const struct grid *t, const struct moment *m,
                   int w, char out[TITLE_SIZE]);
 

@@ -1,4 +1,4 @@
-/* See app.h. */
+/* Draws the topmost layer of the screen, and the messages and questions. In the thread of tui_run. */
 #include "app.h"
 
 #include "p2pdi/ui/widget/terminal.h"
@@ -82,7 +82,7 @@ static bool has_message(const struct app *a)
 
 /*
  * Shows new warnings, errors and answers to commands at the bottom, unless the log has the focus.
- * In its pane, other lines may push them out of sight at once.
+ * In the log pane, other lines may push them out of sight at once.
  */
 static void tell_log(struct app *a)
 {
@@ -96,7 +96,7 @@ static void tell_log(struct app *a)
     if (a->dash.focus == PANE_4 && app_context(a) != KEY_IN_READER && !a->hits.is_open)
         return;
     if (a->reader.document != NULL && a->reader.document->waiting)
-        return; /* that page says what is wrong */
+        return; /* the page about the download shows the problem itself */
     for (uint64_t i = seen > log->first ? seen : log->first; i < end; i++) {
         const struct snap_line *line = rows_at(log, (size_t)(i - log->first));
 
@@ -122,13 +122,13 @@ static void draw_message(struct app *a, struct rect all)
                      : a->message_level == SNAP_WARN ? STYLE_BUSY
                                                      : STYLE_TEXT | STYLE_BOLD;
 
-    /* The keys stay in sight. */
+    /* The message goes above the bottom line, so that the list of keys stays visible. */
     if (app_context(a) == KEY_IN_PEER && a->dash.layout.last_line.h > 0)
         all.h--;
     draw_at_bottom(all.h, all.w, style, a->message);
 }
 
-/* The chosen line of a document: a section, a reference, what was found, or the first one. */
+/* Returns the reader's row for the cursor: the chosen section, link or match, or else row 0. */
 static size_t chosen_line(const struct reader *r)
 {
     return r->contents                                      ? r->contents_at - r->contents_top

@@ -1,4 +1,4 @@
-/* See totals.h. */
+/* Draws the summary line of all downloads, and the list of uploads. In the thread of tui_run. */
 #include "totals.h"
 
 #include "curves.h"
@@ -9,8 +9,8 @@
 
 #include <stdio.h>
 
-#define LISTS_LONG 65536 /* bytes of indexes: fewer are here in a moment */
-#define DOWNLOAD_ROWS 5  /* uploads leave so many lines to downloads, and half of the others */
+#define LISTS_LONG 65536 /* progress is shown for peers' indexes of at least this many bytes */
+#define DOWNLOAD_ROWS 5  /* the downloads keep this many lines, and half of the remaining ones */
 
 void whole_format_left(uint64_t seconds, char out[WHOLE_SIZE])
 {
@@ -52,7 +52,7 @@ static void add_left(struct fitted_line *p, const struct moment *m, const char *
     }
 }
 
-/* Adds what came of the last downloads. */
+/* Adds the result of the last downloads. */
 static void add_result(struct fitted_line *p, const struct snap_peer_status *s, const char *dot)
 {
     char size[TEXT_HUMAN_SIZE], time[TEXT_HUMAN_SIZE];
@@ -67,7 +67,7 @@ static void add_result(struct fitted_line *p, const struct snap_peer_status *s, 
         fitted_line_add(p, 70, STYLE_TEXT, "%s%s in %s", dot, size, time);
 }
 
-/* How far the lists are that say what there is to download. */
+/* Adds how much of the other peers' indexes has arrived. */
 static void add_lists(struct fitted_line *p, const struct snap_peer_status *s, const char *dot)
 {
     char here[TEXT_HUMAN_SIZE], all[TEXT_HUMAN_SIZE];

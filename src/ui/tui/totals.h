@@ -1,7 +1,4 @@
-/*
- * What stands around the table of downloads: a line about all of them together, and who takes
- * documents from this peer. In the thread of tui_run.
- */
+/* Draws the summary line of all downloads, and the list of uploads. In the thread of tui_run. */
 #ifndef P2PDI_TUI_TOTALS_H
 #define P2PDI_TUI_TOTALS_H
 
@@ -14,7 +11,7 @@ struct rect whole_draw_uploads(struct rect r, bool focused, const struct moment 
 void whole_draw_line(struct rect line, const struct moment *m);
 
 #define WHOLE_SIZE 64
-/* "45 s", "3 min", "1 h 20 min": no more exactly than one can know it. */
+/* Writes an estimate of the time left, coarsely rounded up: "45 s", "3 min", "1 h 20 min". */
 void whole_format_left(uint64_t seconds, char out[WHOLE_SIZE]);
 
 #endif

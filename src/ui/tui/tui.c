@@ -1,6 +1,7 @@
 /*
- * The loop of the screen: waits for keys, news and signals, takes snapshots and draws. It draws the
- * effect of a key at once, news at most ten times a second, and clocks once a second.
+ * Runs the loop of the screen: waits for keys, changes and signals, takes snapshots and draws. It
+ * draws the effect of a key at once, other changes at most ten times a second, and clocks once a
+ * second.
  */
 #include "p2pdi/ui/tui/tui.h"
 
@@ -24,8 +25,10 @@
 #include <unistd.h>
 
 #define FRAME_US (100 * CLOCK_US_PER_MS)
-#define BACKGROUND_US (250 * CLOCK_US_PER_MS) /* `fg` need not send a signal */
-#define PASTE_PAUSE_US CLOCK_US_PER_S         /* ends a paste whose end mark does not come */
+/* A background job polls for the terminal at this interval, since `fg` need not send a signal. */
+#define BACKGROUND_US (250 * CLOCK_US_PER_MS)
+/* A pause of this length ends a paste that lacks its end mark. */
+#define PASTE_PAUSE_US CLOCK_US_PER_S
 
 static int64_t now_us(const struct app *a)
 {
@@ -66,7 +69,7 @@ static bool fetch(struct app *a)
         kept_load(a);
     if (a->cfg->bell && old != NULL && has_ended(&old->content.peer, &s->content.peer))
         screen_ring();
-    snapshot_unref(old); /* the tables look at the new one */
+    snapshot_unref(old); /* the tables point into the new snapshot */
     return true;
 }
 
@@ -81,7 +84,7 @@ static bool take_answers(struct app *a)
 
     bool has_briefs = cfg->briefs(cfg->library, c->rfcs.count + c->peer.held, &a->briefs);
 
-    a->dash.table[PANE_2].stale |= has_briefs; /* it may be sorted by them */
+    a->dash.table[PANE_2].stale |= has_briefs; /* the index may be sorted by year or status */
     if (!a->hits.is_open || a->hits.found.is_over || !cfg->found(cfg->library, &a->hits.found))
         return has_briefs;
     if (hits_chosen(&a->hits) == NULL || a->hits.section >= hits_chosen(&a->hits)->section_count)
@@ -100,7 +103,7 @@ static void note_signal(int sig)
     for (size_t i = 0; i < CAUGHT; i++)
         if (caught[i] == sig)
             has_come[i] = true;
-        else if (caught[i] == SIGTSTP && sig == SIGCONT) /* as with a signal that is pending */
+        else if (caught[i] == SIGTSTP && sig == SIGCONT) /* SIGCONT cancels a pending stop */
             has_come[i] = false;
     wake_fd_signal(signals);
 }
@@ -114,7 +117,7 @@ static void on_signals(struct app *a)
         if (caught[i] == SIGTSTP) {
             input_suspend(a);
         } else if (caught[i] == SIGCONT) {
-            /* The shell had the terminal. */
+            /* The shell may have changed the terminal's modes, so they are set again. */
             screen_leave();
             screen_return();
         } else if (screen_is_shown()) {
@@ -125,7 +128,7 @@ static void on_signals(struct app *a)
     }
 }
 
-/* Is the screen all that this process still has to do? */
+/* Does the process have no work left, except to show the screen? */
 static bool only_shows(const struct tui_config *cfg)
 {
     if (cfg->kind != TUI_DEMO)
@@ -148,7 +151,7 @@ static bool await_foreground(const struct tui_config *cfg)
     return true;
 }
 
-/* Brings the screen back if another job has the terminal. false: the screen ends instead. */
+/* If another job has the terminal, waits and then takes it back. false: the screen ends instead. */
 static bool keep_shown(struct app *a)
 {
     if (screen_is_shown())
@@ -195,8 +198,8 @@ enum source { FROM_KEYS, FROM_SIGNALS, FROM_WAKE, SOURCES };
 static enum di_err loop(struct app *a)
 {
     int64_t began_us = clock_mono_us();
-    int64_t drawn_us = 0, looked_us = 0; /* last frame; last look at the snapshot */
-    bool news = true;                    /* something to fetch */
+    int64_t drawn_us = 0, looked_us = 0; /* the times of the last drawing and the last snapshot */
+    bool news = true;                    /* there may be a new snapshot */
 
     while (!is_over(a)) {
         if (!keep_shown(a))
@@ -234,7 +237,7 @@ static enum di_err loop(struct app *a)
         struct pollfd fds[SOURCES] = {
             [FROM_KEYS] = {.fd = a->snapshot == NULL ? -1 : a->cfg->in_fd, .events = POLLIN},
             [FROM_SIGNALS] = {.fd = signals.fd, .events = POLLIN},
-            /* News that wait to be drawn need no second wake-up. */
+            /* While a new snapshot is pending, further wake-ups add nothing. */
             [FROM_WAKE] = {.fd = news ? -1 : a->cfg->wake_fd, .events = POLLIN},
         };
 
@@ -253,7 +256,7 @@ static enum di_err loop(struct app *a)
             news = true;
         } else if (fds[FROM_KEYS].revents != 0) {
             a->moment.now_us = now_us(a);
-            if (!on_keys(a) || isatty(a->cfg->in_fd) != 1) /* it was hung up */
+            if (!on_keys(a) || isatty(a->cfg->in_fd) != 1) /* the terminal has hung up */
                 return DI_CLOSED;
         }
     }
@@ -288,7 +291,8 @@ enum di_err tui_run(const struct tui_config *cfg, char why[DI_WHY_SIZE])
     reader_init(&a->help);
     prompt_init(&a->prompt, command_word, a);
     a->moment.now_us = now_us(a);
-    if (why[0] != '\0' && (cfg->elsewhere || cfg->kind == TUI_DEMO)) /* these have no own log */
+    /* Only a peer or RS in this process writes the notice about TERM into its log. */
+    if (why[0] != '\0' && (cfg->elsewhere || cfg->kind == TUI_DEMO))
         app_say(a, "%s", why);
     if (cfg->read_rfc != 0 && cfg->kind == TUI_LIBRARY)
         app_say(a, "%s has several RFCs: q lists them", cfg->title);

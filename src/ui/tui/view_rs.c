@@ -13,7 +13,7 @@ static void id_format(const struct moment *m, const void *row, char out[CELL_SIZ
     snprintf(out, CELL_SIZE, "%s%u", r->allows_tunnels ? "~" : "", r->peer);
 }
 
-/* The port of a peer that is gone says nothing. */
+/* Writes the peer's address. Leaves out the port if the peer is gone. */
 static void addr_cell(const struct moment *m, const void *row, char out[CELL_SIZE])
 {
     const struct snap_record *r = row;
@@ -102,7 +102,8 @@ const struct table_type view_records = {
 
 const struct table_type view_records_outside = {
     .columns = record_columns,
-    .column_count = sizeof(record_columns) / sizeof(record_columns[0]) - 2, /* no name, no os */
+    /* All columns but the last two, "name" and "os". */
+    .column_count = sizeof(record_columns) / sizeof(record_columns[0]) - 2,
     .identity = &record_columns[0],
     .hint = "no peer is active",
     .describe = describe_record,

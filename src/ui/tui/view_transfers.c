@@ -45,7 +45,7 @@ static void draw_holder(const struct moment *m, const void *row, struct rect cel
     draw_field(cell.y, cell.x, cell.w, style, name, false, NULL);
 }
 
-/* The whole reason, or one word for it if there is no room. */
+/* Writes why the download failed: the whole reason, or one word if there is no room. */
 static void failed_format(const struct snap_transfer *t, int w, char out[CELL_SIZE])
 {
     snprintf(out, CELL_SIZE, "%s%s", t->cancelled ? "" : "failed: ", shared_text_str(t->why));
@@ -60,7 +60,7 @@ static bool is_at_limit(const struct stats_load *load)
     return load->down_limit_bps > 0 && load->down_bps >= load->down_limit_bps / 4 * 3;
 }
 
-/* Returns the RFC that comes from the same holder before it; 0: none. */
+/* Returns the RFC that the holder of this download is sending first; 0: none. */
 static uint32_t rfc_ahead(const struct moment *m, const struct snap_transfer *t)
 {
     for (size_t i = 0; i < m->content->peers.count; i++) {
@@ -77,7 +77,7 @@ static const char *const obstacles[] = {
     [SNAP_WAIT_HOLDER] = "seeking a holder", [SNAP_WAIT_RETURN] = "waits for a holder",
     [SNAP_WAIT_LOCK] = "file is in use",     [SNAP_WAIT_LIBRARY] = "library is away"};
 
-/* Says why it waits, and returns the style of these words. */
+/* Writes why the download waits, and returns the style of these words. */
 static unsigned wait_format(const struct moment *m, const struct snap_transfer *t,
                             char out[CELL_SIZE])
 {
@@ -108,7 +108,7 @@ static unsigned wait_format(const struct moment *m, const struct snap_transfer *
     return t->wait == SNAP_WAIT_SILENT && !load->paused ? STYLE_BAD : STYLE_DIM;
 }
 
-/* Writes what stands in place of a bar, and returns its style. Writes nothing if the bar says more. */
+/* Writes the words that replace the progress bar, and returns their style. Writes nothing for a bar. */
 static unsigned state_format(const struct moment *m, const struct snap_transfer *t, int w,
                              char out[CELL_SIZE])
 {
@@ -149,8 +149,8 @@ static void draw_progress(const struct moment *m, const void *row, struct rect c
 }
 
 /*
- * The order of the list: those that come, by holder, so that each holder keeps its line. Then those
- * that are requested, the queue, and those that have ended, the latest first.
+ * Returns the sort key of a download. Arriving downloads come first, by holder, so that each holder
+ * keeps its line. Then come the requested ones, the queue, and the ended ones, the latest first.
  */
 static uint64_t progress_key(const void *row)
 {
@@ -163,7 +163,7 @@ static uint64_t progress_key(const void *row)
         return state | t->place;
     if (t->state == SNAP_TRANSFER_ACTIVE)
         return is_coming(t) ? t->from : UINT64_C(1) << 59 | at;
-    if (t->state == SNAP_TRANSFER_SAVING) /* where it will stay */
+    if (t->state == SNAP_TRANSFER_SAVING) /* sorts as if it were done, so that the row moves once */
         return (uint64_t)SNAP_TRANSFER_DONE << 60;
     return state | (latest - (at & latest));
 }
@@ -194,7 +194,7 @@ static void rate_format(const struct moment *m, const void *row, char out[CELL_S
         format_rate(out, t->bps);
 }
 
-/* Only finished ones are sorted by rate and time: the others would change places all the time. */
+/* Only finished downloads are sorted by rate and time: the others would keep changing places. */
 static uint64_t rate_key(const void *row)
 {
     const struct snap_transfer *t = row;
@@ -207,7 +207,7 @@ static void time_format(const struct moment *m, const void *row, char out[CELL_S
     const int64_t us = ((const struct snap_transfer *)row)->took_us;
 
     (void)m;
-    if (us > 0) /* 0: its turn has not come */
+    if (us > 0) /* 0: the holder has not begun to send */
         text_human_duration_us(us, out);
 }
 
@@ -218,7 +218,7 @@ static uint64_t time_key(const void *row)
     return t->end_us != 0 ? (uint64_t)t->took_us : 0;
 }
 
-/* The time since the run began. */
+/* Writes the time from the start of all downloads to the end of this one, or to the present. */
 static void total_format(const struct moment *m, const void *row, char out[CELL_SIZE])
 {
     const struct snap_transfer *t = row;

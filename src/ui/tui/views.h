@@ -4,16 +4,16 @@
 
 #include "p2pdi/ui/widget/column.h"
 
-extern const struct table_type view_peers, view_index, view_transfers; /* of a peer */
-extern const struct table_type view_records, view_requests;            /* of the RS */
-extern const struct table_type view_library; /* the index, without a peer */
+extern const struct table_type view_peers, view_index, view_transfers; /* a peer's tables */
+extern const struct table_type view_records, view_requests;            /* the RS's tables */
+extern const struct table_type view_library; /* the list of RFCs when no peer runs */
 extern const struct table_type view_log;
-extern const struct table_type view_rates; /* of the RS: only a legend, the pane has curves */
-/* With only the columns that a peer or RS tells others. */
+extern const struct table_type view_rates; /* only the legend for the RS's pane of rates */
+/* The tables of a remote peer or RS. They have only the columns that its answers reveal. */
 extern const struct table_type view_peers_outside, view_records_outside;
 
 struct briefs;
-/* The index takes years and statuses from there, since snapshots have none. NULL: from nowhere. */
+/* Sets where the RFC tables get years and statuses, which snapshots lack. NULL: they show none. */
 void view_index_use(const struct briefs *briefs);
 void view_library_title(const char *table, size_t count, char *out, size_t size);
 /* The document's row in the index; NULL: it has none. */

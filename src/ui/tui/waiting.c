@@ -1,4 +1,4 @@
-/* See waiting.h. */
+/* Writes the reader's page about a pending or failed download. In the thread of tui_run. */
 #include "waiting.h"
 
 #include "p2pdi/ui/widget/cells.h"
@@ -18,7 +18,7 @@ struct page {
     const struct rows *peers;
 };
 
-/* Adds a text, in as many lines as it needs. The rest of a line stands under its first word. */
+/* Adds a text, in as many lines as it needs. The rest of a wrapped line gets the same indentation. */
 static void add(struct page *p, enum style style, const char *text)
 {
     int room = p->w > 2 * MARGIN + 10 ? p->w - 2 * MARGIN : 10;
@@ -38,7 +38,7 @@ static void add(struct page *p, enum style style, const char *text)
     } while (*text != '\0');
 }
 
-/* "thinkpad 192.168.1.47:40007" */
+/* Writes a peer's name and address: "thinkpad 192.168.1.47:40007". */
 static void format_peer(const struct page *p, const struct addr *a, char out[SNAP_HOST_SIZE])
 {
     const struct shared_text *name = NULL;
@@ -109,7 +109,8 @@ enum di_err waiting_new(const struct tui_fetch *f, const char *title, int64_t us
     if (f->over) {
         add(&p, STYLE_TEXT, f->why);
         add(&p, STYLE_TEXT, "");
-        add(&p, STYLE_DIM, "Enter tries again. Esc goes back."); /* the list may be long */
+        /* The keys stand before the list of peers, which may be long. */
+        add(&p, STYLE_DIM, "Enter tries again. Esc goes back.");
         add_asked(&p, f);
     } else if (f->why[0] != '\0') {
         add(&p, STYLE_TEXT, f->why);

@@ -25,12 +25,12 @@ enum tui_kind { TUI_PEER, TUI_RS, TUI_DEMO, TUI_LIBRARY };
 #define TUI_ASKED_MAX 64
 struct tui_fetch {
     uint32_t rfc;
-    bool over;  /* it is here, or why says what is wrong */
-    bool comes; /* a peer sends it: */
+    bool over;  /* the download has ended; `why` is empty if it has succeeded */
+    bool comes; /* the peer `from` is sending the document */
     struct addr from;
     uint64_t size_bytes, have_bytes;
-    char why[1280]; /* it has failed, or waits: sentences and lists, a line each */
-    /* The first peers that were asked in vain, and what came of it. */
+    char why[1280]; /* why the download has failed or waits; may have several lines */
+    /* The first peers that were asked without success, each with the reason. */
     struct tui_asked {
         struct addr addr;
         char why[56];
@@ -39,47 +39,47 @@ struct tui_fetch {
 };
 
 struct tui_cancelled {
-    size_t count;      /* downloads */
+    size_t count;      /* the number of cancelled downloads */
     bool ends_get_all; /* a `get all` is cancelled, which may not have queued any download yet */
 };
 
-/* What a line is that the user has typed after `:`. */
+/* The classification of a line that the user has typed after `:`. */
 struct tui_line {
-    /* The line is this one command, which the screen may carry out itself. */
+    /* Other than TUI_LINE_OTHER if the line is a single command that the screen may run itself. */
     enum { TUI_LINE_OTHER, TUI_LINE_QUIT, TUI_LINE_PEERS, TUI_LINE_INDEX, TUI_LINE_TRANSFERS } kind;
-    struct slice arguments; /* of that command; points into the line */
+    struct slice arguments; /* the text after the first word; points into the line */
     bool prints;            /* one of the line's commands prints a table */
 };
 
-/* How far a search of the texts is. */
+/* The progress and the results of a full-text search. */
 struct tui_found {
     bool is_over;
     struct search_results results;
-    char note[CONSULT_SENTENCE_SIZE]; /* what it is doing, or what the results may lack */
+    char note[CONSULT_SENTENCE_SIZE]; /* what the search is doing, or what its results may lack */
 };
 
-#define TUI_BELL_US INT64_C(10000000) /* a download that takes so long is a long one */
+#define TUI_BELL_US INT64_C(10000000) /* the bell rings after downloads that took this long */
 
 /* All callbacks are called in the thread of tui_run. */
 struct tui_config {
     enum tui_kind kind;
     int in_fd, out_fd; /* the terminal */
-    bool elsewhere;    /* it shows another process, which goes on when the user quits */
+    bool elsewhere;    /* the screen shows another process, which goes on when the user quits */
     /*
      * Becomes readable when there is a new snapshot, or when the screen is to stop. The screen
-     * reads it empty, so it must not block. -1: there is none, and the screen looks once a second.
+     * drains it, so it must not block. -1: there is none, and the screen looks once a second.
      */
     int wake_fd;
     bool bell; /* rings when a long download ends */
     void *ctx; /* for all callbacks */
     /* Returns the newest snapshot, with a reference for the screen; NULL: none yet. Is quick. */
     struct snapshot *(*snapshot)(void *ctx);
-    /* Is the screen to stop? It asks after each wake-up. */
+    /* Should the screen stop? Called after each wake-up. */
     bool (*stopping)(void *ctx);
-    /* Tells what a typed line is. The demo needs none. */
+    /* Classifies a typed line. May be NULL for the demo. */
     struct tui_line (*read_line)(const char *line);
 
-    /* ---- only for a peer; a library has open, and the callbacks that take `library` ---- */
+    /* ---- for TUI_PEER; TUI_LIBRARY uses only `open` and the callbacks that take `library` ---- */
     /*
      * Takes a line of the batch language, from a key or from `:`. Must not wait: another thread
      * runs the line, and later snapshots show its effect. `quit` is never passed on.
@@ -89,7 +89,7 @@ struct tui_config {
     struct tui_cancelled (*cancel)(void *ctx, const struct rfc_range *ranges, size_t count);
     /* The user looks at the documents of that peer, so snapshots must name it among the holders. */
     void (*choose)(void *ctx, uint32_t peer);
-    /* Reads a document; *bytes are for free(). DI_NOT_FOUND: it is not here. */
+    /* Reads a document. The caller frees *bytes. DI_NOT_FOUND: the library lacks it. */
     enum di_err (*open)(void *ctx, uint32_t rfc, char **bytes, size_t *len);
     /*
      * Downloads a document for reading, before others that wait. Returns at once; fetched tells how
@@ -98,40 +98,41 @@ struct tui_config {
     void (*fetch)(void *ctx, uint32_t rfc);
     void (*fetched)(void *ctx, uint32_t rfc, struct tui_fetch *out);
 
-    /* Does what consult_open does; the screen closes doc. NULL: nothing is known beside the texts. */
+    /* Looks up notes as consult_open does. The screen closes doc. NULL: there are no notes. */
     void (*look_up)(void *library, unsigned parts, struct consult_rfc *doc);
     /*
-     * Replaces *out and returns true if years and statuses are known anew. They are looked up again
-     * when the number of documents changes. Does not wait; may be NULL, as the next two.
+     * Replaces *out and returns true if there are new years and statuses of RFCs. They are looked
+     * up again when the number of documents changes. Does not wait. briefs, find and found may be
+     * NULL.
      */
     bool (*briefs)(void *library, size_t documents, struct briefs *out);
     /* Begins a search of the texts, in place of the one before. Does not wait. */
     void (*find)(void *library, const struct search_query *q, bool asks_peers);
-    /* Replaces *out and returns true if there is news of that search. The screen frees the hits. */
+    /* Replaces *out and returns true if the search has made progress. The screen frees the hits. */
     bool (*found)(void *library, struct tui_found *out);
-    void *library; /* for these four callbacks */
+    void *library; /* the argument of look_up, briefs, find and found */
     /*
-     * The reader opens at this RFC and section ("": the top); 0: it does not. When the user closes
-     * it, a library shows its list, and any other screen ends.
+     * The reader opens at this RFC and section ("": the top), unless read_rfc is 0. When the user
+     * closes the reader, a library shows its list, and any other screen ends.
      */
     uint32_t read_rfc;
     const char *read_section;
-    const char *title; /* of a library: its directory, or the series that it lists */
+    const char *title; /* for TUI_LIBRARY: the directory, or the series of RFCs that is listed */
 
-    /* ---- what the user sets, until the next start; NULL: it is forgotten ---- */
+    /* ---- saving the user's settings for the next start; without these callbacks they are lost ---- */
 #define TUI_KEPT_SIZE 160
-    void *keeper; /* for both callbacks */
-    /* Writes the value that keep got last for that setting; empty: there is none. */
+    void *keeper; /* the argument of kept and keep */
+    /* Reads the saved value of a setting; "" if there is none. */
     void (*kept)(void *keeper, const char *name, char value[TUI_KEPT_SIZE]);
-    /* Keeps a line of clean text; empty: the default. Is quick. */
+    /* Saves a setting as one line of sanitized text; "" means the default. Must be quick. */
     void (*keep)(void *keeper, const char *name, const char *value);
 
-    /* A peer: shows its RS on the terminal, until the user quits that. false: it cannot. May be NULL. */
+    /* Shows the dashboard of the peer's RS until the user quits it. false: that failed. May be NULL. */
     bool (*show_server)(void *ctx);
-    /* The demo: Enter ends the screen, and sets this. NULL: nothing follows. */
+    /* For the demo: Enter ends the screen, and sets *goes_on. NULL: Enter does nothing. */
     bool *goes_on;
 
-    /* Words that Tab completes after `:`: first words, and the others. NULL at the end. */
+    /* The commands and the arguments that Tab completes after `:`. Both lists end with NULL. */
     const char *const *commands;
     const char *const *arguments;
     /* The monotonic clock and the wall clock; NULL: the real one. */
