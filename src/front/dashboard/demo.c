@@ -23,7 +23,7 @@
 #define SAMPLES 6
 #define SAMPLE_US (500 * CLOCK_US_PER_MS)
 
-/* Bytes received and sent by each peer until then. */
+/* The bytes that each peer had received and sent at the time at_us. */
 struct sample {
     int64_t at_us;
     uint64_t down[EXPERIMENT_PEERS_MAX], up[EXPERIMENT_PEERS_MAX];
@@ -36,11 +36,11 @@ struct demo_run {
     struct experiment *out;
     char *why;
     enum di_err err;
-    struct wake_fd interrupt; /* the lab */
+    struct wake_fd interrupt; /* signalled to interrupt the experiment */
     struct thread thread;
     /* Guarded by the screen's lock. */
-    struct sample sample[SAMPLES]; /* a ring */
-    size_t samples;                /* taken in this run */
+    struct sample sample[SAMPLES]; /* a ring buffer of the latest samples */
+    size_t samples;                /* the number of samples taken in this run */
 };
 
 /* ---- the lab's thread ------------------------------------------------------------------------ */
@@ -55,7 +55,7 @@ static void begin_run_locked(struct demo_run *d, const struct experiment_progres
     d->screen.board.content.peer.run_start_us = 0;
     memset(s->peer, 0, sizeof(s->peer));
     s->start_us = 0;
-    s->took_us[p->task] = 0; /* of its run before */
+    s->took_us[p->task] = 0; /* forgets the time of an earlier run of the same task */
     s->task = p->task;
     s->run = p->run;
     s->runs = p->runs;
@@ -78,7 +78,7 @@ static void put_documents_locked(struct demo_run *d, size_t peer, size_t more, i
         struct snap_transfer *t = rows_append(&d->screen.board.content.transfers);
 
         if (t == NULL)
-            return; /* only the curve lacks a point */
+            return; /* out of memory; the curve merely lacks a point */
         t->from = (uint32_t)peer;
         t->state = SNAP_TRANSFER_DONE;
         t->end_us = at_us;

@@ -1,4 +1,7 @@
-/* See reading.h. */
+/*
+ * Downloads the RFCs that the user opens in the reader, each in a thread "reading", and explains
+ * failures.
+ */
 #include "reading.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -13,16 +16,20 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define FETCHES_MAX 32 /* at the same time */
-/* So many peers are asked for another format, and have that long in all. */
+#define FETCHES_MAX 32 /* the most downloads for the reader at the same time */
+/* At most this many peers are asked whether they have the RFC in another format. */
 #define ASKED_MAX 16
 
 struct fetch {
     struct fetches *all;
     struct thread thread;
-    struct tui_fetch told; /* rfc 0: unused. Guarded by the lock, as the rest */
+    /*
+     * The state that the screen gets; told.rfc is 0 in a free slot. all->lock guards this and what
+     * follows.
+     */
+    struct tui_fetch told;
     bool is_planned;
-    char here[128]; /* why nothing can be stored on this machine; empty: it can */
+    char here[128]; /* why the RFC could not be stored on this machine; else "" */
 };
 
 struct fetches {
@@ -41,7 +48,7 @@ static struct fetch *find(struct fetches *f, uint32_t rfc)
     return NULL;
 }
 
-/* ---- what came of it ------------------------------------------------------------------------- */
+/* ---- the result of a download ---------------------------------------------------------------- */
 
 void fetches_on_event(struct fetches *f, const struct peer_event *ev)
 {
@@ -62,11 +69,11 @@ void fetches_on_event(struct fetches *f, const struct peer_event *ev)
     lock_release(&f->lock);
 }
 
-/* Copies of a document that are no texts. */
+/* Copies of an RFC in formats other than text. */
 struct copies {
     uint32_t rfc;
     size_t n;
-    char list[1024]; /* a line each */
+    char list[1024]; /* a line for each copy */
 };
 
 static void add_copy(struct copies *c, const char *format, const struct addr *holder)
@@ -104,7 +111,7 @@ static bool see_row(void *arg, const struct wire_index_row *row)
     return row->rfc < c->rfc;
 }
 
-/* Nobody has it as text: who has it in another form? Asks the peers that were asked before. */
+/* Looks for the RFC in other formats, in this library and at the peers that were asked for the text. */
 static void find_copies(struct fetch *t, struct copies *c)
 {
     int64_t deadline_us = clock_mono_us() + timeout_of(WAIT_ROUND);
@@ -130,7 +137,7 @@ static void explain_locked(struct fetch *t, const struct peer_result *r, const s
     } else if (r->local > 0) {
         snprintf(why, size, "It could not be stored here%s%s.", t->here[0] != '\0' ? ": " : "",
                  t->here);
-        t->told.asked_count = 0; /* they did their part */
+        t->told.asked_count = 0; /* the peers are not at fault, so they are not listed */
     } else if (r->nobody == 0) {
         snprintf(why, size, "It could not be downloaded.");
     } else {
@@ -140,7 +147,7 @@ static void explain_locked(struct fetch *t, const struct peer_result *r, const s
     }
 }
 
-/* The document was not even asked for. */
+/* Explains that no peer was asked, because the RS could not be reached. */
 static void explain_silence_locked(struct fetch *t, const struct addr *rs, enum di_err err)
 {
     char name[ADDR_TEXT_SIZE];
@@ -174,7 +181,7 @@ static void run(void *arg)
     struct copies copies = {.rfc = t->told.rfc};
 
     peer_status(peer, &status);
-    /* It moves to the front of the queue, or else gets a connection of its own. */
+    /* The RFC moves to the front of the queue, or else gets a connection of its own. */
     get.serial = !peer_promote(peer, range.first) && status.pending > 0;
     enum di_err err = peer_get(peer, &get, &result);
     if (result.nobody > 0)
@@ -190,7 +197,7 @@ static void run(void *arg)
 
 /* ---- for the screen -------------------------------------------------------------------------- */
 
-/* An unused one, else one that is over. NULL: all are under way. */
+/* Returns a free slot, or else one whose download has ended. NULL: all are in use. */
 static struct fetch *find_free_locked(struct fetches *f)
 {
     struct fetch *t = find(f, 0);
@@ -207,7 +214,8 @@ void fetches_begin(struct fetches *f, uint32_t rfc)
     const bool is_cancelled = downloads_is_cancelled(peer_modules(f->peer).downloads, rfc);
     lock_acquire(&f->lock);
     struct fetch *t = find(f, rfc);
-    if (t != NULL && !t->told.over && is_cancelled) { /* its thread has yet to end */
+    /* The thread of a cancelled download has yet to end, so the new download takes another slot. */
+    if (t != NULL && !t->told.over && is_cancelled) {
         t->told.rfc = UINT32_MAX;
         t = NULL;
     }
@@ -217,13 +225,14 @@ void fetches_begin(struct fetches *f, uint32_t rfc)
     lock_release(&f->lock);
     if (runs || t == NULL)
         return;
-    thread_join(&t->thread); /* it has ended */
+    thread_join(&t->thread); /* the slot's previous thread has finished its work */
     lock_acquire(&f->lock);
     *t = (struct fetch){.all = f, .told = {.rfc = rfc}};
     lock_release(&f->lock);
     enum di_err err = thread_start(&t->thread, "reading", run, t);
     lock_acquire(&f->lock);
-    while (err == DI_OK && !t->is_planned) /* the next key may cancel it */
+    /* Waits until the scheduler knows the download, since the next key may cancel it. */
+    while (err == DI_OK && !t->is_planned)
         cond_wait(&f->planned, &f->lock);
     if (err != DI_OK) {
         snprintf(t->told.why, sizeof(t->told.why), "It cannot be downloaded: %s.",

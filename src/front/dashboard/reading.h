@@ -13,14 +13,14 @@ struct fetches;
 enum di_err fetches_new(struct peer *peer, struct fetches **out) DI_MUST_CHECK;
 /* Waits for the threads: call peer_cancel first. */
 void fetches_stop(struct fetches *f);
-/* NULL is fine. The peer has ended, since it reports events here. */
+/* Frees f; NULL is fine. The peer must have ended, since it reports events to f. */
 void fetches_free(struct fetches *f);
 
 /* Begins a download, unless it is under way. In the thread of the screen. */
 void fetches_begin(struct fetches *f, uint32_t rfc);
-/* Tells how far the download is, or why the document did not come. In the same thread. */
+/* Reports the progress of the download, or why it failed. In the thread of the screen. */
 void fetches_look(struct fetches *f, uint32_t rfc, struct tui_fetch *out);
-/* Remembers which peers were asked in vain. For peer_config. */
+/* Records which peers were asked without success. Call this for each event of the peer. */
 void fetches_on_event(struct fetches *f, const struct peer_event *ev);
 
 #endif

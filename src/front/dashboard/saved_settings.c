@@ -1,4 +1,4 @@
-/* See saved_settings.h. */
+/* Reads and writes the user's dashboard settings in the file "screen". Main thread. */
 #include "saved_settings.h"
 
 #include "p2pdi/common/base/log.h"
@@ -27,7 +27,7 @@ static void on_keep(void *ctx, const char *name, const char *value)
         return;
     log_write(LOG_WARN, "how the dashboard looks cannot be kept in %s: %s", k->root,
               di_err_text(err));
-    k->root = NULL; /* one complaint is enough */
+    k->root = NULL; /* stops saving, so that the warning appears only once */
 }
 
 void saved_settings_open(struct saved_settings *k, const char *root, struct tui_config *cfg)

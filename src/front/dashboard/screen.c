@@ -1,7 +1,8 @@
 /*
- * The dashboards. The main thread draws; other threads wake it when there is news. Everything the
- * program prints meanwhile goes to the log on the screen and to a file. Without a terminal, other
- * processes draw (viewers.h); what is printed then goes to the streams and to their log.
+ * Connects a peer or RS to its dashboard. The main thread draws; other threads wake it after a
+ * change. Everything the program prints meanwhile goes to the log on the screen and to a file.
+ * Without a terminal, other processes draw (viewers.h); the output then goes to the streams and to
+ * their log.
  */
 #include "p2pdi/front/dashboard/screen.h"
 
@@ -31,31 +32,31 @@
 static const char unshown[] = "the dashboard cannot be shown";
 
 struct screen {
-    const char *key; /* from the command line, which a child does not see; may be NULL */
+    const char *key; /* the --key of the command line, passed on to `p2pdi top`; may be NULL */
     struct events *events;
-    struct peer_view *view; /* of a peer */
+    struct peer_view *view; /* makes the snapshots of a peer */
     struct peer *peer;      /* NULL: the dashboard of a server */
     struct rs *rs;
-    struct screen_commands *commands; /* of a peer, as the next */
+    struct screen_commands *commands; /* NULL unless the screen shows a peer */
     _Atomic(struct fetches *) fetches;
-    const char *root; /* of the state: what --state names */
+    const char *root; /* the state directory (--state) */
     const char *library;
-    bool has_index; /* of the texts */
+    bool has_index; /* the texts are indexed for full-text search */
     bool bell;      /* rings when a long download ends */
-    bool is_manual; /* the peer sends nothing unasked */
+    bool is_manual; /* --manual: the peer sends requests only on the user's command */
     struct wake_fd wake;
-    struct wake_fd wake_viewers; /* if there is a terminal, too */
-    _Atomic(bool) quit;          /* by a command */
+    struct wake_fd wake_viewers; /* wakes the viewers if a terminal uses `wake` */
+    _Atomic(bool) quit;          /* a `quit` command has run */
     struct log_file log;         /* guarded by the lock of events */
-    bool hidden;                 /* there is no terminal: */
+    bool hidden;                 /* the dashboard is not on a terminal; only `p2pdi top` shows it */
     struct viewers *viewers;
-    _Atomic(bool) watched; /* by a viewer */
+    _Atomic(bool) watched; /* a viewer is watching */
     struct events lines;   /* has no streams, but gives all lines to the viewers' log */
     char place[512];       /* the directory by which the user knows this peer or server */
-    char *state;           /* the whole name of the directory for the socket */
+    char *state;           /* the absolute path of the directory for the viewers' socket */
 };
 
-/* ---- news ------------------------------------------------------------------------------------ */
+/* ---- events ---------------------------------------------------------------------------------- */
 
 void screen_on_news(void *arg)
 {
@@ -75,11 +76,11 @@ void screen_on_event(void *arg, const struct peer_event *ev)
     peer_view_on_event(s->view, ev);
     if (fetches != NULL)
         fetches_on_event(fetches, ev);
-    /* A program wants to know each document that was cancelled; a person, how many. */
+    /* JSON output reports each cancelled document. Text output gives only their number. */
     if (ev->kind == PEER_EV_DROPPED && ev->count > 1 && !s->events->json)
         return;
     events_peer(s->events, ev);
-    /* There may be thousands of these, and the table of transfers has them. */
+    /* There may be thousands of start and done events, and the table of transfers shows them. */
     bool often = ev->kind == PEER_EV_START || ev->kind == PEER_EV_DONE;
     if (s->hidden && (!often || atomic_load(&s->watched)))
         events_peer(&s->lines, ev);
@@ -247,9 +248,9 @@ struct tui_line screen_read_line(const char *line)
         out.prints |=
             v == BATCH_PEERS || v == BATCH_INDEX || v == BATCH_TRANSFERS || v == BATCH_STATUS;
     }
-    rest = slice_of(line); /* with what a script takes for a comment: a filter may be "#8609" */
+    rest = slice_of(line); /* starts over, keeping "#" comments: a filter may be "#8609" */
     enum batch_verb verb = batch_take_verb(&rest);
-    bool is_q = user_text_is(user_text_trim(slice_of(line)), "q"); /* as in vi */
+    bool is_q = user_text_is(user_text_trim(slice_of(line)), "q"); /* ":q" quits, as in vi */
     out.arguments = rest;
     if (is_q || (verb == BATCH_QUIT && user_text_trim(rest).n == 0))
         out.kind = TUI_LINE_QUIT;
@@ -351,7 +352,7 @@ enum cli_exit screen_run_peer(struct screen *s, struct peer *peer, const char *s
 
 /* ---- without a terminal ---------------------------------------------------------------------- */
 
-/* Somebody looks. Starts what only viewers need. The thread "viewers", as the next. */
+/* Starts what only viewers need, when the first one subscribes. In the thread "viewers". */
 static bool on_begin(void *ctx)
 {
     struct screen *s = ctx;
@@ -393,7 +394,7 @@ static bool on_end(void *ctx)
 static void serve(struct screen *s, const struct tui_config *callbacks, const struct addr *addr,
                   const char *state, const char *place)
 {
-    s->state = realpath(state, NULL); /* the system lists the socket by it */
+    s->state = realpath(state, NULL); /* `top` reads this path from the system's list of sockets */
     struct viewers_config cfg = {.screen = *callbacks,
                                  .begin = on_begin,
                                  .end = on_end,
@@ -441,7 +442,7 @@ void screen_serve_end(struct screen *s)
 
 /* ---- start and end --------------------------------------------------------------------------- */
 
-/* Can the terminal show it? A failure has been reported. */
+/* Checks that the terminal can show a dashboard, and reports it if not. */
 static enum cli_exit check_terminal(const struct options *o, struct events *e)
 {
     char why[DI_WHY_SIZE] = "";

@@ -10,8 +10,12 @@
 #include <string.h>
 #include <utlist.h>
 
-#define LINES_MAX 1000                    /* that wait; a line that only steers is always taken */
-#define HAND_OVER_US (2 * CLOCK_US_PER_S) /* the name behind `from` may take long to resolve */
+#define LINES_MAX 1000 /* the most pending lines; pause, cancel and the like are always accepted */
+/*
+ * The longest wait for the scheduler to take a `get`. The host name after `from` may be slow to
+ * resolve.
+ */
+#define HAND_OVER_US (2 * CLOCK_US_PER_S)
 
 enum trait { STEERS = 1, LASTS = 2, FOR_SCRIPTS = 4 };
 static const unsigned traits[BATCH_VERBS] = {
@@ -23,7 +27,7 @@ static const unsigned traits[BATCH_VERBS] = {
 struct line {
     struct line *prev, *next;
     struct screen_commands *all;
-    struct thread thread; /* of a `get` */
+    struct thread thread; /* only for a line that steers downloads or may take long */
     bool typed;
     bool is_planned, is_over; /* guarded by the lock */
     char text[];
@@ -39,8 +43,9 @@ struct screen_commands {
     struct lock lock; /* guards what follows */
     struct cond changed;
     struct line *queue, *get_jobs;
-    size_t lines;              /* that wait or are being run */
-    bool resumes, awaits_user; /* see screen_commands_resume */
+    size_t lines; /* the number of lines that are waiting or running */
+    /* resumes: the last run's queue is being restored. awaits_user: that queue starts paused. */
+    bool resumes, awaits_user;
     bool stop;
 };
 
@@ -56,7 +61,7 @@ enum snap_level screen_commands_level(enum log_level level)
     return level == LOG_INFO && answering ? SNAP_ANSWER : levels[level];
 }
 
-/* ---- running them ---------------------------------------------------------------------------- */
+/* ---- running lines --------------------------------------------------------------------------- */
 
 static void on_planned(void *arg)
 {
@@ -144,7 +149,7 @@ static void run_queue(void *arg)
     lock_release(&all->lock);
 }
 
-/* ---- taking them ----------------------------------------------------------------------------- */
+/* ---- taking lines ---------------------------------------------------------------------------- */
 
 /* Returns the traits of all commands of a line, but STEERS only if each has it. */
 static unsigned classify(struct slice text)
@@ -161,14 +166,14 @@ static unsigned classify(struct slice text)
 
         batch_command_fini(&c);
         if (err != DI_OK)
-            break; /* script_run_text reports it */
+            break; /* script_run_text reports the syntax error later */
         any |= c.off ? 0 : traits[c.verb];
         each &= traits[c.verb];
     }
     return any & (each | LASTS | FOR_SCRIPTS);
 }
 
-/* Joins the jobs that are over, and starts this one. false: there is no thread for it. */
+/* Joins the finished jobs, and starts get_job. false: no thread can be started. */
 static bool start_get_job_locked(struct screen_commands *all, struct line *get_job)
 {
     struct line *l = NULL, *next = NULL;
@@ -262,7 +267,7 @@ enum di_err screen_commands_start(struct events *e, struct peer *peer, void (*on
     return err;
 }
 
-/* The threads end once their lines are over. */
+/* Waits until the threads have finished their lines, and frees `all`. */
 static void finish(struct screen_commands *all)
 {
     struct line *l = NULL, *next = NULL;

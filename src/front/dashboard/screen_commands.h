@@ -17,17 +17,20 @@ struct screen_commands;
 enum di_err screen_commands_start(struct events *e, struct peer *peer, void (*on_quit)(void *arg),
                                   void *arg, struct screen_commands **out) DI_MUST_CHECK;
 /*
- * Copies a line and has it run. The scheduler knows of a `get` when this returns. typed: the user
- * typed it, and sees the answer without the log.
+ * Copies a line and hands it to a thread. The scheduler knows of a `get` when this returns. If
+ * `typed` is set, the answer also appears as a message at the bottom of the screen.
  */
 void screen_commands_put(struct screen_commands *all, const char *text, bool typed);
-/* Has the queue of the last run resumed (peer_resume_queue), before the lines that are put later. */
+/* Resumes the download queue of the last run (peer_resume_queue), before lines that are put later. */
 void screen_commands_resume(struct screen_commands *all, bool awaits_user);
-/* The level at which a screen shows what the calling thread prints: it may answer a typed line. */
+/*
+ * Maps a log level to the screen's. LOG_INFO becomes SNAP_ANSWER while this thread runs a typed
+ * line.
+ */
 enum snap_level screen_commands_level(enum log_level level);
-/* Ends the threads and frees. false: a line is being run or waits, and nothing has changed. */
+/* Ends the threads and frees `all`. false: a line is running or waiting, and nothing has changed. */
 bool screen_commands_end(struct screen_commands *all);
-/* Cancels what the peer waits for, ends the threads and frees. NULL is fine. */
+/* Cancels the peer's pending work, ends the threads and frees `all`. NULL is fine. */
 void screen_commands_stop(struct screen_commands *all);
 
 #endif

@@ -1,6 +1,7 @@
 /*
- * See search_worker.h. The screen leaves its requests under the lock, and takes the results from there. The
- * thread "librarian" starts with the first request.
+ * Runs searches and looks up years and statuses for a dashboard. The screen leaves its requests
+ * under the lock, and takes the results from there. The thread "librarian" starts with the first
+ * request.
  */
 #include "p2pdi/front/dashboard/search_worker.h"
 
@@ -13,25 +14,26 @@
 #include <stdlib.h>
 
 #define HITS 50
-#define AGAIN_US (3 * CLOCK_US_PER_S) /* between two looks at the cards, while documents come */
+/* The least pause between two look-ups of years and statuses. */
+#define AGAIN_US (3 * CLOCK_US_PER_S)
 
 struct search_worker {
     struct search_worker_config with;
-    /* Only for the thread. */
-    struct briefs heard;     /* from other peers */
-    struct number_set asked; /* they were asked about these */
+    /* Only the worker thread uses these two. */
+    struct briefs heard;     /* the years and statuses that other peers have sent */
+    struct number_set asked; /* the RFCs about which other peers were asked already */
 
     struct lock lock; /* guards what follows */
     struct cond changed;
     struct thread thread;
     bool stop;
-    bool has_query; /* one waits: */
+    bool has_query; /* `query` waits to be searched */
     struct search_query query;
     bool asks_peers;
-    bool has_found; /* there is news: */
+    bool has_found; /* `found` has results that the screen has not taken yet */
     struct tui_found found;
-    size_t documents, looked_at; /* how many the screen has; how many it had at the last look */
-    bool has_briefs;             /* new ones: */
+    size_t documents, looked_at; /* the screen's count of documents: now, and at the last look-up */
+    bool has_briefs;             /* `briefs` has results that the screen has not taken yet */
     struct briefs briefs;
 };
 
@@ -58,7 +60,7 @@ static bool walk_search_peers(void *arg, const struct consult_walk *walk)
                                   walk->arg);
 }
 
-/* Returns what all questions of the dashboard have in common. */
+/* Returns the configuration that all look-ups of the dashboard share. */
 static struct consult_config config_of(struct search_worker *l)
 {
     return (struct consult_config){.library = l->with.library,
@@ -81,7 +83,10 @@ static bool see_entry(void *arg, const struct rfc_entry *e)
     return true;
 }
 
-/* Asks once about each document, unless the answer is unchecked: a signed index may yet come. */
+/*
+ * Asks the peers once for each RFC's year and status. Asks again after unchecked answers, since a
+ * signed index may yet come.
+ */
 static void ask_for_briefs(struct search_worker *l, struct consult *c)
 {
     struct unasked unasked = {.asked = &l->asked};
@@ -112,13 +117,13 @@ static void look_at_cards(struct search_worker *l)
     briefs_add_all(&b, &l->heard);
     lock_acquire(&l->lock);
     l->has_briefs = !l->has_query;
-    l->looked_at = l->has_query ? 0 : l->looked_at; /* a search has cut it short */
+    l->looked_at = l->has_query ? 0 : l->looked_at; /* a search has interrupted the look-up */
     briefs_fini(&l->briefs);
     l->briefs = b;
     lock_release(&l->lock);
 }
 
-/* Takes the hits. */
+/* Hands the state of the search to the screen. Takes the hits of f. */
 static void tell(struct search_worker *l, const struct tui_found *f)
 {
     lock_acquire(&l->lock);
@@ -160,7 +165,7 @@ static void write_note(const struct consult_gaps *gaps, struct tui_found *f)
                        *note != '\0' ? "; " : "");
 }
 
-/* Makes a query in which the last word may go on. */
+/* Makes the last word of the query a prefix: "retr" becomes "retr*". false: that is impossible. */
 static bool extend_word(struct search_query *q)
 {
     char typed[QUERY_BYTES_MAX + 2];
@@ -282,14 +287,14 @@ static bool on_briefs(void *arg, size_t documents, struct briefs *out)
     return is_new;
 }
 
-/* The screen waits for this, so the earlier errata will do while new ones are read. */
+/* Looks up the notes of an RFC. The screen waits, so this takes the old errata while new ones load. */
 static void on_look_up(void *arg, unsigned parts, struct consult_rfc *doc)
 {
     struct consult_config cfg = config_of(arg);
     struct consult *c = NULL;
     cfg.takes_earlier = true;
     cfg.stake = STAKE_HINT;
-    if (doc->shown == NULL) /* the download that follows asks the peers, and can be ended */
+    if (doc->shown == NULL) /* the download that follows asks the peers, and can be cancelled */
         cfg.walk_peers = NULL;
     if (consult_new(&cfg, &c) == DI_OK)
         (void)!consult_open(c, parts, doc); /* the text is shown in any case */

@@ -1,5 +1,5 @@
 /*
- * See snapshot_codec.h. In this order a message has
+ * Encodes and decodes the changes between two snapshots. A message has, in this order:
  *
  *     each status     0, or 1 and its bytes
  *     each table      the permanent number of its first row, how many there are, then runs of rows:
@@ -12,8 +12,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define TEXT_MAX 4096      /* bytes of a text */
-#define NO_TEXT UINT32_MAX /* in place of a length */
+#define TEXT_MAX 4096      /* a longer text is cut to this many bytes */
+#define NO_TEXT UINT32_MAX /* the length that stands for a NULL text */
 
 /* As large as the largest status. */
 union any_row {
@@ -23,7 +23,7 @@ union any_row {
 };
 
 /*
- * Members that lead a program astray if they are too large: enums, booleans and lengths of arrays.
+ * Members whose range the receiver must check: enums, booleans and lengths of arrays.
  * X(type of the rows, struct, member, greatest value)
  */
 #define LIMIT_MAP(X)                                                                               \
@@ -120,7 +120,7 @@ static void write_row(struct buf *out, const struct rows_type *t, const void *ro
         return;
     memcpy(to, row, t->size);
     for (size_t i = 0; i < t->text_count; i++)
-        row_put_text(t, to, i, NULL); /* where it is here is nobody's business */
+        row_put_text(t, to, i, NULL); /* does not reveal this process's pointers */
     buf_commit(out, t->size);
     for (size_t i = 0; i < t->text_count; i++) {
         const struct shared_text *text = row_text(t, row, i);
@@ -143,7 +143,7 @@ static void write_status(struct buf *out, const struct rows_type *t, const void 
 }
 
 /*
- * How many rows of chunk i has the receiver? The writer clones a chunk before it changes a row that
+ * Counts the receiver's known rows of chunk i. The writer clones a chunk before it changes a row that
  * a snapshot has. So if both snapshots share a chunk, only rows behind the old ones are new.
  */
 static size_t known_rows(const struct rows *before, const struct rows *now, size_t i)
@@ -205,12 +205,12 @@ static bool take(struct slice *in, void *to, size_t n)
 static bool is_within_limits(const struct rows_type *t, const char *row)
 {
     for (size_t i = 0; i < LIMITS; i++) {
-        uint64_t value = 0; /* both programs have the same order of bytes, so this is right: */
+        uint64_t value = 0;
         const char *at = row + limits[i].at;
 
         if (limits[i].type != t)
             continue;
-        for (size_t k = 0; k < limits[i].size; k++) /* any byte that is set counts */
+        for (size_t k = 0; k < limits[i].size; k++) /* reads the member as a little-endian number */
             value |= (uint64_t)(unsigned char)at[k] << 8 * k;
         if (value > limits[i].max)
             return false;
@@ -218,7 +218,7 @@ static bool is_within_limits(const struct rows_type *t, const char *row)
     return true;
 }
 
-/* NULL with DI_OK: the row has none. */
+/* Reads a text and sanitizes it. *out is NULL with DI_OK if the sender's text was NULL. */
 static enum di_err read_text(struct slice *in, struct shared_text **out)
 {
     char clean[TEXT_MAX + 1];

@@ -1,4 +1,4 @@
-/* See top_screen.h. */
+/* Shows a dashboard whose data another thread supplies. The main thread draws. */
 #include "p2pdi/front/dashboard/top_screen.h"
 
 #include "p2pdi/front/console/signals.h"
@@ -10,7 +10,8 @@
 #include <errno.h>
 #include <unistd.h>
 
-#define FIRST_US (30 * CLOCK_US_PER_S) /* a server with a million records takes seconds */
+/* The longest wait for the first snapshot. A server with a million records takes seconds. */
+#define FIRST_US (30 * CLOCK_US_PER_S)
 
 enum di_err top_screen_init(struct top_screen *s)
 {

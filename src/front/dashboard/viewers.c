@@ -1,4 +1,7 @@
-/* See viewers.h. Main thread, the thread "signals", and mostly "viewers". */
+/*
+ * Sends snapshots to `p2pdi top` over a local socket, and answers its requests. Runs in the thread
+ * "viewers"; the main thread and the thread "signals" start and stop it.
+ */
 #include "p2pdi/front/dashboard/viewers.h"
 
 #include "p2pdi/front/console/signals.h"
@@ -24,10 +27,10 @@
 
 struct viewer {
     int fd;
-    bool watches;          /* it wants snapshots */
+    bool watches;          /* the viewer has subscribed to snapshots */
     struct buf in;         /* the part of a request that has come */
-    struct buf out;        /* what the socket has no room for */
-    struct snapshot *seen; /* the last one that was sent; NULL: none yet */
+    struct buf out;        /* the bytes that wait for room in the socket */
+    struct snapshot *seen; /* the last snapshot that was sent; NULL: none yet */
 };
 
 struct viewers {
@@ -38,13 +41,13 @@ struct viewers {
     struct thread thread;
     bool running, stop;
 
-    /* Used only by the thread. */
+    /* Only the thread "viewers" uses the rest. */
     struct viewer viewer[VIEWERS_MAX];
     size_t count;
     bool begun;        /* cfg.begin was called, and cfg.end has not succeeded */
     int64_t looked_us; /* when the last snapshot was taken */
-    bool news;         /* since then */
-    bool busy;         /* there are downloads, whose progress is no news */
+    bool news;         /* something has changed since the last snapshot */
+    bool busy;         /* downloads are running; their progress causes no wake-up */
 };
 
 /* ---- messages -------------------------------------------------------------------------------- */
@@ -88,7 +91,7 @@ static void answer(struct viewer *w, const struct viewer_message *request, enum 
 
 /* ---- requests -------------------------------------------------------------------------------- */
 
-/* An RS only shows itself: it has none of the callbacks. */
+/* Handles a viewer's request. An RS answers only VIEWER_WATCH, since it lacks the other callbacks. */
 static void on_request(struct viewers *v, struct viewer *w, const struct viewer_message *m,
                        const char *sent)
 {
@@ -112,7 +115,7 @@ static void on_request(struct viewers *v, struct viewer *w, const struct viewer_
     } else if (m->request == VIEWER_FETCH) {
         screen->fetch(screen->ctx, m->number);
     } else if (m->request == VIEWER_CANCEL && (bytes = malloc((size_t)m->len + 1)) != NULL) {
-        memcpy(bytes, sent, (size_t)m->len); /* sent may begin at any byte */
+        memcpy(bytes, sent, (size_t)m->len); /* `sent` may be misaligned */
         const struct tui_cancelled c = screen->cancel(screen->ctx, (const void *)bytes,
                                                       (size_t)m->len / sizeof(struct rfc_range));
         /* The `top` of 1.6.0 reads any answer that is longer than the count as 0. */
@@ -141,7 +144,7 @@ static void drop(struct viewers *v, size_t i)
     *w = v->viewer[--v->count];
 }
 
-/* false: the viewer is gone. */
+/* Reads from a viewer, and handles its complete requests. false: the viewer is gone. */
 static bool receive(struct viewers *v, struct viewer *w)
 {
     struct viewer_message m;
@@ -180,8 +183,8 @@ static bool send_to(struct viewer *w)
 }
 
 /*
- * Takes new viewers. false: the thread is to end. If somebody connects after that, a signal starts
- * it again.
+ * Accepts new viewers. false: the thread should end. If a viewer connects after that, a signal
+ * starts the thread again.
  */
 static bool take_viewers(struct viewers *v)
 {
@@ -209,7 +212,7 @@ static bool take_viewers(struct viewers *v)
 
 /* ---- the thread ------------------------------------------------------------------------------ */
 
-/* When is the next snapshot due? INT64_MAX: once a viewer has read what it got. */
+/* Returns when the next snapshot is due; INT64_MAX while no viewer is ready for one. */
 static int64_t next_look_us(const struct viewers *v)
 {
     bool ready = false;
@@ -226,7 +229,7 @@ static int64_t next_look_us(const struct viewers *v)
     return ready ? v->looked_us + (v->news || v->busy ? FRAME_US : CLOCK_US_PER_S) : INT64_MAX;
 }
 
-/* Sends a new snapshot to everybody who has read the last one. */
+/* Sends a new snapshot to each viewer that has read the last one. */
 static void look(struct viewers *v)
 {
     v->looked_us = clock_mono_us();
@@ -244,7 +247,7 @@ static void look(struct viewers *v)
     snapshot_unref(s);
 }
 
-/* Waits for requests, room, news, new viewers, or the time of the next snapshot. */
+/* Waits for the sockets, a wake-up, or the time of the next snapshot. Then reads and writes. */
 static void wait_and_answer(struct viewers *v)
 {
     struct pollfd fds[VIEWERS_MAX + 2] = {{.fd = v->listener, .events = POLLIN},
@@ -252,7 +255,7 @@ static void wait_and_answer(struct viewers *v)
     int64_t next_us = next_look_us(v), left_us = next_us - clock_mono_us();
     int timeout_ms = left_us <= 0 ? 0 : next_us == INT64_MAX ? -1 : (int)(left_us / 1000) + 1;
 
-    if (v->count == 0) /* a command still runs */
+    if (v->count == 0) /* the viewers are gone, but one of their commands still runs */
         timeout_ms = 1000;
     for (size_t i = 0; i < v->count; i++)
         fds[i + 2] = (struct pollfd){
@@ -284,14 +287,14 @@ static void serve(void *arg)
         drop(v, v->count - 1);
 }
 
-/* Somebody connects. Starts the thread, unless it runs and sees that by itself. */
+/* Called when a viewer connects. Starts the thread, unless it is running already. */
 static void on_ready(void *arg)
 {
     struct viewers *v = arg;
 
     lock_acquire(&v->lock);
     if (!v->running && !v->stop) {
-        thread_join(&v->thread); /* it has ended, or is about to */
+        thread_join(&v->thread); /* the previous thread has ended, or is about to */
         v->running = thread_start(&v->thread, "viewers", serve, v) == DI_OK;
     }
     lock_release(&v->lock);

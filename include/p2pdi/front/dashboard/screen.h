@@ -18,45 +18,45 @@
 struct screen;
 
 /*
- * Makes a dashboard. It is hidden unless it is wanted, a person sits at a terminal, and did not ask
- * for --json. Call it before rs_start or peer_start, whose news it gets. A failure has been
- * reported.
+ * Makes a dashboard. It is visible only if `wanted` is set, the program runs on a terminal, and
+ * --json is off. Call this before rs_start or peer_start, whose events the dashboard gets. Reports
+ * its own failure.
  */
 enum cli_exit screen_open(const struct options *o, const char *library, struct events *e,
                           bool wanted, struct screen **out) DI_MUST_CHECK;
 bool screen_is_hidden(const struct screen *s);
 void screen_free(struct screen *s);
 
-/* For rs_config. arg: the screen. */
+/* Wakes the dashboard after a change. A callback for rs_config; arg is the screen. */
 void screen_on_news(void *arg);
 /* For setup_peer_open, in place of events_peer and events_trace. arg: the screen. */
 void screen_on_event(void *arg, const struct peer_event *ev);
 void screen_on_trace(void *arg, bool received, const struct addr *remote, const char *bytes,
                      size_t len);
 
-/* Show it until the user quits or a signal comes. state: the directory for the log file. */
+/* Shows the dashboard until the user quits or a signal comes. state: the directory of the log file. */
 enum cli_exit screen_run_rs(struct screen *s, const char *state) DI_MUST_CHECK;
-/* first: commands to begin with; NULL: none. */
+/* Like screen_run_rs, for a peer. first: the commands to begin with; may be NULL. */
 enum cli_exit screen_run_peer(struct screen *s, struct peer *peer, const char *state,
                               const char *first) DI_MUST_CHECK;
 
 /*
- * Let others see a hidden one, by a socket in the directory state. Without the socket the service
- * runs as well, so a failure is only logged.
+ * Let `p2pdi top` show the dashboard, through a socket in the directory `state`. The peer or RS
+ * also works without the socket, so a failure is only logged.
  */
 void screen_serve_rs(struct screen *s, struct rs *rs, const char *state);
 void screen_serve_peer(struct screen *s, struct peer *peer, const char *state, const char *library);
-/* Call it before the peer or RS is stopped. */
+/* Disconnects the viewers. Call this before the peer or RS is stopped. */
 void screen_serve_end(struct screen *s);
 
 /*
- * Shows a dashboard on the terminal until the user quits or it is over; then nothing is redirected
- * any more. root: the state directory that keeps how the user sets it; NULL: none. Main thread.
+ * Shows a dashboard on the terminal until it ends, and then stops redirecting the output of e.
+ * root: the state directory for the user's settings; NULL: they are not saved. Main thread.
  */
 enum cli_exit screen_run(struct events *e, struct tui_config *cfg, const char *root) DI_MUST_CHECK;
 /* Sets the words that a dashboard of cfg->kind completes. */
 void screen_complete_words(struct tui_config *cfg);
-/* For tui_config. screen_run sets it. */
+/* Classifies a line that was typed after `:`. screen_run sets this as tui_config.read_line. */
 struct tui_line screen_read_line(const char *line);
 
 /* The queue of downloads has changed. Any thread. */

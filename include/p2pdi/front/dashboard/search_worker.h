@@ -12,12 +12,12 @@ struct search_worker;
 struct peer;
 
 struct search_worker_config {
-    const char *state; /* what --state names; NULL: there is none */
+    const char *state; /* the state directory (--state); may be NULL */
     const char *library;
     bool has_index;      /* false: the texts here are neither indexed nor searched */
     struct peer *peer;   /* knows the other peers; NULL: none are asked */
-    struct wake_fd wake; /* tells the screen of news */
-    const char *second;  /* as in struct consult_config; may be NULL */
+    struct wake_fd wake; /* wakes the screen when there are new results */
+    const char *second;  /* a second library, for what the first lacks; may be NULL */
 };
 
 /* Sets the callbacks of cfg that take `library`. NULL: there is no memory, and they stay NULL. */

@@ -11,11 +11,11 @@
 
 #include <stdint.h>
 
-/* Differs between programs whose messages differ, unless they have the same version. */
+/* Returns a hash of the messages' memory layout. Both processes must have the same hash and version. */
 uint32_t snapshot_codec_layout(void);
 /*
- * Appends a message with what s has and before has not. before: the snapshot that the last message
- * was made of; NULL: this is the first one. Costs a look at each 256 rows, and what has changed.
+ * Appends a message with the changes from `before` to s. `before` is the snapshot of the last
+ * message, or NULL for the first message. Unchanged rows cost one comparison for each 256 rows.
  */
 void snapshot_codec_write(struct buf *out, const struct snapshot *before, const struct snapshot *s);
 /*

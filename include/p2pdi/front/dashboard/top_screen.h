@@ -16,18 +16,19 @@
 
 struct top_screen {
     struct wake_fd wake;
-    events_line_fn *line; /* gets what this process prints while it is shown; NULL: nothing does */
-    struct lock lock;     /* guards what follows */
+    /* Gets the lines that are printed while the screen is shown; may be NULL. */
+    events_line_fn *line;
+    struct lock lock; /* guards what follows */
     struct cond changed;
     struct snap_board board;
     bool filled; /* there is something to show */
-    bool over;   /* there will be nothing new */
+    bool over;   /* no more updates will come, so the screen ends */
 };
 
 enum di_err top_screen_init(struct top_screen *s) DI_MUST_CHECK;
 void top_screen_fini(struct top_screen *s);
 
-/* The board has changed, or over was set. The lock is held. */
+/* Wakes the screen after a change of `board` or `over`. The caller holds the lock. */
 void top_screen_tell_locked(struct top_screen *s);
 /* Sets what a dashboard needs: the terminal, the snapshots of the board, and s as the context. */
 void top_screen_connect(struct top_screen *s, struct tui_config *cfg);

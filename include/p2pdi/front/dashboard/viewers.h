@@ -5,7 +5,7 @@
  *     service   a line: "p2pdi-top", version, layout (dashboard/snapshot_codec.h), kind, address, directory
  *     both      messages: struct viewer_message and its bytes
  *
- * At rest this costs no thread and no wake-up. The thread "viewers" begins when somebody connects. A
+ * At rest this costs no thread and no wake-up. The thread "viewers" begins with the first viewer. A
  * viewer gets the next snapshot when it has read the last one, so a slow one holds up nobody.
  */
 #ifndef P2PDI_DASHBOARD_VIEWERS_H
@@ -24,43 +24,47 @@
 #define VIEWERS_GREETING "p2pdi-top"
 #define VIEWERS_GREETING_MAX 8192
 
-/* All but the first are callbacks of struct tui_config. */
+/* The requests of a viewer. All but VIEWER_WATCH stand for callbacks of struct tui_config. */
 enum viewer_request {
-    VIEWER_WATCH,   /* snapshots come from then on */
-    VIEWER_COMMAND, /* has the line, with its NUL */
+    VIEWER_WATCH,   /* subscribes to snapshots */
+    VIEWER_COMMAND, /* the body is a command line, with its NUL */
     VIEWER_CHOOSE,
     VIEWER_FETCH,
-    VIEWER_CANCEL, /* has the ranges; the answer has the count, and after 0 the byte ends_get_all */
-    VIEWER_OPEN,   /* the document */
-    VIEWER_FETCHED /* a struct tui_fetch */
+    /*
+     * The body has the ranges. The answer has the count, followed by the byte ends_get_all if the
+     * count is 0.
+     */
+    VIEWER_CANCEL,
+    VIEWER_OPEN,   /* the answer has the text of the document */
+    VIEWER_FETCHED /* the answer has a struct tui_fetch */
 };
 
 struct viewer_message {
-    uint32_t request; /* enum viewer_request; an answer repeats it, and the next two */
-    uint32_t number;  /* of the document or peer */
-    uint32_t serial;  /* of the request: an answer may come too late */
+    uint32_t request; /* enum viewer_request; an answer repeats request, number and serial */
+    uint32_t number;  /* the RFC number or the peer id */
+    uint32_t serial;  /* numbers the requests, so that a late answer can be recognized */
     uint32_t err;     /* enum di_err; only in an answer */
-    uint64_t len;     /* of the bytes that follow */
+    uint64_t len;     /* the length of the body that follows */
 };
 
 /* What the viewers see. */
 struct viewers_config {
     struct tui_config screen; /* its callbacks are called by the thread "viewers" */
-    struct wake_fd wake;      /* rings when there is news */
-    /* Called by it, too, when somebody looks. false: there is no memory for that. */
+    struct wake_fd wake;      /* is signalled when there is a new snapshot */
+    /* Called by the thread "viewers" when the first viewer subscribes. false: out of memory. */
     bool (*begin)(void *ctx);
-    /* Called when the last viewer has gone. false: that is too early, and it is called again. */
+    /* Called when the last viewer has gone. false: work is still running, so call again later. */
     bool (*end)(void *ctx);
     const char *state; /* the locked directory for the socket */
-    struct addr addr;  /* of the peer or RS */
-    const char *place; /* the directory by which the user knows it */
+    struct addr addr;  /* the address of the peer or RS */
+    const char *place; /* the directory by which `p2pdi top` names this peer or RS */
 };
 
 struct viewers;
 
 /* Copies cfg, but not its strings. Main thread. */
 enum di_err viewers_start(const struct viewers_config *cfg, struct viewers **out) DI_MUST_CHECK;
-/* Sends the viewers away. NULL is fine. */
+/* Disconnects the viewers, and frees v. NULL is fine. */
 void viewers_stop(struct viewers *v);
 
 #endif
