@@ -51,7 +51,10 @@ static bool read_greeting(int fd, char line[VIEWERS_GREETING_MAX])
     return false;
 }
 
-/* false: it is no greeting. Only one of our own version says things that are understood here. */
+/*
+ * Parses a greeting; false if the line is none. Of another version's greeting, reads only the
+ * version.
+ */
 static bool parse_greeting(const char *line, struct daemon *out)
 {
     struct slice rest, word = slice_split(slice_of(line), ' ', &rest);
@@ -73,7 +76,7 @@ static bool parse_greeting(const char *line, struct daemon *out)
     return true;
 }
 
-/* ---- looking for them ------------------------------------------------------------------------ */
+/* ---- looking for daemons --------------------------------------------------------------------- */
 
 /* Adds the daemon of that directory, if there is one. */
 static enum di_err try_directory(struct daemons *s, const char *dir)
@@ -128,7 +131,10 @@ static enum di_err find_in_slot(struct daemons *s, const char *slot)
     return visit_entries(s, slot, "", try_directory);
 }
 
-/* Looks in all slots (hosts.h). The socket of another computer's daemon refuses the connection. */
+/*
+ * Looks in the subdirectory of each computer (hosts.h). Another computer's socket refuses to
+ * connect.
+ */
 static enum di_err find_below(struct daemons *s, const char *root)
 {
     const enum di_err err = find_in_slot(s, root);
@@ -203,7 +209,7 @@ enum di_err daemons_find(const struct options *o, struct daemons *out)
 {
     *out = (struct daemons){0};
     enum di_err err = find(out, o);
-    /* One that has just been started will have its socket in a moment. */
+    /* A daemon that has just been started will have its socket in a moment. */
     for (int i = 0; i < START_TRIES && err == DI_OK && out->count + out->silent == 0; i++) {
         clock_nap();
         out->foreign = 0;

@@ -28,12 +28,12 @@ struct top_daemon {
     struct top_screen screen; /* the first member: it is the context of all callbacks */
     int fd;
     struct thread thread;
-    struct buf in;   /* used by the thread alone */
-    uint32_t serial; /* of the last request; the main thread's */
+    struct buf in;   /* received bytes; only the thread "mirror" uses them */
+    uint32_t serial; /* the number of the last request; only the main thread uses it */
     /* Guarded by the screen's lock. */
     enum di_err end;              /* why the connection ended; DI_OK: it has not */
-    struct viewer_message answer; /* the last one */
-    char *bytes;                  /* of the answer; NULL: none */
+    struct viewer_message answer; /* the header of the last answer */
+    char *bytes;                  /* the body of the last answer; NULL: none */
 };
 
 /* ---- receiving ------------------------------------------------------------------------------- */
@@ -80,7 +80,7 @@ static enum di_err take_messages(struct top_daemon *d)
     return err;
 }
 
-/* Until the connection ends: by the daemon, or by the main thread, which shuts it down. */
+/* Receives messages until the daemon closes the connection, or the main thread shuts it down. */
 static void receive(void *arg)
 {
     struct top_daemon *d = arg;
@@ -108,7 +108,7 @@ static void receive(void *arg)
 
 /* ---- asking ---------------------------------------------------------------------------------- */
 
-/* Sends a request. What does not fit into the socket waits for the daemon, but not for long. */
+/* Sends a request. If the socket is full, waits for the daemon up to WAIT_DAEMON. */
 static enum di_err request(struct top_daemon *d, enum viewer_request what, uint32_t number,
                            const void *bytes, size_t len)
 {
@@ -137,8 +137,8 @@ static enum di_err request(struct top_daemon *d, enum viewer_request what, uint3
 }
 
 /*
- * Sends a request, and waits for the answer; one to an earlier request may come late. *answer is
- * for free(); NULL after an error.
+ * Sends a request and waits for its answer, skipping late answers to earlier requests. The caller
+ * frees *answer, which is NULL after an error.
  */
 static enum di_err ask(struct top_daemon *d, enum viewer_request what, uint32_t number,
                        const void *bytes, size_t len, char **answer, size_t *answer_len)
@@ -234,7 +234,7 @@ static void on_fetched(void *ctx, uint32_t rfc, struct tui_fetch *out)
 
     *out = (struct tui_fetch){.rfc = rfc};
     enum di_err err = ask(ctx, VIEWER_FETCHED, rfc, NULL, 0, &bytes, &len);
-    /* A byte that is neither 0 nor 1 is no bool. */
+    /* Checks the two bool members before copying: a byte other than 0 or 1 would be invalid. */
     if (err == DI_OK && len == sizeof(*out) &&
         (bytes[offsetof(struct tui_fetch, over)] & ~1) == 0 &&
         (bytes[offsetof(struct tui_fetch, comes)] & ~1) == 0)

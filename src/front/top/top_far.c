@@ -1,7 +1,7 @@
 /*
- * Shows what a peer or RS answers anyone who asks: its list of peers, or its index of documents. The
- * thread "look" waits for news by long polls, "reading" gets the document that the user opens, and
- * the main thread draws.
+ * Shows a remote peer or RS from its answers to ordinary requests: its list of peers, or its index
+ * of documents. The thread "look" waits for changes by long polls, "reading" gets the document that
+ * the user opens, and the main thread draws.
  */
 #include "p2pdi/front/top/top.h"
 
@@ -20,21 +20,22 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define WAIT_S 10                      /* of a long poll */
-#define WHOLE_US (15 * CLOCK_US_PER_S) /* a renewed TTL is no news, so the list comes anyway */
+#define WAIT_S 10 /* the duration of a long poll */
+/* The whole peer list is fetched at this interval, since a renewed TTL does not end a long poll. */
+#define WHOLE_US (15 * CLOCK_US_PER_S)
 #define WHOLE_INDEX_US (60 * CLOCK_US_PER_S)
-#define PAUSE_US (5 * CLOCK_US_PER_S) /* after a failure */
+#define PAUSE_US (5 * CLOCK_US_PER_S) /* the pause after a failed request */
 #define ADDRESSES_MAX 8
 #define BUSY_TRIES 10
 
 /* The last document that the user opened. */
 struct text {
-    uint32_t rfc; /* 0: none. Only the main thread changes it, and the next two */
+    uint32_t rfc; /* 0: no document. Only the main thread changes rfc, is_cancelled and thread. */
     atomic_bool is_cancelled;
     struct thread thread;
     /* Guarded by the screen's lock. */
     bool over;
-    bool is_refused; /* if it was not found, that may be for the signed list */
+    bool is_refused; /* a signed list is in force, which may be why the text was not found */
     enum di_err err;
     char *bytes;
     size_t len;
@@ -49,14 +50,14 @@ struct top_far {
     struct addr addr;
     bool is_rs;
     bool stop; /* guarded by the screen's lock */
-    /* Used by the thread alone, once it runs. */
+    /* Once the thread "look" runs, only that thread uses the rest. */
     struct asker_seen seen;
     int64_t whole_us;       /* when the last whole list came */
-    struct snap_board next; /* has the list that is coming */
+    struct snap_board next; /* collects the list that is being received */
     bool failed;            /* rows are missing for want of memory */
 };
 
-/* ---- what they answer ------------------------------------------------------------------------ */
+/* ---- received lists -------------------------------------------------------------------------- */
 
 static bool add_record(void *arg, const struct wire_peer_row *from)
 {
@@ -76,7 +77,7 @@ static bool add_record(void *arg, const struct wire_peer_row *from)
     return row != NULL;
 }
 
-/* A peer does not tell the ids of others, so they are counted here. NULL: no memory. */
+/* Finds or adds the holder's row. An index has no peer ids, so this numbers them. NULL: no memory. */
 static struct snap_peer *find_holder(struct rows *peers, const struct addr *a)
 {
     for (size_t i = 0; i < peers->count; i++)
@@ -90,7 +91,7 @@ static struct snap_peer *find_holder(struct rows *peers, const struct addr *a)
     return p;
 }
 
-/* A row for each document and holder, those of a document together. */
+/* Adds a row of the received index. That has a row for each RFC and holder, grouped by RFC. */
 static bool add_document(void *arg, const struct wire_index_row *from)
 {
     struct top_far *f = arg;
@@ -125,7 +126,7 @@ static bool add_document(void *arg, const struct wire_index_row *from)
 
 /* ---- what the screen shows ------------------------------------------------------------------- */
 
-/* Moves the rows to the table on the screen, which is a new version of it. */
+/* Replaces the table `to` by the rows of `from`, and advances its version. Empties `from`. */
 static void move_rows(struct rows *from, struct rows *to)
 {
     from->version += to->version;
@@ -184,14 +185,14 @@ static void say(struct top_far *f, enum snap_level level, struct slice text)
     lock_release(&f->screen.lock);
 }
 
-/* For what --trace prints. */
+/* Puts a line that --trace prints into the log pane. */
 static void on_line(void *arg, enum log_level level, struct slice line)
 {
     (void)level;
     say(arg, SNAP_DEBUG, line);
 }
 
-/* Waits after a failure. false: the user has quit. */
+/* Waits for `us`. false: the user has quit. */
 static bool pause_a_while(struct top_far *f, int64_t us)
 {
     int64_t until_us = clock_mono_us() + us;
@@ -221,7 +222,7 @@ static void keep_looking(void *arg)
             say(f, err == DI_OK ? SNAP_INFO : SNAP_WARN, slice_of(text));
         }
         before = err;
-        /* A server that does not wait for news, or has many, is not asked all the time. */
+        /* Asks at most once a second, even if the server answers each long poll at once. */
         if (err == DI_OK && !pause_a_while(f, asked_us + CLOCK_US_PER_S - clock_mono_us()))
             return;
     }
@@ -398,7 +399,7 @@ static enum di_err find(struct top_far *f, struct slice host, uint16_t port)
     if (err != DI_PROTOCOL)
         return err;
     f->is_rs = false;
-    /* One that knows of very many documents may have to write its list first. */
+    /* A peer that knows very many documents may be busy writing its index first. */
     for (int i = 0; i < BUSY_TRIES && signals_exit_code() == 0; i++) {
         err = look(f);
         if (err != DI_BUSY)

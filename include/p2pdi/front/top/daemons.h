@@ -16,22 +16,22 @@
 struct daemon {
     int fd; /* the connection, which does not block */
     bool is_rs;
-    bool understood; /* it is of the same version as this program */
+    bool understood; /* the daemon has the same version and message layout as this program */
     struct addr addr;
     char version[P2PDI_VERSION_SIZE];
-    char place[512]; /* the directory of its documents or records; clean */
+    char place[512]; /* the directory of the daemon's documents or records, sanitized */
 };
 
 struct daemons {
-    struct daemon *list; /* owned */
+    struct daemon *list; /* daemons_fini frees the list */
     size_t count, cap;
-    size_t foreign; /* those of other users, to which this one may not connect */
-    size_t silent;  /* those that do not answer */
+    size_t foreign; /* the number of other users' daemons, to which this user may not connect */
+    size_t silent;  /* the number of daemons that do not answer */
 };
 
 /*
- * Looks in the directory that --state names. Unless the user named it, and if nothing runs there,
- * looks for daemons with any other directory. DI_NOMEM: some may be missing.
+ * Finds the daemons in the state directory. Also looks for daemons with any other directory, if the
+ * state directory is the default or the command has an argument. DI_NOMEM: some may be missing.
  */
 enum di_err daemons_find(const struct options *o, struct daemons *out) DI_MUST_CHECK;
 /* Closes all connections. */
