@@ -1,4 +1,4 @@
-/* Events, problems and traced messages as text and as JSON. Any thread. */
+/* Formats events, problems and traced messages as text and as JSON. Any thread. */
 #include "p2pdi/front/console/event_format.h"
 
 #include "p2pdi/front/console/problem.h"
@@ -70,7 +70,7 @@ static void json_known_addr(struct buf *out, const char *key, const struct addr 
 static void json_host_port(struct buf *out, const char *keys, const struct addr *a)
 {
     char host[ADDR_HOST_SIZE];
-    (void)keys; /* these two */
+    (void)keys; /* the keys are always "host" and "port" */
     addr_format_host(a, host);
     json_text(out, "host", host);
     json_u64(out, "port", a->port);
@@ -250,11 +250,14 @@ static void text_tried(struct buf *out, const struct peer_event *ev, enum sched_
         buf_printf(out, " %s", sched_why_text(why));
 }
 
-/* Groups the peers that were asked by reason. Names none if this machine's disk failed. */
+/*
+ * Writes why a download failed, with the peers grouped by reason. Blames no peer for a failure of
+ * this machine's disk.
+ */
 static void text_failed(struct buf *out, const struct peer_event *ev)
 {
     const unsigned local = 1U << SCHED_LOCAL | 1U << SCHED_LOCKED;
-    unsigned seen = 0; /* reasons, a bit each */
+    unsigned seen = 0; /* a bit for each enum sched_why */
     const char *gap = "";
 
     for (size_t i = 0; i < ev->count; i++)

@@ -1,4 +1,4 @@
-/* The queue, and the thread "output" that writes it without holding the lock. */
+/* Queues text for the standard streams. The thread "output" writes it without holding the lock. */
 #include "p2pdi/front/console/event_writer.h"
 
 #include "p2pdi/front/console/signals.h"
@@ -12,11 +12,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#define LOOK_US (50 * CLOCK_US_PER_MS)   /* between two looks whether a signal has come */
-#define GRACE_US (500 * CLOCK_US_PER_MS) /* for writing, after a signal */
+#define LOOK_US (50 * CLOCK_US_PER_MS)   /* a waiting caller checks for a signal this often */
+#define GRACE_US (500 * CLOCK_US_PER_MS) /* time left for writing after a terminating signal */
 #define KICK_US (20 * CLOCK_US_PER_MS)
 #define KICK_SIGNAL SIGUSR2
-/* Text without hurry waits so long after the last write, so that lines go out together. */
+/* Text that is not urgent waits this long after the last write, so that lines are batched. */
 #define GATHER_US (100 * CLOCK_US_PER_MS)
 #define PIECE_BYTES ((size_t)64 << 10)
 
@@ -43,7 +43,7 @@ static void note_locked(struct event_writer *w, int fd, int errnum)
     w->gone = errnum == EPIPE;
 }
 
-/* Takes all that waits, and writes it. Each piece that is written makes room for more. */
+/* Takes all queued text and writes it. Each written piece makes room in the queue. */
 static void write_locked(struct event_writer *w)
 {
     struct buf text = w->text;
@@ -98,7 +98,10 @@ static void run(void *arg)
     lock_release(&w->lock);
 }
 
-/* Waits a little for the thread to write. *until_us is 0 at first. false: no time is left. */
+/*
+ * Waits briefly for the thread to write. *until_us starts as 0, and becomes a deadline once a
+ * terminating signal has come. Returns false after that deadline.
+ */
 static bool wait_locked(struct event_writer *w, int64_t *until_us)
 {
     int64_t now_us = clock_mono_us();

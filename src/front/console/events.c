@@ -19,10 +19,10 @@
 #define LINE_MAX_BYTES ((size_t)64 << 20)
 #define STDERR_MAX (4 * LINE_MAX_BYTES)
 #define BAR_MAX ((size_t)64 << 10)
-#define FAILURES_PRINTED 5                      /* of one row */
-#define FAILURES_APART_US (10 * CLOCK_US_PER_S) /* a later failure begins another row */
+#define FAILURES_PRINTED 5                      /* failed downloads that are printed of one burst */
+#define FAILURES_APART_US (10 * CLOCK_US_PER_S) /* a failure after this pause starts a new burst */
 
-/* ---- where it goes --------------------------------------------------------------------------- */
+/* ---- where the output goes ------------------------------------------------------------------- */
 
 /* Gives the lines to a dashboard. An error and its hint become one line. */
 static void redirect_locked(struct events *e, enum log_level level, struct slice rest)
@@ -111,7 +111,7 @@ static void put_journal_locked(struct events *e, enum log_level level, const cha
     buf_fini(&lines);
 }
 
-/* A dashboard does without the prefix. */
+/* Prints a text on standard error. If a dashboard takes the text, the prefix is left out. */
 static void put_err_locked(struct events *e, enum log_level level, const char *prefix,
                            const struct buf *text)
 {
@@ -148,7 +148,7 @@ void events_bar(struct events *e, struct slice lines)
 /* ---- failures -------------------------------------------------------------------------------- */
 
 /*
- * Is this failure printed? The first few of a row are, and later ones with a reason that has not
+ * Is this failure printed? The first few of a burst are, and later ones with a reason that has not
  * been printed yet. The others are counted: a hundred equal lines help nobody.
  */
 static bool is_failure_printed_locked(struct events *e, const struct peer_event *ev)
@@ -167,7 +167,7 @@ static bool is_failure_printed_locked(struct events *e, const struct peer_event 
     return print;
 }
 
-/* If this event, or NULL, ends a row of failures, prints how many were only counted. */
+/* Prints how many failures were only counted, if ev ends a burst of failures. NULL always ends it. */
 static void end_failures_locked(struct events *e, const struct peer_event *ev)
 {
     size_t n = e->failures.only_counted;
@@ -244,7 +244,10 @@ int64_t events_since_start_us(const struct events *e)
 
 static _Thread_local bool repeats_numbers;
 
-/* Is a number of peers or RFCs printed? If it has changed, or with -v. A mirror prints only the first. */
+/*
+ * Is this count of peers or RFCs printed? It is if it has changed, or with -v. A mirror prints only
+ * its first count.
+ */
 static bool is_number_printed_locked(const struct events *e, size_t *last, size_t now)
 {
     bool changed = e->is_mirror ? *last == SIZE_MAX : *last != now;
@@ -280,7 +283,7 @@ static bool is_printed_locked(struct events *e, const struct peer_event *ev)
         return e->level == EVENTS_VERBOSE;
     case PEER_EV_DONE:
         return e->level == EVENTS_VERBOSE || (e->level == EVENTS_NORMAL && !e->is_mirror);
-    case PEER_EV_RECEIVING: /* a progress bar shows it */
+    case PEER_EV_RECEIVING: /* a progress bar, if there is one, shows the same */
         return e->level == EVENTS_VERBOSE || (e->level == EVENTS_NORMAL && e->bar.len == 0);
     case PEER_EV_PEERS:
         return is_number_printed_locked(e, &e->peers, ev->count);
@@ -308,10 +311,11 @@ void events_peer(void *arg, const struct peer_event *ev)
         else
             put_err_locked(e, failed ? LOG_ERROR : LOG_INFO, failed ? PROGRAM : "", &text);
     }
-    if (e->json) { /* last, so that a script that has read the event finds the sentence, too */
+    /* The JSON comes last, so that a script that has read it finds the message on standard error. */
+    if (e->json) {
         buf_clear(&text);
         event_format_json(&text, ev, e->start_us);
-        /* These two can come hundreds of times a second. */
+        /* START and DONE can come hundreds of times a second, so they are batched. */
         put_out_locked(e, &text, ev->kind != PEER_EV_START && ev->kind != PEER_EV_DONE);
     }
     lock_release(&e->lock);
@@ -323,7 +327,10 @@ static bool has_text(struct slice s, const char *text)
     return memmem(s.p, s.n, text, strlen(text)) != NULL;
 }
 
-/* Does it begin as a table or as news as numbers do? A broken head and the one-line form do not. */
+/*
+ * Does the text begin like a table, or like a list of RFC numbers? A malformed message head and a
+ * one-line request do not.
+ */
 static bool is_list(struct slice s)
 {
     return slice_starts_with(s, SLICE("RFC\t")) || slice_starts_with(s, SLICE("Hostname\t")) ||
@@ -331,8 +338,8 @@ static bool is_list(struct slice s)
 }
 
 /*
- * Is it an automatic request for changes, or the answer to one? Counts the requests. A body may be
- * traced after its head, by the same thread.
+ * Is the traced message an automatic poll for changes, or the answer to one? Counts the polls. The
+ * same thread may trace a body separately, after its head.
  */
 static bool is_polling(struct events *e, const char *bytes, size_t len)
 {

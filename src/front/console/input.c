@@ -19,7 +19,7 @@
 void input_init(struct input *in, bool keep)
 {
     *in = (struct input){.keep = keep};
-    /* It takes two bytes to tell the encoding, and Enter alone is one. */
+    /* Detecting the encoding takes two bytes, but a lone Enter on a terminal is one byte. */
     if (isatty(STDIN_FILENO) == 1)
         in->decoder.form = TEXT_FORM_BYTES;
     buf_init(&in->raw, INPUT_MAX);
@@ -51,7 +51,10 @@ static enum input_event wait_readable(bool input, int64_t deadline_us)
         if (silent && (timeout_ms < 0 || timeout_ms > BACKGROUND_LOOK_MS))
             timeout_ms = BACKGROUND_LOOK_MS;
         int n = system_poll(fds, input && !silent ? 2 : 1, timeout_ms * CLOCK_US_PER_MS);
-        /* A failed poll is not the end of the input, or `hold` would return at once. */
+        /*
+         * A failed poll is not the end of the input, or the batch command `hold` would return at
+         * once.
+         */
         if (n < 0 && signals_exit_code() != 0)
             return INPUT_SIGNAL;
         if (n < 0 && errno != EINTR)
@@ -64,7 +67,7 @@ static enum input_event wait_readable(bool input, int64_t deadline_us)
     }
 }
 
-/* Reads what has come, or waits for it (INPUT_LINE). */
+/* Waits for input and reads one chunk. Returns INPUT_LINE if more may follow. */
 static enum input_event read_more(struct input *in, int64_t deadline_us)
 {
     enum input_event ev = wait_readable(true, deadline_us);

@@ -1,4 +1,4 @@
-/* The log file of the dashboards: bounded, one write for each line. */
+/* Writes and rotates the log file of a dashboard, with one write for each line. */
 #include "p2pdi/front/console/log_file.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -45,7 +45,7 @@ static void turn_over(struct log_file *f)
     log_file_close(f);
     snprintf(old, sizeof(old), "%s.1", f->path);
     if (rename(f->path, old) != 0)
-        (void)unlink(f->path); /* no log is better than one that grows for ever */
+        (void)unlink(f->path); /* losing the log is better than letting it grow for ever */
     f->bytes = 0;
     f->fd = open_path(f->path);
 }

@@ -1,4 +1,4 @@
-/* See output.h. */
+/* Styles, cuts and wraps text for the terminal. Any thread. */
 #include "p2pdi/front/console/output.h"
 
 #include "p2pdi/ui/widget/cells.h"
@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #define LINE_SIZE 2048
-#define ROOM_MIN 10 /* a text with less room is left to the terminal */
+#define ROOM_MIN 10 /* with fewer free columns, a text is neither cut nor wrapped */
 #define DOTS "..."
 
 static struct winsize size_of_terminal(int fd)
@@ -31,7 +31,10 @@ size_t output_rows(void)
     return size_of_terminal(STDOUT_FILENO).ws_row;
 }
 
-/* A terminal's shell may have inherited the variable, so it must name this stream: systemd.exec(5). */
+/*
+ * An interactive shell may inherit JOURNAL_STREAM, so its value must match standard error: see
+ * systemd.exec(5).
+ */
 bool output_is_journal(void)
 {
     const char *journal = getenv("JOURNAL_STREAM");
@@ -97,7 +100,10 @@ void output_wrap(struct buf *out, size_t used, struct slice text)
     }
 }
 
-/* Returns the bytes of the first word, or of one blank. What the shell's quotes hold is one word. */
+/*
+ * Returns the length in bytes of the first word, or 1 for a blank. Text in single quotes is one
+ * word. *cells gets the width on the terminal.
+ */
 static size_t measure_word(struct slice text, size_t *cells)
 {
     bool is_style = false, is_quoted = false;
@@ -126,7 +132,8 @@ void output_fold(struct buf *out, int fd, struct slice text)
 
         for (size_t used = 0, cells = 0; line.n > 0;) {
             const size_t n = measure_word(line, &cells);
-            const size_t needed = cells + (n < line.n ? 1 : 0); /* no row begins with its blank */
+            /* The blank after the word must fit too, or the next row would begin with it. */
+            const size_t needed = cells + (n < line.n ? 1 : 0);
             const size_t fill =
                 *line.p != ' ' && used + needed > columns && needed <= columns ? columns - used : 0;
 

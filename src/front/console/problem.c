@@ -1,4 +1,4 @@
-/* What the messages to users are made of. Any thread. */
+/* Builds error messages, and suggests the word that a user probably meant. Any thread. */
 #include "p2pdi/front/console/problem.h"
 
 #include <ctype.h>
@@ -78,7 +78,7 @@ static size_t distance(struct slice a, struct slice b)
     return d[a.n][b.n];
 }
 
-/* Finds the candidate for a word that other programs use for the same. */
+/* Maps a term of other programs to ours, such as "fetch" to "get". Returns that candidate, or NULL. */
 static const char *translate(struct slice word, const char *const *candidates, size_t count)
 {
     static const char *const words[][2] = {

@@ -1,4 +1,4 @@
-/* Shows the progress of `get`. Thread "progress"; the peer's threads count. */
+/* Shows the progress of `get`. The thread "progress" draws; the peer's threads update the counts. */
 #include "p2pdi/front/console/progress.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #define REDRAW_US (100 * CLOCK_US_PER_MS)
-#define LOOK_US CLOCK_US_PER_S /* without a bar */
+#define LOOK_US CLOCK_US_PER_S /* interval of the checks for a stall, if no bar is drawn */
 
 bool progress_is_wanted(void)
 {
@@ -45,7 +45,10 @@ static uint64_t rate_of(const struct progress_state *s)
     return (uint64_t)((double)came / seconds);
 }
 
-/* Not all documents are known: shows how many are, and how far the indexes have come. */
+/*
+ * Formats the line while the total is unknown: the documents found so far, and the progress of
+ * reading the peers' indexes.
+ */
 static void format_growing(char out[PROGRESS_LINE_SIZE], size_t columns,
                            const struct progress_state *s)
 {
@@ -107,10 +110,10 @@ void progress_format(char out[PROGRESS_LINE_SIZE], size_t columns, const struct 
     out[end < most ? end : most] = '\0';
 }
 
-/* The unfinished documents. */
+/* Sums over the downloads in progress. */
 struct running {
     struct progress_sum here, before;
-    struct addr holder; /* of one of them */
+    struct addr holder; /* the source of one of the downloads in progress */
 };
 
 static void add(struct progress_sum *sum, uint64_t bytes, uint64_t size_bytes)
@@ -142,8 +145,8 @@ uint64_t progress_bytes(struct progress *p, uint64_t running)
 }
 
 /*
- * If nothing has come for a while, names the holder that is waited for. Without a bar it says that
- * once.
+ * Puts the awaited holder into s if no data has arrived for a while. Without a bar, prints that
+ * once for each stall.
  */
 static void look_for_silence(struct progress *p, const struct running *running,
                              struct progress_state *s)
@@ -183,10 +186,10 @@ static void draw(struct progress *p)
     size_t finished = p->finished;
     lock_release(&p->lock);
     running.here.documents += (double)finished;
-    /* After a connection broke, what this get has brought is no earlier try. */
+    /* After a broken connection, bytes from this same run must not count as resumed. */
     if (running.before.bytes > p->before.bytes && running.before.bytes > shown)
         p->before = running.before;
-    /* A document that is being published is in neither number: the largest sum is right. */
+    /* A document that is being stored is neither finished nor pending, so keep the largest sum. */
     if (finished + status.pending > p->total)
         p->total = finished + status.pending;
     struct progress_state state = {.finished = finished,
@@ -228,7 +231,7 @@ void progress_init(struct progress *p, struct events *e)
 
 enum di_err progress_start(struct progress *p, struct peer *peer, bool has_bar)
 {
-    lock_acquire(&p->lock); /* it may have shown another download before */
+    lock_acquire(&p->lock); /* p may have been used for an earlier download */
     p->stop = p->is_told = false;
     p->finished = p->total = 0;
     p->bytes = p->shown = p->came = 0;

@@ -13,8 +13,8 @@
 #include <unistd.h>
 
 /*
- * timeout(1) and others send a signal to the process and to its group. So the same one is no second
- * request if it comes again so soon.
+ * timeout(1) and others send a signal to the process and to its group. So a signal that repeats
+ * within this time counts only once.
  */
 #define SAME_US (100 * CLOCK_US_PER_MS)
 
@@ -25,7 +25,7 @@ static _Atomic(int) exit_code;
 static atomic_bool keeps_exit_code;
 static atomic_bool is_over;
 
-/* A function that the thread calls, while it holds the lock. */
+/* A function that the signal thread calls while it holds `lock`. */
 struct callback {
     struct lock lock;
     void (*fn)(void *arg); /* NULL: none */
@@ -65,7 +65,7 @@ static void wait_for_signals(void *arg)
         if (sig == SIGUSR1 && is_over)
             return;
         if (sig == SIGUSR1)
-            continue; /* it is not from signals_stop */
+            continue; /* this SIGUSR1 is not from signals_stop */
         if (sig == SIGIO) {
             call(&ready, false);
             continue;
@@ -75,7 +75,7 @@ static void wait_for_signals(void *arg)
         int code = sig == SIGINT ? 130 : 143;
         int none = 0;
         if (!atomic_compare_exchange_strong(&exit_code, &none, code)) {
-            screen_restore(); /* a second signal means now, but the terminal must stay usable */
+            screen_restore(); /* a second signal exits at once, but leaves the terminal usable */
             _exit(code);
         }
         first_sig = sig;
@@ -96,15 +96,18 @@ enum di_err signals_start(void)
     struct sigaction hup;
 
     (void)signal(SIGPIPE, SIG_IGN);
-    (void)signal(SIGXFSZ, SIG_IGN); /* beyond ulimit -f: an error, as on a full disk */
+    (void)signal(SIGXFSZ, SIG_IGN); /* a write beyond ulimit -f then fails, as on a full disk */
     if (signals_in_background(STDOUT_FILENO) || signals_in_background(STDERR_FILENO))
-        (void)signal(SIGTTOU, SIG_IGN); /* comes for each line after `stty tostop` */
+        (void)signal(SIGTTOU, SIG_IGN); /* with `stty tostop`, each write would stop the process */
     sigemptyset(&awaited);
     sigaddset(&awaited, SIGINT);
     sigaddset(&awaited, SIGTERM);
     sigaddset(&awaited, SIGUSR1);
     sigaddset(&awaited, SIGIO);
-    /* Background jobs start with SIGINT ignored, but `kill -INT` means us. nohup is respected. */
+    /*
+     * Background jobs start with SIGINT ignored, but `kill -INT` must still end the program. Only
+     * an ignored SIGHUP (nohup) stays ignored.
+     */
     if (sigaction(SIGHUP, NULL, &hup) == 0 && hup.sa_handler != SIG_IGN)
         sigaddset(&awaited, SIGHUP);
     if (pthread_sigmask(SIG_BLOCK, &awaited, NULL) != 0)
@@ -120,7 +123,7 @@ enum di_err signals_start(void)
 
 bool signals_in_background(int fd)
 {
-    pid_t group = tcgetpgrp(fd); /* -1: no terminal, or not that of this session */
+    pid_t group = tcgetpgrp(fd); /* -1: fd is not the controlling terminal */
 
     return group >= 0 && group != getpgrp();
 }

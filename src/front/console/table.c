@@ -1,4 +1,4 @@
-/* Tables of peers and documents. One thread. */
+/* Formats the tables of peers and of documents. One thread. */
 #include "p2pdi/front/console/table.h"
 
 #include "p2pdi/front/console/event_format.h"
@@ -14,9 +14,9 @@
 #include <string.h>
 #include <time.h>
 
-#define PEERS_WIDTH 88  /* of the original's table, without host and version */
-#define FACTS_WIDTH 64  /* leaves room for year and status */
-#define INDEX_WIDTH 120 /* leaves room for most titles */
+#define PEERS_WIDTH 88  /* columns of the full table of peers, without host and version */
+#define FACTS_WIDTH 64  /* the narrowest terminal that gets year and status */
+#define INDEX_WIDTH 120 /* the narrowest terminal that gets the wide table of documents */
 
 /* Is the output a terminal with fewer columns? */
 static bool is_narrow(size_t width)
@@ -96,7 +96,7 @@ static void format_last_columns(const struct wire_peer_row *r, struct last_colum
         snprintf(out, LAST_COLUMNS_SIZE, "%s", version);
 }
 
-/* The original's table is too wide for most terminals. */
+/* Formats a compact table of peers, since the full one is too wide for most terminals. */
 static void format_narrow(const struct peer_table *t, int widest, struct buf *out)
 {
     const struct last_columns columns = measure_last_columns(t);
@@ -128,7 +128,7 @@ void peer_table_format(struct peer_table *t, const struct events *e, struct buf 
 {
     size_t widest = strlen("Hostname");
     const struct last_columns columns = measure_last_columns(t);
-    bool has_versions = columns.has_tunnels; /* an RS of version 0.1 does not tell them */
+    bool has_versions = columns.has_tunnels; /* an RS of version 0.1 reports no versions */
     char last[LAST_COLUMNS_SIZE];
 
     if (t->count > 1)
@@ -259,19 +259,20 @@ static bool is_same_version(const struct rfc_entry *a, const struct rfc_entry *b
     return a->rfc == b->rfc && sha256_equal(&a->sha256, &b->sha256);
 }
 
-/* Appends the title, and before it what is in force in its place. */
+/* Appends the title, after a mark such as "[obsolete, see 9110]" or "[updated]". */
 static void append_title(struct buf *out, const struct briefs *briefs, const struct rfc_entry *e,
                          bool is_short)
 {
     struct number_set current = {0};
     const enum rfc_standing standing = briefs != NULL ? briefs_standing(briefs, e->rfc) : 0;
 
-    if (standing == RFC_STANDING_UPDATED && output_columns() > 0) /* scripts read the titles */
+    /* Pipes get no "[updated]", because scripts parse the titles. */
+    if (standing == RFC_STANDING_UPDATED && output_columns() > 0)
         buf_append_str(out, "[updated] ");
     if (standing == RFC_STANDING_OBSOLETE) {
         lineage_current(&briefs->lineage, e->rfc, &current);
         if (is_short && current.count > 2)
-            current.count = 0; /* they would leave no room for the title */
+            current.count = 0; /* so many successors would leave no room for the title */
         buf_append_str(out, current.count > 0 ? "[obsolete, see " : "[obsolete");
         number_set_format(&current, out);
         buf_append_str(out, "] ");
@@ -280,7 +281,7 @@ static void append_title(struct buf *out, const struct briefs *briefs, const str
     buf_append_str(out, e->title);
 }
 
-/* Appends the holders of the version in row i. Returns how many rows it has. */
+/* Appends up to `most` holders of the edition in row i. Returns the number of rows of that edition. */
 static size_t append_holders(struct buf *out, const struct index_table *t, size_t i,
                              const struct peer_table *peers, size_t most)
 {
@@ -297,14 +298,14 @@ static size_t append_holders(struct buf *out, const struct index_table *t, size_
     return n;
 }
 
-/* The table in full, and on a narrow terminal. */
+/* The layouts of the table of documents, for wide and for narrow terminals. */
 static const struct index_form {
-    int number, holders; /* widths */
+    int number, holders; /* widths of the columns for the RFC number and the holders */
     size_t holders_shown;
     const char *holders_title;
 } wide_form = {8, 14, 6, "Held by peers"}, narrow_form = {5, 7, 2, "Held by"};
 
-/* One line for each version of a document. */
+/* Appends the heading, and one line for each edition of a document. */
 static void format_lines(const struct index_table *t, const struct peer_table *peers,
                          struct buf *out)
 {

@@ -1,4 +1,4 @@
-/* Prints the warning and the event `unheard`. Any thread. */
+/* Reports servers and peers that did not answer. Any thread. */
 #include "p2pdi/front/console/unheard.h"
 
 #include "p2pdi/front/console/event_format.h"

@@ -1,4 +1,4 @@
-/* Events, problems and traced messages as text and as JSON. All append to a buffer. Any thread. */
+/* Formats events, problems and traced messages as text and as JSON, into a buffer. Any thread. */
 #ifndef P2PDI_CONSOLE_EVENT_FORMAT_H
 #define P2PDI_CONSOLE_EVENT_FORMAT_H
 
@@ -10,11 +10,11 @@
 #include <stdint.h>
 
 /*
- * Each event with its members. Its JSON, and what the manual says about it, are made from these
- * tables. M(kind, name, value) is one member, which json_<kind>(out, name, value) writes.
+ * The tables below list each event with its members. They generate the event's JSON and its entry
+ * in the manual. M(kind, name, value) is one member, which json_<kind>(out, name, value) writes.
  *
- * X(KIND, name, more, members...): what happens to a peer. ev is the struct peer_event, and more is
- * for the manual. A new event also needs a case in event_format_text.
+ * X(KIND, name, more, members...) is an event of a peer. ev is the struct peer_event, and `more` is
+ * the text for the manual. A new event also needs a case in event_format_text.
  */
 #define PEER_EVENT_MAP(X)                                                                          \
     X(LISTENING, "listening", "The program serves at this address.",                               \
@@ -81,7 +81,10 @@
     M(u64, "rfc", ev->rfc), M(addr, "from", &ev->addr), M(u64, "bytes", ev->bytes),                \
         M(u64, "wire_bytes", ev->wire_bytes), M(i64, "us", ev->us), M(hash, "sha256", &ev->sha256)
 
-/* X(name, type, more, members...): what commands print. o is the struct of that type. */
+/*
+ * X(name, type, more, members...) is an event that a command prints as its result. o points to a
+ * struct of `type`, and `more` is the text for the manual.
+ */
 #define RESULT_EVENT_MAP(X)                                                                        \
     X(entry, listed,                                                                               \
       "This is a line of `index` or `ls`. Only `ls` tells year, status, obsolete and standing. "   \
@@ -118,7 +121,10 @@
       M(u64, "missing", o->missing), M(u64, "uncompared", o->held - o->copies.compared))           \
     X(left_out, left_out, "`library` names a file that is not offered.", M(text, "file", o->file), \
       M(text, "why", o->why))
-/* X(name, more, members): the same, but their commands write the members. */
+/*
+ * X(name, more, members) is an event whose JSON the command writes by itself. `more` is the text
+ * for the manual.
+ */
 #define OTHER_EVENT_MAP(X)                                                                         \
     X("check", "This is a line of `doctor`.", "name, result, what, hint")                          \
     X("key", "This is a line of `key`. Only `key new` and `key show` tell the key itself.",        \
@@ -186,7 +192,7 @@ struct listed {
     const struct briefs *briefs; /* NULL: year and status were not looked up */
 };
 
-/* A file that is not offered. */
+/* A file in the library that the peer does not offer, and the reason. */
 struct left_out {
     const char *file, *why;
 };
@@ -199,20 +205,23 @@ struct verified {
 /* Begins {"v":1,"event":NAME,"t":SECONDS; its members and event_json_end follow. */
 void event_json_begin(struct buf *out, const char *name, int64_t since_start_us);
 void event_json_end(struct buf *out);
-/* A line for each event: event_format_json, event_format_entry and so on. */
+/* These append one event as a line of JSON: event_format_json, event_format_entry and so on. */
 #define X(name, type, more, ...)                                                                   \
     void event_format_##name(struct buf *out, const struct type *o, int64_t since_start_us);
 RESULT_EVENT_MAP(X)
 #undef X
 void event_format_json(struct buf *out, const struct peer_event *ev, int64_t start_us);
-/* The same as text, without the program's name. It may have a second line. */
+/* Appends the event as one or two lines of text, without the program's name. */
 void event_format_text(struct buf *out, const struct peer_event *ev);
-/* A line with direction and address, then the message, indented and without control characters. */
+/*
+ * Appends a line with direction and address, then the message, indented and without control
+ * characters.
+ */
 void event_format_trace(struct buf *out, bool received, const struct addr *remote,
                         const char *bytes, size_t len);
-/* Appends other people's text so that a terminal cannot take it for control characters. */
+/* Appends untrusted text without control characters, so that it is safe for a terminal. */
 void event_append_clean(struct buf *out, struct slice text);
-/* The same for each of its lines. Puts the margin before them, and ends the last one. */
+/* Appends each line as event_append_clean does, after the margin. Ends the last line, too. */
 void event_append_lines(struct buf *out, const char *margin, struct slice text);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * Everything the program prints: results on standard output, the rest on standard error. With
+ * Prints all output of the program: results on standard output, the rest on standard error. With
  * --json each event is a line on standard output. Any thread may call these functions. Lines come
  * out whole and in order. A thread writes them (event_writer.h).
  */
@@ -19,46 +19,52 @@
 
 #define EVENTS_RESULT_MAX ((size_t)1 << 30)
 
-/* Takes a line in place of the streams. Called while the lock of events is held. */
+/* Receives each line in place of the standard streams. Runs with the lock of struct events held. */
 typedef void events_line_fn(void *arg, enum log_level level, struct slice line);
 
 enum events_level { EVENTS_QUIET, EVENTS_NORMAL, EVENTS_VERBOSE };
 
-/* A row of failed downloads: when a holder goes, everything it should have sent fails at once. */
+/* A burst of failed downloads: when a holder leaves, all downloads from it fail at once. */
 struct event_failures {
     size_t printed;
     size_t only_counted;
-    unsigned reasons; /* that were printed, a bit each */
+    unsigned reasons; /* a bit for each reason of failure that was printed */
     int64_t last_us;
 };
 
 struct events {
     struct event_writer writer;
     struct lock lock;     /* guards what follows */
-    struct buf bar;       /* the last lines of the terminal; empty: none */
-    size_t bar_rows;      /* of those, how many are on the terminal */
-    events_line_fn *line; /* NULL: the streams */
+    struct buf bar;       /* the progress bar, kept below all other output; empty: none */
+    size_t bar_rows;      /* how many lines of the bar are on the terminal */
+    events_line_fn *line; /* receives all output; NULL: the standard streams do */
     void *line_arg;
-    size_t peers, rfcs; /* the numbers printed last; SIZE_MAX: none yet */
+    size_t peers, rfcs; /* the counts that the peer last reported; SIZE_MAX: none yet */
     struct event_failures failures;
-    _Atomic(size_t) polls; /* that the trace has left out since its last message */
-    bool json;             /* the rest is constant */
+    _Atomic(size_t) polls; /* automatic polls that --trace has hidden since its last message */
+    bool json;             /* this field and those below are constant */
     enum events_level level;
     int64_t start_us;
-    bool is_mirror; /* only -v prints a line for each document */
+    bool is_mirror; /* a mirror prints a line for each download only with -v */
 };
 
-/* Prints text at first. Log lines go through it, too. */
+/* Starts in text mode, and routes the log lines of the process through e. */
 void events_init(struct events *e, int64_t start_us);
 /* Call it before other threads use e. */
 void events_configure(struct events *e, bool json, enum events_level level);
-/* false: standard output could not be written, although its reader has not gone away. */
+/*
+ * Flushes the output and frees e. Returns false if standard output could not be written, unless its
+ * reader has closed it.
+ */
 bool events_fini(struct events *e) DI_MUST_CHECK;
 
-/* Sends all lines to that function, for a dashboard. NULL: to the streams again. */
+/* Sends all output to `line`, for a dashboard. NULL restores the standard streams. */
 void events_redirect(struct events *e, events_line_fn *line, void *arg);
 
-/* For struct peer_config; arg is the struct events. */
+/*
+ * These print a peer's events and traced messages. They are callbacks for struct peer_config; arg
+ * is the struct events.
+ */
 void events_peer(void *arg, const struct peer_event *ev);
 void events_trace(void *arg, bool received, const struct addr *remote, const char *bytes,
                   size_t len);
@@ -72,15 +78,18 @@ enum cli_exit events_fail(struct events *e, enum cli_exit code, const char *hint
 void events_result(struct events *e, const struct buf *text);
 /* Prints a table, or reports that there was not enough memory for all of it. */
 enum cli_exit events_table(struct events *e, const struct buf *text, bool complete) DI_MUST_CHECK;
-/* Says on standard error what an answer lacks, also with -q. */
+/* Warns on standard error that an answer may be incomplete, also with -q. */
 void events_gap(struct events *e, const char *sentence);
 /* Prints a line for people on standard error, unless -q was given. */
 void events_say(struct events *e, const char *fmt, ...) DI_PRINTF(2, 3);
-/* Keeps these lines, without a last newline, below all others; n 0: takes them away. */
+/*
+ * Shows a progress bar below all other output. `lines` has no final newline; an empty slice removes
+ * the bar.
+ */
 void events_bar(struct events *e, struct slice lines);
 /* While it is on, the calling thread prints the numbers of peers and RFCs even if they have not changed. */
 void events_repeat_numbers(bool on);
-/* For the "t" of an event. */
+/* Returns the time since the program started, for the member "t" of a JSON event. */
 int64_t events_since_start_us(const struct events *e);
 /* Does a person sit at the terminal who sees a question, and can answer? */
 bool events_can_ask(const struct events *e);

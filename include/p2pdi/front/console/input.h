@@ -11,10 +11,10 @@
 #define INPUT_MAX ((size_t)16 << 20)
 
 struct input {
-    struct buf raw;  /* bytes as they came */
-    struct buf held; /* text that is not used yet */
+    struct buf raw;  /* bytes that are not decoded yet */
+    struct buf held; /* decoded text that the caller has not taken yet */
     struct text_decoder decoder;
-    bool keep; /* the lines are commands; otherwise they are thrown away */
+    bool keep; /* keep the lines for the caller; otherwise they are discarded */
     bool ended;
 };
 
@@ -23,23 +23,26 @@ enum input_event {
     INPUT_END,
     INPUT_SIGNAL,
     INPUT_TIMEOUT,
-    INPUT_TOO_LONG /* more than INPUT_MAX bytes have come and are not used */
+    INPUT_TOO_LONG /* more than INPUT_MAX bytes are buffered */
 };
 
 void input_init(struct input *in, bool keep);
 void input_fini(struct input *in);
 /* Waits for the next line and returns it without its newline. It is valid until the next call. */
 enum input_event input_line(struct input *in, struct slice *line);
-/* The same, but at most so long. */
+/* Works like input_line, but waits at most `us` microseconds. */
 enum input_event input_line_within(struct input *in, int64_t us, struct slice *line);
 /*
- * Waits for the end of the input, for /dev/null for ever. Keeps lines that come if in->keep. As long
- * as the process is in the background, its terminal counts as silent.
+ * Waits for the end of the input or a signal; /dev/null never ends. Buffers the lines if in->keep.
+ * The terminal is not read while the process is in the background.
  */
 enum input_event input_wait_end(struct input *in);
-/* Waits for a signal, at most so long. */
+/* Waits for a terminating signal, at most `us` microseconds. */
 enum input_event input_sleep(int64_t us);
-/* Reads the answer to a question. An empty line or none means the default, and all but a yes means no. */
+/*
+ * Reads the user's answer to a question. An empty line or no line means the default. Any other
+ * answer than "y" or "yes" means no.
+ */
 bool input_agrees(bool by_default);
 
 #endif

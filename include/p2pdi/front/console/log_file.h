@@ -1,7 +1,4 @@
-/*
- * The log file of a dashboard, besides the log on its screen. The caller holds one lock for all
- * calls.
- */
+/* Writes the log of a dashboard to a file, too. The caller holds one lock for all calls. */
 #ifndef P2PDI_CONSOLE_LOG_FILE_H
 #define P2PDI_CONSOLE_LOG_FILE_H
 
@@ -11,10 +8,10 @@
 
 #include <stddef.h>
 
-#define LOG_FILE_MAX ((size_t)1 << 20) /* then it is renamed to PATH.1, and a new one begins */
+#define LOG_FILE_MAX ((size_t)1 << 20) /* a full log is renamed to PATH.1, and a new one begins */
 
 struct log_file {
-    int fd; /* -1: none */
+    int fd; /* -1: no file is open */
     size_t bytes;
     char path[4096];
 };

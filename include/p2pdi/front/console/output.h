@@ -15,15 +15,21 @@ enum output_style { OUTPUT_PLAIN, OUTPUT_BOLD, OUTPUT_DIM, OUTPUT_BAD, OUTPUT_MA
 
 /* Appends the text, in that style if the terminal can show it and NO_COLOR is not set. */
 void output_styled(struct buf *out, enum output_style style, struct slice text);
-/* Returns how many bytes of a clean text make a line of at most so many cells. It ends at a word. */
+/*
+ * Returns how many bytes of the text fit into `cells` terminal cells, breaking at a word boundary.
+ * The text has no control characters.
+ */
 size_t output_fit(struct slice text, size_t cells);
-/* Appends a clean text whose line has `used` cells already. What does not fit becomes "...". */
+/*
+ * Appends a text without control characters to a line that has `used` cells. What does not fit
+ * becomes "...".
+ */
 void output_cut(struct buf *out, size_t used, struct slice text);
-/* Does the same, but what does not fit goes on below it, in the same column. */
+/* Works like output_cut, but wraps the text. Further lines are indented by `used` cells. */
 void output_wrap(struct buf *out, size_t used, struct slice text);
 /*
- * Appends lines so that the terminal at fd, if it is one, breaks them only between words. Blanks fill
- * the rest of such a row. With a line feed there, a command could not be copied in one piece.
+ * Appends lines so that the terminal at fd, if it is one, wraps them only between words. It pads
+ * each wrapped row with blanks: after a line feed, the user could not copy a command in one piece.
  */
 void output_fold(struct buf *out, int fd, struct slice text);
 

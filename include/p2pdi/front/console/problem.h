@@ -37,7 +37,7 @@ struct problem {
     char hint[256];
 };
 
-/* fmt is for what failed. */
+/* Fills p. fmt and its arguments say what failed. */
 void problem_set(struct problem *p, const char *hint, const char *why, const char *fmt, ...)
     DI_PRINTF(4, 5);
 void problem_hint(struct problem *p, const char *fmt, ...) DI_PRINTF(2, 3);
@@ -48,13 +48,13 @@ static inline int shown(struct slice word)
     return (int)(word.n < 80 ? word.n : 80);
 }
 
-/* What stands around a name in a command that the user may copy. */
+/* Returns the quote character to put around a name in a suggested shell command. */
 static inline char quote_of(const char *name)
 {
     return strchr(name, '\'') == NULL ? '\'' : '"';
 }
 
-/* Why text_file_read has failed. */
+/* Returns the message for an error of text_file_read. */
 const char *cli_unreadable(enum di_err err);
 
 /*
@@ -63,7 +63,7 @@ const char *cli_unreadable(enum di_err err);
  */
 const char *nearest_word(struct slice word, const char *const *candidates, size_t count);
 
-/* Appends text to go between '...' in a shell, with a backslash before characters of special. */
+/* Escapes text for use inside '...' in a shell. Each character in `special` gets a backslash. */
 void cli_append_quoted(struct buf *out, const char *text, const char *special);
 
 #endif

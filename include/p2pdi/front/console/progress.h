@@ -1,6 +1,6 @@
 /*
- * The progress bar of `p2pdi get`: one line, redrawn at most ten times a second. Without a terminal
- * it only says when nothing comes.
+ * Draws the progress bar of `p2pdi get`: one line, at most ten times a second. Without a terminal
+ * it only reports a stalled download.
  */
 #ifndef P2PDI_CONSOLE_PROGRESS_H
 #define P2PDI_CONSOLE_PROGRESS_H
@@ -16,12 +16,12 @@
 
 /* Is standard error a terminal that can redraw a line? */
 bool progress_is_wanted(void);
-/* The size of that terminal, or 80 x 24 if it is unknown. */
+/* Gives the size of the terminal of standard error, or 80 x 24 if it is unknown. */
 void progress_terminal_size(size_t *columns, size_t *rows);
 
 struct progress_sum {
     uint64_t bytes;
-    double documents; /* with fractions */
+    double documents; /* a partly downloaded document counts as a fraction */
 };
 
 struct progress {
@@ -29,16 +29,17 @@ struct progress {
     struct lock lock; /* guards what follows */
     struct cond wake;
     bool stop;
-    size_t finished; /* done or failed */
+    size_t finished; /* downloads that have succeeded or failed */
     uint64_t bytes;
-    size_t total;               /* this and the next ones: only for the thread that draws */
-    uint64_t shown;             /* bytes */
-    struct progress_sum before; /* the most that unfinished documents had from earlier tries */
-    uint64_t came;              /* changes when anything comes, */
-    int64_t moved_us;           /* the last time then */
-    bool is_told;               /* that nothing has come since */
+    /* Only the drawing thread uses the fields from here to has_bar. */
+    size_t total;
+    uint64_t shown;             /* the highest count of bytes shown so far */
+    struct progress_sum before; /* the largest amount that was resumed from earlier attempts */
+    uint64_t came;              /* a counter that changes whenever data arrives */
+    int64_t moved_us;           /* when data last arrived */
+    bool is_told;               /* the current stall has been reported */
     bool has_bar;
-    struct events *events; /* the rest is constant */
+    struct events *events; /* this field and those below are constant */
     struct peer *peer;
     int64_t start_us;
 };
@@ -52,20 +53,21 @@ void progress_fini(struct progress *p);
 /* Counts finished documents. Any thread. */
 void progress_on_event(struct progress *p, const struct peer_event *ev);
 /*
- * Returns the bytes to show if unfinished documents have so many. It never falls, even if a
- * document fails after a part has come. Only for the thread that draws.
+ * Returns the byte count to show; `running` is the bytes received of unfinished documents. The
+ * result never falls, even if a partial download fails. Only the drawing thread may call it.
  */
 uint64_t progress_bytes(struct progress *p, uint64_t running);
 
 struct progress_state {
     size_t finished, total;
-    struct progress_sum here, before; /* before: the part of here from earlier tries */
+    /* `here` is all that was received; `before` is the part from earlier attempts. */
+    struct progress_sum here, before;
     int64_t elapsed_us;
     struct outlook outlook;
-    char awaited[ADDR_TEXT_SIZE]; /* the holder that keeps everything waiting; empty: none does */
+    char awaited[ADDR_TEXT_SIZE]; /* the holder that the download has stalled on; empty: no stall */
     int64_t silent_us;
 };
-/* Formats the line, which gets narrower than columns. Any thread. */
+/* Formats the progress line, narrower than `columns`. Any thread. */
 #define PROGRESS_LINE_SIZE 256
 void progress_format(char out[PROGRESS_LINE_SIZE], size_t columns, const struct progress_state *s);
 

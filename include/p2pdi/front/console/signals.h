@@ -11,8 +11,8 @@
 #include <stdbool.h>
 
 /*
- * Call it before any other thread starts. Ignores SIGPIPE, SIGHUP if nohup did that, and in the
- * background what the terminal sends to stop a process that writes to it.
+ * Starts the signal thread. Call it before any other thread starts. It ignores SIGPIPE, leaves
+ * SIGHUP ignored under nohup, and ignores SIGTTOU if the process is in the background.
  */
 enum di_err signals_start(void) DI_MUST_CHECK;
 void signals_stop(void);
@@ -21,7 +21,7 @@ bool signals_in_background(int fd);
 
 /* The exit code of the first signal, 130 or 143; 0: none has come. Any thread. */
 int signals_exit_code(void);
-/* The same, but code if no signal has come. */
+/* Returns the exit code of the first signal, or `code` if no signal has come. */
 enum cli_exit signals_exit_or(enum cli_exit code);
 /* Makes signals_exit_or ignore signals from now on, because the command has done its work. */
 void signals_keep_exit_code(void);

@@ -26,7 +26,10 @@ struct peer_table {
 /* Adds a row. A visitor for peer_walk_peers and the like; arg is the table. */
 bool peer_table_add(void *arg, const struct wire_peer_row *row);
 void peer_table_fini(struct peer_table *t);
-/* Sorts by peer id. The text has the columns of the original program, if the terminal has room. */
+/*
+ * Sorts by peer id and appends the table. If the terminal has room, the text has the same columns
+ * as the original P2P-DI program.
+ */
 void peer_table_format(struct peer_table *t, const struct events *e, struct buf *out);
 
 /* ---- index ----------------------------------------------------------------------------------- */
@@ -37,24 +40,24 @@ struct index_row {
     enum pattern_grade grade;
 };
 
-/* Begin with only pattern set. */
+/* A table of documents and their holders. Initialise it with zeros, except for `pattern`. */
 struct index_table {
-    struct slice pattern;        /* only documents that fit are added; n 0: all. Borrowed */
+    struct slice pattern;        /* borrowed; only matching documents are added; empty: all */
     const struct briefs *briefs; /* years and statuses; NULL: not shown. Borrowed */
     struct index_row *rows;      /* owned */
     size_t count, cap;
     bool failed;
 };
 void index_table_fini(struct index_table *t);
-/* Adds a row. It is a visitor, and arg is the table. */
+/* Adds a row if the entry matches the pattern. A visitor for a walk of the index; arg is the table. */
 bool index_table_add(void *arg, const struct rfc_entry *e);
 /*
- * Lets the titles that fit these words best come first. On a terminal it drops the others, and returns
- * how many documents those are.
+ * Grades each title by how well it matches the words, so that the best sort first. On a terminal it
+ * drops all rows of a worse grade, and returns the number of dropped documents.
  */
 size_t index_table_grade(struct index_table *t, struct slice words);
 /*
- * Sorts, and returns how many different documents there are. The text has a line for each version
+ * Sorts, and returns how many different documents there are. The text has a line for each edition
  * of a document, with the ids of its holders, or their addresses if peers does not have them; it is
  * empty if there are no rows. The events are an `entry` for each holder of each document, then
  * `index`.

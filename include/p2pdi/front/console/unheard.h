@@ -6,11 +6,17 @@
 
 #define UNHEARD_SERVER_HANGS "a registration server accepts connections, but does not answer"
 
-/* Prints nothing without --json. role: "peer" or "server". */
+/*
+ * Prints the JSON event `unheard` for a machine that did not answer, if --json is set. role is
+ * "peer" or "server".
+ */
 void unheard_print_event(struct events *e, const char *role, const char *name);
-/* Warns, also with -q, and prints the event for --json. */
+/* Warns that a server did not answer, also with -q. With --json it prints the event, too. */
 void unheard_tell_server(struct events *e, const char *name, enum di_err why);
-/* Does that for each server whose list the peer lacks. Returns whether one of them hangs. */
+/*
+ * Warns of each server that has sent no list of peers. Returns whether one of them accepts
+ * connections but does not answer.
+ */
 bool unheard_tell_servers(struct events *e, struct peer *peer);
 
 #endif
