@@ -1,4 +1,7 @@
-/* See active_peers.h. Main thread; threads "ask N" ask several servers or peers at once. */
+/*
+ * Asks the servers for their peers, and falls back on the peers remembered from an earlier run.
+ * Main thread; threads "ask N" ask several servers or peers at once.
+ */
 #include "p2pdi/front/setup/active_peers.h"
 
 #include "p2pdi/front/console/signals.h"
@@ -24,7 +27,7 @@
 static const struct limits {
     enum answer_wait server;
     bool asks_remembered;
-    enum answer_wait remembered; /* for one of the remembered peers to answer */
+    enum answer_wait remembered; /* how long to wait for a remembered peer to answer */
     uint64_t sample;
 } limits[] = {
     [PEERS_FOR_LIST] = {.server = WAIT_CALL},
@@ -42,27 +45,27 @@ struct asking {
     struct at_once all;
     int64_t start_us, peers_until_us;
     struct server {
-        char name[NAME_SIZE]; /* under which its list is remembered */
+        char name[NAME_SIZE]; /* the key under which the server's list is saved */
         struct addr addr;     /* a server with several addresses has an entry for each */
         struct peer_table peers;
         enum di_err err;
-        size_t word; /* its place in --rs */
+        size_t word; /* the index of this server in the list of --rs */
     } servers[PEER_RS_MAX];
     size_t count;
-    struct slice words[PEER_RS_MAX]; /* of --rs */
+    struct slice words[PEER_RS_MAX]; /* the comma-separated items of --rs */
     size_t word_count;
     struct peer_table remembered;
 
     struct lock lock; /* guards all below */
     struct cond changed;
-    size_t failed;              /* servers */
-    bool is_heard[PEER_RS_MAX]; /* for each word: at one of its addresses */
+    size_t failed;              /* server addresses whose request has failed */
+    bool is_heard[PEER_RS_MAX]; /* for each item of --rs: one of its addresses has answered */
     bool has_list;
-    bool is_refused; /* a server has turned the key down, so it is not down itself */
-    bool has_peer;   /* a remembered one has answered */
+    bool is_refused; /* a server has rejected the network key, so that server is running */
+    bool has_peer;   /* a remembered peer has answered */
 };
 
-/* ---- what is remembered ---------------------------------------------------------------------- */
+/* ---- remembered peers ------------------------------------------------------------------------ */
 
 static void remember(const struct options *o, const struct server *s)
 {
@@ -92,7 +95,7 @@ static void recall(struct asking *a, const char *server)
         recent_peers_load(&(struct recent_peers){options_text(a->options, OPT_STATE), server, key});
     const struct slice text = slice_of(rows != NULL ? rows : "");
     while (wire_peer_rows_next(&cursor, text, &row)) {
-        row.reachable = WIRE_REACHABLE_UNKNOWN; /* so nobody waits long for it */
+        row.reachable = WIRE_REACHABLE_UNKNOWN; /* so that a connection gets only a short timeout */
         (void)peer_table_add(&a->remembered, &row);
     }
     free(rows);
@@ -103,7 +106,7 @@ static bool may_recall(const struct asking *a)
     return a->limits->asks_remembered && a->where->may_recall;
 }
 
-/* Resolves --rs, and recalls the lists also of servers whose names do not resolve. */
+/* Resolves --rs, and loads each server's remembered peers, even if its name does not resolve. */
 static void list_servers(struct asking *a, struct problem *p)
 {
     const struct where *w = a->where;
@@ -160,7 +163,7 @@ static void ask_server(struct asking *a, struct server *s)
         at_once_enough(&a->all);
 }
 
-/* The question tells nothing about this machine, and its answer is short. */
+/* Probes remembered peer i. The request reveals nothing about this machine, and has a short answer. */
 static void ask_peer(void *arg, size_t i)
 {
     struct asking *a = arg;
@@ -181,7 +184,10 @@ static void ask_peer(void *arg, size_t i)
         cancel(a);
 }
 
-/* The servers are still awaited meanwhile: on a slow line they answer before any peer does. */
+/*
+ * Gives the servers a head start, and then probes the remembered peers. The requests to the servers
+ * go on: on a slow link they answer before any peer does.
+ */
 static void ask_remembered(struct asking *a)
 {
     const struct rtt *d = asker_rtt(a->asker);
@@ -208,7 +214,10 @@ static void ask(void *arg, size_t i)
         ask_remembered(a);
 }
 
-/* Returns what depends on the other servers, once one has answered. */
+/*
+ * Returns how much the other servers' answers matter once one server has answered. That sets how
+ * long they are awaited.
+ */
 static enum stake stake_of(const struct asking *a, const struct peers_question *q)
 {
     if (q->purpose == PEERS_FOR_DOWNLOAD || a->word_count < 2 ||
@@ -261,7 +270,7 @@ static void merge_lists(const struct asking *a, struct peer_table *out)
 static void name_unheard(const struct asking *a, struct events *e)
 {
     for (size_t word = 0; word < a->word_count; word++) {
-        enum di_err err = DI_NOT_FOUND; /* its name does not resolve */
+        enum di_err err = DI_NOT_FOUND; /* stays so if the server's name does not resolve */
         char name[NAME_SIZE];
 
         for (const struct server *s = a->servers; s < a->servers + a->count; s++)

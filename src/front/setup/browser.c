@@ -1,4 +1,4 @@
-/* The addresses of the pages, and the user's browser. Main thread. */
+/* Builds the URL of the web pages, and starts the user's browser. Main thread. */
 #include "p2pdi/front/setup/browser.h"
 
 #include "p2pdi/front/console/input.h"
@@ -36,7 +36,10 @@ bool browser_site(const struct addr *listens, bool for_team, char out[BROWSER_SI
     return true;
 }
 
-/* How long is the path of a program with which the text begins, blanks and all? 0: there is none. */
+/*
+ * Returns the length of the path of an existing file at the start of the text, or 0. The path may
+ * contain blanks.
+ */
 static size_t measure_path(const char *text)
 {
     char path[PATH_MAX];
@@ -51,8 +54,9 @@ static size_t measure_path(const char *text)
 }
 
 /*
- * Appends the words of the first command, each with a NUL, and returns where it ends. Quotes, or a
- * backslash before it, keep a blank or colon in its word. The address stands for "%s", or comes last.
+ * Splits the first of the colon-separated commands into NUL-terminated words, and returns where the
+ * command ends. Quotes or a backslash protect a blank or colon. The address replaces "%s", or else
+ * becomes the last word.
  */
 static const char *split_command(const char *p, const char *address, struct buf *out)
 {
@@ -94,7 +98,10 @@ static bool is_set(const char *variable)
     return value != NULL && *value != '\0';
 }
 
-/* A browser in a window outlives our Ctrl-C. One in the terminal needs that terminal. */
+/*
+ * Runs a browser and waits for it. A graphical browser gets its own session, to survive our Ctrl-C.
+ * A text browser stays in ours, because it needs the terminal.
+ */
 static bool run(const char *const argv[])
 {
     const struct program_setup setup = {.own_session =
@@ -128,7 +135,7 @@ static bool run_command(const char **commands, const char *address)
     return is_shown;
 }
 
-/* Tries commands between colons, as man(1) takes them. */
+/* Tries each command of a colon-separated list, as man(1) does with $BROWSER. */
 static bool run_any(const char *commands, const char *address)
 {
     while (commands != NULL && *(commands += strspn(commands, ": \t")) != '\0')
@@ -137,7 +144,7 @@ static bool run_any(const char *commands, const char *address)
     return false;
 }
 
-/* The last two are for WSL. Its explorer.exe does not open an address with a query. */
+/* wslview and rundll32.exe are for WSL, where explorer.exe cannot open a URL with a query. */
 bool browser_show(const char *address)
 {
     return run_any(getenv("BROWSER"), address) ||

@@ -1,4 +1,4 @@
-/* See drafts.h. */
+/* Recognises arguments that name files, such as Internet-Drafts, and reads them. Main thread. */
 #include "p2pdi/front/setup/drafts.h"
 
 #include "p2pdi/common/base/text_file.h"
@@ -16,7 +16,7 @@
 
 #define DRAFT_BYTES_MAX ((size_t)16 << 20)
 
-/* The arguments that are named like an RFC, but have another text. */
+/* The arguments whose files are named like an RFC, but differ from that RFC's text. */
 static const char *differing[DRAFTS_MAX];
 
 static bool looks_like_file(struct slice path)
@@ -77,7 +77,10 @@ static const char *why_unread(enum di_err err)
     return err == DI_LIMIT ? "it has more than 16 MiB" : di_err_text(err);
 }
 
-/* A folder, or another format such as rfc9110.html, stands for the RFC. */
+/*
+ * Notes the file in `differing` if its text is not that of the RFC in its name. A folder, or
+ * another format such as rfc9110.html, is taken to mean the RFC.
+ */
 static enum di_err compare_file(struct inquiry *in, void *argument)
 {
     char path[PATH_MAX] = "", *text = NULL;

@@ -1,4 +1,7 @@
-/* Looks at directories and at the state, and says what was decided. Main thread, but for home_remember. */
+/*
+ * Finds and remembers the user's libraries, and tells which one is used. Main thread, except for
+ * home_remember.
+ */
 #include "p2pdi/front/setup/home.h"
 
 #include "p2pdi/front/console/input.h"
@@ -22,7 +25,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* ---- what is there --------------------------------------------------------------------------- */
+/* ---- finding libraries ----------------------------------------------------------------------- */
 
 static bool is_plain_name(const char *name)
 {
@@ -33,7 +36,10 @@ static bool is_plain_name(const char *name)
            slice_equal(end, SLICE("txt"));
 }
 
-/* DI_NOT_FOUND also for a directory without RFCs, such as the mount point of an absent disk. */
+/*
+ * Returns DI_OK if the directory has an RFC. Returns DI_NOT_FOUND if it is missing or has none,
+ * like the mount point of an absent disk.
+ */
 static enum di_err look_for_rfcs(const char *library)
 {
     DIR *dir = opendir(library);
@@ -42,7 +48,7 @@ static enum di_err look_for_rfcs(const char *library)
         has = is_plain_name(e->d_name);
     if (dir != NULL)
         (void)closedir(dir);
-    /* Listing a whole library takes ten times as long as a search. */
+    /* The quick check above usually saves a full listing, which takes as long as ten searches. */
     return has ? DI_OK : library_find_text(library, LAB_RFC_FIRST);
 }
 
@@ -66,7 +72,10 @@ static bool has_directory(const char *path, const char *end)
     return access(start, F_OK) == 0 || errno != ENOENT;
 }
 
-/* Any directory above the library that is gone may have been the home. */
+/*
+ * Updates the library's path after the user's home was renamed. Each missing directory above the
+ * library may have been the old home, so the rest of the path is tried below $HOME.
+ */
 static void follow_renamed_home(char library[STATE_PATH_SIZE])
 {
     const char *home = getenv("HOME");
@@ -116,7 +125,7 @@ enum cli_exit home_take_slot(const struct needs *n, const struct options *o, str
 {
     const char *state = options_text(o, OPT_STATE);
     const enum setting_source source = o->set[OPT_STATE].source;
-    /* All computers read the same configuration, so its line `state` counts like the default. */
+    /* Computers that share a home read the same configuration, so `state` in it counts as a default. */
     const bool is_named = source == SOURCE_LINE || source == SOURCE_ENVIRONMENT;
     const enum slot_group group = n->is_server ? SLOTS_OF_SERVERS : SLOTS_OF_PEERS;
     char holder[STATE_HOST_NAME_SIZE];
@@ -146,7 +155,7 @@ static struct candidate_library look_at(const char *library, const char *remembe
 
 static void find_libraries(const struct options *o, const char *state, struct facts *f)
 {
-    /* A user's systemd units ask for this: nobody has chosen the directory in which they run. */
+    /* The systemd user units set this variable, because their working directory is arbitrary. */
     const char *value = getenv("P2PDI_REMEMBERED");
     f->takes_remembered = value != NULL && strcmp(value, "yes") == 0;
     (void)state_running_find(

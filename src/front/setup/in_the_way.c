@@ -30,9 +30,9 @@ enum {
 };
 
 struct process_facts {
-    char terminal[TERMINAL_SIZE]; /* such as "pts/3"; "": it has none */
+    char terminal[TERMINAL_SIZE]; /* such as "pts/3"; "": the process has no terminal */
     bool is_suspended;
-    bool is_background_job; /* of a shell, so `fg` brings it back */
+    bool is_background_job; /* a shell's background job, which `fg` brings back */
 };
 
 static void name_terminal(dev_t device, char out[TERMINAL_SIZE])
@@ -51,7 +51,7 @@ static void name_terminal(dev_t device, char out[TERMINAL_SIZE])
     }
 }
 
-/* Is there a /proc that counts processes as this one does? A sandbox may show that of its host. */
+/* Does /proc belong to this process's PID namespace? A sandbox may show the /proc of its host. */
 static bool has_own_proc(void)
 {
     char self[16] = "";
@@ -94,7 +94,10 @@ static struct process_facts look_at(pid_t id)
     return facts;
 }
 
-/* Can `p2pdi top` show the program that has this directory? Not a peer that has a terminal. */
+/*
+ * Can `p2pdi top` attach to the program that has locked dir? It cannot if that is a peer with a
+ * terminal.
+ */
 static bool has_viewers(const char *dir)
 {
     int fd = -1;
@@ -131,7 +134,7 @@ struct in_the_way in_the_way_describe(const char *dir)
     const char *sudo = kill(id, 0) != 0 && errno == EPERM ? "sudo " : "";
 
     advise(&other, "%skill %d", sudo, (int)id);
-    if (facts.is_suspended) /* it sees the first signal only when it goes on */
+    if (facts.is_suspended) /* a stopped process handles SIGTERM only after SIGCONT */
         advise(&other, " && %skill -CONT %d", sudo, (int)id);
     advise(&other, ", which ends it; or ");
     (void)snprintf(other.name, sizeof other.name, " (process %d%s%s%s)", (int)id,

@@ -1,4 +1,4 @@
-/* See inquiry.h. */
+/* Runs a command's look-ups, and explains missing or incomplete answers. Main thread. */
 #include "p2pdi/front/setup/inquiry.h"
 
 #include "p2pdi/front/console/output.h"
@@ -21,7 +21,7 @@
 
 #define REDRAW_US (100 * CLOCK_US_PER_MS)
 #define MANY_TEXTS 300 /* indexing so many takes about a second */
-#define ABSENT_MAX 8   /* of more numbers, none is looked up */
+#define ABSENT_MAX 8   /* the most numbers that inquiry_tell_absent looks up */
 
 static bool is_interrupted(void)
 {
@@ -85,7 +85,7 @@ void inquiry_find_peers(struct inquiry *q, enum consult_need need)
     if (q->has_looked || options_flag(o, OPT_CLASSIC))
         return;
     q->has_looked = true;
-    /* Looking through the network would delay every answer of a library that is used alone. */
+    /* Searching the network for a server would delay every answer of a stand-alone library. */
     if (!q->has_texts || options_flag(o, OPT_DISCOVER))
         nearby_server(q->where, q->events);
     const struct peers_question question = {need == CONSULT_NEEDED ? PEERS_FOR_ANSWER
@@ -137,7 +137,10 @@ static enum di_err begin(struct inquiry *q)
     return consult_new(&cfg, &q->consult);
 }
 
-/* A struct consult that was cancelled stays so, and takes the peers that it waited for as silent. */
+/*
+ * Replaces a cancelled struct consult: it would stay cancelled, and treat the peers that it waited
+ * for as unresponsive.
+ */
 void inquiry_end_wait(struct inquiry *q)
 {
     struct consult *old = q->consult;
@@ -235,7 +238,7 @@ void inquiry_note(struct inquiry *q, const struct consult_gaps *gaps)
         memcpy(q->old_index, gaps->old_index, sizeof q->old_index);
     for (size_t i = 0; i < gaps->count; i++) {
         if (gaps->old_index[0] != '\0' && strstr(gaps->sentences[i], gaps->old_index) != NULL)
-            continue; /* a command says that more briefly */
+            continue; /* inquiry_tell_gaps has a shorter sentence for an old index */
         const char *same = next_gap(q, NULL);
         while (same != NULL && strcmp(same, gaps->sentences[i]) != 0)
             same = next_gap(q, same);
@@ -250,7 +253,7 @@ void inquiry_close(struct inquiry *q, struct consult_rfc *doc)
     consult_close(doc);
 }
 
-/* A caveat is no warning. But `check` and an assistant's answer have it even with -q. */
+/* Prints a caveat as a remark, which -q hides. `check` and an MCP client get it even with -q. */
 static void tell_caveat(struct inquiry *q, const char *caveat)
 {
     if (q->is_cancelled != NULL || (q->where->needs->judges && q->events->level == EVENTS_QUIET))
@@ -331,7 +334,7 @@ enum cli_exit inquiry_nobody(struct inquiry *q, const struct consult_gaps *gaps,
     return events_fail(q->events, CLI_EXIT_NOBODY, hint, why, "%s", what);
 }
 
-/* With --trust, and no text was found. */
+/* Reports why no text of the RFC was found, when --trust is in force. */
 static enum cli_exit fail_by_list(struct events *e, uint32_t rfc, enum consult_listing listing)
 {
     const bool is_wanted = listing == CONSULT_ALLOWED;
@@ -348,7 +351,10 @@ static enum cli_exit fail_by_list(struct events *e, uint32_t rfc, enum consult_l
         "cannot read RFC %u", rfc);
 }
 
-/* Says so if the library has a file of that RFC's name, and cannot use it. */
+/*
+ * Reports a file in the library that has the RFC's name but is unusable. Returns whether there is
+ * one.
+ */
 static bool tell_left_out(const struct inquiry *q, uint32_t rfc)
 {
     char path[STATE_PATH_SIZE], why[UNUSABLE_WHY_SIZE];

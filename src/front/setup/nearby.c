@@ -1,4 +1,4 @@
-/* Asks the network, tells what it found, and asks the user where that is needed. */
+/* Searches the local network for servers, and asks the user before it trusts one. Main thread. */
 #include "p2pdi/front/setup/nearby.h"
 
 #include "p2pdi/front/console/input.h"
@@ -23,7 +23,7 @@ static void cancel(void *arg)
     net_waker_wake(arg);
 }
 
-/* A signal ends the wait. */
+/* Searches the local network for servers. A signal ends the wait. */
 static void ask_network(struct found *out)
 {
     struct net_waker *waker = NULL;
@@ -36,7 +36,7 @@ static void ask_network(struct found *out)
     net_waker_free(waker);
 }
 
-/* What somebody looks for is nothing for strangers to know. */
+/* Asks whether search words may go to the peers of a discovered server, which may be strangers. */
 static bool agrees_to_words(const struct where *w, struct events *e, const char *rs)
 {
     if (!w->facts->can_ask) {
@@ -69,7 +69,7 @@ static void name_others(struct events *e, const struct found *f)
     buf_fini(&text);
 }
 
-/* Is the server of this machine there, which --rs means by default? Loopback tells at once. */
+/* Does a server listen at the default address of --rs? That is loopback, so the check is quick. */
 static bool one_runs_here(const struct where *w)
 {
     struct addr here;
@@ -135,7 +135,7 @@ void nearby_server(struct where *w, struct events *e)
                       "`p2pdi rs` starts one, --rs names one elsewhere.\n"
                       "If one runs, a firewall here or there may drop the search: use --rs then");
     }
-    /* A server may start after the peer, and move. */
+    /* The peer keeps searching, since a server may start later or change its address. */
     if (w->needs->peer.is_own && w->wants_found)
         snprintf(f->found, sizeof(f->found), "%s", FIND_ANY);
     where_update(w);

@@ -1,4 +1,4 @@
-/* From --key and --web to the keys of the process. Main thread. */
+/* Applies the options --key and --web to the process. Main thread. */
 #include "p2pdi/front/setup/network_key.h"
 
 #include "p2pdi/common/net/keys.h"
@@ -13,7 +13,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-/* Tells what a browser or a word processor has saved in place of keys. NULL: nothing of that kind. */
+/* Returns a message if the key file is a web page or a word processor's document; else NULL. */
 static const char *why_no_text(const char *path)
 {
     char bytes[2 * NO_TEXT_HEAD_BYTES];
@@ -30,7 +30,10 @@ static const char *why_no_text(const char *path)
     return seen.head_len > 0 ? no_text_why(&seen) : NULL;
 }
 
-/* A container's secret is on a read-only mount, or belongs to root. */
+/*
+ * Can the user change the file's mode? A container's secret is on a read-only mount, or belongs to
+ * root.
+ */
 static bool may_chmod(const char *path)
 {
     struct statvfs disk;
@@ -120,7 +123,7 @@ enum cli_exit network_key_begin(const struct needs *n, const struct options *o, 
 
     if (err != DI_OK)
         return network_key_fail(e, path, err, why);
-    /* Others serve only for a moment, or not at all. */
+    /* Only servers and long-running peers announce the key: other commands serve briefly or never. */
     if ((n->is_server || n->peer.is_own) && network_key_describe(text))
         events_say(e, "%s", text);
     return CLI_EXIT_OK;

@@ -1,4 +1,4 @@
-/* See related.h. */
+/* Expands series, collects references and finds successors for `get`. Main thread, and "successors". */
 #include "p2pdi/front/setup/related.h"
 
 #include "p2pdi/front/console/event_format.h"
@@ -14,12 +14,15 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define FEW 32      /* of more RFCs nobody reads the successors */
-#define ASKED_MAX 8 /* peers that are asked for them */
+#define FEW 32      /* a get with more numbers or ranges looks up no successors */
+#define ASKED_MAX 8 /* the most peers that are asked for successors */
 
 /* ---- series ---------------------------------------------------------------------------------- */
 
-/* Takes the line up to the end of its first series; *before is what precedes that. */
+/*
+ * Finds the first series, such as "bcp 14", and moves *line past it. *before gets the text before
+ * the series. Returns false if there is none.
+ */
 static bool take_series(struct slice *line, struct slice *before, struct briefs_question *q)
 {
     *before = *line;
@@ -110,7 +113,7 @@ void related_tell_absent(struct where *w, struct peer *peer, struct events *e, s
 
 struct citing {
     const struct batch_command *asked;
-    struct number_set rfcs; /* that were asked for, and are here */
+    struct number_set rfcs; /* the requested RFCs that the library has */
 };
 
 static bool is_asked(const struct batch_command *c, uint32_t rfc)
@@ -129,7 +132,10 @@ static bool see_entry(void *arg, const struct rfc_entry *e)
     return true;
 }
 
-/* Adds what the text cites. *is_undivided: it calls some references neither normative nor not. */
+/*
+ * Adds the RFC's references to `cited`. Sets *is_undivided if it skips one that is marked neither
+ * normative nor informative.
+ */
 static enum di_err add_cited(struct consult *c, uint32_t rfc, enum references which,
                              struct number_set *cited, bool *is_undivided)
 {
@@ -143,7 +149,8 @@ static enum di_err add_cited(struct consult *c, uint32_t rfc, enum references wh
         else if (r->rfc != 0 && r->kind != RFC_INFORMATIVE)
             *is_undivided = true;
     }
-    if (err == DI_OK && doc.text_err != DI_NOT_FOUND) /* else it is here in another format */
+    /* DI_NOT_FOUND is no error: the library has the RFC in another format than text. */
+    if (err == DI_OK && doc.text_err != DI_NOT_FOUND)
         err = doc.text_err;
     consult_close(&doc);
     return err;
@@ -230,7 +237,7 @@ static void find_successors(void *arg)
                                        .is_cancelled = is_stopped};
     struct consult *c = NULL;
     struct consult_gaps gaps;
-    if (consult_new(&cfg, &c) == DI_OK) /* what is known when the time is up will do */
+    if (consult_new(&cfg, &c) == DI_OK) /* a partial result will do if the time runs out */
         (void)!consult_briefs(c, &(struct briefs_question){.rfcs = &s->rfcs}, &s->briefs, &gaps);
     consult_free(c);
     lock_acquire(&s->lock);
@@ -261,7 +268,7 @@ static void tell_one(struct events *e, uint32_t rfc, const struct number_set *cu
         if (is_unchecked)
             json_bool(&out, "unchecked", true);
         event_json_end(&out);
-        (void)!events_table(e, &out, true); /* the download counts, not this hint */
+        (void)!events_table(e, &out, true); /* a lost hint does not fail the download */
     } else {
         for (size_t i = 0; i < current->count; i++)
             buf_printf(&out, " %u", current->at[i]);

@@ -1,4 +1,4 @@
-/* From --trust to the list of the process. Main thread. */
+/* Applies --trust to the process, and finds files that are not signed yet. Main thread. */
 #include "p2pdi/front/setup/signed_list.h"
 
 #include "p2pdi/front/setup/setup.h"
@@ -17,9 +17,9 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define NAMED_MAX 3 /* of the files that are not signed */
+#define NAMED_MAX 3 /* the most unsigned files that a warning names */
 
-/* library: may be NULL, and a peer may yet make it. */
+/* Loads the library's signed list, with --trust. The library may be NULL, or not exist yet. */
 static void look_for_list(const char *library)
 {
     const int dir_fd =
@@ -34,7 +34,7 @@ static void look_for_list(const char *library)
 void signed_list_look(const struct where *w)
 {
     look_for_list(w->second);
-    look_for_list(w->library); /* `top` learns of its library later */
+    look_for_list(w->library); /* NULL for `top`, which learns its library later */
 }
 
 enum cli_exit signed_list_begin(const struct where *w, struct events *e)

@@ -1,7 +1,7 @@
 /*
- * Keeps the note "moved" in the default state directory. Its three lines have XDG_STATE_HOME,
- * XDG_CONFIG_HOME, and what protects the user there. The last counts only if that place is gone.
- * Main thread.
+ * Keeps the file "moved" in the default state directory. Its first two lines have XDG_STATE_HOME
+ * and XDG_CONFIG_HOME. The third says whether that configuration has a key or `trust`; it is used
+ * only if the configuration is gone. Main thread.
  */
 #include "p2pdi/front/setup/state_moved.h"
 
@@ -26,7 +26,7 @@ enum place { PLACE_STATE, PLACE_CONFIG, PLACE_COUNT };
 
 static const struct {
     const char *variable, *below_home;
-    const char *files[2]; /* a place with one of these is in use */
+    const char *files[2]; /* the directory is in use if it has one of these files */
 } places[PLACE_COUNT] = {
     [PLACE_STATE] = {"XDG_STATE_HOME", ".local/state", {"p2pdi/home", "p2pdi/home"}},
     [PLACE_CONFIG] = {"XDG_CONFIG_HOME", ".config", {"p2pdi/config", "p2pdi/key"}},
@@ -34,15 +34,16 @@ static const struct {
 
 struct note {
     char text[NOTE_SIZE];
-    const char *lines[PLACE_COUNT + 1]; /* "": that place was not moved */
+    /* The lines of the file; "" for a directory that was not moved. */
+    const char *lines[PLACE_COUNT + 1];
 };
 
-/* By the caller of the program. It is constant after state_moved_begin. */
+/* Which XDG variables were set when the program started. Constant after state_moved_begin. */
 static bool is_given[PLACE_COUNT];
 
 /*
- * sudo and su may leave the HOME of the caller. Its files are not for this user to read, nor should
- * new ones there belong to this user. A home that belongs to root, as in containers, is anybody's.
+ * sudo and su may keep the calling user's HOME. This user should neither read the files there nor
+ * create new ones. A home that belongs to root, as in containers, is accepted for any user.
  */
 void state_moved_find_home(void)
 {
@@ -111,8 +112,8 @@ static void load(struct note *n)
 
 struct protection {
     bool has_key, has_trust;
-    bool is_special;    /* other commands may have another `trust` */
-    bool is_unreadable; /* the configuration is, so it may have both */
+    bool is_special;    /* the `trust` of this command need not be that of other commands */
+    bool is_unreadable; /* the configuration cannot be read, so it may have a key and `trust` */
 };
 
 static struct protection protection_of(const struct options *o)
@@ -127,7 +128,10 @@ static struct protection protection_of(const struct options *o)
         .is_special = !option_applies(OPT_TRUST, o->command) || o->set[OPT_TRUST].for_command};
 }
 
-/* Reads what the configuration below dir gives that command. p says why it is unreadable. */
+/*
+ * Reads whether the configuration below dir gives the command a key or `trust`. If it is
+ * unreadable, p says why.
+ */
 static struct protection read_protection(const char *dir, enum command c, struct problem *p)
 {
     struct protection found = {.has_key = true, .has_trust = true, .is_unreadable = true};
@@ -142,7 +146,7 @@ static struct protection read_protection(const char *dir, enum command c, struct
     return found;
 }
 
-/* Has the default state directory more than the note and the locks, such as a server's records? */
+/* Does the default state directory hold real state, besides the file "moved" and the lock files? */
 static bool has_default_state(void)
 {
     char path[STATE_PATH_SIZE];
@@ -158,7 +162,10 @@ static bool has_default_state(void)
     return has;
 }
 
-/* Does the command use the noted place? What lies at the default one wins. */
+/*
+ * Should the command use the directory that an earlier command has noted? Not if the default
+ * directory is in use.
+ */
 static bool follows(enum command c, enum place p, const char *noted)
 {
     char usual[STATE_PATH_SIZE];
@@ -193,7 +200,7 @@ static bool is_unsaid(const struct options *o, enum option_id id)
            o->set[id].source != SOURCE_ENVIRONMENT;
 }
 
-/* Returns what of that protection the options lack; NULL: nothing. */
+/* Returns "the key" or "`trust`" if `noted` has that and the options lack it; else NULL. */
 static const char *find_dropped(const struct options *o, struct protection noted)
 {
     const struct protection none = {0}, kept = noted.is_unreadable ? none : protection_of(o);
@@ -243,7 +250,7 @@ const char *state_moved_missing(const struct options *o)
     return find_dropped(o, noted) != NULL ? places[PLACE_CONFIG].variable : NULL;
 }
 
-/* Returns the value of a variable if it names another place than the default one. */
+/* Returns the value of the XDG variable, or "" if that names the default directory. */
 static const char *moved_to(enum place p)
 {
     char usual[STATE_PATH_SIZE];
@@ -263,7 +270,7 @@ void state_moved_note(enum command c)
     load(&before);
     for (enum place p = 0; p < PLACE_COUNT; p++) {
         now[p] = is_given[p] ? moved_to(p) : before.lines[p];
-        /* A try with an empty directory does not replace the user's own. */
+        /* A trial run with an empty directory does not replace the directory noted before. */
         if (*now[p] != '\0' && *before.lines[p] != '\0' && !is_in_use(p, now[p]))
             now[p] = before.lines[p];
     }
@@ -281,7 +288,7 @@ void state_moved_note(enum command c)
     if (!find_note_directory(dir) ||
         (access(dir, F_OK) != 0 && !is_in_use(PLACE_STATE, now[PLACE_STATE]) &&
          !is_in_use(PLACE_CONFIG, now[PLACE_CONFIG])))
-        return; /* there is nothing to find */
+        return; /* no moved files exist that a later command would need to find */
     if (strcmp(text, "\n\n") == 0)
         state_note_forget(dir, NOTE);
     else if (!state_note_load(dir, NOTE, old, sizeof(old)) || strcmp(old, text) != 0)

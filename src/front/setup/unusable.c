@@ -6,12 +6,12 @@
 #include <string.h>
 
 struct review {
-    const char *wanted; /* the only name that counts; NULL: all do */
+    const char *wanted; /* the file name to look for; NULL: any */
     size_t left_out;
-    char name[200], why[UNUSABLE_WHY_SIZE]; /* of one that is left out */
+    char name[200], why[UNUSABLE_WHY_SIZE]; /* one unusable file, as an example */
 };
 
-/* A file that is named like an RFC makes the better example. */
+/* Counts an unusable file, and keeps one as an example, preferably one with "rfc" in its name. */
 static void note_left_out(void *arg, const char *name, const char *why)
 {
     struct review *r = arg;

@@ -1,4 +1,4 @@
-/* The table of what each command needs, and the one function that decides by it. Pure. */
+/* Chooses a command's libraries and servers, by a table of what each command needs. Pure. */
 #include "p2pdi/front/setup/where.h"
 
 #include <string.h>
@@ -11,7 +11,7 @@ static const struct needs table[COMMAND_COUNT] = {
     [COMMAND_LS] = {.library = LIBRARY_READ, .skips_texts = true},
     [COMMAND_CHECK] = {.library = LIBRARY_READ, .judges = true},
     [COMMAND_DIFF] = {.library = LIBRARY_READ},
-    [COMMAND_MCP] = {.library = LIBRARY_READ}, /* each tool says whether it sends words */
+    [COMMAND_MCP] = {.library = LIBRARY_READ}, /* cmd_mcp sets sends_words for each tool call */
     [COMMAND_STATUS] = {.library = LIBRARY_READ, .names_libraries = true},
     [COMMAND_OPEN] =
         {.library = LIBRARY_READ,
@@ -56,7 +56,10 @@ static enum library_use use_of(const struct where *w)
     return options_flag(w->options, OPT_REPAIR) ? LIBRARY_WRITTEN : w->needs->library;
 }
 
-/* Only the command line and the environment go before the running peer. */
+/*
+ * Does the command use the running peer's library? A look-up does, unless the command line or the
+ * environment names a library.
+ */
 static bool follows_peer(const struct where *w)
 {
     const enum setting_source source = w->options->set[OPT_SHARE].source;
@@ -76,7 +79,10 @@ static void choose_for_writing(struct where *w, const struct candidate_library *
                                                               : WHERE_BEGINS_SECOND;
 }
 
-/* The library that lies near stays the first one if it has RFCs. */
+/*
+ * Orders the home library and `near`, which is ./rfcs or the running peer's library. `near` comes
+ * first if it has RFCs.
+ */
 static void choose_for_reading(struct where *w, const struct candidate_library *near)
 {
     const struct facts *f = w->facts;
@@ -121,7 +127,10 @@ static void choose_servers(struct where *w, bool has_agreed)
 
     w->servers = options_text(w->options, OPT_RS);
     w->source = w->options->set[OPT_RS].source == SOURCE_DEFAULT ? SERVERS_DEFAULT : SERVERS_NAMED;
-    /* Other commands are only warned: the user may have deleted the moved files. */
+    /*
+     * If the user's key or `trust` is not found, a look-up asks no server. Other commands only
+     * warn: the user may have deleted those files on purpose.
+     */
     if (w->servers == NULL || (f->missing_variable != NULL && n->library == LIBRARY_READ)) {
         w->servers = NULL;
         w->source = SERVERS_NONE;
@@ -131,7 +140,8 @@ static void choose_servers(struct where *w, bool has_agreed)
         w->servers = f->peer.rs;
         w->source = SERVERS_NAMED;
     } else if (f->found[0] != '\0' && (has_agreed || !n->sends_words || n->peer.lasts)) {
-        w->servers = f->found; /* a search has no use for a server whose peers get no words */
+        /* A search uses a found server only if its words may go to that server's peers. */
+        w->servers = f->found;
         w->source = SERVERS_FOUND;
     }
 }
@@ -152,15 +162,21 @@ struct where where_decide(const struct needs *n, const struct options *o, struct
 
     w.may_look = w.source == SERVERS_DEFAULT && !is_classic && !f->has_searched &&
                  (w.wants_found || !is_told);
-    /* The original's RS never removes a record, and its peers crash once the list is long. */
+    /*
+     * With --classic a short-lived command does not register: the original RS never removes a
+     * record, and the original peers crash on a long list.
+     */
     w.may_offer = is_chosen && use_of(&w) != LIBRARY_READ && !n->peer.is_private &&
                   (n->peer.lasts || !is_classic);
-    /* Anybody in a network can answer the search for a server, unless that takes a key. */
+    /*
+     * Without a key, anybody in the network can pose as a server. So tunnels through a found server
+     * need a key or the user's consent.
+     */
     w.may_tunnel = w.may_offer && !is_classic && option_applies(OPT_TUNNEL, o->command) &&
                    (w.source != SERVERS_FOUND || f->has_agreed || f->has_key);
     w.tunnels = options_text(o, OPT_TUNNEL) != NULL ? options_flag(o, OPT_TUNNEL) : f->has_key;
     w.may_send_words = is_chosen && n->sends_words;
-    /* What somebody looks for is nothing for strangers to know, and only a key tells who is none. */
+    /* Remembered addresses may belong to strangers, so search words go there only with a key. */
     w.may_recall = !n->sends_words || f->has_key;
     return w;
 }

@@ -10,33 +10,37 @@
 
 struct consult;
 
-/* This decides how long the servers may take, and whether remembered peers will do. */
+/*
+ * Why the caller needs peers. It decides the servers' timeout, and whether peers remembered from an
+ * earlier run will do.
+ */
 enum peers_purpose {
-    PEERS_FOR_LIST,     /* only the servers' answer will do */
-    PEERS_FOR_EXTRAS,   /* this library has an answer already */
-    PEERS_FOR_ANSWER,   /* it has none */
-    PEERS_FOR_DOWNLOAD, /* a peer will ask the servers again, and wait for them */
+    PEERS_FOR_LIST,     /* to list the peers: remembered ones will not do */
+    PEERS_FOR_EXTRAS,   /* to add to an answer that the local library has given */
+    PEERS_FOR_ANSWER,   /* to answer what the local library cannot */
+    PEERS_FOR_DOWNLOAD, /* to download: the peer that starts next asks the servers again */
 };
 
 struct peers_question {
     enum peers_purpose purpose;
     bool (*is_cancelled)(void *arg); /* ends the wait as a signal does; may be NULL */
     void *cancelled_arg;
-    struct consult *consult; /* tells whether the library is whole; may be NULL */
-    struct client *
-        *kept; /* PEER_RS_MAX places for the connections that brought lists; may be NULL */
+    struct consult *consult; /* tells whether the local library is complete; may be NULL */
+    /* An array of PEER_RS_MAX that receives the open connections to the servers; may be NULL. */
+    struct client **kept;
 };
 
 enum peers_source {
-    PEERS_OF_SERVER,  /* the merged lists of the servers that answered; others are named */
-    PEERS_REMEMBERED, /* no server answers, but one of these does. They may be strangers. */
-    PEERS_ALONE,      /* there are none: no server is named, and none answers */
-    PEERS_UNKNOWN     /* there are none: the server does not answer, or a signal came */
+    PEERS_OF_SERVER,  /* merged from the servers that answered; the others are reported */
+    PEERS_REMEMBERED, /* no server answers, but a remembered peer does; it may be a stranger */
+    PEERS_ALONE,      /* no peers: no server is configured, and none answers */
+    PEERS_UNKNOWN     /* no peers: the server does not answer, or a signal came */
 };
 
 /*
- * Fills the empty out. Unless the peers are those of a server, p says why; the user is told if they
- * are remembered ones. A signal ends the wait; afterwards signals_notify has no function.
+ * Fills the empty table `out` with the active peers. If no server has listed them, p says why.
+ * Tells the user if it uses remembered peers. A signal ends the wait. Clears the callback of
+ * signals_notify.
  */
 enum peers_source active_peers(const struct where *w, struct events *e,
                                const struct peers_question *q, struct peer_table *out,

@@ -1,4 +1,4 @@
-/* The addresses of the pages, and the user's browser. Main thread. */
+/* Builds the URL of the web pages, and starts the user's browser. Main thread. */
 #ifndef P2PDI_SETUP_BROWSER_H
 #define P2PDI_SETUP_BROWSER_H
 
@@ -7,8 +7,8 @@
 #define BROWSER_SITE_SIZE (ADDR_TEXT_SIZE + 16)
 
 /*
- * Writes "http://HOST:PORT" for a server of this process. for_team: the address should work on other
- * machines, if --web allows that. False: no browser gets pages from it.
+ * Writes "http://HOST:PORT" for a server of this process. for_team: the address should work on
+ * other machines, if --web allows that. Returns false if --web lets no browser reach the pages.
  */
 bool browser_site(const struct addr *listens, bool for_team, char out[BROWSER_SITE_SIZE]);
 /*

@@ -6,16 +6,22 @@
 #include "p2pdi/front/setup/where.h"
 #include "p2pdi/rfc/cite/place.h"
 
-/* Returns the length of a path that exists and has a slash or ".txt", or 0. "#4.2" may follow it. */
+/*
+ * Returns the length of the existing path with which the argument begins, or 0. The path must have
+ * a slash or end with ".txt". An anchor such as "#4.2" may follow it.
+ */
 size_t drafts_find_path(const char *argument);
 /* Compares each file that is named like an RFC with that RFC, and tells of those that differ. */
 void drafts_compare(struct where *w, struct events *e);
-/* Is it such a path, which stands for no RFC? Call drafts_compare first. */
+/* Does the argument name a file that is not just a copy of an RFC? Call drafts_compare first. */
 bool drafts_is_file(const char *argument);
-/* Reads such a file as a draft (rfc/cite/draft.h), or reports why it cannot. */
+/* Reads the file that the argument names as a draft (rfc/cite/draft.h), or reports why it cannot. */
 enum cli_exit drafts_read(struct events *e, const char *argument, struct rfc_place *out)
     DI_MUST_CHECK;
-/* Returns words to add to the complaint about an argument that only looks like a file; else "". */
+/*
+ * Returns ", and there is no such file" for an error message if the argument looks like a path;
+ * else "".
+ */
 const char *drafts_missing(struct slice argument);
 
 #endif

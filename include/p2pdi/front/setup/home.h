@@ -11,9 +11,9 @@
 #include "p2pdi/common/state/libraries.h"
 
 /*
- * Fills the facts that need no network, and decides. It tells the user what is worth a remark, and may
- * ask. Call it once the keys are loaded. user_file: where the user's configuration is or would be; may
- * be NULL. Main thread.
+ * Gathers the facts that need no network, and decides where the command works. It may print a
+ * remark or ask the user. Call it once the keys are loaded. user_file is the path of the user's
+ * configuration, which need not exist; it may be NULL. Main thread.
  */
 struct where home_choose(const struct needs *n, const struct options *o, const char *user_file,
                          struct facts *f, struct events *e);
@@ -27,25 +27,28 @@ bool home_is_same(const char *one, const char *other);
  */
 bool home_find_remembered(const char *state, char out[STATE_PATH_SIZE]);
 /*
- * Remembers the first library if it has RFCs, unless another one is remembered and still
- * there. Returns whether it is the home library. Any thread.
+ * Remembers w->library as the home library if it has RFCs, unless another remembered one still
+ * exists. Returns whether w->library is the home library. Any thread.
  */
 bool home_remember(const struct where *w);
 
-/* Says in a sentence what a directory of the state was for, its size, and when it goes. */
+/*
+ * Describes an unused state directory in a sentence: its size, its library, and when it will be
+ * deleted.
+ */
 #define HOME_SENTENCE_SIZE 400
 void home_describe_left(const struct left_behind *l, char out[HOME_SENTENCE_SIZE]);
 
 /*
- * Takes this computer's slot of the state directory (hosts.h), if the command needs one. Call it
- * once, before home_choose. A failure has been reported.
+ * Claims this computer's part of a state directory that several computers may share (hosts.h), if
+ * the command needs one. Call it once, before home_choose. Reports a failure.
  */
 enum cli_exit home_take_slot(const struct needs *n, const struct options *o, struct events *e)
     DI_MUST_CHECK;
 
 /*
- * Keeps a command from filling the bare mount point of its library's disk. A person may allow that. A
- * mirror waits for the disk. A failure has been reported.
+ * Keeps a command from writing into the empty mount point while the library's disk is not mounted.
+ * The user may allow that on a terminal. A mirror waits for the disk. Reports a failure.
  */
 enum cli_exit home_await_disk(const struct where *w, struct events *e) DI_MUST_CHECK;
 

@@ -1,6 +1,6 @@
 /*
- * Sets up a struct consult for a command, and prints what it reports. The command uses the libraries
- * that were decided (where.h), and makes none. Main thread.
+ * Runs a command's look-ups: sets up a struct consult, and prints its progress, warnings and
+ * errors. It uses the libraries that where.h has chosen, and creates none. Main thread.
  */
 #ifndef P2PDI_SETUP_INQUIRY_H
 #define P2PDI_SETUP_INQUIRY_H
@@ -11,7 +11,7 @@
 #include "p2pdi/common/state/state.h"
 #include "p2pdi/lookup/consult/consult.h"
 
-/* How a screen names a long wait, and learns that the user ends it. */
+/* Callbacks by which a full-screen view announces a long wait, and lets the user cancel it. */
 struct inquiry_screen {
     void (*tell_wait)(const char *sentence);
     bool (*ends_wait)(void);
@@ -21,58 +21,76 @@ struct inquiry {
     struct where *where;
     struct events *events;
     struct consult *consult;
-    const struct inquiry_screen *screen; /* the command sets it: nothing may be printed */
-    /* The command sets these if a program asks, which may give up. Long waits are not named then. */
+    const struct inquiry_screen *screen; /* set while a full-screen view forbids printing */
+    /*
+     * A command sets these callbacks if its client is a program, which may cancel a request. Long
+     * waits are then not announced.
+     */
     bool (*is_cancelled)(void *arg);
-    void (*progress)(void *arg, size_t done, size_t total); /* of the indexing; may be NULL */
-    void *cancelled_arg;                                    /* for both */
-    bool has_looked; /* for peers; a command that knows them sets both this and the next */
+    void (*progress)(void *arg, size_t done, size_t total); /* progress of indexing; may be NULL */
+    void *cancelled_arg; /* the argument of is_cancelled and progress */
+    bool has_looked;     /* `peers` is filled, so the server is not asked; a command may set both */
     struct peer_table peers;
-    bool has_server;       /* it has told the peers, perhaps earlier */
-    struct problem server; /* why it has not; what is empty if none was asked */
+    bool has_server;       /* `peers` came from a server, in this run or an earlier one */
+    struct problem server; /* why no server listed peers; server.what is "" if none was asked */
 
-    /* Private. */
-    bool has_failed_server; /* there is one, which refuses or is silent */
-    bool has_texts;         /* a library has some */
-    struct buf gaps;        /* the sentences that are still to be said, each with a NUL */
-    char old_index[RFC_INDEX_DATE_SIZE]; /* its date is still to be said; or "" */
-    bool lacks_standing;                 /* that is still to be said */
-    bool is_waiting, is_given_up;        /* on the screen */
+    /* The fields below are private to inquiry.c. */
+    bool has_failed_server; /* the server refuses or does not answer */
+    bool has_texts;         /* a local library has texts of RFCs */
+    struct buf gaps;        /* warnings that are still to be printed, each with a NUL */
+    char old_index[RFC_INDEX_DATE_SIZE]; /* date of an outdated rfc-index.txt to warn of; or "" */
+    bool lacks_standing;                 /* a warning is due that an RFC's status is unknown */
+    bool is_waiting, is_given_up;        /* the screen shows a wait; the user has cancelled it */
     int64_t draw_us;
-    int64_t start_us; /* of the indexing; 0: it has not been announced */
+    int64_t start_us; /* when the indexing began; 0: it has not been announced */
 };
 
-/* Calls ask, and reports the error that it returns. */
+/* Sets up an inquiry, calls `ask` with it, and reports the error that `ask` returns. */
 enum cli_exit inquiry_run(struct where *w, struct events *e,
                           enum di_err (*ask)(struct inquiry *q, void *arg), void *arg)
     DI_MUST_CHECK;
-/* Call it after each question of a screen, so that the next one works though the user ended it. */
+/* Resets the inquiry if the user has cancelled a wait. A screen calls it after each look-up. */
 void inquiry_end_wait(struct inquiry *q);
-/* Asks the server for the peers, once. A question does that by itself, but it may print. */
+/*
+ * Asks the server for the peers, once. A look-up does so when needed. That may print messages, so
+ * call this before a screen opens.
+ */
 void inquiry_find_peers(struct inquiry *q, enum consult_need need);
-/* Adds the parts of "BCP 14". If nobody knows them, it reports that and sets *code. */
+/*
+ * Adds the RFCs of a series such as "BCP 14" to out. If the series is unknown, reports that and
+ * sets *code.
+ */
 enum di_err inquiry_series(struct inquiry *q, enum rfc_series series, uint32_t number,
                            struct number_set *out, enum cli_exit *code) DI_MUST_CHECK;
-/* Keeps what an answer lacks, to say it later. */
+/* Keeps the warnings about an incomplete answer, for inquiry_tell_gaps. */
 void inquiry_note(struct inquiry *q, const struct consult_gaps *gaps);
-/* Does that for an RFC, and closes it. */
+/* Keeps the document's warnings as inquiry_note does, and closes the document. */
 void inquiry_close(struct inquiry *q, struct consult_rfc *doc);
-/* Says what the answers lack, each sentence once. */
+/* Prints the warnings that inquiry_note has kept, each once. */
 void inquiry_tell_gaps(struct inquiry *q);
-/* Names the updated RFCs of a list in a pipe, whose lines have no mark for that. Takes the set. */
+/*
+ * Says on standard error which RFCs of a piped list were updated by later ones: its lines do not
+ * show that. Takes the set.
+ */
 void inquiry_tell_updated(struct events *e, struct number_set *rfcs);
 
 /* These report why there is no answer, and return the exit code. */
 
-/* Nobody knows of something. gaps: of that answer. */
+/*
+ * Reports that neither a library nor a peer has an answer. `what` is the message, and gaps come
+ * from the failed look-up.
+ */
 enum cli_exit inquiry_nobody(struct inquiry *q, const struct consult_gaps *gaps, const char *what)
     DI_MUST_CHECK;
-/* That number has no text anywhere. */
+/* Reports that the RFC has no text anywhere, for example because it was never issued. */
 enum cli_exit inquiry_absent(struct inquiry *q, uint32_t rfc, enum rfc_absence absence)
     DI_MUST_CHECK;
-/* doc has a text_err. */
+/* Reports why the document's text could not be read (doc->text_err). */
 enum cli_exit inquiry_no_text(struct inquiry *q, struct consult_rfc *doc) DI_MUST_CHECK;
-/* Reports each of a few numbers that has no text anywhere. Returns whether all are such. */
+/*
+ * Reports those of the first few numbers whose RFCs have no text anywhere. Returns true if it has
+ * reported all numbers.
+ */
 bool inquiry_tell_absent(struct inquiry *q, struct slice numbers);
 
 #endif

@@ -6,8 +6,9 @@
 #include "p2pdi/front/setup/where.h"
 
 /*
- * Looks for a server if w says so and none runs on this machine, once. Asks the user whether documents or
- * words may go there, unless that is wanted anyway. Then it decides anew.
+ * Searches the local network for a server, once, if w allows it and none runs on this machine. Asks
+ * whether documents or search words may go there, unless the user has agreed beforehand. Then
+ * updates w.
  */
 void nearby_server(struct where *w, struct events *e);
 /* Is no server named or found, and does none run on this machine? */

@@ -1,4 +1,4 @@
-/* Gives the process the user's keys, before any command runs. Main thread. */
+/* Loads the user's network keys, before any command runs. Main thread. */
 #ifndef P2PDI_SETUP_NETWORK_KEY_H
 #define P2PDI_SETUP_NETWORK_KEY_H
 
@@ -16,7 +16,7 @@ enum cli_exit network_key_fail(struct events *e, const char *path, enum di_err e
                                const char *why);
 
 #define NETWORK_KEY_TEXT_SIZE 160
-/* Says which keys are in use, and who can read the pages. false: there is no key. */
+/* Says which keys are in use, and who can read the web pages. Returns false if there is no key. */
 bool network_key_describe(char out[NETWORK_KEY_TEXT_SIZE]);
 
 #endif

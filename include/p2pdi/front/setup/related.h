@@ -1,6 +1,6 @@
 /*
- * What `get` knows of RFCs beside their numbers: the parts of a series, what a text cites, and what
- * replaces it. Main thread.
+ * Finds related RFCs for `get`: the parts of a series, the references of a text, and the successors
+ * of an obsolete RFC. Main thread.
  */
 #ifndef P2PDI_SETUP_RELATED_H
 #define P2PDI_SETUP_RELATED_H
@@ -18,13 +18,13 @@ bool related_has_series(struct slice line);
 enum cli_exit related_expand_series(struct where *w, struct events *e, struct slice line,
                                     struct buf *out) DI_MUST_CHECK;
 
-/* Says which of a few numbers have no text anywhere, so that nobody looks further. */
+/* Tells the user which of the first few RFC numbers have no text anywhere, so retrying is useless. */
 void related_tell_absent(struct where *w, struct peer *peer, struct events *e,
                          struct slice numbers);
 
 /*
- * Fills an empty command with what the texts of `asked` cite, as far as they are here. Says what it
- * found. The result has no ranges if there is nothing to get.
+ * Fills the empty command `out` with the RFCs that are cited by those of `asked` that the library
+ * has. Prints how many there are. `out` has no ranges if there is nothing to get.
  */
 enum di_err related_references(const struct where *w, struct peer *peer, struct events *e,
                                enum references which, const struct batch_command *asked,
@@ -35,7 +35,7 @@ struct successors {
     const char *state, *library;
     struct peer *peer;
     struct number_set rfcs;
-    struct briefs briefs; /* only for the thread, until it has ended */
+    struct briefs briefs; /* only the thread uses this until it has ended */
 
     struct lock lock; /* guards what follows */
     struct cond changed;
@@ -43,11 +43,17 @@ struct successors {
     bool is_over, stop;
 };
 
-/* Looks only at a few single numbers, so that a large get has nothing more to do. */
+/*
+ * Chooses the RFCs to look up: the single numbers of a short command. So a large get has no extra
+ * work.
+ */
 void successors_init(struct successors *s, const struct where *w, const struct batch_command *c);
-/* Begins, unless it has. Call it when the peer knows others. Any thread; is quick. */
+/*
+ * Starts the thread, unless it was started. Call it once the peer knows other peers. Any thread;
+ * does not block.
+ */
 void successors_start(struct successors *s, struct peer *peer);
-/* Waits a moment for the answer, and names the successors. */
+/* Waits briefly for the thread, and prints the successors of each obsolete RFC. */
 void successors_tell(struct successors *s, struct peer *peer, struct events *e);
 void successors_fini(struct successors *s);
 

@@ -1,6 +1,6 @@
 /*
- * From what was decided (where.h) to a running peer or server: resolves names, locks the state directory, opens the
- * port. A function that fails fills in a problem and returns the exit code. Main thread.
+ * Starts a peer or server as where.h has decided: resolves names, locks the state directory, and
+ * opens the port. A function that fails fills in a problem and returns the exit code. Main thread.
  */
 #ifndef P2PDI_SETUP_SETUP_H
 #define P2PDI_SETUP_SETUP_H
@@ -22,41 +22,44 @@ size_t setup_server(const struct where *w, struct slice word, struct addr *out, 
 /* Resolves the servers of --rs, in order. */
 enum cli_exit setup_servers(const struct where *w, struct addr out[PEER_RS_MAX], size_t *count,
                             struct problem *p) DI_MUST_CHECK;
-/* Why a server did not answer a question, and what to do about it. */
+/* These return the cause and the advice to print when a request to a server has failed. */
 const char *setup_server_trouble(enum di_err err);
 const char *setup_server_hint(enum di_err err);
 /* Resolves --listen. */
 enum cli_exit setup_listen(const struct where *w, struct addr *out, struct problem *p)
     DI_MUST_CHECK;
-/* Opens and locks the directory name below that of --state. */
+/* Opens and locks the subdirectory `name` of the state directory. */
 enum cli_exit setup_state(const struct where *w, const char *name, struct state_dir *out,
                           struct problem *p) DI_MUST_CHECK;
-/* Copies the part of a path that exists. */
+/* Copies the longest prefix of the path that exists on disk. */
 void setup_existing_part(const char *path, char out[STATE_PATH_SIZE]);
 /* Sets the hint for an error with a directory that is the value of that option. */
 void setup_hint_directory(const struct options *o, enum option_id option, enum di_err err,
                           const char *path, struct problem *p);
-/* For a library whose directory has failed. verb: what could not be done, such as "read". */
+/* Describes an error with the library's directory. verb is what failed, such as "read". */
 void setup_library_failed(const struct where *w, const char *verb, enum di_err err,
                           struct problem *p);
-/* Is the disk of the library away? Then p says so, and what helps. */
+/* Is the library's disk not mounted? Then p has the message and the advice. */
 bool setup_disk_is_away(const struct where *w, struct absent_mount *disk, struct problem *p);
-/* For a peer or server that could not start; why may be empty. */
+/* Describes why a peer or server could not start, and returns the exit code. why may be empty. */
 enum cli_exit setup_failed(const struct where *w, enum di_err err, const char *why,
                            struct problem *p) DI_MUST_CHECK;
 
-/* A peer with its locked state. */
+/* A running peer with its locked state directory. */
 struct setup_peer {
     struct state_dir state;
     struct peer *peer;
-    int running_fd;    /* state_running_tell */
-    bool is_temporary; /* the state is, since the usual one cannot be written */
-    const char *made;  /* the library, if it had to be made; otherwise NULL */
+    int running_fd;    /* the file by which other commands find this peer; or -1 */
+    bool is_temporary; /* the state directory is temporary, since the usual one is not writable */
+    const char *made;  /* the library's path if it was created for this peer; else NULL */
 };
-/* Starts a peer, or tells e why not. trace is used only with --trace. A signal cancels its waits. */
+/*
+ * Starts a peer, or reports the failure. trace is used only with --trace. A signal cancels the
+ * peer's waits.
+ */
 enum cli_exit setup_peer_open(const struct where *w, peer_event_fn *on_event, peer_trace_fn *trace,
                               void *arg, struct setup_peer *out, struct events *e) DI_MUST_CHECK;
-/* The same for a peer that does not register, listens only on loopback, and offers nothing. */
+/* Starts a peer that does not register, listens only on loopback, and offers nothing. */
 enum cli_exit setup_peer_open_private(const struct where *w, peer_event_fn *on_event,
                                       peer_trace_fn *trace, void *arg, struct setup_peer *out,
                                       struct events *e) DI_MUST_CHECK;

@@ -1,5 +1,5 @@
 /*
- * Finds the user's configuration and state where no variable tells of them, as in cron or an
+ * Finds the user's configuration and state when the XDG variables are not set, as in cron or an
  * assistant's sandbox (docs/FILES.md, "Without variables"). Main thread.
  */
 #ifndef P2PDI_SETUP_STATE_MOVED_H
@@ -7,16 +7,25 @@
 
 #include "p2pdi/front/setup/where.h"
 
-/* Makes HOME this user's own. Call it before any other thread runs. */
+/*
+ * Corrects HOME if it is unset or another user's, as after sudo. Call it before any other thread
+ * runs.
+ */
 void state_moved_find_home(void);
 /*
  * Call it before the options are loaded. Returns the path of the user's configuration; NULL without a
  * home. It first sets the missing XDG variables that an earlier command has noted.
  */
 const char *state_moved_begin(enum command c, char out[STATE_PATH_SIZE]);
-/* Do these options keep the key and `trust` of the noted configuration? If not, p says why. */
+/*
+ * Returns false if the options would lose the key or `trust` of the configuration that an earlier
+ * command found through XDG_CONFIG_HOME. Then p says why.
+ */
 bool state_moved_keep_protection(const struct options *o, struct problem *p);
-/* Returns the variable of a noted configuration that is gone, if o lacks its key or `trust`; or NULL. */
+/*
+ * Returns "XDG_CONFIG_HOME" if the configuration once found through that variable is gone, and o
+ * lacks its key or `trust`. Else returns NULL.
+ */
 const char *state_moved_missing(const struct options *o);
 /* Notes where the XDG variables have moved the user's files. A failure is not reported. */
 void state_moved_note(enum command c);

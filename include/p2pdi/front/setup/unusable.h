@@ -8,7 +8,7 @@
 
 /* If the directory has no text of an RFC, says what it has instead and what helps. */
 void unusable_tell(struct events *e, const char *dir);
-/* Is the file of that name in the library, but left out? */
+/* Does the library have an unusable file of that name? Then `why` gets the reason. */
 bool unusable_find(const char *library, const char *name, char why[UNUSABLE_WHY_SIZE]);
 
 #endif

@@ -1,7 +1,7 @@
 /*
- * Decides where a command works: its libraries, its servers, whether it offers documents, and whether
- * the user's words may leave. A table says what each command needs, the options say what the user has
- * said, and the facts what is there. Pure; home.h and nearby.h find the facts.
+ * Decides where a command works: its libraries, its servers, whether it offers documents, and
+ * whether search words may go to other peers. The inputs are a table of each command's needs, the
+ * options, and facts about this machine. Pure; home.h and nearby.h gather the facts.
  */
 #ifndef P2PDI_SETUP_WHERE_H
 #define P2PDI_SETUP_WHERE_H
@@ -12,36 +12,36 @@
 
 enum library_use {
     LIBRARY_UNUSED,
-    LIBRARY_READ,    /* it looks things up, in all of the user's libraries */
-    LIBRARY_CHECKED, /* it tells what is wrong with a directory, so any ./rfcs will do */
-    LIBRARY_WRITTEN, /* this and the next keep ./rfcs as their default, since scripts rely on it */
+    LIBRARY_READ,    /* the command looks things up, in all of the user's libraries */
+    LIBRARY_CHECKED, /* the command diagnoses a directory, so even an empty ./rfcs is taken */
+    LIBRARY_WRITTEN, /* commands that write keep ./rfcs as the default: scripts rely on it */
     LIBRARY_FILLED
 };
 
 /* What the peer of a command is for. */
 struct role {
-    bool lasts;           /* it runs until it is stopped: it keeps its port and an index */
-    bool is_own;          /* it is the library's peer: it registers, and other commands find it */
-    bool is_private;      /* it listens on loopback and offers nothing */
-    bool keeps_aside;     /* it takes a state of its own, so that it keeps no peer from starting */
-    bool may_only_serve;  /* a library that cannot be written to will do */
-    bool retries_servers; /* if it begins without its servers, it asks them before it ends */
+    bool lasts;       /* the peer runs until stopped, and keeps its port and a search index */
+    bool is_own;      /* the library's main peer, which registers and which other commands find */
+    bool is_private;  /* the peer listens on loopback and offers nothing */
+    bool keeps_aside; /* the peer has a separate state directory, so it locks out no other peer */
+    bool may_only_serve; /* a read-only library is accepted */
+    /* A peer that starts without its servers asks them again before it ends. */
+    bool retries_servers;
     bool hashes_anew;
     bool mirrors;
 };
 
-/* A row of the table. */
+/* What a command needs: its library, its servers and its peer. */
 struct needs {
     enum library_use library;
-    bool offers_remembered; /* on a terminal it asks before it begins a second library */
-    bool names_libraries;   /* its output says which one is missing */
-    bool skips_texts;       /* it needs only rfc-index.txt, and its library need not exist */
-    bool judges;            /* the notes of peers are no extras, but its answer */
+    bool offers_remembered; /* on a terminal, ask the user before creating a second library */
+    bool names_libraries;   /* the command itself reports a missing library */
+    bool skips_texts;       /* only rfc-index.txt is needed, and the library need not exist */
+    bool judges;            /* the command gives a verdict, so facts from peers are essential */
     bool sends_words;
-    bool
-        needs_server; /* the others work alone, and tell of a server only if something is lacking */
+    bool needs_server; /* false: a missing server is mentioned only if an answer is lacking */
     bool is_server;
-    bool edits_key; /* so it has to start whatever the file of keys holds */
+    bool edits_key; /* the command must start even if the key file is invalid */
     struct role peer;
 };
 const struct needs *needs_of(enum command c);
@@ -49,31 +49,34 @@ const struct needs *needs_of(enum command c);
 /* A directory that may be a library. */
 struct candidate_library {
     bool exists, has_rfcs;
-    bool is_remembered; /* it is the same directory as that one */
+    bool is_remembered; /* this directory is the remembered home library */
 };
 
-/* All zero: nothing is there, or nobody has looked. */
+/* What was found out about this machine and its network. Zero means absent, or not checked yet. */
 struct facts {
     bool has_key;
     bool can_ask; /* a person sits at the terminal */
-    /* The variable without which the user's key or `trust` is not found (state_moved.h); or NULL. */
+    /*
+     * The unset environment variable that would lead to the user's key or `trust` (state_moved.h);
+     * or NULL.
+     */
     const char *missing_variable;
 
-    struct candidate_library share, running; /* that of --share, and that of the running peer */
-    struct state_running peer;               /* library "": none runs */
-    char remembered[STATE_PATH_SIZE];        /* "": none is */
+    struct candidate_library share, running; /* the libraries of --share and of the running peer */
+    struct state_running peer;        /* the user's running peer; peer.library is "" if none */
+    char remembered[STATE_PATH_SIZE]; /* path of the home library; "" if none is remembered */
     bool remembered_has_rfcs;
-    bool takes_remembered; /* in place of ./rfcs, for writing: the user or a unit has said so */
+    bool takes_remembered; /* write to the home library, not ./rfcs, as the user or systemd asks */
 
-    bool has_searched;          /* the network was asked for a server */
-    char found[ADDR_TEXT_SIZE]; /* this one has answered; "": none */
-    bool has_agreed;            /* the user, to that server */
+    bool has_searched;          /* the local network was searched for a server */
+    char found[ADDR_TEXT_SIZE]; /* the server that the search has found; "": none */
+    bool has_agreed;            /* the user has agreed to use the found server */
 };
 
 enum servers_source {
     SERVERS_NONE, /* no peer may be asked */
     SERVERS_DEFAULT,
-    SERVERS_NAMED, /* by the options, or by the running peer */
+    SERVERS_NAMED, /* the options or the running peer name the servers */
     SERVERS_FOUND
 };
 
@@ -85,25 +88,26 @@ enum where_remark {
     WHERE_OFFER_REMEMBERED /* ask the user, note the answer in the facts, and decide again */
 };
 
-/* Its strings lie in the options and the facts. */
+/* The libraries and servers that a command uses. The strings point into the options and the facts. */
 struct where {
     const struct needs *needs;
     const struct options *options;
     struct facts *facts;
 
-    const char *library; /* NULL: the command has none */
-    const char *second;  /* has what that one lacks, for this user's look-ups; or NULL */
-    bool must_exist;     /* the user has typed its name, or a peer runs on it */
+    const char *library; /* NULL: the command uses no library */
+    const char *second;  /* a further library, for look-ups that `library` cannot answer; or NULL */
+    bool must_exist;     /* the library is named on the command line, or a peer runs on it */
     enum where_remark remark;
 
-    const char *servers; /* as --rs takes them; NULL with SERVERS_NONE */
+    const char *servers; /* in the format of --rs; NULL with SERVERS_NONE */
     enum servers_source source;
-    bool may_look;    /* for a server in this network, if none runs on this machine */
-    bool wants_found; /* the user has agreed beforehand to any server that answers there */
+    bool may_look;    /* may search the local network for a server, if none runs here */
+    bool wants_found; /* the user has agreed beforehand to any server found in the local network */
     bool may_offer;
-    bool may_tunnel, tunnels; /* see struct peer_config */
+    /* The values for the fields of the same names in struct peer_config. */
+    bool may_tunnel, tunnels;
     bool may_send_words;
-    bool may_recall; /* it asks the peers that a server has named earlier, which may be strangers */
+    bool may_recall; /* may ask peers remembered from an earlier run, which may be strangers */
 };
 
 struct where where_decide(const struct needs *n, const struct options *o, struct facts *f);
