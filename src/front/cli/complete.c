@@ -9,8 +9,8 @@
 
 struct offers {
     struct slice lead;   /* "rfc", if the user has typed that */
-    struct slice digits; /* that follow it */
-    bool has_longer;     /* some number goes on behind these */
+    struct slice digits; /* the digits of the RFC number typed so far */
+    bool has_longer;     /* a longer RFC number begins with the typed digits */
     struct buf lines;
 };
 
@@ -28,7 +28,7 @@ static bool offer_number(void *arg, const struct card_brief *card)
     return true;
 }
 
-/* It goes only one level deeper than what is typed, since an RFC may have hundreds of sections. */
+/* Offers the sections at most one level below the typed one, since an RFC may have hundreds. */
 static void offer_sections(struct offers *o, const struct rfc_text *text, const char *typed)
 {
     const size_t n = strlen(typed);
@@ -53,7 +53,7 @@ static enum di_err offer_places(struct inquiry *q, void *arg)
 
     if (!text_parse_u32(o.digits, RFC_NUMBER_MAX, &doc.rfc) || doc.rfc == 0)
         return DI_OK;
-    q->has_looked = true; /* so it knows no peers */
+    q->has_looked = true; /* keeps the inquiry from asking a server for peers */
     buf_init(&o.lines, EVENTS_RESULT_MAX);
     enum di_err err = mark == NULL ? consult_cards(q->consult, NULL, offer_number, &o) : DI_OK;
     if (err == DI_OK && !o.has_longer)

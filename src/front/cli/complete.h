@@ -1,4 +1,4 @@
-/* What Tab offers for a place in an RFC. The scripts of help/completion.c ask for it. Main thread. */
+/* Completes RFC numbers and sections for the shell scripts of help/completion.c. Main thread. */
 #ifndef P2PDI_CLI_COMPLETE_H
 #define P2PDI_CLI_COMPLETE_H
 

@@ -66,7 +66,7 @@ static void print_version(struct buf *out)
     buf_printf(out, "p2pdi %s\n", p2pdi_version());
 }
 
-/* A file gets the values as they are. A terminal gets no control characters. */
+/* Appends the settings for --print-config. For a terminal it removes control characters. */
 static void print_settings(struct buf *out, const struct options *o)
 {
     struct buf raw;
@@ -93,13 +93,13 @@ static enum cli_exit run_loaded(command_fn *run, const struct options *o, const 
     if (code == CLI_EXIT_OK) {
         struct where w = home_choose(needs, o, user_file, &facts, e);
 
-        state_moved_note(o->command); /* before, since a peer may never end */
+        state_moved_note(o->command); /* before the command, since a peer may never end */
         code = home_await_disk(&w, e);
         if (code == CLI_EXIT_OK)
             code = signals_exit_or(signed_list_begin(&w, e));
         if (code == CLI_EXIT_OK)
             code = run(&w, e);
-        state_moved_note(o->command); /* and after, for a new library or key */
+        state_moved_note(o->command); /* again: the command may have made a library or key */
     }
     net_keys_close();
     return code;
@@ -146,7 +146,7 @@ static enum cli_exit run_command(struct events *e, enum command c, command_fn *r
     return code;
 }
 
-/* COMMAND_COUNT: there is none of that name. */
+/* Returns the command of that name, or COMMAND_COUNT if there is none. */
 static enum command find_command(const char *word)
 {
     enum command c = 0;
@@ -156,7 +156,10 @@ static enum command find_command(const char *word)
     return strcasecmp(word, "sync") == 0 ? COMMAND_MIRROR : c;
 }
 
-/* Behind argv[0] stand the words up to the cursor. Their options choose the library. */
+/*
+ * Completes an RFC number or section for the shell. From argv[1] on come the words up to the
+ * cursor; their options choose the library.
+ */
 static enum cli_exit run_tab(struct events *e, int argc, char **argv, struct buf *text)
 {
     const enum command c = find_command(argv[1]);
@@ -166,11 +169,11 @@ static enum cli_exit run_tab(struct events *e, int argc, char **argv, struct buf
         code = run_command(e, COMMAND_READ, complete_place, argc, argv, text);
     else if (needs_of(c)->library == LIBRARY_READ)
         code = run_command(e, c, complete_place, argc - 1, argv + 1, text);
-    buf_clear(text); /* what a --help among them has printed */
+    buf_clear(text); /* discards the output of a --help among the typed words */
     return code;
 }
 
-/* Shows the command line that a wrong word was probably meant for. words: up to a NULL. */
+/* Reports an unknown command, and suggests what the user probably meant. `words` ends with NULL. */
 static enum cli_exit fail_unknown(struct events *e, char *const *words)
 {
     const char *word = words[0];
@@ -191,7 +194,7 @@ static enum cli_exit fail_unknown(struct events *e, char *const *words)
     const char *nearest = nearest_word(slice_of(word), names, COMMAND_COUNT + 1);
     snprintf(get, sizeof(get), "get %.50s", word);
     problem_set(&p, "", "there is no such command", "%.80s", word);
-    /* "tcp keepalive" is no typing error for `mcp`, which takes no words. */
+    /* Do not suggest `mcp` for "tcp keepalive": that command takes no arguments. */
     if (has_more && nearest != NULL && find_command(nearest) != COMMAND_COUNT &&
         command_info(find_command(nearest))->most == 0)
         nearest = NULL;
@@ -205,7 +208,7 @@ static enum cli_exit fail_unknown(struct events *e, char *const *words)
     return CLI_EXIT_USAGE;
 }
 
-/* Runs a command, or one of the words that only print something. */
+/* Runs the command that argv[1] names, or prints help, version, manual or completions. */
 static enum cli_exit run_word(struct events *e, int argc, char **argv, struct buf *text)
 {
     const char *word = argc > 1 ? argv[1] : "", *next = argc > 2 ? argv[2] : "";
@@ -259,7 +262,7 @@ int main(int argc, char **argv)
         argv = asked;
     }
 
-    /* Else the terminal would stop the process as soon as it reads, or shows its dashboard. */
+    /* In the background, reading the terminal or showing a dashboard would stop the process. */
     if (signals_in_background(STDIN_FILENO))
         close(STDIN_FILENO);
     open_standard_streams();

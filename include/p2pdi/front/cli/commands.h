@@ -1,4 +1,7 @@
-/* The commands. Each gets checked options and where it works, and returns the exit code. Main thread. */
+/*
+ * Declares the commands. Each gets validated options, libraries and servers (struct where), and
+ * returns the exit code. Main thread.
+ */
 #ifndef P2PDI_CLI_COMMANDS_H
 #define P2PDI_CLI_COMMANDS_H
 
@@ -12,7 +15,7 @@ COMMAND_MAP(X)
 
 /* Do the arguments begin with what `read` takes, such as "9110#8.3" or "bcp14"? */
 bool cmd_read_takes(int argc, char *const *argv);
-/* Can `read` show its screens? */
+/* Is there a terminal on which `read` can open its full-screen reader? */
 bool cmd_read_has_terminal(const struct events *e);
 
 #endif

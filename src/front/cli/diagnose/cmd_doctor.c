@@ -34,7 +34,7 @@
 
 #define CLOCK_MOST_S 60
 #define SEARCH_PORT PEER_RS_PORT /* UDP, whatever TCP port the server has */
-#define USUAL_PORT 40001         /* that the documents name for a peer behind a firewall */
+#define USUAL_PORT 40001 /* the port that the manual suggests for a peer behind a firewall */
 
 static void check_key(struct doctor *d)
 {
@@ -90,9 +90,9 @@ static void check_listen(struct doctor *d)
 
 /* ---- the server ------------------------------------------------------------------------------ */
 
-/* Counts active peers and looks for one of them. */
+/* The number of active peers in a server's list, and the entry of one wanted peer. */
 struct peer_counts {
-    uint32_t peer; /* 0: none is looked for */
+    uint32_t peer; /* id of the peer to look for; 0: none */
     bool found;
     size_t active;
     int64_t last_registered_s;
@@ -140,7 +140,7 @@ static void ask_servers(struct doctor *d, struct question all[PEER_RS_MAX], int6
     }
 }
 
-/* Asks all at the same time. An address that does not answer is a fault only if no other does. */
+/* Asks all server addresses at once. One that does not answer is a fault only if no other answers. */
 static void check_servers(struct doctor *d)
 {
     struct question all[PEER_RS_MAX] = {0};
@@ -163,7 +163,7 @@ static void check_servers(struct doctor *d)
     }
 }
 
-/* A machine without a library most likely belongs to a team. */
+/* Reports that no server was found. A machine without a library most likely needs a team's server. */
 static void report_alone(struct doctor *d)
 {
     if (d->where->facts->has_searched && !home_has_rfcs(d->where->library))
@@ -186,7 +186,10 @@ static uint16_t chosen_port(const struct doctor *d)
     return setup_listen(d->where, &listen, &p) == CLI_EXIT_OK ? listen.port : 0;
 }
 
-/* The server could not connect to the peer. From here the reason cannot be seen. */
+/*
+ * Reports that the server could not connect to the peer. The cause is not visible from here, so
+ * several remedies are named. gives: the peer serves through a tunnel.
+ */
 static void fail_reachable(struct doctor *d, unsigned announced, bool gives)
 {
     const struct firewall_port port = {chosen_port(d) != 0 ? chosen_port(d) : USUAL_PORT, "tcp"};
@@ -216,7 +219,10 @@ static void fail_reachable(struct doctor *d, unsigned announced, bool gives)
                   port.number);
 }
 
-/* A server on this machine says nothing about the way from others to this machine. */
+/*
+ * Reports whether the server reaches the peer. A server on this machine cannot show whether other
+ * machines do.
+ */
 static void check_reachable(struct doctor *d, const struct peer_server *rs, bool gives)
 {
     const struct addr *own = peer_addr(d->peer);
@@ -247,7 +253,7 @@ static void check_reachable(struct doctor *d, const struct peer_server *rs, bool
                       "the server does not say whether it reaches us");
 }
 
-/* If the server runs here for other machines too: says how to try that, and what to open for it. */
+/* If the server runs on this machine, says how to test it from another one and which ports to open. */
 static void advise_on_firewall(struct doctor *d, const struct addr *rs)
 {
     const struct firewall_port ports[] = {
@@ -268,7 +274,7 @@ static void advise_on_firewall(struct doctor *d, const struct addr *rs)
                   "cannot be judged from here; ask from another machine");
     if (d->peer != NULL)
         peer_status(d->peer, &status);
-    /* A peer that gives through tunnels needs no open port. */
+    /* A peer that serves through tunnels needs no open port. */
     const bool opens_peer_port = !status.gives && ports[2].number != 0;
     const bool lacks_peer_port = !status.gives && ports[2].number == 0;
     doctor_report(d, NOTE, "ports", firewall_command(ports, opens_peer_port ? 3 : 2).text,
@@ -277,8 +283,8 @@ static void advise_on_firewall(struct doctor *d, const struct addr *rs)
 }
 
 /*
- * Compares our clock with the server's, which shows in the time of our registration. Only what is
- * displayed depends on them.
+ * Compares our clock with the server's, which shows in the time of our registration. A difference
+ * affects only the displayed times.
  */
 static void check_clock(struct doctor *d, const struct addr *rs, uint32_t peer)
 {
@@ -299,7 +305,10 @@ static void check_clock(struct doctor *d, const struct addr *rs, uint32_t peer)
                       ahead_s < 0 ? "behind" : "ahead of");
 }
 
-/* A peer without a tether (server/tether.h) notices late that its server has ended. */
+/*
+ * Reports whether the server has room for more tethers: idle connections by which peers notice at
+ * once that it has ended (server/tether.h).
+ */
 static void check_tethers(struct doctor *d, const struct addr *rs)
 {
     struct asker_metric m[] = {{.name = "p2pdi_tethers_held{role=\"rs\"}"},
@@ -313,7 +322,7 @@ static void check_tethers(struct doctor *d, const struct addr *rs)
                       m[1].value);
 }
 
-/* Says where the peer is registered, if it should be with several servers. */
+/* Reports with which servers the peer is registered, if there are several. */
 static void check_registered(struct doctor *d, const struct peer_status *status)
 {
     char names[PEER_RS_MAX * (ADDR_TEXT_SIZE + 2)] = "", name[ADDR_TEXT_SIZE];
@@ -334,7 +343,10 @@ static void check_registered(struct doctor *d, const struct peer_status *status)
                       names);
 }
 
-/* Registering would tell everybody who uses that server of this machine. */
+/*
+ * Skips the check of reachability with a server that the user has not chosen. Registering would
+ * reveal this machine to all users of that server.
+ */
 static void spare_stranger(struct doctor *d)
 {
     struct problem p;
@@ -408,7 +420,7 @@ enum cli_exit cmd_doctor(struct where *w, struct events *e)
     }
     asker_set_classic(d.asker, options_flag(o, OPT_CLASSIC));
     if (e->level == EVENTS_NORMAL)
-        log_set_level(LOG_ERROR); /* the results tell the same */
+        log_set_level(LOG_ERROR); /* warnings would only repeat the results of the checks */
     check_key(&d);
     doctor_check_list(&d);
     doctor_check_state(&d);

@@ -14,7 +14,7 @@
 struct review {
     char **files; /* each "NAME NUL REASON NUL" */
     size_t count, cap;
-    bool failed; /* some are missing for want of memory */
+    bool failed; /* some files are missing for lack of memory */
 };
 
 static void add(void *arg, const char *name, const char *why)
@@ -42,7 +42,7 @@ static void format(const struct events *e, const char *file, struct buf *out)
         event_format_left_out(out, &l, events_since_start_us(e));
         return;
     }
-    /* The reason may name files, too. */
+    /* The reason is cleaned too, since it may contain file names. */
     event_append_clean(out, slice_of(l.file));
     buf_append_str(out, ": ");
     event_append_clean(out, slice_of(l.why));

@@ -1,6 +1,6 @@
 /*
- * `p2pdi status`: how the library, the running peer and the disk stand. It asks nobody. Each part
- * writes a row for people, and members of one JSON object. Main thread.
+ * `p2pdi status`: describes the library, the running peer and the disk usage, without using the
+ * network. Each part writes rows for people, and members of one JSON object. Main thread.
  */
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/front/cli/commands.h"
@@ -33,8 +33,8 @@ struct sheet {
     struct buf text, json;
     char library[PATH_MAX];
     struct consult_stock stock;
-    size_t unused; /* directories of the state */
-    /* the system's peer runs, and this sheet is about another state directory */
+    size_t unused; /* the number of state directories whose libraries are gone */
+    /* The system service's peer is running, but this report is about another state directory. */
     bool is_beside_service;
 };
 
@@ -52,7 +52,7 @@ static void row(struct sheet *s, const char *label, const char *fmt, ...)
     buf_append_char(&s->text, '\n');
 }
 
-/* Does path, which may be NULL, lead to that directory of the system? */
+/* Is path, which may be NULL, the same directory as system_path? */
 static bool is_system_directory(const char *path, const char *system_path)
 {
     return path != NULL &&
@@ -138,7 +138,10 @@ static void add_companions(struct sheet *s, int dir_fd)
     companions_free(all);
 }
 
-/* Compares numbers only. Reading all texts is the work of `verify`. */
+/*
+ * Describes the signed list. Compares only its RFC numbers with the library; `verify` compares the
+ * hashes.
+ */
 static void add_list(struct sheet *s, int dir_fd)
 {
     char date[SUMS_DATE_SIZE], signer[SSHSIG_SIGNER_SIZE];
@@ -303,7 +306,7 @@ static void add_disk(struct sheet *s, const char *state)
     json_array_end(&s->json);
 }
 
-/* ---- all of it ------------------------------------------------------------------------------- */
+/* ---- the command ----------------------------------------------------------------------------- */
 
 static enum di_err fill(struct inquiry *q, void *arg)
 {

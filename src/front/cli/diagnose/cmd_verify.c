@@ -24,7 +24,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* What differs and what was replaced is the command's result. Errors are told as always. */
+/* Prints differing and replaced RFCs on standard output, as the result. Errors go to standard error. */
 static void on_event(void *arg, const struct peer_event *ev)
 {
     struct events *e = arg;
@@ -41,7 +41,7 @@ static void on_event(void *arg, const struct peer_event *ev)
     }
 }
 
-/* What a file is that has an RFC's name, although the library does not count it as that RFC. */
+/* Why the library rejects a file that has an RFC's name. OTHER_NONE: there is no such file. */
 enum other_file { OTHER_NONE, OTHER_EMPTY, OTHER_NO_TEXT, OTHER_FORBIDDEN, OTHER_READ_ERROR };
 
 static enum other_file other_file(const struct where *w, uint32_t rfc)
@@ -66,7 +66,7 @@ static enum other_file other_file(const struct where *w, uint32_t rfc)
     return got < 0 ? OTHER_READ_ERROR : OTHER_NO_TEXT;
 }
 
-/* The paths of the library that cannot be read. */
+/* Counts and reports the paths in the library that cannot be read. */
 struct unreadable {
     struct events *events; /* NULL: nothing is printed */
     size_t count;
@@ -92,7 +92,7 @@ static enum cli_exit fail_unreadable(struct events *e, size_t count)
                        count == 1 ? "path" : "paths");
 }
 
-/* ---- with what the peers have ---------------------------------------------------------------- */
+/* ---- comparing with other peers -------------------------------------------------------------- */
 
 /* Names the folders and files that the peer has left out because it cannot read them. */
 static size_t tell_unreadable(const struct where *w, struct events *e)
@@ -110,7 +110,10 @@ static size_t tell_unreadable(const struct where *w, struct events *e)
     return u.count;
 }
 
-/* The RFC seems to be missing, but the user has a file that differs from what the others have. */
+/*
+ * Handles an RFC that seems missing because its local file is unusable. Replaces the file with
+ * --repair, or else reports that it differs.
+ */
 static void check_other_file(const struct where *w, struct events *e, struct peer *peer,
                              uint32_t rfc, enum other_file other, struct verified *v)
 {
@@ -121,7 +124,7 @@ static void check_other_file(const struct where *w, struct events *e, struct pee
         result.done == 1) {
         v->copies.replaced++;
     } else if (other == OTHER_READ_ERROR) {
-        return; /* tell_unreadable names it */
+        return; /* tell_unreadable reports this file */
     } else {
         v->copies.differing++;
         on_event(e, &(struct peer_event){.kind = PEER_EV_DIFFERS,
@@ -148,7 +151,7 @@ static void print_missing(struct events *e, const struct numbers *missing, struc
     }
 }
 
-/* Goes through what others have and the library does not offer, and prints the totals. */
+/* Prints the RFCs that other peers have and this library lacks, and then the totals. */
 static enum cli_exit print_rest(const struct where *w, struct events *e, struct peer *peer,
                                 struct verified *v)
 {
@@ -239,10 +242,10 @@ static enum cli_exit verify(const struct where *w, struct events *e, struct peer
 
 /* ---- with --trust ---------------------------------------------------------------------------- */
 
-/* The library, compared with the list. */
+/* The result of comparing the library with the signed list. */
 struct comparison {
     struct events *events;          /* NULL: nothing is printed */
-    struct numbers here, differing; /* ascending; see SUMS_COMPANION */
+    struct numbers here, differing; /* RFC numbers and SUMS_COMPANION values, ascending */
     struct numbers unread;          /* ascending: files that are here, and cannot be read */
     size_t unlisted;
     struct unreadable unreadable;
@@ -281,7 +284,7 @@ static enum di_err sort_numbers(struct numbers *s)
     return s->err;
 }
 
-/* A listed RFC is not just missing if it has a file that is empty or cannot be read. */
+/* Finds listed RFCs whose files are empty or unreadable, so that they are not reported as missing. */
 static enum di_err compare_other_files(const struct where *w, struct comparison *c)
 {
     struct sums *list = trust_list();
@@ -365,7 +368,7 @@ static enum cli_exit print_totals(struct events *e, const struct comparison *c, 
     return code;
 }
 
-/* Needs no network. replaced: what a repair has done before. */
+/* Compares the library with the signed list, offline. `replaced` counts the files just repaired. */
 static enum cli_exit verify_by_list(const struct where *w, struct events *e, size_t replaced)
 {
     struct comparison c = {.events = e, .unreadable.events = e};
@@ -385,7 +388,10 @@ static enum cli_exit verify_by_list(const struct where *w, struct events *e, siz
     return code;
 }
 
-/* The peer does not count a text that differs as held, so a get replaces it. */
+/*
+ * Downloads the differing texts, and returns how many came. An ordinary get replaces them, since
+ * the peer does not count them as held.
+ */
 static size_t replace(struct peer *peer, const struct numbers *files)
 {
     struct rfc_range *ranges = calloc(files->count + 1, sizeof(*ranges));
@@ -407,9 +413,10 @@ static enum cli_exit repair_by_list(const struct where *w, struct events *e, str
 
     if (peer_pquery(peer, timeout_of(WAIT_CALL)) != DI_OK)
         return CLI_EXIT_RS;
-    if (peer_verify(peer, true, &unlisted) == DI_CANCELLED) /* it brings the newest list */
+    /* peer_verify also fetches the newest signed list. */
+    if (peer_verify(peer, true, &unlisted) == DI_CANCELLED)
         return CLI_EXIT_INCOMPLETE;
-    (void)unheard_tell_servers(e, peer); /* the list decides the status */
+    (void)unheard_tell_servers(e, peer); /* only warns: the signed list decides the exit code */
     enum cli_exit code = compare(w, e, &c);
     if (code == CLI_EXIT_OK)
         code = verify_by_list(w, e, unlisted.replaced + replace(peer, &c.differing));

@@ -19,8 +19,8 @@ void doctor_report(struct doctor *d, int result, const char *name, const char *h
     va_list ap;
 
     if (signals_exit_code() != 0)
-        return; /* it may have failed because of the signal */
-    /* 6 goes before 3 (manual, "EXIT STATUS"). */
+        return; /* the check may have failed because of the signal */
+    /* CLI_EXIT_OPEN takes precedence over CLI_EXIT_RS (manual, "EXIT STATUS"). */
     if (result > CLI_EXIT_OK && d->code != CLI_EXIT_OPEN)
         d->code = (enum cli_exit)result;
     va_start(ap, fmt);

@@ -17,8 +17,8 @@ struct doctor {
     struct addr servers[PEER_RS_MAX];
     size_t server_count;
     size_t answer_count;
-    const struct addr *answered; /* one of the servers; NULL: none */
-    bool is_stranger;            /* it was found in this network, and the user has not chosen it */
+    const struct addr *answered; /* the first server that has answered; NULL: none */
+    bool is_stranger;            /* the server was discovered, and the user has not chosen it */
     enum cli_exit code;
 };
 
@@ -28,15 +28,15 @@ void doctor_report(struct doctor *d, int result, const char *name, const char *h
 void doctor_fail_problem(struct doctor *d, enum cli_exit code, const char *name,
                          const struct problem *p);
 
-/* Check the two directories (doctor_disks.c). The first one opens d->state. */
+/* Check the state directory and the library (doctor_disks.c). doctor_check_state opens d->state. */
 void doctor_check_state(struct doctor *d);
 void doctor_check_library(struct doctor *d);
-/* Check the signed list that is here, and those of the peers of d->answered (doctor_list.c). */
+/* Check the local signed list, and the lists that the active peers offer (doctor_list.c). */
 void doctor_check_list(struct doctor *d);
 void doctor_check_signers(struct doctor *d);
-/* Says whether a peer would take its link for Wi-Fi (doctor_link.c). */
+/* Reports whether a peer would treat this machine's link as Wi-Fi (doctor_link.c). */
 void doctor_check_link(struct doctor *d);
-/* Tries the direct way to some peers of d->answered (doctor_peers.c). */
+/* Tries to connect directly to some of the active peers (doctor_peers.c). */
 void doctor_check_peers(struct doctor *d);
 
 #endif

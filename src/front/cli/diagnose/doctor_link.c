@@ -1,4 +1,4 @@
-/* `p2pdi doctor` says whether a peer would take its link for Wi-Fi. Main thread. */
+/* `p2pdi doctor` reports whether a peer would treat this machine's link as Wi-Fi. Main thread. */
 #include "doctor.h"
 
 #include "p2pdi/common/net/wifi.h"

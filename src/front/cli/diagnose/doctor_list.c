@@ -11,7 +11,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#define ASKED_MAX 256 /* peers */
+#define ASKED_MAX 256 /* the most peers that are asked for their signed lists */
 
 /* ---- the library's list ---------------------------------------------------------------------- */
 
@@ -22,7 +22,7 @@ static void check_library(struct doctor *d, const char *dir, int dir_fd)
     uint64_t serial = 0;
     const enum di_err err = sums_read_serial(dir_fd, &serial);
 
-    /* Another program may have written a file of that name. That matters only with --trust. */
+    /* Another tool may have written a SHA256SUMS file. That matters only with --trust. */
     if (err == DI_NOT_FOUND || (err == DI_INVALID && !trust_is_on()))
         return;
 
@@ -71,7 +71,7 @@ struct asking {
     struct offer {
         struct addr peer;
         struct sha256 signer;
-        char what[TRUST_WHAT_SIZE]; /* "": it has no newer list of another signer */
+        char what[TRUST_WHAT_SIZE]; /* describes the peer's newer list by another signer; or "" */
     } offers[ASKED_MAX];
 };
 

@@ -1,6 +1,6 @@
 /*
- * `p2pdi doctor` connects to a few of the peers that the server reaches: that does not show that this
- * machine reaches them. Main thread; threads "ask N" connect.
+ * `p2pdi doctor` connects to a few active peers: the server may reach a peer that this machine does
+ * not. Main thread; threads "ask N" connect.
  */
 #include "doctor.h"
 
@@ -14,7 +14,7 @@
 
 #define TRIED_MAX 8
 
-/* The note for each cause, and the advice for a peer that --tunnel would help. */
+/* For each cause of an unreachable peer: the explanation, and the advice if --tunnel would help. */
 static const struct {
     const char *text, *hint;
 } causes[UNREACHED_CAUSES] = {
@@ -29,7 +29,7 @@ static const struct {
 };
 
 struct trial {
-    uint32_t own_id; /* of the doctor's own peer at the server; 0: it has none */
+    uint32_t own_id; /* the id of the doctor's own peer; 0: not registered */
     struct wire_peer_row rows[TRIED_MAX];
     enum di_err err[TRIED_MAX];
     size_t count;
@@ -41,7 +41,10 @@ static bool is_beside_server(const struct wire_peer_row *row)
     return row->place == WIRE_PLACE_AT_SERVER || row->place == WIRE_PLACE_FORWARDED;
 }
 
-/* A peer beside the server often has the library, so it is tried however many others there are. */
+/*
+ * Chooses the peers to try. A peer on the server's machine often has the library, so it is always
+ * tried.
+ */
 static bool choose(void *arg, const struct wire_peer_row *row)
 {
     struct trial *t = arg;

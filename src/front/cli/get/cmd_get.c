@@ -23,7 +23,7 @@ struct get {
     struct peer *_Atomic peer;
     struct successors successors;
     struct problem server;
-    const struct problem *no_server; /* see struct batch_session */
+    const struct problem *no_server; /* why the get works without a server; else NULL */
     bool bar;
     bool bell; /* rings when a long download ends */
 };
@@ -72,7 +72,7 @@ static enum di_err append_input(struct buf *text)
     return ev == INPUT_END ? DI_OK : ev == INPUT_SIGNAL ? DI_CANCELLED : DI_LIMIT;
 }
 
-/* Is the word that was refused a directory, a file of numbers, or a request for help? */
+/* Gives a better hint if a rejected argument is a directory, a file of numbers, or "help". */
 static void hint_at_argument(const struct options *o, struct problem *p)
 {
     for (int i = 0; i < o->arg_count; i++) {
@@ -98,7 +98,7 @@ static enum di_err read_line(const struct options *o, struct buf *text)
 
     buf_append_str(text, "get");
     for (int i = 0; i < o->arg_count && err == DI_OK; i++) {
-        /* Behind a number, a dash is that of a range: "8600 - 8610". */
+        /* Only a first "-" means standard input. A later one is part of a range: "8600 - 8610". */
         if (i == 0 && strcmp(o->args[i], "-") == 0)
             err = append_input(text);
         else
@@ -133,7 +133,7 @@ static enum cli_exit parse(const struct options *o, struct events *e, struct buf
         err = buf_status(text);
     if (err == DI_OK)
         err = batch_command_parse(slice_of(buf_bytes(text)), c, why, &hint);
-    /* It passes as the full stop of a sentence. */
+    /* The parser takes a final "." for a full stop, but the user probably meant the directory. */
     if (err == DI_OK && strcmp(o->args[o->arg_count - 1], ".") == 0)
         events_say(e, "the '.' is ignored: `--share .` downloads into this directory");
     if (err == DI_OK)
@@ -175,7 +175,7 @@ static enum cli_exit download(struct get *g, struct peer *peer, const struct bat
     return code;
 }
 
-/* Gets what the RFCs of the command cite. What is lacking of that makes the result incomplete. */
+/* Downloads the references of the command's RFCs. A missing one gives CLI_EXIT_INCOMPLETE. */
 static enum cli_exit download_references(const struct where *w, struct get *g,
                                          enum references which, const struct batch_command *c)
 {
@@ -192,7 +192,10 @@ static enum cli_exit download_references(const struct where *w, struct get *g,
     return signals_exit_or(code == CLI_EXIT_NOBODY ? CLI_EXIT_INCOMPLETE : code);
 }
 
-/* In another network the remembered addresses are strangers, so nothing is offered to them. */
+/*
+ * Starts a peer that only downloads from the remembered peers. In another network their addresses
+ * belong to strangers, so it offers nothing.
+ */
 static enum cli_exit open_without_server(const struct where *w, struct get *g,
                                          const struct peer_table *peers, struct setup_peer *out)
 {
@@ -223,7 +226,7 @@ static enum cli_exit open_peer(const struct where *w, struct get *g, const struc
                               &(struct peers_question){.purpose = PEERS_FOR_DOWNLOAD,
                                                        .kept = c->serial ? NULL : kept},
                               &peers, &g->server);
-    /* In another folder than the library's, the user has no need to fill one. */
+    /* The user has a library in another folder, so do not advise filling a new one. */
     if (source == PEERS_ALONE && w->remark == WHERE_BEGINS_SECOND)
         problem_hint(&g->server, "p2pdi read, which finds your library %.150s from here",
                      w->facts->remembered);
@@ -282,7 +285,7 @@ enum cli_exit cmd_get(struct where *w, struct events *e)
     enum cli_exit code = CLI_EXIT_OK;
     struct slice line = buf_slice(&typed);
     bool has_series = err == DI_OK && buf_status(&typed) == DI_OK && related_has_series(line);
-    if (has_series) { /* the peers may have to tell its parts */
+    if (has_series) { /* peers may be needed to list the RFCs of the series */
         nearby_server(w, e);
         code = related_expand_series(w, e, line, &text);
     }

@@ -18,22 +18,22 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define LISTED_MAX 50 /* new RFCs; if there are more, only -v lists them */
-#define NAMED_MAX 20  /* files that are lacking, and warnings; -v names all */
+#define LISTED_MAX 50 /* if more RFCs are new, only -v lists them */
+#define NAMED_MAX 20  /* the most errors, and the most warnings, about files without -v */
 #define EXAMPLE_RFC 9110
 #define BAR_EVERY_US (100 * CLOCK_US_PER_MS)
-#define LINE_EVERY_US (10 * CLOCK_US_PER_S) /* without a terminal */
+#define LINE_EVERY_US (10 * CLOCK_US_PER_S) /* between progress lines, without a terminal */
 
 struct telling {
     struct events *events;
     const char *library;
-    char real[PATH_MAX]; /* its whole path */
+    char real[PATH_MAX]; /* the library's absolute path */
     bool has_bar;
     int64_t shown_us;
     size_t counts[UPDATE_CHANGE_KINDS];
     size_t lacking, doubts;
-    size_t named[LOG_WARN + 1];  /* lines of each level */
-    size_t new_count;            /* of RFCs */
+    size_t named[LOG_WARN + 1];  /* messages about files so far, for each log level */
+    size_t new_count;            /* the number of new RFCs */
     struct buf new_rfcs, others; /* lines for standard output */
 };
 
@@ -78,7 +78,7 @@ static void format_json(struct telling *t, const struct update_change *c)
     event_json_end(out);
 }
 
-/* May one more file be named at that level? */
+/* May one more message about a file be logged at this level? Counts the message. */
 static bool has_room(struct telling *t, enum log_level level)
 {
     if (t->events->level == EVENTS_VERBOSE)
@@ -177,7 +177,7 @@ static enum cli_exit tell_failure(const struct where *w, struct events *e, enum 
     return err == DI_INVALID ? CLI_EXIT_USAGE : CLI_EXIT_OPEN;
 }
 
-/* ---- what follows ---------------------------------------------------------------------------- */
+/* ---- after the update ------------------------------------------------------------------------ */
 
 struct stock {
     size_t count;
@@ -192,7 +192,7 @@ static void count_text(void *arg, uint32_t rfc, const char *name)
         s->example = rfc;
 }
 
-/* The library is as good without the index, so a failure here does not change the exit code. */
+/* Builds the search index. The library works without it, so a failure does not change the exit code. */
 static enum di_err build_index(struct inquiry *q, void *arg)
 {
     struct consult_stock stock;
@@ -222,7 +222,7 @@ static void say_next(const struct options *o, const struct telling *t, bool is_h
                share, share, rfc);
 }
 
-/* Remembers the library, says where it is, and makes it ready for questions. */
+/* Remembers the library, prints its path, builds its search index, and suggests the next commands. */
 static enum cli_exit hand_over(struct where *w, const struct telling *t, bool is_whole)
 {
     const bool is_home = home_remember(w);

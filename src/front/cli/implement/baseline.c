@@ -8,11 +8,15 @@
 #include <string.h>
 
 #define HASH_DIGITS 8
-#define NEAR 80 /* bytes of a long line that count on each side */
+#define NEAR 80 /* the hash covers at most this many bytes on each side of a citation's start */
 
 struct baseline_use {
     bool is_used;
-    size_t passed[2]; /* so many lines from here on are known to be used; without and with hash */
+    /*
+     * How many entries from this one on are known to be used: [0] for matching without the hash,
+     * [1] with it.
+     */
+    size_t passed[2];
 };
 
 bool baseline_is(const char *text)

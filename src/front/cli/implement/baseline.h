@@ -1,10 +1,11 @@
 /*
- * The findings that a project has accepted. Pure. Behind BASELINE_HEAD each has a line:
+ * A baseline lists the findings that a project has accepted. Pure. After BASELINE_HEAD, each
+ * finding has a line:
  *
  *     src/http.c obsolete 7231#6.5.1 4f1c09ab
  *
- * The file is written as in a URI. The last word is a hash of the citation's line. Nothing in it
- * changes if that line moves, or if the index names another successor or erratum.
+ * The path is encoded as in a URI. The last word is a hash of the source line with the citation.
+ * The entry stays valid if that line moves, or if the index names another successor or erratum.
  */
 #ifndef P2PDI_CLI_BASELINE_H
 #define P2PDI_CLI_BASELINE_H
@@ -14,7 +15,7 @@
 
 #define BASELINE_HEAD "# p2pdi check: baseline 1\n"
 
-/* Zeroed, it accepts nothing. */
+/* The accepted findings of `check`. A zeroed baseline accepts nothing. */
 struct baseline {
     struct sorted_lines lines;
     struct baseline_use *uses; /* one for each line */
@@ -23,7 +24,8 @@ struct baseline {
 /* Does the text begin as a baseline does? */
 bool baseline_is(const char *text);
 /*
- * Takes the text. DI_INVALID: *line, from 1, is not as in a baseline. Call baseline_fini in any case.
+ * Parses and takes the text. After DI_INVALID, *line is the malformed line, counted from 1. Call
+ * baseline_fini in any case.
  */
 enum di_err baseline_init(struct baseline *b, char *text, size_t *line) DI_MUST_CHECK;
 void baseline_fini(struct baseline *b);
@@ -31,13 +33,13 @@ void baseline_fini(struct baseline *b);
 uint32_t baseline_hash(const char *text, size_t offset);
 void baseline_append(struct buf *out, const struct finding *f);
 /*
- * Is there an unused line like this one of baseline_append? It is used then. Ask for all findings with
- * needs_hash first, and then for the rest without. So an edited line stays accepted, and of two
- * citations of the same section the new one is reported.
+ * Does an unused entry match `line`, which baseline_append has written? That entry is then marked
+ * as used. Match all findings with needs_hash first, and then the rest without. So an edited source
+ * line stays accepted, and of two citations of the same section the new one is reported.
  */
 bool baseline_accepts(struct baseline *b, struct slice line, bool needs_hash);
 /*
- * Counts the unused lines of the file or folder with that name, and uses them. "" stands for the
+ * Counts the unused entries for the named file or folder, and marks them as used. "" stands for the
  * working directory.
  */
 size_t baseline_count_unused(struct baseline *b, const char *name);

@@ -21,11 +21,12 @@
 
 struct cited {
     struct rfc_citation at;
-    size_t order; /* among all citations */
-    size_t path;  /* where its path begins in check.paths; its name follows */
+    size_t order; /* the citation's position in the order of reading */
+    size_t path;  /* offset of the file's path in check.paths; its relative name follows */
     uint32_t hash;
     enum finding_kind kind;
-    size_t from, text, to; /* in check.findings: its line in a baseline, and then what is printed */
+    /* Offsets in check.findings: [from, text) is the baseline entry, and [text, to) the output. */
+    size_t from, text, to;
 };
 
 struct check {
@@ -34,17 +35,17 @@ struct check {
     struct baseline baseline;
     struct cited *cited;
     size_t count, cap;
-    const char *path; /* of the file that is being read, until it is in paths */
-    size_t path_at;   /* and then there */
-    const char *text; /* of that file */
-    struct buf paths; /* each with its NUL */
+    const char *path; /* the file being read; NULL once its path is stored in `paths` */
+    size_t path_at;   /* offset of the current file's path in `paths` */
+    const char *text; /* the contents of the file being read */
+    struct buf paths; /* path and relative name of each file with citations, NUL-terminated */
     struct buf findings;
     struct source_counts files;
     size_t rfcs, marked, accepted;
-    bool has_only_unknown; /* code stands for nothing but numbers that the index lacks */
+    bool has_only_unknown; /* the only failures are RFC numbers that rfc-index.txt lacks */
     bool has_index, lacks_memory, lacks_index, lacks_errata, is_unchecked;
-    struct consult_gaps why_unknown; /* of the last RFC that nobody knew */
-    enum cli_exit code;              /* why something was not checked */
+    struct consult_gaps why_unknown; /* what the last look-up of an unknown RFC has lacked */
+    enum cli_exit code;              /* the exit code, if something could not be checked */
 };
 
 /* What is known about the RFC whose citations are being judged. */
@@ -56,7 +57,10 @@ struct known {
 
 /* ---- collecting ------------------------------------------------------------------------------ */
 
-/* A file has the same name in a baseline and in SARIF, however the user has written its path. */
+/*
+ * Returns the path relative to the working directory, if it lies below that. So a baseline and
+ * SARIF do not depend on how the user has written the path.
+ */
 static const char *name_of(const char *path, char whole[PATH_MAX])
 {
     char here[PATH_MAX];
@@ -104,7 +108,7 @@ static void add_file(void *arg, const char *path, const char *text)
 
     c->path = path;
     c->text = text;
-    if (!baseline_is(text)) /* its paths may look like citations */
+    if (!baseline_is(text)) /* the paths in a baseline may look like citations */
         rfc_citations_find(text, add_citation, c);
 }
 
@@ -125,7 +129,10 @@ static int by_rfc(const void *a, const void *b)
 
 /* ---- judging --------------------------------------------------------------------------------- */
 
-/* Does a line begin with "4.2"? Then it may be a heading or a numbered paragraph all the same. */
+/*
+ * Does a paragraph begin with this number, such as "4.2"? Then it may be a heading that the parser
+ * has missed, or a numbered paragraph.
+ */
 static bool begins_line(const struct rfc_text *t, const char *number)
 {
     const size_t n = strlen(number);
@@ -172,7 +179,10 @@ static void judge(struct known *k, const struct rfc_citation *at, struct finding
         v->kind = FINDING_ERRATUM;
 }
 
-/* The notes do not last, so a finding is written at once, and printed later in the files' order. */
+/*
+ * Formats a finding at once, because f->notes is freed before the next RFC. The findings are
+ * printed later, in the order of the files.
+ */
 static void keep(struct check *c, struct cited *x, const struct finding *f)
 {
     struct buf *out = &c->findings;
@@ -190,7 +200,10 @@ static void keep(struct check *c, struct cited *x, const struct finding *f)
     x->to = out->len;
 }
 
-/* A link often stands beside its words. Does its neighbour in the line say the same, or more? */
+/*
+ * Is citation x redundant, because `other` on the same line cites the same place or a more exact
+ * one? A URL often stands beside a citation in words.
+ */
 static bool is_said_by(const struct cited *x, const struct cited *other)
 {
     if (x->path != other->path || x->at.line != other->at.line)
@@ -269,9 +282,9 @@ static void accept_by_baseline(struct check *c, bool needs_hash)
 }
 
 /*
- * Reports each RFC that nobody knows, at its first citation. A new baseline lists it instead, but not
- * without an index: then any RFC may be unknown, and that baseline would check nothing. SARIF has
- * each citation as a result, since GitHub takes none from a run that has failed.
+ * Reports each unknown RFC at its first citation. A new baseline lists such RFCs instead, unless
+ * rfc-index.txt is missing: then any RFC may be unknown, and that baseline would check nothing.
+ * SARIF has each citation as a result, since GitHub ignores the results of a failed run.
  */
 static void report_unknown(struct inquiry *in, struct check *c)
 {

@@ -1,4 +1,4 @@
-/* `p2pdi diff`: what has changed in the RFC or section in force. Main thread. */
+/* `p2pdi diff`: compares an RFC or section with its successor, or with another one. Main thread. */
 #include "p2pdi/common/base/json.h"
 #include "p2pdi/front/cli/commands.h"
 #include "p2pdi/front/console/event_format.h"
@@ -11,7 +11,7 @@
 
 #define COLUMNS_DEFAULT 80
 #define COLUMNS_MAX 100 /* longer lines are hard to read */
-#define SECTION_MAX 99  /* "7231 6" is a section, not two RFCs */
+#define SECTION_MAX 99  /* a second number up to this is a section, as in "7231 6" */
 #define SHOWN_MAX 80    /* bytes of the arguments in a message */
 
 struct places {
@@ -83,7 +83,10 @@ static bool is_place(struct slice text, enum rfc_place_fit least, struct rfc_pla
     return rfc_place_parse(text, out) >= least && out->rfc != 0;
 }
 
-/* A place may have several words, so each blank is tried as the gap between two places. */
+/*
+ * Parses one or two places, such as "7231 section 6". A place may have several words, so each blank
+ * is tried as the boundary.
+ */
 static bool read_places(struct slice words, struct places *p)
 {
     for (size_t i = words.n < RFC_LINE_SIZE ? words.n : 0; i-- > 0;) {
@@ -107,7 +110,10 @@ static bool names_file(const struct options *o)
     return false;
 }
 
-/* Nothing is in force in the place of a file, so there are two arguments. */
+/*
+ * Parses arguments that include a file. A file has no successor to compare with, so two arguments
+ * are needed.
+ */
 static enum cli_exit read_with_files(const struct options *o, struct events *e, struct places *p)
 {
     enum cli_exit code = CLI_EXIT_OK;
@@ -144,7 +150,7 @@ enum cli_exit cmd_diff(struct where *w, struct events *e)
                            "diff takes one or two places in RFCs, or in files that exist",
                            "cannot compare `%.*s`",
                            (int)(words.n < SHOWN_MAX ? words.n : SHOWN_MAX), words.p);
-    /* An RFC is not compared with itself, but with its copy. */
+    /* If both arguments mean the same RFC and one is a file, compare the RFC with that file. */
     for (int i = 1; i >= 0 && code == CLI_EXIT_OK && w->options->arg_count == 2; i--)
         if (p.old.rfc == p.against.rfc && p.against.anchor[0] == '\0' &&
             drafts_find_path(w->options->args[i]) > 0)

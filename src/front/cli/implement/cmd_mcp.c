@@ -1,6 +1,6 @@
 /*
- * `p2pdi mcp`: serves an assistant on standard input and output. Main thread. It also reads the input
- * during a call, whenever the work asks whether it is cancelled.
+ * `p2pdi mcp`: serves the Model Context Protocol on standard input and output. Main thread. During
+ * a tool call, each check for cancellation also reads the input.
  */
 #include "p2pdi/front/cli/commands.h"
 #include "p2pdi/front/console/signals.h"
@@ -18,11 +18,11 @@
 struct server {
     struct events *events;
     struct mcp_session session;
-    bool has_ended; /* the input has; the calls that have come are still answered */
+    bool has_ended; /* the input has ended; calls already received are still answered */
     bool is_gone;   /* nobody reads the answers, or a signal has come */
 
     struct mcp_call call;
-    struct buf text;    /* its answer */
+    struct buf text;    /* the answer to the current call */
     struct buf remarks; /* what a command would say on standard error */
     enum cli_exit code;
 };
@@ -33,7 +33,7 @@ static void exchange(struct server *s, bool waits)
     struct buf *out = &s->session.out;
     const bool reads = !s->has_ended && !mcp_session_is_full(&s->session);
     struct pollfd fds[] = {{.fd = reads ? STDIN_FILENO : -1, .events = POLLIN},
-                           {.fd = STDOUT_FILENO}, /* tells when its reader goes */
+                           {.fd = STDOUT_FILENO}, /* polled to notice that the client closes it */
                            {.fd = signals_fd(), .events = POLLIN}};
     if (buf_status(out) != DI_OK)
         event_writer_break(&s->events->writer);
@@ -90,8 +90,9 @@ static enum di_err ask(struct inquiry *in, void *arg)
 }
 
 /*
- * Each call begins as a command does. So it finds a library, a peer or a signed list that has come
- * since the server started, and its words go to peers by the rules of `p2pdi search`.
+ * Runs a tool call with the same setup as a new command. So the call finds a library, peer or
+ * signed list that has appeared since the server started. Its search words go to peers by the rules
+ * of `p2pdi search`.
  */
 static enum cli_exit run_call(struct server *s, const struct options *o)
 {
@@ -116,7 +117,7 @@ static void answer_call(struct server *s, const struct options *o)
     if (s->text.len > 0 && s->remarks.len > 0)
         buf_append_str(&s->text, "\nNotes on this answer:\n");
     buf_append(&s->text, buf_bytes(&s->remarks), s->remarks.len);
-    exchange(s, false); /* a late cancellation counts, too */
+    exchange(s, false); /* reads a cancellation that came at the end of the call */
     if (!s->is_gone)
         mcp_session_finish(&s->session, &s->text, code != CLI_EXIT_OK);
     exchange(s, false);
@@ -129,7 +130,7 @@ enum cli_exit cmd_mcp(struct where *w, struct events *e)
     struct server s = {.events = e};
     if (isatty(STDIN_FILENO) == 1)
         events_say(e, "p2pdi mcp waits for an assistant's messages in JSON-RPC; Ctrl-D ends it");
-    events_configure(e, false, e->level); /* standard output has no room for events */
+    events_configure(e, false, e->level); /* standard output is reserved for JSON-RPC */
     mcp_session_init(&s.session);
     while (!s.is_gone) {
         if (mcp_session_next(&s.session, &s.call))

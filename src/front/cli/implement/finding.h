@@ -1,4 +1,4 @@
-/* A citation that needs attention, as a line for people, as an event, and in SARIF. Pure. */
+/* Formats a finding, a citation that needs attention, as text, as a JSON event and as SARIF. Pure. */
 #ifndef P2PDI_CLI_FINDING_H
 #define P2PDI_CLI_FINDING_H
 
@@ -28,28 +28,31 @@ enum finding_kind {
 
 struct finding {
     const char *path; /* as the user has named it */
-    const char *name; /* from the working directory, if the file is below that */
+    const char *name; /* the path relative to the working directory, if the file is below it */
     size_t line;
-    uint32_t hash; /* of that line */
+    uint32_t hash; /* hash of the source line, for the baseline */
     uint32_t rfc;
     char section[RFC_SECTION_SIZE];
     enum finding_kind kind;
     const struct rfc_notes *notes;
-    const struct rfc_finding *successor; /* may be NULL */
+    const struct rfc_finding *successor; /* the section that replaces the cited one; or NULL */
     struct number_set errata;
     bool is_unchecked;
 };
 
 const char *finding_kind_name(enum finding_kind kind);
-/* Appends a path with all bytes encoded that are no part of a plain URI. */
+/* Appends a path as a percent-encoded URI. */
 void finding_append_uri(struct buf *out, const char *path);
 void finding_append_line(struct buf *out, const struct finding *f);
 void finding_append_event(struct buf *out, const struct finding *f, int64_t since_start_us);
 
-/* A log of SARIF 2.1.0 is its beginning, results with commas between them, and its end. */
+/*
+ * These write a SARIF 2.1.0 log: its beginning, each result, and its end. The caller puts commas
+ * between the results.
+ */
 void finding_begin_sarif(struct buf *out);
 void finding_append_sarif(struct buf *out, const struct finding *f);
-/* is_whole: everything was checked. */
+/* Ends the SARIF log. is_whole: every citation could be checked. */
 void finding_end_sarif(struct buf *out, bool is_whole);
 
 #endif

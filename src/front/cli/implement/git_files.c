@@ -23,12 +23,15 @@
 
 #define LIST_MAX ((size_t)256 << 20)
 #define PIECE ((size_t)64 << 10)
-#define SILENCE_MS 60000  /* a pipe in the place of .gitignore makes git wait for ever */
-#define NOT_INSTALLED 127 /* the status of env */
+#define SILENCE_MS 60000  /* timeout for git, which hangs if .gitignore is a named pipe */
+#define NOT_INSTALLED 127 /* the exit status of env(1) if it does not find git */
 
-/* A hook inherits these, and they are about its own checkout, seen from its own folder. */
+/*
+ * Unsets the variables that a git hook inherits. They describe the hook's checkout, which may not
+ * be the folder being checked.
+ */
 #define WITHOUT_HOOK "-uGIT_DIR", "-uGIT_WORK_TREE", "-uGIT_INDEX_FILE", "-uGIT_COMMON_DIR"
-/* These change what a pattern matches. */
+/* Unsets the variables that change how git matches a pathspec. */
 #define PLAIN_PATTERNS "-uGIT_LITERAL_PATHSPECS", "-uGIT_GLOB_PATHSPECS", "-uGIT_NOGLOB_PATHSPECS"
 /*
  * A checkout's configuration can make ls-files start a program in two ways: as the monitor of the
@@ -54,7 +57,7 @@ bool git_is_checkout(const char *folder, bool looks_above)
     return false;
 }
 
-/* Has all of the output come? */
+/* Reads fd to its end. Returns false after an error, a timeout or a signal. */
 static bool read_all(int fd, struct buf *out)
 {
     for (char *room; (room = buf_reserve(out, PIECE)) != NULL;) {
@@ -117,7 +120,8 @@ enum di_err git_files_ask(const char *folder, struct git_files *out)
     if (err != DI_OK)
         return err;
     err = list(folder, ignored, &out->ignored);
-    return err == DI_INVALID ? DI_OK : err; /* git 2.39 fails so deep in an ignored folder */
+    /* git 2.39 fails when it runs deep inside an ignored folder. */
+    return err == DI_INVALID ? DI_OK : err;
 }
 
 void git_files_fini(struct git_files *g)

@@ -4,21 +4,21 @@
 
 #include "sorted_lines.h"
 
-/* The paths begin below the folder. Zeroed, git says nothing. */
+/* What git reports about a folder, with paths relative to it. A zeroed struct has empty lists. */
 struct git_files {
-    struct sorted_lines ignored; /* never a tracked file */
-    struct sorted_lines hidden;  /* what is tracked, and is hidden or in a hidden folder */
+    struct sorted_lines ignored; /* ignored files and folders; never a tracked file */
+    struct sorted_lines hidden;  /* tracked files that are hidden, or lie in a hidden folder */
 };
 
-/* Has the folder an entry .git? looks_above: or has one of the folders above it? */
+/* Does the folder contain .git? With looks_above, the folders above it count, too. */
 bool git_is_checkout(const char *folder, bool looks_above);
 /*
- * Fills the zeroed out. DI_NOT_FOUND: git is not installed. Other errors: it has failed. A signal ends
- * the wait. Call git_files_fini in any case.
+ * Fills the zeroed `out`. Returns DI_NOT_FOUND if git is not installed, and another error if git
+ * fails. A signal ends the wait. Call git_files_fini in any case.
  */
 enum di_err git_files_ask(const char *folder, struct git_files *out) DI_MUST_CHECK;
 void git_files_fini(struct git_files *g);
-/* Does the list have this file, or this folder as a whole? The path of a folder ends with "/". */
+/* Does git ignore this file, or this whole folder? The path of a folder ends with "/". */
 bool git_ignores(const struct git_files *g, const char *path);
 /* Does git track a file below this hidden folder, or the folder as a submodule? */
 bool git_tracks_below(const struct git_files *g, const char *path);

@@ -1,4 +1,4 @@
-/* Sorts the lines of a text, and searches them by halving. Pure. */
+/* Sorts the lines of a text, and finds them by binary search. Pure. */
 #include "sorted_lines.h"
 
 #include "p2pdi/common/base/array.h"

@@ -24,10 +24,10 @@ struct walk {
     struct events *events;
     source_file_fn *visit;
     void *arg;
-    struct slice excluded; /* patterns between commas; p may be NULL */
+    struct slice excluded; /* the comma-separated patterns of --exclude; p is NULL without it */
     bool asks_git;
     struct stat libraries[2];
-    size_t top; /* where a path begins below the folder that the user has named */
+    size_t top; /* length of the named folder's prefix in each path, with its slash */
     struct buf bytes, text;
     struct source_counts counts;
     enum cli_exit code;
@@ -36,8 +36,8 @@ struct walk {
 /* What git has said about a folder. */
 struct checkout {
     struct git_files files;
-    bool is_unanswered; /* so any hidden folder may have tracked files */
-    size_t top;         /* where a path begins below that folder */
+    bool is_unanswered; /* git has failed, so any hidden folder may have tracked files */
+    size_t top; /* length of the prefix to cut from a path to make it relative to git's folder */
 };
 
 static void fail(struct walk *w, const char *path, const char *why)
@@ -58,12 +58,15 @@ static void skip(struct walk *w, const char *path, const char *why)
 
 /* ---- files ----------------------------------------------------------------------------------- */
 
-/* Reads as read does, but waits for a pipe. A signal ends the file. */
+/* Works like read(2), but waits for data from a pipe. Returns 0 after a terminating signal. */
 static ssize_t read_piece(int fd, char *room)
 {
     struct pollfd fds[] = {{.fd = fd, .events = POLLIN}, {.fd = signals_fd(), .events = POLLIN}};
 
-    /* Standard input would block. A pipe with a name would never wake poll without a writer. */
+    /*
+     * Poll standard input first, since a read would block. Read other files first, since poll never
+     * returns for a named pipe without a writer.
+     */
     for (bool waits = fd == STDIN_FILENO;; waits = true) {
         if (waits && system_poll(fds, 2, -1) > 0 && fds[1].revents != 0)
             return 0;
@@ -81,7 +84,7 @@ static ssize_t read_piece(int fd, char *room)
 
 static void read_open_file(struct walk *w, const char *path, int fd)
 {
-    size_t judged = 0; /* the bytes are judged whenever they have doubled */
+    size_t judged = 0; /* length at the last check for binary data, repeated when it has doubled */
 
     buf_clear(&w->bytes);
     for (ssize_t n = 1; n > 0;) {
@@ -127,7 +130,10 @@ static void read_file(struct walk *w, const char *path, int flags)
     close(fd);
 }
 
-/* main has put /dev/null in the place of an input that is closed, or that a background job lacks. */
+/*
+ * Reads standard input, but rejects /dev/null: main puts that in place of a closed input, or of a
+ * background job's terminal.
+ */
 static void read_input(struct walk *w, const char *path)
 {
     struct stat st;
@@ -141,8 +147,9 @@ static void read_input(struct walk *w, const char *path)
 /* ---- folders --------------------------------------------------------------------------------- */
 
 /*
- * A pattern without a slash is for a name. One that begins with "./" or "/" is for the whole path, as
- * it is printed or below the named folder. Any other is for the end of the path.
+ * Does a pattern of --exclude match the path? A pattern without a slash matches the file name. One
+ * that begins with "./" or "/" matches the whole path, as printed or relative to the named folder.
+ * Any other matches the end of the path.
  */
 static bool matches(const struct walk *w, struct slice given, const char *path)
 {
@@ -207,7 +214,10 @@ static void ask_git(struct walk *w, const char *folder, struct checkout *out)
     events_gap(w->events, sentence);
 }
 
-/* outer: NULL if the user has named the folder. The longest path of the system limits the depth. */
+/*
+ * Reads a folder recursively; PATH_MAX limits the depth. outer is git's answer for the parent
+ * folder, or NULL if the user has named this one.
+ */
 /* NOLINTNEXTLINE(misc-no-recursion) */
 static void read_folder(struct walk *w, const char *folder, const struct checkout *outer)
 {

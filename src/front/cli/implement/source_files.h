@@ -4,12 +4,12 @@
 
 #include "p2pdi/front/cli/commands.h"
 
-/* The path of standard input is "-". */
+/* Receives the text of one file. The path of standard input is "-". */
 typedef void source_file_fn(void *arg, const char *path, const char *text);
 
 struct source_counts {
     size_t read;
-    size_t skipped; /* a folder counts once */
+    size_t skipped; /* a skipped folder counts as one */
 };
 
 /*

@@ -1,15 +1,15 @@
-/* Tells binary files from texts, and decodes these. Pure. */
+/* Recognises binary files, and decodes text files. Pure. */
 #include "source_text.h"
 
 #include "p2pdi/common/base/text_file.h"
 
 #include <string.h>
 
-#define PADDING 8 /* so many NULs in a row are in no text, not even in UTF-32 */
+#define PADDING 8 /* this many NULs in a row mean binary data, even in UTF-32 */
 #define UTF32_LE SLICE("\xff\xfe\0\0")
 #define UTF32_BE SLICE("\0\0\xfe\xff")
 
-/* Does it begin as UTF-16 or UTF-32 does? Its text may then have any byte. */
+/* Do the bytes begin like UTF-16 or UTF-32? Such a text may contain any byte value. */
 static bool is_wide(struct slice s)
 {
     size_t alternating = 1;
@@ -20,7 +20,10 @@ static bool is_wide(struct slice s)
            slice_starts_with(s, SLICE("\xfe\xff")) || slice_starts_with(s, UTF32_BE);
 }
 
-/* A NUL alone does not make a file binary: UTF-16 may lack its mark, and a string may have one. */
+/*
+ * A NUL alone does not make a file binary: UTF-16 may lack its byte order mark, and a string
+ * literal may contain a NUL.
+ */
 bool source_is_binary(struct slice s)
 {
     const bool has_any_byte = is_wide(s);

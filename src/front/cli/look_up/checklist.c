@@ -1,4 +1,4 @@
-/* See checklist.h. */
+/* Prints the requirements of an RFC as a Markdown checklist, or as JSON events. Main thread. */
 #include "checklist.h"
 
 #include "p2pdi/front/console/event_format.h"

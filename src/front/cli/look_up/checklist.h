@@ -4,7 +4,10 @@
 
 #include "p2pdi/front/setup/inquiry.h"
 
-/* Prints those of a section, or all if it is NULL. The text has no notes between its lines. */
+/*
+ * Prints the requirements of section s, or of the whole RFC if s is NULL. Errata notes must not
+ * have been inserted into doc's text.
+ */
 enum cli_exit checklist_print(struct inquiry *in, const struct consult_rfc *doc,
                               const struct rfc_section *s) DI_MUST_CHECK;
 

@@ -18,16 +18,16 @@
 
 #define LABEL_COLUMNS 14
 #define COLUMNS_DEFAULT 80
-#define ITEMS_SHOWN 40 /* of a list, without --verbose */
-#define CITED_SHOWN                                                                                \
-    22 /* of references and citers on a terminal, so that the title stays in sight */
+#define ITEMS_SHOWN 40 /* a longer list is shortened, unless --verbose is given */
+/* On a terminal, a longer list of citations is shortened, so that the title stays in sight. */
+#define CITED_SHOWN 22
 #define CITED_LAST 4
-#define CHANGES_SHOWN 2 /* with their titles, on a terminal */
+#define CHANGES_SHOWN 2 /* a terminal gets titles for at most this many "Changes" sections */
 #define RFCS_MAX 100000
 
 struct asked {
     struct number_set rfcs;
-    enum rfc_series series; /* instead of numbers */
+    enum rfc_series series; /* set if the user has named a series, such as bcp14 */
     uint32_t series_number;
     size_t printed;
     enum cli_exit code;
@@ -39,7 +39,7 @@ struct sheet {
     struct buf out;
     struct consult *consult;
     size_t columns, column;
-    bool is_whole; /* long lists, too */
+    bool is_whole; /* long lists are not shortened */
 };
 
 static void begin_row(struct sheet *s, const char *label)
@@ -77,7 +77,7 @@ static void add_row(struct sheet *s, const char *label, const char *text)
     buf_append_char(&s->out, '\n');
 }
 
-/* Of a long list it shows the end: the newest. */
+/* Appends a row of RFC numbers. A list longer than `most` shows only its `last` newest numbers. */
 static void add_list(struct sheet *s, const char *label, const struct number_set *list, size_t most,
                      size_t last)
 {
@@ -186,7 +186,7 @@ static void add_changes(struct sheet *s, const struct info_changes *changes)
     }
 }
 
-/* All but who cites it. */
+/* Appends all rows except "Cited by". */
 static void add_facts(struct sheet *s, const struct rfc_info *info)
 {
     const bool is_draft = draft_text(info->card.rfc) != NULL;
@@ -230,7 +230,10 @@ static void flush(struct inquiry *in, struct asked *a, struct buf *out)
     buf_clear(out);
 }
 
-/* Only the full-text index knows who cites an RFC. So the rest is shown before that is made. */
+/*
+ * Prints the facts of an RFC. "Cited by" needs the search index, which may have to be built, so the
+ * other rows are printed first.
+ */
 static enum di_err print_info(struct inquiry *in, struct asked *a, struct consult_rfc *doc)
 {
     const struct rfc_info *info = &doc->info;

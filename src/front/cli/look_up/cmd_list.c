@@ -1,6 +1,6 @@
 /*
- * `p2pdi ls` and `p2pdi peers`: questions to the server and to peers, without joining. Alone, `ls`
- * lists the libraries. Main thread.
+ * `p2pdi ls` and `p2pdi peers`: query the server and the peers, without registering. Without a
+ * server, `ls` lists the local libraries. Main thread.
  */
 #include "p2pdi/front/cli/commands.h"
 #include "p2pdi/front/console/signals.h"
@@ -15,7 +15,7 @@
 #include <ctype.h>
 #include <stdio.h>
 
-/* Fills the peers, unless no server answers. *is_alone: none is named, and none runs here. */
+/* Asks the servers for the active peers. Sets *is_alone if no server is named and none runs here. */
 static enum cli_exit ask_server(struct where *w, struct events *e, struct peer_table *out,
                                 struct problem *p, bool *is_alone)
 {
@@ -89,7 +89,8 @@ static enum cli_exit fail_among_peers(struct inquiry *in, const struct listing *
                       : l->holders.silent == in->peers.count ? "no peer told what it has"
                                                              : "the active peers were asked";
 
-    if (shown > 0 && isdigit((unsigned char)pattern.p[0])) /* it was no word of a title */
+    /* The pattern was taken for a number, but the user may have meant a word of a title. */
+    if (shown > 0 && isdigit((unsigned char)pattern.p[0]))
         snprintf(hint, sizeof(hint), "p2pdi peers, or p2pdi ls title %.*s", shown, pattern.p);
     else if (has_words(pattern) && in->peers.count > l->holders.silent)
         snprintf(hint, sizeof(hint),
@@ -136,7 +137,10 @@ static enum cli_exit print(struct inquiry *in, struct listing *l)
     return l->is_alone ? fail_alone(in, l) : fail_among_peers(in, l);
 }
 
-/* If the server does not answer, the status says so, but the libraries are still listed. */
+/*
+ * Lists the documents. If the server does not answer, the exit code says so, but the local
+ * libraries are still listed.
+ */
 static enum di_err list_documents(struct inquiry *in, void *arg)
 {
     struct listing *l = arg;

@@ -1,7 +1,7 @@
 /*
  * `p2pdi open`: shows a page of the library in the browser. The pages come from the user's running
- * peer, or else from a peer of this process that nobody else can reach. Only that one may show a second
- * library. Main thread.
+ * peer, or else from a peer of this process that nobody else can reach. Only this private peer may
+ * show a second library. Main thread.
  */
 #include "p2pdi/front/cli/commands.h"
 #include "p2pdi/front/console/event_format.h"
@@ -24,9 +24,9 @@
 #include <unistd.h>
 
 #define TYPED_MAX 1024
-#define ADDRESS_MAX 4096 /* a byte may become three */
+#define ADDRESS_MAX 4096 /* percent-encoding may triple the typed words */
 
-/* Appends the page of a place in an RFC, or else the search for the words. */
+/* Appends the URL path of the typed RFC or section, or else that of a search for the typed words. */
 static void append_page(struct buf *out, struct slice typed)
 {
     char section[RFC_SECTION_SIZE];
@@ -61,7 +61,7 @@ static void print_address(struct events *e, const char *address)
     buf_fini(&line);
 }
 
-/* With --json the caller is a program, and gets only the address. */
+/* Prints the page's URL and opens it in the browser. With --json it only prints the URL. */
 static enum cli_exit show(struct events *e, const char *site, struct slice typed)
 {
     struct buf address;
@@ -90,7 +90,7 @@ static void on_event(void *arg, const struct peer_event *ev)
         events_peer(e, ev);
 }
 
-/* Without a library here, the pages show that of the team. */
+/* Serves the pages until a signal comes. Without a local library they show the RFCs of other peers. */
 static enum cli_exit serve(struct where *w, struct events *e, struct slice typed)
 {
     char site[BROWSER_SITE_SIZE];

@@ -28,16 +28,20 @@
 struct reading {
     struct top_screen screen; /* first, since the screen's callbacks get its address */
     struct inquiry *inquiry;
-    struct rfc_place place; /* of a series, its rfc is the part that is being read */
+    /* What the user has named; for a series, place.rfc is the current part. */
+    struct rfc_place place;
     char series_name[32];
-    struct number_set parts; /* of that series */
-    struct briefs briefs;    /* of these, until the screen takes them */
+    struct number_set parts; /* the RFCs of the series, if the user has named one */
+    struct briefs briefs;    /* years and statuses of `parts`, until the screen takes them */
     enum cli_exit code;
-    struct consult_rfc doc; /* the one that the command names */
-    bool has_borrowed;      /* the text that the reader has got last */
+    struct consult_rfc doc; /* the RFC that the command names */
+    bool has_borrowed;      /* the text that the reader opened last came from another peer */
 };
 
-/* For the reader; *bytes are for free(). DI_NOT_FOUND: neither the library nor a peer has it. */
+/*
+ * Gives the reader the text of an RFC; the caller frees *bytes. DI_NOT_FOUND: neither the library
+ * nor a peer has it.
+ */
 static enum di_err open_text(void *ctx, uint32_t rfc, char **bytes, size_t *len)
 {
     struct reading *r = ctx;
@@ -84,7 +88,7 @@ static bool opens_screen(const struct options *o, const struct events *e)
            cmd_read_has_terminal(e);
 }
 
-/* The words behind a file name its section. */
+/* Reads the file that the first argument names. Further arguments name a section of it. */
 static enum cli_exit parse_draft(const struct options *o, struct events *e, struct slice words,
                                  struct rfc_place *place)
 {
@@ -123,7 +127,7 @@ static enum cli_exit parse(const struct options *o, struct events *e, struct rea
     return code;
 }
 
-/* Names the section above it, if there is one: "4" for "4.9". */
+/* Reports a missing section. The hint names the nearest parent that exists: "4" for "4.9". */
 static enum cli_exit fail_to_find(struct events *e, const struct rfc_text *t, char *number)
 {
     char hint[DRAFT_NAME_SIZE + 64], why[64], *dot;
@@ -180,7 +184,10 @@ static void format_event(struct buf *out, const struct reading *r, const struct 
     event_json_end(out);
 }
 
-/* Without a section it tells the findings of all. */
+/*
+ * Says whether the RFC is obsolete or updated, and what later RFCs say about section s. If s is
+ * NULL, lists the updates of all sections.
+ */
 static void tell_standing(struct events *e, const struct rfc_text *t, const struct rfc_section *s,
                           const struct rfc_notes *notes)
 {
@@ -216,7 +223,7 @@ static enum cli_exit print(struct events *e, struct reading *r, const struct rfc
     buf_init(&event, EVENTS_RESULT_MAX);
     format_lines(&lines, doc->text, r->place.anchor, !e->json);
     complete = complete && buf_status(&lines) == DI_OK;
-    if (!e->json) /* at once, since the findings may have to wait for other peers */
+    if (!e->json) /* print the text first: looking up later RFCs may wait for other peers */
         code = events_table(e, &lines, complete);
     if (s != NULL && (e->json || e->level != EVENTS_QUIET))
         (void)!consult_open(r->inquiry->consult, CONSULT_FINDINGS, doc);
@@ -336,7 +343,7 @@ static void add_parts(struct reading *r)
     }
 }
 
-/* The parts of a series are listed behind the reader. */
+/* Opens the full-screen reader. For a series, closing the text shows the list of its parts. */
 static enum cli_exit show(struct events *e, struct reading *r)
 {
     struct tui_config cfg = {.kind = r->parts.count > 1 ? TUI_LIBRARY : TUI_PEER,
@@ -350,7 +357,7 @@ static enum cli_exit show(struct events *e, struct reading *r)
 
     add_parts(r);
     inquiry_note(r->inquiry, &r->doc.gaps);
-    /* A link may lead to a text that is not here, and nothing may be printed on the screen. */
+    /* A link may need a text from a peer. Finding peers may print, so do it before the screen opens. */
     inquiry_find_peers(r->inquiry, CONSULT_MAY_ADD);
     r->inquiry->screen = &waits;
     return r->code != CLI_EXIT_OK ? r->code : top_screen_run(&r->screen, e, &cfg);
@@ -418,9 +425,8 @@ static enum cli_exit read_text(struct events *e, struct reading *r)
                    ? print_grammar(e, r, s)
                    : events_fail(e, CLI_EXIT_USAGE, GRAMMAR_HINT, "", "no section %s",
                                  r->place.anchor);
-    (void)!consult_open(r->inquiry->consult, CONSULT_NOTES,
-                        &r->doc); /* the text is shown in any case */
-
+    /* The text is shown even if its status and errata cannot be looked up. */
+    (void)!consult_open(r->inquiry->consult, CONSULT_NOTES, &r->doc);
     const enum cli_exit code = options_flag(o, OPT_REQUIREMENTS)
                                    ? print_checklist(r->inquiry, &r->doc, s)
                                    : print(e, r, s);
@@ -445,7 +451,7 @@ static enum di_err read_rfc(struct inquiry *in, struct reading *r)
     return err;
 }
 
-/* Prints all parts, one behind the other. The reader opens the first one that can be read. */
+/* Prints all RFCs of a series in turn. On a terminal, opens the first readable one in the reader. */
 static enum di_err read_series(struct inquiry *in, struct reading *r)
 {
     enum di_err err =
@@ -499,7 +505,7 @@ enum cli_exit cmd_read(struct where *w, struct events *e)
         err == DI_OK ? parse(w->options, e, &r)
                      : events_fail(e, CLI_EXIT_OPEN, "ulimit -a", di_err_text(err), "cannot start");
 
-    r.screen.filled = true; /* no other thread fills it */
+    r.screen.filled = true; /* the screen need not wait for data from another thread */
     if (code == CLI_EXIT_OK)
         code = inquiry_run(w, e, read_any, &r);
     top_screen_fini(&r.screen);

@@ -11,7 +11,7 @@
 
 #define MARGIN "    "
 #define FURTHER "  - " /* before the second and third section */
-#define AROUND_ROWS 3  /* on a terminal: the command, what to type next, and the prompt */
+#define AROUND_ROWS 3  /* terminal rows kept for the command, the closing hint and the prompt */
 
 struct searched {
     struct search_request request;
@@ -31,7 +31,7 @@ static void append_context(struct buf *out, const struct hit_section *s)
         buf_printf(out, MARGIN "%s\n", updates);
 }
 
-/* Names the section as `read` takes it. */
+/* Appends the section in the form that `read` accepts, such as "9110#8.3", and its title. */
 static void append_place(struct buf *out, uint32_t rfc, const struct hit_section *s)
 {
     if (s->number[0] != '\0')
@@ -171,7 +171,7 @@ enum cli_exit cmd_search(struct where *w, struct events *e)
                                      .limit = (size_t)options_number(o, OPT_LIMIT)}};
     struct buf typed;
     buf_init(&typed, QUERY_BYTES_MAX);
-    /* The shell has taken the quotes off a phrase that stands among other words. */
+    /* Restore the quotes that the shell has removed from a phrase among other arguments. */
     for (int i = 0; i < o->arg_count; i++) {
         const char *word = o->args[i];
         bool is_phrase = o->arg_count > 1 && strchr(word, ' ') != NULL && strchr(word, '"') == NULL;

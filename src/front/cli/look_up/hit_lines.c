@@ -1,7 +1,7 @@
 /*
- * Lays out the hits for a terminal. A hit has a row for the RFC, one for its best section, some of
- * context, and one for each further section. A question gets fewer sections, with whole sentences.
- * No line is wider than the terminal, so lines and rows are the same. Main thread.
+ * Lays out the hits for a terminal. A hit has a row for the RFC, one for its best section, some for
+ * a snippet, and one for each further section. A question gets fewer sections, with whole
+ * sentences. No line is wider than the terminal, so lines and rows are the same. Main thread.
  */
 #include "hit_lines.h"
 
@@ -17,10 +17,10 @@
 #define GAP "  "
 #define DOTS "..."
 #define TEXT_SIZE 1024
-#define WIDE 72        /* columns that have room for the status in words */
-#define TALL 36        /* rows that have room for two lines of each context */
-#define BEST_CONTEXT 5 /* lines */
-#define ANSWER_HITS 3  /* whose sentences compete for the screen */
+#define WIDE 72        /* a terminal with this many columns gets the status in full */
+#define TALL 36        /* a terminal with this many rows gets two lines of each snippet */
+#define BEST_CONTEXT 5 /* the most lines for the snippet of the best hit */
+#define ANSWER_HITS 3  /* for a question, this many top hits may get whole sentences */
 
 struct sheet {
     struct buf *out;
@@ -34,8 +34,8 @@ enum quote { QUOTE_NONE, QUOTE_SENTENCE, QUOTE_CONTEXT };
 /* How much of a hit is shown. */
 struct form {
     size_t context_rows;
-    bool has_further;                    /* sections */
-    enum quote quotes[HIT_SECTIONS_MAX]; /* what is shown of each section without a cut */
+    bool has_further;                    /* also list the sections after the best one */
+    enum quote quotes[HIT_SECTIONS_MAX]; /* how much of each section is quoted in full */
 };
 
 static void end_row(struct sheet *s)
@@ -61,7 +61,7 @@ static void put_marked(struct sheet *s, enum output_style style, struct slice te
     }
 }
 
-/* Appends a gap and as much of a text as the row has room for. What is cut ends the row. */
+/* Appends `gap` and as much of the text as fits. After a truncated text, the row takes nothing more. */
 static void put(struct sheet *s, const char *gap, enum output_style style, bool is_marked,
                 const char *text)
 {
@@ -84,7 +84,7 @@ static void put(struct sheet *s, const char *gap, enum output_style style, bool 
         output_styled(s->out, style, SLICE(DOTS));
 }
 
-/* Names the section as `read` takes it. */
+/* Appends the section in the form that `read` accepts, such as "9110#8.3", and its title. */
 static void put_place(struct sheet *s, const char *gap, uint32_t rfc, const struct hit_section *at)
 {
     char name[TEXT_SIZE] = "";
@@ -104,7 +104,7 @@ static void put_facts(struct sheet *s, const struct search_hit *hit)
     for (size_t i = 0; hit->is_obsolete && i < hit->current_count; i++)
         n += snprintf(text + n, sizeof(text) - (size_t)n, "%s%u", i == 0 ? ", see RFC " : ", ",
                       hit->current[i]);
-    buf_append_str(s->out, GAP); /* and the gap of the first part make the margin */
+    buf_append_str(s->out, GAP); /* this gap and that before the first fact make up the margin */
     s->room -= (int)strlen(GAP);
     put(s, GAP, OUTPUT_BAD, false, hit->is_unchecked ? "unchecked" : "");
     put(s, GAP, OUTPUT_BAD, false, text);
@@ -192,7 +192,10 @@ static size_t count_rows(struct sheet s, const struct search_hit *hit, struct fo
     return s.rows;
 }
 
-/* Shows that much of each section that fits, the best first. No hit or first section is skipped. */
+/*
+ * Gives `quote` to as many sections as fit into `rows`, best score first. A hit is quoted only if
+ * the hits before it are, and a further section only if the hit's first section is.
+ */
 static void plan_quotes(const struct sheet *s, const struct search_results *r, size_t rows,
                         enum quote quote, struct form forms[ANSWER_HITS])
 {

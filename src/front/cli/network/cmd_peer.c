@@ -19,13 +19,13 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-/* Where the commands come from. */
+/* Where the batch commands come from. */
 struct source {
     const char *name;
-    const char *text; /* NULL: there are none, or they come from standard input */
-    char *path;       /* the argument, without "~" */
-    char *owned;      /* the contents of a file */
-    bool input;       /* standard input */
+    const char *text; /* the commands; NULL if there are none, or they come from standard input */
+    char *path;       /* owned: the file argument, with "~" expanded */
+    char *owned;      /* the contents of the command file, which `text` points to */
+    bool input;       /* the commands come from standard input */
 };
 
 /* Reads a file of commands. */
@@ -52,7 +52,7 @@ static enum cli_exit choose_source(const struct options *o, struct events *e, st
 {
     const char *file = o->arg_count > 0 ? o->args[0] : NULL;
     const char *batch = options_text(o, OPT_BATCH);
-    bool input = false; /* --batch alone: the file, or else standard input */
+    bool input = false; /* a bare --batch reads standard input, unless a file is named */
 
     *out = (struct source){.name = SCRIPT_OPTION, .text = options_text(o, OPT_COMMAND)};
     bool named = batch != NULL && !options_parse_flag(batch, &input);
@@ -71,7 +71,10 @@ static enum cli_exit choose_source(const struct options *o, struct events *e, st
     return CLI_EXIT_OK;
 }
 
-/* A configuration that makes peers mirrors does not change what a script does. */
+/*
+ * Does the peer run as a mirror? With a script, --mirror counts only on the command line, so that
+ * the configuration does not change what the script does.
+ */
 static bool is_mirror(const struct options *o, const struct source *source)
 {
     bool has_script = source->input || source->text != NULL;
@@ -94,14 +97,14 @@ static enum cli_exit run_script(struct batch_session *s, const struct source *so
     return code;
 }
 
-/* Does a file or pipe wait to be read? */
+/* Is standard input a file or pipe with unread data? */
 static bool has_input(void)
 {
     int bytes = 0;
     return isatty(STDIN_FILENO) != 1 && ioctl(STDIN_FILENO, FIONREAD, &bytes) == 0 && bytes > 0;
 }
 
-/* Those who hear what the peer reports. */
+/* The receivers of the peer's events. */
 struct audience {
     struct screen *screen;
     struct mirror_report report;

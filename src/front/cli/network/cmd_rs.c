@@ -15,7 +15,7 @@
 
 #include <stdio.h>
 
-/* The address by which other machines reach the server. false: they cannot. */
+/* Finds the address by which other machines reach the server. Returns false if there is none. */
 static bool address_for_others(const struct addr *listens, struct addr *out)
 {
     *out = *listens;
@@ -44,7 +44,7 @@ static void tell_command(struct events *e, struct rs *rs, bool on_screen, bool h
         events_say(e, "behind NAT or a firewall, add --tunnel");
         len += snprintf(line + len, sizeof(line) - (size_t)len, " (behind NAT: --tunnel)");
     }
-    if (on_screen) /* A server's dashboard shows nothing below a warning in its last line. */
+    if (on_screen) /* the dashboard's last line shows only warnings and errors */
         rs_view_log(rs, SNAP_WARN, (struct slice){line, (size_t)len});
 }
 
@@ -62,7 +62,7 @@ static struct discovery *answer_discovery(const struct options *o, const struct 
     return f;
 }
 
-/* Serves in the opened state directory. */
+/* Runs the server until a signal comes or the user quits. The state directory is open already. */
 static enum cli_exit serve(const struct where *w, struct events *e, struct screen *screen,
                            struct rs_config *cfg)
 {
@@ -79,7 +79,8 @@ static enum cli_exit serve(const struct where *w, struct events *e, struct scree
         events_problem(e, &p);
         return code;
     }
-    screen_serve_rs(screen, rs, cfg->state); /* who reads the next line may want to see it */
+    /* `p2pdi top` must be able to attach as soon as "listening" is printed. */
+    screen_serve_rs(screen, rs, cfg->state);
     events_listening(e, rs_addr(rs));
     if (browser_site(rs_addr(rs), true, site))
         events_say(e, "in a browser: %s/library", site);

@@ -38,7 +38,7 @@ static void format_text(struct buf *out, const struct daemon *d)
         buf_printf(out, "?       ?       (it runs p2pdi %s: restart it)\n", d->version);
 }
 
-/* Lists them, so that the user can name one by its port. */
+/* Lists the running peers and servers, so that the user can name one by its port. */
 static enum cli_exit list(struct events *e, const struct daemons *all)
 {
     struct buf out;
@@ -58,7 +58,7 @@ static enum cli_exit list(struct events *e, const struct daemons *all)
     return code;
 }
 
-/* Nothing runs here that could be shown. */
+/* Reports that no peer or server runs here that could be shown. */
 static enum cli_exit fail_none(const struct options *o, struct events *e, const struct daemons *all)
 {
     const char *why = "nothing runs that this user may see", *hint = "p2pdi peer </dev/null &";
@@ -100,7 +100,7 @@ static enum cli_exit show(const struct options *o, struct events *e, const struc
                        d->version, p2pdi_version());
 }
 
-/* Without an argument: the only one, or a list, which programs get in any case. */
+/* Shows the only running peer or server. If there are several, or with --json, lists them. */
 static enum cli_exit show_any(const struct options *o, struct events *e, const struct daemons *all)
 {
     if (all->count == 0)
@@ -117,7 +117,10 @@ static bool names_this_machine(struct slice host, uint16_t port, struct addr *ou
     return net_resolve(name, port, out, 1, &count) == DI_OK && count > 0 && net_is_here(out);
 }
 
-/* Finds the user's own program at that port. With an address (else NULL), only a server counts. */
+/*
+ * Finds the user's peer or server on that port. If `at` is not NULL, only a server at that address
+ * matches.
+ */
 static const struct daemon *find_port(const struct daemons *all, uint16_t port,
                                       const struct addr *at)
 {

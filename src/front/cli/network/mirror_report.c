@@ -1,7 +1,7 @@
 /*
- * The thread "report" looks at the mirror after each event, and goes on looking while something is
- * lacking. It says only what it has seen twice in a row: a document is offered a moment before its
- * download begins.
+ * The thread "report" checks the mirror after each event, and keeps checking while RFCs are
+ * missing. It reports a result only after seeing it twice in a row, because an offered document
+ * seems to be missing until its download begins.
  */
 #include "p2pdi/front/cli/network/mirror_report.h"
 
@@ -17,7 +17,8 @@
 #include <string.h>
 
 #define LOOK_US (300 * CLOCK_US_PER_MS)
-#define PROGRESS_US (10 * CLOCK_US_PER_S) /* also between looks at what stays lacking */
+/* The interval of progress messages, and of the checks while RFCs stay missing. */
+#define PROGRESS_US (10 * CLOCK_US_PER_S)
 
 enum phase { PHASE_WORKING, PHASE_LACKING, PHASE_COMPLETE };
 
@@ -53,7 +54,10 @@ static void append_skipped(struct buf *out, const struct mirror_status *s)
         buf_printf(out, "; it skips %zu generated sample%s", s->skipped, plural(s->skipped));
 }
 
-/* Appends what follows "the mirror". With --trust alone, other peers add nothing to the goal. */
+/*
+ * Appends the rest of a sentence that begins with "the mirror". With --trust and without
+ * --unlisted, only the signed list decides what the mirror should have.
+ */
 static enum phase describe(const struct mirror_status *s, bool takes_unlisted, struct buf *out)
 {
     const bool needs_peers = !s->is_trusting || takes_unlisted;
@@ -121,7 +125,7 @@ static void tell(const struct mirror_report *r, const struct mirror_status *s, e
     buf_fini(&line);
 }
 
-/* Keeps a sentence for `p2pdi status`, which does without it if need be. noted: the last one. */
+/* Saves the sentence for `p2pdi status` if it differs from `noted`, the last one. Ignores a failure. */
 static void note(const struct mirror_report *r, const char *sentence,
                  char noted[MIRROR_SENTENCE_SIZE])
 {
@@ -130,7 +134,7 @@ static void note(const struct mirror_report *r, const char *sentence,
     (void)snprintf(noted, MIRROR_SENTENCE_SIZE, "%s", sentence);
 }
 
-/* Waits a moment, and then for news until that time. False: the thread has to end. */
+/* Sleeps for LOOK_US, and then until an event or until_us. Returns false if the thread must end. */
 static bool rest(struct mirror_report *r, int64_t until_us)
 {
     const int64_t soonest_us = clock_mono_us() + LOOK_US;

@@ -25,8 +25,8 @@
 struct key_command {
     struct events *events;
     const char *path;
-    char target[PATH_MAX]; /* the same, or where its link leads: a link stays a link */
-    const char *name;      /* of the key to drop */
+    char target[PATH_MAX]; /* `path` with links resolved, so that writing keeps a symbolic link */
+    const char *name;      /* the name of the key to drop */
     struct key_list list;
 };
 
@@ -37,7 +37,8 @@ static void make_directories(char *path)
 {
     for (char *slash = strchr(path + 1, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
         *slash = '\0';
-        enum di_err ignored = state_make_directory(path, 0700); /* making the file reports it */
+        /* An error shows when the file is created. */
+        enum di_err ignored = state_make_directory(path, 0700);
         (void)ignored;
         *slash = '/';
     }
@@ -51,7 +52,7 @@ static bool fill(int fd, const char *old, const struct buf *text)
     if (stat(old, &st) == 0 &&
         (fchown(fd, st.st_uid, st.st_gid) != 0 || fchmod(fd, st.st_mode & 0660) != 0))
         return false;
-    errno = ENOSPC; /* what a short write means */
+    errno = ENOSPC; /* a short write sets no errno, and means a full disk */
     return write(fd, buf_bytes(text), text->len) == (ssize_t)text->len &&
            disk_sync(fd, fsync, NULL) == DI_OK;
 }
@@ -74,9 +75,9 @@ static enum di_err replace(const char *path, const char *unfinished, const struc
 }
 
 /*
- * Replaces the file, or removes it if the text is empty. The new file always
- * has the same name at first, so the next change deletes the keys that a killed program left there. The
- * lock on the directory keeps it from deleting the file of a program that still runs.
+ * Replaces the key file, or removes it if the text is empty. The temporary file has a fixed name,
+ * so the next change deletes any keys that a killed program left in it. The lock on the directory
+ * protects the temporary file of a program that still runs.
  */
 static enum di_err change(const struct key_command *k, const struct buf *text)
 {
@@ -171,7 +172,7 @@ static enum cli_exit run_show(struct key_command *k)
 
 /* ---- changes --------------------------------------------------------------------------------- */
 
-/* Puts those of the keys in front that are not in the list, and saves it. */
+/* Adds the new keys of `more` to the front of the list, and saves the list. */
 static enum cli_exit put(struct key_command *k, const struct key_list *more)
 {
     struct key_list *list = &k->list;
@@ -314,7 +315,7 @@ static const struct action {
     const char *word;
     int arg_count;
     enum cli_exit (*run)(struct key_command *k);
-    const char *misused; /* what is said if the arguments are more or fewer */
+    const char *misused; /* the message for a wrong number of arguments */
 } actions[] = {
     {"", 0, run_names, "the word behind `key` is empty"},
     {"new", 1, run_new, "a key is always random: `key new` takes nothing more"},

@@ -1,6 +1,6 @@
 /*
- * `p2pdi sign`: lists the library's files with their SHA-256, has that signed (sign_key.h), and asks
- * before it writes a list that may surprise the peers that follow it. Main thread.
+ * `p2pdi sign`: lists the library's files with their SHA-256, and has the list signed (sign_key.h).
+ * It asks the user before it writes a list with suspicious changes. Main thread.
  */
 #include "p2pdi/front/cli/commands.h"
 #include "p2pdi/front/console/event_format.h"
@@ -19,7 +19,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define REMOVED_MAX 100 /* texts that may go without a question, unless that is most of them */
+#define REMOVED_MAX 100 /* dropping more texts, or over half of them, needs confirmation */
 
 struct signing {
     struct events *events;
@@ -31,7 +31,7 @@ struct signing {
     size_t added, changed, removed, doubted;
     bool drops_many, is_last_damaged;
     size_t elsewhere;   /* files that have another path than the list says */
-    enum cli_exit code; /* of the survey */
+    enum cli_exit code; /* the exit code if a file of the library could not be read */
 };
 
 /* ---- what is to be signed -------------------------------------------------------------------- */
@@ -43,7 +43,8 @@ static bool on_file(void *arg, const struct surveyed *f)
     const bool is_companion = f->file >= SUMS_COMPANION(0);
     char name[SUMS_NAME_SIZE];
 
-    if (is_companion && f->doubt != NULL) { /* no peer would pass it on */
+    if (is_companion &&
+        f->doubt != NULL) { /* no peer would pass on a doubtful index or errata file */
         log_write(LOG_WARN, "%s is not listed: %s", f->path, f->doubt);
         return true;
     }
@@ -61,9 +62,9 @@ static bool on_file(void *arg, const struct surveyed *f)
     s->elsewhere += strcmp(name, f->path) != 0;
     if (last == NULL || !sha256_equal(last, &f->sha256)) {
         s->added += last == NULL;
-        s->changed += last != NULL && !is_companion; /* those change every week */
+        s->changed += last != NULL && !is_companion; /* the index and errata change every week */
         s->doubted += f->doubt != NULL;
-        if (s->last.count > 0 || f->doubt != NULL) /* a first list would name all */
+        if (s->last.count > 0 || f->doubt != NULL) /* a first list does not print each file */
             signed_list_print_file(s->events, last == NULL ? "added" : "changed", f->file,
                                    f->doubt);
     }
@@ -120,7 +121,7 @@ static enum cli_exit read_last(const char *dir, struct signing *s, struct sums *
     return CLI_EXIT_OK;
 }
 
-/* Is it another signer than the last list's? Then it warns, also with --yes. */
+/* Does the signer differ from that of the last list? If so, warns, also with --yes. */
 static bool is_other_signer(const struct signing *s, const struct sha256 *signer)
 {
     char usual[SSHSIG_SIGNER_SIZE], other[SSHSIG_SIGNER_SIZE];
@@ -134,7 +135,10 @@ static bool is_other_signer(const struct signing *s, const struct sha256 *signer
     return true;
 }
 
-/* Only the signature tells for certain whose key it is, so the question comes after it. */
+/*
+ * Asks the user to confirm a suspicious list. This comes after signing, since only the signature
+ * identifies the key for certain.
+ */
 static enum cli_exit ask(const struct options *o, const struct signing *s, const struct sums *list)
 {
     const char *why = "some texts have changed, or are doubtful";

@@ -29,7 +29,7 @@ static void fail(const struct sign_key *key, const char *why, const char *hint, 
     problem_set(p, hint, why, "cannot sign with %.150s", key->path);
 }
 
-/* The advice is to run that command on the key's file. */
+/* Describes a failure, and advises running `command` on the key file. */
 static void fail_with_fix(const struct sign_key *key, const char *why, const char *command,
                           struct problem *p)
 {
@@ -39,7 +39,10 @@ static void fail_with_fix(const struct sign_key *key, const char *why, const cha
     problem_hint(p, "%s %c%.180s%c", command, q, key->path, q);
 }
 
-/* A new key cuts off the peers that trust the usual one, so it is advised only for a first list. */
+/*
+ * Describes a failure that needs another key. A new key would cut off the peers that trust the last
+ * signer, so it is advised only for a first list.
+ */
 static void fail_other_key(const struct sign_key *key, const char *why, struct problem *p)
 {
     char signer[SSHSIG_SIGNER_SIZE];
@@ -68,7 +71,7 @@ static bool has(struct slice s, const char *text)
     return memmem(s.p, s.n, text, strlen(text)) != NULL;
 }
 
-/* ssh-keygen ends with the same status for all causes, so the file has to tell. */
+/* Finds out from the key file why ssh-keygen failed: its exit status is the same for all causes. */
 static void find_cause(const struct sign_key *key, struct problem *p)
 {
     char bytes[HEAD_BYTES];
@@ -82,7 +85,7 @@ static void find_cause(const struct sign_key *key, struct problem *p)
         (void)close(fd);
     no_text_add(&seen, raw);
 
-    const struct slice head = {seen.head, seen.head_len}; /* also of UTF-16 */
+    const struct slice head = {seen.head, seen.head_len}; /* readable also if the file is UTF-16 */
 
     if (S_ISDIR(st.st_mode))
         fail_with_fix(key, "it is a directory, and --with needs the key's file", "ls", p);
@@ -114,7 +117,7 @@ static void find_cause(const struct sign_key *key, struct problem *p)
 
 /* ---- ssh-keygen ------------------------------------------------------------------------------ */
 
-/* It keeps the terminal, to ask for a passphrase. Has it signed? */
+/* Runs ssh-keygen, which keeps the terminal to ask for a passphrase. Returns whether it has signed. */
 static bool run_ssh_keygen(const struct sign_key *key, const char *file, struct problem *p)
 {
     const char *const words[] = {"ssh-keygen", "-q",      "-Y", "sign", "-n", SUMS_NAMESPACE,

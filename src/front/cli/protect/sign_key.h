@@ -13,7 +13,10 @@ struct sign_key {
 
 /* Can the file be read? If not, *p has the cause and the advice. */
 bool sign_key_is_readable(const struct sign_key *key, struct problem *p);
-/* Has ssh-keygen sign the text of a list. Returns it for sums_unref; NULL: *p says why not. */
+/*
+ * Has ssh-keygen sign the text of a list. Returns the signed list, to be released with sums_unref.
+ * On failure returns NULL, and *p says why.
+ */
 struct sums *sign_key_sign(const struct sign_key *key, struct slice text, struct problem *p);
 
 #endif

@@ -1,4 +1,4 @@
-/* The leader's dialogue with its user. Main thread. */
+/* Talks with the user who leads an experiment on several computers. Main thread. */
 #include "classroom.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -24,7 +24,7 @@ static size_t count_named(const struct experiment_computer *list, size_t count, 
     return n;
 }
 
-/* Is that guest of a missing in b? Several may have one name. */
+/* Is guest i of list `a` missing from list `b`? Several guests may have the same name. */
 static bool is_missing(const struct roll *a, size_t i, const struct roll *b)
 {
     const char *name = a->guest[i].name;
@@ -47,7 +47,7 @@ static void tell_changes(struct events *e, const struct roll *before, const stru
     }
 }
 
-/* Brings the roll up to date, and prints who has come or gone. */
+/* Updates the list of guest computers, and prints those that have joined or left. */
 static void call_roll(struct lab *lab, size_t machines, struct roll *roll, struct events *e)
 {
     struct roll now;
@@ -57,7 +57,10 @@ static void call_roll(struct lab *lab, size_t machines, struct roll *roll, struc
     *roll = now;
 }
 
-/* Nobody can join without this, so it is a result: -q and --json do not hide it. */
+/*
+ * Prints the command by which other computers join. It is essential, so -q and --json do not hide
+ * it.
+ */
 static void invite(struct lab *lab, size_t machines, struct events *e)
 {
     struct buf out;

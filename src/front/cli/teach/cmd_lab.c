@@ -21,17 +21,17 @@
 
 #define BARS_MAX ((size_t)64 << 10)
 
-/* What one of these commands has to show, and where. */
+/* The state of one run of `experiment` or `demo`. */
 struct session {
     const struct options *o;
     struct events *e;
     struct lab *lab;
     char why[DI_LONG_WHY_SIZE];
-    char step[REPORT_STEP_SIZE]; /* that was printed last */
-    char fair_up[32];            /* with which the experiment is being repeated; "": it is not */
-    bool has_told_time;          /* how long the runs of this attempt take */
+    char step[REPORT_STEP_SIZE]; /* the progress step that was printed last */
+    char fair_up[32];            /* the --up rate of a repeat, such as "500k"; else "" */
+    bool has_told_time;          /* the least duration of this attempt has been printed */
     bool has_joined;
-    bool goes_on; /* from the demo to a peer of the user's own */
+    bool goes_on; /* after the demo, the user wants to try a peer of their own */
 };
 
 /* Shows a progress bar for each peer, as far as the terminal has lines. */
@@ -101,7 +101,7 @@ static void hint_at_directory(const struct options *o, enum di_err err, const ch
     const char *command = command_info(o->command)->name;
     const char *dir = getenv("TMPDIR");
 
-    /* A peer that runs out of space says so in its own words. */
+    /* A peer that runs out of space reports that only as text, in `why`. */
     if (err == DI_NO_SPACE || strstr(why, LAB_UNSTORED) != NULL)
         problem_hint(p, "df -h '%.150s', or TMPDIR=OTHER-DIR p2pdi %s",
                      dir != NULL && *dir == '/' ? dir : "/tmp", command);
@@ -147,7 +147,7 @@ static enum cli_exit open_lab(struct session *s, struct lab_config *cfg)
     return err == DI_OK ? CLI_EXIT_OK : fail(s, err);
 }
 
-/* Is there a terminal that can show the race? Otherwise it is printed as text. */
+/* Can the terminal show the experiment full-screen? Otherwise its progress is printed as text. */
 static bool is_shown(const struct events *e)
 {
     char why[DI_WHY_SIZE];
@@ -156,7 +156,7 @@ static bool is_shown(const struct events *e)
            screen_is_usable(STDIN_FILENO, STDOUT_FILENO, why);
 }
 
-/* Runs the tasks. The demo and a leader take the whole screen, if there is one. */
+/* Runs the tasks. The demo, and the leader of several computers, use the full screen if possible. */
 static enum di_err run(struct session *s, struct experiment *x)
 {
     bool is_demo = s->o->command == COMMAND_DEMO;
@@ -202,7 +202,10 @@ static void print_report(struct events *e, const struct experiment *x, bool is_d
     buf_fini(&out);
 }
 
-/* Leaves what an interrupted experiment has measured on the terminal. Scripts get no half results. */
+/*
+ * Prints the partial results of an interrupted experiment, but not as JSON: scripts get only
+ * complete results.
+ */
 static void print_rest(struct events *e, const struct experiment *x, bool is_demo)
 {
     if (x->interrupted == NULL && signals_exit_code() == 0 && experiment_runs(x) == 0)
@@ -219,7 +222,10 @@ static enum cli_exit fail_report(struct events *e, const char *why)
                        "the report could not be written");
 }
 
-/* Writes the report into --out. An attempt above 0 and a fair repeat get directories in there. */
+/*
+ * Writes the report into --out. An incomplete attempt (attempt > 0) and a repeat at a lower upload
+ * rate each get a subdirectory.
+ */
 static enum cli_exit write_report(struct session *s, const struct experiment *x, unsigned attempt)
 {
     const char *out = options_text(s->o, OPT_OUT);
@@ -295,7 +301,7 @@ static enum cli_exit prepare_fair_repeat(struct session *s, const struct experim
     return CLI_EXIT_OK;
 }
 
-/* Waits for the other computers, if there are to be any, and goes on without those that fail. */
+/* Leads the experiment: waits for any other computers, runs it, and offers to repeat it. */
 static enum cli_exit lead(struct session *s, size_t machines)
 {
     enum cli_exit code = CLI_EXIT_OK;
@@ -453,7 +459,7 @@ enum cli_exit cmd_experiment(struct where *w, struct events *e)
         code = lead(&s, cfg.machines);
     lab_close(s.lab, s.why);
     if (made)
-        (void)rmdir(dir); /* if no report has come */
+        (void)rmdir(dir); /* succeeds only if no report was written */
     return code;
 }
 

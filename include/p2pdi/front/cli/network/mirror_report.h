@@ -1,4 +1,4 @@
-/* Says how far a mirror is: to its user, and in its state directory to `p2pdi status`. */
+/* Reports a mirror's progress to the user, and saves it in the state directory for `p2pdi status`. */
 #ifndef P2PDI_CLI_MIRROR_REPORT_H
 #define P2PDI_CLI_MIRROR_REPORT_H
 
@@ -13,7 +13,7 @@ struct mirror_report {
     const struct where *where;
     struct events *events;
     const struct setup_peer *own;
-    bool mirrors; /* another peer only notes its queue for `p2pdi status` */
+    bool mirrors; /* false: only the state of the download queue is saved, for `p2pdi status` */
     struct thread thread;
 
     struct lock lock; /* guards what follows */
@@ -22,9 +22,9 @@ struct mirror_report {
 };
 
 void mirror_report_init(struct mirror_report *r, const struct where *w, struct events *e);
-/* Starts the thread "report". The peer runs until mirror_report_stop. */
+/* Starts the thread "report". The peer must keep running until mirror_report_stop. */
 void mirror_report_start(struct mirror_report *r, const struct setup_peer *own, bool mirrors);
-/* The peer has reported an event. Any thread, from init to fini. */
+/* Wakes the thread after an event of the peer. Any thread may call it between init and fini. */
 void mirror_report_on_news(struct mirror_report *r);
 void mirror_report_stop(struct mirror_report *r);
 void mirror_report_fini(struct mirror_report *r);
