@@ -31,7 +31,7 @@ const struct batch_info *batch_info(enum batch_verb v)
 
 /* ---- the text -------------------------------------------------------------------------------- */
 
-/* Takes what stands before the first "#". With numbers, a "#" before a digit does not count. */
+/* Returns the text before the first "#". If `numbers` is set, a "#" before a digit does not count. */
 static struct slice before_comment(struct slice s, bool numbers)
 {
     for (size_t at = 0; at < s.n; at++)
@@ -41,8 +41,9 @@ static struct slice before_comment(struct slice s, bool numbers)
 }
 
 /*
- * Leaves out the comment of a command. "#8609" is a number behind the word RFC, and where `get` or
- * `cancel` has no other. In "get 8609 #8610" it may be either, so doubt gets that comment.
+ * Returns a command without its comment. "#8609" is an RFC number after the word RFC, and in a `get`
+ * or `cancel` with no number before it. In "get 8609 #8610" the "#" starts a comment; since the user
+ * may have meant a number, *doubt is set to that comment.
  */
 static struct slice cut_comment(struct slice s, struct slice *doubt)
 {
@@ -91,7 +92,7 @@ bool batch_text_next(struct batch_text *t, struct slice *command)
 
 /* ---- values ---------------------------------------------------------------------------------- */
 
-/* 0: there is no such unit. */
+/* Returns the microseconds of a time unit such as "ms" or "minutes", or 0 for an unknown unit. */
 static int64_t unit_us(struct slice name)
 {
     static const struct {
@@ -170,7 +171,7 @@ static struct slice next_peer(struct parse *p)
     return word;
 }
 
-/* Finds a command by its word, or by one that people know from elsewhere. */
+/* Finds a command by its name, or by an alias that people know from other programs. */
 static bool find_verb(struct slice word, enum batch_verb *out)
 {
     static const struct {
@@ -197,7 +198,7 @@ static bool find_verb(struct slice word, enum batch_verb *out)
     return false;
 }
 
-/* A word of `get` or `cancel` that is no number. */
+/* Parses an argument of `get` or `cancel` that is no number, such as `serial`. */
 static enum di_err parse_option(struct parse *p, struct slice word)
 {
     static const char *const words[] = {"all", "missing", "serial", "from"};
@@ -224,12 +225,12 @@ static enum di_err parse_option(struct parse *p, struct slice word)
     if (rfc_set_explain(word, p->why))
         return DI_INVALID;
     if (nearest == NULL && gets && isalpha((unsigned char)word.p[0]))
-        *p->hint = "ls WORD..."; /* finds titles */
+        *p->hint = "ls WORD..."; /* `ls` finds RFCs by words of their titles */
     return wrong(p, "'%.*s' is no RFC number, range such as 8600-8610%s", shown(word), word.p,
                  gets ? ", 'all' or 'missing'" : " or 'all'");
 }
 
-/* The documents of `get` and `cancel`; `cancel` alone means all. */
+/* Parses the arguments of `get` or `cancel`. `cancel` without numbers means all downloads. */
 static enum di_err parse_documents(struct parse *p)
 {
     struct batch_command *c = p->out;
@@ -259,7 +260,7 @@ static enum di_err parse_documents(struct parse *p)
     return DI_OK;
 }
 
-/* "peers 5" and "5 peers" mean the same. */
+/* Parses the arguments of `wait`. "peers 5" and "5 peers" mean the same. */
 static enum di_err parse_wait(struct parse *p)
 {
     struct batch_command *c = p->out;
@@ -363,7 +364,7 @@ enum di_err batch_command_parse(struct slice text, struct batch_command *out,
     }
     struct slice all = p.rest;
     struct slice word = user_text_word(&p.rest);
-    if (user_text_is(word, "p2pdi")) /* a line for a shell */
+    if (user_text_is(word, "p2pdi")) /* the user typed it as in a shell: "p2pdi get 1" */
         word = user_text_word(&p.rest);
     if (find_verb(word, &out->verb))
         return parse_arguments(&p);
@@ -416,7 +417,7 @@ void batch_format_help(struct buf *out)
 
         buf_printf(out, "%s%s%*s", left, fits ? "" : "\n", BATCH_HELP_COLUMN - (fits ? width : 0),
                    "");
-        /* The manual has the rest of the text. */
+        /* Only the first sentence of the help text is shown; the manual has the rest. */
         buf_printf(out, "%.*s\n", (int)strcspn(b->help, "."), b->help);
     }
 }

@@ -35,7 +35,7 @@ DI_PRINTF(1, 2) static struct phrase phrase(const char *fmt, ...)
     return out;
 }
 
-/* Names the first ranges of `count`, such as "8001-8003, 8609 and more". */
+/* Formats at most PEER_MISSING_MAX of the ranges, such as "8001-8003, 8609 and more". */
 static struct phrase name_ranges(const struct rfc_range *r, size_t count)
 {
     struct phrase names = {""};
@@ -85,7 +85,7 @@ static void say(struct goal_verdict *v, enum goal_line_kind kind, const char *se
     (void)snprintf(line->sentence, sizeof(line->sentence), "%s", sentence);
 }
 
-/* Adds a failure. Of several statuses the highest counts. */
+/* Adds a failure to the verdict. After several failures, the highest exit status counts. */
 static void fail(struct goal_verdict *v, enum cli_exit status, const char *what, const char *why,
                  const char *hint)
 {
@@ -106,7 +106,7 @@ static struct phrase cannot_get(const struct rfc_summary *rfcs)
     return phrase("cannot get RFC%s %s", rfcs->count == 1 ? "" : "s", name_rfcs(rfcs).text);
 }
 
-/* An unlisted RFC is no part of the goal, unless the user asked for it by its number. */
+/* Reports RFCs that the signed list lacks. They fail the get only if the user named them by number. */
 static void check_unlisted(const struct goal *g, struct goal_verdict *v)
 {
     const struct list_facts *list = &g->end->list;
@@ -161,7 +161,7 @@ static bool would_tunnel_help(const struct silent_peers *silent)
            (silent->firewalled.rfcs.count > 0 && silent->firewalled.needs_tunnel);
 }
 
-/* Does nobody have anything that was asked for, not even this peer? */
+/* Does no peer, not even this one, have any of the requested RFCs? */
 static bool has_found_nothing(const struct goal *g)
 {
     const struct peer_result *r = &g->end->result;
@@ -191,7 +191,7 @@ static void fail_with_nothing(const struct goal *g, struct goal_verdict *v)
         why = "that peer does not have it as text";
     if (would_tunnel_help(&g->end->gaps.silent))
         hint = phrase("p2pdi peers; " DI_TUNNEL_HINT);
-    else if (is_one_number(g->get)) /* that command also lists the other formats */
+    else if (is_one_number(g->get)) /* `p2pdi ls N` also lists formats other than text */
         hint = phrase("p2pdi ls %" PRIu32, g->get->ranges[0].first);
     fail(v, CLI_EXIT_NOBODY, "nothing to download", why, hint.text);
 }
@@ -219,7 +219,7 @@ static void fail_downloads(const struct goal *g, struct goal_verdict *v)
 
 static void check_downloads(const struct goal *g, struct goal_verdict *v)
 {
-    /* One number needs only one reason, which the checks of the list or of the size may have. */
+    /* A get of one RFC reports only one error. The checks of the signed list and the size go first. */
     if (is_one_number(g->get) && v->failure != CLI_EXIT_OK)
         return;
     if (is_one_number(g->get) && g->end->too_large != 0)
@@ -230,14 +230,14 @@ static void check_downloads(const struct goal *g, struct goal_verdict *v)
         fail_downloads(g, v);
 }
 
-/* ---- what is lacking besides ----------------------------------------------------------------- */
+/* ---- other things that are lacking ----------------------------------------------------------- */
 
 static struct phrase count_lacking(const struct rfc_summary *rfcs)
 {
     return phrase("%zu %s lacking", rfcs->count, rfcs->count == 1 ? "RFC is" : "RFCs are");
 }
 
-/* With `from`, the goal is only what that peer has. */
+/* Reports RFCs of the signed list that are lacking, except after `get ... from`, which asks one peer. */
 static void check_listed(const struct goal *g, struct goal_verdict *v)
 {
     const struct rfc_summary *lacking = &g->end->list.lacking;
@@ -277,7 +277,10 @@ static void check_size(const struct goal *g, struct goal_verdict *v)
                    "ask its holder to check that file");
 }
 
-/* A copy that only loses the vote may well be right, so it stays with a warning. */
+/*
+ * Reports a local copy that still has a flaw, or could not be compared with another edition. A copy
+ * that merely differs from that of most holders may well be right, so it stays, with a warning.
+ */
 static void check_copies(const struct goal *g, struct goal_verdict *v)
 {
     const struct peer_result *r = &g->end->result;
@@ -293,13 +296,16 @@ static void check_copies(const struct goal *g, struct goal_verdict *v)
 
 /* ---- machines that were not heard ------------------------------------------------------------ */
 
-/* With --trust alone the signed list is the goal, so other peers could add nothing to it. */
+/*
+ * Does the library have all that it may take? With --trust and without --unlisted, that is the signed
+ * list, so other peers could add nothing.
+ */
 static bool has_whole_list(const struct goal *g)
 {
     return g->end->list.is_strict && g->end->list.is_whole && g->end->result.companions == 0;
 }
 
-/* Tells which machine was not heard. That is a shortfall unless the library has the whole list. */
+/* Reports a machine that did not answer. The get is incomplete unless the whole signed list is here. */
 static void miss(const struct goal *g, struct goal_verdict *v, const char *what, const char *why,
                  const char *hint)
 {
@@ -346,7 +352,10 @@ static void name_servers(const struct goal *g, struct goal_verdict *v)
         add_line(v, GOAL_SERVER)->server = gaps->servers[i];
 }
 
-/* Peers that have come since a server last answered may have more. */
+/*
+ * Reports servers that did not answer. Peers that registered since their last answer may have more
+ * RFCs.
+ */
 static void check_servers(const struct goal *g, struct goal_verdict *v)
 {
     const struct get_gaps *gaps = &g->end->gaps;
@@ -363,7 +372,10 @@ static void check_servers(const struct goal *g, struct goal_verdict *v)
              "the same command again, when the server answers");
 }
 
-/* Dead peers count as having left. But a get is no success while it lacks what they are known to have. */
+/*
+ * Reports dead peers, which count as having left. The get is still incomplete while it lacks RFCs that
+ * they have offered.
+ */
 static void check_dead(const struct goal *g, struct goal_verdict *v)
 {
     const struct rfc_summary *owed = &g->end->owed;
@@ -392,7 +404,10 @@ static struct phrase no_answer_from(const struct addr *one, size_t count)
     return phrase("no answer from %s%s", name_peer(one).text, count > 1 ? " and others" : "");
 }
 
-/* A download that has failed may have been one from that peer, so then there is no all-clear. */
+/*
+ * Says that nothing is missing although a peer did not answer. Says nothing after a failed download,
+ * since that download may have been from the silent peer.
+ */
 static void excuse(const struct goal *g, struct goal_verdict *v, const char *what,
                    bool needs_tunnel)
 {
@@ -406,7 +421,7 @@ static void excuse(const struct goal *g, struct goal_verdict *v, const char *wha
             .text);
 }
 
-/* Says what only the named firewalled peer may have. An empty text: nothing. */
+/* Describes what only the firewalled peer may have. Returns an empty text if there is nothing. */
 static struct phrase name_surplus(const struct goal *g)
 {
     const struct silent_peers *silent = &g->end->gaps.silent;
@@ -416,7 +431,7 @@ static struct phrase name_surplus(const struct goal *g)
     for (enum companion c = 0; c < COMPANION_COUNT; c++)
         if ((silent->firewalled.companions & 1U << c) != 0)
             return phrase("it has a newer %s than anybody else", companion_name(c));
-    /* What a server repeats is not signed, so it excuses nobody under --trust. */
+    /* The server's report of what a peer holds is not signed, so --trust cannot rely on it. */
     return phrase("%s", g->end->list.is_on ? "it may have a newer signed list" : "");
 }
 
@@ -449,7 +464,7 @@ static void check_excused(const struct goal *g, struct goal_verdict *v)
                silent->excused.needs_tunnel);
 }
 
-/* Some RFCs were published in a form that looks cut, so this only warns. */
+/* Warns of local texts that look truncated. It is no failure, since some RFCs were published so. */
 static void check_cut(const struct goal *g, struct goal_verdict *v)
 {
     for (size_t i = 0; i < g->end->cut_count; i++) {
@@ -465,7 +480,7 @@ static void check_cut(const struct goal *g, struct goal_verdict *v)
 
 /* ---- the verdict ----------------------------------------------------------------------------- */
 
-/* Without this "0 files" looks as if something had gone wrong. */
+/* Returns why a successful get downloaded nothing. A bare "0 files" would look like a failure. */
 static const char *why_nothing(const struct goal *g)
 {
     const bool trusts = g->end->list.is_on;
@@ -499,7 +514,10 @@ static void check_all(const struct goal *g, struct goal_verdict *v)
     check_companions(g, v);
     check_size(g, v);
     check_copies(g, v);
-    /* A single number that only a silent peer has is among the failed downloads. */
+    /*
+     * Silent peers are reported only for a range or `all`. An RFC that the user named by its number is
+     * reported as a failed download.
+     */
     if (g->end->gaps.is_open) {
         check_unheard(g, v);
         check_servers(g, v);

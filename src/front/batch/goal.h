@@ -1,4 +1,4 @@
-/* The verdict on a get: its status, and all that it says at its end (docs/GET.md). Pure. */
+/* Decides the exit status of a finished get, and its closing messages (docs/GET.md). Pure. */
 #ifndef P2PDI_BATCH_GOAL_H
 #define P2PDI_BATCH_GOAL_H
 
@@ -16,9 +16,9 @@ struct goal {
 
 enum goal_line_kind {
     GOAL_ERROR,   /* something is lacking; only this kind has a cause and a hint */
-    GOAL_WARNING, /* goes to the log */
-    GOAL_GAP,     /* is shown even with -q */
-    GOAL_REMARK,  /* is not shown with -q */
+    GOAL_WARNING, /* a warning, which goes to the log */
+    GOAL_GAP,     /* a note on missing information; shown even with -q */
+    GOAL_REMARK,  /* a remark, which -q hides */
     GOAL_SERVER,  /* names a server that has not answered */
 };
 
@@ -27,11 +27,14 @@ struct goal_line {
     union {
         struct problem error;
         struct unheard_server server;
-        char sentence[512]; /* the other kinds */
+        char sentence[512]; /* the text of a GOAL_WARNING, GOAL_GAP or GOAL_REMARK */
     };
 };
 
-/* A check adds at most two lines, or one for each server, companion or cut text. */
+/*
+ * Each check in goal.c adds at most two lines, or one for each server, companion file or truncated
+ * text.
+ */
 #define GOAL_LINES_MAX (16 + PEER_RS_MAX + COMPANION_COUNT + PEER_SILENT_MAX)
 
 struct goal_verdict {

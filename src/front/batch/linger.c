@@ -43,7 +43,10 @@ static bool await_quiet(struct peer *peer)
         const int64_t now_us = clock_mono_us();
         const struct net_uploads uploads = peer_uploads(peer);
 
-        /* Other scripts wait for these connections. A stopped download may add one at any time. */
+        /*
+         * Other scripts keep serving while this peer has idle connections to them. A stopped download
+         * may leave a new idle connection at any time.
+         */
         peer_close_idle(peer);
         if (before.running > 0 || uploads.begun > before.begun)
             busy_us = now_us;

@@ -16,7 +16,8 @@ static enum cli_exit report_wrong(const struct batch_session *s, const char *nam
     if (s->at_prompt)
         return events_fail(s->events, CLI_EXIT_USAGE, strcmp(hint, BATCH_HINT) == 0 ? "help" : hint,
                            "", "%s", why);
-    if (line == 1 && strcmp(name, SCRIPT_OPTION) == 0) /* it usually has only one line */
+    /* A script from -c usually has only one line, so its number is left out. */
+    if (line == 1 && strcmp(name, SCRIPT_OPTION) == 0)
         return events_fail(s->events, CLI_EXIT_USAGE, hint, why, "%s", name);
     return events_fail(s->events, CLI_EXIT_USAGE, hint, why, "%.150s:%u", name, line);
 }
@@ -62,7 +63,7 @@ enum cli_exit script_run_text(struct batch_session *s, const char *name, unsigne
         else if (err != DI_OK)
             code = report_wrong(s, name, line + t.number - 1, *why != '\0' ? why : di_err_text(err),
                                 hint);
-        /* After the command, since a dashboard shows only the last answer. */
+        /* The remark comes after the command, since a dashboard shows only the last message. */
         if (t.doubt.n > 0 && s->peer != NULL && code == CLI_EXIT_OK)
             events_say(s->events, "'%.*s' is a comment: if these are RFCs, write them without #",
                        shown(t.doubt), t.doubt.p);
@@ -77,7 +78,8 @@ enum cli_exit script_run_input(struct batch_session *s)
 {
     enum cli_exit code = CLI_EXIT_OK;
     struct slice line = {0};
-    struct buf copy; /* `hold` reads more input while the line is in use */
+    /* A copy of the line, since `hold` reads more input while the line is in use. */
+    struct buf copy;
 
     buf_init(&copy, INPUT_MAX);
     for (unsigned number = 1; code == CLI_EXIT_OK && !s->quit; number++) {
@@ -89,7 +91,7 @@ enum cli_exit script_run_input(struct batch_session *s)
         buf_clear(&copy);
         buf_append(&copy, line.p, line.n);
         code = script_run_text(s, "standard input", number, buf_slice(&copy));
-        if (isatty(STDIN_FILENO) == 1) /* who types a command wrong types it again */
+        if (isatty(STDIN_FILENO) == 1) /* a user at a terminal can retype a failed command */
             code = CLI_EXIT_OK;
     }
     buf_fini(&copy);

@@ -1,4 +1,4 @@
-/* Completion scripts for bash, zsh and fish. Main thread. */
+/* Writes the completion scripts for bash, zsh and fish. Main thread. */
 #include "p2pdi/front/help/help.h"
 
 #include <string.h>
@@ -29,7 +29,10 @@ static bool is_file(enum option_kind k)
            k == KIND_GLOBS;
 }
 
-/* What a command takes besides options. Places in RFCs come from the program (cli/complete.h). */
+/*
+ * The fixed words that a command takes as arguments. For RFC numbers and sections, the scripts call
+ * the program (cli/complete.h).
+ */
 static const char *const argument_words[COMMAND_COUNT] = {
     [COMMAND_GET] = "all missing from serial", [COMMAND_KEY] = "new add show drop"};
 
@@ -41,8 +44,9 @@ static bool takes_files(enum command c)
 #define PLACE_PATTERN "^([Rr][Ff][Cc])?[0-9]"
 
 /*
- * Readline inserts whatever it is given. So an error in JSON is left out, and titles stay only while it
- * lists: COMP_TYPE is '?' then.
+ * The bash code that completes RFC numbers and sections. Readline inserts whatever it is given, so the
+ * code drops errors in JSON. It keeps the titles only while readline lists the candidates, which is
+ * when COMP_TYPE is '?' (63).
  */
 static const char bash_places[] =
     "    if [[ ${cur#[\\'\\\"]} =~ " PLACE_PATTERN " ]]; then\n"
@@ -138,7 +142,7 @@ static void complete_zsh(struct buf *out)
             const struct option_info *o = option_info(i);
             if (!option_applies(i, c))
                 continue;
-            /* "=" means: the value is the next word, or behind a "=". "=-": only behind it. */
+            /* In zsh, "=" takes the value as the next word or after "="; "=-" only after "=". */
             buf_printf(out, " \\\n  '--%s%s[", o->name,
                        is_optional(o->kind) ? "=-"
                        : o->value != NULL   ? "="
@@ -163,7 +167,7 @@ static void complete_zsh(struct buf *out)
             buf_append_str(out, " \\\n  '*:file:_files'");
         buf_append_str(out, " ;;\n");
     }
-    /* The file is either found in $fpath, or read by `source`. */
+    /* zsh either autoloads the script from $fpath, or reads it by `source`. */
     buf_append_str(out, "esac\n}\nif [[ $funcstack[1] == _p2pdi ]]; then\n  _p2pdi \"$@\"\nelse\n"
                         "  compdef _p2pdi p2pdi\nfi\n");
 }

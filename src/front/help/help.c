@@ -1,4 +1,4 @@
-/* Help and settings as text. Main thread. */
+/* Writes the help texts, and the settings for --print-config. Main thread. */
 #include "p2pdi/front/help/help.h"
 
 #include "manual_text.h"
@@ -18,7 +18,8 @@
 static const struct task {
     enum command first;
     const char *name;
-    const char *summary; /* for all its commands, so that the help fits a screen; may be NULL */
+    /* One line for the whole group, so that the help fits a screen; may be NULL. */
+    const char *summary;
 } tasks[] = {
     {COMMAND_DEMO, "Share RFCs", NULL},
     {COMMAND_SEARCH, "Look up", NULL},
@@ -73,7 +74,7 @@ void help_batch(struct buf *out)
 
 #define ON_LOOK_UP (ON_CONSULT | ON(LS) | ON(OPEN) | ON(STATUS))
 
-/* What a command does without an option, if that is more than a value. The first row that fits counts. */
+/* How the help describes the defaults that are more than a fixed value. The first matching row counts. */
 static const struct {
     enum option_id id;
     unsigned commands;
@@ -104,7 +105,7 @@ static const char *default_of(enum option_id id, enum command c)
     return option_info(id)->value != NULL ? option_info(id)->deflt : NULL;
 }
 
-/* "-q, --quiet" and what it does. deflt may be NULL. */
+/* Writes an option's line of help: "-q, --quiet", its effect, and its default unless deflt is NULL. */
 static void explain_option(struct buf *out, const struct option_info *o, const char *deflt)
 {
     char letter[8] = "", left[LINE_MOST];
@@ -120,9 +121,9 @@ static void explain_option(struct buf *out, const struct option_info *o, const c
     buf_append_char(out, '\n');
 }
 
-/* In the order of a command's help. */
+/* The groups of options, in the order in which a command's help lists them. */
 enum option_group { GROUP_OWN, GROUP_WHERE, GROUP_RELATED, GROUP_SHARED };
-#define SHARED_BY 10 /* commands, or more */
+#define SHARED_BY 10 /* an option of at least this many commands is in GROUP_SHARED */
 
 static enum option_group group_of(enum option_id id)
 {
@@ -130,7 +131,7 @@ static enum option_group group_of(enum option_id id)
 
     if (id == OPT_SHARE || id == OPT_RS)
         return GROUP_WHERE;
-    if (id == OPT_BELL || id == OPT_WIFI) /* the help of peer has to fit a screen */
+    if (id == OPT_BELL || id == OPT_WIFI) /* `p2pdi peer --help` has to fit a screen */
         return GROUP_SHARED;
     for (enum command c = 0; c < COMMAND_COUNT; c++)
         commands += option_applies(id, c);
@@ -238,9 +239,10 @@ void help_settings(struct buf *out, const struct options *o)
 
         if (!option_info(i)->anywhere || s->value == NULL)
             continue;
-        if (i == OPT_LISTEN && o->command == COMMAND_EXPERIMENT) /* it is no setting there */
+        /* `experiment` takes --listen only from the command line. */
+        if (i == OPT_LISTEN && o->command == COMMAND_EXPERIMENT)
             continue;
-        /* As a setting, a file that is not there would be an error. */
+        /* Leaves out a default key file that does not exist: naming it in a configuration is an error. */
         if (i == OPT_KEY && s->source == SOURCE_DEFAULT && access(s->value, F_OK) != 0)
             continue;
         buf_printf(out, "%s = ", option_info(i)->name);

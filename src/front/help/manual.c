@@ -1,4 +1,4 @@
-/* The manual pages in mdoc, written as plain text and made from tables. Main thread. */
+/* Writes the manual pages in mdoc, from plain text and from the program's tables. Main thread. */
 #include "p2pdi/front/batch/batch.h"
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/help/help.h"
@@ -13,7 +13,7 @@
 #define LINE_MOST 72
 #define SENTENCES_MAX 1024
 
-/* Appends a character that means something to mdoc, or prints as another one. */
+/* Appends a character. Escapes it if mdoc would interpret it or print another glyph. */
 static void put_char(struct buf *out, char c)
 {
     static const char *const escapes[256] = {['\\'] = "\\e",  ['-'] = "\\-",    ['^'] = "\\(ha",
@@ -42,8 +42,8 @@ static void end_line(struct buf *out, size_t *column)
 }
 
 /*
- * Appends what stands between backquotes, an option or other literal text, with the marks behind it.
- * Returns what follows.
+ * Appends the option or literal text that stands in backquotes, with the punctuation after it. `c`
+ * points behind the opening backquote. Returns the rest of the text.
  */
 static const char *literal(struct buf *out, const char *c)
 {
@@ -88,7 +88,8 @@ static void prose(struct buf *out, const char *c)
         if (*c == '\n')
             buf_append_str(out, ".Pp\n");
         else if (!ends && !(*c == ' ' && c[1] == '`')) {
-            buf_append_str(out, column++ == 0 && *c == '.' ? "\\&" : ""); /* it is no request */
+            /* mdoc would take a line that begins with "." for a macro. */
+            buf_append_str(out, column++ == 0 && *c == '.' ? "\\&" : "");
             put_char(out, *c);
         }
         c++;
@@ -96,7 +97,7 @@ static void prose(struct buf *out, const char *c)
     end_line(out, &column);
 }
 
-/* Appends the help text of a table, which lacks its first capital and its last full stop. */
+/* Appends a help text from a table as sentences: adds the first capital and the last full stop. */
 static void sentences(struct buf *out, const char *help)
 {
     char text[SENTENCES_MAX];
@@ -118,7 +119,7 @@ static void item(struct buf *out, const char *macro, const char *name, const cha
     buf_append_char(out, '\n');
 }
 
-/* The commands of the experiment, and the options that only they take, have their own page. */
+/* Lists the commands of the experiment, which have a page of their own, or else all other commands. */
 static void commands_of(struct buf *out, bool of_lab)
 {
     for (enum command i = 0; i < COMMAND_COUNT; i++) {
@@ -218,7 +219,7 @@ static void key_lists(struct buf *out)
     buf_append_str(out, ".El\n");
 }
 
-/* members: the names of its members, up to a NULL. */
+/* Appends the list item for a JSON event. `members` has the names of its members, and ends with NULL. */
 static void event(struct buf *out, const char *name, const char *more, const char *const *members)
 {
     buf_printf(out, ".It Cm %s\n", name);
@@ -260,8 +261,8 @@ static void exits(struct buf *out)
 /* A section: running text, with literal text in backquotes, then a list. */
 struct section {
     const char *name, *text;
-    void (*items)(struct buf *out);  /* of a list behind the text; NULL: there is none */
-    void (*behind)(struct buf *out); /* what else stands there */
+    void (*items)(struct buf *out);  /* writes the items of a list after the text; may be NULL */
+    void (*behind)(struct buf *out); /* writes anything else at the section's end; may be NULL */
 };
 
 static const struct section sections[] = {

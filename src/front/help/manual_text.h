@@ -7,9 +7,9 @@
 
 #include "p2pdi/front/options/options.h"
 
-/* The manual adds the commands that take an option. */
+/* The text for each option. The manual adds a sentence that names the commands which take the option. */
 extern const char *const manual_options[OPTION_COUNT];
-/* In the order of a command's examples. */
+/* The explanations of each command's two examples, in the order of COMMAND_MAP. */
 extern const char *const manual_examples[COMMAND_COUNT][2];
 
 #endif

@@ -1,4 +1,7 @@
-/* See answers.h. Whatever quotes an RFC stands below a head that says whether it still holds. */
+/*
+ * Writes the answers to the calls of MCP tools. Each quote from an RFC stands below a header that says
+ * whether the RFC is still in force. Main thread.
+ */
 #include "p2pdi/front/mcp/answers.h"
 
 #include "p2pdi/rfc/cite/place.h"
@@ -15,10 +18,10 @@ struct answer {
     struct buf *out;
     enum cli_exit code;
 
-    /* The RFC that it is about; a search takes one after another. */
+    /* The RFC that the answer is about. A search opens its hits here, one after another. */
     struct consult_rfc doc;
 
-    uint32_t page; /* which is being filled; only that of the call is written */
+    uint32_t page; /* the page that the next line falls on; only the requested page is written */
     size_t page_bytes;
     const struct rfc_section *named; /* the last section that this answer has named */
 };
@@ -57,7 +60,7 @@ static void write_rfcs(struct answer *a, const char *label, const uint32_t *rfcs
         buf_printf(a->out, "%s%u%s", i == 0 ? label : ", ", rfcs[i], i + 1 == count ? "\n" : "");
 }
 
-/* Lists the verified errata that lie in a section, or with NULL those without a known section. */
+/* Lists the verified errata in section s. If s is NULL, lists the errata whose section is unknown. */
 static void write_errata(struct answer *a, const char *label, const struct rfc_section *s)
 {
     size_t count = 0;
@@ -85,7 +88,7 @@ static void write_head(struct answer *a, const char *title)
         buf_printf(a->out, ", %u", n->year);
     if (rfc_notes_standing(n) == RFC_STANDING_OBSOLETE)
         write_rfcs(a, ". OBSOLETE. In force in its place: RFC ", n->current.rfcs, n->current.count);
-    else if (!n->has_index) /* the gaps say why */
+    else if (!n->has_index) /* a note after the answer says why rfc-index.txt is missing */
         buf_append_str(a->out, ". It may be obsolete.\n");
     else if (a->doc.gaps.old_index[0] != '\0')
         buf_printf(a->out, ". Not obsolete as of %s.\n", a->doc.gaps.old_index);
@@ -101,13 +104,13 @@ static void write_head(struct answer *a, const char *title)
     write_errata(a, "Of these, in no known section (read without a section shows them): ", NULL);
 }
 
-/* Names a section as `read` takes it. */
+/* Writes a section's heading in the form that the tool `read` takes: "9110#8.3". */
 static void write_name(struct answer *a, const char *number, const char *title)
 {
     buf_printf(a->out, "## %u#%s%s%s\n", a->doc.rfc, number, number[0] != '\0' ? " " : "", title);
 }
 
-/* Names a section with its successor and its errata, unless it was the last to be named. */
+/* Writes a section's heading, its successor and its errata, unless they were just written. */
 static void write_section(struct answer *a, const struct rfc_section *s)
 {
     if (s == NULL || s == a->named)
@@ -123,7 +126,10 @@ static void write_section(struct answer *a, const struct rfc_section *s)
 
 /* ---- pages ----------------------------------------------------------------------------------- */
 
-/* Counts a line, and returns whether it is on the page of the call. Pages avoid tearing paragraphs. */
+/*
+ * Counts a line, and returns whether it is on the requested page. Pages end between paragraphs if they
+ * can.
+ */
 static bool is_on_page(struct answer *a, size_t bytes, bool begins_paragraph)
 {
     if (a->page_bytes >= (begins_paragraph ? PAGE_BYTES : 2 * PAGE_BYTES)) {
@@ -240,8 +246,7 @@ static enum di_err answer_info(struct answer *a)
         open_rfc(a, CONSULT_TEXT | CONSULT_CHANGES | CONSULT_PLACES | CONSULT_SUCCESSORS);
     if (err != DI_OK)
         return err;
-    if (a->doc.info_err != DI_OK &&
-        a->doc.text == NULL) { /* without a text only the contents are missing */
+    if (a->doc.info_err != DI_OK && a->doc.text == NULL) { /* the facts alone would be an answer */
         a->code = inquiry_no_text(a->in, &a->doc);
         return DI_OK;
     }
@@ -251,7 +256,7 @@ static enum di_err answer_info(struct answer *a)
     return DI_OK;
 }
 
-/* For the tools read, requirements and grammar. */
+/* Answers a call of the tool `read`, `requirements` or `grammar`. */
 static enum di_err answer_section(struct answer *a)
 {
     const char *anchor = a->call->anchor;
@@ -284,7 +289,10 @@ static enum di_err answer_section(struct answer *a)
     return err;
 }
 
-/* A long section goes over several pages, so the lines are counted. */
+/*
+ * Writes the requested page of the diff. It is paged by lines, since one section may fill several
+ * pages.
+ */
 static enum di_err write_diff(struct answer *a)
 {
     struct buf text;
@@ -327,7 +335,10 @@ static enum di_err answer_diff(struct answer *a)
     return write_diff(a);
 }
 
-/* Only the best RFC has an excerpt for each of its sections. */
+/*
+ * Writes one search hit. The best hit has an excerpt for each section, the others only for their
+ * first.
+ */
 static enum di_err write_hit(struct answer *a, const struct search_hit *hit, bool is_best)
 {
     char updates[HIT_UPDATES_SIZE];
@@ -335,7 +346,7 @@ static enum di_err write_hit(struct answer *a, const struct search_hit *hit, boo
     enum di_err err = open_rfc(a, CONSULT_NOTES);
     a->doc.info.is_unchecked |= hit->is_unchecked;
     if (a->doc.notes.current.count ==
-        0) { /* a peer that has told of the hit may be late with the notes */
+        0) { /* the peer that sent the hit may be late with the RFC's notes */
         a->doc.notes.current.count = hit->current_count;
         memcpy(a->doc.notes.current.rfcs, hit->current, sizeof hit->current);
     }

@@ -1,9 +1,8 @@
 /*
  * Answers the messages of a client. A request of 2026-07-28 names its revision in params._meta. The
  * earlier revisions differ in nothing that this server sends. So nothing that `initialize` tells
- * changes an answer, and the session does not remember it.
- *
- * The requests of a batch all wait in the queue, between a true and a false.
+ * changes an answer, and the session does not remember it. In the queue, a JSON true marks the start
+ * of a batch of requests, and a JSON false its end.
  */
 #include "p2pdi/front/mcp/session.h"
 
@@ -16,7 +15,8 @@
 #define LEGACY "2025-11-25"
 #define META "io.modelcontextprotocol/"
 #define WAITING_MAX 64
-#define CACHE_MS 3600000 /* the tools change only with the program */
+/* How long a client may cache results; the tools change only with the program. */
+#define CACHE_MS 3600000
 #define INSTRUCTIONS                                                                               \
     "A library of the IETF's RFCs. Look a rule up here instead of quoting it from memory: "        \
     "search, "                                                                                     \
@@ -37,7 +37,7 @@ enum error {
     UNSUPPORTED_VERSION = -32022,
 };
 
-/* Empty for all but strings. */
+/* Returns the text of a JSON string, or an empty slice for any other value. */
 static struct slice text_of(const json_t *value)
 {
     return json_is_string(value)
@@ -140,7 +140,7 @@ static void end_result(struct buf *out, const json_t *request, bool may_be_cache
 
 /* ---- requests -------------------------------------------------------------------------------- */
 
-/* Is it a call that a tool can take? Otherwise it is refused. */
+/* Does the call name a known tool, with an object as its arguments? If not, writes an error response. */
 static bool check_call(struct buf *out, const json_t *request)
 {
     const json_t *arguments = param(request, "arguments");
@@ -209,7 +209,7 @@ static bool take_request(struct buf *out, const json_t *request, const json_t *m
     return false;
 }
 
-/* Is it the call of a tool? All other messages are dealt with at once. */
+/* Returns true for a valid tool call, which the caller must run. Handles any other message at once. */
 static bool take_message(struct mcp_session *s, struct buf *out, const json_t *message)
 {
     const json_t *id = json_object_get(message, "id"), *method = json_object_get(message, "method");
@@ -226,7 +226,7 @@ static bool take_message(struct mcp_session *s, struct buf *out, const json_t *m
     return false;
 }
 
-/* The revision 2025-03-26 demands that a server takes batches. */
+/* Queues a JSON-RPC batch. The revision 2025-03-26 of MCP demands that a server takes batches. */
 static void queue_batch(struct mcp_session *s, json_t *batch)
 {
     const size_t count = json_array_size(batch);
@@ -276,7 +276,8 @@ static void take_line(struct mcp_session *s)
 
 void mcp_session_init(struct mcp_session *s)
 {
-    *s = (struct mcp_session){.waiting = json_array()}; /* without memory each call is refused */
+    /* If the queue cannot be allocated, each call is refused. */
+    *s = (struct mcp_session){.waiting = json_array()};
     buf_init(&s->out, SIZE_MAX / 2);
     buf_init(&s->line, MCP_MESSAGE_MAX);
     buf_init(&s->batch, SIZE_MAX / 2);
@@ -322,7 +323,10 @@ static void start_call(struct mcp_session *s, json_t *request, struct mcp_call *
     s->progress = 0;
     mcp_call_read(mcp_tool_find(text_of(param(request, "name"))), param(request, "arguments"), out,
                   &why, &s->notes);
-    /* An assistant sees the errors of a tool and can fix its call. Those of JSON-RPC it may not see. */
+    /*
+     * Wrong arguments are sent as an error of the tool, so that the assistant can fix its call. The
+     * assistant may never see an error of JSON-RPC.
+     */
     if (why.len > 0 || buf_status(&why) != DI_OK)
         mcp_session_finish(s, &why, true);
     buf_fini(&why);
@@ -347,7 +351,7 @@ bool mcp_session_next(struct mcp_session *s, struct mcp_call *out)
 void mcp_session_progress(struct mcp_session *s, size_t done, size_t total)
 {
     const json_t *token = json_object_get(param(s->running, "_meta"), "progressToken");
-    /* The number must grow with each notification. */
+    /* MCP demands that the progress value grows with each notification. */
     if ((!json_is_string(token) && !json_is_integer(token)) || done <= s->progress + total / 100)
         return;
     s->progress = done;

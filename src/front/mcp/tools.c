@@ -1,4 +1,7 @@
-/* See tools.h. An assistant chooses a tool by these texts alone. */
+/*
+ * Describes the MCP tools, and reads the arguments of their calls. An assistant chooses a tool by
+ * these descriptions alone. Pure.
+ */
 #include "p2pdi/front/mcp/tools.h"
 
 #include "p2pdi/common/base/json.h"
@@ -10,7 +13,7 @@
 #define HITS_DEFAULT 5
 #define HITS_MAX 20
 #define DIGITS_SIZE 32
-#define NAMED_MAX 8 /* unknown arguments that a note names */
+#define NAMED_MAX 8 /* the notes on a call name at most this many unknown arguments */
 
 static const struct {
     const char *name, *title, *description;
@@ -134,7 +137,10 @@ static bool take_rfc(struct slice text, struct mcp_call *call)
     return is_place;
 }
 
-/* Assistants mix up 9110, 9110.0 and "9110", so each value is read as text. p NULL: it has none. */
+/*
+ * Returns an argument's value as text, since assistants mix up 9110, 9110.0 and "9110". The slice's
+ * pointer is NULL unless the value is a string, a number or a boolean.
+ */
 static struct slice text_of(enum argument a, const json_t *value, char digits[DIGITS_SIZE])
 {
     struct slice text = {json_string_value(value), json_string_length(value)}, fraction;
@@ -149,7 +155,10 @@ static struct slice text_of(enum argument a, const json_t *value, char digits[DI
     return fraction.p == NULL || slice_equal(fraction, SLICE("0")) ? whole : text;
 }
 
-/* Is it what clients fill an unused argument with? Some RFCs have a section "0". */
+/*
+ * Is the value a placeholder that clients send for an unused argument, such as "", 0 or false? The
+ * string "0" is a real value for `section`, since some RFCs have a section 0.
+ */
 static bool is_filler(enum argument a, const json_t *value, struct slice text)
 {
     if (text.p == NULL)
@@ -158,7 +167,7 @@ static bool is_filler(enum argument a, const json_t *value, struct slice text)
            (slice_equal(text, SLICE("0")) && !(a == SECTION && json_is_string(value)));
 }
 
-/* Returns whether the value is good. */
+/* Stores an argument's value in the call. Returns false if the value is invalid. */
 static bool take(enum argument a, struct slice text, struct mcp_call *call, struct buf *notes)
 {
     uint64_t limit = 0;

@@ -28,7 +28,10 @@ static struct slice without_comment(struct slice s)
     return user_text_trim(s);
 }
 
-/* Finds what stands between quotes. Only a comment may follow; behind gets any other text. */
+/*
+ * Sets *out to the text between the quotes. Returns false if the closing quote is missing, or if more
+ * than a comment follows it; *behind is then set to that extra text.
+ */
 static bool find_quoted(struct slice s, struct slice *out, struct slice *behind)
 {
     size_t first = 0, len = 0;
@@ -47,7 +50,7 @@ static bool find_quoted(struct slice s, struct slice *out, struct slice *behind)
     return false;
 }
 
-/* Ends a part of the line as a string. */
+/* Writes a NUL after a part of the line, and returns the part as a string. */
 static char *cut(char *line, struct slice part)
 {
     char *start = line + (part.p - line);

@@ -1,4 +1,4 @@
-/* What a user probably meant: the hints of problems with options. Main thread. */
+/* Guesses what the user meant by a wrong option or argument, and writes a hint. Main thread. */
 #include "p2pdi/front/options/options.h"
 
 #include "p2pdi/common/base/user_text.h"
@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* The option with the most similar name: of the command, or in a file of any command. */
+/* Returns the most similar name among the command's options, or with in_file among all keys of files. */
 static const char *nearest_option(const struct options *o, const char *name, bool in_file)
 {
     const char *candidates[OPTION_COUNT];
@@ -22,7 +22,10 @@ static const char *nearest_option(const struct options *o, const char *name, boo
 
 #define HINT_SIZE 200
 
-/* Appends words with blanks before them, up to a NULL or so many. false: there is no room. */
+/*
+ * Appends up to `count` words, each after a blank, and stops at a NULL. Returns false if they do not
+ * fit.
+ */
 static bool append_words(char text[HINT_SIZE], char *const *words, int count)
 {
     size_t len = strlen(text);
@@ -33,8 +36,9 @@ static bool append_words(char text[HINT_SIZE], char *const *words, int count)
 }
 
 /*
- * `get` takes words such as "all" and "serial", which people write as options. Shows the command
- * without the hyphens if it is a good one, with the arguments that follow or else without them.
+ * Proposes `p2pdi get all` for `p2pdi get --all`, since people write the words of `get` as options.
+ * The hint keeps the following arguments if the command is valid with them. Returns false if there is
+ * no valid command to propose.
  */
 static bool hint_at_word(const struct options *o, char *name, char *const *behind,
                          struct problem *p)
@@ -53,7 +57,7 @@ static bool hint_at_word(const struct options *o, char *name, char *const *behin
     return true;
 }
 
-/* Is it what other programs call the option for the directory to download to? */
+/* Do other programs use this name for the option that sets the download directory? */
 static bool means_share(const char *name)
 {
     static const char *const names[] = {"o", "O", "P", "out", "output", "dir", "directory", "to"};
@@ -92,7 +96,7 @@ bool option_hint_flag(const struct options *o, const char *flag, const char *wor
                       struct problem *p)
 {
     bool yes = false;
-    /* It may be a word of titles, a file of commands, or the number of an RFC or a port. */
+    /* The word may be a real argument: a word of a title, a script file, an RFC number or a port. */
     bool has_place = o->command == COMMAND_PEER
                          ? access(word, F_OK) == 0
                          : o->command == COMMAND_LS ||
@@ -105,7 +109,7 @@ bool option_hint_flag(const struct options *o, const char *flag, const char *wor
     return true;
 }
 
-/* What has to stand around a word so that a shell takes it as it is. */
+/* Returns the quote that protects the word from a shell, or "" if the word needs none. */
 static const char *quote_for(const char *word)
 {
     if (strpbrk(word, " \t\"'$&;()<>|*?[]#~`\\!{}") == NULL)

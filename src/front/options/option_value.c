@@ -1,4 +1,4 @@
-/* Which values options may have, and what people may write for them. Main thread. */
+/* Normalises the values of options as people write them, and checks them. Main thread. */
 #include "p2pdi/front/options/options.h"
 
 #include "p2pdi/common/base/addr.h"
@@ -46,8 +46,8 @@ static enum di_err expand_home(const char *path, char **out)
 }
 
 /*
- * Puts ASCII in place of blanks, dashes and full-width letters that were typed or pasted. Of a word
- * only small letters remain.
+ * Puts ASCII in place of blanks, dashes and full-width letters that were typed or pasted. With
+ * is_word, also drops blanks and changes to lower case.
  */
 static void tidy(char *text, bool is_word)
 {
@@ -57,7 +57,7 @@ static void tidy(char *text, bool is_word)
     while (rest.n > 0) {
         size_t len = 0;
         char c = user_text_char(rest, &len);
-        if (c == '\x7f') { /* none stands for it */
+        if (c == '\x7f') { /* the character has no ASCII equivalent */
             memmove(to, rest.p, len);
             to += len;
         } else if (!is_word) {
@@ -107,7 +107,7 @@ enum di_err option_value_copy(enum option_kind kind, const char *text, char **ou
     return DI_OK;
 }
 
-/* ---- what is good ---------------------------------------------------------------------------- */
+/* ---- checking values ------------------------------------------------------------------------- */
 
 /* Finds text in a list that ends with NULL. */
 static bool find_word(const char *text, const char *const *words, size_t *at)
@@ -174,7 +174,7 @@ static bool is_number(const char *text, uint64_t least, uint64_t most)
     return text_parse_u64(slice_trim(slice_of(text)), most, &n) && n >= least;
 }
 
-/* A peer that gets less than 1,000 bytes a second takes the other side for dead. */
+/* Refuses limits below 1,000 bytes a second: a peer that receives less takes the sender for dead. */
 bool options_parse_rate(struct slice text, uint64_t *out)
 {
     return text_parse_size(text, out) && (*out == 0 || *out >= 1000);
@@ -242,7 +242,7 @@ bool option_value_is_good(enum option_kind kind, const char *text, const char **
         [KIND_GLOBS] = "a pattern such as vendor or *.min.js",
         [KIND_BASELINE] = "the name of a file",
         [KIND_FORMAT] = "text, json, sarif or baseline",
-        [KIND_SCRIPT] = "", /* its commands are checked before any of them runs */
+        [KIND_SCRIPT] = "", /* a script's commands are checked later, before any of them runs */
     };
 
     *need = needs[kind];

@@ -14,8 +14,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#define LONG_OPTION 256 /* getopt returns this plus the option's id; less is a letter */
-#define ARGUMENT 1      /* or this for a word that is no option */
+#define LONG_OPTION 256 /* getopt returns this plus the id of a long option; short ones are below */
+#define ARGUMENT 1      /* getopt returns this for a word that is no option */
 
 static const char *name_of(const struct options *o)
 {
@@ -23,8 +23,8 @@ static const char *name_of(const struct options *o)
 }
 
 /*
- * Sets an option to what text means, unless an earlier source did. s: all but the value. Within a
- * file "rs.workers" goes before "workers".
+ * Checks the text and makes it the option's value, unless an earlier source has set the option. `s`
+ * says where the text comes from. Within one file, "rs.workers" overrides "workers".
  */
 static enum di_err take(struct options *o, enum option_id id, const char *text, struct setting s,
                         const char *where, struct problem *p)
@@ -69,7 +69,7 @@ static bool has_dash(const char *word)
            isalpha((unsigned char)rest.p[0]);
 }
 
-/* Several -c are one script, and several --exclude one list. */
+/* Appends to the value of a repeated option: several -c make one script, several --exclude one list. */
 static enum di_err add_to(struct setting *s, const char *between, const char *more)
 {
     char *joined = NULL;
@@ -82,15 +82,15 @@ static enum di_err add_to(struct setting *s, const char *between, const char *mo
     return DI_OK;
 }
 
-/* Does the command take sets of documents? There "-8610" is one of them, not an option. */
+/* Does the command take sets of RFCs? Then "-8610" is an argument, not an option. */
 static bool takes_sets(const struct options *o)
 {
     return command_info(o->command)->most == INT_MAX;
 }
 
 /*
- * Handles what getopt returned for a word. *flag names the option before it, if that may have a yes
- * or no but has none.
+ * Handles `c`, which getopt has returned for a word. *flag is the name of the previous option if that
+ * was a flag without "=yes" or "=no", and otherwise NULL.
  */
 static enum di_err take_word(struct options *o, int c, char **word, const char **flag,
                              struct problem *p)
@@ -133,7 +133,7 @@ static enum di_err take_word(struct options *o, int c, char **word, const char *
                 where, p);
 }
 
-/* at: of the word that comes next. */
+/* Calls getopt for the next word, which is argv[at]. */
 static int next_word(int argc, char **argv, const char *shorts, const struct option *longs, int at)
 {
     int c = getopt_long_only(argc, argv, shorts, longs, NULL);
@@ -165,7 +165,10 @@ static struct option long_option(const char *name, enum option_id id)
                            LONG_OPTION + (int)id};
 }
 
-/* Arguments move to the front of argv, where the options have been read already. */
+/*
+ * Reads the command line. Moves the arguments to the front of argv, over options that were read
+ * already.
+ */
 static enum di_err load_line(struct options *o, int argc, char **argv, struct problem *p)
 {
     struct option longs[OPTION_COUNT + ABBREVIATION_COUNT + 1] = {0};
@@ -191,7 +194,10 @@ static enum di_err load_line(struct options *o, int argc, char **argv, struct pr
     for (size_t i = 0; i < ABBREVIATION_COUNT; i++)
         if ((abbreviations[i].commands >> o->command & 1U) != 0)
             longs[long_count++] = long_option(abbreviations[i].name, abbreviations[i].id);
-    /* getopt_long_only takes "-share" for "--share", but may not take "-c" for "--classic". */
+    /*
+     * getopt_long_only takes "-share" for "--share". Declaring all letters as short options keeps it
+     * from taking "-c" for "--classic".
+     */
     for (int letter = 'a'; letter <= 'z'; letter++)
         if (memchr(buf_bytes(&shorts), letter, shorts.len) == NULL)
             buf_append_char(&shorts, (char)letter);
@@ -203,7 +209,7 @@ static enum di_err load_line(struct options *o, int argc, char **argv, struct pr
     for (; err == DI_OK && (c = next_word(argc, argv, buf_bytes(&shorts), longs, at)) != -1;
          at = optind)
         err = take_word(o, c, argv + at, &last_flag, p);
-    while (err == DI_OK && optind < argc) /* behind "--" */
+    while (err == DI_OK && optind < argc) /* all words after "--" are arguments */
         o->args[o->arg_count++] = argv[optind++];
     buf_fini(&shorts);
     return err;
@@ -213,7 +219,7 @@ static enum di_err check_arguments(const struct options *o, struct problem *p)
 {
     const struct command_info *c = command_info(o->command);
 
-    /* The settings do not depend on arguments. */
+    /* --print-config needs no arguments, since the settings do not depend on them. */
     int fewest = options_flag(o, OPT_PRINT_CONFIG) ? 0 : c->fewest;
     if (o->arg_count >= fewest && o->arg_count <= c->most)
         return DI_OK;
@@ -237,7 +243,10 @@ static enum di_err check_arguments(const struct options *o, struct problem *p)
 
 /* ---- the environment ------------------------------------------------------------------------- */
 
-/* Do a variable, and a key that names no command, mean only peers? */
+/*
+ * Does this command ignore the option in the environment, and as a key without a command's prefix?
+ * Such settings are meant for peers.
+ */
 static bool is_for_peers(enum option_id id, enum command c)
 {
     return c == COMMAND_RS ? id == OPT_TUNNEL || id == OPT_UP
@@ -263,7 +272,7 @@ static enum di_err load_environment(struct options *o, struct problem *p)
 
 /* ---- configuration files --------------------------------------------------------------------- */
 
-/* "workers", or "rs.workers" for one command alone. false: files have no such key. */
+/* Looks up a key such as "workers", or "rs.workers" for one command. Returns false if it is unknown. */
 static bool find_key(const char *key, enum option_id *id, unsigned *commands)
 {
     const char *dot = strchr(key, '.');
@@ -344,7 +353,7 @@ static enum di_err load_file(struct options *o, enum setting_source source, cons
 
 /* ---- defaults -------------------------------------------------------------------------------- */
 
-/* Finds the credential that systemd gives a service, else the file beside the user's configuration. */
+/* Returns the path of the key file: systemd's credential, else "key" beside the user's configuration. */
 static const char *default_key(const char *user_file, char out[STATE_PATH_SIZE])
 {
     const char *credentials = getenv("CREDENTIALS_DIRECTORY");
@@ -352,7 +361,7 @@ static const char *default_key(const char *user_file, char out[STATE_PATH_SIZE])
 
     if (credentials != NULL) {
         snprintf(out, STATE_PATH_SIZE, "%s/p2pdi.key", credentials);
-        /* A credential that is out of reach must stop the start, or the network would be open. */
+        /* An unreadable credential must stop the start, or the program would run without a key. */
         if (access(out, F_OK) == 0 || errno != ENOENT)
             return out;
     }
@@ -362,7 +371,7 @@ static const char *default_key(const char *user_file, char out[STATE_PATH_SIZE])
     return out;
 }
 
-/* Nothing where there is no default. */
+/* Gives the option its default value, if it has one. */
 static enum di_err set_default(struct options *o, enum option_id id, const char *user_file)
 {
     const char *value = option_info(id)->deflt;

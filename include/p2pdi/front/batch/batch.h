@@ -1,6 +1,6 @@
 /*
- * The batch language: from text to commands. `p2pdi get` and the dashboard's prompt take the same
- * words. Any thread; no I/O.
+ * Parses the batch language, in which scripts drive a peer. `p2pdi get` and the dashboard's prompt
+ * take the same words. Any thread; no I/O.
  */
 #ifndef P2PDI_BATCH_BATCH_H
 #define P2PDI_BATCH_BATCH_H
@@ -82,22 +82,22 @@ const struct batch_info *batch_info(enum batch_verb v);
 /* Slices point into the text that was parsed. */
 struct batch_command {
     enum batch_verb verb;
-    bool may_fail;            /* "-" before it: a failure does not end the script */
-    struct rfc_range *ranges; /* get, cancel; owned */
+    bool may_fail;            /* the command begins with "-": its failure does not end the script */
+    struct rfc_range *ranges; /* the RFCs of `get` or `cancel`; batch_command_fini frees them */
     size_t count, cap;
-    bool all;             /* get all, get missing, cancel all */
-    bool serial;          /* get */
-    bool off;             /* sync, tunnel */
-    struct slice from;    /* get ... from PEER, rfcquery PEER; n 0: any peer */
-    struct slice pattern; /* index; n 0: everything */
-    bool rfcs;            /* wait rfcs; otherwise wait peers */
-    bool up;              /* limit up; otherwise limit down */
-    uint64_t number;      /* wait; limit: bytes a second, 0 for off */
-    int64_t time_us;      /* sleep; timeout of wait, -1: none */
+    bool all;             /* the command is `get all`, `get missing` or `cancel all` */
+    bool serial;          /* `get ... serial`: download one RFC at a time */
+    bool off;             /* the command is `sync off` or `tunnel off` */
+    struct slice from;    /* the PEER of `get ... from PEER` or `rfcquery PEER`; empty: any peer */
+    struct slice pattern; /* the PATTERN of `index`; empty: list everything */
+    bool rfcs;            /* true for `wait rfcs`, false for `wait peers` */
+    bool up;              /* true for `limit up`, false for `limit down` */
+    uint64_t number;      /* the N of `wait`, or the bytes a second of `limit` (0 for off) */
+    int64_t time_us;      /* the duration of `sleep`, or the timeout of `wait` (-1 for none) */
 };
 
 #define BATCH_WHY_SIZE 200
-#define BATCH_HINT "p2pdi help batch" /* if there is no better one */
+#define BATCH_HINT "p2pdi help batch" /* the default hint after a syntax error */
 
 /*
  * Parses one command, without separators. DI_INVALID: why names the wrong word, and hint is the
@@ -106,22 +106,25 @@ struct batch_command {
 enum di_err batch_command_parse(struct slice text, struct batch_command *out,
                                 char why[BATCH_WHY_SIZE], const char **hint) DI_MUST_CHECK;
 void batch_command_fini(struct batch_command *c);
-/* Takes the word of a command from the front of a text, and leaves the arguments. BATCH_VERBS: it has none. */
+/* Removes the first word from the text, and returns the command that it names, or BATCH_VERBS if none. */
 enum batch_verb batch_take_verb(struct slice *text);
 
-#define BATCH_HELP_COLUMN 29 /* where explanations start */
+#define BATCH_HELP_COLUMN 29 /* the column at which the explanations of the help start */
 /* Writes a line of help for each command, or two where its arguments are long. */
 void batch_format_help(struct buf *out);
 
-/* Has the text commands, and can a script run each of them? */
+/* Does the text have at least one command, and only commands that are valid in a script? */
 bool batch_is_script(struct slice text);
 
-/* Splits a text into commands, at newlines and ";", without comments. Begin with only rest set. */
+/*
+ * An iterator that splits a text into commands at newlines and ";", and drops comments. To begin, set
+ * `rest` to the text and all other members to zero.
+ */
 struct batch_text {
     struct slice rest;
     struct slice line;
-    unsigned number;    /* of the line that the last command stands in */
-    struct slice doubt; /* its comment, if that may be meant as numbers: "#8610 #8611" */
+    unsigned number;    /* line number of the command that was returned last */
+    struct slice doubt; /* that command's comment, if it looks like RFC numbers: "#8610 #8611" */
 };
 bool batch_text_next(struct batch_text *t, struct slice *command);
 

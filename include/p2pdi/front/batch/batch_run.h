@@ -7,35 +7,35 @@
 #include "p2pdi/front/console/input.h"
 #include "p2pdi/front/console/problem.h"
 
-/* Set peer and events. */
+/* The state of a sequence of batch commands. The caller must set `peer` and `events`. */
 struct batch_session {
     struct peer *peer;
     struct events *events;
-    struct input *input; /* its end ends `hold`; NULL: only a signal does */
-    /* Why the peer does without a server (peer_do_without_server). NULL: it does not. */
+    struct input *input; /* `hold` ends when this input ends; if NULL, only a signal ends `hold` */
+    /* Why the peer runs without a server (peer_do_without_server); NULL if it has a server. */
     const struct problem *no_server;
-    void (*on_planned)(void *arg); /* see struct peer_get; may be NULL */
+    void (*on_planned)(void *arg); /* passed on as on_planned of struct peer_get; may be NULL */
     void *arg;
     bool at_prompt;     /* a user types the commands, and is told that they have worked */
-    bool manual;        /* `hold` does not register; `leave` sets it, too */
-    bool incomplete;    /* a get fell short of its goal: see batch_end */
+    bool manual;        /* `hold` must not register the peer; `leave` also sets this flag */
+    bool incomplete;    /* a get has left something lacking, so batch_end reports no success */
     bool quit;          /* `quit` was given */
-    bool asked_server;  /* for the list of peers */
-    bool asked_indexes; /* of peers */
-    bool got_documents; /* perhaps by their numbers, without any index */
+    bool asked_server;  /* a command has asked the server for the list of peers */
+    bool asked_indexes; /* a command has asked peers for their indexes */
+    bool got_documents; /* `get` or `sync` has run, perhaps without asking for any index */
 
     bool waited_for_peers; /* `wait peers` was given */
 };
 
-/* A failure has been reported when this returns. */
+/* Runs one command, and reports any failure to the user before it returns. */
 enum cli_exit batch_run(struct batch_session *s, const struct batch_command *c) DI_MUST_CHECK;
 /*
- * The exit code of a session whose last command ended with that code. A get that has brought all
- * that it could reach does not end the script, since what follows may be `hold`. But if something is
- * still lacking, it is no success.
+ * Returns the exit code of a session whose last command ended with `code`. A get that has brought all
+ * reachable RFCs does not end the script, since `hold` may follow. But if something was still lacking,
+ * the session ends with CLI_EXIT_INCOMPLETE in place of CLI_EXIT_OK.
  */
 enum cli_exit batch_end(const struct batch_session *s, enum cli_exit code) DI_MUST_CHECK;
-/* For peers, index, transfers, status and help (batch_print.c). */
+/* Runs one of the commands `peers`, `index`, `transfers`, `status` and `help` (batch_print.c). */
 enum cli_exit batch_print(struct batch_session *s, const struct batch_command *c) DI_MUST_CHECK;
 /* Reports that standard input had more than INPUT_MAX bytes waiting. */
 enum cli_exit batch_input_too_long(struct events *e);

@@ -4,7 +4,7 @@
 
 #include "p2pdi/front/batch/batch_run.h"
 
-#define SCRIPT_OPTION "-c" /* the name of a text from the command line */
+#define SCRIPT_OPTION "-c" /* error messages use this name for a script from the command line */
 
 /*
  * Runs the commands of a text until one fails or says quit. Errors in it are reported with name and

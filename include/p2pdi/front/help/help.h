@@ -1,6 +1,6 @@
 /*
- * What --help, --print-config, `p2pdi completion` and `p2pdi man` print, made from the tables of
- * commands, options, batch commands and events. All append to a buffer. Main thread.
+ * Writes what --help, --print-config, `p2pdi completion` and `p2pdi man` print, from the tables of
+ * commands, options, batch commands and events. All functions append to a buffer. Main thread.
  */
 #ifndef P2PDI_HELP_HELP_H
 #define P2PDI_HELP_HELP_H
@@ -9,21 +9,24 @@
 
 #include "p2pdi/common/base/buf.h"
 
-/* `p2pdi --help`: the commands. */
+/* Writes `p2pdi --help`, which lists the commands. */
 void help_program(struct buf *out);
-/* `p2pdi COMMAND --help`: fits 80 x 24, ends with two examples. */
+/* Writes `p2pdi COMMAND --help`, which fits a screen of 80 x 24 and ends with two examples. */
 void help_command(struct buf *out, enum command c);
-/* `p2pdi help options`: those that the help of a command only names. */
+/* Writes `p2pdi help options`, which explains the options that many commands share. */
 void help_shared_options(struct buf *out);
-/* `p2pdi help tunnels`: what the manual says about an option or a batch command. false: none has that name. */
+/*
+ * Writes what the manual says about an option or a batch command, as for `p2pdi help tunnels`. Returns
+ * false if the word names neither.
+ */
 bool help_option(struct buf *out, const char *word);
-/* `p2pdi help batch`: the batch commands, and how to give them. */
+/* Writes `p2pdi help batch`, which lists the batch commands and tells how to give them. */
 void help_batch(struct buf *out);
-/* Each setting and its source, as a configuration file. */
+/* Writes each setting and its source, in the format of a configuration file. */
 void help_settings(struct buf *out, const struct options *o);
-/* A completion script for bash, zsh or fish (completion.c); false: there is none for that shell. */
+/* Writes the completion script for bash, zsh or fish (completion.c). Returns false for other shells. */
 bool help_completion(struct buf *out, const char *shell);
-/* The page p2pdi-TOPIC(7) in mdoc, or p2pdi(1) if there is no such page (manual.c). */
+/* Writes the page p2pdi-TOPIC(7) in mdoc, or p2pdi(1) if there is no such page (manual.c). */
 void help_man(struct buf *out, const char *topic);
 
 #endif

@@ -6,8 +6,9 @@
 #include "p2pdi/front/setup/inquiry.h"
 
 /*
- * Appends the answer, and says through the inquiry's events what it lacks. If there is none, it
- * reports why as a command does, and sets *code. Its errors are for inquiry_run.
+ * Appends the answer to a tool call, and reports missing information through the inquiry's events. If
+ * there is no answer, reports why as a command does, and sets *code. The caller passes a returned
+ * error on to inquiry_run.
  */
 enum di_err mcp_answer(struct inquiry *in, const struct mcp_call *call, struct buf *out,
                        enum cli_exit *code) DI_MUST_CHECK;

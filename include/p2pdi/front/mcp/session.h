@@ -12,12 +12,12 @@
 #define MCP_MESSAGE_MAX ((size_t)1 << 20)
 
 struct mcp_session {
-    struct buf out;         /* whole lines; the caller sends them, and clears it */
-    struct buf line;        /* the message that is arriving */
-    struct json_t *waiting; /* an array of calls */
-    struct json_t *running; /* NULL: no call is under way, or the client has cancelled it */
-    struct buf notes;       /* what was ignored of its arguments */
-    size_t progress;        /* of that call, as the client knows it */
+    struct buf out;  /* whole lines for the client; the caller sends them and clears the buffer */
+    struct buf line; /* the message that is arriving */
+    struct json_t *waiting; /* the queue of requests, as a JSON array */
+    struct json_t *running; /* the current call; NULL if there is none or the client cancelled it */
+    struct buf notes;       /* tells the client which arguments of the current call were ignored */
+    size_t progress;        /* the last progress value that was sent for the current call */
     struct buf batch;       /* the answers to the batch that is under way, one a line */
     bool is_in_batch;
 };
@@ -26,13 +26,19 @@ void mcp_session_init(struct mcp_session *s);
 void mcp_session_fini(struct mcp_session *s);
 /* Takes bytes from the client. At the end of the input, feed it a newline. */
 void mcp_session_feed(struct mcp_session *s, struct slice bytes);
-/* Do so many calls wait that the caller should feed no more for the time being? */
+/* Is the queue of calls full? Then the caller should pause mcp_session_feed. */
 bool mcp_session_is_full(const struct mcp_session *s);
 /* Starts the next call whose arguments are good. Returns false if none waits. */
 bool mcp_session_next(struct mcp_session *s, struct mcp_call *out);
-/* Tells how many texts that call has indexed, if the client asked for it; at most 100 times. */
+/*
+ * Tells the client how many texts the current call has indexed, if the client has asked for progress.
+ * Sends at most 100 notifications for a call.
+ */
 void mcp_session_progress(struct mcp_session *s, size_t done, size_t total);
-/* Answers that call, unless the client has cancelled it. Appends the notes to text first. */
+/*
+ * Answers the current call with `text`, unless the client cancelled it. Appends s->notes to text
+ * first.
+ */
 void mcp_session_finish(struct mcp_session *s, struct buf *text, bool is_error);
 
 #endif

@@ -20,10 +20,11 @@ struct mcp_call {
     enum mcp_tool tool;
     struct search_request search;
     uint32_t rfc;
-    char anchor[RFC_ANCHOR_SIZE];  /* clean; "": the whole RFC */
-    char against[RFC_ANCHOR_SIZE]; /* clean; the place to compare with; "": the one in force */
-    char rule[RFC_ANCHOR_SIZE];    /* clean; "": all rules */
-    uint32_t page;                 /* from 1 */
+    char anchor[RFC_ANCHOR_SIZE]; /* the section, after text_clean; "": the whole RFC */
+    /* The place to compare with, after text_clean; "": the section in force. */
+    char against[RFC_ANCHOR_SIZE];
+    char rule[RFC_ANCHOR_SIZE]; /* name of an ABNF rule, after text_clean; "": all rules */
+    uint32_t page;              /* the wanted page of a long answer, counted from 1 */
 };
 
 /* Appends the member "tools" of the answer to tools/list. */
@@ -31,8 +32,8 @@ void mcp_tools_list(struct buf *out);
 /* Returns MCP_TOOL_COUNT if there is no tool of that name. */
 enum mcp_tool mcp_tool_find(struct slice name);
 /*
- * Reads the given arguments, which are an object, null or NULL. If they are wrong, it appends why. It
- * appends to notes what it has ignored or changed.
+ * Reads the arguments of a call into *out. `given` is a JSON object, JSON null or NULL. Appends a
+ * message to `why` for each wrong argument, and to `notes` for each ignored or changed one.
  */
 void mcp_call_read(enum mcp_tool tool, struct json_t *given, struct mcp_call *out, struct buf *why,
                    struct buf *notes);

@@ -1,4 +1,4 @@
-/* Lines of configuration files: "key = value", comments from # or ; on. Main thread. */
+/* Reads and writes configuration lines: "key = value". # or ; starts a comment. Main thread. */
 #ifndef P2PDI_OPTIONS_CONFIG_H
 #define P2PDI_OPTIONS_CONFIG_H
 
@@ -17,7 +17,7 @@ enum config_line { CONFIG_NOTHING, CONFIG_SETTING, CONFIG_BAD, CONFIG_HALF_QUOTE
  * without the quotes.
  */
 enum config_line config_line_next(char **text, char **key, char **value);
-/* Appends a value as a file needs it: in quotes if it would be read as something else. */
+/* Appends a value for a configuration file, in quotes if it would otherwise be misread. */
 void config_append_value(struct buf *out, const char *value);
 
 #endif
