@@ -1,7 +1,7 @@
 /*
- * The least time that the links allow. --up limits each peer. A computer's link limits its peers
- * together, but not what they send to each other. What guests send each other through tunnels also
- * crosses the leader's link, in both directions. Pure.
+ * Computes the least time that the links allow for a run. --up limits each peer. A computer's link
+ * limits its peers together, but not what they send to each other. What guests send each other through
+ * tunnels also crosses the leader's link, in both directions. Pure.
  */
 #include "bound.h"
 
@@ -18,7 +18,10 @@ struct load {
     double up[EXPERIMENT_COMPUTERS_MAX], down[EXPERIMENT_COMPUTERS_MAX];
 };
 
-/* Makes this link the busiest if it needs longer. With bps 0 it is unknown or unlimited. */
+/*
+ * Stores this link in *busiest if it needs longer for its bytes. bps 0: its rate is unknown or
+ * unlimited.
+ */
 DI_PRINTF(4, 5)
 static void compare(struct experiment_link *busiest, double bytes, uint64_t bps, const char *name,
                     ...)
@@ -40,7 +43,7 @@ static struct experiment_link busiest_of(const struct experiment *e, const struc
 
     for (size_t i = 0; i < e->peers; i++)
         compare(&busiest, l->peer_up[i], e->up_bps, "from P%zu", i);
-    /* The first peer of a computer has the computer's number. */
+    /* Computer c is named after its first peer, which also has the number c. */
     for (size_t c = 0; c < e->computers; c++) {
         compare(&busiest, l->up[c], e->computer[c].up_bps, "from P%zu's computer", c);
         compare(&busiest, l->down[c], e->computer[c].down_bps, "to P%zu's computer", c);
@@ -48,7 +51,10 @@ static struct experiment_link busiest_of(const struct experiment *e, const struc
     return busiest;
 }
 
-/* Bytes on the wire that a peer got from a holder, or from PLAN_ANYONE. */
+/*
+ * Returns the bytes on the wire that a peer got from that holder, or with PLAN_ANYONE from all
+ * holders.
+ */
 static double received(const struct experiment_peer *p, size_t holder)
 {
     double bytes = 0;
@@ -71,7 +77,7 @@ static double carried(const struct experiment_peer *p, size_t holder)
     return bytes;
 }
 
-/* For a task that says who sends what to whom. */
+/* Returns the busiest link of one round, for a task that prescribes each peer's holder. */
 static struct experiment_link busiest_in_round(const struct experiment *e,
                                                const struct experiment_run *run, size_t round,
                                                bool with_tunnels)
@@ -96,7 +102,10 @@ static struct experiment_link busiest_in_round(const struct experiment *e,
     return busiest_of(e, &l);
 }
 
-/* What several peers need, each document counted once. Each lacks all but a share of its own. */
+/*
+ * The bytes that a group of peers needs, with each document counted once. Each peer leaves out a
+ * different share of the documents, so two or more peers need all documents.
+ */
 struct need {
     size_t peers;
     double bytes;
@@ -117,9 +126,9 @@ static bool reaches_a_guest(const struct experiment *e, const struct experiment_
 }
 
 /*
- * Any peer may pass on what it has. P0 has to send each document once, each computer has to receive
- * it once, and all uplinks together have to carry all copies. The leader's link carries a copy for each
- * computer that reaches no other guest directly.
+ * Returns the busiest link of a swarm, in which any peer may pass on what it has. P0 has to send each
+ * document once, each computer has to receive it once, and all uplinks together have to carry all
+ * copies. The leader's link carries a copy for each computer that reaches no other guest directly.
  */
 static struct experiment_link busiest_in_swarm(const struct experiment *e,
                                                const struct experiment_run *run, uint64_t all_bytes,
@@ -185,10 +194,11 @@ void bound_set(const struct experiment *e, struct experiment_run *run, uint64_t 
     const int64_t direct_us = add_rounds(e, run, all_bytes, false);
 
     run->bound_us = add_rounds(e, run, all_bytes, true);
-    run->is_unfair = run->bound_us > direct_us + direct_us / 50; /* runs differ by more than 2% */
+    /* The run is unfair if tunnels raise its bound by more than 2%. */
+    run->is_unfair = run->bound_us > direct_us + direct_us / 50;
 }
 
-/* Makes up a run in which each share comes as one file. */
+/* Computes the bound of an imaginary run, in which each peer's share of the documents is one file. */
 int64_t bound_predict_us(const struct experiment *e, enum experiment_task task,
                          const uint64_t *share_bytes)
 {

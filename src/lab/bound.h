@@ -1,4 +1,4 @@
-/* The fluid bound: the least time of a run if bytes flowed like water, without any delay. Pure. */
+/* Computes the bound of a run: its least time if only the rates of the links limited it. Pure. */
 #ifndef P2PDI_LAB_BOUND_H
 #define P2PDI_LAB_BOUND_H
 
@@ -17,8 +17,9 @@ void bound_set(const struct experiment *e, struct experiment_run *run, uint64_t 
 int64_t bound_predict_us(const struct experiment *e, enum experiment_task task,
                          const uint64_t *share_bytes);
 /*
- * Could one channel for all computers explain the times? Then the links set the pace of the centralised
- * run, while the best case or the swarm was hardly faster, and far from its own bound.
+ * Could a channel that all computers share, as on Wi-Fi, explain the times? Then the links set the
+ * pace of the centralised run, while the best case or the swarm was hardly faster, and far from its
+ * own bound.
  */
 bool bound_suggests_channel(const struct experiment *e);
 

@@ -1,4 +1,4 @@
-/* Child processes and their pipes. The lab's thread; nothing here waits. */
+/* Starts child processes and serves their pipes without blocking. The lab's thread. */
 #include "child.h"
 
 #include "p2pdi/common/base/text.h"
@@ -21,16 +21,19 @@ void child_init(struct child *c)
     buf_init(&c->from, LINE_BYTES_MAX);
 }
 
-/* Between fork and exec of a process that may have threads: only calls that are safe there. */
+/*
+ * Sets up the child and executes the program. The parent may have threads, so only async-signal-safe
+ * calls are allowed here.
+ */
 static void become(const char *program, const char *const argv[], const int fds[3], pid_t parent)
 {
     union {
         const char *const *given;
-        char *const *wanted; /* execv promises not to write, but cannot say so */
+        char *const *wanted; /* execvp does not write to argv, but its type lacks the const */
     } args = {argv};
     sigset_t none;
 
-    /* A group of its own: an interrupt by the keyboard is for the lab, which ends its children. */
+    /* In a process group of its own, the child gets no Ctrl-C. The lab gets it, and ends its children. */
     setpgid(0, 0);
     system_end_with(parent);
     sigemptyset(&none);
@@ -117,8 +120,9 @@ void child_poll(const struct child *c, struct pollfd fds[2])
 }
 
 /*
- * SIGPIPE is ignored (lab.h). A child that has closed its input ends soon and says why. After any
- * other error it would wait for ever for the rest of its commands.
+ * Writes queued input to the child. SIGPIPE is ignored (lab.h), and so is EPIPE: a child that has
+ * closed its input ends soon and says why. Other errors are returned, since the child would wait for
+ * ever for the rest of its commands.
  */
 static enum di_err write_some(struct child *c)
 {

@@ -1,4 +1,4 @@
-/* Documents on disk. The lab's thread. */
+/* Makes, copies and checks the files of an experiment's documents. The lab's thread. */
 #include "documents.h"
 
 #include "p2pdi/common/base/array.h"
@@ -13,7 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define DIR_SHOWN 60 /* the end of a long path tells more than its start */
+#define DIR_SHOWN 60 /* the report shows only the last so many bytes of a directory's path */
 
 /* Reads a whole file. The caller frees out in any case. */
 static enum di_err read_file(const char *path, struct buf *out)
@@ -36,7 +36,7 @@ static enum di_err read_file(const char *path, struct buf *out)
     return err;
 }
 
-/* DI_EXISTS if there is a file already. */
+/* Writes a new file. Returns DI_EXISTS if the path exists already. */
 static enum di_err write_file(const char *path, const void *bytes, size_t len)
 {
     FILE *f = fopen(path, "wxe");
@@ -85,7 +85,7 @@ static int by_number(const void *a, const void *b)
     return (x->number > y->number) - (x->number < y->number);
 }
 
-/* The first d->count of a shuffle, in groups; the rest is forgotten. */
+/* Moves d->count random documents to the front of the list, and sorts each peer's group by number. */
 static void choose(struct documents *d, size_t available, uint64_t seed)
 {
     struct prng p;
@@ -107,7 +107,7 @@ static void choose(struct documents *d, size_t available, uint64_t seed)
 struct taking {
     struct documents *d;
     const char *from;
-    size_t count, capacity; /* of d->list */
+    size_t count, capacity; /* used and allocated entries of d->list */
     enum di_err err;
     char *why;
 };
@@ -137,7 +137,7 @@ static void copy_if_chosen(void *arg, uint32_t rfc, const char *name)
         snprintf(t->why, DI_LONG_WHY_SIZE, "cannot copy %.300s: %s", from, di_err_text(t->err));
 }
 
-/* The library decides which files are documents, so that the peers will offer all of them. */
+/* Copies documents from cfg->rfcs. Uses library_texts, so that it takes only files that a peer offers. */
 static enum di_err take_from_directory(struct documents *d, const struct lab_config *cfg,
                                        char why[DI_LONG_WHY_SIZE])
 {
@@ -266,7 +266,7 @@ void documents_remove(const struct documents *d)
 
     for (size_t i = 0; i < d->count; i++) {
         path_of(path, d->dir, d->list[i].number);
-        (void)unlink(path); /* a guest has only some of them */
+        (void)unlink(path); /* a guest has only some of the files */
     }
 }
 
@@ -327,7 +327,7 @@ enum di_err documents_lay_out(const struct documents *d, size_t first, size_t co
 
         path_of(from, d->dir, d->list[i].number);
         path_of(to, dir, d->list[i].number);
-        /* Not every file system has links. */
+        /* Not every file system has hard links. */
         if (link(from, to) != 0)
             err = copy_file(from, to);
         if (err != DI_OK) {

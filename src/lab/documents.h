@@ -1,4 +1,4 @@
-/* The documents of an experiment: chosen or generated, hashed, laid out in libraries, checked. */
+/* Chooses or generates the documents of an experiment, puts them into libraries, and checks copies. */
 #ifndef P2PDI_LAB_DOCUMENTS_H
 #define P2PDI_LAB_DOCUMENTS_H
 
@@ -13,18 +13,21 @@ struct lab_document {
     struct sha256 sha256;
 };
 
-/* In groups of group_size, one for each peer, ascending within a group. Files are dir/rfcN.txt. */
+/*
+ * The documents of an experiment. The list has a group of group_size documents for each peer, sorted
+ * by number within the group. The files are dir/rfcN.txt.
+ */
 struct documents {
-    char dir[4096]; /* temporary */
+    char dir[4096]; /* temporary directory with the original files */
     struct lab_document *list;
     size_t count, group_size;
-    uint64_t bytes; /* of all */
-    char text[256]; /* what they are, for the report */
+    uint64_t bytes; /* total size of the documents */
+    char text[256]; /* describes the documents for the report */
 };
 
 /*
- * Copies as many as cfg asks for from cfg->rfcs, chosen by its seed, or generates them. They are
- * below tempdir. DI_NOT_FOUND: too few.
+ * Copies documents from cfg->rfcs, chosen by cfg->seed, or generates them. Stores them below tempdir.
+ * DI_NOT_FOUND: cfg->rfcs has too few documents.
  */
 enum di_err documents_open(struct documents *d, const struct lab_config *cfg, const char *tempdir,
                            char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
@@ -38,20 +41,20 @@ void documents_remove(const struct documents *d);
 enum di_err documents_regenerate(struct documents *d, const struct lab_config *cfg,
                                  char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 
-/* For bringing the document at that index to another computer. Any thread. out is initialised. */
+/* Initialises `out`, and reads the document at that index into it for a guest. Any thread. */
 enum di_err documents_read(const struct documents *d, size_t index, struct buf *out) DI_MUST_CHECK;
 bool documents_has(const struct documents *d, size_t index);
-/* DI_MISMATCH unless the text is what the list says. */
+/* Stores the document at that index. Returns DI_MISMATCH unless the text has the listed hash. */
 enum di_err documents_write(const struct documents *d, size_t index, const struct buf *text,
                             char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 
-/* Puts count documents from first on into dir as rfcN.txt: links where possible, else copies. */
+/* Puts `count` documents from index `first` into dir as rfcN.txt: hard links if possible, else copies. */
 enum di_err documents_lay_out(const struct documents *d, size_t first, size_t count,
                               const char *dir, char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 /* DI_MISMATCH unless dir holds doc under its name with exactly the source's bytes. */
 enum di_err documents_check(const struct lab_document *doc, const char *dir,
                             char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
-/* The document of that number; NULL if it is none of them. */
+/* Returns the document with that RFC number, or NULL if the list has none. */
 const struct lab_document *documents_find(const struct documents *d, uint32_t number);
 
 #endif

@@ -1,4 +1,4 @@
-/* The events that the manual describes, read with jansson. The lab's thread. */
+/* Parses the JSON events of child processes, which p2pdi-events(7) describes. The lab's thread. */
 #include "event.h"
 
 #include "p2pdi/common/base/buf.h"
@@ -8,7 +8,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#define TIME_MAX_US INT64_C(4000000000000) /* 46 days: a million of them can be added up */
+/* 46 days; the sum of a million such times does not overflow. */
+#define TIME_MAX_US INT64_C(4000000000000)
 
 static const char *const names[] = {
     [LAB_EV_OTHER] = "",      [LAB_EV_LISTENING] = "listening", [LAB_EV_REGISTERED] = "registered",
@@ -25,7 +26,7 @@ static enum lab_event_kind kind_of(const char *name)
     return LAB_EV_OTHER;
 }
 
-/* "RFC 8590: 127.0.0.1:40001 timed out; 127.0.0.1:40002 refused" */
+/* Sets ev->text, such as "RFC 8590: 127.0.0.1:40001 timed out; 127.0.0.1:40002 refused". */
 static void describe_failure(json_t *tried, struct lab_event *ev)
 {
     struct buf b;
@@ -135,7 +136,7 @@ static bool read_event(json_t *o, struct lab_event *ev)
     read_unanswered(json_object_get(o, "unanswered"), ev);
     ev->us = us;
     const json_int_t own_us = json_integer_value(json_object_get(o, "own_us"));
-    ev->own_us = own_us > 0 && own_us < us ? own_us : us; /* older peers tell none */
+    ev->own_us = own_us > 0 && own_us < us ? own_us : us; /* older peers send no own_us */
     ev->bytes = (uint64_t)bytes;
     ev->wire_bytes = (uint64_t)wire_bytes;
     if (tried != NULL)

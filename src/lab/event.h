@@ -1,4 +1,4 @@
-/* A line of a child's `--json` output, parsed. Pure but for jansson's allocations. */
+/* Parses a line of a child's `--json` output. Pure but for jansson's allocations. */
 #ifndef P2PDI_LAB_EVENT_H
 #define P2PDI_LAB_EVENT_H
 
@@ -7,7 +7,7 @@
 #include "p2pdi/common/stats/experiment.h"
 
 enum lab_event_kind {
-    LAB_EV_OTHER, /* one that the lab has no use for */
+    LAB_EV_OTHER, /* any event that the lab does not use */
     LAB_EV_LISTENING,
     LAB_EV_REGISTERED,
     LAB_EV_PEERS,
@@ -17,35 +17,37 @@ enum lab_event_kind {
     LAB_EV_FAILED,
     LAB_EV_COMPLETE,
     LAB_EV_ERROR,
-    LAB_EV_CHECKED, /* not a line: its files are what the source holds */
-    LAB_EV_END,     /* not a line: the child has ended as it should */
+    LAB_EV_CHECKED, /* set by the lab, not parsed: the peer's files match the originals */
+    LAB_EV_END,     /* set by the lab, not parsed: the child has ended as it should */
     LAB_EVENT_KINDS
 };
 
 /* Another peer, as one peer knows it. */
 struct lab_neighbour {
-    uint32_t id; /* at the RS; 0: none */
+    uint32_t id; /* the peer's id at the registration server; 0: unused entry */
     struct addr addr;
     bool is_tunnelled;
 };
 
 struct lab_event {
     enum lab_event_kind kind;
-    int64_t t_us;     /* since the child's start */
-    struct addr addr; /* listening: its own; start, done, failed: the (first) holder */
-    uint64_t count;   /* peers: others active; index: RFCs known; otherwise 1 */
+    int64_t t_us; /* time since the child's start */
+    /* In `listening` the child's own address; in `start`, `done` and `failed` the first holder's. */
+    struct addr addr;
+    uint64_t count; /* other active peers in `peers`, known RFCs in `index`; 1 in other events */
     struct lab_neighbour peers[EXPERIMENT_PEERS_MAX];
-    struct addr unanswered[EXPERIMENT_PEERS_MAX]; /* index: the silent peers; then port 0 */
-    uint32_t id;                                  /* registered */
-    bool tunnel;                                  /* registered, done; older peers tell none */
+    /* In the event `index`: the peers that did not answer. An entry with port 0 ends the list. */
+    struct addr unanswered[EXPERIMENT_PEERS_MAX];
+    uint32_t id; /* in the event `registered`: the id that the peer got */
+    bool tunnel; /* the member "tunnel" of `registered` and `done`; older peers omit it */
     uint32_t rfc;
     uint64_t bytes, wire_bytes;
     int64_t us, own_us;
     struct sha256 sha256;
-    char text[300]; /* failed, error: for people, cleaned */
+    char text[300]; /* in `failed` and `error`: the message for the user, after text_clean */
 };
 
-/* DI_PROTOCOL: not an event, or one that lacks what the manual promises. */
+/* Returns DI_PROTOCOL if the line is no event, or lacks a member that the manual promises. */
 enum di_err lab_event_parse(const char *line, struct lab_event *ev) DI_MUST_CHECK;
 
 #endif

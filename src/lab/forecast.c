@@ -1,4 +1,4 @@
-/* Adds up the bounds of runs that have not begun. Pure. */
+/* Predicts the least time of runs that have not begun. Pure. */
 #include "forecast.h"
 
 #include "bound.h"
@@ -6,10 +6,13 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/minmax.h"
 
-/* Three minutes, less a margin: the real bounds also count bytes that come twice. */
+/*
+ * The time that a fair repeat of the experiment should need at most: three minutes, less a margin for
+ * bytes that are downloaded twice.
+ */
 #define FAIR_MOST_US (176 * CLOCK_US_PER_S)
 
-/* size_bytes is the size of each document; 0: the documents stay as they are. */
+/* Adds up the least times of all runs, if each document has size_bytes; 0 means their present sizes. */
 static int64_t add_bounds(const struct lab_config *cfg, const struct documents *docs,
                           const struct experiment *e, uint64_t size_bytes)
 {
@@ -31,12 +34,12 @@ int64_t forecast_us(const struct lab_config *cfg, const struct documents *docs,
     return add_bounds(cfg, docs, e, 0);
 }
 
-/* Returns the largest size in whole kB that keeps the runs short enough; 0: there is none. */
+/* Returns the largest document size in whole kB that keeps the runs short enough; 0: there is none. */
 static uint64_t fitting_size(const struct lab_config *cfg, const struct documents *docs,
                              const struct experiment *e)
 {
     const int64_t us_per_kb = add_bounds(cfg, docs, e, 1000) + 1;
-    /* The guests have agreed to the bytes of the present documents. A new list must have fewer. */
+    /* The guests have agreed to the present total size, so the new documents must be smaller. */
     const uint64_t most_kb = (docs->bytes - 1) / docs->count / 1000;
     const uint64_t bytes = 1000 * DI_MIN((uint64_t)(FAIR_MOST_US / us_per_kb), most_kb);
 
@@ -52,7 +55,8 @@ void forecast_repeats(const struct lab_config *cfg, const struct documents *docs
         next.computers--;
         for (size_t c = e->lost; c < next.computers; c++)
             next.computer[c] = e->computer[c + 1];
-        if (next.computers > 1) /* alone, the peers may compress */
+        /* On a single computer the peers may compress, so there is no forecast. */
+        if (next.computers > 1)
             e->without_lost_us = forecast_us(cfg, docs, &next);
     }
     next.up_bps = experiment_fair_up_bps(e);

@@ -1,4 +1,4 @@
-/* How long runs will take at least, and which documents keep a fair repeat short. Pure. */
+/* Predicts how long runs will take at least, and which documents keep a fair repeat short. Pure. */
 #ifndef P2PDI_LAB_FORECAST_H
 #define P2PDI_LAB_FORECAST_H
 

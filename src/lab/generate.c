@@ -1,6 +1,6 @@
 /*
- * Documents of an RFC's shape, out of a seed: a head, sections, paragraphs of random words, pages
- * of 58 lines. Integers only, so that every machine makes the same bytes. Pure.
+ * Generates documents that look like RFCs from a seed: a header, sections, paragraphs of random words,
+ * pages of 58 lines. Integers only, so that every machine makes the same bytes. Pure.
  */
 #include "p2pdi/common/base/random.h"
 #include "p2pdi/lab/lab.h"
@@ -10,8 +10,8 @@
 #include <string.h>
 
 #define TEXT_WIDTH 72
-#define PAGE_BODY 52  /* with three lines of header and three of footer 58 */
-#define HEAD_LINES 12 /* of the first page's body */
+#define PAGE_BODY 52  /* lines of a page's body; header and footer add three each, making 58 */
+#define HEAD_LINES 12 /* lines that the document's header takes of the first page's body */
 #define FOOTER_BYTES (2 + TEXT_WIDTH + 1)
 #define LINE_ROOM 360 /* bytes for a page break, a line, and the end of that new page */
 
@@ -35,7 +35,7 @@ static const char *const months[] = {
     "January", "February", "March",     "April",   "May",      "June",
     "July",    "August",   "September", "October", "November", "December",
 };
-/* Of the text. Early ones come more often, as in any language. */
+/* The words of the paragraphs. Earlier words are drawn more often, as in a natural language. */
 static const char *const words[] = {
     "the",        "of",          "a",           "to",          "and",        "is",
     "in",         "that",        "for",         "be",          "MUST",       "message",
@@ -61,8 +61,8 @@ static const char *const words[] = {
 };
 
 /*
- * One draw a statement: the order in which a call's arguments are evaluated is the compiler's, and
- * the bytes would be too.
+ * Draws a random element of an array. Use it only once in a statement: compilers evaluate arguments in
+ * different orders, and would generate different documents.
  */
 #define PICK(p, list) (list)[prng_below((p), sizeof(list) / sizeof((list)[0]))]
 
@@ -71,7 +71,7 @@ struct draft {
     struct buf *out;
     uint32_t number;
     char title[64], author[32], month[24];
-    size_t lines; /* of the pages' bodies, so far */
+    size_t lines; /* lines written so far, without page headers and footers */
     size_t end;   /* the length that out must not exceed */
 };
 
@@ -112,7 +112,7 @@ static void name_document(struct draft *d)
     snprintf(d->month, sizeof(d->month), "%s %u", month, year);
 }
 
-/* A line with text at its left, in its middle and at its right. */
+/* Writes a line with text at its left, in its middle and at its right. */
 static void put_spread(struct draft *d, const char *left, const char *middle, const char *right)
 {
     int room = TEXT_WIDTH - (int)(strlen(left) + strlen(middle) + strlen(right));
@@ -154,7 +154,7 @@ static void put_line(struct draft *d, const char *text)
     d->lines++;
 }
 
-/* The first page begins with blank lines where the others have their header. */
+/* Writes the document's header. The first page has blank lines in place of a page header. */
 static void put_head(struct draft *d)
 {
     buf_printf(d->out,
@@ -172,7 +172,7 @@ static void put_head(struct draft *d)
     d->lines = HEAD_LINES;
 }
 
-/* Sentences of random words, in lines of TEXT_WIDTH. */
+/* Writes a paragraph of random words, wrapped at TEXT_WIDTH. */
 static void put_paragraph(struct draft *d)
 {
     char line[TEXT_WIDTH + 1] = "  ";
@@ -201,7 +201,7 @@ static void put_paragraph(struct draft *d)
     put_line(d, "");
 }
 
-/* Writes all but the end of the last page. A size of 0 is drawn. */
+/* Writes the document without the end of its last page. If size is 0, draws a random size. */
 static void put_text(struct draft *d, uint64_t seed, uint64_t size)
 {
     const size_t before = d->out->len;

@@ -1,7 +1,7 @@
 /*
- * A computer that has joined an experiment. It passes the leader's orders to its station, and the
- * station's reports to the leader. It leaves when the leader or its peers go beyond what was
- * announced at the start. Main thread.
+ * Runs a guest: a computer that has joined an experiment. It passes the leader's orders to its
+ * station, which runs the peers, and the station's reports to the leader. It leaves when the leader or
+ * its peers go beyond what was announced at the start. Main thread.
  */
 #include "p2pdi/lab/lab.h"
 
@@ -19,8 +19,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define BLOCK_BYTES 4096                /* a file takes up to so much more than its length */
-#define STATE_BYTES (UINT64_C(1) << 20) /* a peer's state directory and log */
+#define BLOCK_BYTES 4096 /* on disk a file takes at most this much more than its length */
+#define STATE_BYTES (UINT64_C(1) << 20) /* disk space for a peer's state directory and log */
 #define SHOW_US (100 * CLOCK_US_PER_MS)
 
 struct visit {
@@ -29,19 +29,22 @@ struct visit {
     struct leader_conn leader_conn;
     char dir[512];
     struct documents docs;
-    size_t documents; /* that the leader announced, */
-    uint64_t bytes;   /* and their size */
+    size_t documents; /* how many documents the leader has announced */
+    uint64_t bytes;   /* total size of the announced documents */
     struct station station;
-    size_t started;  /* peers in this run */
-    bool is_cut_off; /* it could not reach a peer, and waits for the end of this run */
-    bool is_waiting; /* for the start of the experiment, or of a repeat */
+    size_t started;  /* how many peers this guest has started in this run */
+    bool is_cut_off; /* this guest could not reach a peer, and waits for the end of the run */
+    bool is_waiting; /* this guest waits for the start of the experiment, or of a repeat */
     bool is_over;
-    bool takes_new_list; /* between two runs: the next document begins the list for a repeat */
+    bool takes_new_list; /* between two runs: the next LAB_DOCUMENT begins a new list */
     struct experiment_progress progress;
     int64_t start_us, shown_us;
 };
 
-/* The leader takes P0 and so any odd one: with one guest alone, this gets half of the peers. */
+/*
+ * Returns the most peers that a guest may have to run: half of all, rounded down, if it is the only
+ * guest.
+ */
 static size_t peers_most(const struct visit *v)
 {
     return v->station.peers / 2;
@@ -164,7 +167,10 @@ static enum di_err probe(struct visit *v, uint64_t push, uint64_t pull)
                : err;
 }
 
-/* Does what a guest has to do about an order for its station, before the station gets it. */
+/*
+ * Checks an order for this computer's peers, and does the guest's own part before station_obey runs
+ * it.
+ */
 static enum di_err prepare(struct visit *v, const struct lab_message *m)
 {
     if (v->docs.count < v->documents)
@@ -229,9 +235,12 @@ static enum di_err obey(struct visit *v, const struct lab_message *m)
     }
 }
 
-/* ---- the visit ------------------------------------------------------------------------------- */
+/* ---- joining and leaving --------------------------------------------------------------------- */
 
-/* Takes the numbers of the welcome, and tells the user what the experiment will need. */
+/*
+ * Sets up the guest by the leader's `welcome` message, and tells the user how much disk space it
+ * needs.
+ */
 static enum di_err settle_in(struct visit *v, const struct lab_message *welcome)
 {
     struct station *s = &v->station;
@@ -261,7 +270,7 @@ static enum di_err settle_in(struct visit *v, const struct lab_message *welcome)
     if (err != DI_OK || v->docs.list == NULL)
         return err != DI_OK ? err : DI_NOMEM;
 
-    /* Each peer may end with all documents, and so may the source. */
+    /* Each peer's library may end up with all documents, and so may the directory of originals. */
     uint64_t library = v->bytes + v->documents * BLOCK_BYTES;
 
     v->is_waiting = true;
@@ -304,7 +313,10 @@ static bool await_orders(struct leader_conn *t, int64_t until_us)
            poll_until(&orders, 1, until_us) == DI_OK;
 }
 
-/* A leader that is done does not wait for a slow guest. Its last words may still be on their way. */
+/*
+ * Reads the result and the `bye` that may still be in flight after the leader has closed a connection.
+ * A leader that is done does not wait for a slow guest.
+ */
 static enum di_err hear_last_words(struct visit *v)
 {
     const int64_t until_us = clock_mono_us() + timeout_of(WAIT_LAB_FAREWELL);

@@ -1,4 +1,4 @@
-/* A guest's connections. The main thread, and the thread "orders". */
+/* Keeps a guest's connections to the leader. The main thread, and the thread "orders". */
 #include "leader_conn.h"
 
 #include "workplace.h"
@@ -19,7 +19,7 @@
 #define PIECE ((size_t)16 << 10)
 #define ADDRESSES_MAX 8
 #define RETRY_PAUSE_MS 250
-#define JOIN_TRIES 10 /* a second apart, while the leader says wait */
+#define JOIN_TRIES 10 /* attempts to join, a second apart, while the leader answers `wait` */
 
 static int64_t silence_ends_us(void)
 {
@@ -41,7 +41,7 @@ static enum di_err send_message(struct net_stream *s, const struct lab_message *
     return err;
 }
 
-/* Waits for the next line of s; in holds what has come of it. */
+/* Waits for the next line from the stream. `in` buffers the received bytes between calls. */
 static enum di_err receive_line(struct net_stream *s, struct buf *in, char **line)
 {
     enum di_err err = DI_OK;
@@ -100,8 +100,9 @@ bool lab_split_invitation(const char *invitation, struct slice *host, uint16_t *
 }
 
 /*
- * Connects to the leader, and outlasts a gap in the network. Each attempt is short, since TCP's own
- * pauses double. A refusal of the first connection is final: the user has typed a wrong port.
+ * Connects to the leader, and retries during a network outage. Each attempt is short, since TCP's own
+ * retransmission pauses double. A refusal of the first connection is final: the user has typed a wrong
+ * port.
  */
 static enum di_err connect_to_leader(struct leader_conn *t, struct net_stream **out)
 {
@@ -213,7 +214,7 @@ void leader_conn_close(struct leader_conn *t, const char *why)
 {
     if (why != NULL && t->requests != NULL) {
         net_stream_cancel_by(t->requests, NULL);
-        /* If this fails, the leader notices the end of the connections. */
+        /* If the message is lost, the leader still notices that the connections close. */
         (void)!leader_conn_send(t, (struct lab_message){LAB_LEAVE, .text = why});
     }
     net_waker_wake(t->cancel);

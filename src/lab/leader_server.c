@@ -11,7 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Are there several guests, and has none of them been heard for so long? */
+/* Are there several guests, and have all of them been silent for at least `us` microseconds? */
 static bool are_all_silent_locked(const struct leader_server *r, int64_t us)
 {
     size_t silent = 0;
@@ -42,7 +42,10 @@ static void lose_silent_locked(struct leader_server *r)
     }
 }
 
-/* Makes the code of letters and digits that nobody mistakes for each other on a blackboard. */
+/*
+ * Makes the invitation code from letters and digits that nobody mistakes for each other on a
+ * blackboard.
+ */
 static void make_code(char code[CODE_LENGTH + 1])
 {
     static const char letters[] = "23456789abcdefghjkmnpqrstuvwxyz";
@@ -110,7 +113,7 @@ void leader_server_close(struct leader_server *r, const char *trouble)
         return;
     if (r->server != NULL) {
         leader_server_order_all(r, &(struct lab_message){LAB_BYE, .text = trouble});
-        /* A guest that is between two polls gets it with the next one. */
+        /* A guest that is between two long polls gets the `bye` with its next poll. */
         do {
             leader_server_flush(r);
             clock_nap();
@@ -239,7 +242,7 @@ void leader_server_end(struct leader_server *r, size_t culprit, const char *why)
             order_locked(g, &(struct lab_message){LAB_BYE, .text = why});
             leader_lose_guest_locked(r, g, "was dismissed");
         } else if (!is_there(g)) {
-            g->token = 0; /* if it wakes up, its next request ends the connection */
+            g->token = 0; /* if the guest wakes up, its next request ends the connection */
         }
         g->takes_part = false;
     }

@@ -9,50 +9,56 @@
 #include "p2pdi/common/system/system.h"
 #include "p2pdi/rs/rs.h"
 
-/* A guest that is gone keeps its record until the runs end, and a latecomer may wait in its stead. */
+/*
+ * Twice the most guests: a lost guest keeps its record until the runs end, and a new one may join
+ * meanwhile.
+ */
 #define GUESTS_MAX ((size_t)2 * (EXPERIMENT_COMPUTERS_MAX - 1))
 #define QUEUE_MAX ((size_t)128 << 20)
 #define CODE_LENGTH 6
 /*
- * After a wrong code, no code from that address is looked at for a while. Addresses share the
- * places of a table. So all addresses together can try 128 of 887 million codes in a second.
+ * After a wrong invitation code, the leader checks no code from that address for this long. Addresses
+ * are hashed into PENALTY_PLACES slots. So all addresses together can try 128 of 887 million codes in
+ * a second.
  */
 #define PENALTY_US (2 * CLOCK_US_PER_S)
 #define PENALTY_PLACES 256
 
 struct guest {
-    uint64_t token; /* 0: the place is free */
+    uint64_t token; /* identifies the guest in its requests; 0: this record is free */
     struct experiment_computer about;
-    struct addr from, leader; /* the two ends of its connection, as we see them */
+    struct addr from, leader; /* the remote and the local address of the guest's connection */
     struct buf orders, reports;
-    bool is_parked; /* its long poll waits */
+    bool is_parked; /* the guest's long poll waits for an answer */
     struct net_token poll;
-    bool is_staying; /* it has a request that is never answered */
+    bool is_staying; /* the guest's `stay` request is open; its end shows that the guest is gone */
     struct net_token stay;
     int64_t heard_us, parked_us;
-    bool takes_part;       /* in the runs that are under way */
-    bool repeats;          /* it has sent LAB_REPEATS */
-    uint64_t listed_bytes; /* of the documents whose list it has got; 0: it has no list */
-    unsigned resets;       /* that it has not confirmed */
-    char gone[300];        /* how it went; "": it is there */
+    bool takes_part; /* the guest takes part in the runs that are under way */
+    bool repeats;    /* the guest has sent LAB_REPEATS */
+    /* Total size of the documents in the list that the guest has; 0: no list. */
+    uint64_t listed_bytes;
+    unsigned resets; /* how many LAB_RESET orders the guest has not confirmed yet */
+    char gone[300];  /* why the guest is gone; "" while it is connected */
 };
 
 struct leader_server {
     const struct lab_config *cfg;
     const struct documents *docs;
-    uint64_t most_bytes; /* of all documents; a repeat may take smaller ones */
+    uint64_t most_bytes; /* total size of the first documents; a repeat may use smaller ones */
     struct net_server *server;
     struct stats_counters stats;
     char code[CODE_LENGTH + 1];
     char invitation[ADDR_TEXT_SIZE + CODE_LENGTH + 1];
     struct wake_fd news;
-    struct guest *computer[EXPERIMENT_COMPUTERS_MAX]; /* from 1; only for the caller's thread */
+    /* The guests by their computer number, which starts at 1; only for the lab's thread. */
+    struct guest *computer[EXPERIMENT_COMPUTERS_MAX];
     size_t computers;
 
     struct lock lock; /* guards what follows */
     struct guest guest[GUESTS_MAX];
     enum { LEADER_GATHERING, LEADER_RUNNING, LEADER_AFTER_RUNS } phase;
-    struct rs *rs; /* of the current run; NULL: none */
+    struct rs *rs; /* the registration server of the current run, or NULL */
     int64_t barred_until_us[PENALTY_PLACES];
 };
 
@@ -63,7 +69,7 @@ static inline bool is_there(const struct guest *g)
 
 extern const struct net_service leader_service;
 
-/* Notes that the guest is gone. how is a text that can follow its name. */
+/* Marks the guest as gone. `how` is printed after the guest's name, such as "was dismissed". */
 void leader_lose_guest_locked(struct leader_server *r, struct guest *g, const char *how);
 /* Queues the list of documents for the guest, unless it has that list. */
 void leader_list_documents_locked(const struct leader_server *r, struct guest *g);

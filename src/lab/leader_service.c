@@ -17,7 +17,7 @@ void leader_lose_guest_locked(struct leader_server *r, struct guest *g, const ch
 {
     if (is_there(g))
         text_clean(g->gone, sizeof(g->gone), slice_of(how));
-    /* If it wakes up, its next request ends the connection. Then it joins again. */
+    /* If the guest wakes up, its next request ends the connection. Then the guest joins again. */
     if (!g->takes_part)
         g->token = 0;
     wake_fd_signal(r->news);
@@ -39,7 +39,7 @@ void leader_list_documents_locked(const struct leader_server *r, struct guest *g
     }
 }
 
-/* Any thread. */
+/* Answers each long poll that has orders waiting or needs a heartbeat. Any thread. */
 void leader_server_flush(struct leader_server *r)
 {
     for (struct guest *g = r->guest; g < r->guest + GUESTS_MAX; g++) {
@@ -128,7 +128,7 @@ static struct lab_message join_locked(struct leader_server *r, struct net_conn *
                                 .n = {g->token, r->cfg->peers, r->cfg->files, r->most_bytes}};
 }
 
-/* Notes what a guest says. false: the token is nobody's. */
+/* Records a guest's message. Returns false if no guest has the message's token. */
 static bool hear_locked(struct leader_server *r, struct net_conn *c, const struct lab_message *m)
 {
     struct guest *g = r->guest;
@@ -172,7 +172,7 @@ static void keep(void *arg)
     (void)arg;
 }
 
-/* false: the connection has to close. */
+/* Handles a guest's request. Returns false if the connection has to close. */
 static bool answer(struct leader_server *r, struct net_conn *c, const struct lab_message *m)
 {
     struct buf out;
@@ -210,7 +210,10 @@ static bool parse(const char *bytes, size_t len, char *line, struct lab_message 
     return lab_message_parse(line, m) == DI_OK;
 }
 
-/* The run's RS, and so its tunnels, are only for this computer and those that have joined. */
+/*
+ * Hands a connection to the run's registration server. Only this computer and its guests may use that
+ * server and its tunnels.
+ */
 static void pass_to_rs(struct leader_server *r, struct net_conn *c)
 {
     const struct addr *from = net_conn_remote(c);
@@ -228,7 +231,8 @@ static void pass_to_rs(struct leader_server *r, struct net_conn *c)
 
 static void serve(void *ctx, struct net_conn *c, const char *bytes, size_t len)
 {
-    if (bytes[0] >= 'A' && bytes[0] <= 'Z') { /* the words of guests are in small letters */
+    /* Requests for the registration server begin with a capital, and messages of guests do not. */
+    if (bytes[0] >= 'A' && bytes[0] <= 'Z') {
         pass_to_rs(ctx, c);
         return;
     }

@@ -8,11 +8,14 @@
 #include "p2pdi/common/base/timeout.h"
 
 #define FIRST_BYTES ((uint64_t)32 << 10)
-/* A shorter transfer shows mostly the slow start of TCP, and the burst that a shaper allows. */
+/*
+ * A measurement takes at least this long; a shorter one shows mostly TCP's slow start and a shaper's
+ * burst.
+ */
 #define ENOUGH_US (250 * CLOCK_US_PER_MS)
 #define AIM_US (350 * CLOCK_US_PER_MS)
 #define GROWTH_MAX 8
-#define STALLED_US (2 * CLOCK_US_PER_S) /* a longer transfer may have met a gap in the network */
+#define STALLED_US (2 * CLOCK_US_PER_S) /* a longer transfer may have met a network outage */
 #define CHANNEL_TRIALS 2
 
 enum direction { TO_LEADER, FROM_LEADER };
@@ -20,7 +23,7 @@ enum direction { TO_LEADER, FROM_LEADER };
 struct probe {
     struct lab *lab;
     char *why;
-    size_t first, count; /* computers */
+    size_t first, count; /* the range of computers that are being measured */
     struct lab_message order[EXPERIMENT_COMPUTERS_MAX];
     bool is_due[EXPERIMENT_COMPUTERS_MAX];
 };
@@ -52,7 +55,7 @@ static enum di_err wait_for_answers(struct probe *p)
 
 static struct lab_message probe_order(enum direction d, uint64_t bytes)
 {
-    /* It pulls a byte at least, so that every transfer has the same round trips. */
+    /* The guest pulls at least one byte, so that every transfer has the same round trips. */
     if (d == TO_LEADER)
         return (struct lab_message){LAB_PROBE, .n = {bytes, 1}};
     return (struct lab_message){LAB_PROBE, .n = {0, bytes}};
@@ -73,7 +76,7 @@ static enum di_err time_once(struct probe *p, int64_t *us)
     return err;
 }
 
-/* Times the orders of the computers, which carry them out at once. Repeats a transfer that stalled. */
+/* Times the probe orders, which the computers carry out in parallel. Repeats a transfer that stalled. */
 static enum di_err time_orders(struct probe *p, int64_t *us)
 {
     const enum di_err err = time_once(p, us);

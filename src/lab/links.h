@@ -1,4 +1,4 @@
-/* How fast the links of the computers are. */
+/* Measures how fast the links of the computers are. */
 #ifndef P2PDI_LAB_LINKS_H
 #define P2PDI_LAB_LINKS_H
 

@@ -13,53 +13,63 @@
 #define LAB_VERSION 1
 #define LAB_LINE_MAX ((size_t)64 << 10)
 #define LAB_NUMBER_MAX (UINT64_C(1) << 53)
-#define LAB_PROBE_MAX ((uint64_t)64 << 20) /* bytes of one measurement */
-/* Each side hears from the other this often. After WAIT_LAB_SILENCE it takes the other for gone. */
+#define LAB_PROBE_MAX ((uint64_t)64 << 20) /* the most bytes of one link measurement */
+/*
+ * Leader and guest hear from each other this often. After WAIT_LAB_SILENCE the other side counts as
+ * gone.
+ */
 #define LAB_HEARTBEAT_US (3 * CLOCK_US_PER_S)
-#define LAB_SAME_PORT "here" /* the RS shares the port on which the guest has joined */
-/* Text of `next`: the guest takes an order again after a failure, and a new list of documents. */
+/* Text of `start`: the registration server shares the port on which the guest has joined. */
+#define LAB_SAME_PORT "here"
+/*
+ * With this text in `next`, a guest says that it can repeat a failed order and take a new list of
+ * documents.
+ */
 #define LAB_REPEATS "repeats"
 
-/* X(NAME, word, how many numbers) */
+/*
+ * The messages: X(NAME, word, count of numbers). The comment of a row names its numbers, then its
+ * text.
+ */
 #define LAB_MESSAGE_MAP(X)                                                                         \
-    /* Answers to join. */                                                                         \
-    X(WELCOME, "welcome", 4) /* token, peers, files of each, bytes of all documents */             \
+    /* The leader's answers to `join`. */                                                          \
+    X(WELCOME, "welcome", 4) /* token, peers, files for each peer, bytes of all documents */       \
     X(WAIT, "wait", 0)                                                                             \
-    X(REFUSED, "refused", 0) /* why */                                                             \
-    /* Orders that a station obeys. */                                                             \
-    X(TASK, "task", 4)         /* task, --up, run, runs */                                         \
-    X(START, "start", 2)       /* peer, port of the RS; LAB_SAME_PORT */                           \
-    X(REACH, "reach", 1)       /* peer of another computer; its address */                         \
-    X(REGISTER, "register", 1) /* peer */                                                          \
-    X(PQUERY, "pquery", 1)     /* peer */                                                          \
-    X(RFCQUERY, "rfcquery", 1) /* peer */                                                          \
+    X(REFUSED, "refused", 0) /* text: the reason for the refusal */                                \
+    /* Orders for a computer's peers, which station_obey carries out. */                           \
+    X(TASK, "task", 4)         /* task, upload limit, number of this run, count of runs */         \
+    X(START, "start", 2)       /* peer to start, port of the RS; text: LAB_SAME_PORT */            \
+    X(REACH, "reach", 1)       /* remote peer to connect to; text: its address */                  \
+    X(REGISTER, "register", 1) /* number of the peer that is to register */                        \
+    X(PQUERY, "pquery", 1)     /* number of the peer that is to ask for the peer list */           \
+    X(RFCQUERY, "rfcquery", 1) /* number of the peer that is to ask for the indexes */             \
     X(GO, "go", 0)                                                                                 \
-    X(GET, "get", 2)     /* peer, round; the holder's address if the task names one */             \
-    X(CHECK, "check", 1) /* peer */                                                                \
-    X(END, "end", 1)     /* peer */                                                                \
+    X(GET, "get", 2)     /* peer, round; text: the holder's address if the task names one */       \
+    X(CHECK, "check", 1) /* number of the peer whose files are to be checked */                    \
+    X(END, "end", 1)     /* number of the peer that is to quit */                                  \
     X(RESET, "reset", 0)                                                                           \
     /* Other orders. */                                                                            \
-    X(DOCUMENT, "document", 2) /* number, bytes; SHA-256 */                                        \
-    X(PROBE, "probe", 2)       /* bytes to push, bytes to pull */                                  \
-    X(RESULT, "result", 0)     /* a line for the user */                                           \
-    X(BYE, "bye", 0)           /* what went wrong, if anything did */                              \
+    X(DOCUMENT, "document", 2) /* RFC number, size in bytes; text: the SHA-256 */                  \
+    X(PROBE, "probe", 2)       /* bytes to send and to receive, to measure the link */             \
+    X(RESULT, "result", 0)     /* text: a line to show to the guest's user */                      \
+    X(BYE, "bye", 0)           /* text: what went wrong, if anything did */                        \
     X(OVER, "over", 0)                                                                             \
-    /* Requests of a guest. The first number of all that follow join is its token. */              \
-    X(JOIN, "join", 1) /* LAB_VERSION; code, name and machine between tabs */                      \
+    /* Requests of a guest. Except in `join`, the first number is the guest's token. */            \
+    X(JOIN, "join", 1) /* LAB_VERSION; text: code, host name and system between tabs */            \
     X(STAY, "stay", 1)                                                                             \
-    X(NEXT, "next", 1)   /* LAB_REPEATS */                                                         \
-    X(FETCH, "fetch", 2) /* index of a document */                                                 \
-    X(PUSH, "push", 2)   /* bytes that follow */                                                   \
-    X(PULL, "pull", 2)   /* bytes to answer with */                                                \
+    X(NEXT, "next", 1)   /* long poll for orders; text: LAB_REPEATS */                             \
+    X(FETCH, "fetch", 2) /* token, index of the wanted document */                                 \
+    X(PUSH, "push", 2)   /* token, count of filler bytes that follow the line */                   \
+    X(PULL, "pull", 2)   /* token, count of filler bytes that the leader is to send */             \
     X(ALIVE, "alive", 1)                                                                           \
     X(CLEAN, "clean", 1)                                                                           \
-    X(LEAVE, "leave", 1) /* why */                                                                 \
-    /* Reports: token, peer, value. */                                                             \
-    X(EVENT, "event", 3)         /* the computer's clock; a line of the peer */                    \
-    X(STARTED, "started", 3)     /* the computer's clock */                                        \
-    X(UNREACHED, "unreached", 3) /* why */                                                         \
+    X(LEAVE, "leave", 1) /* text: why the guest leaves */                                          \
+    /* Reports to the leader. Their three numbers are token, peer and a value. */                  \
+    X(EVENT, "event", 3)         /* value: the computer's clock; text: a peer's JSON line */       \
+    X(STARTED, "started", 3)     /* value: the computer's clock when `go` arrived */               \
+    X(UNREACHED, "unreached", 3) /* text: why the peer could not be reached */                     \
     X(CHECKED, "checked", 3)                                                                       \
-    X(ENDED, "ended", 3) /* status as of waitpid; its last words */                                \
+    X(ENDED, "ended", 3) /* value: status from waitpid; text: the last line of stderr */           \
     X(PROBED, "probed", 3)
 
 enum lab_kind {
@@ -75,17 +85,17 @@ struct lab_message {
     const char *text; /* without a newline; NULL is the same as "" */
 };
 
-/* The places of a report's numbers. */
+/* Indexes into lab_message.n for a report. */
 enum { REPORT_TOKEN, REPORT_PEER, REPORT_VALUE };
 
-/* Takes a report of that computer; 0 is the leader's. */
+/* Handles a report from that computer. Computer 0 is the leader. */
 typedef enum di_err lab_report_fn(void *arg, size_t computer, const struct lab_message *report);
 
-/* Appends the line with its newline. */
+/* Appends the message as a line, with its newline. */
 void lab_message_format(struct buf *out, const struct lab_message *m);
-/* Reads a line without its newline. m->text points into it, and is not NULL. DI_PROTOCOL. */
+/* Parses a line without its newline, or returns DI_PROTOCOL. m->text points into the line, or is "". */
 enum di_err lab_message_parse(const char *line, struct lab_message *m) DI_MUST_CHECK;
-/* Takes the next whole line from b. It ends with NUL, and is valid until b is written. NULL: none. */
+/* Takes the next whole line from b, or returns NULL. The string is valid until b is written to. */
 char *lab_take_line(struct buf *b);
 
 #endif

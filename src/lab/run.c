@@ -1,7 +1,7 @@
 /*
- * A run: start the RS and the peers, let them find each other, download in rounds, check the files,
- * end. Each step gives orders and waits until the children's events say that they are done. Runs
- * in the lab's thread.
+ * Carries out one run: starts the RS and the peers, lets them find each other and download in rounds,
+ * checks the files, and ends the processes. Each step gives orders and waits until the children's
+ * events say that they are done. Runs in the lab's thread.
  */
 #include "run.h"
 
@@ -28,7 +28,7 @@ static enum di_err order_all(struct run *r, const struct lab_message *m)
     return run_order(r, 0, m);
 }
 
-/* With guests the RS is no child, since it has to share the leader's port. */
+/* Starts the registration server. With guests it runs in this process, to share the leader's port. */
 static enum di_err start_rs(struct run *r)
 {
     struct station *s = &r->lab->station;
@@ -109,7 +109,7 @@ static enum di_err meet(struct run *r)
         err = try_ways(r);
     if (err == DI_OK)
         err = step(r, LAB_RFCQUERY, LAB_EV_INDEX, r->lab->docs.count, "asking for the indexes");
-    /* The second list tells whom each peer has reached through a tunnel. */
+    /* A second peer list shows which peers each peer has reached through a tunnel. */
     return err == DI_OK && r->lab->station.is_spread ? list_peers(r) : err;
 }
 
@@ -122,7 +122,7 @@ static enum di_err begin_round(struct run *r, size_t round)
         struct plan_get get;
         bool asks = plan_get(r->task, round, i, run_peers(r), &get);
 
-        t->said[LAB_EV_COMPLETE] = !asks; /* nothing to wait for */
+        t->said[LAB_EV_COMPLETE] = !asks; /* a peer that asks for nothing is complete at once */
         t->missed = 0;
         if (!asks)
             continue;
@@ -156,7 +156,10 @@ static int by_arrival(const void *a, const void *b)
     return (x->at_us > y->at_us) - (x->at_us < y->at_us);
 }
 
-/* Turns times of each child's clock into times since its computer's start, and sorts the files. */
+/*
+ * Converts times from each child's clock to times since its computer's start signal, and sorts the
+ * files.
+ */
 static void settle_times(struct run *r)
 {
     for (size_t i = 0; i < run_peers(r); i++) {
@@ -169,7 +172,7 @@ static void settle_times(struct run *r)
         for (size_t k = 0; k < peer->count; k++) {
             struct experiment_file *f = &peer->files[k];
 
-            /* An event is written a little after what it tells of: never later than the end. */
+            /* Events are written a little late, so the arrival is capped at the time of publication. */
             f->at_us = f->at_us < f->published_us ? f->at_us + offset : f->published_us + offset;
             f->published_us += offset;
         }

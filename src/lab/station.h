@@ -12,22 +12,23 @@
 
 #include "p2pdi/common/base/addr.h"
 
-#define RS EXPERIMENT_PEERS_MAX /* the server's place behind the peers */
+#define RS EXPERIMENT_PEERS_MAX /* the registration server's index among the children */
 #define CHILDREN (EXPERIMENT_PEERS_MAX + 1)
 #define STATION_FDS ((size_t)2 * CHILDREN)
 
 struct station {
     /* The caller sets these after station_init. */
     const char *program;
-    const char *dir; /* temporary */
+    const char *dir; /* the experiment's temporary directory */
     const struct documents *docs;
-    size_t peers;            /* of all computers */
-    struct addr own, leader; /* this computer and the one with the RS, as a guest reaches it */
-    bool is_spread;          /* other computers take part */
+    size_t peers; /* number of peers on all computers together */
+    /* Addresses of this computer, and of the leader as a guest reaches it. */
+    struct addr own, leader;
+    bool is_spread; /* other computers take part */
     lab_report_fn *report;
     void *arg;
 
-    char run_dir[600]; /* "": no task is under way */
+    char run_dir[600]; /* directory of the current task; "" if no task is under way */
     enum experiment_task task;
     uint64_t up_bps;
     struct child child[CHILDREN];
@@ -38,12 +39,15 @@ void station_init(struct station *s);
 void station_reset(struct station *s);
 
 /*
- * Carries out an order. DI_PROTOCOL: it is none for a station, or not now. DI_MISMATCH, what the
- * report's callback returns, and errors of the system.
+ * Carries out an order. Returns DI_PROTOCOL if the order is not for a station, or comes at the wrong
+ * time. Other errors are DI_MISMATCH, those of the callback `report`, and those of the system.
  */
 enum di_err station_obey(struct station *s, const struct lab_message *order,
                          char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
-/* For a leader without guests, after LAB_TASK. The RS is reported like a peer. */
+/*
+ * Starts the registration server as a child, whose events are reported like a peer's. Only for a
+ * leader without guests, after LAB_TASK.
+ */
 enum di_err station_start_rs(struct station *s, char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 void station_end_rs(const struct station *s);
 

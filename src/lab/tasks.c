@@ -1,4 +1,4 @@
-/* The tasks of the experiment. Pure. */
+/* Defines what each peer holds and downloads in each task of the experiment. Pure. */
 #include "tasks.h"
 
 bool plan_is_distributed(enum experiment_task task)

@@ -1,31 +1,31 @@
-/* Who holds what at the start, and who asks whom when: the tasks of the experiment. Pure. */
+/* Defines the tasks: what each peer holds at the start, and which peer it asks in each round. Pure. */
 #ifndef P2PDI_LAB_TASKS_H
 #define P2PDI_LAB_TASKS_H
 
 #include "p2pdi/common/stats/experiment.h"
 
-#define PLAN_ANYONE SIZE_MAX      /* all holders at once */
-#define PLAN_ALL_BUT_OWN SIZE_MAX /* all groups but the peer's own */
+#define PLAN_ANYONE SIZE_MAX      /* as plan_get.from: download from all holders at once */
+#define PLAN_ALL_BUT_OWN SIZE_MAX /* as plan_get.only_group: all groups but the peer's own */
 
-/* Documents lie in groups of group_size, as many groups as peers. */
+/* The documents that a peer holds. The list of documents has one group of group_size for each peer. */
 struct plan_share {
-    size_t first, count; /* documents */
+    size_t first, count; /* a range of indexes into the list of documents */
 };
 struct plan_get {
-    size_t from;       /* peer, or PLAN_ANYONE */
-    size_t only_group; /* or PLAN_ALL_BUT_OWN */
+    size_t from;       /* number of the peer to download from, or PLAN_ANYONE */
+    size_t only_group; /* the group of documents to download, or PLAN_ALL_BUT_OWN */
 };
 
 /* Does each peer hold its share at the start? Otherwise P0 holds all shares. */
 bool plan_is_distributed(enum experiment_task task);
-/* What the peer holds before the run. */
+/* Returns the documents that the peer holds before the run. */
 struct plan_share plan_share(enum experiment_task task, size_t peer, size_t peers,
                              size_t group_size);
-/* False for a peer that only serves. */
+/* Does the peer download in this task? Otherwise it only serves. */
 bool plan_downloads(enum experiment_task task, size_t peer);
-/* A round begins when the one before it is over for all. */
+/* Returns the number of rounds. A round begins when all peers have finished the previous one. */
 size_t plan_rounds(enum experiment_task task, size_t peers);
-/* What the peer asks for in this round (from 0); false: nothing. */
+/* Sets what the peer downloads in this round, counted from 0. Returns false if it downloads nothing. */
 bool plan_get(enum experiment_task task, size_t round, size_t peer, size_t peers,
               struct plan_get *out);
 

@@ -84,7 +84,7 @@ void run_enter_phase(struct run *r, enum experiment_phase phase)
     show(r, true);
 }
 
-/* ---- who is to blame ------------------------------------------------------------------------- */
+/* ---- which computer has caused a failure ----------------------------------------------------- */
 
 static uint64_t bit_of(size_t peer)
 {
@@ -111,8 +111,9 @@ static size_t count_failures(const struct run *r, size_t peer)
 }
 
 /*
- * Returns the peer with the most failures, among the asker and the holders that it misses. In a tie
- * that is a holder. It is no holder on the leader's computer: without the leader there is no repeat.
+ * Returns the peer with the most failures, among the asker and the holders that have not answered it.
+ * A holder wins a tie. Holders on the leader's computer are left out, since the experiment cannot be
+ * repeated without the leader.
  */
 static size_t find_suspect(const struct run *r, size_t asker)
 {
@@ -128,8 +129,9 @@ static size_t find_suspect(const struct run *r, size_t asker)
 }
 
 /*
- * Has each peer of a guest missed P0, or been missed by P0? Peers that have finished their downloads
- * do not count. The other peers must belong to several guests.
+ * Has contact failed, in either direction, between the leader's peer P0 and each peer of a guest?
+ * Peers that have finished their downloads do not count. The remaining peers must be on at least two
+ * guests.
  */
 static bool is_leader_cut_off(const struct run *r)
 {
@@ -204,7 +206,10 @@ static void on_neighbour(struct run *r, size_t i, const struct lab_neighbour *n)
     }
 }
 
-/* The peer that the asker knows at that address; run_peers if there is none. */
+/*
+ * Returns the number of the peer that the asker knows at that address, or run_peers(r) if there is
+ * none.
+ */
 static size_t peer_at(const struct run *r, size_t asker, const struct addr *addr)
 {
     size_t i = 0;
@@ -278,7 +283,7 @@ static enum di_err on_done(struct run *r, size_t i, const struct lab_event *ev)
                         r->told[i].name, ev->rfc, holder);
     int64_t start_t_us = r->told[i].start_t_us[doc - r->lab->docs.list];
 
-    /* On the peer's own clock: see run.c, settle_times. */
+    /* These times are on the peer's own clock; settle_times in run.c converts them. */
     peer->files[peer->count++] = (struct experiment_file){
         .rfc = ev->rfc,
         .holder = (uint32_t)holder,
@@ -327,7 +332,7 @@ static enum di_err on_event(struct run *r, size_t i, const struct lab_event *ev,
         break;
     case LAB_EV_START:
         doc = documents_find(&r->lab->docs, ev->rfc);
-        /* If a holder fails, a second one follows. */
+        /* Only a document's first `start` event counts. Another one follows if the holder fails. */
         if (i != RS && doc != NULL && t->start_t_us[doc - r->lab->docs.list] == 0)
             t->start_t_us[doc - r->lab->docs.list] = ev->t_us;
         break;
@@ -346,13 +351,16 @@ static enum di_err on_event(struct run *r, size_t i, const struct lab_event *ev,
         snprintf(t->complaint, sizeof(t->complaint), "%s", ev->text);
         if (strstr(ev->text, LAB_UNSTORED) == NULL)
             break;
-        /* The event `failed` follows and names a holder, which is not to blame. */
+        /*
+         * The peer's own disk has failed. End here, since the next event `failed` would blame a
+         * holder.
+         */
         return lab_fail(r->why, DI_PROTOCOL, "%s has failed: %s", t->name, ev->text);
     default:
         break;
     }
     if (is_meeting(r) && (ev->kind == r->awaited || ev->kind == LAB_EV_ERROR))
-        plan_repeat(t); /* repeat_orders skips a peer that has said enough */
+        plan_repeat(t); /* repeat_orders skips a peer that has finished the step */
     t->said[ev->kind] = ev->count;
     return DI_OK;
 }
@@ -375,7 +383,7 @@ static enum di_err on_end(struct run *r, size_t i, int status, const char *last_
     char words[200], how[48];
     int code = WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 
-    /* The RS is ended by SIGTERM, for which it has an exit code after closing cleanly. */
+    /* The lab ends the RS by SIGTERM. After a clean shutdown the RS exits with 128 + SIGTERM. */
     if (t->may_end && (code == 0 || (i == RS && code == 128 + SIGTERM))) {
         t->said[LAB_EV_END] = 1;
         return DI_OK;
@@ -406,7 +414,7 @@ static enum di_err on_child_report(struct run *r, size_t i, const struct lab_mes
     }
 }
 
-/* The computer could not connect to that peer. */
+/* Fails the run because `computer` could not connect to `peer`, and decides which side is to blame. */
 static enum di_err on_unreached(struct run *r, size_t computer, size_t peer, const char *text)
 {
     size_t target = r->told[peer].computer;
@@ -432,7 +440,7 @@ enum di_err run_on_report(void *arg, size_t computer, const struct lab_message *
         return lab_blame(r->lab, computer, m->text, r->why);
     if (m->kind == LAB_STARTED) {
         r->started_us[computer] = (int64_t)m->n[REPORT_VALUE];
-        /* The signal came after we had sent it, and before this answer. */
+        /* The start signal reached the guest between start_us and now, which bounds the skew. */
         if (computer != 0)
             r->out->skew_us = clock_mono_us() - r->start_us;
         return DI_OK;
@@ -452,7 +460,7 @@ enum di_err run_on_report(void *arg, size_t computer, const struct lab_message *
 
 /* ---- the loop -------------------------------------------------------------------------------- */
 
-/* Gives the orders again whose pause is over, to the peers that have said less than `least`. */
+/* Repeats each order whose pause is over, if the peer's count for the awaited event is below `least`. */
 static enum di_err repeat_orders(struct run *r, uint64_t least)
 {
     enum di_err err = DI_OK;
@@ -467,14 +475,17 @@ static enum di_err repeat_orders(struct run *r, uint64_t least)
     return err;
 }
 
-/* Waits for that many children from first on. */
+/* Waits until `count` children, from index `first` on, have reported at least `least` for that event. */
 static enum di_err wait_for(struct run *r, size_t first, size_t count, enum lab_event_kind kind,
                             uint64_t least, const char *what)
 {
     int64_t deadline = clock_mono_us() + timeout_of(WAIT_LAB_STEP);
     enum di_err err = DI_OK;
 
-    /* A guest fetches its documents before its peers listen. */
+    /*
+     * Downloads may use the run's whole time. So may the start with guests, which first fetch
+     * documents.
+     */
     if (deadline > r->deadline_us || kind == LAB_EV_COMPLETE ||
         (kind == LAB_EV_LISTENING && r->lab->station.is_spread))
         deadline = r->deadline_us;

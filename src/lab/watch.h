@@ -1,4 +1,4 @@
-/* The children of a run on all computers, what they have told so far, and the loop that listens. */
+/* Tracks the child processes of a run on all computers, and waits for their events. */
 #ifndef P2PDI_LAB_WATCH_H
 #define P2PDI_LAB_WATCH_H
 
@@ -8,57 +8,64 @@
 
 #include "p2pdi/lab/lab.h"
 
-/* Where all runs of an experiment take place. */
+/* The state that all runs of an experiment share. */
 struct lab {
-    struct lab_config cfg; /* with nothing left at "0: default" */
+    struct lab_config cfg; /* the configuration, with all defaults filled in */
     struct documents docs;
-    char dir[512];                       /* temporary */
+    char dir[512];                       /* the experiment's temporary directory */
     uint64_t up_bps;                     /* each peer's --up; 0: no limit */
-    bool is_by_hand;                     /* see lab_hand_over */
-    struct station station;              /* of this computer */
-    struct leader_server *leader_server; /* NULL: nobody can join */
-    /* During lab_run: */
+    bool is_by_hand;                     /* the user runs the last peer (lab_hand_over) */
+    struct station station;              /* runs the peers of this computer */
+    struct leader_server *leader_server; /* NULL if no guest can join */
+    /* The next members are valid during lab_run. */
     struct experiment *out;
-    int64_t timeout_s; /* of a run */
+    int64_t timeout_s; /* time limit of one run */
     size_t run, runs;
-    int64_t least_us; /* the bounds of all runs together; 0: not known */
-    size_t culprit;   /* the computer because of which it failed; 0: no guest */
+    int64_t least_us; /* the least time that all runs together need; 0: not known */
+    size_t culprit;   /* number of the guest that caused the failure; 0 if no guest did */
 };
 
-/* Sends queued orders, waits a moment, and gives take all reports. DI_CANCELLED: the interrupt. */
+/*
+ * Sends queued orders, waits a moment, and calls `take` for each report of a guest. Returns
+ * DI_CANCELLED if cfg.interrupt_fd is readable.
+ */
 enum di_err lab_listen(struct lab *lab, lab_report_fn *take, void *arg) DI_MUST_CHECK;
-/* Writes a sentence into why, and returns err. */
+/* Formats an error message into `why`, and returns err. */
 enum di_err lab_fail(char why[DI_LONG_WHY_SIZE], enum di_err err, const char *fmt, ...)
     DI_PRINTF(3, 4);
-/* Writes the computer's name and what into why, and makes it the culprit. Returns DI_REMOTE. */
+/* Blames a failure on that computer: writes its name and `what` into `why`, and returns DI_REMOTE. */
 enum di_err lab_blame(struct lab *lab, size_t computer, const char *what,
                       char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 
 #define MISSED_ALL UINT64_MAX
 
-/* What a child has told us. */
+/* What the leader knows about one child process, mostly from the child's events. */
 struct told {
-    char name[160]; /* "P3", "P3 on anna (192.0.2.7)", "the RS" */
+    char name[160]; /* for messages: "P3", "P3 on anna (192.0.2.7)" or "the RS" */
     size_t computer;
-    struct addr addr; /* where it listens */
-    uint32_t id;      /* at the RS */
+    struct addr addr; /* where the child listens */
+    uint32_t id;      /* the peer's id at the registration server */
     bool has_tunnels;
-    struct addr sees[EXPERIMENT_PEERS_MAX]; /* see run_address; port 0: not told */
-    /* By kind of event: how many peers or RFCs it knows; of other kinds 1 after the first event. */
+    /* The address under which this peer knows each other peer; port 0: not reported yet. */
+    struct addr sees[EXPERIMENT_PEERS_MAX];
+    /* For each kind of event, the last reported count of peers or RFCs. Kinds without a count get 1. */
     uint64_t said[LAB_EVENT_KINDS];
     int64_t last_complete_t_us;
-    int64_t *start_t_us; /* of each document the last request's; 0: none seen */
-    /* Its computer's clock - its own: the least seen, from the line with the least delay. */
+    int64_t *start_t_us; /* for each document, the time of its first `start` event; 0: none yet */
+    /*
+     * The computer's clock minus the child's. The smallest value seen is kept, since it has the least
+     * delay.
+     */
     int64_t clock_offset_us;
-    bool may_end; /* it was told to */
+    bool may_end; /* the child was told to end */
     char complaint[300];
-    size_t files_due; /* how many documents it must have got at the end of this round */
-    /* The current step: */
+    size_t files_due; /* how many documents the peer must have got at the end of this round */
+    /* The next members describe the current step. */
     struct lab_message order;
-    char holder[ADDR_TEXT_SIZE]; /* the text of an order to get */
+    char holder[ADDR_TEXT_SIZE]; /* the holder's address, which is the text of a LAB_GET order */
     int64_t repeat_us;           /* when the order is given again; 0: no repeat is planned */
-    int64_t failed_us;           /* the first failed download since its last document; 0: none */
-    uint64_t missed;             /* a bit for each peer that it has not heard from, or MISSED_ALL */
+    int64_t failed_us; /* when a download first failed since the last success; 0: none has */
+    uint64_t missed;   /* a bit for each peer that this peer has not heard from, or MISSED_ALL */
 };
 
 struct run {
@@ -67,8 +74,9 @@ struct run {
     struct experiment_run *out;
     char *why;
     int64_t deadline_us;
-    int64_t start_us;                             /* when the start signals left */
-    int64_t started_us[EXPERIMENT_COMPUTERS_MAX]; /* when each came, by that computer's clock */
+    int64_t start_us; /* when the leader sent the start signal */
+    /* When each computer got the start signal, by its own clock. */
+    int64_t started_us[EXPERIMENT_COMPUTERS_MAX];
     struct told told[CHILDREN];
     enum lab_event_kind awaited; /* the event that ends the current step */
     struct experiment_progress progress;
@@ -76,19 +84,22 @@ struct run {
 };
 
 size_t run_peers(const struct run *r);
-/* Under which address does the asker know the holder? Behind NAT it is not where that one listens. */
+/*
+ * Returns the address under which the asker knows the holder. Behind NAT the holder listens on another
+ * one.
+ */
 const struct addr *run_address(const struct run *r, size_t asker, size_t holder);
 void run_enter_phase(struct run *r, enum experiment_phase phase);
 enum di_err run_order(struct run *r, size_t computer, const struct lab_message *m) DI_MUST_CHECK;
-/* Takes a report; arg is the run. */
+/* Handles a report of a computer. `arg` is the struct run. */
 lab_report_fn run_on_report;
 
 /*
- * Listens to all children until the RS, or every peer, has said at least that number (struct told).
- * A peer that fails, or says less, gets its order again after a pause.
- * Only downloading (LAB_EV_COMPLETE) may take longer than WAIT_LAB_STEP. r->why says what went
- * wrong: DI_TIMEOUT ("what took too long"), DI_CANCELLED, and what a child's lines or end amount
- * to.
+ * These two wait until the RS has sent an event of that kind, or every peer has sent one with a count
+ * of at least `least`. A peer that fails, or reports less, gets its order again after a pause. Only
+ * downloading, and starting with guests, may take longer than WAIT_LAB_STEP. They return DI_TIMEOUT,
+ * DI_CANCELLED, or the error that a child's events or exit have caused. r->why then has the message,
+ * in which `what` names the step.
  */
 enum di_err run_wait_rs(struct run *r, enum lab_event_kind kind, const char *what) DI_MUST_CHECK;
 enum di_err run_wait_peers(struct run *r, enum lab_event_kind kind, uint64_t least,

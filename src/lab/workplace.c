@@ -1,4 +1,4 @@
-/* This computer as a place for an experiment. Any thread. */
+/* Describes this computer, and makes and removes an experiment's temporary directory. Any thread. */
 #include "workplace.h"
 
 #include <errno.h>
@@ -9,7 +9,7 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
-/* "Linux 6.1.0 x86_64, 2 CPUs (Intel ...)" */
+/* The description looks like "Linux 6.1.0 x86_64, 2 CPUs: Intel ...". */
 void workplace_describe(struct experiment_computer *out)
 {
     struct utsname u = {0};

@@ -1,4 +1,4 @@
-/* What a computer brings to an experiment: its name, the program, a temporary directory. */
+/* Describes this computer, and makes and removes an experiment's temporary directory. */
 #ifndef P2PDI_LAB_WORKPLACE_H
 #define P2PDI_LAB_WORKPLACE_H
 

@@ -1,7 +1,8 @@
 /*
- * The laboratory: one RS and N peers as real processes of this program, driven through their batch
- * interface, measured by their events. They run on loopback, or on the computers that have joined.
- * The computer that invites is the leader; the others are its guests. One thread at a time.
+ * Runs the experiment: one registration server (RS) and N peers as real processes of this program,
+ * driven through their batch interface, measured by their events. They run on loopback, or on the
+ * computers that have joined. The computer that invites is the leader; the others are its guests. One
+ * thread at a time.
  */
 #ifndef P2PDI_LAB_LAB_H
 #define P2PDI_LAB_LAB_H
@@ -11,7 +12,7 @@
 #include "p2pdi/common/stats/experiment.h"
 
 #define LAB_FILES_MAX 1000000
-/* What a peer says if its own disk fails. Then lab_run's why has these words. */
+/* A peer's error message if its own disk fails. lab_run then has these words in `why`. */
 #define LAB_UNSTORED "a download cannot be stored"
 #define LAB_WRONG_CODE "the code is wrong" /* one of the reasons why a leader refuses a guest */
 
@@ -19,30 +20,33 @@
 typedef void lab_progress_fn(void *arg, const struct experiment_progress *p);
 
 struct lab_config {
-    unsigned tasks;     /* EXPERIMENT_BITs */
-    const char *rfcs;   /* a library; NULL: documents are generated from the seed */
-    size_t peers;       /* 2 to EXPERIMENT_PEERS_MAX; 0: 6, or one a computer */
-    size_t machines;    /* computers, this one included; 0 or 1: nobody can join */
-    struct addr listen; /* for them; all zero: any address, and a free port */
-    size_t repeat;      /* runs of each task; 0: 1 */
-    size_t files;  /* each peer downloads, a multiple of peers - 1; 0: ten from each other peer */
-    uint64_t seed; /* of documents and of their distribution over the peers */
-    uint64_t size_bytes; /* of each generated document; 0: sizes like those of real RFCs */
-    int64_t timeout_s;   /* of a run, besides what limited links need; 0: WAIT_LAB_RUN */
-    uint64_t up_bps;     /* each peer sends at most so many bytes a second; 0: any amount, or: */
-    /* Peers send no faster than a centralised run of so many seconds needs; 0: without limit. */
+    unsigned tasks;     /* the tasks to run: an EXPERIMENT_BIT for each */
+    const char *rfcs;   /* directory with the RFCs to use; NULL: generate them from the seed */
+    size_t peers;       /* 2 to EXPERIMENT_PEERS_MAX; 0 means 6, or `machines` if that is more */
+    size_t machines;    /* number of computers, this one included; 0 or 1: no guest can join */
+    struct addr listen; /* where guests connect; all zero: any address, and a free port */
+    size_t repeat;      /* runs of each task; 0 means one run */
+    /* How many files each peer downloads: a multiple of peers - 1; 0: ten from each other peer. */
+    size_t files;
+    uint64_t seed;       /* chooses the documents and their distribution over the peers */
+    uint64_t size_bytes; /* size of each generated document; 0: sizes like those of real RFCs */
+    /* Time limit of a run, to which the time for slow links is added; 0: WAIT_LAB_RUN. */
+    int64_t timeout_s;
+    uint64_t up_bps; /* each peer's upload limit in bytes a second; 0: centralised_s decides */
+    /* Without up_bps, limits uploads so that a centralised run takes this long; 0: no limit. */
     int64_t centralised_s;
-    const char *program;          /* what to run as `PROGRAM rs ...`; NULL: this program */
-    int interrupt_fd;             /* readable (never read): stop and clean up; -1: none */
+    const char *program; /* what to run as `PROGRAM rs ...`; NULL: this program */
+    /* When this becomes readable, the lab stops and cleans up. It is never read; -1: none. */
+    int interrupt_fd;
     lab_progress_fn *on_progress; /* may be NULL */
     void *arg;
 };
 
-/* A configuration with the defaults above, all tasks. */
+/* Sets the defaults, which run all tasks. */
 void lab_config_init(struct lab_config *cfg);
 /*
- * That of the demo: generated documents, enough of them and slow enough to watch; centralised,
- * distributed, swarm.
+ * Sets the demo's configuration: the tasks centralised, best case and swarm, with generated documents.
+ * There are enough documents, and the links are slow enough, for the user to watch.
  */
 void lab_config_init_demo(struct lab_config *cfg);
 
@@ -50,24 +54,28 @@ struct lab;
 
 /*
  * Makes the documents ready, and lets guests join if cfg has several machines. Copies cfg. On failure
- * why says what went wrong and what to do about it. The caller ignores SIGPIPE, as a child may end
- * early. DI_INVALID: the configuration; DI_NOT_FOUND: too few documents; errors of the system.
+ * `why` says what went wrong and what to do about it. The caller ignores SIGPIPE, as a child may end
+ * early. DI_INVALID: the configuration is wrong; DI_NOT_FOUND: too few documents; errors of the
+ * system.
  */
 enum di_err lab_open(const struct lab_config *cfg, struct lab **out, char why[DI_LONG_WHY_SIZE])
     DI_MUST_CHECK;
-/* Removes all temporary files. The guests get trouble, which is "" if all went well. NULL is fine. */
+/* Removes all temporary files, and sends the guests `trouble`: "" if all went well. lab may be NULL. */
 void lab_close(struct lab *lab, const char *trouble);
-/* Replaces these members of the configuration. */
+/* Replaces interrupt_fd, on_progress and arg in the lab's configuration. */
 void lab_observe(struct lab *lab, int interrupt_fd, lab_progress_fn *on_progress, void *arg);
-/* Takes the rate and the documents that e proposes for a fair repeat. After a failure only lab_close may follow. */
+/*
+ * Adopts the upload limit and the document size that `e` proposes for a fair repeat of the experiment.
+ * After a failure only lab_close may follow.
+ */
 enum di_err lab_make_fair(struct lab *lab, const struct experiment *e, char why[DI_LONG_WHY_SIZE])
     DI_MUST_CHECK;
 
 /*
  * Runs the tasks with the guests that are there, and fills *out. Call experiment_fini also after a
  * failure: then *out has what was measured before it. No process is left on any path. If a guest
- * caused the failure, out->lost names it, and another call runs without it.
- * DI_MISMATCH: a peer published something that is not the source's; DI_CANCELLED: interrupt_fd;
+ * caused the failure, out->lost names it, and another call runs without it. DI_MISMATCH: a peer
+ * published a file that differs from the original; DI_CANCELLED: interrupt_fd became readable;
  * DI_TIMEOUT; DI_PROTOCOL: a child failed or said something unexpected; DI_REMOTE: a guest is gone or
  * cannot be reached; errors of the system.
  */
@@ -81,11 +89,11 @@ enum di_err lab_run(struct lab *lab, struct experiment *out, char why[DI_LONG_WH
  */
 enum di_err lab_hand_over(struct lab *lab, char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 
-/* With several machines: what the guests need, "HOST:PORT/CODE". */
+/* Returns the "HOST:PORT/CODE" with which guests join. Only for a lab with several machines. */
 const char *lab_invitation(const struct lab *lab);
-/* With several machines: copies the guests that are there, and returns how many they are. */
+/* Describes the connected guests in `out`, and returns their number. Only for several machines. */
 size_t lab_guests(struct lab *lab, struct experiment_computer *out);
-/* Has the guests show these lines, if there are guests. */
+/* Sends these lines to all guests, which show them to their users. */
 void lab_announce(struct lab *lab, struct slice text);
 
 /* ---- a guest --------------------------------------------------------------------------------- */
@@ -94,15 +102,15 @@ struct net_waker;
 
 struct lab_join_config {
     const char *invitation;
-    struct net_waker *cancel; /* woken: leave and clean up */
-    /* This computer will use at most so many bytes of its disk, all in dir. */
+    struct net_waker *cancel; /* waking this makes the guest leave and clean up */
+    /* Called after joining: the experiment will use at most `bytes` of the disk, all in `dir`. */
     void (*on_joined)(void *arg, const char *dir, uint64_t bytes);
-    lab_progress_fn *on_progress; /* of its own peers; may be NULL */
+    lab_progress_fn *on_progress; /* reports the progress of this guest's peers; may be NULL */
     void (*on_result)(void *arg, const char *line);
     void *arg;
 };
 
-/* Splits "HOST:PORT/CODE". false: it has another form. */
+/* Splits "HOST:PORT/CODE". Returns false if the invitation has another form. */
 bool lab_split_invitation(const char *invitation, struct slice *host, uint16_t *port,
                           struct slice *code);
 /*
@@ -116,15 +124,15 @@ enum di_err lab_join(const struct lab_join_config *cfg, bool *was_dropped,
 
 /* ---- generated documents --------------------------------------------------------------------- */
 
-/* A number for generated documents that no RFC has: the first one. */
+/* Generated documents are numbered from here on. No real RFC has such a number. */
 #define LAB_RFC_FIRST 90001
 /*
- * Appends a document of an RFC's shape (a head, sections, pages of 58 lines) and, over many
- * numbers, of the real ones' sizes (median 45 KB, 5 KB to 500 KB). The same seed and number give
- * the same bytes anywhere. Errors stick in out.
+ * Appends a document that looks like an RFC: a header, sections, pages of 58 lines. The sizes vary
+ * like those of real RFCs (median 45 KB, 5 KB to 500 KB). The same seed and number give the same bytes
+ * on any machine. buf_status(out) tells of errors.
  */
 void lab_generate_rfc(uint64_t seed, uint32_t number, struct buf *out);
-/* The same with exactly so many bytes, from EXPERIMENT_SIZE_MIN to EXPERIMENT_SIZE_MAX. */
+/* Works like lab_generate_rfc, but writes exactly `bytes`: EXPERIMENT_SIZE_MIN to EXPERIMENT_SIZE_MAX. */
 void lab_generate_sized(uint64_t seed, uint32_t number, size_t bytes, struct buf *out);
 
 #endif

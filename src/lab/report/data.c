@@ -1,4 +1,4 @@
-/* The experiment's numbers for other programs: CSV and JSON. Pure. */
+/* Writes the experiment's results as CSV and JSON. Pure. */
 #include "internal.h"
 
 #include "p2pdi/common/base/json.h"
@@ -110,7 +110,7 @@ static void put_run(struct buf *out, const struct experiment *e, enum experiment
     json_u64(out, "files", totals.files);
     json_u64(out, "bytes", totals.bytes);
     json_u64(out, "wire_bytes", totals.wire_bytes);
-    json_i64(out, "bound_us", e->runs[task]->bound_us); /* 0: none is known */
+    json_i64(out, "bound_us", e->runs[task]->bound_us); /* 0 if no bound is known */
     json_i64(out, "skew_us", e->runs[task]->skew_us);
     json_array_begin(out, "repeats_us");
     for (size_t i = 0; i < e->repeats[task]; i++)

@@ -5,7 +5,7 @@
 
 /* A run that takes longer than this, in percent of its bound, was held up by more than the links. */
 #define NEAR_BOUND 150
-/* One that is faster than this shows that the links were measured too slow. */
+/* A run that takes less than this percentage of its bound shows that the links were measured too slow. */
 #define BELOW_BOUND 90
 
 static bool is_compared(const struct experiment *e, enum experiment_task task)
@@ -14,7 +14,7 @@ static bool is_compared(const struct experiment *e, enum experiment_task task)
            e->runs[EXPERIMENT_CENTRALISED] != NULL;
 }
 
-/* Was every run of a faster than every run of b, and can one see that in three digits? */
+/* Was every run of task a faster than every run of task b, and do their printed times differ? */
 static bool is_faster(const struct experiment *e, enum experiment_task a, enum experiment_task b)
 {
     struct run_totals fast = run_totals(e, a), slow = run_totals(e, b);
@@ -23,7 +23,10 @@ static bool is_faster(const struct experiment *e, enum experiment_task a, enum e
            strcmp(seconds_digits(fast.slowest_us).s, seconds_digits(slow.slowest_us).s) != 0;
 }
 
-/* Whoever wins, the ratio is the task's time divided by the centralised time. */
+/*
+ * Compares a task with the centralised one. The ratio is always the task's time over the centralised
+ * time.
+ */
 static void say_verdict(struct page *p, const struct experiment *e, enum experiment_task task)
 {
     int64_t us = run_totals(e, task).slowest_us;
@@ -48,7 +51,7 @@ static void say_verdict(struct page *p, const struct experiment *e, enum experim
                  name, it.s, central.s);
 }
 
-/* Says who had to send how much. */
+/* Says which peers sent how many bytes in a task. */
 static void say_senders(struct page *p, const struct experiment *e, enum experiment_task task)
 {
     struct run_totals it = run_totals(e, task);
@@ -182,7 +185,8 @@ void put_answer(struct page *p, const struct experiment *e)
     else
         page_say(p, "Answer: neither way was clearly faster.");
     page_paragraph(p);
-    if (p->format == PAGE_TEXT) /* there the verdicts come much later */
+    /* The text report has its verdicts, which also describe the network, only at its end. */
+    if (p->format == PAGE_TEXT)
         put_network(p, e);
     if (compared > 0 && e->up_bps == 0 && e->computers == 0) {
         page_say(p, "No link was limited: on one machine this compares processors, disk and "

@@ -1,4 +1,4 @@
-/* Headings, paragraphs and tables, as text of 80 columns or as HTML. Pure. */
+/* Writes headings, paragraphs and tables, as text of 80 columns or as HTML. Pure. */
 #include "page.h"
 
 #include "p2pdi/common/html/html.h"
@@ -26,7 +26,7 @@ void page_say(struct page *p, const char *fmt, ...)
     va_end(ap);
 }
 
-/* Returns what was collected. It is valid until the next page_say. */
+/* Takes the text that page_say has collected. The slice is valid until the next page_say. */
 static struct slice take_text(struct page *p)
 {
     struct slice text = {buf_bytes(&p->text), p->text.len};
@@ -37,7 +37,7 @@ static struct slice take_text(struct page *p)
     return text;
 }
 
-/* Counts characters, which is their width in most scripts. */
+/* Counts the UTF-8 characters, which gives the width in columns for most alphabets. */
 static size_t width_of(struct slice s)
 {
     size_t width = 0;

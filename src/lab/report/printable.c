@@ -1,11 +1,11 @@
-/* report.html: the whole report as one file, for a browser and for A4 paper. Pure. */
+/* Writes report.html: the whole report as one file, for a browser and for A4 paper. Pure. */
 #include "page.h"
 #include "svg.h"
 
 #include "p2pdi/common/html/html.h"
 #include "p2pdi/lab/report/report.h"
 
-/* The dark colour is that of the plots' background. */
+/* The page's style sheet. In dark mode the background has the same colour as that of the plots. */
 static const char style[] =
     "body{font:15px/1.5 system-ui,sans-serif;max-width:48rem;margin:2rem auto;padding:0 1rem;"
     "overflow-wrap:break-word;color:#1a1a1a;background:#fff}\n"
@@ -49,7 +49,7 @@ static void put_why(struct page *p, const struct experiment *e)
     put_explanation(p, e);
 }
 
-/* A printer keeps a section on one sheet, if it can. */
+/* Wraps a part of the report in <section>, which a printer keeps on one sheet if it can. */
 static void put_section(struct page *p, const struct experiment *e,
                         void (*put)(struct page *p, const struct experiment *e))
 {

@@ -1,4 +1,4 @@
-/* Progress bars of a run. Pure. */
+/* Draws the progress bars of a run. Pure. */
 #include "p2pdi/lab/report/report.h"
 
 #include <stdio.h>
@@ -47,7 +47,7 @@ void report_progress(struct buf *out, const struct experiment_progress *p, size_
     snprintf(line, sizeof(line), "%s %s", step, duration);
     buf_printf(out, "%.*s\n", (int)columns, line);
 
-    /* Name, brackets, "9999/9999", bytes: 23 columns beside the bar. */
+    /* The peer's name, the brackets, "9999/9999" and the bytes take 23 columns beside the bar. */
     size_t width = columns > 23 + BAR_MAX ? BAR_MAX : (columns > 33 ? columns - 23 : 10);
 
     for (size_t i = 0, lines = 1; i < p->peers && lines < rows; i++) {

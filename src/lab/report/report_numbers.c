@@ -1,4 +1,4 @@
-/* Sums, rounding and seconds for the reports. Pure. */
+/* Adds up, rounds and formats the numbers of the reports. Pure. */
 #include "internal.h"
 
 #include <math.h>

@@ -1,4 +1,4 @@
-/* SVG elements, and the style sheet for light and dark screens. Pure. */
+/* Writes SVG elements, and the style sheet for light and dark screens. Pure. */
 #include "svg.h"
 
 #include "p2pdi/common/html/html.h"
@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Classes, not variables: renderers without a browser behind them know only those. */
+/* The style sheet uses classes, since SVG renderers outside browsers know no CSS variables. */
 static const char style[] =
     "text{font-family:system-ui,-apple-system,'Segoe UI','Helvetica Neue',Helvetica,Arial,"
     "sans-serif;font-size:13px;fill:#444}\n"

@@ -1,4 +1,7 @@
-/* SVG elements with the reports' look. Lengths are tenths of a pixel, so that no locale matters. */
+/*
+ * Writes SVG elements with the reports' look. Lengths are tenths of a pixel, so that no locale
+ * matters.
+ */
 #ifndef P2PDI_REPORT_SVG_H
 #define P2PDI_REPORT_SVG_H
 
@@ -7,10 +10,10 @@
 #define PX INT64_C(10)
 #define EN_SPACE "\xe2\x80\x82"
 
-/* Colours that colour-blind readers can tell apart (after Okabe and Ito); then dashes tell. */
+/* Number of curve colours, safe for colour-blind readers (Okabe and Ito). Further curves get dashes. */
 #define SVG_COLOURS 7
 
-/* The length of value where max (> 0) has the length full. */
+/* Scales a value to a length, such that `max` (> 0) gets the length `full`. */
 static inline int64_t svg_scale(int64_t value, int64_t max, int64_t full)
 {
     return (int64_t)((double)full * (double)value / (double)max);
@@ -20,7 +23,7 @@ enum svg_anchor { SVG_START, SVG_MIDDLE, SVG_END };
 
 void svg_begin(struct buf *out, int64_t width, int64_t height, const char *title, const char *desc);
 void svg_end(struct buf *out);
-/* A length as an attribute's value: "12.5". */
+/* Formats tenths of a pixel as an attribute's value: "12.5". */
 struct value_text svg_length(int64_t tenths);
 void svg_text(struct buf *out, int64_t x, int64_t y, enum svg_anchor anchor, const char *css_class,
               const char *text);

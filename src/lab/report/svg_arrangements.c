@@ -1,4 +1,4 @@
-/* The picture of the four tasks: who holds what at the start, and who sends to whom. Pure. */
+/* Draws the four tasks: which peer holds what at the start, and which sends to which. Pure. */
 #include "svg.h"
 
 #include <math.h>

@@ -1,4 +1,4 @@
-/* A run as a plot: seconds since the start against number of RFCs, a curve for each peer. Pure. */
+/* Plots a run: seconds since the start against number of RFCs, a curve for each peer. Pure. */
 #include "svg.h"
 
 #include "p2pdi/lab/report/report.h"
@@ -17,11 +17,11 @@
 struct plot {
     const struct experiment *e;
     enum experiment_task task;
-    int64_t width, height;     /* of the area inside the margins */
-    int64_t files_max, us_max; /* at its right and upper edges */
+    int64_t width, height;     /* size of the plot area, inside the margins */
+    int64_t files_max, us_max; /* the values at the right and the upper edge of the plot area */
 };
 
-/* Extends the area to a whole curve. */
+/* Extends the axes so that the peer's whole curve fits. */
 static void make_room(struct plot *p, const struct experiment_peer *peer)
 {
     if ((int64_t)peer->count > p->files_max)
@@ -40,8 +40,10 @@ static int64_t y_of(const struct plot *p, int64_t us)
     return TOP + p->height - svg_scale(us, p->us_max, p->height);
 }
 
-/* The slowest peer of the centralised run is drawn behind the others for comparison, unless they
- * would be squeezed to the ground. */
+/*
+ * Returns the slowest peer of the centralised run, whose curve is drawn for comparison. Returns NULL
+ * if there is none to compare with, or if its scale would flatten the other curves.
+ */
 static const struct experiment_peer *reference(const struct plot *p)
 {
     const struct experiment_run *run = p->e->runs[EXPERIMENT_CENTRALISED];
@@ -55,7 +57,7 @@ static const struct experiment_peer *reference(const struct plot *p)
     return slowest->elapsed_us / 4 <= p->us_max ? slowest : NULL;
 }
 
-/* 1, 2 or 5 times a power of ten, such that max / step is at most count. */
+/* Returns a step for an axis: 1, 2 or 5 times a power of ten, such that max / step is at most count. */
 static int64_t nice_step(int64_t max, int64_t count)
 {
     int64_t step = 1;
@@ -121,17 +123,17 @@ static void put_curve(struct buf *out, const struct plot *p, const struct experi
     put_point(out, p, 0, 0);
     for (size_t k = 0; k < peer->count; k++)
         put_point(out, p, k + 1, peer->files[k].at_us);
-    /* The last rise is the time until all documents are on disk. */
+    /* The curve's last, vertical piece is the time until all documents are on disk. */
     put_point(out, p, peer->count, peer->elapsed_us);
     buf_append_str(out, "\"/>\n");
 }
 
 struct label {
-    size_t peer;   /* NO_PEER: the centralised run */
-    int64_t end_x; /* of the curve */
+    size_t peer;   /* the peer's number, or NO_PEER for the curve of the centralised run */
+    int64_t end_x; /* where the labelled curve ends */
     int64_t end_y;
-    int64_t y;  /* of the name */
-    int64_t us; /* that the peer took */
+    int64_t y;  /* vertical position of the label's text */
+    int64_t us; /* the peer's total time */
 };
 
 #define NO_PEER SIZE_MAX
@@ -152,20 +154,23 @@ static size_t add_label(const struct plot *p, struct label *labels, size_t count
     return count + 1;
 }
 
-/* From the top down, each as near to its curve's end as the others allow. */
+/*
+ * Places each label as near to its curve's end as the others allow. The labels are sorted from the top
+ * down.
+ */
 static void spread_labels(const struct plot *p, struct label *labels, size_t count)
 {
     for (size_t i = 1; i < count; i++) {
         if (labels[i].y < labels[i - 1].y + LABEL_GAP)
             labels[i].y = labels[i - 1].y + LABEL_GAP;
     }
-    /* Names that were pushed down move half of the way up again. */
+    /* Labels that were pushed down move half of the way up again. */
     for (size_t i = count; i-- > 0;) {
         labels[i].y -= (labels[i].y - labels[i].end_y) / 2;
         if (i + 1 < count && labels[i].y > labels[i + 1].y - LABEL_GAP)
             labels[i].y = labels[i + 1].y - LABEL_GAP;
     }
-    /* Then back between the upper edge and the axis, where there is room for all. */
+    /* Keeps the labels between the upper edge and the axis, where there is room for all. */
     for (size_t i = 0; i < count; i++) {
         int64_t first = TOP + (int64_t)i * LABEL_GAP;
         int64_t last = TOP + p->height - (int64_t)(count - 1 - i) * LABEL_GAP;

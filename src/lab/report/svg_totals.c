@@ -1,4 +1,4 @@
-/* The chart of the report: a bar for the time of each task, with a mark at its bound. Pure. */
+/* Draws the report's chart: a bar for the time of each task, with a mark at its bound. Pure. */
 #include "svg.h"
 
 #include "p2pdi/lab/report/report.h"

@@ -1,4 +1,4 @@
-/* The tables of the report, each with its legend. Pure. */
+/* Writes the tables of the report, each with its legend. Pure. */
 #include "page.h"
 
 #include "p2pdi/common/html/html.h"
@@ -105,7 +105,7 @@ static void files_table(struct page *p, const struct experiment *e,
     "Sum: the seconds that each document took by itself, added up. Time: seconds from the "        \
     "start until it had everything."
 
-/* As the original's table of the distributed system. */
+/* Writes each peer's times by holder, like the 2019 experiment's table of the distributed system. */
 static void matrix_table(struct page *p, const struct experiment *e,
                          const struct experiment_run *run)
 {
@@ -130,7 +130,7 @@ static void matrix_table(struct page *p, const struct experiment *e,
     page_legend(p);
 }
 
-/* As the original's table of the centralised system. */
+/* Writes each peer's totals, like the 2019 experiment's table of the centralised system. */
 static void peers_table(struct page *p, const struct experiment *e,
                         const struct experiment_run *run)
 {

@@ -1,9 +1,9 @@
-/* The experiment's report, and the end of the demo, for a terminal of 80 columns. Pure. */
+/* Writes the experiment's report, and the end of the demo, for a terminal of 80 columns. Pure. */
 #include "page.h"
 
 #include "p2pdi/lab/report/report.h"
 
-/* This comes last, because the end is what stays on a terminal. */
+/* Writes the result. It comes last in the report, because the end stays visible on a terminal. */
 static void put_result(struct page *p, const struct experiment *e)
 {
     put_computers(p, e);
@@ -44,7 +44,7 @@ void report_text(struct buf *out, const struct experiment *e, bool files)
     page_fini(&p);
 }
 
-/* Lists the tasks with the names that the sentences below use. */
+/* Lists the finished tasks, each with its title, its time and a description. */
 static void put_tasks(struct buf *out, const struct experiment *e)
 {
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {

@@ -17,14 +17,14 @@ static const char *const plot_files[EXPERIMENT_TASKS] = {
 /* A report on its way to the disk. After an error nothing more is written. */
 struct writer {
     const char *dir;
-    struct buf b; /* the next file */
+    struct buf b; /* the content of the next file */
     enum di_err err;
     char *why;
 };
 
 /*
- * Writes what is in w->b under that name and empties it. Of nothing there is no file: an earlier
- * experiment may have left plots of other tasks, which would look like this one's.
+ * Writes w->b to the file of that name, and empties w->b. If w->b is empty, removes the file: an
+ * earlier experiment may have left plots of other tasks, which would look like new results.
  */
 static void put_file(struct writer *w, const char *name)
 {

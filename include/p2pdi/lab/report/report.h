@@ -1,7 +1,6 @@
 /*
- * What `p2pdi experiment` shows and writes. All functions append to a buffer, whose error sticks
- * (buf_status), and read plain data: pure, any thread. Only report_prepare and report_write touch
- * the disk.
+ * Formats the results of `p2pdi experiment`. The functions append to a buffer, and buf_status tells of
+ * errors. They are pure and run on any thread. Only report_prepare and report_write touch the disk.
  */
 #ifndef P2PDI_REPORT_REPORT_H
 #define P2PDI_REPORT_REPORT_H
@@ -11,40 +10,47 @@
 
 /* ---- text ------------------------------------------------------------------------------------ */
 
-/* The whole report for a terminal: question and answer, tables of each run, result; files: also a
- * line for each document. */
+/*
+ * Writes the whole report for a terminal: question and answer, the tables of each run, and the result.
+ * With `files`, also writes a line for each document.
+ */
 void report_text(struct buf *out, const struct experiment *e, bool files);
 
-/* Its computers and its closing part: what a guest shows. */
+/* Writes the part of the report that a guest shows: the computers, the bounds and the result. */
 void report_result(struct buf *out, const struct experiment *e);
 
-/* The end of the demo, or of what there was of it: the tasks that were seen to their ends (one at
- * least), the sentences, and what to try next with program, the name by which we were called. */
+/*
+ * Writes the closing text of the demo: the finished tasks, of which there must be at least one, their
+ * comparison, and commands to try next. `program` is the name by which the user called p2pdi.
+ */
 void report_demo(struct buf *out, const struct experiment *e, const char *program);
 
 /* ---- files ----------------------------------------------------------------------------------- */
 
-/* One row a document. Header: task,peer,order,rfc,holder,bytes,wire_bytes,us,cumulative_us,at_us,
- * published_us */
+/*
+ * Writes a row for each downloaded document. Header: task,peer,order,rfc,holder,bytes,wire_bytes,us,cu
+ * mulative_us,at_us,published_us,own_us,cumulative_own_us
+ */
 void report_csv_files(struct buf *out, const struct experiment *e);
-/* One row a downloading peer. Header: task,peer,P0..Pn,total,elapsed; microseconds */
+/* Writes microseconds for each downloading peer. Header: task,peer,P0..Pn,total,elapsed,own_total */
 void report_csv_matrix(struct buf *out, const struct experiment *e);
-/* One row a run, repeats included. Header: task,repeat,slowest_us */
+/* Writes a row for each run, repeats included. Header: task,repeat,slowest_us */
 void report_csv_runs(struct buf *out, const struct experiment *e);
-/* The whole report as a page that needs no other file. */
+/* Writes the whole report as an HTML page that needs no other file. */
 void report_html(struct buf *out, const struct experiment *e);
-/* One object on one line with everything in it. */
+/* Writes all results as one JSON object on one line. */
 void report_json(struct buf *out, const struct experiment *e);
-/* The same without braces, "v" and "event". */
+/* Writes the members of report_json's object, without the braces, "v" and "event". */
 void report_json_members(struct buf *out, const struct experiment *e);
-/* Cumulative seconds against number of RFCs, a curve for each peer. */
+/* Plots the seconds since the start against the number of RFCs, with a curve for each peer. */
 void report_svg_run(struct buf *out, const struct experiment *e, enum experiment_task task);
-/* A bar for the time of each task, with a mark at its bound. */
+/* Draws a bar for the time of each task, with a mark at the least time that the links allowed. */
 void report_svg_totals(struct buf *out, const struct experiment *e);
 
 /*
- * Can report_write write into dir? It is made if it is missing, and *made says so: for rmdir, if
- * there will be no report. Asked before an experiment, which takes its time. why on failure.
+ * Checks that report_write can write into dir; call it before the lengthy experiment. Makes dir if it
+ * is missing, and sets *made, so that the caller can remove dir if there is no report. Sets `why` on
+ * failure.
  */
 enum di_err report_prepare(const char *dir, bool *made, char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 /*
@@ -55,18 +61,18 @@ enum di_err report_prepare(const char *dir, bool *made, char why[DI_LONG_WHY_SIZ
 enum di_err report_write(const struct experiment *e, const char *dir, char why[DI_LONG_WHY_SIZE])
     DI_MUST_CHECK;
 
-/* ---- while it runs --------------------------------------------------------------------------- */
+/* ---- progress -------------------------------------------------------------------------------- */
 
 /*
- * Bars for that many columns and rows: a title line and one line for each downloading peer, as far
- * as there is room, no cursor movement.
+ * Writes a title line and a progress bar for each downloading peer, as far as they fit into `columns`
+ * and `rows`. Writes no cursor movements.
  */
 void report_progress(struct buf *out, const struct experiment_progress *p, size_t columns,
                      size_t rows);
-/* "[2/4] Task 3, swarm: downloading" */
+/* Describes the current step, such as "[2/4] Task 3, swarm: downloading". */
 #define REPORT_STEP_SIZE 128
 void report_step(char out[REPORT_STEP_SIZE], const struct experiment_progress *p);
-/* "downloading" */
+/* Returns the words for a phase, such as "downloading". */
 const char *report_phase_text(enum experiment_phase phase);
 
 #endif
