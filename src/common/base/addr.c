@@ -1,6 +1,6 @@
 /*
- * Addresses in and out of text. inet_pton and inet_ntop do the digits. Pure, but for the names of
- * interfaces.
+ * Parses and formats addresses, with inet_pton and inet_ntop. Pure, except that it looks up the
+ * names of interfaces.
  */
 #include "p2pdi/common/base/addr.h"
 
@@ -59,7 +59,7 @@ void addr_set_zone(struct addr *a, uint32_t zone)
 {
     if (!addr_is_link_local(a))
         return;
-    if (zone > UINT16_MAX) /* it has no room: any interface is tried */
+    if (zone > UINT16_MAX) /* the index does not fit into 16 bits, so any interface is tried */
         zone = 0;
     a->ip[2] = (uint8_t)(zone >> 8);
     a->ip[3] = (uint8_t)zone;
@@ -194,8 +194,8 @@ static bool parse_port(struct slice s, uint16_t *out)
 }
 
 /*
- * Could it be the name or address of a host? Names in other alphabets have bytes from 0x80 on.
- * "127.0.0.010" is none: people mean 10 by it, and the resolver reads it as octal.
+ * Could s be the name or address of a host? Names in other alphabets have bytes from 0x80 on.
+ * "127.0.0.010" is refused: people mean 10, but the resolver reads 010 as octal.
  */
 static bool is_host(struct slice s)
 {
@@ -264,7 +264,7 @@ bool addr_parse(struct slice s, struct addr *a)
 
     const bool is_split = addr_split(s, &host, &out.port);
 
-    s = addr_trim(s); /* as addr_split did: a second trim might take more */
+    s = addr_trim(s); /* only after addr_split, since trimming twice could remove more */
     if (!is_split || host.p + host.n == s.p + s.n || s.p[s.n - 1] == ']')
         return false; /* there is no port */
     if (s.p[0] == '[')

@@ -1,4 +1,4 @@
-/* See bg_task.h. */
+/* Runs a function in a low-priority thread, shortly after the last change. Any thread. */
 #include "p2pdi/common/base/bg_task.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -11,7 +11,7 @@
 #define AT_ONCE 0
 #define NEVER INT64_MAX
 
-static _Atomic(unsigned) served; /* counts bg_task_on_serving */
+static _Atomic(unsigned) served; /* counts the calls of bg_task_on_serving */
 
 static void run(void *arg)
 {
@@ -100,7 +100,7 @@ void bg_task_fini(struct bg_task *c)
 void bg_task_on_change(struct bg_task *c)
 {
     lock_acquire(&c->lock);
-    if (c->due_us == NEVER) /* else the thread finds the later time when it wakes up */
+    if (c->due_us == NEVER) /* a thread in a timed wait sees the new due_us when it wakes up */
         cond_signal(&c->wake);
     c->due_us = clock_mono_us() + REST_US;
     lock_release(&c->lock);

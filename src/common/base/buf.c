@@ -33,8 +33,8 @@ static size_t next_cap(const struct buf *b, size_t need)
     if (cap < CAP_MIN)
         cap = CAP_MIN;
     /*
-     * At most max, unless there are consumed bytes in front: then up to twice as much. So moving
-     * the rest to the front happens only after as many bytes were consumed.
+     * The capacity stays within max, unless there are consumed bytes in front: then it may be twice
+     * as large. So the held bytes move to the front only after as many were consumed.
      */
     if (b->start == 0 && cap > b->max && need <= b->max)
         cap = b->max;

@@ -1,4 +1,4 @@
-/* Reads the two clocks. Any thread. */
+/* Reads the monotonic clock, the wall clock and a thread's processor time. Any thread. */
 #include "p2pdi/common/base/clock.h"
 
 #include "p2pdi/common/system/host.h"

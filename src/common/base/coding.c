@@ -43,14 +43,14 @@ uint64_t coding_bound(uint64_t len)
 /* ---- encoding -------------------------------------------------------------------------------- */
 
 /*
- * Tables of 192 KB for all documents, not 384 KB to 1.3 MB. RFCs become 0.3% longer. Clearing the
- * tables, and getting memory for them, cost a third of the time in which a new peer compresses its
- * first 50 documents.
+ * These sizes limit zstd's match tables to 192 KB, in place of 384 KB to 1.3 MB. Compressed RFCs
+ * become 0.3% longer. Clearing the tables, and getting memory for them, cost a third of the time in
+ * which a new peer compresses its first 50 documents.
  */
 #define HASH_LOG 15
 #define CHAIN_LOG 14
 
-/* A log of 0 is the level's own size. */
+/* Sets the level and the table sizes. A hash_log or chain_log of 0 means the level's default. */
 static bool set_up(ZSTD_CCtx *context, int level, int hash_log, int chain_log)
 {
     return !ZSTD_isError(ZSTD_CCtx_setParameter(context, ZSTD_c_compressionLevel, level)) &&
@@ -66,7 +66,7 @@ static enum di_err encode_zstd(int level, const void *bytes, size_t len, char *o
         context = ZSTD_createCCtx();
     if (context == NULL)
         return DI_NOMEM;
-    bool is_fast = level <= CODING_LEVEL_FAST; /* has a smaller table */
+    bool is_fast = level <= CODING_LEVEL_FAST; /* the fast level's default table is smaller still */
     size_t n = set_up(context, level, is_fast ? 0 : HASH_LOG, is_fast ? 0 : CHAIN_LOG)
                    ? ZSTD_compress2(context, out, cap, bytes, len)
                    : (size_t)-1;
@@ -132,11 +132,12 @@ enum di_err coding_encode(enum coding c, int level, const void *bytes, size_t le
 /* ---- encoding with a dictionary -------------------------------------------------------------- */
 
 /*
- * The tables are smaller than the level's own, since each frame begins with a copy of them. Those of the
- * best just cover a dictionary of 2 MiB, and take 37 MB. Higher levels gain only 1% for RFCs.
+ * zstd's parameters for each strength. The match tables are smaller than the level's default, since
+ * each frame begins with a copy of them. The tables of ENCODER_BEST just cover a dictionary of 2
+ * MiB, and take 37 MB. Higher levels gain only 1% for RFCs.
  */
 static const struct strength {
-    int level, hash_log, chain_log, search_log, min_match; /* 0: the level's own */
+    int level, hash_log, chain_log, search_log, min_match; /* 0: the level's default */
 } strengths[] = {
     [ENCODER_QUICK] = {3, 16, 15, 0, 0},
     [ENCODER_FAIR] = {6, 18, 18, 2, 6},
@@ -172,7 +173,7 @@ enum di_err encoder_encode(struct encoder *e, struct slice text, const _Atomic(b
     enum di_err err = reserve(out, text.n, &room, &to.size);
     to.dst = room;
     (void)ZSTD_CCtx_reset(context, ZSTD_reset_session_only);
-    (void)ZSTD_CCtx_setPledgedSrcSize(context, text.n); /* neither fails between frames */
+    (void)ZSTD_CCtx_setPledgedSrcSize(context, text.n); /* cannot fail between frames */
     while (err == DI_OK) {
         const bool pauses = stop != NULL && text.n - in.pos > ZSTD_BLOCKSIZE_MAX;
         in.size = pauses ? in.pos + ZSTD_BLOCKSIZE_MAX : text.n;
@@ -205,7 +206,7 @@ static enum di_err put_into_buf(void *arg, const void *bytes, size_t len)
     return buf_status(arg);
 }
 
-/* For a frame that does not name its decoded length. */
+/* Decodes a frame whose header lacks the decoded length. */
 static enum di_err decode_unknown(const void *frame, size_t len, struct buf *out)
 {
     struct decoder *d = NULL;
@@ -248,7 +249,7 @@ enum di_err coding_gunzip(struct slice packed, struct buf *out)
         z.avail_out = sizeof piece;
         status = inflate(&z, Z_NO_FLUSH);
         buf_append(out, piece, sizeof piece - z.avail_out);
-        if (status == Z_STREAM_END && z.avail_in > 0) /* members may follow each other */
+        if (status == Z_STREAM_END && z.avail_in > 0) /* another gzip member may follow */
             status = inflateReset(&z);
     }
     (void)inflateEnd(&z);

@@ -9,15 +9,15 @@
 
 #define CODING_KEPT_MAX 4
 
-/* Unused contexts or decoders, the one that was used last at the end. */
+/* A stack of idle contexts or decoders, kept for reuse. */
 struct coding_kept {
     struct lock lock;
     void *item[CODING_KEPT_MAX]; /* guarded by lock */
     size_t count;                /* guarded by lock */
 };
-/* NULL: there is none. */
+/* Pops the context or decoder that was used last. NULL: none is kept. */
 void *coding_take_kept(struct coding_kept *k);
-/* size: the memory that it takes. false: it is not kept, so free it. */
+/* Keeps an item of `size` bytes for reuse. false: it is not kept, and the caller must free it. */
 bool coding_keep(struct coding_kept *k, void *item, size_t size);
 
 /*

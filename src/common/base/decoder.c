@@ -8,21 +8,23 @@
 #include <string.h>
 #include <zstd_errors.h>
 
-#define WINDOW_LOG_MAX 23 /* 8 MiB: "reliability: decompression bombs" */
+#define WINDOW_LOG_MAX 23 /* a window of at most 8 MiB, against decompression bombs */
 #define OUT_BYTES ((size_t)CODING_SHORT)
-#define MAGIC_SIZE 4 /* of a frame */
+#define MAGIC_SIZE 4 /* bytes of the magic number that begins a frame */
 
 struct decoder {
     ZSTD_DCtx *context;
     uint64_t left;  /* so many decoded bytes are still allowed */
-    size_t checked; /* bytes of zstd's magic number */
+    size_t checked; /* how many bytes of zstd's magic number were checked */
     bool begun;     /* libzstd has seen a byte */
     bool ended;
     struct slice dictionary;
     char out[OUT_BYTES];
 };
 
-/* A context that a large body made larger than this is not kept. 50 KB at level 9 need less. */
+/*
+ * A context that has grown beyond this size is not reused. Compressing 50 KB at level 9 needs less.
+ */
 #define KEPT_BYTES ((size_t)1 << 20)
 
 void *coding_take_kept(struct coding_kept *k)
@@ -84,7 +86,7 @@ enum di_err decoder_begin(struct decoder *d, uint64_t max)
     d->begun = d->ended = false;
     if (ZSTD_isError(ZSTD_DCtx_reset(d->context, ZSTD_reset_session_only)))
         return DI_NOMEM;
-    return decoder_use(d, (struct slice){0}); /* a reset leaves the last one */
+    return decoder_use(d, (struct slice){0}); /* a reset keeps the previous dictionary */
 }
 
 enum di_err decoder_use(struct decoder *d, struct slice dictionary)
@@ -92,7 +94,7 @@ enum di_err decoder_use(struct decoder *d, struct slice dictionary)
     static const unsigned char empty_frame[] = {0x28, 0xb5, 0x2f, 0xfd, 0x20, 0, 1, 0, 0};
     /*
      * A dictionary is too large for the processor's cache. libzstd prefetches from it only if the
-     * last frame had another one.
+     * previous frame had another dictionary, so decode an empty frame first.
      */
     if (dictionary.n > 0)
         (void)ZSTD_decompressDCtx(d->context, d->out, 1, empty_frame, sizeof(empty_frame));
@@ -102,8 +104,8 @@ enum di_err decoder_use(struct decoder *d, struct slice dictionary)
 }
 
 /*
- * libzstd would also accept its old formats, whose decoders have no limit for the window, and
- * frames to be skipped.
+ * Does the frame begin with zstd's magic number, as far as it has arrived? libzstd would also
+ * accept its old formats, whose decoders have no limit for the window, and frames to be skipped.
  */
 static bool is_beginning(struct decoder *d, const unsigned char *bytes, size_t len)
 {
@@ -163,8 +165,9 @@ bool decoder_has_ended(const struct decoder *d)
 }
 
 /*
- * libzstd limits the window only when it decodes in pieces. Others do that: they would refuse a
- * document that this peer passes on as it came. The frame's header is complete.
+ * Is the frame's window within the limit? libzstd checks that only when it streams. Other peers
+ * stream, so they would refuse a frame that this peer passes on unchecked. The frame's header must
+ * be complete.
  */
 static bool is_window_allowed(const unsigned char *frame, size_t size)
 {
@@ -173,8 +176,8 @@ static bool is_window_allowed(const unsigned char *frame, size_t size)
 }
 
 /*
- * In pieces libzstd accepts a little more than in one go, such as an empty compressed block. Another
- * peer may have taken such a frame in pieces and passed it on, so it is good here, too.
+ * Decodes a whole frame with libzstd's streaming API, which accepts a little more, such as an empty
+ * compressed block. Another peer may have accepted such a frame and passed it on.
  */
 static enum di_err decode_in_pieces(struct decoder *d, const void *frame, size_t len, void *out,
                                     size_t text_len)
@@ -197,7 +200,7 @@ enum di_err decoder_whole(struct decoder *d, const void *frame, size_t len, void
                           size_t text_len)
 {
     d->checked = 0;
-    /* More than one frame would also be accepted. */
+    /* Demand exactly one frame: libzstd would accept several. */
     if (!is_beginning(d, frame, len) || ZSTD_findFrameCompressedSize(frame, len) != len ||
         !is_window_allowed(frame, text_len))
         return DI_PROTOCOL;

@@ -28,7 +28,7 @@ static inline void sip_round(uint64_t v[4])
     v[2] = rotl(v[2], 32);
 }
 
-/* At most eight bytes, the lowest first. */
+/* Reads up to eight bytes as a little-endian number. */
 static uint64_t load(const uint8_t *p, size_t len)
 {
     uint64_t word = 0;

@@ -1,6 +1,6 @@
 /*
- * Writes JSON. It needs no state: the last byte of the buffer shows whether a comma is due, because
- * no value ends in a byte after which none is due.
+ * Writes JSON. It needs no state: the last byte of the buffer shows whether a comma is needed. No
+ * value ends in an opening bracket, a comma, a colon or a newline.
  */
 #include "p2pdi/common/base/json.h"
 
@@ -64,7 +64,7 @@ void json_slice(struct buf *b, const char *key, struct slice value)
         if (cp == '"' || cp == '\\') {
             buf_append_char(b, '\\');
             buf_append_char(b, (char)cp);
-        } else if (cp < 0x20 || (cp >= 0x7f && cp <= 0x9f)) { /* a terminal obeys these, too */
+        } else if (cp < 0x20 || (cp >= 0x7f && cp <= 0x9f)) { /* terminals obey C1 codes, too */
             buf_printf(b, "\\u%04x", (unsigned)cp);
         } else if (cp == 0xfffd) {
             buf_append_str(b, "\xef\xbf\xbd");

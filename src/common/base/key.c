@@ -16,9 +16,12 @@
 #include <sys/stat.h>
 
 #define BITS 128
-#define DIGITS 26 /* of five bits; the last two bits are 0 */
+#define DIGITS 26 /* base32 digits in a key; the last two bits are 0 */
 #define CHARACTERS (DIGITS + 2)
-/* The largest prime that two digits hold. It finds any one wrong digit, and any two swapped ones. */
+/*
+ * The modulus of the checksum: the largest prime that fits two base32 digits. It detects any one
+ * wrong digit, and any two swapped digits.
+ */
 #define CHECK_PRIME 1021
 
 static const char alphabet[] = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
@@ -66,7 +69,7 @@ static void to_digits(const struct key *k, uint8_t digits[CHARACTERS])
     digits[DIGITS + 1] = (uint8_t)(check % 32);
 }
 
-/* false: the check characters do not fit. */
+/* Decodes a key from its base32 digits. false: the checksum is wrong. */
 static bool from_digits(const uint8_t digits[CHARACTERS], struct key *out)
 {
     uint8_t again[CHARACTERS];

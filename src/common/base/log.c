@@ -52,7 +52,7 @@ static void write_stderr(enum log_level level, const char *line)
     int n = snprintf(out, sizeof(out), "p2pdi: %s%s\n", prefix[level], line);
 
     if (n > 0 && write(STDERR_FILENO, out, (size_t)n) < 0)
-        return; /* There is nowhere left to say so. */
+        return; /* a failure of standard error cannot be reported */
 }
 
 void log_write(enum log_level level, const char *fmt, ...)

@@ -69,7 +69,10 @@ void number_set_format(const struct number_set *s, struct buf *out)
     }
 }
 
-/* Each search reads the ranges of a whole library, so this appends without a look-up. */
+/*
+ * Adds rfc to last. It appends without a binary search where it can, since each full-text search
+ * parses the ranges of a whole library.
+ */
 static void add_range(struct number_set *s, uint32_t rfc, uint32_t last)
 {
     while (rfc <= last && !s->failed) {

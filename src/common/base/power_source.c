@@ -1,4 +1,4 @@
-/* See power_source.h. The files are those of Linux's sysfs-class-power. */
+/* Finds out from Linux's sysfs-class-power whether the machine runs on battery. Any thread. */
 #include "p2pdi/common/base/power_source.h"
 
 #include <dirent.h>

@@ -11,7 +11,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* rsync catches SIGHUP even under nohup. In a session of its own it gets none from our terminal. */
+/*
+ * Does the program need a session of its own? rsync catches SIGHUP even under nohup. In its own
+ * session it gets no SIGHUP from our terminal.
+ */
 static bool is_apart(const struct program_setup *setup)
 {
     struct sigaction hup;
@@ -22,7 +25,7 @@ static bool is_apart(const struct program_setup *setup)
 
 int program_start(const char *const argv[], const struct program_setup *setup, pid_t *pid)
 {
-    char *const *args = NULL; /* posix_spawnp does not write to them, but cannot say so */
+    char *const *args = NULL; /* argv without const: posix_spawnp wants that type, but only reads */
     posix_spawn_file_actions_t files;
     posix_spawnattr_t attr;
     sigset_t set;
@@ -55,13 +58,13 @@ int program_start(const char *const argv[], const struct program_setup *setup, p
 
 int program_wait(pid_t pid, bool (*should_stop)(void *arg), void *arg)
 {
-    bool is_told = false; /* a second signal might cut its cleaning up short */
+    bool is_told = false; /* SIGTERM was sent; a second one might interrupt the clean-up */
     int status = 0;
 
     while (waitpid(pid, &status, WNOHANG) == 0) {
         if (should_stop(arg) && !is_told) {
             is_told = kill(pid, SIGTERM) == 0;
-            (void)kill(pid, SIGCONT); /* it may be suspended */
+            (void)kill(pid, SIGCONT); /* the program may be suspended */
         }
         clock_nap();
     }

@@ -5,7 +5,7 @@
 #include <sys/random.h>
 #include <unistd.h>
 
-#define ENTROPY_MAX 256 /* bytes in one call */
+#define ENTROPY_MAX 256 /* the most bytes that one call of getentropy gives */
 
 void random_secret(void *bytes, size_t len)
 {

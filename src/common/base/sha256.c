@@ -52,7 +52,7 @@ void sha256_format(const struct sha256 *d, char out[SHA256_HEX_SIZE])
     out[SHA256_HEX_SIZE - 1] = '\0';
 }
 
-/* -1 if c is no hexadecimal digit. A table, since no processor can predict the kind of a digit. */
+/* Returns the value of a hexadecimal digit, or -1. The table avoids mispredicted branches. */
 static int digit_value(char c)
 {
     static const uint8_t plus_one[256] = {

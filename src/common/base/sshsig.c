@@ -129,7 +129,7 @@ void sshsig_format_signer(const struct sha256 *signer, char out[SSHSIG_SIGNER_SI
 {
     char *digits = stpcpy(out, SIGNER_PREFIX);
     (void)EVP_EncodeBlock((unsigned char *)digits, signer->byte, sizeof signer->byte);
-    digits[SIGNER_DIGITS] = '\0'; /* in place of the padding */
+    digits[SIGNER_DIGITS] = '\0'; /* cuts off base64's padding */
 }
 
 bool sshsig_parse_signer(struct slice text, struct sha256 *out)

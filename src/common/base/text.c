@@ -1,10 +1,10 @@
-/* Slices, numbers, sizes and durations in and out of text. Pure. */
+/* Handles slices, and parses and formats numbers, sizes and durations. Pure. */
 #include "p2pdi/common/base/text.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#define DURATION_MAX_US (INT64_C(9999) * 3600 * 1000000) /* the longest that fits a column */
+#define DURATION_MAX_US (INT64_C(9999) * 3600 * 1000000) /* 9999 hours still fit a table's column */
 
 struct slice slice_of(const char *str)
 {
@@ -101,13 +101,13 @@ bool text_parse_u32(struct slice s, uint32_t max, uint32_t *out)
     return true;
 }
 
-/* Takes what stands behind the number and its prefix. "b" is not there: people mean either by it. */
+/* Parses the unit of a size, such as "B" or "bit/s". Refuses "b", which may mean bits or bytes. */
 static bool parse_unit(struct slice s, unsigned *bits)
 {
     static const struct {
         const char *name;
         unsigned bits;
-        bool first_counts; /* whether the first letter is a capital */
+        bool first_counts; /* the case of the first letter must match */
     } units[] = {{"", 8, false},     {"B", 8, true},      {"Bps", 8, true},  {"bps", 1, true},
                  {"byte", 8, false}, {"bytes", 8, false}, {"bit", 1, false}, {"bits", 1, false}};
     struct slice time;

@@ -61,7 +61,9 @@ size_t text_utf8_next(struct slice s, uint32_t *cp)
     return len;
 }
 
-/* Does it move the cursor, end the line, or change the direction of the text behind it? */
+/*
+ * Does the character move the cursor, end the line, or change the direction of the text behind it?
+ */
 static bool is_harmful(uint32_t cp)
 {
     return cp < 0x20 || (cp >= 0x7f && cp <= 0x9f) || cp == 0x061c || cp == 0x200e ||
@@ -71,7 +73,7 @@ static bool is_harmful(uint32_t cp)
 size_t text_clean(char *dst, size_t dst_size, struct slice src)
 {
     size_t used = 0;
-    bool in_run = false; /* of harmful characters */
+    bool in_run = false; /* the previous character was harmful */
 
     if (dst_size == 0)
         return 0;

@@ -30,7 +30,10 @@ static uint32_t unit_at(const struct text_decoder *d, struct slice s, size_t at)
     return at + 2 > s.n ? 0 : (uint32_t)(uint8_t)s.p[at + high] << 8 | (uint8_t)s.p[at + 1 - high];
 }
 
-/* Takes a character of UTF-16 at the front of s. Returns its bytes, 0 if some of them are missing. */
+/*
+ * Takes a character of UTF-16 at the front of s. Returns its length in bytes, or 0 if it is
+ * incomplete.
+ */
 static size_t next_utf16(const struct text_decoder *d, struct slice s, bool last, uint32_t *c)
 {
     uint32_t low = unit_at(d, s, 2);
@@ -42,14 +45,14 @@ static size_t next_utf16(const struct text_decoder *d, struct slice s, bool last
         *c = 0x10000 + ((*c & 0x3ff) << 10) + (low & 0x3ff);
         return 4;
     }
-    if (*c >> 11 == 0xd800 >> 11) /* half a pair */
+    if (*c >> 11 == 0xd800 >> 11) /* an unpaired surrogate */
         *c = REPLACEMENT;
     return 2;
 }
 
 /*
- * Finds out the form and how long the byte-order mark is. Without a mark, a zero beside the first
- * character tells UTF-16. false: that takes more bytes.
+ * Detects the encoding, and the length of the byte-order mark. Without a mark, a zero byte in the
+ * first character means UTF-16. false: more bytes are needed.
  */
 static bool find_form(struct text_decoder *d, struct slice s, bool last, size_t *mark)
 {
@@ -82,7 +85,7 @@ size_t text_decode(struct text_decoder *d, struct slice piece, bool last, struct
             len = next_utf16(d, rest, last, &c);
         if (len == 0)
             return last ? piece.n : at;
-        bool second = d->after_cr && c == '\n'; /* of a CR LF */
+        bool second = d->after_cr && c == '\n'; /* the LF of a CR LF */
         d->after_cr = c == '\r';
         if (d->after_cr)
             c = '\n';
@@ -112,7 +115,7 @@ enum di_err text_file_read(const char *path, size_t max, char **text)
                       : len > max   ? DI_LIMIT
                                     : DI_OK;
     fclose(f);
-    buf_init(&out, 2 * max + 1); /* UTF-16 grows by a half at most */
+    buf_init(&out, 2 * max + 1); /* UTF-8 is at most 1.5 times as long as UTF-16 */
     if (err == DI_OK) {
         (void)text_decode(&d, (struct slice){bytes, len}, true, &out);
         if (memchr(buf_bytes(&out), '\0', out.len) != NULL)
@@ -123,7 +126,7 @@ enum di_err text_file_read(const char *path, size_t max, char **text)
     if (err == DI_OK)
         err = buf_status(&out);
     if (err == DI_OK)
-        *text = buf_detach(&out, &start, &len); /* nothing was consumed: the block is the text */
+        *text = buf_detach(&out, &start, &len); /* the text begins at the block's start */
     buf_fini(&out);
     return err;
 }

@@ -15,7 +15,7 @@ static void put_digits(char *to, int value, size_t width)
     }
 }
 
-/* Years before 0 and after 9999 become the first and the last second of those. */
+/* Converts a time to a date in UTC, clamped to the years 0 to 9999. */
 static struct tm calendar(int64_t wall_s)
 {
     time_t at = wall_s < YEAR_0000_S ? YEAR_0000_S : wall_s > YEAR_9999_S ? YEAR_9999_S : wall_s;
@@ -43,7 +43,7 @@ void text_format_rfc3339(int64_t wall_s, char out[TEXT_RFC3339_SIZE])
     put_time(out + 11, &t);
 }
 
-/* By hand, since strftime() writes the names of the user's language. */
+/* Avoids strftime(), which names days and months in the user's language. */
 void text_format_http_date(int64_t wall_s, char out[TEXT_HTTP_DATE_SIZE])
 {
     static const char days[][4] = {"Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"};

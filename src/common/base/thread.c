@@ -14,7 +14,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* glibc keeps 40 MB of the stacks of ended threads for the next ones. */
+/*
+ * A thread's stack size. glibc caches 40 MB of stacks for reuse, so small stacks are reused more.
+ */
 #define STACK_BYTES ((size_t)2 << 20)
 #define SPARE_BYTES ((size_t)32 << 10)
 
@@ -24,7 +26,7 @@ static void must(int rc)
         abort();
 }
 
-/* Its address is different in every thread. */
+/* Identifies a thread: this variable has a different address in each thread. */
 static _Thread_local char self_mark;
 
 static uintptr_t self(void)
@@ -36,8 +38,8 @@ static void *thread_main(void *arg)
 {
     struct thread *t = arg;
     /*
-     * A handler of SIGSEGV needs a stack even when this one is full. On the heap its pages are not
-     * touched unless they are needed. A sanitizer brings its own.
+     * A handler of SIGSEGV needs an alternate stack when the thread's stack is full. On the heap
+     * its pages stay untouched until they are needed. A sanitizer installs its own alternate stack.
      */
     stack_t alternate = {.ss_sp = malloc(SPARE_BYTES), .ss_size = SPARE_BYTES}, there;
     bool ours = alternate.ss_sp != NULL && sigaltstack(NULL, &there) == 0 &&
@@ -45,7 +47,7 @@ static void *thread_main(void *arg)
 
     host_name_thread(t->name);
     t->run(t->arg);
-    alternate.ss_flags = SS_DISABLE; /* macOS checks the size even then */
+    alternate.ss_flags = SS_DISABLE; /* ss_size stays set: macOS checks it even here */
     if (ours)
         must(sigaltstack(&alternate, NULL));
     free(alternate.ss_sp);
@@ -75,8 +77,8 @@ enum di_err thread_start(struct thread *t, const char *name, void (*run)(void *a
     /* The thread inherits the mask, so it never takes a signal. */
     sigfillset(&all);
     /*
-     * Signals of its own faults stay open: blocked, they would kill the program without calling our
-     * handler.
+     * Signals for the thread's own faults stay unblocked: blocked, they would kill the program
+     * without calling our handler.
      */
     for (size_t i = 0; i < sizeof(own) / sizeof(own[0]); i++)
         sigdelset(&all, own[i]);

@@ -10,7 +10,7 @@
 
 #define RTT_MAX_US CLOCK_US_PER_S /* if connecting takes longer, a packet was lost */
 #define RTT_VALID_US (30 * CLOCK_US_PER_S)
-#define REQUEST_TRIPS 5 /* TCP, TLS, the request, and two for TCP's slow start */
+#define REQUEST_TRIPS 5 /* round trips: TCP, TLS, the request, and two for TCP's slow start */
 #define MOMENT_US (50 * CLOCK_US_PER_MS)
 
 static _Atomic(unsigned) factor_in_use = 1;
@@ -22,8 +22,9 @@ static const int waits_ms[] = {
 };
 
 /*
- * Until a machine accepts the connection, nobody knows whether it is far or gone. One that has accepted
- * is there, and gets time to work, and round trips. STAKE_NOTHING always gets MOMENT_US.
+ * The timeouts for each stake. `connect` applies until the machine accepts the connection, since it
+ * may be far away or gone. `work` applies afterwards. `trips` round trips are added to both.
+ * STAKE_NOTHING always gets MOMENT_US.
  */
 static const struct {
     enum answer_wait connect, work;

@@ -6,7 +6,7 @@
 #define OTHER '\x7f'
 #define BETWEEN USER_TEXT_BLANKS ",;"
 
-/* What stands for the characters of other scripts and of typesetting. */
+/* Returns the ASCII equivalent of a typographic or full-width character, or OTHER. */
 static char ascii_of(uint32_t cp)
 {
     static const struct {
@@ -74,7 +74,7 @@ struct slice user_text_word(struct slice *rest)
         if (strchr(BETWEEN, c) != NULL)
             break;
         n += len;
-        if (strchr(TYPED_QUOTES, c) == NULL) /* those at the end do not belong to it */
+        if (strchr(TYPED_QUOTES, c) == NULL) /* trailing quotes do not belong to the word */
             word.n = n;
         advance(rest, len);
     }

@@ -1,7 +1,7 @@
 /* The only object that knows the commit: a new commit compiles no other file again. Any thread. */
 #include "p2pdi/common/base/version.h"
 
-#ifndef P2PDI_COMMIT /* the Makefile sets it in a checkout */
+#ifndef P2PDI_COMMIT /* the Makefile defines this in a git checkout */
 #define P2PDI_COMMIT ""
 #endif
 

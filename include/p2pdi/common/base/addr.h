@@ -27,31 +27,31 @@ struct addr addr_ipv4(uint8_t a, uint8_t b, uint8_t c, uint8_t d, uint16_t port)
 bool addr_is_ipv4(const struct addr *a);
 bool addr_is_loopback(const struct addr *a);
 bool addr_is_any(const struct addr *a);
-/* fe80::/10: each link may have another host with this address. */
+/* Is the address in fe80::/10? Each link may have another host with such an address. */
 bool addr_is_link_local(const struct addr *a);
 uint16_t addr_zone(const struct addr *a);
 /* Does nothing to an address that is not link-local. */
 void addr_set_zone(struct addr *a, uint32_t zone);
-/* These two take an address without a zone for the same as that address with one. */
+/* In these comparisons a missing zone matches any zone. */
 bool addr_equal(const struct addr *a, const struct addr *b);
 bool addr_is_among(const struct addr *list, size_t count, const struct addr *a);
 bool addr_same_host(const struct addr *a, const struct addr *b);
 int addr_compare(const struct addr *a, const struct addr *b); /* total order, by bytes */
 
-/* Host alone, for messages: "192.0.2.7" or "2001:db8::1", without a zone. */
+/* Writes the host alone, for messages: "192.0.2.7" or "2001:db8::1", without a zone. */
 void addr_format_host(const struct addr *a, char out[ADDR_HOST_SIZE]);
-/* "192.0.2.7:40001", "[2001:db8::1]:40001" or "[fe80::1%eth0]:40001". */
+/* Writes "192.0.2.7:40001", "[2001:db8::1]:40001" or "[fe80::1%eth0]:40001". */
 void addr_format(const struct addr *a, char out[ADDR_TEXT_SIZE]);
 /*
- * A numeric host (IPv4 or IPv6, IPv6 with or without brackets) into a->ip; a->port untouched. Takes
- * no zone.
+ * Parses a numeric host into a->ip: IPv4, or IPv6 with or without brackets, but no zone. Leaves
+ * a->port as it is.
  */
 bool addr_parse_host(struct slice s, struct addr *a);
-/* The same for what a user wrote: a zone may follow, as a name or number. */
+/* Works like addr_parse_host, for a user's input: a zone may follow, as a name or number. */
 bool addr_parse_host_zone(struct slice s, struct addr *a);
-/* "host:port", "[v6]:port", "localhost:port", as addr_split takes them; the port is needed. */
+/* Parses "host:port", "[v6]:port" or "localhost:port", as addr_split does. Requires the port. */
 bool addr_parse(struct slice s, struct addr *a);
-/* The address itself, without blanks around it, "http://" before it and "/" behind it. */
+/* Strips blanks, a leading "http://" and a trailing "/" from an address. */
 struct slice addr_trim(struct slice s);
 /*
  * Splits an address as people write it: "HOST", "HOST:PORT", "[V6]", "[V6]:PORT", a bare IPv6

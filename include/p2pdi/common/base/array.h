@@ -18,7 +18,7 @@
 #define ARRAY_ROOM(items, count, cap)                                                              \
     ((count) < (cap) || array_grow((void *)&(items), &(cap), sizeof(*(items))))
 
-/* items points to the array's pointer. */
+/* Doubles an array's capacity. `items` is the address of the array's pointer. false: no memory. */
 bool array_grow(void *items, size_t *cap, size_t item_size);
 
 #endif

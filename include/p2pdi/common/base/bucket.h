@@ -14,29 +14,29 @@
 
 struct bucket {
     uint64_t rate; /* bytes a second; 0: no limit */
-    int64_t level; /* millionths of a byte; below 0: owed */
+    int64_t level; /* tokens, in millionths of a byte; below 0: a debt */
     int64_t full;
-    int64_t at_us; /* level is of that time */
+    int64_t at_us; /* when `level` was last refilled */
 };
 
 #define BUCKET_PAUSE_US (20 * CLOCK_US_PER_MS)
 
 /*
- * The bucket starts with one portion. It holds the bytes of BUCKET_PAUSE_US, which may be sent at
- * once after a pause. rate 0: no limit; more than BUCKET_RATE_MAX counts as that.
+ * Starts a bucket with bucket_portion() bytes. Its capacity is what the rate allows in
+ * BUCKET_PAUSE_US. rate 0: no limit. The rate is capped at BUCKET_RATE_MAX.
  */
 void bucket_init(struct bucket *b, uint64_t rate, int64_t now_us);
 /*
- * Lets the bucket hold the bytes of held_us (at most a second; at least two portions). A caller
- * that comes so much later than planned loses nothing.
+ * Sets the capacity to what the rate allows in held_us (at most a second), but at least twice
+ * bucket_portion(). A caller that is up to held_us late then loses no tokens.
  */
 void bucket_hold(struct bucket *b, int64_t held_us, int64_t now_us);
 /*
- * How much to take at a time where several share the bucket: 10 ms of it, but 1,500 to 256 Ki
- * bytes.
+ * Returns how many bytes to take at a time from a shared bucket: what the rate allows in 10 ms, but
+ * from 1,500 bytes to 256 KiB.
  */
 uint64_t bucket_portion(const struct bucket *b);
-/* Takes n bytes (at most two portions) if they are there. */
+/* Takes n bytes, at most twice bucket_portion(). false: the bucket has too few. */
 bool bucket_take(struct bucket *b, uint64_t n, int64_t now_us);
 /*
  * Takes n bytes (at most BUCKET_RATE_MAX) that were sent already. The bucket may owe some
@@ -45,7 +45,7 @@ bool bucket_take(struct bucket *b, uint64_t n, int64_t now_us);
 void bucket_spend(struct bucket *b, uint64_t n, int64_t now_us);
 /* Puts back bytes that were taken and not sent. */
 void bucket_return(struct bucket *b, uint64_t n);
-/* When n bytes will be there if nobody takes any: a time that may have passed. */
+/* Returns when the bucket will have n bytes if none are taken. That time may have passed. */
 int64_t bucket_when(const struct bucket *b, uint64_t n);
 
 #endif

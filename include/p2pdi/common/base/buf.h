@@ -37,7 +37,7 @@ static inline const char *buf_bytes(const struct buf *b)
 {
     return b->data == NULL ? "" : b->data + b->start;
 }
-/* The same with their length. */
+/* Returns the held bytes as a slice, valid until the next call that writes. */
 static inline struct slice buf_slice(const struct buf *b)
 {
     return (struct slice){buf_bytes(b), b->len};

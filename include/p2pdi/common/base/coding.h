@@ -14,31 +14,39 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* The numbers of enum wire_encoding. */
+/* The values equal those of enum wire_encoding. */
 enum coding { CODING_IDENTITY = 0, CODING_ZSTD = 1, CODING_GZIP = 2, CODING_DICTIONARY = 4 };
 
-/* For what is sent once and not kept. */
+/* The compression level for bodies that are sent once and not cached. */
 #define CODING_LEVEL_FAST 1
 
-/* The word in Content-Encoding. */
+/* Returns the coding's name in Content-Encoding. */
 const char *coding_name(enum coding c);
 /* The longest zstd frame that len bytes can become. */
 uint64_t coding_bound(uint64_t len);
 
-/* Appends the encoded bytes. DI_LIMIT: out may not hold so many; nothing was appended. DI_NOMEM. */
+/*
+ * Appends the encoded bytes. DI_LIMIT: they exceed out's limit, and nothing was appended. DI_NOMEM.
+ */
 enum di_err coding_encode(enum coding c, int level, const void *bytes, size_t len, struct buf *out)
     DI_MUST_CHECK;
 
 /*
  * Makes zstd frames that refer to a dictionary: plain text that the decoder has, too. One thread at a time.
  */
-/* Each takes two or three times as long as the one before; the best ten times, a second for 2 MB. */
+/*
+ * Each strength takes two or three times as long as the one before. ENCODER_BEST takes ten times as
+ * long: a second for 2 MB.
+ */
 enum encoder_strength { ENCODER_QUICK, ENCODER_FAIR, ENCODER_STRONG, ENCODER_BEST };
 struct encoder;
 /* Copies the dictionary, which must not begin with zstd's magic number. NULL: no memory. */
 struct encoder *encoder_new(struct slice dictionary, enum encoder_strength strength);
 void encoder_free(struct encoder *e);
-/* As coding_encode. DI_CANCELLED: *stop was set meanwhile. stop may be NULL. */
+/*
+ * Appends the compressed text, as coding_encode does. DI_CANCELLED: *stop was set meanwhile. stop
+ * may be NULL.
+ */
 enum di_err encoder_encode(struct encoder *e, struct slice text, const _Atomic(bool) *stop,
                            struct buf *out) DI_MUST_CHECK;
 
@@ -46,9 +54,9 @@ enum di_err encoder_encode(struct encoder *e, struct slice text, const _Atomic(b
 struct decoder;
 enum di_err decoder_new(struct decoder **out) DI_MUST_CHECK;
 void decoder_free(struct decoder *d);
-/* Begins a new frame, which may become max bytes. DI_NOMEM. */
+/* Begins a new frame, which may decode to at most max bytes. DI_NOMEM. */
 enum di_err decoder_begin(struct decoder *d, uint64_t max) DI_MUST_CHECK;
-/* The frame that was begun may refer to the dictionary, which must stay until its end. DI_NOMEM. */
+/* Sets the dictionary of the current frame. It must stay valid until the frame ends. DI_NOMEM. */
 enum di_err decoder_use(struct decoder *d, struct slice dictionary) DI_MUST_CHECK;
 /*
  * Decodes the next len bytes and passes the result to put, in pieces that are valid during the
@@ -58,14 +66,17 @@ enum di_err decoder_use(struct decoder *d, struct slice dictionary) DI_MUST_CHEC
 enum di_err decoder_feed(struct decoder *d, const void *bytes, size_t len,
                          enum di_err (*put)(void *arg, const void *bytes, size_t len), void *arg)
     DI_MUST_CHECK;
-/* Has the frame come to its end, and to exactly max bytes? */
+/* Has the frame ended, with exactly the `max` bytes given to decoder_begin? */
 bool decoder_is_complete(const struct decoder *d);
 
-/* The decoded length that a zstd frame names; UINT64_MAX: it names none, or is no frame. */
+/* Returns the decoded length from a zstd frame's header; UINT64_MAX if it is missing or invalid. */
 uint64_t coding_length(const void *frame, size_t len);
-/* Decodes a whole frame and appends the result. DI_PROTOCOL, also if out may not hold so much. */
+/*
+ * Decodes a whole frame and appends the result. DI_PROTOCOL: the frame is bad, or exceeds out's
+ * limit.
+ */
 enum di_err coding_decode(const void *frame, size_t len, struct buf *out) DI_MUST_CHECK;
-/* The same for gzip, which must be whole and have nothing behind its end. */
+/* Works like coding_decode, for gzip. The data must be complete, with nothing behind its end. */
 enum di_err coding_gunzip(struct slice packed, struct buf *out) DI_MUST_CHECK;
 
 /*

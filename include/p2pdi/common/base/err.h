@@ -50,7 +50,7 @@ enum di_err {
 /* A constant sentence fragment for err, such as "timed out". Any thread. */
 const char *di_err_text(enum di_err err);
 
-/* What helps if a peer accepts no connection. */
+/* The advice for users if a peer accepts no connection. */
 #define DI_TUNNEL_HINT "a peer behind NAT or a firewall needs --tunnel (see p2pdi doctor)"
 
 /* The error that fits errno best; DI_IO if none does. Any thread. */

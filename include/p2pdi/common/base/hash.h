@@ -10,7 +10,7 @@
 
 /* SipHash-1-3 under the process's key. Any thread. */
 uint32_t hash_bytes(const void *key, size_t len);
-/* The same under a key of the caller's, all 64 bits. Pure. */
+/* Returns all 64 bits of SipHash-1-3 under the caller's key. Pure. */
 uint64_t hash_sip13(const uint64_t key[2], const void *bytes, size_t len);
 
 #define HASH_FUNCTION(keyptr, keylen, hashv) ((hashv) = hash_bytes((keyptr), (keylen)))
@@ -18,8 +18,8 @@ uint64_t hash_sip13(const uint64_t key[2], const void *bytes, size_t len);
 #define uthash_nonfatal_oom(elt) ((elt)->hh.tbl = NULL)
 #include <uthash.h>
 /*
- * A table doubles when any chain is that long. Each step in a chain waits for memory, but with 4 a
- * table of 100,000 elements takes 16 or 32 MB, as chance has it.
+ * A table doubles when any chain reaches this length. Each step in a chain is a cache miss, but
+ * with a limit of 4 a table of 100,000 elements would take 16 or 32 MB.
  */
 #undef HASH_BKT_CAPACITY_THRESH
 #define HASH_BKT_CAPACITY_THRESH 8U

@@ -10,7 +10,10 @@
  * A process that may run background tasks calls it once, after system_prepare and before any thread starts.
  */
 void heap_split(void);
-/* Gives free memory back. That locks each heap in turn, so it is left to "trim" if that runs. Any thread. */
+/*
+ * Returns free memory to the system. That locks each heap in turn, so the thread "trim" does it if
+ * that thread runs. Any thread.
+ */
 void heap_trim(void);
 
 #endif

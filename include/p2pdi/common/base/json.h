@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* key NULL inside an array and for the outermost value. */
+/* Pass NULL as the key inside an array, and for the outermost value. */
 void json_object_begin(struct buf *b, const char *key);
 void json_object_end(struct buf *b);
 void json_array_begin(struct buf *b, const char *key);
@@ -19,7 +19,7 @@ void json_u64(struct buf *b, const char *key, uint64_t value);
 void json_i64(struct buf *b, const char *key, int64_t value);
 void json_bool(struct buf *b, const char *key, bool value);
 void json_numbers(struct buf *b, const char *key, const uint32_t *numbers, size_t count);
-/* us microseconds as seconds with six decimals. */
+/* Writes microseconds as seconds with six decimals. */
 void json_seconds(struct buf *b, const char *key, int64_t us);
 
 #endif

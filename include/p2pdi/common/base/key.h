@@ -17,7 +17,7 @@
 
 struct key {
     uint8_t byte[16];
-    char name[KEY_NAME_SIZE]; /* is no secret */
+    char name[KEY_NAME_SIZE]; /* a public fingerprint of the key */
 };
 
 struct key_list {

@@ -13,11 +13,12 @@ void log_set_level(enum log_level level);
  * under the log's lock.
  */
 void log_set_sink(void (*sink)(void *arg, enum log_level level, const char *line), void *arg);
-/* Gives lines to that function as well; NULL: to none. It is called in the same way. */
+/* Passes each line to the listener as well, under the log's lock. NULL removes the listener. */
 void log_set_listener(void (*listener)(void *arg, enum log_level level, const char *line),
                       void *arg);
 /*
- * One line, without the newline, at most 1,000 bytes; control characters become spaces. Any thread.
+ * Logs one line, without the newline, at most 1,000 bytes; control characters become spaces. Any
+ * thread.
  */
 void log_write(enum log_level level, const char *fmt, ...) DI_PRINTF(2, 3);
 

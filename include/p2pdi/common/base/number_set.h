@@ -11,19 +11,22 @@
 struct number_set {
     uint32_t *at; /* ascending */
     size_t count, cap;
-    bool failed; /* some are missing: there was no memory, or they are too many */
+    bool failed; /* numbers were lost, for lack of memory or beyond NUMBER_SET_MAX */
 };
 
 void number_set_fini(struct number_set *s);
 /* Returns whether the number is new. Adding in ascending order is quickest. */
 bool number_set_add(struct number_set *s, uint32_t rfc);
 void number_set_add_all(struct number_set *s, const struct number_set *others);
-/* Returns the place of the first number that is not lower. */
+/* Returns the index of the first number that is at least rfc. */
 size_t number_set_place(const struct number_set *s, uint32_t rfc);
 bool number_set_has(const struct number_set *s, uint32_t rfc);
-/* Appends "1-5,7". */
+/* Appends the set as ranges, such as "1-5,7". */
 void number_set_format(const struct number_set *s, struct buf *out);
-/* Adds the numbers of such a text. Returns false if it is none, or not in ascending order. */
+/*
+ * Adds the numbers of a text such as "1-5,7". false: the text is malformed or not ascending, or the
+ * set has failed.
+ */
 bool number_set_parse(struct number_set *s, struct slice text);
 
 #endif

@@ -5,12 +5,12 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-/* Zeroed: the program has our standard streams and our terminal. */
+/* How to start a program. With all fields zero, it inherits our standard streams and terminal. */
 struct program_setup {
-    int input_fd;      /* becomes its standard input */
-    int output_fd;     /* becomes its standard output and standard error */
-    bool drops_errors; /* with output_fd: its standard error goes nowhere */
-    bool own_session;  /* Ctrl-C at our terminal does not reach it */
+    int input_fd;      /* becomes the program's standard input */
+    int output_fd;     /* becomes the program's standard output and standard error */
+    bool drops_errors; /* with output_fd: standard error goes to /dev/null instead */
+    bool own_session;  /* Ctrl-C at our terminal does not reach the program */
 };
 
 /*

@@ -15,18 +15,19 @@
 #define QUOTA_PLACES 4096
 
 struct quota_rate {
-    int64_t at_once; /* after a pause */
+    int64_t at_once; /* the burst that is allowed after a pause */
     int64_t per_s;
 };
 
-/* Begins with zeros. */
+/* The state of one rate limit for all addresses. Initialise it with zeros. */
 struct quota {
-    _Atomic(int64_t) paid_us[QUOTA_PLACES]; /* when time will have made up for all that was taken */
+    /* By hash of the address: when its full burst is available again. */
+    _Atomic(int64_t) paid_us[QUOTA_PLACES];
 };
 
-/* Counts one more for that address. false: it is beyond the limit, and nothing is counted. */
+/* Counts one action of that address. false: the limit is reached, and nothing is counted. */
 bool quota_take(struct quota *q, struct quota_rate rate, const struct addr *from, int64_t now_us);
-/* Undoes that. */
+/* Undoes a successful quota_take. */
 void quota_return(struct quota *q, struct quota_rate rate, const struct addr *from);
 /* Do the two count as one address? */
 bool quota_is_shared(const struct addr *a, const struct addr *b);

@@ -16,8 +16,9 @@
 #define RFC_TITLE_SIZE 256
 
 /*
- * The first two tell editions of a document apart. format: 0 for text, else an enum library_format:
- * the holder has no text. It is no column, since only texts travel in rows with a TTL.
+ * Size and SHA-256 tell the editions of a document apart. format is 0 for text; else it is an enum
+ * library_format, and the holder has no text. Rows have no column for format, since only texts are
+ * listed with a TTL.
  */
 #define RFC_FACTS_MEMBERS                                                                          \
     uint64_t size_bytes;                                                                           \
@@ -28,7 +29,7 @@ struct rfc_facts {
     RFC_FACTS_MEMBERS
 };
 
-/* Embeds them in a struct: row.facts are all, and row.size_bytes is one of them. */
+/* Embeds the facts in a struct, both as a whole (row.facts) and singly (row.size_bytes). */
 #define RFC_FACTS                                                                                  \
     union {                                                                                        \
         struct {                                                                                   \
@@ -37,15 +38,15 @@ struct rfc_facts {
         struct rfc_facts facts;                                                                    \
     }
 
-/* Their columns are the last ones of a row. */
+/* The names of the facts' columns, which end an index row. */
 #define RFC_FACTS_HEADER "Size\tSHA-256"
-/* Columns that came later, each after a tab: a row, and the header row, may end before them. */
+/* Optional columns, each after a tab: a row, and the header row, may end before them. */
 #define RFC_FACTS_HEADER_MORE ""
 
 void rfc_facts_format(struct buf *out, const struct rfc_facts *f);
-/* Further columns are ignored. Returns what is wrong; NULL: nothing. */
+/* Parses the facts' columns, and ignores further ones. Returns an error message, or NULL. */
 const char *rfc_facts_parse(struct slice columns, struct rfc_facts *out) DI_MUST_CHECK;
-/* Appends them to a JSON object. */
+/* Appends the facts to a JSON object. */
 void rfc_facts_json(struct buf *out, const struct rfc_facts *f);
 
 #endif

@@ -8,8 +8,9 @@
 #define SSHSIG_END "\n-----END SSH SIGNATURE-----\n"
 
 /*
- * Returns why that is no signature of the message in that namespace, for people; NULL: it is one.
- * *signer: the SHA-256 of the public key. Anybody can sign, so the caller must compare it.
+ * Verifies a signature of the message in that namespace. Returns NULL if it is valid, else the
+ * reason in words. *signer: the SHA-256 of the public key. Anybody can sign, so the caller must
+ * compare it.
  */
 const char *sshsig_check(struct slice signature, const char *namespace, struct slice message,
                          struct sha256 *signer);

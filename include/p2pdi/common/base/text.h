@@ -14,7 +14,7 @@ struct slice {
     size_t n;
 };
 
-/* As memchr, but finds the last one. */
+/* Works like memchr, but finds the last occurrence. */
 static inline const char *text_find_last(const char *p, char c, size_t n)
 {
     while (n-- > 0)
@@ -36,14 +36,14 @@ static inline struct slice slice_after(struct slice s, size_t n)
 {
     return (struct slice){s.p + n, s.n - n};
 }
-struct slice slice_trim(struct slice s); /* spaces and tabs at both ends */
+struct slice slice_trim(struct slice s); /* strips spaces and tabs at both ends */
 /*
  * Splits at the first sep: returns what is before it, *rest what follows (p NULL if there was
  * none).
  */
 struct slice slice_split(struct slice s, char sep, struct slice *rest);
 
-/* Of ASCII letters; others stay as they are. */
+/* Returns an ASCII letter in lower case, and any other character as it is. */
 static inline char text_lower(char c)
 {
     return (char)(c >= 'A' && c <= 'Z' ? c | 0x20 : c);
@@ -52,7 +52,7 @@ static inline bool text_is_digit(char c)
 {
     return c >= '0' && c <= '9';
 }
-/* Decimal digits only, the whole slice, value <= max; false otherwise, never a wrap. */
+/* Parses the whole slice as decimal digits. false: it is no number, or exceeds max. */
 bool text_parse_u64(struct slice s, uint64_t max, uint64_t *out);
 bool text_parse_u32(struct slice s, uint32_t max, uint32_t *out);
 /*
@@ -61,15 +61,16 @@ bool text_parse_u32(struct slice s, uint32_t max, uint32_t *out);
  */
 bool text_next_decimal(struct slice *s, uint64_t *whole, uint64_t *millionths);
 /*
- * A size or rate as people write it, into bytes: "500k", "2.5m", "2 MB/s", "1GiB", "16Mbit",
+ * Parses a size or rate as people write it into bytes: "500k", "2.5m", "2 MB/s", "1GiB", "16Mbit",
  * "16Mbps". k, m, g and t are powers of 1000, with an i behind them of 1024. false also for "2mb":
  * that may be bits or bytes; and for "0.5", which would become 0.
  */
 bool text_parse_size(struct slice s, uint64_t *out_bytes);
 
 /*
- * The character at the front of s (s.n > 0): *cp gets its code point, U+FFFD if the bytes are not
- * UTF-8 (then as many are taken as Unicode recommends to replace by one). Returns the bytes taken.
+ * Decodes the character at the front of s (s.n > 0): *cp gets its code point, U+FFFD if the bytes
+ * are not UTF-8 (then as many are taken as Unicode recommends to replace by one). Returns the bytes
+ * taken.
  */
 size_t text_utf8_next(struct slice s, uint32_t *cp);
 /*
@@ -89,11 +90,14 @@ bool text_parse_rfc3339(struct slice s, int64_t *out_wall_s);
 void text_format_http_date(int64_t wall_s, char out[TEXT_HTTP_DATE_SIZE]);
 
 #define TEXT_HUMAN_SIZE 16
-/* "83 kB", "3.1 MB": at most six characters. With "/s" behind it, it is a rate. */
+/* Writes a size in at most six characters: "83 kB", "3.1 MB". Append "/s" for a rate. */
 void text_human_bytes(uint64_t bytes, char out[TEXT_HUMAN_SIZE]);
-/* "83K", "3.1M": at most five characters. Only for printed tables, which scripts split at blanks. */
+/*
+ * Writes a size such as "83K", "3.1M": at most five characters. Only for printed tables, which
+ * scripts split at blanks.
+ */
 void text_short_bytes(uint64_t bytes, char out[TEXT_HUMAN_SIZE]);
-/* "842us", "39.0ms", "1.05s", "2:13", "1:59:48". */
+/* Writes a duration such as "842us", "39.0ms", "1.05s", "2:13", "1:59:48". */
 void text_human_duration_us(int64_t us, char out[TEXT_HUMAN_SIZE]);
 
 #endif

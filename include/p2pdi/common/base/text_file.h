@@ -21,9 +21,9 @@ struct text_decoder {
 };
 
 /*
- * Appends what is complete in a piece of the text, and returns how many of its bytes that took. The
- * caller puts the others, at most three, before the next piece. last: none follows, so all are
- * taken.
+ * Decodes the complete characters in a piece of text into out, and returns the bytes consumed. The
+ * caller puts the rest, at most three bytes, before the next piece. last: no piece follows, so all
+ * bytes are consumed.
  */
 size_t text_decode(struct text_decoder *d, struct slice piece, bool last, struct buf *out);
 
@@ -36,7 +36,9 @@ void text_append_utf8(struct buf *out, uint32_t c);
  */
 enum di_err text_file_read(const char *path, size_t max, char **text) DI_MUST_CHECK;
 
-/* Returns where a file of the system lies, such as "/etc/p2pdi.conf". P2PDI_SYSTEM_ROOT moves them all. */
+/*
+ * Returns the path of a system file, such as "/etc/p2pdi.conf", with P2PDI_SYSTEM_ROOT before it.
+ */
 const char *text_file_of_system(const char *path, char out[PATH_MAX]);
 
 #endif

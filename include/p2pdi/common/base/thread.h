@@ -24,9 +24,9 @@ struct thread {
  */
 enum di_err thread_start(struct thread *t, const char *name, void (*run)(void *arg), void *arg)
     DI_MUST_CHECK;
-/* Waits for the end; nothing if it never started. */
+/* Waits for the thread to end. Does nothing if the thread never started. */
 void thread_join(struct thread *t);
-/* Lets it end by itself. A later thread_join does nothing. */
+/* Lets the thread end by itself. A later thread_join does nothing. */
 void thread_detach(struct thread *t);
 
 struct lock {

@@ -10,7 +10,7 @@
 #define USER_TEXT_BLANKS " \t\r\n\v\f"
 #define TYPED_QUOTES "\"'`"
 
-/* user_text_char for what is not ASCII. */
+/* Does the work of user_text_char for a character that is not ASCII. */
 char user_text_char_of_many(struct slice s, size_t *len);
 /*
  * The ASCII character that stands for the one at the front of s (s.n > 0): ' ' for every blank, '-'
