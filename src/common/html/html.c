@@ -64,7 +64,7 @@ void html_url_part(struct buf *out, struct slice text)
     }
 }
 
-/* Does *at begin with that conversion? Then it is moved behind it. */
+/* Does *at begin with that conversion, such as "%s"? If so, advances *at past it. */
 static bool takes(const char **at, const char *conversion)
 {
     size_t n = strlen(conversion);
@@ -81,7 +81,7 @@ void html_put(struct buf *out, const char *markup, ...)
 
     va_start(ap, markup);
     while (*markup != '\0') {
-        const char *sign = strchr(markup, '%'); /* is faster than strcspn */
+        const char *sign = strchr(markup, '%'); /* strchr is faster than strcspn */
         size_t n = sign != NULL ? (size_t)(sign - markup) : strlen(markup);
 
         if (n > 0) {

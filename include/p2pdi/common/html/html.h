@@ -25,15 +25,15 @@ void html_url_part(struct buf *out, struct slice text);
 
 /* For the field Content-Security-Policy of a served page: no script, nothing from other hosts. */
 #define HTML_POLICY_FORMS "default-src 'none'; style-src 'self'; img-src 'self'; base-uri 'none'"
-/* The same for a page whose forms do not lead to another host either. */
+/* The Content-Security-Policy of a page whose forms may not lead to another host either. */
 #define HTML_POLICY HTML_POLICY_FORMS "; form-action 'self'"
 
 /* A page has either style_href or style. */
 struct html_page {
     const char *title;
-    const char *style_href; /* a served page: where its style sheet is. It gets HTML_POLICY. */
-    const char *style;      /* a page that is one file: CSS of the program. It may load nothing. */
-    bool has_far_forms;     /* it gets HTML_POLICY_FORMS instead */
+    const char *style_href; /* the style sheet's URL, for a served page with HTML_POLICY */
+    const char *style;  /* inline CSS of the program, for a standalone page that may load nothing */
+    bool has_far_forms; /* forms may lead to other hosts: the page gets HTML_POLICY_FORMS */
 };
 
 /* Begins a page. The caller may add elements to its head, and then calls html_page_body. */

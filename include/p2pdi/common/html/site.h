@@ -12,9 +12,10 @@
 struct site_page {
     const char *title;
     const char *root;  /* leads from the page to "/": "./" or "../" */
-    const char *words; /* stand in the search box; may be NULL */
-    bool is_front;     /* its search box is in the page, not in the bar */
-    bool is_of_rs;     /* it has HTML_POLICY_FORMS, since a peer answers its search */
+    const char *words; /* the initial text of the search box; may be NULL */
+    bool is_front;     /* the search box is in the page's body, not in the top bar */
+    /* An RS serves the page; it gets HTML_POLICY_FORMS, since a peer answers its search. */
+    bool is_of_rs;
     bool admits_crawlers;
 };
 
@@ -23,7 +24,7 @@ void site_begin(struct buf *out, const struct site_page *page);
 void site_search_box(struct buf *out, const struct site_page *page);
 /* Writes all that stands behind the page's <main>. */
 void site_end(struct buf *out, const struct site_page *page);
-/* Appends the way from a page with that path to "/": "./", "../", "../../" and so on. */
+/* Appends the relative link from a page with that path to "/": "./", "../", "../../" and so on. */
 void site_root(struct buf *out, struct slice path);
 /* Writes the whole page for an address that leads nowhere. */
 void site_unknown(struct buf *out, const char *root, bool is_of_rs);
