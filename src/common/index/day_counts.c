@@ -14,7 +14,7 @@ void day_counts_fini(struct day_counts *s)
     free(s->before);
 }
 
-/* A stored time may be anything. */
+/* Clamps a time to 32 bits, since a stored time may have any value. */
 static uint32_t clamp(int64_t wall_s)
 {
     if (wall_s < 0)
@@ -32,7 +32,7 @@ static size_t days_since(const struct day_counts *s, uint32_t wall_s)
     return day - last < STAMPS_DAYS ? day - last : STAMPS_DAYS;
 }
 
-/* Another day begins, so many after the last one. */
+/* Shifts the counts for a new day, which is `days` after the day of the last registration. */
 static void begin_day(struct day_counts *s, size_t days)
 {
     uint16_t was = s->count < UINT16_MAX ? (uint16_t)s->count : UINT16_MAX;

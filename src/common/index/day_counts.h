@@ -1,6 +1,4 @@
-/*
- * How often a peer registered, a day at a time, within the last 30 days. All zero at first. Pure.
- */
+/* Counts a peer's registrations on each of the last 30 days. Start with all zero. Pure. */
 #ifndef P2PDI_INDEX_DAY_COUNTS_H
 #define P2PDI_INDEX_DAY_COUNTS_H
 
@@ -8,19 +6,21 @@
 
 #define STAMPS_DAYS 30
 
-/* 16 bytes for most peers, which registered on one day only: there may be a million. */
+/*
+ * Takes only 16 bytes if the peer registered on one day, as most do. There may be a million peers.
+ */
 struct day_counts {
     uint32_t last_s;  /* the last registration, wall clock; 0: none */
-    uint32_t count;   /* on that day */
-    uint16_t *before; /* on the day before it, and so on; NULL: none. Stops at its maximum */
+    uint32_t count;   /* registrations on the day of last_s */
+    uint16_t *before; /* saturating counts of the earlier days, latest first; NULL: none */
 };
 
 void day_counts_fini(struct day_counts *s);
-/* Without memory earlier days do not count. */
+/* Adds registrations at that time. If memory is short, the counts of earlier days are lost. */
 void day_counts_add(struct day_counts *s, int64_t wall_s, uint32_t count);
-/* How many in the 30 days (UTC) of which the last is that of wall_s. */
+/* Counts the registrations in the 30 days (UTC) that end with the day of wall_s. */
 uint32_t day_counts_count(const struct day_counts *s, int64_t wall_s);
-/* For the store: oldest first; returns how many. */
+/* Copies the days' counts for the store, oldest first. Returns the number of stamps. */
 size_t day_counts_copy(const struct day_counts *s, struct peer_stamp out[PEER_STAMPS_MAX]);
 
 #endif

@@ -1,4 +1,4 @@
-/* The ageing wheel of both indexes. Pure. */
+/* The timing wheel that expires entries of the peer index and of the RFC index. Pure. */
 #include "expiry.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -48,7 +48,9 @@ struct expiry_node *expiry_pop(struct expiry *x, int64_t now_us)
     for (; x->count > 0 && x->soonest_s <= now_s; x->soonest_s++) {
         struct expiry_node *n = *slot_of(x, x->soonest_s);
 
-        /* A slot holds one second, or several if nobody popped for longer than the wheel is. */
+        /*
+         * A slot also has nodes of later turns if nothing was popped for a whole turn of the wheel.
+         */
         while (n != NULL && n->at_s > now_s)
             n = n->next;
         if (n != NULL) {

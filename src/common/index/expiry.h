@@ -1,7 +1,8 @@
 /*
- * Ageing: a wheel with a slot for each second, so that setting, renewing and dropping cost the same
- * however many entries there are. Whole seconds of monotonic time: what has ttl_s left at any
- * moment of second t is gone when second t + ttl_s begins. TTLs are at most EXPIRY_TTL_MAX_S.
+ * Expires entries by a timing wheel with a slot for each second, so that setting, renewing and
+ * dropping cost the same however many entries there are. Whole seconds of monotonic time: what has
+ * ttl_s left at any moment of second t is gone when second t + ttl_s begins. TTLs are at most
+ * EXPIRY_TTL_MAX_S.
  */
 #ifndef P2PDI_INDEX_EXPIRY_H
 #define P2PDI_INDEX_EXPIRY_H
@@ -14,24 +15,24 @@
 
 struct expiry_node {
     struct expiry_node *next;
-    struct expiry_node **link; /* what points here; NULL: not on the wheel */
+    struct expiry_node **link; /* the pointer that points to this node; NULL: not on the wheel */
     int64_t at_s;
 };
 
 struct expiry {
     struct expiry_node *slots[EXPIRY_SLOTS];
     size_t count;
-    int64_t soonest_s; /* nothing runs out before */
+    int64_t soonest_s; /* no node expires before this second */
 };
 
-/* An expiry that is all zero is empty; so is a node. */
+/* Initialise a struct expiry and each node with zeros. */
 
-/* Puts n on the wheel, or moves it there. */
+/* Schedules or reschedules n to expire in ttl_s seconds. */
 void expiry_set(struct expiry *x, struct expiry_node *n, uint32_t ttl_s, int64_t now_us);
 void expiry_clear(struct expiry *x, struct expiry_node *n);
-/* Takes out one that has run out; NULL if there is none (left). */
+/* Removes and returns an expired node; NULL if there is none. */
 struct expiry_node *expiry_pop(struct expiry *x, int64_t now_us);
-/* 0: run out, though perhaps not popped yet. */
+/* Returns the node's remaining seconds. 0: it has expired, even if it is not popped yet. */
 uint32_t expiry_left_s(const struct expiry_node *n, int64_t now_us);
 
 #endif

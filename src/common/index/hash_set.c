@@ -1,4 +1,4 @@
-/* Open addressing for both indexes. Pure. */
+/* A hash set with open addressing, for the peer index and the RFC index. Pure. */
 #include "hash_set.h"
 
 #include "p2pdi/common/base/hash.h"
@@ -24,7 +24,7 @@ static const unsigned char *key_of(const struct hash_set *t, const void *item)
     return (const unsigned char *)item + t->key_at;
 }
 
-/* Keys come from the network: nobody can choose them so that they collide. */
+/* The hash has a secret key, so that nobody on the network can choose keys that collide. */
 static size_t slot_of(const struct hash_set *t, const void *key)
 {
     return hash_bytes(key, t->key_len) & (t->size - 1);
@@ -35,7 +35,7 @@ static size_t home(const struct hash_set *t, const void *item)
     return slot_of(t, key_of(t, item));
 }
 
-/* Takes the same time wherever they differ, since digests of cookies are compared. */
+/* Compares two keys in constant time, since they may be digests of cookies. */
 static bool is_same(const unsigned char *a, const unsigned char *b, size_t len)
 {
     uint64_t difference = 0;
@@ -87,7 +87,7 @@ enum di_err hash_set_reserve(struct hash_set *t, size_t more)
     t->slots = slots;
     t->size = size;
     for (size_t i = 0; i < old.size; i++) {
-        /* Hashing reads the item: a million cache misses would be a pause. */
+        /* Prefetch, since hashing reads the item: a million cache misses would stall the caller. */
         if (i + AHEAD < old.size && old.slots[i + AHEAD] != NULL)
             __builtin_prefetch(old.slots[i + AHEAD]);
         if (old.slots[i] != NULL)
@@ -123,9 +123,7 @@ void hash_set_remove(struct hash_set *t, const void *item)
         assert(t->slots[hole] != NULL);
         hole = after(t, hole);
     }
-    /*
-     * Items behind the hole move into it, unless it lies before the slot that their key asks for.
-     */
+    /* Each following item moves into the hole, unless the hole lies before the item's home slot. */
     for (size_t at = after(t, hole); t->slots[at] != NULL; at = after(t, at)) {
         size_t distance = (at - home(t, t->slots[at])) & (t->size - 1);
 

@@ -10,16 +10,16 @@
 #include <stddef.h>
 
 struct hash_set {
-    size_t key_at, key_len; /* the key's place in an item; its bytes, without padding */
+    size_t key_at, key_len; /* the key's offset in an item, and its length; it has no padding */
     void **slots;
-    size_t size; /* of slots: 0 or a power of two */
+    size_t size; /* the number of slots: 0 or a power of two */
     size_t count;
-    unsigned eighths; /* how full it may be; then it doubles, which takes a while */
+    unsigned eighths; /* the load factor, in eighths, above which the table doubles */
 };
 
 /*
- * HASH_SET_INIT(t, struct holder, addr, 6). Two tables that grow together should have different
- * eighths, so as not to double at the same moment.
+ * Initialises a set, for example by HASH_SET_INIT(t, struct holder, addr, 6). Two tables that grow
+ * together should have different eighths, so as not to double at the same moment.
  */
 #define HASH_SET_INIT(t, type, member, full_eighths)                                               \
     (*(t) = (struct hash_set){.key_at = offsetof(type, member),                                    \
@@ -27,7 +27,7 @@ struct hash_set {
                               .eighths = (full_eighths)})
 /* Frees the slots, not the items. */
 void hash_set_fini(struct hash_set *t);
-/* Room for so many more items. DI_NOMEM. */
+/* Makes room for `more` further items. DI_NOMEM. */
 enum di_err hash_set_reserve(struct hash_set *t, size_t more) DI_MUST_CHECK;
 /* Adds an item whose key is not there; room was reserved. */
 void hash_set_add(struct hash_set *t, void *item);

@@ -11,12 +11,12 @@
 _Static_assert(PEER_TTL_S <= EXPIRY_TTL_MAX_S, "the wheel is too small");
 
 /*
- * A delta tells of so many more departed peers than are active. One with more would be longer than
- * a whole answer.
+ * Departed peers are kept for deltas until they outnumber the active peers by this much. A delta
+ * with more would be longer than a full answer.
  */
 #define DEPARTED_SLACK 1024
 
-/* So many run out at a time, so that a million at once are no long pause. */
+/* The most records that one call expires, so that a million at once do not stall the RS. */
 #define EXPIRE_AT_ONCE 10000
 
 #define HOLDS_BYTES_MAX ((size_t)512 << 10) /* for each enum holds_kind: 400 whole libraries */
@@ -165,7 +165,7 @@ static void forget_departed(struct peer_index *ix)
 
         ix->oldest_departed = r->idle.newer;
         if (r->change.sequence == 0)
-            continue; /* restored as inactive, so it is in no delta */
+            continue; /* the record was restored as inactive, so it is in no delta */
         changes_forget(&ix->changes, &r->change);
         ix->departed_count--;
     }
@@ -190,7 +190,7 @@ static void deactivate(struct peer_index *ix, struct record *r, int64_t since_s)
     forget_departed(ix);
 }
 
-/* Room was reserved in active and by_addr. */
+/* Makes a record active. The caller has reserved room in ix->active and ix->by_addr. */
 static void activate(struct peer_index *ix, struct record *r, uint32_t ttl_s, int64_t now_us)
 {
     r->active_at = (uint32_t)ix->active_count;
@@ -365,7 +365,7 @@ enum di_err peer_index_restore(struct peer_index *ix, const struct peer_record *
     return DI_OK;
 }
 
-/* The place of that text among the versions; 0 if there is no room for another one. */
+/* Finds or adds the text in ix->versions, and returns its index; 0 if the table is full. */
 static uint8_t version_at(struct peer_index *ix, const char *version)
 {
     size_t at = 0;
@@ -389,7 +389,7 @@ void peer_index_set_version(struct peer_index *ix, const struct sha256 *cookie, 
     struct record *r = hash_set_find(&ix->by_cookie, cookie);
 
     if (ix->version_count == 0)
-        ix->version_count = 1; /* the empty one */
+        ix->version_count = 1; /* index 0 is the empty string, for an unknown version */
     if (r != NULL && strcmp(ix->versions[r->version], version) != 0)
         r->version = version_at(ix, version);
 }
@@ -404,7 +404,8 @@ void peer_index_set_reachable(struct peer_index *ix, const struct sha256 *cookie
     r->was_reached = reachable;
     if (r->is_reachable == reachable && r->is_on_all_interfaces == on_all_interfaces)
         return;
-    if (r->holds_kind == HOLDS_FIREWALLED) /* a released peer tells no changes from here on */
+    /* Peers of older releases stop updating Holds once they are reached. */
+    if (r->holds_kind == HOLDS_FIREWALLED)
         drop_holds(ix, r);
     r->is_reachable = reachable;
     r->is_on_all_interfaces = on_all_interfaces;

@@ -102,7 +102,7 @@ size_t peer_index_stamps(struct peer_index *ix, const struct sha256 *cookie,
     return r != NULL ? day_counts_copy(&r->stamps, out) : 0;
 }
 
-/* Shows a copy of the record. */
+/* Calls visit with a copy of the record. */
 static bool show(const struct peer_index *ix, const struct record *r, int64_t now_us,
                  int64_t wall_s, bool (*visit)(void *arg, const struct peer_record *r), void *arg)
 {
@@ -153,7 +153,7 @@ void peer_index_sample(struct peer_index *ix, size_t n, uint32_t but, uint64_t s
     struct prng prng;
 
     prng_seed(&prng, seed);
-    /* Shuffles the array, which has no order, until enough are at its front. */
+    /* A partial Fisher-Yates shuffle of ix->active, whose order does not matter. */
     for (size_t i = 0; i < ix->active_count && n > 0; i++) {
         size_t j = i + (size_t)prng_below(&prng, ix->active_count - i);
         struct record *r = ix->active[j];

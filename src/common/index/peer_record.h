@@ -1,5 +1,5 @@
 /*
- * What the registry consists of, for peer_index.c (what peers ask for) and peer_index_look.c
+ * The data structures of the RS's registry, for peer_index.c (writing) and peer_index_look.c
  * (reading). There may be a million records of 136 bytes each, beside strings, tables and arrays.
  */
 #ifndef P2PDI_INDEX_PEER_RECORD_H
@@ -19,24 +19,23 @@
 enum holds_kind { HOLDS_NONE, HOLDS_FIREWALLED, HOLDS_ON_REQUEST, HOLDS_KINDS };
 
 struct record {
-    /* What the tables read comes first, in as few cache lines as possible. */
+    /* The keys of the hash tables come first, in as few cache lines as possible. */
     struct sha256 cookie;
     struct addr addr;
-    uint8_t version; /* in ix->versions */
+    uint8_t version; /* index in ix->versions */
     bool is_reachable : 1;
     bool is_on_all_interfaces : 1;
     bool is_dead : 1;
     bool was_reached : 1;
     unsigned holds_kind : 2; /* enum holds_kind */
     uint32_t peer;
-    uint32_t active_at; /* in ix->active; INACTIVE */
-    uint32_t all_at;    /* in ix->all */
+    uint32_t active_at; /* index in ix->active, or INACTIVE */
+    uint32_t all_at;    /* index in ix->all */
     union {
         struct expiry_node expiry; /* while active */
         struct {
-            struct record *older,
-                *newer;      /* while inactive: those that became so before and after */
-            int64_t since_s; /* wall clock */
+            struct record *older, *newer; /* links in the list of inactive records */
+            int64_t since_s;              /* when the record became inactive, by the wall clock */
         } idle;
     };
     struct change change;
@@ -54,34 +53,34 @@ struct giver {
 };
 
 struct peer_index {
-    struct giver *givers; /* by peer */
+    struct giver *givers; /* the peers that serve through tunnels, hashed by peer id */
     struct hash_set by_cookie;
     struct hash_set by_addr; /* active ones only */
     struct record **active;
     size_t active_count, active_cap;
     struct record **all; /* ascending by peer; NULL where one was dropped */
     size_t all_count, all_cap;
-    struct record *idle;            /* those that are not active, the longest first */
-    struct record *oldest_departed; /* in the idle list; this and newer ones may be in a delta */
+    struct record *idle;            /* the list of inactive records, the longest inactive first */
+    struct record *oldest_departed; /* the oldest inactive record that may appear in a delta */
     size_t departed_count;
     struct expiry expiry;
     struct changes changes;
     size_t records_max;
-    size_t holds_bytes[HOLDS_KINDS]; /* of all records */
+    size_t holds_bytes[HOLDS_KINDS]; /* the total length of all Holds values, by kind */
     uint32_t peer_last;
-    char versions[VERSIONS_MAX][PEER_VERSION_SIZE]; /* the first one is empty: unknown */
+    char versions[VERSIONS_MAX][PEER_VERSION_SIZE]; /* program versions; [0] is "" for unknown */
     size_t version_count;
-    bool has_dropped; /* peer_index_dropped has not told of it */
+    bool has_dropped; /* peer_index_dropped has not yet reported the cookie in `dropped` */
     struct sha256 dropped;
 };
 
-/* NULL: that peer is none. */
+/* Finds a peer that serves through tunnels; NULL if that peer does not. */
 struct giver *peer_index_giver(const struct peer_index *ix, uint32_t peer);
-/* Returns where its Holds is, or would be. */
+/* Returns where the Holds value begins in r->names, or where it would be appended. */
 char *peer_record_holds(const struct record *r);
-/* Is its registration still valid? */
+/* Is the record's registration still valid? */
 bool peer_record_is_active(const struct record *r, int64_t now_us);
-/* DI_NOT_FOUND: r is NULL. */
+/* Copies a record into its public form. DI_NOT_FOUND: r is NULL. */
 enum di_err peer_record_copy(const struct peer_index *ix, const struct record *r, int64_t now_us,
                              int64_t wall_s, struct peer_record *out);
 

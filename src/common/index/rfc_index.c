@@ -12,8 +12,8 @@
 _Static_assert(RFC_TTL_S <= EXPIRY_TTL_MAX_S, "the wheel is too small");
 
 /*
- * A delta tells of so many more withdrawn entries than there are others. One with more would be
- * longer than a whole answer.
+ * Withdrawn entries are kept for deltas until they outnumber the live entries by this much. A delta
+ * with more would be longer than a full answer.
  */
 #define WITHDRAWN_SLACK 1024
 
@@ -27,9 +27,9 @@ struct scope {
 struct rfc_index {
     struct rfc_table table;
     struct scope own, learned;
-    size_t second_hand; /* of learned.live */
+    size_t second_hand; /* live entries that a peer other than their holder has told */
     size_t entries_max;
-    size_t documents; /* with an entry that is not withdrawn */
+    size_t documents; /* documents that have a live entry */
     struct changes changes_all, changes_own;
     struct expiry expiry;
 };
@@ -41,7 +41,7 @@ enum di_err rfc_index_new(uint64_t run, size_t entries_max, struct rfc_index **o
     if (ix == NULL)
         return DI_NOMEM;
     rfc_table_init(&ix->table);
-    /* Two run numbers: a version of one scope is unknown in the other. */
+    /* Different run numbers make a version of one scope invalid in the other scope. */
     changes_init(&ix->changes_all, run);
     changes_init(&ix->changes_own, run ^ 1);
     ix->entries_max = entries_max;
@@ -59,7 +59,7 @@ static struct own_entry *own_of(struct entry *e)
     return (struct own_entry *)(void *)e;
 }
 
-/* The entry is withdrawn, or was never entered. */
+/* Frees an entry that is withdrawn, or was never live. */
 static void entry_free(struct rfc_index *ix, struct entry *e)
 {
     struct scope *s = scope_of(ix, e);
@@ -137,7 +137,7 @@ void rfc_index_free(struct rfc_index *ix)
     free(ix);
 }
 
-/* ---- own ------------------------------------------------------------------------------------- */
+/* ---- own documents --------------------------------------------------------------------------- */
 
 enum di_err rfc_index_own_put(struct rfc_index *ix, const struct rfc_entry *row)
 {
@@ -167,7 +167,7 @@ void rfc_index_own_drop(struct rfc_index *ix, uint32_t rfc)
         withdraw(ix, &d->own->entry);
 }
 
-/* ---- learned --------------------------------------------------------------------------------- */
+/* ---- other peers' documents ------------------------------------------------------------------ */
 
 static uint32_t left_s(const struct entry *e, int64_t now_us)
 {
@@ -284,7 +284,10 @@ void rfc_index_renew(struct rfc_index *ix, const struct addr *holder, int64_t no
 
     struct rfc_holder *h = hash_set_find(&ix->table.holders, holder);
 
-    /* A holder may send news many times a second, so its thousands of entries stay as they are. */
+    /*
+     * A holder may send deltas many times a second. So only the holder notes the renewal, not each
+     * of its thousands of entries.
+     */
     if (h == NULL)
         return;
     h->renewals++;
@@ -302,7 +305,7 @@ void rfc_index_drop_holder(struct rfc_index *ix, const struct addr *holder)
         withdraw(ix, e);
 }
 
-/* ---- looking --------------------------------------------------------------------------------- */
+/* ---- queries --------------------------------------------------------------------------------- */
 
 size_t rfc_index_documents(const struct rfc_index *ix)
 {
@@ -346,7 +349,10 @@ void rfc_index_version(const struct rfc_index *ix, enum rfc_scope scope,
     changes_version(scope == RFC_SCOPE_OWN ? &ix->changes_own : &ix->changes_all, out);
 }
 
-/* Others can download only texts. So what is no text is withdrawn in the scope of all. */
+/*
+ * Calls visit with a copy of the entry. Other peers can download only texts, so RFC_SCOPE_ALL shows
+ * other formats as withdrawn.
+ */
 static bool visit_entry(const struct entry *e, enum rfc_scope scope, int64_t now_us,
                         bool (*visit)(void *arg, const struct rfc_entry *e), void *arg)
 {

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <utlist.h>
 
-/* Of an edition: number, size and SHA-256. */
+/* The hash key of an edition consists of its number, size and SHA-256. */
 #define KEY_AT offsetof(struct rfc_edition, rfc)
 #define KEY_END (offsetof(struct rfc_edition, sha256) + sizeof(struct sha256))
 _Static_assert(KEY_END - KEY_AT == 44, "a key with padding cannot be hashed");
@@ -21,7 +21,7 @@ void rfc_table_init(struct rfc_table *t)
     HASH_SET_INIT(&t->entries, struct entry, of, 6);
 }
 
-/* Leaves the tables as they are: rfc_table_fini ends them. */
+/* Frees an entry without removing it from the hash tables, which rfc_table_fini frees next. */
 static void entry_destroy(struct entry *e)
 {
     if (--e->edition->refs == 0) {
@@ -33,7 +33,7 @@ static void entry_destroy(struct entry *e)
     free(e);
 }
 
-/* Goes by document, much as the parts lie in memory. The order of a table would jump around in it. */
+/* Frees by document, which is roughly the order in memory. Hash order would miss the cache. */
 void rfc_table_fini(struct rfc_table *t)
 {
     for (size_t i = 0; i < t->order_count; i++) {
@@ -150,7 +150,10 @@ static void edition_release(struct rfc_table *t, struct rfc_edition *ed)
     free(ed);
 }
 
-/* Each step in a table waits for memory. Mostly the document tells the answer. */
+/*
+ * Tries the edition of the document's first entry first. That mostly fits, and saves the cache
+ * misses of a hash look-up.
+ */
 static struct rfc_edition *edition_find(const struct rfc_table *t, const struct rfc_document *d,
                                         const char *key)
 {
@@ -177,7 +180,7 @@ static enum di_err edition_get(struct rfc_table *t, const struct rfc_document *d
         return DI_NOMEM;
     (*out)->facts = row->facts;
     (*out)->title = strndup(row->title != NULL ? row->title : "", RFC_TITLE_SIZE - 1);
-    return (*out)->title != NULL ? DI_OK : DI_NOMEM; /* the caller releases it */
+    return (*out)->title != NULL ? DI_OK : DI_NOMEM; /* the caller releases the edition */
 }
 
 /*
@@ -205,7 +208,7 @@ static enum di_err edition_retitle(struct rfc_edition *ed, const struct rfc_entr
 
 /* ---- entries --------------------------------------------------------------------------------- */
 
-/* NULL: no memory. */
+/* Makes an entry, which starts as withdrawn. NULL: no memory. */
 static struct entry *entry_new(struct rfc_table *t, struct rfc_document *d, struct rfc_holder *h,
                                struct rfc_edition *ed)
 {

@@ -19,54 +19,56 @@
 
 struct rfc_edition {
     uint32_t refs;
-    uint32_t rfc; /* key: from here up to sha256 */
+    uint32_t rfc; /* the hash key runs from this field to sha256 */
     RFC_FACTS;
     char *title;
 };
 
 struct rfc_holder {
     struct addr addr;
-    uint32_t refs;         /* entries, withdrawn ones too */
-    uint32_t live;         /* of them not withdrawn */
-    uint32_t first_hand;   /* of the live ones */
-    uint32_t round;        /* of whole answers */
-    struct entry *entries; /* not withdrawn */
-    uint64_t renewals;     /* each gives all first-hand entries the whole TTL */
-    int64_t renewed_s;     /* when the last one was */
+    uint32_t refs;         /* the holder's entries, including withdrawn ones */
+    uint32_t live;         /* entries that are not withdrawn */
+    uint32_t first_hand;   /* live entries that the holder itself has told */
+    uint32_t round;        /* counts the holder's full answers */
+    struct entry *entries; /* the list of live entries */
+    uint64_t renewals; /* counts renewals; each restores the full TTL of all first-hand entries */
+    int64_t renewed_s; /* the time of the last renewal */
 };
 
 struct rfc_document {
     uint32_t rfc;
     uint32_t live;         /* entries that are not withdrawn */
-    size_t order_at;       /* in the ascending order */
-    struct entry *entries; /* learned ones */
-    struct own_entry *own; /* NULL, or perhaps withdrawn */
+    size_t order_at;       /* index in rfc_table.order */
+    struct entry *entries; /* the entries of other holders */
+    struct own_entry *own; /* this peer's entry, which may be withdrawn; NULL: none */
 };
 
 struct entry {
     struct entry_key {
         struct rfc_document *document;
-        struct rfc_holder *holder; /* NULL: own */
+        struct rfc_holder *holder; /* NULL: this peer holds the document */
     } of;
     struct rfc_edition *edition;
     struct change all;
-    struct expiry_node expiry;         /* too early, if the holder has had a renewal since */
-    uint64_t renewals;                 /* of the holder, when the entry was learned */
-    struct entry *prev, *next;         /* of the same holder; once withdrawn, among the withdrawn */
-    struct entry *doc_prev, *doc_next; /* of the same document */
-    uint32_t round;                    /* the last whole answer that named it */
+    /* Fires early if the holder has renewed since; it is then set again. */
+    struct expiry_node expiry;
+    uint64_t renewals;         /* holder->renewals at the time when the entry was learned */
+    struct entry *prev, *next; /* links in the holder's list, or in the list of withdrawn entries */
+    struct entry *doc_prev, *doc_next; /* links in the document's list */
+    uint32_t round; /* holder->round of the last full answer that named this entry */
     bool first_hand;
     bool withdrawn;
 };
 
 struct own_entry {
-    struct entry entry; /* first */
+    struct entry entry; /* must be the first member, since pointers to it are cast */
     struct change own;
 };
 
 struct rfc_table {
     struct hash_set documents, editions, holders, entries;
-    struct rfc_document **order; /* ascending, but for new ones at the end; NULL where one went */
+    /* The documents by number, with new ones unsorted at the end; NULL where one was removed. */
+    struct rfc_document **order;
     size_t order_count, order_cap;
     bool is_ordered;
 };
@@ -75,19 +77,20 @@ void rfc_table_init(struct rfc_table *t);
 /* Frees everything, entries included. */
 void rfc_table_fini(struct rfc_table *t);
 
-/* NULL: the holder never had that document. */
+/* Finds a holder's entry for a document. NULL: the holder never had that document. */
 struct entry *rfc_table_entry(const struct rfc_table *t, struct rfc_document *d,
                               struct rfc_holder *h);
 
 /*
  * Finds or makes the row's entry, with document, holder (NULL for an own one) and edition. A new
- * one is withdrawn, and only in the table's lists. DI_NOMEM: nothing is changed.
+ * entry starts as withdrawn, and is only in the table's lists. *is_other: the edition or title has
+ * changed. DI_NOMEM: nothing is changed.
  */
 enum di_err rfc_table_put(struct rfc_table *t, const struct rfc_entry *row, struct entry **out,
                           bool *is_other) DI_MUST_CHECK;
 /* Frees an entry that is only in the table's lists, with parts that no other entry refers to. */
 void rfc_table_remove(struct rfc_table *t, struct entry *e);
-/* Makes order ascending, without holes. */
+/* Sorts t->order by number, and closes its holes. */
 void rfc_table_sort(struct rfc_table *t);
 
 #endif

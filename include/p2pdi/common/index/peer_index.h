@@ -23,7 +23,7 @@
 #define PEER_WINDOW_S (INT64_C(30) * 24 * 3600)
 #define PEER_NAME_SIZE 64
 #define PEER_VERSION_SIZE 32
-#define PEER_STAMPS_MAX 256 /* that a stored record may have; we keep one for each day */
+#define PEER_STAMPS_MAX 256 /* the most stamps in a stored record; we keep one for each day */
 
 struct peer_index;
 
@@ -33,33 +33,37 @@ struct peer_stamp {
     uint32_t count;
 };
 
-/* A record as others see it: a copy. */
+/* A copy of a peer's record, for callers. */
 struct peer_record {
     uint32_t peer;        /* public id, from 1, stable for a cookie */
     struct sha256 cookie; /* digest of the cookie's decimal text; never shown */
-    struct addr addr;     /* host the registration came from; port announced */
+    struct addr addr;     /* the host that the registration came from, and the announced port */
     bool active;
-    bool dead;                 /* active, but it has ended without leaving */
-    bool reachable;            /* the RS could connect to that address. Not stored */
-    bool was_reached;          /* the same, also before the RS restarted */
-    bool on_all_interfaces;    /* it listens on all addresses of the RS's machine. Not stored */
-    uint32_t ttl_s;            /* left, 1 to 7200; 0 if inactive */
-    int64_t expires_us;        /* monotonic; only while active */
-    uint32_t registrations;    /* in the last 30 days */
+    bool dead;              /* still registered, but the peer has ended without LEAVE */
+    bool reachable;         /* the RS could connect to that address. Not stored */
+    bool was_reached;       /* like `reachable`, but it survives a restart of the RS */
+    bool on_all_interfaces; /* the peer listens on all addresses of the RS's machine. Not stored */
+    uint32_t ttl_s;         /* remaining seconds, 1 to 7200; 0 if inactive */
+    int64_t expires_us;     /* monotonic; only while active */
+    uint32_t registrations; /* in the last 30 days */
     int64_t last_registered_s; /* wall clock */
-    int64_t ends_s;            /* only from the store: when it left or runs out, wall clock */
+    int64_t ends_s; /* wall clock: when the peer left or expires; only the store sets it */
     char name[PEER_NAME_SIZE]; /* Host as sent, cleaned: display only */
     char os[PEER_NAME_SIZE];
-    char version[PEER_VERSION_SIZE]; /* of its program; empty: unknown. Not stored */
-    /* At most one is not NULL (peer_index_set_holds). Valid until the index changes. */
+    char version[PEER_VERSION_SIZE]; /* the peer's program version; empty: unknown. Not stored */
+    /*
+     * The RFCs that the peer says it holds. At most one is not NULL (peer_index_set_holds). Valid
+     * until the index changes.
+     */
     char *holds, *holds_on_request;
-    uint64_t tunnel_tag; /* these two: see peer_index_set_tunnel. Not stored */
+    uint64_t tunnel_tag; /* set with rtt_us by peer_index_set_tunnel; 0: no tunnels. Not stored */
     uint32_t rtt_us;
 };
 
 /*
- * run: a random number for versions of this process. With more than records_max the record is
- * dropped that has been inactive for longest; DI_LIMIT if all are active.
+ * Makes an empty registry. run: a random number that marks the versions of this process. Beyond
+ * records_max, a new record displaces the one that has been inactive longest, or gets DI_LIMIT if
+ * all are active.
  */
 enum di_err peer_index_new(uint64_t run, size_t records_max, struct peer_index **out) DI_MUST_CHECK;
 void peer_index_free(struct peer_index *ix);
@@ -91,8 +95,8 @@ enum di_err peer_index_register(struct peer_index *ix, const struct sha256 *cook
                                 int64_t now_us, int64_t wall_s, struct peer_record *out)
     DI_MUST_CHECK;
 /*
- * Notes which version of the program that peer runs: not a change. Of many different versions some
- * stay unknown.
+ * Notes which version of the program that peer runs. That causes no delta. If there are many
+ * different versions, some stay unknown.
  */
 void peer_index_set_version(struct peer_index *ix, const struct sha256 *cookie,
                             const char *version);
@@ -103,30 +107,33 @@ void peer_index_set_version(struct peer_index *ix, const struct sha256 *cookie,
 void peer_index_set_reachable(struct peer_index *ix, const struct sha256 *cookie,
                               const struct addr *addr, bool reachable, bool on_all_interfaces);
 /*
- * Keeps what an active peer says that it holds, until that peer registers or leaves. `holds` is from a
- * firewalled peer: a new value is a change, and the value goes when the peer is reached. `on_request` is
- * from a reached peer, and is never a change. Each kind has its own limit, beyond which nothing is kept.
+ * Keeps the list of RFCs that an active peer says it holds, until that peer registers or leaves.
+ * `holds` is from a firewalled peer: a new value appears in deltas, and is dropped when the RS
+ * reaches the peer. `on_request` is from a reachable peer, and causes no delta. Each kind has its
+ * own memory limit, beyond which nothing is kept.
  */
 void peer_index_set_holds(struct peer_index *ix, const struct sha256 *cookie, struct slice holds,
                           struct slice on_request);
 /*
- * Notes that an active peer gives through tunnels, and how far away it is. With tag 0 it does not. A new
- * tag is a change.
+ * Notes that an active peer serves through tunnels, and its round trip. tag 0: it does not serve
+ * that way. A new tag appears in deltas.
  */
 void peer_index_set_tunnel(struct peer_index *ix, const struct sha256 *cookie, uint64_t tag,
                            uint32_t rtt_us);
-/* The record with that id, if it has such a tag. DI_NOT_FOUND. */
+/* Finds the record with that peer id, if the peer serves through tunnels. DI_NOT_FOUND. */
 enum di_err peer_index_find_tunnel(struct peer_index *ix, uint32_t peer, int64_t now_us,
                                    int64_t wall_s, struct peer_record *out) DI_MUST_CHECK;
-/* Marks that peer as dead, until it registers or renews. Both count as a change. */
+/* Marks that peer as dead, until it registers or renews. Deltas show both events. */
 void peer_index_set_dead(struct peer_index *ix, const struct sha256 *cookie);
 /* The cookie of the last record that was dropped to make room, told once. false: none since. */
 bool peer_index_dropped(struct peer_index *ix, struct sha256 *cookie);
 /* LEAVE: inactive now. DI_NOT_FOUND (no such cookie); leaving twice is fine. */
 enum di_err peer_index_leave(struct peer_index *ix, const struct sha256 *cookie, int64_t now_us,
                              int64_t wall_s, struct peer_record *out) DI_MUST_CHECK;
-/* KEEP-ALIVE, PQUERY with cookie: TTL 7200 if active; not a change. DI_NOT_FOUND (no such cookie),
- * DI_CLOSED (inactive; *out is filled). */
+/*
+ * Resets an active record's TTL to 7200, for KEEP-ALIVE or a PQUERY with a cookie. The new TTL
+ * causes no delta. DI_NOT_FOUND (no such cookie), DI_CLOSED (inactive; *out is filled).
+ */
 enum di_err peer_index_renew(struct peer_index *ix, const struct sha256 *cookie, int64_t now_us,
                              int64_t wall_s, struct peer_record *out) DI_MUST_CHECK;
 /*
@@ -165,7 +172,7 @@ bool peer_index_walk_since(struct peer_index *ix, struct slice version, int64_t 
                            void *arg);
 /*
  * Visits a fair random sample, chosen by seed, of at most n active records other than `but` (a peer
- * id; 0: none). Dead ones only fill the places that the living leave.
+ * id; 0: none). Dead peers are included only if there are too few live ones.
  */
 void peer_index_sample(struct peer_index *ix, size_t n, uint32_t but, uint64_t seed, int64_t now_us,
                        int64_t wall_s, bool (*visit)(void *arg, const struct peer_record *r),

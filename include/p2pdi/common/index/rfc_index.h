@@ -22,35 +22,35 @@
 
 #define RFC_TTL_S 7200
 #define RFC_TITLE_SIZE 256
-#define RFC_HOLDER_ENTRIES_MAX 100000 /* ten times what there is */
+#define RFC_HOLDER_ENTRIES_MAX 100000 /* about ten times the number of published RFCs */
 
 struct rfc_index;
 
 /* One row, as a copy or as seen by visitors (then title is valid during the call only). */
 struct rfc_entry {
     uint32_t rfc;   /* not 0 */
-    uint32_t ttl_s; /* own: 7200 */
+    uint32_t ttl_s; /* always 7200 for this peer's own documents */
     RFC_FACTS;
     struct addr holder;
     bool own;          /* held by this peer: holder is not set, never ages */
-    bool withdrawn;    /* only in deltas: it is gone, ttl_s is 0 */
+    bool withdrawn;    /* only in deltas: the entry was removed, and ttl_s is 0 */
     const char *title; /* copied on the way in; clean UTF-8, shorter than RFC_TITLE_SIZE */
 };
 
-/* entries_max bounds learned entries. At most half of them may be second-hand. */
+/*
+ * Makes an empty index. entries_max limits the entries learned from other peers. At most half of
+ * these may be second-hand: told by a peer other than the holder.
+ */
 enum di_err rfc_index_new(uint64_t run, size_t entries_max, struct rfc_index **out) DI_MUST_CHECK;
 void rfc_index_free(struct rfc_index *ix);
 
-/*
- * The documents that this peer holds: adds or replaces one by its number, and withdraws it.
- * DI_INVALID (number 0), DI_NOMEM.
- */
+/* Adds or replaces a document that this peer holds. DI_INVALID (number 0), DI_NOMEM. */
 enum di_err rfc_index_own_put(struct rfc_index *ix, const struct rfc_entry *row) DI_MUST_CHECK;
 void rfc_index_own_drop(struct rfc_index *ix, uint32_t rfc);
 
 /*
- * One row from another peer: first-hand if it is about that peer itself. It ages from the given TTL
- * (at most 7200). withdrawn or ttl_s 0 takes the entry out.
+ * Merges one row from another peer. The row is first-hand if it is about that peer itself. It ages
+ * from the given TTL (at most 7200). withdrawn or ttl_s 0 takes the entry out.
  *
  * A first-hand row replaces what was known of that document at that holder. A second-hand one does
  * so only with a longer TTL, and never while any first-hand entry of the holder is known: only the
@@ -60,8 +60,8 @@ void rfc_index_own_drop(struct rfc_index *ix, uint32_t rfc);
 enum di_err rfc_index_learn(struct rfc_index *ix, const struct rfc_entry *row, bool first_hand,
                             int64_t now_us) DI_MUST_CHECK;
 /*
- * A holder's whole answer (no delta): call begin, learn each of its own rows, call end. Entries
- * that were not named go. If the answer broke off, do not call end.
+ * Call these before and after learning the rows of a holder's full answer (no delta). The end drops
+ * the holder's entries that the answer did not name, so omit it if the answer broke off.
  */
 void rfc_index_full_begin(struct rfc_index *ix, const struct addr *holder);
 void rfc_index_full_end(struct rfc_index *ix, const struct addr *holder);
@@ -70,15 +70,16 @@ void rfc_index_full_end(struct rfc_index *ix, const struct addr *holder);
  * at 7200 again. For a delta call it before or after the rows.
  */
 void rfc_index_renew(struct rfc_index *ix, const struct addr *holder, int64_t now_us);
-/* The holder left or is shunned: its entries go. */
+/* Drops all entries of a holder that has left or is avoided. */
 void rfc_index_drop_holder(struct rfc_index *ix, const struct addr *holder);
-/* Drops what ran out by now. */
+/* Drops the entries that have expired. */
 void rfc_index_expire(struct rfc_index *ix, int64_t now_us);
 
 size_t rfc_index_documents(const struct rfc_index *ix); /* distinct numbers */
-size_t rfc_index_entries(const struct rfc_index *ix);   /* own and learned */
+size_t rfc_index_entries(const struct rfc_index *ix);   /* counts own and learned entries */
 size_t rfc_index_owned(const struct rfc_index *ix);
-bool rfc_index_has_own(const struct rfc_index *ix, uint32_t rfc); /* as text */
+/* Does this peer hold the RFC as text?. */
+bool rfc_index_has_own(const struct rfc_index *ix, uint32_t rfc);
 /*
  * Does that holder have that edition (size, SHA-256) of that number? Ask this before acting on a
  * second-hand row, which may have been ignored because the holder itself says otherwise.
@@ -86,15 +87,19 @@ bool rfc_index_has_own(const struct rfc_index *ix, uint32_t rfc); /* as text */
 bool rfc_index_knows(const struct rfc_index *ix, const struct rfc_entry *row);
 
 /*
- * RFC_SCOPE_OWN has also what this peer holds only as PDF, HTML or XML (format is not 0). ttl_s is 0
- * there, so that other peers do not try to download it. RFC_SCOPE_SCREEN has the rows of both; its
- * version is that of RFC_SCOPE_ALL.
+ * Which rows to list. RFC_SCOPE_ALL has own and learned texts. RFC_SCOPE_OWN has own documents,
+ * also those held only as PDF, HTML or XML (format is not 0). These have ttl_s 0, so that other
+ * peers do not try to download them. RFC_SCOPE_SCREEN has the rows of both; its version is that of
+ * RFC_SCOPE_ALL.
  */
 enum rfc_scope { RFC_SCOPE_ALL, RFC_SCOPE_OWN, RFC_SCOPE_SCREEN };
-/* The version of that scope, which is unknown in the other one. */
+/*
+ * Writes the current version of a scope. RFC_SCOPE_OWN and RFC_SCOPE_ALL do not accept each other's
+ * versions.
+ */
 void rfc_index_version(const struct rfc_index *ix, enum rfc_scope scope,
                        char out[CHANGES_VERSION_SIZE]);
-/* All rows in ascending order of number, own before learned; until visit returns false. */
+/* Visits all rows in ascending order of number, own before learned; until visit returns false. */
 void rfc_index_walk(struct rfc_index *ix, enum rfc_scope scope, int64_t now_us,
                     bool (*visit)(void *arg, const struct rfc_entry *e), void *arg);
 /*
@@ -104,7 +109,7 @@ void rfc_index_walk(struct rfc_index *ix, enum rfc_scope scope, int64_t now_us,
 bool rfc_index_walk_since(struct rfc_index *ix, enum rfc_scope scope, struct slice version,
                           int64_t now_us, bool (*visit)(void *arg, const struct rfc_entry *e),
                           void *arg);
-/* The rows of one number (own first). */
+/* Visits the rows of one RFC, this peer's own row first. */
 void rfc_index_find(struct rfc_index *ix, uint32_t rfc, int64_t now_us,
                     bool (*visit)(void *arg, const struct rfc_entry *e), void *arg);
 
