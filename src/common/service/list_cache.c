@@ -1,8 +1,8 @@
 /*
- * The ready lists of a server (list_cache.h). Any thread.
+ * Caches the lists that a server sends to many clients. Any thread.
  *
- * Whole lists and deltas of each kind have a shelf of their own, so that a short delta does not
- * wait until a long list is written.
+ * Whole lists and deltas of each kind have their own group of cache slots, called a shelf, so that
+ * a short delta does not wait until a long list is written.
  */
 #include "p2pdi/common/service/list_cache.h"
 
@@ -12,7 +12,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Nearly all clients that wait have the same version, and a server has few addresses. */
+/*
+ * Few cache slots suffice: nearly all long polls name the same version, and a server has few
+ * addresses.
+ */
 #define SHELF_PLACES 8
 #define SHELVES ((size_t)2 * LIST_KINDS_MAX)
 #define TEXT_MAX ((size_t)256 << 20)
@@ -21,16 +24,16 @@
 
 struct list_place {
     struct list_key key;
-    struct service_page *page; /* NULL: free */
-    int64_t begun_us;          /* when writing it began; 0: free */
+    struct service_page *page; /* NULL: this cache slot is free */
+    int64_t begun_us;          /* when writing the list began; 0 in a free slot */
     int64_t until_us;
 };
 
 struct shelf {
     bool is_writing;
     struct list_place place[SHELF_PLACES];
-    _Atomic(uint64_t)
-        alive; /* bytes of all whole lists that are kept or being read, uncompressed */
+    /* Uncompressed bytes of all whole lists that are cached or still being read. */
+    _Atomic(uint64_t) alive;
 };
 
 struct list_cache {
@@ -40,7 +43,7 @@ struct list_cache {
 
     struct lock lock;
     struct cond written;
-    /* guarded by lock, but for alive */
+    /* `lock` guards what follows, except each shelf's atomic `alive`. */
     struct shelf shelf[SHELVES];
     bool is_writing_huge;
 };
@@ -116,7 +119,10 @@ static int64_t life_us(enum list_life life, int64_t took_us)
     return LIFE_US;
 }
 
-/* In the place of the one before it, or else of the oldest. Returns the page that was there. */
+/*
+ * Caches a list in place of the one with the same key, or else of the oldest. Returns the displaced
+ * page.
+ */
 static struct service_page *put_locked(struct list_cache *c, const struct list_place *new)
 {
     struct list_place *to = find_locked(c, &new->key);
@@ -162,7 +168,7 @@ enum di_err list_cache_get(struct list_cache *c, const struct list_key *key, int
         struct list_place *p = find_locked(c, key);
         bool *is_writing = life == LIST_HUGE ? &c->is_writing_huge : &s->is_writing;
         bool write = !*is_writing;
-        /* Then the newest has to do. */
+        /* If no list may be written, the cached one is served even if it is stale. */
         bool is_barred = is_full_locked(c, s) || (*is_writing && life == LIST_HUGE);
         *out = p != NULL && (is_barred || is_good(p, life, version, asked_us))
                    ? service_page_ref(p->page)

@@ -1,4 +1,4 @@
-/* Sends answers and traces them. Worker threads; what is parked is answered by any thread. */
+/* Sends answers and traces them. Worker threads; any thread may answer a parked connection. */
 #include "p2pdi/common/service/service.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -59,7 +59,8 @@ void service_trace_broken(struct service_tracer *t, const struct addr *remote, s
     const size_t len = bytes.n < WIRE_HEAD_MAX ? bytes.n : WIRE_HEAD_MAX;
     struct slice rest = {bytes.p, len};
     for (bool has_begun = false; rest.n > 0;) {
-        const bool is_empty = slice_split(rest, '\n', &rest).n <= 1; /* but for its CR */
+        /* An empty line still has its CR. */
+        const bool is_empty = slice_split(rest, '\n', &rest).n <= 1;
         if (is_empty && has_begun)
             break;
         has_begun = !is_empty;
@@ -79,7 +80,7 @@ void service_tell(struct service_tracer *t, struct service_exchange x)
 
 /* ---- answers --------------------------------------------------------------------------------- */
 
-/* Each thread formats it once a second. */
+/* Appends the field Date. Each thread formats the date only once a second. */
 static void append_date(struct buf *head)
 {
     static _Thread_local char date[TEXT_HTTP_DATE_SIZE];
@@ -101,7 +102,7 @@ void service_head_begin(struct buf *head, const struct wire_request *r, int stat
         wire_head_field(head, "Connection", "close");
     else if (r->form == WIRE_HTTP && r->http_minor == 0)
         wire_head_field(head, "Connection", "keep-alive");
-    if (r->varies) /* in one field, since some clients read no second one */
+    if (r->varies) /* one Vary names both, since some clients ignore a second Vary */
         wire_head_field(head, "Vary", "Accept, Accept-Encoding");
 }
 
@@ -205,7 +206,7 @@ void service_error_format(struct buf *out, const struct wire_request *r,
     if (r->form != WIRE_LINE) {
         service_head_begin(out, r, fault->status);
         wire_error_end(out, r->form, fault, r->method != WIRE_HTTP_HEAD);
-    } else if (r->method != WIRE_GET_RFC) { /* the client would save it as the document */
+    } else if (r->method != WIRE_GET_RFC) { /* a one-line client would save the error as an RFC */
         wire_error_format(out, r->form, fault);
     }
 }
@@ -226,7 +227,7 @@ void service_send_error(struct service_request *q, int status, const char *text)
         net_conn_close_after(q->conn);
 }
 
-/* What the client is told: 503 if that passes, else 500, unless the role says more. */
+/* Chooses the answer to an error: 503 if it is temporary, else 500. role->fault may change it. */
 static void find_fault(const struct service *s, enum di_err err, struct wire_fault *fault)
 {
     if (err == DI_BUSY || err == DI_LIMIT)

@@ -1,4 +1,7 @@
-/* The server's start and end, and what net asks of it. Listener and worker threads. */
+/*
+ * Starts and stops a server, and parses, checks and dispatches its requests. Listener and worker
+ * threads.
+ */
 #include "p2pdi/common/service/service.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -60,7 +63,7 @@ static void tell_screens(const struct service_request *q, bool understood)
     struct addr remote = *net_conn_remote(q->conn);
 
     remote.port = q->wire->has_port ? q->wire->port : 0;
-    /* Another request that waits is served again, and told then. */
+    /* A parked request other than a long poll is served again later, and reported then. */
     if (understood && s->tracer != NULL && (is_poll || !q->waits))
         service_tell(s->tracer, (struct service_exchange){.is_received = true,
                                                           .remote = remote,
@@ -84,7 +87,8 @@ static void on_message(void *ctx, struct net_conn *c, const char *message, size_
 
     service_trace(s->tracer, true, net_conn_remote(c), message, len, NULL, 0);
     int status = wire_any_parse(message, len, &wire, &fault);
-    if (status == 0 && wire.method == WIRE_METHOD_COUNT) { /* CLOSE CONNECTION */
+    /* The one-line form's CLOSE CONNECTION. */
+    if (status == 0 && wire.method == WIRE_METHOD_COUNT) {
         net_conn_close_after(c);
         return;
     }
@@ -165,5 +169,5 @@ void service_fini(struct service *s)
 {
     net_server_free(s->server);
     waiters_free(s->waiters);
-    list_cache_free(s->lists); /* after the answers that have its pages */
+    list_cache_free(s->lists); /* last, since queued answers refer to the cache's pages */
 }

@@ -9,8 +9,9 @@
 
 #include <stdlib.h>
 
-#define ENCODED_MIN 1280            /* a shorter text is one packet either way */
-#define LONG_TEXT ((size_t)4 << 20) /* takes longer to compress than a worker may wait */
+#define ENCODED_MIN 1280 /* a shorter text fits one packet even without compression */
+/* Such a text takes longer to compress than a worker may wait. */
+#define LONG_TEXT ((size_t)4 << 20)
 
 struct service_page {
     _Atomic(unsigned) refs;

@@ -1,5 +1,5 @@
 /*
- * Long polls: which parked connections wait for news, and until when. Workers add; only the
+ * Long polls: which parked connections wait for changes, and until when. Workers add; only the
  * listener thread visits and drops.
  */
 #include "p2pdi/common/service/waiters.h"
@@ -17,9 +17,9 @@ struct waiter {
 };
 
 struct waiters {
-    _Atomic(size_t) count; /* includes the one that is being visited */
+    _Atomic(size_t) count; /* waiting requests, including the one that is being visited */
     struct lock lock;      /* guards all below */
-    struct waiter *at;     /* by the connection's slot; grows with the slots that wait */
+    struct waiter *at;     /* indexed by the connection's slot; grows on demand */
     size_t used, cap;
 };
 

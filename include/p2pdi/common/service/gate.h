@@ -8,17 +8,21 @@
 #include "p2pdi/common/server/server.h"
 #include "p2pdi/common/wire/message.h"
 
-/* Who gets answers over plain HTTP. /metrics tells it by these numbers. */
+/* Which clients get answers over plain HTTP. /metrics shows the setting as these numbers. */
 enum gate_web { GATE_WEB_ALL, GATE_WEB_LOCAL, GATE_WEB_OFF };
 
-/* GATE_WEB_ALL at first. Main thread, before a server starts. */
+/*
+ * Sets which clients get web pages; GATE_WEB_ALL by default. Main thread, before a server starts.
+ */
 void gate_set_web(enum gate_web web);
-/* Any thread. */
+/* Returns which clients get web pages. Any thread. */
 enum gate_web gate_web(void);
 
-/* Worker. Returns the text of the 403 that this request gets; NULL: it is answered. */
+/* Returns the text of the 403 for this request, or NULL if it is allowed. Worker thread. */
 const char *gate_refusal(const struct net_conn *c, const struct wire_request *r);
-/* Worker. Does the request come from a browser of this machine, as GATE_WEB_LOCAL demands? */
+/*
+ * Does the request come from a browser of this machine, as GATE_WEB_LOCAL demands? Worker thread.
+ */
 bool gate_is_local(const struct net_conn *c, const struct wire_request *r);
 /* Appends the gauge that tells who gets pages from a server that listens at that address. */
 void gate_format_prometheus(struct buf *out, const char *role, const struct addr *listens);

@@ -1,10 +1,10 @@
 /*
- * Lists that many clients ask for. Each is written once and then shared by all of them, however
- * slowly they read, until what it lists has changed.
+ * Caches the lists that many clients ask for. Each is written once and then shared by all of them,
+ * however slowly they read, until what it lists has changed.
  *
- * The server says in a struct list_source what there is to list. Clients that wait for news (long
- * polls) get their answer from here, too: what changed since a version is written once for all of
- * them.
+ * The server says in a struct list_source what there is to list. Clients that wait for changes
+ * (long polls) get their answer from here, too: what changed since a version is written once for
+ * all of them.
  */
 #ifndef P2PDI_SERVICE_LIST_CACHE_H
 #define P2PDI_SERVICE_LIST_CACHE_H
@@ -15,8 +15,8 @@
 #define LIST_KINDS_MAX 6
 
 struct list_key {
-    unsigned kind;                 /* the source's: rows, JSON, a page; below LIST_KINDS_MAX */
-    struct addr local;             /* our address, if the text has it; else all zero */
+    unsigned kind;     /* the source's number for rows, JSON or a page; below LIST_KINDS_MAX */
+    struct addr local; /* our own address, if the list contains it; else all zero */
     char since[PAGE_VERSION_SIZE]; /* list what changed after this version; empty: everything */
 };
 
@@ -26,9 +26,9 @@ enum list_life {
     LIST_AGES,  /* until the next change, but at most a second: it has TTLs, which run down */
     LIST_LONG,  /* for a second, whatever changes */
     /*
-     * It takes seconds to write. One such list is written at a time. A caller that asks meanwhile
-     * gets the one before it, or DI_BUSY. Served for ten times as long as writing took, and at
-     * least for a second.
+     * The list takes seconds to write. One such list is written at a time. A caller that asks
+     * meanwhile gets the previous list, or DI_BUSY. Served for ten times as long as writing took,
+     * and at least for a second.
      */
     LIST_HUGE
 };
@@ -48,18 +48,18 @@ struct list_source {
 struct list_cache;
 
 /*
- * held_max: when clients are still reading so many bytes of older lists of one kind, no further one
- * is written. source and ctx outlive the cache.
+ * Makes a cache. While clients still read held_max bytes of outdated lists of one kind, no new list
+ * of that kind is written. source and ctx must outlive the cache.
  */
 enum di_err list_cache_new(const struct list_source *source, void *ctx, uint64_t held_max,
                            struct list_cache **out) DI_MUST_CHECK;
-/* After the last page of it is unreferenced. NULL is fine. */
+/* Frees the cache, after callers have released all its pages. NULL is fine. */
 void list_cache_free(struct list_cache *c);
 /*
- * A reference to the list. One whose writing began after asked_us (clock_mono_us) will do in any
- * case, so that all long polls answered in one round share a list. Waits while another thread
- * writes a list of that kind, unless it is LIST_HUGE. DI_BUSY: none can be written at the moment,
- * and there is no older one. DI_NOMEM, or what the source's write returns.
+ * Returns a reference to the list. A list whose writing began after asked_us (clock_mono_us) always
+ * counts as fresh, so that all long polls answered in one round share a list. Waits while another
+ * thread writes a list of that kind, unless it is LIST_HUGE. DI_BUSY: none can be written at the
+ * moment, and there is no older one. DI_NOMEM, or what the source's write returns.
  */
 enum di_err list_cache_get(struct list_cache *c, const struct list_key *key, int64_t asked_us,
                            struct service_page **out) DI_MUST_CHECK;

@@ -19,18 +19,18 @@ struct service_request {
     struct service *service;
     struct net_conn *conn;
     struct wire_request *wire;
-    struct slice message; /* as it came */
+    struct slice message; /* the request's raw bytes */
     int64_t now_us;
-    /* For screens: which peer sent it (0: unknown), how it was answered. */
+    /* For the dashboards: the id of the sending peer (0: unknown), and the answer's status. */
     uint32_t peer;
     int status;
-    bool waits; /* service_wait has parked it */
+    bool waits; /* service_wait has parked the request */
 };
 
-/* In what the two servers differ. */
+/* What differs between the server of a peer and that of the RS. */
 struct service_role {
-    const char *name; /* "peer" or "rs": of the threads, and in metrics */
-    /* By method. NULL: only the other server answers it, and the client is told so. */
+    const char *name; /* "peer" or "rs": names the threads, and labels the metrics */
+    /* The handler of each method. NULL: the client gets 405, with the text `elsewhere`. */
     void (*handler[WIRE_METHOD_COUNT])(struct service_request *q);
     const char *elsewhere;
     /*
@@ -38,23 +38,26 @@ struct service_role {
      * NULL.
      */
     void (*fault)(struct wire_fault *fault, enum di_err err);
-    /* Worker, after each request but a good poll; understood: its method is known. May be NULL. */
+    /*
+     * A worker calls this after each request, except a successful long poll. understood: the
+     * request could be parsed. May be NULL.
+     */
     void (*served)(const struct service_request *q, bool understood);
-    /* Listener, once a second and after net_server_wake. May be NULL. */
+    /* The listener calls this once a second and after net_server_wake. May be NULL. */
     void (*tick)(struct service *s, int64_t now_us);
     /*
-     * Listener, after that: answers a request that waits, if there is news or its time is over
-     * (expired). False: it waits on. A list whose writing began after round_us will do for all
-     * requests of this round.
+     * The listener calls this after `tick`, for each waiting long poll. It answers if something has
+     * changed or the poll has expired. false: the poll keeps waiting. All polls of this round may
+     * share a list whose writing began after round_us.
      */
     bool (*answer_poll)(struct service *s, struct net_token token, const void *request,
                         bool expired, int64_t round_us);
-    int list_level; /* at which whole lists are compressed with zstd */
+    int list_level; /* the zstd level for whole lists */
 };
 
 struct service {
     const struct service_role *role;
-    void *owner; /* struct rs, struct serve */
+    void *owner; /* points to a struct rs or a struct serve */
     struct stats_counters *stats;
     struct service_tracer *tracer;
     bool is_plain; /* nothing is sent compressed */
@@ -64,14 +67,14 @@ struct service {
 };
 
 /*
- * Fills in lists and waiters; the caller has set what stands above them. Afterwards call
+ * Makes s->lists and s->waiters; the caller has set the fields before these. Afterwards call
  * service_fini, also after an error.
  */
 enum di_err service_init(struct service *s, const struct list_source *lists) DI_MUST_CHECK;
-/* Listens. cfg: what the role does not say. why gets a sentence on failure. */
+/* Starts listening. Sets cfg.name and cfg.message_max itself. why gets a sentence on failure. */
 enum di_err service_start(struct service *s, struct net_server_config cfg, char why[DI_WHY_SIZE])
     DI_MUST_CHECK;
-/* Accepts no more connections. Answers that are being sent have so long to end. */
+/* Accepts no more connections. Answers that are being sent get grace_us to finish. */
 void service_stop(struct service *s, int64_t grace_us);
 void service_fini(struct service *s);
 
@@ -81,7 +84,7 @@ void service_refuse(void *ctx, enum net_refusal why, const char *data, size_t le
 
 /* ---- traces ---------------------------------------------------------------------------------- */
 
-/* A request and what came of it. */
+/* A request and its outcome. */
 struct service_exchange {
     bool is_received;
     struct addr remote; /* where the other side listens; port 0: it did not say */
@@ -97,16 +100,18 @@ struct service_tracer {
                   size_t len);
     void *arg;
     struct lock lock; /* held during the callback, so that it is called once at a time */
-    /* For a screen's log; NULL: nobody looks. Several threads may call it at once. */
+    /*
+     * Reports each exchange to a dashboard's log; may be NULL. Several threads may call it at once.
+     */
     _Atomic(void (*)(void *watcher, const struct service_exchange *x)) watch;
     _Atomic(void *) watcher;
     _Atomic(uint64_t) polls; /* automatic requests for changes, sent or received */
 };
-/* Any thread. Tells the watcher of the exchange. Only counts a poll. */
+/* Reports the exchange to t->watch. A long poll is only counted. Any thread. */
 void service_tell(struct service_tracer *t, struct service_exchange x);
 /* Traces a received head that cannot be framed, up to its empty line. t may be NULL. */
 void service_trace_broken(struct service_tracer *t, const struct addr *remote, struct slice bytes);
-/* Any thread. A message: its head and its body (may be NULL). t may be NULL, too. */
+/* Traces a message's head and body. body and t may be NULL. Any thread. */
 void service_trace(struct service_tracer *t, bool received, const struct addr *remote,
                    const char *head, size_t head_len, const char *body, size_t body_len);
 
@@ -114,19 +119,23 @@ void service_trace(struct service_tracer *t, bool received, const struct addr *r
 
 /* What follows the head of an answer. */
 struct service_body {
-    struct service_page *page;         /* NULL: nothing */
-    struct slice part[NET_SHARED_MAX]; /* of the page, or its compressed form */
-    bool is_coded;                     /* then traces show the page's text */
+    struct service_page *page; /* NULL: the answer has no body */
+    /* The bytes to send, within the page's text or its compressed form. */
+    struct slice part[NET_SHARED_MAX];
+    bool is_coded; /* the parts are compressed, so traces show the page's text instead */
 };
-/* The coding in which an HTTP client gets a page, and a peer a list. */
+/* Chooses the content coding for a page or list, by what the request accepts. */
 enum coding service_coding(const struct wire_request *r);
-/* The whole page in coding *c, or plain, and *c says so (service_page_coded). */
+/*
+ * Returns the whole page as a body in coding *c. If the page stays uncompressed
+ * (service_page_coded), sets *c to CODING_IDENTITY.
+ */
 struct service_body service_encode(const struct service *s, struct service_page *page,
                                    enum coding *c);
 
 /*
- * Begins the head of an answer to r, at once or over HTTP: the status line, Date over HTTP, and
- * Connection. End it with wire_head_end.
+ * Begins the head of an answer to r, unless r is a parked framed request: the status line, Date
+ * over HTTP, and Connection. End it with wire_head_end.
  */
 void service_head_begin(struct buf *head, const struct wire_request *r, int status);
 /* Appends Content-Encoding and, over HTTP, Vary. */
@@ -135,7 +144,7 @@ void service_coding_fields(struct buf *head, enum wire_form form, enum coding c)
 void service_error_format(struct buf *out, const struct wire_request *r,
                           const struct wire_fault *fault);
 
-/* These are for workers. */
+/* Only worker threads call the following functions. */
 
 /* Answers with head, whose memory it takes, and body (may be NULL). */
 void service_send(struct service_request *q, struct buf *head, const struct service_body *body);
@@ -164,12 +173,12 @@ void service_send_redirect(struct service_request *q, const char *location);
 /* A list that HTTP clients find at a path. */
 struct service_path {
     const char *path;
-    unsigned kind; /* struct list_key */
+    unsigned kind; /* the list's `kind` in struct list_key */
     const char *type;
 };
 /*
- * Answers an HTTP GET or HEAD of one of these lists, written for clients at local, of /metrics,
- * or of a file that pages use.
+ * Answers an HTTP GET or HEAD of a list in `paths`, of /metrics, or of a file that pages use.
+ * local: our own address, for lists that contain it.
  */
 void service_send_path(struct service_request *q, const struct service_path *paths, size_t count,
                        const struct addr *local);
@@ -185,10 +194,10 @@ void service_answer_failure(struct service *s, struct net_token token, const str
                             enum di_err err);
 
 /*
- * Worker. Parks the connection for at most wait_us, until role->answer_poll answers the request, of
- * which it keeps a copy. Answers with 503 if too many wait. False: no memory, and nothing is done.
- * Look for news again afterwards, and call net_server_wake if there is some: it may have come
- * before the request was added.
+ * Worker thread. Parks the connection for at most wait_us, until role->answer_poll answers the
+ * request, of which it keeps a copy. Answers with 503 if too many wait. False: no memory, and
+ * nothing is done. Check for changes again afterwards, and call net_server_wake if there are any:
+ * they may have come before the request was added.
  */
 bool service_wait(struct service_request *q, int64_t wait_us, const void *request, size_t size);
 

@@ -12,40 +12,43 @@
 
 #define PAGE_VERSION_SIZE 40
 
-/* Reference-counted; immutable. Any thread. */
+/* A shared body. It is reference-counted and immutable. Any thread. */
 struct service_page;
 
-/* What the writer of a list says about it. Constant once other threads have the page. */
+/* A page's metadata, which its writer fills in. Constant once other threads have the page. */
 struct page_about {
-    char version[PAGE_VERSION_SIZE]; /* of what it lists: the answer's Index-Version */
-    bool delta;                      /* it has only what changed since an earlier version */
-    bool has_only_numbers;           /* of the documents, in place of a delta's rows */
-    size_t count;                    /* rows */
+    char version[PAGE_VERSION_SIZE]; /* the version of the listed data, sent as Index-Version */
+    bool delta;                      /* the list has only what changed since an earlier version */
+    bool has_only_numbers;           /* the delta has RFC numbers in place of rows */
+    size_t count;                    /* the number of rows */
     void *index; /* for the writer's own use: heap memory, freed with the page */
     bool has_tag;
-    struct sha256 tag;  /* its ETag */
-    const char *policy; /* its Content-Security-Policy; NULL: none */
-    bool is_not_found;  /* it is sent with the status 404 */
+    struct sha256 tag;  /* the page's ETag */
+    const char *policy; /* the page's Content-Security-Policy; NULL: none */
+    bool is_not_found;  /* the page is sent with the status 404 */
 };
 
-/* Gives a page with that text an ETag, and a policy (may be NULL), which outlives it. */
+/*
+ * Sets a page's ETag from its text, and its Content-Security-Policy. policy may be NULL, and must
+ * outlive the page.
+ */
 void service_page_describe(struct page_about *about, const struct buf *text, const char *policy);
 
 /*
- * Takes the memory of text, which must not have failed (buf_status), and leaves it empty. Until the
- * page is freed, *alive (may be NULL; it outlives the page) is higher by the length of the text.
- * NULL: out of memory, text is as it was.
+ * Makes a page. Takes the memory of text, which must not have failed (buf_status), and leaves it
+ * empty. Until the page is freed, *alive (may be NULL; it outlives the page) is higher by the
+ * length of the text. NULL: out of memory, text is as it was.
  */
 struct service_page *service_page_new(struct buf *text, _Atomic(uint64_t) *alive);
 struct service_page *service_page_ref(struct service_page *p);
 void service_page_unref(void *page); /* NULL is fine */
 const struct buf *service_page_text(const struct service_page *p);
-/* All zero for a page that is no list. */
+/* Returns the page's metadata, which is all zero until its writer sets it. */
 struct page_about *service_page_about(struct service_page *p);
 /*
- * The text in coding *c; the first caller compresses it. The plain text, and *c says so, if
- * compressing fails or does not pay, or if the text is long and another thread is compressing a
- * long one. Lives as long as the page.
+ * Returns the text in coding *c; the first caller compresses it. The result lives as long as the
+ * page. Returns the plain text, and sets *c to CODING_IDENTITY, if compressing fails or does not
+ * pay. So it does for a long text while another thread compresses a long text.
  */
 const struct buf *service_page_coded(struct service_page *p, enum coding *c, int level);
 

@@ -1,6 +1,6 @@
 /*
- * Long polls: requests on parked connections that wait for news or their deadline; one a
- * connection.
+ * Keeps the long polls: requests on parked connections that wait for a change or their deadline. A
+ * connection has at most one.
  */
 #ifndef P2PDI_SERVICE_WAITERS_H
 #define P2PDI_SERVICE_WAITERS_H
@@ -18,14 +18,20 @@ enum di_err waiters_new(struct waiters **out) DI_MUST_CHECK;
 void waiters_free(struct waiters *w);
 /* Any thread. Does no request wait? */
 bool waiters_is_empty(const struct waiters *w);
-/* Worker, right after net_conn_park. Takes request (heap memory), but not if it fails. DI_LIMIT. */
+/*
+ * Adds a long poll. A worker calls this right after net_conn_park. On success it takes `request`,
+ * which is heap memory. DI_LIMIT, DI_NOMEM.
+ */
 enum di_err waiters_add(struct waiters *w, struct net_token token, int64_t deadline_us,
                         void *request) DI_MUST_CHECK;
-/* Listener (dropped callback). Forgets the request of a connection that is gone. */
+/*
+ * Forgets the request of a closed connection. The listener calls this from the callback `dropped`.
+ */
 void waiters_drop(struct waiters *w, struct net_token token);
 /*
- * Listener (tick callback). Calls visit for each request that waits. True: visit has answered it
- * by net_server_answer. False: it waits on. expired: its deadline has come.
+ * Calls visit for each waiting request; expired: its deadline has come. visit returns true if it
+ * has answered by net_server_answer; else the request keeps waiting. The listener calls this from
+ * the callback `tick`.
  */
 void waiters_walk(struct waiters *w, int64_t now_us,
                   bool (*visit)(void *arg, struct net_token token, void *request, bool expired),
