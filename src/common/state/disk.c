@@ -55,7 +55,7 @@ enum di_err disk_sync(int fd, int (*how)(int fd), bool *is_unsure)
 #define WALK_DESCRIPTORS 16
 #define BLOCK_BYTES 512 /* the unit of st_blocks */
 
-/* nftw passes no argument on. */
+/* The state of disk_bytes, since nftw passes no argument to its callback. */
 static _Thread_local struct {
     const char *prefix;
     uint64_t bytes;
@@ -71,10 +71,11 @@ static int add_file(const char *path, const struct stat *st, int kind, struct FT
 
 uint64_t disk_bytes(const char *dir, const char *prefix)
 {
-    char inside[PATH_MAX + 2]; /* dir itself may be a link */
+    char inside[PATH_MAX + 2]; /* "dir/.", since dir itself may be a symbolic link */
     (void)snprintf(inside, sizeof inside, "%s/.", dir);
     sum.prefix = prefix;
     sum.bytes = 0;
-    (void)nftw(inside, add_file, WALK_DESCRIPTORS, FTW_PHYS); /* what it has seen counts */
+    /* After an error the sum is partial. */
+    (void)nftw(inside, add_file, WALK_DESCRIPTORS, FTW_PHYS);
     return sum.bytes;
 }

@@ -24,12 +24,13 @@
 #include <unistd.h>
 
 #define SLOT_BYTES ((off_t)1 << 48)
-#define HASH_BYTES 5      /* so a computer's byte lies well inside the range of a slot */
-#define IDENTITY_SIZE 320 /* the file's content is the identity of the computer in slot 1 */
-#define TURN_BYTE 4096    /* a process locks this byte for its turn */
+#define HASH_BYTES 5 /* bytes of hash in a lock's offset; few enough to stay within SLOT_BYTES */
+/* For host name and boot id; the file "hosts" has those of the computer in slot 1. */
+#define IDENTITY_SIZE 320
+#define TURN_BYTE 4096 /* a process locks this byte while it chooses a slot or a directory */
 
 static int hosts_fd = -1; /* stays open, since closing it would drop the lock */
-static bool can_write;    /* to hosts_fd */
+static bool can_write;    /* hosts_fd is open for writing */
 static unsigned own_slot = 1;
 static const char *unfit_disk;
 
@@ -106,7 +107,7 @@ static bool is_held_by_others(const char *identity, unsigned slot)
     return is_locked(start_of(slot), byte) || is_locked(byte + 1, start_of(slot + 1));
 }
 
-/* Without turns, two computers that start together could both pass over slot 1. */
+/* Without this lock, two computers that start together could both pass over slot 1. */
 void state_turn_begin(void)
 {
     const int64_t until_us = clock_mono_us() + timeout_of(WAIT_CALL);
@@ -157,12 +158,13 @@ const char *state_why_not_kept(enum di_err err)
 
 /* ---- taking a slot --------------------------------------------------------------------------- */
 
-/* Looks again after locking, so that two computers can never both succeed. */
+/* Tries to take a slot. It checks again after locking, so two computers can never both succeed. */
 static bool try_slot(const char *identity, unsigned slot)
 {
     if (is_held_by_others(identity, slot))
         return false;
-    (void)set_lock(byte_of(identity, slot), F_RDLCK); /* without locks, slot 1 seems free */
+    /* On a disk without locks this fails, and every computer takes slot 1. */
+    (void)set_lock(byte_of(identity, slot), F_RDLCK);
     if (is_held_by_others(identity, slot)) {
         (void)set_lock(byte_of(identity, slot), F_UNLCK);
         return false;
@@ -189,7 +191,10 @@ static bool take_free_slot(const char *identity)
     return false;
 }
 
-/* A computer that cannot write leaves an earlier holder's identity in the file, so this checks it. */
+/*
+ * Finds the name of the computer in slot 1. It checks the file's content against the lock, since a
+ * computer that cannot write leaves an earlier holder's identity there.
+ */
 static void name_first_holder(char out[STATE_HOST_NAME_SIZE])
 {
     char identity[IDENTITY_SIZE] = "";
@@ -258,7 +263,10 @@ enum di_err state_slot_take(const char *root, enum slot_group group, bool may_st
 
     if (snprintf(path, sizeof path, "%s/%s", root, name) >= (int)sizeof path)
         return DI_OK;
-    /* The computer that exports the directory sees a local disk, but also its clients' file. */
+    /*
+     * The computer that exports the directory sees a local disk. It uses slots once a client has
+     * written its identity.
+     */
     if (!is_remote(root) && !has_identity(path))
         return DI_OK;
     can_write = open_hosts(root, path);

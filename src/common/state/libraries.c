@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #define HOME "home"
-#define RECORD "path" /* where the library is; it is written anew on each day of use */
+#define RECORD "path" /* the file with the library's path; it is rewritten on each day of use */
 #define PREFIX "library-"
 #define NAME_SIZE (sizeof PREFIX + 32)
 #define DAY_S INT64_C(86400)
@@ -65,17 +65,17 @@ enum di_err state_library_directory(const char *root, const char *library,
     if (err != DI_OK || llabs(clock_wall_s() - changed_s(out, RECORD)) < DAY_S)
         return err;
     err = save_real_path(out, RECORD, library);
-    return access(out, F_OK) == 0 ? DI_OK
-                                  : err; /* a full disk does not keep anybody from reading */
+    /* Reading must also work if a full disk has refused the file RECORD. */
+    return access(out, F_OK) == 0 ? DI_OK : err;
 }
 
-/* ---- what is left behind --------------------------------------------------------------------- */
+/* ---- directories whose library is gone ------------------------------------------------------- */
 
 struct looking {
     const char *root, *library;
     const char *slot; /* the directory to look through (hosts.h) */
     bool is_vacant;   /* no computer holds the slot, so indexes of existing libraries count, too */
-    int64_t before_s; /* only directories that were not used since then */
+    int64_t before_s; /* visit only directories whose last use was before this time */
     left_behind_fn *visit;
     void *arg;
 };
@@ -103,7 +103,10 @@ static bool is_of_known_library(const struct looking *k, const char *directory)
     return is;
 }
 
-/* Sets l->library. A library that cannot be looked at, as on a failing disk, counts as found. */
+/*
+ * Does the library of this state directory still exist? Sets l->library. A library that cannot be
+ * looked at, as on a failing disk, counts as found.
+ */
 static bool is_found(const struct looking *k, struct left_behind *l)
 {
     char own[STATE_PATH_SIZE];
@@ -113,7 +116,10 @@ static bool is_found(const struct looking *k, struct left_behind *l)
     return err == DI_OK ? strcmp(own, l->directory) == 0 : err != DI_NOT_FOUND;
 }
 
-/* Earlier releases leave no record, but SQLite makes files in the directory whenever they read. */
+/*
+ * Returns when a directory was last used. Earlier releases write no file RECORD, but SQLite makes
+ * files in the directory whenever they read.
+ */
 static int64_t last_use_s(const char *directory)
 {
     static const char *const names[] = {".", RECORD, "cards.db", "search.db"};
@@ -156,7 +162,9 @@ void state_left_behind(const char *root, const char *library, left_behind_fn *vi
                            .arg = arg});
 }
 
-/* SQLite holds a lock on a database for as long as it is open. */
+/*
+ * Is any file in the directory locked? SQLite holds a lock on a database for as long as it is open.
+ */
 static bool is_in_use(const char *directory)
 {
     DIR *all = opendir(directory);

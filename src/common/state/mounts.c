@@ -1,4 +1,7 @@
-/* The directory "mounts" of the state: a note for each library that has a mount of its own. Any thread. */
+/*
+ * Records the mount of each library that has its own, in the state's directory "mounts". Any
+ * thread.
+ */
 #include "p2pdi/common/state/mounts.h"
 
 #include "p2pdi/common/base/sha256.h"
@@ -13,10 +16,10 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#define STEPS_MAX 64 /* links may form a circle */
+#define STEPS_MAX 64 /* limits the resolving of a path, since links may form a loop */
 #define ID_SIZE 40
 
-/* Is realpath for a path whose end may be missing, or may be a link to something that is. */
+/* Works like realpath, but the end of the path may be missing, or a dangling link. */
 static void resolve(const char *path, char out[PATH_MAX])
 {
     char head[2 * PATH_MAX], tail[PATH_MAX] = "", part[PATH_MAX];
@@ -78,7 +81,10 @@ static bool is_bound_to_itself(const char *point)
     return is;
 }
 
-/* Finds the mount on which a path lies. A sandbox's mount does not count, unless it is `kept`. */
+/*
+ * Finds the mount on which a path lies. Skips a directory that a sandbox has mounted onto itself,
+ * unless its path is `kept`.
+ */
 static void find_mount(const char *path, const char *kept, char out[PATH_MAX])
 {
     char real[PATH_MAX];
@@ -105,8 +111,8 @@ static void identify(const char *path, char out[ID_SIZE])
 }
 
 /*
- * May the note name the present mount instead? A container may have mounted the bare place of an absent
- * disk, or a folder below it. Then the note has to stay.
+ * May the present mount replace the recorded one? A container may have mounted the empty mount
+ * point of an absent disk, or a folder below it. Then the record has to stay.
  */
 static bool may_replace(const char *noted, const char *noted_id, const char *present,
                         const char *id)
@@ -132,18 +138,23 @@ bool state_mount_is_absent(const char *root, const char *library, struct absent_
     (void)snprintf(out->note, sizeof(out->note), "%s/%s", dir, name);
     if (!state_note_load(dir, name, out->point, sizeof(out->point)) || out->point[0] != '/')
         out->point[0] = '\0';
-    /* A note without an id may name a disk or a sandbox's mount. It stays as it is in a sandbox. */
+    /*
+     * A mount that was recorded without an id may be a disk or a sandbox's bind mount. Inside a
+     * sandbox that record stays unchanged.
+     */
     const bool has_id = state_note_load(dir, id_name, noted_id, sizeof(noted_id));
 
     find_mount(library, has_id ? "" : out->point, present);
     if (present[0] == '\0' || is_bound_to_itself(present))
         return false;
-    /* Both lead to the library, so the longer one is nearer to it. */
+    /*
+     * Both mount points are prefixes of the library's path, so the longer one is the inner mount.
+     */
     if (strlen(present) < strlen(out->point)) {
         identify(out->point, id);
         if (!has_id || strcmp(id, noted_id) != 0)
             return true;
-        state_note_forget(dir, name); /* a container had mounted this very directory */
+        state_note_forget(dir, name); /* the recorded mount was only a container's bind mount */
         state_note_forget(dir, id_name);
         out->point[0] = '\0';
     }

@@ -1,8 +1,8 @@
 /*
- * Tells who occupies a directory, and chooses a peer's directory by that. The occupant locks its
- * computer's byte of the empty file "process". It takes a lock of the process, not of the open file,
- * because fcntl(2) then tells others its id as they see it. A written id could outlive its process, or
- * be that of another container. Main thread.
+ * Tells which process occupies a directory, and chooses a peer's directory by that. The occupant
+ * locks its computer's byte of the empty file "process". It takes a lock of the process, not of the
+ * open file, because fcntl(2) then tells others its id as they see it. A written id could outlive
+ * its process, or be that of another container. Main thread.
  */
 #include "p2pdi/common/state/occupant.h"
 
@@ -50,7 +50,8 @@ static struct occupant find_occupant(const char *dir)
 
     if (finds_lock(fd, &own))
         found = (struct occupant){OCCUPANT_HERE, own.l_pid > 0 ? own.l_pid : 0};
-    else if (finds_lock(fd, &any)) /* without slots, another host name is that of a container */
+    /* If no other computer shares the state, the lock is that of a container here. */
+    else if (finds_lock(fd, &any))
         found.place = state_slot_own() == 0 ? OCCUPANT_HERE : OCCUPANT_ELSEWHERE;
     (void)close(fd);
     return found;
@@ -65,7 +66,8 @@ bool state_occupant_is_elsewhere(const char *dir, unsigned slot)
 {
     const struct occupant found = find_occupant(dir);
 
-    if (found.place == OCCUPANT_UNKNOWN) /* version 1.6.0 stays in its computer's slot */
+    /* Version 1.6.0 does not identify itself, but uses only its own computer's slot. */
+    if (found.place == OCCUPANT_UNKNOWN)
         return state_slot_own() != 0 && state_slot_own() != slot;
     return found.place == OCCUPANT_ELSEWHERE;
 }
@@ -80,7 +82,8 @@ enum di_err state_occupy(const char *root, const char *name, struct state_dir *o
     struct flock own = own_byte(F_WRLCK);
 
     out->process_fd = open_in(out->path, NAME, O_RDWR | O_CREAT);
-    if (out->process_fd >= 0) /* the process also works if it stays unknown */
+    /* Without the file, other processes merely cannot identify this one. */
+    if (out->process_fd >= 0)
         (void)fcntl(out->process_fd, F_SETLK, &own);
     return DI_OK;
 }
@@ -90,10 +93,10 @@ enum di_err state_occupy(const char *root, const char *name, struct state_dir *o
 /* A peer tries the directory with the highest rank, and among equals the one in the lowest slot. */
 enum peer_rank {
     RANK_MISSING,
-    RANK_ELSEWHERE, /* another computer occupies it */
+    RANK_ELSEWHERE, /* another computer occupies the directory */
     RANK_FREE,
-    RANK_OF_PEER, /* free, and not only `get` or `verify` has used it */
-    RANK_HERE     /* this computer occupies it, and must not get a second one */
+    RANK_OF_PEER, /* free, and a peer has used the directory, not only `get` or `verify` */
+    RANK_HERE     /* this computer occupies the directory, and must not get a second one */
 };
 
 static enum peer_rank rank_of(const char *slot, const char *name)
@@ -111,7 +114,10 @@ static enum peer_rank rank_of(const char *slot, const char *name)
     return access(running, F_OK) == 0 ? RANK_OF_PEER : RANK_FREE;
 }
 
-/* A new directory goes behind all others, so that it never displaces the peer's first one. */
+/*
+ * Chooses the slot of a peer's directory. A new directory gets a higher slot than all existing
+ * ones, so that it never displaces the peer's first one.
+ */
 static unsigned choose_slot(const char *root, const char *name, unsigned first)
 {
     const unsigned last = state_slot_last(root);
@@ -140,7 +146,8 @@ enum di_err state_occupy_peer(const char *root, const char *name, struct state_d
     unsigned slot = 0;
 
     state_turn_begin();
-    do { /* The choice overlooks an unknown occupant, and a directory that NFS does not list yet. */
+    /* choose_slot can miss an unidentified occupant, or a directory that NFS does not list yet. */
+    do {
         slot = choose_slot(root, name, slot + 1);
         err = state_occupy(state_slot_path(root, slot, buffer), name, out, why);
     } while (err == DI_IN_USE && slot < STATE_SLOTS_MAX &&

@@ -48,7 +48,7 @@ int state_open_file(const char *path, int flags)
     flags |= O_CLOEXEC | O_NOFOLLOW;
     if ((flags & O_CREAT) == 0 || !open_foreign_parent(path, &parent))
         return open(path, flags, 0600);
-    /* A file that was there keeps its owner: it may be a hard link to one of root's. */
+    /* An existing file keeps its owner: it may be a hard link to one of root's. */
     int fd = openat(parent.fd, parent.entry, flags | O_EXCL, 0600);
 
     if (fd >= 0)

@@ -1,4 +1,4 @@
-/* Reads and writes lists of RFCs that are still to come. Any thread, one at a time. */
+/* Reads and writes lists of RFCs that are still to be downloaded. Any thread, one at a time. */
 #include "p2pdi/common/state/queue_file.h"
 
 #include "p2pdi/common/base/array.h"
@@ -115,7 +115,7 @@ enum di_err queue_file_load(const char *dir, const char *name, struct queue_file
     if (text == NULL)
         return DI_NOMEM;
 
-    /* A NUL before the end may have cut a number, or a holder. */
+    /* Refuse a file with an early NUL, which may have cut a number or an address short. */
     const bool is_good = state_note_load(dir, name, text, size) && strlen(text) + 2 == size &&
                          parse(out, slice_of(text));
 

@@ -1,4 +1,4 @@
-/* See recent_peers.h. */
+/* Saves and loads the peers that a registration server last named. Main thread. */
 #include "p2pdi/common/state/recent_peers.h"
 
 #include "sync.h"
@@ -33,7 +33,9 @@ static void path_of(const struct recent_peers *which, char out[PATH_SIZE])
     (void)snprintf(out, PATH_SIZE, "%s/" DIRECTORY "/%.*s", which->root, DIGITS, hex);
 }
 
-/* A file may seem to be from the future: the disk can have another clock. */
+/*
+ * Is the file less than a day old? Its time may lie ahead, since the disk can have another clock.
+ */
 static bool is_recent(int dir_fd, const char *path)
 {
     struct stat st;

@@ -1,6 +1,7 @@
 /*
- * The file "running" of a peer: its library, its servers and its site, each with a NUL. It counts only
- * while it is locked. The lock is of a kind that others can test without taking it. Main thread.
+ * Lets commands find a running peer by its file "running". The file has the peer's library, servers
+ * and web address, each with a NUL. It is valid only while it is locked. The lock is of a kind that
+ * others can test without taking it. Main thread.
  */
 #include "p2pdi/common/state/state.h"
 
@@ -64,14 +65,14 @@ static time_t read_running(int root_fd, const char *peer, struct state_running *
 }
 
 struct peer_search {
-    char library[PATH_MAX]; /* the real path of the library that goes first, or "" */
+    char library[PATH_MAX]; /* the real path of the preferred library, or "" */
     bool needs_site;
-    int rank; /* of the best peer so far; 0: there is none */
+    int rank; /* the rank of the best peer so far; 0: none was found */
     time_t started;
     struct state_running *best;
 };
 
-/* Returns 0 for a peer that does not count, and more for a better one. */
+/* Ranks a running peer: higher is better, and 0 is unusable. */
 static int rank_of(const struct peer_search *s, const struct state_running *peer)
 {
     const bool has_library = strcmp(peer->library, s->library) == 0;

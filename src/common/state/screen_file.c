@@ -1,4 +1,7 @@
-/* See screen_file.h. The file is replaced as a whole, so that nobody reads half of it. */
+/*
+ * Reads and writes the dashboards' settings. The file is replaced as a whole, so that no reader
+ * sees half of it. Any thread.
+ */
 #include "p2pdi/common/state/screen_file.h"
 
 #include "sync.h"
@@ -40,7 +43,7 @@ bool screen_file_next(struct slice *text, struct slice *name, struct slice *valu
     return false;
 }
 
-/* Is it what screen_file_set writes? A file that a power cut has shortened is not. */
+/* Is the text complete and well formed? A power cut may have shortened the file. */
 static bool is_whole(struct slice text)
 {
     struct slice name, value;
@@ -85,7 +88,7 @@ enum di_err screen_file_set(const char *root, const char *name, const char *valu
 
     if (err != DI_OK)
         return err;
-    err = screen_file_read(root, &old); /* what cannot be read is replaced */
+    err = screen_file_read(root, &old); /* an unreadable file is replaced */
     rest = slice_of(err == DI_OK ? old : "");
     buf_init(&text, SIZE_MAX_BYTES);
     buf_append_str(&text, FIRST_LINE);
@@ -95,7 +98,8 @@ enum di_err screen_file_set(const char *root, const char *name, const char *valu
     if (value[0] != '\0')
         buf_printf(&text, "%s = %s\n", name, value);
     err = buf_status(&text);
-    snprintf(fresh, sizeof(fresh), "%s.%ld", path, (long)getpid()); /* others may write, too */
+    /* Each process has its own temporary file. */
+    snprintf(fresh, sizeof(fresh), "%s.%ld", path, (long)getpid());
     if (err == DI_OK) /* these settings are not worth waiting for the disk */
         err = sync_replace(path, fresh, buf_slice(&text), false);
     buf_fini(&text);

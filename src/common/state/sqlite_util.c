@@ -15,12 +15,13 @@
 #include <unistd.h>
 
 #define PATH_SIZE 4200
-#define SHARED_WAIT_MS 10000 /* while another connection recovers the log, or ends it */
+/* The busy timeout, while another connection recovers or closes the WAL. */
+#define SHARED_WAIT_MS 10000
 
 void sqlite_tune(void)
 {
     (void)sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
-    /* Or each connection and each temporary table begins by touching 20 pages of fresh memory. */
+    /* Turn off preallocation: each connection and temporary table would touch 20 fresh pages. */
     (void)sqlite3_config(SQLITE_CONFIG_PAGECACHE, NULL, 0, 0);
 }
 
@@ -117,7 +118,7 @@ static bool has_log(const char *path)
     return stat(name, &st) == 0 && st.st_size > 0;
 }
 
-/* ---- making a new one ----------------------------------------------------------------------- */
+/* ---- making a new database ------------------------------------------------------------------- */
 
 static enum di_err write_schema(sqlite3 *db, const struct sqlite_schema *schema)
 {
@@ -130,7 +131,7 @@ static enum di_err write_schema(sqlite3 *db, const struct sqlite_schema *schema)
     if (err == DI_OK)
         err = sqlite_run(db, pragmas);
     if (err == DI_OK)
-        err = sqlite_run(db, "COMMIT"); /* there is no log yet: in the file, synced */
+        err = sqlite_run(db, "COMMIT"); /* WAL is still off, so this writes to the file itself */
     return err;
 }
 
@@ -154,7 +155,8 @@ static enum di_err make_file(const char *path, const struct sqlite_schema *schem
     if (err == DI_OK)
         err = write_schema(db, schema);
     if (err == DI_OK)
-        err = sqlite_run(db, "PRAGMA journal_mode = WAL"); /* here, or it costs another journal */
+        /* Switching to WAL later would cost another journal file. */
+        err = sqlite_run(db, "PRAGMA journal_mode = WAL");
     (void)sqlite3_close_v2(db);
     if (err != DI_OK)
         (void)unlink(path);
@@ -163,7 +165,7 @@ static enum di_err make_file(const char *path, const struct sqlite_schema *schem
 
 /*
  * Makes a new file. It appears with its tables, or not at all. So an empty file, or a log without
- * its file, is damage and not a beginning.
+ * its file, means damage, not a new database.
  */
 static enum di_err make_new(const char *path, const struct sqlite_schema *schema)
 {
@@ -196,8 +198,8 @@ static enum di_err check_size(sqlite3 *db, const char *path)
 }
 
 /*
- * Does the header say that this SQLite may not write? Then a later one wrote it, or it is damaged.
- * look_at has made sure that it is not a matter of permissions.
+ * Does the header say that this SQLite may not write? Then a later version wrote the file, or the
+ * file is damaged. look_at has made sure that it is not a matter of permissions.
  */
 static bool may_only_be_read(sqlite3 *db)
 {
@@ -226,7 +228,8 @@ static enum di_err look_at(const char *path, const struct sqlite_schema *schema)
 
 /*
  * Opens the file with a write-ahead log, and reads from it. That needs shared memory, which some
- * disks do not have (9p, some of FUSE), unless no other process may open the file: alone.
+ * disks do not have (9p, some of FUSE). With `alone` it needs none, but no other process can open
+ * the file.
  */
 static enum di_err open_with_log(const char *path, const struct sqlite_schema *schema, bool alone,
                                  sqlite3 **out)
@@ -240,7 +243,10 @@ static enum di_err open_with_log(const char *path, const struct sqlite_schema *s
     if (err == DI_OK)
         err = sqlite_run(*out, "PRAGMA fullfsync = ON; PRAGMA journal_mode = WAL");
     if (err == DI_OK && schema->is_cache && !alone) {
-        /* For sqlite_open_reading. With any limit, the last connection leaves the log empty. */
+        /*
+         * Keep the WAL files for sqlite_open_reading. With any size limit, the last connection
+         * empties the WAL.
+         */
         (void)sqlite3_file_control(*out, "main", SQLITE_FCNTL_PERSIST_WAL, &(int){1});
         err = sqlite_run(*out, "PRAGMA journal_size_limit = 67108864");
     }
@@ -265,7 +271,8 @@ enum di_err sqlite_open_checked(const char *path, const struct sqlite_schema *sc
     }
     if (err == DI_OK && may_only_be_read(db))
         err = DI_CORRUPT;
-    if (err == DI_OK && !logged && !schema->is_shared) /* another may have begun a log */
+    /* Another connection to a shared file may have begun a WAL. */
+    if (err == DI_OK && !logged && !schema->is_shared)
         err = check_size(db, path);
     if (err != DI_OK) {
         (void)sqlite3_close_v2(db);
@@ -275,7 +282,7 @@ enum di_err sqlite_open_checked(const char *path, const struct sqlite_schema *sc
     return DI_OK;
 }
 
-/* Without a log SQLite would have to make one, unless it is told that the file does not change. */
+/* SQLite would have to create a missing WAL, unless the URI says that the file is immutable. */
 enum di_err sqlite_open_reading(const char *path, const struct sqlite_schema *schema,
                                 bool is_frozen, sqlite3 **out)
 {
@@ -283,7 +290,8 @@ enum di_err sqlite_open_reading(const char *path, const struct sqlite_schema *sc
     struct buf uri;
     sqlite3 *db = NULL;
     (void)snprintf(memory, sizeof memory, "%s-shm", path);
-    if (!is_frozen && access(memory, F_OK) != 0) /* SQLite might make one that nobody can write */
+    /* Else SQLite might create a -shm file that nobody can write. */
+    if (!is_frozen && access(memory, F_OK) != 0)
         return DI_NOT_FOUND;
     const bool is_immutable = is_frozen && !has_log(path);
     if (!is_immutable && state_unfit_disk() != NULL) /* SQLite would wait for its locks in vain */

@@ -34,7 +34,7 @@ enum di_err state_default_root(char out[STATE_PATH_SIZE])
 {
     const char *xdg = getenv("XDG_STATE_HOME");
     const char *home = getenv("HOME");
-    if (xdg != NULL && xdg[0] == '/') /* relative ones are to be ignored (XDG Base Directory) */
+    if (xdg != NULL && xdg[0] == '/') /* the XDG specification says to ignore relative paths */
         return join(out, xdg, "p2pdi");
     if (home == NULL || home[0] == '\0')
         return DI_NOT_FOUND;
@@ -46,12 +46,12 @@ enum di_err state_make_directory(const char *path, unsigned mode)
     if (mkdir(path, (mode_t)mode) != 0)
         return di_err_from_errno(errno);
     enum di_err err = sync_parent(path);
-    return err == DI_ACCESS ? DI_OK : err; /* the parent may be written to, but not read */
+    return err == DI_ACCESS ? DI_OK : err; /* a parent that is not readable cannot be synced */
 }
 
 /*
- * Makes path and what is missing above it. Syncing their names takes a while, so that waits for the
- * first cookie.
+ * Makes path and its missing parents. Syncing them is slow, so that is left until a cookie is
+ * saved.
  */
 static enum di_err make_directories(const char *path, size_t *there)
 {
@@ -158,7 +158,7 @@ enum di_err state_peer_name(const char *rs, const char *library, char out[40])
     struct sha256_stream s;
     struct sha256 digest;
     sha256_start(&s);
-    sha256_add(&s, rs, strlen(rs) + 1); /* with the NUL: no two pairs run together */
+    sha256_add(&s, rs, strlen(rs) + 1); /* the NUL separates rs from the path */
     sha256_add(&s, real, strlen(real));
     sha256_finish(&s, &digest);
     free(real);
@@ -227,7 +227,9 @@ bool state_is_locked(const char *dir, const char *name)
                        : -1;
     if (fd < 0)
         return false;
-    /* Where the first call sees both kinds, trying flock would only keep the file's owner out. */
+    /*
+     * Where fcntl also sees flock's locks, skip flock: trying it could lock the file's owner out.
+     */
     const bool is = (fcntl(fd, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK) ||
                     (!HOST_LOCKS_MEET && flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK);
     (void)close(fd);

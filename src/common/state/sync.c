@@ -1,4 +1,4 @@
-/* Puts files and their names on the disk. Any thread. */
+/* Syncs files and directory entries to the disk. Any thread. */
 #include "sync.h"
 
 #include "p2pdi/common/state/disk.h"

@@ -1,4 +1,4 @@
-/* What kind of disk a directory is on, and what follows from it. Any thread. */
+/* Syncs and measures files, allowing for the kind of disk that they are on. Any thread. */
 #ifndef P2PDI_STATE_DISK_H
 #define P2PDI_STATE_DISK_H
 
@@ -9,16 +9,16 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Does the system tell of every change there? Else it must be looked through repeatedly. */
+/* Does the system report every change in that directory? If not, the caller must rescan it. */
 static inline bool disk_announces_changes(int dir_fd)
 {
     return system_watches_files && disk_kind(dir_fd, NULL) < DISK_FOREIGN;
 }
 
 /*
- * Syncs a file, or the names in a directory, by how: fsync or fdatasync. Where the disk cannot do
- * that for one file, this syncs the whole disk, if it can. If not, it sets *is_unsure, which may be
- * NULL. DI_IO, DI_NO_SPACE, DI_READ_ONLY: something was not written, and errno tells why.
+ * Syncs a file or a directory; `how` is fsync or fdatasync. If the disk refuses that call, this
+ * syncs the whole disk. If that is refused too, it sets *is_unsure, which may be NULL. DI_IO,
+ * DI_NO_SPACE, DI_READ_ONLY: something was not written, and errno tells why.
  */
 enum di_err disk_sync(int fd, int (*how)(int fd), bool *is_unsure) DI_MUST_CHECK;
 /* The two halves of disk_sync, for many files on one disk: hand each over, then flush once. */

@@ -38,7 +38,7 @@ enum di_err state_slot_take(const char *root, enum slot_group group, bool may_st
 /* Returns the directory of this computer's slot: root, or a path in buffer. Any thread. */
 const char *state_slot_directory(const char *root, char buffer[STATE_PATH_SIZE]);
 
-/* The same for any slot. */
+/* Returns the directory of the given slot: root, or a path in buffer. */
 const char *state_slot_path(const char *root, unsigned slot, char buffer[STATE_PATH_SIZE]);
 /* Returns the highest slot that has a directory; at least 1. Any thread. */
 unsigned state_slot_last(const char *root);
@@ -59,7 +59,7 @@ const char *state_why_not_kept(enum di_err err);
 #define STATE_UNFIT_HINT                                                                           \
     "a local directory, by --state DIR or the line `state = DIR` in the configuration"
 
-/* Returns the offset by which this computer marks a lock as its own. Any thread. */
+/* Returns the offset of the byte that this computer locks in a file, to identify itself. */
 off_t state_host_byte(void);
 
 /*

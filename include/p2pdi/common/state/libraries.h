@@ -9,24 +9,26 @@
 
 #define LEFT_BEHIND_DAYS 90
 
-/* Tells the real path of the remembered library, which may be gone. False: there is none. */
+/* Reads the real path of the remembered library, which may be gone. false: none is remembered. */
 bool state_home_load(const char *root, char out[STATE_PATH_SIZE]);
 enum di_err state_home_save(const char *root, const char *library) DI_MUST_CHECK;
 
-/* A directory of state_library_directory whose library is not found. */
+/* An orphaned state directory (state_library_directory): its library cannot be found. */
 struct left_behind {
     char directory[STATE_PATH_SIZE];
-    char library[STATE_PATH_SIZE]; /* where it was; "": an earlier release has not noted that */
-    int64_t used_s;                /* last, since 1970 */
+    /* The library's last path; "" if an earlier release did not record it. */
+    char library[STATE_PATH_SIZE];
+    int64_t used_s; /* the time of the last use, in seconds since 1970 */
 };
 typedef void left_behind_fn(void *arg, const struct left_behind *l);
 
-/* Visits each of them. library: the one that the caller uses. */
+/* Visits each state directory whose library is gone. library: the one that the caller uses. */
 void state_left_behind(const char *root, const char *library, left_behind_fn *visit, void *arg);
 /*
- * Removes those that nobody has locked, nor used for LEFT_BEHIND_DAYS. In slots that no computer holds
- * (hosts.h), it also removes such directories of libraries that exist. It deletes only files that
- * p2pdi makes. Call it before this process opens a database.
+ * Removes the state directories of missing libraries, if they are unlocked and were not used for
+ * LEFT_BEHIND_DAYS. In slots that no computer holds (hosts.h), it also removes such directories of
+ * libraries that exist. It deletes only files that p2pdi makes. Call it before this process opens a
+ * database.
  */
 void state_remove_left_behind(const char *root, const char *library);
 

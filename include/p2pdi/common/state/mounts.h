@@ -6,16 +6,20 @@
 
 #define STATE_DIGEST_SIZE 33
 
-/* Makes a file name for a path. It is the same for all its spellings, and while the path is absent. */
+/*
+ * Hashes a path into a file name. All spellings of the path give the same name, even while the path
+ * does not exist.
+ */
 void state_path_digest(const char *path, char out[STATE_DIGEST_SIZE]);
 
 struct absent_mount {
     char point[STATE_PATH_SIZE];
-    char note[STATE_PATH_SIZE + STATE_DIGEST_SIZE]; /* without this file the mount is forgotten */
+    /* The file that records the mount; deleting it forgets the mount. */
+    char note[STATE_PATH_SIZE + STATE_DIGEST_SIZE];
 };
 /*
- * Is the mount absent on which the library lay? If not, this notes the one on which it lies. root is
- * what --state names.
+ * Is the library's recorded mount missing? If not, this records its present mount. root is what
+ * --state names.
  */
 bool state_mount_is_absent(const char *root, const char *library, struct absent_mount *out);
 

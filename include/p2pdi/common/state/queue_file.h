@@ -10,31 +10,34 @@
 
 struct queue_line {
     struct number_set rfcs;
-    struct addr holder; /* port 0: any */
-    uint32_t holder_id; /* at the RS; 0: not known */
+    struct addr holder; /* port 0: any holder will do */
+    uint32_t holder_id; /* the holder's peer id at the RS; 0: unknown */
 };
 
-/* All zero is an empty one. */
+/* A download queue as it is saved. All zero is an empty queue. */
 struct queue_file {
     char key[KEY_NAME_SIZE]; /* the name of the network's key; "": it has none */
     struct queue_line *lines;
     size_t count, cap;
-    /* Only version 2 has the last steps of a download. */
+    /* Only version 2 of the file records the steps after a download: companions and comparing. */
     bool is_version_2;
     bool wants_companions, compares_all;
-    struct number_set compared; /* copies here */
-    bool is_changed;            /* since it was loaded or saved */
+    /* RFCs whose local copies are still to be compared with those of peers. */
+    struct number_set compared;
+    bool is_changed; /* the queue has changed since it was loaded or saved */
 };
 
 void queue_file_fini(struct queue_file *q);
-/* Does it ask for any of the last steps? */
+/* Does the queue ask for a step after the downloads: getting companions, or comparing copies? */
 bool queue_file_has_steps(const struct queue_file *q);
-/* Does nothing without memory, or beyond QUEUE_LINES_MAX holders. */
+/*
+ * Adds an RFC to a holder's line. Does nothing without memory, or beyond QUEUE_LINES_MAX holders.
+ */
 void queue_file_add(struct queue_file *q, uint32_t rfc, const struct addr *holder,
                     uint32_t holder_id);
 /* Removes those numbers from all lines. */
 void queue_file_remove(struct queue_file *q, uint32_t first, uint32_t last);
-/* A missing file is an empty one. DI_CORRUPT, DI_NOMEM: out is empty. */
+/* Loads a queue; a missing file gives an empty one. DI_CORRUPT, DI_NOMEM: out is empty. */
 enum di_err queue_file_load(const char *dir, const char *name, struct queue_file *out)
     DI_MUST_CHECK;
 /* Replaces the file if q has changed, and deletes it if q is empty. It does not wait for the disk. */

@@ -13,7 +13,7 @@
 struct recent_peers {
     const char *root;   /* what --state names; NULL: nothing is kept */
     const char *server; /* HOST:PORT */
-    const char *key;    /* its name; empty: none */
+    const char *key;    /* the name of the network's key; empty: none */
 };
 
 /* Replaces the list with these peer rows, or removes it if rows is empty. Removes all old lists. */

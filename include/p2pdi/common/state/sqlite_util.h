@@ -11,8 +11,9 @@
 struct sqlite_schema {
     int application_id;
     int version;
-    bool is_cache;  /* after a power cut it may be damaged, and is made anew */
-    bool is_shared; /* other threads and processes may have it open, but none opens it meanwhile */
+    bool is_cache; /* after a power cut the file may be damaged, and is made anew */
+    /* Other threads and processes may have the file open; they open it one at a time. */
+    bool is_shared;
     const char *create; /* statements that make the tables of a new file */
 };
 
@@ -28,8 +29,8 @@ enum di_err sqlite_to_err(sqlite3 *db, int rc);
 enum di_err sqlite_open_checked(const char *path, const struct sqlite_schema *schema, sqlite3 **out)
     DI_MUST_CHECK;
 /*
- * Opens such a cache where nothing can be written. That needs the files of its log, which a writer
- * leaves; or is_frozen: the caller keeps all writers out until it closes the cache.
+ * Opens a cache database read-only, where nothing can be written. That needs either the WAL files,
+ * which a writer leaves, or is_frozen: the caller keeps all writers out until it closes the cache.
  */
 enum di_err sqlite_open_reading(const char *path, const struct sqlite_schema *schema,
                                 bool is_frozen, sqlite3 **out) DI_MUST_CHECK;
@@ -39,7 +40,7 @@ enum di_err sqlite_copy(sqlite3 *db, sqlite3 **out) DI_MUST_CHECK;
 void sqlite_delete(const char *path);
 /* Runs fixed statements without results. */
 enum di_err sqlite_run(sqlite3 *db, const char *sql) DI_MUST_CHECK;
-/* Runs a fixed statement whose first row has the number. DI_CORRUPT: there is no row. */
+/* Runs a fixed statement and reads an integer from its first row. DI_CORRUPT: there is no row. */
 enum di_err sqlite_query_int(sqlite3 *db, const char *sql, int *out) DI_MUST_CHECK;
 enum di_err sqlite_prepare(sqlite3 *db, const char *sql, sqlite3_stmt **out) DI_MUST_CHECK;
 /* Ends a transaction: commits if all went well so far, else rolls back. Returns the first error. */

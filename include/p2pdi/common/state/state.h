@@ -15,9 +15,9 @@
 
 struct state_dir {
     char path[STATE_PATH_SIZE];
-    size_t there; /* so many characters of path are a directory that was there before */
+    size_t there; /* the length of the prefix of `path` that existed before */
     int lock_fd;
-    int process_fd; /* see occupant.h; it counts only while lock_fd is open */
+    int process_fd; /* the locked file "process" (occupant.h); valid only while lock_fd is open */
 };
 
 /*
@@ -32,17 +32,19 @@ const char *state_why_unusable(const char *dir, enum di_err err);
 enum di_err state_default_root(char out[STATE_PATH_SIZE]) DI_MUST_CHECK;
 /* Makes a directory of the state and those above it, if they are missing. It does not sync them. */
 enum di_err state_make_path(const char *path) DI_MUST_CHECK;
-/* Makes root/name (and root), locks it. DI_IN_USE: another process has it; DI_ACCESS … with a
- * sentence in why. */
+/*
+ * Makes root/name, and root if need be, and locks the directory. DI_IN_USE: another process has
+ * locked it. After any error, why has a sentence.
+ */
 enum di_err state_dir_open(const char *root, const char *name, struct state_dir *out,
                            char why[DI_WHY_SIZE]) DI_MUST_CHECK;
 void state_dir_close(struct state_dir *d);
 /* Subdirectory name for a peer: a digest of the RS list and the library's real path. */
 enum di_err state_peer_name(const char *rs, const char *library, char out[40]) DI_MUST_CHECK;
 /*
- * Makes the subdirectory for what is known about a library, and tells its path. All processes of this
- * computer share it (hosts.h). The call counts as a use (libraries.h).
- * DI_NOT_FOUND: there is no such library. Any thread.
+ * Makes the subdirectory for what is known about a library, and tells its path. All processes of
+ * this computer share it (hosts.h). The call postpones the removal of an unused directory
+ * (libraries.h). DI_NOT_FOUND: there is no such library. Any thread.
  */
 enum di_err state_library_directory(const char *root, const char *library,
                                     char out[STATE_PATH_SIZE]) DI_MUST_CHECK;
@@ -58,9 +60,9 @@ void state_note_forget(const char *dir, const char *name);
 bool state_is_locked(const char *dir, const char *name);
 
 /*
- * The cookie kept from earlier registrations; written through a temporary file, synced, mode 0600.
- * server: 0 for a peer that has only one, else its place in the list of several, from 1.
- * DI_NOT_FOUND, DI_CORRUPT.
+ * These load, save and delete the cookie of a registration. It is written through a temporary file,
+ * synced, mode 0600. server: 0 for a peer that has only one server, else the server's place in the
+ * list, from 1. DI_NOT_FOUND, DI_CORRUPT.
  */
 enum di_err state_cookie_load(const struct state_dir *d, unsigned server, uint64_t *cookie)
     DI_MUST_CHECK;
@@ -68,35 +70,41 @@ enum di_err state_cookie_save(const struct state_dir *d, unsigned server, uint64
     DI_MUST_CHECK;
 enum di_err state_cookie_forget(const struct state_dir *d, unsigned server) DI_MUST_CHECK;
 
-/* The port that the peer had when it last ran, or has; 0: none is known. d need not be locked. */
+/* Returns the peer's present or last port; 0 if none is known. d need not be locked. */
 uint16_t state_port_load(const struct state_dir *d);
 enum di_err state_port_save(const struct state_dir *d, uint16_t port) DI_MUST_CHECK;
 
 #define STATE_RUNNING_FILE "running"
 
-/* What a peer that runs tells the commands of its user. */
+/* What a running peer publishes for its user's other commands. */
 struct state_running {
-    char directory[STATE_PATH_SIZE]; /* its own, below the state directory */
-    char library[STATE_PATH_SIZE];   /* its real path */
-    char rs[1024];                   /* the servers that it is registered with; "": none */
-    char site[96];     /* "http://127.0.0.1:PORT"; "": it shows no pages, or has not told */
-    bool is_elsewhere; /* it runs on another computer */
+    char directory[STATE_PATH_SIZE]; /* the peer's subdirectory of the state */
+    char library[STATE_PATH_SIZE];   /* the real path of the peer's library */
+    char rs[1024];                   /* the servers that the peer is registered with; "": none */
+    char site[96]; /* "http://127.0.0.1:PORT"; "" if the peer shows no pages, or has not said yet */
+    bool is_elsewhere; /* the peer runs on another computer */
 };
-/* Tells that until the descriptor that it returns is closed, or the process ends. -1: it failed. */
+/*
+ * Announces a running peer, until the returned descriptor is closed or the process ends. Returns -1
+ * on failure.
+ */
 int state_running_tell(const struct state_dir *d, const char *library, const char *rs);
-/* Adds the site once the peer listens. */
+/* Adds the address of the peer's web pages to the file "running", once the peer listens. */
 void state_running_tell_site(int fd, const char *site);
 /*
- * Finds the latest peer with this state directory. This computer's peers go first, and then one on that
- * library (or ""). Another computer's peer counts only if its library exists here.
+ * Finds a running peer with this state directory. It prefers this computer's peers, then a peer on
+ * that library (may be ""), then the one that started last. Another computer's peer counts only if
+ * its library exists here.
  */
 bool state_running_find(const char *root, const char *library, struct state_running *out);
-/* The same among this computer's peers that show the pages of that library. */
+/*
+ * Works like state_running_find, among this computer's peers that show the pages of that library.
+ */
 bool state_running_find_site(const char *root, const char *library, struct state_running *out);
 /*
  * Older releases keep a cache of this name for each peer. Moves the largest one among the library's
- * peers to `to`, and deletes the others. It leaves those of other peers that run. own: the caller's
- * directory. Any thread.
+ * peers to `to`, and deletes the others. It leaves the caches of other running peers. own: the
+ * caller's directory. Any thread.
  */
 void state_take_over(const char *root, const char *library, const struct state_dir *own,
                      const char *name, const char *to);
