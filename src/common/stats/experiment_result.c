@@ -1,4 +1,4 @@
-/* Names of the experiment's tasks, and freeing a result. Pure. */
+/* Names the experiment's tasks, and sums up and frees its results. Pure. */
 #include "p2pdi/common/stats/experiment.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -89,7 +89,10 @@ bool experiment_is_unfair(const struct experiment *e)
     return false;
 }
 
-/* All peers together then fill half of the leader's link, or of the channel. Two digits are easy to type. */
+/*
+ * At the returned rate, all peers together fill half of the leader's link, or of the channel. It is
+ * rounded to two digits, which are easy to type.
+ */
 uint64_t experiment_fair_up_bps(const struct experiment *e)
 {
     const struct experiment_computer *leader = &e->computer[0];

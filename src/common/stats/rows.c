@@ -1,4 +1,4 @@
-/* Shared texts, and rows in chunks. */
+/* Reference-counted strings, and tables of rows in copy-on-write chunks. */
 #include "p2pdi/common/stats/rows.h"
 
 #include "p2pdi/common/base/array.h"
@@ -233,9 +233,9 @@ enum di_err rows_share(const struct rows *r, struct rows *out)
 }
 
 #define ROWS_FEW 500
-#define SHARE 200                 /* a pass takes one part in so many of the time, */
-#define STALE_US INT64_C(2000000) /* but after so long */
-#define SHARE_STALE 10            /* one in so many */
+#define SHARE 200                 /* passes over a large table take at most 1/SHARE of the time */
+#define STALE_US INT64_C(2000000) /* from this age of the last pass on, SHARE_STALE applies */
+#define SHARE_STALE 10            /* passes over a stale table may take 1/SHARE_STALE of the time */
 
 bool rows_are_due(size_t count, int64_t age_us, int64_t cost_us)
 {

@@ -1,4 +1,6 @@
-/* The types of the rows, and the board that snapshots copy. The writer serialises. */
+/*
+ * Defines the row types, and takes snapshots of the writer's board. The writer holds its own lock.
+ */
 #include "p2pdi/common/stats/snapshot.h"
 
 #include <stdio.h>
@@ -103,7 +105,10 @@ static bool is_problem(const struct rows *log, size_t i)
     return ((const struct snap_line *)rows_at(log, i))->level <= SNAP_WARN;
 }
 
-/* Moves warnings and errors out of the first chunk, in their order. They may fill half of the log. */
+/*
+ * Moves warnings and errors out of the log's first chunk, which is dropped next, and keeps their
+ * order. They may fill half of the log.
+ */
 static void keep_problems(struct rows *log)
 {
     size_t end = 0;

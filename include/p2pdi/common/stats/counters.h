@@ -80,11 +80,12 @@ struct stats_counters {
 /* How busy a peer or RS is. Rates are bytes on the wire in the last whole second. */
 struct stats_load {
     uint64_t connections, workers;
-    uint64_t workers_busy; /* the most at one time, since the last whole second began */
+    uint64_t workers_busy; /* the most workers busy at once, since the last whole second began */
     uint64_t downloaders, downloaders_busy, paused;
     uint64_t down_bps, up_bps;
-    uint64_t tunnels, tunnels_possible, tunnel_bps; /* of an RS, whose up_limit_bps is for them */
-    uint64_t down_limit_bps, up_limit_bps;          /* 0: none */
+    /* RS only; its up_limit_bps limits the tunnels. */
+    uint64_t tunnels, tunnels_possible, tunnel_bps;
+    uint64_t down_limit_bps, up_limit_bps; /* 0: no limit */
 };
 struct stats_load stats_load(const struct stats_counters *s);
 

@@ -26,9 +26,9 @@ struct shared_text {
     char str[];
 };
 
-/* One reference, for the caller; NULL: no memory. */
+/* Copies s into a shared text with one reference, the caller's. NULL: no memory. */
 struct shared_text *shared_text_new(struct slice s);
-/* NULL is fine in all three; any thread. */
+/* These three functions accept NULL. Any thread. */
 struct shared_text *shared_text_ref(struct shared_text *t);
 void shared_text_unref(struct shared_text *t);
 const char *shared_text_str(const struct shared_text *t); /* "" for NULL */
@@ -37,7 +37,7 @@ const char *shared_text_str(const struct shared_text *t); /* "" for NULL */
 
 #define ROWS_PER_CHUNK 256
 
-/* What a table's rows are, and where in a row the pointers to its shared texts are. */
+/* The size of a table's rows, and the offsets of the pointers to shared texts in a row. */
 struct rows_type {
     size_t size;
     size_t text_count;
@@ -46,7 +46,7 @@ struct rows_type {
 
 /* Text i of a row; NULL: it has none. */
 struct shared_text *row_text(const struct rows_type *t, const void *row, size_t i);
-/* Sets text i, whatever was there: nothing is unreferenced. */
+/* Sets text i of a row, without releasing the previous text. */
 void row_put_text(const struct rows_type *t, void *row, size_t i, struct shared_text *text);
 
 struct rows_chunk;
@@ -69,7 +69,7 @@ void rows_fini(struct rows *r);
 /* Row i (i < count); valid as long as the snapshot, or until the writer's next change. */
 const void *rows_at(const struct rows *r, size_t i);
 
-/* The writer's: under the writer's lock. NULL: no memory, nothing changed. */
+/* Returns row i for changing, under the writer's lock. NULL: no memory, and nothing has changed. */
 void *rows_edit(struct rows *r, size_t i);
 void *rows_append(struct rows *r); /* a zeroed row at the end */
 /* Removes row i: the last one takes its place. false: no memory. */

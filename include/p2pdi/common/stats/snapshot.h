@@ -1,7 +1,7 @@
 /*
  * What the screens show: immutable snapshots, cheap to take at 100,000 rows. A writer changes its
- * board under a lock of its own. Running times (TTLs, timers) are stored as points on the monotonic
- * clock, so that they count down without a new snapshot.
+ * working copy, the board, under a lock of its own. Running times (TTLs, timers) are stored as
+ * points on the monotonic clock, so that they count down without a new snapshot.
  */
 #ifndef P2PDI_STATS_SNAPSHOT_H
 #define P2PDI_STATS_SNAPSHOT_H
@@ -28,13 +28,13 @@ enum snap_reachable {
     SNAP_REACHABLE_TUNNEL
 };
 
-/* RS: a record. */
+/* A registered peer, as the RS's dashboard shows it. */
 struct snap_record {
     uint32_t peer;
     uint32_t registrations; /* in the last 30 days */
     struct addr addr;
     bool active;
-    bool dead; /* active, but it has ended without leaving */
+    bool dead; /* still registered, but the peer has ended without LEAVE */
     bool allows_tunnels;
     enum snap_reachable reachable;
     int64_t expires_us;        /* monotonic; only while active */
@@ -42,7 +42,7 @@ struct snap_record {
     struct shared_text *name, *os;
 };
 
-/* RS: messages it counts and keeps the last of. X(NAME, word). */
+/* The kinds of requests that the RS's dashboard counts and lists. X(NAME, word). */
 #define SNAP_REQUEST_MAP(X)                                                                        \
     X(REGISTER, "REGISTER")                                                                        \
     X(KEEPALIVE, "KEEP-ALIVE")                                                                     \
@@ -58,34 +58,34 @@ enum snap_request_kind {
 };
 const char *snap_request_word(enum snap_request_kind kind);
 
-/* RS: one of the last requests. */
+/* A recent request to the RS. */
 struct snap_request {
     int64_t at_s;  /* wall clock */
-    uint32_t peer; /* 0: not known */
+    uint32_t peer; /* the sender's peer id; 0: unknown */
     struct addr addr;
     enum snap_request_kind kind;
     int status;
 };
 
-/* Peer: another peer. */
+/* Another peer, as a peer's dashboard shows it. */
 struct snap_peer {
     uint32_t peer;
-    uint32_t documents; /* that it is known to hold */
+    uint32_t documents; /* how many documents the peer is known to hold */
     struct addr addr;
-    struct shared_text *name; /* of its machine; NULL: unknown */
-    bool asked;               /* for its index */
-    bool failed;              /* to answer, the last time */
+    struct shared_text *name; /* the name of the peer's machine; NULL: unknown */
+    bool asked;               /* the peer was asked for its index */
+    bool failed;              /* the peer failed to answer the last time */
     bool is_isolated;         /* the server can connect to that peer, but this machine cannot */
     enum snap_reachable reachable;
-    int64_t expires_us;  /* monotonic */
-    uint64_t down_bps;   /* bytes a second that come from it now */
-    uint64_t sent_bytes; /* on the connections that took documents to it */
+    int64_t expires_us;  /* when the peer's registration expires; monotonic */
+    uint64_t down_bps;   /* bytes a second that come from that peer at present */
+    uint64_t sent_bytes; /* bytes sent on the connections that took documents to that peer */
     uint64_t up_bps;
-    uint32_t rfc;   /* that comes from it; 0: none */
-    bool is_silent; /* downloads wait for it */
+    uint32_t rfc;   /* the RFC that is being downloaded from that peer; 0: none */
+    bool is_silent; /* the peer does not answer, and downloads wait for it */
 };
 
-/* "thinkpad 192.168.1.47:40007", or the address alone if no name is known. Leaves out port 0. */
+/* Writes "thinkpad 192.168.1.47:40007", or only the address if name is NULL. Omits port 0. */
 #define SNAP_HOST_SIZE 160
 void snap_format_host(const struct shared_text *name, const struct addr *a,
                       char out[SNAP_HOST_SIZE]);
@@ -93,19 +93,19 @@ void snap_format_host(const struct shared_text *name, const struct addr *a,
 enum snap_rfc_state { SNAP_RFC_KNOWN, SNAP_RFC_WANTED, SNAP_RFC_HELD };
 #define SNAP_HOLDERS_MAX 6
 
-/* Peer: a document of the index. */
+/* A document in a peer's index. */
 struct snap_rfc {
     uint32_t rfc;
     enum snap_rfc_state state;
     uint64_t size_bytes;
-    const char *format; /* "pdf": it is here, but not as text; NULL: there is a text */
-    uint32_t holders;   /* others that hold it */
-    uint32_t holder
-        [SNAP_HOLDERS_MAX]; /* peer ids of the first of them, ascending, and of the chosen one */
+    const char *format; /* such as "pdf" if the RFC is here, but not as text; else NULL */
+    uint32_t holders;   /* how many other peers hold the RFC */
+    /* The lowest peer ids among the holders, ascending, and the id of the chosen holder. */
+    uint32_t holder[SNAP_HOLDERS_MAX];
     struct shared_text *title;
 };
 
-/* In the order in which a screen lists them. */
+/* The states of a download, in the order in which a screen lists them. */
 enum snap_transfer_state {
     SNAP_TRANSFER_ACTIVE,
     SNAP_TRANSFER_SAVING, /* all bytes came, and are being written to the disk */
@@ -126,44 +126,44 @@ enum snap_wait {
     SNAP_WAIT_LIBRARY
 };
 
-/* Peer: a download: running, ended, or in the queue. */
+/* A peer's download: running, ended or queued. */
 struct snap_transfer {
     uint32_t rfc;
-    uint32_t from; /* peer id, 0: not known */
+    uint32_t from; /* the sender's peer id; 0: unknown */
     struct addr addr;
     enum snap_transfer_state state;
     struct shared_text *title;
-    struct shared_text *name; /* of the machine that it comes from; NULL: unknown */
+    struct shared_text *name; /* the name of the sender's machine; NULL: unknown */
     uint64_t size_bytes, have_bytes, wire_bytes;
-    int64_t start_us;         /* monotonic: of the first request, whichever peer got it */
+    int64_t start_us;         /* monotonic time of the first request, whichever peer got it */
     int64_t end_us;           /* only when done or failed */
-    int64_t took_us;          /* its individual time so far, as in the log */
-    uint64_t before_bytes;    /* of have_bytes: an earlier download has left them */
-    struct shared_text *why;  /* failed */
-    struct shared_text *word; /* the same in a word; NULL: none */
-    bool cancelled;           /* it only failed because the user cancelled it */
-    bool is_behind;           /* it is requested, and the holder answers another request first */
+    int64_t took_us;          /* the download's individual time so far, as the log shows it */
+    uint64_t before_bytes;    /* the part of have_bytes that an earlier download has left */
+    struct shared_text *why;  /* why the download has failed */
+    struct shared_text *word; /* the reason for the failure in one word; NULL: none */
+    bool cancelled;           /* the download failed only because the user cancelled it */
+    bool is_behind; /* the request is sent, but the holder answers another request first */
     enum snap_wait wait;
-    int64_t silent_us; /* SNAP_WAIT_SILENT: since then; 0: unknown */
-    uint32_t holders;  /* that a queued one may come from */
-    uint32_t place;    /* orders the queue */
-    uint64_t bps;      /* on the wire: at present, or while its answer came */
+    int64_t silent_us; /* with SNAP_WAIT_SILENT: when the holder fell silent; 0: unknown */
+    uint32_t holders;  /* how many holders a queued download may come from */
+    uint32_t place;    /* the sort key within the queue */
+    uint64_t bps;      /* bytes a second on the wire: at present, or while the answer arrived */
 };
 
-/* Peer: another one, or a browser, that takes documents from this peer. */
+/* Another peer, or a browser, that downloads from this peer. */
 struct snap_upload {
     struct addr addr;
-    uint32_t peer;            /* 0: not known */
-    struct shared_text *name; /* of its machine; NULL: unknown */
-    uint32_t rfc;             /* that is being sent, or else the last one */
+    uint32_t peer;            /* the client's peer id; 0: unknown */
+    struct shared_text *name; /* the name of the client's machine; NULL: unknown */
+    uint32_t rfc;             /* the RFC that is being sent, or else the last one */
     struct shared_text *title;
-    uint32_t documents;         /* that it asked for since it came */
-    uint64_t bytes;             /* that it took since then */
-    uint64_t bps;               /* a second, at present */
-    int64_t start_us, moved_us; /* when it began to take documents, and when it took bytes last */
+    uint32_t documents;         /* documents that the client has asked for since start_us */
+    uint64_t bytes;             /* bytes sent to the client since start_us */
+    uint64_t bps;               /* bytes a second, at present */
+    int64_t start_us, moved_us; /* when the client began to download, and when it last got bytes */
 };
 
-/* SNAP_ANSWER: what came of a command of the user's. SNAP_MESSAGE: a request and its status. */
+/* SNAP_ANSWER: the result of a user's command. SNAP_MESSAGE: a request and its status. */
 enum snap_level { SNAP_ERROR, SNAP_WARN, SNAP_ANSWER, SNAP_INFO, SNAP_MESSAGE, SNAP_DEBUG };
 
 /* A line for the log pane. */
@@ -190,36 +190,39 @@ void snap_history_push(struct snap_history *h, int64_t value);
 struct snap_peer_status {
     uint32_t peer;
     struct addr addr, rs;
-    char key[KEY_NAME_SIZE];       /* the name of the newest key; empty: none */
-    size_t servers, registrations; /* that the user named; that have this peer */
+    char key[KEY_NAME_SIZE]; /* the name of the newest key; empty: none */
+    /* Servers that the user named, and how many of them have registered this peer. */
+    size_t servers, registrations;
     bool registered;
-    bool only_downloads;        /* it offers nothing, and so it never registers */
-    bool rs_silent;             /* the RS did not answer when it was asked last */
-    bool allows_tunnels, gives; /* its owner has agreed; a server has, too */
-    bool syncing;               /* whatever appears is downloaded */
+    bool only_downloads; /* the peer offers nothing, and so it never registers */
+    bool rs_silent;      /* the RS did not answer when it was asked last */
+    /* The user allows serving through tunnels; `gives`: a server has agreed, too. */
+    bool allows_tunnels, gives;
+    bool syncing; /* the peer downloads every RFC that appears */
     enum snap_reachable reachable;
-    int64_t expires_us;                     /* of our own registration */
-    size_t known, held;                     /* documents */
-    size_t active, queued, done, failed;    /* transfers; cancelled ones have not failed */
-    int64_t run_start_us, run_end_us;       /* of the current get; end 0 while it runs */
-    int64_t sum_us;                         /* of the individual times of its documents */
-    uint64_t bytes, wire_bytes;             /* received by it */
-    size_t run_done, run_failed, run_total; /* its documents */
-    uint64_t left_bytes;                    /* of those that are still to come */
-    bool more_left;                         /* the sizes of some of them are not known */
-    uint64_t down_bps;                      /* average of the last seconds; 0: nothing came yet */
-    bool grows; /* more documents may be wanted: holders still tell what they have */
-    uint64_t list_bytes, list_here; /* how long their lists are; how much has come */
+    int64_t expires_us;                  /* when this peer's registration expires */
+    size_t known, held;                  /* documents in the index, and in the library */
+    size_t active, queued, done, failed; /* counts of transfers; `failed` omits cancelled ones */
+    int64_t run_start_us, run_end_us; /* the times of the current get; the end is 0 while it runs */
+    int64_t sum_us;             /* the sum of the individual times of the current get's documents */
+    uint64_t bytes, wire_bytes; /* bytes that the current get has received */
+    size_t run_done, run_failed, run_total; /* documents of the current get */
+    uint64_t left_bytes;                    /* bytes that are still to be downloaded */
+    bool more_left;    /* left_bytes is too low, since some sizes are unknown */
+    uint64_t down_bps; /* average of the last seconds; 0: nothing came yet */
+    bool grows;        /* more documents may be wanted, since holders' indexes are still arriving */
+    uint64_t list_bytes, list_here; /* the size of the arriving indexes, and the bytes received */
     struct snap_history down, up;   /* bytes a second, on the wire */
     struct stats_load load;
-    uint64_t polls;    /* automatic requests, which the log leaves out */
-    bool sending;      /* documents, in the last second */
-    bool from_outside; /* only addr, known and held are known: it is seen as others see it */
+    uint64_t polls; /* automatic requests, which the log leaves out */
+    bool sending;   /* the peer has sent documents in the last second */
+    /* The peer is watched over the network, so only addr, known and held are set. */
+    bool from_outside;
 };
 
 struct snap_rs_status {
     struct addr addr;
-    char key[KEY_NAME_SIZE]; /* as in snap_peer_status */
+    char key[KEY_NAME_SIZE]; /* the name of the newest key; empty: none */
     int64_t start_us;
     size_t active, known;
     int64_t requests[SNAP_REQUEST_KINDS]; /* since the start */
@@ -228,36 +231,36 @@ struct snap_rs_status {
     struct stats_load load;
     uint64_t store_bytes;
     struct shared_text *store;                    /* "sqlite /var/lib/..." */
-    struct snap_history rate[SNAP_REQUEST_KINDS]; /* a second */
+    struct snap_history rate[SNAP_REQUEST_KINDS]; /* requests a second */
     struct snap_history error_rate;
-    struct snap_history registrations; /* a minute, 60 of them */
-    bool from_outside;                 /* only addr and active are known */
+    struct snap_history registrations; /* registrations in each of the last 60 minutes */
+    bool from_outside; /* the RS is watched over the network, so only addr and active are set */
 };
 
-/* Demo: one of its peers. */
+/* A peer of the demo or of an experiment. */
 struct snap_demo_peer {
-    bool downloads;            /* false: only serves in this run */
-    size_t done;               /* documents */
-    uint64_t down_bps, up_bps; /* now */
-    int64_t end_us;            /* when it had all, since the run's start; 0: not yet */
-    bool is_carried;           /* by the leader, through tunnels */
-    char computer[24];         /* that runs it; "": all run on this one */
+    bool downloads;            /* false: the peer only serves in this run */
+    size_t done;               /* documents that the peer has got */
+    uint64_t down_bps, up_bps; /* the present rates */
+    int64_t end_us;    /* when the peer had all documents, since the run's start; 0: not yet */
+    bool is_carried;   /* tunnels through the leader lead to this peer */
+    char computer[24]; /* the name of the peer's computer; "" if all peers run locally */
 };
 
 struct snap_demo {
-    bool is_experiment; /* not the demo */
-    bool running;       /* documents are on their way */
+    bool is_experiment; /* false: this is the demo */
+    bool running;       /* documents are being transferred */
     enum experiment_task task;
     size_t run, runs;
     size_t peers, registered;
-    size_t files;          /* that each downloading peer gets */
-    uint64_t up_limit_bps; /* of each peer; 0: none */
-    int64_t start_us;      /* of the run, monotonic; 0: not yet */
-    int64_t least_us;      /* that all runs take together; 0: not known */
+    size_t files;          /* documents that each downloading peer gets */
+    uint64_t up_limit_bps; /* each peer's upload limit; 0: none */
+    int64_t start_us;      /* when the run began, monotonic; 0: not yet */
+    int64_t least_us;      /* the least time that all runs take together; 0: unknown */
     char doing[48];
     struct snap_demo_peer peer[EXPERIMENT_PEERS_MAX];
-    int64_t took_us[EXPERIMENT_TASKS]; /* the slowest peer of a run that is over; 0: not run */
-    struct shared_text *text;          /* the comparison, at the end */
+    int64_t took_us[EXPERIMENT_TASKS]; /* by task: the time of the slowest peer; 0: not finished */
+    struct shared_text *text;          /* the comparison of the tasks, shown at the end */
 };
 
 /* ---- board and snapshot ---------------------------------------------------------------------- */
@@ -271,15 +274,18 @@ struct snap_demo {
  * pointers are shared texts that the types of rows and statuses name.
  */
 struct snap_content {
-    struct rows peers, rfcs, transfers, uploads; /* peer */
-    struct rows records, requests;               /* RS */
+    struct rows peers, rfcs, transfers, uploads; /* a peer's tables */
+    struct rows records, requests;               /* the RS's tables */
     struct rows log;
     struct snap_peer_status peer;
     struct snap_rs_status rs;
-    struct snap_demo demo; /* its transfers: a row a document, from: the peer that got it */
+    /*
+     * The demo also fills `transfers`, with a row for each document; there `from` is the receiver.
+     */
+    struct snap_demo demo;
 };
 
-/* X(member, type of its rows) */
+/* The tables in struct snap_content: X(member, type of its rows). */
 #define SNAP_TABLE_MAP(X)                                                                          \
     X(peers, snap_peer_type)                                                                       \
     X(rfcs, snap_rfc_type)                                                                         \
@@ -288,7 +294,7 @@ struct snap_content {
     X(records, snap_record_type)                                                                   \
     X(requests, snap_request_type)                                                                 \
     X(log, snap_line_type)
-/* X(member, its type): what is no table */
+/* The members of struct snap_content that are not tables: X(member, its type). */
 #define SNAP_STATUS_MAP(X)                                                                         \
     X(peer, snap_peer_status_type)                                                                 \
     X(rs, snap_rs_status_type)                                                                     \
@@ -297,11 +303,11 @@ extern const struct rows_type snap_peer_status_type, snap_rs_status_type, snap_d
 
 struct snapshot {
     _Atomic(uint32_t) refs;
-    uint64_t version; /* equal: nothing changed in between */
+    uint64_t version; /* two snapshots of a board with the same version have the same content */
     struct snap_content content;
 };
 
-/* The writer's side: every call under the writer's lock. */
+/* The writer's working copy, from which snapshots are taken. Every call needs the writer's lock. */
 struct snap_board {
     struct snap_content content;
     uint64_t status_version;
@@ -311,12 +317,18 @@ void snap_board_init(struct snap_board *b);
 void snap_board_fini(struct snap_board *b);
 /* Call it after changing a value outside the tables. */
 void snap_board_touch(struct snap_board *b);
-/* Appends a line (cleaned here) to the log, or loses it without memory. Warnings go last. */
+/*
+ * Appends a line (cleaned here) to the log, or loses it without memory. A full log drops warnings
+ * and errors last.
+ */
 void snap_board_log(struct snap_board *b, enum snap_level level, int64_t at_s, struct slice text);
-/* A snapshot with one reference, the caller's; NULL: no memory. Costs a pointer for 256 rows. */
+/*
+ * Returns a snapshot with one reference, the caller's; NULL: no memory. Costs a pointer for 256
+ * rows.
+ */
 struct snapshot *snap_board_snapshot(const struct snap_board *b);
 
-/* Any thread; NULL is fine. */
+/* Releases a reference. Any thread; NULL is fine. */
 void snapshot_unref(struct snapshot *s);
 
 #endif
