@@ -1,4 +1,7 @@
-/* The words of macOS for what POSIX cannot express. No test runs this file, so keep it small. Any thread. */
+/*
+ * Implements the calls of host.h, which POSIX lacks, for macOS. No test runs this file, so keep it
+ * small. Any thread.
+ */
 #include "p2pdi/common/system/host.h"
 
 #include <crt_externs.h>
@@ -74,7 +77,9 @@ void host_name_thread(const char *name)
     (void)pthread_setname_np(name);
 }
 
-/* PRIO_PROCESS would lower all threads. A single one has only this lower state. */
+/*
+ * macOS has only this background state for a single thread. PRIO_PROCESS would lower all threads.
+ */
 void host_lower_thread(int nice)
 {
     if (nice > 0)
@@ -86,7 +91,10 @@ int host_cond_init(pthread_cond_t *cond)
     return pthread_cond_init(cond, NULL);
 }
 
-/* A very long time would overflow in the kernel. Callers allow for a wake-up without a cause. */
+/*
+ * Caps the wait, since a very long time would overflow in the kernel. Callers allow for spurious
+ * wake-ups.
+ */
 int host_cond_wait(pthread_cond_t *cond, pthread_mutex_t *mutex, int64_t deadline_us)
 {
     const int64_t left_us = deadline_us - host_clock_us(HOST_CLOCK_AWAKE);

@@ -1,4 +1,4 @@
-/* Processes and files by the calls that only Linux has. Any thread. */
+/* Implements system.h, for processes and files, with calls that only Linux has. Any thread. */
 #include "p2pdi/common/system/system.h"
 
 #include <limits.h>
@@ -15,7 +15,7 @@
 #include <sys/syscall.h>
 
 #define HEAPS_MAX 4096 /* more than there are threads, since further threads would share heaps */
-#define READS_MAX 16   /* of events, before the thread does its other work */
+#define READS_MAX 16   /* reads of inotify events in a row, before the thread does its other work */
 
 /* ---- the process ----------------------------------------------------------------------------- */
 
@@ -54,7 +54,7 @@ bool system_split_heap(void)
     /* Each heap keeps that much free memory at its end, where malloc_trim does not take it. */
     (void)mallopt(M_TOP_PAD, 64 << 10);
     (void)mallopt(M_TRIM_THRESHOLD, 256 << 10);
-    /* Other threads could not use a large free block in a heap. */
+    /* Map large blocks separately: other threads could not reuse them within this thread's heap. */
     (void)mallopt(M_MMAP_THRESHOLD, 256 << 10);
     return mallopt(M_ARENA_MAX, HEAPS_MAX) == 1;
 }
@@ -73,7 +73,7 @@ unsigned system_processors(void)
 
 void system_hold_descriptors(bool holds)
 {
-    (void)holds; /* each has FD_CLOEXEC from its beginning */
+    (void)holds; /* Linux creates each descriptor with FD_CLOEXEC, so no lock is needed */
 }
 
 void system_end_with(pid_t parent)
@@ -167,8 +167,8 @@ int system_write_back(int fd, bool waits)
 const bool system_watches_files = true;
 
 /*
- * The kernel gives no read lease on such a file. If somebody opens it while we have the lease,
- * it sends a signal: SIGIO would end the process, SIGURG is ignored.
+ * The kernel gives no read lease on a file that is open for writing. If somebody opens it while we
+ * have the lease, the kernel sends a signal: SIGIO would end the process, SIGURG is ignored.
  */
 int system_check_unwritten(int fd)
 {
@@ -207,7 +207,7 @@ int system_watch_add(int fd, int dir_fd, const char *dir, const char *path)
 
     for (size_t i = 0; i < sizeof masks / sizeof masks[0]; i++)
         mask |= masks[i] & IN_ALL_EVENTS;
-    /* By descriptor: the name may meanwhile stand for another directory. */
+    /* Watch by descriptor, since the name may meanwhile stand for another directory. */
     (void)snprintf(full, sizeof full, "/proc/self/fd/%d/%s", dir_fd, path[0] == '\0' ? "." : path);
     const int wd = inotify_add_watch(fd, full, mask);
     if (wd >= 0)

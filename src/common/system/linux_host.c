@@ -1,4 +1,7 @@
-/* Linux's words for what POSIX cannot express. Both back ends use them on Linux. Any thread. */
+/*
+ * Implements the calls of host.h, which POSIX lacks, for Linux. Both back ends use them there. Any
+ * thread.
+ */
 #include "p2pdi/common/system/host.h"
 
 #include <errno.h> /* program_invocation_name */
@@ -88,7 +91,7 @@ enum disk_kind disk_kind(int fd, const char **name)
     if (fstatfs(fd, &fs) != 0)
         return DISK_FOREIGN;
     for (size_t i = 0; i < sizeof disks / sizeof disks[0]; i++) {
-        if (disks[i].type != (uint32_t)fs.f_type) /* signed on some machines */
+        if (disks[i].type != (uint32_t)fs.f_type) /* f_type is signed on some machines */
             continue;
         /* QEMU's 9p passes on the type of the host's disk. */
         if (disks[i].kind < DISK_FOREIGN && is_on_9p(fd)) {
@@ -152,7 +155,7 @@ void host_name_thread(const char *name)
 
 void host_lower_thread(int nice)
 {
-    /* Each thread has a priority of its own, which that for the disk follows. */
+    /* On Linux this affects only the calling thread, and lowers its I/O priority, too. */
     if (getpriority(PRIO_PROCESS, 0) < nice)
         (void)setpriority(PRIO_PROCESS, 0, nice);
 }
@@ -203,7 +206,7 @@ void host_mount_point(const char *path, char out[PATH_MAX])
 
         if (n >= PATH_MAX)
             continue;
-        /* An automounter keeps the place of a disk that is not there. */
+        /* Skip autofs, whose mount point is listed even while its disk is absent. */
         if (n > strlen(out) && strncmp(path, m.mnt_dir, n) == 0 &&
             (n == 1 || path[n] == '/' || path[n] == '\0') && strcmp(m.mnt_type, "autofs") != 0)
             memcpy(out, m.mnt_dir, n + 1);

@@ -1,17 +1,17 @@
-/* Sockets by the calls that only Linux has: epoll, TCP_INFO, netlink. Any thread. */
+/* Implements sockets.h with calls that only Linux has: epoll, TCP_INFO, netlink. Any thread. */
 #include "p2pdi/common/system/sockets.h"
 
 #include <limits.h>
 #include <linux/netlink.h>
 #include <linux/rtnetlink.h>
-#include <linux/tcp.h> /* struct tcp_info of <netinet/tcp.h> ends before the rates */
+#include <linux/tcp.h> /* the struct tcp_info of <netinet/tcp.h> lacks the newer fields */
 #include <netinet/in.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
 #include <sys/timerfd.h>
 
-#define ESTABLISHED 1  /* tcpi_state; only <netinet/tcp.h> has its names */
-#define SETTLE_MS 1000 /* one change of routes is told in several messages */
+#define ESTABLISHED 1  /* a value of tcpi_state, which only <netinet/tcp.h> names */
+#define SETTLE_MS 1000 /* the wait for further netlink messages about one change of routes */
 
 const int system_send_more = MSG_MORE;
 const bool system_shares_groups = true;
@@ -36,7 +36,7 @@ void system_socket_hint(int fd, enum socket_hint hint)
 
 struct tcp_facts system_tcp_facts(int fd)
 {
-    struct tcp_info i = {0}; /* an older kernel fills only its beginning */
+    struct tcp_info i = {0}; /* an older kernel fills only the first fields */
     socklen_t len = sizeof(i);
 
     (void)getsockopt(fd, IPPROTO_TCP, TCP_INFO, &i, &len);
@@ -78,7 +78,7 @@ int poller_watch(struct poller *p, int fd, uint64_t id, unsigned wants, uint32_t
 
     if (wants & POLLER_STEADY)
         ev.events = wants & POLLER_INPUT ? EPOLLIN : EPOLLERR;
-    /* Room is asked for only once it was missed: else each new connection would report it. */
+    /* Ask for EPOLLOUT only after a send has blocked, or each new connection would report it. */
     if (wants & POLLER_ROOM || *memo & EPOLLOUT)
         ev.events |= EPOLLOUT;
     if (ev.events != *memo &&
@@ -90,7 +90,7 @@ int poller_watch(struct poller *p, int fd, uint64_t id, unsigned wants, uint32_t
 
 void poller_forget(struct poller *p, int fd)
 {
-    (void)p, (void)fd; /* closing does it */
+    (void)p, (void)fd; /* closing a descriptor removes it from epoll */
 }
 
 void poller_remove(struct poller *p, int fd)
@@ -129,8 +129,8 @@ static void arm_clock(struct machine_watch *w)
 }
 
 /*
- * Each address has a route of its own, so routes tell of addresses, too. Addresses themselves are also
- * told of when a router only prolongs them, every few minutes.
+ * Watches only routes: each address has a route, so that covers addresses, too. Address events
+ * would also come every few minutes, when a router renews an address.
  */
 int machine_watch_start(struct machine_watch *w)
 {
@@ -158,7 +158,7 @@ bool machine_watch_wait(struct machine_watch *w, int end_fd, bool *woke)
             return false;
     if (fds[0].revents != 0 || poll(fds, 1, SETTLE_MS) > 0)
         return false;
-    /* ENOBUFS: messages were lost. That there were some is all we want to know. */
+    /* Drain the messages. ENOBUFS means that some were lost, but their content does not matter. */
     while (recv(w->routes_fd, bytes, sizeof(bytes), 0) > 0 || errno == ENOBUFS || errno == EINTR)
         continue;
     *woke = fds[1].revents != 0;

@@ -1,4 +1,6 @@
-/* Processes and files by the calls that every POSIX system has. Any thread. */
+/*
+ * Implements system.h, for processes and files, with calls that every POSIX system has. Any thread.
+ */
 #include "p2pdi/common/system/system.h"
 
 #include <limits.h>
@@ -46,7 +48,7 @@ unsigned system_processors(void)
     return count > 0 ? (unsigned)count : 1;
 }
 
-/* Whoever makes a descriptor holds this lock, too, until the descriptor has FD_CLOEXEC. */
+/* A thread that makes a descriptor holds this lock, too, until the descriptor has FD_CLOEXEC. */
 void system_hold_descriptors(bool holds)
 {
     static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
@@ -54,7 +56,7 @@ void system_hold_descriptors(bool holds)
     (void)(holds ? pthread_mutex_lock(&lock) : pthread_mutex_unlock(&lock));
 }
 
-/* A further process watches both, and ends with either. */
+/* Forks a watchdog, which kills this process when the parent ends, and ends with this process. */
 void system_end_with(pid_t parent)
 {
     const pid_t child = getpid();
@@ -134,7 +136,7 @@ int system_open_beneath(int dir_fd, const char *path, int flags, mode_t mode)
     return lacking();
 }
 
-/* Somebody may exchange the file between the two calls. So the caller looks at what it got. */
+/* The file may be replaced between fstatat and openat, so the caller checks the opened file. */
 int system_open_regular(int dir_fd, const char *path, int flags)
 {
     struct stat st;

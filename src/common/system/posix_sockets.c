@@ -1,4 +1,4 @@
-/* Sockets by the calls that every POSIX system has, and getifaddrs. Any thread. */
+/* Implements sockets.h with calls that every POSIX system has, and getifaddrs. Any thread. */
 #include "p2pdi/common/system/sockets.h"
 
 #include <ifaddrs.h>
@@ -7,12 +7,12 @@
 #include <string.h>
 
 #define MACHINE_LOOK_MS 2000
-#define CLOCK_JUMP_US 1000000 /* less is only the clock being adjusted */
+#define CLOCK_JUMP_US 1000000 /* a smaller step is only an adjustment of the clock */
 
 const int system_send_more = 0;
 const bool system_shares_groups = false;
 
-/* Gives a new socket its flags. */
+/* Makes a new socket non-blocking and close-on-exec. On failure closes it, and returns -1. */
 static int adopt(int fd)
 {
     if (fd < 0 || (fcntl(fd, F_SETFD, FD_CLOEXEC) == 0 && fcntl(fd, F_SETFL, O_NONBLOCK) == 0))
@@ -60,17 +60,20 @@ struct tcp_facts system_tcp_facts(int fd)
 
 /* ---- many sockets ---------------------------------------------------------------------------- */
 
-/* poll would report a connection again and again while a worker has it. So an event disarms it. */
+/*
+ * A watched descriptor. An event disarms it, since poll would report a connection again and again
+ * while a worker serves it.
+ */
 struct poller_entry {
     uint64_t id;
     short events;
     bool is_armed, is_steady;
-    bool is_polled; /* the running poll has it, as it is now */
+    bool is_polled; /* the running poll() includes this entry, which has not changed since */
 };
 
 struct poller {
-    struct wake_fd wake_fd; /* ends the running poll */
-    struct pollfd *fds;     /* the waiting thread's */
+    struct wake_fd wake_fd; /* interrupts the running poll() */
+    struct pollfd *fds;     /* the array for poll(); only the waiting thread uses it */
     size_t first;           /* the descriptor to begin with, so that each gets its turn */
     pthread_mutex_t lock;
     struct poller_entry *entries; /* by descriptor */
@@ -113,7 +116,7 @@ static int set_entry(struct poller *p, size_t fd, struct poller_entry entry)
         p->count = count;
     }
     const bool fits = fd < p->count;
-    /* A running poll may also keep a closed socket open. */
+    /* Interrupt the running poll() also for a removed socket, which it might keep open. */
     if (fits && p->sleeps && (entry.is_armed || p->entries[fd].is_polled)) {
         p->sleeps = false;
         wake_fd_signal(p->wake_fd);
@@ -166,7 +169,10 @@ static nfds_t gather_locked(struct poller *p)
     return n;
 }
 
-/* For a reader, macOS has POLLHUP as soon as the other side sends no more. It may still read. */
+/*
+ * Translates poll's events. macOS gives a reader POLLHUP as soon as the other side stops sending,
+ * although that side may still read.
+ */
 static unsigned news_of(const struct pollfd *f)
 {
     const unsigned room = f->revents & POLLOUT ? POLLER_ROOM : 0;
@@ -186,7 +192,8 @@ int poller_wait(struct poller *p, struct poller_event out[POLLER_EVENTS], int ti
     (void)pthread_mutex_unlock(&p->lock);
     if (count == 0 || poll(p->fds, count, timeout_ms) < 0)
         return -1;
-    (void)pthread_mutex_lock(&p->lock); /* so nobody closes a socket before the peek */
+    /* Keeps other threads from closing a socket before peek(). */
+    (void)pthread_mutex_lock(&p->lock);
     p->sleeps = false;
     if (p->fds[0].revents != 0)
         wake_fd_clear(p->wake_fd);

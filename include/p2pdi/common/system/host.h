@@ -1,7 +1,4 @@
-/*
- * What POSIX cannot express, so that each system needs its own words: linux_host.c or darwin.c.
- * Any thread.
- */
+/* Calls and constants that POSIX lacks. linux_host.c and darwin.c implement them. Any thread. */
 #ifndef P2PDI_SYSTEM_HOST_H
 #define P2PDI_SYSTEM_HOST_H
 
@@ -15,10 +12,10 @@
 
 #ifdef __APPLE__
 #define HOST_CLOCK_AWAKE CLOCK_UPTIME_RAW /* stands still while the machine sleeps */
-#define HOST_CLOCK_BOOT CLOCK_MONOTONIC   /* goes on then */
+#define HOST_CLOCK_BOOT CLOCK_MONOTONIC   /* keeps running while the machine sleeps */
 #define HOST_O_SEARCH O_SEARCH            /* opens a directory that we may not be allowed to list */
 #define HOST_SO_SHARE_PORT SO_REUSEPORT   /* lets several datagram sockets have one port */
-#define HOST_CONSTANTS "__TEXT,__const"   /* the assembler's section */
+#define HOST_CONSTANTS "__TEXT,__const"   /* the assembler's section for read-only data */
 #define HOST_LOCKS_MEET true              /* flock and the locks of fcntl see each other */
 #define HOST_OPENER "open"
 #define HOST_INSTALLER "brew install"
@@ -46,18 +43,21 @@ extern char **environ;
 enum disk_kind {
     DISK_LOCAL,
     DISK_MEMORY, /* gone when the machine restarts (tmpfs) */
-    DISK_SIMPLE, /* has no owners and modes of its own, and numbers its files anew (vfat, exFAT) */
+    DISK_SIMPLE, /* has no owners, modes or stable inode numbers (vfat, exFAT) */
     /*
      * Another program or machine has the files (FUSE, 9p). If it changes them, inotify does not
      * tell. syncfs may do nothing. Disks that we do not know count as such.
      */
     DISK_FOREIGN,
-    DISK_REMOTE, /* the same; and leases are the server's to give (NFS, SMB) */
+    DISK_REMOTE, /* like DISK_FOREIGN, and only the file server grants leases (NFS, SMB) */
 };
 
-/* The kind of disk with that open file or directory. *name, which may be NULL: "ext4", "NFS". */
+/*
+ * Returns the kind of disk that holds an open file or directory. Sets *name, such as "ext4" or
+ * "NFS", unless name is NULL.
+ */
 enum disk_kind disk_kind(int fd, const char **name);
-/* Has the drive store all that fsync gave it, where fsync does not see to that. 0, or -1 with errno. */
+/* Flushes the drive's cache on systems whose fsync does not. Returns 0, or -1 with errno. */
 int host_flush_drive(int fd);
 
 /* Finds the user at the other end of a local socket. */
@@ -65,17 +65,19 @@ bool host_socket_user(int fd, uid_t *out);
 /* Counts the bytes of a connection that the other machine has not taken yet. 0: none, or unknown. */
 uint64_t host_socket_queued(int fd);
 
-/* These two concern only the calling thread. nice is as in nice(1), and also slows its disk. */
+/* Names the calling thread. */
 void host_name_thread(const char *name);
+/* Lowers the calling thread's priority for the processor and the disk. nice is as in nice(1). */
 void host_lower_thread(int nice);
 /* As pthread_cond_init and pthread_cond_timedwait, but by HOST_CLOCK_AWAKE. */
 int host_cond_init(pthread_cond_t *cond);
 int host_cond_wait(pthread_cond_t *cond, pthread_mutex_t *mutex, int64_t deadline_us);
 
-/* Returns this program's name as the user typed it; and a path by which it can be started again. */
+/* Returns this program's name as the user typed it. */
 const char *host_program_name(void);
-/* Tells where the file system of a real path is mounted, or would be if it were made. "": not known. */
+/* Finds the mount point of a real path, which need not exist yet. "": unknown. */
 void host_mount_point(const char *path, char out[PATH_MAX]);
+/* Returns a path by which this program can be started again. */
 const char *host_program_path(void);
 /* Does the system call this network interface Wi-Fi? `root` is put before the system's paths. */
 bool host_is_wireless(const char *root, const char *interface);

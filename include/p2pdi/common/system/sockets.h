@@ -1,4 +1,7 @@
-/* The same as system.h, for the modules net and server: linux_sockets.c or posix_sockets.c. */
+/*
+ * The socket calls that differ between systems, for the modules net and server. linux_sockets.c and
+ * posix_sockets.c implement them, by the conventions of system.h.
+ */
 #ifndef P2PDI_SYSTEM_SOCKETS_H
 #define P2PDI_SYSTEM_SOCKETS_H
 
@@ -36,7 +39,8 @@ enum {
     POLLER_ROOM = 1U << 1,  /* something can be sent */
     POLLER_END = 1U << 2,   /* the other side sends no more; unread input may hide this */
     POLLER_GONE = 1U << 3,  /* the connection is broken */
-    POLLER_STEADY = 1U << 4 /* no connection: report its input for as long as there is some */
+    /* For a descriptor that is no connection: report input level-triggered. */
+    POLLER_STEADY = 1U << 4
 };
 #define POLLER_EVENTS 256
 
@@ -46,7 +50,7 @@ struct poller_event {
     unsigned news;
 };
 
-/* NULL: errno tells why. */
+/* Makes a poller. Returns NULL with errno on failure. */
 struct poller *poller_new(void);
 void poller_free(struct poller *p);
 /*
@@ -54,9 +58,9 @@ void poller_free(struct poller *p);
  * reported than it wants. *memo belongs to the poller, and is 0 at first.
  */
 int poller_watch(struct poller *p, int fd, uint64_t id, unsigned wants, uint32_t *memo);
-/* Call it before closing fd. */
+/* Stops watching a descriptor that the caller closes next. */
 void poller_forget(struct poller *p, int fd);
-/* The same for one that stays open. */
+/* Stops watching a descriptor that stays open. */
 void poller_remove(struct poller *p, int fd);
 /* Returns the number of events, which may be 0 before the time is over. */
 int poller_wait(struct poller *p, struct poller_event out[POLLER_EVENTS], int timeout_ms);
@@ -65,12 +69,15 @@ int poller_wait(struct poller *p, struct poller_event out[POLLER_EVENTS], int ti
 
 struct machine_watch {
     int routes_fd, clock_fd; /* -1: none. The caller closes them. */
-    uint64_t addresses;      /* without them: a digest, */
-    int64_t ahead_us;        /* and how far the wall clock is ahead of HOST_CLOCK_AWAKE */
+    uint64_t addresses;      /* POSIX back end: a hash of the machine's addresses */
+    int64_t ahead_us; /* POSIX back end: how far the wall clock is ahead of HOST_CLOCK_AWAKE */
 };
 
 int machine_watch_start(struct machine_watch *w);
-/* Waits for a change. *woke: it woke up, or its clock was set. false: end_fd is readable. */
+/*
+ * Waits for a change of the machine's addresses or clock. *woke: the machine has woken from sleep,
+ * or its clock was set. false: end_fd is readable.
+ */
 bool machine_watch_wait(struct machine_watch *w, int end_fd, bool *woke);
 
 #endif

@@ -1,7 +1,8 @@
 /*
- * What Linux does better than POSIX, for processes and files. linux.c and posix.c both have all of
- * it, and the linker takes one. Any thread. A function that returns int fails with -1 and errno;
- * ENOSYS means that this system cannot do it. No program that we start inherits a descriptor.
+ * The calls for processes and files that Linux does better than POSIX. linux.c and posix.c both
+ * implement all of them, and the linker takes one. Any thread. A function that returns int fails
+ * with -1 and errno; ENOSYS means that this system cannot do it. No program that we start inherits
+ * a descriptor.
  */
 #ifndef P2PDI_SYSTEM_SYSTEM_H
 #define P2PDI_SYSTEM_SYSTEM_H
@@ -12,7 +13,7 @@
 #include <poll.h>
 #include <stdio.h>
 
-/* Keeps errno. */
+/* Closes fd unless it is negative. Preserves errno. */
 static inline void close_if_open(int fd)
 {
     const int errnum = errno;
@@ -28,10 +29,16 @@ static inline void close_if_open(int fd)
 void system_prepare(void);
 /* Asks for a heap for each thread, before any thread starts. false: nothing has changed. */
 bool system_split_heap(void);
-/* Gives free memory back. That may wait for a background task, so others call heap_trim. */
+/*
+ * Returns free memory to the system. That may block on a background task's heap, so prefer
+ * heap_trim.
+ */
 void system_trim_heap(void);
 unsigned system_processors(void);
-/* Call it with true before starting a program, and with false afterwards. */
+/*
+ * Keeps a new program from inheriting descriptors that other threads are just making. Call it with
+ * true before starting a program, and with false afterwards.
+ */
 void system_hold_descriptors(bool holds);
 /* Has this process killed when its parent ends. For a child, between fork and exec. */
 void system_end_with(pid_t parent);
@@ -47,7 +54,7 @@ struct wake_fd {
     int fd, ring_fd;
 };
 
-/* After a failure both are -1, and wake_fd_close is harmless. */
+/* Opens a wake_fd. After a failure both descriptors are -1, and wake_fd_close is harmless. */
 int wake_fd_open(struct wake_fd *b);
 
 static inline void wake_fd_close(struct wake_fd b)
@@ -57,7 +64,10 @@ static inline void wake_fd_close(struct wake_fd b)
         close_if_open(b.ring_fd);
 }
 
-/* Is safe in a signal handler. The write fails only if fd is readable anyway. */
+/*
+ * Wakes the polling thread. Is safe in a signal handler. The write fails only if fd is readable
+ * anyway.
+ */
 static inline void wake_fd_signal(struct wake_fd b)
 {
     const int errnum = errno;
@@ -80,18 +90,25 @@ static inline void wake_fd_clear(struct wake_fd b)
 int system_replace_fd(int fd, int replaced_fd);
 /* As openat, but no part of the path may be a link or lead out of the directory. */
 int system_open_beneath(int dir_fd, const char *path, int flags, mode_t mode);
-/* As openat, but leaves a device alone, since opening can do something to it. ENXIO: no regular file. */
+/*
+ * Works like openat, but never opens a device, since that can have side effects. ENXIO: no regular
+ * file.
+ */
 int system_open_regular(int dir_fd, const char *path, int flags);
-/* Makes a file without a name: on the disk of that directory, or anywhere (NULL: it failed). */
+/* Makes a file without a name, on the disk of that directory. */
 int system_open_unnamed(int dir_fd);
+/* Makes a temporary file without a name, anywhere. NULL: it failed. */
 FILE *system_scratch_file(void);
 
-/* Syncs all files on the disk that has this one. */
+/* Syncs all files on the disk that holds fd. */
 int system_sync_disk(int fd);
-/* Begins to write a file to the disk; or waits for what has begun, and reports a lost write. */
+/* Starts a file's write-back. With `waits` it waits for a started one, and reports a lost write. */
 int system_write_back(int fd, bool waits);
 
-/* Does the system tell who writes to files, and what changes? If not, all below fails with ENOSYS. */
+/*
+ * Can the system report changes of files, and open writers? If not, the functions below fail with
+ * ENOSYS.
+ */
 extern const bool system_watches_files;
 /* Fails with EAGAIN if somebody has the file open for writing, or mapped. */
 int system_check_unwritten(int fd);
@@ -102,11 +119,11 @@ enum file_event_kind {
     FILE_EVENTS_LOST,
     /* These concern an entry of the directory. */
     FILE_CREATED,
-    FILE_WRITTEN, /* and closed */
+    FILE_WRITTEN, /* a file was closed after writing */
     FILE_MOVED_IN,
     FILE_REMOVED,
     FILE_TOUCHED,
-    /* These concern the directory itself. After each of the first two comes the third. */
+    /* These concern the directory itself. DIRECTORY_UNWATCHED follows each of the other two. */
     DIRECTORY_MOVED,
     DIRECTORY_GONE,
     DIRECTORY_UNWATCHED,
@@ -114,8 +131,8 @@ enum file_event_kind {
 
 struct file_event {
     enum file_event_kind kind;
-    int wd;           /* from system_watch_add */
-    const char *name; /* of the entry; NULL: none */
+    int wd;           /* the watch's number from system_watch_add */
+    const char *name; /* the name of the directory entry; NULL: none */
     bool is_directory;
 };
 typedef void file_event_fn(void *arg, const struct file_event *e);
