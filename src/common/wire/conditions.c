@@ -9,7 +9,7 @@
 
 /* ---- dates ----------------------------------------------------------------------------------- */
 
-#define YEAR_S INT64_C(31556952) /* on average */
+#define YEAR_S INT64_C(31556952) /* the average length of a year */
 
 /* Takes the word at the front. Blanks, commas and hyphens separate words. */
 static struct slice take_word(struct slice *rest)
@@ -46,7 +46,7 @@ static bool parse_number(struct slice word, uint64_t max, int *out)
     return true;
 }
 
-/* "08:49:37" */
+/* Parses a time such as "08:49:37". */
 static bool parse_time(struct slice word, struct tm *t)
 {
     struct slice minute, second;
@@ -115,7 +115,10 @@ static bool list_names(struct slice tags, const char *hex, bool is_strong)
     return false;
 }
 
-/* The value may go on in further fields of its name, with other fields between them. */
+/*
+ * Does the field's list of ETags name this digest? `value` may span several fields of that name,
+ * with other fields between them.
+ */
 static bool names_digest(const struct wire_request *r, enum head_field field, struct slice value,
                          const struct sha256 *digest)
 {
@@ -133,7 +136,7 @@ static bool names_digest(const struct wire_request *r, enum head_field field, st
     return false;
 }
 
-/* ---- what they mean -------------------------------------------------------------------------- */
+/* ---- evaluating the conditions --------------------------------------------------------------- */
 
 int wire_check_conditions(const struct wire_request *r, const struct wire_validators *now)
 {

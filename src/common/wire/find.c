@@ -1,4 +1,4 @@
-/* Questions for a registration server nearby, and the answers to them. */
+/* Writes and parses the UDP messages that find a registration server nearby. Pure. */
 #include "p2pdi/common/wire/find.h"
 
 #include <inttypes.h>
@@ -27,7 +27,7 @@ size_t wire_find_add_key(const char *name, size_t len, char out[WIRE_FIND_SIZE])
     return len + (size_t)snprintf(out + len, WIRE_FIND_SIZE - len, KEY "%.8s\r\n", name);
 }
 
-/* Reads the nonce behind the first word. Whoever calls this writes the message again to check it. */
+/* Reads the nonce behind the first word. The caller checks the message by formatting it again. */
 static bool read_nonce(struct slice message, const char *word, uint64_t *nonce)
 {
     char digits[NONCE_DIGITS + 1] = "";
@@ -70,7 +70,7 @@ bool wire_find_is_answered(struct slice message, uint64_t *nonce, uint16_t *port
 
     if (!read_nonce(message, ANSWER, nonce))
         return false;
-    for (int word = 0; word < 2; word++) /* "RS" and the nonce */
+    for (int word = 0; word < 2; word++) /* skips "RS" and the nonce */
         (void)slice_split(rest, ' ', &rest);
     if (rest.p == NULL || !text_parse_u64(slice_split(rest, ' ', &rest), UINT16_MAX, &n) || n == 0)
         return false;

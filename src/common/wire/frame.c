@@ -18,7 +18,7 @@ static struct slice line_before(const char *data, size_t end)
     return (struct slice){start, (size_t)(data + end - start) - 1};
 }
 
-/* Printable, or beyond ASCII. */
+/* Is the byte printable, a tab, or beyond ASCII? */
 static bool is_text(unsigned char c)
 {
     return (c >= ' ' && c != 0x7f) || c == '\t';
@@ -47,7 +47,10 @@ static bool check_first(struct wire_frame *f, struct slice line, bool is_request
                       : head_parse_status(line, &status, &f->fault);
 }
 
-/* A request may have a longer head if a whole first line within the usual limit says HTTP. */
+/*
+ * Returns the limit for a head's length. It is higher if a request's first line ends within the
+ * usual limit and says HTTP.
+ */
 static size_t head_max(const char *data, size_t len, bool is_request)
 {
     struct head_first first;
@@ -113,9 +116,9 @@ static bool read_length(struct wire_frame *f, struct slice value, uint64_t max)
 }
 
 /*
- * RFC 9112, section 6. The end of a chunked body is not looked for: the connection closes after the
- * answer (wire_request_parse). Until then the server reads so many bytes, so that the client can
- * send and gets the answer.
+ * Checks Transfer-Encoding (RFC 9112, section 6). The end of a chunked body is not looked for: the
+ * connection closes after the answer (wire_request_parse). Until then the server reads up to
+ * WIRE_REQUEST_BODY_MAX bytes, so that the client can send and gets the answer.
  */
 static bool read_coding(struct wire_frame *f, struct slice value, const struct head_first *first)
 {
@@ -178,7 +181,10 @@ static bool measure_response(struct wire_frame *f, const char *data)
 
 /* ---- forms ----------------------------------------------------------------------------------- */
 
-/* A first line without a version that we know: only HTTP has paths and URLs behind the method. */
+/*
+ * Guesses the protocol of a first line without a known version: only HTTP has paths and URLs behind
+ * the method.
+ */
 static enum wire_form guess_form(struct slice line)
 {
     static const struct slice scheme = {"http", 4};
@@ -192,7 +198,7 @@ static enum wire_form guess_form(struct slice line)
                : WIRE_FRAMED;
 }
 
-/* The first line of a request of which len bytes were scanned. */
+/* Parses the first line of a request of which len bytes were scanned. */
 static struct head_first look_at_first(const char *data, size_t len)
 {
     struct slice rest = head_skip_empty_lines((struct slice){data, len});

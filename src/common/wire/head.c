@@ -16,7 +16,10 @@ const char *head_field_name(enum head_field id)
 
 bool head_is_token(struct slice s)
 {
-    /* A bit for each of ASCII: letters, digits and !#$%&'*+-.^_`|~ (RFC 9110, 5.6.2). */
+    /*
+     * A bitmap of the characters that a token may have: letters, digits and !#$%&'*+-.^_`|~ (RFC
+     * 9110, 5.6.2).
+     */
     static const uint64_t allowed[2] = {0x03ff6cfa00000000, 0x57ffffffc7fffffe};
 
     for (size_t i = 0; i < s.n; i++) {
@@ -53,7 +56,7 @@ struct slice head_skip_empty_lines(struct slice s)
     return s;
 }
 
-/* "digit.digit" */
+/* Parses "digit.digit". */
 static bool parse_version(struct slice s, unsigned *major, unsigned *minor)
 {
     if (s.n != 3 || !text_is_digit(s.p[0]) || s.p[1] != '.' || !text_is_digit(s.p[2]))
@@ -86,7 +89,7 @@ int head_parse_first(struct slice line, struct head_first *first, struct wire_fa
         first->form = WIRE_HTTP;
         if (major != 1)
             return wire_fault_set(fault, 505, "this server speaks HTTP/1.1");
-        /* A later minor version can be talked to as ours is (RFC 9110, 2.5). */
+        /* A later minor version is treated as HTTP/1.1 (RFC 9110, 2.5). */
         first->http_minor = minor > 0;
         return 0;
     }
@@ -148,7 +151,7 @@ bool head_parse_field(struct slice line, uint64_t known, struct head_line *out,
 bool head_walk_next(struct head_walk *w, uint64_t known, struct head_line *out,
                     struct wire_fault *fault)
 {
-    /* What these say may be spread over several fields. */
+    /* The values of these fields are lists, so the fields may be repeated. */
     static const uint64_t lists = HEAD_BIT(HEAD_ACCEPT_ENCODING) | HEAD_BIT(HEAD_CONNECTION);
     static const uint64_t http_lists = HEAD_BIT(HEAD_ACCEPT) | HEAD_BIT(HEAD_EXPECT) |
                                        HEAD_BIT(HEAD_IF_MATCH) | HEAD_BIT(HEAD_IF_NONE_MATCH) |

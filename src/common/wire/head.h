@@ -57,7 +57,7 @@ enum head_field {
 #define X(name, word) HEAD_##name,
     HEAD_FIELD_MAP(X)
 #undef X
-        HEAD_FIELD_COUNT /* also: none of these */
+        HEAD_FIELD_COUNT /* also stands for an unknown field */
 };
 _Static_assert(HEAD_FIELD_COUNT <= 64, "fields seen are kept as bits of a uint64_t");
 
@@ -67,27 +67,32 @@ const char *head_field_name(enum head_field id);
 struct head_first {
     enum wire_form form;
     unsigned http_minor;
-    struct slice words; /* all before the space and the version */
+    struct slice words; /* method and target: the line without its version */
 };
 
 /* Empty lines before a request mean nothing (RFC 9112, section 2.2). Returns what follows them. */
 struct slice head_skip_empty_lines(struct slice s);
 
-/* 0, or 400 or 505 with fault set; first->form is set in every case. */
+/*
+ * Parses a request's first line. Returns 0, or 400 or 505 with fault set. Always sets first->form.
+ */
 int head_parse_first(struct slice line, struct head_first *first, struct wire_fault *fault);
 
-/* "P2P-DI/1.0 code phrase" of a response; line may go on behind its end. false: fault is set. */
+/*
+ * Parses a response's status line, "P2P-DI/1.0 code phrase". Further text may follow in `line`.
+ * false: fault is set.
+ */
 bool head_parse_status(struct slice line, int *status, struct wire_fault *fault);
 
 /* Takes the line at the front of *rest, without its CRLF. What is left of *rest follows it. */
 struct slice head_take_line(struct slice *rest);
 
-/* Not empty, and only characters that a name or a method may have. */
+/* Is s a token, such as a field's name or a method? An empty string is none. */
 bool head_is_token(struct slice s);
 
 /*
- * Takes "name: value" apart, and blanks off both ends of the value. A name that is not in known
- * (bits) becomes HEAD_FIELD_COUNT. false: fault is set (400).
+ * head_parse_field splits "name: value", and trims the value. A name that is not in the bit set
+ * `known` becomes HEAD_FIELD_COUNT. false: fault is set (400).
  */
 struct head_line {
     enum head_field id;
@@ -97,9 +102,9 @@ bool head_parse_field(struct slice line, uint64_t known, struct head_line *out,
                       struct wire_fault *fault);
 
 /*
- * The next field, up to the empty line. Counts fields, and refuses a second one where only one is
- * allowed. Start with rest behind the first line, the form, and the remainder zeroed. false: the
- * end, or fault->status is set (400, 431).
+ * A cursor over a head's fields, up to the empty line. Set `rest` to the text behind the first
+ * line, set `form`, and zero the other members. head_walk_next counts fields, and refuses forbidden
+ * duplicates. It returns false at the end, or with fault->status set (400, 431).
  */
 struct head_walk {
     struct slice rest;
@@ -113,14 +118,19 @@ bool head_walk_next(struct head_walk *w, uint64_t known, struct head_line *out,
 
 /* Does a comma-separated list name this token? Case does not count. */
 bool head_list_has(struct slice list, const char *token);
-/* Accept-Encoding as WIRE_ZSTD | WIRE_GZIP, without those that have q=0. Over HTTP only
- * those with the highest weight count (RFC 9110, 12.5.3). */
+/*
+ * Parses Accept-Encoding into WIRE_ZSTD | WIRE_GZIP, without codings that have q=0. Over HTTP only
+ * the codings with the highest weight count (RFC 9110, 12.5.3).
+ */
 unsigned head_parse_accept(struct slice list, enum wire_form form);
 /* Does the value of Accept name text/html, and not with q=0? */
 bool head_accepts_html(struct slice list);
-/* An HTTP date, in any of its three forms. now_s tells the century of a year with two digits. */
+/*
+ * Parses an HTTP date, in any of its three forms. now_s tells the century of a year with two
+ * digits.
+ */
 bool head_parse_date(struct slice s, int64_t now_s, int64_t *out_s);
-/* false: no valid single range. Only HTTP has open ranges and suffixes. */
+/* Parses the field Range. false: no valid single range. Only HTTP has open ranges and suffixes. */
 bool head_parse_range(struct slice value, enum wire_form form, struct wire_range *out);
 
 #endif

@@ -1,4 +1,6 @@
-/* Reads the one-line form (docs/ORIGINAL.md). Pure, any thread. */
+/*
+ * Reads the original programs' one-line messages and pickles (docs/ORIGINAL.md). Pure, any thread.
+ */
 #include "head.h"
 
 #include "p2pdi/common/base/array.h"
@@ -9,14 +11,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define TEXT_MAX 4096      /* of one value in a pickle */
-#define MEMO_MAX (1 << 19) /* enough for an index of 4 MiB */
+#define TEXT_MAX 4096      /* the most bytes of one value in a pickle */
+#define MEMO_MAX (1 << 19) /* entries in a pickle's memo: enough for an index of 4 MiB */
 
 /* ---- requests -------------------------------------------------------------------------------- */
 
 /*
- * Takes the first line off *rest. In this form, and no other, fields follow the version in it. Before
- * it, only HTTP has paths.
+ * Takes the first line off *rest, and returns whether it is a one-line request. Only that form has
+ * fields behind the version. A path before the version means HTTP.
  */
 static bool take_request(struct slice *rest, struct slice *words, struct slice *fields)
 {
@@ -102,7 +104,7 @@ int wire_any_parse(const char *request, size_t len, struct wire_request *out,
         status = wire_request_parse(buf_bytes(&framed), framed.len, out, fault);
     buf_fini(&framed);
     out->form = WIRE_LINE;
-    out->close |= out->method == WIRE_GET_RFC; /* which marks the document's end */
+    out->close |= out->method == WIRE_GET_RFC; /* closing marks the document's end */
     return status;
 }
 
@@ -127,7 +129,7 @@ enum wire_verdict wire_line_answer_parse(struct slice text, enum wire_method m, 
             return WIRE_MORE;
         return text_parse_u64(word, INT64_MAX, cookie) ? WIRE_WHOLE : WIRE_BAD;
     }
-    /* A pickle begins with a byte that no address has. */
+    /* Skip the server's address. The pickle begins with a byte that no address contains. */
     while (*end < text.n && (unsigned char)text.p[*end] < 0x80 &&
            strchr("(}", text.p[*end]) == NULL)
         ++*end;
@@ -137,25 +139,26 @@ enum wire_verdict wire_line_answer_parse(struct slice text, enum wire_method m, 
 /* ---- pickles --------------------------------------------------------------------------------- */
 
 /*
- * A pickle is a program for a stack machine. Here it only tells its texts and numbers, in the order
- * in which they stand: nothing is built, so a short pickle cannot mean much data. In the dicts that
- * we read, a number is a key of the outer dict, and another text is a name, which a value follows.
+ * A pickle is a program for a stack machine. This reader only reports its texts and numbers in
+ * order. It builds nothing, so a short pickle cannot expand into much data. In the dicts that we
+ * read, a number is a key of the outer dict, and another text is a name, which a value follows.
  */
 struct reader {
     struct slice rest;
-    struct slice last;  /* text; p NULL: something else */
-    struct slice *memo; /* texts that come again */
+    struct slice last;  /* the item that was read last; p NULL if that was no text */
+    struct slice *memo; /* the pickle's memo: texts that later instructions refer to */
     size_t count, cap;
     uint64_t key;
-    struct slice name; /* whose value comes next; p NULL: none */
-    bool is_escaped;   /* its texts are those of protocol 0 */
+    struct slice name; /* the name whose value comes next; p NULL: none */
+    bool is_escaped;   /* texts have the escapes of pickle protocol 0 */
     struct buf decoded;
     wire_pickle_fn *visit;
     void *arg;
 };
 
 enum action { SKIP, TEXT, NUMBER, PUT, GET };
-#define A_LINE 16 /* an argument that ends in LF; others have so many bytes, the lowest first */
+/* Marks an argument that ends in LF; other values are the size of a little-endian argument. */
+#define A_LINE 16
 
 /* The instructions that are known (Python's pickletools.py has their names), but for "0" and ".". */
 static const struct instruction {
@@ -209,7 +212,7 @@ static struct slice unescape(struct buf *out, struct slice s)
     buf_clear(out);
     for (size_t at = 0; at < s.n; at++) {
         unsigned long c = (unsigned char)s.p[at];
-        char hex[10]; /* the letter and its digits */
+        char hex[10]; /* an escape's 'u' or 'U', and its digits */
 
         if (c == '\\') {
             const int n = s.n - at > 1 && s.p[at + 1] == 'U' ? 9 : 5;
@@ -290,7 +293,7 @@ enum wire_verdict wire_pickle_read(struct slice data, wire_pickle_fn *visit, voi
             v = WIRE_MORE;
         } else if (*op.p == '.') {
             break;
-        } else if (*op.p == '0') { /* drops what came last */
+        } else if (*op.p == '0') { /* pickle's POP drops the last item */
             r.name.p = NULL;
         } else {
             const struct instruction *i = instructions;

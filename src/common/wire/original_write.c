@@ -1,4 +1,6 @@
-/* Writes the one-line form (docs/ORIGINAL.md). Pure, any thread. */
+/*
+ * Writes the original programs' one-line messages and pickles (docs/ORIGINAL.md). Pure, any thread.
+ */
 #include "p2pdi/common/wire/line.h"
 
 #include <string.h>
@@ -24,7 +26,10 @@ void wire_line_format(struct buf *out, const struct wire_request *r)
         break;
     }
     buf_printf(out, "%s P2P-DI/1.0 Host: %.*s", wire_method_words(r->method), host_len, r->host.p);
-    /* Its reader counts words: a client that is not registered sends some cookie and port, too. */
+    /*
+     * The original's RS finds fields by counting words. So even an unregistered client sends a
+     * cookie and a port.
+     */
     if (r->has_cookie || r->method != WIRE_REGISTER)
         buf_printf(out, " Cookie: %ju", (uintmax_t)r->cookie);
     buf_printf(out, r->method == WIRE_REGISTER ? " Port: %u " : " %u ",
@@ -78,8 +83,9 @@ void wire_line_refuse(struct buf *out, int status)
 /* ---- lists ----------------------------------------------------------------------------------- */
 
 /*
- * In protocol 0 a number is I1\n, a text is V...\n, and s puts a pair into the dict below it. Each
- * name is noted before the dict begins (p), and dropped (0): so the rows name it by its number (g).
+ * In pickle protocol 0 a number is I1\n, a text is V...\n, and s puts a pair into the dict below
+ * it. Each name is put into the memo (p) and popped (0) before the dict begins. The rows then refer
+ * to the name by its number (g).
  */
 #define OURS "(Vp2pdi\n0"
 #define PEER_NAMES                                                                                 \
@@ -88,14 +94,14 @@ void wire_line_refuse(struct buf *out, int status)
 #define PEER_ROW "I%u\n(dg0\nV%s\nsg1\nV%u\nsg2\nI%d\nsg3\nI%u\nsg4\nV%s\nsg5\nI%u\nss"
 #define INDEX_NAMES "VRFC Title\np0\n0Vpeer name\np1\n0VTTL\np2\n0d"
 #define INDEX_ROW "V%u\n(l(dg0\nV%.200s\nsg1\nV%s\nsg2\nI%u\nsas"
-/* In a long index all numbers share one list. */
+/* In a long index all RFC numbers refer to one dummy entry, which saves room. */
 #define NUMBERS_NAMES "(l(dVRFC Title\nVRFC\nsVpeer name\nVp2pdi\nsVTTL\nI7200\nsap0\n0d"
 #define NUMBERS_ROW "V%u\ng0\ns"
 
 /* Appends the next row, unless it is of no use to the original. False: there are no more. */
 typedef bool row_fn(struct buf *out, struct wire_rows *cursor, struct slice rows);
 
-/* Leaves out the rows that do not fit into max bytes. False: there were such. */
+/* Appends a pickle of as many rows as fit into max bytes. false: some rows were left out. */
 static bool pickle(struct buf *out, struct slice rows, const char *names, row_fn *append,
                    size_t max)
 {
@@ -142,7 +148,7 @@ static bool append_rfc(struct buf *out, struct wire_rows *cursor, struct slice r
 
     if (!wire_index_rows_next(cursor, rows, &rfc))
         return false;
-    if (rfc.ttl_s == 0) /* there is no text of it */
+    if (rfc.ttl_s == 0) /* the holder has no text of this RFC */
         return true;
 
     char host[ADDR_HOST_SIZE];

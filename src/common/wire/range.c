@@ -1,4 +1,4 @@
-/* Ranges of a body. Pure, any thread. */
+/* Parses the field Range, and applies it to a body. Pure, any thread. */
 #include "head.h"
 
 bool head_parse_range(struct slice value, enum wire_form form, struct wire_range *out)

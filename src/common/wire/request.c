@@ -15,7 +15,7 @@ static const uint64_t framed_fields =
     HEAD_BIT(HEAD_SHARED_DICTIONARY) | HEAD_BIT(HEAD_DELTA) | HEAD_BIT(HEAD_SINCE) |
     HEAD_BIT(HEAD_USER_AGENT) | HEAD_BIT(HEAD_WAIT) | HEAD_BIT(HEAD_HOLDS) |
     HEAD_BIT(HEAD_HOLDS_ON_REQUEST) | HEAD_BIT(HEAD_TUNNEL);
-/* Cookie and others mean something else in HTTP, or nothing. */
+/* The fields that are read over HTTP. Cookie and others mean something else in HTTP, or nothing. */
 static const uint64_t http_fields =
     HEAD_BIT(HEAD_ACCEPT) | HEAD_BIT(HEAD_ACCEPT_ENCODING) | HEAD_BIT(HEAD_CONNECTION) |
     HEAD_BIT(HEAD_EXPECT) | HEAD_BIT(HEAD_HOST) | HEAD_BIT(HEAD_IF_MATCH) |
@@ -111,7 +111,9 @@ static bool parse_target(struct slice s, struct wire_request *r)
     return true;
 }
 
-/* 0 for GET and HEAD. 405: another method of HTTP; 501: none that we know (RFC 9110, 9.1). */
+/*
+ * Returns 0 for GET and HEAD. 405: another method of HTTP; 501: none that we know (RFC 9110, 9.1).
+ */
 static int parse_http_method(struct slice name, enum wire_method *method)
 {
     static const char *const others[] = {"POST",    "PUT",   "DELETE", "CONNECT",
@@ -159,10 +161,10 @@ static int parse_number(struct head_line line, uint64_t min, uint64_t max, uint6
                           (unsigned long long)max);
 }
 
-/* "host" or "host:port", or empty (RFC 9110, 7.2). */
+/* Checks the field Host: "host" or "host:port", or empty (RFC 9110, 7.2). */
 static int parse_host(struct slice value, struct wire_request *r, struct wire_fault *fault)
 {
-    /* A bit for each character that RFC 3986 allows there. */
+    /* A bit for each character that RFC 3986 allows in a host and port. */
     static const uint64_t allowed[2] = {0x2fff7ff200000000, 0x47fffffeaffffffe};
 
     for (size_t i = 0; r->form == WIRE_HTTP && i < value.n; i++) {
@@ -174,7 +176,7 @@ static int parse_host(struct slice value, struct wire_request *r, struct wire_fa
     return 0;
 }
 
-/* A list may go on in another field: then *all is from the first value to the last. */
+/* Notes a list of ETags. If the field is repeated, *all spans from its first value to its last. */
 static void parse_tags(struct slice value, struct slice *all, bool *any)
 {
     *all = all->p == NULL ? value : (struct slice){all->p, (size_t)(value.p + value.n - all->p)};
@@ -187,7 +189,7 @@ static void parse_date(struct slice value, struct slice *date)
     *date = (struct slice){value.p, date->p == NULL ? value.n : 0};
 }
 
-/* A value that cannot be repeated in a row counts as none. */
+/* Returns the value of Holds, or an empty slice if it is too long or unprintable for a peer row. */
 static struct slice parse_holds(struct slice value)
 {
     bool is_fit = value.n <= WIRE_HOLDS_MAX;
@@ -322,8 +324,10 @@ static int parse_field(struct head_line line, struct wire_request *r, struct wir
  */
 static int check_fields(const struct wire_request *r, uint64_t seen, struct wire_fault *fault)
 {
-    /* A server need not know by which name it was reached. So HTTP/1.1 without Host is answered,
-     * which RFC 9112, 3.2 forbids: scripts send it. */
+    /*
+     * HTTP/1.1 without Host is answered, although RFC 9112, 3.2 forbids that. Scripts omit the
+     * field, and this server does not need it.
+     */
     if (r->form == WIRE_HTTP)
         return 0;
     if (r->method == WIRE_REGISTER && !r->has_port)

@@ -10,7 +10,7 @@ static const uint64_t known_fields =
     HEAD_BIT(HEAD_SERVER) | HEAD_BIT(HEAD_SHA256) | HEAD_BIT(HEAD_SHARED_DICTIONARY) |
     HEAD_BIT(HEAD_RELAY) | HEAD_BIT(HEAD_TTL) | HEAD_BIT(HEAD_TUNNEL) | HEAD_BIT(HEAD_WIRELESS);
 
-/* "bytes first-last/total" */
+/* Parses "bytes first-last/total". */
 static bool parse_content_range(struct slice value, struct wire_response *r)
 {
     struct slice range, total, last;
@@ -38,7 +38,7 @@ static bool parse_encoding(struct slice value, enum wire_encoding *out)
     return true;
 }
 
-/* "SHA-256 length" */
+/* Parses the field Relay: a SHA-256, a blank and a length. */
 static bool parse_relay(struct slice value, struct wire_response *r)
 {
     struct slice rest;
@@ -69,7 +69,7 @@ static bool parse_field(struct head_line line, struct wire_response *r)
         r->has_content_length = text_parse_u64(line.value, INT64_MAX, &r->content_length);
         return r->has_content_length;
     case HEAD_CONTENT_RANGE:
-        /* With 416 it has only the size. */
+        /* Only a 206 has a range to parse. In a 416 the field has just the size. */
         return r->status != 206 || parse_content_range(line.value, r);
     case HEAD_COOKIE:
         r->has_cookie = text_parse_u64(line.value, INT64_MAX, &r->cookie);
@@ -83,7 +83,7 @@ static bool parse_field(struct head_line line, struct wire_response *r)
         return true;
     case HEAD_LAST_MODIFIED:
         if (!head_parse_date(line.value, 0, &r->modified_s))
-            r->modified_s = 0; /* the document is good without it */
+            r->modified_s = 0; /* a bad date does not invalidate the document */
         return true;
     case HEAD_LOCATION:
         r->location = line.value;

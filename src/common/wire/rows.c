@@ -6,13 +6,13 @@
 #include <stdio.h>
 #include <string.h>
 
-/* These came later: a row, and the header row, may end before them. */
+/* The columns of PEER_HEADER_MORE are optional: a row, and the header row, may end before them. */
 #define PEER_HEADER "Hostname\tPeer\tActive\tTTL\tPort\tRegistrations\tLast-Registered\tReachable"
 #define PEER_HEADER_MORE "\tVersion\tName\tDead\tHolds\tTunnel"
 #define INDEX_HEADER "RFC\tTitle\tHostname\tPort\tTTL\t" RFC_FACTS_HEADER
 #define RTT_MAX_US 1000000
 #define PEER_COLUMNS 8
-#define INDEX_COLUMNS 5 /* before the facts */
+#define INDEX_COLUMNS 5 /* columns before those of struct rfc_facts */
 
 static const char unknown_version[] = "unknown";
 
@@ -27,7 +27,7 @@ const char *wire_reachable_word(enum wire_reachable r)
     return reachable_words[r];
 }
 
-/* ---- out ------------------------------------------------------------------------------------- */
+/* ---- writing --------------------------------------------------------------------------------- */
 
 void wire_peer_header_format(struct buf *out)
 {
@@ -109,7 +109,7 @@ void wire_index_row_json(struct buf *out, const struct wire_index_row *row)
     json_object_end(out);
 }
 
-/* ---- in -------------------------------------------------------------------------------------- */
+/* ---- parsing --------------------------------------------------------------------------------- */
 
 static bool fail(struct wire_rows *c, const char *what)
 {
@@ -117,7 +117,7 @@ static bool fail(struct wire_rows *c, const char *what)
     return false;
 }
 
-/* The next line, without its end. false: there is none, or it is not ended. */
+/* Takes the next line, without its LF. false: there is none, or its LF is missing. */
 static bool take_line(struct wire_rows *c, struct slice body, struct slice *line)
 {
     const char *start, *lf;
@@ -185,7 +185,7 @@ static bool take_row(struct wire_rows *c, struct slice body, const char *header,
     return take_line(c, body, &line) && take_columns(c, line, columns, count, more);
 }
 
-/* An address to connect to, so neither 0.0.0.0 nor ::. */
+/* Parses an address to connect to, so neither 0.0.0.0 nor ::. */
 static bool parse_holder(struct slice host, struct slice port, struct addr *out)
 {
     uint64_t n;
@@ -209,7 +209,10 @@ static bool parse_reachable(struct slice s, enum wire_reachable *out)
     return false;
 }
 
-/* Another server may have a column of its own here, so anything else counts as empty. */
+/*
+ * Parses the column Tunnel. A malformed value counts as empty, since another server may have a
+ * column of its own here.
+ */
 static void parse_tunnel(struct slice s, struct wire_peer_row *row)
 {
     uint64_t tag = 0;

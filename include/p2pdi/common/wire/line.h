@@ -8,17 +8,21 @@
 #include "p2pdi/common/wire/message.h"
 #include "p2pdi/common/wire/rows.h"
 
-#define WIRE_LINE_PEERS_MAX 4096 /* bytes of a pickled list of peers: its reader takes no more */
-/* The same for an index. Its reader takes what has arrived, and loopback brings 32 KiB at once. */
+/* The most bytes of a pickled list of peers that the original reads. */
+#define WIRE_LINE_PEERS_MAX 4096
+/*
+ * The most bytes of a pickled index. The original reads only what has arrived, and loopback
+ * delivers 32 KiB at once.
+ */
 #define WIRE_LINE_INDEX_MAX 32000
-/* The Version in the row of a peer that speaks this form alone. */
+/* The Version in the row of a peer that speaks only the one-line form. */
 #define WIRE_LINE_VERSION "original"
 
 /* ---- messages -------------------------------------------------------------------------------- */
 
 /*
- * Like wire_request_frame, for requests of all forms. f->form tells one in this form. It is whole at
- * a line end; with WIRE_MORE it may be whole without one.
+ * Works like wire_request_frame, for all forms. A one-line request has f->form WIRE_LINE. It is
+ * whole at a line end, but may also be complete with WIRE_MORE, since the line end is optional.
  */
 enum wire_verdict wire_any_frame(struct wire_frame *f, const char *data, size_t len);
 /*
@@ -28,23 +32,26 @@ enum wire_verdict wire_any_frame(struct wire_frame *f, const char *data, size_t 
  */
 int wire_any_parse(const char *request, size_t len, struct wire_request *out,
                    struct wire_fault *fault) DI_MUST_CHECK;
-/* Appends a request; r->host is the server's. CLOSE CONNECTION: as above. */
+/*
+ * Appends a one-line request. r->host names the server. WIRE_METHOD_COUNT means CLOSE CONNECTION.
+ */
 void wire_line_format(struct buf *out, const struct wire_request *r);
 /*
- * Puts tabs behind so many colons of a framed REGISTER that it has at most four blanks. The original's
- * RS would list its sixth word as a port, and the original's peers crash at such a record.
+ * Replaces blanks behind colons with tabs, so that a framed REGISTER has at most four blanks. The
+ * original's RS would list its sixth word as a port, and the original's peers crash at such a
+ * record.
  */
 void wire_line_shield(struct buf *request);
 
-/* With what a good answer to REGISTER, LEAVE, KEEP-ALIVE or PQUERY begins. */
+/* Returns the prefix of a successful answer to REGISTER, LEAVE, KEEP-ALIVE or PQUERY. */
 struct slice wire_line_ok(enum wire_method m);
-/* Appends it, with the cookie of REGISTER or the server's host. */
+/* Appends a successful answer: with the cookie for REGISTER, else with the server's host. */
 void wire_line_answer(struct buf *out, enum wire_method m, uint64_t cookie, const char *host);
-/* Appends an error. It has three words: the fifth would be taken for a cookie. */
+/* Appends an error of only three words, since the original would take a fifth word for a cookie. */
 void wire_line_refuse(struct buf *out, int status);
 /*
- * Reads the answer to m so far. WIRE_BAD: it is another, such as an error. *cookie: that of
- * REGISTER. *end: where the pickle behind the answer to PQUERY begins.
+ * Parses what has arrived of the answer to method m. WIRE_BAD: it is no successful answer. *cookie:
+ * the cookie in an answer to REGISTER. *end: where the pickle behind the answer to PQUERY begins.
  */
 enum wire_verdict wire_line_answer_parse(struct slice text, enum wire_method m, uint64_t *cookie,
                                          size_t *end);
@@ -58,13 +65,14 @@ void wire_pickle_index(struct buf *out, struct slice rows);
 bool wire_pickle_is_ours(struct slice data);
 
 /*
- * One value in a dict of the list. key: the number under which the outer dict has that dict, or the
- * list that it is in. The slices are valid during the call.
+ * Receives one name and value from an inner dict of a pickle. key: the outer dict's number for that
+ * inner dict, or for the list that holds it. The slices are valid during the call.
  */
 typedef void wire_pickle_fn(void *arg, uint64_t key, struct slice name, struct slice value);
 /*
  * Reads a pickle as data: dicts, lists, texts and numbers. Anything else in it is WIRE_BAD. Calls
- * visit (may be NULL) for each value, also if what follows is bad: so check it first.
+ * visit (may be NULL) for each value, even if a later part is bad. So check the pickle first,
+ * without visit.
  */
 enum wire_verdict wire_pickle_read(struct slice data, wire_pickle_fn *visit, void *arg);
 

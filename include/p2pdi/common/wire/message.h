@@ -24,10 +24,10 @@
 #define WIRE_HOLDS_MAX 2048 /* bytes of the field Holds */
 #define WIRE_WAIT_MAX_S 60
 #define WIRE_TTL_MAX_S 7200
-#define WIRE_NUMBERS_MAX 10000                   /* in a delta that has only numbers */
-#define WIRE_RELAYED_MAX ((size_t)16 << 20)      /* bytes of a relayed body, */
-#define WIRE_RELAYED_INDEX_MAX ((size_t)2 << 20) /* and of one that is an index */
-#define WIRE_RETRY_AFTER_S 1                     /* what 429 and 503 ask for */
+#define WIRE_NUMBERS_MAX 10000 /* the most RFC numbers in a delta that has only numbers */
+#define WIRE_RELAYED_MAX ((size_t)16 << 20)      /* the most bytes of a relayed body */
+#define WIRE_RELAYED_INDEX_MAX ((size_t)2 << 20) /* the most bytes of a relayed index */
+#define WIRE_RETRY_AFTER_S 1                     /* the Retry-After of 429 and 503 */
 
 enum wire_form { WIRE_FRAMED, WIRE_HTTP, WIRE_LINE };
 
@@ -79,7 +79,10 @@ const char *wire_method_words(enum wire_method m);
 
 /* "OK" for 200 and so on; "Unknown" for a code that is not in the table. */
 const char *wire_status_phrase(int status);
-/* After 400, 403, 408, 413, 414, 431, 503 and 505 the connection closes. */
+/*
+ * Does the connection close after this status? It does after 400, 403, 408, 413, 414, 431, 503 and
+ * 505.
+ */
 bool wire_status_closes(int status);
 
 /*
@@ -105,25 +108,28 @@ enum wire_verdict {
  */
 struct wire_frame {
     size_t scanned;
-    size_t head_len;     /* up to and including the empty line, with empty lines before it */
+    size_t head_len;     /* includes the final empty line, and any empty lines before the request */
     uint64_t body_len;   /* bytes to skip behind the head: the body of a request has no meaning */
-    enum wire_form form; /* to answer in; with WIRE_MORE (408, 503) as far as can be told */
-    bool is_head;        /* HTTP's HEAD: no answer to it has a body */
+    enum wire_form form; /* the form to answer in; a guess with WIRE_MORE (for 408 and 503) */
+    bool is_head;        /* the request is HTTP's HEAD, so the answer has no body */
     struct wire_fault fault;
 };
 
 /*
- * data starts at the message's first byte and grows from call to call. It may go on with further
- * messages.
+ * Finds the end of a request's head. data starts at the message's first byte and grows from call to
+ * call. It may go on with further messages.
  */
 enum wire_verdict wire_request_frame(struct wire_frame *f, const char *data, size_t len);
-/* The same for responses, whose body follows. */
+/* Works like wire_request_frame, for a response. Its body follows the head. */
 enum wire_verdict wire_response_frame(struct wire_frame *f, const char *data, size_t len);
 
 /* What User-Agent and Server begin with; the version follows. */
 #define WIRE_AGENT "p2pdi/"
 #define WIRE_VERSION_SIZE 32
-/* The version in such a field, clean. Empty: it is not there, or another program's. */
+/*
+ * Extracts p2pdi's version, cleaned, from User-Agent or Server. Empty: the field is missing, or
+ * names another program.
+ */
 void wire_version(struct slice agent, char out[WIRE_VERSION_SIZE]);
 
 /* ---- requests ------------------------------------------------------------------------------ */
@@ -131,8 +137,8 @@ void wire_version(struct slice agent, char out[WIRE_VERSION_SIZE]);
 enum wire_range_kind { WIRE_RANGE_NONE, WIRE_RANGE_FROM_TO, WIRE_RANGE_FROM, WIRE_RANGE_SUFFIX };
 struct wire_range {
     enum wire_range_kind kind;
-    uint64_t first; /* FROM_TO, FROM */
-    uint64_t last;  /* FROM_TO: inclusive; SUFFIX: how many of the last bytes */
+    uint64_t first; /* the offset of the first byte, for FROM_TO and FROM */
+    uint64_t last;  /* FROM_TO: the offset of the last byte; SUFFIX: the number of bytes */
 };
 
 /* Bits in accept. WIRE_DICTIONARY: the client takes dictionaries, though it may have none yet. */
@@ -143,40 +149,46 @@ struct wire_request {
     enum wire_form form;
     enum wire_method method;
     unsigned http_minor; /* WIRE_HTTP: 0 or 1 */
-    bool close;          /* the connection ends after the answer, or the client says so */
+    bool close;          /* the connection is to close after the answer */
     bool keep_alive;     /* Connection: keep-alive; HTTP/1.0 closes without it */
-    uint32_t rfc;        /* WIRE_GET_RFC */
-    /* WIRE_HTTP: path as sent, begins with '/' , query cut off. WIRE_GET_COMPANION: name */
+    uint32_t rfc;        /* the RFC that WIRE_GET_RFC asks for */
+    /*
+     * WIRE_HTTP: the path as sent, from '/', without the query. WIRE_GET_COMPANION: the file's
+     * name.
+     */
     struct slice target;
     struct slice query;    /* WIRE_HTTP: what follows the '?', as sent; p NULL: there is none */
     struct slice host, os; /* empty: not sent. Not cleaned yet: text_clean before showing */
-    struct slice agent;    /* User-Agent, as sent: wire_version */
+    struct slice agent;    /* User-Agent, as sent; wire_version parses it */
     bool has_port;
     uint16_t port; /* 1..65535 */
     bool has_cookie;
     uint64_t cookie;    /* 0 .. 2^63-1 */
-    struct slice since; /* p NULL: not sent */
+    struct slice since; /* the field Since: asks for changes after this version; p NULL: not sent */
     unsigned wait_s;    /* 0 .. 60; larger values on the wire are capped */
-    uint64_t limit;     /* 0: not sent */
+    uint64_t limit;     /* the field Limit; 0: not sent */
     bool scope_own;
     bool allows_redirect, forbids_redirect; /* Redirect: yes, or no */
     bool takes_numbers;                     /* Delta: numbers */
     unsigned accept;                        /* bits of enum wire_encoding */
     bool accepts_html;                      /* WIRE_HTTP: Accept names text/html */
-    bool varies;         /* not from the wire: the answer depends on that, and says so */
-    bool has_dictionary; /* the client has that one */
+    bool varies;         /* set by the server: the answer depends on Accept, so Vary names it */
+    bool has_dictionary; /* the client has the dictionary whose SHA-256 is `dictionary` */
     struct sha256 dictionary;
     struct wire_range range;
     bool has_if_none_match, has_if_match;
-    bool if_none_match_any, if_match_any; /* "*" */
-    /* The field's value. Over HTTP it may be several, with what stands between them. */
+    bool if_none_match_any, if_match_any; /* the field's value is "*" */
+    /*
+     * The fields' values. If HTTP repeats a field, the slice spans from its first value to its
+     * last.
+     */
     struct slice if_none_match, if_match;
     /* WIRE_HTTP, as sent; p NULL: not sent */
     struct slice if_range, if_modified_since, if_unmodified_since;
     struct slice nonce;
     struct slice holds, holds_on_request; /* printable ASCII; empty: not sent */
     bool tunnel;                          /* Tunnel: yes */
-    uint32_t peer;                        /* to which TUNNEL is to lead; 0: not sent */
+    uint32_t peer;                        /* the id of the peer that TUNNEL asks for; 0: not sent */
 };
 
 /*
@@ -196,7 +208,7 @@ bool wire_decode_percent(struct slice sent, bool is_query, char *room, size_t si
 /* Appends a framed request, never WIRE_HTTP. Callers pass clean values. */
 void wire_request_format(struct buf *out, const struct wire_request *r);
 
-/* Returns the public number of the process that sends this secret Nonce; never 0. */
+/* Hashes a process's secret Nonce into the public tag that identifies it for tunnels; never 0. */
 uint64_t wire_tunnel_tag(struct slice nonce);
 
 /* ---- responses ----------------------------------------------------------------------------- */
@@ -213,7 +225,7 @@ struct wire_response {
     bool has_ttl;
     uint32_t ttl_s;         /* at most WIRE_TTL_MAX_S: more is a protocol violation */
     struct slice reachable; /* "yes", "no", "unknown" */
-    uint64_t tunnel_tag;    /* see wire_tunnel_tag; 0: not sent */
+    uint64_t tunnel_tag;    /* the field Tunnel, a value of wire_tunnel_tag; 0: not sent */
     bool has_active_peers;
     uint64_t active_peers;
     struct slice index_version;
@@ -227,15 +239,15 @@ struct wire_response {
     bool has_content_range;
     uint64_t range_first, range_last, range_total;
     enum wire_encoding encoding;
-    bool has_dictionary; /* the holder offers that one */
+    bool has_dictionary; /* the holder offers the dictionary whose SHA-256 is `dictionary` */
     struct sha256 dictionary;
     struct slice location; /* host:port */
-    size_t relayed_len;    /* the body does not follow, but is relayed; 0: it follows */
-    struct sha256 relayed; /* the SHA-256 of its bytes */
+    size_t relayed_len;    /* the length of a body that peers relay; 0: the body follows the head */
+    struct sha256 relayed; /* the SHA-256 of the relayed body */
     bool has_retry_after;
     uint32_t retry_after_s;
     struct slice nonce;
-    struct slice server; /* as sent: wire_version */
+    struct slice server; /* the field Server, as sent; wire_version parses it */
 };
 
 /*
@@ -244,19 +256,19 @@ struct wire_response {
 enum di_err wire_response_parse(const char *head, size_t len, struct wire_response *out,
                                 struct wire_fault *fault) DI_MUST_CHECK;
 
-/* Status line of the form asked for, then fields one by one, then the empty line. */
+/* These write a head: the status line in that form, then each field, then the empty line. */
 void wire_head_begin(struct buf *out, enum wire_form form, int status);
 void wire_head_field(struct buf *out, const char *name, const char *value);
 void wire_head_field_u64(struct buf *out, const char *name, uint64_t value);
 void wire_head_end(struct buf *out);
 /*
- * A whole error answer: status line, Content-Type, Content-Length, Connection: close where due, one
- * line.
+ * Appends a whole error answer: status line, Content-Type, Content-Length, `Connection: close`
+ * where due, and a body of one line.
  */
 void wire_error_format(struct buf *out, enum wire_form form, const struct wire_fault *fault);
 /*
- * The same without its first line and Connection, for a caller that has written them. An answer to
- * HEAD has no body.
+ * Works like wire_error_format without the status line and Connection, for a caller that has
+ * written them. An answer to HEAD has no body.
  */
 void wire_error_end(struct buf *out, enum wire_form form, const struct wire_fault *fault,
                     bool has_body);
@@ -265,7 +277,7 @@ int wire_fault_set(struct wire_fault *f, int status, const char *fmt, ...) DI_PR
 
 /* ---- conditions ---------------------------------------------------------------------------- */
 
-/* With what a request's conditions are compared (RFC 9110, section 8.8). */
+/* The values that a request's conditions are compared with (RFC 9110, section 8.8). */
 struct wire_validators {
     const struct sha256 *sha256; /* the ETag */
     int64_t modified_s;          /* Last-Modified */

@@ -20,9 +20,10 @@ const char *wire_reachable_word(enum wire_reachable r);
 /* Where a listed peer runs, as the reader of the list sees it. */
 enum wire_place {
     WIRE_PLACE_UNLISTED,  /* the row was remembered, or made for a peer that the user has named */
-    WIRE_PLACE_HERE,      /* on this machine, and so does the server */
-    WIRE_PLACE_AT_SERVER, /* on the server's machine, which is another one */
-    WIRE_PLACE_FORWARDED, /* beside a server to which a port of this machine is forwarded */
+    WIRE_PLACE_HERE,      /* the peer and the server both run on this machine */
+    WIRE_PLACE_AT_SERVER, /* the peer runs on the server's machine, which is not this machine */
+    /* The peer runs beside a server that we reach by a forwarded local port. */
+    WIRE_PLACE_FORWARDED,
     WIRE_PLACE_ELSEWHERE
 };
 
@@ -30,21 +31,21 @@ struct wire_peer_row {
     struct addr addr; /* Hostname and Port */
     uint32_t peer;
     bool active;
-    bool dead;          /* active, but it has ended without leaving */
-    bool is_firewalled; /* the server cannot reach it, and repeats what it holds */
-    char *holds;        /* that column, or NULL; a parser leaves it in its cursor instead */
+    bool dead;          /* still registered, but the peer has ended without LEAVE */
+    bool is_firewalled; /* the server cannot reach the peer, and lists what the peer holds */
+    char *holds;        /* the column Holds, or NULL; the parser sets wire_rows.holds instead */
     struct {
-        uint64_t tag;    /* see wire_tunnel_tag; 0: the peer does not give through this server */
-        uint32_t rtt_us; /* between the two; 0: unknown */
-        bool is_used;    /* not from the wire: this process reaches it that way */
+        uint64_t tag;    /* see wire_tunnel_tag; 0: this server has no tunnels to the peer */
+        uint32_t rtt_us; /* the round trip between the peer and the server; 0: unknown */
+        bool is_used;    /* not from the wire: this process reaches the peer through a tunnel */
     } tunnel;
     uint32_t ttl_s;
     uint32_t registrations;
     int64_t last_registered_s; /* wall clock */
     enum wire_reachable reachable;
     enum wire_place place;           /* not from the wire: net_route_place sets it */
-    char version[WIRE_VERSION_SIZE]; /* of the peer's program; empty: unknown */
-    char name[WIRE_NAME_SIZE];       /* of its machine, clean UTF-8; empty: unknown */
+    char version[WIRE_VERSION_SIZE]; /* the peer's program version; empty: unknown */
+    char name[WIRE_NAME_SIZE];       /* the peer's machine, in clean UTF-8; empty: unknown */
 };
 
 struct wire_index_row {
@@ -55,12 +56,12 @@ struct wire_index_row {
     char title[WIRE_TITLE_SIZE]; /* clean UTF-8 */
 };
 
-/* Header row, and one row each. */
+/* These append the header row of a table, or one of its rows. */
 void wire_peer_header_format(struct buf *out);
 void wire_peer_row_format(struct buf *out, const struct wire_peer_row *row);
 void wire_index_header_format(struct buf *out);
 void wire_index_row_format(struct buf *out, const struct wire_index_row *row);
-/* The row as a JSON object. */
+/* Appends the row as a JSON object. */
 void wire_index_row_json(struct buf *out, const struct wire_index_row *row);
 
 /*
@@ -73,18 +74,18 @@ void wire_index_row_json(struct buf *out, const struct wire_index_row *row);
 struct wire_rows {
     size_t offset;
     size_t line;
-    struct slice holds; /* of the last peer */
-    char fault[120];    /* empty: none */
+    struct slice holds; /* the column Holds of the peer row that was parsed last */
+    char fault[120];    /* what is wrong with the body; empty: nothing */
 };
 bool wire_peer_rows_next(struct wire_rows *c, struct slice body, struct wire_peer_row *row);
 bool wire_index_rows_next(struct wire_rows *c, struct slice body, struct wire_index_row *row);
 
-/* Counts the lines but one: a table has a header row, and numbers have their digest. */
+/* Counts a body's lines, less one: a table's header row, or the digest in a delta of numbers. */
 size_t wire_rows_count(struct slice body);
 /* These read a delta that has only numbers (PROTOCOL.md, "News as numbers"). false: it is wrong. */
 bool wire_numbers_next(struct slice *body, uint32_t *rfc);
 bool wire_numbers_end(struct slice rest, struct sha256 *editions);
-/* Adds the edition that a number means to the digest of such a delta. */
+/* Adds an RFC's size and SHA-256 to the digest that ends a delta of numbers. */
 void wire_numbers_digest(struct sha256_stream *editions, const struct rfc_facts *facts);
 
 #endif
