@@ -14,22 +14,23 @@ struct library_file;
 
 /* Immutable but for the fields that say otherwise; freed with the last reference. */
 struct doc {
-    struct library_doc shown; /* first: outsiders hold a pointer to it */
+    struct library_doc shown; /* the public part; must be first, for the cast in doc_of */
     atomic_uint refs;
     _Atomic(const char *) mime; /* NULL until library_doc_mime has read the text */
-    uint32_t key;               /* of the table: doc_key */
+    uint32_t key;               /* key in the table of documents, from doc_key */
     enum name_rank rank;
     struct file_id id;
     const char *name;
-    bool hidden; /* being published: its file still has the hidden name of a part */
+    bool hidden; /* the document is being published, and still has its part's hidden name */
 
-    /* the library thread's own */
-    uint32_t seen; /* the last scan that saw it */
-    bool to_close; /* published; inotify has not told yet that we closed the file */
+    /* used only by the library's thread */
+    uint32_t seen; /* the number of the last scan that found the file */
+    /* We have published the file, and inotify's event for our close is still to come. */
+    bool to_close;
 
     /* guarded by the table's lock */
-    bool listed;               /* in the table now */
-    struct library_file *file; /* kept open; only while listed */
+    bool listed;               /* the document is in the table */
+    struct library_file *file; /* the cached open file; NULL unless listed */
     UT_hash_handle hh;
 
     char text[]; /* title NUL name NUL */
@@ -50,14 +51,11 @@ static inline struct doc *doc_of(const struct library_doc *shown)
     return d.whole;
 }
 
-/* A document with one reference, of a file that was hashed. Copies all. NULL: out of memory. */
+/* Makes a document for a hashed file, with one reference. Copies its arguments. NULL: no memory. */
 struct doc *doc_new(const char *name, const struct doc_name *parsed, const struct hashed *h,
                     const char *title);
 struct doc *doc_ref(struct doc *d);
-/*
- * Is that the file of d, with the same size and mtime? The ctime may differ, since renaming changes
- * it.
- */
+/* Does id have the size and mtime of d's file? The ctime may differ: a rename changes it. */
 bool doc_is_file(const struct doc *d, const struct file_id *id);
 
 #endif

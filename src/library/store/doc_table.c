@@ -22,7 +22,7 @@ static struct doc *find_locked(struct doc_table *t, uint32_t key)
     return d;
 }
 
-/* Returns its open file, to be released after unlocking; may be NULL. */
+/* Takes d out of the table. Returns its cached file or NULL; release that after unlocking. */
 static struct library_file *unlist_locked(struct doc_table *t, struct doc *d)
 {
     lock_assert_held(&t->lock);
@@ -51,7 +51,7 @@ struct doc *doc_table_peek(struct library *lib, uint32_t key)
     return d;
 }
 
-/* ---- telling the owner ---------------------------------------------------------------------- */
+/* ---- calling the events --------------------------------------------------------------------- */
 
 /* A text that differs from the signed list stays in the table, since another list may name it. */
 static bool is_withheld(const struct library_doc *doc)
@@ -69,7 +69,7 @@ static void tell(struct library *lib, const struct doc *d)
     lib->events.removed(lib->arg, d->shown.rfc);
 }
 
-/* The document that stands in the index for that number; NULL: none. */
+/* Returns the document that the index lists for an RFC: the first format that is here, or NULL. */
 static const struct doc *find_indexed(struct library *lib, uint32_t rfc)
 {
     const struct doc *d = NULL;
@@ -79,8 +79,8 @@ static const struct doc *find_indexed(struct library *lib, uint32_t rfc)
 }
 
 /*
- * Tells of d, which took the place of old. If only the file is another one, as after a download or
- * a touch, d is nothing new to anybody.
+ * Reports that d has replaced old, which may be NULL. Reports nothing if the digest and the title
+ * are the same, as after a download or a touch.
  */
 static void tell_put(struct library *lib, const struct doc *old, const struct doc *d)
 {
@@ -90,7 +90,7 @@ static void tell_put(struct library *lib, const struct doc *old, const struct do
         tell(lib, d);
 }
 
-/* Another format may take the place of the one that is gone. */
+/* Reports a removed document, or the other format that takes its place in the index. */
 static void tell_gone(struct library *lib, const struct doc *gone)
 {
     const struct doc *d = find_indexed(lib, gone->shown.rfc);
@@ -123,9 +123,7 @@ void doc_table_put(struct library *lib, struct doc *d)
     d->seen = lib->scans;
     lock_release(&t->lock);
 
-    /*
-     * Some file systems do not show writers. There the same file may turn out to have another text.
-     */
+    /* Where the file system hides writers, the content can change while the times stay. */
     if (file != NULL && file_id_equal(&old->id, &d->id) &&
         !sha256_equal(&old->shown.sha256, &d->shown.sha256))
         atomic_store(&file->changed, true);
@@ -260,8 +258,8 @@ enum di_err library_read(struct library *lib, const struct library_doc *doc, cha
 }
 
 /*
- * inotify may never tell of it: the writer keeps the file open, or writes on another machine, or the
- * name is a link to another directory.
+ * Tells the library's thread that a file has changed. inotify misses that if the writer keeps the
+ * file open or is on another machine, or if the name is a link to another directory.
  */
 static void report_changed(struct library *lib)
 {
@@ -285,16 +283,17 @@ enum di_err library_file_open(struct library *lib, const struct library_doc *doc
         *out = f;
         return DI_OK;
     }
-    library_file_release(f);   /* opening it again tells what became of it */
-    if (!listed && !d->hidden) /* one that is being published may have its own name by now */
+    library_file_release(f); /* opening the file again shows what has happened to it */
+    /* A document that was being published may be listed under its final name by now. */
+    if (!listed && !d->hidden)
         return DI_NOT_FOUND;
 
     int fd = -1;
     struct file_id id = d->id;
     enum di_err err = open_file(lib, d, &fd, &id);
-    /* The text may have changed, too. */
+    /* A new ctime may mean new content. */
     bool changed = !d->hidden && id.ctime_ns != d->id.ctime_ns;
-    /* It may be another file with the same times, or the disk has numbered its files anew. */
+    /* A new inode means another file with the same times, or a disk that renumbers inodes. */
     bool is_other = !d->hidden && id.inode != d->id.inode;
     if (err == DI_IN_USE || err == DI_NOT_FOUND || changed)
         report_changed(lib);
@@ -309,7 +308,7 @@ enum di_err library_file_open(struct library *lib, const struct library_doc *doc
         library_file_release(f);
         return DI_IN_USE;
     }
-    /* On other disks, each open file counts against the limit of another program or machine. */
+    /* Cache only local files: others count against the limit of another program or machine. */
     const bool is_local = disk_kind(fd, NULL) < DISK_FOREIGN;
     struct library_file *gone = NULL;
     lock_acquire(&t->lock);

@@ -104,15 +104,16 @@ const void *library_file_bytes(const struct library_file *f)
 }
 
 /*
- * DI_MISMATCH: the text is not the one that was hashed. DI_IN_USE: the file changed again
- * meanwhile.
+ * Hashes the file again. DI_MISMATCH: its content has changed. DI_IN_USE: it changed while it was
+ * read.
  */
 static enum di_err compare_text(const struct library_file *f, const struct file_id *id)
 {
     struct hashed now = {.id = *id};
     /*
-     * With the old mtime it was renamed or deleted, say. We may have it open for writing ourselves,
-     * after a download, so only another mtime makes an open writer suspicious.
+     * If the mtime is the same, the file was probably only renamed or deleted. We may have it open
+     * for writing ourselves, after a download, so only another mtime makes an open writer
+     * suspicious.
      */
     bool touched = id->mtime_ns != f->id.mtime_ns;
     if (id->size_bytes != f->id.size_bytes ||
@@ -134,9 +135,7 @@ bool file_is_as_hashed(struct library_file *f)
         if (fstat(f->fd, &st) != 0)
             return false;
         file_id_from_stat(&st, &id);
-        /*
-         * Before ctime_ns: another thread that sees the file renamed sets them the other way round.
-         */
+        /* Load hidden before ctime_ns: a thread that sees the rename stores ctime_ns first. */
         bool hidden = atomic_load(&f->hidden);
         if (id.ctime_ns == atomic_load(&f->ctime_ns))
             return true;

@@ -10,34 +10,36 @@
 #include "doc.h"
 
 struct library_file {
-    atomic_uint refs; /* users, and the cache while doc is set */
+    atomic_uint refs; /* one for each user, and one for the cache while doc is set */
     int fd;
     struct sha256 sha256;
-    struct file_id id;         /* of what was hashed */
-    _Atomic(int64_t) ctime_ns; /* of the latest state that is known to have that text */
-    atomic_bool hidden;        /* it will be renamed, which changes its ctime */
-    atomic_bool changed;       /* it has another text, or somebody can write one at any moment */
-    _Atomic(void *) bytes;     /* set once, under the table's lock */
+    struct file_id id;         /* the file's state when it was hashed */
+    _Atomic(int64_t) ctime_ns; /* the latest ctime at which the content was known to match sha256 */
+    atomic_bool hidden;        /* publishing will rename the file, and so change its ctime */
+    /* The content differs from sha256, or a writer may change it at any moment. */
+    atomic_bool changed;
+    _Atomic(void *) bytes; /* the content, or NULL; set once, under the table's lock */
 
     /* guarded by the table's lock */
-    struct doc *doc; /* not referenced: it holds us while listed; NULL: not in the cache */
+    /* The document that caches this file, without a reference; NULL: the file is not cached. */
+    struct doc *doc;
     struct library_file *prev, *next;
-    unsigned hits; /* how often the cache has handed it out, up to what counts as often */
+    unsigned hits; /* cache hits; stops counting at HITS_MIN */
 };
 
 struct file_cache {
     struct library_file *list; /* the most recently used first */
     size_t count, count_max;
-    size_t bytes; /* in memory */
+    size_t bytes; /* total size of the files that are held in memory */
 };
 
-/* A quarter of the descriptors that the process may have open, within these bounds. */
+/* Returns a quarter of the process's limit on open files, clamped to least..most. */
 size_t file_quarter(size_t least, size_t most);
-/* Sets the bound from the limit on descriptors. */
+/* Sets count_max from the process's limit on open files. */
 void file_cache_init(struct file_cache *fc);
-/* A file of d with one reference; takes fd. NULL: out of memory, fd is closed. */
+/* Wraps fd, the open file of d, with one reference. Takes fd, also if it returns NULL (no memory). */
 struct library_file *file_new(const struct doc *d, int fd);
-/* Makes the next check compare the text, though the file's times are those of what was hashed. */
+/* Makes the next file_is_as_hashed hash the file again, even if its times are unchanged. */
 void file_doubt(struct library_file *f);
 /*
  * Does the file have the text that was hashed? One system call, unless its ctime changed: then the
@@ -46,10 +48,10 @@ void file_doubt(struct library_file *f);
 bool file_is_as_hashed(struct library_file *f);
 /* The cached file of d with a reference for the caller, or NULL. */
 struct library_file *file_cache_get_locked(struct file_cache *fc, struct doc *d);
-/* Makes f the cached file of d, which has none. Returns a file that had to make room, or NULL. */
+/* Makes f the cached file of d, which has none. Returns the file that was evicted, or NULL. */
 struct library_file *file_cache_put_locked(struct file_cache *fc, struct doc *d,
                                            struct library_file *f) DI_MUST_CHECK;
-/* Takes d's file out and returns it (may be NULL). */
+/* Removes d's file from the cache and returns it; NULL: none was cached. */
 struct library_file *file_cache_drop_locked(struct file_cache *fc, struct doc *d) DI_MUST_CHECK;
 /* Is f small, asked for often, not in memory yet, and is there room for it? */
 bool file_cache_wants_bytes_locked(const struct file_cache *fc, const struct library_file *f);

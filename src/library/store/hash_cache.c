@@ -20,13 +20,13 @@
 
 struct hash_cache {
     char path[PATH_SIZE];
-    sqlite3 *db; /* NULL: could not be made anew either */
+    sqlite3 *db; /* NULL: the database was damaged, and could not be made anew */
     sqlite3_stmt *find;
     sqlite3_stmt *put;
     sqlite3_stmt *drop;
     sqlite3_stmt *mark_checked;
     size_t gathered; /* rows in the open transaction of hash_cache_remember */
-    int64_t due_us;  /* when it ends, if there is one */
+    int64_t due_us;  /* when to commit the open transaction */
 };
 
 static const struct sqlite_schema schema = {
@@ -52,9 +52,10 @@ static void close_db(struct hash_cache *hc)
 }
 
 /*
- * Releases that do not look into texts also write rows for error pages, and they may use the file
- * between two of our runs. So a trigger notes each of their rows as unchecked. It is off for our own
- * connection. A file without the table rules_2 has rows from before no_text.c knew UTF-16 and MHTML.
+ * Older releases do not check texts, so they also cache saved error pages. They may use the
+ * database between two of our runs. So a trigger notes each row that they add in the table
+ * "unchecked". Triggers are off for our own connection. A database without the table rules_2 has
+ * rows that were not checked for UTF-16 and MHTML.
  */
 static enum di_err note_unchecked(sqlite3 *db)
 {
@@ -172,8 +173,8 @@ static void end_gathering(struct hash_cache *hc, enum di_err so_far)
 }
 
 /*
- * Begins a transaction if none is open. False: impossible. Reading in one saves locking for each
- * row.
+ * Begins a transaction if none is open; returns false if that fails. Reads use the transaction too,
+ * which saves locking for each row.
  */
 static bool join_transaction(struct hash_cache *hc)
 {
@@ -267,7 +268,7 @@ enum di_err hash_cache_open(const char *state_dir, struct hash_cache **out)
     enum di_err err = n < 0 || (size_t)n >= sizeof hc->path ? DI_LIMIT : open_db(hc);
     if (err == DI_CORRUPT)
         err = make_anew(hc);
-    else if (err == DI_OK) /* one damaged row makes all others doubtful */
+    else if (err == DI_OK) /* check all rows: one damaged row discards the cache */
         hash_cache_walk(hc, NULL, NULL);
     if (err != DI_OK) {
         free(hc);

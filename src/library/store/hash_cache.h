@@ -1,7 +1,7 @@
 /*
- * What earlier runs found in the files: digest and own title, by name. A row is valid while the
- * file's size, times and inode are the same. It is only a cache: if damaged, it is made anew. One
- * thread at a time.
+ * Remembers each file's SHA-256 and title between runs, by file name. A row is valid while the
+ * file's size and times are the same. It is only a cache: if damaged, it is made anew. One thread
+ * at a time.
  */
 #ifndef P2PDI_STORE_HASH_CACHE_H
 #define P2PDI_STORE_HASH_CACHE_H
@@ -17,23 +17,23 @@ void hash_cache_close(struct hash_cache *hc);
 /* Deletes a cache that is not open. Any thread. */
 void hash_cache_delete(const char *state_dir);
 /*
- * Shows all rows. visit may call hash_cache_forget. If the file turns out to be
- * damaged, it is made anew, and the rows that were shown are gone.
+ * Calls visit for each row; visit may call hash_cache_forget. If the database turns out to be
+ * damaged, it is made anew, and the visited rows are lost.
  */
 void hash_cache_walk(struct hash_cache *hc,
                      void (*visit)(void *arg, const char *name, const struct hashed *row),
                      void *arg);
 
 /*
- * What hash_file found when the file of that name was in that state. False: not known. In this
- * function and those below hc may be NULL: then nothing is remembered.
+ * Looks up the result of hash_file for the file `name` in the state `id`. False: not cached. Here
+ * and below hc may be NULL: then nothing is remembered.
  */
 bool hash_cache_find(struct hash_cache *hc, const char *name, const struct file_id *id,
                      struct hashed *out);
 /*
- * Adds a row, or replaces that of its name; deletes one. Changes are gathered in one transaction,
- * which ends after 1,024 of them, or by hash_cache_save. That is due at hash_cache_due_us,
- * INT64_MAX: nothing to save.
+ * hash_cache_remember adds or replaces the row of a name, and hash_cache_forget deletes it. The
+ * changes share a transaction, which is committed after 1,024 of them, or by hash_cache_save.
+ * hash_cache_due_us returns when to save; INT64_MAX: there is nothing to save.
  */
 void hash_cache_remember(struct hash_cache *hc, const char *name, const struct hashed *h);
 void hash_cache_forget(struct hash_cache *hc, const char *name);

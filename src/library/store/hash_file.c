@@ -20,10 +20,14 @@
 #define BLOCK_BYTES ((size_t)64 << 10) /* most documents are shorter */
 /* How long a file must be unchanged if the system does not show its writers. */
 #define QUIET_S 10
-#define QUIET_UNWATCHED_S 4 /* where it never does: with the 5 s between scans, less than 10 */
+/* On systems without inotify; with the 5 s between scans, the delay stays below 10 s. */
+#define QUIET_UNWATCHED_S 4
 #define QUIET_IF_CUT_S 60
 
-/* The name decides which RFC a file is, so the owner is only told. RFC 6312 was published as "6212". */
+/*
+ * Warns if the heading has another RFC number than the file name, which still decides. RFC 6312 was
+ * published with "6212" in its heading.
+ */
 static void tell_if_odd(const char *name, struct slice head)
 {
     struct doc_name parsed;
@@ -47,7 +51,7 @@ static enum di_err read_all(const char *name, int fd, enum library_format format
     for (uint64_t at = 0; at < size; at += len) {
         size_t want = size - at < BLOCK_BYTES ? (size_t)(size - at) : BLOCK_BYTES;
         enum di_err err = file_read(fd, at, block, want, &len);
-        if (err != DI_OK || len < want) /* it is shorter by now */
+        if (err != DI_OK || len < want) /* a short read: the file has shrunk */
             return err != DI_OK ? err : DI_IN_USE;
         if (at == 0 && format == LIBRARY_TXT)
             (void)title_from_head((struct slice){block, len}, out->title);
@@ -68,7 +72,7 @@ static enum di_err read_all(const char *name, int fd, enum library_format format
 enum di_err hash_open_file(const char *name, int fd, enum library_format format, struct hashed *out)
 {
     out->title[0] = '\0';
-    if (out->id.size_bytes == 0) /* made, and not written to yet */
+    if (out->id.size_bytes == 0) /* created, but not written to yet */
         return DI_NOT_FOUND;
     if (out->id.size_bytes > LIBRARY_DOCUMENT_MAX)
         return DI_LIMIT;
@@ -88,9 +92,9 @@ static bool seems_cut(int fd, const struct file_id *id, enum library_format form
 }
 
 /*
- * Is somebody still writing? The system tells that only of our own files on local disks. Of others
- * the time since the last write has to tell. A library that was filled just before the start does not
- * wait for that, except for the files that seem to break off.
+ * Is somebody still writing to the file? The system knows that only for our own files on local
+ * disks. Other files must have been unchanged for a while. Files that were there at the start need
+ * not wait, unless they look truncated.
  */
 static bool is_being_written(int fd, const struct file_id *id, enum library_format format,
                              enum arrival arrival)
@@ -117,7 +121,7 @@ enum di_err hash_file(int dir_fd, const char *name, bool is_link, enum library_f
                               : beneath_open(dir_fd, name, &fd, &out->id);
     if (err != DI_OK)
         return err;
-    /* A write that begins after this check changes the state that was just taken. */
+    /* A write that begins after this check makes the file differ from out->id, which is noticed. */
     err = is_being_written(fd, &out->id, format, arrival) ? DI_IN_USE
                                                           : hash_open_file(name, fd, format, out);
     (void)close(fd);

@@ -9,28 +9,32 @@
 struct hashed {
     struct file_id id;
     struct sha256 sha256;
-    char title[RFC_TITLE_SIZE]; /* the document's own; "" if none, or not text */
+    char title[RFC_TITLE_SIZE]; /* from the first page; "" if not found, or no text */
     const char *no_text;        /* why the file is plainly no RFC text; NULL: it may be one */
-    bool is_unchecked; /* from the hash cache: an older release wrote it, and did not ask that */
+    /* An older release wrote this row of the hash cache, without checking that the file is a text. */
+    bool is_unchecked;
 };
 
-/* What the library knows of a file's writer. That counts if the system does not show writers. */
+/* How a file came into the library. Used where the system cannot tell if a file has a writer. */
 enum arrival {
-    ARRIVED_WHOLE, /* inotify told that its writer closed it, or gave it its name when it was done */
-    ARRIVED_BEFORE, /* it was there when the library was opened */
-    ARRIVED_UNSEEN, /* it came or changed since, and nobody told how */
+    ARRIVED_WHOLE,  /* inotify reported that the file was closed, or renamed when complete */
+    ARRIVED_BEFORE, /* the file was there when the library was opened */
+    ARRIVED_UNSEEN, /* the file came or changed later, and no event said how */
 };
 
 /*
- * is_link: the file may be a link, since listing.c has admitted where it leads.
+ * Hashes the file `name`. is_link: follows a link, since listing.c has checked its target.
  *
  * DI_IN_USE: somebody has the file open for writing, or may have, or it changed while it was read.
- * DI_MISMATCH: see out->no_text. DI_LIMIT: too
- * large. DI_INVALID: not a regular file. DI_NOT_FOUND: gone or empty. DI_NOMEM, DI_IO.
+ * DI_MISMATCH: see out->no_text. DI_LIMIT: too large. DI_INVALID: not a regular file. DI_NOT_FOUND:
+ * gone or empty. DI_NOMEM, DI_IO.
  */
 enum di_err hash_file(int dir_fd, const char *name, bool is_link, enum library_format format,
                       enum arrival arrival, struct hashed *out) DI_MUST_CHECK;
-/* The same with an open file, whose state is out->id. Others may read from fd meanwhile. name: for a warning if the text is not what the name says; may be NULL. */
+/*
+ * Hashes an open file, whose state is in out->id. Other threads may read from fd meanwhile. name is
+ * for a warning if the heading has another RFC number; it may be NULL.
+ */
 enum di_err hash_open_file(const char *name, int fd, enum library_format format, struct hashed *out)
     DI_MUST_CHECK;
 

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <utlist.h>
 
-#define OF_ONE_NUMBER 2 /* editions: it is not known yet which one is right */
+#define OF_ONE_NUMBER 2 /* parts kept per RFC, since the right edition is not known yet */
 #define BYTES_MAX (UINT64_C(1) << 30)
 
 void leftovers_init(struct leftovers *l, int dir_fd)
@@ -34,7 +34,7 @@ void leftovers_fini(struct leftovers *l)
     lock_fini(&l->lock);
 }
 
-/* If somebody works on the file again, it stays. */
+/* Forgets the part and deletes its file, unless a download has locked the file again. */
 static void delete_locked(struct leftovers *l, struct leftover *o)
 {
     (void)beneath_delete_unowned(l->dir_fd, o->name);
@@ -71,7 +71,7 @@ void leftovers_add(struct leftovers *l, const char *name, uint32_t rfc, uint64_t
 {
     struct leftover *o = calloc(1, sizeof *o);
     if (o == NULL)
-        return; /* the next start finds it */
+        return; /* the scan at the next start finds the part */
     *o = (struct leftover){.rfc = rfc, .bytes = bytes};
     (void)snprintf(o->name, sizeof o->name, "%s", name);
     lock_acquire(&l->lock);

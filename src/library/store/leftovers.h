@@ -21,17 +21,19 @@ struct leftovers {
     int dir_fd;
     struct lock lock;
     struct leftover *list; /* guarded by lock, the oldest first */
-    uint64_t bytes;        /* guarded by lock: of all */
+    uint64_t bytes;        /* guarded by lock: total size of the listed parts */
 };
 
 void leftovers_init(struct leftovers *l, int dir_fd);
 void leftovers_fini(struct leftovers *l);
-/* Notes a part that was closed. Deletes all but the two latest of its number, and the oldest of all
- * beyond 1 GiB. */
+/*
+ * Notes a part that was closed. Deletes all but the two latest parts of its RFC. Then deletes the
+ * oldest parts while all together exceed 1 GiB.
+ */
 void leftovers_add(struct leftovers *l, const char *name, uint32_t rfc, uint64_t bytes);
-/* Forgets the part: somebody works on it again. */
+/* Takes the part off the list, because a download continues it. */
 void leftovers_remove(struct leftovers *l, const char *name);
-/* Deletes all parts of that number: the document is here. */
+/* Deletes all parts of an RFC that the library has got. */
 void leftovers_drop(struct leftovers *l, uint32_t rfc);
 
 #endif

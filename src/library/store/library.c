@@ -1,6 +1,4 @@
-/*
- * The library's life, and its thread: it scans, hashes, watches, publishes, and calls the events.
- */
+/* Opens and closes a library. Its thread scans, hashes, watches, publishes, and calls the events. */
 #include "library_impl.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -17,7 +15,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#define MANY 4096 /* the scan of fewer documents needs less than the first download */
+/*
+ * Above this many documents, the heap is trimmed after the first scan. A smaller scan needs less
+ * memory than the first download.
+ */
+#define MANY 4096
 
 /* ---- the thread ----------------------------------------------------------------------------- */
 
@@ -29,7 +31,8 @@ static bool scans_again(const struct library *lib)
 
 static int64_t next_due_us(struct library *lib)
 {
-    if (lib->mounts_changed || atomic_load(&lib->companions_due)) /* during a scan */
+    /* These may have been set during a scan. */
+    if (lib->mounts_changed || atomic_load(&lib->companions_due))
         return 0;
     int64_t due_us = DI_MIN(hash_cache_due_us(lib->cache), lib->check_us);
     return scans_again(lib) ? DI_MIN(due_us, lib->next_scan_us) : due_us;
@@ -61,10 +64,10 @@ static void run(void *arg)
     watch_check_directory(lib);
     follow_list(lib);
     library_scan(lib);
-    if (!atomic_load(&lib->stop)) /* else it may have ended early */
+    if (!atomic_load(&lib->stop)) /* a stopped scan may be incomplete */
         lib->events.scanned(lib->arg, library_count(lib), lib->left_out);
     if (library_count(lib) > MANY)
-        heap_trim(); /* what the scan needed */
+        heap_trim(); /* gives the scan's memory back */
 
     while (!atomic_load(&lib->stop)) {
         publish_queued(lib);
@@ -85,7 +88,7 @@ static void run(void *arg)
         follow_list(lib);
         if (now_us >= hash_cache_due_us(lib->cache))
             hash_cache_save(lib->cache);
-        /* Each download causes several events. They wait until the next offer is due. */
+        /* Each download causes several inotify events, so leave them until the next offer is due. */
         int64_t offer_us = publish_due_us(lib);
         watch_sleep(lib, DI_MIN(offer_us, next_due_us(lib)), offer_us == INT64_MAX);
     }
@@ -93,7 +96,7 @@ static void run(void *arg)
     hash_cache_save(lib->cache);
 }
 
-/* ---- life ----------------------------------------------------------------------------------- */
+/* ---- opening and closing -------------------------------------------------------------------- */
 
 static enum di_err open_directory(const struct library_config *cfg, int *out_fd,
                                   char why[DI_WHY_SIZE])

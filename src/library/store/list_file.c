@@ -1,4 +1,4 @@
-/* Lists one file of the library's directory as what it is. Run by the library's thread. */
+/* Adds, replaces or removes the document of one file. Run by the library's thread. */
 #include "library_impl.h"
 
 #include "p2pdi/common/base/log.h"
@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* The title in the newest index that has one; NULL: none has. */
+/* Returns the RFC's title from the newest rfc-index.txt that has it, or NULL. */
 static const char *find_title(const struct library *lib, uint32_t rfc)
 {
     const char *title = rfc_titles_find(lib->received, rfc);
@@ -57,12 +57,13 @@ bool look_may_stay(const struct library *lib, const struct doc *d)
     return err == DI_OK || err == DI_IN_USE;
 }
 
-/* Could not be read, for the moment or for longer: scans again later. */
+/* Schedules another scan for a file that could not be read. */
 static void on_unreadable(struct library *lib, const char *name, enum di_err err)
 {
     if (err == DI_NOT_FOUND || err == DI_MISMATCH)
         return;
-    if (err != DI_IN_USE) /* inotify tells when its writer closes it */
+    /* A file in use needs no warning: inotify reports when its writer closes it. */
+    if (err != DI_IN_USE)
         log_write(LOG_WARN, "%s is not offered: %s", name, di_err_text(err));
     lib->incomplete = true;
 }
@@ -72,14 +73,11 @@ void look_take(struct library *lib, const struct listed_file *f, enum di_err err
 {
     const struct doc *now = doc_table_peek(lib, doc_key(f->parsed.rfc, f->parsed.format));
     bool listed = look_is_listed_as(now, f->name);
-    if (err == DI_OK && !listing_is_admitted(f, &h->id)) /* not the text that was admitted */
+    if (err == DI_OK && !listing_is_admitted(f, &h->id)) /* changed since listing_admits */
         err = DI_IN_USE;
     if (err != DI_OK) {
         on_unreadable(lib, f->name, err);
-        /*
-         * While somebody writes to it, it stays listed. It is not sent; clients are told to come
-         * back.
-         */
+        /* A file that is being written stays listed. Clients are told to come back later. */
         if (listed && err != DI_IN_USE) {
             doc_table_remove(lib, now->key);
             lib->rescan = lib->rescan || lib->rivals; /* another file may take its place */
@@ -102,7 +100,7 @@ void look_at_file(struct library *lib, const char *name, enum look_why event)
         return;
     struct doc *now = doc_table_peek(lib, doc_key(f.parsed.rfc, f.parsed.format));
     if (now != NULL && now->hidden)
-        return; /* publish.c looks at it soon */
+        return; /* the document is being published, and publish.c checks the file soon */
     enum di_err err = listing_admits(lib->dir_fd, lib->titles, &f, why);
     bool admitted = err == DI_OK;
     if (now != NULL && !look_is_listed_as(now, name)) {
@@ -117,7 +115,7 @@ void look_at_file(struct library *lib, const char *name, enum look_why event)
     if (admitted)
         err = hash_file(lib->dir_fd, name, f.is_link, f.parsed.format, arrival, &hashed);
     else if (err != DI_IN_USE)
-        err = DI_NOT_FOUND; /* or not to be offered, which is told at the start only */
+        err = DI_NOT_FOUND; /* a rejected file counts as missing; only the first scan logs why */
     if (err == DI_MISMATCH && event != LOOK_TOUCHED)
         log_write(LOG_WARN, "%s is not offered: %s", name, hashed.no_text);
     look_take(lib, &f, err, &hashed);
@@ -125,7 +123,7 @@ void look_at_file(struct library *lib, const char *name, enum look_why event)
 
 /* ---- rfc-index.txt -------------------------------------------------------------------------- */
 
-/* Lists documents again whose title in the index is another one. */
+/* Replaces the documents whose title differs from that in rfc-index.txt. */
 static void retitle(struct library *lib)
 {
     struct doc *d = NULL, *next = NULL;
@@ -136,7 +134,7 @@ static void retitle(struct library *lib)
     }
 }
 
-/* Has it changed? */
+/* Reads the user's rfc-index.txt if it has changed. Returns whether lib->titles was replaced. */
 static bool read_own_titles(struct library *lib)
 {
     struct rfc_titles *titles = NULL;
@@ -159,7 +157,10 @@ static bool read_own_titles(struct library *lib)
     return true;
 }
 
-/* Have they changed? They are kept only while the received index is the newest. */
+/*
+ * Reads the titles of an rfc-index.txt from a peer, and keeps them only while that edition is the
+ * newest. Returns whether they have changed.
+ */
 static bool read_received_titles(struct library *lib)
 {
     struct companion_file f;

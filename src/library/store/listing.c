@@ -1,5 +1,7 @@
-/* Which files of a directory are offered. Run by the library's thread, or by the caller of
- * library_review. */
+/*
+ * Decides which files of a directory are offered. Run by the library's thread, or by the caller of
+ * library_review.
+ */
 #include "listing.h"
 
 #include "hash_file.h"
@@ -22,10 +24,10 @@
 
 #define NAMES_MAX ((size_t)256 << 20)
 #define DEPTH_MAX 8
-#define UNKNOWN_FORMAT LIBRARY_FORMATS       /* rfc8609.json: it is never offered */
+#define UNKNOWN_FORMAT LIBRARY_FORMATS       /* as in rfc8609.json; never offered */
 #define DOCUMENTS_MAX RFC_HOLDER_ENTRIES_MAX /* other peers refuse a longer index */
 
-/* One reading of the directory. */
+/* The state of one call of listing_read. */
 struct reading {
     int dir_fd;
     const struct rfc_titles *titles;
@@ -35,7 +37,7 @@ struct reading {
     size_t dir_count;
 };
 
-/* may_be_rfc: others may miss this file. */
+/* Counts and reports a file that is not offered. may_be_rfc: it may be an RFC that is then missing. */
 static void leave_out(struct reading *r, const char *path, const char *why, bool may_be_rfc)
 {
     r->l->left_out++;
@@ -52,8 +54,8 @@ static void tell_unreadable(const struct reading *r, const char *path, const cha
 /* ---- one file ------------------------------------------------------------------------------- */
 
 /*
- * Does the text say that it is that RFC? Notes about an RFC may have its number, but not its
- * heading.
+ * Does the text's first page confirm that it is this RFC? Somebody's notes about an RFC may have
+ * its number, but not its heading.
  */
 static bool says_so(struct slice head, uint32_t rfc, const struct rfc_titles *titles,
                     bool has_words)
@@ -84,7 +86,7 @@ static enum di_err confirm(int dir_fd, const struct rfc_titles *titles, struct l
         return DI_MISMATCH;
     enum di_err err = linked_open(dir_fd, f->name, &fd, &f->id);
     if (err != DI_OK)
-        return err == DI_LIMIT ? DI_IN_USE : err; /* too many open files; its size is fine */
+        return err == DI_LIMIT ? DI_IN_USE : err; /* here: too many open files */
     file_id_settle(&f->id);
     ssize_t n = pread(fd, bytes, sizeof bytes, 0);
     (void)close(fd);
@@ -307,7 +309,8 @@ static enum di_err read_below(struct reading *r)
 {
     char path[PATH_MAX];
     for (size_t at = 0; at < r->dirs.len; at += strlen(path) + 1) {
-        (void)snprintf(path, sizeof path, "%s", buf_bytes(&r->dirs) + at); /* dirs may move */
+        /* Copy the path, since dirs may be reallocated. */
+        (void)snprintf(path, sizeof path, "%s", buf_bytes(&r->dirs) + at);
         if (r->events->directory != NULL)
             r->events->directory(r->events->arg, path);
         enum di_err err = read_directory(r, path);
@@ -360,8 +363,9 @@ static int compare_claims(const void *a, const void *b)
 }
 
 /*
- * Like listing_admits, for the file at that place of the sorted list. A file that is no text must not
- * hide a rival, so it is read here. Of the others hashing tells.
+ * Calls listing_admits for file `at` of the sorted list. If the next file claims the same RFC, the
+ * text is checked here, so that a bad file cannot hide a good one. Other texts are checked when
+ * they are hashed.
  */
 static enum di_err admit(struct reading *r, size_t at, char why[LISTING_WHY_SIZE])
 {
@@ -457,9 +461,9 @@ void listing_free(struct listing *l)
     *l = (struct listing){0};
 }
 
-/* ---- for people ----------------------------------------------------------------------------- */
+/* ---- reviews without a running library ------------------------------------------------------ */
 
-/* Tells of the user's own companions, from `first` on, that a peer would not pass on. */
+/* Reports the user's own companion files, from `first` on, that a peer would not pass on. */
 static void review_companions(int dir_fd, enum companion first, const struct listing_events *events)
 {
     struct companions *all = NULL;
@@ -483,7 +487,7 @@ enum di_err listing_review(const char *dir, const struct listing_events *events,
     *l = (struct listing){0};
     if (dir_fd < 0)
         return di_err_from_errno(errno);
-    /* If it cannot be read, fewer files are confirmed, as in a peer. */
+    /* Without rfc-index.txt go on as a peer does: fewer doubtful names are confirmed as RFCs. */
     enum di_err err = listing_read_titles(dir_fd, INDEX_FILE_NAME, &titles, why);
     const bool is_unread = err != DI_OK && err != DI_NOT_FOUND;
     if (events->left_out != NULL && is_unread)

@@ -11,11 +11,11 @@
 #include "p2pdi/rfc/metadata/rfc_index_txt.h"
 
 struct listed_file {
-    const char *name; /* its path below the directory; in names */
+    const char *name; /* path below the directory; points into listing.names */
     struct doc_name parsed;
     struct file_id id;
     bool is_link;
-    bool is_recalled; /* for scan.c: it has listed the file by its row in the hash cache */
+    bool is_recalled; /* scan.c has listed the file from its row in the hash cache */
 };
 
 struct listing {
@@ -23,26 +23,29 @@ struct listing {
     size_t count;
     const char **part;
     size_t part_count;
-    size_t left_out; /* other files, without hidden ones and companions */
-    size_t rivals;   /* of them: those whose number and format belong to another file */
-    size_t unread;   /* of them: those that could not be read for the moment */
+    size_t left_out; /* files that are not offered, apart from hidden ones and companions */
+    size_t rivals;   /* left out because another file has the same number and format */
+    size_t unread;   /* left out because they cannot be read at the moment */
 
-    struct buf names; /* each with its NUL */
+    struct buf names; /* storage for all paths, each ended by NUL */
 };
 
-/* Gets told what a reading meets. Each function may be NULL. */
+/* Callbacks and options for listing_read. Each callback may be NULL. */
 struct listing_events {
     library_left_out_fn *left_out;
-    /* Of what is left out: a directory or a text that may not or cannot be read. */
+    /* Gets each directory or text that is left out because it cannot be read. */
     library_left_out_fn *unreadable;
-    /* Gets every text that is not admitted, with the reason; unreadable then gets none. */
+    /* Gets every text that is not offered, with the reason. If set, `unreadable` gets no texts. */
     void (*rejected)(void *arg, const struct listed_file *f, enum di_err err, const char *why);
-    /* left_out is called only for what may be an RFC that is not offered under another name. */
+    /* Call left_out only for files that may be an RFC which no other file provides. */
     bool only_rfcs;
-    /* Reads every text, to leave out what is plainly no RFC. Else only those that have a rival. */
+    /*
+     * Read every text, to leave out files that are plainly no RFC. If false, a text is read only
+     * when another file has the same number.
+     */
     bool reads_texts;
-    const char *only; /* with reads_texts: the one that is read; NULL: all are */
-    /* A directory below the library's, before it is read. */
+    const char *only; /* limits reads_texts to this path; NULL: all texts */
+    /* Gets each subdirectory before it is read. */
     void (*directory)(void *arg, const char *path);
     void *arg;
 };
@@ -55,7 +58,7 @@ void listing_free(struct listing *l);
 enum di_err listing_review(const char *dir, const struct listing_events *events, struct listing *l)
     DI_MUST_CHECK;
 
-/* Does a reading go into that directory below the library's, if it is not one too many? */
+/* Do its name and depth allow this subdirectory to be read? Ignores LISTING_DIRECTORIES_MAX. */
 bool listing_enters(const char *path);
 #define LISTING_DIRECTORIES_MAX 1000
 
@@ -69,7 +72,7 @@ enum di_err listing_admits(int dir_fd, const struct rfc_titles *titles, struct l
                            char why[LISTING_WHY_SIZE]) DI_MUST_CHECK;
 
 /*
- * Is that the state of f in which it was admitted? A link may lead to another file by now, which may
+ * Is id the state in which listing_admits saw f? A link may lead to another file by now, which may
  * even have the same size and times.
  */
 bool listing_is_admitted(const struct listed_file *f, const struct file_id *id);

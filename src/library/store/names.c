@@ -1,4 +1,4 @@
-/* File names in the library. Pure. */
+/* Parses and formats the file names in a library. Pure. */
 #include "names.h"
 
 #include <ctype.h>
@@ -89,8 +89,8 @@ static bool is_copy_mark(struct slice s)
 }
 
 /*
- * Takes off what stands behind a whole name: the "?raw=1" of an address, as wget leaves it, and the
- * marks ".1", "(1)", and ";1" of CDs. Was there a mark?
+ * Cuts additions off the end of a file name: a query such as "?raw=1", which wget leaves, and the
+ * copy marks ".1", "(1)" and, on CDs, ";1". Returns whether there was a copy mark.
  */
 static bool cut_mark(struct slice *s)
 {
@@ -112,7 +112,7 @@ static bool cut_mark(struct slice *s)
     return true;
 }
 
-/* How many bytes may stand between "RFC" and the number here? "%20" is a blank in an address. */
+/* Counts the separator bytes at the start of s, as between "RFC" and a number. "%20" is a blank. */
 static size_t count_gap(struct slice s)
 {
     size_t n = 0;
@@ -126,7 +126,10 @@ static size_t count_gap(struct slice s)
     }
 }
 
-/* The text from the number on that follows "RFC", in any case. p NULL: there is none. */
+/*
+ * Finds "RFC", in any case, followed by a number. Returns the rest of the name from that number on;
+ * p NULL: not found. *first: the name begins with this "RFC".
+ */
 static struct slice find_rfc(struct slice stem, bool *first)
 {
     for (size_t i = 0; i + 3 < stem.n; i++) {
@@ -167,8 +170,8 @@ static struct slice name_of(const char *path)
 }
 
 /*
- * The text from the RFC's number on. "4048_RFC_1888_Is_Obsolete" has the title of RFC 4048, but
- * "01_rfc8609" and "2024-05-01 RFC 8609 CCNx" begin with a counter and a date.
+ * Returns the name from the RFC's number on. "4048_RFC_1888_Is_Obsolete" is RFC 4048 with its
+ * title, but "01_rfc8609" and "2024-05-01 RFC 8609 CCNx" begin with a counter and a date.
  */
 static struct slice find_number(struct slice stem, bool *first)
 {
@@ -184,7 +187,7 @@ static struct slice find_number(struct slice stem, bool *first)
     return is_date || count_digits(named) == named.n ? named : stem;
 }
 
-/* Parses any other name. *words: what it has besides RFC, the number and suffixes. */
+/* Parses a name that is not like "rfc8609.txt". *words: all but "RFC", the number and suffixes. */
 static bool parse(const char *path, struct doc_name *out, struct slice *words)
 {
     struct slice stem = name_of(path);
@@ -201,9 +204,10 @@ static bool parse(const char *path, struct doc_name *out, struct slice *words)
     if (!parse_number((struct slice){rest.p, digits}, &out->rfc))
         return false;
     bool has_words_before = rest.p != stem.p && !first;
-    bool is_dotted = rest.p != stem.p && rest.p[-1] == '.'; /* "rfc.1.txt" may be another rfc.txt */
+    /* "rfc.1.txt" may be a second download of rfc.txt. */
+    bool is_dotted = rest.p != stem.p && rest.p[-1] == '.';
     rest = slice_after(rest, digits);
-    if (rest.n > 0 && isalnum((unsigned char)rest.p[0])) /* "3com.txt" */
+    if (rest.n > 0 && isalnum((unsigned char)rest.p[0])) /* "3com.txt" is not RFC 3 */
         return false;
     *words = has_words_before ? stem : rest;
     if (!has_suffix) { /* "rfc8609", as wget saves some addresses */

@@ -10,13 +10,17 @@
 
 /*
  * How sure is it, by its name, that a file is an RFC? If several files have the same number and
- * format, the one nearest to the top wins, then the lowest rank, then the lowest name.
+ * format, the one in the shallowest directory wins, then the lowest rank, then the lowest name.
  */
 enum name_rank {
-    NAME_PLAIN,    /* rfc10.txt in the library's directory itself, as publishing writes it */
-    NAME_SPELLED,  /* RFC and a number, and nothing else: "RFC 10.TXT", "mirror/rfc10.txt" */
-    NAME_COPY,     /* the same, saved a second time: "rfc10 (1).txt", "rfc10.txt.1" */
-    NAME_DOUBTFUL, /* "10.txt", "10_Title_words.txt", "rfc10 notes.txt", "rfc10": see listing.c */
+    NAME_PLAIN,   /* rfc10.txt in the library's directory itself, as publishing writes it */
+    NAME_SPELLED, /* RFC and a number, and nothing else: "RFC 10.TXT", "mirror/rfc10.txt" */
+    NAME_COPY,    /* a repeated download: "rfc10 (1).txt", "rfc10.txt.1" */
+    /*
+     * The title or the text must confirm these: "10.txt", "10_Title_words.txt", "rfc10 notes.txt",
+     * "rfc10".
+     */
+    NAME_DOUBTFUL,
 };
 
 struct doc_name {
@@ -25,16 +29,16 @@ struct doc_name {
     enum name_rank rank;
 };
 
-/* path: below the library's directory. False if it cannot be that of a document. */
+/* Parses a path below the library's directory. False: no document can have this name. */
 bool name_parse_document(const char *path, struct doc_name *out);
 /* The number behind "RFC" in any file name, of a document or not; 0: none. */
 uint32_t name_mentioned(const char *path);
-/* What the name of a document has besides "RFC", the number and suffixes: perhaps the title. */
+/* Returns a document's file name without "RFC", the number and suffixes: perhaps the title. */
 struct slice name_words(const char *path);
 void name_format_plain(uint32_t rfc, enum library_format f, char out[NAME_PLAIN_SIZE]);
 /* How many directories lie between the library and the file. */
 int name_depth(const char *path);
-/* < 0 if a (of rank a_rank) wins over b. */
+/* Compares two paths that claim the same RFC. Returns < 0 if a is preferred. */
 int name_compare(enum name_rank a_rank, const char *a, enum name_rank b_rank, const char *b);
 
 void name_format_part(uint32_t rfc, const struct sha256 *edition, char out[NAME_PART_SIZE]);

@@ -22,7 +22,7 @@
 #define BLOCK_BYTES ((size_t)128 << 10)
 #define OPEN_TRIES 8
 
-/* Opens and locks the part's file; makes it, and clears away what is in its place. */
+/* Opens or creates the part's file, and locks it. Deletes an unusable file of that name first. */
 static enum di_err open_file(int dir_fd, const char *name, int *fd, struct file_id *id)
 {
     enum di_err err = DI_NOT_FOUND;
@@ -40,7 +40,7 @@ static enum di_err open_file(int dir_fd, const char *name, int *fd, struct file_
 void part_close(struct library_part *p)
 {
     if (p->is_open && atomic_fetch_sub(&p->lib->open_parts, 1) == 1) {
-        /* No more is coming: finished documents wait for nothing. */
+        /* This was the last open part, so finished documents need not wait for a larger batch. */
         struct publisher *pub = &p->lib->publisher;
         lock_acquire(&pub->lock);
         cond_signal(&pub->work);
@@ -61,7 +61,7 @@ enum di_err library_part_reset(struct library_part *p)
     return ftruncate(p->fd, 0) == 0 ? DI_OK : di_err_from_errno(errno);
 }
 
-/* Takes in the next bytes of the document, which are in the file. */
+/* Counts and hashes the next bytes of the document, which are in the file already. */
 static void count_bytes(struct library_part *p, const char *bytes, size_t len)
 {
     if (p->have_bytes == 0 && (len >= TITLE_HEAD_BYTES || len == p->size_bytes))
@@ -73,7 +73,7 @@ static void count_bytes(struct library_part *p, const char *bytes, size_t len)
 
 enum di_err part_take(struct library_part *p, int fd, uint64_t end)
 {
-    if (p->have_bytes >= end) /* like most */
+    if (p->have_bytes >= end) /* the usual case */
         return DI_OK;
     char *block = malloc(BLOCK_BYTES);
     enum di_err err = block == NULL ? DI_NOMEM : DI_OK;

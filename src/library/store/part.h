@@ -15,25 +15,25 @@ struct library_part {
     struct library *lib;
     uint32_t rfc;
     /*
-     * sha256: of the edition that is wanted. title: from the first bytes, else from the index; "": not
-     * looked for yet. id: of the complete file.
+     * text.sha256 is the expected digest. text.title comes from the first bytes, else from the
+     * index; "": not looked for yet. text.id is the state of the complete file.
      */
     struct hashed text;
-    uint64_t size_bytes; /* of the whole document */
+    uint64_t size_bytes; /* size of the whole document */
     uint64_t have_bytes;
     int fd; /* locked (flock): one owner in all processes */
     struct sha256_stream hash;
     struct no_text seen;
-    int64_t date_s; /* for the complete file; 0: none */
+    int64_t date_s; /* mtime to give the complete file; 0: leave it */
     bool verified;
     bool is_open; /* counted in the library's open_parts */
     char name[NAME_PART_SIZE];
 
-    /* once handed to library_publish */
+    /* set once the part is handed to library_publish */
     struct library_part *prev, *next;
-    char title[RFC_TITLE_SIZE];  /* from the index */
-    bool replaces;               /* something of that number was listed before */
-    char kept[HIDDEN_PATH_SIZE]; /* where the file is that had its name; "": there was none */
+    char title[RFC_TITLE_SIZE];  /* the title in the index */
+    bool replaces;               /* the library listed a text of this RFC before */
+    char kept[HIDDEN_PATH_SIZE]; /* where the replaced file was saved; "": none was replaced */
     library_done_fn *done;
     void *arg;
     enum di_err err;
@@ -41,8 +41,8 @@ struct library_part {
 };
 
 /*
- * Takes in the document's bytes up to end from the same places of another file, or hashes those that
- * are in the part's own, p->fd, from an earlier owner.
+ * Extends the part up to the offset `end`, with the bytes at the same offsets in fd. If fd is
+ * p->fd, an earlier download has written the bytes, and they are only hashed.
  */
 enum di_err part_take(struct library_part *p, int fd, uint64_t end) DI_MUST_CHECK;
 /* Closes and frees; the file stays as it is. */

@@ -1,7 +1,7 @@
 /*
- * Ranges from the back of a document, while its part grows from the front. They are in a file
- * without a name, so nothing is left of them when the process dies. The part never has a hole: it
- * holds the document's first bytes, all of them hashed. Any thread.
+ * Stores byte ranges from the end of a document, while its part grows from the start. They are in a
+ * file without a name, so nothing is left of them when the process dies. The part never has a hole:
+ * it holds the document's first bytes, all of them hashed. Any thread.
  */
 #include "library_impl.h"
 
@@ -19,7 +19,7 @@ struct library_ranges {
     _Atomic(uint64_t) came, used;
 };
 
-/* Until the part is complete these bytes are on the disk twice: that must not fill it. */
+/* Has the disk room for the document twice? The ranges stay until they are copied to the part. */
 static bool has_room(const struct library *lib, uint64_t size_bytes)
 {
     struct statvfs fs;

@@ -18,31 +18,31 @@
 #define PAUSE_MAX_US (60 * CLOCK_US_PER_S)
 #define OLD_PART_S (INT64_C(7) * 24 * 3600)
 #define HELPERS_MAX 16
-#define JOBS_MAX 2048 /* at a time, since each has room for a long title */
-#define NAMED_MAX 20  /* files that are not offered, in the log of the first scan */
+#define JOBS_MAX 2048 /* files hashed in one batch; a job is large, since it holds a title */
+#define NAMED_MAX 20  /* the first scan logs at most this many files that are not offered */
 
 /* A file to be hashed. */
 struct job {
     const struct listed_file *file;
-    atomic_bool done; /* then the fields below are valid, and no helper uses the job */
+    atomic_bool done; /* once set, the fields below are valid, and no helper uses the job */
     enum di_err err;
     struct hashed hashed;
 };
 
 struct scan {
     struct library *lib;
-    enum arrival arrival; /* of the files that it finds */
+    enum arrival arrival; /* how the files that this scan finds have arrived */
     struct listing files;
-    size_t new_count; /* so many files, at the front of the list, have to be hashed */
+    size_t new_count; /* the first new_count entries of files must be hashed */
     struct job *jobs;
     size_t job_count;
-    atomic_size_t next_job; /* that no helper has taken */
-    atomic_size_t due_job;  /* for which the library's thread waits */
-    size_t rows_left;       /* of the hash cache, by which recall_row listed no file */
+    atomic_size_t next_job; /* the first job that no helper has taken */
+    atomic_size_t due_job;  /* the job for which the library's thread waits */
+    size_t rows_left;       /* rows of the hash cache that matched no file */
     size_t missed;          /* files that may be RFCs and are not offered */
 };
 
-/* `p2pdi library` lists all, with all reasons. */
+/* Logs the first few files that are not offered. `p2pdi library` lists all of them. */
 static void on_left_out(void *arg, const char *path, const char *why)
 {
     struct scan *s = arg;
@@ -80,7 +80,10 @@ static void finish_job(struct library *lib, const struct job *job)
         look_take(lib, f, job->err, &job->hashed);
 }
 
-/* Lists each file when it is hashed, in order. Downloads are published meanwhile. false: not all. */
+/*
+ * Hashes the jobs' files and lists them in order, and publishes downloads meanwhile. Returns false
+ * if some jobs were not done.
+ */
 static bool run_jobs(struct scan *s)
 {
     struct library *lib = s->lib;
@@ -94,14 +97,15 @@ static bool run_jobs(struct scan *s)
         if (err != DI_OK)
             break;
     }
-    if (err != DI_OK && !helpers[0].started) { /* one is enough */
+    if (err != DI_OK && !helpers[0].started) { /* one helper thread is enough */
         log_write(LOG_ERROR, "%s cannot be hashed: %s", lib->path, di_err_text(err));
         lib->incomplete = true;
         return false;
     }
     while (done < s->job_count && !atomic_load(&lib->stop)) {
         const struct job *job = &s->jobs[done];
-        atomic_store(&s->due_job, done); /* before looking at it, so that no wake-up is missed */
+        /* Set due_job before reading job->done, so that no wake-up is missed. */
+        atomic_store(&s->due_job, done);
         if (!atomic_load(&job->done)) {
             watch_sleep(lib, publish_due_us(lib), false);
             publish_queued(lib);
@@ -153,7 +157,10 @@ static int compare_keys(const void *key, const void *file)
                             : (int)x->format - (int)y->format;
 }
 
-/* For the first scan: a walk through all rows takes a quarter of the time of looking each one up. */
+/*
+ * Lists the file of a cache row, if the file is unchanged. The first scan walks through all rows,
+ * which is four times as fast as looking up each file.
+ */
 static void recall_row(void *arg, const char *name, const struct hashed *row)
 {
     struct scan *s = arg;
@@ -255,7 +262,11 @@ void library_scan(struct library *lib)
         watch_directory(lib, HIDDEN_FOLDER); /* other processes receive companions, too */
         (void)look_at_companions(lib);
     }
-    lib->scans++; /* after that: a document that only got a new title has not been seen */
+    /*
+     * Count only after look_at_companions, or a document with a new title would seem seen by this
+     * scan.
+     */
+    lib->scans++;
     lib->rescan = false;
     lib->incomplete = false;
     lib->next_scan_us = start_us + SCAN_AGAIN_US;
@@ -275,7 +286,7 @@ void library_scan(struct library *lib)
         hash_cache_walk(lib->cache, recall_row, &s);
     compare(&s);
     remove_unseen(lib);
-    /* Hashing a new file may have to wait for it, which says nothing about the disk. */
+    /* The scan's duration leaves out hashing, which may wait for a file that was just written. */
     const int64_t took_us = clock_mono_us() - start_us;
     hash_all(&s);
     if (s.missed > NAMED_MAX)

@@ -14,7 +14,7 @@ static void on_unreadable(void *arg, const char *path, const char *why)
     s->visit(s->arg, &(struct sifted){.path = path, .why = why, .is_unread = true});
 }
 
-/* A file like "2024_payslip.txt" has not claimed to be an RFC. */
+/* Reports a rejected text, unless its name is like "2024_payslip.txt" and may be no RFC at all. */
 static void on_rejected(void *arg, const struct listed_file *f, enum di_err err, const char *why)
 {
     const struct sifting *s = arg;

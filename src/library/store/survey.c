@@ -15,7 +15,10 @@ struct survey {
     bool goes_on;
 };
 
-/* The first line tells. Many real RFCs begin with the byte order mark of UTF-8. */
+/*
+ * Returns how Windows has changed a text, judging by its first line, or NULL. A UTF-8 byte order
+ * mark is no sign: many real RFCs have one.
+ */
 static const char *why_from_windows(struct slice head)
 {
     const char *end = memchr(head.p, '\n', head.n);
@@ -24,7 +27,7 @@ static const char *why_from_windows(struct slice head)
     return end != NULL && end > head.p && end[-1] == '\r' ? "it has CRLF line ends" : NULL;
 }
 
-/* start: the bytes before it are left out. */
+/* Hashes and checks the file from the offset `start` on. */
 static enum di_err read_file(int dir_fd, size_t start, struct surveyed *s)
 {
     char bytes[1 << 16];
@@ -56,7 +59,7 @@ static enum di_err read_file(int dir_fd, size_t start, struct surveyed *s)
     return DI_OK;
 }
 
-/* Is it the listed file after three more bytes, as Notepad puts them before a text? */
+/* Does the file match the signed list without its first three bytes, Notepad's byte order mark? */
 static bool has_gained_mark(int dir_fd, struct surveyed s)
 {
     return trust_judge(s.file, &s.sha256) == TRUST_DIFFERS && read_file(dir_fd, 3, &s) == DI_OK &&

@@ -43,7 +43,7 @@ static struct watched *find_watched(const struct library *lib, int wd)
     return NULL;
 }
 
-/* The same directory has the same wd, whatever its path was before. */
+/* Records the path of a watch. A renamed directory keeps its wd. False: no memory. */
 static bool note_watched(struct library *lib, int wd, const char *path)
 {
     struct watched *w = find_watched(lib, wd);
@@ -135,7 +135,7 @@ void watch_sleep(struct library *lib, int64_t until_us, bool watching)
     int ready = poll(fds, lib->mounts_fd >= 0 ? 3 : 2, timeout_ms);
     if (ready < 0 && errno != EINTR)
         clock_nap();
-    if (ready > 0 && fds[2].revents != 0) /* poll tells it only once */
+    if (ready > 0 && fds[2].revents != 0) /* poll reports a mount only once */
         lib->mounts_changed = true;
     if (ready > 0 && (fds[0].revents & POLLIN) != 0)
         wake_fd_clear(lib->wake);
@@ -160,7 +160,7 @@ static void set_gone(struct library *lib)
     if (atomic_exchange(&lib->gone, true))
         return;
     lib->is_away = true;
-    lib->rescan = true; /* that takes all documents out */
+    lib->rescan = true; /* the scan removes all documents */
     if (lib->events.away != NULL)
         lib->events.away(lib->arg, true);
     if (!lib->is_disk_missed)
@@ -201,7 +201,7 @@ static void follow_path(struct library *lib)
     if (is_same && !lib->gone && !lib->is_disk_missed)
         return;
     const int fd = lib->is_disk_missed ? -1 : open(lib->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    /* The number stays, so that other threads need not know. What they were writing fails. */
+    /* dir_fd keeps its number, so other threads can go on using it. Their open downloads fail. */
     if (fd >= 0 && system_replace_fd(fd, lib->dir_fd) >= 0) {
         log_write(LOG_WARN, "%s %s: its documents are offered", lib->path,
                   lib->gone ? "is there again" : "is another folder than before");
@@ -232,7 +232,7 @@ void watch_look_at_mounts(struct library *lib)
         watch_anew(lib);
 }
 
-/* Many directories may come one after the other, as when a tree is copied. */
+/* Schedules a scan within a second. Not at once: many directories may follow, as in a copied tree. */
 static void scan_soon(struct library *lib)
 {
     int64_t due_us = clock_mono_us() + CHECK_US;
@@ -242,9 +242,9 @@ static void scan_soon(struct library *lib)
 }
 
 /*
- * A name was made. A file that is being written has the same mtime and ctime, and inotify tells when
- * its writer closes it. link(2) sets only the ctime, and no further event comes. Where the times do
- * not tell the two apart, a scan does.
+ * Handles a new directory entry. A file that is being written has the same mtime and ctime, and
+ * inotify tells when its writer closes it. link(2) sets only the ctime, and no further event comes.
+ * Where the times do not tell the two apart, a scan does.
  */
 static void on_created(struct library *lib, const char *path)
 {
@@ -282,7 +282,7 @@ static void on_entry(struct library *lib, const char *dir, const struct file_eve
     if (is_hidden || ev->name[0] == '.')
         return;
     if (ev->is_directory) {
-        /* At once, to see which of its files are closed. */
+        /* Watch a new directory at once, to get the close events of its files. */
         if (ev->kind == FILE_CREATED && listing_enters(path) &&
             lib->watched_count <= LISTING_DIRECTORIES_MAX)
             watch_directory(lib, path);
@@ -317,7 +317,7 @@ static void on_event(void *arg, const struct file_event *ev)
     } else if (is_own && (ev->kind == DIRECTORY_MOVED || ev->kind == DIRECTORY_GONE)) {
         lib->check_us = 0;
     } else if (ev->kind == DIRECTORY_MOVED) {
-        /* If it is still below the library's directory, the scan finds it. */
+        /* If the moved directory is still inside the library, the scan finds it. */
         scan_soon(lib);
     } else if (!is_own && ev->kind == DIRECTORY_UNWATCHED) {
         forget_watched(lib, w);

@@ -31,9 +31,9 @@ const char *library_format_mime(enum library_format f); /* "text/plain; charset=
  */
 struct library_doc {
     uint32_t rfc;
-    RFC_FACTS;             /* format: an enum library_format */
+    RFC_FACTS;             /* its member `format` holds an enum library_format */
     int64_t mtime_s;       /* wall clock, for Last-Modified */
-    int64_t downloaded_us; /* monotonic; 0: it was found in the directory */
+    int64_t downloaded_us; /* monotonic; 0: the file was found in the directory, not downloaded */
     /*
      * Clean UTF-8, shorter than RFC_TITLE_SIZE, valid as long as the document; "RFC 8609" if
      * none could be found.
@@ -42,31 +42,39 @@ struct library_doc {
 };
 
 struct library_config {
-    const char *dir;            /* made if missing */
-    const char *state;          /* directory for hashes.db (hash cache); exists */
-    const char *state_root;     /* see library_disk_is_away; outlives the library. May be NULL. */
-    bool write;                 /* documents will be published: dir must be writable */
-    enum di_err why_unwritable; /* without write: the error of a download; 0: DI_READ_ONLY */
-    bool
-        hash_anew; /* forgets the hash cache: a disk may change a file without changing its times */
+    const char *dir;   /* made if missing */
+    const char *state; /* existing directory for the hash cache, hashes.db */
+    /* The directory of --state, for library_disk_is_away. Outlives the library. May be NULL. */
+    const char *state_root;
+    bool write; /* documents will be published: dir must be writable */
+    /* The error that downloads get if `write` is false; 0: DI_READ_ONLY. */
+    enum di_err why_unwritable;
+    /* Deletes the hash cache first: a disk may change a file without changing its times. */
+    bool hash_anew;
 };
 
 /* Called from the library's thread, one at a time, under no lock; must not block. */
 struct library_events {
     /*
-     * Of each number the index lists one document: the text, else the first other format. added:
-     * new or replaced, also while it is being published and not yet safe on the disk. removed: no
-     * format is left, or publishing it failed.
+     * The index lists one document for each RFC: the text, else the first other format. added: that
+     * document is new or replaced; it may not be safe on the disk yet. removed: no format of the
+     * RFC is left, or publishing it failed.
      */
     void (*added)(void *arg, const struct library_doc *doc);
     void (*removed)(void *arg, uint32_t rfc);
-    /* The first scan is complete: so many documents are offered, and so many files are not. */
+    /* The first scan is complete. It offers `documents` files, and rejects `left_out` files. */
     void (*scanned)(void *arg, size_t documents, size_t left_out);
-    /* That signed list is in force (companion/trust.h), and the calls above agree with it. May be NULL. */
+    /*
+     * `list` has become the signed list in force (companion/trust.h). added and removed have
+     * already reported its effect. May be NULL.
+     */
     void (*listed)(void *arg, uint64_t serial, const struct sums *list);
-    /* The directory or its disk has gone; or one is there again, and was scanned. May be NULL. */
+    /*
+     * is_away true: the library's directory or its disk has gone. false: a directory is at that
+     * path again, and was scanned. May be NULL.
+     */
     void (*away)(void *arg, bool is_away);
-    void (*companions)(void *arg); /* they may have changed. May be NULL */
+    void (*companions)(void *arg); /* rfc-index.txt or errata.json may have changed. May be NULL. */
 };
 
 /* Opens the directory and starts scanning it in the background. why gets a sentence on failure:
@@ -78,13 +86,16 @@ enum di_err library_open(const struct library_config *cfg, const struct library_
  * until their last reference is gone. NULL is fine.
  */
 void library_close(struct library *lib);
-/* Does the first half of that: documents can still be read. NULL is fine. */
+/* Finishes publishing and stops the threads. Documents can still be read. NULL is fine. */
 void library_finish(struct library *lib);
-/* Has its directory gone? Then it offers nothing, stores nothing, and waits for one at its path. */
+/*
+ * Has the library's directory gone? Then the library offers and stores nothing, until a directory
+ * is at its path again.
+ */
 bool library_is_away(const struct library *lib);
-/* Is the mount of that library absent (state_mount_is_absent), and has its path no RFCs? */
+/* Is the disk of the library `dir` unmounted (state_mount_is_absent), with no RFCs at that path? */
 bool library_disk_is_away(const char *state_root, const char *dir, struct absent_mount *out);
-/* Logs that the caller waits for that disk, and how to do without it. */
+/* Logs that the caller waits for the library's disk, and how the user can end the wait. */
 void library_tell_disk_is_away(const char *dir, const struct absent_mount *disk);
 
 /* A reference to the document, NULL if it is not listed, or differs from the signed list. Any thread. */
@@ -93,7 +104,10 @@ void library_doc_unref(const struct library_doc *doc);
 /* Like library_format_mime, but a text that is not UTF-8 is called Windows-1252. Any thread. */
 const char *library_doc_mime(struct library *lib, const struct library_doc *doc);
 size_t library_count(struct library *lib);
-/* A heap array of references to the offered texts of at most max_bytes, by number. DI_NOMEM. */
+/*
+ * Allocates an array of references to the offered texts of at most max_bytes, sorted by RFC number.
+ * DI_NOMEM.
+ */
 enum di_err library_get_texts(struct library *lib, uint64_t max_bytes,
                               const struct library_doc ***out, size_t *count) DI_MUST_CHECK;
 /*
@@ -119,12 +133,13 @@ bool library_file_read(void *file, uint64_t offset, void *out, size_t len) DI_MU
 /* The whole document, if it is small and was kept in memory; else NULL. Valid until release. */
 const void *library_file_bytes(const struct library_file *f);
 /*
- * The whole document, read if it is not in memory: *text, valid until release. The caller frees
- * *owned, which may be NULL, at that time. DI_IN_USE: library_file_read failed. DI_NOMEM.
+ * Sets *text to the whole document, and reads the file if it is not in memory. *text is valid until
+ * library_file_release. The caller then frees *owned, which may be NULL. DI_IN_USE:
+ * library_file_read failed. DI_NOMEM.
  */
 enum di_err library_file_text(struct library_file *f, const void **text, void **owned)
     DI_MUST_CHECK;
-/* Takes void * so that it serves as a release callback of net. */
+/* Drops a reference to a library_file. Takes void *, to serve as a release callback of net. */
 void library_file_release(void *file);
 
 /*
@@ -132,30 +147,33 @@ void library_file_release(void *file);
  * before its first scan, and again whenever one changes. Any thread.
  */
 struct companions *library_companions(struct library *lib);
-/* Has it look at them soon, though inotify may not tell of a change. Any thread. */
+/*
+ * Makes the library check rfc-index.txt and errata.json soon, in case inotify has missed a change.
+ * Any thread.
+ */
 void library_look_at_companions(struct library *lib);
 
 struct library_offer {
-    size_t documents, texts; /* in all formats, and of these as text */
+    size_t documents, texts; /* the offered files in all formats, and the texts among them */
 };
 /*
- * Tells which files of a directory a peer would not offer, each with the reason for people, and in
- * *out how many it would. It reads every text, or the one that `only` names. Writes nothing.
- * DI_NOT_FOUND, DI_ACCESS, DI_IO, DI_NOMEM. The caller's thread.
+ * Calls left_out for each file in dir that a peer would not offer, with a reason for the user. *out
+ * counts the files that a peer would offer. Reads every text, or the one that `only` names. Writes
+ * nothing. DI_NOT_FOUND, DI_ACCESS, DI_IO, DI_NOMEM. The caller's thread.
  */
 typedef void library_left_out_fn(void *arg, const char *name, const char *why);
 enum di_err library_review(const char *dir, const char *only, library_left_out_fn *left_out,
                            void *arg, struct library_offer *out) DI_MUST_CHECK;
-/* Would it offer any text? This reads texts until it finds one. */
+/* Would a peer offer any text from dir? Reads texts until it finds a usable one. */
 bool library_has_usable_text(const char *dir);
 /*
- * Tells which texts it would offer: their numbers in ascending order, and their paths below dir. To
- * be quick it does not read them, so one may be no text after all (no_text.h). unreadable may
- * be NULL; it gets each directory and text that is left out because it cannot be read.
+ * Calls `text` for each text that a peer would offer, by ascending number, with its path below dir.
+ * For speed the texts are not read, so a file may turn out to be no text (no_text.h). `unreadable`
+ * gets each directory and text that cannot be read; it may be NULL.
  */
 enum di_err library_texts(const char *dir, void (*text)(void *arg, uint32_t rfc, const char *name),
                           library_left_out_fn *unreadable, void *arg) DI_MUST_CHECK;
-/* Would library_texts tell of a number below that one? DI_NOT_FOUND if not. */
+/* Returns DI_OK if dir has a text whose RFC number is less than `below`, else DI_NOT_FOUND. */
 enum di_err library_find_text(const char *dir, uint32_t below) DI_MUST_CHECK;
 
 /* ---- downloads ------------------------------------------------------------------------------ */
@@ -176,26 +194,26 @@ enum di_err library_try_download(int dir_fd, bool *is_unsure) DI_MUST_CHECK;
 
 /*
  * Opens or continues the part of that edition; the file already has *have bytes. DI_IN_USE: another
- * owner has it, and *have is set. DI_NOT_FOUND: the library is away.
- * DI_INVALID: no such number, or too large. See also config.why_unwritable.
- * DI_NO_SPACE, DI_ACCESS, DI_IO, DI_NOMEM.
+ * thread or process has the part, and *have is set. DI_NOT_FOUND: the library's directory has gone.
+ * DI_INVALID: no such number, or too large. See also config.why_unwritable. DI_NO_SPACE, DI_ACCESS,
+ * DI_IO, DI_NOMEM.
  */
 enum di_err library_part_open(struct library *lib, uint32_t rfc, const struct sha256 *edition,
                               uint64_t size_bytes, struct library_part **out, uint64_t *have)
     DI_MUST_CHECK;
 /*
- * May another part be opened, besides those that are open or being published? Each has a
- * descriptor. A downloader that has none opens its first one in any case.
+ * Are there enough file descriptors for another part, besides the parts that are open or being
+ * published? A downloader without a part opens its first one in any case.
  */
 bool library_has_part_room(struct library *lib);
 /* Appends at the end and hashes. DI_LIMIT beyond size_bytes, DI_NO_SPACE, DI_IO. */
 enum di_err library_part_append(struct library_part *p, const void *bytes, size_t len)
     DI_MUST_CHECK;
-/* All bytes are there: is the digest right? DI_MISMATCH, DI_NOMEM. */
+/* Checks the SHA-256 of a complete part. DI_MISMATCH, DI_NOMEM. */
 enum di_err library_part_verify(struct library_part *p) DI_MUST_CHECK;
-/* All bytes are there: why are they plainly no RFC text? NULL: they may be one. */
+/* Returns why a complete part is plainly no RFC text; NULL: it may be one. */
 const char *library_part_why_no_text(const struct library_part *p);
-/* All bytes are there: copies them. DI_IO. */
+/* Copies all bytes of a complete part to out. DI_IO. */
 enum di_err library_part_read(const struct library_part *p, void *out) DI_MUST_CHECK;
 /* The published file gets that date (wall clock), unless it is in the future. */
 void library_part_set_date(struct library_part *p, int64_t date_s);
@@ -207,22 +225,25 @@ void library_part_keep(struct library_part *p);
 void library_part_discard(struct library_part *p);
 
 /*
- * Ranges from the back of a document, while its part grows from the front. The threads that
- * download them share it, each with a reference. It has a descriptor, and is gone with its last
- * reference or the process.
+ * A temporary file for byte ranges from the end of a document, which arrive while its part grows
+ * from the start. Each thread that downloads a range holds a reference. The file takes a
+ * descriptor, and disappears with the last reference or the process.
  */
 struct library_ranges;
-/* NULL: impossible, above all because the disk has no room for twice the document. */
+/* Returns NULL on failure, mostly because the disk has no room for twice the document. */
 struct library_ranges *library_ranges_new(struct library *lib, uint64_t size_bytes);
 struct library_ranges *library_ranges_ref(struct library_ranges *t);
-/* Returns 0; with the last reference, how many bytes were written and never taken. NULL is fine. */
+/*
+ * Drops a reference. The last one returns how many bytes were written but never appended to a part;
+ * the others return 0. NULL is fine.
+ */
 uint64_t library_ranges_unref(struct library_ranges *t);
 /* Several threads may write at a time, but not to the same place. */
 enum di_err library_ranges_write(struct library_ranges *t, uint64_t at, const void *bytes,
                                  size_t len) DI_MUST_CHECK;
 /*
- * Appends to the part all that it lacks, up to the document's end; the caller has made sure that
- * all of it was written. *took: how many bytes were appended, also if it failed.
+ * Appends the rest of the document from t to the part. The caller has made sure that t has all of
+ * these bytes. *took: how many bytes were appended, also after a failure.
  */
 enum di_err library_part_take_ranges(struct library_part *p, struct library_ranges *t,
                                      uint64_t *took) DI_MUST_CHECK;

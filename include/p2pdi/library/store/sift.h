@@ -8,10 +8,10 @@
 #include <stdint.h>
 
 struct sifted {
-    uint32_t rfc;     /* 0: it is a directory that cannot be read */
+    uint32_t rfc;     /* 0: path is a directory that cannot be read */
     const char *path; /* below the directory; valid during the call */
-    const char *why;  /* a peer would not offer it, "it is empty"; NULL: it would */
-    bool is_unread;   /* that is because it may not or cannot be read */
+    const char *why;  /* why a peer would not offer the file: "it is empty"; NULL: it would */
+    bool is_unread;   /* the file is not offered because it cannot be read */
 };
 
 /*

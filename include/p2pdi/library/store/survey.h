@@ -5,17 +5,17 @@
 #include "p2pdi/library/companion/sums.h"
 
 struct surveyed {
-    /* See SUMS_COMPANION. 0: a text or directory that a peer cannot read either; doubt says why. */
+    /* The RFC's number, or SUMS_COMPANION. 0: an unreadable text or directory; doubt says why. */
     uint32_t file;
     const char *path; /* below the library; valid during the call */
-    enum di_err err;  /* it cannot be read, and what follows is empty */
+    enum di_err err;  /* why the file cannot be read; the fields below are then empty */
     struct sha256 sha256;
-    const char *doubt;                /* why people would not expect it in a library; NULL: none */
-    bool seems_cut;                   /* see library_seems_cut */
-    struct companion_edition edition; /* of a companion */
+    const char *doubt;                /* what seems wrong with the file; NULL: nothing */
+    bool seems_cut;                   /* the file looks truncated (library_seems_cut) */
+    struct companion_edition edition; /* set only for rfc-index.txt and errata.json */
 };
 
-/* Does a text of that size, with that last byte, seem to break off? Of the real RFCs 27 do. */
+/* Does a text with this size and last byte look truncated? 27 of the real RFCs do. */
 static inline bool library_seems_cut(uint64_t size_bytes, char last)
 {
     /* Programs and pipes write multiples of 4,096 bytes until they come to the end. */
@@ -25,8 +25,9 @@ static inline bool library_seems_cut(uint64_t size_bytes, char last)
 /* Returns false to end the survey. */
 typedef bool survey_fn(void *arg, const struct surveyed *s);
 /*
- * Visits the texts in ascending order, then the companions: of each the edition that counts, else the
- * user's own file. dir_fd: of dir. DI_CANCELLED: visit has ended it. Errors of library_texts.
+ * Visits the texts in ascending order, then rfc-index.txt and errata.json. For these two it visits
+ * the edition in use, else the user's own file. dir_fd is dir, opened. DI_CANCELLED: visit has
+ * ended the survey. Other errors: as library_texts.
  */
 enum di_err library_survey(const char *dir, int dir_fd, survey_fn *visit, void *arg) DI_MUST_CHECK;
 
