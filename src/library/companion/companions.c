@@ -1,8 +1,8 @@
 /*
- * The companions of one library. Any thread.
+ * Tracks the editions of a library's rfc-index.txt and errata.json. Any thread.
  *
- * Reading errata.json takes longer than a whole `get all` with nothing new. So the file "companions" in
- * the state directory remembers the editions (docs/FILES.md).
+ * Reading errata.json takes longer than a whole `get all` with nothing new. So the file
+ * "companions" in the state directory remembers the editions (docs/FILES.md).
  */
 #include "p2pdi/library/companion/companions.h"
 
@@ -19,14 +19,14 @@
 #include <string.h>
 #include <unistd.h>
 
-#define FILES ((size_t)2 * COMPANION_COUNT) /* of each the own one, then the received one */
+#define FILES ((size_t)2 * COMPANION_COUNT) /* per companion: the user's, then the received */
 #define KEY_SIZE 112
 #define MEMO_SIZE (FILES * 256)
 
 struct companions {
     int dir_fd;
-    char *memo_path;      /* NULL: nothing is remembered */
-    char memo[MEMO_SIZE]; /* what that file had at the start */
+    char *memo_path;      /* the state file that caches the editions; NULL: none */
+    char memo[MEMO_SIZE]; /* the content of memo_path at the start */
 
     struct lock lock;
     /* guarded by lock */
@@ -36,7 +36,7 @@ struct companions {
 
 /* ---- what earlier runs found ----------------------------------------------------------------- */
 
-/* A line of the memo begins with this key, and goes on with date, count and SHA-256. */
+/* Formats how f's line in the state file begins. Date, count and SHA-256 follow this key. */
 static void format_key(const struct companion_file *f, char out[KEY_SIZE])
 {
     (void)snprintf(out, KEY_SIZE, "\n%.31s %" PRIu64 " %" PRId64 " %" PRId64 " ", f->path,
@@ -60,7 +60,7 @@ static bool recall(const struct companions *all, struct companion_file *f)
     return true;
 }
 
-/* A memo that is lost or cut off costs only time. */
+/* Writes the editions to the state file. If that is lost or cut off, the next run is only slower. */
 static void remember(struct companions *all)
 {
     struct companion_file files[FILES];
@@ -89,7 +89,7 @@ static void remember(struct companions *all)
     (void)close(fd);
 }
 
-/* ---- life ------------------------------------------------------------------------------------ */
+/* ---- creating and freeing -------------------------------------------------------------------- */
 
 enum di_err companions_new(int dir_fd, const char *state, struct companions **out)
 {
@@ -170,7 +170,7 @@ static void judge(enum companion c, struct slice bytes, struct companion_file *f
         sha256_of(bytes.p, bytes.n, &f->sha256);
 }
 
-/* Has the file been read anew, and does it count? */
+/* Updates what is known of one file. Returns true if the file had to be read, and is usable. */
 static bool look_at(struct companions *all, enum companion c, bool is_received)
 {
     struct companion_file f = get_file(all, c, is_received);
@@ -178,7 +178,7 @@ static bool look_at(struct companions *all, enum companion c, bool is_received)
     char *bytes = NULL;
     enum di_err err = beneath_stat(all->dir_fd, f.path, &id);
     if (err != DI_OK && err != DI_NOT_FOUND)
-        id.mtime_ns = err; /* a state of its own */
+        id.mtime_ns = err; /* so that a new error counts as a change of the file */
     if (file_id_equal(&id, &f.id) && !f.is_unread)
         return false;
     f.id = id;
@@ -213,7 +213,7 @@ uint64_t companions_changes(struct companions *all)
     return changes + trust_serial();
 }
 
-/* A file does not count while the signed list names another one. */
+/* Returns the file, with an edition of all 0 if it differs from the signed list. */
 static struct companion_file get_unless_refused(struct companions *all, enum companion c,
                                                 bool is_received)
 {

@@ -18,7 +18,7 @@ static bool note_year(void *ctx, const struct rfc_card *card)
     return true;
 }
 
-/* An index that was cut between two entries lacks the RFCs of its own year and of the year before. */
+/* Reads rfc-index.txt. Takes it for truncated if it has no RFC of its own year or the year before. */
 static struct rfc_list_edition read_index(struct slice bytes, int64_t now_s)
 {
     unsigned latest = 0;

@@ -20,7 +20,7 @@
 #define HEAD "# p2pdi library list 1\n# serial "
 #define EDITIONS "# editions "
 #define SERIAL_MAX INT64_C(253402300799) /* the end of the year 9999 */
-#define NEXT_FILE SUMS_FILE ".next"      /* see sums_write */
+#define NEXT_FILE SUMS_FILE ".next"      /* the new list until its signature is in place */
 #define NEXT_PATH HIDDEN_FOLDER "/" NEXT_FILE
 #define HEX_DIGITS (SHA256_HEX_SIZE - 1)
 
@@ -220,7 +220,7 @@ static const char *join(struct slice signature, struct slice text, bool restores
     return why;
 }
 
-/* Tells how a text was saved that holds only once it is restored. NULL: as p2pdi writes it. */
+/* Returns how an editor has changed the encoding or line ends of s; NULL: they are unchanged. */
 static const char *how_saved(struct slice s)
 {
     if (memchr(s.p, '\0', s.n) != NULL)
@@ -262,7 +262,7 @@ static const char *why_no_signature(int dir_fd, enum di_err err)
     return "there is no " SUMS_SIGNATURE_FILE " beside it";
 }
 
-/* Reads the library's signature with the text at that path. */
+/* Reads the list at path, and checks it with the library's signature file. */
 static const char *read_pair(int dir_fd, const char *path, struct sums **out)
 {
     struct file_id signature_id, text_id;
@@ -336,7 +336,7 @@ static enum di_err finish_last(int hidden_fd, int dir_fd)
 
 /*
  * No call replaces two files at once. So the new text waits in the hidden folder, where sums_read
- * finds it, and the rename of the signature decides which of the two texts holds.
+ * finds it, and the rename of the signature decides which of the two texts is valid.
  */
 enum di_err sums_write(int dir_fd, const struct sums *s)
 {

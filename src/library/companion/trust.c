@@ -1,7 +1,7 @@
 /*
- * The signed list that is in force. Any thread.
+ * Keeps the signed list that is in force. Any thread.
  *
- * A list never expires, since offline clocks are wrong. Against an old list with a good signature, the
+ * A list never expires, since offline clocks are wrong. To refuse the replay of an old list, the
  * state directory remembers the newest one of each signer (docs/FILES.md).
  */
 #include "p2pdi/library/companion/trust.h"
@@ -17,14 +17,15 @@
 #include <unistd.h>
 
 static struct {
-    struct trust_config cfg; /* constant after trust_begin, as memory_fd */
+    struct trust_config cfg; /* cfg and memory_fd are constant after trust_begin */
     int memory_fd;           /* the directory of remembered lists; -1: there is none */
 
-    struct lock changing;     /* held while a list is read or stored, and so during I/O */
-    struct file_id seen[2];   /* guarded by changing: the library's two files at the last look */
-    struct lock lock;         /* taken after all others */
+    struct lock changing; /* held while a list is read or stored, and so during I/O */
+    /* Guarded by changing: the states of SHA256SUMS and its signature at the last trust_look. */
+    struct file_id seen[2];
+    struct lock lock;         /* taken after all other locks */
     struct sums *list;        /* changed with both locks, read with either */
-    _Atomic(uint64_t) serial; /* of that list */
+    _Atomic(uint64_t) serial; /* list->serial, or 0; read without a lock */
 } trust = {.memory_fd = -1, .changing = LOCK_INITIALIZER, .lock = LOCK_INITIALIZER};
 
 bool trust_is_on(void)
@@ -47,7 +48,7 @@ bool trust_has_signer(const struct sha256 *signer)
 
 /* ---- which list is in force ------------------------------------------------------------------ */
 
-/* Takes the list, which may be NULL. */
+/* Puts the list into force, and takes its reference. list may be NULL. */
 static void set_list_locked(struct sums *list)
 {
     lock_assert_held(&trust.changing);
@@ -59,7 +60,7 @@ static void set_list_locked(struct sums *list)
     sums_unref(old);
 }
 
-/* Takes a newer list if this process or another one has remembered one. */
+/* Adopts a newer list from the state directory, if any process has stored one there. */
 static void recall_locked(void)
 {
     for (size_t i = 0; i < trust.cfg.signers.count && trust.memory_fd >= 0; i++) {
@@ -133,7 +134,7 @@ void trust_begin(const struct trust_config *cfg)
         return;
     /* This only makes the directory: all processes share it. */
     const enum di_err err = state_dir_open(cfg->state, "trust", &memory, why);
-    if (err != DI_LIMIT) /* one that can only be read still has the lists */
+    if (err != DI_LIMIT) /* a read-only directory still has usable lists */
         trust.memory_fd = open(memory.path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (err == DI_OK)
         state_dir_close(&memory);

@@ -27,7 +27,7 @@
 /* Decoding is worth its time if compression saves a sixteenth at least. */
 #define WORTH_MAX(size_bytes) ((size_bytes) / 16 * 15)
 
-/* No padding: it is hashed as bytes. */
+/* Must have no padding, since the table hashes its bytes. */
 struct compressed_key {
     struct sha256 document;
     struct sha256 dictionary; /* all 0 unless the coding is CODING_DICTIONARY */
@@ -35,15 +35,15 @@ struct compressed_key {
 };
 
 struct compressed {
-    atomic_uint refs; /* the cache's own one included */
+    atomic_uint refs; /* includes the cache's reference */
     struct compressed_key key;
-    int64_t used_us;                /* guarded by the lock, as the links */
+    int64_t used_us;                /* guarded by the cache's lock, like prev and next */
     struct compressed *prev, *next; /* most recently used first */
     UT_hash_handle hh;
-    bool is_pending; /* a thread is compressing the document: this is on its stack */
+    bool is_pending; /* a placeholder on the stack of the thread that compresses the document */
     bool took_spare_time;
     size_t len;             /* 0: compressing was tried, and saves too little */
-    _Atomic(size_t) filled; /* of a relayed body */
+    _Atomic(size_t) filled; /* bytes of a relayed body that have arrived */
     char bytes[];
 };
 
@@ -53,12 +53,12 @@ struct compressed_cache {
     struct effort effort;
 
     struct lock lock;
-    struct cond made;  /* what was pending is ready, or failed */
-    struct cond sweep; /* the cache is not empty, or stop */
+    struct cond made;  /* signalled when a compression has ended or failed */
+    struct cond sweep; /* signalled when the cache gets its first entry, or stop is set */
     /* guarded by lock */
     struct compressed *table; /* by key */
     struct compressed *used;  /* all but pending ones, the most recently used first */
-    size_t bytes;             /* memory that these take */
+    size_t bytes;             /* memory of the entries in `used` */
     struct compressed *dictionary[DICTIONARY_SOURCES];
     bool stop;
 };
@@ -131,7 +131,7 @@ static void drop_locked(struct compressed_cache *c, struct compressed *d)
     compressed_unref(d);
 }
 
-/* Another reference, for the caller; NULL if the document is not worth compressing. */
+/* Marks d as used, and returns a new reference; NULL if the document is not worth compressing. */
 static struct compressed *use_locked(struct compressed_cache *c, struct compressed *d)
 {
     lock_assert_held(&c->lock);
@@ -144,7 +144,10 @@ static struct compressed *use_locked(struct compressed_cache *c, struct compress
     return d;
 }
 
-/* Takes the caller's reference. Drops d if it is there already, or if there is no memory for the table. */
+/*
+ * Adds d to the cache, and takes the caller's reference. Drops d if its key is cached already, or
+ * if there is no memory.
+ */
 static void add_locked(struct compressed_cache *c, struct compressed *d)
 {
     lock_assert_held(&c->lock);
@@ -267,7 +270,7 @@ struct compressed *compressed_dictionary(struct compressed_cache *c, enum dictio
 
 /* ---- compressing ----------------------------------------------------------------------------- */
 
-/* Length 0 if compressing saves too little. */
+/* Compresses the document. *out has the length 0 if that saves too little. */
 static enum di_err compress(const struct compressed_key *key, const struct library_doc *doc,
                             struct library_file *file, int level, const struct effort_turn *turn,
                             struct compressed **out)
@@ -292,7 +295,7 @@ static enum di_err compress(const struct compressed_key *key, const struct libra
     return err;
 }
 
-/* turn may be NULL. */
+/* Gets the document from the cache, or compresses and caches it. turn may be NULL. */
 static enum di_err make(struct compressed_cache *c, const struct compressed_key *key,
                         const struct library_doc *doc, struct library_file *file, int level,
                         const struct effort_turn *turn, struct compressed **out)
@@ -311,7 +314,7 @@ static enum di_err make(struct compressed_cache *c, const struct compressed_key 
         lock_release(&c->lock);
         return *out != NULL ? DI_OK : DI_NOT_FOUND;
     }
-    /* If that fails for want of memory, another thread may compress the document as well. */
+    /* If HASH_ADD lacks memory, another thread may compress the document as well. */
     /* cppcheck-suppress [autoVariables, comparePointers] ; it leaves the table before this returns */
     HASH_ADD(hh, c->table, key, sizeof(mine.key), &mine);
     lock_release(&c->lock);
@@ -379,7 +382,7 @@ static void sweep(void *arg)
         if (c->used == NULL)
             set_dictionary_locked(c, DICTIONARY_RECEIVED, NULL);
         if (c->bytes < before) {
-            /* Else the heap would keep these many small blocks. */
+            /* Trim the heap, which would otherwise keep the many small freed blocks. */
             lock_release(&c->lock);
             effort_rest(&c->effort);
             heap_trim();

@@ -10,7 +10,7 @@
 
 bool dictionary_plan(const struct library_doc **docs, size_t count, struct recipe *out)
 {
-    /* It leaves out up to a fifth, the newest: then most new RFCs do not change the dictionary. */
+    /* Leave out the newest texts, up to a fifth, so that most new RFCs do not change the dictionary. */
     size_t step = 1;
     while (count / step >= 8)
         step *= 2;
@@ -33,8 +33,8 @@ enum di_err dictionary_make(struct library *lib, const struct recipe *r, const _
     if (distance < SHARE * PIECE_BYTES)
         distance = SHARE * PIECE_BYTES;
     enum di_err err = DI_OK;
-    uint64_t at = 0;            /* of the next piece, from the start of document i */
-    buf_append_char(out, '\n'); /* no text can make it begin with zstd's magic number */
+    uint64_t at = 0;            /* offset of the next piece in document i */
+    buf_append_char(out, '\n'); /* so that the dictionary never begins with zstd's magic number */
     for (size_t i = 0; i < r->count && err == DI_OK; i++) {
         const uint64_t size = r->docs[i]->size_bytes;
         struct library_file *file = NULL;

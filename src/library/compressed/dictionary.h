@@ -10,15 +10,21 @@
 
 /* What a dictionary is made from. */
 struct recipe {
-    const struct library_doc **docs; /* the caller's */
+    const struct library_doc **docs; /* borrowed from the caller */
     size_t count;
     uint64_t text_bytes;
-    struct sha256 name; /* changes if the dictionary may */
+    struct sha256 name; /* digest of the documents' digests; changes with any of them */
 };
 
-/* docs: in the order of their numbers. false: they are too few for a dictionary to pay. */
+/*
+ * Chooses the texts for a dictionary from docs, which are sorted by number. False: they are too few
+ * for a dictionary to pay.
+ */
 bool dictionary_plan(const struct library_doc **docs, size_t count, struct recipe *out);
-/* Appends it to out. DI_CANCELLED: *stop was set meanwhile. Other errors as for library_file_open. */
+/*
+ * Appends the dictionary to out. DI_CANCELLED: *stop was set meanwhile. Other errors as for
+ * library_file_open.
+ */
 enum di_err dictionary_make(struct library *lib, const struct recipe *r, const _Atomic(bool) *stop,
                             struct buf *out) DI_MUST_CHECK;
 

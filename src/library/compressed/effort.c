@@ -3,15 +3,23 @@
 
 #include "p2pdi/common/base/clock.h"
 
-/* Of the time. The thread also has to read and send, and the link must not idle meanwhile. */
+/*
+ * The share of the time that compressing may take. The thread also has to read and send, and the
+ * link must not idle meanwhile.
+ */
 #define SHARE_PERCENT 50
-#define WAIT_COSTS 2 /* times as much as running */
-#define COSTS_MAX 6  /* times the running time, so that a slow link gains on a busy machine, too */
-#define STRONG_LEVEL 9 /* without a dictionary */
-#define STRONG_COSTS 4 /* times its time, since that level saves only a tenth */
+#define WAIT_COSTS 2 /* waiting for the processor costs this many times as much as running */
+/*
+ * Caps the cost at this multiple of the processor time, so that a slow link gains on a busy
+ * machine, too.
+ */
+#define COSTS_MAX 6
+#define STRONG_LEVEL 9 /* the zstd level if there is spare time, but no dictionary */
+#define STRONG_COSTS 4 /* multiplies the cost of STRONG_LEVEL, which saves only a tenth */
 #define STEP_US (30 * CLOCK_US_PER_MS)
 #define FULL_US ((EFFORT_STEPS + 1) * STEP_US)
-#define PAUSE_US (2 * CLOCK_US_PER_S) /* after it, another download begins */
+/* A pause of this length means a new download, and resets the allowance. */
+#define PAUSE_US (2 * CLOCK_US_PER_S)
 
 static const enum encoder_strength strengths[EFFORT_STEPS] = {ENCODER_QUICK, ENCODER_FAIR,
                                                               ENCODER_STRONG};
@@ -30,7 +38,8 @@ void allowance_spend(struct allowance *a, int64_t took_us, int64_t ran_us)
 {
     const int64_t cost_us = ran_us + (took_us > ran_us ? (took_us - ran_us) * WAIT_COSTS : 0);
     a->left_us -= cost_us < ran_us * COSTS_MAX ? cost_us : ran_us * COSTS_MAX;
-    if (a->left_us < -STEP_US) /* else one large document would count for seconds */
+    /* Limit the debt, or one large document would weaken the compression for seconds. */
+    if (a->left_us < -STEP_US)
         a->left_us = -STEP_US;
 }
 

@@ -1,6 +1,7 @@
 /*
- * See precompress.h. The file is a row of records: the dictionary, then documents as they were compressed.
- * It is never synced. One rule covers all damage: the file ends before its first record that is wrong.
+ * Compresses a library's texts into one file in the background, and reads them back for clients.
+ * The file is a sequence of records: the dictionary, then documents as they were compressed. It is
+ * never synced. One rule covers all damage: the file ends before its first record that is wrong.
  */
 #include "p2pdi/library/compressed/precompress.h"
 
@@ -22,22 +23,23 @@
 #include <unistd.h>
 
 #define FORMAT 1
-#define DISK_SHARE 4  /* the file takes at most a quarter of the size of the texts */
-#define MAX_WAIT_S 60 /* a download that is under way needs the processor more */
-#define POWER_EVERY_US (10 * CLOCK_US_PER_S) /* so often it looks at the battery */
+#define DISK_SHARE 4 /* the file takes at most a quarter of the size of the texts */
+/* The longest delay before compressing begins; a running download needs the processor more. */
+#define MAX_WAIT_S 60
+#define POWER_EVERY_US (10 * CLOCK_US_PER_S) /* interval between checks of the battery */
 
 /* The head of a record; len bytes follow it. */
 struct record {
     uint32_t rfc; /* 0: the dictionary */
     uint32_t len;
-    struct sha256 of;    /* the document, or the recipe of the dictionary */
-    struct sha256 check; /* check_of */
+    struct sha256 of;    /* digest of the document; for the dictionary, recipe.name */
+    struct sha256 check; /* checksum of the record, from check_of */
 };
 
 /* Where a text is in the file. */
 struct place {
     uint32_t rfc;
-    uint32_t len; /* 0: it is not there */
+    uint32_t len; /* 0: the text is not in the file */
     uint64_t at;
     struct sha256 of;
 };
@@ -48,33 +50,33 @@ struct precompress {
     struct compressed_cache *cache;
     struct library *lib;
     struct bg_task bg_task;
-    /* only for the thread */
+    /* used only by the thread "precompress" */
     uint64_t told_bytes; /* the size that was logged last */
     int64_t power_us;    /* when to look at the battery again */
     bool tries_again;
     bool has_begun; /* the first pass is over */
 
-    struct lock lock; /* guards what follows; only the thread changes all but the last */
+    struct lock lock; /* guards what follows; other threads change only good_bytes */
     struct sha256 dictionary;
-    struct place *places; /* of all texts, by number */
+    struct place *places; /* one for each text, sorted by RFC number */
     size_t count;
-    uint64_t good_bytes; /* a record that begins there is damaged */
+    uint64_t good_bytes; /* offset of the first damaged record; UINT64_MAX: none is known */
 };
 
-/* One look at the whole library. */
+/* The state of one pass over the whole library. */
 struct pass {
     const struct library_doc **docs;
     size_t count;
     uint64_t text_bytes;
     int fd;
-    uint64_t end; /* of the last good record */
+    uint64_t end; /* offset behind the last good record */
     struct buf dictionary, frame;
     enum di_err unread; /* why a text was left out */
 };
 
 /* ---- records --------------------------------------------------------------------------------- */
 
-/* dictionary: its name; all 0 for its own record. */
+/* Returns a record's checksum. dictionary: the dictionary's digest; all 0 for its own record. */
 static struct sha256 check_of(const struct sha256 *dictionary, const struct record *r,
                               const char *bytes)
 {
@@ -95,7 +97,10 @@ static bool read_exactly(int fd, uint64_t at, void *out, size_t len)
     return file_read(fd, at, out, len, &got) == DI_OK && got == len;
 }
 
-/* Appends its bytes to the empty out. DI_CORRUPT: it is damaged, or another one. DI_NOMEM. */
+/*
+ * Reads the bytes of the record at `at` into the empty out. DI_CORRUPT: the record is damaged, or
+ * is not the expected one. DI_NOMEM.
+ */
 static enum di_err read_record(int fd, uint64_t at, const struct sha256 *dictionary,
                                const struct sha256 *of, struct buf *out)
 {
@@ -146,7 +151,7 @@ static struct place *find_place(struct place *all, size_t count, uint32_t rfc,
 
 /* ---- the thread ------------------------------------------------------------------------------ */
 
-/* Takes places. An empty dictionary: there is none. */
+/* Shows the dictionary and the places to other threads. Takes places. The dictionary may be empty. */
 static void publish(struct precompress *p, const struct buf *dictionary, struct place *places,
                     size_t count)
 {
@@ -183,7 +188,7 @@ static enum di_err await_turn(struct precompress *p)
     return DI_CANCELLED;
 }
 
-/* Reads it from the file. If that has another one, the file begins anew. */
+/* Reads the dictionary from the file. If it is not that of the recipe, starts the file anew. */
 static enum di_err load_dictionary(struct precompress *p, struct pass *w,
                                    const struct recipe *recipe)
 {
@@ -195,20 +200,24 @@ static enum di_err load_dictionary(struct precompress *p, struct pass *w,
         return err;
     }
     p->told_bytes = 0;
-    publish(p, &w->dictionary, NULL, 0); /* the old one may have pieces of texts that are gone */
+    /* Withdraw the old dictionary: it may have pieces of deleted texts. */
+    publish(p, &w->dictionary, NULL, 0);
     if (ftruncate(w->fd, 0) != 0 || fstatvfs(w->fd, &disk) != 0)
         return DI_IO;
     if (p->cfg.only_uses)
         return DI_CANCELLED;
     if ((uint64_t)disk.f_bavail * disk.f_frsize < w->text_bytes)
-        return DI_NO_SPACE; /* downloads need it more */
+        return DI_NO_SPACE; /* leave the space to downloads */
     err = dictionary_make(p->lib, recipe, &p->bg_task.stop, &w->dictionary);
     return err != DI_OK
                ? err
                : append_record(w, &none, (struct record){.of = recipe->name}, &w->dictionary);
 }
 
-/* Reads only the heads. The bytes are checked whenever they are sent. */
+/*
+ * Finds the texts in the file by the heads of the records. Their bytes are checked when they are
+ * sent.
+ */
 static enum di_err load_places(struct precompress *p, struct pass *w)
 {
     struct place *places = calloc(w->count, sizeof *places);
@@ -233,7 +242,7 @@ static enum di_err load_places(struct precompress *p, struct pass *w)
             *place = (struct place){r.rfc, r.len, w->end, r.of};
     }
     publish(p, &w->dictionary, places, w->count);
-    struct stat st; /* a file that is right is not touched */
+    struct stat st; /* truncate only if needed, to leave a correct file untouched */
     return fstat(w->fd, &st) == 0 &&
                    ((uint64_t)st.st_size == w->end || ftruncate(w->fd, (off_t)w->end) == 0)
                ? DI_OK
@@ -256,7 +265,7 @@ static enum di_err add_text(struct precompress *p, struct pass *w, struct encode
     free(text);
     if (err == DI_NOMEM || err == DI_CANCELLED)
         return err;
-    if (err != DI_OK) { /* one that cannot be read does not hold up the rest */
+    if (err != DI_OK) { /* an unreadable text does not hold up the rest */
         w->unread = err;
         return DI_OK;
     }
@@ -328,7 +337,7 @@ static bool work(void *arg)
         err = prepare(p, &w);
     p->bg_task.max_wait_s = !p->has_begun && err == DI_BUSY ? MAX_WAIT_S : 0;
     p->has_begun = true;
-    /* It tries a second time: files may only have been touched, or descriptors were short. */
+    /* Retry a failed pass once: files may only have been touched, or descriptors were short. */
     const bool has_ended = err != DI_CANCELLED && err != DI_BUSY;
     const bool has_failed = has_ended && err != DI_OK && err != DI_LIMIT;
     p->tries_again = has_failed && !p->tries_again;
@@ -350,7 +359,7 @@ static bool work(void *arg)
 
 /* ---- callers --------------------------------------------------------------------------------- */
 
-/* Its len is 0 if the document is not prepared against that dictionary. */
+/* Returns where the document is in the file; len 0: it is not there with this dictionary. */
 static struct place look_up(struct precompress *p, const struct library_doc *doc,
                             const struct sha256 *dictionary)
 {

@@ -1,4 +1,4 @@
-/* Files of the library's directory: opened, told apart, deleted; and where links lead. Any thread. */
+/* Opens, reads, writes and deletes files in the library's directory, minding links. Any thread. */
 #include "p2pdi/library/folder/beneath.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -18,9 +18,9 @@
 /* O_NONBLOCK: opening a FIFO must not block. */
 #define OPEN_FLAGS (O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK | O_NOCTTY)
 #define NS_PER_S INT64_C(1000000000)
-/* Most disks tell time in steps of up to 10 ms, and a busy machine may be late with one. */
+/* Most disks have timestamps in steps of up to 10 ms, and on a busy machine a step may be late. */
 #define STEP_US (20 * CLOCK_US_PER_MS)
-/* vfat has steps of two seconds. */
+/* vfat has timestamps in steps of two seconds. */
 #define LONG_STEP_US (2 * CLOCK_US_PER_S)
 
 bool file_id_equal(const struct file_id *a, const struct file_id *b)
@@ -48,7 +48,7 @@ bool file_is_same(int fd, const struct file_id *opened, const struct file_id *no
     struct file_id id;
     if (now->inode == opened->inode)
         return true;
-    /* Some disks number their files anew. */
+    /* Some disks renumber their inodes, so compare size and times. */
     if (fstat(fd, &st) != 0 || st.st_nlink == 0)
         return false;
     file_id_from_stat(&st, &id);
@@ -125,7 +125,7 @@ static int open_by_steps(int dir_fd, const char *path, int flags, mode_t mode)
     return fd;
 }
 
-/* Does errno say that the call itself is refused, and maybe not this file? */
+/* May errno mean that the system call is unsupported or forbidden, whatever the file? */
 static bool is_refused(void)
 {
     return errno == ENOSYS || errno == EPERM || errno == EACCES || errno == EINVAL ||
@@ -151,9 +151,9 @@ static int open_beneath(int dir_fd, const char *path, int flags, mode_t mode)
 }
 
 /*
- * Did we make the file, may only we and its group write to it, and has it no other name? Some disks give all
- * files one owner and one mode. So an owner and writers whom the directory has, too, are fine: they
- * could replace the file in any case.
+ * Did we make the file, may only we and its group write to it, and has it no other name? Some disks
+ * give all files one owner and one mode. So the directory's owner and writers are accepted, too:
+ * they could replace the file in any case.
  */
 static bool is_only_ours(int dir_fd, const struct stat *st)
 {
@@ -168,13 +168,13 @@ static bool is_only_ours(int dir_fd, const struct stat *st)
            (st->st_mode & others & ~dir.st_mode) == 0;
 }
 
-/* Why a path could not be opened. DI_INVALID: there is a link, or a circle of them, or a socket. */
+/* Converts the errno of a failed open. DI_INVALID: the path is a link, a link loop or a socket. */
 static enum di_err not_opened(void)
 {
     return errno == ELOOP || errno == ENXIO ? DI_INVALID : di_err_from_errno(errno);
 }
 
-/* Makes us the file's only owner in all processes. DI_IN_USE: another one has it. */
+/* Locks the file exclusively (flock). DI_IN_USE: somebody else holds the lock. */
 static enum di_err lock_fd(int fd)
 {
     if (flock(fd, LOCK_EX | LOCK_NB) == 0)
@@ -184,8 +184,8 @@ static enum di_err lock_fd(int fd)
 }
 
 /*
- * Locks a file that is opened for writing. *id is taken under the lock: until then another owner may
- * have appended.
+ * Opens a regular file, and locks it if it is opened for writing. *id is taken under the lock,
+ * since the lock's last holder may have appended until then.
  */
 static enum di_err open_regular(int dir_fd, const char *name, int flags, int *out_fd,
                                 struct file_id *id)
@@ -224,15 +224,15 @@ enum di_err beneath_open_write(int dir_fd, const char *name, int *out_fd, struct
     struct stat st;
     struct file_id there;
     /*
-     * On some file systems a file that we make belongs to somebody else: only an older file is
-     * checked.
+     * Only an existing file has its owner checked: some file systems give our new files to another
+     * user.
      */
     enum di_err err = open_regular(dir_fd, name, O_RDWR | O_CREAT | O_EXCL, out_fd, id);
     if (err == DI_EXISTS)
         err = open_regular(dir_fd, name, O_RDWR, out_fd, id);
     if (err != DI_OK || id->size_bytes == 0)
         return err;
-    /* Before we had the lock, an owner may have completed it and given it another name. */
+    /* Before we got the lock, its last holder may have completed and renamed the file. */
     if (fstatat(dir_fd, name, &st, AT_SYMLINK_NOFOLLOW) != 0) {
         err = di_err_from_errno(errno);
     } else {
@@ -246,7 +246,7 @@ enum di_err beneath_open_write(int dir_fd, const char *name, int *out_fd, struct
     return err;
 }
 
-/* Locks the file. NFS locks only files that are open for writing: then *fd is another one. */
+/* Locks the file. NFS locks only files that are open for writing, so *fd may be reopened. */
 static enum di_err lock_file(int dir_fd, const char *name, int *fd)
 {
     enum di_err err = lock_fd(*fd);
@@ -268,11 +268,11 @@ enum di_err beneath_delete_unowned(int dir_fd, const char *name)
     }
     if (may_delete)
         err = unlinkat(dir_fd, name, 0) == 0 || errno == ENOENT ? DI_OK : di_err_from_errno(errno);
-    close_if_open(fd); /* with the lock: until here nobody else could take the file up */
+    close_if_open(fd); /* releases the lock, which has kept others from resuming the file */
     return err == DI_NOT_FOUND ? DI_OK : err;
 }
 
-/* fstatat would follow a link in place of a directory of the path. */
+/* As fstatat, but follows no link in any component of the path. */
 static int stat_beneath(int dir_fd, const char *path, struct stat *st)
 {
     char above[PATH_MAX];
@@ -304,7 +304,7 @@ enum di_err beneath_stat(int dir_fd, const char *name, struct file_id *id)
 
 /* ---- links ---------------------------------------------------------------------------------- */
 
-/* Of our own files the mode says whether we may read them, which saves a system call for each. */
+/* May we read the file? For our own files the mode answers that, which saves a system call. */
 static bool may_read(int dir_fd, const char *path, const struct stat *st)
 {
     static _Thread_local uid_t user = (uid_t)-1;
@@ -376,7 +376,10 @@ enum di_err beneath_read(int dir_fd, const char *path, uint64_t max_bytes, char 
     return err;
 }
 
-/* The lock on the unfinished file keeps other processes away. After a kill the next one reuses it. */
+/*
+ * The lock on the unfinished file keeps other processes away. After a kill the next process reuses
+ * that file.
+ */
 enum di_err beneath_store(int work_fd, int dir_fd, const char *name, struct slice bytes,
                           struct file_id *id)
 {

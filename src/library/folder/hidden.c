@@ -29,7 +29,7 @@ static enum di_err open_folder(int parent_fd, const char *name, int *out_fd)
         return di_err_from_errno(errno);
     if (is_new && fstat(parent_fd, &parent) == 0) {
         const int rc = fchown(fd, geteuid() == 0 ? parent.st_uid : (uid_t)-1, parent.st_gid);
-        (void)rc; /* we may not be in that group */
+        (void)rc; /* fchown fails if we are not in the parent's group */
         (void)fchmod(fd, (parent.st_mode & 07777) | S_IRWXU);
     }
     const enum di_err err = is_new ? disk_sync(parent_fd, fsync, NULL) : DI_OK;
@@ -79,9 +79,9 @@ bool hidden_was_compared(int dir_fd, const char *name)
 }
 
 /*
- * Gives the file at path the first free name in the folder to_fd, with a number after *number. As a
- * second name, if possible, so that the library is never without the document. Some disks have no hard
- * links, and Linux may refuse them for another user's file: then the file moves.
+ * Backs up the file at path as "name.N" in to_fd, with the first free N above *number. Makes a hard
+ * link if possible, so that the library is never without the document. Some disks have no hard
+ * links, and Linux may refuse them for another user's file: then the file is moved.
  */
 static enum di_err put_aside(int dir_fd, const char *path, int to_fd, const char *name,
                              unsigned *number)
@@ -118,7 +118,7 @@ static unsigned find_last(int folder_fd, const char *name, unsigned below)
     return last;
 }
 
-/* Goes down from the edition with that number, and spares the last ones and the first. */
+/* Deletes the backups "name.N" up to `number`, except the first and the last LAST_EDITIONS. */
 static void thin_out(int folder_fd, const char *name, unsigned number)
 {
     char path[HIDDEN_PATH_SIZE];
@@ -138,7 +138,7 @@ static enum di_err keep(int dir_fd, const char *path, const char *name, bool is_
     enum di_err err = open_inner(dir_fd, "replaced", &replaced_fd);
     if (err != DI_OK)
         return err;
-    /* Editions leave gaps, and their numbers must tell their order. */
+    /* Deleted backups leave gaps. Count on from the highest number, to keep the order. */
     unsigned number = is_edition ? find_last(replaced_fd, name, INT32_MAX) : 0;
     err = put_aside(dir_fd, path, replaced_fd, name, &number);
     if (err == DI_OK) {

@@ -1,7 +1,8 @@
 /*
- * The companions of one library. Each may be there twice: the user's own in the library's directory,
- * and a received one in the hidden folder. The newer of the two counts, unless the signed list
- * (trust.h) names the other one or neither. No running peer is needed. Any thread.
+ * The companions of one library: rfc-index.txt and errata.json. Each may be there twice: the user's
+ * own in the library's directory, and a received one in the hidden folder. The newer of the two is
+ * used, unless the signed list (trust.h) names the other one or neither. No running peer is needed.
+ * Any thread.
  */
 #ifndef P2PDI_COMPANION_COMPANIONS_H
 #define P2PDI_COMPANION_COMPANIONS_H
@@ -12,13 +13,13 @@
 
 struct companions;
 
-/* One of the files, as it was when it was read. */
+/* A companion file, as it was when it was read. */
 struct companion_file {
     char path[32]; /* below the library: "errata.json", ".p2pdi/errata.json" */
     bool is_received;
-    const char *why; /* it does not count, for people; NULL: it counts, or is not there */
-    bool is_unread;  /* reading it has failed, and is tried again at the next look */
-    struct companion_edition edition; /* all 0 unless it counts */
+    const char *why; /* why the file is unusable, for the user; NULL: it is usable, or missing */
+    bool is_unread;  /* reading has failed; the next companions_look tries again */
+    struct companion_edition edition; /* all 0 unless the file is usable */
     struct sha256 sha256;
     struct file_id id;
 };
@@ -33,24 +34,24 @@ void companions_free(struct companions *all);
 
 /* Reads the files that have changed since the last call, and the signed list. One thread at a time. */
 void companions_look(struct companions *all);
-/* A number that changes when one of the files or the signed list does. */
+/* Returns a number that changes whenever a companion file or the signed list does. */
 uint64_t companions_changes(struct companions *all);
 
-/* Tells the newest edition that counts. False: there is none, and out->edition is all 0. */
+/* Gets the newest usable edition. False: there is none, and out->edition is all 0. */
 bool companions_newest(struct companions *all, enum companion c, struct companion_file *out);
-/* Tells the user's own file, whether it counts or not. */
+/* Gets the user's own file, whether it is usable or not. */
 void companions_own(struct companions *all, enum companion c, struct companion_file *out);
-/* Looks once into a library. Tells each newest edition that counts, or else the user's own file. */
+/* Reads a library's companions once. Gets the newest usable edition of each, else the user's file. */
 enum di_err companions_survey(int dir_fd, struct companion_file out[COMPANION_COUNT]) DI_MUST_CHECK;
-/* Has the last look failed to read one of its two files? */
+/* Did the last companions_look fail to read the user's or the received copy of c? */
 bool companions_is_unread(struct companions *all, enum companion c);
-/* Opens a file that one of these has told, for reading. DI_IN_USE: it has changed since. */
+/* Opens the file f for reading. DI_IN_USE: it has changed since f was filled in. */
 enum di_err companions_open(struct companions *all, const struct companion_file *f, int *out_fd)
     DI_MUST_CHECK;
 
 /*
- * Stores an edition that came from a peer, in place of the last received one. DI_INVALID: it does not
- * count, and *why says why. DI_EXISTS: it is not newer than the one that is here. DI_NO_SPACE,
+ * Stores an edition that came from a peer, in place of the last received one. DI_INVALID: it is
+ * unusable, and *why says why. DI_EXISTS: it is not newer than the one that is here. DI_NO_SPACE,
  * DI_ACCESS, DI_IO. One thread at a time.
  */
 enum di_err companions_receive(struct companions *all, enum companion c, struct slice bytes,
@@ -61,7 +62,7 @@ enum di_err companion_read(int dir_fd, const char *path, enum companion c, char 
                            struct file_id *id) DI_MUST_CHECK;
 /* May the same file be readable later, after companion_read has returned err and id? */
 bool companion_error_may_pass(enum companion c, enum di_err err, const struct file_id *id);
-/* Writes the newest editions as the field Companions has them. */
+/* Formats the newest editions as the value of the protocol's field Companions. */
 void companions_format_field(struct companions *all, char out[COMPANION_FIELD_SIZE]);
 
 #endif

@@ -21,18 +21,18 @@ enum companion {
 
 const char *companion_name(enum companion c);
 uint64_t companion_max_bytes(enum companion c);
-/* Is it the name of a companion? *out: of which. */
+/* Is name the file name of a companion? If so, sets *out. */
 bool companion_find(struct slice name, enum companion *out);
 
-/* All 0: there is none. */
+/* Identifies an edition of a companion. All 0: there is none. */
 struct companion_edition {
     int64_t date_s; /* since 1970, UTC */
-    uint64_t count; /* of entries */
+    uint64_t count; /* number of entries in the file */
 };
 
 /* Is a newer than b? The date decides, and on the same date the number of entries. */
 bool companion_is_newer(struct companion_edition a, struct companion_edition b);
-/* Tells the edition of a file's bytes. Returns why they do not count, for people; NULL: they do. */
+/* Finds the edition of a companion's bytes. Returns why they are unusable, for the user, or NULL. */
 const char *companion_judge(enum companion c, struct slice bytes, int64_t now_s,
                             struct companion_edition *out);
 
@@ -40,7 +40,7 @@ const char *companion_judge(enum companion c, struct slice bytes, int64_t now_s,
 #define COMPANION_FIELD_SIZE ((size_t)COMPANION_COUNT * 64)
 void companion_format_field(const struct companion_edition editions[COMPANION_COUNT],
                             char out[COMPANION_FIELD_SIZE]);
-/* Skips what it does not understand, and editions from the future. */
+/* Parses the field Companions. Skips unknown items, and editions that are dated in the future. */
 void companion_parse_field(struct slice value, int64_t now_s,
                            struct companion_edition out[COMPANION_COUNT]);
 

@@ -16,7 +16,7 @@
 #define SUMS_NAMESPACE "p2pdi-library"
 #define SUMS_MAX ((size_t)16 << 20) /* signature and list together */
 
-/* A file is known by its RFC's number, or by this one. */
+/* The id of a companion in a signed list. The id of a text is its RFC number. */
 #define SUMS_COMPANION(c) (UINT32_MAX - COMPANION_COUNT + 1 + (uint32_t)(c))
 #define SUMS_NAME_SIZE 24
 void sums_format_name(uint32_t file, char out[SUMS_NAME_SIZE]); /* "rfc791.txt" */
@@ -28,14 +28,15 @@ struct sums_entry {
 
 struct sums {
     uint64_t serial;            /* the time of signing in seconds since 1970, or a little more */
-    struct sums_entry *entries; /* ascending */
+    struct sums_entry *entries; /* sorted by file */
     size_t count;
-    struct companion_edition editions[COMPANION_COUNT]; /* of the listed companions */
+    /* Dates and counts of the listed companions. */
+    struct companion_edition editions[COMPANION_COUNT];
     struct sha256 signer;
-    struct slice body; /* the signature, then the text: so a list travels and is remembered */
+    struct slice body; /* the signature, then the text; lists are sent and cached in this form */
     struct slice text;
-    struct sha256 sha256; /* of body */
-    /* How somebody has saved the files that sums_read had to restore: "as UTF-16". NULL: none. */
+    struct sha256 sha256; /* digest of body */
+    /* How the files were altered, if sums_read had to undo that: "as UTF-16". Else NULL. */
     const char *resaved;
 
     /* Private. */
@@ -43,13 +44,13 @@ struct sums {
     atomic_uint references;
 };
 
-/* Checks the signature, then reads the text. Copies body. Returns why it is no list; NULL: it is. */
+/* Checks the signature, then parses the text. Copies body. Returns an error message, or NULL. */
 const char *sums_new(struct slice body, struct sums **out);
-/* Reads a text alone. Free out->entries in any case. Returns why it is no list; NULL: it is. */
+/* Parses a list without its signature. Free out->entries in any case. Returns an error, or NULL. */
 const char *sums_parse(struct slice text, struct sums *out);
-/* Takes void * so that it serves as a release callback of net. NULL is fine. */
+/* Drops a reference. Takes void *, to serve as a release callback of net. NULL is fine. */
 void sums_unref(void *list);
-/* Writes the text for the serial, the entries and the editions. */
+/* Writes the text of a list from its serial, entries and editions. */
 void sums_format(const struct sums *s, struct buf *out);
 
 /* NULL: the file is not listed. */
@@ -60,15 +61,15 @@ void sums_format_date(uint64_t serial, char out[SUMS_DATE_SIZE]); /* "2026-01-02
 /* Appends the list's item to the value of the field Companions (PROTOCOL.md, "The signed list"). */
 #define SUMS_FIELD_SIZE (COMPANION_FIELD_SIZE + 128)
 void sums_append_item(const struct sums *s, char value[SUMS_FIELD_SIZE]);
-/* Has the value such an item? */
+/* Does the value of the field Companions announce a signed list? If so, sets serial and signer. */
 bool sums_find_item(struct slice value, uint64_t *serial, struct sha256 *signer);
 
 /* ---- the two files in a library's directory -------------------------------------------------- */
 
 bool sums_is_file_name(const char *name);
 /*
- * Reads the two, also if they went through Windows. Returns why they are no list; NULL: they are. Anybody
- * may have signed it, and nobody comes to trust it by this call.
+ * Reads SHA256SUMS and its signature, even if Windows has changed their encoding or line ends.
+ * Returns an error message, or NULL. Accepts any signer, and does not make the list trusted.
  */
 const char *sums_read(int dir_fd, struct sums **out);
 /*
@@ -77,14 +78,15 @@ const char *sums_read(int dir_fd, struct sums **out);
  */
 enum di_err sums_read_serial(int dir_fd, uint64_t *serial) DI_MUST_CHECK;
 /*
- * Replaces the two. Whenever the process or the machine stops, sums_read finds the old list or the new
- * one. DI_IN_USE: another process is writing a list.
+ * Replaces SHA256SUMS and its signature. Whenever the process or the machine stops, sums_read finds
+ * the old list or the new one. DI_IN_USE: another process is writing a list.
  */
 enum di_err sums_write(int dir_fd, const struct sums *s) DI_MUST_CHECK;
 /*
- * Writes a list that nobody need trust, if the library has none, or an earlier one of the same signer.
- * Else the library's stays. DI_EXISTS: it is as new, or newer. DI_MISMATCH: it has another signer.
- * DI_INVALID: it does not hold, and sums_read tells why. Errors of sums_write.
+ * Writes s, trusted or not, if the library has no list or an older one by the same signer.
+ * Otherwise the library's list stays. DI_EXISTS: that list is as new, or newer. DI_MISMATCH: it has
+ * another signer. DI_INVALID: it is not valid, and sums_read tells why. Other errors: as
+ * sums_write.
  */
 enum di_err sums_renew(int dir_fd, const struct sums *s) DI_MUST_CHECK;
 

@@ -18,13 +18,13 @@ struct trust_config {
 /* Call it before other threads use this module. Takes the newest list that is remembered. */
 void trust_begin(const struct trust_config *cfg);
 bool trust_is_on(void);
-/* Is it on, and without --unlisted? Then the list is all that a library can have. */
+/* Is --trust given, without --unlisted? Then a library accepts only the files of the signed list. */
 bool trust_is_strict(void);
 bool trust_has_signer(const struct sha256 *signer);
 
-/* Takes the list in a library's directory if its files have changed. Logs why it does not. */
+/* Adopts the signed list in a library's directory if its files have changed. Logs a refusal. */
 void trust_look(int dir_fd);
-/* Takes a list from a peer. Returns why it does not, for people; NULL: it is in force. */
+/* Adopts a signed list from a peer. Returns why it is refused, for the user; NULL: it is in force. */
 const char *trust_receive(struct slice body);
 /*
  * Does a peer's field Companions name a list that would be the newest here, if its signer were trusted?
@@ -42,20 +42,23 @@ bool trust_keep(int dir_fd);
 
 /* The list that is in force, for sums_unref; NULL: there is none. */
 struct sums *trust_list(void);
-/* Its serial; 0: there is none. Takes no lock. */
+/* Returns the serial of the list in force; 0: there is none. Takes no lock. */
 uint64_t trust_serial(void);
 
 enum trust_verdict {
-    TRUST_RIGHT, /* also everything while nobody is trusted */
+    TRUST_RIGHT, /* the file matches the signed list, or no signer is trusted */
     TRUST_DIFFERS,
     TRUST_UNLISTED,
     TRUST_NO_LIST,
 };
-/* file: see SUMS_COMPANION. sha256 NULL: the listed version, if there is one. */
+/*
+ * Compares a file with the signed list. file: an RFC number or SUMS_COMPANION. With sha256 NULL it
+ * only checks that the file is listed.
+ */
 enum trust_verdict trust_judge(uint32_t file, const struct sha256 *sha256);
-/* May that version be taken from another peer? */
+/* May the file with this digest be taken from another peer? Arguments as for trust_judge. */
 bool trust_allows(uint32_t file, const struct sha256 *sha256);
-/* Can that edition of a companion be one that is allowed? */
+/* Judging by its date and count, may this edition of a companion be taken from another peer? */
 bool trust_allows_edition(enum companion c, struct companion_edition edition);
 
 #endif

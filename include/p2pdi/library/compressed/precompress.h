@@ -17,28 +17,31 @@
 
 struct precompress;
 
-/* All that it points to outlives p. */
+/* All that the members point to must outlive the struct precompress. */
 struct precompress_config {
-    const char *root;            /* what --state names */
-    const char *library;         /* directory */
-    const struct state_dir *own; /* of the peer */
-    bool only_uses;              /* it compresses nothing, but uses what the file has */
+    const char *root;            /* the directory of --state */
+    const char *library;         /* the library's directory */
+    const struct state_dir *own; /* the peer's own state directory */
+    bool only_uses;              /* compress nothing, but serve what is precompressed */
 };
 
 /* Copies cfg. The cache gets the dictionary, and outlives p. DI_NOMEM. */
 enum di_err precompress_new(const struct precompress_config *cfg, struct compressed_cache *cache,
                             struct precompress **out) DI_MUST_CHECK;
-/* The library was read for the first time. It stays open until precompress_stop. */
+/* Starts the thread. Call it after the library's first scan. lib stays open until precompress_stop. */
 void precompress_start(struct precompress *p, struct library *lib);
-/* A text has come, changed or gone. Quick. */
+/* Tells the thread that a text has come, changed or gone. Does not block. */
 void precompress_on_change(struct precompress *p);
 /* Ends the thread. None is started afterwards. */
 void precompress_stop(struct precompress *p);
-/* See bg_task_stop_by. */
+/* As precompress_stop, but waits only until until_us. Returns whether the work has ended. */
 bool precompress_stop_by(struct precompress *p, int64_t until_us);
 void precompress_free(struct precompress *p);
 
-/* The document, compressed against that dictionary, for compressed_unref. NULL: it is not prepared. */
+/*
+ * Returns the document, compressed against this dictionary; release it with compressed_unref. NULL:
+ * it has not been precompressed.
+ */
 struct compressed *precompress_get(struct precompress *p, const struct library_doc *doc,
                                    const struct sha256 *dictionary);
 

@@ -17,7 +17,7 @@
 
 /* Tells one state of a file from another without reading it. */
 struct file_id {
-    uint64_t inode; /* not compared: some disks number their files anew while we run */
+    uint64_t inode; /* file_id_equal ignores it: some disks renumber inodes while we run */
     uint64_t size_bytes;
     int64_t mtime_ns;
     int64_t ctime_ns;
@@ -25,12 +25,12 @@ struct file_id {
 
 bool file_id_equal(const struct file_id *a, const struct file_id *b);
 void file_id_from_stat(const struct stat *st, struct file_id *out);
-/* Is fd, which had the state opened, the file that a name leads to, with the state now? */
+/* Is the open file fd the same file as the one with the state `now`? opened: fd's earlier state. */
 bool file_is_same(int fd, const struct file_id *opened, const struct file_id *now);
 /*
- * Call it between taking the id and reading. Disks tell time in steps of up to 10 ms, some of two
- * seconds, so a second write within one step does not change the file's times. If the file has just
- * changed, this waits until every later write shows.
+ * Waits until any further write would change the file's times. Call it between taking the id and
+ * reading. Timestamps have steps of up to 10 ms, on some disks of two seconds, so a second write
+ * within one step would go unnoticed.
  */
 void file_id_settle(const struct file_id *id);
 /*
@@ -44,9 +44,9 @@ enum file_writers {
 };
 enum file_writers file_find_writers(int fd);
 
-/* Reads len bytes from that offset on, or fewer if the file ends before: *got. */
+/* Reads len bytes at offset, or fewer at the end of the file. *got: how many. */
 enum di_err file_read(int fd, uint64_t offset, void *out, size_t len, size_t *got) DI_MUST_CHECK;
-/* After a failure some of the bytes may be there. */
+/* Writes len bytes at offset. After a failure some of them may be in the file. */
 enum di_err file_write(int fd, uint64_t offset, const void *bytes, size_t len) DI_MUST_CHECK;
 
 /*
@@ -60,16 +60,16 @@ enum di_err beneath_open(int dir_fd, const char *name, int *out_fd, struct file_
 /*
  * Makes the file, or opens it if it is ours alone, for reading and writing, and locks it (flock). A
  * new one gets the mode of any other new file: the umask or the directory's default ACL decides.
- * DI_IN_USE: another owner has it. DI_NOT_FOUND: the last one has just deleted or renamed it.
- * DI_INVALID as above. DI_ACCESS: others may write to it.
+ * DI_IN_USE: somebody else holds the lock. DI_NOT_FOUND: the lock's last holder has just deleted or
+ * renamed it. DI_INVALID: no regular file. DI_ACCESS: others may write to it.
  */
 enum di_err beneath_open_write(int dir_fd, const char *name, int *out_fd, struct file_id *id)
     DI_MUST_CHECK;
-/* The state of the file without opening it. DI_INVALID as above, DI_LIMIT: too large. */
+/* Gets the file's state without opening it. DI_INVALID: no regular file. DI_LIMIT: too large. */
 enum di_err beneath_stat(int dir_fd, const char *name, struct file_id *id) DI_MUST_CHECK;
 /*
- * Reads a whole file; free *bytes, which is NULL after an error. Errors as above, DI_LIMIT: it has more
- * than max_bytes.
+ * Reads a whole file; free *bytes, which is NULL after an error. Errors as beneath_open. DI_LIMIT:
+ * it has more than max_bytes.
  */
 enum di_err beneath_read(int dir_fd, const char *path, uint64_t max_bytes, char **bytes,
                          struct file_id *id) DI_MUST_CHECK;
