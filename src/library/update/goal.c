@@ -1,6 +1,6 @@
 /*
- * The goal of an update: with --trust the signed list, else the source (docs/LIBRARY.md, "When it is
- * done"). The caller's thread.
+ * Checks whether an update has brought all files of the source, or with --trust of the signed list
+ * (docs/LIBRARY.md, "When it is done"). The caller's thread.
  */
 #include "run.h"
 
@@ -51,7 +51,10 @@ static void pass_on(const struct update *u)
         tell_left_behind(u, di_err_text(err));
 }
 
-/* A SHA256SUMS of another program has neither our first line nor a signature. */
+/*
+ * Is the source's SHA256SUMS meant as a signed list? That of another program has neither our first
+ * line nor a signature.
+ */
 static bool claims_list(const struct update *u)
 {
     uint64_t serial = 0;
@@ -106,7 +109,7 @@ static void add_listed(struct update *u, const struct sums *list)
         (void)items_get(u, list->entries[i].file);
 }
 
-/* Without --trust the source's list only warns. */
+/* Without --trust, warns if a file differs from the source's signed list. */
 static void doubt(const struct update *u, const struct item *item)
 {
     const struct sha256 *listed = u->list != NULL ? sums_find(u->list, item->file) : NULL;

@@ -82,7 +82,7 @@ void item_tell(const struct update *u, const struct item *item, enum update_chan
                                    .why = item->is_refused && item->why != NULL ? item->why : "",
                                    .is_lacking = is_lacking};
     if (kind == UPDATE_REPLACED && item->kept[0] == '\0')
-        change.kept = item->ours; /* it has another name, and stays there */
+        change.kept = item->ours; /* the old copy has another name, and stays where it is */
     if (kind == UPDATE_ABSENT)
         change.why = item->is_offered ? "it has not come from the source"
                                       : "the signed list names it, but the source does not have it";
@@ -137,7 +137,7 @@ static void note_theirs(void *arg, const struct sifted *s)
     }
 }
 
-/* A library that is the source may have received a newer edition than its own. */
+/* Notes the source's companions. If it is a library, the newest may be in its hidden folder. */
 static enum di_err note_their_companions(struct update *u)
 {
     struct companion_file files[COMPANION_COUNT];

@@ -27,11 +27,14 @@
     "--from a site that has SITE/rfc-index.txt and each text like SITE/rfc/rfc8609.txt"
 #define HINT_CURLRC "the same command without the lines of ~/.curlrc that change requests or output"
 
-/* The first row that has the number counts. The last row has all. */
+/*
+ * What a range of HTTP statuses or curl errors means. The first matching row of a table applies;
+ * the last row matches all.
+ */
 struct cause {
     uint32_t first, last;
     enum reply_kind kind;
-    const char *why; /* NULL: curl's words */
+    const char *why; /* NULL: use curl's own message */
     const char *hint;
 };
 
@@ -54,16 +57,16 @@ static const struct cause statuses[] = {
 static const struct cause errors[] = {
     {1, 1, REPLY_REFUSED, "the site redirects to an address without HTTPS",
      HINT_BROWSER "; else " HINT_OTHER_SOURCE},
-    {3, 3, REPLY_REFUSED, NULL, HINT_OTHER_SOURCE}, /* no address */
-    {5, 7, REPLY_UNREACHED, NULL, HINT_PROXY},      /* the name or the port, of proxy or site */
+    {3, 3, REPLY_REFUSED, NULL, HINT_OTHER_SOURCE}, /* malformed URL */
+    {5, 7, REPLY_UNREACHED, NULL, HINT_PROXY},      /* cannot resolve or reach proxy or site */
     {23, 23, REPLY_UNSTORED, NULL, ""},
-    {28, 28, REPLY_UNREACHED, NULL, HINT_PROXY},      /* silence */
-    {35, 35, REPLY_BROKEN, NULL, HINT_PROXY},         /* in the handshake */
-    {47, 47, REPLY_REFUSED, NULL, HINT_BROWSER},      /* redirects without end */
-    {58, 58, REPLY_REFUSED, NULL, HINT_CURLRC},       /* the user's certificate */
-    {60, 60, REPLY_REFUSED, NULL, HINT_CERTIFICATE},  /* the site's */
-    {63, 63, REPLY_REFUSED, NULL, HINT_OTHER_SOURCE}, /* too large */
-    {77, 77, REPLY_REFUSED, NULL, HINT_CERTIFICATE},  /* CURL_CA_BUNDLE */
+    {28, 28, REPLY_UNREACHED, NULL, HINT_PROXY},      /* timeout */
+    {35, 35, REPLY_BROKEN, NULL, HINT_PROXY},         /* the TLS handshake failed */
+    {47, 47, REPLY_REFUSED, NULL, HINT_BROWSER},      /* too many redirects */
+    {58, 58, REPLY_REFUSED, NULL, HINT_CURLRC},       /* bad client certificate */
+    {60, 60, REPLY_REFUSED, NULL, HINT_CERTIFICATE},  /* the site's certificate is not trusted */
+    {63, 63, REPLY_REFUSED, NULL, HINT_OTHER_SOURCE}, /* the file is too large */
+    {77, 77, REPLY_REFUSED, NULL, HINT_CERTIFICATE},  /* the CA bundle cannot be read */
     {0, STATUS_MAX, REPLY_BROKEN, NULL, HINT_LATER},
 };
 

@@ -14,13 +14,13 @@
 #define HINT_BROWSER "a browser, to see whether a proxy or this network wants you to log in first"
 #define HINT_OFFLINE "the same command later, if there is no network yet; "
 
-/* Begin with all zero. */
+/* What curl has printed about one request. Starts as all zero. */
 struct reply {
-    uint32_t status, proxy_status; /* HTTP's; 0: none came */
-    uint32_t error;                /* curl's number; 0: none */
+    uint32_t status, proxy_status; /* HTTP status codes; 0: none came */
+    uint32_t error;                /* curl's error number; 0: none */
     char complaint[200];
 
-    /* Of the last head: redirects and proxies have theirs before it. */
+    /* The fields of the last response head. Heads of redirects and proxies come before it. */
     struct reply_head {
         bool has_length;
         uint64_t length_bytes;
@@ -32,22 +32,22 @@ struct reply {
 
 struct reply_verdict {
     enum reply_kind {
-        REPLY_WHOLE,     /* unless it is gzip that does not unpack */
-        REPLY_UNMARKED,  /* only the end of the connection has ended the body */
+        REPLY_WHOLE,     /* the body is complete; gzip may still fail to unpack */
+        REPLY_UNMARKED,  /* the body ended with the connection, so it may be cut off */
         REPLY_GONE,      /* the site has no such file */
         REPLY_BUSY,      /* the site wants a pause */
         REPLY_BROKEN,    /* another try may help */
         REPLY_UNREACHED, /* there was no connection */
         REPLY_REFUSED,   /* another try will not help */
-        REPLY_UNSTORED,  /* the disk is the cause */
+        REPLY_UNSTORED,  /* the file could not be written to the disk */
     } kind;
     char why[DI_WHY_SIZE];
     const char *hint;
 };
 
-/* Notes a line. Was it the last one of the reply? */
+/* Parses a line of curl's output into r. Returns whether it was the reply's last line. */
 bool reply_read(struct reply *r, struct slice line, int64_t now_s);
-/* size_bytes: of the file that curl has written; -1: there is none. */
+/* Judges a reply. size_bytes: the size of the file that curl has written; -1: there is none. */
 struct reply_verdict reply_judge(const struct reply *r, int64_t size_bytes);
 
 #endif

@@ -14,16 +14,16 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Its exit statuses. */
-#define RSYNC_USAGE 1 /* openrsync has it for most failures */
+/* rsync's exit statuses. */
+#define RSYNC_USAGE 1 /* openrsync exits with this after most failures */
 #define RSYNC_SOCKET 10
 #define RSYNC_PARTIAL 23
 #define RSYNC_VANISHED 24 /* a file was deleted at the source meanwhile */
 #define RSYNC_NO_ANSWER 35
 
-#define COMPARED_MAX 20       /* directories; rsync takes no more */
+#define COMPARED_MAX 20       /* rsync's limit on --compare-dest directories */
 #define GREETING_MS 15000     /* a firewall may accept the connection, and then say nothing */
-#define NAMES_FILE ".include" /* in "incoming": what rsync shall bring */
+#define NAMES_FILE ".include" /* rsync's include patterns, in "incoming" */
 #define DIGIT "[0-9]"
 #define HINT_FIREWALL(proxy)                                                                       \
     HINT_OFFLINE "if a firewall closes rsync's port (873): " proxy "--from " UPDATE_EDITOR_SITE
@@ -32,8 +32,9 @@
 enum pass { PASS_LIST, PASS_ALL, PASS_DOUBTED };
 
 /*
- * Each lacks options of the one before. macOS has the last two. openrsync names only the files that it
- * brings, and holds these lines back. So a dry run first shows that the source answers, and what it has.
+ * The kinds of rsync; each lacks some options of the one before. macOS has the last two. openrsync
+ * names only the files that it transfers, and buffers these lines. So a dry run first shows that
+ * the source answers, and what it has.
  */
 enum dialect { DIALECT_3, DIALECT_OPENRSYNC, DIALECT_2_6_9 };
 
@@ -41,18 +42,18 @@ struct rsync {
     struct update *update;
     enum dialect dialect;
     bool has_names;                 /* the dry run is done */
-    bool only_ipv4, no_compression; /* an earlier run has failed without that */
+    bool only_ipv4, no_compression; /* set after a run has failed with IPv6, or with compression */
     char *compared[COMPARED_MAX];   /* --compare-dest=... */
     size_t compared_count;
     bool has_skipped_list;
 
-    /* Of one run. */
+    /* The state of the current run of rsync. */
     bool is_dry, shows_motd, has_lost_attributes;
-    size_t done, total;  /* files */
-    char complaint[200]; /* its first line that is no progress */
+    size_t done, total;  /* files reported so far, and files at the source */
+    char complaint[200]; /* the first error line of rsync */
 };
 
-/* ---- what it says ---------------------------------------------------------------------------- */
+/* ---- rsync's output -------------------------------------------------------------------------- */
 
 static struct item *find_item(struct update *u, struct slice name)
 {
@@ -81,7 +82,7 @@ static void on_file(struct rsync *r, struct slice name, bool is_skipped)
         u->cfg->progress(u->cfg->arg, ++r->done, r->total);
 }
 
-/* Some disks take a file, but not its date or mode. */
+/* Does rsync say that it could not set a file's date or mode? Some disks do not allow that. */
 static bool is_about_attributes(struct slice line)
 {
     return memmem(line.p, line.n, " failed to set ", strlen(" failed to set ")) != NULL;
@@ -99,8 +100,8 @@ static bool is_complaint(const struct rsync *r, struct slice line)
 }
 
 /*
- * It says "9825 files to consider", then "/>f+++++++++ rfc1.txt" for a file that it brings. openrsync
- * has "<" there.
+ * Parses a line of rsync's output: "9825 files to consider", or "/>f+++++++++ rfc1.txt" for a
+ * transferred file. openrsync prints "<" in place of ">".
  */
 static void on_line(void *arg, struct slice line)
 {
@@ -112,7 +113,7 @@ static void on_line(void *arg, struct slice line)
         if (line.p[2] == 'f' && rest.p != NULL)
             on_file(r, slice_trim(rest), r->is_dry || strchr("<>", line.p[1]) == NULL);
     } else if (!r->shows_motd && text_parse_u32(first, UINT32_MAX, &count)) {
-        r->total = count > 0 ? count - 1 : 0; /* without the directory */
+        r->total = count > 0 ? count - 1 : 0; /* rsync counts the directory, too */
     } else if (slice_take(&line, SLICE(SKIPS))) {
         struct item *item = find_item(r->update, slice_split(line, '"', &rest));
         if (item != NULL && item_is_text(item))
@@ -124,7 +125,7 @@ static void on_line(void *arg, struct slice line)
     }
 }
 
-/* ---- what it is asked for -------------------------------------------------------------------- */
+/* ---- which files to fetch -------------------------------------------------------------------- */
 
 /* Lets rsync compare with the library's directory, and with those below it that have texts. */
 static void choose_compared(struct rsync *r)
@@ -144,7 +145,10 @@ static void choose_compared(struct rsync *r)
     }
 }
 
-/* Size and date prove nothing if the library's file is wrong, or is not the one that counts. */
+/*
+ * Must a file that rsync skipped be fetched anyway? Equal size and date prove nothing if the
+ * library's copy is wrong, or if the library uses a received edition instead.
+ */
 static bool is_doubted(const struct item *item)
 {
     if (!item->is_skipped || !trust_allows(item->file, NULL))
@@ -164,7 +168,7 @@ static enum di_err write_names(const struct update *u, enum pass pass)
     buf_init(&names, SUMS_MAX);
     if (pass != PASS_DOUBTED)
         buf_append_str(&names, "/" SUMS_FILE "\n/" SUMS_SIGNATURE_FILE "\n");
-    if (pass != PASS_LIST) /* a mirror has the companions there */
+    if (pass != PASS_LIST) /* a mirror has its companions in the hidden folder */
         buf_append_str(&names, "/" HIDDEN_FOLDER "/\n");
     if (pass == PASS_ALL)
         buf_append_str(&names, texts);
@@ -185,7 +189,7 @@ static enum di_err write_names(const struct update *u, enum pass pass)
                         : update_fail(u, err, "cannot store files in", u->cfg->library, NULL, "");
 }
 
-/* ---- running it ------------------------------------------------------------------------------ */
+/* ---- running rsync --------------------------------------------------------------------------- */
 
 /* Does openrsync say that it cannot find the host, or connect to it? */
 static bool is_unreached(const struct rsync *r)
@@ -202,7 +206,8 @@ static enum di_err run_once(struct rsync *r, enum pass pass, int *status)
     const bool is_daemon = strstr(u->from, "::") != NULL || strncmp(u->from, "rsync://", 8) == 0;
     struct tool t = {.on_line = on_line, .arg = r};
     if (!r->has_names && (has_fallback || (is_daemon && r->dialect == DIALECT_2_6_9)))
-        t.timeout_ms = has_fallback ? GREETING_MS : 120000; /* 2.6.9 would wait for ever */
+        /* rsync 2.6.9 has no connect timeout, and would wait for ever. */
+        t.timeout_ms = has_fallback ? GREETING_MS : 120000;
     char source[PATH_MAX], names[sizeof u->incoming + 32];
     (void)snprintf(source, sizeof source, "%s%s", u->from,
                    u->from[strlen(u->from) - 1] == '/' ? "" : "/");
@@ -217,7 +222,8 @@ static enum di_err run_once(struct rsync *r, enum pass pass, int *status)
     while (argv[n] != NULL)
         n++;
     r->is_dry = pass == PASS_ALL && r->dialect != DIALECT_3 && !r->has_names;
-    r->shows_motd = is_daemon && r->dialect == DIALECT_OPENRSYNC; /* or it hides "@ERROR", too */
+    /* With --no-motd, openrsync would hide "@ERROR" lines, too. */
+    r->shows_motd = is_daemon && r->dialect == DIALECT_OPENRSYNC;
     if (r->is_dry)
         argv[n++] = "--dry-run";
     if (!r->shows_motd)
@@ -277,7 +283,7 @@ static enum di_err run(struct rsync *r, enum pass pass)
     while (err == DI_OK && (err = run_once(r, pass, &status)) == DI_OK) {
         const bool is_done = status == 0 || status == RSYNC_VANISHED ||
                              (status == RSYNC_PARTIAL && r->has_lost_attributes &&
-                              strstr(r->complaint, "(code 23)") != NULL); /* only its summary */
+                              strstr(r->complaint, "(code 23)") != NULL); /* no other error */
         if (is_done && !r->is_dry)
             return DI_OK;
         if (r->is_dry && (is_done || status == RSYNC_PARTIAL))
@@ -333,6 +339,7 @@ enum di_err update_by_rsync(struct update *u)
     const enum di_err fetched = fetch(&r);
     for (size_t i = 0; i < r.compared_count; i++)
         free(r.compared[i]);
-    const enum di_err read = items_read_source(u); /* also what came before a failure */
+    /* Also notes the files that arrived before a failure. */
+    const enum di_err read = items_read_source(u);
     return read != DI_OK ? read : fetched;
 }

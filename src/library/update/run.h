@@ -18,40 +18,43 @@
 #include <poll.h>
 #include <stdio.h>
 
-/* The year 3000. As the present it leaves only placeholders in the future: errata have 9999. */
+/*
+ * The year 3000. Passed as the current time, it makes every real date a past one. Only placeholders
+ * stay in the future, such as the year 9999 in errata.
+ */
 #define ANY_TIME_S INT64_C(32503680000)
 
 #define HINT_COPY_AGAIN "the same command, once the source has right copies of what is named above"
 #define HINT_UNREAD "the same command, once what is named above can be read"
 
 struct item {
-    uint32_t file; /* see SUMS_COMPANION */
+    uint32_t file; /* the RFC's number, or SUMS_COMPANION */
     char name[SUMS_NAME_SIZE];
 
-    /* What a peer would offer from the library. take.c brings it up to date. */
-    char *ours;           /* its path below the library; NULL: there is none that can be read */
-    struct sha256 sha256; /* all 0 if there is none */
-    bool is_sound;        /* nothing is plainly wrong with it */
+    /* The library's copy, which a peer would offer. take.c keeps these fields up to date. */
+    char *ours;           /* path below the library; NULL: there is no readable copy */
+    struct sha256 sha256; /* all 0 if the library has no copy */
+    bool is_sound;        /* nothing is plainly wrong with the library's copy */
     bool seems_cut;
     struct companion_edition edition;
 
     /* What the source has. */
     bool is_offered;
-    bool is_skipped;        /* rsync took it for the library's file, by its size and date */
-    bool is_asked;          /* of a web site */
-    bool is_wanted;         /* the site is still to be asked */
-    int64_t unmarked_bytes; /* came from the site, with nothing that marked their end */
-    char *theirs;           /* its path below source_fd; NULL: it has not come */
+    bool is_skipped;        /* rsync skipped the file: size and date match the library's copy */
+    bool is_asked;          /* this update requests the file from a web site */
+    bool is_wanted;         /* the request to the web site is still to be made or retried */
+    int64_t unmarked_bytes; /* length of the last reply that had no end marker; 0: none */
+    char *theirs;           /* path below source_fd; NULL: the file has not arrived */
 
-    /* What becomes of that. */
+    /* What the update does with the source's copy. */
     bool is_judged;
     bool is_refused;
-    char *why;        /* it is refused; NULL if there was no memory */
-    const char *hint; /* what helps then */
-    bool is_unknown;  /* it is not taken, and may be better than ours */
-    bool is_due;      /* it waits in "incoming" for its name */
+    char *why;        /* why the copy is refused; NULL if there was no memory */
+    const char *hint; /* advice for the user after a refusal */
+    bool is_unknown;  /* the source's copy is not taken, though it may be better than ours */
+    bool is_due;      /* the file waits in "incoming" to be renamed into the library */
     bool is_done;
-    bool overrules; /* an edition from a peer, which looks newer */
+    bool overrules; /* the file displaces an edition from a peer that looks newer */
     char *title;
     char kept[HIDDEN_PATH_SIZE];
 };
@@ -59,21 +62,21 @@ struct item {
 struct update {
     const struct update_config *cfg;
     struct update_result *result;
-    const char *from; /* never NULL */
+    const char *from; /* the source's directory or address; never NULL */
     enum { FROM_DIRECTORY, FROM_RSYNC, FROM_SITE } kind;
     bool is_editor;               /* the source is the RFC Editor */
     char library[PATH_MAX];       /* absolute, so that rsync cannot take it for an address */
-    char incoming[PATH_MAX + 32]; /* the same */
+    char incoming[PATH_MAX + 32]; /* absolute path of the folder "incoming" */
     int library_fd, incoming_fd;
-    int source_fd; /* the directory of `from`, else "incoming" */
+    int source_fd; /* `from` if that is a directory, else "incoming" */
 
-    struct item *items; /* ascending */
+    struct item *items; /* sorted by file */
     size_t count, cap;
-    bool is_short;      /* of memory: the table is not whole */
-    size_t unread_dirs; /* of the source */
+    bool is_short;      /* memory ran out, so items is incomplete */
+    size_t unread_dirs; /* directories of the source that cannot be read */
 
-    struct sums *list;    /* the source's, whoever has signed it; NULL: it has none that holds */
-    const char *list_why; /* --trust refuses the source's list; NULL: it does not */
+    struct sums *list;    /* the source's signed list, by any signer; NULL: no valid one */
+    const char *list_why; /* why --trust refuses the source's list; NULL: it does not */
 };
 
 static inline bool update_is_cancelled(const struct update *u)
@@ -81,7 +84,7 @@ static inline bool update_is_cancelled(const struct update *u)
     return poll(&(struct pollfd){.fd = u->cfg->cancel_fd, .events = POLLIN}, 1, 0) == 1;
 }
 
-/* Describes a failure, and returns err. why NULL: the words of err. */
+/* Describes a failure in u->result, and returns err. If why is NULL, the text of err is used. */
 static inline enum di_err update_fail(const struct update *u, enum di_err err, const char *what,
                                       const char *place, const char *why, const char *hint)
 {
@@ -110,18 +113,21 @@ enum di_err items_read_source(struct update *u) DI_MUST_CHECK;
 void item_arrive(struct update *u, struct item *item, const char *path);
 /* Notes why the source's file is not taken. Copies why. */
 void item_refuse(struct update *u, struct item *item, const char *why, const char *hint);
-/* Has the library the listed file, or a sound one if no trusted list names it? */
+/* Does the library's copy match the trusted list? If no such list names the file: is the copy sound? */
 bool item_is_right(const struct item *item);
 void item_tell(const struct update *u, const struct item *item, enum update_change_kind kind,
                bool is_lacking);
 
 /* ---- the steps ------------------------------------------------------------------------------- */
 
-/* Brings what differs from the library into "incoming", and takes the source's list. */
+/*
+ * Fetches the files that differ from the library's into "incoming", and takes the source's signed
+ * list.
+ */
 enum di_err update_by_rsync(struct update *u) DI_MUST_CHECK;
-/* Brings the companions that no item offers yet, and with_texts also the texts that are missing. */
+/* Fetches the companions that the source has not offered yet; with_texts: also the missing texts. */
 enum di_err update_by_web(struct update *u, const char *site, bool with_texts) DI_MUST_CHECK;
-/* Takes the files that have come since its last call into the library. */
+/* Checks the files that have arrived since the last call, and moves them into the library. */
 enum di_err update_take(struct update *u) DI_MUST_CHECK;
 /* Replaces a gzip file in "incoming" by its content. DI_PROTOCOL: it is not whole. */
 enum di_err update_unpack(const struct update *u, const char *name) DI_MUST_CHECK;
@@ -129,9 +135,15 @@ enum di_err update_unpack(const struct update *u, const char *name) DI_MUST_CHEC
 void update_note_compared(const struct update *u, const struct sha256 *text);
 bool update_was_compared(const struct update *u, const struct sha256 *text);
 
-/* Takes the signed list in source_fd, as far as the rules allow. DI_NOT_FOUND: --trust has none. */
+/*
+ * Adopts or copies the signed list in source_fd, if its signer and serial allow that. DI_NOT_FOUND:
+ * --trust is given, and no trusted list is known.
+ */
 enum di_err goal_take_list(struct update *u) DI_MUST_CHECK;
-/* Tells what was taken, what not, and what is lacking. so_far: how fetching went; an error there stays. */
+/*
+ * Reports the files that were taken, refused or are missing. so_far is the result of fetching; if
+ * it is an error, it is returned.
+ */
 enum di_err goal_check(struct update *u, enum di_err so_far) DI_MUST_CHECK;
 
 #endif

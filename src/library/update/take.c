@@ -20,7 +20,8 @@
 
 #define NS_PER_S INT64_C(1000000000)
 #define UNPACKED_MAX ((size_t)64 << 20)
-#define SYNCED_SINGLY_MAX 32 /* files; syncfs also waits for what other programs have written */
+/* Up to this many files are synced one by one, since syncfs also waits for other programs' writes. */
+#define SYNCED_SINGLY_MAX 32
 #define UTF16 "was saved as UTF-16, as on Windows"
 #define HINT_BINARY                                                                                \
     "the same command, once the files are copied to the source as they are: in binary mode, or "   \
@@ -62,7 +63,7 @@ static const char *how_resaved(struct slice bytes)
     return NULL;
 }
 
-/* Many RFCs begin with a byte order mark, so only the list can tell that one was added. */
+/* Does the text match the signed list without its byte order mark? Many RFCs have one of their own. */
 static bool has_gained_mark(const struct item *item, struct slice bytes)
 {
     struct sha256 digest;
@@ -92,7 +93,7 @@ static void refuse_unlike_list(struct update *u, struct item *item, struct slice
     }
 }
 
-/* Would a clock that is further on find a later date in it than that of the edition? */
+/* Has the file a date after the edition's that was ignored for being in the future? */
 static bool has_later_date(enum companion c, struct slice bytes, struct companion_edition edition)
 {
     struct companion_edition later;
@@ -119,7 +120,7 @@ static void judge_companion(struct update *u, struct item *item, struct slice th
     } else if (why != NULL) {
         item_refuse(u, item, no_text_of(theirs) != NULL ? no_text_of(theirs) : why,
                     item->is_asked ? HINT_LATER : HINT_COPY_AGAIN);
-        item->is_unknown = item->is_asked; /* the site's real file may be newer */
+        item->is_unknown = item->is_asked; /* the site may have a newer, sound file */
     } else if (looks_older && !u->is_editor) {
         item_refuse(u, item, "the library has a newer edition", "");
     } else {
@@ -127,7 +128,10 @@ static void judge_companion(struct update *u, struct item *item, struct slice th
     }
 }
 
-/* The source is trusted, unless the two texts, or its own list, prove that its copy is damaged. */
+/*
+ * Returns why the source's copy is worse than ours, or NULL. The source is believed, unless the two
+ * texts or its own signed list prove that its copy is damaged.
+ */
 static const char *why_worse(const struct update *u, const struct item *item, struct slice theirs,
                              struct slice ours)
 {
@@ -220,7 +224,10 @@ enum di_err update_unpack(const struct update *u, const char *name)
     return err;
 }
 
-/* Another site may have a better copy, so the name of the note depends on the source. */
+/*
+ * Names the marker file for a text that was compared with the source. The name depends on the
+ * source, since another site may have a better copy.
+ */
 static const char *name_note(const struct update *u, const struct sha256 *text,
                              char out[SHA256_HEX_SIZE])
 {
@@ -301,7 +308,7 @@ static const char *path_in_incoming(const struct update *u, const struct item *i
     return u->kind == FROM_DIRECTORY ? item->name : item->theirs;
 }
 
-/* Where one call cannot sync all files, each is synced. */
+/* Syncs the files that wait in "incoming": many by one syncfs if possible, else one by one. */
 static enum di_err sync_due(const struct update *u, size_t due)
 {
     enum di_err err = DI_OK;
@@ -364,7 +371,7 @@ enum di_err update_take(struct update *u)
         if (copies)
             u->cfg->progress(u->cfg->arg, ++done, total);
     }
-    const enum di_err named = name_due(u); /* also what came before a failure */
+    const enum di_err named = name_due(u); /* also stores the files that arrived before a failure */
     if (named != DI_OK)
         err = named;
     if (err == DI_OK || err == DI_CANCELLED)

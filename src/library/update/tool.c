@@ -1,4 +1,4 @@
-/* Runs programs of the system, and reads what they say. The caller's thread. */
+/* Runs external programs (rsync, curl), and reads their output by lines. The caller's thread. */
 #include "tool.h"
 
 #include "p2pdi/common/base/program.h"
@@ -11,7 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* Starts it with both of its outputs in a pipe. Returns 0, or an errno. */
+/* Starts a program with stdout and stderr in one pipe. Returns 0, or an errno. */
 static int start(const char *const argv[], pid_t *pid, int *output_fd)
 {
     int ends[2];
@@ -59,10 +59,10 @@ void tool_stop(struct tool *t)
     t->status = -1;
 }
 
-/* Has the program closed its output? */
+/* Passes the available output to on_line. Returns whether the program has closed its output. */
 static bool read_lines(struct tool *t)
 {
-    char bytes[1 << 16]; /* all that a pipe holds */
+    char bytes[1 << 16]; /* the capacity of a pipe */
     const ssize_t n = read(t->fd, bytes, sizeof bytes);
     t->timeout_ms = 0;
     for (ssize_t i = 0; i < n; i++) {

@@ -1,4 +1,4 @@
-/* Runs programs of the system, and reads what they say. The caller's thread. */
+/* Runs external programs (rsync, curl), and reads their output by lines. The caller's thread. */
 #ifndef P2PDI_UPDATE_TOOL_H
 #define P2PDI_UPDATE_TOOL_H
 
@@ -6,16 +6,16 @@
 
 #include <sys/types.h>
 
-#define TOOLS_MAX 4 /* at a time */
+#define TOOLS_MAX 4 /* programs that run at the same time */
 
 /* Begin with all zero, and set on_line and arg. */
 struct tool {
     void (*on_line)(void *arg, struct slice line);
     void *arg;
-    int timeout_ms; /* it is ended unless it says something within that time; 0: never */
+    int timeout_ms; /* the program is stopped unless it prints within this time; 0: never */
 
-    pid_t pid;  /* 0: it does not run */
-    int status; /* once it has ended; -1: by a signal */
+    pid_t pid;  /* 0: the program is not running */
+    int status; /* exit status, once the program has ended; -1: killed by a signal */
 
     /* Private. */
     int fd;
@@ -23,7 +23,7 @@ struct tool {
     size_t len;
 };
 
-/* Starts a program. DI_NOT_FOUND, with the failure described. */
+/* Starts a program. If that fails, describes why in u->result and returns DI_NOT_FOUND. */
 enum di_err tool_start(const struct update *u, struct tool *t, const char *const argv[])
     DI_MUST_CHECK;
 /* Waits until a program says something or ends. false: none runs, or the update is cancelled. */

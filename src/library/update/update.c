@@ -1,4 +1,4 @@
-/* An update from its start to its end. The caller's thread. */
+/* Runs an update: opens the folders, fetches from the source, and cleans up. The caller's thread. */
 #include "run.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -17,8 +17,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#define SERVER_PORT ":65423"  /* of a registration server */
-#define SOURCE_LINK ".source" /* in "incoming": where rsync has its files from */
+#define SERVER_PORT ":65423"  /* the port of a registration server */
+#define SOURCE_LINK ".source" /* a symlink in "incoming" that records rsync's source */
 
 static bool begins_with(const char *text, const char *start)
 {
@@ -33,7 +33,10 @@ static bool is_editor(const char *address)
            strcasecmp(address, UPDATE_EDITOR_SITE) == 0;
 }
 
-/* As for rsync, an address has a colon before its first slash. A directory of that name wins. */
+/*
+ * Finds the kind of the source. As for rsync, an address has a colon before its first slash. An
+ * existing directory of that name wins.
+ */
 static enum di_err classify(struct update *u)
 {
     const char *from = u->from;
@@ -69,17 +72,18 @@ static void empty_folder(int parent_fd, const char *name, bool keeps_texts)
     (void)closedir(dir);
 }
 
-/* Deletes what was not taken, or what an update left that was killed. */
+/* Deletes the files in "incoming": refused ones, or the remains of a killed update. */
 static void clear_incoming(const struct update *u, bool keeps_texts)
 {
-    empty_folder(u->incoming_fd, HIDDEN_FOLDER, false); /* the source's, by rsync */
+    /* rsync has copied the source's hidden folder here. */
+    empty_folder(u->incoming_fd, HIDDEN_FOLDER, false);
     (void)unlinkat(u->incoming_fd, HIDDEN_FOLDER, AT_REMOVEDIR);
     empty_folder(u->incoming_fd, ".", keeps_texts);
 }
 
 /*
- * rsync names only whole files. So what a killed update has from the same source need not come again,
- * unless the machine has started anew since: these files were not synced.
+ * rsync gives a file its name only once it is complete. So the texts that a killed update fetched
+ * from the same source are kept, unless the machine has rebooted since: they were not synced.
  */
 static void prepare_incoming(const struct update *u)
 {
@@ -92,7 +96,7 @@ static void prepare_incoming(const struct update *u)
                           clock_gettime(HOST_CLOCK_BOOT, &up) == 0 &&
                           clock_wall_s() - st.st_mtime < up.tv_sec);
     const int rc = u->kind == FROM_RSYNC ? symlinkat(u->from, u->incoming_fd, SOURCE_LINK) : 0;
-    (void)rc; /* on a disk without links the files come again */
+    (void)rc; /* without symlinks, the files of a killed update are fetched again */
 }
 
 static enum di_err open_folders(struct update *u)

@@ -19,18 +19,18 @@
 #include <unistd.h>
 
 #define BATCH_MAX 200
-/* After so many files in a row, the site or the network is the cause. */
+/* If this many files fail in a row, the site or the network is the cause, and the round ends. */
 #define FAILURES_MAX 8
-#define GONE_MAX 100 /* not found */
+#define GONE_MAX 100 /* this many files in a row that the site lacks end the download */
 #define RETRIES 3    /* rounds in a row that may bring nothing; the pauses are 1, 2 and 4 s */
 #define PAUSE_MAX_S 600
 #define PART_SIZE 40
 
 struct lane {
     struct site *site;
-    size_t batch[BATCH_MAX]; /* places of items */
+    size_t batch[BATCH_MAX]; /* indices into update->items */
     size_t count;
-    size_t ended; /* of them */
+    size_t ended; /* requests of the batch that have ended */
     struct reply reply;
 };
 
@@ -39,24 +39,27 @@ struct site {
     struct slice address; /* without a slash at its end */
     const char *errata_folder;
     bool has_answered;
-    bool was_busy; /* from then on it gets one request at a time */
+    bool was_busy; /* the site has asked for a pause, so it gets one request at a time */
     struct tool tools[TOOLS_MAX];
     struct lane lanes[TOOLS_MAX];
     size_t done, total;
 
     struct round {
-        size_t next; /* place of the first item that no lane has looked at */
+        size_t next; /* index of the first item that no lane has looked at */
         unsigned failures, gone;
         bool has_gained;
-        bool is_over;    /* before all files were asked for */
-        int64_t pause_s; /* that the site wants */
-        enum di_err err; /* no further round follows */
+        bool is_over;    /* the round was ended before all files were requested */
+        int64_t pause_s; /* the longest Retry-After of the site */
+        enum di_err err; /* if not DI_OK, no further round follows */
     } round;
 };
 
 /* ---- one file -------------------------------------------------------------------------------- */
 
-/* Names its file in "incoming". The curl of an update that was killed may still write there. */
+/*
+ * Returns the name of the item's download in "incoming". It contains the pid, since the curl of a
+ * killed update may still write there.
+ */
 static const char *part_of(const struct item *item, char out[PART_SIZE])
 {
     (void)snprintf(out, PART_SIZE, ".%d.%s", (int)getpid(), item->name);
@@ -78,7 +81,8 @@ static struct reply_verdict judge(struct site *s, struct item *item, const struc
     struct stat st;
     const bool is_there = fstatat(s->update->incoming_fd, part_of(item, part), &st, 0) == 0;
     struct reply_verdict v = reply_judge(r, is_there ? st.st_size : -1);
-    if (v.kind == REPLY_UNMARKED) { /* it is whole once it has come twice with one length */
+    /* A body without an end marker counts as whole once it has come twice with the same length. */
+    if (v.kind == REPLY_UNMARKED) {
         v.kind = item->unmarked_bytes == st.st_size ? REPLY_WHOLE : v.kind;
         s->round.has_gained |= item->unmarked_bytes == 0 && st.st_size > 0;
         item->unmarked_bytes = st.st_size > 0 ? st.st_size : item->unmarked_bytes;
@@ -122,7 +126,7 @@ static void fail_item(struct site *s, struct item *item, const struct reply_verd
         settle(s, item);
     if (is_gone && item_is_text(item) && item_is_right(item)) {
         update_note_compared(u, &item->sha256);
-    } else if (!is_gone || item_is_text(item) || u->is_editor) { /* others need not have errata */
+    } else if (!is_gone || item_is_text(item) || u->is_editor) { /* other sites may lack errata */
         item_refuse(u, item, v->why, v->hint);
         item->is_unknown = true;
     }
@@ -200,7 +204,7 @@ static enum di_err start_curl(struct site *s, size_t which)
     return err;
 }
 
-/* Its curl does not run. Fills up what that has left of the batch, and starts another one. */
+/* Refills the batch of a lane whose curl is not running, and starts another curl. */
 static enum di_err continue_lane(struct site *s, size_t which)
 {
     const struct update *u = s->update;
@@ -225,7 +229,10 @@ static enum di_err continue_lane(struct site *s, size_t which)
 
 /* ---- all lanes ------------------------------------------------------------------------------- */
 
-/* takes: each file goes into the library as soon as it has come, so that a kill loses nothing. */
+/*
+ * Requests each wanted file once. With `takes`, each file goes into the library as soon as it has
+ * arrived, so that a kill loses nothing.
+ */
 static enum di_err run_round(struct site *s, bool takes)
 {
     const size_t lanes = s->was_busy ? 1 : TOOLS_MAX;
@@ -246,7 +253,10 @@ static enum di_err run_round(struct site *s, bool takes)
     return err == DI_OK && takes ? update_take(s->update) : err;
 }
 
-/* The result describes the last failure. An error means that the pause is too long. */
+/*
+ * Logs the last failure, which is in u->result, and waits. DI_REMOTE: the pause is too long.
+ * DI_CANCELLED.
+ */
 static enum di_err pause_for(struct update *u, int64_t pause_s)
 {
     struct update_result *r = u->result;
@@ -275,7 +285,8 @@ static enum di_err download(struct site *s, bool takes)
         if (s->round.has_gained)
             retries = 0;
         if (retries == RETRIES) {
-            err = s->round.is_over ? DI_REMOTE : DI_OK; /* else the items say what is lacking */
+            /* If all files were requested, their items record the failures. */
+            err = s->round.is_over ? DI_REMOTE : DI_OK;
             break;
         }
         err = pause_for(u, s->round.pause_s > 1 << retries ? s->round.pause_s : 1 << retries);
@@ -294,7 +305,10 @@ static void ask_for_companion(struct update *u, enum companion c)
         item->is_asked = item->is_wanted = true;
 }
 
-/* Does the text here seem to break off, and has neither the signed list nor this site confirmed it? */
+/*
+ * Does the library's text look truncated, and has neither the signed list nor this site confirmed
+ * it?
+ */
 static bool is_in_doubt(const struct update *u, const struct item *item)
 {
     return item->seems_cut && trust_allows(item->file, NULL) &&
@@ -353,7 +367,7 @@ enum di_err update_by_web(struct update *u, const char *site, bool with_texts)
     err = download(&s, true);
     if (err != DI_OK || u->is_editor)
         return err;
-    s.errata_folder = ""; /* a peer of version 1.1.0 has them only there */
+    s.errata_folder = ""; /* a peer of version 1.1.0 serves errata.json only at the top */
     ask_for_companion(u, COMPANION_ERRATA);
     return download(&s, true);
 }
