@@ -15,11 +15,11 @@
 #include <string.h>
 
 #define STEP 3             /* columns of one step of indentation */
-#define STEPS_MAX 6        /* style.css has a class for each */
-#define SHEET_LINES 60     /* of a box that fits a printed sheet */
-#define LABEL_MAX 40       /* bytes */
-#define CONTENTS_DEPTH 3   /* deeper sections are not listed */
-#define FOLDED_HEAD_MAX 40 /* lines; a longer head has more than the top of the page says */
+#define STEPS_MAX 6        /* steps of indentation; style.css has a class for each */
+#define SHEET_LINES 60     /* the most lines of a <pre> that fit on a printed sheet */
+#define LABEL_MAX 40       /* the longest line that counts as a label, in bytes */
+#define CONTENTS_DEPTH 3   /* deeper sections are not in the table of contents */
+#define FOLDED_HEAD_MAX 40 /* lines; a longer RFC header says more than ours, and stays open */
 
 struct article {
     struct buf *out;
@@ -27,15 +27,15 @@ struct article {
     const struct rfc_notes *notes;
     const struct article_extras *extras;
     const struct rfc_block *blocks_end;
-    struct rfc_url address; /* the last one that was written */
-    struct rfc_phrase hit;  /* line SIZE_MAX: there is none */
+    struct rfc_url address; /* the last URL that was written */
+    struct rfc_phrase hit;  /* the search hit; its line is SIZE_MAX if there is none */
     struct rfc_anchors anchors;
     size_t anchors_written;
-    const char *heading_id;           /* of the last heading; it points into the anchors */
-    bool *is_target;                  /* by line: a link leads to it as "line-N" */
+    const char *heading_id;           /* id of the last heading; points into anchors */
+    bool *is_target;                  /* for each line: it needs the anchor "line-N" */
     struct rfc_erratum_place *errata; /* in the order of the text */
     size_t errata_count, errata_written;
-    bool is_prose;   /* the block that is being written */
+    bool is_prose;   /* the current block is not preformatted */
     unsigned margin; /* the indentation of ordinary paragraphs */
 };
 
@@ -66,7 +66,7 @@ static void find_targets(struct article *a)
         a->is_target[t->sections[i].line] = id_at(a, t->sections[i].line)[0] == '\0';
 }
 
-/* Ends the tag of a link to a line. */
+/* Writes the href for a link to a line, and closes the opening <a> tag. */
 static void put_href(const struct article *a, size_t line)
 {
     const char *id = id_at(a, line);
@@ -98,7 +98,7 @@ static void put_target(struct article *a, size_t line)
 
 /* ---- words ----------------------------------------------------------------------------------- */
 
-/* Writes n bytes of a line, and marks those of the hit. */
+/* Writes n bytes of a line, and highlights those that belong to the search hit. */
 static void put_text(const struct article *a, size_t line, const char *at, size_t n)
 {
     const char *text = a->text->lines[line].text;
@@ -114,7 +114,7 @@ static void put_text(const struct article *a, size_t line, const char *at, size_
     html_text(a->out, (struct slice){text + from, to - from});
 }
 
-/* Are there two capitals in a row? Most lines have none, and so no key word. */
+/* Are there two capitals in a row? Most lines have none, and so no key word like MUST. */
 static bool has_capitals(const char *s, size_t n)
 {
     for (size_t i = 2; i < n; i += 2)
@@ -129,7 +129,7 @@ static bool ends_with(const struct rfc_line *l, const char *word)
     return l->len >= strlen(word) && strcmp(l->text + l->len - strlen(word), word) == 0;
 }
 
-/* Finds the next key word in a line, or the "NOT" that a line break has parted from one. */
+/* Finds the next BCP 14 key word in a line, or a "NOT" that a line break has split from one. */
 static struct slice next_key_word(const struct rfc_text *t, const struct rfc_line *l,
                                   const char *at)
 {
@@ -164,7 +164,7 @@ static void put_plain(const struct article *a, size_t line, size_t from, size_t 
     put_text(a, line, at, (size_t)(end - at));
 }
 
-/* Does the same, with the links to RFCs and sections that lie within these bytes. */
+/* As put_plain, and also writes the links to RFCs and sections within these bytes. */
 static void put_linked(const struct article *a, size_t line, size_t from, size_t to)
 {
     const char *text = a->text->lines[line].text;
@@ -189,7 +189,7 @@ static void put_linked(const struct article *a, size_t line, size_t from, size_t
         put_plain(a, line, from, to);
 }
 
-/* Does the same, with web addresses. Each line of one is a link to the whole address. */
+/* As put_linked, and also links URLs. Each line of a wrapped URL links to the whole URL. */
 static void put_words(struct article *a, size_t line, size_t from, size_t end)
 {
     const struct rfc_line *l = &a->text->lines[line];
@@ -222,7 +222,7 @@ static void put_line_end(const struct article *a, size_t line)
 
 /* ---- blocks ---------------------------------------------------------------------------------- */
 
-/* Writes the lines of a block so that they flow, from that byte of the first one on. */
+/* Writes a block as running text, from the byte `from` of its first line on. */
 static void put_flowing(struct article *a, const struct rfc_block *b, size_t from)
 {
     for (size_t i = b->line; i < b->end; i++) {
@@ -243,7 +243,7 @@ static void put_title(const struct article *a, const struct rfc_section *s)
         return;
     }
     for (const struct rfc_line *l = first; l < first + s->heading_lines; l++)
-        if (l->text[strspn(l->text, " -=_*~")] != '\0') /* else it underlines the heading */
+        if (l->text[strspn(l->text, " -=_*~")] != '\0') /* skips the heading's underline */
             html_put(a->out, "%s%s", l > first ? " " : "", l->text + l->indent);
 }
 
@@ -322,7 +322,7 @@ static void put_paragraph(struct article *a, const struct rfc_block *b)
     html_put(a->out, b->marker > 0 ? "</span></p>\n" : "</p>\n");
 }
 
-/* The style sheet draws the bar. */
+/* Writes an aside without the "|" before its lines. The style sheet draws that bar. */
 static void put_aside(struct article *a, const struct rfc_block *b)
 {
     html_put(a->out, "<blockquote class=\"i%u\"><p>", steps_of(a, b));
@@ -405,7 +405,7 @@ static void put_cell(struct article *a, size_t line, size_t end, size_t column)
     }
 }
 
-/* It takes the focus, so that the keyboard can scroll it. */
+/* Writes a table. It can take the focus, so that the keyboard can scroll it. */
 static void put_table(struct article *a, const struct rfc_table *t)
 {
     const struct rfc_line *lines = a->text->lines;
@@ -438,7 +438,7 @@ static void put_table(struct article *a, const struct rfc_table *t)
     html_put(a->out, "</figure>\n");
 }
 
-/* Writes the tables among these lines as such, and the rest in boxes. */
+/* Writes preformatted lines: ASCII tables as <table>, and the rest as <pre>. */
 static void put_drawn(struct article *a, size_t line, size_t end, size_t indent)
 {
     const struct rfc_line *lines = a->text->lines;
@@ -467,9 +467,9 @@ static void put_errata_before(struct article *a, size_t line)
         remarks_put_erratum(a->out, a->errata[a->errata_written++].erratum);
 }
 
-/* ---- the whole ------------------------------------------------------------------------------- */
+/* ---- the whole article ----------------------------------------------------------------------- */
 
-/* The page has a head and contents of its own. So those of the text are folded, under this caption. */
+/* Returns the caption under which the RFC's header or contents are collapsed: the page has its own. */
 static const char *fold_of(const struct rfc_text *t, const struct rfc_block *b)
 {
     enum rfc_part part = t->lines[b->line].part;

@@ -1,4 +1,4 @@
-/* The text of an RFC as HTML, and its contents. Pure. */
+/* Writes the text of an RFC and its table of contents as HTML. Pure. */
 #ifndef P2PDI_WEB_ARTICLE_H
 #define P2PDI_WEB_ARTICLE_H
 
@@ -6,25 +6,25 @@
 
 #include "p2pdi/rfc/text/phrase.h"
 
-/* What a section of an obsolete RFC says if the notes name no section in force. */
+/* What the page shows at a section of an obsolete RFC if no successor of that section is known. */
 enum article_lack {
     ARTICLE_SILENT,
-    ARTICLE_NOT_COMPARED, /* it links to the page that compares the texts */
-    ARTICLE_NOT_FOUND,    /* this is that page, so the visitor expects an answer */
-    ARTICLE_NOT_AT_HAND,  /* the same, but a later RFC was missing */
+    ARTICLE_NOT_COMPARED, /* a link to the page that compares the texts */
+    ARTICLE_NOT_FOUND,    /* a note that the comparison has found no successor */
+    ARTICLE_NOT_AT_HAND,  /* a note that a later RFC was missing for the comparison */
 };
 
-/* All zero: there are none. */
+/* Optional additions to the text. All zero: none. */
 struct article_extras {
     struct cited cited;
     enum article_lack lack;
-    const struct rfc_phrase *hit; /* is marked, and has the anchor "hit" */
+    const struct rfc_phrase *hit; /* the search hit to highlight; it gets the anchor "hit" */
 };
 
 /*
  * Writes the text with the errata and findings at their places, and ends the <article> that the
- * caller has begun. Then writes the contents. The page must be in read/. The text gets the links
- * to its figures. DI_NOMEM, DI_CANCELLED.
+ * caller has begun. Then writes the table of contents. The page must be in read/. Adds the links to
+ * figures to t. DI_NOMEM, DI_CANCELLED.
  */
 enum di_err article_write(struct buf *out, struct rfc_text *t, const struct rfc_notes *notes,
                           const struct article_extras *extras) DI_MUST_CHECK;

@@ -1,4 +1,4 @@
-/* See cited.h. The threads of web.c. */
+/* Makes the tooltips for links to other RFCs. The threads of web.c. */
 #include "cited.h"
 
 #include "p2pdi/peer/catalog/catalog.h"
@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define CITED_MAX 256 /* only the RFCs that list other RFCs name more */
+#define CITED_MAX 256 /* tooltips on a page; only RFCs that are lists of RFCs cite more */
 
 static void add(struct cited *c, uint32_t rfc)
 {

@@ -4,13 +4,13 @@
 
 #include "visit.h"
 
-/* All zero: nothing is known. */
+/* The tooltips for the RFCs that a page links to. All zero: there are none. */
 struct cited {
     struct number_set rfcs;
-    char **tips; /* of each of them; NULL: nothing is known about it */
+    char **tips; /* one for each of rfcs; NULL for an unknown RFC */
 };
 
-/* Looks up the RFCs that the facts and the text name; t may be NULL. Without memory some lack. */
+/* Makes tooltips for the RFCs that info and t name; t may be NULL. Skips some if memory is short. */
 void cited_init(struct cited *c, const struct page_source *from, const struct rfc_info *info,
                 const struct rfc_text *t);
 void cited_fini(struct cited *c);

@@ -1,4 +1,4 @@
-/* The page with what has changed in the RFC or section in force. The threads of web.c. */
+/* Writes the page that compares an RFC or a section with its successor. The threads of web.c. */
 #include "markup.h"
 #include "pages.h"
 
@@ -27,7 +27,7 @@ static void put_places(struct buf *out, const struct rfc_diff_item *item)
     }
 }
 
-/* Each line is a block, so that a long one goes on below its own indentation. */
+/* Writes a marked diff. Each line is a <p>, so that a long line wraps at its own indentation. */
 static void put_text(struct buf *out, const char *s)
 {
     html_put(out, "<div class=\"words\">");
@@ -53,7 +53,7 @@ static void put_text(struct buf *out, const char *s)
     html_put(out, "</div>\n");
 }
 
-/* A section of the overview leads to its own comparison. */
+/* Writes the tag for the kind of change. In the overview it links to the section's comparison. */
 static void put_change(struct buf *out, const struct visit *v, const struct rfc_diff_item *item)
 {
     const struct rfc_finding *old = &item->old;

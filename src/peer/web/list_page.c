@@ -13,7 +13,7 @@
 #define NEWEST 12
 #define PAGE_ROWS 100
 #define NUMBERS_STEP 1000
-#define CHOICES_MAX 40 /* of numbers */
+#define CHOICES_MAX 40 /* links under "By number" on the front page */
 #define YEAR_FIRST 1968
 #define YEARS 200
 
@@ -28,7 +28,7 @@ struct shelf {
         bool is_here;
     } * books;
     size_t count, here;
-    size_t dropped; /* their titles fit worse */
+    size_t dropped; /* RFCs left out because other titles match the filter better */
     struct consult_gaps gaps;
 };
 
@@ -134,7 +134,8 @@ static void put_book(struct buf *out, const struct page_source *from, const stru
     const bool lacks_text = format != LIBRARY_TXT && format != LIBRARY_FORMATS;
     find_title(from, b->rfc, title);
     html_put(out, "<li><span class=\"number\">RFC %u</span> ", b->rfc);
-    if (lacks_text && title[0] == '\0') /* its page would have nothing but this link */
+    /* Link to the file, since the RFC's page would have nothing but this link. */
+    if (lacks_text && title[0] == '\0')
         html_put(out, "<a href=\"rfc/rfc%u.%s\">rfc%u.%s</a>", b->rfc,
                  library_format_suffix(format), b->rfc, library_format_suffix(format));
     else
@@ -220,7 +221,7 @@ static void put_choices(struct buf *out, const struct shelf *s)
     if (by_status[RFC_STATUS_UNKNOWN] < s->count) {
         html_put(out, "<h2>By status</h2>\n<ul class=\"choices\">\n");
         for (unsigned i = 1; i <= RFC_STATUS_COUNT; i++) {
-            enum rfc_status status = i % RFC_STATUS_COUNT; /* the unknown ones come last */
+            enum rfc_status status = i % RFC_STATUS_COUNT; /* the unknown status comes last */
             if (by_status[status] == 0)
                 continue;
             html_put(out, "<li>");
@@ -339,7 +340,7 @@ static void put_list(struct buf *out, const struct visit *v, const struct page_s
     site_end(out, &page);
 }
 
-/* Keeps the titles that fit best, as `ls` does on a terminal. */
+/* Keeps the RFCs whose titles match the words best, as `p2pdi ls` does on a terminal. */
 static void keep_titles(struct shelf *s, const struct page_source *from, struct slice words)
 {
     size_t by_grade[PATTERN_GRADES + 1] = {0}, kept = 0;
@@ -415,7 +416,7 @@ static void put_series(struct buf *out, const struct visit *v, const struct page
     site_end(out, &page);
 }
 
-/* The briefs of a series come without successors, so its parts are asked for by number, too. */
+/* The answer about a series lacks the successors of its RFCs, so they are asked for by number, too. */
 enum di_err series_page(const struct visit *v, const struct page_source *from, struct buf *out)
 {
     const struct briefs_question series = {.series = v->request.query.series,

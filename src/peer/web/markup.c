@@ -1,8 +1,8 @@
-/* See markup.h. */
+/* Writes the links and <pre> tags that several pages share. Pure. */
 #include "markup.h"
 
-#define COLUMNS_MIN 36 /* fit every screen */
-#define COLUMNS_MAX 72 /* the type of a wider box gets no smaller; it scrolls */
+#define COLUMNS_MIN 36 /* a <pre> of this width fits every screen */
+#define COLUMNS_MAX 72 /* a wider <pre> scrolls, and its font gets no smaller */
 #define COLUMNS_STEP 6 /* style.css has a class for each step */
 
 /* The number alone decides, because a link from another RFC knows no more. */
@@ -26,13 +26,13 @@ void markup_begin_link(struct buf *out, uint32_t rfc, const char *section,
 
     html_put(out, "<a href=\"%u", rfc);
     markup_fragment(out, section);
-    /* A text that consists of links would outgrow the page with its tips. */
+    /* Stop adding tooltips in a large page: a text full of links would exceed the size limit. */
     if (tip != NULL && out->len < out->max / 4)
         html_put(out, "\" title=\"%s", tip);
     html_put(out, "\">");
 }
 
-/* What may have to scroll takes the focus, so that the keyboard can scroll it. */
+/* A wide <pre> can take the focus, so that the keyboard can scroll it. */
 void markup_begin_pre(struct buf *out, size_t columns, const char *classes)
 {
     const size_t rounded = (columns + COLUMNS_STEP - 1) / COLUMNS_STEP * COLUMNS_STEP;

@@ -13,7 +13,7 @@ void markup_fragment(struct buf *out, const char *number);
 /* Begins a link to a section of an RFC, or with "" to its top. The page must be in read/. */
 void markup_begin_link(struct buf *out, uint32_t rfc, const char *section,
                        const struct cited *cited);
-/* Begins a box whose longest line has so many columns. classes: "", or each with a blank before it. */
+/* Begins a <pre> whose longest line is `columns` wide. classes: "", or each with a blank before it. */
 void markup_begin_pre(struct buf *out, size_t columns, const char *classes);
 
 #endif

@@ -1,4 +1,4 @@
-/* See page_cache.h. */
+/* Keeps the last few pages of RFCs for a short time. Any thread. */
 #include "page_cache.h"
 
 void page_cache_init(struct page_cache *k)

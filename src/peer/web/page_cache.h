@@ -1,6 +1,7 @@
 /*
- * The pages of the RFCs that were read last, so that a class that opens one RFC costs one page. They
- * are kept for a few seconds only, because errata and citations may change. Any thread.
+ * Caches the last pages of RFCs, so that a page is written only once if many people open it
+ * together. Pages are kept for a few seconds only, because errata and citations may change. Any
+ * thread.
  */
 #ifndef P2PDI_WEB_PAGE_CACHE_H
 #define P2PDI_WEB_PAGE_CACHE_H
@@ -26,10 +27,10 @@ struct page_cache {
 
 void page_cache_init(struct page_cache *k);
 void page_cache_fini(struct page_cache *k);
-/* Takes a reference of its own, and drops the oldest page. */
+/* Caches the page with a new reference, and drops the oldest page. */
 void page_cache_put(struct page_cache *k, uint32_t rfc, const struct sha256 *text,
                     struct service_page *page);
-/* Returns a reference to the page that was made from that text, or NULL. */
+/* Returns a reference to the page made from the text with this digest, or NULL. */
 struct service_page *page_cache_get(struct page_cache *k, uint32_t rfc, const struct sha256 *text);
 void page_cache_clear(struct page_cache *k);
 

@@ -1,4 +1,4 @@
-/* The pages for people. Each is the `write` of a route (routes.h). */
+/* The HTML and text pages for browsers. Each is the `write` function of a route (routes.h). */
 #ifndef P2PDI_WEB_PAGES_H
 #define P2PDI_WEB_PAGES_H
 
@@ -9,7 +9,10 @@
 /* list_page.c */
 enum di_err front_page(const struct visit *v, const struct page_source *from, struct buf *out);
 enum di_err list_page(const struct visit *v, const struct page_source *from, struct buf *out);
-/* Lists the parts of the series that the query names. DI_NOT_FOUND: none is known, and out is as it was. */
+/*
+ * Lists the RFCs of the series entry that the query names, such as BCP 14. DI_NOT_FOUND: none is
+ * known, and out is unchanged.
+ */
 enum di_err series_page(const struct visit *v, const struct page_source *from, struct buf *out);
 /* Writes an RFC's status, a mark if it is obsolete or updated, and the year unless that is 0. */
 void put_tags(struct buf *out, enum rfc_status status, enum rfc_standing standing, unsigned year);
@@ -18,7 +21,7 @@ enum library_format held_format(struct library *library, uint32_t rfc);
 
 /* read_page.c */
 enum di_err read_page(const struct visit *v, const struct page_source *from, struct buf *out);
-/* The same page, but it waits until the sections have been compared with the later RFCs. */
+/* As read_page, but waits until the sections have been compared with the later RFCs. */
 enum di_err read_compared(const struct visit *v, const struct page_source *from, struct buf *out);
 enum di_err read_as_text(const struct visit *v, const struct page_source *from, struct buf *out);
 

@@ -1,4 +1,4 @@
-/* An RFC as a page, with what is known about it at the top; and as text. The threads of web.c. */
+/* Writes an RFC as an HTML page with its facts at the top, or as plain text. The threads of web.c. */
 #include "article.h"
 #include "markup.h"
 #include "pages.h"
@@ -95,7 +95,7 @@ static void put_errata(struct buf *out, const struct reading *r)
     html_put(out, are_in_text ? "</details></dd>\n" : "</dd>\n");
 }
 
-/* Returns whether the library has the RFC in any format. */
+/* Writes links to the RFC's formats. Returns whether the library has any of them. */
 static bool put_formats(struct buf *out, const struct reading *r)
 {
     static const char *const names[LIBRARY_FORMATS] = {[LIBRARY_TXT] = "Plain text",
@@ -119,14 +119,14 @@ static bool put_formats(struct buf *out, const struct reading *r)
     return is_here;
 }
 
-/* This line stays in sight. */
+/* Writes the bar with the RFC's status, which stays visible while the page scrolls. */
 static void put_standing(struct buf *out, const struct reading *r)
 {
     const struct number_set *current = &r->doc->info.lists[INFO_CURRENT];
     const struct number_set *updates = &r->doc->info.lists[INFO_UPDATED_BY];
     html_put(out, "<div class=\"standing\"><a class=\"top\" href=\"#main\">RFC %u</a> ",
              r->doc->info.card.rfc);
-    /* Here the tag "Updated" is a link. */
+    /* Keep put_tags from writing "Updated": that tag is written below, as a link. */
     put_tags(out, r->doc->info.card.status,
              is_obsolete(r) ? RFC_STANDING_OBSOLETE : RFC_STANDING_UNKNOWN, 0);
     if (is_obsolete(r) && current->count > 0) {
@@ -211,7 +211,7 @@ static void put_facts(struct buf *out, const struct reading *r)
     html_put(out, "</header>\n");
 }
 
-/* Until a text has a card, its first page and the catalog tell what they can. */
+/* If the RFC has no card yet, fills in its facts from the catalog and the text's first page. */
 static void complete_card(struct reading *r)
 {
     struct rfc_card *card = &r->doc->info.card;
@@ -254,7 +254,7 @@ static enum di_err put_page(struct buf *out, const struct reading *r)
     return err;
 }
 
-/* Only a visitor who asks for the comparison waits for it. */
+/* Gets errata and successor sections. Only `compares` waits for a comparison with later RFCs. */
 static enum di_err read_notes(struct reading *r, bool compares)
 {
     const bool has_later = r->doc->info.standing >= RFC_STANDING_UPDATED;
@@ -269,7 +269,7 @@ static enum di_err read_notes(struct reading *r, bool compares)
     return err;
 }
 
-/* If the text lacks the sentence, the hit is the top of its section, and has no words. */
+/* Finds the sentence to highlight. If it is missing, returns an empty hit at the section's top. */
 static struct rfc_phrase find_hit(const struct visit *v, const struct rfc_text *t)
 {
     struct rfc_section s = {.end = t->count};

@@ -1,4 +1,4 @@
-/* See remarks.h. */
+/* Writes errata, and links to the sections of later RFCs, as HTML. Pure. */
 #include "remarks.h"
 
 #include "markup.h"
@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define FILLED_MIN 48 /* bytes of a line of prose that goes on in the next one */
+#define FILLED_MIN 48 /* an inner line with fewer bytes shows that a quotation is no prose */
 
 /* ---- errata ---------------------------------------------------------------------------------- */
 
@@ -24,7 +24,7 @@ static struct slice trimmed(const char *text)
     return (struct slice){first, (size_t)(end - first)};
 }
 
-/* A quotation of plain sentences may flow on a phone. */
+/* Begins the <pre> of a quotation. Plain sentences get the class "prose", and rewrap on a phone. */
 static void begin_quote(struct buf *out, struct slice quote)
 {
     size_t width = 0;
@@ -42,7 +42,7 @@ static void begin_quote(struct buf *out, struct slice quote)
     markup_begin_pre(out, width, is_prose ? " prose" : "");
 }
 
-/* marks: as from rfc_changes_mark, or NULL. tag: the element around what they mark. */
+/* Writes a quotation, with its changes in the element `tag`. marks: from rfc_changes_mark, or NULL. */
 static void put_quote(struct buf *out, const char *caption, struct slice quote, const char *marks,
                       const char *tag)
 {

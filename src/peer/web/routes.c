@@ -1,4 +1,7 @@
-/* The pages: their paths and parameters, and what they say. Workers, and the threads of web.c. */
+/*
+ * Maps paths to pages, parses their parameters, and writes the JSON pages. Workers, and the threads
+ * of web.c.
+ */
 #include "routes.h"
 
 #include "markup.h"
@@ -113,7 +116,7 @@ static enum di_err write_notes(const struct visit *v, const struct page_source *
     return err;
 }
 
-/* Crawlers get the files in /rfc/. They are kept from the pages that take work. */
+/* Crawlers may get the files in /rfc/, but not the pages that are costly to write. */
 static enum di_err write_robots(const struct visit *v, const struct page_source *from,
                                 struct buf *out)
 {
@@ -134,7 +137,10 @@ static enum di_err write_read_hint(const struct visit *v, const struct page_sour
     return DI_OK;
 }
 
-/* Links to a series lead to a search for its name, which all versions of a peer answer. */
+/*
+ * Writes search results, or the page of a series if the query is only its name. Links to a series
+ * use such a search, since all versions of a peer answer it.
+ */
 static enum di_err write_results(const struct visit *v, const struct page_source *from,
                                  struct buf *out)
 {
@@ -233,7 +239,7 @@ static const char *read_parameter(struct slice name, struct slice value, struct 
     return NULL;
 }
 
-/* Leads from a search that names only a place to that place. */
+/* Redirects a search that names only an RFC or a section to that RFC's page. */
 static void lead_to_place(const struct search_query *q, struct wire_fault *fault)
 {
     char number[RFC_SECTION_SIZE];
@@ -249,7 +255,7 @@ static void lead_to_place(const struct search_query *q, struct wire_fault *fault
     buf_fini(&fragment);
 }
 
-/* Puts the name of the RFC before the words, as a user would. */
+/* Limits a search to one RFC by putting "RFC n" before the words, as a user would. */
 static bool search_within(uint32_t rfc, struct search_query *q)
 {
     char typed[2 * QUERY_BYTES_MAX];
@@ -266,7 +272,7 @@ bool route_find(struct slice path, struct slice query, struct visit *v, struct w
             v->route = &routes[i];
     if (v->route == NULL)
         return false;
-    if (v->route->write == front_page) /* it has always ignored a query */
+    if (v->route->write == front_page) /* the front page ignores a query */
         return true;
     while (query.p != NULL && fault->status == 0) {
         char decoded[VALUE_SIZE];

@@ -7,27 +7,32 @@
 #include "p2pdi/common/wire/message.h"
 
 enum route_need {
-    NEEDS_WORDS = 1,  /* the parameter q */
+    NEEDS_WORDS = 1,  /* the query must have the parameter q */
     NEEDS_INDEX = 2,  /* a peer without a full-text index has no such page */
-    NEEDS_TEXT = 4,   /* of its RFC */
-    NEEDS_OTHERS = 8, /* other peers are asked; for the page of one RFC only if that is not here */
+    NEEDS_TEXT = 4,   /* the page needs the text of its RFC */
+    NEEDS_OTHERS = 8, /* asks other peers, unless the page is about an RFC that is here */
     NEEDS_ORIGIN = 16,
-    NEEDS_LATER = 64, /* later RFCs, so other peers are asked even if its own is here */
-    NEEDS_ONLY_CARDS =
-        32 /* it says nothing of the full-text index, so it needs the cards of all texts */
+    NEEDS_LATER = 64, /* needs later RFCs, so asks other peers even if the RFC is here */
+    /* Needs the cards of all texts, since the page cannot say that the search index is incomplete. */
+    NEEDS_ONLY_CARDS = 32
 };
 
 struct route {
-    const char *before, *after; /* its path; a number stands between them unless after is NULL */
+    /* The path is before + RFC number + after, or only before if after is NULL. */
+    const char *before, *after;
     const char *type;
-    unsigned needs; /* a sum of enum route_need */
-    /* The threads of web.c. DI_NOT_FOUND is answered with 404, and with what it wrote, if any. */
+    unsigned needs; /* flags of enum route_need */
+    /*
+     * Writes the page, in a thread of web.c. DI_NOT_FOUND gives a 404; with NEEDS_TEXT, what was
+     * written is its body.
+     */
     enum di_err (*write)(const struct visit *v, const struct page_source *from, struct buf *out);
 };
 
 /*
- * Reads a request's path and query. Returns false if it is no page. Otherwise fault->status is 0, or
- * tells what is wrong; with 302 its text is where the visitor is led. Free v->rfcs in any case. Pure.
+ * Reads a request's path and query. Returns false if it is no page. Otherwise fault->status is 0,
+ * or tells what is wrong; with 302, fault->text is the target of the redirect. Free v->rfcs in any
+ * case. Pure.
  */
 bool route_find(struct slice path, struct slice query, struct visit *v, struct wire_fault *fault);
 /* Fills in v->origin from the fields Host, X-Forwarded-Proto and X-Forwarded-Prefix of a head. */

@@ -1,4 +1,4 @@
-/* The page with the results of a search, and the description for browsers. The threads of web.c. */
+/* Writes the page of search results, and the OpenSearch description. The threads of web.c. */
 #include "markup.h"
 #include "pages.h"
 

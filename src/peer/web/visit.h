@@ -1,4 +1,4 @@
-/* What a page is asked for with, and what it is written from. */
+/* The parsed request for a page, and the sources from which the page is written. */
 #ifndef P2PDI_WEB_VISIT_H
 #define P2PDI_WEB_VISIT_H
 
@@ -14,33 +14,34 @@ struct visit {
     uint32_t rfc; /* from the path */
     /* From the query: */
     struct search_request request;
-    struct number_set rfcs; /* owned */
-    bool is_of_peer;        /* it asks the others itself */
-    bool takes_proposals;   /* of other spellings */
-    uint32_t within;        /* the RFC on whose page the words were typed; 0: none */
+    struct number_set rfcs; /* the parameter rfcs; the visit owns the set */
+    bool is_of_peer;        /* the client is a peer, which asks the other peers itself */
+    bool takes_proposals;   /* the client wants spelling suggestions */
+    uint32_t within;        /* search only in this RFC; 0: in all */
     char section[RFC_ANCHOR_SIZE];
-    char hit[VISIT_HIT_SIZE]; /* how the sentence of a result begins; "": none */
-    struct rfc_place against; /* rfc 0: none */
-    uint32_t first, year;     /* of a list; 0: any */
-    uint32_t last;            /* of cards; 0: any */
+    char hit[VISIT_HIT_SIZE]; /* start of the sentence to highlight; "": none */
+    struct rfc_place against; /* the RFC or section to compare with; its rfc is 0 if not given */
+    uint32_t first, year;     /* a list's lowest RFC number, and its year; 0: any */
+    uint32_t last;            /* the highest RFC number for cards.json; 0: any */
     enum rfc_series series;
     uint32_t series_number;
-    uint32_t since;                                     /* the earliest year of a list; 0: any */
-    char title[RFC_TITLE_SIZE], author[RFC_TITLE_SIZE]; /* clean; of a list; "": any */
+    uint32_t since; /* the earliest year of a list; 0: any */
+    /* Filters of a list, after text_clean; "": any. */
+    char title[RFC_TITLE_SIZE], author[RFC_TITLE_SIZE];
     bool has_status;
     enum rfc_status status;
-    /* "http://host/prefix": where the visitor finds "/". Only for a route that needs it. */
+    /* The site's base URL as the browser sees it: "http://host/prefix". Only with NEEDS_ORIGIN. */
     char origin[ORIGIN_SIZE];
 };
 
 struct page_source {
     struct consult *consult;
-    struct rfc_cancel cancel; /* the peer ends, or the page is late */
+    struct rfc_cancel cancel; /* fires when the peer stops, or at the page's deadline */
     struct library *library;
     struct catalog *catalog;
-    bool has_second; /* the consult has texts that the library and the catalog do not know */
-    struct consult_rfc
-        *doc; /* the visit's RFC; it has the text if the route needs that, and somebody has it */
+    bool has_second; /* there is a second library, whose texts only `consult` knows */
+    /* The requested RFC. With NEEDS_TEXT it has the text, if this peer or another one holds it. */
+    struct consult_rfc *doc;
 };
 
 #endif

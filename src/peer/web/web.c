@@ -20,7 +20,7 @@
 
 #define QUEUE_MAX 16
 #define PAGE_MAX ((size_t)16 << 20)
-#define UNSENT_MAX ((uint64_t)64 << 20) /* of pages that slow clients still read */
+#define UNSENT_MAX ((uint64_t)64 << 20) /* bytes of pages that wait for slow clients */
 #define TRIM_US (2 * CLOCK_US_PER_S)    /* after so long without a request, memory is given back */
 
 /*
@@ -30,7 +30,8 @@
 #define ALLOWANCES 256
 #define ALLOWANCE_US (3 * CLOCK_US_PER_S)
 #define COST_US (20 * CLOCK_US_PER_MS)
-#define CHARGE_MAX_US (2 * CLOCK_US_PER_S) /* one slow answer does not shut its address out */
+/* Limit on the charge for one answer, so that a slow one does not lock out its client. */
+#define CHARGE_MAX_US (2 * CLOCK_US_PER_S)
 
 struct job {
     struct service *service;
@@ -61,7 +62,7 @@ struct web {
 
     struct lock lock; /* guards what follows */
     bool stop;
-    int64_t full_us[ALLOWANCES]; /* when each is whole again */
+    int64_t full_us[ALLOWANCES]; /* when each allowance is full again */
 };
 
 static int64_t *allowance_locked(struct web *w, const struct addr *remote, int64_t now_us)
@@ -109,7 +110,7 @@ static void answer(struct lane *l, const struct job *job)
     int64_t time_us = timeout_of(l->writer.asks_others ? WAIT_CALL : WAIT_PAGE);
     buf_init(&made.page, PAGE_MAX);
     enum di_err err = writer_write(&l->writer, &job->visit, job->asked_us + time_us, &made);
-    /* Only the pages of a text say themselves what is missing. */
+    /* Only the pages that show a text write their own body for a 404. */
     if ((err == DI_OK ||
          (err == DI_NOT_FOUND && (route->needs & NEEDS_TEXT) && made.page.len > 0)) &&
         (page = service_page_new(&made.page, &l->web->unsent_bytes)) == NULL)
@@ -178,14 +179,14 @@ static struct job *new_job(const struct service_request *q, struct visit *v)
                         .asked_us = q->now_us};
     memcpy(job->message, q->message.p, q->message.n);
     if (wire_request_parse(job->message, q->message.n, &job->wire, &fault) != 0)
-        assert(false); /* it was parsed before */
+        assert(false); /* the same bytes were parsed before */
     job->wire.accept = q->wire->accept;
     if (v->route->needs & NEEDS_ORIGIN)
         route_read_origin(q->message, &job->visit);
     return job;
 }
 
-/* Parks the connection, or says in fault why not. Takes v->rfcs. */
+/* Queues the request and parks its connection, or says in fault why not. Takes v->rfcs. */
 static void queue_job(struct lane *l, struct service_request *q, struct visit *v,
                       struct wire_fault *fault)
 {
@@ -212,7 +213,7 @@ static void queue_job(struct lane *l, struct service_request *q, struct visit *v
         free_job(job);
 }
 
-/* Takes v->rfcs. */
+/* Sends a cached page, or queues the request. Takes v->rfcs. */
 static void serve_visit(struct web *w, struct service_request *q, struct visit *v,
                         struct wire_fault *fault)
 {
@@ -242,7 +243,8 @@ bool web_serve(struct web *w, struct service_request *q)
     bool is_page = route_find(q->wire->target, q->wire->query, &v, &fault) &&
                    (w->with.indexer != NULL || (v.route->needs & NEEDS_ONLY_CARDS) ||
                     !((v.route->needs & NEEDS_INDEX) || v.rfcs.count > 0));
-    if (is_page && net_conn_is_tunnel(q->conn)) { /* only the questions of other peers */
+    /* A tunnel serves only the JSON pages, for other peers. */
+    if (is_page && net_conn_is_tunnel(q->conn)) {
         is_page = strcmp(v.route->type, "application/json") == 0;
         v.is_of_peer = true;
     }

@@ -1,4 +1,4 @@
-/* See writer.h. The threads of web.c. */
+/* Gathers what a page needs, and calls its route's write function. The threads of web.c. */
 #include "writer.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -9,8 +9,11 @@
 
 #include <stdlib.h>
 
-#define FEW_TEXTS 1000 /* their first pages are read in a moment */
-/* A look at the others is repeated after 40 times as long as it took, within these limits. */
+#define FEW_TEXTS 1000 /* a page may list a library of this size itself: that takes only a moment */
+/*
+ * After asking the other peers what they hold, the writer waits LOOK_SHARE times as long as that
+ * took before it asks again, within these limits.
+ */
 #define LOOK_SHARE 40
 #define LOOK_MIN_US (2 * CLOCK_US_PER_S)
 #define LOOK_MAX_US (30 * CLOCK_US_PER_S)
@@ -64,7 +67,7 @@ static bool walk_search_peers(void *arg, const struct consult_walk *walk)
            w->with->walk_search_peers(w->with->arg, walk->visit, walk->arg);
 }
 
-/* The catalog knows the holders. */
+/* Lists the holders of an RFC from the catalog. The caller frees *rows. */
 static enum di_err list_offers(void *arg, uint32_t rfc, struct wire_index_row **rows, size_t *count)
 {
     const struct writer *w = arg;
@@ -88,7 +91,8 @@ static enum di_err list_offers(void *arg, uint32_t rfc, struct wire_index_row **
 static enum di_err read_own(const struct page_source *from, uint32_t rfc, struct rfc_text **text,
                             struct written *out)
 {
-    bool is_scanned = catalog_is_scanned(from->catalog); /* before the look */
+    /* Read this before library_get: the scan may end in between. */
+    bool is_scanned = catalog_is_scanned(from->catalog);
     const struct library_doc *doc = library_get(from->library, rfc, LIBRARY_TXT);
     struct library_file *file = NULL;
     const void *bytes = NULL;
@@ -120,7 +124,10 @@ static enum di_err find_text(const struct page_source *from, struct written *out
 
 /* ---- the page -------------------------------------------------------------------------------- */
 
-/* The indexer lists the texts. A small library need not wait for that. */
+/*
+ * Should this page look for new texts itself? Usually the indexer does that, but a small library
+ * need not wait for it.
+ */
 static bool lists_texts(const struct writer *w, const struct visit *v)
 {
     const bool is_listed = w->with->indexer != NULL && !indexer_is_behind(w->with->indexer);
@@ -139,7 +146,7 @@ static enum di_err begin_page(struct writer *w, const struct visit *v, struct co
                                  .may_index = w->with->indexer != NULL,
                                  .indexer = w->with->indexer,
                                  .skips_listing = !lists_texts(w, v),
-                                 /* Other peers do not ask for cards again, so these must be new. */
+                                 /* Peers ask for cards only once, so old ones will not do. */
                                  .takes_earlier = !(v->route->needs & NEEDS_ONLY_CARDS),
                                  .trace = env->cfg.trace != NULL ? trace : NULL,
                                  .trace_arg = &env->sink,
@@ -154,7 +161,8 @@ static enum di_err begin_page(struct writer *w, const struct visit *v, struct co
         cfg.walk_peers = walk_peers;
         cfg.walk_search_peers = walk_search_peers;
         cfg.may_borrow = true;
-        cfg.may_keep_signed = env->cfg.only_downloads; /* other peers get them into their library */
+        /* A peer that shares gets the signed companions into its library instead. */
+        cfg.may_keep_signed = env->cfg.only_downloads;
     }
     return consult_new(&cfg, out);
 }

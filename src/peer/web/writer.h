@@ -8,23 +8,23 @@
 
 #include <stdatomic.h>
 
-/* One thread uses it. All but the first two members begin as zero. */
+/* The state of one thread that writes pages. All but the first two members begin as zero. */
 struct writer {
     const struct web_parts *with;
     bool asks_others;
-    int64_t deadline_us;   /* of the page under way */
-    int64_t next_look_us;  /* until then the catalog is taken as it is */
-    bool others_have_more; /* for the page under way */
+    int64_t deadline_us;   /* deadline of the current page */
+    int64_t next_look_us;  /* when to ask the other peers again what they hold */
+    bool others_have_more; /* other peers hold RFCs that this one lacks; set for each page */
     _Atomic(bool) stop;    /* any thread: ends this page and all later ones with DI_CANCELLED */
 };
 
 struct written {
     struct buf page;
-    bool is_of_own_text; /* then this is the text's digest */
+    bool is_of_own_text; /* the page shows a text of our library, whose digest is `text` */
     struct sha256 text;
 };
 
-/* Appends to out->page. DI_BUSY: the library is not ready for it. DI_CANCELLED: it took too long. */
+/* Appends the page to out->page. DI_BUSY: the library is not ready. DI_CANCELLED: it took too long. */
 enum di_err writer_write(struct writer *w, const struct visit *v, int64_t deadline_us,
                          struct written *out) DI_MUST_CHECK;
 
