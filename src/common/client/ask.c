@@ -1,4 +1,4 @@
-/* Single requests without a running peer. The calling threads. */
+/* Sends single requests without a running peer. Run by the calling threads. */
 #include "p2pdi/common/client/ask.h"
 
 #include "p2pdi/common/base/sha256.h"
@@ -89,7 +89,7 @@ void asker_cancel(struct asker *a)
     net_waker_wake(a->waker);
 }
 
-/* Every answer but 200, 204 and, to a question for news, 304 is an error. */
+/* Sends a request. Every status is an error, except 200, 204, and 304 to a request with Since. */
 static enum di_err ask(struct asker *a, const struct addr *to, struct wire_request *request,
                        int64_t deadline_us, struct reply *reply)
 {
@@ -107,14 +107,14 @@ static enum di_err ask(struct asker *a, const struct addr *to, struct wire_reque
     err = status == 302                                      ? DI_BUSY
           : status == 404 && request->method == WIRE_GET_RFC ? DI_NOT_FOUND
                                                              : reply_fault(reply);
-    /* By a 405 to PQUERY, callers tell a peer from a server. */
+    /* No warning for a 405 to PQUERY: callers provoke it to tell a peer from a server. */
     if (err == DI_PROTOCOL && (status != 405 || request->method != WIRE_PQUERY))
         err = reply_unexpected(reply, to, request->method == WIRE_PQUERY ? "PQUERY" : "GET");
     reply_fini(reply);
     return err;
 }
 
-/* Asks for a whole list, if it differs from the one that was seen. seen: NULL: any. */
+/* Gets a whole list, unless it still has the version in `seen`. With seen NULL, always gets it. */
 static enum di_err ask_list(struct asker *a, const struct addr *to, struct wire_request *request,
                             struct asker_seen *seen, int64_t deadline_us, struct reply *reply)
 {
@@ -124,7 +124,7 @@ static enum di_err ask_list(struct asker *a, const struct addr *to, struct wire_
     }
     request->keep_alive = seen != NULL && seen->kept != NULL;
     enum di_err err = ask(a, to, request, deadline_us, reply);
-    if (err == DI_OK && reply->head.delta) { /* there are news */
+    if (err == DI_OK && reply->head.delta) { /* only the changes came, so ask for the whole list */
         reply_fini(reply);
         request->since = (struct slice){0};
         request->wait_s = 0;
@@ -203,7 +203,7 @@ enum di_err asker_index(struct asker *a, const struct addr *peer, int64_t deadli
     return asker_index_again(a, peer, NULL, deadline_us, visit, arg);
 }
 
-/* A peer with more documents than the limit answers 416, and sends the field all the same. */
+/* Asks for an index of one row. A peer with more documents answers 416, but still sends the field. */
 enum di_err asker_companions_field(struct asker *a, const struct addr *peer, int64_t deadline_us,
                                    struct buf *out)
 {
@@ -278,7 +278,7 @@ enum di_err asker_companion(struct asker *a, const struct addr *peer, const char
     return err;
 }
 
-/* Returns the status of a whole answer, and leaves only its body in b. 0: it is no answer of HTTP. */
+/* Removes the head from the whole HTTP answer in b, and returns the status. 0: b has no HTTP answer. */
 static uint32_t take_http_head(struct buf *b)
 {
     static const struct slice version = {"HTTP/1.1 ", 9};

@@ -1,4 +1,7 @@
-/* The threads "ask N". The caller's thread asks too, unless it has something else to do. */
+/*
+ * Asks several machines in parallel, in the threads "ask N". The caller's thread asks too, unless
+ * it has to run `meanwhile` or `cancel`.
+ */
 #include "p2pdi/common/client/at_once.h"
 
 #include "p2pdi/common/base/clock.h"

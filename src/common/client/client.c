@@ -16,12 +16,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Decoding makes no list longer than this: half of a row is its digest, which does not compress. */
+/*
+ * Decoding grows a list by at most this factor: half of a row is its digest, which does not
+ * compress.
+ */
 #define DECODED_RATIO_MAX 100
 #define ROW_BYTES 256 /* few rows of an index are longer */
 #define DECODED_MIN ((size_t)64 << 10)
 
-/* After so long, and that often, a list is reported that is still coming. */
+/* When the progress of a slow list is first reported, and how often after that. */
 #define TELL_FIRST_US (2 * CLOCK_US_PER_S)
 #define TELL_EVERY_US (5 * CLOCK_US_PER_S)
 
@@ -34,11 +37,11 @@ static _Atomic(size_t) long_bytes;
  */
 struct client {
     struct sink *sink;
-    struct net_stream *stream; /* NULL: link stands for it */
+    struct net_stream *stream; /* NULL: the remote program is the original's, and `link` is used */
     struct original_link link;
     struct addr remote;
     size_t cap, start, end;
-    size_t head_len; /* of the last head, which stays in front until the next call */
+    size_t head_len; /* the last head stays in the buffer at `start` until the next call */
     bool has_answered;
     char data[];
 };
@@ -68,7 +71,7 @@ static enum di_err open_measured(struct sink *sink, struct rtt *d, const struct 
         return DI_OK;
     }
     enum di_err err;
-    do { /* net pauses between the attempts */
+    do { /* net_stream_open_measured pauses between the attempts */
         err =
             net_stream_open_measured(to, accept_by_us(sink, to), deadline_us, waker, d, &c->stream);
         if (err == DI_NO_TUNNEL && sink->close_idle_tunnels != NULL)
@@ -189,7 +192,10 @@ static void drop_head(struct client *c)
     c->head_len = 0;
 }
 
-/* Traces and explains the unread bytes, which are no head. frame: NULL if their end did not come. */
+/*
+ * Traces unread bytes that are no valid head, and warns the user. frame is NULL if the head is
+ * incomplete.
+ */
 static enum di_err refuse_head(struct client *c, const struct wire_frame *frame)
 {
     const struct slice bytes = {c->data + c->start, c->end - c->start};
@@ -197,7 +203,7 @@ static enum di_err refuse_head(struct client *c, const struct wire_frame *frame)
     service_trace_broken(&c->sink->tracer, &c->remote, bytes);
     if (frame == NULL)
         return explain_answer(&c->remote, "the head does not end in an empty line (CRLF CRLF)");
-    if (frame->head_len > 0) /* the text names a field */
+    if (frame->head_len > 0) /* the fault names a header field, so it needs no line number */
         return explain_answer(&c->remote, "%s", frame->fault.text);
     for (size_t i = 0; i + 1 < frame->scanned; i++)
         if (bytes.p[i] == '\n')
@@ -324,7 +330,10 @@ enum di_err client_read_relayed(struct client *c, const struct wire_response *he
     return c->sink->get_relayed(c->sink->relay, &body, out);
 }
 
-/* Receives the body into a buffer of its own. The head stays in the client's: slices point to it. */
+/*
+ * Receives the body into r->body. The head stays in the client's buffer, because slices point into
+ * it.
+ */
 static enum di_err receive_body(struct reply *r, int64_t deadline_us)
 {
     struct client *c = r->client;
@@ -365,7 +374,7 @@ static enum di_err receive_body(struct reply *r, int64_t deadline_us)
     return buf_status(body);
 }
 
-/* Screens show how far the lists are that come. */
+/* Receives the body, and counts it in the sink meanwhile, so that screens can show the progress. */
 static enum di_err read_body(struct reply *r, int64_t deadline_us)
 {
     struct sink *s = r->client->sink;
@@ -401,8 +410,8 @@ enum di_err reply_decode(struct reply *r, size_t max)
     if (says != UINT64_MAX && says > max)
         return DI_LONG_INDEX;
     buf_init(&text, len < max ? len : max);
-    (void)buf_reserve(&text,
-                      text.max); /* at once, because a buffer that grows needs twice the memory */
+    /* Reserve all at once, because a buffer that grows needs twice the memory. */
+    (void)buf_reserve(&text, text.max);
     enum di_err err = coding_decode(buf_bytes(&r->body), r->body.len, &text);
     buf_fini(&r->body);
     r->body = text;

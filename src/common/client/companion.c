@@ -1,10 +1,10 @@
-/* GET Companion on an open connection. The calling thread. */
+/* Sends GET Companion on an open connection, and checks the file. Run by the calling thread. */
 #include "p2pdi/common/client/client.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/coding.h"
 
-#define STEP_BYTES 1024 /* between two looks at the clock */
+#define STEP_BYTES 1024 /* bytes read between two checks of the deadline */
 
 static enum di_err decode(struct buf *body)
 {

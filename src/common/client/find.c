@@ -1,4 +1,4 @@
-/* The thread that wants to know a server asks, and waits for the answers. */
+/* Finds registration servers by multicast. The calling thread waits for the answers. */
 #include "p2pdi/common/client/find.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -27,7 +27,10 @@ static void add(struct found *f, const struct addr *a)
         f->at[f->count++] = *a;
 }
 
-/* Has that server our key, if we have one? Anybody can answer, and older servers answer everybody. */
+/*
+ * Does the server have our key, if we use one? Any machine can answer a multicast, and older
+ * servers answer every client.
+ */
 static bool is_member(const struct addr *server, struct net_waker *cancel)
 {
     struct net_stream *s = NULL;
@@ -42,7 +45,10 @@ static bool is_member(const struct addr *server, struct net_waker *cancel)
     return err == DI_OK;
 }
 
-/* Adds the servers that answer in time. An answer leads to the address it came from, nowhere else. */
+/*
+ * Adds the servers that answer in time. The host is the answer's sender, so no answer can name
+ * another machine.
+ */
 static enum di_err collect(struct net_multicast *g, struct net_waker *cancel, uint64_t first,
                            struct found *out)
 {
@@ -101,6 +107,6 @@ enum di_err find_by_name(const char *host, uint16_t port, struct addr *out, size
 {
     if (strcmp(host, FIND_ANY) != 0)
         return net_resolve(host, port, out, max, count);
-    *count = find_servers(NULL, out, 1); /* others are other servers */
+    *count = find_servers(NULL, out, 1); /* the caller wants the addresses of one server only */
     return *count > 0 ? DI_OK : DI_NOT_FOUND;
 }

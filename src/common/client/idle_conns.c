@@ -1,4 +1,4 @@
-/* Spare connections. Any thread that holds the owner's lock. */
+/* Keeps idle connections for reuse. Any thread that holds the owner's lock. */
 #include "p2pdi/common/client/idle_conns.h"
 
 #include <string.h>

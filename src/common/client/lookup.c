@@ -4,9 +4,12 @@
 #include <string.h>
 
 #define AT_ONCE 64     /* requests that go out together */
-#define HEAD_BYTES 256 /* an answer has about so many besides the document's */
+#define HEAD_BYTES 256 /* the approximate size of an answer's head */
 
-/* Without Port, so that the holder does not take it for a download, and names no other holder. */
+/*
+ * Sends the next requests. They have no field Port, so the holder does not take them for downloads,
+ * and does not redirect them.
+ */
 static enum di_err ask(struct client *c, const struct lookup *l, size_t from, int64_t deadline_us)
 {
     char host[ADDR_HOST_SIZE];

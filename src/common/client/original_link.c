@@ -13,20 +13,23 @@
 #include <time.h>
 
 #define PICKLE_MAX ((size_t)4 << 20)
-#define PICKLE_READ_MAX (16 * PICKLE_MAX) /* in all tries to find its end */
-#define DOCUMENT_MAX ((size_t)16 << 20)   /* it is kept in memory; the original has RFCs as text */
+#define PICKLE_READ_MAX (16 * PICKLE_MAX) /* bytes parsed in all tries to find a pickle's end */
+/* A document is kept in memory; the original has RFCs only as text. */
+#define DOCUMENT_MAX ((size_t)16 << 20)
 #define ANSWER_MAX (DOCUMENT_MAX + WIRE_HEAD_MAX)
 #define RECV_BYTES ((size_t)64 << 10)
-#define UNSENT UINT64_MAX    /* as the length of a document that its peer does not send */
-#define TOO_LARGE UINT32_MAX /* as the length of one over DOCUMENT_MAX: no peer asks for so much */
-#define SELF 1               /* what an RS without peer ids calls this peer */
-#define READING_US (60 * CLOCK_US_PER_S)  /* documents that are new in an index */
-#define REPEAT_US (100 * CLOCK_US_PER_MS) /* so that the RS reads two messages, not one */
-#define RECORD_BYTES 128 /* one more peer makes the RS's pickle no longer than that */
+#define UNSENT UINT64_MAX /* a size_bytes that marks a document which its peer does not send */
+/* A size_bytes that marks a document over DOCUMENT_MAX; no peer requests one so large. */
+#define TOO_LARGE UINT32_MAX
+#define SELF 1 /* the id that this peer gets at the original's RS, which has no peer ids */
+#define READING_US (60 * CLOCK_US_PER_S) /* time for downloading an index's new documents */
+/* The pause before a request is repeated, so that the RS reads two messages, not one. */
+#define REPEAT_US (100 * CLOCK_US_PER_MS)
+#define RECORD_BYTES 128 /* the most that one more peer adds to the RS's pickle */
 
 /* ---- one-line messages ----------------------------------------------------------------------- */
 
-/* How long to wait for the next bytes. */
+/* Returns the deadline for the next bytes. */
 static int64_t soon_us(const struct original_link *l)
 {
     int64_t soon_us = clock_mono_us() + timeout_of(WAIT_CALL);
@@ -34,8 +37,8 @@ static int64_t soon_us(const struct original_link *l)
 }
 
 /*
- * The RS drops the first message of a connection unless it is REGISTER. These it answers when they
- * come again. A REGISTER before them would leave a record that it never removes.
+ * Must this request be sent twice? The original's RS drops the first message of a connection unless
+ * it is REGISTER. Sending a REGISTER first would leave a record that the RS never removes.
  */
 static bool is_repeated(enum wire_method m)
 {
@@ -51,7 +54,7 @@ static enum di_err say(const struct original_link *l, struct net_stream *s, stru
     buf_init(&out, WIRE_HEAD_MAX);
     wire_line_format(&out, &q);
     if (is_repeated(q.method))
-        buf_append_char(&out, '\n'); /* an RS of ours tells the copies apart by it */
+        buf_append_char(&out, '\n'); /* p2pdi's RS needs it to separate the repeated requests */
     enum di_err err = buf_status(&out);
     if (err == DI_OK) {
         sink_trace(l->sink, false, &l->to, buf_bytes(&out), out.len, NULL, 0);
@@ -61,7 +64,7 @@ static enum di_err say(const struct original_link *l, struct net_stream *s, stru
     return err;
 }
 
-/* Appends what comes next. */
+/* Receives the next bytes, and appends them to `in`. */
 static enum di_err hear(struct original_link *l, struct net_stream *s, struct buf *in,
                         int64_t wait_us)
 {
@@ -77,14 +80,14 @@ static enum di_err hear(struct original_link *l, struct net_stream *s, struct bu
     return err;
 }
 
-/* Receives a whole pickle. It may have begun to come. */
+/* Receives a whole pickle. `in` may hold its beginning already. */
 static enum di_err hear_pickle(struct original_link *l, struct net_stream *s, struct buf *in)
 {
     enum wire_verdict verdict = WIRE_MORE;
     enum di_err err = DI_OK;
     size_t read = 0;
     while (err == DI_OK && verdict == WIRE_MORE && read <= PICKLE_READ_MAX) {
-        /* Only the last byte can end it, and the server sends nothing behind it. */
+        /* A pickle ends with a dot, and the server sends nothing after it. */
         if (in->len > 0 && buf_bytes(in)[in->len - 1] == '.') {
             read += in->len;
             verdict = wire_pickle_read(buf_slice(in), NULL, NULL);
@@ -102,7 +105,10 @@ static void begin(struct original_link *l, int status)
     wire_head_begin(&l->given, WIRE_FRAMED, status);
 }
 
-/* Traces the answer in this form, since a pickle is hard to read and has cookies in it. */
+/*
+ * Ends the framed answer, and traces it. The pickle is not traced: it is hard to read, and contains
+ * cookies.
+ */
 static void end(struct original_link *l, struct slice body, bool is_shown)
 {
     wire_head_field_u64(&l->given, "Content-Length", body.n);
@@ -118,12 +124,15 @@ struct peer_rows {
     const struct wire_request *request;
     struct buf text;
     size_t count;
-    uint64_t key; /* under which the list has the peer */
+    uint64_t key; /* the key of `peer` in the pickled list, which is its cookie */
     struct wire_peer_row peer;
-    struct wire_peer_row own; /* has the request's cookie; port 0: no record has */
+    struct wire_peer_row own; /* the record with the request's cookie; port 0: there is none */
 };
 
-/* Leaves out the peer that asks, whose cookie is the key, and those that cannot be contacted. */
+/*
+ * Writes the row of the peer that was just read, unless it is the asking peer or cannot be
+ * contacted.
+ */
 static void end_peer(struct peer_rows *rows)
 {
     const struct wire_request *q = rows->request;
@@ -147,7 +156,10 @@ static void add_peer_value(void *arg, uint64_t key, struct slice name, struct sl
     if (p->peer == 0 || key != rows->key) {
         end_peer(rows);
         rows->key = key;
-        /* That RS has no peer ids, but keeps the order of its list. */
+        /*
+         * The original's RS has no peer ids. Its list keeps its order, so the position serves as
+         * the id.
+         */
         *p = (struct wire_peer_row){.peer = (p->peer != 0 ? p->peer : SELF) + 1,
                                     .version = WIRE_LINE_VERSION};
     }
@@ -166,7 +178,7 @@ static void add_peer_value(void *arg, uint64_t key, struct slice name, struct sl
     } else if (slice_equal(name, SLICE("Connected_count"))) {
         p->registrations = (uint32_t)n;
     } else if (slice_equal(name, SLICE("Recently_active"))) {
-        /* As ctime() writes it; in which time zone, it does not say. */
+        /* The format is that of ctime(), which names no time zone. */
         (void)text_clean(text, sizeof(text), value);
         if (strptime(text, "%a %b %d %H:%M:%S %Y", &tm) != NULL)
             p->last_registered_s = timegm(&tm);
@@ -175,9 +187,9 @@ static void add_peer_value(void *arg, uint64_t key, struct slice name, struct sl
 
 /* What the RS answers. */
 struct rs_answer {
-    uint64_t cookie;  /* to REGISTER */
-    struct addr host; /* to others: the address from which it was asked */
-    struct buf rest;  /* to PQUERY: the pickle */
+    uint64_t cookie;  /* from the answer to REGISTER */
+    struct addr host; /* from the answer to PQUERY: this machine's address as the RS sees it */
+    struct buf rest;  /* from the answer to PQUERY: the pickle */
 };
 
 /* Sends one request, and reads its answer. DI_ACCESS: the RS refuses it. */
@@ -224,7 +236,8 @@ static enum di_err call_rs(struct original_link *l, struct wire_request q, enum 
     enum di_err err = net_stream_open(&l->to, soon_us(l), l->waker, &s);
     const int64_t rtt_us = clock_mono_us() - begun_us;
     q.method = WIRE_REGISTER;
-    if (err == DI_OK && method == WIRE_KEEP_ALIVE) /* it renews the record of this REGISTER */
+    /* KEEP-ALIVE renews the record of a REGISTER on the same connection. */
+    if (err == DI_OK && method == WIRE_KEEP_ALIVE)
         err = talk(l, s, &q, rtt_us, a);
     q.method = method;
     if (err == DI_OK)
@@ -234,8 +247,9 @@ static enum di_err call_rs(struct original_link *l, struct wire_request q, enum 
 }
 
 /*
- * Reads the list, and checks by it that the request does no harm. DI_ACCESS: the cookie is not this
- * peer's. The RS has only 101 cookies, gives them out again, and never changes a record's address.
+ * Parses the list of peers, and checks that the request would not harm other peers' records.
+ * DI_ACCESS: the cookie is not this peer's. The RS has only 101 cookies, gives them out again, and
+ * never changes a record's address.
  */
 static enum di_err check_by_list(struct peer_rows *rows, const struct rs_answer *a)
 {
@@ -244,7 +258,8 @@ static enum di_err check_by_list(struct peer_rows *rows, const struct rs_answer 
     wire_peer_header_format(&rows->text);
     (void)wire_pickle_read(buf_slice(&a->rest), add_peer_value, rows);
     end_peer(rows);
-    if (wire_pickle_is_ours(buf_slice(&a->rest))) /* it has no cookies in it, and checks them */
+    /* p2pdi's RS lists no cookies, and checks them itself. */
+    if (wire_pickle_is_ours(buf_slice(&a->rest)))
         return DI_OK;
     if (q->has_cookie)
         return rows->own.addr.port == q->port && addr_same_host(&rows->own.addr, &a->host)
@@ -302,7 +317,10 @@ static enum di_err ask_index(struct original_link *l, struct net_stream **s, str
     return err == DI_OK ? hear_pickle(l, *s, pickle) : err;
 }
 
-/* The peer has answered on this connection, and is silent about that document alone. */
+/*
+ * Warns of a document that the peer does not send although it has sent its index, and marks it as
+ * UNSENT.
+ */
 static enum di_err give_up(struct original_link *l, uint32_t rfc)
 {
     char name[ADDR_TEXT_SIZE];
@@ -316,8 +334,9 @@ static enum di_err give_up(struct original_link *l, uint32_t rfc)
 }
 
 /*
- * Reads a document. Its peer expects the question for the index before. DI_NOT_FOUND: it does not
- * have the document, or cannot send it. DI_LIMIT: it is too large; *facts says so, too.
+ * Downloads a document. The original's peer expects a request for its index first. DI_NOT_FOUND:
+ * the peer lacks the document, or cannot send it. DI_LIMIT: the document is too large, and *facts
+ * has TOO_LARGE.
  */
 static enum di_err read_document(struct original_link *l, uint32_t rfc, struct buf *text,
                                  struct rfc_facts *facts)
@@ -354,7 +373,7 @@ static enum di_err read_document(struct original_link *l, uint32_t rfc, struct b
 
 struct index_rows {
     struct original_link *link;
-    uint32_t last; /* number: its other rows are other holders', whom the peer has heard of */
+    uint32_t last; /* the last RFC number; further rows with that number name other holders */
     struct buf text;
     enum di_err err;
 };
@@ -370,7 +389,7 @@ static void add_document(void *arg, uint64_t number, struct slice name, struct s
     rows->last = rfc.rfc;
     if (!originals_facts(l->all, &l->to, rfc.rfc, &rfc.facts)) {
         struct buf text;
-        /* What is not known by then comes with the next index. */
+        /* The time for downloads is over. The remaining documents come with the next index. */
         if (clock_mono_us() >= l->until_us - READING_US)
             return;
         enum di_err err = read_document(l, rfc.rfc, &text, &rfc.facts);
@@ -412,7 +431,7 @@ static enum di_err list_documents(struct original_link *l, const struct wire_req
     return rows.err;
 }
 
-/* *ours: the connection, if the peer is one of ours. */
+/* Answers GET RFC-Index. If the peer turns out to be p2pdi, *ours gets the connection instead. */
 static enum di_err get_index(struct original_link *l, const struct wire_request *q,
                              struct net_stream **ours)
 {
@@ -492,7 +511,7 @@ static enum di_err answer_next(struct original_link *l, int64_t deadline_us,
     else if (q.method != WIRE_PROBE)
         err = ask_rs(l, &q);
     if (err == DI_OK && *stream != NULL) {
-        /* The server turned out to be one of ours: it gets all that was asked as it is. */
+        /* The server has turned out to be p2pdi, so it gets the framed requests unchanged. */
         sink_trace(l->sink, false, &l->to, head, l->asked.len, NULL, 0);
         return net_stream_send(*stream, head, l->asked.len, soon_us(l));
     }

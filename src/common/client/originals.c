@@ -1,4 +1,7 @@
-/* Which servers speak only the one-line form, and what is known of their documents. Any thread. */
+/*
+ * Records which servers speak only the one-line form, and the lengths and digests of their
+ * documents. Any thread.
+ */
 #include "p2pdi/common/client/originals.h"
 
 #include "p2pdi/common/base/array.h"
@@ -6,7 +9,7 @@
 
 #include <stdlib.h>
 
-#define SERVERS_MAX 1024 /* others are taken for ours: an RS may name any number */
+#define SERVERS_MAX 1024 /* further servers are treated as p2pdi; an RS may list any number */
 
 struct document {
     uint32_t rfc;
@@ -16,7 +19,7 @@ struct document {
 struct server {
     struct addr addr;
     bool is_original; /* as the RS or the user says */
-    bool is_ours;     /* as its answer says */
+    bool is_ours;     /* the server has answered like p2pdi */
     struct document *documents;
     size_t count, cap;
 };

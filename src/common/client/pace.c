@@ -1,4 +1,4 @@
-/* How slowly an answer may come. Any thread. */
+/* Extends the deadline of an answer as long as its bytes keep arriving. Any thread. */
 #include "p2pdi/common/client/pace.h"
 #include "p2pdi/common/base/timeout.h"
 

@@ -19,14 +19,14 @@
 struct warnings {
     struct addr addr;
     size_t count;
-    uint32_t reasons[WRONG_ANSWER_LINES_MAX]; /* by hash_reason */
+    uint32_t reasons[WRONG_ANSWER_LINES_MAX]; /* hashes of the reasons that were logged */
 };
 
 static struct lock told_lock = LOCK_INITIALIZER;
 static struct warnings told[ADDRESSES_MAX];
 static size_t told_count;
 
-/* Leaves out the digits, or the same mistake would get a line for each RFC. */
+/* Hashes a reason without its digits. Otherwise the same mistake would be logged for each RFC. */
 static uint32_t hash_reason(const char reason[REASON_SIZE])
 {
     char words[REASON_SIZE] = "";

@@ -1,6 +1,6 @@
 /*
- * Single requests without a running peer: for commands that only look. The calling thread waits, until the deadline
- * at most.
+ * Sends single requests without a running peer, for commands that only read. The calling thread
+ * waits for the answer, at most until the deadline.
  */
 #ifndef P2PDI_CLIENT_ASK_H
 #define P2PDI_CLIENT_ASK_H
@@ -23,20 +23,26 @@ struct lookup;
 /* trace: as in struct peer_config; may be NULL. Several threads may use one asker. */
 enum di_err asker_new(peer_trace_fn *trace, void *trace_arg, struct asker **out) DI_MUST_CHECK;
 void asker_free(struct asker *a);
-/* The registration servers that it will ask are the original's, and speak only its one-line form. */
+/*
+ * Tells the asker that its registration servers are the original's, which speak only the one-line
+ * form.
+ */
 void asker_set_classic(struct asker *a, bool on);
-/* A server with more peers is asked only for a sample of so many. 0: for all. */
+/* Limits PQUERY: a server with more peers sends a sample of `limit` of them. 0: no limit. */
 void asker_limit_peers(struct asker *a, uint64_t limit);
-/* Notes which form that peer speaks. asker_peers does so for the rows that it receives itself. */
+/* Notes whether the peer speaks the framed or the one-line form. asker_peers does that by itself. */
 void asker_note_peer(struct asker *a, const struct wire_peer_row *row);
 /*
- * Notes all these peers, and keeps the pointer. One that its server has not reached gets little time
- * to accept a connection. Call it before the first request.
+ * Calls asker_note_peer for each row, and keeps the pointer. A peer that its registration server
+ * has not reached gets a short timeout for connecting. Call this before the first request.
  */
 void asker_know_peers(struct asker *a, const struct wire_peer_row *rows, size_t count);
-/* Sets accepted[i] when the known peer i accepts a connection, for the first `count` peers. */
+/*
+ * Makes the asker set accepted[i] when peer i of asker_know_peers accepts a connection, for i <
+ * count.
+ */
 void asker_note_accepts(struct asker *a, _Atomic(bool) *accepted, size_t count);
-/* Returns how far the machines are that it has connected to. */
+/* Returns the round-trip time that the asker has measured while connecting. */
 const struct rtt *asker_rtt(const struct asker *a);
 /* Makes all calls return DI_CANCELLED, also later ones. Any thread. */
 void asker_cancel(struct asker *a);
@@ -50,47 +56,56 @@ enum di_err asker_index(struct asker *a, const struct addr *peer, int64_t deadli
                         bool (*visit)(void *arg, const struct wire_index_row *row), void *arg)
     DI_MUST_CHECK;
 
-/* What a caller that looks at a list again and again has seen. Begin with version empty. */
+/* The state of a caller that polls a list of peers or an index. Begin with an empty version. */
 struct asker_seen {
     char version[ASKER_VERSION_SIZE];
-    unsigned wait_s;      /* how long the server may wait for news, if there are none */
+    unsigned wait_s;      /* long poll: how long the server may wait for the list to change */
     bool changed;         /* the list differs from the one before, and was visited */
-    struct client **kept; /* if set, gets the connection of a first request (reply_detach) */
+    struct client **kept; /* if not NULL, gets the open connection for reuse (reply_detach) */
 };
-/* The same as asker_peers. */
+/* Like asker_peers, but visits the list only if it differs from seen->version. */
 enum di_err asker_peers_again(struct asker *a, const struct addr *rs, struct asker_seen *seen,
                               int64_t deadline_us,
                               bool (*visit)(void *arg, const struct wire_peer_row *row), void *arg)
     DI_MUST_CHECK;
-/* Also visits documents that others hold, as far as the peer knows. */
+/*
+ * Like asker_index, but visits the index only if it differs from seen->version. The rows include
+ * the documents of other holders that the peer knows of.
+ */
 enum di_err asker_index_again(struct asker *a, const struct addr *peer, struct asker_seen *seen,
                               int64_t deadline_us,
                               bool (*visit)(void *arg, const struct wire_index_row *row), void *arg)
     DI_MUST_CHECK;
-/* Asks for single documents (lookup.h). DI_PROTOCOL: only its index tells what the peer holds. */
+/*
+ * Asks the peer whether it holds single documents (lookup.h). DI_PROTOCOL: the peer cannot answer
+ * such requests, so the caller needs its index.
+ */
 enum di_err asker_look_up(struct asker *a, const struct addr *peer, const struct lookup *l,
                           int64_t deadline_us) DI_MUST_CHECK;
 /*
- * GET RFC: *bytes is for free(). DI_NOT_FOUND: the peer does not hold it. DI_BUSY: it has no time
- * now. DI_MISMATCH: the bytes are not those that it announced.
+ * GET RFC: downloads a document; the caller frees *bytes. DI_NOT_FOUND: the peer does not hold it.
+ * DI_BUSY: the peer is busy. DI_MISMATCH: the bytes do not have the announced SHA-256.
  */
 enum di_err asker_document(struct asker *a, const struct addr *peer, uint32_t rfc,
                            int64_t deadline_us, char **bytes, size_t *len) DI_MUST_CHECK;
-/* Asks a peer only for its field Companions. The empty out gets the value, if there is one. */
+/* Gets the value of the peer's header field Companions, if it sends one, into the empty buffer out. */
 enum di_err asker_companions_field(struct asker *a, const struct addr *peer, int64_t deadline_us,
                                    struct buf *out) DI_MUST_CHECK;
-/* GET Companion: the empty out gets its bytes, and has the limit for them. Errors as in client.h. */
+/*
+ * GET Companion: downloads the file into the empty buffer out, whose maximum limits the size.
+ * Errors as for client_companion.
+ */
 enum di_err asker_companion(struct asker *a, const struct addr *peer, const char *name,
                             int64_t deadline_us, struct buf *out) DI_MUST_CHECK;
 /*
- * HTTP's GET of a path: the empty out gets the body. DI_NOT_FOUND: 404. DI_ACCESS: 401 or 403. DI_BUSY: 429 or 503. DI_LIMIT: out
- * may not hold it.
+ * Gets a path by HTTP, and writes the body into the empty buffer out. DI_NOT_FOUND: 404. DI_ACCESS:
+ * 401 or 403. DI_BUSY: 429 or 503. DI_LIMIT: the answer exceeds the maximum of out.
  */
 enum di_err asker_page(struct asker *a, const struct addr *peer, struct slice path,
                        int64_t deadline_us, struct buf *out) DI_MUST_CHECK;
 
 struct asker_metric {
-    const char *name; /* with its labels */
+    const char *name; /* the metric's name, including its labels */
     bool is_told;
     uint32_t value; /* stays as it is unless is_told */
 };

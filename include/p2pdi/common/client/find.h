@@ -9,13 +9,13 @@
 
 struct net_waker;
 
-/* In place of a server's name: whichever answers. No host has such a name (RFC 9476). */
+/* A host name that means any server that answers by multicast. No real host has it (RFC 9476). */
 #define FIND_ANY "nearby.alt"
 
 /*
- * Lists at most max servers, in the order of their answers. Waits up to a second for the first one,
- * and a moment for others. The waker ends that; it may be NULL. With keys, only servers that
- * have one of them count. Returns how many there are.
+ * Lists at most max servers in the order of their answers, and returns their number. Waits up to a
+ * second for the first server, and a moment for others. `cancel` ends the wait; it may be NULL. If
+ * this program uses keys, only servers with one of these keys count.
  */
 size_t find_servers(struct net_waker *cancel, struct addr *out, size_t max);
 /* Like net_resolve, but knows FIND_ANY, too. */

@@ -9,13 +9,13 @@
 #include "p2pdi/common/client/client.h"
 #include "p2pdi/common/wire/rows.h"
 
-/* Its index is quicker for more documents. */
+/* For more documents than this, it is quicker to get the peer's index. */
 #define LOOKUP_MAX 256
 
 struct lookup {
     const uint32_t *rfcs;
     size_t count;
-    size_t head_bytes; /* how much of each document is wanted, too: 1 to LOOKUP_HEAD_MAX */
+    size_t head_bytes; /* how many leading bytes of each document to get: 1 to LOOKUP_HEAD_MAX */
     /* Called for each document that the peer holds. The row has no title. */
     void (*found)(void *arg, struct wire_index_row *row, struct slice head);
     void *arg;

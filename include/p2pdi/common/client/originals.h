@@ -25,12 +25,18 @@ struct sink;
  */
 enum di_err originals_new(bool reads_documents, struct originals **out) DI_MUST_CHECK;
 void originals_free(struct originals *o);
-/* What is said of the server at that address. */
+/* Notes whether the server at that address is the original's, as the RS or the user says. */
 void originals_note(struct originals *o, const struct addr *a, bool is_original);
 bool originals_has(struct originals *o, const struct addr *a);
-/* It answered like one of ours, so it speaks the framed form, whatever is said. */
+/*
+ * Notes that the server has answered like p2pdi, so it speaks the framed form. Overrides
+ * originals_note.
+ */
 void originals_clear(struct originals *o, const struct addr *a);
-/* What is known of a document there. false: nothing, and it has to be read. */
+/*
+ * Gets the length and digest of a server's document. false: they are unknown, so the caller must
+ * download the document.
+ */
 bool originals_facts(struct originals *o, const struct addr *a, uint32_t rfc,
                      struct rfc_facts *out);
 void originals_set_facts(struct originals *o, const struct addr *a, uint32_t rfc,
@@ -39,22 +45,22 @@ void originals_set_facts(struct originals *o, const struct addr *a, uint32_t rfc
 /* ---- the link (original_link.c): one thread at a time ---------------------------------------- */
 
 struct original_link {
-    struct originals *all; /* NULL: this is no such link */
+    struct originals *all; /* NULL: the connection does not use this link */
     struct sink *sink;
     struct addr to;
     struct net_waker *waker; /* may be NULL */
     struct net_limit *limit; /* may be NULL */
-    int64_t until_us;        /* for the answer under way, */
-    struct pace pace;        /* which takes longer on a slow line */
+    int64_t until_us;        /* the deadline for the current answer */
+    struct pace pace;        /* extends the deadline on a slow line */
     struct buf asked;        /* framed requests without an answer */
-    struct buf given;        /* what is left of the last answer */
+    struct buf given;        /* the unread rest of the last framed answer */
 };
 
 /*
- * Receives the next bytes of the answers to what was asked. deadline_us is for answers of a
- * registration server: a peer may take two minutes, and is silent for at most 10 s. *stream is set
- * if the server turns out to be one of ours: all that was asked has been sent there, and the link
- * has done its work.
+ * Receives the next bytes of the answers to l->asked. deadline_us applies only to a registration
+ * server: a peer may take two minutes, and be silent for 10 s. If the server turns out to be p2pdi,
+ * *stream gets the connection. All requests have then been sent on it, and the link is not needed
+ * further.
  */
 enum di_err original_recv(struct original_link *l, void *bytes, size_t cap, size_t *got,
                           int64_t deadline_us, struct net_stream **stream) DI_MUST_CHECK;

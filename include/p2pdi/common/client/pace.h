@@ -14,7 +14,7 @@
 #define PACE_BYTES 1024
 struct pace {
     int64_t deadline_us; /* when the next bytes have to be here */
-    size_t bytes;        /* since the deadline was set */
+    size_t bytes;        /* received since the deadline was set */
 };
 /* The first bytes get until deadline_us, and at least WAIT_CALL. */
 struct pace pace_begin(int64_t deadline_us);

@@ -27,19 +27,23 @@ struct relayed {
     struct sha256 name;
     size_t len;
     struct addr holder, previous; /* previous: the peer that asked before; port 0: none */
-    struct net_waker *waker;      /* of the connection to the holder, as the limit; may be NULL */
+    /* Waker and limit belong to the connection to the holder; may be NULL. */
+    struct net_waker *waker;
     struct net_limit *limit;
     int64_t end_us;
 };
 
 struct sink {
-    /* Appends such a body to the empty out. NULL: no request of this program asks for one. */
+    /*
+     * Gets a relayed body into the empty buffer out. NULL: this program never asks for relayed
+     * bodies.
+     */
     enum di_err (*get_relayed)(void *relay, const struct relayed *body, struct buf *out);
     void *relay;
     /* Is called when a server has no tunnel left. May be NULL. */
     void (*close_idle_tunnels)(void *owner);
     void *owner;
-    /* Is told every few seconds of a list that comes slowly. May be NULL. */
+    /* Is called every few seconds while a list arrives slowly. May be NULL. */
     void (*on_slow_list)(void *arg, const struct addr *from, uint64_t bytes, uint64_t here);
     void *arg;
     struct service_tracer tracer;
@@ -49,7 +53,7 @@ struct sink {
     size_t peer_count;
     _Atomic(bool) *accepted; /* see asker_note_accepts */
     size_t accepted_count;
-    /* Of the lists that are on their way: how long they are, and how much has come. */
+    /* The total size of the lists that are being received, and how many of these bytes have arrived. */
     _Atomic(uint64_t) list_bytes, list_here;
 };
 
@@ -60,7 +64,10 @@ static inline void sink_trace(struct sink *s, bool received, const struct addr *
     service_trace(&s->tracer, received, remote, head, head_len, body, body_len);
 }
 
-/* Reports a list that has been coming for long, now and then. *next_us is 0 for a new list. */
+/*
+ * Calls on_slow_list if a list has been arriving for long and a report is due. *next_us is 0 for a
+ * new list.
+ */
 void sink_tell_progress(struct sink *s, const struct addr *from, uint64_t bytes, uint64_t here,
                         int64_t *next_us);
 

@@ -14,9 +14,9 @@
  * numbers count as one. Returns DI_PROTOCOL.
  */
 enum di_err explain_answer(const struct addr *from, const char *fmt, ...) DI_PRINTF(2, 3);
-/* Does that for a body that ends early. */
+/* Warns that a body ended before its Content-Length. */
 void explain_short_body(const struct addr *from, uint64_t came_bytes, uint64_t content_length);
-/* Does that for a document whose field SHA-256 is missing, or is not that of the body. */
+/* Warns that a document's field SHA-256 is missing, or does not match the body. */
 void explain_sha256(const struct addr *from, uint32_t rfc, bool has_field);
 
 #endif
