@@ -1,6 +1,6 @@
 /*
- * The other ways to write a term: split, joined, in the plural, or in the other English. Pure. Most
- * of them are no words at all, and cost the index one look-up.
+ * Adds the variants of a term: split, joined, singular or plural, British or American. Most
+ * variants are no real words, and cost one look-up in the index. Pure.
  */
 #include "p2pdi/lookup/query/forms.h"
 
@@ -28,7 +28,7 @@ void query_add_form(struct search_query *q, const char *words, unsigned terms, b
     q->pool_bytes += size;
 }
 
-/* Adds the words, with `cut` bytes at that place replaced by `middle`. */
+/* Adds a form made from `words`: the `cut` bytes at offset `at` are replaced by `middle`. */
 static void add_changed(struct search_query *q, unsigned terms, const char *words, size_t at,
                         size_t cut, const char *middle)
 {
@@ -46,7 +46,10 @@ static bool has_variants(const struct search_query *q, size_t term)
            strlen(query_words(q, term)) <= WORD_MAX;
 }
 
-/* "e-mail" is "email", and "TLS 1.3" is "TLS1.3". But "1.3" is not "13". */
+/*
+ * Adds the form without blanks: "email" for "e-mail", "TLS1.3" for "TLS 1.3". Digits are not
+ * joined: "1.3" is not "13".
+ */
 static void add_joined(struct search_query *q, unsigned terms, const char *words)
 {
     char form[FORM_SIZE];
@@ -59,7 +62,10 @@ static void add_joined(struct search_query *q, unsigned terms, const char *words
         add_changed(q, terms, form, 0, 0, "");
 }
 
-/* "http3" is "HTTP/3", "TLSv1.3" and "tls13" are "TLS 1.3", and "UUIDv7" is "UUID version 7". */
+/*
+ * Adds forms with the number set apart: "HTTP/3" for "http3", "TLS 1.3" for "TLSv1.3" and "tls13",
+ * "UUID version 7" for "UUIDv7".
+ */
 static void add_numbered(struct search_query *q, unsigned terms, const char *words)
 {
     for (size_t i = 1; words[i] != '\0'; i++) {
@@ -77,7 +83,10 @@ static void add_numbered(struct search_query *q, unsigned terms, const char *wor
     }
 }
 
-/* "172.16.0.0/12" is also written "172.16/12", and begins at "172.16.0.0". Zeros alone are everywhere. */
+/*
+ * Adds the forms "172.16/12" and "172.16.0.0" for "172.16.0.0/12". Skips an address that begins
+ * with 0, which would match too many texts.
+ */
 static void add_address(struct search_query *q, size_t term)
 {
     const char *words = query_words(q, term), *last = strrchr(words, ' ');
@@ -163,7 +172,7 @@ static void add_likely(struct search_query *q, size_t term)
     }
 }
 
-/* "jsonpatch" is "JSON Patch". */
+/* Adds each way to split a word in two, so that "jsonpatch" finds "JSON Patch". */
 static void add_splits(struct search_query *q, size_t term)
 {
     const char *words = query_words(q, term);
@@ -176,7 +185,7 @@ void query_add_variants(struct search_query *q)
     for (size_t i = 0; i < q->count; i++)
         if (has_variants(q, i))
             add_likely(q, i);
-    /* These are many, so they get the room that is left. */
+    /* A word has many splits, so they come last and get the room that is left. */
     for (size_t i = 0; i < q->count; i++)
         if (has_variants(q, i))
             add_splits(q, i);

@@ -9,7 +9,7 @@
 
 #define PIECES_MAX (QUERY_BYTES_MAX / 2 + 1)
 #define QUESTION_WORDS_MIN 3
-#define PREFIX_MIN 2 /* a shorter one would match most words of the library */
+#define PREFIX_MIN 2 /* letters; a shorter prefix would match most words of the library */
 
 /* Words that make a sentence or a question, and say nothing about its subject. */
 static const char fillers[] =
@@ -32,7 +32,10 @@ static bool is_listed(const char *list, const char *words)
     return strstr(list, wanted) != NULL;
 }
 
-/* Takes what stands in quotes, or else up to the next blank. A quote that stays open ends at the end. */
+/*
+ * Takes a quoted text, or else the text up to the next blank. An unclosed quote runs to the end of
+ * the query.
+ */
 static struct piece take_piece(struct slice *rest)
 {
     size_t len = 0;
@@ -61,7 +64,10 @@ static struct slice without_possessive(struct slice text)
     return text;
 }
 
-/* Is it in capitals? "AS" and "AT" are names, and "SHOULD" is a key word. So is "A" in "an A record". */
+/*
+ * Is the word in capitals, and so no filler? Examples are "AS", "SHOULD", and the "A" in "an A
+ * record".
+ */
 static bool is_capitals(struct slice text, bool is_first)
 {
     for (size_t i = 0; i < text.n; i++)
@@ -154,7 +160,10 @@ bool query_is_place(const struct search_query *q)
 
 /* ---- other queries --------------------------------------------------------------------------- */
 
-/* The spans are in ascending order. */
+/*
+ * Replaces each span by its text, unless that is NULL, and parses the query again. The spans are in
+ * ascending order.
+ */
 static bool rewrite(struct search_query *q, const struct query_span *spans,
                     const char *const *texts, size_t count)
 {
@@ -198,7 +207,7 @@ bool query_drop_ok(struct search_query *q)
         if (word.from < 3 || ok[-1] != ' ' || !is_listed("|ok|okay|", query_words(q, i)))
             continue;
         word = (struct query_span){(uint16_t)(word.from - 1), (uint16_t)(word.len + 1)};
-        /* "200 ok" and "an OK" name a reply. */
+        /* In "200 ok" and "an OK" the word names a reply, so it stays. */
         if (!text_is_digit(ok[-2]) && (ok[1] == 'k' || strncmp(ok - 3, "it ", 3) == 0))
             return rewrite(q, &word, (const char *[]){""}, 1);
     }

@@ -1,4 +1,4 @@
-/* Knows a question such as "what changed between RFC 7231 and RFC 9110". Pure. */
+/* Recognizes a question such as "what changed between RFC 7231 and RFC 9110". Pure. */
 #include "p2pdi/lookup/query/query.h"
 
 #include "p2pdi/lookup/cards/words.h"
@@ -9,7 +9,7 @@
 
 static const char changes[] = "|change|changed|changelog|changes|compare|comparison|delta|diff"
                               "|differ|difference|differences|different|differs|new|versus|vs|";
-/* With any other word, the question is about that subject. */
+/* The words that a question for changes may also have. Any further word makes it an ordinary search. */
 static const char others[] =
     "|a|after|against|all|and|are|been|between|by|compared|did|do|does|from|has|have|how|in|is|its"
     "|list|made|main|major|of|over|relative|replacement|rfc|rfcs|s|show|since|successor|summary|the"

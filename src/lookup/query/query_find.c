@@ -24,7 +24,7 @@ static bool take_words(const char *words, bool is_prefix, struct slice *text)
     return true;
 }
 
-/* Does a word that has been folded begin these words? Most words fail here. */
+/* Do the first two letters of `words` match the folded word? This quick test rejects most words. */
 static inline bool may_begin(const char *words, const char *folded, size_t len)
 {
     return words[0] == folded[0] && (len == 1 || words[1] == folded[1]);

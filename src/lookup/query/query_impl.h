@@ -4,11 +4,11 @@
 
 #include "p2pdi/lookup/query/forms.h"
 
-/* What stands between blanks or in quotes. */
+/* A piece of a query: the text between two blanks, or in quotes. */
 struct piece {
     struct slice text;
     bool is_quoted;
-    bool is_name; /* of an RFC or a section, so it is no term */
+    bool is_name; /* the piece names an RFC or a section, so it is no search term */
 };
 
 /* Finds the RFCs, the section and the series that the pieces name (query_names.c). */

@@ -7,7 +7,7 @@
 
 #define DIGITS "0123456789"
 
-/* Does the text begin with a word such as "udp" or "status", for a kind that has numbers? */
+/* Does the text begin with a word that names a kind of number, such as "udp" or "status"? */
 static bool begins_with_kind(const char *text)
 {
     for (unsigned k = 0; k < RFC_KINDS; k++)
@@ -22,14 +22,17 @@ static bool begins_with_mail_status(const char *text)
     return strspn(text, "245") == 1 && text[1] == '.' && text_is_digit(text[2]) && text[3] == '.';
 }
 
-/* Does that sign join a number to the word for its kind, or a mail status code to its reply code? */
+/*
+ * Does term[at] join a number to its kind ("udp/53"), or a reply code to a mail status
+ * ("550-5.7.1")?
+ */
 static bool is_joint(const char *term, size_t at)
 {
     const char *behind = term + at + 1;
     if (strspn(term, DIGITS) == at)
         return begins_with_mail_status(behind) || (term[at] == '/' && begins_with_kind(behind));
-    return text_is_digit(*behind) && *behind != '0' &&
-           begins_with_kind(term); /* "dns-01" is a name */
+    /* A number with a leading zero is part of a name, as in "dns-01". */
+    return text_is_digit(*behind) && *behind != '0' && begins_with_kind(term);
 }
 
 bool query_unjoin(struct search_query *q)

@@ -40,7 +40,10 @@ static void add_rfc(struct search_query *q, uint32_t rfc)
         q->rfcs[q->rfc_count++] = rfc;
 }
 
-/* Reads pieces that are a place in one RFC, and nothing else. "message/rfc822" is a media type. */
+/*
+ * Parses a text that names only an RFC or a place in it. Refuses a media type such as
+ * "message/rfc822".
+ */
 static bool read_place(struct slice text, struct rfc_place *out)
 {
     const bool is_path = has_byte(text, '/') && !has_byte(text, '.') && *text.p != '/';
@@ -54,7 +57,10 @@ static void add_place(struct search_query *q, const struct rfc_place *place)
     add_rfc(q, place->rfc);
 }
 
-/* Reads a query that is a list, as "9110, 9111" or "9110-9112". "401 403" is none. */
+/*
+ * Parses a query that is a list of RFCs, such as "9110, 9111" or "9110-9112". Small numbers, as in
+ * "401 403", do not count.
+ */
 static bool read_list(struct search_query *q)
 {
     struct slice rest = slice_of(q->typed), word;
@@ -72,7 +78,10 @@ static bool read_list(struct search_query *q)
     return q->rfc_count > 0;
 }
 
-/* Reads "rfc5280", "RFC 5280", "9111#4.2" or a link at that piece. Returns how many it took. */
+/*
+ * Reads "rfc5280", "RFC 5280", "9111#4.2" or a link at that piece. Returns the number of pieces
+ * used.
+ */
 static size_t take_rfc(struct search_query *q, const struct piece *p, size_t left)
 {
     struct rfc_place place;
@@ -84,7 +93,7 @@ static size_t take_rfc(struct search_query *q, const struct piece *p, size_t lef
     return taken;
 }
 
-/* Reads "section 4.2", "appendix A" or "§4.2" at that piece. Returns how many it took. */
+/* Reads "section 4.2", "appendix A" or "§4.2" at that piece. Returns the number of pieces used. */
 static size_t take_section(const struct piece *p, size_t left, bool is_bare,
                            char anchor[RFC_ANCHOR_SIZE])
 {
@@ -123,7 +132,10 @@ static void read_section_of_rfc(struct search_query *q, struct piece *pieces, si
     }
 }
 
-/* Reads "bcp14", "STD 97", or a link that ends so. It stays a term, as nobody may know its RFCs. */
+/*
+ * Reads "bcp14", "STD 97", or a link with such an end. The name stays a search term, in case no
+ * library knows the series.
+ */
 static void read_series(struct search_query *q, const struct piece *p, size_t left)
 {
     for (size_t taken = 1; taken <= 2 && taken <= left && q->series == RFC_SERIES_NONE; taken++) {

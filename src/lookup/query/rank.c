@@ -8,21 +8,28 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Each multiplies ln(1 + n), where n counts texts. */
+/* Each of these weights multiplies ln(1 + n), where n is a number of citing texts. */
 #define CALLED_BY_TERM_WEIGHT 2.2
 #define CALLED_BY_ALL_WEIGHT 1.8
 #define CITED_WEIGHT 0.33
-/* The more texts call an RFC by all the words, the nearer a poor score of its text is lifted to this. */
+/*
+ * A lower text score is raised towards this value: the further, the more texts cite the RFC with
+ * all terms.
+ */
 #define CALLED_TEXT 15.0
 
-/* A sure definition in force comes before all else. These order several. */
+/*
+ * A sure definition in an RFC in force gets this base score, and so ranks first. The weights order
+ * several definitions.
+ */
 #define DEFINED_SCORE 200.0
 #define DEFINED_STRENGTH_WEIGHT 0.3
 #define DEFINED_CITED_WEIGHT 0.6
 #define DEFINED_SEARCH_WEIGHT 0.2
-#define PLAIN_WORD_WEIGHT 0.1 /* adds the strength of any other definition to the ordinary score */
+#define PLAIN_WORD_WEIGHT 0.1 /* the weight of a definition that is unsure, or in an obsolete RFC */
 
-#define HEIR_SHARE 0.8 /* of the text score of an obsolete RFC: with that a successor goes first */
+/* A successor ranks above an obsolete RFC if it has more than this share of that RFC's text score. */
+#define HEIR_SHARE 0.8
 #define UNTOLD_WEIGHT 1e-6 /* makes all terms equal if no library tells their weights */
 #define NAMED_SCORE 1000.0 /* for an RFC whose number was typed */
 
@@ -60,7 +67,7 @@ void scores_define(struct scores *s, struct defined d)
 
 /* ---- spelling -------------------------------------------------------------------------------- */
 
-/* Returns the proposal that most texts of a library have; NULL: the term stays. */
+/* Returns the proposed spelling that occurs in the most texts; NULL if the term stays as typed. */
 static const char *agreed_spelling(const struct scores *libraries, size_t count, size_t term)
 {
     const struct spelling *best = NULL;
@@ -114,7 +121,7 @@ double rank_called(const struct search_query *q, const double weights[QUERY_TERM
 struct sum {
     double text, cited;
     struct called called;
-    struct defined defined; /* all zero: it has none */
+    struct defined defined; /* all zero: the RFC has no definition */
 };
 
 struct tally {
@@ -125,7 +132,10 @@ struct tally {
     double weights[QUERY_TERMS_MAX];
 };
 
-/* Returns the number of the first library that holds it; `before` if none below that does. */
+/*
+ * Returns the index of the first library that holds the RFC. Searches the indexes below `before`,
+ * and returns `before` if none holds it.
+ */
 static size_t holder_of(const struct scores *libraries, size_t before, uint32_t rfc)
 {
     size_t i = 0;
@@ -200,7 +210,10 @@ static bool matches(const struct search_query *q, uint32_t rfc, const struct sum
 {
     if (query_names(q, rfc))
         return sum->text > 0 || query_is_place(q) || q->anchor[0] != '\0';
-    /* RFC 791 never says "IPv4", but others call it so. What is quoted must be in the text. */
+    /*
+     * RFC 791 never says "IPv4", but other texts cite it with that word. A quoted term must be in
+     * the text itself.
+     */
     return !q->is_within &&
            (sum->text > 0 || sum->defined.is_sure || (sum->called.by_all > 0 && q->quoted == 0));
 }
@@ -247,7 +260,7 @@ static void choose(const struct tally *t, struct ranking *r)
     for (size_t i = 0; i < r->count; i++)
         lift_heirs(r, &r->best[i]);
     qsort(r->best, r->count, sizeof *r->best, by_score);
-    /* "404" is the status code, and then the RFC. */
+    /* For "404", the definition of the status code ranks above RFC 404. */
     if (r->count > 1 && r->best[1].is_definition && query_is_place(r->query) &&
         query_names(r->query, r->best[0].rfc) && !r->names_standard) {
         const struct ranked named = r->best[0];

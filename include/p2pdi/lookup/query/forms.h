@@ -1,4 +1,4 @@
-/* The other ways to write the terms of a query. Pure. */
+/* Adds the variants of a query's terms, such as plurals and other spellings. Pure. */
 #ifndef P2PDI_QUERY_FORMS_H
 #define P2PDI_QUERY_FORMS_H
 
@@ -8,7 +8,10 @@
 void query_add_form(struct search_query *q, const char *words, unsigned terms, bool is_prefix);
 /* Adds the other ways to write the terms. */
 void query_add_variants(struct search_query *q);
-/* Lets each long word stand for all that have its stem: "escape" for "escaped". Only for query_find. */
+/*
+ * Turns each long word into a prefix, so that "escape" matches "escaped". Only query_find may use
+ * the result.
+ */
 void query_stem(struct search_query *q);
 /* Writes the American spelling of a folded word. false: no rule fits. The result may be no word. */
 bool query_americanize(const char *word, char out[QUERY_BYTES_MAX + 1]);

@@ -1,5 +1,5 @@
 /*
- * What somebody typed into a search (docs/SEARCH.md, "What to type"). No text is a syntax error. Pure.
+ * Parses the query of a search (docs/SEARCH.md, "What to type"). No text is a syntax error. Pure.
  *
  * A *term* is what stands between blanks or in quotes. Its words must follow each other in the text.
  * A *form* is one way to write a term: "http3" also has the form "http 3". A set of terms is a
@@ -13,9 +13,9 @@
 #include "p2pdi/rfc/text/anchor.h"
 
 #define QUERY_BYTES_MAX 256
-#define QUERY_TERMS_MAX 16 /* later ones are not searched */
-#define QUERY_PREFIXES_MAX                                                                         \
-    3 /* each may take a tenth of a second; later ones count as whole words */
+#define QUERY_TERMS_MAX 16 /* further terms are not searched */
+/* Each prefix may take a tenth of a second to search. Further prefixes count as whole words. */
+#define QUERY_PREFIXES_MAX 3
 #define QUERY_FORMS_MAX 80
 #define QUERY_RFCS_MAX 16
 
@@ -26,41 +26,45 @@ struct query_span {
 
 struct query_term {
     struct query_span typed;
-    uint8_t gap; /* words that do not count, between the term before and this one */
+    /* The number of skipped words, such as "the", between the previous term and this one. */
+    uint8_t gap;
     bool is_quoted;
 };
 
 struct query_form {
-    uint16_t at;    /* of its words in the pool; see query_words */
-    uint16_t terms; /* which it stands for: "keepalive" stands for "keep" and "alive" */
+    uint16_t at;    /* the offset of the form's words in the query's pool; see query_words */
+    uint16_t terms; /* the set of terms that the form matches: "keepalive" has "keep" and "alive" */
     uint8_t length; /* in words */
-    bool is_prefix; /* its last word may go on */
+    bool is_prefix; /* the last word also matches longer words */
 };
 
 struct search_query {
     char typed[QUERY_BYTES_MAX + 1];
     struct query_term terms[QUERY_TERMS_MAX]; /* without words such as "the" and "how" */
     size_t count;
-    unsigned quoted;  /* the terms that a text must have */
-    bool is_cut;      /* it has too many terms, or prefixes */
+    unsigned quoted;  /* the set of quoted terms, which a text must contain */
+    bool is_cut;      /* the query had too many terms or prefixes */
     bool is_question; /* three words or more, the first like "is" or "how" */
-    bool asks_amount; /* as "how long" and "the maximum" do */
+    bool asks_amount; /* the query asks for a quantity, as with "how long" or "maximum" */
     struct query_form forms[QUERY_FORMS_MAX]; /* the first `count` are the terms as typed */
     size_t form_count;
     char pool[8 * QUERY_BYTES_MAX];
     size_t pool_bytes;
 
-    uint32_t rfcs[QUERY_RFCS_MAX]; /* the RFCs that it names */
+    uint32_t rfcs[QUERY_RFCS_MAX]; /* the RFCs that the query names */
     size_t rfc_count;
-    /* Only these RFCs are searched. false: it is one number, and others follow that RFC. */
+    /*
+     * Only the named RFCs are searched. It is false for a single number: other hits then follow
+     * that RFC.
+     */
     bool is_within;
-    char anchor[RFC_ANCHOR_SIZE]; /* the section of rfcs[0] that it names; "": none */
-    enum rfc_series series;       /* it names a series; see query_name_rfcs */
+    char anchor[RFC_ANCHOR_SIZE]; /* the named section of rfcs[0]; "": none */
+    enum rfc_series series; /* the series that the query names, such as BCP; see query_name_rfcs */
     uint32_t series_number;
     struct query_span series_typed;
 };
 
-/* DI_LIMIT: it is longer than QUERY_BYTES_MAX. */
+/* DI_LIMIT: the text is longer than QUERY_BYTES_MAX. */
 enum di_err query_parse(struct slice typed, struct search_query *out) DI_MUST_CHECK;
 
 /* Returns the words of a form: folded, with one blank between two. */
@@ -69,29 +73,35 @@ static inline const char *query_words(const struct search_query *q, size_t form)
     return q->pool + q->forms[form].at;
 }
 
-/* Has it neither a word nor an RFC? */
+/* Does the query have neither a term nor an RFC? */
 bool query_is_empty(const struct search_query *q);
-/* Does it name that RFC? */
+/* Does the query name that RFC? */
 bool query_names(const struct search_query *q, uint32_t rfc);
-/* Does it name RFCs or a section, and no words to look for in them? */
+/* Does the query name RFCs or a section, and no words to look for in them? */
 bool query_is_place(const struct search_query *q);
-/* Does it only ask what has changed since an RFC? *later is 0 unless it names two. */
+/*
+ * Does the query only ask what has changed since an RFC? *later is 0 unless the query names two
+ * RFCs.
+ */
 bool query_asks_changes(const struct search_query *q, uint32_t *old, uint32_t *later);
 
-/* These make another query of q. They return false, and leave it alone, if it would be too long. */
+/* The functions below rewrite q. They return false and leave q unchanged if it would get too long. */
 
-/* Puts the RFCs of its series in place of the name of the series. */
+/* Replaces the name of a series, such as "BCP 14", by these RFCs. */
 bool query_name_rfcs(struct search_query *q, const uint32_t *rfcs, size_t count);
 /* Puts these texts in place of the terms. A term whose text is NULL stays. */
 bool query_replace(struct search_query *q, const char *const texts[QUERY_TERMS_MAX]);
 /*
- * Parts what logs join: "udp/53", "53/udp", "status=503", "550-5.7.1", "#5.1.1". It drops the parameters
- * behind "text/html;". false also if there is nothing of the kind.
+ * Splits terms that were pasted from logs: "udp/53", "53/udp", "status=503", "550-5.7.1", "#5.1.1".
+ * Drops the parameters after "text/html;". Returns false if the query has no such term.
  */
 bool query_unjoin(struct search_query *q);
 /* Drops the "ok" of a question such as "is it ok to". false also if it has none. */
 bool query_drop_ok(struct search_query *q);
-/* Makes a term of each word: "audio/ogg" then also finds "ogg audio". false also if none has several. */
+/*
+ * Makes a term of each word, so that "audio/ogg" also finds "ogg audio". false: no term has several
+ * words.
+ */
 bool query_loosen(struct search_query *q);
 
 /*

@@ -9,7 +9,7 @@
 #include "p2pdi/lookup/cards/lineage.h"
 #include "p2pdi/lookup/query/query.h"
 
-#define SCORES_MAX 2000 /* of one library */
+#define SCORES_MAX 2000 /* the most scores that one library reports */
 #define SCORE_TEXT_MAX 100000
 #define HIT_SECTIONS_MAX 3
 #define SPELLING_SIZE 64
@@ -22,17 +22,20 @@ struct called {
 
 struct score {
     uint32_t rfc;
-    uint32_t text;  /* how well its best section matches, in thousandths; 0: its text does not */
-    uint32_t cited; /* texts that cite it or an RFC that it replaced */
+    uint32_t text;  /* how well the RFC's best section matches, in thousandths; 0: no match */
+    uint32_t cited; /* how many texts cite this RFC, or an RFC that it replaced */
     struct called called;
-    /* The best passages of different sections. Only for the library that made the score. */
+    /* The best passages, each from another section. They are not sent to other peers. */
     uint16_t passages[HIT_SECTIONS_MAX], passage_count;
     float passage_scores[HIT_SECTIONS_MAX];
 };
 
-/* What one library thinks of a term. All zero: it has neither the term nor anything like it. */
+/*
+ * One library's proposal for the spelling of a term. All zero: it has neither the term nor a
+ * similar word.
+ */
 struct spelling {
-    uint32_t texts;            /* that have `meant`, or the term if that is "" */
+    uint32_t texts; /* how many texts contain `meant`, or the term itself if `meant` is "" */
     char meant[SPELLING_SIZE]; /* what was probably meant */
 };
 
@@ -43,18 +46,19 @@ struct spelling {
 /* A text that defines the name or number that a query asks for. */
 struct defined {
     uint32_t rfc;
-    uint32_t strength; /* of its marks (rfc/extract/definitions.h) */
-    uint32_t at;       /* its byte, or DEFINED_ANYWHERE. Only for the library that found it. */
+    uint32_t strength; /* how clearly the text marks the definition (rfc/extract/definitions.h) */
+    uint32_t at;  /* the byte offset in the text, or DEFINED_ANYWHERE; not sent to other peers */
     bool is_sure; /* false: the query is a plain word, and may ask for more than a definition */
 };
 
-/* What one library says to a query. All zero: nothing. */
+/* One library's scores for a query. All zero is an empty result. */
 struct scores {
-    struct number_set held; /* all the texts that it has searched */
-    struct score *at;       /* also of RFCs that it only knows as cited */
+    struct number_set held; /* the RFCs whose texts the library has searched */
+    struct score *at; /* includes RFCs that the library does not hold, but that its texts cite */
     size_t count, cap;
-    bool has_all_words;              /* some text has every term as it was typed */
-    double weights[QUERY_TERMS_MAX]; /* a rare term has more; their sum is 1, or 0 if not told */
+    bool has_all_words; /* some text has every term as it was typed */
+    /* For each term; a rare term weighs more. The sum is 1, or 0 if a peer has sent no weights. */
+    double weights[QUERY_TERMS_MAX];
     struct spelling spellings[QUERY_TERMS_MAX];
     struct defined defined[DEFINED_MAX]; /* at most one for each RFC */
     size_t defined_count;
@@ -63,25 +67,28 @@ struct scores {
 void scores_fini(struct scores *s);
 /* Returns false if there is no room. */
 bool scores_add(struct scores *s, struct score score);
-/* Keeps the better definition of each RFC. If there is no room, it is left out. */
+/* Adds a definition if there is room. Of two definitions in one RFC, the better one stays. */
 void scores_define(struct scores *s, struct defined d);
-/* NULL: that RFC has none. */
+/* Returns the definition that was found in that RFC, or NULL. */
 const struct defined *scores_definition(const struct scores *s, uint32_t rfc);
 
-/* Is it on the standards track, or a best current practice? */
+/* Does the status mean the standards track, or a best current practice? */
 static inline bool status_is_standard(enum rfc_status status)
 {
     return status != RFC_STATUS_INFORMATIONAL && status != RFC_STATUS_EXPERIMENTAL &&
            status != RFC_STATUS_HISTORIC && status != RFC_STATUS_UNKNOWN;
 }
 
-/* What was changed in a query. All zero: nothing. */
+/* What rank_respell has changed in a query. */
 enum respelt { RESPELT_NOTHING, RESPELT_BLANKS, RESPELT_LETTERS };
 
-/* Replaces each term for which some library has another spelling, and which none finds good. */
+/*
+ * Corrects each term for which a library proposes another spelling, unless a library accepts it as
+ * typed.
+ */
 enum respelt rank_respell(const struct scores *libraries, size_t count, struct search_query *q);
 
-/* Returns the part of a score that comes from what others call the RFC. */
+/* Returns the part of a score that comes from the words with which other texts cite the RFC. */
 double rank_called(const struct search_query *q, const double weights[QUERY_TERMS_MAX],
                    const struct called *called);
 void rank_add_called(struct called *to, const struct called *more);
@@ -90,8 +97,8 @@ void rank_add_called(struct called *to, const struct called *more);
 struct ranked {
     uint32_t rfc;
     double score;
-    double text;    /* the part of it for its best section */
-    size_t library; /* the first one that holds it */
+    double text;    /* the part of the score that comes from the RFC's best section */
+    size_t library; /* the index of the first library that holds the RFC */
     bool is_definition;
 };
 
@@ -99,11 +106,15 @@ struct ranking {
     const struct search_query *query;
     const struct lineage *lineage;
     bool only_current;
-    bool names_standard; /* the query is the number of such an RFC, which no status code beats */
+    /*
+     * The query is the number of a standard or BCP, which ranks above a status code with that
+     * number.
+     */
+    bool names_standard;
 
     struct ranked *best; /* the result, for free(): best first */
     size_t count;
-    bool has_all_words; /* false: no text has them all */
+    bool has_all_words; /* some text contains all terms */
 };
 
 /* Ranks the RFCs that these libraries hold. DI_NOMEM. */
