@@ -1,4 +1,7 @@
-/* Tells the numbers that have no text, by rfc-index.txt. Run by the cards' thread. */
+/*
+ * Finds the RFC numbers that have no text according to rfc-index.txt. Run by the thread that opened
+ * the cards.
+ */
 #include "cards_impl.h"
 
 #include "p2pdi/library/companion/companions.h"
@@ -13,7 +16,10 @@ static void add_absent(void *arg, uint32_t rfc, enum rfc_absence why)
     (void)number_set_add(why == RFC_NOT_ISSUED ? &c->not_issued : &c->without_text, rfc);
 }
 
-/* Few ask, so this reads the file again: the one of the two that the cards were read from. */
+/*
+ * Reads the numbers without a text from the rfc-index.txt that the cards were made from. They are
+ * rarely needed, so cards.db does not store them.
+ */
 static void read_absent(struct cards *c)
 {
     static const char *const paths[] = {"rfc-index.txt", HIDDEN_FOLDER "/rfc-index.txt"};
@@ -24,7 +30,7 @@ static void read_absent(struct cards *c)
         char *bytes = NULL;
         const enum di_err err = companion_read(c->dir_fd, paths[i], COMPANION_INDEX, &bytes, &id);
         if (companion_error_may_pass(COMPANION_INDEX, err, &id))
-            return; /* the next question tries again */
+            return; /* the next call of cards_absence tries again */
         if (err != DI_OK)
             continue;
         sha256_of(bytes, (size_t)id.size_bytes, &digest);

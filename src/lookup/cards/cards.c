@@ -400,10 +400,10 @@ static enum di_err read_file(int dir_fd, const char *name, const char *title, st
     char *bytes = buf_reserve(out, want);
     err = want == 0 ? DI_OK : bytes == NULL ? DI_NOMEM : file_read(fd, 0, bytes, want, &got);
     (void)close(fd);
-    /* A link may lead to any other file since the library was listed. */
+    /* A symbolic link may have been pointed at any other file since the library was listed. */
     if (err == DI_OK && is_link && !is_an_rfc((struct slice){bytes, got}, title))
         err = DI_NOT_FOUND;
-    /* The library does not offer such a file either. */
+    /* Refuse a file that is no text, as the library does when it serves peers. */
     if (err == DI_OK && no_text_of((struct slice){bytes, got}) != NULL)
         err = DI_NOT_FOUND;
     if (err == DI_OK)

@@ -4,20 +4,28 @@
 
 #include "p2pdi/lookup/cards/db.h"
 
-/* Notes. A stamp is a number that changes with what it stands for. */
+/* Keys of the table `note`. A stamp is a number that changes when its data changes. */
 #define NOTE_LISTED "listed" /* when the library was last listed, in microseconds since 1970 */
-#define NOTE_TEXTS "texts"   /* the stamp of the table `text` */
+#define NOTE_TEXTS "texts"   /* a hash that changes with the table `text` */
 
 #define NOTE_INDEX_DATE "index date"
-#define NOTE_INDEX_DATED "index dated" /* the stamp of that edition: version 1.1.0 keeps no date */
+/*
+ * The stamp of the rfc-index.txt that NOTE_INDEX_DATE belongs to. Version 1.1.0 updates the cards
+ * without the date.
+ */
+#define NOTE_INDEX_DATED "index dated"
 
 /* A row of the table `edition`: the rfc-index.txt or errata.json that the cards were read from. */
 struct cards_edition {
-    int64_t stamp; /* of the library's own file and the received one; 0: there is neither */
-    /* The stamp of the digest in the signed list, if that has ruled out a file; else 0. */
+    /* Changes with the library's own file and the one from a peer; 0: neither exists. */
+    int64_t stamp;
+    /*
+     * If the signed list took part in choosing or refusing the file: cards_signed_stamp at that
+     * time. Else 0.
+     */
     int64_t chosen_by;
     enum rfc_list_verdict verdict;
-    bool is_read; /* then this is its digest: */
+    bool is_read; /* the file was read, and sha256 is its digest */
     struct sha256 sha256;
 };
 
@@ -27,7 +35,7 @@ struct cards {
     struct lineage lineage;
     bool has_lineage;
     struct number_set not_issued, without_text;
-    bool knows_absent; /* these two are filled */
+    bool knows_absent; /* not_issued and without_text are filled */
     bool is_stale;
     bool is_changed; /* the table `relation` may have changed, so `lineage` must be made anew */
 };
@@ -35,11 +43,14 @@ struct cards {
 /* Returns zeros if that part was never read. */
 struct cards_edition cards_edition(struct cards *c, enum cards_part part);
 
-/* Stores a card. is_listed: it comes from the index. */
+/* Stores a card. is_listed: the card comes from rfc-index.txt, not from a first page. */
 void cards_put(struct cards *c, const struct rfc_card *card, bool is_listed);
-/* Stores who obsoletes whom as the one row of `lineage`: each search needs all of it. */
+/*
+ * Packs all relations "obsoletes" into the one row of the table `lineage`, since each search needs
+ * them all.
+ */
 void cards_pack_lineage(struct cards *c);
-/* Never returns 0. */
+/* Hashes the bytes into a stamp, which is never 0. */
 int64_t cards_stamp_bytes(const void *bytes, size_t len);
 /* Returns a stamp of the digest that the signed list has for that file; 0 if there is none. */
 int64_t cards_signed_stamp(enum companion file);

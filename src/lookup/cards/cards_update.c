@@ -16,10 +16,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#define FEW_TEXTS 1000 /* a library with no more is listed every time */
+#define FEW_TEXTS 1000 /* a library with at most this many texts is listed at every cards_open */
 #define LIST_AGAIN_US (60 * CLOCK_US_PER_S)
-#define WRITER_US (300 * CLOCK_US_PER_MS) /* so long CARDS_NO_WAIT waits */
-#define DISK_STEP_US (2 * CLOCK_US_PER_S) /* some disks tell time in such steps */
+#define WRITER_US (300 * CLOCK_US_PER_MS) /* how long CARDS_NO_WAIT waits for another writer */
+#define DISK_STEP_US (2 * CLOCK_US_PER_S) /* the resolution of timestamps on some file systems */
 
 static const struct sqlite_schema schema = {
     .application_id = 0x50324443, /* "P2DC" */
@@ -101,8 +101,8 @@ static bool list_is_stale(struct cards *c, const struct list *l)
 }
 
 /*
- * Lets `companions` choose between the library's own file and a received one. If neither counts, out
- * stays as it is. Returns false if a file could not be read, so that the choice may be wrong.
+ * Lets `companions` choose between the library's own file and a received one. If neither is valid,
+ * out stays as it is. Returns false if a file could not be read, so that the choice may be wrong.
  */
 static bool choose_file(struct cards *c, const struct list *l, struct companion_file *out)
 {
@@ -138,7 +138,10 @@ static void store_list(struct cards *c, const struct list *l, struct slice text,
     }
 }
 
-/* Stores the edition that counts. If none does, the library's own file serves as far as it goes. */
+/*
+ * Stores the chosen edition of rfc-index.txt or errata.json. If none is valid, stores what is
+ * readable of the library's own file.
+ */
 static struct cards_edition read_list(struct cards *c, const struct list *l)
 {
     struct cards_edition e = {.stamp = list_stamp(c, l)};
@@ -205,7 +208,7 @@ static void forget_text(struct cards *c, uint32_t rfc)
 struct listed {
     struct cards *cards;
     struct number_set found;
-    int64_t stamp; /* of all that were found */
+    int64_t stamp; /* a hash of the stamps of all texts found */
 };
 
 static void on_text(void *arg, uint32_t rfc, const char *name)
@@ -265,7 +268,10 @@ static void read_first_pages(struct cards *c)
 
 /* ---- opening --------------------------------------------------------------------------------- */
 
-/* Were the cards ever filled, and from no file that the signed list refuses? */
+/*
+ * May outdated cards be used? They must have been filled before, and from no file that the signed
+ * list refuses.
+ */
 static bool earlier_will_do(struct cards *c, unsigned parts)
 {
     bool will_do = (parts & CARDS_EARLIER_WILL_DO) &&

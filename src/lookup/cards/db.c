@@ -1,6 +1,6 @@
 /*
- * The files of a library's cards and full-text index. Beside each is a file of locks, which is never
- * deleted. Run by the thread that owns the struct db.
+ * Opens and queries the SQLite files of a library's cards and full-text index. Each has a lock file
+ * beside it, which is never deleted. Run by the thread that owns the struct db.
  */
 #include "p2pdi/lookup/cards/db.h"
 
@@ -17,13 +17,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define STEPS_BETWEEN_LOOKS 2000 /* of a statement, until it is asked whether it is cancelled */
+#define STEPS_BETWEEN_LOOKS 2000 /* SQLite's steps between two checks for cancellation */
 
-/* Each lock is one byte of the file of locks. */
+/* Each lock is one byte of the lock file. */
 enum db_lock {
     DB_LOCK_FILE,  /* to open, make or delete the database */
-    DB_LOCK_WRITE, /* for a transaction; shared: see open_read_only */
-    DB_LOCK_PRESS  /* shared: see db_press */
+    DB_LOCK_WRITE, /* exclusive for a transaction; open_read_only shares it to keep writers out */
+    DB_LOCK_PRESS  /* shared by connections that ask background writers to give way (db_press) */
 };
 
 static int set_lock(const struct db *db, enum db_lock lock, short type)
@@ -99,7 +99,7 @@ void db_fail(struct db *db, enum di_err err)
 {
     if (db->err != DI_OK)
         return;
-    /* A damaged file cannot be made anew there. */
+    /* In a read-only directory, a damaged file cannot be replaced. */
     db->err = err == DI_CORRUPT && db->why_unwritable != DI_OK ? db->why_unwritable : err;
     if (db->err != DI_CORRUPT || db->lock_fd < 0 || wait_for_lock(db, DB_LOCK_FILE) != DI_OK)
         return;
@@ -131,7 +131,7 @@ static enum di_err open_locks(struct db *db, const char *name)
         err = db->lock_fd < 0 ? di_err_from_errno(errno) : DI_OK;
     }
     db->why_unwritable = err == DI_ACCESS || err == DI_READ_ONLY ? err : DI_OK;
-    if (db->why_unwritable != DI_OK) /* to see whether others write */
+    if (db->why_unwritable != DI_OK) /* the lock file still shows whether other processes write */
         db->lock_fd = open(locks, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     return err;
 }
@@ -144,8 +144,8 @@ static enum di_err open_memory(struct db *db, const struct sqlite_schema *schema
 }
 
 /*
- * Begins a read that lasts until db_close. A later one could fail: while another process opens the
- * log, only who may write can begin to read.
+ * Begins a read transaction that lasts until db_close. Beginning one later could fail: while
+ * another process opens the write-ahead log, only a process with write access can begin to read.
  */
 static enum di_err open_snapshot(struct db *db, const struct sqlite_schema *schema, bool is_frozen)
 {
@@ -159,7 +159,10 @@ static enum di_err open_snapshot(struct db *db, const struct sqlite_schema *sche
     return db->why_unwritable;
 }
 
-/* Without a usable log, SQLite cannot keep a reader and a writer apart. Then writers must wait. */
+/*
+ * Without a usable write-ahead log, SQLite cannot isolate a reader from writers. Our lock then
+ * makes writers wait.
+ */
 static enum di_err open_read_only(struct db *db, const struct sqlite_schema *schema)
 {
     if (open_snapshot(db, schema, false) == DI_OK)
@@ -229,7 +232,7 @@ void db_close(struct db *db)
 
 static void check(struct db *db, int rc)
 {
-    /* Our statements keep the constraints. */
+    /* Our statements never violate a constraint, so a violation means a damaged file. */
     db_fail(db, rc == SQLITE_CONSTRAINT ? DI_CORRUPT : sqlite_to_err(db->sql, rc));
 }
 

@@ -1,4 +1,4 @@
-/* Which RFC obsoletes which: each step is kept once for each way. Pure. */
+/* Records which RFC obsoletes which, in one sorted array for each direction. Pure. */
 #include "p2pdi/lookup/cards/lineage.h"
 
 #include "p2pdi/common/base/array.h"
@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define STEPS_MAX 20000 /* the real ones are about 1,500 */
-#define FAMILY_MAX 200  /* RFCs that chains from one may lead to */
+#define STEPS_MAX 20000 /* the real RFCs need about 1,500 steps */
+#define FAMILY_MAX 200  /* the most RFCs that lineage_follow visits */
 
 void lineage_fini(struct lineage *l)
 {
@@ -21,7 +21,7 @@ static uint64_t key_of(struct lineage_step s)
     return (uint64_t)s.from << 32 | s.to;
 }
 
-/* Returns the place of the first step that does not sort before that one. */
+/* Returns the index of the first step that does not sort before (from, to). */
 static size_t step_at(const struct lineage *l, enum lineage_way way, uint32_t from, uint32_t to)
 {
     const struct lineage_step *steps = l->steps[way];

@@ -1,4 +1,4 @@
-/* See words.h. */
+/* Splits text into words, and folds them to lower case without accents. Pure. */
 #include "p2pdi/lookup/cards/words.h"
 
 #include <string.h>
@@ -40,7 +40,7 @@ size_t words_next(struct slice *rest, char *out, const char **begin)
         size_t n = is_word_byte(c);
         taken = 1;
         if (c < 0x80)
-            out[len] = (char)(c | 0x20); /* digits have that bit */
+            out[len] = (char)(c | 0x20); /* to lower case; digits have that bit already */
         else
             n = fold_wide((struct slice){p, (size_t)(end - p)}, out + len, &taken);
         if (n == 0 && len > 0)
@@ -53,7 +53,10 @@ size_t words_next(struct slice *rest, char *out, const char **begin)
     return len;
 }
 
-/* All bytes of a library pass this loop. Compilers give a block of fixed length to the vector unit. */
+/*
+ * All bytes of a library pass this loop. It has blocks of fixed length and no branch, so that
+ * compilers vectorize it.
+ */
 bool words_count_ascii(struct slice text, uint32_t *count)
 {
     const uint8_t *p = (const uint8_t *)text.p;

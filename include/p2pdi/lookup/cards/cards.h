@@ -24,7 +24,10 @@ struct search_place {
     void *arg;
 };
 
-/* What cards_open brings up to date. Each takes a few system calls if nothing has changed. */
+/*
+ * Flags for cards_open: what to bring up to date, and how. An unchanged part costs a few system
+ * calls.
+ */
 enum cards_part {
     CARDS_INDEX = 1,  /* reading a new index takes about 0.1 s */
     CARDS_ERRATA = 2, /* reading new errata takes about 0.4 s */
@@ -35,33 +38,43 @@ enum cards_part {
     CARDS_TEXTS = 4,
     CARDS_ALL = 7,
     CARDS_LIST_ANEW = 8, /* with CARDS_TEXTS: the library is listed in any case */
-    /* These say what happens if another thread or process writes the file. The default is to wait. */
-    CARDS_NO_WAIT = 16,         /* after a moment, cards_open fails with DI_IN_USE */
-    CARDS_EARLIER_WILL_DO = 32, /* with CARDS_NO_WAIT: it takes the cards as they were, if it may */
-    CARDS_IN_MEMORY = 64        /* the file is not used, and all parts are read anew */
+    /* The next flags apply while another thread or process writes cards.db. The default is to wait. */
+    CARDS_NO_WAIT = 16, /* after a moment, cards_open fails with DI_IN_USE */
+    /* With CARDS_NO_WAIT: use the outdated cards, if they are usable, in place of failing. */
+    CARDS_EARLIER_WILL_DO = 32,
+    CARDS_IN_MEMORY = 64 /* the file is not used, and all parts are read anew */
 };
 
 struct cards;
 
 /* Does the library have an rfc-index.txt, its own or one from a peer? Opens nothing. */
 bool cards_have_index(const char *library);
-/* parts: a sum of enum cards_part. DI_NOT_FOUND: there is no such library. Makes nothing in it. */
+/*
+ * parts: a sum of enum cards_part. DI_NOT_FOUND: there is no such library. Writes nothing into the
+ * library.
+ */
 enum di_err cards_open(const struct search_place *place, unsigned parts, struct cards **out)
     DI_MUST_CHECK;
 void cards_close(struct cards *c);
 /* DI_CORRUPT: the file was damaged, and is deleted. Open it again. */
 enum di_err cards_status(const struct cards *c) DI_MUST_CHECK;
-/* Has it taken the earlier cards? */
+/*
+ * Are the cards outdated, because cards_open did not wait for another writer
+ * (CARDS_EARLIER_WILL_DO)?
+ */
 bool cards_are_stale(const struct cards *c);
 /* A sentence for people if the library's index, or its errata, cannot be used in full; else NULL. */
 const char *cards_trouble(struct cards *c, enum cards_part part);
-/* Returns the date of the rfc-index.txt that they were read from; 0: there is no whole one. */
+/*
+ * Returns the date of the rfc-index.txt that the cards were read from; 0 if there is no complete
+ * index.
+ */
 int64_t cards_index_date_s(struct cards *c);
 
 /* Returns false if nothing is known about that RFC. */
 bool cards_get(struct cards *c, uint32_t rfc, struct rfc_card *out);
 
-/* What a list shows. */
+/* The fields of a card that a list of RFCs shows. */
 struct card_brief {
     uint32_t rfc;
     const char *title; /* valid during the call */
@@ -72,7 +85,7 @@ struct card_brief {
 /* Visits the cards from first to last in ascending order, until visit returns false. */
 void cards_each(struct cards *c, uint32_t first, uint32_t last,
                 bool (*visit)(void *arg, const struct card_brief *brief), void *arg);
-/* Between on and off the file is locked once, not for each card that is read. c may be NULL. */
+/* Begins or ends a read transaction, so that cards.db is locked once for many reads. c may be NULL. */
 void cards_hold(struct cards *c, bool on);
 /* Visits all cards of these RFCs, whatever visit returns. */
 void cards_each_of(struct cards *c, const struct number_set *rfcs,
@@ -88,7 +101,7 @@ bool cards_errata(struct cards *c, uint32_t rfc, rfc_erratum_fn *visit, void *ar
 /* Tells why rfc-index.txt lists no text for this number, unless a text is here all the same. */
 enum rfc_absence cards_absence(struct cards *c, uint32_t rfc);
 
-/* These are for --trust. Without it they return false or TRUST_RIGHT. */
+/* The functions below apply --trust. Without that option they return false or TRUST_RIGHT. */
 
 /* Is --trust on? */
 bool cards_are_judged(void);
@@ -96,11 +109,11 @@ bool cards_are_judged(void);
 bool cards_are_signed(struct cards *c, enum cards_part part);
 /* Has the RFC a card that comes neither from the signed index nor from a signed text? */
 bool cards_is_unchecked(struct cards *c, uint32_t rfc);
-/* Hashes a text that was read. */
+/* Checks the hash of a text in memory against the signed list. */
 enum trust_verdict cards_judge_bytes(uint32_t rfc, const struct buf *text);
-/* Reads and hashes the text. One that cannot be read counts as TRUST_UNLISTED. */
+/* Reads an RFC's text, and checks it against the signed list. An unreadable text is TRUST_UNLISTED. */
 enum trust_verdict cards_judge_text(struct cards *c, uint32_t rfc);
-/* Does the list name that text? Without --trust it returns true. */
+/* Does the signed list name the RFC's text? Without --trust, always true. */
 bool cards_is_listed(uint32_t rfc);
 
 bool cards_has_texts(struct cards *c);
@@ -108,21 +121,27 @@ bool cards_has_text(struct cards *c, uint32_t rfc);
 /* Adds the RFCs whose texts are here, or counts them. c may be NULL. */
 void cards_texts(struct cards *c, struct number_set *out);
 size_t cards_text_count(struct cards *c);
-/* Appends the text's file to out, as far as out may hold it. DI_NOT_FOUND: it is not here. */
+/*
+ * Appends the RFC's file to out, up to the buffer's maximum. DI_NOT_FOUND: the library lacks the
+ * text.
+ */
 enum di_err cards_read_text(struct cards *c, uint32_t rfc, struct buf *out) DI_MUST_CHECK;
 /*
- * Opens a text, which the caller closes. *start gets the size of its byte order mark. It fails for a
- * link, and unless text_bytes follow that mark.
+ * Opens an RFC's file, which the caller closes. *start gets the size of its byte order mark. Fails
+ * if the file is a symbolic link, or if its size without that mark is not text_bytes.
  */
 enum di_err cards_open_text(struct cards *c, uint32_t rfc, size_t text_bytes, int *out_fd,
                             size_t *start) DI_MUST_CHECK;
 
-/* For the full-text index. A stamp is a number that changes with what it stands for. */
+/*
+ * The functions below serve the full-text index. A stamp is a number that changes when its data
+ * changes.
+ */
 
 const struct search_place *cards_place(const struct cards *c);
-/* Returns a stamp of the signed list. */
+/* Returns a number that changes when the signed list changes. */
 int64_t cards_list_stamp(void);
-/* Returns a stamp of all texts and their titles. */
+/* Returns a number that changes when any text or title changes. */
 int64_t cards_stamp(struct cards *c);
 /* Returns the stamp of a text's file, and writes its title. Returns 0 if the text is not here. */
 int64_t cards_text_stamp(struct cards *c, uint32_t rfc, char title[RFC_TITLE_SIZE]);

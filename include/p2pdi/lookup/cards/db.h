@@ -34,18 +34,19 @@ struct db {
  */
 void db_open(struct db *db, const struct search_place *place, const char *name,
              const struct sqlite_schema *schema);
-/* Goes on with a private copy in memory, if the file can only be read. No rows may be open. */
+/* Switches to a private copy in memory if the file is read-only. No statement may be in progress. */
 void db_make_writable(struct db *db);
 void db_close(struct db *db);
 /* Notes a failure, unless there was one before. DI_OK changes nothing. */
 void db_fail(struct db *db, enum di_err err);
-/* May the work go on? Asks the place whether it is cancelled. */
+/* May the work go on? It may not after a failure, or if place.is_cancelled returns true. */
 bool db_goes_on(struct db *db);
 
 /*
- * sql is a string constant. types has a letter for each of its parameters, whose values follow:
- * 'i' int64_t, 'u' unsigned or uint32_t, 's' a string, 't' and 'b' a struct slice as text or blob. Strings must
- * last as long as rows are read. Returns NULL after a failure, which the other functions take.
+ * Prepares a statement, and binds its parameters. sql is a string constant. types has a letter for
+ * each of its parameters, whose values follow: 'i' int64_t, 'u' unsigned or uint32_t, 's' a string,
+ * 't' and 'b' a struct slice as text or blob. Strings must last as long as rows are read. Returns
+ * NULL after a failure; the other functions accept NULL.
  */
 sqlite3_stmt *db_ask(struct db *db, const char *sql, const char *types, ...);
 /* Steps to the next row. A caller that ends before the last one calls sqlite3_reset. */
@@ -60,7 +61,7 @@ const char *db_text(sqlite3_stmt *row, int column); /* never NULL */
 struct slice db_blob(sqlite3_stmt *row, int column);
 uint32_t db_u32(sqlite3_stmt *row, int column);
 
-/* The table `note` has what a file says about itself. A note that is not there is 0. */
+/* The table `note` has the database's metadata as named values. A missing note reads as 0. */
 #define DB_NOTES "CREATE TABLE note (name TEXT PRIMARY KEY, value INTEGER) WITHOUT ROWID;"
 int64_t db_note(struct db *db, const char *name);
 void db_set_note(struct db *db, const char *name, int64_t value);
@@ -73,7 +74,7 @@ bool db_is_written(const struct db *db);
 bool db_wait_for_writer(struct db *db, int64_t wait_us);
 /* Commits, or rolls back after a failure, and lets others write. */
 void db_end(struct db *db);
-/* Says to those who write in the background that this process wants to, until db_close. */
+/* Asks background writers to give way to this connection, until db_close. They poll db_is_pressed. */
 void db_press(struct db *db);
 bool db_is_pressed(const struct db *db);
 

@@ -1,17 +1,17 @@
-/* Which RFC obsoletes which. There may be chains, forks and even circles. Pure. */
+/* Records which RFC obsoletes which. The graph may have chains, forks and even cycles. Pure. */
 #ifndef P2PDI_CARDS_LINEAGE_H
 #define P2PDI_CARDS_LINEAGE_H
 
 #include "p2pdi/common/base/number_set.h"
 #include "p2pdi/rfc/metadata/card.h"
 
-/* All zero is an empty one. */
+/* All zero is an empty lineage. */
 struct lineage {
     struct lineage_step {
         uint32_t from, to;
     } * steps[2]; /* by enum lineage_way; each sorted */
     size_t count, cap[2];
-    bool failed; /* some are missing: there was no memory, or they are too many */
+    bool failed; /* steps are missing: there was no memory, or they were too many */
 };
 
 enum lineage_way { LINEAGE_LATER, LINEAGE_EARLIER };
@@ -19,21 +19,21 @@ enum lineage_way { LINEAGE_LATER, LINEAGE_EARLIER };
 void lineage_fini(struct lineage *l);
 void lineage_add(struct lineage *l, uint32_t obsolete, uint32_t successor);
 void lineage_add_all(struct lineage *l, const struct lineage *others);
-/* Returns the steps of one way as bytes, in this machine's order. */
+/* Returns the steps of one direction as bytes, in this machine's byte order. */
 struct slice lineage_packed(const struct lineage *l, enum lineage_way way);
-/* Fills an empty one with copies of these bytes. DI_CORRUPT, DI_NOMEM. */
+/* Fills an empty lineage with copies of the bytes from lineage_packed. DI_CORRUPT, DI_NOMEM. */
 enum di_err lineage_unpack(struct lineage *l, struct slice later, struct slice earlier)
     DI_MUST_CHECK;
 bool lineage_is_obsolete(const struct lineage *l, uint32_t rfc);
-/* Adds its direct successors, or what it obsoletes. */
+/* Adds the RFC's direct successors (LINEAGE_LATER), or the RFCs that it obsoletes (LINEAGE_EARLIER). */
 void lineage_next(const struct lineage *l, uint32_t rfc, enum lineage_way way,
                   struct number_set *out);
-/* Fills an empty set with the RFC itself and all that chains lead to. */
+/* Fills an empty set with the RFC and all its direct and indirect successors, or predecessors. */
 void lineage_follow(const struct lineage *l, uint32_t rfc, enum lineage_way way,
                     struct number_set *out);
-/* Adds the RFCs that are in force in its place: none if it is not obsolete. */
+/* Adds the RFCs in force that replace this RFC; none if it is not obsolete. */
 void lineage_current(const struct lineage *l, uint32_t rfc, struct number_set *out);
-/* Writes as many of these as fit. */
+/* Like lineage_current, but writes a list, as far as it has room. */
 void lineage_list_current(const struct lineage *l, uint32_t rfc, struct rfc_relatives *out);
 
 #endif

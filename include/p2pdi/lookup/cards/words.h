@@ -1,4 +1,7 @@
-/* Words as the index has them: letters and digits, in lower case and without accents. Pure. */
+/*
+ * Folds text into the words of the search index: letters and digits, in lower case and without
+ * accents. Pure.
+ */
 #ifndef P2PDI_CARDS_WORDS_H
 #define P2PDI_CARDS_WORDS_H
 
@@ -6,14 +9,14 @@
 
 /*
  * Writes the words of a text, each with a blank behind it. out has room for text.n + 1 bytes.
- * Returns how many it wrote, and adds the number of words to *count.
+ * Returns the number of bytes written, and adds the number of words to *count.
  */
 size_t words_fold(struct slice text, char *out, uint32_t *count);
-/* Is the text all ASCII? Only then it adds the number of its words to *count. */
+/* Is the text all ASCII? If so, adds the number of its words to *count. */
 bool words_count_ascii(struct slice text, uint32_t *count);
 /*
  * Folds the next word into out, which has room for rest->n bytes, and moves *rest behind it. *begin
- * gets where it stood. Returns its length; 0 at the end of the text.
+ * gets the word's start in the text. Returns the folded length; 0 at the end of the text.
  */
 size_t words_next(struct slice *rest, char *out, const char **begin);
 
