@@ -1,4 +1,4 @@
-/* Keeps briefs. Pure. */
+/* Keeps the years, statuses and standings of many RFCs, and merges them from several sources. Pure. */
 #include "p2pdi/lookup/answer/briefs.h"
 
 #include "p2pdi/common/base/array.h"

@@ -1,16 +1,18 @@
 /*
- * An RFC that updates another has few citations, so the ranking puts it below that one. Here the two
- * are compared by their texts alone. Pure.
+ * Names the RFCs that update a hit, and may rank them above it. An updating RFC has few citations,
+ * so the ranking puts it too low. This file compares the two RFCs by their texts alone. Pure.
  */
 #include "p2pdi/lookup/answer/hit_updates.h"
 
 #include <stdio.h>
 
 #define RULE_TERMS_MIN 3 /* a shorter query, as "CDS record", asks for a thing and not for a rule */
-#define TITLE_TERMS_MIN 2  /* one may be only the name of the protocol */
-#define NEAR_SHARE 0.8     /* of a hit's text score: with that an updater is named */
-#define CHANGE_LEAD (-1.0) /* by so much its text must beat the hit's if it changes that section */
-#define TITLE_LEAD 0.5     /* and by so much if only its title is about the query */
+/* Terms in an updater's title; a single one may be just the protocol's name. */
+#define TITLE_TERMS_MIN 2
+#define NEAR_SHARE 0.8 /* an updater is named if it has this share of the hit's text score */
+/* An updater that changes the hit's section moves up if its text score leads by at least this. */
+#define CHANGE_LEAD (-1.0)
+#define TITLE_LEAD 0.5 /* the lead that an updater needs if only its title fits the query better */
 
 /* Returns s->update_count if the RFC is not in the list. */
 static size_t place_of(const struct hit_section *s, uint32_t rfc)
@@ -21,7 +23,10 @@ static size_t place_of(const struct hit_section *s, uint32_t rfc)
     return at;
 }
 
-/* Puts an RFC at that place of the list, unless it stands before that. */
+/*
+ * Inserts the RFC at index `at` of the section's updates, or moves it up to there. Never moves it
+ * down.
+ */
 static void name_at(struct hit_section *s, uint32_t rfc, size_t at)
 {
     struct hit_update update = {.rfc = rfc};
@@ -36,7 +41,10 @@ static void name_at(struct hit_section *s, uint32_t rfc, size_t at)
     hit_insert_update(s, at, update);
 }
 
-/* The updater whose text fits best comes first. The others follow those that change the section. */
+/*
+ * Adds the updaters that match the query to hit `of`. The best match comes first; the others follow
+ * the updates that change the section.
+ */
 static void name_found(struct search_results *r, const struct ranking *ranking, size_t of)
 {
     struct hit_section *s = &r->hits[of].sections[0];
@@ -67,7 +75,10 @@ static int count_terms(const struct search_query *q, const char *title)
     return __builtin_popcount(terms);
 }
 
-/* lead: by how much the later one's text fits better. */
+/*
+ * Does `later` change the rule that the query has found in `hit`? lead: its text score minus the
+ * hit's.
+ */
 static bool changes_rule(const struct search_query *q, const struct search_hit *later,
                          const struct search_hit *hit, double lead)
 {
@@ -81,7 +92,10 @@ static bool changes_rule(const struct search_query *q, const struct search_hit *
     return terms >= TITLE_TERMS_MIN && more > 0 && lead >= TITLE_LEAD;
 }
 
-/* Such an RFC takes the score of the one that it updates, and its own lead on top. */
+/*
+ * Moves an RFC that changes a hit's rule above that hit. It gets the hit's score plus its own lead
+ * in text score.
+ */
 static void lift(struct search_results *r, const struct ranked *ranked)
 {
     const size_t count = r->count < HIT_UPDATES_WINDOW ? r->count : HIT_UPDATES_WINDOW;

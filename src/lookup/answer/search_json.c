@@ -1,4 +1,4 @@
-/* Writes and reads the answers of a search. Each reader stands behind its writer. Pure. */
+/* Writes and parses the answers of a search as JSON. Each parser follows its writer. Pure. */
 #include "p2pdi/lookup/answer/search_json.h"
 
 #include "p2pdi/common/base/array.h"
@@ -12,9 +12,12 @@
 
 #define ITEMS_MAX 10000 /* sections or errata of one RFC */
 
-/* The second number of a score is on the scale of 59a7c775, whose peers know only the first four. */
+/*
+ * The second number in a row of scores is the text score on the scale of version 1.0.0. Peers of
+ * that version read only the first four numbers.
+ */
 #define OLD_TEXT_MAX 5000
-#define OLD_TEXT_STEP 10 /* so much of struct score's `text` is 1 there */
+#define OLD_TEXT_STEP 10 /* units of struct score's `text` in one unit of the old scale */
 enum score_column {
     SCORE_RFC,
     SCORE_OLD_TEXT,
@@ -35,7 +38,7 @@ static json_t *load(struct slice json)
     return json_loadb(json.p, json.n, 0, NULL);
 }
 
-/* What is no number up to max is 0. */
+/* Returns the value if it is an integer from 1 to max; else 0. */
 static uint32_t number_of(const json_t *value, uint32_t max)
 {
     json_int_t n = json_integer_value(value);
@@ -52,7 +55,7 @@ static struct slice text_at(const json_t *object, const char *key)
 #define READ_NUMBER(object, key, max) number_of(json_object_get(object, key), max)
 #define READ_FLAG(object, key) json_is_true(json_object_get(object, key))
 
-/* The longer list comes from the library that knows more. */
+/* Replaces *to if the parsed list is longer: that list comes from a library that knows more. */
 static void read_relatives(const json_t *list, struct rfc_relatives *to)
 {
     struct rfc_relatives r = {0};
@@ -72,7 +75,7 @@ static void write_index_date(struct buf *out, int64_t date_s)
         json_text(out, "index_date", date);
 }
 
-/* The newer date comes from the library that knows more. */
+/* Replaces *date_s if the answer has a newer index date. */
 static void read_index_date(const json_t *root, int64_t *date_s)
 {
     int64_t told_s = 0;
@@ -187,7 +190,7 @@ static struct score read_score(const json_t *row, bool has_all_words)
     return s;
 }
 
-/* A proposal becomes part of the query. So it must be plain words. */
+/* A peer's proposed spelling becomes part of the query, so it must not contain query syntax. */
 static void read_term(const json_t *term, double *weight, struct spelling *spelling)
 {
     *weight = READ_NUMBER(term, "weight", 1000) / 1000.0;
@@ -217,7 +220,8 @@ bool search_json_read_scores(struct slice json, struct scores *out)
     out->has_all_words = READ_FLAG(root, "all_words");
     for (size_t i = 0; i < QUERY_TERMS_MAX; i++) {
         read_term(json_array_get(terms, i), &out->weights[i], &out->spellings[i]);
-        if (terms == NULL) /* a word that an earlier peer has is not corrected */
+        /* An older peer sends no terms; if it has all words, none is corrected. */
+        if (terms == NULL)
             out->spellings[i].texts = out->has_all_words;
     }
     for (size_t i = 0; i < json_array_size(rows); i++) {
@@ -289,7 +293,10 @@ void search_json_hit(struct buf *out, const struct search_hit *hit)
         json_object_end(out);
     }
     json_array_end(out);
-    /* Behind the list, so that a script that takes the last "section" of the line gets the best. */
+    /*
+     * These members follow the list, so that a script that takes the line's last "section" gets the
+     * best one.
+     */
     json_text(out, "section", hit->sections[0].number);
     json_text(out, "section_title", hit->sections[0].title);
     json_text(out, "text", hit->sections[0].text);
@@ -314,7 +321,7 @@ void search_json_results(struct buf *out, const struct search_query *q,
     json_array_end(out);
 }
 
-/* An earlier peer tells one section, and no list. */
+/* An older peer sends a single section in place of the list "sections". */
 static void read_hit_sections(const json_t *from, struct search_hit *hit)
 {
     const json_t *list = json_object_get(from, "sections");
@@ -330,14 +337,18 @@ static void read_hit_sections(const json_t *from, struct search_hit *hit)
         const json_t *best = json_object_get(told, "best");
         const uint32_t bytes = (uint32_t)strlen(s->text),
                        at = number_of(json_array_get(best, 0), bytes);
-        if (at == 0 || s->text[at - 1] == ' ') /* else it may be inside a character */
+        /* Otherwise the offset may split a UTF-8 character. */
+        if (at == 0 || s->text[at - 1] == ' ')
             s->best = (struct query_span){(uint16_t)at,
                                           (uint16_t)number_of(json_array_get(best, 1), bytes - at)};
         s->score = number_of(json_array_get(best, 2), SCORE_TEXT_MAX) / 1000.0;
     }
 }
 
-/* What is obsolete the asker tells by the successors of all libraries. */
+/*
+ * Ignores the member "obsolete": the caller derives that from the successors that all libraries
+ * know.
+ */
 bool search_json_read_results(struct slice json, struct search_results *out)
 {
     json_t *root = load(json), *hits = json_object_get(root, "hits");

@@ -1,15 +1,19 @@
-/* Lets the results of a search tell of the RFCs that update them (docs/SEARCH.md, "Updates"). Pure. */
+/* Adds to the hits of a search the RFCs that update them (docs/SEARCH.md, "Updates"). Pure. */
 #ifndef P2PDI_ANSWER_HIT_UPDATES_H
 #define P2PDI_ANSWER_HIT_UPDATES_H
 
 #include "p2pdi/lookup/answer/answer.h"
 
-/* So many hits may change places. A search describes them, also if it shows fewer. */
+/*
+ * hit_updates_weigh may reorder this many top hits. A search prepares them all, even if it shows
+ * fewer.
+ */
 #define HIT_UPDATES_WINDOW SEARCH_LIMIT_DEFAULT
 
 /*
- * Makes each hit name its updaters that the search has found, too. Then it moves an RFC that changes
- * just this rule above the one that it updates. r->hits are the first of the ranking.
+ * Adds to each hit the RFCs that update it and that match the query, too. If such an RFC changes
+ * the rule that the query asks for, it moves above the hit. r->hits must be the top of the ranking,
+ * in order.
  */
 void hit_updates_weigh(struct search_results *r, const struct ranking *ranking);
 

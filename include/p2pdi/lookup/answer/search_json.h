@@ -15,8 +15,8 @@
 struct holdings {
     struct number_set rfcs;
     struct lineage lineage;
-    bool is_indexing;     /* more will come */
-    int64_t index_date_s; /* of its rfc-index.txt; 0: not known */
+    bool is_indexing;     /* the peer is still adding texts to its search index */
+    int64_t index_date_s; /* the date of the peer's rfc-index.txt; 0: not known */
 };
 void holdings_fini(struct holdings *h);
 
