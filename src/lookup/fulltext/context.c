@@ -13,21 +13,23 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PASSAGE_BYTES_MAX 65536 /* that are looked at */
-#define LEAD_BYTES 160          /* of a sentence before its first term; a longer lead is cut */
-#define KNOWN_WEIGHT 0.4        /* of a term that the title or the heading has */
-#define NEXT_WEIGHT 0.5   /* of a term that only the next sentence has, if that is shown too */
-#define INSIDE_WEIGHT 0.9 /* of a beginning in the middle of a sentence */
-#define AMOUNT_WORTH 0.3  /* for a sentence with a term and an amount, if the query asks for one */
-#define BREAK '\f'        /* ends a context; no line has one */
-#define FIRST_WORTH                                                                                \
-    0.15 /* for the first sentence, under a heading with all terms: it tends to define */
+#define PASSAGE_BYTES_MAX 65536 /* the rest of a longer passage is ignored */
+#define LEAD_BYTES 160   /* a sentence with more bytes before its first term loses its beginning */
+#define KNOWN_WEIGHT 0.4 /* the factor for a term that the title or the heading has, too */
+/* The factor for a term that only the next sentence has, if that is shown. */
+#define NEXT_WEIGHT 0.5
+#define INSIDE_WEIGHT 0.9 /* the factor for a snippet that begins in the middle of a sentence */
+/* The bonus for a sentence with a term and an amount, if the query asks for an amount. */
+#define AMOUNT_WORTH 0.3
+#define BREAK '\f' /* marks where a snippet must end; no line contains this character */
+/* The bonus for the first sentence under a heading with all terms, which is often a definition. */
+#define FIRST_WORTH 0.15
 
-/* These count only for a question. */
+/* The next weights apply only if the query is a question. */
 #define ASKED_AMOUNT_WORTH 0.4 /* in place of AMOUNT_WORTH */
-#define RULE_WORTH 0.2         /* for a sentence with a term and a key word of BCP 14 */
-#define FOLLOWING_WORTH 0.4    /* for the sentence behind one that is quoted */
-#define SENTENCE_WEIGHT 6.0    /* of the best sentence, in the score of its section */
+#define RULE_WORTH 0.2         /* the bonus for a sentence with a term and a key word of BCP 14 */
+#define FOLLOWING_WORTH 0.4    /* the bonus for the sentence after a quoted sentence */
+#define SENTENCE_WEIGHT 6.0    /* the weight of the best sentence in the score of its section */
 #define QUOTED_BYTES (HIT_TEXT_SIZE - sizeof "...")
 #define NUMBER_WORDS                                                                               \
     "two|three|four|five|six|seven|eight|nine|ten|eleven|twelve|thirteen|fourteen|fifteen|"        \
@@ -44,7 +46,7 @@ static size_t skip_heading(const struct rfc_text *t, struct slice title)
     return first == t->count || bytes > title.n + RFC_SECTION_SIZE + 16 ? 0 : first;
 }
 
-/* Does it belong to a drawing or a table? An aside has a bar only before each line. */
+/* Does the line belong to a drawing or a table? A single leading bar only marks a side note. */
 static bool is_drawn(const char *line)
 {
     const char *bar = strchr(line + 1, '|');
@@ -53,7 +55,7 @@ static bool is_drawn(const char *line)
            (bar != NULL && (*line == '|' || strstr(line, "  |") != NULL));
 }
 
-/* Is it the line with the tens of a bit ruler: only digits, right above a drawing? */
+/* Is line i the row of tens in a packet diagram's bit ruler: only digits, right above a drawing? */
 static bool is_ruler_top(const struct rfc_text *t, size_t i)
 {
     const struct rfc_line *line = &t->lines[i];
@@ -67,7 +69,8 @@ static bool is_ruler_top(const struct rfc_text *t, size_t i)
  */
 static void join_lines(const struct rfc_text *t, size_t first, struct buf *out)
 {
-    bool is_rule = false, is_figure = false; /* up to the next empty line */
+    /* A grammar rule or figure lasts to the next empty line. */
+    bool is_rule = false, is_figure = false;
     for (size_t i = first; i < t->count; i++) {
         const struct rfc_line *line = &t->lines[i];
         const bool begins_rule =
@@ -96,7 +99,7 @@ static void join_lines(const struct rfc_text *t, size_t first, struct buf *out)
     }
 }
 
-/* Takes a sentence, with the blank behind it. "e.g. this" goes on. */
+/* Takes a sentence and the blank after it. An abbreviation such as "e.g." does not end a sentence. */
 static struct slice take_sentence(struct slice *rest)
 {
     const char *p = rest->p;
@@ -109,14 +112,14 @@ static struct slice take_sentence(struct slice *rest)
     return (struct slice){p, n};
 }
 
-/* A place where the context may begin. */
+/* A place where the snippet may begin. */
 struct start {
     const char *at;
-    bool is_inside; /* of a sentence */
+    bool is_inside; /* the place is in the middle of a sentence */
     unsigned terms;
-    size_t len; /* of the sentence; 0: this is only a part of one, or empty */
+    size_t len; /* the sentence's bytes; 0 if it is empty, or cannot be quoted as a whole */
     double score;
-    bool needs_next; /* the next one has further terms, or the list that this announces */
+    bool needs_next; /* the next sentence has further terms, or this one ends with a colon */
     bool is_quoted;
 };
 
@@ -126,7 +129,7 @@ struct starts {
 };
 
 /*
- * Takes the next sentence. A long one, such as a table, is taken in parts that fit into a context,
+ * Takes the next sentence. A long one, such as a table, is taken in parts that fit into a snippet,
  * each from shortly before a term on.
  */
 static struct start take_start(const struct search_query *q, struct slice *sentence,
@@ -165,7 +168,10 @@ static double worth(const struct context_request *w, unsigned terms)
            share_of(w->weights, terms & w->query->quoted);
 }
 
-/* Is it a number as in "three seconds" or "is 4096."? "The two ends" and "one of" are no amounts. */
+/*
+ * Is the word an amount, as in "three seconds" or "is 4096."? "The two ends" and "one of" are no
+ * amounts.
+ */
 static bool is_amount_in_prose(const char *before, struct slice word, const char *next)
 {
     if (text_is_digit(*word.p))
@@ -180,7 +186,10 @@ static bool is_amount_in_prose(const char *before, struct slice word, const char
            rfc_kind_phrase("the|these|those", before) == 0;
 }
 
-/* Has it a number before a small word, as "255 octets" has? Behind a capital, it is "Section 4 of". */
+/*
+ * Does the text state an amount, as in "is 255 octets"? A number after a capitalized word, as in
+ * "Section 4 of", is none.
+ */
 static bool has_amount(struct slice text, bool is_question)
 {
     const char *before = "";
@@ -199,7 +208,10 @@ static bool has_amount(struct slice text, bool is_question)
     return false;
 }
 
-/* Lists at least one start of a text that ends with a NUL. A question gets them all. DI_NOMEM. */
+/*
+ * Scores the places where the snippet may begin, at least one. Stops at a perfect score, unless the
+ * query is a question. The text ends with a NUL. DI_NOMEM.
+ */
 static enum di_err score_starts(const struct context_request *w, struct slice text,
                                 struct starts *out)
 {
@@ -210,7 +222,7 @@ static enum di_err score_starts(const struct context_request *w, struct slice te
     struct start start = take_start(q, &sentence, &text);
     double most = 0,
            bonus = w->heading.p != NULL ? FIRST_WORTH * share_of(w->weights, w->known) : 0;
-    /* No sentence can score more, but for the bonus of the first. */
+    /* The highest score that a sentence can reach, apart from the bonus for the first sentence. */
     const double top = worth(w, (1U << q->count) - 1) + (q->asks_amount ? AMOUNT_WORTH : 0);
     for (bool is_last = false; !is_last && (q->is_question || most < top || out->count == 0);) {
         is_last = text.n + sentence.n == 0;
@@ -243,7 +255,7 @@ static enum di_err score_starts(const struct context_request *w, struct slice te
     return DI_OK;
 }
 
-/* Ends with a word. */
+/* Writes the snippet from `start` on. If it is too long, cuts it after a word and adds "...". */
 static void cut_line(struct slice text, struct start start, char out[HIT_TEXT_SIZE])
 {
     struct slice shown = {start.at, (size_t)(text.p + text.n - start.at)};
@@ -259,7 +271,10 @@ static void cut_line(struct slice text, struct start start, char out[HIT_TEXT_SI
         memcpy(blank != NULL ? blank : out + lead + len, "...", 4);
 }
 
-/* Marks the best sentence that still fits as quoted, and takes its room. false: none is left. */
+/*
+ * Marks the best sentence that still fits as quoted, and subtracts its size from *room. false: none
+ * fits.
+ */
 static bool quote_another(struct starts *all, size_t *room)
 {
     struct start *best = NULL;

@@ -1,4 +1,4 @@
-/* Chooses the lines that a result shows of a passage. Pure. */
+/* Chooses the snippet that a search result shows of a passage. Pure. */
 #ifndef P2PDI_FULLTEXT_CONTEXT_H
 #define P2PDI_FULLTEXT_CONTEXT_H
 
@@ -6,9 +6,9 @@
 
 struct context_request {
     const struct search_query *query;
-    const double *weights; /* of its terms */
+    const double *weights; /* one for each term of the query */
     unsigned known; /* the terms in the title and the heading, which a sentence need not repeat */
-    struct slice heading; /* its title, if the passage begins with one; else p is NULL */
+    struct slice heading; /* the title of the heading that begins the passage; p NULL: none */
 };
 
 /*

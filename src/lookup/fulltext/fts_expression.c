@@ -22,7 +22,10 @@ void match_any(struct buf *out, const struct search_query *q, const bool *forms)
         }
 }
 
-/* `called` knows no order of words, and so no phrases. */
+/*
+ * Appends the words of a form one by one: the table `called` stores no positions, so it cannot
+ * match phrases.
+ */
 static void append_words(struct buf *out, const struct search_query *q, size_t form)
 {
     for (struct slice rest = slice_of(query_words(q, form)); rest.p != NULL;) {
@@ -57,7 +60,7 @@ const char *match_end(struct fulltext *f, struct buf *match)
     return buf_bytes(match);
 }
 
-/* A prepared statement keeps the user data that it was made with, so that cannot be arg itself. */
+/* FTS5 gets f as its user data, not arg: a prepared statement would keep the arg of an earlier call. */
 void match_define(struct fulltext *f, const char *name, fts5_extension_function function, void *arg)
 {
     fts5_api *api = NULL;

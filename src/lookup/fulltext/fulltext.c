@@ -6,25 +6,30 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define NOTE_COMPLETE "complete" /* for which state of the cards */
-#define NOTE_MINED "mined"       /* the same for the definitions, which p2pdi 1.1.0 does not keep */
+#define NOTE_COMPLETE "complete" /* the cards_state for which the index is complete */
+/* The cards_state for which the definitions are complete; p2pdi 1.1.0 does not store definitions. */
+#define NOTE_MINED "mined"
 #define NOTE_HELD "held"         /* the RFCs in `doc`, as ranges: each query needs them all */
 #define NOTE_RESTARTS "restarts" /* how often the index was emptied */
 #define NOTE_UNREAD "unread"     /* how many texts the last update could not read */
 #define NOTE_CUT "cut"           /* how many rows of `doc` have is_cut */
-#define BATCH_BYTES ((uint64_t)48 << 20) /* of texts in one transaction */
-#define MERGE_PAGES 500                  /* of the index in one transaction */
-#define PRIVATE_MAX 50 /* where nothing can be written, fewer texts are indexed in memory */
-#define AHEAD_MAX 8    /* texts; so FTS5 has work while a large one is parsed */
-#define AHEAD_FROM 100 /* pending texts; fewer are done too soon to gain from threads */
-#define DEAD_FEW 100   /* so many dead rows are never a reason to begin anew */
+#define BATCH_BYTES ((uint64_t)48 << 20) /* bytes of text indexed in one transaction */
+#define MERGE_PAGES 500                  /* pages of the index merged in one transaction */
+/* If search.db is not writable, a library with fewer texts is indexed in memory. */
+#define PRIVATE_MAX 50
+#define AHEAD_MAX 8    /* texts parsed ahead, so that FTS5 has work while a large text is parsed */
+#define AHEAD_FROM 100 /* parser threads pay off from this many pending texts on */
+#define DEAD_FEW 100   /* up to this many dead rows never cause a rebuild of the index */
 
-/* Sizes FTS5's table of words. The file keeps the size, and a peer must stay small. */
+/*
+ * Sets the size of FTS5's hash table of words. The file stores the setting, and a peer must not
+ * inherit a large one.
+ */
 #define WORDS_TABLE(bytes) "INSERT INTO texts (texts, rank) VALUES ('hashsize', " #bytes ");"
 #define WORDS_TABLE_SMALL WORDS_TABLE(3000000)
 #define WORDS_TABLE_LARGE WORDS_TABLE(24000000) /* leaves fewer segments to merge */
 
-/* Give it a new version when rfc_text finds other sections or parts, or findings change. */
+/* Raise the version when rfc_text finds other sections or parts, or when findings change. */
 static const struct sqlite_schema schema = {
     .application_id = 0x50324453, /* "P2DS" */
     .version = 6,
@@ -33,7 +38,7 @@ static const struct sqlite_schema schema = {
     .create = DB_NOTES
     "CREATE VIRTUAL TABLE texts USING fts5 (title, abstract, headings, body, rest, links,"
     " content = '', tokenize = 'ascii');" WORDS_TABLE_SMALL
-    /* See merge_segments. */
+    /* No automatic merging: merge_segments merges at the end. */
     "INSERT INTO texts (texts, rank) VALUES ('automerge', 0),"
     " ('usermerge', 8), ('crisismerge', 500);"
     "CREATE VIRTUAL TABLE called USING fts5 (words, content = '', detail = none,"
@@ -81,7 +86,10 @@ enum di_err fulltext_status(const struct fulltext *f)
     return cards_status(f->cards) != DI_OK ? cards_status(f->cards) : f->db.err;
 }
 
-/* The index tells titles, which are searched with the texts. Never 0, which a new file has. */
+/*
+ * Returns a stamp of the texts and their titles, which are both indexed. Never 0, the value in a
+ * new file.
+ */
 static int64_t cards_state(struct fulltext *f)
 {
     return cards_stamp(f->cards) | 1;
@@ -212,7 +220,7 @@ static void begin_text(struct update *u, uint32_t rfc, struct new_text *n)
     buf_init(&n->marks, SIZE_MAX / 2);
     n->stamp = wanted_stamp(u->f, rfc, n->title);
     const bool is_mined = defined_is_kept(u->f, rfc);
-    /* Another process may have done it since it was found pending. */
+    /* Another process may have indexed the text since it was found pending. */
     n->is_done = is_mined && is_indexed(u->f, rfc, n->stamp);
     if (n->is_done || (n->read_err = cards_read_text(u->f->cards, rfc, &n->file)) != DI_OK)
         return;
@@ -232,7 +240,7 @@ static void index_text(struct update *u, struct new_text *n)
     if (n->is_done || db->err != DI_OK)
         return;
     if (n->read_err != DI_OK && n->read_err != DI_NOT_FOUND) {
-        u->unread++; /* what was indexed before stays meanwhile */
+        u->unread++; /* the index keeps the earlier version of the text */
         return;
     }
     u->bytes += new_text_bytes(n).n;
@@ -240,7 +248,10 @@ static void index_text(struct update *u, struct new_text *n)
         defined_add(u->f, n);
         mentions_add(u->f, n);
     }
-    /* Statements that may change several rows make FTS5 write all that it has gathered. */
+    /*
+     * Change one row at a time: a statement that may change several makes FTS5 flush its pending
+     * words.
+     */
     int64_t old = db_run(db, "SELECT row FROM doc WHERE rfc = ?", "u", n->rfc);
     if (has_digest(u->f, n)) {
         /* A copy or a backup changes only the file's times. */
@@ -273,7 +284,10 @@ static bool must_give_way(const struct update *u)
            (u->work->gives_way(u->work->arg) || db_is_pressed(&u->f->db));
 }
 
-/* Returns why it ended early, if the work so far is good. */
+/*
+ * Indexes the pending texts of one transaction. Returns DI_IN_USE if it has given way; failures go
+ * to db.err.
+ */
 static enum di_err index_batch(struct update *u)
 {
     struct db *db = &u->f->db;
@@ -282,7 +296,8 @@ static enum di_err index_batch(struct update *u)
     size_t begun = u->done;
     uint64_t end = u->bytes + BATCH_BYTES;
     u->ahead = u->work->gives_way == NULL && u->pending.count >= AHEAD_FROM ? AHEAD_MAX : 1;
-    if (u->ahead > 1) /* citations and definitions go all over their tables; the cache holds both */
+    /* Citations and definitions are inserted in random order, so the cache must hold both tables. */
+    if (u->ahead > 1)
         db_script(db, "PRAGMA cache_size = -32000;" WORDS_TABLE_LARGE);
     for (; u->done < u->pending.count && u->bytes < end && db_goes_on(db); u->done++) {
         tell(u);
@@ -295,7 +310,10 @@ static enum di_err index_batch(struct update *u)
         index_text(u, &texts[u->done % AHEAD_MAX]);
         new_text_fini(&texts[u->done % AHEAD_MAX]);
     }
-    /* Another process may change the index before the next batch. */
+    /*
+     * Drop the texts that were read ahead: another process may change the index before the next
+     * batch.
+     */
     for (size_t i = u->done; i < begun; i++)
         new_text_fini(&texts[i % AHEAD_MAX]);
     if (u->ahead > 1)
@@ -327,7 +345,8 @@ static enum di_err merge_segments(struct update *u)
     while (!must_give_way(u)) {
         int before = sqlite3_total_changes(db->sql);
         (void)db_run(db, "INSERT INTO texts (texts, rank) VALUES ('merge', ?)", "u", MERGE_PAGES);
-        if (!db_goes_on(db) || sqlite3_total_changes(db->sql) - before < 2) /* 1: the statement */
+        /* The statement itself counts as one change; a merge that did any work makes more. */
+        if (!db_goes_on(db) || sqlite3_total_changes(db->sql) - before < 2)
             return DI_OK;
         db_script(db, "COMMIT; BEGIN IMMEDIATE");
     }
@@ -351,7 +370,8 @@ enum di_err fulltext_update(struct fulltext *f, const struct fulltext_work *work
         note_held(&f->db);
         db_end(&f->db);
         db_begin(&f->db);
-        if (db_note(&f->db, NOTE_RESTARTS) != u.restarts) /* by another process, meanwhile */
+        /* Another process has emptied the index. */
+        if (db_note(&f->db, NOTE_RESTARTS) != u.restarts)
             find_pending(&u);
     }
     note_held(&f->db);

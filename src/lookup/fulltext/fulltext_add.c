@@ -11,12 +11,21 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A section is cut at the first empty line behind so many bytes, or else behind twice as many. */
+/*
+ * A section is cut into passages at the first empty line after this many bytes, or else after twice
+ * as many.
+ */
 #define PASSAGE_BYTES 3000
-#define NEAR_BYTES                                                                                 \
-    128 /* around a link; no farther, or each link in a long line would cost that line */
+/*
+ * Bytes searched for words on each side of a link. Without a limit, each link in a long line would
+ * scan the whole line.
+ */
+#define NEAR_BYTES 128
 
-/* How many words around a link tell what it leads to. "TCP/IP" or "4.2.1" is one. */
+/*
+ * How many words around a link are indexed as a description of its target. "TCP/IP" or "4.2.1" is
+ * one word.
+ */
 struct reach {
     unsigned before, after;
 };
@@ -24,12 +33,13 @@ static const struct reach citation_reach = {4, 2}, section_reach = {8, 3};
 
 struct adding {
     const struct rfc_text *t;
-    const struct rfc_link **links; /* first those to its own sections, and later its citations */
+    /* The links being indexed: at first those within the text, later those to other RFCs. */
+    const struct rfc_link **links;
     size_t link_count, next_link;
-    size_t around_bytes; /* that the words around links may still take */
+    size_t around_bytes; /* the remaining budget for the words around links */
     struct slice rest;   /* the text from the next passage on */
     size_t passage_count;
-    uint32_t aside_level; /* of the aside that is being added; 0: none is */
+    uint32_t aside_level; /* the level of the enclosing section for which is_aside holds; 0: none */
     struct buf columns[TEXT_COLUMNS], passages, headings;
     struct buf run; /* gathers lines of one column */
 };
@@ -43,7 +53,7 @@ static void append_folded(struct buf *out, struct slice text, uint32_t *words)
 
 /* ---- links ----------------------------------------------------------------------------------- */
 
-/* Returns the last words of a text, and takes their number off *wanted. */
+/* Returns up to *wanted words from the end of a text, and subtracts their number from *wanted. */
 static struct slice last_words(struct slice text, unsigned *wanted)
 {
     size_t from = text.n;
@@ -87,7 +97,10 @@ static bool is_to_own_section(const struct rfc_text *t, const struct rfc_link *l
            t->lines[link->line].part == RFC_PART_BODY;
 }
 
-/* Every RFC's boilerplate cites the same few. */
+/*
+ * Does the link cite another RFC? The head and boilerplate do not count: all boilerplates cite the
+ * same few RFCs.
+ */
 static bool is_to_other_rfc(const struct rfc_text *t, const struct rfc_link *link)
 {
     enum rfc_part part = t->lines[link->line].part;
@@ -210,7 +223,10 @@ static void add_passage(struct adding *a, struct passage p, size_t first, size_t
     passages_append(&a->passages, &p);
 }
 
-/* Returns where the passage ends that begins at that line. A short rest stays with it. */
+/*
+ * Returns the end of the passage that begins at line `first`. A short rest of the section joins the
+ * passage.
+ */
 static size_t passage_end(const struct rfc_text *t, size_t first, size_t end)
 {
     size_t bytes = 0, cut = 0;
@@ -228,14 +244,20 @@ static size_t passage_end(const struct rfc_text *t, size_t first, size_t end)
     return end;
 }
 
-/* Such sections speak of much that the main text defines. */
+/*
+ * Is the section an appendix, or on security or privacy? Such sections mention much that the main
+ * text defines.
+ */
 static bool is_aside(const struct rfc_section *s, const char *folded_title)
 {
     return s->is_appendix || strstr(folded_title, "security considerations") != NULL ||
            strstr(folded_title, "privacy considerations") != NULL;
 }
 
-/* Section 0 is what stands before the first heading. Returns false if it took the rest of the text. */
+/*
+ * Adds a section's passages; section 0 is the text before the first heading. Returns false at the
+ * end of the text.
+ */
 static bool add_section(struct adding *a, size_t number)
 {
     const struct rfc_text *t = a->t;
@@ -265,11 +287,11 @@ static bool add_section(struct adding *a, size_t number)
     return first < t->count;
 }
 
-/* Leaves the compressed headings in `run`. */
+/* Fills the columns and passages of the text. Leaves the compressed headings in a->run. */
 static enum di_err fill_columns(struct adding *a, const char *title)
 {
     uint32_t words = 0;
-    /* Or the largest column is copied whenever it grows. */
+    /* Reserve the largest column at once, so that it is not copied whenever it grows. */
     (void)buf_reserve(&a->columns[TEXT_BODY], a->rest.n);
     append_folded(&a->columns[TEXT_TITLE], slice_of(title), &words);
     passages_begin(&a->passages, a->rest.n);

@@ -2,8 +2,8 @@
  * Keeps the definitions of the texts, and finds those that a query asks for. Run by the thread that
  * opened the index; a thread *parse* may run defined_mine.
  *
- * The two tables are no part of the file's version, so p2pdi 1.1.0 shares the file. It may change
- * `doc` without them; a definition counts only while its digest is the one there.
+ * `mined` and `defined` are outside the schema's version, so p2pdi 1.1.0 shares the file. It may change
+ * `doc` without them; a definition counts only while its digest is the one in `doc`.
  */
 #include "fulltext_impl.h"
 
@@ -14,17 +14,22 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define NOTE_DEFINES "defines" /* 1: the file has the tables */
+#define NOTE_DEFINES "defines" /* this note is 1 if the tables `mined` and `defined` exist */
 #define UNMINED                                                                                    \
     "SELECT rfc FROM doc LEFT JOIN mined USING (rfc) WHERE mined.digest IS NOT doc.digest"
-#define MARKS_MAX 20000 /* of one text */
+#define MARKS_MAX 20000 /* the most definitions stored for one text */
 #define PARTS_MAX 24
-#define NUMBER_OTHERS_MAX 5 /* words beside a number, as in "404 not found"; a name may have one */
-#define AGAIN_MAX 5         /* further marks of a name in one text; each adds 1 to the strength */
-#define TITLE_WORTH 15      /* if the title has the other words of the query */
+/*
+ * Further words that a query may have beside a number, as in "404 not found". Beside a name it may
+ * have one.
+ */
+#define NUMBER_OTHERS_MAX 5
+#define AGAIN_MAX 5    /* each repeated definition in a text adds 1 to the strength, up to this */
+#define TITLE_WORTH 15 /* added to the strength if the title has the other words of the query */
 #define STANDARD_WORTH 5
-#define SURNAME_SHARE 0.5   /* of the texts with a word: so many have it only outside their body */
-#define FULL_NAME_SHARE 0.2 /* the same if the first name fits, too */
+/* A word is a surname if this share of the texts with the word have it only outside their body. */
+#define SURNAME_SHARE 0.5
+#define FULL_NAME_SHARE 0.2 /* replaces SURNAME_SHARE if the query has a first name, too */
 
 void defined_prepare(struct fulltext *f, struct number_set *pending)
 {
@@ -40,7 +45,7 @@ bool defined_is_kept(struct fulltext *f, uint32_t rfc)
     return db_run(&f->db, UNMINED " AND rfc = ?", "u", rfc) == 0;
 }
 
-/* The marks of a text are these, one behind the other. */
+/* One definition in a text. The buffer `marks` of struct new_text is an array of these. */
 struct mark {
     char name[RFC_NAME_SIZE + 4];
     uint32_t kind, strength, at;
@@ -91,17 +96,18 @@ void defined_add(struct fulltext *f, const struct new_text *n)
             " at = CASE WHEN ?5 > strength THEN ?6 ELSE at END, strength = max(strength, ?5)",
             "suuiuu", mark.name, n->rfc, mark.kind, n->digest, mark.strength, mark.at);
     }
-    if (db_goes_on(&f->db)) /* else marks may be missing */
+    if (db_goes_on(&f->db)) /* after a cancel or failure, definitions may be missing */
         (void)db_run(&f->db, "REPLACE INTO mined VALUES (?, ?)", "ui", n->rfc, n->digest);
 }
 
 /* ---- finding --------------------------------------------------------------------------------- */
 
-/* What stands between blanks in a query. */
+/* A part of a query between two blanks. */
 struct part {
     struct slice typed;
-    char words[RFC_NAME_SIZE]; /* as words_fold writes them */
-    size_t term;               /* QUERY_TERMS_MAX: it is none, as "From" in "From header" */
+    char words[RFC_NAME_SIZE]; /* folded, with a blank after each word */
+    /* The index of the query's term; QUERY_TERMS_MAX for a filler, such as "From" in "From header". */
+    size_t term;
 };
 
 struct asking {
@@ -118,7 +124,10 @@ static bool note_standard(void *strength, const struct card_brief *brief)
     return false;
 }
 
-/* The `others` are the terms that a text must have in its title, abstract or headings. */
+/*
+ * Adds the definitions of a name. `others` are the terms that a text must have in its title,
+ * abstract or headings.
+ */
 static void look_up(struct asking *a, const struct part *name, unsigned kind, unsigned others,
                     bool is_sure)
 {
@@ -137,7 +146,10 @@ static void look_up(struct asking *a, const struct part *name, unsigned kind, un
             continue;
         if (others != 0 && (others & ~(unsigned)in[TEXT_TITLE]) == 0)
             d.strength += TITLE_WORTH;
-        /* A list names many things. The search finds the section that explains one of them. */
+        /*
+         * A weak definition may be a mere entry in a list. The ordinary search then finds a better
+         * section.
+         */
         if (is_word && mark < RFC_MARK_CLEAR && kind != RFC_KIND_RULE)
             d.at = DEFINED_ANYWHERE;
         d.is_sure &= !is_word || mark > RFC_MARK_HINT;
@@ -149,19 +161,22 @@ static void look_up(struct asking *a, const struct part *name, unsigned kind, un
     }
 }
 
-/* Tries a part as a name of that kind, with the other parts as words for the kind. */
+/*
+ * Looks up `name` as a name of that kind, if the other parts of the query fit the kind, as "header"
+ * does in "ETag header".
+ */
 static void try_kind(struct asking *a, const struct part *name, unsigned kind)
 {
     const struct rfc_kind *row = &rfc_kinds[kind];
     const bool is_joined = strchr(name->words, ' ')[1] != '\0';
     const bool is_number = !is_joined && name->words[strspn(name->words, "0123456789")] == ' ';
-    /* "mailto:" and "wss://" tell their kind. */
+    /* The colon in "mailto:" or "wss://" replaces a word for the kind, such as "scheme". */
     bool has_word = row->needs_word && memchr(name->typed.p, ':', name->typed.n) != NULL;
     unsigned others = 0;
     for (const struct part *p = a->parts; p < a->parts + a->count; p++) {
         const bool is_typed = rfc_kind_phrase(row->typed, p->words) > 0;
         const bool is_beside = rfc_kind_phrase(row->beside, p->words) > 0;
-        /* The 4 in "type 3 code 4" only tells more of the 3. */
+        /* In "type 3 code 4", the 4 only refines the 3. */
         const bool is_detail = p > name + 1 && is_number && strcmp(p[-1].words, "code ") == 0;
         if (p == name && (is_typed || is_beside) && !is_joined && a->count > 1)
             return;
@@ -172,8 +187,8 @@ static void try_kind(struct asking *a, const struct part *name, unsigned kind)
     const bool is_sure = has_word || (!row->needs_word && (is_joined || kind == RFC_KIND_STATUS));
     const bool is_term = name->term < QUERY_TERMS_MAX;
     const int others_max = is_number ? NUMBER_OTHERS_MAX : is_term;
-    if (kind == RFC_KIND_AUTHOR && a->count == 1 &&
-        is_term) /* "Case" and "Page" are authors, too */
+    /* Ordinary words such as "Case" and "Page" are surnames, too. */
+    if (kind == RFC_KIND_AUTHOR && a->count == 1 && is_term)
         has_word = a->places->only_outside[name->term] >= SURNAME_SHARE;
     if (__builtin_popcount(others) <= others_max && (!is_number || row->max > 0) &&
         (is_sure || has_word ||
@@ -181,7 +196,10 @@ static void try_kind(struct asking *a, const struct part *name, unsigned kind)
         look_up(a, name, kind, others, is_sure || has_word);
 }
 
-/* "5.7.1" is "X.7.1". A server puts its reply code before it, and says what it likes behind it. */
+/*
+ * Looks up a mail status such as "5.7.1", which RFCs define as "X.7.1". A pasted reply has a reply
+ * code before the status, and any text after it.
+ */
 static bool try_mail_status(struct asking *a, const struct part *p)
 {
     struct part name = *p;
@@ -198,7 +216,7 @@ static bool try_mail_status(struct asking *a, const struct part *p)
     return a->out->defined_count > 0;
 }
 
-/* "Roy Fielding" is "R Fielding", in a text that has "Roy". */
+/* Looks up "Roy Fielding" as the author "R Fielding", in the texts that contain "Roy". */
 static void try_full_name(struct asking *a)
 {
     struct part name = a->parts[a->count - 1];

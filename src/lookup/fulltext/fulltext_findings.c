@@ -1,6 +1,7 @@
 /*
- * Keeps the findings of all RFCs here, so that a page need not wait for them, and finds the updates
- * of a search's hits. Run by the thread that opened the index.
+ * Stores the findings of the library's RFCs: where later RFCs replace or update their sections. A
+ * web page then need not wait for the comparison. Also finds the updates of a search's hits. Run by
+ * the thread that opened the index.
  */
 #include "fulltext_impl.h"
 
@@ -9,16 +10,21 @@
 
 #include <string.h>
 
-#define NOTE_COMPARED "compared" /* for which cards and signed list all findings are kept */
-#define RULES 2           /* in each stamp. Count it up when the same texts give other findings. */
-#define RANK_SHIFT 8      /* the column `kind` has the rank above the kind */
-#define TEXTS_READ_MAX 16 /* for the updates of one hit */
+/* A stamp of the cards and signed list for which all findings are stored. */
+#define NOTE_COMPARED "compared"
+/*
+ * The version of the comparison, hashed into each stamp. Raise it when the same texts give other
+ * findings.
+ */
+#define RULES 2
+#define RANK_SHIFT 8      /* the column `kind` stores kind | rank << RANK_SHIFT */
+#define TEXTS_READ_MAX 16 /* the most updating RFCs that are examined for one hit */
 
 /* What the findings of an RFC are made from. */
 struct sources {
-    struct rfc_notes notes; /* only the later RFCs */
-    int64_t stamp;          /* of all their texts, and of the signed list */
-    bool is_whole;          /* its own text is here, and each one in force */
+    struct rfc_notes notes; /* names the successors and updaters */
+    int64_t stamp; /* changes with the RFC's text, the later RFCs' texts and the signed list */
+    bool is_whole; /* the library has the RFC's text, and that of each successor in force */
 };
 
 static int64_t rules_stamp(void)
@@ -26,7 +32,10 @@ static int64_t rules_stamp(void)
     return (int64_t)hash_sip13((const uint64_t[]){RULES, (uint64_t)cards_list_stamp()}, "", 0);
 }
 
-/* Returns whether the text is here. */
+/*
+ * Mixes the stamp of an RFC's text into *stamp. Returns whether the text is here and, with --trust,
+ * in the signed list.
+ */
 static bool add_stamp(struct cards *cards, uint32_t rfc, int64_t *stamp)
 {
     char title[RFC_TITLE_SIZE];
@@ -46,7 +55,8 @@ static bool find_sources(struct cards *cards, uint32_t rfc, struct sources *out)
     out->is_whole = add_stamp(cards, rfc, &out->stamp);
     for (size_t i = 0; i < out->notes.current.count; i++)
         out->is_whole &= add_stamp(cards, out->notes.current.rfcs[i], &out->stamp);
-    out->stamp ^= (int64_t)out->notes.current.count; /* a successor is not an update */
+    /* The stamp must change if an updater becomes a successor. */
+    out->stamp ^= (int64_t)out->notes.current.count;
     for (size_t i = 0; i < out->notes.updated_by.count; i++)
         (void)add_stamp(cards, out->notes.updated_by.rfcs[i], &out->stamp);
     return out->notes.current.count + out->notes.updated_by.count > 0;
@@ -142,11 +152,11 @@ bool fulltext_findings(struct fulltext *f, const struct rfc_text *t, struct rfc_
 
 /* ---- the updates of hits --------------------------------------------------------------------- */
 
-/* Adds the RFCs that cite a section of the hit, or one above that. */
+/* Adds the RFCs that cite a section of the hit, or a parent of such a section. */
 static void find_citers(struct fulltext *f, const struct search_hit *hit, struct number_set *out)
 {
-    for (size_t k = 0; k < hit->updaters.count;
-         k++) { /* a heading cites nothing, but may name it */
+    /* An updater may name the section in a heading, which the table `cite` does not record. */
+    for (size_t k = 0; k < hit->updaters.count; k++) {
         struct hit_update named[HIT_SECTIONS_MAX] = {0};
         (void)mentions_find(f, hit->updaters.rfcs[k], hit, named);
         for (size_t i = 0; i < hit->section_count; i++)
@@ -168,7 +178,10 @@ static void find_citers(struct fulltext *f, const struct search_hit *hit, struct
     }
 }
 
-/* The later RFCs come from the newest on. A change goes before a mere mention. */
+/*
+ * Inserts an update, so that changes come before mere mentions. The caller adds the newest RFC
+ * first.
+ */
 static void add_update(struct hit_section *s, struct hit_update update)
 {
     size_t at = s->update_count;
@@ -219,7 +232,7 @@ static void find_updates(struct fulltext *f, struct search_hit *hit)
 
 void fulltext_find_updates(struct fulltext *f, struct search_hit *const *hits, size_t count)
 {
-    db_script(&f->db, "BEGIN"); /* or each statement locks the file */
+    db_script(&f->db, "BEGIN"); /* otherwise each statement locks the file */
     cards_hold(f->cards, true);
     for (size_t i = 0; i < count; i++)
         if (hits[i]->updaters.count > 0)

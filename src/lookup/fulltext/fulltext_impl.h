@@ -22,19 +22,22 @@
 #include "p2pdi/lookup/cards/db.h"
 #include "p2pdi/lookup/fulltext/fulltext.h"
 
-/* A row's id is the RFC's number, and above that the version of its text. */
+/*
+ * A row id of `texts` has the RFC's number in these low bits, and the version of its text above
+ * them.
+ */
 #define ROW_RFC_BITS 27
-/* A row of `called` has the citing row's id, and below that the cited RFC. */
+/* A row id of `called` has the cited RFC in these low bits, and the citing text's row id above them. */
 #define CITED_BITS 17
 #define CITED_END (1U << CITED_BITS)
 
-#define MATCH_MAX 16384                /* of an expression for FTS5 */
+#define MATCH_MAX 16384                /* the most bytes in an expression for FTS5 */
 #define HEADINGS_MAX ((size_t)1 << 20) /* bytes for one text; further sections have no name */
 
 struct fulltext {
     struct db db;
     struct cards *cards;
-    void *match_arg; /* of the last match_define */
+    void *match_arg; /* the argument of the last call of match_define */
 };
 
 static inline uint32_t row_rfc(int64_t row)
@@ -49,13 +52,13 @@ struct new_text {
     int64_t stamp, digest;
     struct buf file;
     enum di_err read_err;
-    bool is_done; /* the index has it already */
+    bool is_done; /* the text is indexed already */
     struct rfc_cancel cancel;
-    struct thread thread; /* while that runs, no other thread touches the fields below */
+    struct thread thread; /* the parser; while it runs, no other thread touches the fields below */
 
     enum di_err err;
     struct rfc_text *t;
-    struct slice plain; /* as titles_plain gives it */
+    struct slice plain; /* the text as decoded by titles_plain */
     struct buf decoded, marks, mentions;
     struct adding *rows; /* what fulltext_add writes */
 };
@@ -68,9 +71,9 @@ static inline struct slice new_text_bytes(const struct new_text *n)
 
 /* These are in fulltext_add.c. */
 
-/* Fills in the second part of a struct new_text. Any thread may run it. */
+/* Parses a struct new_text, and fills the fields below its `thread`. Any thread. */
 void new_text_parse(void *new_text);
-/* Waits for its thread first. */
+/* Joins the text's parser thread, and frees the text. */
 void new_text_fini(struct new_text *n);
 /* Indexes a parsed text as that row, with its passages and citations. */
 void fulltext_add(struct fulltext *f, int64_t row, const struct new_text *n);
@@ -80,45 +83,65 @@ void fulltext_add(struct fulltext *f, int64_t row, const struct new_text *n);
 /* Makes the tables if they are missing, and adds the RFCs that are indexed without definitions. */
 void defined_prepare(struct fulltext *f, struct number_set *pending);
 bool defined_is_kept(struct fulltext *f, uint32_t rfc);
-/* Fills in the marks of a parsed text. Any thread may run it. */
+/* Finds the definitions in a parsed text, and writes them to n->marks. Any thread. */
 void defined_mine(struct new_text *n);
 void defined_add(struct fulltext *f, const struct new_text *n);
 
 /* Where the texts have the terms of a query. */
 struct term_places {
-    const uint16_t *(*columns)(void *arg, uint32_t rfc); /* the terms in each but TEXT_LINKS */
+    /* Returns an RFC's set of terms for each column except TEXT_LINKS. */
+    const uint16_t *(*columns)(void *arg, uint32_t rfc);
     void *arg;
-    double only_outside[QUERY_TERMS_MAX]; /* of the texts with the term: in TEXT_REST alone */
+    /* For each term: the share of its texts that have it only in the column TEXT_REST. */
+    double only_outside[QUERY_TERMS_MAX];
 };
 
 /* Adds the definitions that the query asks for. */
 void defined_find(struct fulltext *f, const struct search_query *q,
                   const struct term_places *places, struct scores *out);
 
-/* These are in fulltext_mentions.c. An update with RFC 0 is none. */
+/* These are in fulltext_mentions.c. A struct hit_update with rfc 0 means that nothing was found. */
 
 /* Returns where a later text names or changes that section. */
 struct hit_update mentions_read(const struct rfc_text *later, uint32_t cited, const char *section);
-/* The same from the index, for each section of a hit. `out` begins all zero. False: it is not kept. */
+/*
+ * Like mentions_read for each section of a hit, but reads the index. `out` must be all zero. false:
+ * the index has no mentions of the hit by `later`.
+ */
 bool mentions_find(struct fulltext *f, uint32_t later, const struct search_hit *hit,
                    struct hit_update out[HIT_SECTIONS_MAX]);
 /* Makes the table if it is missing. */
 void mentions_prepare(struct fulltext *f);
-/* Fills in the mentions of a parsed text. Any thread may run it. */
+/*
+ * Finds where a parsed text names sections of the RFCs that it updates, and fills n->mentions. Any
+ * thread.
+ */
 void mentions_mine(struct new_text *n);
 void mentions_add(struct fulltext *f, const struct new_text *n);
 
-/* These are in fts_expression.c. A set of forms has a bool for each; NULL is all. */
+/*
+ * These are in fts_expression.c. `forms` selects forms of the query by one bool each; NULL selects
+ * all.
+ */
 
-/* Appends an expression for the texts that have any of these forms. Its phrases are in their order. */
+/*
+ * Appends an expression for the texts that have any of these forms. FTS5's phrases get the order of
+ * the forms.
+ */
 void match_any(struct buf *out, const struct search_query *q, const bool *forms);
 /* Appends an expression for the rows of `called` that have all these terms. */
 void match_called(struct buf *out, const struct search_query *q, const bool *forms, unsigned terms);
-/* May one pass over the texts take a good part of a second? Then there must be no more than two. */
+/*
+ * May one pass of this query over the index take a good part of a second? Then callers make at most
+ * two passes.
+ */
 bool match_is_heavy(const struct search_query *q);
 /* Ends the expression, and returns it. */
 const char *match_end(struct fulltext *f, struct buf *match);
-/* Gives a function of ours to FTS5's queries. It gets arg by match_arg, until the next such call. */
+/*
+ * Registers an auxiliary function with FTS5. match_arg returns arg to it, until the next
+ * match_define.
+ */
 void match_define(struct fulltext *f, const char *name, fts5_extension_function function,
                   void *arg);
 void *match_arg(const Fts5ExtensionApi *api, Fts5Context *fts);
@@ -148,8 +171,8 @@ void sections_score(struct fulltext *f, const struct search_query *q, const bool
 
 /* How the texts of a library use a term. */
 struct term_use {
-    uint32_t texts; /* that have it */
-    uint32_t times; /* in all of them; at most COUNTED_MAX for one text */
+    uint32_t texts; /* how many texts contain the term */
+    uint32_t times; /* occurrences in all texts; at most COUNTED_MAX count in one text */
 };
 
 /* Proposes another spelling for a term, or notes that it needs none (spelling.c). */

@@ -1,5 +1,5 @@
 /*
- * Gives each result its best sections, with their headings and a context. Run by the thread that
+ * Gives each result its best sections, with their headings and a snippet. Run by the thread that
  * opened the index.
  */
 #include "context.h"
@@ -17,13 +17,13 @@ struct locating {
     const struct search_query *query;
     const double *weights;
 
-    /* Of the text that is being described. */
+    /* The fields below belong to the current hit's text. */
     uint32_t rfc;
     struct passages passages;
     struct buf headings;
-    int fd;                 /* -1: parts of it cannot be read */
-    size_t start;           /* of the text in that file */
-    struct buf file, plain; /* only if parts of it will not do */
+    int fd;                 /* the text's file; -1: single passages cannot be read from it */
+    size_t start;           /* the text's offset in the file, after a byte order mark */
+    struct buf file, plain; /* the whole file, raw and decoded; read only when needed */
     struct slice text;
 };
 
@@ -87,7 +87,10 @@ static bool has_text(const struct passage *p)
     return p->words[TEXT_ABSTRACT] + p->words[TEXT_BODY] > 0;
 }
 
-/* skipped: if not 0, the context begins at that byte of the passage. */
+/*
+ * Adds the passage's section to the hit. The snippet ignores the first `skipped` bytes of the
+ * passage.
+ */
 static void add_section(struct locating *l, const struct passage *p, size_t skipped,
                         struct search_hit *hit)
 {
@@ -129,7 +132,7 @@ static const struct passage *named_passage(struct locating *l)
     return NULL;
 }
 
-/* NULL: the text has no such byte. */
+/* Returns the passage that contains the byte offset `at`, or NULL. */
 static const struct passage *passage_at(const struct locating *l, uint32_t at)
 {
     for (size_t i = 0; i < l->passages.count; i++)
@@ -138,7 +141,10 @@ static const struct passage *passage_at(const struct locating *l, uint32_t at)
     return NULL;
 }
 
-/* Adds the score of its passage to the last section, which moves up by it, but not above `top`. */
+/*
+ * Adds passage_score to the hit's last section, and moves the section up by its score, at most to
+ * index `top`.
+ */
 static void rank_last(struct search_hit *hit, double passage_score, size_t top)
 {
     size_t at = hit->section_count - 1;
@@ -169,7 +175,7 @@ static void describe(struct locating *l, const struct score *score, const struct
             if (l->query->is_question)
                 rank_last(hit, score->passage_scores[i], named != NULL ? 1 : 0);
         }
-    /* Where no word matches, the first section that says something will do. */
+    /* If no word matches, show the first section that has text. */
     const struct passage *first = NULL;
     for (size_t i = 0; i < l->passages.count && (first == NULL || first->section == 0); i++)
         if (has_text(&all[i]) && (first == NULL || all[i].section > 0))
@@ -183,7 +189,10 @@ static void describe(struct locating *l, const struct score *score, const struct
     l->text = (struct slice){0};
 }
 
-/* An RFC whose number was typed is shown from its beginning, wherever that number stands in it. */
+/*
+ * Did the user type just this RFC's number? Its hit then shows the beginning, not where the number
+ * occurs.
+ */
 static bool is_shown_whole(const struct search_query *q, uint32_t rfc)
 {
     return query_is_place(q) && query_names(q, rfc);
@@ -204,7 +213,7 @@ static void find_passages(struct fulltext *f, const struct search_query *q, cons
             scores[i] = wanted[k++];
 }
 
-/* Copies what is known of that RFC. Returns whether its passages have yet to be scored. */
+/* Copies the RFC's score from `known`. Returns whether its passages have yet to be scored. */
 static bool take_known(const struct search_query *q, const struct scores *known, uint32_t rfc,
                        struct score *out)
 {
@@ -227,12 +236,12 @@ void fulltext_locate(struct fulltext *f, const struct search_query *q, const str
     bool lacks[SEARCH_LIMIT_MAX] = {0};
     struct search_query loose = *q;
     double equal[QUERY_TERMS_MAX];
-    db_script(&f->db, "BEGIN"); /* or each statement locks the file */
+    db_script(&f->db, "BEGIN"); /* otherwise each statement locks the file */
     cards_hold(f->cards, true);
     for (size_t i = 0; i < count; i++)
         lacks[i] = take_known(q, known, hits[i]->rfc, &scores[i]);
     find_passages(f, q, known->weights, scores, lacks, count);
-    /* Others may call an RFC "audio/ogg", though it has these words only apart. */
+    /* Other texts may cite an RFC as "audio/ogg", although its own text has these words only apart. */
     const bool is_loosened = !match_is_heavy(q) && query_loosen(&loose);
     for (size_t i = 0; i < count; i++)
         lacks[i] = is_loosened && scores[i].text == 0 && !is_shown_whole(q, scores[i].rfc);

@@ -14,8 +14,8 @@
 #include <string.h>
 #include <strings.h>
 
-#define NOTE_MENTIONS "mentions" /* 1: the file has the table */
-#define ROWS_MAX 512             /* each costs a pass over the links; a text with more gets none */
+#define NOTE_MENTIONS "mentions" /* this note is 1 if the table `mention` exists */
+#define ROWS_MAX 512 /* each row costs a pass over the links; a text with more rows stores none */
 
 struct row {
     uint32_t cited;

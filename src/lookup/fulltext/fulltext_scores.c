@@ -11,42 +11,50 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define COUNTED_MAX 16 /* places of one form in one text; the quick pass looks no further */
+#define COUNTED_MAX 16 /* the quick pass counts at most this many matches of a form in one text */
 #define SCORED_MAX 50  /* texts whose sections are scored */
-#define LISTED_MAX 120 /* RFCs that are told by their rough score, and as many by their citations */
+/* How many RFCs are reported for their rough score, and how many for their citations. */
+#define LISTED_MAX 120
 
-/* The weights of the rough score. Each multiplies a share of the terms. */
+/*
+ * The weights of the rough score. Each multiplies the weighted share of the terms that are found
+ * there.
+ */
 #define ROUGH_ANYWHERE 5.0
 #define ROUGH_OFTEN 5.0
 #define ROUGH_TITLE 3.0
 #define ROUGH_HEADINGS 3.0
 #define ROUGH_ABSTRACT 1.5
-#define ROUGH_TRUSTED 0.4 /* so much of it counts for a text whose sections were not scored */
+/* The factor for the rough score of a text whose sections were not scored. */
+#define ROUGH_TRUSTED 0.4
 
 struct candidate {
     uint32_t rfc;
-    uint16_t terms[TEXT_LINKS]; /* in each column */
+    uint16_t terms[TEXT_LINKS]; /* the set of terms found in each column */
     uint8_t times[QUERY_TERMS_MAX];
-    uint8_t as_typed; /* so many terms it has in the form that was typed */
+    uint8_t as_typed; /* how many terms the text has exactly as they were typed */
     bool is_obsolete, has_replaced;
     struct called called;
-    float text, by_others, total; /* its rough score, and the parts of that */
+    float text, by_others, total; /* rough scores: from the text, from citations, and in all */
 };
 
 struct survey {
     struct fulltext *f;
     const struct search_query *q;
     struct scores *out;
-    size_t form; /* that is being counted */
+    size_t form; /* the index of the form that is being counted */
     bool is_found[QUERY_FORMS_MAX];
     struct number_set changed; /* the RFCs that have dead rows */
     struct term_use uses[QUERY_TERMS_MAX];
     struct candidate *at;
     size_t count, cap;
-    uint32_t *places; /* see place_of */
+    uint32_t *places; /* maps RFCs to their candidates; see place_of */
 };
 
-/* Returns where an RFC has 0, or 1 and the place of its candidate. */
+/*
+ * Returns the RFC's slot in s->places. The slot holds the candidate's index plus 1, or 0 if there
+ * is no candidate.
+ */
 static uint32_t *place_of(const struct survey *s, uint32_t rfc)
 {
     return &s->places[rfc < CITED_END ? rfc : CITED_END + number_set_place(&s->out->held, rfc)];
@@ -59,7 +67,10 @@ static struct candidate *find_candidate(const struct survey *s, uint32_t rfc)
     return place != 0 && s->at[place - 1].rfc == rfc ? &s->at[place - 1] : NULL;
 }
 
-/* Finds or makes the candidate of an RFC. That may move the others. NULL: there is no memory. */
+/*
+ * Finds or makes the candidate of an RFC. Pointers to other candidates may become invalid. NULL:
+ * there is no memory.
+ */
 static struct candidate *candidate_of(struct survey *s, uint32_t rfc)
 {
     struct candidate *found = find_candidate(s, rfc);
@@ -90,7 +101,7 @@ static unsigned terms_anywhere(const struct candidate *c)
 
 /* ---- the quick pass -------------------------------------------------------------------------- */
 
-/* Counts the form in one text. Its places come in the order of the columns. */
+/* Counts the current form in one text. FTS5 gives the matches in the order of the columns. */
 static int count_form(const Fts5ExtensionApi *api, Fts5Context *fts, void *arg)
 {
     struct survey *s = arg;
@@ -121,8 +132,9 @@ static int count_form(const Fts5ExtensionApi *api, Fts5Context *fts, void *arg)
 }
 
 /*
- * The SQL function survey(texts). Returns 1 if it has counted the form in all texts: FTS5 passes
- * them in half the time that a statement takes. But it would look up a phrase or a prefix once more.
+ * The SQL function survey(texts). For a single word it counts all texts at once by xQueryPhrase,
+ * which takes half the time, and returns 1. For a phrase or prefix it counts only this row, because
+ * xQueryPhrase would repeat the look-up.
  */
 static void survey_row(const Fts5ExtensionApi *api, Fts5Context *fts, sqlite3_context *result,
                        int argc, sqlite3_value **argv)
@@ -177,7 +189,7 @@ static void survey_texts(struct survey *s)
     s->count = kept;
 }
 
-/* A term weighs the more, the less it is used. All that are nearly unknown weigh about the same. */
+/* Gives rarer terms more weight. Very rare terms all weigh about the same. */
 static void weigh_terms(struct survey *s)
 {
     const double texts = (double)s->out->held.count + 1;
@@ -236,7 +248,10 @@ static void count_called(struct survey *s, unsigned terms)
     buf_fini(&match);
 }
 
-/* Returns what others call the RFC, or one that it has replaced. */
+/*
+ * Adds up the citations with words of the query, for the candidate and all RFCs that it has
+ * replaced.
+ */
 static struct called inherited(const struct survey *s, const struct candidate *c)
 {
     struct number_set replaced = {0};
@@ -282,7 +297,10 @@ static double rough_text(const struct survey *s, const struct candidate *c)
 static void score_roughly(struct survey *s)
 {
     const struct lineage *lineage = cards_lineage(s->f->cards);
-    /* The steps are fewer than the candidates, and need no search. */
+    /*
+     * Loop over the lineage: it has fewer steps than there are candidates, and this saves a search
+     * for each.
+     */
     for (size_t i = 0; i < lineage->count; i++) {
         struct candidate *earlier = find_candidate(s, lineage->steps[LINEAGE_LATER][i].from);
         struct candidate *later = find_candidate(s, lineage->steps[LINEAGE_LATER][i].to);
@@ -343,7 +361,8 @@ static void choose(struct survey *s)
     struct number_set told = {0};
     const struct defined *defined = s->out->defined, *end = defined + s->out->defined_count;
     for (const struct defined *d = defined; d < end; d++)
-        (void)candidate_of(s, d->rfc); /* RFC 3463 has "X.7.1", and no word of "550 5.7.1" */
+        /* A defining text may contain no term: RFC 3463 has "X.7.1" for "550 5.7.1". */
+        (void)candidate_of(s, d->rfc);
     for (const struct defined *d = defined; d < end && db_goes_on(&s->f->db); d++) {
         const struct candidate *c = find_candidate(s, d->rfc);
         if (d->is_sure && c != NULL)
@@ -361,7 +380,8 @@ static void choose(struct survey *s)
     const size_t scored = s->out->count < SCORED_MAX ? s->out->count : SCORED_MAX;
     add_scores(s, &by_others, &told);
     uint32_t cited[3 * LISTED_MAX] = {0};
-    for (size_t i = 0; i < told.count; i++) /* in this order, a page of the file is read once */
+    /* In ascending order, each database page is read once. */
+    for (size_t i = 0; i < told.count; i++)
         cited[i] = count_cited(s->f, told.at[i]);
     for (size_t i = 0; i < s->out->count; i++)
         s->out->at[i].cited = cited[number_set_place(&told, s->out->at[i].rfc)];

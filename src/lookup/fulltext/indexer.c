@@ -1,4 +1,7 @@
-/* The threads "indexer" and "findings". */
+/*
+ * Updates a peer's cards, full-text index and findings in the background threads "indexer" and
+ * "findings".
+ */
 #include "p2pdi/lookup/fulltext/indexer.h"
 
 #include "p2pdi/common/base/bg_task.h"
@@ -9,14 +12,21 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define RETRIES                                                                                    \
-    3 /* for texts that cannot be read; after these, only a question or a change has them tried */
-#define MAX_WAIT_S 60 /* filling the cards cannot yield, because it holds their lock */
+/*
+ * How often unreadable texts are tried again. After that, only a search or a change of the library
+ * causes a try.
+ */
+#define RETRIES 3
+/*
+ * How long the indexer waits for the peer to be idle before it begins. It cannot yield while it
+ * fills the cards, because it holds their lock.
+ */
+#define MAX_WAIT_S 60
 
 struct indexer {
     struct search_place place;
     struct bg_task bg_task;
-    struct bg_task findings; /* a thread of its own, since no search lacks anything meanwhile */
+    struct bg_task findings; /* a separate task, because searches are complete without findings */
     /* Only for the thread "indexer". */
     enum di_err told; /* the last failure that was logged */
     unsigned retries;
@@ -33,7 +43,7 @@ static bool gives_way(void *bg_task)
     return bg_task_is_due(bg_task);
 }
 
-/* Returns whether it has to be done again. */
+/* Updates the cards and the index. Returns whether the task must run again. */
 static bool update(void *arg)
 {
     struct indexer *x = arg;
@@ -51,7 +61,8 @@ static bool update(void *arg)
     if (err == DI_OK)
         bg_task_hurry(&x->findings);
     else if (access(x->place.library, R_OK | X_OK) != 0)
-        return false; /* the library is away, and the peer warns of that itself */
+        /* The library's directory is inaccessible, and the peer warns of that itself. */
+        return false;
     bool is_new = err != x->told;
     x->told = err;
     x->retries = has_unread ? x->retries + 1 : 0;
@@ -65,7 +76,10 @@ static bool update(void *arg)
     return false;
 }
 
-/* The other thread logs failures, and makes a damaged file anew. */
+/*
+ * Stores the findings. Leaves it to the thread "indexer" to log failures, and to rebuild a damaged
+ * file.
+ */
 static bool keep_findings(void *arg)
 {
     struct indexer *x = arg;
@@ -116,7 +130,7 @@ void indexer_free(struct indexer *x)
 {
     if (x == NULL)
         return;
-    bg_task_stop(&x->bg_task); /* each thread wakes the other */
+    bg_task_stop(&x->bg_task); /* each task wakes the other, so stop this one first */
     bg_task_fini(&x->findings);
     bg_task_fini(&x->bg_task);
     free(x);

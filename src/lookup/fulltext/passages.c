@@ -1,4 +1,7 @@
-/* See passages.h. A number takes a byte for each 7 bits, the lowest first. */
+/*
+ * Packs and unpacks the passages of a text. Numbers are varints: 7 bits in each byte, the lowest
+ * first. Pure.
+ */
 #include "passages.h"
 
 #include "p2pdi/common/base/array.h"

@@ -23,15 +23,16 @@ enum text_column {
 };
 
 struct passage {
-    uint32_t words[TEXT_COLUMNS]; /* of TEXT_TITLE: those in the title of its section */
+    uint32_t words[TEXT_COLUMNS]; /* words in each column; TEXT_TITLE counts the section's title */
     uint32_t size_bytes;
-    uint32_t level; /* 1 and the depth of its section; 0: it goes on with the one before */
+    uint32_t level; /* the section's depth plus 1; 0: the passage continues the previous section */
     uint32_t key;   /* see passage_key */
     bool is_aside;  /* in an appendix, or in the considerations of security or privacy */
 
-    /* passages_read works these out. */
-    uint32_t from;    /* its first byte */
-    uint32_t section; /* 0: before the first heading; else 1 and its place in struct rfc_text */
+    /* passages_read computes the fields below. */
+    uint32_t from; /* the passage's byte offset in the text */
+    /* The section's index in struct rfc_text plus 1; 0: before the first heading. */
+    uint32_t section;
 };
 
 /* All zero is an empty list. */
@@ -41,12 +42,12 @@ struct passages {
     size_t text_bytes;
 };
 
-/* Returns what stands for the number of a section in the index. 0: it has none. */
+/* Returns a hash of a section's number, by which the index names the section; 0 for an empty number. */
 uint32_t passage_key(const char *number);
-/* Appends the size of the text, which comes first. */
+/* Begins a packed list of passages with the size of the text. */
 void passages_begin(struct buf *out, size_t text_bytes);
 void passages_append(struct buf *out, const struct passage *p);
-/* Replaces the list by what these two wrote. DI_CORRUPT, DI_NOMEM. */
+/* Unpacks what passages_begin and passages_append wrote, and replaces *out. DI_CORRUPT, DI_NOMEM. */
 enum di_err passages_read(struct slice packed, struct passages *out) DI_MUST_CHECK;
 void passages_fini(struct passages *list);
 

@@ -1,6 +1,6 @@
 /*
  * Scores the passages of some texts by the places of the terms in the index (docs/SEARCH.md,
- * "Ranking"). Run by the thread that opened it.
+ * "Ranking"). Run by the thread that opened the index.
  */
 #include "fulltext_impl.h"
 
@@ -12,12 +12,13 @@
 
 #define WINDOW_WORDS 10
 #define LEVELS_MAX 16          /* deeper sections count as that deep */
-#define CITED_SECTIONS_MAX 512 /* of one RFC */
-#define LOOKED_UP_MAX 12       /* for more texts than that, FTS5 is quicker if it passes all */
+#define CITED_SECTIONS_MAX 512 /* the most cited sections that count for one RFC */
+/* For more texts, one scan of all matches is quicker than a look-up of each. */
+#define LOOKED_UP_MAX 12
 
 #define JUDGE "SELECT 1 FROM texts WHERE texts MATCH ? AND judge(texts)"
 
-#define WHOLE 0.999 /* the share of all terms, but for rounding */
+#define WHOLE 0.999 /* a share above this means all terms, allowing for rounding */
 
 /*
  * The score of a passage is a sum of signals, each times its weight. A *share* is the sum of the
@@ -26,27 +27,27 @@
 // clang-format off
 #define SIGNAL_MAP(X)                                                                              \
     X(ANYWHERE, 5.5)        /* share in the passage, its headings, or the title */                 \
-    X(OFTEN, 3.7)           /* share, where a term counts more the more often it stands there */   \
+    X(OFTEN, 3.7)           /* share in the passage, where repeated terms count more */            \
     X(WINDOW, 2.5)          /* share in its best WINDOW_WORDS words, or its heading */             \
-    X(PHRASE, 1.0)          /* is the whole query in it, in the order typed? */                    \
-    X(HEADING, 0.9)         /* share in its heading */                                             \
-    X(HEADING_NEW, 1.7)     /* the same for the terms that the title lacks */                      \
+    X(PHRASE, 1.0)          /* has the passage the whole query, in the order typed? */             \
+    X(HEADING, 0.9)         /* share in the passage's heading */                                   \
+    X(HEADING_NEW, 1.7)     /* share in the heading, of the terms that the title lacks */          \
     X(HEADING_COVERED, 2.2) /* the part of its heading that consists of terms */                   \
     X(HEADING_WHOLE, 2.0)   /* is its heading the query, apart from terms in the title? */         \
     X(HEADINGS, 1.2)        /* share in its heading and those above it */                          \
     X(LINKS, 1.3)           /* share in the words around the text's links to its section */        \
     X(CITED, 0.9)           /* ln(1 + n), if n texts cite its section */                           \
-    X(ABSTRACT, 1.5)        /* is it the abstract? */                                              \
-    X(ASIDE, -1.3)          /* is it an aside (passages.h)? */                                     \
-    X(LENGTH, -1.5)         /* from 0 to 1; a half for 100 words */                                \
+    X(ABSTRACT, 1.5)        /* is the passage the abstract? */                                     \
+    X(ASIDE, -1.3)          /* is it in an appendix, or on security or privacy? */                 \
+    X(LENGTH, -1.5)         /* the passage's length, from 0 to 1; a half for 100 words */          \
     /* These are the same for all passages of a text. */                                           \
     X(TITLE, 2.7)           /* share in the title */                                               \
     X(TITLE_WHOLE, 2.0)     /* are there several terms, and all in the title? */                   \
     X(TITLE_COVERED, 2.1)   /* the part of the title that consists of terms */                     \
     X(TEXT, 1.6)            /* share in the whole text */                                          \
     X(TEXT_PHRASES, 1.7)    /* n / (n + 2), if the text has the whole query n times */             \
-    X(NO_STANDARD, -0.7)    /* is it neither on the standards track nor a best current practice? */ \
-    X(NUMBER, 6.0)          /* is the first term its number, and has it all the others? */
+    X(NO_STANDARD, -0.7)    /* is the RFC neither on the standards track nor a BCP? */             \
+    X(NUMBER, 6.0)          /* is the first term the RFC's number, and has it all other terms? */
 // clang-format on
 
 enum signal {
@@ -65,25 +66,26 @@ static const double signal_weights[] = {
 /* Where the terms stand in a passage, or in the title. */
 struct found {
     uint16_t in_text, in_heading, in_links, in_rest; /* sets of terms */
-    uint16_t heading_words;                          /* that belong to a term */
+    uint16_t heading_words; /* how many words of the heading belong to a term */
     uint8_t times[QUERY_TERMS_MAX];
     bool has_phrase;
-    float window; /* the best share */
+    float window; /* the largest weighted share of the terms within WINDOW_WORDS words */
 };
 
-/* The places of one form in the text. */
+/* Iterates over the matches of one form in the text. */
 struct cursor {
     Fts5PhraseIter places;
     int column, word;
     const struct query_form *form;
 };
 
-/* The last place of each term in the passage and column that are being read. */
+/* The last match of each term in the current passage and column. */
 struct trail {
     unsigned terms;
-    int end[QUERY_TERMS_MAX];       /* the word behind it */
-    double phrase[QUERY_TERMS_MAX]; /* the share of the terms that lead up to it, in their order */
-    int covered;                    /* the word behind all places so far */
+    int end[QUERY_TERMS_MAX]; /* the position of the word after the term's last match */
+    /* The summed weight of the terms that precede the match in the typed order, including its own. */
+    double phrase[QUERY_TERMS_MAX];
+    int covered; /* the position of the word after all matches so far */
 };
 
 struct judging {
@@ -95,17 +97,17 @@ struct judging {
     bool asks_section;
     struct score *scores;
     size_t count;
-    struct number_set rfcs; /* of these scores */
+    struct number_set rfcs; /* the RFCs in `scores` */
 
-    /* Of the text that is being scored. */
+    /* The fields below belong to the text that is being scored. */
     struct passages passages;
-    struct found *found, title; /* for each passage */
+    struct found *found, title; /* the matches in each passage, and in the RFC's title */
     size_t found_cap;
-    unsigned numbers; /* the terms that are its own number */
+    unsigned numbers; /* the set of terms that are the RFC's own number */
     unsigned terms, phrases;
     struct cited_section {
         uint32_t key, texts;
-    } cited[CITED_SECTIONS_MAX]; /* by key */
+    } cited[CITED_SECTIONS_MAX]; /* sorted by key */
     size_t cited_count;
 };
 
@@ -130,7 +132,10 @@ void fulltext_passages(struct fulltext *f, uint32_t rfc, struct passages *out)
 
 /* ---- where the terms stand ------------------------------------------------------------------- */
 
-/* Notes a place. Returns the share of the terms that stand in a row up to here, as they were typed. */
+/*
+ * Records a match in the trail. Returns the summed weight of the terms that end here in the typed
+ * order.
+ */
 static double follow(const struct judging *j, struct trail *t, const struct cursor *c)
 {
     const unsigned terms = c->form->terms;
@@ -200,7 +205,10 @@ static struct cursor *first_cursor(struct cursor *cursors, size_t count)
     return first;
 }
 
-/* Is it in the number of a heading? That stands before the title, which ends at `end`. */
+/*
+ * Is the match only a heading's section number? The number precedes the title, which ends at word
+ * `end`.
+ */
 static bool is_own_number(const struct judging *j, const struct cursor *c, const struct passage *p,
                           int64_t end)
 {
@@ -208,14 +216,17 @@ static bool is_own_number(const struct judging *j, const struct cursor *c, const
            c->word < end - p->words[TEXT_TITLE] && text_is_digit(j->q->pool[c->form->at]);
 }
 
-/* Merges the places of all forms. They come in the order of the columns, and of the words in each. */
+/*
+ * Assigns the matches of all forms to their passages. Matches come sorted by column, then by
+ * position.
+ */
 static void read_places(struct judging *j, const Fts5ExtensionApi *api, Fts5Context *fts)
 {
     struct cursor cursors[QUERY_FORMS_MAX];
     struct trail trail = {0};
     size_t count = 0, next = 0;
     int column = TEXT_TITLE;
-    int64_t end = INT64_MAX; /* of passage next - 1, in that column */
+    int64_t end = INT64_MAX; /* the word at which passage next - 1 ends in `column` */
     for (size_t i = 0; i < j->form_count; i++) {
         struct cursor *c = &cursors[count];
         c->form = j->forms[i];
@@ -288,7 +299,10 @@ static void signals_of_text(const struct judging *j, uint32_t rfc, uint32_t titl
     cards_each(j->f->cards, rfc, rfc, note_status, signals);
 }
 
-/* `heading` is the first passage of its section. `above` has the terms of the headings above it. */
+/*
+ * Sets the signals of passage i. `heading` has the matches in the first passage of its section, and
+ * `above` the terms in the parent headings.
+ */
 static void signals_of_passage(const struct judging *j, size_t i, const struct found *heading,
                                unsigned above, double signals[SIGNAL_COUNT])
 {
@@ -359,7 +373,8 @@ static void score_passages(const struct judging *j, double signals[SIGNAL_COUNT]
     const double of_text = worth(signals);
     const struct found *heading = j->found;
     struct podium best = {0}, of_rest = {0};
-    unsigned above[LEVELS_MAX + 1] = {0}, level = 1; /* above[n]: in the headings down to level n */
+    /* In above[n] are the terms of the enclosing headings down to level n. */
+    unsigned above[LEVELS_MAX + 1] = {0}, level = 1;
     for (size_t i = 0; i < j->passages.count; i++) {
         const struct found *found = &j->found[i];
         if (j->passages.at[i].level > 0) {
@@ -405,7 +420,10 @@ static bool begin_text(struct judging *j, uint32_t rfc)
     return j->f->db.err == DI_OK;
 }
 
-/* The SQL function judge(texts). It returns NULL, so a statement passes all rows in one step. */
+/*
+ * The SQL function judge(texts), which scores one text. It returns NULL, so one sqlite3_step visits
+ * all rows.
+ */
 static void judge_row(const Fts5ExtensionApi *api, Fts5Context *fts, sqlite3_context *result,
                       int argc, sqlite3_value **argv)
 {
@@ -436,7 +454,8 @@ void sections_score(struct fulltext *f, const struct search_query *q, const bool
     for (size_t i = 0; i < q->form_count; i++)
         if (forms == NULL || forms[i]) {
             j.forms[j.form_count++] = &q->forms[i];
-            passes_all |= q->forms[i].is_prefix; /* FTS5 gathers its words for each look-up */
+            /* FTS5 would expand a prefix again for each look-up. */
+            passes_all |= q->forms[i].is_prefix;
         }
     if (count == 0 || j.form_count == 0)
         return;

@@ -1,6 +1,6 @@
 /*
  * Finds the word that was probably meant. The index is the dictionary: each word that is one letter
- * away is looked up there. Run by the thread that opened it.
+ * away is looked up there. Run by the thread that opened the index.
  */
 #include "fulltext_impl.h"
 
@@ -10,15 +10,15 @@
 #include <stdio.h>
 #include <string.h>
 
-#define LETTERS_MIN 4    /* too many shorter words are one letter apart */
-#define LETTERS_MAX 24   /* each letter costs 52 look-ups */
-#define MORE_COMMON 20   /* times as many texts must have the other word */
-#define SLIP_RARITY 1000 /* a slip of the pen is in at most one text, and one more in so many */
-#define WORD_RARITY 2000 /* the word that was meant is in more texts than one in so many */
+#define LETTERS_MIN 4  /* shorter words are not corrected: too many differ by only one letter */
+#define LETTERS_MAX 24 /* each letter costs 52 look-ups */
+#define MORE_COMMON 20 /* a correction must be in this many times as many texts as the typed word */
+#define SLIP_RARITY 1000 /* a typo occurs in at most 1 + (all texts / SLIP_RARITY) texts */
+#define WORD_RARITY 2000 /* a correction must occur in more than (all texts / WORD_RARITY) texts */
 
 struct speller {
     struct fulltext *f;
-    size_t texts; /* of the library */
+    size_t texts; /* how many texts the library has */
 };
 
 static uint32_t count_texts(struct fulltext *f, const char *word)
@@ -27,7 +27,10 @@ static uint32_t count_texts(struct fulltext *f, const char *word)
         &f->db, "SELECT count(*) FROM texts WHERE texts MATCH ? AND +rowid NOT IN dead", "s", word);
 }
 
-/* Tries the word, with `cut` letters at that place replaced by `middle`. */
+/*
+ * Replaces the `cut` letters at offset `at` by `middle`, and keeps the result in *best if more
+ * texts have it.
+ */
 static void try_change(struct fulltext *f, struct slice word, size_t at, size_t cut,
                        const char *middle, struct spelling *best)
 {
@@ -53,7 +56,10 @@ static bool is_rare(const struct speller *s, uint32_t texts)
     return texts <= 1 + s->texts / SLIP_RARITY;
 }
 
-/* Finds the most common word that has one letter more, less or other, or two in the other order. */
+/*
+ * Finds the most common word that differs by one inserted, deleted or replaced letter, or by two
+ * swapped ones.
+ */
 static bool find_neighbour(const struct speller *s, struct slice word, uint32_t texts,
                            struct spelling *out)
 {
@@ -91,7 +97,10 @@ static bool find_american(struct fulltext *f, const char *word, struct spelling 
     return true;
 }
 
-/* No text has these words in a row. Corrects one of them, or else proposes each as a term. */
+/*
+ * Handles a term of several words that no text has in a row. Corrects one word, or else proposes
+ * each word as a term.
+ */
 static void check_joined(const struct speller *s, const char *words, struct spelling *out)
 {
     struct fulltext *f = s->f;
@@ -119,7 +128,7 @@ static void check_joined(const struct speller *s, const char *words, struct spel
     }
 }
 
-/* Does it look like a slip of the pen? A text that means a word tends to use it again. */
+/* Does the term look like a typo? A text that really means a word tends to use it more than once. */
 static bool may_be_slip(struct term_use use)
 {
     return use.texts == 0 || use.times < 2 * use.texts;

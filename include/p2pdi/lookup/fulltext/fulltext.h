@@ -16,19 +16,19 @@
 #define HIT_CURRENT_MAX 16
 #define HIT_UPDATES_MAX 3
 
-/* An RFC that updates that of a hit, and that may change a section of the hit. */
+/* An RFC that updates a hit's RFC, and may change the section that was found. */
 struct hit_update {
     uint32_t rfc;
-    char section[RFC_SECTION_SIZE]; /* where it names that section; "": not known */
-    bool is_change;                 /* it says there that it changes something */
+    char section[RFC_SECTION_SIZE]; /* the updater's section that names the hit's; "": not known */
+    bool is_change; /* the updater speaks of a change, and does not merely cite the section */
 };
 
 struct hit_section {
-    char number[RFC_SECTION_SIZE]; /* "": it has none */
+    char number[RFC_SECTION_SIZE]; /* "": the section has no number */
     char title[RFC_TITLE_SIZE];
-    char text[HIT_TEXT_SIZE]; /* its context; query_find tells which words to mark */
-    struct query_span best;   /* the best sentence in that text; length 0: all of the text */
-    double score;             /* of the passage and that sentence; only for a question */
+    char text[HIT_TEXT_SIZE]; /* the snippet; query_find tells which words to mark */
+    struct query_span best;   /* the best sentence of the snippet; length 0: the whole snippet */
+    double score; /* rates the passage and its best sentence; set only if the query is a question */
     struct hit_update updates[HIT_UPDATES_MAX]; /* the most likely first */
     size_t update_count;
 };
@@ -40,23 +40,30 @@ struct search_hit {
     enum rfc_status status;
     unsigned year; /* 0: not known */
     bool is_obsolete;
-    bool has_index; /* a whole rfc-index.txt has told its updaters */
+    bool has_index; /* `updaters` comes from a complete rfc-index.txt */
     enum rfc_standing standing;
-    uint32_t current[HIT_CURRENT_MAX]; /* the RFCs that are in force in its place */
+    uint32_t current[HIT_CURRENT_MAX]; /* the RFCs in force that replace this one */
     size_t current_count;
     struct rfc_relatives updaters;                 /* all RFCs that update it */
     struct hit_section sections[HIT_SECTIONS_MAX]; /* the best first; the unused ones are all "" */
     size_t section_count;
-    double fame;       /* the part of its rank that does not come from its text */
+    /* The part of the score that does not come from the RFC's text, such as citations. */
+    double fame;
     bool is_unchecked; /* with --trust: the signed list does not vouch for all of this */
 };
 
-/* Puts an update at that place of the list. If the list is full, its last one drops out. */
+/*
+ * Inserts an update at index `at` of the section's updates. If the list is full, the last update
+ * drops out.
+ */
 void hit_insert_update(struct hit_section *s, size_t at, struct hit_update update);
 
 struct fulltext;
 
-/* Borrows the cards until fulltext_close, and uses their place. Indexes nothing. */
+/*
+ * Opens the index of the cards' library, and indexes nothing. Borrows the cards until
+ * fulltext_close.
+ */
 enum di_err fulltext_open(struct cards *cards, struct fulltext **out) DI_MUST_CHECK;
 void fulltext_close(struct fulltext *f);
 /* DI_CORRUPT: the file was damaged, and is deleted. Open it again. */
@@ -64,16 +71,16 @@ enum di_err fulltext_status(const struct fulltext *f) DI_MUST_CHECK;
 
 struct fulltext_work {
     /*
-     * For work in the background, else NULL: should it end now, with DI_IN_USE? Such work also ends
-     * if a command wants to index. What was done is kept.
+     * Should the indexing stop with DI_IN_USE? NULL unless the work runs in the background.
+     * Background work also stops if a command wants to index. The finished part is kept.
      */
     bool (*gives_way)(void *arg);
-    /* Called before each text that it looks at, and at the end. May be NULL. */
+    /* Called before each pending text, and at the end. May be NULL. */
     void (*progress)(void *arg, size_t done, size_t total, uint64_t bytes);
     void *arg;
 };
 
-/* Has it dealt with all the texts that the cards list? */
+/* Is the index up to date with all texts that the cards list? */
 bool fulltext_is_complete(struct fulltext *f);
 /* Adds the RFCs whose texts are new, changed or gone since they were indexed. */
 void fulltext_pending(struct fulltext *f, struct number_set *out);
@@ -81,11 +88,14 @@ void fulltext_pending(struct fulltext *f, struct number_set *out);
 size_t fulltext_unread(struct fulltext *f);
 /* Counts the texts that are longer than FULLTEXT_TEXT_MAX. */
 size_t fulltext_cut(struct fulltext *f);
-/* Does another thread or process update it at the moment? */
+/* Is another thread or process updating the index? */
 bool fulltext_is_written(const struct fulltext *f);
-/* Can its file only be read? It then answers as it is. */
+/* Is the index's file read-only? Searches then use the index without updating it. */
 bool fulltext_is_read_only(const struct fulltext *f);
-/* Asks work in the background to give way, and waits at most that long. False: another still writes. */
+/*
+ * Asks background indexing to stop, and waits at most wait_us. false: another writer is still at
+ * work.
+ */
 bool fulltext_take_over(struct fulltext *f, int64_t wait_us);
 /*
  * Waits until nobody else writes, and indexes what is new or changed. A cancel loses only the last
@@ -93,29 +103,32 @@ bool fulltext_take_over(struct fulltext *f, int64_t wait_us);
  */
 enum di_err fulltext_update(struct fulltext *f, const struct fulltext_work *work) DI_MUST_CHECK;
 
-/* Makes and keeps the findings of each RFC whose text or whose later RFCs have changed. */
+/*
+ * Compares RFCs with their successors and updaters, and stores the findings. Skips an RFC if none
+ * of these texts has changed.
+ */
 enum di_err fulltext_keep_findings(struct fulltext *f, const struct fulltext_work *work)
     DI_MUST_CHECK;
 /*
- * Adds the kept findings of a text. false: they are not up to date, they lack an RFC in force, or
- * this library knows of no later RFC.
+ * Adds the stored findings of a text to the notes. Returns false if the findings are outdated or
+ * lack a successor in force, or if this library knows of no later RFC.
  */
 bool fulltext_findings(struct fulltext *f, const struct rfc_text *t, struct rfc_notes *notes);
 
-/* Adds to the sections of these hits the updaters here that name them. Reads those RFCs' files. */
+/* Adds to each section of the hits the library's RFCs that update and name it. May read their files. */
 void fulltext_find_updates(struct fulltext *f, struct search_hit *const *hits, size_t count);
 
-/* Adds the RFCs that it has. */
+/* Adds the RFCs whose texts are in the index. */
 void fulltext_held(struct fulltext *f, struct number_set *out);
 /* Adds the RFCs whose texts cite that one. */
 void fulltext_citers(struct fulltext *f, uint32_t rfc, struct number_set *out);
 
 enum scores_part {
-    SCORES_RFCS = 1, /* those that have a chance to be among the best */
+    SCORES_RFCS = 1, /* score the RFCs that have a chance to be among the best */
     SCORES_SPELLINGS = 2
 };
 
-/* Fills empty scores. parts: a sum of enum scores_part; all else is filled in any case. */
+/* Fills empty scores. parts: the optional parts to compute, a sum of enum scores_part. */
 void fulltext_scores(struct fulltext *f, const struct search_query *q, unsigned parts,
                      struct scores *out);
 /*

@@ -13,19 +13,22 @@
 
 struct indexer;
 
-/* Borrows both strings (struct search_place). */
+/* Borrows the paths of the state directory and the library. */
 enum di_err indexer_new(const char *state, const char *library, struct indexer **out) DI_MUST_CHECK;
-/* See bg_task_stop_by. NULL is fine. */
+/*
+ * Stops the work, and waits for that at most until until_us. Returns whether it has ended. x may be
+ * NULL.
+ */
 bool indexer_stop_by(struct indexer *x, int64_t until_us);
-/* Stops the work and the thread. NULL is fine, here and for the next two. */
+/* Stops the work and the threads. x may be NULL, as for indexer_on_change and indexer_start. */
 void indexer_free(struct indexer *x);
 /* A text has come, changed or gone. Work under way is put off. Any thread; quick. */
 void indexer_on_change(struct indexer *x);
-/* The library was read for the first time. Starts the thread. */
+/* Starts the threads. Call it after the first scan of the library. */
 void indexer_start(struct indexer *x);
-/* Somebody waits for the index, or has found it lacking: work begins at once. Any thread. */
+/* Starts pending work without the usual delay, because a search needs the index. Any thread. */
 void indexer_hurry(struct indexer *x);
-/* Has it something to do? Any thread. */
+/* Does the indexer have work left? Any thread. */
 bool indexer_is_behind(struct indexer *x);
 
 #endif
