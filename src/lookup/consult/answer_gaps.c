@@ -31,7 +31,7 @@ void consult_note_standing(struct consult *c, enum rfc_standing standing, bool h
     c->lacks->lacks_standing |= !has_index && standing != RFC_STANDING_OBSOLETE;
 }
 
-/* What does not fit is the least important. */
+/* Drops the sentence if the list is full. Callers add the most important sentences first. */
 void consult_say(struct consult_gaps *g, const char *fmt, ...)
 {
     va_list values;
@@ -142,7 +142,7 @@ static void say_library(const struct consult_library *l, struct consult_gaps *g)
                     why_not_kept(l, l->cards_err));
 }
 
-/* Does an index lack texts that nobody is going to add? */
+/* Does a full-text index lack texts while it is read-only, and no other process writes it? */
 static bool is_stuck(const struct consult *c)
 {
     bool is = false;
@@ -152,7 +152,7 @@ static bool is_stuck(const struct consult *c)
     return is;
 }
 
-/* Returns the date of the newest index here, or else of those at the peers; 0: it is not known. */
+/* Returns the date of the newest local rfc-index.txt, or else of the peers' newest; 0: not known. */
 static int64_t index_date_s(const struct consult *c, const struct consult_lacks *lacks)
 {
     int64_t own_s = 0, told_s = lacks->told_date_s;

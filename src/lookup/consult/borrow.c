@@ -7,11 +7,14 @@
 #include <stdlib.h>
 
 struct borrowed {
-    char *bytes; /* for free(); NULL: it has not come */
+    char *bytes; /* for free(); NULL: the text has not arrived */
     size_t len;
 };
 
-/* The first candidate stands for the copy here, of which there is none. */
+/*
+ * Groups the offers by edition, and returns the number of candidates. all[0] is a dummy for the
+ * local copy, which does not exist.
+ */
 static size_t list_editions(const struct wire_index_row *offers, size_t count,
                             struct candidate all[VERDICT_CANDIDATES_MAX])
 {

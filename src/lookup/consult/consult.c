@@ -1,4 +1,4 @@
-/* Opens the sources of a question, and names long waits. Run by the thread that asks. */
+/* Opens the sources of a question, and reports long waits. Run by the thread that asks. */
 #include "consult_impl.h"
 
 #include "p2pdi/common/base/array.h"

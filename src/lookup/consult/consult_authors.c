@@ -50,7 +50,10 @@ static enum di_err ask_cards(struct consult *c, void *arg)
     return DI_OK;
 }
 
-/* Takes the whole rfc-index.txt: every version of a peer sends that, and the name stays here. */
+/*
+ * Downloads a peer's whole rfc-index.txt: peers of every version send it, and they do not learn the
+ * author's name.
+ */
 static void ask_peers(void *arg, size_t unused)
 {
     struct author_question *q = arg;

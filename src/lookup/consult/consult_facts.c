@@ -23,7 +23,7 @@ struct info_question {
     struct consult_library *of_text;
 };
 
-/* Lets the gaps tell why a text that is here was not used. */
+/* Reads the local text only so that the gaps record why it cannot be used. */
 static void explain_no_text(struct consult *c, uint32_t rfc)
 {
     struct buf text;
@@ -51,8 +51,8 @@ static enum di_err ask_info(struct consult *c, void *arg)
     c->lacks->has_asked_few |= from.others != NULL && c->peer_count > OTHERS_MAX;
     rfc_info_fini(q->info);
     err = search_info(&from, q->rfc, q->info);
-    const bool is_early =
-        l->indexer != NULL && from.is_partial; /* else the citers may yet build it */
+    /* Without an indexer, the step CONSULT_CITERS may still build the index. */
+    const bool is_early = l->indexer != NULL && from.is_partial;
     c->lacks->lacks_index |= is_early;
     if (q->info->is_cut)
         consult_name(&c->lacks->cut, q->rfc);
@@ -71,7 +71,7 @@ enum di_err consult_find_info(struct consult *c, uint32_t rfc, bool reads_text,
                        &(struct info_question){rfc, reads_text, out, of_text});
 }
 
-/* Only a machine without an index asks the peers. */
+/* Asks the peers only if no library has an rfc-index.txt. */
 enum rfc_absence consult_find_absence(struct consult *c, uint32_t rfc)
 {
     struct rfc_info info = {0};
@@ -171,7 +171,10 @@ struct briefs_request {
     struct briefs own;
 };
 
-/* Without the signed index, each card is checked by its text. That is too much for a long list. */
+/*
+ * Does the signed list fail to vouch for some brief? Without the signed index, each card's text
+ * must be hashed. That is too slow for a long list, which so counts as unchecked.
+ */
 static bool are_unchecked(struct consult *c, const struct briefs *b)
 {
     struct cards *cards = c->at->from.cards;
@@ -262,7 +265,10 @@ enum di_err consult_find_briefs(struct consult *c, const struct briefs_question 
     return c->is_cancelled ? DI_CANCELLED : err;
 }
 
-/* The years and statuses of first pages stay out: a list would gain columns, which scripts count. */
+/*
+ * Takes no years and statuses from first pages: they would add columns to the list, and break
+ * scripts.
+ */
 void consult_judge_list(struct consult *c, const struct number_set *rfcs, struct briefs *to)
 {
     const struct briefs_question question = {.rfcs = rfcs};
@@ -326,7 +332,7 @@ static enum di_err ask_notes(struct consult *c, void *arg)
     return DI_OK;
 }
 
-/* Takes from what peers have said the parts that are lacking. Returns whether there were any. */
+/* Adds to `own` what it lacks from the peers' notes. Returns whether anything was added. */
 static bool merge_notes(const struct consult *c, struct rfc_notes *own,
                         const struct rfc_notes *heard)
 {
@@ -372,7 +378,10 @@ enum di_err consult_find_notes(struct consult *c, uint32_t rfc, bool is_patient,
         if (p->state == OTHER_ANSWERED &&
             !search_json_read_notes(buf_slice(&p->answer), rfc, &heard))
             p->state = OTHER_SILENT;
-        /* Version 1.0.0 never tells of its index. Only a first page says "Standards Track". */
+        /*
+         * Version 1.0.0 does not say whether it has rfc-index.txt. The status "Standards Track"
+         * shows that it has only read a first page.
+         */
         if (p->state == OTHER_ANSWERED && p->has_errata) {
             heard.has_errata = true;
             heard.has_index |= heard.year != 0 && heard.status != RFC_STATUS_STANDARDS_TRACK;

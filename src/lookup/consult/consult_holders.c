@@ -1,6 +1,6 @@
 /*
- * Finds out who holds which documents, for `ls`. Run by the thread that asks, which waits for the
- * threads "ask N".
+ * Finds out which peer holds which documents, for `ls`. Run by the thread that asks, which waits
+ * for the threads "ask N".
  */
 #include "consult_impl.h"
 
@@ -17,7 +17,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A few documents are asked for one by one: an index may take minutes on a slow line. */
+/*
+ * Up to this many documents are looked up one by one, because an index may take minutes on a slow
+ * line.
+ */
 #define FEW 32
 #define SILENT_NAMED_MAX 8
 
@@ -34,7 +37,7 @@ struct survey {
     struct consult *consult;
     struct slice pattern;
     uint32_t few[FEW];
-    size_t few_count; /* 0: they are too many, or no numbers */
+    size_t few_count; /* 0: the pattern names more than FEW RFCs, or is no list of numbers */
     struct asked {
         enum di_err err;
         bool has_answered;
@@ -44,9 +47,9 @@ struct survey {
 
     struct lock lock;          /* guards all below */
     struct offers all, single; /* from indexes, and from answers for single documents */
-    struct number_set offered; /* whatever the pattern */
-    size_t found;              /* how many of the few */
-    size_t looked;             /* peers that have told which of them they hold, or failed */
+    struct number_set offered; /* all offered RFCs, including those that do not match the pattern */
+    size_t found;              /* how many RFCs of `few` have an offer */
+    size_t looked; /* how many peers have answered the look-up of `few`, or have failed */
     bool lacks_memory;
 };
 
@@ -124,7 +127,10 @@ static bool on_row(void *arg, const struct wire_index_row *row)
     return more;
 }
 
-/* Gives the other peers a limit once the few documents are found. Some may be nowhere. */
+/*
+ * Starts the timeout for slow peers once all RFCs of `few` are found, or once some are and all
+ * look-ups have ended.
+ */
 static void check_found_locked(struct survey *s)
 {
     if (s->found > 0 && (s->found == s->few_count || s->looked == s->consult->peer_count))
@@ -161,7 +167,7 @@ static void ask_peer(void *arg, size_t i)
     check_found_locked(s);
     lock_release(&s->lock);
     const bool has_looked = s->few_count > 0 && err == DI_OK;
-    /* The index also tells of other formats. */
+    /* Ask for the index even after a look-up: it also lists documents that are not plain text. */
     if (err == DI_OK || err == DI_PROTOCOL || err == DI_CLOSED)
         err = asker_index(s->round.asker, peer, clock_mono_us() + timeout_of(WAIT_CALL), on_row, s);
     s->asked[i] = (struct asked){err, has_looked || err == DI_OK};
@@ -233,7 +239,10 @@ static void note_text(void *arg, uint32_t rfc, const char *name)
     q->has_more |= is_asked && !number_set_has(&s->offered, rfc);
 }
 
-/* Beside peers, a library is read only if it has a text that none of them offers. */
+/*
+ * Adds a library's documents. If there are peers, it is read only if it has a text that no peer
+ * offers.
+ */
 static enum di_err add_library(struct survey *s, const struct consult_library *l)
 {
     struct lack_question q = {s, s->consult->peer_count == 0};
@@ -249,7 +258,10 @@ static enum di_err add_library(struct survey *s, const struct consult_library *l
 
 /* ---- the answer ------------------------------------------------------------------------------ */
 
-/* With --trust the titles here go before those of the peers. Returns whether some were not here. */
+/*
+ * Visits the matching offers. With --trust, local titles replace the peers' titles. Returns whether
+ * some title is unchecked.
+ */
 static bool visit_all(struct survey *s, struct consult_holders *h, struct number_set *visited)
 {
     struct consult *c = s->consult;
@@ -309,7 +321,7 @@ enum di_err consult_holders(struct consult *c, struct consult_holders *h)
     if (err == DI_OK && h->since != 0)
         err = find_years(&s, h);
     const bool has_loose_title = err == DI_OK && visit_all(&s, h, &rfcs);
-    if (rfcs.count > 0 && h->since == 0) /* the list is shown also without them */
+    if (rfcs.count > 0 && h->since == 0) /* a failure only leaves out years and statuses */
         (void)!consult_find_briefs(c, &(struct briefs_question){.rfcs = &rfcs}, &h->briefs);
     consult_judge_list(c, &rfcs, &h->briefs);
     err = consult_end(c, &h->gaps, s.lacks_memory ? DI_NOMEM : err);

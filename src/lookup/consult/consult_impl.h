@@ -12,16 +12,19 @@
 
 #define INFO_TEXT_MAX ((size_t)16 << 20) /* sections and references are read from so many bytes */
 
-/* The last one has no texts: it is the directory of may_keep_signed. */
+/*
+ * CONSULT_SIGNED has no texts: it is the directory for the signed files that may_keep_signed
+ * downloads.
+ */
 enum consult_which { CONSULT_FIRST, CONSULT_SECOND, CONSULT_SIGNED, CONSULT_LIBRARIES };
 
 struct consult_library {
-    struct search_place
-        place; /* library NULL: there is none. Its callback also names long waits. */
+    /* place.library is NULL if there is no such library. place.is_cancelled also reports long waits. */
+    struct search_place place;
     struct indexer *indexer;
-    struct search from;               /* its files that are open */
-    unsigned parts;                   /* of the cards, which are up to date */
-    enum di_err cards_err, index_err; /* why these files cannot be kept */
+    struct search from; /* the library's open cards and full-text index */
+    unsigned parts;     /* the parts of the cards that are up to date: a sum of enum cards_part */
+    enum di_err cards_err, index_err; /* why cards.db and search.db cannot be stored */
     bool has_tried_index;
     struct number_set pending; /* texts that the index lacks */
 };
@@ -29,33 +32,40 @@ struct consult_library {
 struct consult {
     struct consult_config cfg;
     struct consult_library libraries[CONSULT_LIBRARIES];
-    struct consult_library *at; /* the one that consult_ask opens */
-    bool has_texts;             /* one of those that were opened has */
+    struct consult_library *at; /* the current library, which consult_ask opens */
+    bool has_texts;             /* one of the opened libraries has texts */
     bool is_trusting;
     char signed_dir[STATE_PATH_SIZE];
-    unsigned asked_signed; /* the parts of the cards for which the peers were asked */
+    unsigned asked_signed; /* the parts of the cards whose signed files were requested from peers */
 
     bool is_cancelled;
-    const char *step; /* what is under way, until it has been named; or NULL */
-    int64_t step_us;  /* when that began */
+    /* The message to show if the current step takes long; NULL once it is shown. */
+    const char *step;
+    int64_t step_us; /* when the current step began */
 
-    consult_walk_fn *walked;     /* has named the peers; NULL: nobody has yet */
-    bool is_vouched;             /* what that has returned */
-    struct wire_peer_row *peers; /* all of them; others has the first OTHERS_MAX */
+    consult_walk_fn *walked;     /* the callback that has listed the peers; NULL: none has yet */
+    bool is_vouched;             /* the result of `walked`: false if it has left out peers */
+    struct wire_peer_row *peers; /* all listed peers; `others` has the first OTHERS_MAX */
     size_t peer_count, peer_cap;
     struct others *others;
 
-    struct consult_lacks *lacks; /* of the answer that is being made */
-    struct consult_lacks unsaid; /* that of an answer without gaps */
+    struct consult_lacks *lacks; /* collects the gaps of the current answer */
+    struct consult_lacks unsaid; /* a dummy for `lacks` while the caller wants no gaps */
 };
 
 /* ---- consult.c ------------------------------------------------------------------------------- */
 
 typedef enum di_err consult_ask_fn(struct consult *c, void *arg);
 
-/* Names the step that begins. The sentence is a constant, or NULL if nothing is to be said. */
+/*
+ * Begins a step. The user sees the sentence if the step takes long. It is a string constant, or
+ * NULL for none.
+ */
 void consult_step(struct consult *c, const char *sentence);
-/* Opens these parts of a library's cards, if it is there. A question that uses two calls it. */
+/*
+ * Opens these parts of a library's cards, if the library exists. A question that uses a library
+ * besides c->at calls this.
+ */
 enum di_err consult_open_cards(struct consult *c, struct consult_library *l, unsigned parts)
     DI_MUST_CHECK;
 void consult_close_files(struct consult_library *l);
@@ -65,9 +75,9 @@ void consult_close_files(struct consult_library *l);
  */
 enum di_err consult_ask(struct consult *c, unsigned parts, consult_ask_fn *ask, void *arg)
     DI_MUST_CHECK;
-/* Returns the peers, or NULL if there are none. The next step is to wait for them. */
+/* Returns the peers, or NULL if there are none. Begins the step "waiting for other peers". */
 struct others *consult_others(struct consult *c, enum consult_need need);
-/* The same for a question with the user's words. */
+/* Like consult_others, but returns only peers that may get the user's query. */
 struct others *consult_search_peers(struct consult *c, enum consult_need need);
 
 /* Runs a round with all peers, as others_run_round does. DI_CANCELLED: the caller has given up. */
@@ -75,12 +85,21 @@ enum di_err consult_run_round(struct consult *c, struct consult_round *r) DI_MUS
 
 /* ---- answer_gaps.c --------------------------------------------------------------------------- */
 
-/* Begins an answer. gaps: zeros, or what its earlier parts lack. */
+/*
+ * Begins to collect an answer's gaps. `gaps` is all zero, or comes from earlier parts of the same
+ * answer.
+ */
 void consult_begin(struct consult *c, struct consult_gaps *gaps);
-/* Writes the sentences of that answer. Returns err. */
+/*
+ * Ends an answer, and writes the sentences of its gaps anew. Returns err, or DI_CANCELLED after a
+ * cancel.
+ */
 enum di_err consult_end(struct consult *c, struct consult_gaps *gaps, enum di_err err)
     DI_MUST_CHECK;
-/* Notes that the answer gives this verdict, so that the gaps say how far it can be relied on. */
+/*
+ * Notes that the answer states an RFC's standing, so that the gaps warn of a missing or old
+ * rfc-index.txt.
+ */
 void consult_note_standing(struct consult *c, enum rfc_standing standing, bool has_index);
 void consult_name(struct consult_named *to, uint32_t rfc);
 void consult_say(struct consult_gaps *g, const char *fmt, ...) DI_PRINTF(2, 3);
@@ -88,58 +107,82 @@ void consult_say(struct consult_gaps *g, const char *fmt, ...) DI_PRINTF(2, 3);
 /* ---- consult_library.c ----------------------------------------------------------------------- */
 
 bool consult_has_index(const struct consult_library *l);
-/* Turns to the first library with an rfc-index.txt, else to the first. parts: what is needed. */
+/*
+ * Sets c->at to the first library with an rfc-index.txt, else to the first library. parts: the
+ * needed parts of the cards.
+ */
 void consult_turn_to_index(struct consult *c, unsigned parts);
-/* Turns to the library that knows most of an RFC. Returns the one that has its text, if any has. */
+/*
+ * Sets c->at to the library that knows most about an RFC. Returns the library with its text, or
+ * else c->at.
+ */
 struct consult_library *consult_turn_to_facts(struct consult *c, uint32_t rfc);
 
 /* ---- consult_signed.c ------------------------------------------------------------------------ */
 
 enum consult_listing consult_listing_of(uint32_t rfc);
 bool consult_allows(const struct wire_index_row *offer);
-/* The same, but it first asks the holder for a list if the one here does not allow it. Any thread. */
+/*
+ * Does the signed list allow the offer? If not, gets the holder's signed list and checks again. Any
+ * thread.
+ */
 bool consult_allows_after_asking(struct asker *asker, const struct wire_index_row *offer);
-/* Asks the peers for a first or a newer list. */
+/* Gets a signed list from the peers, if this machine has none or an older one. */
 void consult_fetch_list(struct consult *c, enum consult_need need);
 /* Brings these parts of the library CONSULT_SIGNED up to date. Returns whether it has an index. */
 bool consult_fetch_signed(struct consult *c, unsigned parts);
 
 /* ---- consult_text.c, borrow.c ---------------------------------------------------------------- */
 
-/* Reads a text from the open cards of c->at, and notes for the gaps why it cannot. */
+/*
+ * Reads a text from the library c->at, whose cards are open. Notes in the gaps if it is unreadable
+ * or differs from the signed list.
+ */
 enum di_err consult_read_own(struct consult *c, uint32_t rfc, struct buf *out);
-/* Reads a text from the first library from that one on that has it. parts: of the cards to open. */
+/*
+ * Reads a text from the libraries, trying them from `first` on. parts: the parts of the cards to
+ * open.
+ */
 enum di_err consult_own_text(struct consult *c, enum consult_which first, unsigned parts,
                              uint32_t rfc, struct buf *out) DI_MUST_CHECK;
-/* Downloads a text. Errors as text_err. */
+/* Downloads a text into memory. Errors as for text_err in struct consult_rfc. */
 enum di_err consult_fetch(struct consult *c, uint32_t rfc, struct buf *out) DI_MUST_CHECK;
-/* Downloads them all at once, and waits for no starting peer. What does not come is empty in out. */
+/*
+ * Downloads the texts in parallel, and does not wait for busy peers. out[i] is empty if text i did
+ * not arrive.
+ */
 enum di_err consult_fetch_many(struct consult *c, const struct rfc_relatives *rfcs, struct buf *out)
     DI_MUST_CHECK;
 /*
- * Asks one holder after another until the deadline. All offers are of one RFC. If they differ, the
- * edition is chosen as for a download (rfc/metadata/verdict.h). The bytes that it appends have the SHA-256 of
- * their offer. DI_NOT_FOUND: nobody offers a sound text that the signed list allows. Otherwise the
- * error of the last holder that was asked. Any thread.
+ * Downloads a text, asking one holder after another until the deadline. All offers are of one RFC.
+ * If they differ, the edition is chosen as for a download (rfc/metadata/verdict.h). The bytes that
+ * it appends have the SHA-256 of their offer. DI_NOT_FOUND: nobody offers a sound text that the
+ * signed list allows. Otherwise the error of the last holder that was asked. Any thread.
  */
 enum di_err borrow_text(struct asker *asker, const struct wire_index_row *offers, size_t count,
                         int64_t deadline_us, struct buf *out) DI_MUST_CHECK;
 
 /* ---- consult_facts.c, consult_authors.c ------------------------------------------------------ */
 
-/* DI_NOT_FOUND and DI_BUSY as for info_err. Frees what out has. */
+/* Frees *out, and fills it anew. DI_NOT_FOUND: nothing is known. DI_BUSY: nothing is known yet. */
 enum di_err consult_find_info(struct consult *c, uint32_t rfc, bool reads_text,
                               struct rfc_info *out) DI_MUST_CHECK;
 /* Returns why an RFC has no text, as far as the libraries or the peers know. */
 enum rfc_absence consult_find_absence(struct consult *c, uint32_t rfc);
-/* is_patient: the silent peers are known, so those that are starting get more time. */
+/*
+ * is_patient: wait longer, for peers that are starting. Set it if an earlier round has ruled out
+ * the silent peers.
+ */
 enum di_err consult_find_notes(struct consult *c, uint32_t rfc, bool is_patient,
                                struct rfc_notes *out) DI_MUST_CHECK;
 enum di_err consult_find_briefs(struct consult *c, const struct briefs_question *q,
                                 struct briefs *to) DI_MUST_CHECK;
-/* Completes the standings of a list. Without an index it reads first pages, despite skips_listing. */
+/*
+ * Finds out which RFCs of a list are obsolete or updated. Without an rfc-index.txt it reads first
+ * pages, despite skips_listing.
+ */
 void consult_judge_list(struct consult *c, const struct number_set *rfcs, struct briefs *to);
-/* Adds what these peers tell; o may be NULL. */
+/* Asks the peers for briefs, and adds them to `to`. o may be NULL. */
 void consult_ask_briefs(struct consult *c, struct others *o, const struct briefs_question *q,
                         struct briefs *to);
 /* Does what consult_title does without peers, within another answer. */
@@ -150,29 +193,35 @@ enum di_err consult_find_author(struct consult *c, const char *name, struct numb
 
 /* ---- change_sections.c ----------------------------------------------------------------------- */
 
-/* Adds to the info of `old` the section in which `later` lists its changes from that, if any. */
+/*
+ * Adds to `to`, the info of RFC `old`, the section in which RFC `later` lists its changes from
+ * `old`, if any.
+ */
 enum di_err consult_find_changes(struct consult *c, uint32_t old, uint32_t later,
                                  struct rfc_info *to) DI_MUST_CHECK;
-/* Fills info->changes. The info has its sections. */
+/* Fills info->changes. info->sections must be filled already. */
 enum di_err consult_add_changes(struct consult *c, struct rfc_info *info) DI_MUST_CHECK;
 
 /* ---- consult_index.c ------------------------------------------------------------------------- */
 
-/* Opens the index if there may be one, and adds a few new texts to it. */
+/* Opens the full-text index if the configuration allows one. Indexes new texts if they are few. */
 enum di_err consult_open_index(struct consult *c, struct consult_library *l) DI_MUST_CHECK;
 /* Returns how much a question to the index depends on other peers. */
 enum consult_need consult_index_need(const struct consult_library *l);
-/* Are some of its texts searched neither here nor by the peers that were just asked? */
+/* Does the library have texts that neither its index nor the peers just asked have searched? */
 bool consult_lacks_index(struct consult_library *l, const struct others *asked);
-/* May the caller's thread index them? has_answer: it need not wait for another writer. */
+/*
+ * May the caller's thread build the library's index? With has_answer it does not if that means
+ * waiting for another writer.
+ */
 bool consult_may_build(const struct consult *c, const struct consult_library *l, bool has_answer);
 enum di_err consult_build_index(struct consult *c, struct consult_library *l) DI_MUST_CHECK;
 
 /* ---- own_index.c ----------------------------------------------------------------------------- */
 
 /*
- * Visits the documents of a library as its peer would list them. One that does not exist has none. The
- * first call reads all files; later ones use a cache in the state directory.
+ * Visits the documents of a library as its peer would list them. A library that does not exist has
+ * none. The first call reads all files; later ones use a cache in the state directory.
  */
 enum di_err consult_list_own(struct consult *c, const struct consult_library *l,
                              bool (*visit)(void *arg, const struct rfc_entry *e), void *arg)

@@ -28,7 +28,8 @@ static enum di_err go_on_without_index(struct consult_library *l, enum di_err er
 static void on_progress(void *arg, size_t done, size_t total, uint64_t bytes)
 {
     struct consult *c = arg;
-    if (done == 0) /* the wait for another writer is over; progress tells of many texts */
+    /* The wait for another writer is over. With many texts, cfg.progress informs the user. */
+    if (done == 0)
         consult_step(c, total < FEW_TEXTS ? "indexing new texts" : NULL);
     if (c->cfg.progress != NULL)
         c->cfg.progress(c->cfg.arg, done, total, bytes);
@@ -82,7 +83,7 @@ static bool peers_fill_in(struct consult_library *l, const struct others *asked)
 {
     if (asked == NULL)
         return false;
-    if (l->pending.count == 0) /* the indexer knows them, but has not told */
+    if (l->pending.count == 0) /* with an indexer the pending texts are unknown, so assume all */
         cards_texts(l->from.cards, &l->pending);
     return l->pending.count > 0 && others_cover(asked, &l->pending);
 }

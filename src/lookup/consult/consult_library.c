@@ -1,4 +1,7 @@
-/* Chooses among the libraries, and answers the questions about their stock. Run by the thread that asks. */
+/*
+ * Chooses the library for a question, and lists the libraries' cards and texts. Run by the thread
+ * that asks.
+ */
 #include "consult_impl.h"
 
 #include "p2pdi/lookup/fulltext/fulltext.h"
@@ -17,7 +20,8 @@ void consult_turn_to_index(struct consult *c, unsigned parts)
     if ((all[CONSULT_SECOND].place.library == NULL && all[CONSULT_SIGNED].place.library == NULL) ||
         consult_has_index(c->at))
         return;
-    (void)!consult_ask(c, parts | CARDS_TEXTS, NULL, NULL); /* the question tells a failure */
+    /* The caller's own consult_ask reports a failure. */
+    (void)!consult_ask(c, parts | CARDS_TEXTS, NULL, NULL);
     if (consult_has_index(&all[CONSULT_SECOND]))
         c->at = &all[CONSULT_SECOND];
     else if (consult_fetch_signed(c, parts))
@@ -30,7 +34,7 @@ static struct cards *open_all(struct consult *c, struct consult_library *l)
     return consult_ask(c, CARDS_ALL, NULL, NULL) == DI_OK ? l->from.cards : NULL;
 }
 
-/* An index knows more than a text, unless the text is newer. */
+/* Prefers the library with rfc-index.txt, unless the RFC is newer than that index. */
 struct consult_library *consult_turn_to_facts(struct consult *c, uint32_t rfc)
 {
     struct consult_library *of_text = NULL;
@@ -53,7 +57,7 @@ struct cards_question {
     const struct number_set *rfcs;
     consult_card_fn *visit;
     void *arg;
-    uint32_t next; /* the question begins again if the cards were damaged */
+    uint32_t next; /* the RFC at which to resume if damaged cards make the question start again */
     bool has_card, is_over;
 };
 
@@ -66,7 +70,7 @@ static bool pass_card(void *arg, const struct card_brief *card)
     return false;
 }
 
-/* The library with the index comes first. The other one adds the cards that it lacks. */
+/* Visits the cards of c->at, and takes each missing card from the other library. */
 static enum di_err ask_cards(struct consult *c, void *arg)
 {
     struct cards_question *q = arg;
@@ -139,7 +143,7 @@ static enum di_err ask_stock(struct consult *c, void *arg)
         return q->prepares ? err : DI_OK;
     fulltext_pending(from->fulltext, &pending);
     out->unindexed = 0;
-    for (size_t i = 0; i < pending.count; i++) /* the others are gone */
+    for (size_t i = 0; i < pending.count; i++) /* `pending` includes deleted texts */
         out->unindexed += number_set_has(&out->texts, pending.at[i]);
     out->is_indexing = fulltext_is_written(from->fulltext);
     number_set_fini(&pending);

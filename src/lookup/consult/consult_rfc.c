@@ -19,7 +19,8 @@ static enum di_err add_bytes(struct consult *c, struct consult_rfc *doc)
     buf_init(&doc->bytes, SIZE_MAX / 2); /* the library and the download have their limits */
     doc->text_err = consult_own_text(c, first, parts, doc->rfc, &doc->bytes);
     if (doc->text_err == DI_OK && c->cfg.may_keep_signed && !cards_is_listed(doc->rfc)) {
-        (void)consult_turn_to_facts(c, doc->rfc); /* may bring a list, which judges the text */
+        /* This may download a signed list, so the text is read and checked again. */
+        (void)consult_turn_to_facts(c, doc->rfc);
         doc->text_err = consult_own_text(c, first, parts, doc->rfc, &doc->bytes);
     }
     if (doc->text_err == DI_NOT_FOUND || doc->text_err == DI_IO) {
@@ -66,7 +67,7 @@ static enum di_err ask_citers(struct consult *c, void *arg)
     struct rfc_info *info = arg;
     struct consult_library *l = c->at;
     enum di_err err = consult_open_index(c, l);
-    /* The other facts are an answer, so nobody waits for another writer. */
+    /* The other facts are an answer already, so do not wait for another writer of the index. */
     if (err == DI_OK && consult_lacks_index(l, c->others) && consult_may_build(c, l, true))
         err = consult_build_index(c, l);
     c->lacks->lacks_index = consult_lacks_index(l, c->others);
@@ -96,7 +97,10 @@ static void add_relatives(struct number_set *to, const struct rfc_relatives *mor
         (void)number_set_add(to, more->rfcs[i]);
 }
 
-/* The info comes from the holders of texts. The notes come from any peer that has an index. */
+/*
+ * Decides whether the RFC is obsolete or updated. The holders that sent the info may lack
+ * rfc-index.txt, so it also uses the notes, which any peer sends.
+ */
 static enum di_err add_standing(struct consult *c, struct consult_rfc *doc)
 {
     struct rfc_info *info = &doc->info;
@@ -139,11 +143,15 @@ static enum di_err add_places(struct consult *c, struct consult_rfc *doc)
 
 struct later_texts {
     struct consult *consult;
-    struct rfc_relatives hinting;        /* they give only hints, and were not here */
-    struct buf texts[RFC_RELATIVES_MAX]; /* what has come of them */
+    struct rfc_relatives hinting; /* the updaters that no library has; they only give hints */
+    /* The downloaded texts of `hinting`; empty after a failure. */
+    struct buf texts[RFC_RELATIVES_MAX];
 };
 
-/* Far away, one text after another would take minutes. */
+/*
+ * Downloads the missing updaters in parallel. From distant peers, one text after another would take
+ * minutes.
+ */
 static enum di_err borrow_updates(struct later_texts *f, const struct rfc_notes *notes)
 {
     for (size_t i = 0; i < notes->updated_by.count; i++) {
@@ -205,7 +213,8 @@ static enum di_err add_findings(struct consult *c, struct consult_rfc *doc)
 
 static enum di_err add_kept(struct consult *c, struct consult_rfc *doc)
 {
-    struct fulltext *f = c->libraries[CONSULT_FIRST].from.fulltext; /* the info has opened it */
+    /* The step CONSULT_INFO has opened the index. */
+    struct fulltext *f = c->libraries[CONSULT_FIRST].from.fulltext;
     doc->has_kept =
         f != NULL && doc->shown != NULL && fulltext_findings(f, doc->shown, &doc->notes);
     return DI_OK;
@@ -233,7 +242,7 @@ static enum di_err find_replacers(struct consult *c, uint32_t rfc, struct rfc_re
     return err;
 }
 
-/* The later side of a diff need not be the last word. */
+/* Adds to the diff whether its later RFC is itself obsolete or updated. */
 static enum di_err tell_standing(struct consult *c, uint32_t rfc, struct rfc_diff *diff)
 {
     struct rfc_notes notes = {0};
@@ -281,13 +290,17 @@ static enum di_err add_draft_info(struct consult *c, struct consult_rfc *doc)
 static enum di_err add_draft_notes(struct consult *c, struct consult_rfc *doc)
 {
     (void)c;
-    doc->notes.has_index = doc->notes.has_errata = true; /* none are lacking */
+    /* So that no warning says they are missing. */
+    doc->notes.has_index = doc->notes.has_errata = true;
     return DI_OK;
 }
 
 /* ---- the grammar ----------------------------------------------------------------------------- */
 
-/* The grammar itself says which texts it lacks. */
+/*
+ * Opens an RFC from which the grammar imports rules. A missing text is no error: the grammar
+ * reports it.
+ */
 static enum di_err open_cited(void *arg, uint32_t rfc, struct rfc_text **text,
                               struct rfc_notes *notes)
 {
@@ -315,7 +328,7 @@ static enum di_err add_grammar(struct consult *c, struct consult_rfc *doc)
 
 typedef enum di_err step_fn(struct consult *c, struct consult_rfc *doc);
 
-/* A step needs only those above it. */
+/* The steps of consult_open, in order. A step depends only on earlier steps. */
 static const struct step {
     unsigned parts, needs;
     step_fn *add, *add_to_draft; /* NULL: a draft has no such part */

@@ -1,4 +1,4 @@
-/* The questions that need the full-text index. Run by the thread that asks. */
+/* Answers the questions that need the full-text index. Run by the thread that asks. */
 #include "consult_impl.h"
 
 #include <stdio.h>
@@ -16,7 +16,7 @@ static bool has_unchecked_card(struct cards *cards, const struct search_hit *hit
     return has;
 }
 
-/* Returns the cards of the library that has the text, else those that know of it. */
+/* Returns the cards of the library that has the RFC's text, else the first cards that are open. */
 static struct cards *cards_of(const struct search *from, uint32_t rfc)
 {
     struct cards *second = from->second != NULL ? from->second->cards : NULL;
@@ -25,7 +25,10 @@ static struct cards *cards_of(const struct search *from, uint32_t rfc)
     return from->cards == NULL || is_in_second ? second : from->cards;
 }
 
-/* Leaves out the texts here that differ from the signed list, and marks what it does not name. */
+/*
+ * Drops the hits whose local text differs from the signed list, and marks the hits that the list
+ * does not vouch for.
+ */
 static void apply_list(struct consult *c, const struct search *from, struct search_results *r)
 {
     size_t kept = 0;
@@ -50,7 +53,7 @@ struct search_question {
     const struct search_request *request;
     struct search_results *results;
     struct consult_library *own[2]; /* the second may be NULL */
-    struct search from;             /* of the last try */
+    struct search from;             /* the sources that the last search used */
 };
 
 /* The larger library comes first: a few texts tell little of how rare a word is. */
@@ -81,7 +84,10 @@ static enum di_err find(struct consult *c, struct search_question *s)
     return search_find(&s->from, s->request, s->results);
 }
 
-/* The holder of a hit may have no index. The holdings of the others tell only what is obsolete. */
+/*
+ * Asks the peers whether hits are updated. A hit's holder may lack rfc-index.txt, and the other
+ * peers' holdings tell only what is obsolete.
+ */
 static void add_standings(struct consult *c, struct others *o, struct search_results *r)
 {
     struct number_set unsure = {0};
@@ -198,7 +204,7 @@ static enum di_err search_changes(struct consult *c, const struct search_request
     enum di_err err = consult_find_info(c, old, true, &info);
     if (err == DI_OK && later != 0)
         err = consult_find_changes(c, old, later, &info);
-    /* The changes up to a far successor begin with those of the next one. */
+    /* For an indirect successor, fall back on the changes that the direct successors list. */
     if (err == DI_OK && info.changes.count == 0 &&
         (later == 0 || (number_set_has(&info.lists[INFO_CURRENT], later) &&
                         !number_set_has(&info.lists[INFO_OBSOLETED_BY], later))))
@@ -239,7 +245,7 @@ struct peer_question {
     const struct search_query *query;
     const struct number_set *rfcs;
     bool takes_proposals;
-    /* The answer goes into the one that is not NULL. */
+    /* Exactly one of these three is not NULL, and gets the answer. */
     struct holdings *holdings;
     struct scores *scores;
     struct search_results *results;

@@ -50,8 +50,8 @@ bool consult_allows_after_asking(struct asker *asker, const struct wire_index_ro
 struct signed_request {
     struct consult_round round;
     struct others *others;
-    enum companion file; /* that is asked for, */
-    const char *dir;     /* and where it is stored */
+    enum companion file; /* the file to download */
+    const char *dir;     /* the directory in which the file is stored */
 };
 
 static bool is_worth_asking(const struct other *p)
@@ -87,7 +87,7 @@ void consult_fetch_list(struct consult *c, enum consult_need need)
     if (r.others == NULL)
         return;
     r.round.asking = (struct at_once){.count = r.others->count, .ask = ask_for_list};
-    (void)!consult_run_round(c, &r.round); /* without a list, the answer says so */
+    (void)!consult_run_round(c, &r.round); /* the answer itself reports a missing signed list */
 }
 
 /* ---- rfc-index.txt and errata.json ----------------------------------------------------------- */
@@ -100,7 +100,7 @@ static bool store_if_signed(const struct signed_request *r, struct slice bytes)
     if (trust_judge(SUMS_COMPANION(r->file), &digest) != TRUST_RIGHT)
         return false;
     const int dir_fd = open(r->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (dir_fd >= 0) { /* after a failure the facts come from the peers, and are marked */
+    if (dir_fd >= 0) { /* if storing fails, the facts come from the peers, marked as unchecked */
         (void)!beneath_store(dir_fd, dir_fd, companion_name(r->file), bytes, &id);
         (void)close(dir_fd);
     }

@@ -10,7 +10,7 @@
 
 #include <stdlib.h>
 
-#define BUSY_US (30 * CLOCK_US_PER_S) /* so long a holder may say "not now" */
+#define BUSY_US (30 * CLOCK_US_PER_S) /* how long a busy holder is asked again */
 #define AGAIN_NAPS 10
 #define TEXTS_AT_ONCE 16
 
@@ -21,9 +21,13 @@ struct text_request {
     size_t count;
     bool is_hurried;
     int64_t until_us;
-    struct wire_index_row *rows; /* for each RFC one of each peer; rfc 0: it has no offer */
-    enum di_err *errs;           /* of each peer */
-    /* For each RFC. Once all are asked, its offers are at the front of its rows. */
+    /* The offers, at [RFC's index * peer_count + peer's index]. A row whose rfc is 0 is no offer. */
+    struct wire_index_row *rows;
+    enum di_err *errs; /* the result of the look-up at each peer */
+    /*
+     * The next three have an element for each RFC. find_offers moves an RFC's offers to the front
+     * of its rows.
+     */
     size_t offer_counts[RFC_RELATIVES_MAX];
     struct buf *text;
     enum di_err text_errs[RFC_RELATIVES_MAX];
@@ -79,7 +83,10 @@ static void ask_for_offer(void *arg, size_t i)
     if (l->errs[i] == DI_PROTOCOL) /* a peer may ignore Range */
         l->errs[i] = asker_index(l->round.asker, peer, clock_mono_us() + timeout_of(WAIT_LOOK_UP),
                                  on_row, &o);
-    /* A "no" is no reason to hurry: the holder may still be reading its library. */
+    /*
+     * Only an offer starts the timeout for the other peers: the holder may still be reading its
+     * library.
+     */
     if (l->rows[i].rfc != 0 && consult_allows_after_asking(l->round.asker, &l->rows[i]))
         at_once_enough(&l->round.asking);
 }
@@ -108,7 +115,7 @@ static bool has_waited_in_vain(enum di_err err)
     return err == DI_CANCELLED || err == DI_TIMEOUT || err == DI_NO_TUNNEL;
 }
 
-/* A peer that does not answer is not asked again, nor for anything else. */
+/* Asks all peers which of the texts they hold. A silent peer is left out of all later rounds. */
 static enum di_err find_offers(struct text_request *l)
 {
     struct consult *c = l->consult;
@@ -138,7 +145,10 @@ static bool are_too_large(const struct text_request *l)
     return true;
 }
 
-/* A peer's page only says that no holder has sent the text. */
+/*
+ * Downloads a text from the holders that list_offers names. A holder's failure becomes
+ * DI_NOT_FOUND, since a web page gives no details.
+ */
 static enum di_err fetch_offered(struct text_request *l)
 {
     const struct consult_config *cfg = &l->consult->cfg;
@@ -159,7 +169,7 @@ static enum di_err fetch_from_peers(struct text_request *l)
         return DI_NOT_FOUND;
     if (are_too_large(l))
         return DI_LIMIT;
-    /* No holder of the text has a list. Any other peer may have one. */
+    /* No holder of the text has sent a signed list. Another peer may have one. */
     if (consult_listing_of(l->rfcs[0]) == CONSULT_NO_LIST)
         consult_fetch_list(l->consult, CONSULT_NEEDED);
     consult_step(l->consult, "waiting for a holder to send the text");

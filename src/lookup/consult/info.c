@@ -38,10 +38,11 @@ enum di_err search_draft_info(uint32_t number, struct rfc_info *out)
     enum di_err err = rfc_card_from_head(
         (struct slice){bytes.p, bytes.n < TITLE_HEAD_BYTES ? bytes.n : TITLE_HEAD_BYTES},
         &out->card);
-    char *name = strstr(out->card.title, " draft-"); /* it stands below the title */
+    char *name = strstr(out->card.title, " draft-"); /* the draft's name follows the title */
     if (name != NULL)
         *name = '\0';
-    out->card.status = RFC_STATUS_UNKNOWN; /* whatever it claims */
+    /* A draft has no status, whatever its first page claims. */
+    out->card.status = RFC_STATUS_UNKNOWN;
     for (enum rfc_relation r = 0; r < RFC_RELATION_COUNT; r++)
         for (size_t i = 0; i < out->card.relatives[r].count; i++)
             (void)number_set_add(&out->lists[r], out->card.relatives[r].rfcs[i]);
@@ -105,7 +106,10 @@ static enum di_err add_own(const struct search *s, uint32_t rfc, struct rfc_info
     return s->skips_text ? DI_OK : read_text(s->second != NULL ? s->second->cards : s->cards, info);
 }
 
-/* Takes from a peer's answer what is lacking, and leaves it what to free. */
+/*
+ * Adds to `info` what it lacks from a peer's answer. Arrays are swapped, so the caller still frees
+ * `theirs`.
+ */
 static void merge(const struct search *s, struct rfc_info *info, struct rfc_info *theirs,
                   bool is_index_signed)
 {
@@ -157,7 +161,11 @@ static void add_others(const struct search *s, struct rfc_info *info, struct lin
     char path[32];
     const bool is_index_signed = s->cards != NULL && cards_are_signed(s->cards, CARDS_INDEX);
     const size_t own_facts = count_facts(info);
-    if (s->cards != NULL && !s->is_partial) /* else the peers also tell which of them cite it */
+    /*
+     * With a partial index `held` stays empty, so that the peers also report which local texts cite
+     * the RFC.
+     */
+    if (s->cards != NULL && !s->is_partial)
         cards_texts(s->cards, &held);
     if (!s->skips_text && !info->has_text && number_set_has(&held, rfc))
         number_set_fini(&held); /* the copy here is of no use, so its other holders are asked */
@@ -209,7 +217,10 @@ enum di_err search_info(const struct search *s, uint32_t rfc, struct rfc_info *o
         is_known |= out->lists[l].count > 0;
         err = out->lists[l].failed ? DI_NOMEM : err;
     }
-    /* Other RFCs may cite such a number, and a team may have given it to a text of its own. */
+    /*
+     * Other RFCs may cite a number that was never issued, and a team may use such a number for a
+     * text of its own.
+     */
     if (out->has_text || (out->absence == RFC_NOT_ISSUED && out->card.title[0] != '\0'))
         out->absence = RFC_NOT_ABSENT;
     return err == DI_OK && (!is_known || out->absence == RFC_NOT_ISSUED) ? DI_NOT_FOUND : err;

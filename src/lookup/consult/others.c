@@ -12,15 +12,15 @@
 
 #define ANSWER_MAX ((size_t)1 << 20)
 #define AGAIN_NAPS 4
-#define HOLDERS_ENOUGH 2 /* of each RFC: if one of them fails, the other answers */
+#define HOLDERS_ENOUGH 2 /* peers asked for each RFC: if one fails, the other answers */
 
 /* One question to the peers. */
 struct round {
     struct consult_round all;
     struct others *others;
-    const struct number_set *held; /* by this library; NULL: nobody is asked what it holds */
-    bool has_answer;               /* this library has one, so nobody is waited for long */
-    bool is_any_reply_enough;      /* also a 404 */
+    const struct number_set *held; /* the local RFCs; NULL: the peers are not asked for holdings */
+    bool has_answer;          /* this library has an answer, so the peers' timeout starts at once */
+    bool is_any_reply_enough; /* even a 404 starts the timeout for the other peers */
     enum stake stake;
 };
 
@@ -99,7 +99,8 @@ static enum di_err fetch(const struct round *r, struct other *p, struct slice pa
 static bool is_needed_locked(const struct round *r, const struct other *peer)
 {
     const struct others *o = r->others;
-    if (peer->holdings.is_indexing && !r->has_answer) /* its cards are ahead of its index */
+    /* The peer's cards may know RFCs that it has not indexed yet. */
+    if (peer->holdings.is_indexing && !r->has_answer)
         return true;
     for (size_t i = 0; i < peer->holdings.rfcs.count; i++) {
         uint32_t rfc = peer->holdings.rfcs.at[i];
@@ -238,7 +239,7 @@ static void write_questions(struct others *o, struct slice path)
         p->was_busy |= p->state == OTHER_BUSY;
         p->was_indexing |= p->holdings.is_indexing;
         if (p->state == OTHER_SILENT || p->state == OTHER_NO_TUNNEL || p->state == OTHER_UNABLE)
-            continue; /* since an earlier round */
+            continue; /* the peer has failed in an earlier round */
         p->state = OTHER_WAITED_FOR;
         buf_append(&p->question, path.p, path.n);
     }

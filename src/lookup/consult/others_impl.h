@@ -19,7 +19,7 @@ struct other {
     struct addr addr;
     enum other_state {
         OTHER_WAITED_FOR,
-        OTHER_NEEDLESS, /* it has nothing that is lacking */
+        OTHER_NEEDLESS, /* the peer has nothing to add */
         OTHER_ASKED,
         OTHER_ANSWERED,
         OTHER_SILENT,
@@ -29,20 +29,25 @@ struct other {
     } state;
     bool needs_tunnel;           /* the peer is silent, and --tunnel there would help */
     bool was_busy, was_indexing; /* in an earlier round */
-    bool has_kept_index;         /* `ls` has asked it in vain */
+    bool has_kept_index;         /* the peer did not answer when `ls` asked for its documents */
     struct holdings holdings;
-    bool has_told_info, has_errata; /* only of a peer whose notes do not tell of errata.json */
-    struct buf question;            /* a path with its query */
+    /*
+     * Only for a peer of version 1.0.0, whose notes omit it: has the peer sent /info, and does it
+     * have errata.json?
+     */
+    bool has_told_info, has_errata;
+    struct buf question; /* the HTTP path to request, with its query string */
     struct buf answer;
 };
 
 struct others {
     struct other at[OTHERS_MAX];
-    _Atomic(bool) has_accepted[OTHERS_MAX]; /* a connection; such a peer needs no tunnel */
+    /* The peer has accepted a connection, so it needs no tunnel. */
+    _Atomic(bool) has_accepted[OTHERS_MAX];
     const struct wire_peer_row *peers;
     size_t count;
     const struct consult_config *cfg;
-    const struct search_place *place; /* says when to give up */
+    const struct search_place *place; /* its is_cancelled ends a round */
     struct lock lock;                 /* guards the states during a round */
 };
 
@@ -50,9 +55,12 @@ struct others {
 struct consult_round {
     struct at_once asking; /* the caller sets count, ask and perhaps stake */
     struct asker *asker;
-    struct others *others; /* learns which of its peers accept a connection; may be NULL */
+    struct others *others; /* records which peers accept a connection; may be NULL */
 };
-/* The argument of ask is r, so the caller makes it the first member of its own struct. */
+/*
+ * Runs a round of parallel requests. The callback ask gets r, so the caller makes r the first
+ * member of its own struct.
+ */
 enum di_err others_run_round(const struct consult_config *cfg, const struct search_place *place,
                              const struct wire_peer_row *peers, size_t count,
                              struct consult_round *r) DI_MUST_CHECK;
@@ -65,16 +73,19 @@ void others_free(struct others *o);
 void others_note_result(const struct others *o, struct other *p, enum di_err err);
 
 /*
- * Asks for the path those peers that have RFCs that are not held. Afterwards those with the state
- * OTHER_ANSWERED have holdings and an answer. has_answer: this library can answer without them.
+ * Requests the path from the peers that have RFCs outside `held`. Afterwards each peer in the state
+ * OTHER_ANSWERED has holdings and an answer. has_answer: this library can answer without the peers.
  */
 void others_ask(struct others *o, const struct number_set *held, bool has_answer,
                 struct slice path);
-/* Asks each of those again whose question the caller has written anew; the others' is empty. */
+/*
+ * Sends each peer the `question` that the caller has written for it. Skips peers whose question is
+ * empty.
+ */
 void others_ask_again(struct others *o);
 /*
- * Asks all for the path, whatever they hold. Their time runs from now on if has_answer, else from
- * the first reply on.
+ * Requests the path from all peers, whatever they hold. The timeout starts at once if has_answer,
+ * else at the first reply.
  */
 void others_ask_all(struct others *o, bool has_answer, struct slice path, enum stake stake);
 /* Have the peers that answered the last question indexed all these RFCs, and finished indexing? */

@@ -10,9 +10,9 @@
 #include <errno.h>
 #include <unistd.h>
 
-/* The library's thread writes it. */
+/* The result of a library's first scan. The library's thread writes it. */
 struct scan {
-    struct number_set rfcs; /* that were listed at some time; constant once the scan is over */
+    struct number_set rfcs; /* every RFC that the scan has reported; constant once it is over */
     atomic_bool is_over;
 };
 
@@ -44,7 +44,7 @@ static bool await_scan(struct consult *c, const struct search_place *place, cons
     return s->is_over;
 }
 
-/* Adds the text, else the first other format. */
+/* Visits the RFC's text, or else its first other format. */
 static void add_row(struct library *lib, uint32_t rfc,
                     bool (*visit)(void *arg, const struct rfc_entry *e), void *arg)
 {
@@ -75,7 +75,8 @@ enum di_err consult_list_own(struct consult *c, const struct consult_library *l,
     if (l->place.state == NULL)
         return DI_INVALID;
     enum di_err err = state_library_directory(l->place.state, cfg.dir, state);
-    if (state[0] != '\0') /* if it could not be made, the library warns and does without */
+    /* If the directory could not be made, the library warns and uses no cache. */
+    if (state[0] != '\0')
         err = library_open(&cfg, &events, &s, &lib, why);
     if (err == DI_OK && !await_scan(c, &l->place, &s))
         err = DI_CANCELLED;

@@ -12,7 +12,7 @@
 #include <string.h>
 #include <strings.h>
 
-/* The libraries of this machine come first, then those of the other peers. */
+/* The state of one search. In `libraries`, the local libraries come before those of the peers. */
 struct searching {
     const struct search *from;
     const struct search *own[2];
@@ -20,9 +20,9 @@ struct searching {
     struct search_query *query;
     struct scores *libraries;
     size_t count;
-    struct lineage lineage; /* of all of them; empty if there is only one */
+    struct lineage lineage; /* merged from all libraries; empty if there is only one */
     struct ranking ranking;
-    size_t described; /* so many of the best become hits */
+    size_t described; /* how many of the best RFCs become hits */
 };
 
 static void append_path(struct buf *out, const char *page, const struct search_query *q)
@@ -35,7 +35,10 @@ static void append_path(struct buf *out, const char *page, const struct search_q
             buf_printf(out, "%%%02X", (unsigned char)*p);
 }
 
-/* An unfinished index weighs words and counts citations by a part of its texts. */
+/*
+ * Drops the scores of an unfinished index if finished peers cover its texts: its weights and
+ * citations are skewed.
+ */
 static void prefer_finished(struct searching *s, const struct others *o)
 {
     for (size_t i = 0; i < s->count; i++) {
@@ -111,7 +114,7 @@ static void ask_for_hits(const struct searching *s, struct others *o, struct sea
     }
 }
 
-/* The longer list comes from the library that knows more, but a signed index decides. */
+/* Takes the hit's updaters from the local card if that lists more, or comes from the signed index. */
 static void add_updaters(const struct search *own, struct search_hit *hit)
 {
     struct rfc_card card;
@@ -137,7 +140,7 @@ static void add_card(const struct search *s, const struct lineage *lineage, stru
     for (size_t i = 0; i < 2; i++) {
         const struct search *own = better_last[i];
         if (has_signed_index(own))
-            hit->status = RFC_STATUS_UNKNOWN; /* no peer may improve on it */
+            hit->status = RFC_STATUS_UNKNOWN; /* discard the status that a peer has sent */
         if (own != NULL && own->cards != NULL) {
             cards_each(own->cards, hit->rfc, hit->rfc, copy_brief, hit);
             hit->has_index |= cards_index_date_s(own->cards) != 0;
@@ -154,7 +157,7 @@ static void add_card(const struct search *s, const struct lineage *lineage, stru
     number_set_fini(&current);
 }
 
-/* Finds the sections of the hits that this library of this machine holds. */
+/* Finds the sections of the hits that a local library holds. */
 static void locate(const struct searching *s, size_t library, struct search_results *r)
 {
     struct search_hit *own[SEARCH_LIMIT_MAX];
@@ -178,7 +181,7 @@ static void make_hits(const struct searching *s, struct search_results *out)
     }
     if (needs_peers)
         ask_for_hits(s, s->from->others, out->hits);
-    cards_hold(s->from->cards, true); /* or each statement locks the file */
+    cards_hold(s->from->cards, true); /* otherwise each statement locks the file */
     for (size_t i = 0; i < out->count; i++)
         add_card(s->from, r->lineage, &out->hits[i]);
     cards_hold(s->from->cards, false);
@@ -216,7 +219,7 @@ static enum respelt understand(struct searching *s)
         return respelt;
     gather_scores(s, SCORES_RFCS);
     for (size_t i = 0; i < s->count; i++)
-        s->libraries[i].has_all_words = false; /* that tells of the words as they were typed */
+        s->libraries[i].has_all_words = false; /* the flag refers to the words as they were typed */
     return respelt;
 }
 
@@ -235,7 +238,7 @@ static bool has_named_section(const struct search_results *r)
     const char *shown = r->hits[0].sections[0].number;
     if (!rfc_anchor_number(r->query.anchor, number) || strcasecmp(number, shown) == 0)
         return true;
-    number[strcspn(number, "-")] = '\0'; /* a paragraph of it */
+    number[strcspn(number, "-")] = '\0'; /* "4.2-3" is a paragraph of section 4.2 */
     return strcasecmp(number, shown) == 0;
 }
 
@@ -299,7 +302,10 @@ enum di_err search_find(const struct search *from, const struct search_request *
         lineage_add_all(&s.lineage, own);
     if (from->second != NULL && from->second->cards != NULL && !has_signed_index(from))
         lineage_add_all(&s.lineage, cards_lineage(from->second->cards));
-    /* Not in query_parse: a released peer must find the same terms in the same words. */
+    /*
+     * query_parse must not do these rewrites: peers of older releases must get the same terms from
+     * the same query.
+     */
     (void)query_drop_ok(s.query);
     out->is_corrected = query_unjoin(s.query);
     out->is_corrected |= understand(&s) == RESPELT_LETTERS;
@@ -345,7 +351,10 @@ enum di_err search_scores(const struct search *s, const struct search_query *q,
                                          .query = &meant,
                                          .libraries = out,
                                          .count = 1});
-    /* Such a peer does not read "9111#4.2" as a place, and shows only what has a score. */
+    /*
+     * An older peer, which takes no proposals, does not parse "9111#4.2" as a section. It shows
+     * only RFCs with a score.
+     */
     for (size_t i = 0; i < q->rfc_count && q->count == 0; i++)
         if (number_set_has(&out->held, q->rfcs[i]))
             (void)scores_add(out, (struct score){.rfc = q->rfcs[i], .text = SCORE_TEXT_MAX});

@@ -15,23 +15,23 @@
 
 struct consult_named {
     uint32_t first[CONSULT_NAMED_MAX];
-    size_t count; /* of all */
+    size_t count; /* all RFCs, including those that `first` has no room for */
 };
 
-/* Private to consult: what a question has noticed. The sentences are made from it. */
+/* Private to consult: the gaps noticed while answering. consult_end turns them into sentences. */
 struct consult_lacks {
     bool lacks_index;     /* some texts were searched neither here nor by a peer */
     bool has_searched;    /* the answer depends on the words in the index */
-    bool has_asked_few;   /* it depends on peers, and they were too many */
-    bool has_kept_words;  /* from peers that no server vouches for */
-    bool has_loose_facts; /* the signed list does not vouch for them */
+    bool has_asked_few;   /* the answer depends on peers, and there were too many to ask them all */
+    bool has_kept_words;  /* the query was withheld from peers that no server vouches for */
+    bool has_loose_facts; /* the answer has facts that the signed list does not vouch for */
     bool tells_standing;  /* the answer says what is obsolete or updated, or implies it */
-    bool lacks_standing;  /* no index backs that */
-    int64_t told_date_s;  /* of the index from which a peer has told that */
+    bool lacks_standing;  /* no rfc-index.txt confirms what is obsolete or updated */
+    int64_t told_date_s;  /* the date of the rfc-index.txt behind a peer's answer */
     uint32_t unlisted;    /* the RFC whose text the signed list does not name; or 0 */
-    struct consult_named differing, unread,
-        cut;                         /* texts here: not as signed, unreadable, too long */
-    struct consult_named uncompared; /* RFCs in force that the findings lack */
+    /* Local texts that differ from the signed list, cannot be read, or are too long. */
+    struct consult_named differing, unread, cut;
+    struct consult_named uncompared; /* later RFCs whose texts were not available for comparison */
     size_t starting;                 /* peers that did not say in time whether they hold a text */
 };
 
@@ -41,15 +41,18 @@ struct consult_gaps {
     size_t count;
 
     bool is_unchecked; /* with --trust: the list does not vouch for the briefs, notes or text */
-    bool lacks_later;  /* the findings did not get every later RFC */
+    bool lacks_later;  /* some later RFC was not available for comparison */
     char old_index[RFC_INDEX_DATE_SIZE]; /* the date of the answer's index, if that is old; or "" */
-    /* the caller says RFC_UNKNOWN_SENTENCE, which is not among the sentences */
+    /*
+     * No rfc-index.txt tells what is obsolete. The caller prints RFC_UNKNOWN_SENTENCE, which is not
+     * in `sentences`.
+     */
     bool lacks_standing;
 
     /* These help to explain an empty answer. */
-    bool has_texts;   /* a library has some */
+    bool has_texts;   /* a local library has at least one text */
     bool has_index;   /* a full-text index was used */
-    bool is_indexing; /* that index is not complete */
+    bool is_indexing; /* the full-text index is not complete */
     bool is_early;    /* asking again in a moment may bring more */
     bool has_asked_peers;
     bool has_unable; /* some peers cannot search */
@@ -58,9 +61,12 @@ struct consult_gaps {
 };
 
 struct consult;
-/* Do the libraries that a question has opened lack hardly any RFC? */
+/* Do the libraries that have been opened hold nearly all RFCs? */
 bool consult_is_whole(struct consult *c);
-/* Has a peer from *at on left a question unanswered? Moves *at to it. */
+/*
+ * Finds the next peer, from index *at on, that has not answered. Sets *at and name. false: there is
+ * none.
+ */
 bool consult_next_unheard(const struct consult *c, size_t *at, char name[ADDR_TEXT_SIZE]);
 
 #endif

@@ -30,8 +30,8 @@ struct indexer;
 /* How much a question depends on other peers. */
 enum consult_need {
     CONSULT_MAY_ADD,    /* a library here has an answer */
-    CONSULT_WOULD_HELP, /* its index is not ready */
-    CONSULT_NEEDED      /* there is no answer without them */
+    CONSULT_WOULD_HELP, /* the local search index is not ready */
+    CONSULT_NEEDED      /* there is no answer without the peers */
 };
 
 typedef bool consult_peer_fn(void *arg, const struct wire_peer_row *row);
@@ -39,7 +39,7 @@ typedef bool consult_peer_fn(void *arg, const struct wire_peer_row *row);
 /* A request for the list of peers. The callee calls visit for each one, until that returns false. */
 struct consult_walk {
     enum consult_need need;
-    bool has_texts; /* a library here has some */
+    bool has_texts; /* a local library has at least one text */
     consult_peer_fn *visit;
     void *arg;
 };
@@ -48,21 +48,24 @@ typedef bool consult_walk_fn(void *arg, const struct consult_walk *walk);
 
 /* Each field that is left zero turns something off. The strings stay the caller's. */
 struct consult_config {
-    const char *library; /* its directory, which need not exist */
-    const char *second;  /* another one, for all that the first lacks */
+    const char *library; /* the library's directory, which need not exist */
+    const char *second;  /* a second library, used for whatever the first lacks */
     const char *state;   /* what --state names; without it, each process reads the facts anew */
     void *arg;           /* for all callbacks but trace */
 
-    /* With neither of these two, the texts here are not searched. */
+    /* Local texts are searched only if may_index or indexer is set. */
     bool may_index; /* the caller's thread may build the full-text index */
-    struct indexer *
-        indexer; /* this peer's thread builds that of the first library; the caller's then indexes only a few texts */
+    /*
+     * A running peer's indexer, which indexes the first library. The caller's thread then indexes
+     * only a few texts.
+     */
+    struct indexer *indexer;
     bool skips_listing; /* the libraries are not looked through for new texts */
-    bool takes_earlier; /* while another reads new facts, the earlier ones will do */
+    bool takes_earlier; /* use outdated cards while another thread or process updates them */
 
-    consult_walk_fn *walk_peers;        /* those that may be asked for numbers */
-    consult_walk_fn *walk_search_peers; /* those that may also hear what the user has typed */
-    enum stake stake; /* if slow peers add nothing to briefs and notes; 0: STAKE_ANSWER */
+    consult_walk_fn *walk_peers;        /* lists the peers that may be asked about RFC numbers */
+    consult_walk_fn *walk_search_peers; /* lists the peers that may also get the user's query */
+    enum stake stake; /* decides how long briefs and notes wait for slow peers; 0: STAKE_ANSWER */
     peer_trace_fn *trace;
     void *trace_arg;
     bool may_borrow; /* a text that is not here is downloaded into memory */
@@ -75,9 +78,12 @@ struct consult_config {
     enum di_err (*list_offers)(void *arg, uint32_t rfc, struct wire_index_row **rows,
                                size_t *count);
 
-    /* Should the question end? It is asked many times a second, so it also serves as a deadline. */
+    /*
+     * Should the question be cancelled? This is polled many times a second, so it can enforce a
+     * deadline.
+     */
     bool (*is_cancelled)(void *arg);
-    /* Gets a sentence when a step has taken a second. */
+    /* Gets a message for the user when a step has taken a second. */
     void (*waiting)(void *arg, const char *sentence);
     /* Is called while the caller's thread indexes a library, and with done == total at the end. */
     void (*progress)(void *arg, size_t done, size_t total, uint64_t bytes);
@@ -93,27 +99,32 @@ enum di_err consult_search(struct consult *c, const struct search_request *reque
 
 /* ---- one RFC --------------------------------------------------------------------------------- */
 
-/* What a caller wants of an RFC. Each part brings those that it needs. */
+/* What a caller wants of an RFC. Each part implies the parts that it depends on. */
 enum consult_part {
     CONSULT_BYTES = 1 << 0, /* from a library here, or else from a peer */
-    CONSULT_TEXT = 1 << 1,  /* parsed */
+    CONSULT_TEXT = 1 << 1,  /* the parsed text */
     CONSULT_INFO = 1 << 2,
-    CONSULT_CONTENTS = 1 << 3, /* the sections and references in the info; that needs no bytes */
-    CONSULT_CITERS = 1 << 4,   /* all of INFO_CITED_BY, even if the index must be built for that */
-    CONSULT_ABSENCE = 1 << 5,  /* only info.absence */
+    /* Adds sections and references to the info; needs no CONSULT_BYTES. */
+    CONSULT_CONTENTS = 1 << 3,
+    CONSULT_CITERS = 1 << 4,  /* all of INFO_CITED_BY, even if the index must be built for that */
+    CONSULT_ABSENCE = 1 << 5, /* only info.absence */
     CONSULT_NOTES = 1 << 6,
-    /* These are left out if there is no text. The last three add findings to the notes. */
+    /*
+     * The next four parts are left out if there is no text. All but CONSULT_PLACES add findings to
+     * the notes.
+     */
     CONSULT_PLACES = 1 << 7,
-    CONSULT_SUCCESSORS = 1 << 8, /* reads the later RFCs, here or from peers, as does the next */
+    /* Like CONSULT_UPDATES, reads the later RFCs, here or from peers. */
+    CONSULT_SUCCESSORS = 1 << 8,
     CONSULT_UPDATES = 1 << 9,
-    CONSULT_KEPT = 1 << 10,    /* the findings that this peer keeps; that reads no text */
-    CONSULT_CHANGES = 1 << 11, /* info.changes, from the contents of the RFCs that replace it */
-    CONSULT_DIFF = 1 << 12,    /* the answer to `question`; it reads the later RFCs */
-    CONSULT_GRAMMAR = 1 << 13, /* reads the RFCs that its rules come from */
+    CONSULT_KEPT = 1 << 10,    /* the findings that this peer has stored; reads no text */
+    CONSULT_CHANGES = 1 << 11, /* info.changes, from the section titles of the RFC's successors */
+    CONSULT_DIFF = 1 << 12,    /* the comparison that `question` asks for; reads the later RFCs */
+    CONSULT_GRAMMAR = 1 << 13, /* the ABNF rules; reads the RFCs that they are imported from */
     CONSULT_FINDINGS = CONSULT_SUCCESSORS | CONSULT_UPDATES
 };
 
-/* What the signed list says of a text that nobody has sent. */
+/* What the signed list says about an RFC whose text could not be fetched. */
 enum consult_listing {
     CONSULT_NOT_TRUSTING,
     CONSULT_NO_LIST,
@@ -123,18 +134,19 @@ enum consult_listing {
 
 /* The caller sets rfc, and perhaps shown, question or grammar, and leaves the rest zero. */
 struct consult_rfc {
-    uint32_t rfc;                 /* or the number of a draft (rfc/cite/draft.h) */
-    const struct rfc_text *shown; /* the caller's own text, if it has one; else it becomes text */
+    uint32_t rfc; /* or the number of a draft (rfc/cite/draft.h) */
+    /* The caller's own text, if any; else consult_open sets it to `text`. */
+    const struct rfc_text *shown;
     struct rfc_diff_question question;
-    struct rfc_grammar grammar; /* the caller says which rules; they are left out without a text */
+    struct rfc_grammar grammar; /* the caller selects the rules; stays empty without a text */
 
     /*
-     * Why there are no bytes. DI_NOT_FOUND: nobody who answers has a text that the signed list allows.
-     * DI_LIMIT: it is too large. DI_IO: the copy here cannot be read, and no peer has one. Otherwise
-     * the error of the last holder.
+     * Why there are no bytes. DI_NOT_FOUND: no library or answering peer has a text that the signed
+     * list allows. DI_LIMIT: the text is too large. DI_IO: the copy here cannot be read, and no
+     * peer has one. Otherwise the error of the last holder.
      */
     enum di_err text_err;
-    enum consult_listing listing; /* after DI_NOT_FOUND */
+    enum consult_listing listing; /* explains a text_err of DI_NOT_FOUND */
     struct buf bytes;
     bool is_borrowed;
     struct rfc_text *text;
@@ -142,12 +154,12 @@ struct consult_rfc {
     enum di_err info_err; /* DI_NOT_FOUND: nothing is known. DI_BUSY: nothing is known yet. */
     struct rfc_info info;
     struct rfc_notes notes;
-    struct rfc_erratum_place *places; /* of the notes' errata, in the order of the text */
+    struct rfc_erratum_place *places; /* where the errata of `notes` apply, in the text's order */
     bool has_kept;                    /* CONSULT_KEPT has brought all findings that there are */
     struct rfc_diff diff;             /* empty if there is no text */
     struct consult_gaps gaps;
 
-    unsigned parts; /* private: those that were looked up */
+    unsigned parts; /* private: the parts that have been looked up */
 };
 
 /*
@@ -162,8 +174,8 @@ bool consult_title(struct consult *c, uint32_t rfc, bool asks_peers, char out[RF
 /* ---- many RFCs ------------------------------------------------------------------------------- */
 
 /*
- * Visits what the libraries know of these RFCs, in ascending order, and asks no peers. With NULL it
- * visits each RFC whose text is here, until visit returns false.
+ * Visits what the libraries know of these RFCs, in ascending order, and asks no peers. If rfcs is
+ * NULL, it visits each RFC whose text is here, until visit returns false.
  */
 typedef bool consult_card_fn(void *arg, const struct card_brief *card);
 enum di_err consult_cards(struct consult *c, const struct number_set *rfcs, consult_card_fn *visit,
@@ -172,11 +184,14 @@ enum di_err consult_cards(struct consult *c, const struct number_set *rfcs, cons
 enum di_err consult_briefs(struct consult *c, const struct briefs_question *q, struct briefs *to,
                            struct consult_gaps *gaps) DI_MUST_CHECK;
 
-/* Adds the RFCs of an author (rfc/cite/pattern.h). It adds to gaps, which may be those of the briefs. */
+/*
+ * Adds the RFCs of an author (rfc/cite/pattern.h). Keeps what `gaps` has from an earlier question,
+ * such as consult_briefs.
+ */
 enum di_err consult_author(struct consult *c, const char *name, struct number_set *out,
                            struct consult_gaps *gaps) DI_MUST_CHECK;
 
-/* The caller sets the first five, and leaves the rest zero. */
+/* The caller sets the fields from pattern to arg, and leaves the rest zero. */
 struct consult_holders {
     struct slice pattern; /* rfc/cite/pattern.h; empty: all documents */
     const char *author;   /* NULL: any */
@@ -184,18 +199,18 @@ struct consult_holders {
     bool (*visit)(void *arg, const struct rfc_entry *e);
     void *arg;
 
-    struct briefs briefs; /* of the documents that were visited; free them in any case */
+    struct briefs briefs; /* facts about the visited documents; free them also after a failure */
     size_t silent;        /* peers that did not tell what they have */
     bool has_own;         /* a library here was listed, and has documents */
     struct consult_gaps gaps;
 };
-/* Visits each offer of the peers that fits, and each document here that none of them offers. */
+/* Visits each matching document that a peer offers, and each matching local one that no peer offers. */
 enum di_err consult_holders(struct consult *c, struct consult_holders *h) DI_MUST_CHECK;
 
 struct consult_stock {
     struct number_set texts;
-    size_t unindexed; /* of them; all, without may_index */
-    bool is_indexing; /* by another thread or process */
+    size_t unindexed; /* how many texts the search index lacks; all, without may_index */
+    bool is_indexing; /* another thread or process is writing the search index */
 };
 /*
  * Tells what the first library has. prepares: it first brings the cards and the full-text index up to
@@ -206,9 +221,15 @@ enum di_err consult_stock(struct consult *c, bool prepares, struct consult_stock
 
 /* ---- for other peers: only from the first library (PROTOCOL.md, "Searching") ----------------- */
 
-/* Fills empty holdings. Free them in any case, as the results of the next two. */
+/*
+ * Fills empty holdings. Free them also after a failure, like the results of consult_scores and
+ * consult_describe.
+ */
 enum di_err consult_holdings(struct consult *c, struct holdings *out) DI_MUST_CHECK;
-/* takes_proposals: the peer decides about other spellings. Otherwise they are applied here. */
+/*
+ * Scores a peer's query. takes_proposals: that peer chooses among proposed spellings; otherwise
+ * they are applied here.
+ */
 enum di_err consult_scores(struct consult *c, const struct search_query *q, bool takes_proposals,
                            struct scores *out) DI_MUST_CHECK;
 /* Makes hits of these RFCs, whatever their rank. */
