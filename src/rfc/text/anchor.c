@@ -1,4 +1,4 @@
-/* See anchor.h. */
+/* Resolves an anchor such as "section-4.2" or "figure-3" to its lines in a text. Pure. */
 #include "p2pdi/rfc/text/anchor.h"
 
 #include "p2pdi/rfc/text/blocks.h"
@@ -8,7 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define NAME_CUT 24 /* the RFC Editor cuts a long title off; this much of it is enough */
+/* The RFC Editor truncates long titles in anchors, so a prefix of this length counts as a match. */
+#define NAME_CUT 24
 
 bool rfc_anchor_number(const char *anchor, char out[RFC_SECTION_SIZE])
 {
@@ -50,7 +51,10 @@ static const struct rfc_section *find_numbered(const struct rfc_text *t, char *n
     return s != NULL ? s : rfc_text_section(t, number);
 }
 
-/* Finds an anchor that the page of the text has. Without memory there is none. */
+/*
+ * Finds an id among all anchors of the text, which are listed on first use. NULL also without
+ * memory.
+ */
 static const struct rfc_anchor *find_listed(const struct rfc_text *t, const char *id,
                                             struct rfc_anchors *all)
 {
@@ -85,7 +89,7 @@ bool rfc_anchor_lines_among(const struct rfc_text *t, const char *anchor, struct
     const struct rfc_section *s =
         rfc_anchor_number(anchor, number) ? find_numbered(t, number) : NULL;
 
-    /* A title comes before the label of a reference, but "name-..." is exact. */
+    /* A bare word matches a title before a reference's label. "name-..." tries exact ids first. */
     if (s == NULL && scan_word(anchor, "name-") == 0 && !rfc_anchor_number(anchor, number))
         s = find_titled(t, anchor);
     if (s == NULL && anchor[0] != '\0' && (listed = find_listed(t, anchor, all)) != NULL) {

@@ -2,7 +2,7 @@
  * Gives a text the anchors that it has at the RFC Editor and at the datatracker. Pure.
  *
  * xml2rfc names sections, figures, tables and paragraphs; rfc2html names the pages and references of
- * older texts. Both see more than the text has, so an anchor that an author chose is missing here,
+ * older texts. The plain text lacks the XML source's markup, so custom anchors are missing here,
  * and the paragraphs of a section are counted by their layout.
  */
 #include "p2pdi/rfc/text/anchor.h"
@@ -16,17 +16,18 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ANCHORS_MAX 32768 /* paragraphs come last, so a longer text lacks only some of those */
-#define NAME_CUT 32       /* characters of a name, with "name-" */
-#define NAME_CUT_MAX 40   /* a name that is taken may grow to so many */
+/* Paragraphs are listed last, so a text over this limit loses only anchors of paragraphs. */
+#define ANCHORS_MAX 32768
+#define NAME_CUT 32     /* a "name-..." anchor is cut to this many characters */
+#define NAME_CUT_MAX 40 /* a duplicate name may grow to this length to become unique */
 #define NAME_REPEATS_MAX 99
 #define MARGIN 3 /* the indentation of xml2rfc's paragraphs */
 
 struct listing {
     const struct rfc_text *t;
-    struct rfc_anchors all; /* has room for ANCHORS_MAX, so the tree can point into it */
-    void *taken;            /* a tree of them, by the id with which each begins */
-    uint8_t *repeats;       /* by anchor: how many numbers its id has been tried with */
+    struct rfc_anchors all; /* never reallocated, so `taken` can point into it */
+    void *taken;            /* tsearch tree of the ids in use; an id is its anchor's first member */
+    uint8_t *repeats; /* for each anchor: how many suffixes ("-2", "-3") were tried on its id */
     enum di_err err;
 };
 
@@ -35,7 +36,7 @@ static int compare_ids(const void *a, const void *b)
     return strcmp(a, b);
 }
 
-/* Leaves out an anchor whose id is taken, or too long. */
+/* Adds an anchor, unless its id is taken or too long. */
 __attribute__((format(printf, 4, 5))) static void add(struct listing *l, size_t line, size_t end,
                                                       const char *format, ...)
 {
@@ -76,7 +77,7 @@ static char name_char(uint32_t c)
     return (char)(c < 0x80 && (is_alnum((char)c) || c == '_') ? text_lower((char)c) : 0);
 }
 
-/* Writes the name up to NAME_CUT_MAX. Blanks at the end give no hyphen. "": there is none. */
+/* Turns a title into "name-...", cut at NAME_CUT_MAX, or into "". Ignores trailing blanks. */
 static void write_name(const char *title, char out[RFC_ID_SIZE])
 {
     const size_t begun = (size_t)snprintf(out, RFC_ID_SIZE, "name-");
@@ -102,7 +103,7 @@ void rfc_anchor_name(const char *title, char out[RFC_ID_SIZE])
     out[NAME_CUT] = '\0';
 }
 
-/* A name that is taken gets more of its title, and then a number. */
+/* Adds a title's "name-..." anchor. A duplicate gets more of the title, and then a numeric suffix. */
 static void add_name(struct listing *l, size_t line, size_t end, const char *title)
 {
     const size_t before = l->all.count;
@@ -144,7 +145,7 @@ static void add_section(struct listing *l, const struct rfc_section *s)
     if (s->number[0] != '\0')
         add(l, s->line, s->end, "%s-%s", word_of(s), s->number);
     add_name(l, s->line, s->end, s->title);
-    /* The sites have not always agreed on what an appendix is. */
+    /* The public sites have used both "section-A" and "appendix-A", so an appendix gets both. */
     if (s->number[0] != '\0' && (s->is_appendix || !text_is_digit(s->number[0])))
         add(l, s->line, s->end, "%s-%s", text_is_digit(s->number[0]) ? "appendix" : "section",
             s->number);
@@ -167,7 +168,9 @@ static const char *read_caption(const struct rfc_line *line, char number[RFC_SEC
                : NULL;
 }
 
-/* A link to a figure leads to its top, though the caption stands below it. */
+/*
+ * Adds anchors for the captions in a block. They lead to *top, the first line of the drawing above.
+ */
 static void add_captions(struct listing *l, const struct rfc_block *b, size_t *top)
 {
     const struct rfc_line *lines = l->t->lines;
@@ -193,7 +196,7 @@ static void add_captions(struct listing *l, const struct rfc_block *b, size_t *t
     }
 }
 
-/* Sections, figures and tables take their names in the order of the text. */
+/* Adds the anchors of sections, figures and tables. If names collide, the first in the text wins. */
 static void add_titled(struct listing *l, const struct rfc_block *blocks, size_t count)
 {
     size_t top = SIZE_MAX; /* the first line of the drawings that have no caption yet */
@@ -233,7 +236,7 @@ static void add_references(struct listing *l)
 
         if (r->label[0] != '\0')
             add(l, r->line, r->end, "ref-%s", r->label);
-        /* xml2rfc takes the label alone. The other ids of a page begin in lower case. */
+        /* xml2rfc uses the bare label. A capital cannot collide with the page's lower-case ids. */
         if (is_upper(r->label[0]))
             add(l, r->line, r->end, "%s", r->label);
     }
@@ -244,7 +247,7 @@ static void add_references(struct listing *l)
 /* xml2rfc counts a whole list as one paragraph, and numbers its items below that. */
 enum list { LIST_NONE, LIST_BULLETS, LIST_NUMBERS, LIST_TERMS };
 
-/* Tells of which list a block at the margin is an item. next may be NULL. */
+/* Returns the kind of list in which an unindented block is an item. next may be NULL. */
 static enum list list_of(const struct rfc_text *t, const struct rfc_block *b,
                          const struct rfc_block *next)
 {
@@ -301,7 +304,7 @@ static void add_paragraphs(struct listing *l, const struct rfc_block *blocks, si
         }
         if (b->kind == RFC_BLOCK_ASIDE)
             add(l, b->line, b->end, "%s-%u.1", section, paragraph);
-        /* A term and what it means are an item each. */
+        /* In a definition list, the term and its definition count as two items. */
         for (int n = list == LIST_TERMS ? 2 : 1; list != LIST_NONE && n > 0; n--)
             add(l, b->line, b->end, "%s-%u.%u", section, paragraph, ++item);
         if (list != LIST_NONE)

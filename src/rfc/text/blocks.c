@@ -1,7 +1,8 @@
 /*
- * See blocks.h. A run is the lines between two empty ones. It flows or keeps its shape as a whole.
- * If it flows, each line that was not filled up to the margin ends a paragraph. Prose is known by
- * its words. Labels, such as "Type" or "Example:", are judged by what stands around them.
+ * Divides a text into paragraphs, which may be reflowed, and shapes, which keep their layout. Pure.
+ * A run is the lines between two empty ones. It flows or keeps its shape as a whole. If it flows,
+ * each line that was not filled up to the margin ends a paragraph. Labels, such as "Type" or
+ * "Example:", are judged by what stands around them.
  */
 #include "p2pdi/rfc/text/blocks.h"
 
@@ -12,40 +13,40 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define WIDTH_MIN 56  /* of a paragraph, with its next word */
-#define STRICT_MIN 64 /* the same in a run of several paragraphs */
-#define RAGGED_MIN 40 /* of a line whose sentence plainly goes on */
+#define WIDTH_MIN 56  /* the narrowest width at which paragraphs are assumed to be wrapped */
+#define STRICT_MIN 64 /* replaces WIDTH_MIN in a run of lines that has several paragraphs */
+#define RAGGED_MIN 40 /* a line this long counts as wrapped if its sentence clearly continues */
 #define SLACK 8       /* columns that a filled line may leave unused */
 #define HANGING_MAX 32
 #define GAP 4 /* so many blanks separate columns */
 
 enum grade {
-    GRADE_SHAPE, /* its columns matter */
-    GRADE_CODE,  /* would lose only its type face */
+    GRADE_SHAPE, /* a drawing or table, whose layout must stay */
+    GRADE_CODE,  /* looks like code, but can be reflowed without harm */
     GRADE_LABEL,
     GRADE_PROSE
 };
 
-/* What some lines consist of. */
+/* Counts of the characters and words in some lines. */
 struct tally {
     size_t letters, others;
-    size_t signs; /* of the others, those that are common in code */
+    size_t signs; /* characters that are common in code, such as "=" and "{"; also in `others` */
     bool is_drawn;
     size_t words, small_words;
 };
 
 struct run {
     size_t line, end;
-    size_t width; /* up to which its lines were filled */
+    size_t width; /* the estimated column at which the lines were wrapped */
 };
 
 struct finder {
     const struct rfc_text *t;
     struct rfc_block *all;
     size_t count, cap;
-    enum di_err err; /* the first one sticks */
-    size_t settled; /* the blocks from this one on are labels and shapes, and may still be joined */
-    size_t section; /* the next one that begins */
+    enum di_err err; /* the first error; it ends the work */
+    size_t settled;  /* blocks before this index are final; later ones may still be merged */
+    size_t section;  /* index of the next section whose heading is still to come */
     bool in_module, in_table;
 };
 
@@ -83,7 +84,10 @@ static bool is_drawn(const char *s)
                          scan_word(s, "::=|+-|+=+|---|___|===|....|*/|-->|<--") > 0);
 }
 
-/* Counts the bytes of a line. Returns false for a comment, or if it has a gap of that width. */
+/*
+ * Counts a line's characters by class. Returns false for a code comment, or a gap of gap_limit
+ * blanks.
+ */
 static bool count_bytes(const char *s, size_t gap_limit, struct tally *n)
 {
     size_t letters = 0, digits = 0;
@@ -114,7 +118,7 @@ static bool count_bytes(const char *s, size_t gap_limit, struct tally *n)
     return true;
 }
 
-/* Sentences have many small words. Code, names and messages have few. */
+/* Counts all words, and small ones such as "the". Sentences have many of those; code has few. */
 static void count_words(const char *s, struct tally *n)
 {
     static const char small[] =
@@ -150,7 +154,9 @@ static bool is_caption(const struct rfc_line *l)
     return n > 0 && text_is_digit(s[n]) && (next == ':' || next == '\0' || is_upper(next));
 }
 
-/* Has a short line signs that a label would not have? Angle brackets may hold an address. */
+/*
+ * Does a short line have characters that are typical of code? "<...>" around an address is allowed.
+ */
 static bool has_code(const char *s)
 {
     bool has_address = strstr(s, "<http") != NULL || (strchr(s, '@') != NULL && is_upper(*s));
@@ -183,7 +189,7 @@ static size_t term_of(const struct rfc_line *l)
     return n < HANGING_MAX && term.signs == 0 && term.letters * 2 > n ? n : 0;
 }
 
-/* Reads the paragraph that begins at a line of a run, as if the run should flow. */
+/* Finds the end and indentation of the paragraph that begins at `line`, assuming that it is prose. */
 static struct rfc_block read_paragraph(const struct rfc_text *t, const struct run *r, size_t line)
 {
     const struct rfc_line *first = &t->lines[line], *l = first;
@@ -216,7 +222,10 @@ static struct rfc_block read_paragraph(const struct rfc_text *t, const struct ru
     return b;
 }
 
-/* words: of its first line, behind the marker. Returns false if it has comments or columns. */
+/*
+ * Counts a paragraph's characters from `words` on. Returns false if it has code comments or
+ * columns.
+ */
 static bool count_paragraph(const struct rfc_line *first, const struct rfc_line *last,
                             const char *words, struct tally *n)
 {
@@ -285,7 +294,7 @@ static enum grade grade_paragraph(const struct rfc_text *t, const struct rfc_blo
 
 /* ---- runs ------------------------------------------------------------------------------------ */
 
-/* A heading ends a run, and so does the next entry of the references. */
+/* Reads consecutive lines up to an empty line, a heading or the next entry of the references. */
 static struct run read_run(const struct rfc_text *t, size_t line, size_t next_heading)
 {
     const struct rfc_line *first = &t->lines[line];
@@ -302,7 +311,10 @@ static struct run read_run(const struct rfc_text *t, size_t line, size_t next_he
     }
     r.end = line;
     r.width = longest > WIDTH_MIN + SLACK ? longest - SLACK : WIDTH_MIN;
-    /* Below a short line may stand a list, whose long lines only look filled. */
+    /*
+     * A short line may begin a list. Assume a greater width, so that long items do not look
+     * wrapped.
+     */
     for (const struct rfc_line *l = first; l + 1 < &t->lines[r.end]; l++)
         if (!is_filled(l, r.width) && marker_of(l + 1) == 0 &&
             (l > first || l[1].indent <= l->indent))
@@ -310,7 +322,7 @@ static struct run read_run(const struct rfc_text *t, size_t line, size_t next_he
     return r;
 }
 
-/* Is the text behind these lines part of a module? Its comments would pass for paragraphs. */
+/* Is a code module (ASN.1, <CODE BEGINS>) open after these lines? Its comments look like prose. */
 static bool is_module_after(const struct rfc_text *t, size_t line, size_t end, bool in_module)
 {
     for (; line < end; line++) {
@@ -378,7 +390,7 @@ static bool is_example(const struct finder *f, const struct rfc_line *l)
     const struct rfc_line *before = &f->t->lines[f->all[f->count - 1].end - 1];
     char end = before->text[before->len - 1];
 
-    if (f->settled < f->count) /* it is a label */
+    if (f->settled < f->count) /* the previous block is only a label */
         return end == ':' && is_field(l);
     if (end != ':' && end != ',' && !is_lower(end))
         return false;
@@ -404,7 +416,7 @@ static enum grade grade_run(const struct finder *f, const struct run *r)
 
         if (grade == GRADE_SHAPE)
             return GRADE_SHAPE;
-        /* The rows of a list of fields may look filled. */
+        /* Long rows of a table without borders look like wrapped prose, so check for columns. */
         for (size_t i = b.line > r->line ? b.line - 1 : b.line;
              b.end > b.line + 1 && i + 1 < b.end && i + 2 < r->end; i++)
             if (rfc_table_has_column(&f->t->lines[i]))
@@ -424,7 +436,7 @@ static enum grade grade_run(const struct finder *f, const struct run *r)
         return first->indent > HANGING_MAX ? GRADE_LABEL : GRADE_PROSE;
     if (is_example(f, first))
         return GRADE_SHAPE;
-    /* Other short lines, one below the other, are rather a message or a program. */
+    /* Several short lines are probably a message or code, unless they are names or a definition. */
     bool is_definition = parts == 2 && b.indent > first->indent;
 
     return lines[GRADE_CODE] == 0 && (parts == 1 || is_definition || names * 2 >= parts)
@@ -465,8 +477,8 @@ static bool belongs_to_shape(const struct rfc_text *t, const struct rfc_block *l
 }
 
 /*
- * Joins the shapes since the last prose into one, with the labels that belong to it. The other
- * labels flow. The next prose has that indentation.
+ * Merges the preformatted blocks since the last prose into one, with the labels that belong to
+ * them. Other labels stay paragraphs. next_indent: the indentation of the prose that follows.
  */
 static void settle(struct finder *f, unsigned next_indent)
 {
@@ -496,7 +508,9 @@ static void add_settled(struct finder *f, struct rfc_block b)
     f->settled = f->count;
 }
 
-/* Each of these three returns the line behind what it has added. */
+/*
+ * add_heading, add_lead_in and add_run return the first line after the blocks that they have added.
+ */
 
 static size_t add_heading(struct finder *f)
 {
@@ -521,7 +535,7 @@ static size_t add_heading(struct finder *f)
     return b.end;
 }
 
-/* A sentence that announces an example flows, even if no empty line parts them. */
+/* Adds a sentence that introduces an example as a paragraph, though no empty line separates them. */
 static size_t add_lead_in(struct finder *f, const struct run *r)
 {
     const struct rfc_line *first = &f->t->lines[r->line];

@@ -1,4 +1,4 @@
-/* See heading.h. */
+/* Reads the number and title of a possible heading, and scores how much it looks like one. Pure. */
 #include "heading.h"
 
 #include <stdlib.h>
@@ -7,9 +7,9 @@
 #define PAGE_WIDTH 72
 #define CENTRED_FROM 10
 #define OFF_CENTRE_MAX 12
-#define FULL_FROM 58 /* a line has no room for a word that would end behind this column */
+#define FULL_FROM 58 /* a line counts as wrapped if the next word would reach this column */
 #define TITLE_LINES_MAX 3
-#define TERM_MAX 40 /* bytes of a title behind which the text runs on */
+#define TERM_MAX 40 /* the longest title, in bytes, that body text may follow in the same line */
 #define UPPER "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 #define LOWER "abcdefghijklmnopqrstuvwxyz"
 
@@ -49,7 +49,7 @@ static int roman_value(const char *s)
     return sum;
 }
 
-/* Fills the levels from the number. "12.0" is section 12. */
+/* Parses h->number into h->level[]. "12.0" is section 12. */
 static bool read_levels(struct heading *h, bool roman, bool is_appendix)
 {
     char *s = h->number;
@@ -99,7 +99,7 @@ static size_t count_lines(const struct rfc_text *t, const struct heading *h)
     return n > 1 && l[n - 1].text[l[n - 1].len - 1] == '.' && l[1].indent != h->title_at ? 1 : n;
 }
 
-/* Does it begin as a sentence, with a capital and some small words, and without gaps? */
+/* Does s begin like a sentence: with a capital, two lower-case words, and no wide gaps? */
 static bool begins_a_sentence(const char *s)
 {
     size_t small_words = 0;
@@ -138,7 +138,7 @@ static const char *end_of_term(const char *title)
     return NULL;
 }
 
-/* Finds text that begins behind the title: "1. LIT   A lamp is called so while". */
+/* Finds body text that follows the title in the same line: "1. LIT   A lamp is called so while". */
 static void find_run_in(const struct rfc_text *t, struct heading *h)
 {
     const char *line = t->lines[h->line].text, *title = line + h->title_at;
@@ -157,12 +157,12 @@ static void find_run_in(const struct rfc_text *t, struct heading *h)
 
 /* ---- the score ------------------------------------------------------------------------------- */
 
-/* A numbered line, as the signs below see it. */
+/* A numbered line with its surroundings: the input of the scoring rules below. */
 struct look {
     const struct heading *h;
     const struct rfc_line *line, *before;
     const char *title;
-    bool stands_alone; /* a gap follows it, or its text runs on in the line */
+    bool stands_alone; /* an empty line or underline follows, or the body begins in the same line */
 };
 
 static bool follows_a_line(const struct look *k)
@@ -181,7 +181,7 @@ static bool runs_into_its_text(const struct look *k)
     return k->h->text_at > 0;
 }
 
-/* Items of lists do that, too. A gap behind a mere word sets a title apart. */
+/* Does text follow the title as in a list item: after a full stop, or after a single blank? */
 static bool runs_on_as_an_item(const struct look *k)
 {
     const char *end = k->line->text + k->h->title_end;
@@ -351,12 +351,12 @@ bool heading_numbered(const struct rfc_text *t, size_t line, bool roman, struct 
     out->lines = count_lines(t, out);
     find_run_in(t, out);
     out->score = score_of(t, out);
-    /* The number of the page stands in the last line of a wrapped row. */
+    /* Rejects a wrapped row of the table of contents, whose page number is in its last line. */
     return !is_contents_row(l + out->lines - 1) &&
            !(strstr(line_at(t, line + 1)->text, "....") != NULL && is_contents_row(l + 1));
 }
 
-/* Has it a few words, and nothing that only code and sentences have? */
+/* Is the line short and capitalised, and free of the punctuation of code and sentences? */
 static bool is_title(const struct rfc_line *l)
 {
     const char *s = line_words(l);

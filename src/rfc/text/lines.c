@@ -1,4 +1,4 @@
-/* See lines.h. */
+/* Decodes a file, and splits it into lines of clean UTF-8. Pure. */
 #include "p2pdi/rfc/text/lines.h"
 
 #include "p2pdi/common/base/text_file.h"
@@ -8,7 +8,7 @@
 
 #define TAB_STOP 8
 #define CELLS_MAX (RFC_LINE_SIZE / 4 - 1) /* a character takes up to four bytes */
-#define EMPTY_RUN_MAX 4                   /* lines; pages_fold treats all longer runs alike */
+#define EMPTY_RUN_MAX 4 /* further empty lines in a row are dropped, as pages_fold would do */
 
 struct slice lines_plain(struct slice bytes, struct buf *plain)
 {
@@ -122,7 +122,7 @@ enum di_err grow_up_to(size_t most, void *items, size_t *cap, size_t item_size)
 
     if (more <= *cap)
         return DI_LIMIT;
-    memcpy((void *)&old, items, sizeof(old)); /* its type is the caller's */
+    memcpy((void *)&old, items, sizeof(old)); /* `items` points to a pointer of unknown type */
     new = realloc(old, more * item_size);
     if (new == NULL)
         return DI_NOMEM;

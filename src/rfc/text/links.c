@@ -9,7 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define NAME_WORDS_MAX 12 /* in "Section 3 of the IPFIX Information Model [RFC5102]" */
+/* Words searched for the citation in "Section 3 of the IPFIX Information Model [RFC5102]". */
+#define NAME_WORDS_MAX 12
 #define TITLE_BYTES_MAX 100
 #define ITEM_BYTES_MAX 5
 
@@ -24,19 +25,19 @@ struct finder {
     struct rfc_text *t;
     const struct rfc_reference **by_label;
     size_t cap, line, steps;
-    enum di_err err;                /* the first one sticks */
-    const char *start;              /* of the paragraph */
-    struct cited last;              /* the citation before; end is NULL if there is none */
-    const char *awaited;            /* the citation that a section has named, and */
-    char section[RFC_SECTION_SIZE]; /* that section */
-    struct rfc_anchors figures;     /* and tables, sorted by their ids */
-    const char *figure_word;        /* "figure" or "table"; NULL: the numbers are of sections */
+    enum di_err err;     /* the first error; it ends the work */
+    const char *start;   /* the beginning of the current paragraph */
+    struct cited last;   /* the previous citation; last.end is NULL if there is none */
+    const char *awaited; /* after "Section 4 of": where the citation that follows begins */
+    char section[RFC_SECTION_SIZE]; /* the section to which the link at `awaited` will lead */
+    struct rfc_anchors figures;     /* the anchors of figures and tables, sorted by id */
+    const char *figure_word; /* "figure" or "table" while such a link is read; NULL for sections */
 };
 
 static const char *skip_blanks(const char *s)
 {
     for (;; s++) {
-        s += s[0] == '\xc2' && s[1] == '\xa0' ? 1 : 0; /* a blank that does not break */
+        s += s[0] == '\xc2' && s[1] == '\xa0' ? 1 : 0; /* a no-break space */
         if (*s != ' ' && (*s != '\xa0' || s[-1] != '\xc2'))
             return s;
     }
@@ -50,7 +51,7 @@ static bool goes_on(struct finder *f)
     return f->err == DI_OK;
 }
 
-/* Adds a link. Of one that is broken over lines, the part in the last line is kept. */
+/* Adds a link. If the link is broken over lines, only its part in the last line is kept. */
 static void add(struct finder *f, const char *from, const char *to, struct rfc_link link)
 {
     struct rfc_text *t = f->t;
@@ -216,7 +217,7 @@ static bool begins_name(const char *s)
 
 enum owner { OWNER_UNSAID, OWNER_THIS, OWNER_CITED, OWNER_UNKNOWN };
 
-/* Finds out from the words behind a section whose it is. */
+/* Tells from the words after a section number ("of [HTTP]", "above") which document is meant. */
 static enum owner read_owner(struct finder *f, const char *s, struct cited *out)
 {
     const char *words = skip_title(skip_item(s));
@@ -244,13 +245,13 @@ static enum owner read_owner(struct finder *f, const char *s, struct cited *out)
     return is_of ? OWNER_UNKNOWN : OWNER_UNSAID;
 }
 
-/* An anchor begins with its id. */
+/* Compares anchors by their ids, which are their first members. */
 static int compare_anchors(const void *a, const void *b)
 {
     return strcmp(a, b);
 }
 
-/* A caption is no link to its own figure, and "Figure 3-1" is not figure 3. */
+/* Adds a link to a figure or table, but not from its own caption. "Figure 3-1" is not figure 3. */
 static void add_figure(struct finder *f, const char *from, const char *to, struct rfc_link link)
 {
     char id[RFC_ID_SIZE];
@@ -305,7 +306,7 @@ static const char *add_sections(struct finder *f, const char *s, size_t word)
     memcpy(f->section, link.section, sizeof(f->section));
     for (const char *p = first; p != NULL; p = next_section(end, is_plural, is_letter))
         end = p + scan_section(p, link.section);
-    /* "Section 4 and Section 5 of [HTTP]" */
+    /* In "Section 4 and Section 5 of [HTTP]", the document is named after the last section. */
     const char *last = end;
 
     for (int i = 0; i < 4 && (gap = next_in_list(last)) != NULL; i++) {
@@ -326,9 +327,9 @@ static const char *add_sections(struct finder *f, const char *s, size_t word)
             whose = OWNER_CITED;
             owner = f->last;
         }
-        f->last.end = NULL; /* no later section follows it directly */
+        f->last.end = NULL; /* a citation applies only to the section directly after it */
     }
-    /* The references lack the label of "[X.509], Section 4". */
+    /* "[X.509], Section 4" with an unknown label means another document, so it gets no link. */
     if (whose == OWNER_UNSAID && s - f->start > 3 && strncmp(s - 3, "], ", 3) == 0)
         return end;
     if (whose == OWNER_UNKNOWN || (whose == OWNER_CITED && owner.rfc == 0))
@@ -343,7 +344,7 @@ static const char *add_sections(struct finder *f, const char *s, size_t word)
         else
             add_section(f, s, end, link);
     }
-    /* "[HTTP], Section 4 and Section 5" */
+    /* In "[HTTP], Section 4 and Section 5", the citation applies to the next section, too. */
     if (whose == OWNER_CITED && last > end)
         f->last = (struct cited){owner.rfc, owner.reference, next_in_list(end)};
     return end;
@@ -351,7 +352,7 @@ static const char *add_sections(struct finder *f, const char *s, size_t word)
 
 /* ---- paragraphs ------------------------------------------------------------------------------ */
 
-#define BLOCK 16 /* compilers give a loop of fixed length without branches to the vector unit */
+#define BLOCK 16 /* bytes per step; compilers vectorise a branchless loop of fixed length */
 
 static inline uint8_t has_letters(const char *s, char a, char b, char c)
 {
@@ -414,7 +415,10 @@ static void read_paragraph(struct finder *f, const char *s)
     }
 }
 
-/* Reads a line of the head or the contents, where numbers stand alone. */
+/*
+ * Finds the links in a line of the first page's header or the table of contents, which have bare
+ * numbers.
+ */
 static void read_row(struct finder *f, bool *in_list)
 {
     const struct rfc_line *l = &f->t->lines[f->line];

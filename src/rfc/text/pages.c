@@ -11,9 +11,9 @@
 #define HEADER_LINES_MAX 4
 #define FOOTER_LINES_MAX 2
 #define PAGES_MAX 4096
-#define NEARBY 4 /* pages; left and right ones may differ */
+#define NEARBY 4 /* pages searched each way for the same header; odd and even pages may differ */
 
-/* "Kempf   Standards Track   [Page 12]", or the same from right to left */
+/* Is the line like "Kempf   Standards Track   [Page 12]", or with these parts in reverse order? */
 static bool is_standard_footer(const struct rfc_line *l)
 {
     const char *words = line_words(l), *at;
@@ -25,7 +25,7 @@ static bool is_standard_footer(const struct rfc_line *l)
            (at == words || strstr(words, "  ") != NULL || l->len >= 70);
 }
 
-/* "RFC 8609   CCNx TLV   July 2019" */
+/* Is the line like "RFC 8609   CCNx TLV   July 2019"? */
 static bool is_standard_header(const struct rfc_line *l)
 {
     uint32_t rfc;
@@ -34,7 +34,9 @@ static bool is_standard_header(const struct rfc_line *l)
            (strstr(l->text, "  ") != NULL || text_is_digit(l->text[l->len - 1]));
 }
 
-/* Is the same for lines with the same letters in any order, whatever their numbers. 0: it has neither. */
+/*
+ * Hashes a line's letters, ignoring their order and the values of numbers. 0: no letters or digits.
+ */
 static uint64_t letters_of(const struct rfc_line *l)
 {
     uint64_t sum = 0;
@@ -46,7 +48,7 @@ static uint64_t letters_of(const struct rfc_line *l)
         sum += is_upper(*s) || is_lower(*s) ? x * (x >> 32) : 0;
         numbers += text_is_digit(*s) && !text_is_digit(s[1]);
     }
-    /* A telephone number is no page number. */
+    /* Without letters, the count of numbers tells a page number from a telephone number. */
     return sum == 0 ? numbers : sum + (numbers > 0);
 }
 
@@ -59,7 +61,7 @@ static size_t next_break(const struct rfc_text *t, size_t at, int step)
     return at < t->count ? at : t->count;
 }
 
-/* Returns the nth line of text from a page break on in a direction; NULL if the block is shorter. */
+/* Returns the nth line of the text block before (step -1) or after (+1) a page break, or NULL. */
 static struct rfc_line *edge_line(const struct rfc_text *t, size_t at, int step, int nth)
 {
     do
@@ -72,8 +74,9 @@ static struct rfc_line *edge_line(const struct rfc_text *t, size_t at, int step,
 }
 
 /*
- * Do two nearby pages have the same line in that place? A numbered heading does not count. Below the
- * first line of a header one page is enough: the title of a short chapter stands on no more.
+ * Is a possible header or footer line repeated at the same place on two nearby pages? Numbered
+ * headings do not count. For a header's later lines one page is enough: they may name a short
+ * chapter.
  */
 static bool repeats(const struct rfc_text *t, size_t page_break, int step, int nth)
 {
@@ -99,10 +102,13 @@ static bool repeats(const struct rfc_text *t, size_t page_break, int step, int n
     return false;
 }
 
-/* Until the pages are folded, this part marks a footer or header. */
+/* Within pages_fold, this value of rfc_line.part marks a footer or header. */
 #define MARGIN RFC_PART_BOILERPLATE
 
-/* Only a few lines that stand apart from the text may be an unusual footer or header. */
+/*
+ * Marks the footer and header at a page break. Non-standard ones must be short, set apart and
+ * repeated.
+ */
 static void mark_margins(struct rfc_text *t, size_t page_break)
 {
     struct rfc_line *l = edge_line(t, page_break, -1, 0);
@@ -112,7 +118,10 @@ static void mark_margins(struct rfc_text *t, size_t page_break)
         (is_standard_footer(l) ||
          (is_apart && strpbrk(l->text, "0123456789") != NULL && repeats(t, page_break, -1, 0))))
         l->part = MARGIN;
-    /* Some texts have form feeds around single words: three lines with the form feed's own. */
+    /*
+     * Some texts put form feeds around single words. Such a page of up to three lines has no
+     * header.
+     */
     is_apart = edge_line(t, page_break, 1, HEADER_LINES_MAX) == NULL &&
                next_break(t, page_break, 1) - page_break > 3;
     for (int i = 0; i < HEADER_LINES_MAX && (l = edge_line(t, page_break, 1, i)) != NULL; i++) {

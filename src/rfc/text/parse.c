@@ -1,4 +1,4 @@
-/* What the steps of rfc_text_new share; see parse.h. */
+/* Scans words, RFC numbers and section numbers, and joins lines, for the parsers of a text. Pure. */
 #include "p2pdi/rfc/text/parse.h"
 
 #include <string.h>
@@ -99,7 +99,7 @@ void join_lines(const struct rfc_text *t, size_t line, size_t end, char *out, si
                 blank = true;
                 continue;
             }
-            /* A character begins only if there is room for the longest one. */
+            /* Stops before a UTF-8 character that might not fit, so that none is cut in half. */
             if ((*s & 0xc0) != 0x80 && n + 6 > size) {
                 out[n] = '\0';
                 return;

@@ -3,11 +3,15 @@
 
 #include <string.h>
 
-#define FRONT_LINES_MAX 50 /* of an abstract or a notice */
-#define PROSE_FROM 45      /* bytes of a line */
-#define HEAD_LINES_MAX 60  /* if no section begins by then, the head is the first block alone */
+#define FRONT_LINES_MAX 50 /* the longest abstract or notice in the first half of a text */
+#define PROSE_FROM 45      /* a longer line in a table of contents may be prose */
+/*
+ * If no section begins within this many lines, the first page's header ends at the first empty
+ * line.
+ */
+#define HEAD_LINES_MAX 60
 
-/* "Normative References" is such a list, "Relative References" and "Reference Model" are not. */
+/* Accepts "Normative References", but not "Relative References" or "Reference Model". */
 bool names_references(const char *title)
 {
     static const char kinds[] =
@@ -55,8 +59,8 @@ static bool names_boilerplate(const char *title)
 }
 
 /*
- * Does a section "Acknowledgments" describe those of a protocol? Then it speaks of them again, and
- * thanks nobody. Few subsections are thanks, so there one mention is enough.
+ * Is a section "Acknowledgments" about a protocol's ACKs? Then its text mentions them twice, and
+ * thanks nobody. Thanks are rarely a subsection, so in a subsection one mention is enough.
  */
 static bool is_about_acknowledgments(const struct rfc_text *t, const struct rfc_section *s,
                                      size_t end)
@@ -76,7 +80,7 @@ static bool is_about_acknowledgments(const struct rfc_text *t, const struct rfc_
     return mentions >= 2;
 }
 
-/* end: the line behind the section's own text. */
+/* Classifies a section, mostly by its title. end: the line of the next heading. */
 static enum rfc_part part_of(const struct rfc_text *t, const struct rfc_section *s, size_t end)
 {
     size_t n = scan_word(s->title, "Abstract|Index|Contents");
@@ -99,7 +103,7 @@ static void mark(struct rfc_text *t, size_t line, size_t end, enum rfc_part part
         t->lines[line].part = part;
 }
 
-/* Returns where a part ends at the latest: the heading of the body behind it may be missing. */
+/* Returns the line where a part such as the abstract ends. The body may follow without a heading. */
 static size_t part_end(const struct rfc_text *t, enum rfc_part part, size_t line, size_t next)
 {
     if (part != RFC_PART_CONTENTS)
@@ -129,7 +133,7 @@ void parts_mark(struct rfc_text *t)
         enum rfc_part part = part_of(t, s, next);
 
         if (t->lines[s->line].part == RFC_PART_REFERENCES)
-            continue; /* a subsection of them */
+            continue; /* a subsection of the references is marked already */
         mark(t, s->line, part == RFC_PART_REFERENCES ? s->end : part_end(t, part, s->line, next),
              part);
         if (part == RFC_PART_BODY)

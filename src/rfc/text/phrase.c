@@ -1,13 +1,13 @@
-/* Finds typed words, or the sentence of a hit, across the ends of lines. Pure. */
+/* Finds a typed phrase, or the sentence of a search hit, across line breaks. Pure. */
 #include "p2pdi/rfc/text/phrase.h"
 
 #include "p2pdi/rfc/text/parse.h"
 
 #include <string.h>
 
-#define DOTS "..."        /* stand where a context is cut */
-#define SURE_BYTES 16     /* of a context; the rest may differ, as it leaves out comments */
-#define SENTENCE_LINES 12 /* what goes on for longer is a list or code */
+#define DOTS "..."    /* marks where a search snippet is cut */
+#define SURE_BYTES 16 /* a snippet must match this far; the rest may differ, as it omits comments */
+#define SENTENCE_LINES 12 /* a longer "sentence" is a list or code */
 
 /* Moves the end of p over blanks, line ends, and the margin of a note or an aside. */
 static void skip_gap(const struct rfc_text *t, struct rfc_phrase *p, char wanted)
@@ -51,7 +51,10 @@ bool rfc_phrase_find(const struct rfc_text *t, size_t line, size_t from, struct 
     return false;
 }
 
-/* Moves the end of p to that of its sentence or paragraph. "e.g. this" and "1. This" go on. */
+/*
+ * Extends p to the end of its sentence or paragraph. The dots in "e.g. this" and "1. This" end
+ * nothing.
+ */
 static void end_sentence(const struct rfc_text *t, size_t end, struct rfc_phrase *p)
 {
     for (;;) {

@@ -92,17 +92,19 @@ static enum di_err add_entry(struct rfc_text *t, size_t *cap, struct rfc_referen
 
     const char *s = text + scan_label(text, r.label);
 
-    /* An erratum is not the RFC that it names. */
+    /* A reference to an erratum does not count as a reference to its RFC. */
     s = strstr(s, "RFC Errata") == NULL ? next_rfc(s, &r.rfc) : NULL;
 
     if (s == NULL && scan_rfc(r.label, &r.rfc) != strlen(r.label))
         r.rfc = 0;
     if (r.label[0] == '\0' && (r.rfc == 0 || strchr(text, '"') == NULL))
-        return DI_OK; /* a remark */
+        return DI_OK; /* these lines are a remark, not a reference */
 
     enum di_err err = add(t, cap, &r);
 
-    /* A standard of several parts has a title before each further number. */
+    /*
+     * An entry may list several RFCs, such as the parts of a standard. Each follows a quoted title.
+     */
     while (err == DI_OK && s != NULL && (s = strchr(s, '"')) != NULL &&
            (s = next_rfc(s, &rfc)) != NULL) {
         if (rfc == r.rfc)
@@ -113,7 +115,10 @@ static enum di_err add_entry(struct rfc_text *t, size_t *cap, struct rfc_referen
     return err;
 }
 
-/* Beside a normative list, "References" and "Other References" are informative. */
+/*
+ * Makes unclassified references informative if the text has a normative list, and otherwise
+ * normative.
+ */
 static void divide_the_rest(struct rfc_text *t)
 {
     bool has_normative = false;

@@ -11,7 +11,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LOOK_BACK 200 /* numbered lines between two headings; the best chain so far is tried too */
+/*
+ * How many earlier numbered lines are tried as a heading's predecessor, besides the best chain so
+ * far.
+ */
+#define LOOK_BACK 200
 #define SCORE_MIN (-6)
 #define NONE SIZE_MAX
 
@@ -19,9 +23,10 @@
 
 struct candidate {
     struct heading h;
-    int sum;                                     /* of the best chain that ends here */
-    size_t before;                               /* in that chain */
-    const struct heading *usual[HEADING_LEVELS]; /* of each depth in that chain */
+    int sum;       /* total score of the best chain of headings that ends here */
+    size_t before; /* index of the previous heading in the best chain, or NONE */
+    /* For each depth: the heading that sets the style. */
+    const struct heading *usual[HEADING_LEVELS];
     bool is_chosen;
 };
 
@@ -29,16 +34,20 @@ struct finder {
     struct rfc_text *t;
     struct candidate *all;
     size_t count, cap;
-    const char **chosen; /* the numbers in the chain, sorted */
+    const char **chosen; /* the section numbers of the chosen headings, sorted */
     size_t chosen_count;
     size_t section_cap, numbered_cap;
-    bool is_indented; /* little but headings stands at the margin */
+    /* The body text is indented, so lines at the left margin are mostly headings. */
+    bool is_indented;
     bool in_appendix, is_nested;
 };
 
 /* ---- the chain ------------------------------------------------------------------------------- */
 
-/* Returns what it costs that b follows a: nothing for 4.2.1, 4.3, 5 and A after 4.2. */
+/*
+ * Returns the penalty for numbers skipped between headings a and b: 0 for 4.2.1, 4.3, 5 or A after
+ * 4.2.
+ */
 static int step_cost(const struct heading *a, const struct heading *b)
 {
     int same = 0, skipped;
@@ -58,7 +67,7 @@ static int step_cost(const struct heading *a, const struct heading *b)
     return skipped < 12 ? 8 : 14;
 }
 
-/* Returns what it costs that a heading looks unlike the usual one of its depth, which may be NULL. */
+/* Returns the penalty if h is indented or numbered unlike `usual`, an earlier heading or NULL. */
 static int style_cost(const struct heading *usual, const struct heading *h)
 {
     if (usual == NULL)
@@ -118,7 +127,7 @@ static void choose_chain(struct finder *f)
             try_after(f, c, k);
         if (c->before != NONE)
             memcpy((void *)c->usual, (const void *)f->all[c->before].usual, sizeof(c->usual));
-        /* A list that has slipped into the chain does not set the style of the chapters. */
+        /* An indented list item that was mistaken for a chapter must not set the chapters' style. */
         if (c->h.levels > 1 || c->usual[0] == NULL || c->h.indent < c->usual[0]->indent)
             c->usual[c->h.levels - 1] = &c->h;
         if (c->sum > (best == NONE ? HEADING_GOOD / 2 + 1 : f->all[best].sum))
@@ -128,7 +137,10 @@ static void choose_chain(struct finder *f)
         f->all[best].is_chosen = true;
 }
 
-/* A heading has text or a subsection below it. A row of the contents or a short item has neither. */
+/*
+ * Lowers the score of candidates without text or a subsection below: contents rows and short list
+ * items.
+ */
 static void doubt_empty_ones(struct finder *f)
 {
     for (size_t i = 0, k = 0; i < f->count; i++) {
@@ -161,7 +173,7 @@ static enum di_err add_candidates(struct finder *f, size_t line, bool is_unnumbe
         if (!heading_numbered(f->t, line, roman, &h) || h.score < SCORE_MIN)
             continue;
         if (is_unnumbered && h.levels == 1 && h.indent > 0 && !h.is_named)
-            h.score -= 5; /* where chapters have no numbers, this is rather a list */
+            h.score -= 5; /* the chapters have no numbers, so this is probably a list item */
 
         enum di_err err = ROOM_UP_TO(HEADINGS_MAX, f->all, f->count, f->cap);
 
@@ -271,7 +283,7 @@ static enum di_err sort_chosen(struct finder *f)
     return DI_OK;
 }
 
-/* Has another section this number? From its first line on, the chain has the first right. */
+/* Does another section have this number? After line `first`, the chosen headings reserve theirs. */
 static bool is_taken(const struct finder *f, const struct candidate *c, size_t first)
 {
     const char *number = c->h.number;
@@ -301,7 +313,7 @@ static enum di_err add_section(struct finder *f, const struct heading *h, bool h
                               .line = h->line,
                               .heading_lines = h->lines,
                               .text_at = (uint16_t)h->text_at};
-    /* For a moment the line has only the title. */
+    /* Narrows the line to the title for join_lines. The line is restored below. */
     if (h->text_at > 0)
         l->len = (uint16_t)h->title_end;
     if (has_number) {
@@ -314,7 +326,7 @@ static enum di_err add_section(struct finder *f, const struct heading *h, bool h
     return has_number ? add_number(f) : DI_OK;
 }
 
-/* An appendix that begins again with 1 has numbers of its own, which name no section of the RFC. */
+/* Adds a numbered section. If an appendix counts from 1 again, its subsections get no numbers. */
 static enum di_err add_numbered(struct finder *f, const struct candidate *c, size_t first)
 {
     const struct heading *h = &c->h;
@@ -327,8 +339,8 @@ static enum di_err add_numbered(struct finder *f, const struct candidate *c, siz
 }
 
 /*
- * Adds a heading without a number. Between numbered ones it must be a usual one. Elsewhere it may
- * also be underlined, or stand at the margin of an indented text.
+ * Adds a heading without a number. Between numbered headings it needs a common title, such as
+ * "References". Elsewhere it may instead be underlined, or stand at the margin of an indented text.
  */
 static enum di_err add_plain(struct finder *f, size_t line, bool is_between)
 {
@@ -372,7 +384,8 @@ static enum di_err make_sections(struct finder *f)
             return DI_CANCELLED;
         for (; next < f->count && f->all[next].h.line <= line; next++) {
             const struct heading *h = &f->all[next].h;
-            bool is_title = f->t->section_count == 0 && first != NONE; /* as "X.509 Names" */
+            /* The document's title may look like a numbered heading: "X.509 Names". */
+            bool is_title = f->t->section_count == 0 && first != NONE;
 
             if (h->line == line &&
                 (f->all[next].is_chosen || (c == NULL && !is_title && is_sure(f, h))))

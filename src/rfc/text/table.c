@@ -1,6 +1,6 @@
 /*
- * Tells tables from drawings, and finds their rows and cells. Pure. A table has a head, and the same
- * columns in every line. A packet diagram may have both, so more must speak for a table.
+ * Tells tables from drawings, and finds their rows and cells. Pure. A table has a header row, and
+ * the same columns in every line. So may a packet diagram, so further evidence is needed.
  */
 #include "p2pdi/rfc/text/table.h"
 
@@ -10,14 +10,14 @@
 
 #define COLUMNS_MAX 16
 #define FULL_WIDTH 70   /* in a narrower table no cell had to be wrapped */
-#define LIST_ROWS_MIN 3 /* a diagram has a rule between any two of its rows */
+#define LIST_ROWS_MIN 3 /* this many rows without borders between them are a table, not a diagram */
 
 static bool has_only(const struct rfc_line *l, const char *bytes)
 {
     return line_words(l)[strspn(line_words(l), bytes)] == '\0';
 }
 
-/* Has it a "+" or a "|" wherever the top has a "+", and nowhere else? */
+/* Does the line have a "+" or "|" wherever the top border has a "+", and nowhere else? */
 static bool fits_top(const struct rfc_line *l, const struct rfc_line *top)
 {
     const char *s = line_words(l), *rule = line_words(top), edge = has_only(l, "+-=") ? '+' : '|';
@@ -66,7 +66,7 @@ size_t rfc_table_row(const struct rfc_table *t, const struct rfc_line *l)
     return n;
 }
 
-/* Do the blanks of a cell mean something? Then it has columns of its own, or is indented. */
+/* Does a cell have a layout that must be kept: inner columns, a drawing, or indentation? */
 static bool has_layout(const struct rfc_line *l, size_t column)
 {
     const struct slice all = between_bars(l, column), words = slice_trim(all);
@@ -77,7 +77,7 @@ static bool has_layout(const struct rfc_line *l, size_t column)
             memmem(words.p, words.n, "+-", 2) != NULL || (left > 2 && right > left + 2));
 }
 
-/* Is it plain that these lines are one row, and all of it? */
+/* Do these lines clearly form exactly one row of the table? */
 static bool is_row(const struct rfc_table *t, const struct rfc_line *first, size_t lines)
 {
     for (const struct rfc_line *l = first; l < first + lines; l++) {
@@ -94,10 +94,10 @@ static bool is_row(const struct rfc_table *t, const struct rfc_line *first, size
         }
         if (l < t->middle)
             continue;
-        /* Words side by side may be a row of their own. */
+        /* A further line with text in several cells may be a separate row. */
         if (l > first && filled > 1 && !t->is_modern && (wrapped < filled || small == 0))
             return false;
-        /* The first cell of the row before may go on here. */
+        /* This line may only continue the previous row, if that row's first cell was wrapped. */
         const bool may_go_on =
             filled < t->columns || (wrapped == filled && t->top->len >= FULL_WIDTH);
 
@@ -108,7 +108,10 @@ static bool is_row(const struct rfc_table *t, const struct rfc_line *first, size
     return true;
 }
 
-/* Finds the rules. Do all lines up to the next empty one fit the top? */
+/*
+ * Finds the horizontal borders. Do all lines up to the next empty one have the top border's
+ * columns?
+ */
 static bool read_grid(struct rfc_table *t, const struct rfc_line *end)
 {
     for (const struct rfc_line *l = t->top + 1; l < end && l->len > 0; t->bottom = l++) {
@@ -158,13 +161,13 @@ bool rfc_table_read(const struct rfc_line *top, const struct rfc_line *end, stru
 
 bool rfc_table_has_column(const struct rfc_line *l)
 {
-    if (l[0].len == l[1].len) /* the blanks justify the lines */
+    if (l[0].len == l[1].len) /* justified text has wide gaps by chance */
         return false;
     for (const char *gap = line_words(l); (gap = strstr(gap, "  ")) != NULL;) {
         const size_t at = (size_t)((gap += strspn(gap, " ")) - l->text);
         size_t n = 0;
 
-        /* Four bytes may be a bullet with its blanks. */
+        /* A gap within the first four bytes may only follow a bullet. */
         while (n < 3 && at > l[n].indent + 4U && at < l[n].len && l[n].text[at] != ' ' &&
                strncmp(l[n].text + at - 2, "  ", 2) == 0 && l[n].text[at - 3] != '.')
             n++;

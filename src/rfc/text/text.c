@@ -1,4 +1,4 @@
-/* See text.h. parse.h has the steps. */
+/* Creates and frees a parsed RFC text. Runs the steps that parse.h declares. Pure. */
 #include "p2pdi/rfc/text/parse.h"
 
 #include <stdlib.h>
@@ -31,7 +31,7 @@ static enum di_err add_note(struct rfc_text *t, const char *words)
     return DI_OK;
 }
 
-/* A limit is no failure: it sets *is_cut. */
+/* Turns DI_LIMIT into DI_OK, and then sets *is_cut. */
 static enum di_err unless_limit(enum di_err err, bool *is_cut)
 {
     *is_cut |= err == DI_LIMIT;

@@ -1,4 +1,4 @@
-/* See url.h. */
+/* Finds URLs in a text, also those that are broken over lines. Pure. */
 #include "p2pdi/rfc/text/url.h"
 
 #include "p2pdi/rfc/text/parse.h"
@@ -16,7 +16,7 @@ static size_t address_bytes(const char *s)
     return n;
 }
 
-/* Does an address that ends its line with that byte go on with these words? */
+/* Does a URL continue in the line `next`? last: the URL's final byte in the line before. */
 static bool goes_on(char last, bool in_brackets, const char *next)
 {
     const size_t n = address_bytes(next);
@@ -31,7 +31,7 @@ static bool goes_on(char last, bool in_brackets, const char *next)
     return last == '-' || (strchr("/?&=_", last) != NULL && is_path);
 }
 
-/* Returns the length of an address without the signs of the sentence behind it. */
+/* Returns the length of a URL without trailing punctuation. */
 static size_t without_punctuation(const char *url, size_t n)
 {
     while (strchr(".,;:!?'*", url[n - 1]) != NULL ||

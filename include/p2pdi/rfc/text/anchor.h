@@ -1,11 +1,11 @@
-/* The places in a text that the "#..." of a link can name, as the public sites call them. Pure. */
+/* Finds anchors: the places that the "#..." of a link can name, as on the public RFC sites. Pure. */
 #ifndef P2PDI_RFC_ANCHOR_H
 #define P2PDI_RFC_ANCHOR_H
 
 #include "p2pdi/rfc/text/text.h"
 
-#define RFC_ANCHOR_SIZE 96 /* of what a user may type */
-#define RFC_ID_SIZE 52     /* of an anchor that a text has */
+#define RFC_ANCHOR_SIZE 96 /* buffer for an anchor that a user types */
+#define RFC_ID_SIZE 52     /* buffer for an anchor that is generated for a text */
 
 /*
  * Reads the number in "4.2", "section-4.2", "section-4.2-3" (a paragraph of it) or "appendix-A".
@@ -13,13 +13,13 @@
  */
 bool rfc_anchor_number(const char *anchor, char out[RFC_SECTION_SIZE]);
 /*
- * Finds a section by such a number, or by its title: "name-freshness", "abstract". For a figure, a
- * table, a page or a reference it finds the section in which that begins. NULL: none.
+ * Finds a section by its number ("section-4.2") or title ("name-freshness", "abstract"). For a
+ * figure, table, page or reference, returns the section in which it begins. NULL: not found.
  */
 const struct rfc_section *rfc_anchor_find(const struct rfc_text *t, const char *anchor);
 /*
- * Copies the section that rfc_anchor_find finds. For a figure, a table, a page or a reference, the
- * copy has only the lines of that. false: the text has no such anchor.
+ * Copies the section that rfc_anchor_find finds. For a figure, table, page or reference, the copy
+ * spans only the lines of that target. Returns false if the text has no such anchor.
  */
 bool rfc_anchor_lines(const struct rfc_text *t, const char *anchor, struct rfc_section *out);
 
@@ -27,8 +27,8 @@ bool rfc_anchor_lines(const struct rfc_text *t, const char *anchor, struct rfc_s
 
 struct rfc_anchor {
     char id[RFC_ID_SIZE]; /* "section-8.3", "name-content-type", "figure-3", "page-49" */
-    uint32_t line, end;   /* its first line, which is not empty, and the one behind its last */
-    uint32_t rank;        /* among those of its line */
+    uint32_t line, end;   /* the target's lines; `line` is not empty, and `end` is exclusive */
+    uint32_t rank;        /* orders the anchors that share a line */
 };
 
 struct rfc_anchors {
@@ -38,12 +38,12 @@ struct rfc_anchors {
 
 struct rfc_block;
 
-/* blocks: all that rfc_blocks_find has found. DI_NOMEM, DI_CANCELLED. */
+/* Lists all anchors of a text. blocks: the result of rfc_blocks_find. DI_NOMEM, DI_CANCELLED. */
 enum di_err rfc_anchors_list(const struct rfc_text *t, const struct rfc_block *blocks, size_t count,
                              struct rfc_anchors *out) DI_MUST_CHECK;
 /*
- * Finds the links of a text anew, with those to its figures and tables (links.c). It must have no
- * inserted notes. DI_NOMEM, DI_CANCELLED.
+ * Rebuilds the links of a text, and includes links to its figures and tables (links.c). The text
+ * must have no inserted notes. DI_NOMEM, DI_CANCELLED.
  */
 enum di_err rfc_anchors_link(struct rfc_text *t, const struct rfc_anchors *all) DI_MUST_CHECK;
 /* As rfc_anchor_lines, for many anchors of one text. *all begins empty, and is filled when needed. */
@@ -51,7 +51,7 @@ bool rfc_anchor_lines_among(const struct rfc_text *t, const char *anchor, struct
                             struct rfc_section *out);
 /* Returns the anchors of a line: *count of them. At a heading, number and name come first. */
 const struct rfc_anchor *rfc_anchors_at(const struct rfc_anchors *all, size_t line, size_t *count);
-/* Writes the anchor of a title, if no title before it begins alike. "": it has none. */
+/* Writes the "name-..." anchor that a title gets unless an earlier title has taken it. May be "". */
 void rfc_anchor_name(const char *title, char out[RFC_ID_SIZE]);
 
 #endif

@@ -10,14 +10,15 @@
 enum rfc_block_kind {
     RFC_BLOCK_SHAPE,     /* may have empty lines within */
     RFC_BLOCK_PARAGRAPH, /* the next one may follow without an empty line */
-    RFC_BLOCK_HEADING, /* of rfc_text_section_at(line); with the paragraph that runs on in its line */
-    RFC_BLOCK_ASIDE,   /* prose with "|" before each line; a bare "|" ends a paragraph */
+    /* A section's heading, with the paragraph that begins in the same line, if any. */
+    RFC_BLOCK_HEADING,
+    RFC_BLOCK_ASIDE, /* prose with "|" before each line; a bare "|" ends a paragraph */
 };
 
 struct rfc_block {
     enum rfc_block_kind kind;
     size_t line, end; /* its first line, and the one behind its last */
-    uint16_t indent;  /* the least of its lines */
+    uint16_t indent;  /* the smallest indentation among its lines */
     uint16_t hanging; /* how much more a paragraph's other lines are indented than its first */
     uint16_t marker;  /* the bytes of "*", "1." or "[HTTP]" behind the first line's indentation */
     bool has_term;    /* the marker is a term that the paragraph explains in a column of its own */

@@ -11,18 +11,19 @@
  */
 struct slice lines_plain(struct slice bytes, struct buf *plain);
 /*
- * Takes the next line of a plain text, and writes it as struct rfc_line describes. Returns its
- * length. *page_ends: it had a form feed.
+ * Takes the next line of a decoded text, cleans it as for rfc_line.text, and returns its length.
+ * Sets *page_ends if the line had a form feed.
  */
 size_t lines_next(struct slice *rest, char out[RFC_LINE_SIZE], bool *page_ends);
 
-/* Until the pages are folded, a line with this part stands for a form feed. */
+/* Until pages_fold has run, this value of rfc_line.part marks a form feed. */
 #define LINE_PAGE_BREAK RFC_PART_HEAD
 
 /*
- * How many items each array of a text may have. Real RFCs stay far below. The memory, in sizes of
- * the text: 2 for the decoded file while it is read, 2 for the bytes of the lines, 2 for the lines,
- * 1 for the links and 0.5 for the references. The headings take at most 4 MB.
+ * Limits for the arrays of a parsed text. Real RFCs stay far below them. The memory is at most, in
+ * multiples of the file's size: 2 for the decoded file while it is read, 2 for the bytes of the
+ * lines, 2 for the lines, 1 for the links and 0.5 for the references. The headings take 4 MB at
+ * most.
  */
 #define BYTES_MAX(t) (counted_size(t) * 2)
 #define LINES_MAX(t) (counted_size(t) / 12)
@@ -37,12 +38,15 @@ static inline size_t counted_size(const struct rfc_text *t)
     return t->size_bytes > least ? t->size_bytes : least;
 }
 
-/* Makes room for one more item, as ARRAY_ROOM does. DI_LIMIT: it has `most` items. DI_NOMEM. */
+/* Makes room for one more item, like ARRAY_ROOM. DI_LIMIT: the array has `most` items. DI_NOMEM. */
 #define ROOM_UP_TO(most, items, count, cap)                                                        \
     ((count) < (cap) ? DI_OK : grow_up_to(most, (void *)&(items), &(cap), sizeof(*(items))))
 enum di_err grow_up_to(size_t most, void *items, size_t *cap, size_t item_size) DI_MUST_CHECK;
 
-/* Fills size_bytes, lines, count and bytes. DI_LIMIT: only the first lines. DI_NOMEM, DI_CANCELLED. */
+/*
+ * Splits a file into lines: fills size_bytes, lines, count and bytes. DI_LIMIT: only the first
+ * lines were stored. DI_NOMEM, DI_CANCELLED.
+ */
 enum di_err lines_read(struct rfc_text *t, struct slice bytes) DI_MUST_CHECK;
 
 /* The words of a line, without its indentation. */

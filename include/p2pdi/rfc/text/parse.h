@@ -1,6 +1,7 @@
 /*
- * The steps of rfc_text_new, each of which needs those before it, and what they share. Pure. A step
- * that returns DI_LIMIT has left out what did not fit (lines.h), and the next one can go on.
+ * Declares the parsing steps of rfc_text_new, in the order in which they must run, and their
+ * helpers. Pure. A step that returns DI_LIMIT has left out what did not fit (lines.h); the next can
+ * still run.
  */
 #ifndef P2PDI_RFC_PARSE_H
 #define P2PDI_RFC_PARSE_H
@@ -11,7 +12,7 @@ enum di_err pages_find(struct rfc_text *t) DI_MUST_CHECK;
 /* Removes the footers and headers of pages, and more than two empty lines in a row. */
 void pages_fold(struct rfc_text *t);
 enum di_err sections_find(struct rfc_text *t) DI_MUST_CHECK;
-/* Sets the part of each line. */
+/* Classifies each line as body, abstract, references and so on (rfc_line.part). */
 void parts_mark(struct rfc_text *t);
 enum di_err references_find(struct rfc_text *t) DI_MUST_CHECK;
 enum di_err links_find(struct rfc_text *t) DI_MUST_CHECK;
@@ -31,7 +32,7 @@ static inline bool is_alnum(char c)
 
 /* Does s begin with one of the words that "|" separates, in any case? Returns its length, or 0. */
 size_t scan_word(const char *s, const char *words);
-/* Does one of them begin anywhere in s? */
+/* Does s contain one of the words that "|" separates, in any case? */
 bool contains_word(const char *s, const char *words);
 /* Reads the number of an RFC. Returns how many digits it has; 0: there is none. */
 size_t scan_number(const char *s, uint32_t *rfc);

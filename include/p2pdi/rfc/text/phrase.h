@@ -1,7 +1,7 @@
 /*
- * Finds words in a text, however its lines are broken. A blank between two of them stands for any
- * blanks and line ends. ASCII letters match in either case. The work grows with the size of the
- * lines times that of the words. Pure.
+ * Finds a phrase in a text, however the lines are broken. A blank in the phrase matches any blanks
+ * and line ends. ASCII letters match in either case. The time is proportional to the size of the
+ * lines times the length of the phrase. Pure.
  */
 #ifndef P2PDI_RFC_PHRASE_H
 #define P2PDI_RFC_PHRASE_H
@@ -9,19 +9,20 @@
 #include "p2pdi/rfc/text/text.h"
 
 struct rfc_phrase {
-    size_t line, from;    /* its first line, and its first byte there */
-    size_t last_line, to; /* its last line, and the byte behind it there */
+    size_t line, from;    /* the line and byte offset where the match begins */
+    size_t last_line, to; /* the line and byte offset (exclusive) where the match ends */
 };
 
-/* Finds the next place where the words begin in a line, from that byte on. */
+/* Finds the next match of `words` that begins in `line`, at or after the byte offset `from`. */
 bool rfc_phrase_find(const struct rfc_text *t, size_t line, size_t from, struct slice words,
                      struct rfc_phrase *out);
 
-#define RFC_PHRASE_GAP " [...] " /* stands where the context of a hit leaves out sentences */
+#define RFC_PHRASE_GAP " [...] " /* marks omitted sentences in the snippet of a search hit */
 
 /*
- * Finds the sentence with which the context of a hit begins, in the lines from first to before end.
- * The context may be cut anywhere. Errata that quote it do not count. false: it is not there.
+ * Finds the sentence with which a search hit's snippet (`context`) begins, in the lines [first,
+ * end). The snippet may be cut anywhere. Inserted errata are not searched. Returns false if not
+ * found.
  */
 bool rfc_phrase_of_hit(const struct rfc_text *t, size_t first, size_t end, struct slice context,
                        struct rfc_phrase *out);

@@ -21,10 +21,12 @@
 #define RFC_SECTION_SIZE 24 /* of a section's number, with the NUL */
 #define RFC_LABEL_SIZE 48
 
-/* What a line belongs to. The parts behind RFC_PART_ABSTRACT say nothing about the subject. */
+/*
+ * The part of the document that a line is in. Those after RFC_PART_ABSTRACT have no subject matter.
+ */
 enum rfc_part {
     RFC_PART_BODY,
-    RFC_PART_HEADING, /* of a section of the body */
+    RFC_PART_HEADING, /* the heading of a section of the body */
     RFC_PART_ABSTRACT,
     RFC_PART_HEAD,        /* number, authors and title on the first page */
     RFC_PART_BOILERPLATE, /* status, copyright, addresses, acknowledgements, index */
@@ -34,11 +36,13 @@ enum rfc_part {
 
 #define RFC_NOTE_MARK "!! " /* begins each line that is not the RFC's own */
 
-/* Whose words a line has. rfc_notes_insert adds the errata and the successors. */
+/*
+ * The kind of inserted note that a line is part of. NONE: the RFC's own text. See rfc_notes_insert.
+ */
 enum rfc_note {
     RFC_NOTE_NONE,
     RFC_NOTE_VERIFIED,
-    RFC_NOTE_EDITORIAL, /* verified, too */
+    RFC_NOTE_EDITORIAL, /* a verified erratum that is only editorial */
     RFC_NOTE_UNVERIFIED,
     RFC_NOTE_SUCCESSORS,
     RFC_NOTE_LIMIT,
@@ -46,7 +50,7 @@ enum rfc_note {
 
 struct rfc_line {
     const char *text; /* clean UTF-8 without tabs, and without blanks at its end; "" if empty */
-    uint32_t source;  /* its number in the file, from 1 */
+    uint32_t source;  /* the line number in the file, from 1 */
     uint16_t len;     /* in bytes */
     uint16_t indent;
     enum rfc_part part;
@@ -58,16 +62,17 @@ struct rfc_section {
     char title[RFC_TITLE_SIZE];    /* without the number; may be "" */
     bool is_appendix;
     int depth;            /* 0: outermost */
-    size_t line;          /* of its heading */
+    size_t line;          /* the first line of the heading */
     size_t heading_lines; /* how many lines the heading takes */
-    uint16_t text_at; /* the byte where the text runs on in the heading's line; 0: it does not */
-    size_t end;       /* the first line behind it and its subsections */
+    /* Offset of body text that begins in the heading's line; 0 if there is none. */
+    uint16_t text_at;
+    size_t end; /* the first line after the section and its subsections */
 };
 
-/* A page whose footer has a number. It begins behind the footer before. */
+/* A page with a numbered footer. The page begins after the previous footer. */
 struct rfc_page {
     char number[8];  /* "49", "iii" */
-    uint32_t footer; /* the number of that line in the file */
+    uint32_t footer; /* the footer's line number in the file */
 };
 
 enum rfc_reference_kind { RFC_REFERENCE_UNDIVIDED, RFC_NORMATIVE, RFC_INFORMATIVE };
@@ -75,7 +80,7 @@ enum rfc_reference_kind { RFC_REFERENCE_UNDIVIDED, RFC_NORMATIVE, RFC_INFORMATIV
 /* An entry of the lists of references. One that names several RFCs is here once for each. */
 struct rfc_reference {
     char label[RFC_LABEL_SIZE]; /* without brackets: "HTTP", "RFC2119", "12"; "" if it has none */
-    uint32_t rfc;               /* 0: it is no RFC */
+    uint32_t rfc;               /* 0 if the entry cites something else than an RFC */
     enum rfc_reference_kind kind;
     size_t line, end; /* its first line, and the one behind its last */
 };
@@ -92,40 +97,40 @@ enum rfc_link_kind {
  */
 struct rfc_link {
     size_t line;
-    uint16_t from, to; /* its bytes in that line */
+    uint16_t from, to; /* the link's range of bytes within its line */
     enum rfc_link_kind kind;
-    uint32_t rfc;                          /* 0: it leads to target_line of this document */
-    char section[RFC_SECTION_SIZE];        /* "": the top, or an entry of the references */
-    size_t target_line;                    /* a heading, a figure, or an entry that is no RFC */
-    const struct rfc_reference *reference; /* the entry whose label it uses; NULL: none */
+    uint32_t rfc; /* the target RFC; 0: the link leads to target_line of this document */
+    char section[RFC_SECTION_SIZE]; /* "" if the target is a whole RFC, or a reference */
+    size_t target_line; /* the line of a heading, a figure, or a reference to a non-RFC */
+    const struct rfc_reference *reference; /* the entry that a label like [HTTP] names, or NULL */
 };
 
 struct rfc_cancel {
-    bool (*is_cancelled)(void *arg); /* NULL: never */
+    bool (*is_cancelled)(void *arg); /* NULL: the work cannot be cancelled */
     void *arg;
 };
 
-/* The arrays are in the order of the text. */
+/* A parsed RFC. The arrays are in the order of the text. */
 struct rfc_text {
     uint32_t rfc;
-    size_t size_bytes; /* of the file */
+    size_t size_bytes; /* the size of the file */
     struct rfc_cancel cancel;
     struct rfc_line *lines;
     size_t count;
     struct rfc_section *sections;
     size_t section_count;
-    uint16_t *by_number; /* the indexes of the sections that have a number, sorted by it */
+    uint16_t *by_number; /* indexes of the numbered sections, sorted by section number */
     size_t numbered_count;
     struct rfc_page *pages;
     size_t page_count;
     struct rfc_reference *references;
     size_t reference_count;
-    bool divides_references; /* into normative and informative; false: all are undivided */
+    bool divides_references; /* the text separates normative from informative references */
     struct rfc_link *links;
     size_t link_count;
-    char *bytes; /* of the lines, one behind the other, each with its NUL */
+    char *bytes; /* storage for the lines' text: consecutive strings, each with its NUL */
     char *note_bytes;
-    char *note_marks; /* one for each of those bytes (rfc_notes_marks) */
+    char *note_marks; /* a change mark for each byte of note_bytes (rfc_notes_marks) */
 };
 
 /*
@@ -134,8 +139,8 @@ struct rfc_text {
  */
 enum di_err rfc_text_new(uint32_t rfc, struct slice bytes, struct rfc_text **out) DI_MUST_CHECK;
 /*
- * Does the same, or ends with DI_CANCELLED. The text keeps `cancel`. Finding its blocks, placing its
- * errata and writing its page ask it, too.
+ * Works like rfc_text_new, but may end with DI_CANCELLED. The text stores `cancel`, so later work
+ * polls it too: finding blocks, placing errata and writing the web page.
  */
 enum di_err rfc_text_new_cancellable(uint32_t rfc, struct slice bytes, struct rfc_cancel cancel,
                                      struct rfc_text **out) DI_MUST_CHECK;
@@ -145,7 +150,7 @@ void rfc_text_free(struct rfc_text *t);
 
 #define RFC_CANCEL_STEPS 1024
 
-/* Should a loop over the text end? The loop counts its steps from 0; only few of them ask. */
+/* Was the work cancelled? step: the caller's loop count. Polls only every RFC_CANCEL_STEPS steps. */
 static inline bool rfc_text_is_cancelled(const struct rfc_text *t, size_t step)
 {
     return step % RFC_CANCEL_STEPS == 0 && t->cancel.is_cancelled != NULL &&
@@ -165,16 +170,16 @@ bool rfc_text_reference_title(const struct rfc_text *t, uint32_t rfc, char out[R
 
 #define RFC_HEAD_NUMBERS_MAX 64
 
-/* What the first page says. What it does not say is "" or 0. */
+/* The metadata on an RFC's first page. Missing values are "" or 0. */
 struct rfc_head {
     char authors[256]; /* "R. Fielding, Ed., M. Nottingham, Ed." */
-    char category[48]; /* of its day: "Standards Track", "Informational" */
+    char category[48]; /* at the time of publication: "Standards Track", "Informational" */
     int year, month;   /* month: 1 to 12 */
     uint32_t obsoletes[RFC_HEAD_NUMBERS_MAX], updates[RFC_HEAD_NUMBERS_MAX];
     size_t obsoletes_count, updates_count;
 };
 
-/* For the title, see title_from_head. */
+/* Reads the metadata on the first page, except for the title (see title_from_head). */
 void rfc_text_head(const struct rfc_text *t, struct rfc_head *out);
 
 #endif

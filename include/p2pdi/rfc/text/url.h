@@ -4,15 +4,15 @@
 
 #include "p2pdi/rfc/text/text.h"
 
-#define RFC_URL_SIZE 512 /* with the NUL; a longer one is not found */
+#define RFC_URL_SIZE 512 /* with the NUL; longer URLs are ignored */
 
 struct rfc_url {
     char text[RFC_URL_SIZE]; /* without its line breaks */
-    size_t line, from;       /* its first line, and its first byte there */
-    size_t last_line, to;    /* its last line, and the byte behind it there */
+    size_t line, from;       /* the line and byte offset where the URL begins */
+    size_t last_line, to;    /* the line and byte offset (exclusive) where the URL ends */
 };
 
-/* Finds the next address that begins in a line, from that byte on. false: out is as it was. */
+/* Finds the next URL that begins in `line`, at or after byte `from`. If none, *out is unchanged. */
 bool rfc_url_find(const struct rfc_text *t, size_t line, size_t from, struct rfc_url *out);
 
 #endif
