@@ -1,4 +1,4 @@
-/* See address.h. */
+/* Parses the URL paths that RFCs have at the RFC Editor and at the IETF. Pure. */
 #include "p2pdi/rfc/cite/address.h"
 
 #include "p2pdi/rfc/text/parse.h"
@@ -6,9 +6,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#define PATH_SIZE 128 /* a longer path is no such address */
+#define PATH_SIZE 128 /* a longer path cannot name an RFC */
 
-/* A folder stands before those that it begins with. */
+/* The first match wins, so "/doc/html/" must come before its prefix "/doc/". */
 #define PAGE_FOLDERS                                                                               \
     "/doc/html/|/doc/pdf/|/doc/|/html/|/info/|/read/|/errata/|/pdf/|/pdfrfc/|/rfc/pdfrfc/|"        \
     "/rfc/inline-errata/"
@@ -60,7 +60,7 @@ bool rfc_address_parse(struct slice path, struct slice query, struct rfc_address
     const char *rest = copy + folder + name;
     const bool is_rfc = out->series == RFC_SERIES_NONE;
 
-    /* "/read/9110.txt" is a peer's own address, and no file. */
+    /* "/read/" has a peer's own pages, so "/read/9110.txt" names no file. */
     if (name == 0 || (is_rfc && scan_word(copy, SERIES_FOLDERS) > 0) ||
         (*rest == '.' && scan_word(copy, "/read/") > 0))
         return false;
@@ -87,7 +87,7 @@ void rfc_address_page(struct buf *out, const struct rfc_address *a)
 
 const char *rfc_address_list(struct slice path)
 {
-    /* "/rfc/errata.json" is ours alone: a copy of that folder is a whole library. */
+    /* Only peers serve "/rfc/errata.json", so that a mirror of "/rfc/" is a complete library. */
     static const char *const paths[] = {"/rfc-index.txt",          "/rfc/rfc-index.txt",
                                         "/in-notes/rfc-index.txt", "/errata.json",
                                         "/rfc/errata.json",        "/api/v1/errata.json"};

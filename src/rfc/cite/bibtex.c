@@ -1,4 +1,4 @@
-/* See bibtex.h. */
+/* Writes an RFC's metadata as a BibTeX entry, and escapes the characters of TeX. Pure. */
 #include "p2pdi/rfc/cite/bibtex.h"
 
 #include "p2pdi/rfc/text/parse.h"
@@ -7,7 +7,7 @@
 
 #define SUFFIXES "Jr.|Sr.|III|II|IV|3rd|2nd"
 
-/* BibTeX counts a brace even behind a backslash, so braces get names, too. */
+/* Characters written as \text... commands. Braces are among them, as BibTeX counts even "\{". */
 static const char *const sign_names[128] = {
     ['\\'] = "backslash",  ['{'] = "braceleft", ['}'] = "braceright", ['~'] = "asciitilde",
     ['^'] = "asciicircum", ['<'] = "less",      ['>'] = "greater",    ['|'] = "bar"};
@@ -22,7 +22,7 @@ static void append_text(struct buf *out, struct slice text)
         if (c < 128 && sign_names[c] != NULL)
             buf_printf(out, "{\\text%s}", sign_names[c]);
         else if (c >= 128 &&
-                 i == 0) /* a style that shortens names would take only its first byte */
+                 i == 0) /* without braces, BibTeX would shorten a name to half a UTF-8 character */
             buf_printf(out, "{\\relax %.*s}", (int)n, s);
         else
             buf_printf(out, "%s%.*s", strchr("#$%&_", *s) != NULL ? "\\" : "", (int)n, s);

@@ -1,6 +1,6 @@
 /*
- * Finds citations. Few bytes of a source tree are near one. So the reader looks for "rfc", and then
- * for a section before and behind it. Pure.
+ * Finds citations of RFCs in source code. Pure. Citations are rare, so the scanner first looks for
+ * "rfc", and only then for a section number before and after it.
  */
 #include "p2pdi/rfc/cite/citations.h"
 
@@ -10,7 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define NEAR 160 /* bytes between the parts of a citation, and in a link before "rfc" */
+#define NEAR 160 /* the most bytes searched for a citation's section, title or start of URL */
 #define SECTIONS_MAX 8
 #define SECTION_WORDS                                                                              \
     "subsections|subsection|sections|section|sect.|sect|secs.|sec.|sec|appendices|appendix|app.|"  \
@@ -28,8 +28,9 @@ struct finder {
     const char *done;    /* the end of the last citation */
     const char *counted; /* the lines are counted up to here */
     size_t line;
-    const char *mark, *mark_end; /* the next mark, and the end of what it covers; NULL: none */
-    const char *mark_line;       /* where its line begins */
+    /* The next "p2pdi: ignore" (NULL if there is none), and the end of the text that it covers. */
+    const char *mark, *mark_end;
+    const char *mark_line; /* the beginning of the line that has `mark` */
     struct code_names names;
     rfc_citation_fn *each;
     void *arg;
@@ -72,7 +73,8 @@ static const char *read_sections(const char *s, struct sections *out)
     out->is_sure = is_appendix ? is_upper(*first) : text_is_digit(*first) || first[0] != 'I';
     for (s = first; s != NULL && out->count < SECTIONS_MAX; s = next_item(end)) {
         char *number = out->numbers[out->count];
-        const char *again = skip_gap(s + scan_word(s, SECTION_WORDS)); /* "and section 5" */
+        /* Skips a repeated word, as in "section 4 and section 5". */
+        const char *again = skip_gap(s + scan_word(s, SECTION_WORDS));
         const size_t n = scan_section(again, number);
 
         if (n == 0 || (s != first && again == s &&
@@ -108,7 +110,7 @@ static const char *skip_of(const char *s, const char *words)
     return s + strspn(s, "[(<`*_\"");
 }
 
-/* Finds "section 4 of" directly before a citation. Returns where that begins; NULL: it does not. */
+/* Finds "section 4 of" directly before a citation. Returns where these words begin, or NULL. */
 static const char *find_sections_before(const struct finder *f, const char *citation,
                                         struct sections *out)
 {
@@ -139,12 +141,12 @@ static const char *read_sections_behind(const char *s, struct sections *out)
     const char *line_end = memchr(s, '\n', (size_t)(gap - s));
 
     out->count = 0;
-    if (line_end != text_find_last(s, '\n', (size_t)(gap - s))) /* another paragraph */
+    if (line_end != text_find_last(s, '\n', (size_t)(gap - s))) /* two line breaks */
         return s;
     if ((end = read_sections(gap, out)) != NULL) {
         const char *other = skip_of(end, "of|in");
 
-        /* In "RFC 793, section 4 of RFC 1122" the section is not of the first. */
+        /* In "RFC 793, section 4 of RFC 1122" the section belongs to the second RFC. */
         if (skip_of(end, "of") == NULL && (other == NULL || scan_word(other, "rfc") == 0))
             return end;
     }
@@ -209,7 +211,7 @@ static const char *find_mark(const char *s)
     return s;
 }
 
-/* Takes the first mark from this line on. One that follows an RFC is only for its own line. */
+/* Finds the next "p2pdi: ignore". It covers its line, and also the next unless it follows an RFC. */
 static void next_mark(struct finder *f, const char *line)
 {
     f->mark = find_mark(line);
@@ -281,7 +283,7 @@ static void read_citation(struct finder *f, const char *s)
         strchr("cC-", digits[-1]) != NULL && code_names_has(&f->names, word))
         return;
     report(f, begin != NULL ? begin : s, end, rfc, &found);
-    /* "RFCs 793 and 1122", "RFC 1034/1035" */
+    /* Reports the further numbers of "RFCs 793 and 1122" or "RFC 1034/1035". */
     while (found.count == 0 && (is_plural || *end == '/') && (s = next_item(end)) != NULL &&
            scan_number(s, &rfc) >= 3 && !is_alnum(s[scan_number(s, &rfc)])) {
         end = s + scan_number(s, &rfc);

@@ -1,6 +1,7 @@
 /*
- * Judges a word such as "RFC850" by what stands around it, without knowing the language. In doubt it
- * is a citation: a false alarm can be accepted, but nobody notices a missed one. Pure.
+ * Tells whether a word such as "RFC850" is an identifier, by its context and in any programming
+ * language. In doubt it is a citation: users can dismiss a false alarm, but do not notice a missed
+ * one. Pure.
  */
 #include "code_names.h"
 
@@ -8,7 +9,7 @@
 
 #include <string.h>
 
-#define NEAR 160 /* bytes of the line on each side */
+#define NEAR 160 /* bytes of context that are read on each side of a word */
 
 static const struct {
     const char *begin, *end;
@@ -51,7 +52,7 @@ static void read_up_to(struct code_names *n, const char *word)
     }
 }
 
-/* The word, and the near part of its line without the blanks at its ends. */
+/* A word with its context: the nearby part of its line, trimmed of blanks. */
 struct place {
     const char *line, *word, *end, *line_end;
 };
@@ -63,7 +64,7 @@ static bool follows(const struct place *p, const char *sign)
     return (size_t)(p->word - p->line) >= n && memcmp(p->word - n, sign, n) == 0;
 }
 
-/* Does the run of other bytes than blanks that ends at s begin like "-o" or "--date"? */
+/* Is the word that ends at s a command-line option, such as "-o" or "--date"? */
 static bool is_option(const struct place *p, const char *s)
 {
     while (s > p->line && !is_one_of(s[-1], " \t\"'`"))
@@ -102,7 +103,10 @@ static bool is_statement(const struct place *p)
            scan_word(p->line, "if |case |return |import ") > 0;
 }
 
-/* DateTime::RFC850, $rfc822, x->rfc822, --rfc-2822, --date=rfc2822, `Rfc2822` */
+/*
+ * Is the word an identifier even within a comment? Examples: DateTime::RFC850, $rfc822, x->rfc822,
+ * --rfc-2822, --date=rfc2822, `Rfc2822`.
+ */
 static bool is_name_anywhere(const struct place *p, bool is_mixed_case)
 {
     return follows(p, "::") || follows(p, "$") ||
@@ -117,13 +121,13 @@ static bool is_name_in_code(const struct place *p, bool is_in_string)
     const char *before = p->word - brackets;
     const size_t words = count_words(p, -1) + count_words(p, 1);
 
-    if (follows(p, "[") && *p->end == ']') /* [RFC822], as RFCs cite */
+    if (follows(p, "[") && *p->end == ']') /* "[RFC822]" is a citation */
         return false;
     if (before > p->line && is_one_of(before[-1], "\"'") && p->end[brackets] == before[-1])
-        return true; /* "rfc822", '(RFC822)' */
+        return true; /* the word is a whole string: "rfc822", '(RFC822)' */
     if (is_assigned(p) || scan_word(p->end, " {") > 0 ||
         (follows(p, " ") && is_option(p, p->word - 1)))
-        return true; /* String RFC1123 = ..., -nameopt RFC2253 */
+        return true; /* a variable or an option's value: String RFC1123 = ..., -nameopt RFC2253 */
     return words < (is_in_string ? 1U : 2U) && is_statement(p);
 }
 

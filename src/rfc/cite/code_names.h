@@ -4,16 +4,16 @@
 
 #include "p2pdi/common/base/text.h"
 
-/* Set text, and leave the rest zero. */
+/* The state of the scanner. The caller sets `text`, and leaves the rest zero. */
 struct code_names {
     const char *text;
-    size_t read;             /* the next two hold at this offset */
-    const char *comment_end; /* what will end the comment; NULL: there is none */
+    size_t read; /* bytes scanned so far; comment_end and is_in_string describe this offset */
+    const char *comment_end; /* the delimiter that ends the open comment; NULL outside comments */
     bool is_in_string;
-    struct slice variable; /* the last name in lower case that got a value */
+    struct slice variable; /* the last lower-case name that was assigned to, as in "rfc822 = ..." */
 };
 
-/* Is this word of the text, such as "RFC850", a name? Ask in the order of the text. */
+/* Is this word of the text, such as "RFC850", an identifier? Pass the words in the text's order. */
 bool code_names_has(struct code_names *n, struct slice word);
 
 #endif

@@ -1,4 +1,4 @@
-/* See draft.h. */
+/* Keeps the draft files that the command line names. The main thread adds them; any thread reads. */
 #include "p2pdi/rfc/cite/draft.h"
 
 #include "p2pdi/common/base/json.h"
@@ -37,7 +37,10 @@ static const char *last_part(const char *path)
     return slash != NULL ? slash + 1 : path;
 }
 
-/* The folder is named only to tell two files apart. Of a long name the end is kept. */
+/*
+ * Names an RFC or draft. Includes a draft's folder only if two file names are equal. Cuts at the
+ * front.
+ */
 static struct rfc_name name_of(uint32_t number, const char *before)
 {
     struct rfc_name name = {""};

@@ -1,4 +1,4 @@
-/* Numbers and words in commands and filters. Pure. */
+/* Matches the patterns of commands and filters against RFC numbers, titles and authors. Pure. */
 #include "p2pdi/rfc/cite/pattern.h"
 
 #include "p2pdi/common/base/user_text.h"
@@ -7,13 +7,13 @@
 #include <string.h>
 #include <strings.h>
 
-/* Does the title have the word? A "*" in it stands for any text; "86*" is no word. */
+/* Does the title contain the word? "*" matches any text, but a number such as "86*" never matches. */
 static bool has_word(const char *title, struct slice word)
 {
     if (word.p[0] >= '0' && word.p[0] <= '9' && memchr(word.p, '*', word.n) != NULL)
         return false;
     if (memchr(word.p, '\0', word.n) !=
-        NULL) /* it would match the title's end, and go on behind it */
+        NULL) /* a NUL would make the comparison run past the title's end */
         return false;
     while (word.p != NULL) {
         struct slice part = slice_split(word, '*', &word);
@@ -146,7 +146,10 @@ static struct slice next_letters(struct slice *rest)
     return word;
 }
 
-/* Each typed word is a word of the name, or begins with an initial. One is more than an initial. */
+/*
+ * Does each typed word match a word or an initial of the author's name? One must match a whole
+ * word.
+ */
 static bool is_called(struct slice typed, struct slice author)
 {
     bool has_surname = false;

@@ -9,7 +9,7 @@
 #define OPENING USER_TEXT_BLANKS "([<"
 #define CLOSING "?!.,;:)]> "
 #define SECTION_MAX 99       /* a higher number behind an RFC is a word, as in "rfc 9110 404" */
-#define SECTION_BYTES_MAX 48 /* of "Section 8.3 of", before an RFC */
+#define SECTION_BYTES_MAX 48 /* the longest "Section 8.3 of" that may precede an RFC */
 
 static bool ends_with(struct slice text, struct slice end)
 {
@@ -42,7 +42,7 @@ static bool take_section_word(struct slice *text)
     return false;
 }
 
-/* A letter alone is a word: "rfc 1035 a". */
+/* Is the text a section number such as "4" or "A.1"? A lone letter, as in "rfc 1035 a", is not. */
 static bool is_bare_section(struct slice text)
 {
     struct slice rest;
@@ -67,7 +67,7 @@ bool rfc_place_section(struct slice text, bool is_bare, char anchor[RFC_ANCHOR_S
     return true;
 }
 
-/* A link may end with the name of a series. */
+/* Reads the name of a series such as "bcp14", alone or at the end of a URL. */
 static bool read_series(struct slice text, struct rfc_place *out)
 {
     text.n -= ends_with(text, SLICE("/"));
@@ -80,7 +80,7 @@ static bool read_series(struct slice text, struct rfc_place *out)
     return out->series != RFC_SERIES_NONE;
 }
 
-/* Takes one RFC from the front. *is_bare: it is only a number, and a low one. */
+/* Takes one RFC from the front of text. *is_bare: it is a number below RFC_BARE_MIN without "RFC". */
 static bool take_rfc(struct slice *text, struct rfc_place *out, bool *is_bare)
 {
     struct rfc_range range = {0};
@@ -108,7 +108,7 @@ static bool read_rfc(struct slice text, struct rfc_place *out)
     return read_series(text, out) || (take_rfc(&text, out, &is_bare) && text.n == 0);
 }
 
-/* Reads "9110#8.3". In "RFC #9110" the sign begins no anchor. */
+/* Reads "9110#8.3". The "#" in "RFC #9110" begins no anchor. */
 static bool read_with_anchor(struct slice text, struct rfc_place *out)
 {
     size_t digit = 0;

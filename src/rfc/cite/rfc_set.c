@@ -1,4 +1,4 @@
-/* Numbers, ranges and lists of RFCs, as people write them. Pure. */
+/* Parses numbers, ranges and lists of RFCs, as people write them. Pure. */
 #include "p2pdi/rfc/cite/rfc_set.h"
 
 #include "p2pdi/common/base/user_text.h"
@@ -8,9 +8,9 @@
 
 #define BEFORE USER_TEXT_BLANKS TYPED_QUOTES ",;&+/#()[]{}"
 #define AFTER USER_TEXT_BLANKS TYPED_QUOTES ",;&+/)]}"
-#define STOPS ".~:" /* may follow a part, before the next blank */
+#define STOPS ".~:" /* punctuation that may trail an item of a list */
 #define WORD_SHOWN 60
-#define NUMBER_MAX 99999999 /* all callers take at least that */
+#define NUMBER_MAX 99999999 /* every caller of rfc_set_next accepts numbers up to this one */
 
 static char peek(struct slice s)
 {
@@ -53,7 +53,9 @@ static bool take_number(struct slice *s, uint32_t max, uint32_t *out)
     return true;
 }
 
-/* Takes what stands between the numbers of a range. The second may lack after "-" and "..". */
+/*
+ * Takes the "-", "..", "~" or "to" of a range. After "-" and ".." the second number may be missing.
+ */
 static bool take_dash(struct slice *s)
 {
     struct slice at = *s;
@@ -61,7 +63,7 @@ static bool take_dash(struct slice *s)
     bool dash = user_text_skip(&at, "-") > 0;
     size_t dots = dash ? 0 : user_text_skip(&at, ".");
 
-    /* "6to4" is a word of titles. */
+    /* "to" needs a blank before it, since "6to4" is a word and not a range. */
     bool joins = dash || dots > 0 || user_text_skip(&at, "~") > 0 ||
                  (blank && (user_text_take(&at, "to") || user_text_take(&at, "through")));
     if (!joins || dots == 1)
@@ -75,7 +77,7 @@ static bool take_dash(struct slice *s)
     return true;
 }
 
-/* Does a part end here? Not if another dash follows. */
+/* Does an item of the list end here? Not if another dash follows. */
 static bool is_end(struct slice s)
 {
     struct slice after = s;
@@ -122,7 +124,7 @@ static uint64_t long_end(const struct rfc_range *r)
     return r->first - r->first % scale + r->last + (r->first % scale > r->last ? scale : 0);
 }
 
-/* The file that a path or a URL names, if it is called after an RFC or lies in rfc/. */
+/* Returns the last part of a path or URL, if it begins with "rfc" or lies in rfc/. Else empty. */
 static struct slice file_name(struct slice path)
 {
     while (path.n > 0 && path.p[path.n - 1] == '/')
@@ -200,7 +202,7 @@ enum rfc_set_part rfc_set_next(struct slice *rest, uint32_t max, struct rfc_rang
     }
 }
 
-/* Is the word a set by itself? Then what follows it is at fault, as in "all -8609". */
+/* Is the word a valid set by itself? Then the error is in what follows it, as in "all -8609". */
 static bool is_good_alone(struct slice word)
 {
     struct rfc_range r;

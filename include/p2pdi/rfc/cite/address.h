@@ -5,17 +5,17 @@
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/rfc/metadata/card.h"
 
-#define RFC_PUBLIC_LINK "https://www.rfc-editor.org/rfc/rfc%u.html" /* to give to others */
+#define RFC_PUBLIC_LINK "https://www.rfc-editor.org/rfc/rfc%u.html" /* the public URL of an RFC */
 
 struct rfc_address {
     enum rfc_series series; /* RFC_SERIES_NONE: the number is that of an RFC */
     uint32_t number;
-    const char *format; /* "txt", "pdf", "xml" or "html" if it names that file; NULL: a page */
+    const char *format; /* "txt", "pdf", "xml" or "html" if the path names a file; else NULL */
 };
 
 /* Reads a path such as "/doc/html/rfc9110", and its query. false: it names no RFC and no series. */
 bool rfc_address_parse(struct slice path, struct slice query, struct rfc_address *out);
-/* Appends where a peer has the page for it: "read/9110" or "search?q=bcp+14". */
+/* Appends the path of a peer's own web page for the address: "read/9110" or "search?q=bcp+14". */
 void rfc_address_page(struct buf *out, const struct rfc_address *a);
 /* Returns "rfc-index.txt" or "errata.json" if the path is an address of that file, or NULL. */
 const char *rfc_address_list(struct slice path);

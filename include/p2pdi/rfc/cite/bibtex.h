@@ -5,7 +5,9 @@
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/rfc/metadata/card.h"
 
-/* Appends the entry "rfc9110" in UTF-8. No title or name can end a field, or be a command of TeX. */
+/*
+ * Appends an entry such as "rfc9110" in UTF-8. Escapes titles and names, so they cannot inject TeX.
+ */
 void rfc_bibtex(struct buf *out, const struct rfc_card *card);
 
 #endif

@@ -7,12 +7,12 @@
 #define RFC_CITATION_MARK "p2pdi: ignore"
 
 struct rfc_citation {
-    size_t line;   /* where it begins, from 1 */
-    size_t offset; /* the same in bytes, from 0 */
+    size_t line;   /* the line where the citation begins, from 1 */
+    size_t offset; /* the byte where the citation begins, from 0 */
     uint32_t rfc;
     char anchor[RFC_ANCHOR_SIZE]; /* for rfc_anchor_find: "4.2", "name-freshness"; may be "" */
-    bool is_sure;  /* the anchor means a section. The number in "RFC 6749 2.0" may mean anything. */
-    bool is_meant; /* RFC_CITATION_MARK is in one of its lines, or in the line above */
+    bool is_sure;  /* the anchor surely names a section, unlike the "2.0" in "RFC 6749 2.0" */
+    bool is_meant; /* deliberate: RFC_CITATION_MARK is in the citation's lines, or the line above */
 };
 
 typedef void rfc_citation_fn(void *arg, const struct rfc_citation *c);

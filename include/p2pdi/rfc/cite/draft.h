@@ -1,5 +1,6 @@
 /*
- * Text files that the command line names in place of an RFC, and the names of both kinds.
+ * Registers drafts, which are text files that the command line names in place of an RFC.
+ * Also formats the names of drafts and RFCs.
  *
  * A draft gets a number above RFC_NUMBER_MAX. No parser of requests, links or file names takes such
  * a number, so no peer, page or assistant can ask for a draft. The main thread adds the drafts before
@@ -10,12 +11,14 @@
 
 #include "p2pdi/common/base/rfc_facts.h"
 
-#define DRAFTS_MAX 2 /* `diff` compares two */
+#define DRAFTS_MAX 2 /* `diff` compares two files at most */
 #define DRAFT_NAME_SIZE 96
 
-/* Takes both strings, and keeps them to the end. Returns the number; 0 if there are too many. */
+/*
+ * Registers a draft, and owns both strings until exit. Returns its number; 0 if there are too many.
+ */
 uint32_t draft_add(char *path, char *text);
-/* Returns NULL for an RFC. */
+/* Returns the text of a draft, or NULL if the number is an RFC's. */
 const char *draft_text(uint32_t number);
 
 struct rfc_name {
@@ -24,7 +27,7 @@ struct rfc_name {
 
 /* Returns "RFC 9110", or the clean name of a draft's file. */
 struct rfc_name rfc_name(uint32_t number);
-/* Returns what stands before "#8.3": "9110", or that name. */
+/* Returns the short name for a place such as "9110#8.3": "9110", or the name of a draft's file. */
 struct rfc_name rfc_label(uint32_t number);
 /* Appends the member "rfc" to a JSON object. For a draft it is 0, and "file" follows. */
 void rfc_name_json(struct buf *out, uint32_t number);

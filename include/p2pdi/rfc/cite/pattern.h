@@ -11,19 +11,28 @@
  * After "title" there are only words: "title 802" does not mean RFC 802.
  */
 bool pattern_fits(struct slice pattern, uint32_t rfc, const char *title);
-/* How well a title fits "NAT": "NAT44" and "NATs", "National", "Coordination". */
+/*
+ * How a word matches: "NAT" is whole in "NAT44" and "NATs", begins "National", is within
+ * "Coordination".
+ */
 enum pattern_grade { PATTERN_WHOLE, PATTERN_BEGINS, PATTERN_WITHIN, PATTERN_GRADES };
 /* Grades a title that fits, by its worst word. Numbers and words with "*" count as whole. */
 enum pattern_grade pattern_grade(struct slice pattern, uint32_t rfc, const char *title);
 /* Is "Nottingham", "Mark Nottingham" or "Nottingham, M." one of these authors (card.h)? */
 bool pattern_is_author(struct slice name, const char *authors);
-/* The pattern of a command: empty, which fits everything, if it is blank, "all" or "RFCs". */
+/*
+ * Returns a command's argument as a pattern. Blank, "all" and "all RFCs" give "", which matches
+ * all.
+ */
 struct slice pattern_of_command(struct slice typed);
-/* Does it ask for what others have and this peer lacks? pattern_fits takes it for a word. */
+/*
+ * Is the pattern "missing", for the RFCs that this peer lacks? pattern_fits treats that as a title
+ * word.
+ */
 bool pattern_is_missing(struct slice pattern);
 /*
- * Explains a pattern that nothing fits, if it looks like numbers but is none, and says how to write
- * these. Otherwise false.
+ * Explains why a pattern matched nothing, if it looks like a mistyped list of numbers. Returns
+ * false if there is no explanation.
  */
 bool pattern_explain(struct slice pattern, char why[RFC_SET_WHY_SIZE]);
 

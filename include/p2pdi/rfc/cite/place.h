@@ -9,7 +9,7 @@
 #define RFC_BARE_MIN 1000
 
 struct rfc_place {
-    uint32_t rfc; /* 0: a series is named in its place */
+    uint32_t rfc; /* 0 if the place names a series, such as BCP 14 */
     enum rfc_series series;
     uint32_t series_number;
     char anchor[RFC_ANCHOR_SIZE]; /* clean (text_clean); "": the whole RFC */
@@ -26,12 +26,14 @@ enum rfc_place_fit {
  * RFC 9110", "bcp14" or a link. Brackets and the signs of a sentence may stand around it.
  */
 enum rfc_place_fit rfc_place_parse(struct slice text, struct rfc_place *out);
-/* For commands that take lists: returns the RFC of a place that is no list (rfc_set.h); else 0. */
+/*
+ * Returns the RFC of a place such as "RFC 9110, Section 8". 0 for a list (rfc_set.h) or other text.
+ */
 uint32_t rfc_place_in_list(struct slice text);
 
 /* These read the parts of a place within a longer sentence. */
 
-/* Leaves out brackets, the signs of a sentence, and "'s". */
+/* Trims brackets, punctuation and a final "'s". */
 struct slice rfc_place_trim(struct slice text);
 /* Reads "section 4.2", "appendix A", "s4.2" or "§4.2". is_bare: "4.2" will do, too. */
 bool rfc_place_section(struct slice text, bool is_bare, char anchor[RFC_ANCHOR_SIZE]);

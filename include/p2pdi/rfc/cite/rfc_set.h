@@ -14,9 +14,9 @@ struct rfc_range {
 
 enum rfc_set_part {
     RFC_SET_END,
-    RFC_SET_RANGE, /* a number is a range, too */
+    RFC_SET_RANGE, /* a range, or a single number */
     RFC_SET_ALL,   /* "all" or "missing" */
-    RFC_SET_WORD   /* neither */
+    RFC_SET_WORD   /* any other word */
 };
 
 /*
@@ -28,8 +28,8 @@ enum rfc_set_part rfc_set_next(struct slice *rest, uint32_t max, struct rfc_rang
 
 #define RFC_SET_WHY_SIZE 160
 /*
- * Explains a part that was neither, and how to write what it probably means. false: it has nothing
- * to do with numbers.
+ * Explains why an RFC_SET_WORD is no valid number or range, and suggests what to write. Returns
+ * false if the word has nothing to do with numbers.
  */
 bool rfc_set_explain(struct slice word, char why[RFC_SET_WHY_SIZE]);
 
