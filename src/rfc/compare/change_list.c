@@ -1,20 +1,20 @@
-/* Reads the title of a list of changes: "Major" "Differences" "from" "RFC 5246". Pure. */
+/* Classifies the words of a section title such as "Major Differences from RFC 5246". Pure. */
 #include "p2pdi/rfc/compare/change_list.h"
 
 #include "p2pdi/rfc/text/parse.h"
 
 #include <string.h>
 
-#define RFC_DIGITS_MIN 3 /* a shorter number is that of a version */
+#define RFC_DIGITS_MIN 3 /* a shorter number in a title is a version, not an RFC */
 
 static const char changes[] = "|changed|changelog|changes|differences|";
 static const char *const phrases[] = {"change log", "change history", "revision history",
                                       "what's new", "what is new"};
-/* These mean a list of changes only beside the number of an RFC. */
+/* These words mean a list of changes only if the title also has an RFC number. */
 static const char relations[] =
     "|change|comparison|difference|modifications|relation|relationship|revisions|updates|";
 static const char sources[] = "|against|between|compared|from|over|relative|since|versus|vs|";
-/* "Summary of Changes" has only these beside. "Unicast Routing Changes" has a subject. */
+/* Words that name no topic, as in "Summary of Changes". "Unicast Routing Changes" does name one. */
 static const char fillers[] =
     "|a|and|appendix|by|change|detailed|document|documents|earlier|has|history|important|in|"
     "informative"
@@ -24,7 +24,7 @@ static const char fillers[] =
 
 struct title_words {
     bool has_change, has_relation, has_source;
-    bool has_subject, has_subject_first; /* other words; also before "from" */
+    bool has_subject, has_subject_first; /* the title names a topic: anywhere; before "from" */
     bool has_digit, has_rfc;
     bool has_old, has_old_as_source;
 };

@@ -14,9 +14,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define WORK_MAX INT64_C(1000000000) /* pairs of words; that takes about two seconds */
-#define WORK_PER_BYTE 64             /* of the sides, which limits the result to 16 MB */
-#define KEPT_MIN 0.4 /* of the shorter side's words. With fewer, marks are hard to read. */
+#define WORK_MAX INT64_C(1000000000) /* word comparisons per diff: about two seconds */
+#define WORK_PER_BYTE 64 /* work charged per byte of compared text; limits the result to 16 MB */
+/*
+ * Changed words are marked only if this share of the shorter text stays. Else marks are hard to
+ * read.
+ */
+#define KEPT_MIN 0.4
 
 #define FAIL(d, ...) (void)snprintf((d)->out->failure, sizeof((d)->out->failure), __VA_ARGS__)
 
@@ -47,7 +51,7 @@ static void drop_last_text(struct diff *d)
     free(t->parts);
 }
 
-/* Returns whether it has added the text. */
+/* Reads a later RFC into d->texts. Returns whether the text was added. */
 static bool read_later(struct diff *d, uint32_t rfc, rfc_read_fn *read, void *arg)
 {
     struct rfc_text *text = NULL;
@@ -59,7 +63,7 @@ static bool read_later(struct diff *d, uint32_t rfc, rfc_read_fn *read, void *ar
     return text != NULL;
 }
 
-/* Returns the first part behind that one and its subsections. */
+/* Returns the first part after p and its subsections. */
 static struct diff_part *end_of(struct diff_part *p)
 {
     struct diff_part *end = p + 1;
@@ -72,8 +76,8 @@ static struct diff_part *end_of(struct diff_part *p)
 /* ---- a pair ---------------------------------------------------------------------------------- */
 
 struct pair {
-    struct rfc_diff_item head; /* its places */
-    struct buf sides[2];       /* the old one, and the later one */
+    struct rfc_diff_item head; /* the item that names the compared sections */
+    struct buf sides[2];       /* the old text and the later text */
     uint64_t headings[2], drawings[2];
 };
 
@@ -88,7 +92,7 @@ static struct pair begin_pair(struct diff *d)
     return p;
 }
 
-/* Adds a section to its side, with the subsections up to `end` that are not taken. */
+/* Adds a section to the pair, with its subsections before `end` that succeed no other old section. */
 static void add_side(struct diff *d, struct pair *p, struct diff_part *first,
                      const struct diff_part *end)
 {
@@ -235,7 +239,7 @@ static bool is_contents(const struct diff_part *p)
            p->in->text->lines[p->end - 1].part == RFC_PART_CONTENTS;
 }
 
-/* Compares a section and then its subsections. It is the same only if they all are. */
+/* Compares the old sections [first, end). A section is "same" only if its subsections are, too. */
 static void compare_sections(struct diff *d, struct diff_part *first, const struct diff_part *end,
                              bool are_rows)
 {
@@ -247,7 +251,7 @@ static void compare_sections(struct diff *d, struct diff_part *first, const stru
         struct pair p = begin_pair(d);
 
         add_side(d, &p, old, old + 1);
-        /* A bare heading leaves the text to the section that has the same successor. */
+        /* An empty old section skips the successor's text if another section has that successor. */
         for (struct diff_part **s = old->successors; s < old->successors + old->successor_count;
              s++)
             add_side(d, &p, *s, old->words == 0 && (*s)->takes_words ? *s : end_of(*s));
@@ -268,7 +272,7 @@ static void compare_sections(struct diff *d, struct diff_part *first, const stru
     }
 }
 
-/* Adds a row for each later section that is no successor. Its requirements count only once. */
+/* Adds a row for each later section without a predecessor. Counts no requirement a second time. */
 static void add_new_sections(struct diff *d)
 {
     const size_t note = d->out->count;
@@ -288,7 +292,7 @@ static void add_new_sections(struct diff *d)
         d->out->count--;
 }
 
-/* Returns whether the text has a list of changes with at least that grade. */
+/* Adds the authors' list of changes, if the text has one of grade `least` or better. Else false. */
 static bool add_change_list(struct diff *d, const struct diff_text *t, enum rfc_change_list least,
                             bool has_text)
 {
@@ -312,7 +316,10 @@ static bool add_change_list(struct diff *d, const struct diff_text *t, enum rfc_
     return true;
 }
 
-/* An RFC that replaced the old one may be obsolete itself. Then it is read only for its list. */
+/*
+ * Adds the authors' lists of changes. A replacing RFC that is itself obsolete is read only for its
+ * list.
+ */
 static void add_change_lists(struct diff *d, const struct rfc_relatives *replacers, bool has_text,
                              rfc_read_fn *read, void *arg)
 {
@@ -382,7 +389,7 @@ static void compare_named(struct diff *d, struct diff_part *old, const char *anc
     compare(d, &p, false);
 }
 
-/* Returns false if the question needs no later text. */
+/* Checks the request. Returns false, with a failure or a note, if there is nothing to compare. */
 static bool check_question(struct diff *d, const struct rfc_diff_question *q,
                            const struct rfc_text *old, const struct rfc_notes *notes)
 {

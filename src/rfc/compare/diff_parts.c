@@ -37,7 +37,7 @@ static void hash_part(struct diff_part *p)
         }
         p->heading = diff_hash(p->heading, (struct slice){at, body > at ? (size_t)(body - at) : 0});
         p->words = diff_hash(p->words, slice_of(body));
-        /* In a box or between lifelines, the column of a bar has a meaning. */
+        /* In boxes and sequence diagrams the position of a "|" matters, so blanks are hashed too. */
         if (strchr(body, '|') != strrchr(body, '|') && (*body == '|' || l->text[l->len - 1] == '|'))
             p->drawings += rfc_changes_key(slice_of(body));
     }
@@ -89,7 +89,7 @@ static void add_successor(struct diff_part *old, struct diff_part *later)
 
 enum trait { NUMBER = 1, HEADING = 2, WORDS = 4 };
 
-/* Pairs the single parts that agree in these traits. A bare heading needs its number. */
+/* Pairs unpaired old and later parts that agree in `traits`. Parts without body text need NUMBER. */
 static void pair_equals(struct diff *d, unsigned traits)
 {
     for (struct diff_part *old = d->texts->parts; old < d->texts->end; old++)

@@ -14,14 +14,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SET_WORDS 8 /* of 64 bits */
-#define WORD_MIN 3  /* bytes; shorter words are left out, but for numbers */
+#define SET_WORDS 8 /* uint64_t elements in the bit set of a sentence's words */
+#define WORD_MIN 3  /* shorter words are ignored, unless they are numbers */
 
-/* These are shares of the words that two sentences have in common. */
-#define ALIKE 0.5F       /* within the pair */
-#define ALIKE_MOVED 0.7F /* elsewhere */
-#define ALIKE_SURE 0.8F  /* within the pair; then no sentence elsewhere is tried */
-#define RIVAL_LEAD 0.1F  /* by so much another old sentence may be more like the new one */
+/* Thresholds for the similarity of two sentences: the share of words that they have in common. */
+#define ALIKE 0.5F       /* needed to match sentences within the compared sections */
+#define ALIKE_MOVED 0.7F /* needed to match a sentence in another section */
+#define ALIKE_SURE 0.8F  /* a match this good in the compared sections ends the search */
+#define RIVAL_LEAD 0.1F  /* a match fails if another old sentence is more similar by this much */
 
 static const struct {
     const char *name, *words;
@@ -31,7 +31,7 @@ static const struct {
               {"SHOULD", "SHOULD|RECOMMENDED"},
               {"MAY", "MAY|OPTIONAL"}};
 
-#define BANS 3U /* the bits of the first two levels */
+#define BANS 3U /* the bits for MUST NOT and SHOULD NOT in diff_rule.levels */
 
 enum change { CAME, WENT, LEVEL, REWORDED, MOVED, SAME, FROM_ELSEWHERE, CHANGE_COUNT };
 
@@ -50,15 +50,16 @@ struct diff_rule {
     char *text;
     uint64_t hash;
     bool is_old;
-    uint16_t before;         /* in its bucket, from 1 */
-    int surplus;             /* how much more often its side has the sentence than the other side */
-    unsigned matched;        /* the last pair in which it had a twin of its own */
-    unsigned levels;         /* a bit for each that it has */
-    uint64_t set[SET_WORDS]; /* a bit for each of its other words */
+    uint16_t before; /* the next entry in the hash chain: index + 1, or 0 */
+    int surplus; /* copies of this sentence on its side (old or later), minus those on the other */
+    /* The last comparison (diff.pair) that matched it with an identical sentence. */
+    unsigned matched;
+    unsigned levels;         /* a bit for each row of levels[] whose key word the sentence has */
+    uint64_t set[SET_WORDS]; /* hashed bit set of the sentence's words, without key words */
     int set_count;
-    /* Of a new one: */
-    const struct diff_rule *origin; /* the old one that is most like it; NULL: not looked for yet */
-    unsigned paired;                /* the last pair in which an old one has led to it */
+    /* Only for requirements of later texts: */
+    const struct diff_rule *origin; /* the most similar old requirement; NULL until found */
+    unsigned paired; /* the last comparison (diff.pair) that has accounted for this requirement */
 };
 
 static void read_words(struct diff_rule *r)
@@ -158,19 +159,22 @@ static float likeness(const struct diff_rule *a, const struct diff_rule *b)
 
     for (size_t i = 0; i < SET_WORDS; i++)
         shared += __builtin_popcountll(a->set[i] & b->set[i]);
-    /* Of sentences with the same words, that with the same level is meant. */
+    /* Dice coefficient, with a small bonus for equal key words to break ties. */
     return (2.0F * (float)shared + (a->levels == b->levels ? 0.1F : 0)) /
            ((float)(a->set_count + b->set_count) + 0.1F);
 }
 
-/* Within one RFC each sentence would only find itself. */
+/* May a and b match? Within one RFC, only in the compared sections: else a sentence finds itself. */
 static bool may_pair(const struct diff *d, const struct diff_rule *a, const struct diff_rule *b)
 {
     return a->part->in->text->rfc != b->part->in->text->rfc ||
            (is_in_pair(d, a) && is_in_pair(d, b));
 }
 
-/* Returns a twin on the other side, or NULL. Best is an unmatched one in the pair, then any there. */
+/*
+ * Returns an identical requirement on the other side, or NULL. Prefers one in the compared
+ * sections, and among those an unmatched one.
+ */
 static struct diff_rule *find_twin(const struct diff *d, const struct diff_rule *r)
 {
     struct diff_rule *best = NULL;
@@ -192,7 +196,9 @@ static bool has_changed(const struct diff *d, const struct diff_rule *r)
     return (r->surplus > 0 || d->is_named) && r->matched != d->pair;
 }
 
-/* Returns the changed requirement on the pair's other side that is most like it, if any is close. */
+/*
+ * Returns the changed requirement of the opposite section that is most like r, if above ALIKE_SURE.
+ */
 static struct diff_rule *find_close(const struct diff *d, const struct diff_rule *r)
 {
     struct diff_rule *best = NULL;
@@ -222,11 +228,11 @@ static float best_likeness(const struct diff *d, struct diff_rule *later)
     return best;
 }
 
-/* Returns what an old requirement has become; NULL: it went. */
+/* Returns what an old requirement has become, or NULL if it was removed. */
 static struct diff_rule *find_later(const struct diff *d, const struct diff_rule *old)
 {
     struct diff_rule *best = has_changed(d, old) ? find_close(d, old) : NULL;
-    float most = 0; /* above what is needed */
+    float most = 0; /* by how much the best match exceeds its threshold */
 
     if ((best != NULL && find_close(d, best) == old) || (best = find_twin(d, old)) != NULL)
         return best;
@@ -278,7 +284,9 @@ static void add_item(struct diff *d, enum change change, const struct diff_rule 
                      const struct diff_rule *later)
 {
     const unsigned both = old != NULL && later != NULL ? old->levels | later->levels : 0;
-    /* A duty and a ban with like words mostly have opposite conditions, and agree. */
+    /*
+     * A MUST and a MUST NOT with similar words mostly have opposite conditions, so do not conflict.
+     */
     const bool is_opposed = change == LEVEL && (both & BANS) != 0 && (both & ~BANS) != 0;
     struct buf text;
 

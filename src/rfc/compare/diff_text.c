@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-#define LABEL_COLUMNS 9 /* of "reworded" and a blank */
+#define LABEL_COLUMNS 9 /* fits the longest label, "reworded", and a blank */
 
 struct lines {
     struct buf *out;
@@ -15,7 +15,10 @@ struct lines {
     enum rfc_diff_mark mark;
 };
 
-/* A mark takes two columns. */
+/*
+ * Returns the printed width of a word. A change mark, printed as "[-" or the like, takes two
+ * columns.
+ */
 static size_t columns_of(const char *word, size_t n)
 {
     size_t count = 0;
@@ -54,7 +57,7 @@ static void put_word(struct lines *l, const char *word, const char *end)
     }
 }
 
-/* Puts one line of a text, of which `used` columns are taken. Returns the next line. */
+/* Wraps and appends the first line of s, starting at column `used`. Returns the next line of s. */
 static const char *put_line(struct lines *l, const char *s, size_t used, size_t hanging)
 {
     for (bool is_first = true; *s != '\0' && *s != '\n'; is_first = false) {

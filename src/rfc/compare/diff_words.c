@@ -68,7 +68,7 @@ void diff_append_part(struct buf *out, const struct diff_part *p, bool has_headi
 
 struct side {
     struct word {
-        struct slice lead, text; /* lead: what skip_lead skips before it */
+        struct slice lead, text; /* lead: the white space and bullets before the word */
     } * words;
     uint64_t *keys;
     bool *stays;
@@ -80,7 +80,7 @@ static bool begins_line(const struct side *s, size_t i)
     return i == 0 || i >= s->count || memchr(s->words[i].lead.p, '\n', s->words[i].lead.n) != NULL;
 }
 
-/* Skips blanks and line breaks, and the bars and bullets of a margin: older RFCs have others. */
+/* Skips white space, and bars and bullets at the left margin, whose style differs between RFCs. */
 static const char *skip_lead(const char *p, const char *end, bool is_margin)
 {
     for (; p < end; p++) {
@@ -114,7 +114,7 @@ static bool split(struct slice text, struct side *s)
     return s->keys != NULL && s->stays != NULL;
 }
 
-/* Counts the words from that one on that change. */
+/* Counts the consecutive changed words from index `from` on. */
 static size_t count_changed(const struct side *s, size_t from)
 {
     size_t end = from;
@@ -124,7 +124,7 @@ static size_t count_changed(const struct side *s, size_t from)
     return end - from;
 }
 
-/* Returns how many words stay. */
+/* Marks a few unchanged words between longer changes as changed too. Returns how many words stay. */
 static size_t drop_islands(struct side *a, struct side *b)
 {
     size_t kept = 0, before = 0; /* the length of the last change */
@@ -151,7 +151,7 @@ static size_t drop_islands(struct side *a, struct side *b)
 
 struct merger {
     struct buf *out;
-    enum rfc_diff_mark mark; /* that is open */
+    enum rfc_diff_mark mark; /* the change mark that is open in the output */
 };
 
 static void put_word(struct merger *m, enum rfc_diff_mark mark, struct slice lead,
@@ -168,14 +168,16 @@ static void put_word(struct merger *m, enum rfc_diff_mark mark, struct slice lea
     m->mark = mark;
 }
 
-/* The lines are those of the later text. Words that went keep their own. */
+/*
+ * Writes both texts as one, with the line breaks of b. Removed words keep their line breaks from a.
+ */
 static void merge(const struct side *a, const struct side *b, struct buf *out)
 {
     struct merger m = {out, RFC_DIFF_PLAIN};
 
     for (size_t i = 0, k = 0; i < a->count || k < b->count;) {
         const size_t went = count_changed(a, i);
-        bool has_broken = false; /* the words that went have begun a line */
+        bool has_broken = false; /* the removed words have begun a new line */
 
         for (const size_t end = i + went; i < end; i++) {
             has_broken |= begins_line(a, i);

@@ -3,11 +3,11 @@
  * score of an old and a new section is the cosine of their vectors, and a bonus each for like titles
  * and like parents. Pure.
  *
- * A new section's *origin* is the old one that is most like it. If that is another one than ours, the
- * new section must also have the words that tell ours from that one. If it is ours, and the new
- * section has words of ours that the best one lacks, then our section was split.
+ * A new section's *origin* is the old section that is most like it. To succeed a different old section,
+ * it must also have the words that tell that section from the origin. An old section was split if it
+ * is the origin of a further new section, which has words that the best successor lacks.
  *
- * Words are known only by a short hash. Two that share one add a little noise, and no work.
+ * Words are stored only as short hashes. A collision adds a little noise.
  */
 #include "moves.h"
 
@@ -20,51 +20,61 @@
 #include <strings.h>
 
 #define WORD_BITS 16
-#define SECTIONS_MAX 4000 /* of all texts together, as the next one */
+#define SECTIONS_MAX 4000 /* this limit and USES_MAX apply to all texts together */
 #define USES_MAX 2000000
 #define COMMON_SECTIONS                                                                            \
     250 /* a word that stands in more of them is left out, which limits the work */
 
-#define SUBSECTION_SHARE 0.3F /* so much a word counts for the section above its own */
-#define TITLE_BONUS 0.12F     /* times the cosine of the titles */
+#define SUBSECTION_SHARE 0.3F /* the weight of a subsection's words in its parent section */
+#define TITLE_BONUS 0.12F     /* weight of the titles' cosine similarity in the score */
 #define SAME_TITLE_BONUS 0.18F
-#define TITLE_LIMIT 2.0F /* times the cosine of the texts: "Syntax" alone proves nothing */
+/*
+ * Caps the title bonus at this multiple of the texts' cosine: a title like "Syntax" proves nothing.
+ */
+#define TITLE_LIMIT 2.0F
 #define PARENT_BONUS 0.12F
-#define SAME_TITLE 0.99F /* the cosine of such titles */
+#define SAME_TITLE 0.99F /* titles with a higher cosine count as equal */
 
 /* These are shares of the weight of an old section's words. */
-#define OWN_WORDS_MIN 0.2F   /* of those that the origin lacks: so much has a successor */
-#define PART_WORDS_MIN 0.07F /* of all: so much adds a further part of a split section */
+/* A successor must have this share of the words that tell the old section from a more similar one. */
+#define OWN_WORDS_MIN 0.2F
+/* A further part of a split section must add this share of all the old section's words. */
+#define PART_WORDS_MIN 0.07F
 #define PART_COSINE_MIN 0.2F
 #define PARTS_TRIED 5
 
-/* A successor may lack at most so much of our subject if it has another origin, or a weak cosine. */
+/*
+ * The share of the old title's key words that a successor may lack, if it is more like another old
+ * section (SISTER), or if its cosine is below WEAK_COSINE (WEAK).
+ */
 #define SISTER_LACK_MAX 0.1F
 #define WEAK_LACK_MAX 0.6F
 #define WEAK_COSINE 0.35F
 #define FAR_COSINE                                                                                 \
     0.4F /* below it, a section with another origin needs a word of our title in its own */
 
-/* A section is named if it reaches one of these scores, and each rival stays below that share. */
+/*
+ * A successor is certain if it reaches a row's score, and rivals stay below rival_share of its own.
+ */
 static const struct {
     float score, rival_share;
-    bool needs_all_texts; /* the true successor might be in one that is missing */
+    bool needs_all_texts; /* a missing RFC might have the true successor */
 } certainties[] = {{0.7F, 1, false}, {0.5F, 1, true}, {0.36F, 0.85F, true}, {0.25F, 0.7F, true}};
 
 /* A word in a section. */
 struct use {
     uint16_t word, section;
-    bool is_repeated_title; /* it is in the title, and in the text below that */
-    float weight;           /* until weigh: how often it stands there */
+    bool is_repeated_title; /* the word is in both the section's title and its body */
+    float weight;           /* the word's count, until weigh() turns it into tf-idf */
 };
 
 struct vectors {
-    struct use *uses; /* by section */
+    struct use *uses; /* sorted by section */
     size_t count, cap;
-    uint32_t first[SECTIONS_MAX + 1]; /* by section: where its uses begin */
-    uint32_t last[1 << WORD_BITS];    /* by word: its last use, counted from 1 */
-    uint16_t spread[1 << WORD_BITS];  /* by word: in how many sections it stands */
-    struct use *by_word;              /* then by section; `last` is then of these */
+    uint32_t first[SECTIONS_MAX + 1]; /* for each section: the index of its first entry in `uses` */
+    uint32_t last[1 << WORD_BITS];    /* for each word: index + 1 of its last entry */
+    uint16_t spread[1 << WORD_BITS];  /* for each word: how many sections contain it */
+    struct use *by_word; /* `uses` sorted by word, then section; once built, `last` indexes this */
 };
 
 /* The sections of a text are added from its end, so a section comes behind its subsections. */
@@ -72,11 +82,11 @@ struct moves {
     struct vectors texts, titles;
     struct rfc_finding *sections;
     size_t count, cap;
-    size_t old_count; /* these come first */
+    size_t old_count; /* the first old_count sections are those of the old RFC */
     uint32_t old_rfc;
-    uint16_t parents[SECTIONS_MAX];   /* 0: it has none */
-    uint16_t origins[SECTIONS_MAX];   /* of the new sections */
-    bool lists_changes[SECTIONS_MAX]; /* it has no successor, and is none */
+    uint16_t parents[SECTIONS_MAX];   /* index of each section's parent; 0: none */
+    uint16_t origins[SECTIONS_MAX];   /* for each new section: the most similar old section */
+    bool lists_changes[SECTIONS_MAX]; /* the section is a list of changes, and is never paired */
     enum di_err err;
 };
 
@@ -117,7 +127,10 @@ static void add_word(struct moves *m, struct vectors *v, uint16_t word, float ti
     }
 }
 
-/* Ignores the case, and a final "s" unless a title has it in quotes, as "https". */
+/*
+ * Counts the words of p. Ignores case and a final "s", except in a title's quoted word, like
+ * "https".
+ */
 static void add_words(struct moves *m, struct vectors *v, const char *p)
 {
     while (*p != '\0') {
@@ -144,7 +157,10 @@ static void add_section(struct moves *m, const struct rfc_text *t, const struct 
 
     m->sections[m->count] = rfc_finding_of(t, s, RFC_FINDING_SUCCESSOR, index);
     m->lists_changes[m->count] = list != RFC_CHANGES_NONE && list != RFC_CHANGES_PERHAPS;
-    /* What tells one version of a protocol from another may be copied into the next RFC. */
+    /*
+     * Subsections count as lists too, unless they compare protocol versions: a later RFC may copy
+     * those.
+     */
     const bool has_lists_below =
         m->lists_changes[m->count] && t->rfc == m->old_rfc && list != RFC_CHANGES_FROM_VERSION;
 
@@ -180,7 +196,7 @@ enum di_err moves_add(struct moves *m, const struct rfc_text *t)
     for (size_t i = t->section_count; i-- > 0 && m->err == DI_OK;) {
         const struct rfc_section *s = &t->sections[i];
 
-        /* Only a section with a number can be named. */
+        /* A successor needs a number, so that it can be cited. */
         if (s->number[0] == '\0' && !(is_old && t->lines[s->line].part == RFC_PART_HEADING))
             continue;
         if (m->count == SECTIONS_MAX)
@@ -243,9 +259,9 @@ static bool has_word(const struct vectors *v, size_t section, uint16_t word)
                    sizeof(struct use), compare_sections) != NULL;
 }
 
-/* The weight of an old section's words that some other sections lack. That of all words is 1. */
+/* The weight of those words of an old section that certain other sections lack. All words weigh 1. */
 struct rest {
-    float all, found; /* found: in the new section */
+    float all, found; /* found: the part of `all` that the new section has */
 };
 
 static struct rest weigh_rest(const struct vectors *v, size_t old, const size_t *others,
@@ -274,7 +290,10 @@ static void find_cosines(const struct moves *m, const struct vectors *v, size_t 
     for (size_t k = v->first[old]; k < v->first[old + 1]; k++) {
         const struct use own = v->uses[k];
 
-        /* The old sections come first, and one of them has the word. */
+        /*
+         * Old sections sort first, and one has this word, so the loop stays within the word's
+         * entries.
+         */
         for (const struct use *u = v->by_word + v->last[own.word] - 1;
              own.weight > 0 && u->section >= m->old_count; u--)
             out[u->section] += own.weight * u->weight;
@@ -288,22 +307,22 @@ static bool is_within(const struct moves *m, size_t inner, size_t outer)
     return inner == outer;
 }
 
-/* A section above or below another one leads the reader to the same place. */
+/* Are a and b the same section, or does one contain the other? */
 static bool is_same_place(const struct moves *m, size_t a, size_t b)
 {
     return is_within(m, a, b) || is_within(m, b, a);
 }
 
-/* The search for the successors of one old section. The arrays have a column for each section. */
+/* The search for the successors of one old section. The float arrays are indexed by section. */
 struct choice {
     size_t old;
-    bool has_namesake; /* a new section has its title */
+    bool has_namesake; /* some new section has the same title as the old one */
     const float *cosines;
     float *titles, *scores;
     size_t found[RFC_SUCCESSORS_MAX], count;
 };
 
-/* cosines has a row for each old section. */
+/* Scores each new section as a successor of c->old. `cosines` has a row for each old section. */
 static void score(const struct moves *m, const float *cosines, struct choice *c)
 {
     const float *above = cosines + m->parents[c->old] * m->count;
@@ -322,7 +341,7 @@ static void score(const struct moves *m, const float *cosines, struct choice *c)
     }
 }
 
-/* Returns the best new section at a place that was not found yet; 0: there is none. */
+/* Returns the best new section that overlaps none in c->found, or 0. */
 static size_t best_other(const struct moves *m, const struct choice *c)
 {
     size_t best = 0;
@@ -348,8 +367,8 @@ static bool is_gone(const struct moves *m, uint16_t word)
 }
 
 /*
- * Returns which share of an old section's subject a new one lacks. The subject are the words of its
- * title that its text repeats, or that are gone.
+ * Returns the share of an old section's subject that a new section lacks. The subject is those
+ * words of the title that the body repeats, or that no new section has.
  */
 static float lack_of_subject(const struct moves *m, size_t old, size_t new)
 {
@@ -364,7 +383,10 @@ static float lack_of_subject(const struct moves *m, size_t old, size_t new)
     return lacking > 0 ? lacking / all : 0;
 }
 
-/* Does the new section have the title of another old one, though ours has a namesake, too? */
+/*
+ * Does `new` have the title of a different old section, while c->old's title also occurs in a new
+ * RFC?
+ */
 static bool has_sisters_title(const struct moves *m, const struct choice *c, size_t new)
 {
     const char *title = m->sections[new].title;
@@ -376,7 +398,7 @@ static bool has_sisters_title(const struct moves *m, const struct choice *c, siz
     return false;
 }
 
-/* Is the new section only like ours because both are like its origin? */
+/* Does `new` resemble c->old only because both resemble another old section, its real predecessor? */
 static bool is_of_sister(const struct moves *m, const struct choice *c, size_t new)
 {
     const size_t origin = m->origins[new];
@@ -406,14 +428,17 @@ static bool is_certain(float score, float rival, bool is_whole)
     return false;
 }
 
-/* Fills c->found, with the best first. It finds none if that one is in doubt. */
+/* Fills c->found with the successors, best first. Leaves it empty if the best is uncertain. */
 static void choose(const struct moves *m, struct choice *c, bool is_whole)
 {
     size_t next = best_other(m, c);
     float rival = 0;
 
     if (next != 0 && (has_sisters_title(m, c, next) || is_of_sister(m, c, next))) {
-        /* Only a section with our title remains. It may say that ours is withdrawn. */
+        /*
+         * Now only a section with the old title qualifies. It may say that the feature is
+         * withdrawn.
+         */
         for (size_t i = m->old_count; i < m->count; i++)
             c->scores[i] = c->titles[i] > SAME_TITLE && i != next ? c->scores[i] : 0;
         next = best_other(m, c);

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <strings.h>
 
-#define NEAR_LINES 2 /* so far from the name, in its paragraph, a word tells of a change */
+#define NEAR_LINES 2 /* words such as "replaces" count within this many lines of a mention */
 #define CHANGE_WORDS                                                                               \
     "replac|updat|amend|chang|modif|revis|remov|delet|deprecat|supersed|obsolet|overrid|relax"     \
     "|append|insert|added|adds |OLD:|NEW:|old text|new text|no longer|instead"
@@ -16,7 +16,7 @@
 
 static bool has_change_word(const char *text)
 {
-    uint32_t seconds[32] = {0}; /* by first letter; most words fail at their second */
+    uint32_t seconds[32] = {0}; /* quick filter: for each first letter, a bit per second letter */
 
     for (const char *w = "|" CHANGE_WORDS; w != NULL; w = strchr(w + 1, '|'))
         seconds[w[1] & 31] |= 1U << (w[2] & 31);
@@ -66,8 +66,8 @@ static uint32_t cited_by_heading(const struct rfc_text *t, const struct rfc_sect
 }
 
 /*
- * "Update to Section 4.2" has no link. It is about the RFC that it or a heading above it cites, or
- * else about the only one that the text updates.
+ * Reports headings such as "Update to Section 4.2". They refer to the RFC that the heading or a
+ * parent heading cites, or else to the only RFC that the text updates.
  */
 static void read_headings(const struct rfc_text *t, uint32_t rfc, rfc_mention_fn *each, void *arg)
 {
@@ -97,7 +97,10 @@ static void read_headings(const struct rfc_text *t, uint32_t rfc, rfc_mention_fn
     }
 }
 
-/* Weighing takes time. So unless `wanted` is "", it skips links that cannot lead to or above that section. */
+/*
+ * Reports mentions of the RFC. For speed, skips links to others than `wanted` and its parents,
+ * unless "".
+ */
 static void find_mentions(const struct rfc_text *later, uint32_t rfc, const char *wanted,
                           rfc_mention_fn *each, void *arg)
 {
@@ -117,7 +120,10 @@ void rfc_mentions_find(const struct rfc_text *later, uint32_t rfc, rfc_mention_f
     find_mentions(later, rfc, "", each, arg);
 }
 
-/* Of equal ones the last is taken, since an early one often sums up. A subsection repeats a heading. */
+/*
+ * In a tie the later mention wins, since an early one is often a summary. Among headings the first
+ * wins, since subsections repeat their parent's heading.
+ */
 void rfc_mention_keep_better(struct rfc_mention *best, struct rfc_mention mention)
 {
     const bool is_change = best->is_change || mention.is_change;

@@ -1,11 +1,11 @@
-/* Knows by its title the section in which an RFC lists its changes from an earlier one. Pure. */
+/* Recognises by its title the section in which an RFC lists its changes from an earlier RFC. Pure. */
 #ifndef P2PDI_RFC_CHANGE_LIST_H
 #define P2PDI_RFC_CHANGE_LIST_H
 
 #include "p2pdi/rfc/text/text.h"
 
 enum rfc_change_list {
-    RFC_CHANGES_NONE,         /* also: the changes from another RFC */
+    RFC_CHANGES_NONE,         /* no list of changes, or one about a different RFC */
     RFC_CHANGES_FROM_VERSION, /* "Major Differences from TLS 1.2" */
     RFC_CHANGES_FROM_ANY,     /* "Summary of Changes" */
     RFC_CHANGES_PERHAPS,      /* "Relationship to RFC 8446", "Syntax Changes from RFC 8446" */
@@ -13,10 +13,12 @@ enum rfc_change_list {
     RFC_CHANGES_FROM_RFC,     /* "Changes since RFC 8446" */
 };
 
-/* Grades a title as that of the changes from RFC `old`, or with 0 from any RFC. */
+/* Grades how surely a section title announces the changes from RFC `old`. old 0: from any RFC. */
 enum rfc_change_list rfc_change_list_grade(const char *title, uint32_t old);
 
-/* Looks among the sections of a text for the first with the highest grade. Set only `old`. */
+/*
+ * The best list of changes that rfc_change_list_try has seen; the first wins a tie. Set only `old`.
+ */
 struct rfc_change_search {
     uint32_t old;
     enum rfc_change_list grade;

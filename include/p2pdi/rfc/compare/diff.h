@@ -7,7 +7,7 @@
 
 #include "p2pdi/rfc/compare/later_rfcs.h"
 
-/* In an item's text these bytes begin words that went or came. The third ends them, in the same line. */
+/* In an item's text, \1 begins removed words and \2 added words. \3 ends either, in the same line. */
 #define RFC_DIFF_MARKS "\1\2\3"
 enum rfc_diff_mark { RFC_DIFF_PLAIN, RFC_DIFF_WENT, RFC_DIFF_CAME, RFC_DIFF_END };
 
@@ -16,8 +16,8 @@ enum rfc_diff_mark { RFC_DIFF_PLAIN, RFC_DIFF_WENT, RFC_DIFF_CAME, RFC_DIFF_END 
     X(NOTE, "note")                                                                                \
     X(CHANGES, "changes") /* a later RFC's own list of changes */                                  \
     X(ROW, "row")         /* a section in the overview */                                          \
-    X(SECTION, "section") /* the items up to the next one are about it */                          \
-    X(TEXT, "text")       /* one side, if the words are not marked */                              \
+    X(SECTION, "section") /* heads the items about one section */                                  \
+    X(TEXT, "text")       /* the old or new text, without change marks */                          \
     X(REQUIREMENT, "requirement")
 
 enum rfc_diff_kind {
@@ -26,43 +26,50 @@ enum rfc_diff_kind {
 #undef X
 };
 
-/* All strings are clean, but for the line breaks and marks of the text. */
+/*
+ * One item of a diff. Its strings have no control characters, except line breaks and marks in
+ * `text`.
+ */
 struct rfc_diff_item {
     enum rfc_diff_kind kind;
     /*
-     * Of a section: "same", "changed", "unknown" (its successor) or "new". Of a requirement: "came",
-     * "went", "level", "reworded" or "moved". Otherwise "".
+     * For a section: "same", "changed", "unknown" (no successor was found) or "new". For a
+     * requirement: "came", "went", "level", "reworded" or "moved". Otherwise "".
      */
     const char *change;
-    struct rfc_finding old; /* only its place; rfc is 0 if there is none */
+    struct rfc_finding old; /* the place in the old RFC; old.rfc is 0 if there is none */
     struct rfc_finding later[RFC_SUCCESSORS_MAX];
     size_t later_count;
     char summary[256];
-    char *text; /* NULL: it has none. A paragraph is one line. */
+    char *text; /* may be NULL; each paragraph is one line */
 };
 
-/* All zero is an empty one. */
+/* The result of a comparison. A zeroed struct is an empty diff. */
 struct rfc_diff {
     struct rfc_diff_item *items;
     size_t count, cap;
-    char failure[192]; /* why there are no items; else "" */
-    bool lacks_text;   /* that is the reason. Otherwise the question is wrong. */
+    char failure[192]; /* the error message if the comparison failed; else "" */
+    bool lacks_text;   /* the failure is a missing text, and not a wrong request */
 };
 
 struct rfc_diff_question {
-    const char *anchor;         /* of the old text; "": the overview */
-    uint32_t against;           /* 0: the RFCs in force */
-    const char *against_anchor; /* "": p2pdi finds the sections */
+    const char *anchor; /* the section of the old text; "" for an overview of all sections */
+    uint32_t against;   /* the RFC to compare with; 0: the current RFCs that replace the old one */
+    const char *against_anchor; /* the section to compare with; "" to find it automatically */
 };
 
 /*
- * Fills an empty diff; free it in any case. notes: of the old text. replacers: the RFCs that obsolete
- * it directly. DI_NOMEM, DI_CANCELLED.
+ * Compares `old` with later RFCs, and fills the empty *out, which the caller frees even on failure.
+ * notes: the old RFC's metadata. replacers: the RFCs that obsolete it directly. DI_NOMEM,
+ * DI_CANCELLED.
  */
 enum di_err rfc_diff_make(const struct rfc_diff_question *q, const struct rfc_text *old,
                           const struct rfc_notes *notes, const struct rfc_relatives *replacers,
                           rfc_read_fn *read, void *arg, struct rfc_diff *out) DI_MUST_CHECK;
-/* Appends a note if a later RFC is obsolete or updated itself. notes: of that RFC. DI_NOMEM. */
+/*
+ * Appends a note if the later RFC `rfc`, whose metadata is `notes`, is obsolete or updated.
+ * DI_NOMEM.
+ */
 enum di_err rfc_diff_add_standing(struct rfc_diff *d, uint32_t rfc, const struct rfc_notes *notes)
     DI_MUST_CHECK;
 void rfc_diff_fini(struct rfc_diff *d);
@@ -72,7 +79,7 @@ void rfc_diff_fini(struct rfc_diff *d);
 /* Appends a piece of a line, which may get a colour. */
 typedef void rfc_diff_put_fn(struct buf *out, enum rfc_diff_mark mark, struct slice text);
 
-/* Appends an item in lines of so many columns, with [-what went-] and {+what came+}. put may be NULL. */
+/* Appends an item, wrapped at `columns`, with [-removed-] and {+added+} words. put may be NULL. */
 void rfc_diff_write(struct buf *out, const struct rfc_diff *d, size_t item, size_t columns,
                     rfc_diff_put_fn *put);
 /* Appends the members of a JSON object that the caller has begun. */

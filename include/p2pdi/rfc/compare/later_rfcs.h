@@ -9,15 +9,16 @@
 
 #define RFC_FINDINGS_ALL (RFC_FINDING_SUCCESSOR | RFC_FINDING_UPDATE)
 
-/* Fills the empty out with a text. Only DI_CANCELLED and DI_NOMEM end the search. */
+/* Reads an RFC into the empty `out`. DI_CANCELLED and DI_NOMEM abort; other errors skip the RFC. */
 typedef enum di_err rfc_read_fn(void *arg, uint32_t rfc, struct buf *out);
 
 /* Reads and parses a text. Sets *out to NULL if it cannot be had, which is no failure. */
 enum di_err rfc_findings_read(uint32_t rfc, rfc_read_fn *read, void *arg, struct rfc_cancel cancel,
                               struct rfc_text **out) DI_MUST_CHECK;
 /*
- * Reads the RFCs that the notes name, and adds the findings of these kinds for all sections. It
- * names no successor that is in doubt. If it cannot read an RFC in force, it doubts more.
+ * Reads the RFCs that replace or update t, and adds findings of the given kinds for all its
+ * sections. Uncertain successors are left out. If a replacing RFC cannot be read, the threshold is
+ * higher.
  */
 enum di_err rfc_findings_add(struct rfc_notes *notes, const struct rfc_text *t, unsigned kinds,
                              rfc_read_fn *read, void *arg) DI_MUST_CHECK;
