@@ -1,4 +1,7 @@
-/* Reads a text once, and tries each mark of a definition on each heading and line. Pure. */
+/*
+ * Finds definitions of names and numbers in headings, grammar rules, IANA forms and sentences.
+ * Pure.
+ */
 #include "p2pdi/rfc/extract/definitions.h"
 
 #include "p2pdi/rfc/text/parse.h"
@@ -6,16 +9,19 @@
 #include <stdio.h>
 #include <string.h>
 
-#define SUBJECT_LINES 300 /* the first pages */
-#define SUBJECT_TIMES 3   /* that they must name it, unless the title does */
-#define NEAR_LINES 10     /* of a form, or of an enum that does not collect what others define */
+#define SUBJECT_LINES 300 /* the first lines of a text, which are searched for its protocol */
+#define SUBJECT_TIMES 3 /* mentions of a protocol needed in the first lines, unless in the title */
+/*
+ * Lines read of a form or a section's opening. A longer enum probably lists what other RFCs define.
+ */
+#define NEAR_LINES 10
 #define ENUM_LINES 80
-#define NEAR_WORDS 8 /* between a cue and its number */
+#define NEAR_WORDS 8 /* the most words between a cue such as "port" and its number */
 #define BONUS 10
 #define HASHES 1024
 
 #define MEDIA_TYPES "application|audio|font|haptics|image|message|model|multipart|text|video"
-/* A number behind or before one of these words is no value. */
+/* A number next to one of these words is a count or a reference, not an assigned value. */
 #define COUNTERS                                                                                   \
     "rfc|section|figure|table|page|version|length|bit|bits|byte|bytes|octet|octets|seconds"
 
@@ -23,20 +29,32 @@ struct miner {
     const struct rfc_text *t;
     void (*visit)(void *arg, const struct rfc_definition *d);
     void *arg;
-    unsigned kinds, usual;       /* that this text may define, and is usual for; a bit for each */
-    unsigned cue_starts[HASHES]; /* by the hash of a word: the kinds whose cues may begin so */
-    size_t top, paragraph;       /* the first lines of this section and paragraph */
-    size_t iana_end, enum_end;   /* of the last such section and enum */
+    /*
+     * Bit sets over rfc_kinds: the kinds that this text may define, and those for which it gets a
+     * bonus.
+     */
+    unsigned kinds, usual;
+    /* By a word's hash: bit set of kinds whose cues may begin with it. */
+    unsigned cue_starts[HASHES];
+    size_t top, paragraph;     /* the first lines of this section and paragraph */
+    size_t iana_end, enum_end; /* the lines where the latest IANA section and the latest enum end */
     bool is_aside, lists_codes, is_short_enum;
-    unsigned above; /* the kinds with a cue in the heading, or anywhere if it is for IANA */
-    struct slice media_type; /* of the form that is being read */
-    /* These count words. No cue reaches across a barrier: a number, or the end of a sentence. */
+    /* Bit set of kinds with a cue in this heading, or earlier in this IANA section. */
+    unsigned above;
+    struct slice media_type; /* the top-level type ("text") of the current registration form */
+    /*
+     * Positions, counted in words. A cue applies up to the next barrier: a number or a sentence's
+     * end.
+     */
     size_t count, barrier, cue_ends[RFC_KINDS];
     unsigned cue_strengths[RFC_KINDS];
-    struct slice word, number; /* the word before; the barrier, if that is a number */
+    struct slice word, number; /* the previous word; the value at `barrier`, or empty */
 };
 
-/* Takes letters and digits, and the signs between them. Returns nothing at the end. */
+/*
+ * Takes the next word: letters and digits, with any inner "-_./+". Returns an empty slice at the
+ * end.
+ */
 static struct slice take_word(const char **rest)
 {
     const char *p = *rest;
@@ -80,7 +98,10 @@ static bool is_status(struct slice word)
 
 /* ---- headings -------------------------------------------------------------------------------- */
 
-/* Counts the words of the noun behind the name. It may follow a remark: "iss" (Issuer) Claim. */
+/*
+ * Counts the words of the phrase of `nouns` that follows name. Skips a remark: "iss" (Issuer)
+ * Claim.
+ */
 static size_t noun_behind(const char *text, struct slice name, const char *nouns)
 {
     size_t words = 0;
@@ -95,7 +116,10 @@ static size_t noun_behind(const char *text, struct slice name, const char *nouns
     return words;
 }
 
-/* The longer a heading is, the less it is about the name. `opening`: the text below one word. */
+/*
+ * Reports the names that a heading defines. A long heading gets less strength than `most`. opening:
+ * the section's first lines if the title is a single word; else "".
+ */
 static void read_heading(const struct miner *m, const char *title, const char *opening,
                          unsigned most)
 {
@@ -152,7 +176,10 @@ size_t rfc_rule_begun(const struct rfc_line *line)
     return !text_is_digit(*name) && *p == '=' && (p[1] == ' ' || p[1] == '\0') ? n : 0;
 }
 
-/* <see [URI]> only imports a rule. One that begins with "Name:" defines a header field, too. */
+/*
+ * Reports a grammar rule, unless it is an import such as <see [URI]>. "Name:" also defines a header
+ * field.
+ */
 static void read_rule(const struct miner *m, size_t line)
 {
     const struct slice name = {line_words(&m->t->lines[line]), rfc_rule_begun(&m->t->lines[line])};
@@ -165,7 +192,10 @@ static void read_rule(const struct miner *m, size_t line)
         tell(m, RFC_KIND_FIELD, field, line, RFC_MARK_HEADING);
 }
 
-/* A form often names the section that says more. */
+/*
+ * Returns the line of the section that a registration form refers to, or else of the current
+ * section.
+ */
 static size_t form_target(const struct miner *m, size_t line)
 {
     for (size_t i = line, count = 0; i < line + NEAR_LINES && i < m->t->count; i++) {
@@ -210,7 +240,7 @@ static void read_form(struct miner *m, size_t line)
 static void read_code(const struct miner *m, size_t line)
 {
     const char *rest = line_words(&m->t->lines[line]);
-    rest += rest[1] == ')' ? 2 : 0; /* the number of an item */
+    rest += rest[1] == ')' ? 2 : 0; /* skips an item's number, such as "1)" */
     if (strchr("XC123456 ", *rest) == NULL)
         return;
     const struct slice first = take_word(&rest);
@@ -231,7 +261,7 @@ static void read_code(const struct miner *m, size_t line)
 
 /* ---- numbers --------------------------------------------------------------------------------- */
 
-/* Reads "name(43)" in an enum, whose own name stands at its end. A comment may name its source. */
+/* Reads an enum member such as "name(43)". It counts less if its line cites another RFC. */
 static void read_member(struct miner *m, size_t line, struct slice number)
 {
     const struct rfc_line *lines = m->t->lines;
@@ -271,13 +301,16 @@ static void read_number(struct miner *m, size_t line, struct slice word, uint32_
             strength += BONUS;
         tell(m, k, word, m->paragraph, strength);
         const char *behind = rest;
-        const struct slice name = take_word(&behind); /* in a row of a table */
+        const struct slice name = take_word(&behind); /* in a table, the name follows the number */
         if (rfc_kinds[k].closes != NULL && memchr(name.p, '_', name.n) != NULL)
             tell(m, k, name, m->top, RFC_MARK_CLEAR - 1);
     }
 }
 
-/* "Type 135" at the beginning of a paragraph describes a field. A long cue leaves no doubt either. */
+/*
+ * Records a cue: words such as "option code" that announce a number. A cue is strong if it is long,
+ * or begins a paragraph, as "Type 135" does.
+ */
 static void read_cue(struct miner *m, size_t line, struct slice word, unsigned k)
 {
     const size_t words = rfc_kind_phrase(rfc_kinds[k].cues, word.p);
@@ -293,7 +326,7 @@ static void read_cue(struct miner *m, size_t line, struct slice word, unsigned k
         tell(m, k, m->number, m->paragraph, RFC_MARK_HINT + (line < m->iana_end ? BONUS : 0));
 }
 
-/* Has the line a number that stands by itself? The ruler of a drawing has none. */
+/* Does the line have a free-standing number? The bit ruler "0 1 2 3" of a diagram does not count. */
 static bool has_number(const struct rfc_text *t, size_t line)
 {
     const char *text = line < t->count ? line_words(&t->lines[line]) : "";
@@ -381,7 +414,8 @@ void rfc_definitions_find(const struct rfc_text *t, const char *title,
     struct miner m = {
         .t = t, .word = SLICE(""), .media_type = SLICE(""), .visit = visit, .arg = arg};
     bool has_begun = false;
-    unsigned numbered = 7; /* a bit for this line and the next two; most words are near no number */
+    /* Three bits: do this line and the next two have a number? Words far from numbers are skipped. */
+    unsigned numbered = 7;
     choose_kinds(&m, title);
     for (size_t i = 0, section = 0; i < t->count && !rfc_text_is_cancelled(t, i); i++) {
         numbered = numbered >> 1 | (unsigned)has_number(t, i + 2) << 2;

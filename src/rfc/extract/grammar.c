@@ -1,6 +1,7 @@
 /*
- * Follows each name to its rule: in the same text, then among the core rules, then in an RFC that is
- * cited nearby. All texts share the names of the result, so a name may have to change. Pure.
+ * Collects an ABNF grammar. Pure. Looks for each name's rule in the same text, then among the core
+ * rules, then in an RFC that is cited nearby. The result has one namespace, so colliding names get
+ * a suffix.
  */
 #include "p2pdi/rfc/extract/grammar.h"
 
@@ -16,21 +17,21 @@
 #define SOURCES_MAX 48
 #define ITEMS_MAX 4096
 #define TWINS_MAX 32
-#define IMPORTS_MAX 8      /* in a chain */
-#define NEAR_LINES 8       /* between a word and the citation that it belongs to */
-#define CITED_MAX 4        /* RFCs that are tried for a word */
-#define WORK_MAX 400000000 /* rules, items and bytes that are looked at */
+#define IMPORTS_MAX 8      /* the longest chain of imports from RFC to RFC */
+#define NEAR_LINES 8       /* the most lines between a name and the citation of its RFC */
+#define CITED_MAX 4        /* how many nearby cited RFCs are searched for a name */
+#define WORK_MAX 400000000 /* limit on the rules, items and bytes that one grammar may examine */
 
 struct source {
     uint32_t rfc;
-    const struct rfc_text *text; /* NULL: it cannot be had */
+    const struct rfc_text *text; /* NULL if the RFC is unavailable */
     const struct rfc_notes *notes;
     const struct rfc_section *preferred;
     struct grammar_rules rules;
     struct rfc_erratum_place *places;
     struct rfc_text *own_text;
     struct rfc_notes own_notes;
-    struct slice twins[TWINS_MAX]; /* see find_twins */
+    struct slice twins[TWINS_MAX]; /* names that differ from another rule's only in case */
     bool has_sought_twins;
 };
 
@@ -38,21 +39,22 @@ struct source {
 struct item {
     struct source *source;
     struct slice name;
-    const struct grammar_rule *rule;   /* NULL: that text has none */
-    const struct grammar_rule *chosen; /* says the same; its names mean the rules beside it */
-    struct item *import;               /* what it stands for in another text */
-    struct item *same;                 /* the item whose rule is printed for it, often itself */
+    const struct grammar_rule *rule; /* the rule to print; NULL if the source has none */
+    /* The best-placed copy of `rule`. Names in the body refer to the rules near this copy. */
+    const struct grammar_rule *chosen;
+    struct item *import; /* the item in another RFC that defines this name, or NULL */
+    struct item *same;   /* the item that is printed for this name; often this item itself */
     bool is_renamed;
-    unsigned twin; /* so many earlier items of its text differ from it only in case */
+    unsigned twin; /* how many earlier names of the same source differ from this one only in case */
 };
 
 struct collection {
     rfc_open_fn *open;
     void *arg;
     struct buf *out;
-    enum di_err err; /* the first; all searches fail from then on */
+    enum di_err err; /* the first error; all later lookups fail */
     size_t work, depth, source_count, item_count;
-    const struct grammar_rule *last; /* that was printed */
+    const struct grammar_rule *last; /* the rule that was printed last */
     struct source sources[SOURCES_MAX];
     struct item items[ITEMS_MAX];
 };
@@ -73,7 +75,7 @@ static void prepare(struct collection *c, struct source *s)
     c->err = s->places == NULL ? DI_NOMEM : grammar_rules_find(s->text, &s->rules);
     if (c->err == DI_OK)
         c->err = rfc_errata_place(s->text, s->notes->errata, s->notes->errata_count, s->places);
-    if (s->rfc == CORE_RFC && s->preferred == NULL) /* its other sections have examples */
+    if (s->rfc == CORE_RFC && s->preferred == NULL) /* the rules outside B.1 are only examples */
         s->preferred = rfc_text_section(s->text, CORE_SECTION);
 }
 
@@ -129,7 +131,10 @@ static bool defines(const struct source *s, const struct grammar_rule *r, struct
     return !r->adds && !r->is_broken && is_same_name(s, r->name, name);
 }
 
-/* Returns the first rule that refers to a name, or NULL. Those with "::=" may be ASN.1. */
+/*
+ * Returns the first rule that refers to a name, or NULL. Skips rules with "::=", which may be
+ * ASN.1.
+ */
 static const struct grammar_rule *find_user(struct collection *c, const struct source *s,
                                             struct slice name)
 {
@@ -140,7 +145,10 @@ static const struct grammar_rule *find_user(struct collection *c, const struct s
     return NULL;
 }
 
-/* Best is a rule near its user, then one in that chapter. Sections with few rules may be examples. */
+/*
+ * Ranks r as the definition that the rule `user` refers to. The nearest in the same section is
+ * best, then one in the same chapter. Sections with few rules rank low, since they may be examples.
+ */
 static size_t rank_rule(const struct grammar_rule *r, const struct grammar_rule *user)
 {
     if (user != NULL && r->section == user->section)
@@ -152,7 +160,10 @@ static size_t rank_rule(const struct grammar_rule *r, const struct grammar_rule 
     return r->neighbours + (n == strcspn(b, ".") && strncmp(a, b, n) == 0 ? SIZE_MAX / 2 : 0);
 }
 
-/* Returns the rule that `user` means by a name. Without a user, the first one decides. */
+/*
+ * Returns the definition of name that the rule `user` means. user NULL: the first rule that uses
+ * name.
+ */
 static const struct grammar_rule *find_rule(struct collection *c, const struct source *s,
                                             struct slice name, const struct grammar_rule *user)
 {
@@ -186,7 +197,7 @@ static const char *find_word(const char *text, struct slice word)
     return NULL;
 }
 
-/* Tries the RFCs that are cited nearest to a word. "x is defined in [1]" is the usual order. */
+/* Returns an RFC that defines `name`, among those cited nearest to `word`. Else NULL. */
 static struct source *find_cited(struct collection *c, const struct source *s, struct slice word,
                                  struct slice name)
 {
@@ -225,7 +236,9 @@ static struct source *find_cited(struct collection *c, const struct source *s, s
 
 /* ---- names ----------------------------------------------------------------------------------- */
 
-/* Finds the text that defines what an item's own text does not. *name: what it is called there. */
+/*
+ * Finds the RFC from which an item is imported, or NULL. Sets *name to the rule's name in that RFC.
+ */
 static struct source *find_import(struct collection *c, const struct item *it, struct slice *name)
 {
     /* These stand in sentences such as "Terminals that are not defined here are from [1]". */
@@ -287,7 +300,7 @@ static struct item *resolve(struct collection *c, struct source *s, struct slice
             return it;
     c->item_count++;
     *it = (struct item){s, name, .chosen = find_rule(c, s, name, user)};
-    /* If an earlier rule says the same, that is the place that explains it. */
+    /* Prints the first identical copy of the rule, since the RFC explains the rule there. */
     it->rule = it->chosen == NULL || is_within(it->chosen, s->preferred) ? it->chosen : s->rules.at;
     while (it->rule != it->chosen &&
            (it->rule->sum != it->chosen->sum || !defines(s, it->rule, name)))
@@ -296,20 +309,21 @@ static struct item *resolve(struct collection *c, struct source *s, struct slice
     c->depth++;
     struct item *import = from != NULL ? resolve(c, from, name, NULL) : NULL;
     c->depth--;
-    it->import = import != NULL && import->same != NULL ? import : NULL; /* else it is a circle */
+    /* An import without `same` is still being resolved: the imports form a cycle. */
+    it->import = import != NULL && import->same != NULL ? import : NULL;
     it->same = it->import != NULL && slice_equal_nocase(name, it->name) ? it->import->same : it;
     it->name = it->rule != NULL ? it->rule->name : it->name;
     return it;
 }
 
-/* Is it the rule of an item, or one that adds to it? */
+/* Is r the item's own rule, or a rule that extends it with "=/"? */
 static bool is_of(const struct item *it, const struct grammar_rule *r)
 {
     return r->adds ? !r->is_broken && is_same_name(it->source, r->name, it->name)
                    : r == it->rule && it->import == NULL;
 }
 
-/* Adds all that the items refer to, and renames those whose name an earlier text has. */
+/* Adds all rules that the items refer to, transitively. Then marks colliding names for renaming. */
 static void close_over(struct collection *c)
 {
     for (struct item *it = c->items;
@@ -338,7 +352,7 @@ static bool is_surely_rule(struct collection *c, const struct grammar_rule *r)
         if (!slice_equal_nocase(name, r->name) &&
             (find_rule(c, c->sources, name, NULL) != NULL || find_core(c, name) != NULL))
             known++;
-    if (r->prose.n > 0) /* "<host, see [URI]>" */
+    if (r->prose.n > 0) /* a prose value needs a citation: "<host, see [URI]>" */
         (void)rfc_text_links(c->sources->text, r->line, &known);
     return r->has_literal || r->is_typical || r->adds || 3 * known > all;
 }
@@ -351,7 +365,10 @@ static bool has_word(const struct rfc_text *t, struct slice word)
     return false;
 }
 
-/* Programs, ASN.1 and CDDL have lines that parse as ABNF by chance. */
+/*
+ * Does the text have a real grammar? Programs, ASN.1 and CDDL have lines that parse as ABNF by
+ * chance.
+ */
 static bool has_grammar(const struct source *s)
 {
     const bool has_cddl = has_word(s->text, SLICE("CDDL"));
@@ -392,7 +409,7 @@ static void write_name(struct buf *out, const struct item *it)
         buf_printf(out, "-case%u", it->same->twin + 1);
 }
 
-/* Does an erratum quote the rule, here or where the text repeats it, or give it anew? */
+/* Does the erratum redefine the rule `name`, or quote any copy of that rule? */
 static bool corrects(const struct source *s, const struct rfc_erratum_place *p, struct slice name)
 {
     for (const char *at = p->erratum->corrected; (at = find_word(at, name)) != NULL; at += name.n)
@@ -445,7 +462,10 @@ static void write_rule(struct collection *c, const struct item *it, const struct
     buf_append_char(c->out, '\n');
 }
 
-/* Writes what an item's text adds to its rule, and names the other rules that it has for the name. */
+/*
+ * Writes the "=/" rules for an item, and a comment for each conflicting or broken rule of that
+ * name.
+ */
 static void write_namesakes(struct collection *c, const struct item *it)
 {
     const struct source *s = it->source;
@@ -482,12 +502,12 @@ static void write_item(struct collection *c, const struct item *it, struct buf *
             write_namesakes(c, user);
 }
 
-/* Names what was asked for and looks like a rule, but is not in the result. */
+/* Lists the requested rules that are not in the result, since they may not be ABNF. */
 static void list_left_out(struct collection *c, struct rfc_grammar *g)
 {
     const struct grammar_rules *all = &c->sources->rules;
     const bool is_named = g->rule != NULL && g->rule[0] != '\0';
-    size_t count = c->item_count; /* the items behind these keep a name from coming twice */
+    size_t count = c->item_count; /* listed names are stored past item_count, to avoid duplicates */
     for (const struct grammar_rule *r = all->at; r != all->end && may_work(c, count); r++) {
         bool is_new = is_named ? slice_equal_nocase(r->name, slice_of(g->rule))
                                : g->within == NULL || is_within(r, g->within);

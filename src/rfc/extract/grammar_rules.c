@@ -21,8 +21,8 @@ struct scan {
     char closers[DEPTH_MAX];
     size_t depth, elements;
     bool wants_element, is_in_prose, is_in_list;
-    size_t list_at, list_depth; /* of the element behind "#" */
-    uint32_t fewest, most;      /* of that list; most 0: any number */
+    size_t list_at, list_depth; /* output offset and bracket depth of the element after "#" */
+    uint32_t fewest, most;      /* the bounds of a "#" list; most 0: no limit */
 };
 
 struct slice grammar_name(const char *p)
@@ -36,7 +36,9 @@ void grammar_append_ascii(struct buf *out, const char *text)
         buf_append(out, *text >= ' ' && *text <= '~' ? text : "?", 1);
 }
 
-/* Appends a part of the rule. Returns NULL if ABNF forbids a byte of it, else what follows it. */
+/*
+ * Appends n bytes to the rule, and hashes them. Returns p + n, or NULL if ABNF forbids one of them.
+ */
 static const char *put(struct scan *s, const char *p, size_t n)
 {
     for (size_t i = 0; i < n; i++) {
@@ -48,7 +50,7 @@ static const char *put(struct scan *s, const char *p, size_t n)
     return p + n;
 }
 
-/* Writes "1#x" out as ( x *( *WSP "," *WSP x ) ). */
+/* Ends an element of a rule. Expands a list "1#x" to ( x *( *WSP "," *WSP x ) ). */
 static void end_element(struct scan *s)
 {
     s->wants_element = false;
@@ -107,12 +109,12 @@ static size_t literal_length(const char *p)
     return n > 2 ? n : 0;
 }
 
-/* A prose value may go on in the next line. */
+/* Reads a prose value, "<...>", which may continue in the next line. */
 static const char *read_prose(struct scan *s, const char *p)
 {
     size_t n = strcspn(p, ">");
     for (; n + (s->is_in_prose ? 1 : 0) > 2 && strncmp(p + n - 2, "<\">", 3) == 0;
-         n = strcspn(p, ">")) { /* <any but <">> */
+         n = strcspn(p, ">")) { /* a nested <">, as in <any but <">>, becomes DQUOTE */
         if (put(s, p, n - 2) == NULL)
             return NULL;
         put(s, "DQUOTE", strlen("DQUOTE"));
@@ -150,7 +152,7 @@ static const char *read_element(struct scan *s, const char *p)
     return p;
 }
 
-/* Is the rest of a line ABNF? */
+/* Parses and appends the rest of a line. Returns false if it is not ABNF. */
 static bool read_line(struct scan *s, const char *p)
 {
     while (p != NULL && *p != '\0') {
@@ -176,14 +178,17 @@ static bool read_line(struct scan *s, const char *p)
     return p != NULL;
 }
 
-/* ABNF forbids "_" in a name, but a rule with it is worth a comment. */
+/*
+ * Returns the name that begins a line. Accepts "_", which ABNF forbids, so such a rule can be
+ * reported.
+ */
 static struct slice name_of(const struct rfc_line *l)
 {
     const char *p = line_words(l);
     return (struct slice){p, grammar_name(p).n > 0 ? strspn(p, LETTERS DIGITS "-_") : 0};
 }
 
-/* Returns the "=" if a rule begins in that line, else NULL. It may stand in the next line. */
+/* Returns the "=" of the rule that begins in line i, or NULL. The "=" may stand in the next line. */
 static const char *find_sign(const struct rfc_text *t, size_t i)
 {
     const struct rfc_line *l = &t->lines[i];
@@ -203,7 +208,7 @@ static bool is_open(const struct scan *s)
     return s->wants_element || s->is_in_prose || s->depth > 0;
 }
 
-/* Returns the words of a line behind a rule, unless they look like a sentence or a caption. */
+/* Returns the line after a rule if it might belong to the rule; NULL for a sentence or a caption. */
 static const char *doubtful_rest(const struct rfc_line *l)
 {
     const char *p = line_words(l);
@@ -213,11 +218,14 @@ static const char *doubtful_rest(const struct rfc_line *l)
     return scan_word(p, "\"|*(|1*|%x") > 0 || (is_near && !is_prose) ? p : NULL;
 }
 
-/* Reads the lines behind the first. column: of the "=". Are they ABNF? */
+/*
+ * Reads a rule's continuation lines. column: where its "=" stands. Returns false if they are not
+ * ABNF.
+ */
 static bool read_further(struct scan *s, const struct rfc_text *t, size_t column)
 {
     const size_t indent = t->lines[s->rule.line].indent;
-    struct scan before = {0}; /* the last gap, if the rule may end there */
+    struct scan before = {0}; /* the state at the last empty line, if the rule may end there */
     size_t len = 0, least = indent;
     for (size_t i = s->rule.end; i < t->count && find_sign(t, i) == NULL; i++) {
         const struct rfc_line *l = &t->lines[i];
@@ -244,7 +252,7 @@ static bool read_further(struct scan *s, const struct rfc_text *t, size_t column
         if (!read_line(s, p)) {
             if (before.out == NULL)
                 return false;
-            *s = before; /* a paragraph follows, or a figure's caption */
+            *s = before; /* backtracks: the lines after the gap were a paragraph or a caption */
             s->out->len = len;
             break;
         }
@@ -254,7 +262,10 @@ static bool read_further(struct scan *s, const struct rfc_text *t, size_t column
     return !is_open(s);
 }
 
-/* Reads the rule that begins in that line. May it be meant as one? */
+/*
+ * Reads the rule that begins in line `first`. Returns false if the line is clearly not meant as a
+ * rule.
+ */
 static bool read_rule(struct scan *s, const struct rfc_text *t, size_t first, const char *sign)
 {
     const struct rfc_line *head = &t->lines[first];
@@ -270,7 +281,7 @@ static bool read_rule(struct scan *s, const struct rfc_text *t, size_t first, co
     r->len = s->out->len - r->at;
     r->prose.n = s->elements == 1 ? r->prose.n : 0;
     buf_append_char(s->out, '\0');
-    /* An example such as realm="x" has no blank. */
+    /* Without a blank around "=", the line is probably an example such as realm="x". */
     return sign != r->name.p + r->name.n || sign[1] == ' ' || r->adds || (is_good && r->is_typical);
 }
 

@@ -5,21 +5,22 @@
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/rfc/text/text.h"
 
-#define GRAMMAR_MARK '\1' /* stands before each name in a body */
+#define GRAMMAR_MARK '\1' /* precedes each rule name within a stored rule body */
 
 struct grammar_rule {
     struct slice name;
     size_t line, end;
-    const struct rfc_section *section; /* the innermost; may be NULL */
-    size_t at, len;                    /* of its body, which is all that follows the name */
-    uint64_t sum;                      /* is equal if only blanks and comments differ */
-    size_t neighbours;                 /* the rules in its section */
-    struct slice prose; /* if it is one prose value: the rest of the line from there */
-    bool adds;          /* with "=/" */
+    const struct rfc_section *section; /* the innermost section that has the rule, or NULL */
+    size_t at, len;     /* where the body (all after the name) is in grammar_rules.bodies */
+    uint64_t sum;       /* hash of the body, without blanks and comments */
+    size_t neighbours;  /* the number of valid rules in the same section */
+    struct slice prose; /* if the body is a single "<...>": the rest of the line after "<" */
+    bool adds;          /* the rule extends another one, with "=/" */
     bool has_literal, has_list;
-    bool is_typical;  /* it has what formulas and settings lack: 1*x, %x41, or "a" among others */
-    bool is_broken;   /* it does not parse, so only its name and place count */
-    const char *rest; /* the line behind it, if that may belong to it; else NULL */
+    /* Has syntax that only ABNF has: 1*x, %x41, or a literal among other elements. */
+    bool is_typical;
+    bool is_broken;   /* the body does not parse, so only the name and place are valid */
+    const char *rest; /* the next line, if it was left out but may belong to the rule; else NULL */
 };
 
 struct grammar_rules {
@@ -28,11 +29,11 @@ struct grammar_rules {
     struct buf bodies;
 };
 
-/* The caller frees at and bodies in any case. DI_NOMEM, DI_CANCELLED. */
+/* Finds all rules. The caller frees out->at and out->bodies, even on DI_NOMEM or DI_CANCELLED. */
 enum di_err grammar_rules_find(const struct rfc_text *t, struct grammar_rules *out) DI_MUST_CHECK;
 /* Returns the name that begins at p, which may be empty. */
 struct slice grammar_name(const char *p);
-/* Appends a text as a comment may have it: other bytes become "?". */
+/* Appends text for an ABNF comment. Bytes other than printable ASCII become "?". */
 void grammar_append_ascii(struct buf *out, const char *text);
 
 #endif

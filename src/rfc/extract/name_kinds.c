@@ -3,7 +3,7 @@
 
 #include "p2pdi/rfc/text/parse.h"
 
-/* search.db has the numbers of the rows: add new ones at the end. */
+/* search.db stores the indexes of these rows, so add new rows at the end. */
 // clang-format off
 const struct rfc_kind rfc_kinds[RFC_KINDS] = {
     [RFC_KIND_RULE] = {.typed = "abnf|bnf|rule|production|grammar"},

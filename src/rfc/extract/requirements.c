@@ -1,4 +1,7 @@
-/* See requirements.h. The lines of a paragraph are joined, and then cut into sentences. */
+/*
+ * Finds requirements: splits paragraphs into sentences, and keeps those with MUST, MAY and so on.
+ * Pure.
+ */
 #include "p2pdi/rfc/extract/requirements.h"
 
 #include "p2pdi/rfc/cite/draft.h"
@@ -10,14 +13,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define TEXT_SIZE 2048   /* of a sentence with its list; the rest is left out */
-#define LEAD_IN_SIZE 512 /* a longer one is not repeated before its items */
+#define TEXT_SIZE 2048   /* buffer for a sentence with its list; the rest is cut off */
+#define LEAD_IN_SIZE 512 /* a list's introduction is repeated before each item if it fits here */
 #define LISTED_MIN 5     /* a sentence with so many different key words only lists them */
-#define QUOTED_MIN 20    /* letters in a row that an erratum shares with a sentence */
+#define QUOTED_MIN 20    /* an erratum quotes a sentence if they share this many letters in a row */
 #define ABBREVIATIONS "e.g.|i.e.|eg.|ie.|cf.|vs.|viz.|sec.|fig.|al.|U.S."
 #define GAP " [...]"
 
-/* Each comes before the word that it begins with. */
+/* The first match wins, so "MUST NOT" must come before "MUST". */
 static const struct key_word {
     const char *word;
     int strength;
@@ -32,8 +35,8 @@ struct finder {
     const struct rfc_block *block, *blocks_end;
     struct rfc_erratum_place *places;
     size_t place_count;
-    size_t line, end;           /* of the paragraph */
-    char lead_in[LEAD_IN_SIZE]; /* the sentence before the list that the paragraph is in */
+    size_t line, end;           /* the lines of the current paragraph */
+    char lead_in[LEAD_IN_SIZE]; /* the sentence that introduces the current list, or "" */
     size_t lead_in_indent;
     rfc_requirement_fn *each;
     void *arg;
@@ -59,7 +62,7 @@ static const struct key_word *key_word_at(const char *text, const char *s)
             continue;
         if (s > text && strchr("\"'", s[-1]) != NULL && s[n + strspn(s + n, ",.")] == s[-1])
             return NULL;
-        /* Schemas of directories have attributes with these names, and May is a month. */
+        /* Skips "MUST ( cn )" and "MAY CONTAIN {" in directory schemas, and dates like "MAY 1990". */
         return scan_word(s + n, " ( | CONTAIN {| 19| 20") > 0 ? NULL : k;
     }
     return NULL;
@@ -130,7 +133,7 @@ static bool quotes(const struct rfc_erratum *e, const char *sentence)
     return false;
 }
 
-/* end: the line behind the sentence's paragraph, or behind its list. */
+/* Adds the verified errata that quote a requirement. end: the line after its paragraph or list. */
 static void add_errata(const struct finder *f, size_t end, struct rfc_requirement *r)
 {
     for (size_t i = 0; i < f->place_count && r->erratum_count < RFC_REQUIREMENT_ERRATA_MAX; i++) {
@@ -158,7 +161,7 @@ static bool ends_sentence(struct slice word, bool is_first)
         (is_first && strspn(word.p, "0123456789.") == word.n) ||
         scan_word(word.p + (*word.p == '('), ABBREVIATIONS) > 0)
         return false;
-    /* A name in lower case may begin a sentence, but only behind a plain word. */
+    /* A lower-case word may begin a sentence, but not after what may be an abbreviation. */
     return !is_lower(end[1]) || (word.n > 3 && memchr(word.p, '.', word.n) == end - 1 &&
                                  scan_word(word.p, "etc.|resp.|approx.|max.|min.|incl.") == 0);
 }
@@ -198,7 +201,7 @@ static bool leads_on(const struct finder *f, char last)
            is_below(f->t, f->block + 1, indent_of_text(f));
 }
 
-/* Returns the line behind that list. */
+/* Returns the first line after the list or example that the current paragraph introduces. */
 static size_t list_end(const struct finder *f)
 {
     const size_t indent = indent_of_text(f);
@@ -237,10 +240,10 @@ static void report(const struct finder *f, const char *sentence, bool has_lead_i
     f->each(f->arg, &r);
 }
 
-/* Changes the paragraph. */
+/* Reports the requirements in the paragraph s. Writes a NUL into s after each sentence. */
 static void read_sentences(struct finder *f, char *s)
 {
-    /* "A proxy that gets it: * MUST close ..." */
+    /* An item may continue its list's introduction: "A proxy that gets it: * MUST close ..." */
     bool has_lead_in = f->lead_in[0] != '\0' && (is_lower(*s) || key_word_at(s, s) != NULL) &&
                        f->block->marker > 0 && !f->block->has_term;
 
@@ -274,7 +277,7 @@ static bool has_words(const struct rfc_line *l)
     return *s != '\0';
 }
 
-/* A block that keeps its shape may have several paragraphs, and each row of a table is one. */
+/* Returns the line after the current paragraph. Each row of a table counts as a paragraph. */
 static size_t paragraph_end(const struct finder *f)
 {
     size_t end = f->line + 1;
@@ -347,7 +350,7 @@ enum di_err rfc_requirements_find(const struct rfc_text *t, const struct rfc_sec
                                   const struct rfc_notes *notes, rfc_requirement_fn *each,
                                   void *arg)
 {
-    struct rfc_text view = *t; /* with lines of its own */
+    struct rfc_text view = *t; /* gets a copy of the lines, which hide_bars changes */
     struct finder f = {.t = &view,
                        .places = calloc(notes->errata_count + 1, sizeof(*f.places)),
                        .place_count = notes->errata_count,

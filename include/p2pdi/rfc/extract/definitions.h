@@ -9,10 +9,13 @@
 
 #define RFC_NAME_SIZE 80 /* with the NUL; a longer name is not found */
 
-/* The strength of a mark. Some get a little more or less. */
+/* Base scores for the evidence that a place defines a name. Bonuses and penalties adjust them. */
 enum { RFC_MARK_HINT = 15, RFC_MARK_LISTED = 25, RFC_MARK_CLEAR = 30, RFC_MARK_HEADING = 40 };
 
-/* The rows that have marks of their own. Names are "X.7.1", and "Postel" and "J Postel". */
+/*
+ * The rows of rfc_kinds that have special code. MAIL names look like "X.7.1", and AUTHOR names like
+ * "Postel" or "J Postel".
+ */
 enum {
     RFC_KIND_RULE,
     RFC_KIND_STATUS,
@@ -23,38 +26,44 @@ enum {
 };
 #define RFC_KINDS 19
 
-/* Each string is a list of phrases in small letters, as "rr|resource record". NULL is empty. */
+/*
+ * A kind of name, such as header fields. Each string lists lower-case phrases ("rr|record"), or is
+ * NULL.
+ */
 struct rfc_kind {
-    const char *typed;   /* words for the kind in a query */
-    const char *beside;  /* further words of such a query, which alone do not tell the kind */
-    const char *subject; /* if there are any, the first pages must speak of one of these */
-    const char *foreign; /* in a title without a word of the subject: the text has no such kind */
-    const char *usual;   /* in a title: its definition goes before those of other protocols */
-    const char *nouns;   /* follow the name in a heading, or in the first lines below it */
-    const char *labels;  /* stand before the name in a form for IANA */
-    const char *cues;    /* stand near the number in a sentence, or above it in a table */
+    const char *typed;   /* words by which a query asks for this kind */
+    const char *beside;  /* other words allowed in a query, which alone do not select this kind */
+    const char *subject; /* if set, an RFC's title or first pages must mention one of these */
+    const char *foreign; /* title words that rule this kind out, unless the title has a `subject` */
+    const char *usual;   /* title words that rank an RFC's definitions above other protocols' */
+    const char *nouns;   /* words that follow a defined name, in or just below a heading */
+    const char *labels;  /* labels that precede a defined name in an IANA registration form */
+    const char *cues;    /* words near a defined number in a sentence, or above it in a table */
     const char *closes;  /* the name of an enum that lists the names and numbers */
-    uint32_t max;        /* of its numbers */
-    bool needs_word;     /* a query must have a word for the kind */
+    uint32_t max;        /* the highest valid number of this kind */
+    bool needs_word;     /* a query must contain a word of `typed` */
 };
 
 extern const struct rfc_kind rfc_kinds[RFC_KINDS];
 
-/* Returns the number of words of the first phrase with which the text begins, in any case; or 0. */
+/*
+ * Finds the first phrase of list ("a b|c") that begins text, in any case. Returns its word count,
+ * or 0.
+ */
 size_t rfc_kind_phrase(const char *list, const char *text);
 
 struct rfc_definition {
     unsigned kind;
-    struct slice name; /* valid during the call */
-    size_t line;       /* from which a reader should read */
-    unsigned strength; /* above 0 */
+    struct slice name; /* valid only during the callback */
+    size_t line;       /* the line at which to start reading the definition */
+    unsigned strength; /* how strong the evidence is; above 0 */
 };
 
-/* Visits each mark, so a name may come several times. The work grows with the text and no faster. */
+/* Calls `visit` for each apparent definition, so a name may come several times. Takes linear time. */
 void rfc_definitions_find(const struct rfc_text *t, const char *title,
                           void (*visit)(void *arg, const struct rfc_definition *d), void *arg);
 
-/* Returns the length of its name if the line begins a rule of a grammar; else 0. */
+/* Returns the length of the rule's name if the line begins a grammar rule; else 0. */
 size_t rfc_rule_begun(const struct rfc_line *line);
 
 #endif

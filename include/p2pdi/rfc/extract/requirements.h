@@ -8,10 +8,12 @@
 
 struct rfc_requirement {
     uint32_t rfc;
-    const struct rfc_section *section; /* the innermost; NULL: it stands before the first */
+    const struct rfc_section *section; /* the innermost section; NULL before the first section */
     const char *level;                 /* its strongest key word: "MUST NOT", "SHALL", "MAY" */
-    const char *text; /* one clean line, with the list that it leads into; "[...]" marks a gap */
-    uint32_t errata[RFC_REQUIREMENT_ERRATA_MAX]; /* the verified ones that quote a part of it */
+    /* The sentence and any list it introduces, as one line; "[...]" marks a gap. */
+    const char *text;
+    /* Ids of verified errata that quote the sentence. */
+    uint32_t errata[RFC_REQUIREMENT_ERRATA_MAX];
     size_t erratum_count;
 };
 
