@@ -1,4 +1,4 @@
-/* The words for statuses, series and months. Pure. */
+/* Converts RFC statuses, series and months to and from words. Pure. */
 #include "p2pdi/rfc/metadata/card.h"
 
 static const struct {

@@ -1,6 +1,6 @@
 /*
- * errata.json is one array of flat objects, 11 MB in all. This file walks the array, and jansson
- * reads one object at a time. Pure.
+ * Parses errata.json, an array of flat objects of 11 MB in all. This file walks the array, and
+ * jansson reads one object at a time. Pure.
  */
 #include "p2pdi/rfc/metadata/errata_json.h"
 
@@ -11,7 +11,7 @@
 #include <jansson.h>
 #include <string.h>
 
-#define OBJECT_MAX ((size_t)1 << 20) /* the longest real one has about 25 KB */
+#define OBJECT_MAX ((size_t)1 << 20) /* the longest real erratum has about 25 KB */
 
 static const struct {
     const char *text, *word;
@@ -37,7 +37,7 @@ static const char *string_of(const json_t *object, const char *key)
     return value == NULL ? "" : value;
 }
 
-/* Editions write the id as a string or as a number. */
+/* Reads an erratum's id, which errata.json has as a string or as a number. */
 static bool read_id(const json_t *object, uint32_t *id)
 {
     json_int_t number = json_integer_value(json_object_get(object, "errata_id"));

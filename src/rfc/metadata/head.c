@@ -1,8 +1,8 @@
 /*
- * A document's title from its own head. RFCs begin with one or more blocks of header lines, in
- * two columns or at the right margin (organisation and number, authors and date); the block after
- * them, centred, is the title, sometimes in two blocks; then "Abstract" or "Status of" follow.
- * The oldest ones vary; some give no title.
+ * Finds a document's title and number on its first page. Pure. RFCs begin with blocks of header
+ * lines, in two columns or at the right margin (organisation and number, authors and date). The
+ * centred title follows, sometimes in two blocks, and then "Abstract" or "Status of". The oldest
+ * RFCs vary; some give no title.
  */
 #include "p2pdi/rfc/metadata/head.h"
 
@@ -11,22 +11,22 @@
 #include <ctype.h>
 #include <string.h>
 
-#define BLOCK_LINES 8     /* a longer block is text */
-#define TITLE_BLOCKS 3    /* that a title may have */
-#define HEADER_BLOCKS 8   /* that may come before it */
-#define LABEL_REST 8      /* between a label's word and its colon: "Obsoletes RFCs:" */
+#define BLOCK_LINES 8     /* a block with more lines is prose, not a title */
+#define TITLE_BLOCKS 3    /* blocks of lines that are read for a title */
+#define HEADER_BLOCKS 8   /* the most header blocks before the title */
+#define LABEL_REST 8      /* limit for the bytes between a label and its colon: "Obsoletes RFCs:" */
 #define COLUMN_GAP "    " /* between two columns of a header */
-#define RIGHT_FROM 30     /* a line that begins here or later and ends ... */
-#define RIGHT_TO 60       /* ... here or later stands at the right margin */
+#define RIGHT_FROM 30     /* a right-aligned line begins at this column or later */
+#define RIGHT_TO 60       /* a right-aligned line ends at this column or later */
 #define PAGE_WIDTH 72
-#define OFF_CENTRE_MAX 20 /* of the lines of a title, in columns */
-#define CENTRED_FROM 6    /* title lines of a second block begin here or later */
+#define OFF_CENTRE_MAX 20 /* columns by which a title's left and right margins may differ */
+#define CENTRED_FROM 6    /* the least indentation of a centred line */
 
-/* Lines without empty ones between, without blanks at their ends, with tabs as spaces. */
+/* Consecutive non-empty lines, with tabs expanded and trailing blanks removed. */
 struct block {
     struct slice line[BLOCK_LINES]; /* a NUL follows each */
     size_t count;
-    bool longer; /* more lines than fit */
+    bool longer; /* the block has more than BLOCK_LINES lines */
     char text[BLOCK_LINES][RFC_LINE_SIZE];
 };
 
@@ -35,7 +35,7 @@ static size_t indent_of(struct slice line)
     return strspn(line.p, " ");
 }
 
-/* Under or around a title: "-----", "=====". */
+/* Is the line an underline or a border, such as "-----" or "====="? */
 static bool is_ruler(struct slice line)
 {
     return strspn(line.p, "-=_*~+ ") == line.n;
@@ -91,8 +91,7 @@ static bool is_header(const struct block *b)
 }
 
 /*
- * Does the document's text begin here, so that the title has ended? A title may begin with the same
- * word.
+ * Is the line a first heading such as "Abstract"? A title that only begins with such a word is not.
  */
 static bool is_heading(struct slice line)
 {
@@ -133,7 +132,7 @@ static size_t append_lines(char title[RFC_TITLE_SIZE], size_t len, const struct 
 {
     for (size_t i = first; i < b->count && !is_heading(b->line[i]); i++) {
         struct slice line = b->line[i];
-        bool space = len > 0; /* one for any number of blanks */
+        bool space = len > 0; /* a run of blanks becomes one space */
         if (is_ruler(line))
             continue;
         for (size_t k = 0; k < line.n; k++) {
@@ -152,7 +151,10 @@ static size_t append_lines(char title[RFC_TITLE_SIZE], size_t len, const struct 
     return len;
 }
 
-/* The lines below a header that no empty line separates from it; b->count if there are none. */
+/*
+ * Returns the index of the first title line at the end of a header block; b->count if there is
+ * none.
+ */
 static size_t below_header(const struct block *b)
 {
     size_t i = b->count;
@@ -238,7 +240,7 @@ static uint32_t number_in(struct slice line)
 
 bool head_is_of_rfc(struct slice head, uint32_t *number)
 {
-    struct block b; /* a copy of the text */
+    struct block b; /* holds a copy of the lines, so it outlives `plain` */
     struct buf plain;
     *number = 0;
     head = first_page(head, &plain);

@@ -14,7 +14,7 @@
 #include <strings.h>
 
 #define TOP_LINES 48
-#define RIGHT_FROM 28 /* a column that begins here or later is the right one */
+#define RIGHT_FROM 28 /* the header's right-hand column begins at this offset or later */
 
 struct reading {
     struct rfc_head *head;
@@ -22,7 +22,7 @@ struct reading {
     size_t *count;
 };
 
-/* Takes the numbers of "RFCs 882, #883 (NIC 41952)", up to those of another series. */
+/* Adds the RFC numbers of "RFCs 882, #883 (NIC 41952)". Stops at another series, such as IEN. */
 static void add_numbers(struct reading *r, const char *s)
 {
     uint32_t rfc;

@@ -1,4 +1,4 @@
-/* Files that are plainly no text of an RFC. Every published RFC passes these rules. Pure. */
+/* Recognises files that are clearly not RFC texts. Every published RFC passes these rules. Pure. */
 #include "p2pdi/rfc/metadata/no_text.h"
 
 #include "p2pdi/rfc/text/parse.h"
@@ -6,7 +6,7 @@
 #include <ctype.h>
 #include <string.h>
 
-#define ZEROS_MAX 1023 /* in a row; RFC 734 is padded with 611 */
+#define ZEROS_MAX 1023 /* the most NUL bytes in a row; RFC 734 is padded with 611 */
 
 #define PACKED "it is packed: unpack it"
 #define SIGN(bytes, why)                                                                           \
@@ -49,7 +49,7 @@ static const char tags[] =
     "<!doctype|<!--|<?xml|<html|<head|<body|<title|<meta|<script|<style|<pre|<center|<div|<span|"
     "<h1|<h2|<p>|<br|<a |<rfc|<link|<error|<table";
 
-/* What servers say in a line or two, in place of a document. */
+/* Phrases of the short error messages that servers send in place of a document. */
 static const char refusals[] =
     "not found|forbidden|denied|unauthorized|too many requests|rate limit|unavailable|gateway|"
     "server error|error code|bad request";
@@ -65,7 +65,10 @@ static bool is_byte_order_mark(struct slice s)
     return slice_equal(s, TEXT_BOM) || no_text_is_utf16(s);
 }
 
-/* Without its zeros, ASCII that was saved as UTF-16 is ASCII again. */
+/*
+ * Collects the file's first bytes. Dropping NULs turns ASCII that was saved as UTF-16 back into
+ * ASCII.
+ */
 static void add_to_head(struct no_text *t, struct slice bytes)
 {
     for (size_t i = 0; i < bytes.n && t->head_len < sizeof t->head; i++) {
@@ -117,7 +120,7 @@ static size_t count_lines(struct slice s)
 const char *no_text_why(const struct no_text *t)
 {
     const struct slice head = {t->head, t->head_len};
-    char text[sizeof t->head + 1] = ""; /* the same, with a NUL behind it */
+    char text[sizeof t->head + 1] = ""; /* a NUL-terminated copy of the head */
 
     memcpy(text, head.p, head.n);
     if (t->size_bytes == 0)

@@ -19,13 +19,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ENTRY_MAX 4096    /* the longest real one has about 700 bytes */
-#define PREAMBLE_MAX 1024 /* the date stands in its first lines */
+#define ENTRY_MAX 4096    /* the longest real entry has about 700 bytes */
+#define PREAMBLE_MAX 1024 /* the index has its date within this many bytes from the start */
 #define TITLES_MAX ((size_t)64 << 20)
 
 struct title_at {
     uint32_t rfc;
-    uint32_t offset; /* in text */
+    uint32_t offset; /* where the title begins in rfc_titles.text */
 };
 
 struct rfc_titles {
@@ -54,9 +54,8 @@ static bool ends_with_abbreviation(struct slice s)
 }
 
 /*
- * The title ends at the first ". " that an author with initials follows; where there is none (the
- * author is a body, or a body comes first) at the first ". " that does not belong to an
- * abbreviation.
+ * Returns the length of an entry's title. It ends at the first ". " before an author with initials.
+ * If the author is an organisation, it ends at the first ". " that is not part of an abbreviation.
  */
 static size_t title_length(struct slice entry)
 {
@@ -64,7 +63,7 @@ static size_t title_length(struct slice entry)
     for (size_t i = 0; i + 2 < entry.n; i++) {
         if (entry.p[i] != '.' || entry.p[i + 1] != ' ')
             continue;
-        if (entry.p[i + 2] == '(') /* ". (Format: ...": what follows are no authors */
+        if (entry.p[i + 2] == '(') /* ". (Format: ...": no authors can follow */
             return first < entry.n ? first : i;
         if (starts_with_initial((struct slice){entry.p + i + 2, entry.n - i - 2}))
             return i;
@@ -147,7 +146,7 @@ static bool take(struct slice *s, const char *prefix)
     return true;
 }
 
-/* Returns what follows the first such words; p is NULL if s does not have them. */
+/* Returns what follows the first occurrence of `words` in s; p is NULL if there is none. */
 static struct slice behind(struct slice s, const char *words)
 {
     const char *at = s.p == NULL ? NULL : memmem(s.p, s.n, words, strlen(words));
@@ -239,8 +238,8 @@ struct reading {
     rfc_card_fn *each;
     void *ctx;
     size_t count;
-    bool has_doi;    /* editions since 2015 end every entry with it */
-    bool last_whole; /* of the latest entry */
+    bool has_doi;    /* a DOI was seen; indexes since 2015 end every entry with one */
+    bool last_whole; /* the latest entry was complete */
 };
 
 static bool read_entry(void *ctx, uint32_t rfc, struct slice entry)

@@ -1,4 +1,4 @@
-/* Evidence and vote. Pure. */
+/* Chooses among differing editions of a document: by their flaws, then by their holders. Pure. */
 #include "p2pdi/rfc/metadata/verdict.h"
 
 #include "p2pdi/rfc/metadata/no_text.h"
@@ -26,7 +26,7 @@ static bool ends_properly(struct slice text)
     return text.n > 0 && (text.p[text.n - 1] == '\n' || text.p[text.n - 1] == '\f');
 }
 
-/* Is c a beginning of the text that breaks off within a line? */
+/* Is candidate c a prefix of `text` that breaks off within a line? */
 static bool is_cut_from(const struct candidate *c, struct slice text)
 {
     struct sha256 digest;
@@ -36,7 +36,7 @@ static bool is_cut_from(const struct candidate *c, struct slice text)
     return sha256_equal(&digest, &c->sha256);
 }
 
-/* Is c what the text becomes if each of its lines gets that end? */
+/* Does candidate c equal `text` with each line end replaced by `end`? */
 static bool is_with_line_ends(const struct candidate *c, struct slice text, struct slice end)
 {
     struct sha256_stream stream;

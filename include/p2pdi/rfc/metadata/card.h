@@ -15,7 +15,7 @@
     X(INFORMATIONAL, "Informational", "Info")                                                      \
     X(EXPERIMENTAL, "Experimental", "Exp")                                                         \
     X(HISTORIC, "Historic", "Hist")                                                                \
-    X(STANDARDS_TRACK, "Standards Track", "Track") /* all that the head of a text tells */
+    X(STANDARDS_TRACK, "Standards Track", "Track") /* from a first page, which has no level */
 
 enum rfc_status {
 #define X(name, text, brief) RFC_STATUS_##name,
@@ -39,7 +39,7 @@ enum rfc_series rfc_series_parse(struct slice word, uint32_t *number);
 /* Why rfc-index.txt lists no text for a number. */
 enum rfc_absence { RFC_NOT_ABSENT, RFC_NOT_ISSUED, RFC_WITHOUT_TEXT };
 
-/* Returns the words that follow "RFC 14 " wherever that is said; "" for RFC_NOT_ABSENT. */
+/* Returns the end of a message such as "RFC 14 was never issued"; "" for RFC_NOT_ABSENT. */
 const char *rfc_absence_text(enum rfc_absence absence);
 
 /* "January" for 1; "" if there is no such month. */
@@ -62,7 +62,7 @@ struct rfc_card {
     uint32_t rfc;
     char title[RFC_TITLE_SIZE];     /* clean (text_clean) */
     char authors[RFC_AUTHORS_SIZE]; /* clean: "R. Fielding, Ed., J. Reschke" */
-    unsigned year, month, day;      /* 0: not told */
+    unsigned year, month, day;      /* 0 if unknown */
     enum rfc_status status;
     enum rfc_series series;
     uint32_t series_number;

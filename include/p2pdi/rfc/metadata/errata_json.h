@@ -29,11 +29,12 @@ const char *rfc_erratum_state_word(enum rfc_erratum_state state);
 struct rfc_erratum {
     uint32_t id;
     uint32_t rfc;
-    enum rfc_erratum_state state; /* one that we do not know counts as reported */
-    bool technical;               /* else editorial */
+    enum rfc_erratum_state state; /* an unknown state counts as reported */
+    bool technical;               /* false: the erratum is editorial */
     const char *section;          /* free text: "4.1", "Appendix A", "GLOBAL" */
     const char *original, *corrected, *notes;
-    const char *submitted, *submitter; /* a date, as it stands there, and a name */
+    /* The date of the report, unparsed, and the reporter's name. */
+    const char *submitted, *submitter;
 };
 
 /* The erratum is valid during the call. Returns whether to go on. */

@@ -1,4 +1,4 @@
-/* The title and the number on the first page of a document. Pure. */
+/* Reads the title and the RFC number from the first page of a document. Pure. */
 #ifndef P2PDI_RFC_HEAD_H
 #define P2PDI_RFC_HEAD_H
 
@@ -10,11 +10,11 @@
 
 #include <stdbool.h>
 
-#define TITLE_HEAD_BYTES 4096 /* of the document are enough */
+#define TITLE_HEAD_BYTES 4096 /* the title is within this many bytes from a document's start */
 
 /* head: the first bytes of a .txt document. False, and "", if no title can be found. */
 bool title_from_head(struct slice head, char out[RFC_TITLE_SIZE]);
-/* Fills a card that has only its number with what the first page says. DI_NOMEM. */
+/* Fills a card from the first page of its RFC. The caller has set only card->rfc. DI_NOMEM. */
 enum di_err rfc_card_from_head(struct slice head, struct rfc_card *card) DI_MUST_CHECK;
 
 /*

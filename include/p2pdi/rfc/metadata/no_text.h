@@ -9,20 +9,23 @@
 
 #define NO_TEXT_HEAD_BYTES 256
 
-/* What was seen of a file. Begin with all zero. */
+/* The state of the check while a file is read. Begin with all zero. */
 struct no_text {
-    char head[NO_TEXT_HEAD_BYTES]; /* without zeros, and without white space at the start */
+    char head[NO_TEXT_HEAD_BYTES]; /* the first bytes, without NULs and leading white space */
     size_t head_len;
     uint64_t size_bytes;
-    uint64_t zeros;     /* at the end of what was seen */
-    uint64_t zeros_max; /* in a row */
+    uint64_t zeros;     /* consecutive NUL bytes at the end of the input so far */
+    uint64_t zeros_max; /* the longest run of NUL bytes */
 };
 
 /* Takes the next bytes of the file. */
 void no_text_add(struct no_text *t, struct slice bytes);
-/* Call it after the last byte. Returns the reason for people, "it is a web page"; NULL: it may be an RFC. */
+/*
+ * After the last byte, returns why the file is no RFC ("it is a web page"), or NULL if it may be
+ * one.
+ */
 const char *no_text_why(const struct no_text *t);
-/* Does both for a file that is in memory. */
+/* Does no_text_add and no_text_why for a whole file in memory. */
 const char *no_text_of(struct slice bytes);
 /* Do the bytes begin with a byte order mark of UTF-16? */
 bool no_text_is_utf16(struct slice bytes);

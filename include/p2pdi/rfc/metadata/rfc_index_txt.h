@@ -20,19 +20,19 @@ struct rfc_list_edition rfc_index_txt_read(struct slice text, int64_t now_s, rfc
 /* Calls each for every RFC of which the index says that it exists as a text. */
 void rfc_index_txt_texts(struct slice text, void (*each)(void *ctx, uint32_t rfc), void *ctx);
 
-/* Calls each for every number of which it says that there is no text. */
+/* Calls `each` for every number that, by the index, was not issued or has no text format. */
 void rfc_index_txt_absent(struct slice text,
                           void (*each)(void *ctx, uint32_t rfc, enum rfc_absence why), void *ctx);
 
 #define RFC_INDEX_OLD_DAYS 90
 #define RFC_INDEX_DATE_SIZE 11
-/* The warning about an old index, for its date. */
+/* The warning about an outdated index; %s is its date. */
 #define RFC_INDEX_OLD_FORMAT "rfc-index.txt is of %s: RFCs may have been replaced or updated since"
 
 /* Is an index with that date more than RFC_INDEX_OLD_DAYS old? Writes "2026-08-21" if so, else "". */
 bool rfc_index_is_old(int64_t date_s, int64_t now_s, char out[RFC_INDEX_DATE_SIZE]);
 
-/* Immutable once parsed. */
+/* A table of titles by RFC number. Immutable once parsed. */
 struct rfc_titles;
 
 /*
@@ -41,7 +41,9 @@ struct rfc_titles;
  */
 enum di_err rfc_titles_parse(struct slice text, struct rfc_titles **out) DI_MUST_CHECK;
 void rfc_titles_free(struct rfc_titles *t);
-/* NULL: not in the index, or not issued. Valid until the table is freed. t may be NULL. */
+/*
+ * Returns a title, which the table owns. NULL if the RFC is not listed or not issued, or t is NULL.
+ */
 const char *rfc_titles_find(const struct rfc_titles *t, uint32_t rfc);
 /*
  * Does the RFC have that title in the index? Compares only letters and digits, in any case. t may

@@ -1,15 +1,18 @@
-/* Whether an RFC still holds. Every command, screen, page and tool prints this verdict. Pure. */
+/* Decides an RFC's standing: current, updated or obsolete. All commands and pages use this. Pure. */
 #ifndef P2PDI_RFC_STANDING_H
 #define P2PDI_RFC_STANDING_H
 
 #include <stdbool.h>
 
-/* An answer says one of these once if no index backs its verdicts. */
+/*
+ * Output includes one of these warnings, once, if there is no rfc-index.txt to tell an RFC's
+ * standing.
+ */
 #define RFC_UNKNOWN_BRIEF "standing unknown"
 #define RFC_UNKNOWN_SENTENCE                                                                       \
     RFC_UNKNOWN_BRIEF ": no rfc-index.txt tells what later RFCs replace or update"
 
-/* If two libraries disagree, the later value comes from the one that knows more. */
+/* If two libraries disagree about an RFC, the higher value is the better informed one. */
 enum rfc_standing {
     RFC_STANDING_UNKNOWN,
     RFC_STANDING_CURRENT,
@@ -17,7 +20,9 @@ enum rfc_standing {
     RFC_STANDING_OBSOLETE
 };
 
-/* A later text can tell the first two facts. Only a whole rfc-index.txt can rule them out. */
+/*
+ * Returns an RFC's standing. It is "current" only if a complete rfc-index.txt rules out later RFCs.
+ */
 enum rfc_standing rfc_standing_of(bool is_obsolete, bool is_updated, bool has_index);
 /* Returns "unknown", "current", "updated" or "obsolete". */
 const char *rfc_standing_word(enum rfc_standing standing);

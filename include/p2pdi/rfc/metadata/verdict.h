@@ -17,7 +17,7 @@
 #define VERDICT_TEXT_MAX (UINT64_C(32) << 20) /* larger texts are not read; no RFC has 2 MB */
 #define CANDIDATE_NAMED_MAX 4
 
-/* Why an edition loses whatever the vote says. X(name, word for programs, text for people) */
+/* Defects that disqualify an edition, however many peers hold it. X(name, key, text for people) */
 #define FLAW_MAP(X)                                                                                \
     X(NONE, "", "")                                                                                \
     X(CUT, "cut", "is cut off")                                                                    \
@@ -32,29 +32,30 @@ enum flaw {
 const char *flaw_word(enum flaw flaw);
 const char *flaw_text(enum flaw flaw);
 
-/* What texts have shown about an edition. Zeroed: nothing. */
+/* What reading the editions of a document has shown about one of them. All zero: nothing yet. */
 struct evidence {
     enum flaw flaw;
     enum { TEXT_UNREAD, TEXT_ENDS_PROPERLY, TEXT_ENDS_WITHIN_LINE } text;
 };
 
-/* One edition of the document. The first of an array is the one that is here. */
+/* One edition of a document. In an array, the first candidate is the local copy. */
 struct candidate {
     uint64_t size_bytes;
     struct sha256 sha256;
-    unsigned holders;                       /* other peers: its votes */
-    struct addr named[CANDIDATE_NAMED_MAX]; /* the first of them */
+    unsigned holders; /* how many other peers hold this edition; each is one vote */
+    struct addr named[CANDIDATE_NAMED_MAX]; /* the addresses of the first few holders */
     struct evidence evidence;
 };
 
-/* Notes all that the text of candidate `which` proves, about itself and about the others. */
+/* Examines the text of all[which], and records the flaws that it proves in any of the candidates. */
 void verdict_read(struct candidate *all, size_t count, size_t which, struct slice text);
 /*
- * Returns the candidate that is wanted: of those without a flaw, the one with the most holders, and in
- * a tie the first. If that ends within a line, a longer one that is unread comes before it.
+ * Returns the index of the flawless candidate with the most holders; the first wins a tie. If its
+ * text ends within a line, it may be truncated, so a longer candidate that is unread is returned
+ * instead.
  */
 size_t verdict_choose(const struct candidate *all, size_t count);
-/* Does only the vote speak for that candidate, since another one has no flaw either? */
+/* Was all[chosen] chosen only by its number of holders, since another candidate is flawless too? */
 bool verdict_is_by_vote(const struct candidate *all, size_t count, size_t chosen);
 
 void candidate_add_holder(struct candidate *c, const struct addr *holder);
@@ -73,7 +74,10 @@ struct sched;
  */
 size_t sched_candidates(const struct sched *s, uint32_t link, uint32_t id,
                         struct candidate out[VERDICT_CANDIDATES_MAX]);
-/* Keeps the evidence. If the request ends as unwanted, the chosen edition is asked for next. */
+/*
+ * Stores the candidates' flaws. If the downloaded edition is rejected, all[chosen] is requested
+ * next.
+ */
 void sched_on_verdict(struct sched *s, uint32_t link, uint32_t id, const struct candidate *all,
                       size_t count, size_t chosen);
 
