@@ -1,4 +1,4 @@
-/* See annotations.h. */
+/* Stores an RFC's errata and successors, formats them, and inserts them between its lines. Pure. */
 #include "p2pdi/rfc/notes/annotations.h"
 
 #include "p2pdi/common/base/array.h"
@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define WIDTH 76 /* of a line of a note; a longer one is wrapped */
+#define WIDTH 76 /* notes are wrapped at this column */
 #define ERRATA_MAX 2000
 #define FINDINGS_MAX 5000
 
@@ -69,7 +69,10 @@ void rfc_notes_list(struct buf *out, const struct rfc_relatives *list)
         buf_printf(out, "%sRFC %u", i > 0 ? ", " : "", list->rfcs[i]);
 }
 
-/* The notes of a draft have no year: no index tells of it. */
+/*
+ * Year 0 means that the index does not list the document, as for a draft. It is then never
+ * "current".
+ */
 enum rfc_standing rfc_notes_standing(const struct rfc_notes *n)
 {
     return rfc_standing_of(n->current.count > 0, n->updated_by.count > 0,
@@ -199,11 +202,14 @@ void rfc_notes_describe(struct buf *out, const struct rfc_notes *n, const struct
 
 /* ---- the lines of the notes ------------------------------------------------------------------ */
 
-/* The new lines, in the order of the text. A line's text is set when all bytes are there. */
+/*
+ * Collects the lines to insert, in the text's order. Their text pointers are set last, as `bytes`
+ * moves.
+ */
 struct writer {
-    struct buf bytes, marks; /* of the same length */
+    struct buf bytes, marks; /* the lines' text, and a change mark for each of its bytes */
     struct added {
-        size_t before; /* that line of the RFC */
+        size_t before; /* the line of the RFC before which this line is inserted */
         struct rfc_line line;
     } * lines;
     size_t count, cap;
@@ -227,7 +233,7 @@ static void add_line(struct writer *w, const char *margin, struct slice words)
             w->before, {.len = (uint16_t)(w->bytes.len - start - 1), .note = w->note}};
 }
 
-/* Returns the bytes up to the last blank that has room, or up to the first one. "RFC 793" stays whole. */
+/* Returns where to wrap s: at the last blank within `room`, else the first. "RFC 793" stays whole. */
 static size_t first_part(const char *s, size_t room)
 {
     size_t n = strlen(s), cut = n;
@@ -238,7 +244,7 @@ static size_t first_part(const char *s, size_t room)
     return cut;
 }
 
-/* Adds a text from outside, clean and wrapped, without the empty lines at its ends. */
+/* Adds untrusted text, cleaned and wrapped, without leading and trailing empty lines. */
 static void add_text(struct writer *w, const char *margin, struct slice text)
 {
     char line[RFC_LINE_SIZE];
@@ -262,7 +268,7 @@ static void add_text(struct writer *w, const char *margin, struct slice text)
     }
 }
 
-/* Returns the byte at which the text begins. */
+/* Adds a title and an indented text. Returns the text's offset in w->bytes. */
 static size_t add_quoted(struct writer *w, const char *title, const char *text)
 {
     if (text[strspn(text, " \r\n")] != '\0')
@@ -327,7 +333,7 @@ static void add_erratum(struct writer *w, const struct rfc_erratum_place *place)
         add_line(w, "", SLICE(""));
 }
 
-/* Adds the findings of the sections from *next on, as far as they stand before that line. */
+/* Adds the notes below the headings, from section *next up to `line`. Advances *next. */
 static void add_findings(struct writer *w, const struct rfc_text *t, const struct rfc_notes *n,
                          size_t *next, size_t line)
 {
@@ -401,7 +407,10 @@ static size_t link_note(const struct rfc_text *t, const char *text, size_t line,
     return count;
 }
 
-/* Fills the new arrays. moved gets the new index of each old line, and of the end. */
+/*
+ * Merges text and notes into `lines` and `links`, which t takes. moved: maps old line indexes to
+ * new.
+ */
 static void merge(struct rfc_text *t, const struct writer *w, struct rfc_line *lines,
                   struct rfc_link *links, size_t *moved)
 {
@@ -498,7 +507,7 @@ void rfc_notes_underline(struct buf *out, const struct rfc_text *t, size_t line)
         return;
     buf_append_str(out, RFC_NOTE_MARK);
     for (size_t i = strlen(RFC_NOTE_MARK); marks + i <= last; i++)
-        if (((uint8_t)l->text[i] & 0xC0) != 0x80) /* one for each character */
+        if (((uint8_t)l->text[i] & 0xC0) != 0x80) /* one mark per UTF-8 character */
             buf_append_str(out, marks[i] == RFC_CHANGED ? sign : " ");
     buf_append_char(out, '\n');
 }

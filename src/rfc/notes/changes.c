@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PAIRS_MAX 100000 /* of words to compare for an erratum */
+#define PAIRS_MAX 100000 /* the most word comparisons for one erratum */
 
 struct side {
     struct slice text;
@@ -16,7 +16,7 @@ struct side {
     size_t count, cap;
 };
 
-/* Adds a word, unless it only points to the line above. Returns false if there is no memory. */
+/* Adds a word, unless it is an underline such as "^^^". Returns false if there is no memory. */
 static bool add_word(struct side *s, struct slice word)
 {
     size_t carets = 0;
@@ -63,10 +63,13 @@ uint64_t rfc_changes_key(struct slice word)
     return hash_sip13((const uint64_t[2]){0}, word.p, word.n);
 }
 
-/* Sets a bit for each pair at which the word of a is to be skipped. */
+/*
+ * Computes the longest common subsequence. Sets bit (i, k) of skips if the best path skips a's word
+ * i.
+ */
 static void find_skips(struct rfc_words a, struct rfc_words b, uint32_t *stay, uint8_t *skips)
 {
-    /* stay[k]: how many words stay from a's word i and b's word k on */
+    /* stay[k]: the length of the longest common subsequence of a[i..] and b[k..] */
     for (size_t i = a.count; i-- > 0;)
         for (size_t k = b.count, diagonal = 0; k-- > 0;) {
             const uint32_t below = stay[k], beside = stay[k + 1];

@@ -1,5 +1,6 @@
 /*
- * See errata_place.h. People wrap the old text anew, mark it with "|" and "^", and copy page breaks
+ * Finds where an RFC has the old text that an erratum quotes. Pure.
+ * People wrap the old text anew, mark it with "|" and "^", and copy page breaks
  * with it. So both texts are compared without these, and without blanks, hyphens and quotes.
  *
  * An RFC may have many errata, so the text is not read once for each. It is cut into grams of eight
@@ -14,18 +15,18 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PIECE_MIN 24 /* bytes of a single line that may stand for the whole old text */
+#define PIECE_MIN 24 /* a single quoted line needs this many bytes to locate an erratum */
 #define GRAM sizeof(uint64_t)
-#define BUDGET_PASSES 16 /* over the text, and over the old texts */
-#define STEP_COST 8      /* of looking at a gram, a line or a section, in bytes that are read */
+#define BUDGET_PASSES 16 /* the search may read the RFC and the quoted texts this many times */
+#define STEP_COST 8      /* budget, in bytes, charged for visiting a hash entry, line or section */
 
 static const bool is_left_out[256] = {
     [' '] = true, ['|'] = true, ['^'] = true, ['-'] = true, ['"'] = true, ['\''] = true};
 
 struct squeezed {
     char *bytes;
-    size_t *starts; /* of each line, and the end of the last */
-    size_t count;   /* of lines */
+    size_t *starts; /* each line's offset in `bytes`, and then the total length */
+    size_t count;   /* the number of lines */
 };
 
 static void squeezed_fini(struct squeezed *s)
@@ -80,11 +81,14 @@ static size_t lines_before(const struct squeezed *s, size_t byte)
 struct placer {
     const struct rfc_text *t;
     struct squeezed text;
-    /* Chains of grams with the same hash, in the order of the text. Grams count from 1; 0 ends. */
-    uint32_t *first; /* by hash */
-    uint32_t *next;  /* by gram */
+    /*
+     * Hash chains of the text's 8-byte pieces (grams), in order. Grams count from 1; 0 ends a
+     * chain.
+     */
+    uint32_t *first; /* for each hash value: the first gram of its chain */
+    uint32_t *next;  /* for each gram: the next one in its chain */
     uint32_t gram_count;
-    size_t budget; /* in bytes that may be read */
+    size_t budget; /* how many more bytes the search may read */
 };
 
 /* Takes from the budget. Returns false if it is used up. */
@@ -125,7 +129,7 @@ static const char *find(struct placer *p, struct slice in, struct slice piece)
 
     if (piece.n == 0 || piece.n > in.n)
         return NULL;
-    if (piece.n < 2 * GRAM - 1) /* it need not cover a gram */
+    if (piece.n < 2 * GRAM - 1) /* too short to be sure to contain an indexed gram */
         return spend(p, in.n) ? memmem(in.p, in.n, piece.p, piece.n) : NULL;
 
     size_t from = (size_t)(in.p - p->text.bytes), to = from + in.n - piece.n;
@@ -148,7 +152,9 @@ static const char *find(struct placer *p, struct slice in, struct slice piece)
 
 /* ---- placing --------------------------------------------------------------------------------- */
 
-/* Takes the first place in the section, or else the only one in the text. */
+/*
+ * Locates a quoted piece: its first match in the section, or else its only match in the whole text.
+ */
 static bool place_piece(struct placer *p, const struct rfc_section *section, struct slice piece,
                         struct rfc_erratum_place *out)
 {

@@ -1,4 +1,7 @@
-/* What is known about an RFC beside its text, and how it is put between the lines. Pure. */
+/*
+ * Holds an RFC's notes (errata, and later RFCs that affect it), and inserts them into its text.
+ * Pure.
+ */
 #ifndef P2PDI_RFC_NOTES_H
 #define P2PDI_RFC_NOTES_H
 
@@ -8,36 +11,37 @@
 #include "p2pdi/rfc/metadata/standing.h"
 #include "p2pdi/rfc/text/text.h"
 
-/* Stands beside each successor that is shown. */
+/* Shown beside each successor of a section, to say that the match is not official. */
 #define RFC_COMPARED "by p2pdi's comparison of the texts"
-#define RFC_SUCCESSORS_MAX 3 /* of a section that was split */
+#define RFC_SUCCESSORS_MAX 3 /* the most later sections into which one section may be split */
 
 enum rfc_finding_kind {
-    RFC_FINDING_SUCCESSOR = 1, /* the section in force; it always has a number */
-    RFC_FINDING_UPDATE = 2,    /* an RFC that updates this one names the section there */
+    RFC_FINDING_SUCCESSOR = 1, /* the numbered section that replaces the old section */
+    RFC_FINDING_UPDATE = 2,    /* a place where an updating RFC names the old section */
 };
 
-/* What p2pdi has found out about a section (later_rfcs.h). It leads to a place in a later RFC. */
+/* A link from a section to a place in a later RFC that replaces or updates it (later_rfcs.h). */
 struct rfc_finding {
-    size_t from; /* the section's index in its text */
+    size_t from; /* the index of the old section in its text */
     enum rfc_finding_kind kind;
-    unsigned rank; /* among the successors of a section; 0 is the best */
+    unsigned rank; /* the order among one section's successors; 0 is the best */
     uint32_t rfc;
     char section[RFC_SECTION_SIZE], title[RFC_TITLE_SIZE];
 };
 
-/* All zero: nothing is known. */
+/* What is known about an RFC besides its text. All zero: nothing. */
 struct rfc_notes {
     unsigned year;
     enum rfc_status status;
-    bool has_index, has_errata;   /* were rfc-index.txt and errata.json there to tell the rest? */
-    int64_t index_date_s;         /* of that index; 0: not known */
-    struct rfc_relatives current; /* in force in its place; none if it is not obsolete */
+    bool has_index, has_errata; /* rfc-index.txt, and errata.json, were available */
+    int64_t index_date_s;       /* the date of rfc-index.txt; 0 if unknown */
+    /* The current RFCs that replace this one; empty unless obsolete. */
+    struct rfc_relatives current;
     struct rfc_relatives updated_by;
-    struct rfc_erratum *errata; /* without rejected ones */
-    char **strings;             /* of each erratum, in one block */
+    struct rfc_erratum *errata; /* rejected errata are left out */
+    char **strings;             /* for each erratum: one allocation that holds all its strings */
     size_t errata_count, errata_cap, strings_cap;
-    struct rfc_finding *findings; /* by section, then by kind, rank and RFC */
+    struct rfc_finding *findings; /* sorted by section, then by kind, rank and RFC */
     size_t finding_count, finding_cap;
 };
 
@@ -58,16 +62,19 @@ void rfc_notes_standing_json(struct buf *out, const struct rfc_notes *n);
 /* Makes a finding that leads to a section of a later text, or with NULL to its top. */
 struct rfc_finding rfc_finding_of(const struct rfc_text *later, const struct rfc_section *s,
                                   enum rfc_finding_kind kind, size_t from);
-/* Copies a finding behind the others. false: there is no memory. */
+/* Appends a copy of a finding. Returns false if there is no memory. */
 bool rfc_notes_add_finding(struct rfc_notes *n, const struct rfc_finding *f);
 /* Returns the findings of a section: *count of them. */
 const struct rfc_finding *rfc_notes_findings(const struct rfc_notes *n, size_t from, size_t *count);
-/* Returns the best section in force for a section. NULL: none was found. */
+/* Returns the best successor of the section with index `from`, or NULL. */
 const struct rfc_finding *rfc_notes_successor(const struct rfc_notes *n, size_t from);
-/* Appends them all: "9110#5.6.4 Quoted Strings, 9110#5.6.2 Tokens". Returns how many there are. */
+/*
+ * Appends a section's successors: "9110#5.6.4 Quoted Strings, 9110#5.6.2 Tokens". Returns their
+ * count.
+ */
 size_t rfc_notes_list_successors(struct buf *out, const struct rfc_notes *n, size_t from,
                                  bool has_titles);
-/* Appends the members "successor" and "successors" of a JSON object, if there is one. */
+/* Appends the JSON members "successor" and "successors", if the section has a successor. */
 void rfc_notes_successors_json(struct buf *out, const struct rfc_notes *n, size_t from);
 /* Appends the place as a JSON object; key is NULL within an array. */
 void rfc_finding_json(struct buf *out, const char *key, const struct rfc_finding *f);
@@ -78,7 +85,7 @@ void rfc_notes_describe(struct buf *out, const struct rfc_notes *n, const struct
 enum rfc_notes_shown {
     RFC_NOTES_VERIFIED = 1,
     RFC_NOTES_UNVERIFIED = 2,
-    RFC_NOTES_SUCCESSORS = 4, /* what replaces or updates it, and the findings at the headings */
+    RFC_NOTES_SUCCESSORS = 4, /* what replaces or updates the RFC, and each of its sections */
 };
 
 /*
@@ -88,9 +95,12 @@ enum rfc_notes_shown {
  */
 enum di_err rfc_notes_insert(struct rfc_text *t, const struct rfc_notes *n, unsigned shown)
     DI_MUST_CHECK;
-/* Returns a mark for each byte of an erratum's line (changes.h). NULL: it is another line. */
+/*
+ * Returns a change mark for each byte of a line (changes.h), or NULL if the line is not in an
+ * erratum.
+ */
 const char *rfc_notes_marks(const struct rfc_text *t, size_t line);
-/* Appends a line that points to the marked words of that one, if it has any. */
+/* Appends a line that underlines the changed words of an erratum's line, if it has any. */
 void rfc_notes_underline(struct buf *out, const struct rfc_text *t, size_t line);
 
 #endif

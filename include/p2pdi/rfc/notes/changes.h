@@ -18,14 +18,15 @@ void rfc_changes_mark(struct slice before, struct slice after, char *before_mark
 /* The words of a text, each as its rfc_changes_key. */
 struct rfc_words {
     const uint64_t *keys;
-    bool *stays; /* the result; all false before */
+    bool *stays; /* output: is each word unchanged? The caller passes all false. */
     size_t count;
 };
 
 uint64_t rfc_changes_key(struct slice word);
 /*
- * Finds the longest subsequence that both have. It compares at most *pairs pairs of words, between
- * the first change and the last, and then tells how many. DI_LIMIT: it would need more. DI_NOMEM.
+ * Finds the longest common subsequence, and sets `stays`. *pairs limits the word comparisons
+ * between the first change and the last, and receives their count. DI_LIMIT: more are needed.
+ * DI_NOMEM.
  */
 enum di_err rfc_changes_align(struct rfc_words a, struct rfc_words b, uint64_t *pairs)
     DI_MUST_CHECK;
