@@ -5,6 +5,7 @@
  */
 #include "p2pdi/ui/widget/cells.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/text.h"
 
 #include <ncurses.h>
@@ -53,17 +54,20 @@ static const struct {
     .bar = {" ", "▏", "▎", "▍", "▌", "▋", "▊", "▉", "█"},                                          \
     .spark = {"▁", "▂", "▃", "▄", "▅", "▆", "▇", "█"}
 
-/* The glyphs for an ASCII terminal, for UTF-8 with a small font, and for UTF-8 with a full font. */
-static const struct glyphs sets[] = {
-    {ASCII_LINES, ASCII_BLOCKS}, {UTF8_LINES, ASCII_BLOCKS}, {UTF8_LINES, FINE_BLOCKS}};
+static const struct glyphs ascii_glyphs = {ASCII_LINES, ASCII_BLOCKS};
+static const struct glyphs small_font_glyphs = {UTF8_LINES, ASCII_BLOCKS};
+static const struct glyphs full_font_glyphs = {UTF8_LINES, FINE_BLOCKS};
 
-static const struct glyphs *glyphs = &sets[0];
+static const struct glyphs *glyphs = &ascii_glyphs;
 static bool has_colours;
 static enum theme theme;
 
 void cells_start(bool colours, bool utf8, bool fine)
 {
-    glyphs = &sets[utf8 ? 1 + fine : 0];
+    if (utf8)
+        glyphs = fine ? &full_font_glyphs : &small_font_glyphs;
+    else
+        glyphs = &ascii_glyphs;
     has_colours = colours;
     if (colours) {
         start_color();
@@ -147,8 +151,14 @@ static int next_shown(struct slice *s, wchar_t *out)
 size_t text_put(char *out, uint32_t character)
 {
     static const unsigned marks[] = {0, 0xc0, 0xe0, 0xf0};
-    size_t more = (size_t)(character >= 0x80) + (character >= 0x800) + (character >= 0x10000);
+    size_t more = 0; /* the number of continuation bytes */
 
+    if (character >= 0x10000)
+        more = 3;
+    else if (character >= 0x800)
+        more = 2;
+    else if (character >= 0x80)
+        more = 1;
     out[0] = (char)(marks[more] | character >> 6 * more);
     for (size_t i = 1; i <= more; i++)
         out[i] = (char)(0x80 | (character >> 6 * (more - i) & 0x3f));
@@ -164,7 +174,7 @@ int text_cells(const char *utf8)
     while (s.n > 0) {
         int w = next_shown(&s, &c);
 
-        cells += w > 0 ? w : 0;
+        cells += DI_MAX(w, 0);
     }
     return cells;
 }
@@ -203,6 +213,33 @@ static void put_glyph(int y, int x, unsigned style, const char *utf8)
     put(y, x, style, stack);
 }
 
+/* Moves the combining accents at the start of *s behind their base character, stack[0]. */
+static void take_accents(struct slice *s, wchar_t stack[STACK_MAX + 1])
+{
+    size_t used = 1;
+
+    while (s->n > 0) {
+        struct slice after = *s;
+        wchar_t c;
+        const int width = next_shown(&after, &c);
+
+        if (width > 0)
+            break;
+        *s = after;
+        if (width == 0 && used < STACK_MAX)
+            stack[used++] = c;
+    }
+    stack[used] = L'\0';
+}
+
+/* Returns the style for a search match within a text of the given style. */
+static unsigned match_style(unsigned style)
+{
+    if ((style & STYLE_REVERSE) != 0)
+        return style | STYLE_UNDERLINE | STYLE_BOLD;
+    return STYLE_MATCH | (style & (STYLE_BOLD | STYLE_UNDERLINE));
+}
+
 int draw_text_from(int y, int x, int w, unsigned style, const char *utf8, int skip,
                    const char *needle)
 {
@@ -226,22 +263,10 @@ int draw_text_from(int y, int x, int w, unsigned style, const char *utf8, int sk
         wchar_t stack[STACK_MAX + 1];
         const char *from = s.p;
         int width = next_shown(&s, &stack[0]);
-        size_t used = 1;
 
         if (width <= 0)
             continue; /* drops an invisible character, or an accent without a base character */
-        while (s.n > 0) {
-            struct slice after = s;
-            wchar_t c;
-            int more = next_shown(&after, &c);
-
-            if (more > 0)
-                break;
-            s = after;
-            if (more == 0 && used < STACK_MAX)
-                stack[used++] = c;
-        }
-        stack[used] = L'\0';
+        take_accents(&s, stack);
         if (at < skip) {
             at += width;
             /* Half of a wide character is still to be seen: draw a blank. */
@@ -254,14 +279,9 @@ int draw_text_from(int y, int x, int w, unsigned style, const char *utf8, int sk
         while (found != NULL && from >= found + needle_len)
             found = strcasestr(found + needle_len, needle);
 
-        bool hit = found != NULL && from >= found;
-        unsigned as = style;
+        const bool is_match = found != NULL && from >= found;
 
-        if (hit)
-            as = (style & STYLE_REVERSE) != 0
-                     ? style | STYLE_UNDERLINE | STYLE_BOLD
-                     : STYLE_MATCH | (style & (STYLE_BOLD | STYLE_UNDERLINE));
-        put(y, x + drawn, as, stack);
+        put(y, x + drawn, is_match ? match_style(style) : style, stack);
         drawn += width;
         at += width;
     }
@@ -293,9 +313,14 @@ size_t text_fit(const char *utf8, int w)
         if (*from == ' ' && word)
             blank = (size_t)(s.p - utf8);
         word = word || *from != ' ';
-        cells += width > 0 ? width : 0;
-        if (cells > w)
-            return blank > 0 ? blank : from != utf8 ? (size_t)(from - utf8) : (size_t)(s.p - utf8);
+        cells += DI_MAX(width, 0);
+        if (cells <= w)
+            continue;
+        if (blank > 0)
+            return blank;
+        if (from != utf8)
+            return (size_t)(from - utf8);
+        break; /* a line takes at least one character */
     }
     return (size_t)(s.p - utf8);
 }
@@ -316,10 +341,11 @@ int draw_wrapped(struct rect r, unsigned style, const char *utf8, int skip)
         /* The rest of a wrapped line gets the same indentation. */
         if (utf8[n] == '\n')
             indent = 0;
-        else if (indent == 0)
-            indent = (int)strspn(utf8, " ") < r.w / 2 ? (int)strspn(utf8, " ") : 0;
+        else if (indent == 0 && (int)strspn(utf8, " ") < r.w / 2)
+            indent = (int)strspn(utf8, " ");
         utf8 += n;
-        utf8 += *utf8 == '\n';
+        if (*utf8 == '\n')
+            utf8++;
     }
     return lines;
 }
@@ -327,7 +353,7 @@ int draw_wrapped(struct rect r, unsigned style, const char *utf8, int skip)
 void draw_at_bottom(int rows, int w, unsigned style, const char *utf8)
 {
     int lines = draw_wrapped((struct rect){0, 0, 0, w}, style, utf8, 0);
-    int h = lines <= rows / 2 ? lines : rows > 1 ? rows / 2 : 1;
+    int h = DI_MIN(lines, DI_MAX(rows / 2, 1));
 
     for (int y = rows - h; y < rows; y++)
         draw_blank(y, 0, w, style);
@@ -346,8 +372,7 @@ void draw_blank(int y, int x, int w, unsigned style)
 void draw_field(int y, int x, int w, unsigned style, const char *utf8, bool right,
                 const char *needle)
 {
-    int cells = right ? text_cells(utf8) : 0;
-    int lead = right && cells < w ? w - cells : 0;
+    const int lead = right ? DI_MAX(w - text_cells(utf8), 0) : 0;
 
     draw_blank(y, x, lead, style);
 

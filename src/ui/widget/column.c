@@ -1,6 +1,8 @@
 /* Formats the cells of a table, and fits its columns to the width. In the thread of tui_run. */
 #include "p2pdi/ui/widget/column.h"
 
+#include "p2pdi/common/base/minmax.h"
+
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -21,8 +23,11 @@ void format_rate(char out[FORMAT_SIZE], uint64_t bytes_per_s)
 {
     char rate[TEXT_HUMAN_SIZE];
 
+    out[0] = '\0';
+    if (bytes_per_s == 0)
+        return;
     text_human_bytes(bytes_per_s, rate);
-    snprintf(out, FORMAT_SIZE, "%s%s", bytes_per_s > 0 ? rate : "", bytes_per_s > 0 ? "/s" : "");
+    snprintf(out, FORMAT_SIZE, "%s/s", rate);
 }
 
 void format_clock(char out[FORMAT_SIZE], int64_t wall_s, bool date)
@@ -68,16 +73,17 @@ void host_format(const struct shared_text *name, const struct addr *a, int w, ch
 void peer_format(uint32_t id, const struct shared_text *name, const struct addr *a, int w,
                  char out[CELL_SIZE])
 {
-    if (id != 0)
-        snprintf(out, CELL_SIZE, "peer %u %s", id, shared_text_str(name));
-    else
+    if (id == 0) {
         snap_format_host(NULL, a, out);
-    if (id != 0 && (name == NULL || text_cells(out) > w))
+        if (text_cells(out) > w && a->port != 0)
+            snprintf(out, CELL_SIZE, ":%u", a->port);
+        return;
+    }
+    snprintf(out, CELL_SIZE, "peer %u %s", id, shared_text_str(name));
+    if (name == NULL || text_cells(out) > w)
         snprintf(out, CELL_SIZE, "peer %u", id);
-    if (text_cells(out) > w && id != 0)
+    if (text_cells(out) > w)
         snprintf(out, CELL_SIZE, "%u", id);
-    else if (text_cells(out) > w && a->port != 0)
-        snprintf(out, CELL_SIZE, ":%u", a->port);
 }
 
 /* Reads an unsigned number of any size. */
@@ -174,29 +180,37 @@ void column_format(const struct column *c, const struct moment *m, const void *r
 
 #define WHOLE_FIRST 30 /* the column of RFC titles grows to this width before others grow */
 
+static bool can_grow(const struct column *c, int width)
+{
+    return width > 0 && width < c->most;
+}
+
 /* Gives the spare width to the columns that can grow: first to RFC titles, then in equal shares. */
 static void share_rest(const struct table_type *type, int rest, int widths[COLUMNS_MAX])
 {
     for (size_t c = 0; c < type->column_count; c++) {
-        int extra = type->columns[c].whole && widths[c] > 0 ? WHOLE_FIRST - widths[c] : 0;
+        const int extra = DI_MIN(WHOLE_FIRST - widths[c], rest);
 
-        extra = extra < rest ? extra : rest;
-        widths[c] += extra > 0 ? extra : 0;
-        rest -= extra > 0 ? extra : 0;
+        if (type->columns[c].whole && widths[c] > 0 && extra > 0) {
+            widths[c] += extra;
+            rest -= extra;
+        }
     }
     while (rest > 0) {
         int takers = 0;
 
         for (size_t c = 0; c < type->column_count; c++)
-            takers += widths[c] > 0 && widths[c] < type->columns[c].most;
+            if (can_grow(&type->columns[c], widths[c]))
+                takers++;
         if (takers == 0)
             return;
 
-        int share = rest < takers ? 1 : rest / takers;
+        const int share = DI_MAX(rest / takers, 1);
 
         for (size_t c = 0; c < type->column_count && rest > 0; c++) {
-            int room = widths[c] > 0 ? type->columns[c].most - widths[c] : 0;
-            int taken = room <= 0 ? 0 : room < share ? room : share;
+            if (!can_grow(&type->columns[c], widths[c]))
+                continue;
+            const int taken = DI_MIN(type->columns[c].most - widths[c], share);
 
             widths[c] += taken;
             rest -= taken;
@@ -213,16 +227,21 @@ bool columns_fit(const struct table_type *type, int shift, int w, int widths[COL
 {
     const struct column *columns = type->columns;
     int needed = -1; /* there is a gap between two columns, not after the last one */
-    size_t left = 0;
+    size_t shown = 0;
     bool narrow = false;
 
     for (size_t c = 0; c < type->column_count; c++) {
-        widths[c] =
-            (c > 0 && (int)c <= shift) || column_is_unused(&columns[c]) ? 0 : columns[c].width;
-        needed += widths[c] > 0 ? widths[c] + 1 : 0;
-        left += widths[c] > 0;
+        const bool is_scrolled_away = c > 0 && (int)c <= shift;
+
+        widths[c] = columns[c].width;
+        if (is_scrolled_away || column_is_unused(&columns[c]))
+            widths[c] = 0;
+        if (widths[c] > 0) {
+            needed += widths[c] + 1;
+            shown++;
+        }
     }
-    for (; needed > w && left > 1; left--) {
+    for (; needed > w && shown > 1; shown--) {
         size_t worst = 0;
 
         for (size_t c = 1; c < type->column_count; c++)

@@ -1,6 +1,8 @@
 /* Draws a line of texts, and drops those of low rank that do not fit. In the thread of tui_run. */
 #include "p2pdi/ui/widget/fitted_line.h"
 
+#include "p2pdi/common/base/minmax.h"
+
 #include <stdarg.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -46,10 +48,12 @@ static void fit(struct fitted_line *p, int w, int gap)
         seen |= UINT32_C(1) << (part - p->part);
         if (cells == 0)
             continue;
-        if (used > 0 && used + gap + cells > w)
-            part->text[0] = '\0';
+        if (used == 0)
+            used = cells;
+        else if (used + gap + cells <= w)
+            used += gap + cells;
         else
-            used += cells + (used > 0 ? gap : 0);
+            part->text[0] = '\0';
     }
 }
 
@@ -64,7 +68,7 @@ void fitted_line_draw(struct fitted_line *p, struct rect r, int gap)
         if (part->rank <= PART_RIGHT || part->text[0] == '\0')
             continue;
         end -= text_cells(part->text);
-        draw_text(r.y, end < r.x ? r.x : end, r.w, part->style, part->text);
+        draw_text(r.y, DI_MAX(end, r.x), r.w, part->style, part->text);
         end -= gap;
     }
     for (size_t i = 0; i < p->count; i++) {

@@ -1,16 +1,16 @@
 /* Keeps the cursor, order, search and marks of a scrolling table. In the thread of tui_run. */
 #include "p2pdi/ui/widget/grid.h"
 
+#include "grid_impl.h"
+
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/rfc_facts.h"
 #include "p2pdi/rfc/cite/rfc_set.h"
-#include "p2pdi/ui/widget/terminal.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#define PAGE_SMALL 6 /* with fewer lines than this, the selected row is not wrapped */
 
 void grid_init(struct grid *t, const struct table_type *type)
 {
@@ -25,22 +25,11 @@ void grid_fini(struct grid *t)
     marks_fini(&t->marks_before);
 }
 
-/* Returns the index in the snapshot of the row at a position. */
-static size_t row_at(const struct grid *t, size_t position)
-{
-    return t->order != NULL ? t->order[position] : position;
-}
-
-/* Returns the number that identifies the row across snapshots. */
-static uint64_t identity(const struct grid *t, size_t row)
-{
-    return t->type->identity != NULL ? column_key(t->type->identity, rows_at(t->rows, row))
-                                     : t->rows->first + row;
-}
-
 const void *grid_shown(const struct grid *t, size_t position)
 {
-    return t->rows == NULL || position >= t->shown ? NULL : rows_at(t->rows, row_at(t, position));
+    if (t->rows == NULL || position >= t->shown)
+        return NULL;
+    return rows_at(t->rows, grid_row_at(t, position));
 }
 
 static size_t last_of(const struct grid *t)
@@ -48,17 +37,31 @@ static size_t last_of(const struct grid *t)
     return t->shown == 0 ? 0 : t->shown - 1;
 }
 
-static bool has_titles(const struct grid *t, struct rect r)
-{
-    return !t->type->headless && r.h >= 2 && (r.h > t->type->rows_first || t->shown < (size_t)r.h);
-}
-
 /* ---- cursor and order ------------------------------------------------------------------------ */
 
 static void remember(struct grid *t)
 {
     if (t->cursor < t->shown)
-        t->cursor_id = identity(t, row_at(t, t->cursor));
+        t->cursor_id = grid_identity(t, grid_row_at(t, t->cursor));
+}
+
+/* Returns the position of the row with this identity; t->shown if that row is not shown. */
+static size_t position_of(const struct grid *t, uint64_t id)
+{
+    size_t at = 0;
+
+    while (at < t->shown && grid_identity(t, grid_row_at(t, at)) != id)
+        at++;
+    return at;
+}
+
+/* Returns the position of the first row whose identity is at least `id`; 0 if there is none. */
+static size_t position_from(const struct grid *t, uint64_t id)
+{
+    for (size_t at = 0; at < t->shown; at++)
+        if (grid_identity(t, grid_row_at(t, at)) >= id)
+            return at;
+    return 0;
 }
 
 /*
@@ -74,14 +77,10 @@ static void find_again(struct grid *t, bool by_user)
         remember(t);
         return;
     }
-    if (at >= t->shown || identity(t, row_at(t, at)) != t->cursor_id)
-        for (at = 0; at < t->shown && identity(t, row_at(t, at)) != t->cursor_id;)
-            at++;
-    if (at == t->shown && by_user) {
-        for (at = 0; at < t->shown && identity(t, row_at(t, at)) < t->cursor_id;)
-            at++;
-        at = at < t->shown ? at : 0;
-    }
+    if (at >= t->shown || grid_identity(t, grid_row_at(t, at)) != t->cursor_id)
+        at = position_of(t, t->cursor_id);
+    if (at == t->shown && by_user)
+        at = position_from(t, t->cursor_id);
     if (at < t->shown) {
         /* Scrolls along, so that the selected row stays in the same screen line. */
         size_t above = t->cursor >= t->top ? t->cursor - t->top : 0;
@@ -139,30 +138,27 @@ const void *grid_selected(struct grid *t)
 static void mark_rows(const struct grid *t, struct marks *marks, size_t first, size_t last)
 {
     for (size_t i = first; i <= last && i < t->shown; i++)
-        marks_put(marks, identity(t, row_at(t, i)));
+        marks_put(marks, grid_identity(t, grid_row_at(t, i)));
     marks_settle(marks);
 }
 
 /* Marks the rows between the one where the range began and the cursor. */
 static void range_update(struct grid *t)
 {
-    size_t from = 0;
+    const size_t from = position_of(t, t->range_from);
 
-    while (from < t->shown && identity(t, row_at(t, from)) != t->range_from)
-        from++;
     if (from == t->shown) { /* the first row of the range is gone, so the marks stay as they are */
         t->range = RANGE_NONE;
         return;
     }
     marks_copy(&t->marks, &t->marks_before);
-    mark_rows(t, &t->marks, from < t->cursor ? from : t->cursor,
-              from < t->cursor ? t->cursor : from);
+    mark_rows(t, &t->marks, DI_MIN(from, t->cursor), DI_MAX(from, t->cursor));
 }
 
 void grid_move_to(struct grid *t, size_t position)
 {
     settle(t);
-    t->cursor = position > last_of(t) ? last_of(t) : position;
+    t->cursor = DI_MIN(position, last_of(t));
     t->pinned = t->cursor == (t->type->at_bottom ? last_of(t) : 0);
     remember(t);
     if (t->range == RANGE_BY_SHIFT)
@@ -174,14 +170,19 @@ void grid_move_to(struct grid *t, size_t position)
 void grid_move(struct grid *t, int64_t by)
 {
     settle(t);
-    grid_move_to(t, by < 0 && (size_t)-by > t->cursor ? 0 : t->cursor + (size_t)by);
+    if (by < 0 && (size_t)-by > t->cursor)
+        grid_move_to(t, 0);
+    else
+        grid_move_to(t, t->cursor + (size_t)by);
 }
 
 bool grid_shift(struct grid *t, int by)
 {
     int to = t->shift + by;
 
-    if (to < 0 || (by > 0 && (!t->narrow || (size_t)to + 1 >= t->type->column_count)))
+    if (to < 0)
+        return false;
+    if (by > 0 && (!t->narrow || (size_t)to + 1 >= t->type->column_count))
         return false;
     t->shift = to;
     return true;
@@ -194,13 +195,22 @@ static void set_sort(struct grid *t, size_t column)
     t->stale = true;
 }
 
+/* Returns the column to the right (by > 0) or left of c, wrapping around. c may be COLUMN_NONE. */
+static size_t next_column(size_t c, size_t count, int by)
+{
+    const size_t last = count - 1;
+
+    if (by > 0)
+        return c < last ? c + 1 : 0;
+    return c > 0 && c <= last ? c - 1 : last;
+}
+
 void grid_sort_by(struct grid *t, int by)
 {
-    size_t n = t->type->column_count;
     size_t c = t->by.sort;
 
     do
-        c = c >= n ? (by > 0 ? 0 : n - 1) : (c + (by > 0 ? 1 : n - 1)) % n;
+        c = next_column(c, t->type->column_count, by);
     while (column_is_unused(&t->type->columns[c]));
     set_sort(t, c);
 }
@@ -215,7 +225,7 @@ bool grid_sort_at(struct grid *t, int y, int x)
 {
     int from = t->drawn.x + 1;
 
-    if (!has_titles(t, t->drawn) || y != t->drawn.y)
+    if (!grid_has_titles(t, t->drawn) || y != t->drawn.y)
         return false;
     for (size_t c = 0; c < t->type->column_count; c++) {
         if (t->widths[c] <= 0)
@@ -275,7 +285,8 @@ bool grid_search(struct grid *t, bool forward, bool from_here)
         return false;
     settle(t);
 
-    size_t named = named_row(t), start = from_here && named < t->shown ? named : t->cursor;
+    const size_t named = named_row(t);
+    const size_t start = from_here && named < t->shown ? named : t->cursor;
 
     for (size_t i = from_here ? 0 : 1; i <= t->shown && t->shown > 0; i++) {
         size_t step = forward ? i : t->shown - i;
@@ -299,7 +310,8 @@ void grid_matches(const struct grid *t, size_t *at, size_t *of)
 
     *at = *of = 0;
     for (size_t i = 0; i < t->shown; i++) {
-        *of += i == named || has_search(t, i);
+        if (i == named || has_search(t, i))
+            ++*of;
         if (i == t->cursor)
             *at = *of;
     }
@@ -311,7 +323,7 @@ void grid_mark(struct grid *t)
 {
     t->range = RANGE_NONE;
     if (grid_selected(t) != NULL)
-        marks_toggle(&t->marks, identity(t, row_at(t, t->cursor)));
+        marks_toggle(&t->marks, grid_identity(t, grid_row_at(t, t->cursor)));
 }
 
 void grid_marks_clear(struct grid *t)
@@ -342,7 +354,7 @@ static void range_begin(struct grid *t, enum grid_range how)
     if (grid_selected(t) == NULL)
         return;
     t->range = how;
-    t->range_from = identity(t, row_at(t, t->cursor));
+    t->range_from = grid_identity(t, grid_row_at(t, t->cursor));
     marks_copy(&t->marks_before, &t->marks);
     mark_rows(t, &t->marks, t->cursor, t->cursor);
 }
@@ -359,8 +371,10 @@ void grid_range_move(struct grid *t, int by)
 {
     enum grid_range how = t->range;
 
-    if (how == RANGE_NONE)
-        range_begin(t, how = RANGE_BY_SHIFT);
+    if (how == RANGE_NONE) {
+        how = RANGE_BY_SHIFT;
+        range_begin(t, how);
+    }
     t->range = RANGE_BY_KEY; /* grid_move would end a RANGE_BY_SHIFT */
     grid_move(t, by);
     t->range = how;
@@ -382,209 +396,8 @@ const void *grid_next_chosen(struct grid *t, size_t *at)
     while (*at < t->rows->count) {
         size_t row = (*at)++;
 
-        if (marks_has(&t->marks, identity(t, row)))
+        if (marks_has(&t->marks, grid_identity(t, row)))
             return rows_at(t->rows, row);
     }
     return NULL;
-}
-
-/* ---- drawing --------------------------------------------------------------------------------- */
-
-static void draw_titles(const struct grid *t, int y, int x, const int widths[COLUMNS_MAX])
-{
-    const struct glyphs *g = cells_glyphs();
-
-    for (size_t c = 0; c < t->type->column_count; c++) {
-        const struct column *column = &t->type->columns[c];
-        bool sorted = c == t->by.sort;
-        char title[64];
-
-        if (widths[c] <= 0)
-            continue;
-        snprintf(title, sizeof(title), "%s%s", column->title,
-                 !sorted                            ? ""
-                 : column->falling != t->by.reverse ? g->down
-                                                    : g->up);
-        draw_field(y, x, widths[c], sorted ? STYLE_TEXT | STYLE_BOLD : STYLE_DIM, title,
-                   column->right, NULL);
-        x += widths[c] + 1;
-    }
-}
-
-/* Wraps a text, and draws the lines that fit into r with `needle` highlighted. Counts all lines. */
-static int draw_lines(struct rect r, unsigned style, const char *text, const char *needle)
-{
-    int lines = 0;
-
-    for (; *text != '\0' && r.w > 0; lines++) {
-        char line[CELL_SIZE];
-        size_t n = text_fit(text, r.w);
-
-        snprintf(line, sizeof(line), "%.*s", (int)n, text);
-        while (n > 0 && line[n - 1] == ' ')
-            line[--n] = '\0';
-        if (lines < r.h)
-            draw_text_from(r.y + lines, r.x, r.w, style, line, 0, needle);
-        text += text_fit(text, r.w);
-    }
-    return lines;
-}
-
-/* Returns the column whose text is shown whole in the selected row; COLUMN_NONE: there is none. */
-static size_t whole_column(const struct grid *t)
-{
-    for (size_t c = 0; c < t->type->column_count; c++)
-        if (t->type->columns[c].whole && t->widths[c] > 0)
-            return c;
-    return COLUMN_NONE;
-}
-
-/*
- * Draws what the selected row has below its first line, from y on: the rest of a long text, and the
- * detail. Returns how many lines that takes; y < 0: only counts them. At most half of the page.
- */
-static int draw_rest(const struct grid *t, int y, const struct moment *m)
-{
-    size_t whole = whole_column(t);
-    const void *row = grid_shown(t, t->cursor);
-    char text[CELL_SIZE], detail[CELL_SIZE] = "";
-    int x = t->drawn.x + 1, most = t->page / 2, lines;
-
-    if (whole == COLUMN_NONE || row == NULL || t->page < PAGE_SMALL)
-        return 0;
-    for (size_t c = 0; c < whole; c++)
-        x += t->widths[c] > 0 ? t->widths[c] + 1 : 0;
-    column_format(&t->type->columns[whole], m, row, text);
-    if (t->type->detail != NULL)
-        t->type->detail(m, row, detail);
-
-    const char *rest = text + text_fit(text, t->widths[whole]);
-    struct rect r = {y, x, 0, t->drawn.x + t->drawn.w - x};
-
-    lines = draw_lines(r, 0, rest, NULL) + (detail[0] != '\0');
-    lines = lines < most ? lines : most;
-    if (y < 0 || lines == 0)
-        return lines;
-    for (int i = 0; i < lines; i++)
-        draw_blank(y + i, t->drawn.x, t->drawn.w, STYLE_REVERSE);
-    r.h = lines - (detail[0] != '\0');
-    draw_lines(r, STYLE_REVERSE, rest, t->search);
-    draw_text(y + lines - 1, x, r.w, STYLE_REVERSE, detail);
-    return lines;
-}
-
-static void draw_row(const struct grid *t, int y, size_t position, bool selected,
-                     const struct moment *m)
-{
-    struct rect r = t->drawn;
-    size_t index = row_at(t, position), whole = selected ? whole_column(t) : COLUMN_NONE;
-    const void *row = rows_at(t->rows, index);
-    unsigned style = t->type->style != NULL ? t->type->style(row) : STYLE_TEXT;
-    unsigned reverse = selected ? STYLE_REVERSE : 0;
-    int x = r.x + 1;
-
-    draw_blank(y, r.x, r.w, style | reverse);
-    if (marks_has(&t->marks, identity(t, index))) {
-        style |= STYLE_BOLD;
-        draw_text(y, r.x, 1, style | reverse, cells_glyphs()->mark);
-    }
-    for (size_t c = 0; c < t->type->column_count; c++) {
-        const struct column *column = &t->type->columns[c];
-        int w = t->widths[c];
-        /* The selected row is one bar, so its columns have no colours of their own. */
-        bool own = column->style != NULL && style == STYLE_TEXT && !selected;
-        unsigned as = (own ? column->style(row) : style) | reverse;
-        char text[CELL_SIZE];
-
-        if (w <= 0)
-            continue;
-        if (column->draw != NULL) {
-            column->draw(m, row, (struct rect){y, x, 1, w}, as);
-        } else {
-            column_format(column, m, row, text);
-            if (c == whole && t->extra > 0)
-                draw_lines((struct rect){y, x, 1, w}, as, text, t->search);
-            else
-                draw_field(y, x, w, as, text, column->right, t->search);
-        }
-        x += w + 1;
-    }
-}
-
-/* Makes the selected row visible, with all of its lines. */
-static void scroll(struct grid *t)
-{
-    size_t page = (size_t)(t->page - t->extra);
-
-    if (t->cursor < t->top)
-        t->top = t->cursor;
-    if (t->cursor >= t->top + page)
-        t->top = t->cursor - page + 1;
-    /* No line at the end is empty while rows are hidden at the top. */
-    if (t->top + page > t->shown)
-        t->top = t->shown > page ? t->shown - page : 0;
-}
-
-void grid_draw(struct grid *t, struct rect r, bool focused, const struct moment *m)
-{
-    int first = r.y + has_titles(t, r), rows = r.y + r.h - first, y = first;
-
-    t->page = rows > 0 ? rows : 1;
-    t->extra = 0;
-    t->drawn = r;
-    if (focused)
-        screen_cursor(first, r.x);
-    if (r.h < 1 || r.w < 1 || t->rows == NULL)
-        return;
-    t->narrow = columns_fit(t->type, t->shift, r.w - 1, t->widths);
-    if (has_titles(t, r))
-        draw_titles(t, r.y, r.x + 1, t->widths);
-    if (t->shown == 0) {
-        char rs[ADDR_TEXT_SIZE], silent[ADDR_TEXT_SIZE + 100];
-        const char *hint = t->by.filter[0] != '\0' ? "nothing matches the filter"
-                           : t->by.argument != 0   ? "none yet"
-                                                   : t->type->hint;
-
-        if (hint == t->type->hint && t->type->needs_rs && m->content->peer.rs_silent) {
-            addr_format(&m->content->peer.rs, rs);
-            snprintf(silent, sizeof(silent),
-                     "the RS %s does not answer: start one there with `p2pdi rs`, or name another "
-                     "one with --rs",
-                     rs);
-            hint = silent;
-        }
-        draw_wrapped((struct rect){first, r.x + 1, rows, r.w - 1}, STYLE_DIM, hint, 0);
-    }
-    if (focused)
-        t->extra = draw_rest(t, -1, m);
-    scroll(t);
-    for (size_t at = t->top; y < first + t->page && at < t->shown; at++, y++) {
-        bool selected = focused && at == t->cursor;
-
-        draw_row(t, y, at, selected, m);
-        if (selected) {
-            screen_cursor(y, r.x);
-            y += draw_rest(t, y + 1, m);
-        }
-    }
-}
-
-void grid_position_text(const struct grid *t, char out[48])
-{
-    out[0] = '\0';
-    if (t->shown > (size_t)(t->page - t->extra))
-        snprintf(out, 48, "%zu/%zu", t->cursor + 1, t->shown);
-}
-
-bool grid_position_at(const struct grid *t, int y, size_t *position)
-{
-    int line = y - t->drawn.y - has_titles(t, t->drawn);
-    int below = line - (int)(t->cursor - t->top);
-
-    if (line < 0 || line >= t->page)
-        return false;
-    if (below > 0)
-        line -= below < t->extra ? below : t->extra;
-    *position = t->top + (size_t)line;
-    return *position < t->shown;
 }

@@ -81,22 +81,32 @@ static int key_of(enum key_action action, const char **key)
     return (int)strcspn(*key, " ");
 }
 
+static void add_hint(struct fitted_line *p, const struct hint *h, int rank, const char *word)
+{
+    const char *key, *also;
+    const int key_len = key_of(h->action, &key);
+    const int also_len = key_of(h->also, &also);
+    const char *gap = key_len > 1 && also_len > 0 ? " " : "";
+
+    /* "[d]ownload": the key stands for the first letter where it can. */
+    if (key_len == 1 && also_len == 0 && key[0] == word[0])
+        word++;
+    fitted_line_add(p, rank, STYLE_TEXT, "[%.*s%s%.*s]%s", key_len, key, gap, also_len, also, word);
+}
+
 void hints_draw(struct rect r, unsigned place, const char *next)
 {
     struct fitted_line p = {0};
 
     for (size_t i = 0; i < HINT_COUNT; i++) {
         const struct hint *h = &hints[i];
-        bool to_next = next != NULL && h->action == KEY_DO_PANE_NEXT;
-        const char *key, *also, *word = to_next ? next : h->word;
-        int key_len = key_of(h->action, &key), also_len = key_of(h->also, &also);
-        /* "[d]ownload": the key stands for the first letter where it can. */
-        bool is_letter = key_len == 1 && also_len == 0 && key[0] == word[0];
 
-        if ((h->places & place) != 0 && word[0] != '\0')
-            fitted_line_add(&p, to_next ? RANK_PANE_HIDDEN : h->rank, STYLE_TEXT, "[%.*s%s%.*s]%s",
-                            key_len, key, key_len > 1 && also_len > 0 ? " " : "", also_len, also,
-                            word + is_letter);
+        if ((h->places & place) == 0)
+            continue;
+        if (h->action != KEY_DO_PANE_NEXT || next == NULL)
+            add_hint(&p, h, h->rank, h->word);
+        else if (next[0] != '\0')
+            add_hint(&p, h, RANK_PANE_HIDDEN, next);
     }
     fitted_line_draw(&p, r, 1);
 }

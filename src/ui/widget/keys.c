@@ -1,6 +1,8 @@
 /* Maps keys to actions, and applies the movement keys to a position. Pure. */
 #include "p2pdi/ui/widget/keys.h"
 
+#include "p2pdi/common/base/minmax.h"
+
 #include <ncurses.h>
 #include <string.h>
 
@@ -31,7 +33,8 @@ enum key_action keys_find(int code, enum key_context context)
 
 bool keys_move(enum key_action action, size_t page, size_t last, size_t *at)
 {
-    size_t up = *at, down = last > *at ? last - *at : 0;
+    const size_t up = *at;
+    const size_t down = last > *at ? last - *at : 0;
 
     if (action == KEY_DO_HALF_UP || action == KEY_DO_HALF_DOWN)
         page = (page + 1) / 2;
@@ -39,21 +42,23 @@ bool keys_move(enum key_action action, size_t page, size_t last, size_t *at)
     switch (action) {
     case KEY_DO_UP:
     case KEY_DO_LINE_UP:
-        *at -= up > 0;
+        if (up > 0)
+            --*at;
         return true;
     case KEY_DO_DOWN:
     case KEY_DO_LINE_DOWN:
-        *at += down > 0;
+        if (down > 0)
+            ++*at;
         return true;
     case KEY_DO_PAGE_UP:
     case KEY_DO_PAGE_BACK:
     case KEY_DO_HALF_UP:
-        *at -= up < page ? up : page;
+        *at -= DI_MIN(up, page);
         return true;
     case KEY_DO_PAGE_DOWN:
     case KEY_DO_PAGE_SPACE:
     case KEY_DO_HALF_DOWN:
-        *at += down < page ? down : page;
+        *at += DI_MIN(down, page);
         return true;
     case KEY_DO_TOP:
     case KEY_DO_FIRST:

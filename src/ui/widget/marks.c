@@ -15,7 +15,9 @@ static int compare(const void *a, const void *b)
 {
     const uint64_t *x = a, *y = b;
 
-    return (*x > *y) - (*x < *y);
+    if (*x == *y)
+        return 0;
+    return *x < *y ? -1 : 1;
 }
 
 bool marks_has(const struct marks *m, uint64_t id)

@@ -15,10 +15,12 @@ struct item {
 static int compare(const void *pa, const void *pb)
 {
     const struct item *a = pa, *b = pb;
-    int by = a->key != b->key  ? (a->key < b->key ? -1 : 1)
-             : a->text != NULL ? strcasecmp(a->text, b->text)
-                               : 0;
+    int by = 0;
 
+    if (a->key != b->key)
+        by = a->key < b->key ? -1 : 1;
+    else if (a->text != NULL)
+        by = strcasecmp(a->text, b->text);
     if (by == 0)
         return a->row < b->row ? -1 : 1;
     return a->falling ? -by : by;

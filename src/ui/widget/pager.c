@@ -27,12 +27,13 @@ static FILE *text_file(const struct rfc_text *t)
 {
     FILE *f = system_scratch_file();
 
-    for (size_t i = 0; f != NULL && i < t->count; i++)
+    if (f == NULL)
+        return NULL;
+    for (size_t i = 0; i < t->count; i++)
         fprintf(f, "%s\n", t->lines[i].text);
-    if (f != NULL && fseek(f, 0, SEEK_SET) == 0 && !ferror(f))
+    if (fseek(f, 0, SEEK_SET) == 0 && !ferror(f))
         return f;
-    if (f != NULL)
-        fclose(f);
+    fclose(f);
     return NULL;
 }
 
@@ -90,9 +91,11 @@ enum di_err pager_run(const struct rfc_text *t, size_t line, bool (*should_stop)
                  "command -v less >/dev/null && exec less +%zu; exec more +%zu", line + 1,
                  line + 1);
         pager = command;
-    } else if (takes_line(pager) && (size_t)snprintf(command, sizeof(command), "exec %s +%zu",
-                                                     pager, line + 1) < sizeof(command)) {
-        pager = command;
+    } else if (takes_line(pager)) {
+        const int len = snprintf(command, sizeof(command), "exec %s +%zu", pager, line + 1);
+
+        if ((size_t)len < sizeof(command))
+            pager = command;
     }
 
     snprintf(term, sizeof(term), "TERM=%s", screen_type());

@@ -4,6 +4,8 @@
  */
 #include "p2pdi/ui/widget/plot.h"
 
+#include "p2pdi/common/base/minmax.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -38,7 +40,7 @@ static void draw_curve(struct canvas *c, const struct plot_curve *curve, size_t 
 
     for (int x = 0; x < columns; x++) {
         /* Which document belongs to this column? The curve starts at (0, 0). */
-        double place = (double)x * (double)x_max / (double)(columns > 1 ? columns - 1 : 1);
+        double place = (double)x * (double)x_max / (double)DI_MAX(columns - 1, 1);
         size_t below = (size_t)place;
 
         if (below > curve->count || (below == curve->count && place > (double)below))
@@ -73,17 +75,22 @@ static void put_canvas(struct rect r, const struct canvas *c)
         }
 }
 
-/* Moves the label down until it touches none of the earlier ones. false: there is no room. */
-static bool find_room(struct rect *label, const struct rect *others, size_t count, int end_y)
+static bool touches_any(struct rect label, const struct rect *others, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
         const struct rect *o = &others[i];
 
-        if (label->y != o->y || label->x > o->x + o->w || o->x > label->x + label->w)
-            continue;
-        label->y++;
-        i = SIZE_MAX; /* restarts the loop at the first label */
+        if (label.y == o->y && label.x <= o->x + o->w && o->x <= label.x + label.w)
+            return true;
     }
+    return false;
+}
+
+/* Moves the label down until it touches none of the earlier ones. false: there is no room. */
+static bool find_room(struct rect *label, const struct rect *others, size_t count, int end_y)
+{
+    while (touches_any(*label, others, count))
+        label->y++;
     return label->y < end_y;
 }
 
@@ -106,9 +113,10 @@ static void put_labels(struct rect r, const struct canvas *c, const struct plot_
             (int)((double)curve->values_us[curve->count - 1] / (double)y_max * (c->h - 1) + 0.5);
 
         /* Without braille, the label begins with the letter of its curve. */
-        snprintf(label, sizeof(label), "%s%s", cells_glyphs()->fine ? "" : "?:", curve->label);
-        if (!cells_glyphs()->fine)
-            label[0] = (char)('a' + i % 26);
+        if (cells_glyphs()->fine)
+            snprintf(label, sizeof(label), "%s", curve->label);
+        else
+            snprintf(label, sizeof(label), "%c:%s", (char)('a' + i % 26), curve->label);
 
         struct rect at = {r.y + c->h - 1 - y, r.x + x, 1, text_cells(label)};
 
@@ -135,8 +143,12 @@ static struct rect draw_axes(struct rect r, size_t x_max, int64_t y_max)
     snprintf(right, sizeof(right), " %zu document%s", x_max, x_max == 1 ? "" : "s");
     left = text_cells(top);
     for (int y = r.y; y <= last; y++) {
-        const char *value = y == r.y ? top : y == last ? "0" : "";
+        const char *value = "";
 
+        if (y == r.y)
+            value = top;
+        else if (y == last)
+            value = "0";
         draw_field(y, r.x, left, STYLE_DIM, value, true, NULL);
         draw_text(y, r.x + left, 1, STYLE_DIM, y == last ? g->bottom_left : g->vertical);
     }
@@ -163,15 +175,15 @@ void plot_draw(struct rect r, const struct plot_curve *curves, size_t count, int
         if (curves[i].count > 0) {
             int64_t last = curves[i].values_us[curves[i].count - 1];
 
-            x_max = curves[i].count > x_max ? curves[i].count : x_max;
-            y_max = last > y_max ? last : y_max;
+            x_max = DI_MAX(x_max, curves[i].count);
+            y_max = DI_MAX(y_max, last);
         }
     if (x_max == 0 || y_max <= 0 || r.h < 2 || r.w < 8)
         return;
     if (r.h >= AXES_H && r.w >= AXES_W)
         r = draw_axes(r, x_max, y_max);
-    c.w = r.w < PLOT_W_MAX ? r.w : PLOT_W_MAX;
-    c.h = r.h < PLOT_H_MAX ? r.h : PLOT_H_MAX;
+    c.w = DI_MIN(r.w, PLOT_W_MAX);
+    c.h = DI_MIN(r.h, PLOT_H_MAX);
     for (size_t i = 0; i < count; i++)
         draw_curve(&c, &curves[i], i, x_max, y_max);
     put_canvas(r, &c);
@@ -181,13 +193,12 @@ void plot_draw(struct rect r, const struct plot_curve *curves, size_t count, int
 void draw_sparkline(int y, int x, int w, unsigned style, const struct snap_history *h)
 {
     const struct glyphs *g = cells_glyphs();
-    size_t n = w > 0 ? (size_t)w : 0, from;
+    const size_t n = DI_MIN((size_t)DI_MAX(w, 0), h->count);
+    const size_t from = h->count - n;
     int64_t max = 0;
 
-    n = n < h->count ? n : h->count;
-    from = h->count - n;
     for (size_t i = from; i < h->count; i++)
-        max = h->sample[i] > max ? h->sample[i] : max;
+        max = DI_MAX(max, h->sample[i]);
     for (size_t i = 0; i < n; i++) {
         int64_t v = h->sample[from + i];
         int level = max > 0 && v > 0 ? (int)((double)v / (double)max * 7 + 0.5) : 0;
@@ -199,13 +210,12 @@ void draw_sparkline(int y, int x, int w, unsigned style, const struct snap_histo
 void draw_bar(int y, int x, int w, unsigned style, uint64_t part, uint64_t whole)
 {
     const struct glyphs *g = cells_glyphs();
-    double share = whole > 0 ? (double)(part < whole ? part : whole) / (double)whole : 0;
+    double share = whole > 0 ? (double)DI_MIN(part, whole) / (double)whole : 0;
     int eighths = (int)(share * w * 8);
 
     for (int i = 0; i < w; i++) {
-        int level = eighths - 8 * i;
+        const int left = DI_MAX(eighths - 8 * i, 0);
 
-        level = level < 0 ? 0 : level > 8 ? 8 : level;
-        draw_text(y, x + i, 1, style, g->bar[level]);
+        draw_text(y, x + i, 1, style, g->bar[DI_MIN(left, 8)]);
     }
 }

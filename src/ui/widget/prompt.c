@@ -128,9 +128,12 @@ static enum prompt_outcome history_go(struct prompt *p, bool back)
 {
     size_t count = p->history_count[p->kind];
 
-    if (back ? p->history_at == 0 : p->history_at >= count)
+    if (back && p->history_at > 0)
+        p->history_at--;
+    else if (!back && p->history_at < count)
+        p->history_at++;
+    else
         return PROMPT_MORE;
-    p->history_at += back ? (size_t)-1 : 1;
     snprintf(p->text, sizeof(p->text), "%s",
              p->history_at < count ? p->history[p->kind][p->history_at] : "");
     p->at = strlen(p->text);
@@ -250,8 +253,9 @@ enum prompt_outcome prompt_key(struct prompt *p, int key, uint32_t ch)
     if (p->kind == PROMPT_QUESTION) {
         if (key == 'y' || key == 'Y')
             return close_prompt(p, PROMPT_DONE);
-        return key == 'n' || key == 'N' || key == 'q' ? close_prompt(p, PROMPT_DROPPED)
-                                                      : PROMPT_MORE;
+        if (key == 'n' || key == 'N' || key == 'q')
+            return close_prompt(p, PROMPT_DROPPED);
+        return PROMPT_MORE;
     }
     if (key == '\t')
         return complete(p);
@@ -274,7 +278,9 @@ enum prompt_outcome prompt_key(struct prompt *p, int key, uint32_t ch)
     default:
         break;
     }
-    if (ch >= 0x20 && ch != 0x7f && !(ch >= 0x80 && ch < 0xa0)) {
+    const bool is_control = ch < 0x20 || (ch >= 0x7f && ch < 0xa0);
+
+    if (!is_control) {
         char bytes[4];
         size_t n = text_put(bytes, ch);
 

@@ -8,6 +8,7 @@
 #include "p2pdi/ui/widget/terminal.h"
 
 #include "keyboard.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/system/system.h"
 #include "p2pdi/ui/widget/keys.h"
 #include "terminal_type.h"
@@ -461,8 +462,8 @@ void screen_show(void)
 void screen_cursor(int y, int x)
 {
     self.cursor_shown = true;
-    self.cursor_y = y < LINES ? y : LINES - 1;
-    self.cursor_x = x < COLS ? x : COLS - 1;
+    self.cursor_y = DI_MIN(y, LINES - 1);
+    self.cursor_x = DI_MIN(x, COLS - 1);
 }
 
 void screen_tell_wait(const char *sentence)

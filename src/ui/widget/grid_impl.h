@@ -1,0 +1,28 @@
+/* Has the helpers that grid.c and grid_draw.c share. In the thread of tui_run. */
+#ifndef P2PDI_WIDGET_GRID_IMPL_H
+#define P2PDI_WIDGET_GRID_IMPL_H
+
+#include "p2pdi/ui/widget/grid.h"
+
+/* Returns the index in the snapshot of the row at a position. */
+static inline size_t grid_row_at(const struct grid *t, size_t position)
+{
+    return t->order != NULL ? t->order[position] : position;
+}
+
+/* Returns the number that identifies the row across snapshots. */
+static inline uint64_t grid_identity(const struct grid *t, size_t row)
+{
+    if (t->type->identity != NULL)
+        return column_key(t->type->identity, rows_at(t->rows, row));
+    return t->rows->first + row;
+}
+
+static inline bool grid_has_titles(const struct grid *t, struct rect r)
+{
+    if (t->type->headless || r.h < 2)
+        return false;
+    return r.h > t->type->rows_first || t->shown < (size_t)r.h;
+}
+
+#endif
