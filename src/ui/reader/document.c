@@ -20,10 +20,12 @@ enum di_err document_new(uint32_t rfc, const char *bytes, size_t len, struct doc
 enum di_err document_new_styled(uint32_t rfc, struct buf *text, struct buf *styles,
                                 struct document **out)
 {
-    enum di_err err = buf_status(text) != DI_OK ? buf_status(text) : buf_status(styles);
+    enum di_err err = buf_status(text);
     char *bytes;
     size_t len;
 
+    if (err == DI_OK)
+        err = buf_status(styles);
     if (err == DI_OK)
         err = document_new(rfc, buf_bytes(text), text->len, out);
     if (err == DI_OK)

@@ -6,6 +6,7 @@
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/buf.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/rfc/notes/annotations.h"
 #include "p2pdi/rfc/text/blocks.h"
 #include "p2pdi/ui/widget/cells.h"
@@ -84,7 +85,7 @@ static void put(struct writer *w, size_t line, size_t from, size_t to)
         if (link.from < from || link.from >= to)
             continue;
         link.line = t->count - 1;
-        link.to = (uint16_t)(at + (link.to < to ? link.to : to) - from);
+        link.to = (uint16_t)(at + DI_MIN((size_t)link.to, to) - from);
         link.from = (uint16_t)(at + link.from - from);
         t->links[t->link_count++] = link;
     }
@@ -121,7 +122,7 @@ static size_t word_end(const struct rfc_text *t, size_t line, size_t from)
 /* Limits an indentation to a fifth of the width, to leave room for the words. */
 static int narrowed(const struct writer *w, size_t indent)
 {
-    return indent < (size_t)w->cells / 5 ? (int)indent : w->cells / 5;
+    return (int)DI_MIN(indent, (size_t)w->cells / 5);
 }
 
 /* Fills rows with the words of some lines. `indent` applies to all rows but the first. */
@@ -143,34 +144,42 @@ static void put_words(struct writer *w, size_t first, size_t end, size_t indent)
                      text + from);
             word[text_fit(word, room)] = '\0'; /* a long URL takes several rows */
 
-            const size_t to = from + strlen(word), blanks = strspn(text + to, " ");
+            const size_t to = from + strlen(word);
+            const size_t blanks = strspn(text + to, " ");
+            const int cells = text_cells(word);
             const bool is_first = line == first && from == words_at(&lines[first]);
-
             /* Some characters take no cell, so the bytes have a limit, too. */
-            if (!is_first && (w->used + gap + text_cells(word) > w->cells ||
-                              w->bytes.len - w->start >= RFC_LINE_SIZE)) {
+            const bool is_row_full =
+                w->used + gap + cells > w->cells || w->bytes.len - w->start >= RFC_LINE_SIZE;
+
+            if (is_row_full && !is_first) {
                 begin_row(w, line, from, is_note, narrowed(w, indent - mark));
                 gap = 0;
             }
             buf_printf(&w->bytes, "%*s", gap, "");
             put(w, line, from, to);
-            w->used += gap + text_cells(word);
-            gap = blanks < 2 ? (int)blanks : 2;
+            w->used += gap + cells;
+            gap = DI_MIN((int)blanks, 2);
             from = to + blanks;
         }
-        gap = !rfc_line_joins_next(&lines[line]);
+        gap = rfc_line_joins_next(&lines[line]) ? 0 : 1;
     }
 }
 
 /* Is the line prose, and not part of a table, a drawing or code? */
 static bool is_prose(const struct rfc_line *l)
 {
+    static const char *const layout_signs[] = {"    ", "---", "+-", ". . .", "...."};
     const char *words = l->text + words_at(l);
 
-    return (l->note == RFC_NOTE_NONE || l->len > MARK_LEN) && l->len > 0 &&
-           strpbrk(words, "|={}\\") == NULL && strstr(words, "    ") == NULL &&
-           strstr(words, "---") == NULL && strstr(words, "+-") == NULL &&
-           strstr(words, ". . .") == NULL && strstr(words, "....") == NULL;
+    if (l->len == 0 || (l->note != RFC_NOTE_NONE && l->len <= MARK_LEN))
+        return false;
+    if (strpbrk(words, "|={}\\") != NULL)
+        return false;
+    for (size_t i = 0; i < sizeof(layout_signs) / sizeof(layout_signs[0]); i++)
+        if (strstr(words, layout_signs[i]) != NULL)
+            return false;
+    return true;
 }
 
 /* ---- diagrams, tables and code --------------------------------------------------------------- */
@@ -184,12 +193,12 @@ static int excess_of(const struct writer *w, size_t line)
 static void put_line(struct writer *w, size_t line, size_t gap_at, int excess)
 {
     const struct rfc_line *l = &w->from->lines[line];
-    int spare = (int)strspn(l->text + gap_at, " ") - (gap_at > 0 ? 2 : 0);
+    const int kept = gap_at > 0 ? 2 : 0; /* two blanks stay between columns */
+    const int dropped = DI_MIN((int)strspn(l->text + gap_at, " ") - kept, excess);
 
-    spare = excess < spare ? excess : spare;
     begin_row(w, line, 0, false, 0);
     put(w, line, 0, gap_at);
-    put(w, line, gap_at + (size_t)(spare > 0 ? spare : 0), l->len);
+    put(w, line, gap_at + (size_t)DI_MAX(dropped, 0), l->len);
 }
 
 /*
@@ -201,13 +210,15 @@ static void put_head(struct writer *w, size_t line)
     const struct rfc_line *l = &w->from->lines[line];
     const char *gap = strstr(l->text + l->indent, "  ");
     const size_t gap_at = gap != NULL ? (size_t)(gap - l->text) : 0;
-    const int blanks = (int)strspn(l->text + gap_at, " "), excess = excess_of(w, line);
+    const int blanks = (int)strspn(l->text + gap_at, " ");
+    const int excess = excess_of(w, line);
     const char *right = l->text + gap_at + blanks;
     const int spare = w->cells - text_cells(right);
+    const bool is_centred = l->indent > 0 && abs(l->indent + l->len - PAGE) <= PAGE / 8;
 
     if (spare < 0 || gap_at > (size_t)w->cells) {
         put_words(w, line, line + 1, 2);
-    } else if (gap == NULL && abs(l->indent + l->len - PAGE) <= PAGE / 8 && l->indent > 0) {
+    } else if (gap == NULL && is_centred) {
         put_line(w, line, 0, blanks - spare / 2);
     } else if (gap == NULL || excess <= blanks - 2) {
         put_line(w, line, gap_at, excess);
@@ -219,60 +230,104 @@ static void put_head(struct writer *w, size_t line)
     }
 }
 
-/* Returns the end of the paragraph that begins at `line`. Only a full line continues in the next. */
-static size_t filled_end(const struct rfc_line *lines, size_t line, size_t end)
+/* Is `next` the continuation of l, in the same paragraph? Only a full line is continued. */
+static bool is_continued(const struct rfc_line *l, const struct rfc_line *next)
 {
-    for (const struct rfc_line *l = &lines[line]; line + 1 < end; l++, line++) {
-        const size_t next_word = strcspn(l[1].text + words_at(l + 1), " ");
+    const size_t next_word = strcspn(next->text + words_at(next), " ");
 
-        if (l->len + next_word < FILLED || l->part == RFC_PART_CONTENTS || !is_prose(l + 1) ||
-            l[1].note != l->note || words_at(l + 1) != words_at(l))
-            break;
-    }
-    return line + 1;
+    if (l->len + next_word < FILLED || l->part == RFC_PART_CONTENTS)
+        return false;
+    return is_prose(next) && next->note == l->note && words_at(next) == words_at(l);
 }
 
-/* Puts a run of lines between empty lines. It wraps them only if all are prose; notes count singly. */
+/* Returns the line after the paragraph that begins at `first`, but at most `end`. */
+static size_t paragraph_end(const struct rfc_line *lines, size_t first, size_t end)
+{
+    size_t line = first + 1;
+
+    while (line < end && is_continued(&lines[line - 1], &lines[line]))
+        line++;
+    return line;
+}
+
+static bool is_all_prose(const struct rfc_line *lines, size_t first, size_t end)
+{
+    for (size_t line = first; line < end; line++)
+        if (!is_prose(&lines[line]))
+            return false;
+    return true;
+}
+
+/*
+ * Puts a run of lines between two empty lines. If all are prose, they are wrapped. Otherwise only the
+ * prose of notes is wrapped, and the other lines move left by `shift`.
+ */
 static void put_run(struct writer *w, size_t first, size_t end, int shift)
 {
     const struct rfc_line *lines = w->from->lines;
-    bool are_prose = true;
+    const bool are_prose = is_all_prose(lines, first, end);
+    size_t line = first;
 
-    for (size_t line = first; line < end; line++)
-        are_prose = are_prose && is_prose(&lines[line]);
-    for (size_t line = first, next = 0; line < end; line = next) {
+    while (line < end) {
         const struct rfc_line *l = &lines[line];
         const bool is_note = l->note != RFC_NOTE_NONE;
+        size_t next = line + 1;
 
-        next = line + 1;
         if (l->part == RFC_PART_HEAD && !is_note) {
             put_head(w, line);
         } else if (are_prose || (is_note && is_prose(l))) {
-            next = filled_end(lines, line, end);
+            size_t indent = words_at(l);
+
+            next = paragraph_end(lines, line, end);
             /* A single line among others, as in a list, gets a hanging indent. */
-            put_words(w, line, next,
-                      words_at(l) + (next == line + 1 && end - first > 1 && !is_note ? 2 : 0));
+            if (next == line + 1 && end - first > 1 && !is_note)
+                indent += 2;
+            put_words(w, line, next, indent);
         } else {
             put_line(w, line, 0, shift);
         }
+        line = next;
     }
 }
 
-/* Puts a diagram, table or code. All its lines move left together, as far as needed and possible. */
+/* Returns how far a block moves left: until its widest line fits, or a line reaches the margin. */
+static int shift_of(const struct writer *w, const struct rfc_block *b)
+{
+    int needed = 0, possible = INT_MAX;
+
+    for (size_t line = b->line; line < b->end; line++) {
+        const struct rfc_line *l = &w->from->lines[line];
+
+        needed = DI_MAX(needed, excess_of(w, line));
+        if (l->len > 0 && l->note == RFC_NOTE_NONE)
+            possible = DI_MIN(possible, l->indent);
+    }
+    return DI_MIN(needed, possible);
+}
+
+/* Returns the end of the run of non-empty lines at `first`. An empty line is a run by itself. */
+static size_t run_end(const struct rfc_line *lines, size_t first, size_t end)
+{
+    size_t line = first + 1;
+
+    if (lines[first].len == 0)
+        return line;
+    while (line < end && lines[line].len > 0)
+        line++;
+    return line;
+}
+
+/* Puts a diagram, a table or code. All its lines move left together, so it keeps its shape. */
 static void put_shape(struct writer *w, const struct rfc_block *b)
 {
-    const struct rfc_line *lines = w->from->lines;
-    int shift = 0;
+    const int shift = shift_of(w, b);
+    size_t line = b->line;
 
-    for (size_t line = b->line; line < b->end; line++)
-        shift = excess_of(w, line) > shift ? excess_of(w, line) : shift;
-    for (size_t line = b->line; line < b->end; line++)
-        if (lines[line].len > 0 && lines[line].note == RFC_NOTE_NONE && lines[line].indent < shift)
-            shift = lines[line].indent;
-    for (size_t line = b->line, end = 0; line < b->end; line = end) {
-        for (end = line + 1; end < b->end && lines[line].len > 0 && lines[end].len > 0;)
-            end++;
+    while (line < b->end) {
+        const size_t end = run_end(w->from->lines, line, b->end);
+
         put_run(w, line, end, shift);
+        line = end;
     }
 }
 
@@ -285,22 +340,28 @@ static void put_block(struct writer *w, const struct rfc_block *b)
 
     for (size_t line = b->line; line < b->end; line++)
         has_note = has_note || lines[line].note != RFC_NOTE_NONE;
-    /* A heading may be underlined. */
+
+    const bool is_underlined_heading = b->kind == RFC_BLOCK_HEADING && !is_prose(last);
+
     if (has_note || b->kind == RFC_BLOCK_SHAPE || b->kind == RFC_BLOCK_ASIDE ||
-        (b->kind == RFC_BLOCK_HEADING && !is_prose(last)))
+        is_underlined_heading)
         put_shape(w, b);
     else if (b->kind == RFC_BLOCK_HEADING)
         put_words(w, b->line, b->end, b->indent + 3U);
+    else if (b->end - b->line == 1)
+        put_words(w, b->line, b->end, (size_t)last->indent + b->marker);
     else
-        put_words(w, b->line, b->end, last->indent + (b->end - b->line == 1 ? b->marker : 0U));
+        put_words(w, b->line, b->end, last->indent);
 }
 
 static void finish(struct flow *f, const char *bytes)
 {
     struct rfc_text *t = &f->text;
 
-    for (size_t i = 0; i < t->count; bytes += t->lines[i++].len + 1)
+    for (size_t i = 0; i < t->count; i++) {
         t->lines[i].text = bytes;
+        bytes += t->lines[i].len + 1;
+    }
     for (struct rfc_link *l = t->links; l < t->links + t->link_count; l++)
         l->target_line = flow_row_of_line(f, l->target_line);
     for (struct rfc_section *s = t->sections; s < t->sections + t->section_count; s++) {
@@ -375,7 +436,7 @@ size_t flow_spot(const struct flow *f, size_t row)
 {
     if (f->text.count == 0)
         return spot_of(row, 0);
-    return f->spots[row < f->text.count ? row : f->text.count - 1];
+    return f->spots[DI_MIN(row, f->text.count - 1)];
 }
 
 size_t flow_row(const struct flow *f, size_t spot)

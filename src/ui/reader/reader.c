@@ -3,6 +3,7 @@
 
 #include "reader_impl.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/rfc/cite/address.h"
 #include "p2pdi/rfc/cite/draft.h"
 
@@ -11,6 +12,7 @@
 #include <string.h>
 
 #define SHIFT 8
+#define SHIFT_MAX 200
 
 void reader_init(struct reader *r)
 {
@@ -41,7 +43,8 @@ void reader_fit(struct reader *r, int cells)
         return;
     for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++)
         spots[i] = flow_spot(&r->flow, *lines[i]);
-    r->at.has_link = r->at.has_link && !flow_is_needed(cells) && !flow_is_needed(r->at.cells);
+    if (flow_is_needed(cells) || flow_is_needed(r->at.cells))
+        r->at.has_link = false;
     break_lines(r, cells);
     for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++)
         *lines[i] = flow_row(&r->flow, spots[i]);
@@ -75,12 +78,15 @@ bool reader_show_again(struct reader *r, struct document *d, const struct reader
 
 void reader_remember(struct reader *r)
 {
-    if (r->document != NULL) {
-        if (r->depth == READER_STACK)
-            memmove(r->stack, r->stack + 1, --r->depth * sizeof(r->stack[0]));
-        r->stack[r->depth] = r->at;
-        r->stack[r->depth++].rfc = r->document->rfc;
+    if (r->document == NULL)
+        return;
+    if (r->depth == READER_STACK) {
+        r->depth--;
+        memmove(r->stack, r->stack + 1, r->depth * sizeof(r->stack[0]));
     }
+    r->stack[r->depth] = r->at;
+    r->stack[r->depth].rfc = r->document->rfc;
+    r->depth++;
 }
 
 void reader_show(struct reader *r, struct document *d)
@@ -111,7 +117,8 @@ void reader_close(struct reader *r)
 
 size_t reader_last_top(const struct reader *r)
 {
-    size_t count = r->text->count, last = count > r->page ? count - r->page : 0;
+    const size_t count = r->text->count;
+    const size_t last = count > r->page ? count - r->page : 0;
 
     return r->at.reach > last && r->at.reach < count ? r->at.reach : last;
 }
@@ -130,12 +137,17 @@ size_t *reader_position(struct reader *r)
 
 static void go_to(struct reader *r, size_t top)
 {
-    r->at.top = top < reader_last_top(r) ? top : reader_last_top(r);
+    r->at.top = DI_MIN(top, reader_last_top(r));
 }
 
 bool reader_is_visible(const struct reader *r, size_t line)
 {
     return line >= r->at.top && line < r->at.top + r->page;
+}
+
+static bool is_match_visible(const struct reader *r)
+{
+    return r->has_found && reader_is_visible(r, r->found_line);
 }
 
 /* Scrolls the line into view, a little below the top. */
@@ -148,7 +160,8 @@ static void show_line(struct reader *r, size_t line)
 /* Chooses the next or previous link, wrapping around. */
 static void choose_link(struct reader *r, bool forward)
 {
-    size_t count = r->text->count, line = forward ? r->at.top : r->at.top + r->page - 1;
+    const size_t count = r->text->count;
+    size_t line = forward ? r->at.top : r->at.top + r->page - 1;
     bool from_chosen = r->at.has_link && reader_is_visible(r, r->at.link_line);
 
     if (from_chosen)
@@ -163,7 +176,7 @@ static void choose_link(struct reader *r, bool forward)
         size_t at = forward ? 0 : n - 1; /* at >= n if the line has no link */
 
         if (i == 0 && from_chosen)
-            at = r->at.link_index + (forward ? 1 : (size_t)-1);
+            at = forward ? r->at.link_index + 1 : r->at.link_index - 1;
         if (at < n) {
             r->at.has_link = true;
             r->at.link_line = line;
@@ -180,9 +193,9 @@ const struct rfc_link *reader_link(const struct reader *r)
     size_t n;
     const struct rfc_link *links = rfc_text_links(r->text, r->at.link_line, &n);
 
-    return r->at.has_link && reader_is_visible(r, r->at.link_line) && r->at.link_index < n
-               ? &links[r->at.link_index]
-               : NULL;
+    if (!r->at.has_link || !reader_is_visible(r, r->at.link_line) || r->at.link_index >= n)
+        return NULL;
+    return &links[r->at.link_index];
 }
 
 bool reader_next_erratum(struct reader *r)
@@ -190,14 +203,14 @@ bool reader_next_erratum(struct reader *r)
     const struct rfc_text *t = r->text;
     /* Lines of the corrected text that stay visible above the erratum. */
     size_t above = r->page / 4;
-    size_t start =
-        r->has_found && reader_is_visible(r, r->found_line) ? r->found_line + 1 : r->at.top;
+    size_t start = is_match_visible(r) ? r->found_line + 1 : r->at.top;
 
     for (size_t i = 0; i < t->count; i++) {
         size_t line = (start + i) % t->count;
         const struct rfc_line *l = &t->lines[line];
+        const bool begins_paragraph = l->len > 0 && (line == 0 || l[-1].len == 0);
 
-        if (rfc_notes_marks(t, line) != NULL && l->len > 0 && (line == 0 || l[-1].len == 0)) {
+        if (begins_paragraph && rfc_notes_marks(t, line) != NULL) {
             r->has_found = true;
             r->found_line = line;
             go_to(r, line > above ? line - above : 0);
@@ -209,8 +222,10 @@ bool reader_next_erratum(struct reader *r)
 
 const char *reader_row_of(const struct rfc_section *s, char out[ROW_SIZE])
 {
-    snprintf(out, ROW_SIZE, "%s%s%s%s", s->is_appendix && s->depth == 0 ? "Appendix " : "",
-             s->number, s->number[0] != '\0' ? ".  " : "", s->title);
+    const char *prefix = s->is_appendix && s->depth == 0 ? "Appendix " : "";
+    const char *gap = s->number[0] != '\0' ? ".  " : "";
+
+    snprintf(out, ROW_SIZE, "%s%s%s%s", prefix, s->number, gap, s->title);
     return out;
 }
 
@@ -260,11 +275,19 @@ static bool has_search(const struct reader *r, size_t i)
     return (terms_in(r, i) & (r->term != 0 ? r->term : UINT_MAX)) != 0;
 }
 
+/* Is a term that occurs in `lines` lines better to search for than one in `best_lines` lines? */
+static bool is_better_term(size_t lines, size_t best_lines)
+{
+    if (best_lines < 2)
+        return lines > best_lines;
+    return lines >= 2 && lines < best_lines;
+}
+
 /*
  * Sets the search to the snippet's rarest query term that occurs in at least two lines. A common
  * term like "TCP" would match nearly every line of its RFC.
  */
-static void search_rarest(struct reader *r, const struct search_query *q, struct slice context)
+static void search_rarest(struct reader *r, const struct search_query *q, struct slice snippet)
 {
     size_t lines[QUERY_TERMS_MAX] = {0}, best = 0;
     unsigned shown = 0;
@@ -272,15 +295,19 @@ static void search_rarest(struct reader *r, const struct search_query *q, struct
 
     r->query = *q;
     query_stem(&r->query);
-    while (context.n > 0)
-        shown |= query_find(&r->query, &context, &found);
+    while (snippet.n > 0)
+        shown |= query_find(&r->query, &snippet, &found);
     r->term = shown != 0 ? shown : UINT_MAX;
     (void)text_clean(r->search, sizeof(r->search), slice_of(q->typed));
-    for (size_t line = 0; line < r->text->count; line++)
-        for (unsigned terms = terms_in(r, line) & r->term, i = 0; i < q->count; i++)
-            lines[i] += terms >> i & 1U;
+    for (size_t line = 0; line < r->text->count; line++) {
+        const unsigned terms = terms_in(r, line) & r->term;
+
+        for (size_t i = 0; i < q->count; i++)
+            if ((terms & (1U << i)) != 0)
+                lines[i]++;
+    }
     for (size_t i = 0; i < q->count; i++)
-        if (lines[best] < 2 ? lines[i] > lines[best] : lines[i] >= 2 && lines[i] < lines[best])
+        if (is_better_term(lines[i], lines[best]))
             best = i;
     r->term = 1U << best;
     (void)text_clean(
@@ -306,15 +333,16 @@ void reader_show_hit(struct reader *r, const struct search_query *q, const char 
 
 static size_t search_start(const struct reader *r, bool from_here)
 {
-    const struct rfc_text *t = r->text;
-    /* A search for "4.2" starts at that section, although "14.2" matches too. */
-    const struct rfc_section *named = rfc_text_section(t, r->search);
+    if (!r->contents)
+        return is_match_visible(r) ? r->found_line : r->at.top;
 
-    if (r->contents)
-        return from_here && named != NULL && r->search[strcspn(r->search, "0123456789")] != '\0'
-                   ? (size_t)(named - t->sections)
-                   : r->contents_at;
-    return r->has_found && reader_is_visible(r, r->found_line) ? r->found_line : r->at.top;
+    /* A search for "4.2" starts at that section, although "14.2" matches too. */
+    const struct rfc_section *named = rfc_text_section(r->text, r->search);
+    const bool has_digit = strpbrk(r->search, "0123456789") != NULL;
+
+    if (from_here && named != NULL && has_digit)
+        return (size_t)(named - r->text->sections);
+    return r->contents_at;
 }
 
 bool reader_search(struct reader *r, bool forward, bool from_here)
@@ -354,9 +382,7 @@ void reader_matches(const struct reader *r, size_t *at, size_t *of)
 
 const struct rfc_section *reader_section(const struct reader *r)
 {
-    const bool has_match = r->has_found && reader_is_visible(r, r->found_line);
-
-    return rfc_text_section_at(r->text, has_match ? r->found_line : r->at.top);
+    return rfc_text_section_at(r->text, is_match_visible(r) ? r->found_line : r->at.top);
 }
 
 void reader_cite(const struct reader *r, char out[READER_CITATION_SIZE])
@@ -416,10 +442,11 @@ bool reader_key(struct reader *r, enum key_action action)
         return contents_key(r, action);
     switch (action) {
     case KEY_DO_LEFT:
-        r->shift = r->shift > SHIFT ? r->shift - SHIFT : 0;
+        r->shift = DI_MAX(r->shift - SHIFT, 0);
         return true;
     case KEY_DO_RIGHT:
-        r->shift += r->shift < 200 ? SHIFT : 0;
+        if (r->shift < SHIFT_MAX)
+            r->shift += SHIFT;
         return true;
     case KEY_DO_LINK_NEXT:
     case KEY_DO_LINK_PREV:

@@ -1,6 +1,7 @@
 /* Draws the reader, and finds what a click has hit. In the thread of tui_run. */
 #include "reader_impl.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/rfc/cite/draft.h"
 #include "p2pdi/rfc/notes/changes.h"
 #include "p2pdi/ui/widget/hints.h"
@@ -55,7 +56,8 @@ bool reader_click(struct reader *r, int y, int x)
 static void draw_part(const struct reader *r, size_t line, size_t from, size_t to, unsigned style)
 {
     const char *text = r->text->lines[line].text;
-    const int cell = cell_of(r, text, from), x = cell > 0 ? cell : 0;
+    const int cell = cell_of(r, text, from);
+    const int x = DI_MAX(cell, 0);
     char part[RFC_LINE_SIZE];
 
     (void)snprintf(part, sizeof(part), "%.*s", (int)(to - from), text + from);
@@ -101,11 +103,12 @@ static unsigned style_of(const struct reader *r, size_t line)
     const struct rfc_section *s = rfc_text_section_at(r->text, line);
     unsigned style =
         d->styles != NULL ? (unsigned char)d->styles[line] : of_note[r->text->lines[line].note];
+    const bool is_match = r->search[0] != '\0' && r->has_found && r->found_line == line;
+    const bool begins_sentence = r->sentence.to != 0 && r->sentence.line == line;
 
     if (s != NULL && line < s->line + s->heading_lines)
         style |= STYLE_BOLD;
-    if (r->search[0] != '\0' && r->has_found && r->found_line == line &&
-        (r->sentence.to == 0 || r->sentence.line != line))
+    if (is_match && !begins_sentence)
         style |= STYLE_BOLD | STYLE_UNDERLINE;
     return style;
 }
@@ -114,25 +117,27 @@ static void draw_phrase(const struct reader *r, const struct rfc_phrase *p, unsi
 {
     for (size_t line = p->line; line <= p->last_line && p->to > 0; line++) {
         const struct rfc_line *l = &r->text->lines[line];
+        const size_t from = line == p->line ? p->from : strspn(l->text, " ");
+        const size_t to = line == p->last_line ? p->to : l->len;
+        const unsigned emphasis = style_of(r, line) & (STYLE_BOLD | STYLE_UNDERLINE);
 
-        draw_part(r, line, line == p->line ? p->from : strspn(l->text, " "),
-                  line == p->last_line ? p->to : l->len,
-                  style | (style_of(r, line) & (STYLE_BOLD | STYLE_UNDERLINE)));
+        draw_part(r, line, from, to, style | emphasis);
     }
 }
 
 static void draw_document(const struct reader *r, struct rect body)
 {
-    const size_t top = r->at.top,
-                 end = top + r->page < r->text->count ? top + r->page : r->text->count;
+    const size_t top = r->at.top;
+    const size_t end = DI_MIN(top + r->page, r->text->count);
 
     for (size_t line = top; line < end; line++)
         draw_text_from(body.y + (int)(line - top), body.x, body.w, style_of(r, line),
                        r->text->lines[line].text, r->shift, NULL);
     draw_phrase(r, &r->sentence, STYLE_BOLD);
     for (size_t line = top; line < end; line++) {
-        for (struct rfc_phrase p = {.last_line = line};
-             p.last_line == line && reader_find(r, line, p.to, &p) != 0;)
+        struct rfc_phrase p = {.last_line = line};
+
+        while (p.last_line == line && reader_find(r, line, p.to, &p) != 0)
             draw_phrase(r, &p, STYLE_MATCH);
         draw_links(r, line);
         draw_changes(r, line, style_of(r, line));
@@ -161,11 +166,32 @@ static void draw_contents(struct reader *r, struct rect body)
     }
 }
 
+/* Writes the RFC's name, year and status for a header of w cells. */
+static void format_facts(const struct reader *r, int w, char out[ROW_SIZE])
+{
+    const struct document *d = r->document;
+    const char *status = "";
+    char year[16] = "";
+
+    if (d->notes.year != 0)
+        snprintf(year, sizeof(year), "  %u", d->notes.year);
+    if (d->notes.status != RFC_STATUS_UNKNOWN)
+        status = w < WIDE ? rfc_status_brief(d->notes.status) : rfc_status_text(d->notes.status);
+
+    const char *gap = *status != '\0' ? "  " : "";
+    const char *unchecked = d->is_unchecked ? "  (unchecked)" : "";
+    const char *contents = r->contents ? "  contents" : "";
+    const char *unknown = d->lacks_standing ? "  " RFC_UNKNOWN_BRIEF : "";
+
+    snprintf(out, ROW_SIZE, " %s%s%s%s%s%s%s", rfc_name(d->rfc).text, year, gap, status, unchecked,
+             contents, unknown);
+}
+
 static void draw_header(const struct reader *r, struct rect header)
 {
     const struct document *d = r->document;
     unsigned style = STYLE_HEAD | STYLE_REVERSE;
-    char text[ROW_SIZE], year[16] = "";
+    char text[ROW_SIZE];
 
     draw_blank(header.y, header.x, header.w, style);
     if (d->rfc == 0) {
@@ -174,16 +200,7 @@ static void draw_header(const struct reader *r, struct rect header)
                                   : " P2P-DI: help        (Esc or q closes, / searches)");
         return;
     }
-    if (d->notes.year != 0)
-        snprintf(year, sizeof(year), "  %u", d->notes.year);
-
-    const char *status = d->notes.status == RFC_STATUS_UNKNOWN ? ""
-                         : header.w < WIDE                     ? rfc_status_brief(d->notes.status)
-                                                               : rfc_status_text(d->notes.status);
-
-    snprintf(text, sizeof(text), " %s%s%s%s%s%s%s", rfc_name(d->rfc).text, year,
-             *status != '\0' ? "  " : "", status, d->is_unchecked ? "  (unchecked)" : "",
-             r->contents ? "  contents" : "", d->lacks_standing ? "  " RFC_UNKNOWN_BRIEF : "");
+    format_facts(r, header.w, text);
 
     int n = draw_text(header.y, header.x, header.w, style, text);
     const struct rfc_section *s = reader_section(r);
@@ -228,13 +245,17 @@ static void draw_standing(const struct document *d, struct rect line)
 static unsigned hints_of(const struct reader *r)
 {
     const struct rfc_notes *notes = &r->document->notes;
-    size_t unverified = rfc_notes_unverified(notes);
+    const size_t unverified = rfc_notes_unverified(notes);
+    const size_t hidden = r->at.all_errata ? 0 : unverified;
+    unsigned hints = HINTS_READER;
 
     if (r->contents)
         return HINTS_CONTENTS;
-    return HINTS_READER | (unverified > 0 ? (unsigned)HINTS_UNVERIFIED : 0U) |
-           (notes->errata_count > (r->at.all_errata ? 0 : unverified) ? (unsigned)HINTS_ERRATA
-                                                                      : 0U);
+    if (unverified > 0)
+        hints |= HINTS_UNVERIFIED;
+    if (notes->errata_count > hidden)
+        hints |= HINTS_ERRATA;
+    return hints;
 }
 
 void reader_draw(struct reader *r, struct rect all)
@@ -245,12 +266,18 @@ void reader_draw(struct reader *r, struct rect all)
     bool has_header = all.h >= 3, has_footer = all.h >= 4 && has_keys;
     bool has_notice = all.h >= 5 && (rfc_notes_standing(&d->notes) >= RFC_STANDING_UPDATED ||
                                      d->old_index[0] != '\0');
-    int above = has_header + has_notice;
+    int above = 0;
 
-    r->body = (struct rect){all.y + above, all.x, all.h - above - has_footer, all.w};
-    r->page = r->body.h > 0 ? (size_t)r->body.h : 1;
+    if (has_header)
+        above++;
+    if (has_notice)
+        above++;
+    r->body = (struct rect){all.y + above, all.x, all.h - above, all.w};
+    if (has_footer)
+        r->body.h--;
+    r->page = (size_t)DI_MAX(r->body.h, 1);
     reader_fit(r, all.w);
-    r->at.top = r->at.top < reader_last_top(r) ? r->at.top : reader_last_top(r);
+    r->at.top = DI_MIN(r->at.top, reader_last_top(r));
     if (has_header)
         draw_header(r, (struct rect){all.y, all.x, 1, all.w});
     if (has_notice)
