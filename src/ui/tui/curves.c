@@ -5,6 +5,7 @@
 #include "curves.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/minmax.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,12 +18,21 @@ struct arrival {
     int64_t us;
 };
 
+static int compare_numbers(int64_t a, int64_t b)
+{
+    if (a == b)
+        return 0;
+    return a < b ? -1 : 1;
+}
+
 /* Orders the sources: peers by address, those of the demo by number. */
 static int compare_sources(const struct snap_transfer *a, const struct snap_transfer *b)
 {
     int order = memcmp(&a->addr, &b->addr, sizeof(a->addr));
 
-    return order != 0 || a->addr.port != 0 ? order : (a->from > b->from) - (a->from < b->from);
+    if (order != 0 || a->addr.port != 0)
+        return order;
+    return compare_numbers(a->from, b->from);
 }
 
 static int compare_arrivals(const void *pa, const void *pb)
@@ -31,7 +41,7 @@ static int compare_arrivals(const void *pa, const void *pb)
 
     int order = compare_sources(a->row, b->row);
 
-    return order != 0 ? order : (a->us > b->us) - (a->us < b->us);
+    return order != 0 ? order : compare_numbers(a->us, b->us);
 }
 
 static void name_source(const struct snap_transfer *t, char out[PLOT_LABEL_SIZE])
@@ -49,7 +59,7 @@ static int compare_times(const void *pa, const void *pb)
 {
     const int64_t *a = pa, *b = pb;
 
-    return (*a > *b) - (*a < *b);
+    return compare_numbers(*a, *b);
 }
 
 /* Adds the curve of all sources together. Its values follow those of the other curves in c->values. */
@@ -61,7 +71,8 @@ static void add_curve_of_all(struct curves *c, const struct arrival *arrivals, s
         values[i] = arrivals[i].us;
     qsort(values, n, sizeof(*values), compare_times);
     /* This curve comes first, so that no other label takes the place of its label. */
-    memmove(c->curves + 1, c->curves, c->count++ * sizeof(c->curves[0]));
+    memmove(c->curves + 1, c->curves, c->count * sizeof(c->curves[0]));
+    c->count++;
     c->curves[0] = (struct plot_curve){"all", values, n};
 }
 
@@ -120,7 +131,7 @@ void curves_update(struct curves *c, const struct snap_content *s, int64_t now_u
 
 static int64_t latest(const struct snap_history *h)
 {
-    return h->count > 0 && h->sample[h->count - 1] > 0 ? h->sample[h->count - 1] : 0;
+    return h->count > 0 ? DI_MAX(h->sample[h->count - 1], 0) : 0;
 }
 
 /* Draws the text, and the samples in the rest of the line. */
@@ -207,14 +218,16 @@ static void draw_store(struct rect r, const struct snap_rs_status *s)
 void curves_draw_rs(struct rect r, const struct moment *m)
 {
     const struct snap_rs_status *s = &m->content->rs;
-    bool two = r.w >= 76; /* is there room for two columns? */
-    int w = two ? (r.w - 3) / 2 : r.w;
+    const bool has_two_columns = r.w >= 76;
+    const int w = has_two_columns ? (r.w - 3) / 2 : r.w;
 
     for (int i = 0; i < RATE_LINES; i++) {
-        bool right = two && i >= RATE_LINES / 2;
-        struct rect line = {r.y + (right ? i - RATE_LINES / 2 : i), r.x + (right ? w + 3 : 0), 1,
-                            w};
+        struct rect line = {r.y + i, r.x, 1, w};
 
+        if (has_two_columns && i >= RATE_LINES / 2) {
+            line.y -= RATE_LINES / 2;
+            line.x += w + 3;
+        }
         if (line.y >= r.y + r.h)
             continue;
         if (i < SNAP_REQUEST_OTHER)

@@ -119,14 +119,20 @@ enum pane dash_pane_at(const struct dash *d, int y, int x)
 /* The record of the peer whose requests are shown; NULL: all are shown, or its record is gone. */
 static const struct snap_record *chosen_record(const struct dash *d, const struct rows *records)
 {
-    const struct grid *t = &d->table[PANE_1];
-    uint64_t peer = d->table[PANE_3].by.argument;
-    const struct snap_record *r = grid_shown(t, t->cursor); /* usually the cursor is on that peer */
+    const uint64_t peer = d->table[PANE_3].by.argument;
 
-    if (peer == 0 || (r != NULL && r->peer == peer))
-        return peer == 0 ? NULL : r;
+    if (peer == 0)
+        return NULL;
+
+    /* The cursor is usually on that peer, which saves a search through all records. */
+    const struct grid *t = &d->table[PANE_1];
+    const struct snap_record *at_cursor = grid_shown(t, t->cursor);
+
+    if (at_cursor != NULL && at_cursor->peer == peer)
+        return at_cursor;
     for (size_t i = 0; i < records->count; i++) {
-        r = rows_at(records, i);
+        const struct snap_record *r = rows_at(records, i);
+
         if (r->peer == peer)
             return r;
     }
@@ -150,11 +156,14 @@ static void draw_table(struct dash *d, enum pane p, struct rect inside, const st
             return;
     }
     if (d->kind == TUI_PEER && p == PANE_3) {
-        inside = whole_draw_uploads(inside, p == d->focus, m);
-        if (d->layout.framed)
-            whole_draw_line((struct rect){r.y + r.h - 1, r.x + 2, 1,
-                                          r.w - 4 - (d->layout.joined ? 0 : POSITION_CELLS)},
-                            m);
+        inside = totals_draw_uploads(inside, p == d->focus, m);
+        if (d->layout.framed) {
+            struct rect edge = {r.y + r.h - 1, r.x + 2, 1, r.w - 4};
+
+            if (!d->layout.joined)
+                edge.w -= POSITION_CELLS;
+            totals_draw_line(edge, m);
+        }
     }
     grid_draw(&d->table[p], inside, p == d->focus, m);
     grid_position_text(&d->table[p], position);
@@ -211,25 +220,34 @@ static void draw_others(const struct dash *d, struct rect r, int taken, const st
     }
 }
 
+static void draw_pane_frame(struct dash *d, enum pane p, const struct moment *m)
+{
+    const struct rect r = d->layout.pane[p];
+    int title_cells = r.w - 4;
+    char title[TITLE_SIZE];
+
+    if (d->layout.joined && p != PANE_PLOT)
+        title_cells -= POSITION_CELLS;
+    title_format(d->kind, p, dash_table_of(d, p), m, title_cells, title);
+    draw_frame(r, title, p == d->focus);
+    if (d->layout.joined && (p == PANE_2 || p == PANE_3)) {
+        const unsigned style = p == d->focus ? STYLE_TITLE : STYLE_FRAME;
+
+        draw_text(r.y, r.x, 1, style, cells_glyphs()->tee_left);
+        draw_text(r.y, r.x + r.w - 1, 1, style, cells_glyphs()->tee_right);
+    }
+    if (d->layout.alone && p == d->focus)
+        draw_others(d, r, text_cells(title), m);
+}
+
 static void draw_pane(struct dash *d, enum pane p, const struct moment *m)
 {
     struct rect r = d->layout.pane[p], inside = r;
-    char title[TITLE_SIZE];
 
     if (r.h <= 0)
         return;
     if (d->layout.framed) {
-        title_format(d->kind, p, dash_table_of(d, p), m,
-                     r.w - 4 - (d->layout.joined && p != PANE_PLOT ? POSITION_CELLS : 0), title);
-        draw_frame(r, title, p == d->focus);
-        if (d->layout.joined && (p == PANE_2 || p == PANE_3)) {
-            const unsigned style = p == d->focus ? STYLE_TITLE : STYLE_FRAME;
-
-            draw_text(r.y, r.x, 1, style, cells_glyphs()->tee_left);
-            draw_text(r.y, r.x + r.w - 1, 1, style, cells_glyphs()->tee_right);
-        }
-        if (d->layout.alone && p == d->focus)
-            draw_others(d, r, text_cells(title), m);
+        draw_pane_frame(d, p, m);
         inside = (struct rect){r.y + 1, r.x + 1, r.h - 2, r.w - 2};
     }
     if (p == d->focus)
@@ -242,18 +260,25 @@ static void draw_pane(struct dash *d, enum pane p, const struct moment *m)
         curves_draw_rs(inside, m);
 }
 
+static const struct snap_line *newest_request(const struct rows *log)
+{
+    for (size_t i = log->count; i > 0; i--) {
+        const struct snap_line *line = rows_at(log, i - 1);
+
+        if (line->level == SNAP_MESSAGE)
+            return line;
+    }
+    return NULL;
+}
+
 /* Draws the newest request of the log. */
 static void draw_last_line(struct rect r, const struct moment *m)
 {
-    const struct rows *log = &m->content->log;
-    const struct snap_line *line = NULL;
+    const struct snap_line *line = newest_request(&m->content->log);
     char time[FORMAT_SIZE];
 
-    for (size_t i = log->count; line == NULL || line->level != SNAP_MESSAGE; i--) {
-        if (i == 0)
-            return;
-        line = rows_at(log, i - 1);
-    }
+    if (line == NULL)
+        return;
     format_time_or_day(time, line->at_s, m);
     const int n = draw_text(r.y, r.x, r.w, STYLE_DIM, time) + 1;
     draw_text(r.y, r.x + n, r.w - n, STYLE_DIM, shared_text_str(line->text));
@@ -275,15 +300,38 @@ static void draw_search_line(struct rect *list)
 {
     const int n = draw_text(list->y, list->x, list->w, STYLE_BOLD, "find in the texts: ");
 
-    draw_field(list->y++, list->x + n, list->w - n, STYLE_DIM | STYLE_UNDERLINE,
+    draw_field(list->y, list->x + n, list->w - n, STYLE_DIM | STYLE_UNDERLINE,
                "press f, and type words or a question", false, NULL);
+    list->y++;
     list->h--;
+}
+
+static void draw_header(const struct dash *d, const struct moment *m)
+{
+    if (d->kind == TUI_PEER)
+        header_draw_peer(d->layout.header, m);
+    else if (d->kind == TUI_LIBRARY)
+        header_draw_library(d->layout.header, d->cfg->title);
+    else
+        header_draw_rs(d->layout.header, m);
+}
+
+static void draw_footer(const struct dash *d, const struct moment *m)
+{
+    const unsigned hints = is_outside(m) ? HINTS_OUTSIDE : hints_of(d, &m->content->peer);
+    const enum pane next = find_pane(d, (int)d->focus + 1, 1, m);
+    const char *next_name = NULL;
+
+    if (next == d->focus)
+        next_name = "";
+    else if (d->layout.alone)
+        next_name = panes[d->kind][next].name;
+    hints_draw(d->layout.footer, hints, next_name);
 }
 
 void dash_draw(struct dash *d, struct rect all, const struct moment *m)
 {
     const struct snap_peer_status *s = &m->content->peer;
-    bool outside = is_outside(m);
 
     dash_settle_focus(d, m);
 
@@ -295,9 +343,8 @@ void dash_draw(struct dash *d, struct rect all, const struct moment *m)
                                  .downloads = m->content->transfers.count,
                                  .uploads = m->content->uploads.count,
                                  .has_log = has_pane(d, PANE_4, m)};
-    enum pane next = find_pane(d, (int)d->focus + 1, 1, m);
 
-    if (outside || d->kind == TUI_LIBRARY)
+    if (is_outside(m) || d->kind == TUI_LIBRARY)
         layout_outside(&d->layout, all.h, all.w, &needs, d->kind != TUI_RS);
     else if (d->kind == TUI_PEER)
         layout_peer(&d->layout, all.h, all.w, &needs);
@@ -308,20 +355,13 @@ void dash_draw(struct dash *d, struct rect all, const struct moment *m)
     for (enum pane p = PANE_1; p < PANES; p++)
         draw_pane(d, p, m);
     if (d->layout.summary.h > 0)
-        whole_draw_line(d->layout.summary, m);
+        totals_draw_line(d->layout.summary, m);
     if (d->layout.last_line.h > 0 && d->layout.pane[PANE_4].h == 0)
         draw_last_line(d->layout.last_line, m);
     if (d->layout.load.h > 0)
         header_draw_load(d->layout.load, d->kind == TUI_RS ? &m->content->rs.load : &s->load);
-    if (d->layout.header.h > 0 && d->kind == TUI_PEER)
-        header_draw_peer(d->layout.header, m);
-    else if (d->layout.header.h > 0 && d->kind == TUI_LIBRARY)
-        header_draw_library(d->layout.header, d->cfg->title);
-    else if (d->layout.header.h > 0)
-        header_draw_rs(d->layout.header, m);
+    if (d->layout.header.h > 0)
+        draw_header(d, m);
     if (d->layout.footer.h > 0)
-        hints_draw(d->layout.footer, outside ? HINTS_OUTSIDE : hints_of(d, s),
-                   next == d->focus  ? ""
-                   : d->layout.alone ? panes[d->kind][next].name
-                                     : NULL);
+        draw_footer(d, m);
 }

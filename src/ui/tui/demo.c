@@ -3,6 +3,7 @@
 
 #include "layout.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/ui/widget/fitted_line.h"
 #include "p2pdi/ui/widget/grid.h"
 #include "p2pdi/ui/widget/hints.h"
@@ -41,12 +42,12 @@ static struct rect frame(struct rect r, const char *title)
  * Limits *top, the first visible line, and writes the visible range into the lower edge of the
  * frame. Returns whether some lines are hidden.
  */
-static bool settle(struct rect r, int *top, int visible, int lines)
+static bool fit_scroll(struct rect r, int *top, int visible, int lines)
 {
-    int last = lines > visible ? lines - visible : 0;
+    const int last = DI_MAX(lines - visible, 0);
     char place[48];
 
-    *top = *top > last ? last : *top < 0 ? 0 : *top;
+    *top = DI_MIN(DI_MAX(*top, 0), last);
     if (last == 0 || !has_frame(r))
         return last > 0;
     snprintf(place, sizeof(place), " %d-%d/%d ", *top + 1, *top + visible, lines);
@@ -67,7 +68,7 @@ static int64_t elapsed_us(const struct moment *m)
     if (d->running)
         return m->now_us - d->start_us;
     for (size_t i = 0; i < d->peers; i++)
-        last = d->peer[i].end_us > last ? d->peer[i].end_us : last;
+        last = DI_MAX(last, d->peer[i].end_us);
     return last;
 }
 
@@ -87,9 +88,10 @@ static void draw_header(struct rect r, const struct moment *m)
         int n = snprintf(run, sizeof(run), "%zu of %zu", d->run, d->runs);
         bool has_room = n + 2 + text_cells(task) + HEADER_REST <= r.w;
 
-        if (d->runs > 0)
-            fitted_line_add(&p, 60, STYLE_HEAD, "%s%s%s", run, has_room ? ": " : "",
-                            has_room ? task : "");
+        if (d->runs > 0 && has_room)
+            fitted_line_add(&p, 60, STYLE_HEAD, "%s: %s", run, task);
+        else if (d->runs > 0)
+            fitted_line_add(&p, 60, STYLE_HEAD, "%s", run);
         if (d->start_us != 0)
             text_human_duration_us(elapsed_us(m), duration);
         fitted_line_add(&p, 80, STYLE_BUSY, "%s", d->doing);
@@ -228,10 +230,10 @@ static const struct table_type peers_type = {
 static void computer_format(const struct moment *m, const void *row, char out[CELL_SIZE])
 {
     const struct row *r = row;
+    const char *computer = r->is_rs ? r->demo->peer[0].computer : r->peer.computer;
 
     (void)m;
-    snprintf(out, CELL_SIZE, "%s%s", r->peer.is_carried ? "~" : "",
-             r->is_rs ? r->demo->peer[0].computer : r->peer.computer);
+    snprintf(out, CELL_SIZE, "%s%s", r->peer.is_carried ? "~" : "", computer);
 }
 
 /* The columns for a run on several computers. The computer's name replaces the bar of the uplink. */
@@ -259,14 +261,16 @@ static bool draw_peers(struct rect r, const struct moment *m, int *top)
     struct grid t;
 
     rows_init(&rows, &row_type);
-    for (size_t i = 0; i <= d->peers; i++) {
-        struct row *row = rows_append(&rows);
+    struct row *row = rows_append(&rows);
 
-        if (row != NULL && i == 0)
-            *row = (struct row){.demo = d, .is_rs = true};
-        else if (row != NULL)
-            *row = (struct row){.demo = d, .number = i - 1, .peer = d->peer[i - 1]};
-        legend = i > 0 && d->peer[i - 1].is_carried ? "; ~: through the leader" : legend;
+    if (row != NULL)
+        *row = (struct row){.demo = d, .is_rs = true};
+    for (size_t i = 0; i < d->peers; i++) {
+        row = rows_append(&rows);
+        if (row != NULL)
+            *row = (struct row){.demo = d, .number = i, .peer = d->peer[i]};
+        if (d->peer[i].is_carried)
+            legend = "; ~: through the leader";
     }
     grid_init(&t, d->peer[0].computer[0] == '\0' ? &peers_type : &spread_type);
     grid_update(&t, &rows, m->now_us);
@@ -279,7 +283,8 @@ static bool draw_peers(struct rect r, const struct moment *m, int *top)
         snprintf(title, sizeof(title), "RS and %zu peers%s", d->peers, legend);
 
     struct rect in = frame(r, title);
-    bool more = settle(r, top, in.h - (in.h >= 3), (int)rows.count);
+    const int title_lines = in.h >= 3 ? 1 : 0;
+    bool more = fit_scroll(r, top, in.h - title_lines, (int)rows.count);
 
     t.cursor = t.top = (size_t)*top;
     /* A table reserves its first cell for marks. The demo has none, so the table moves left by one. */
@@ -296,7 +301,8 @@ static int count_runs(const struct snap_demo *d)
     int n = 0;
 
     for (size_t t = 0; t < EXPERIMENT_TASKS; t++)
-        n += d->took_us[t] > 0;
+        if (d->took_us[t] > 0)
+            n++;
     return n;
 }
 
@@ -308,10 +314,11 @@ static void draw_runs(struct rect r, const struct snap_demo *d)
         return;
 
     struct rect in = frame(r, "Until the last peer had everything");
-    int names = in.w > 70 ? 36 : in.w / 2, bar = in.w - names - 9;
+    const int names = in.w > 70 ? 36 : in.w / 2;
+    const int bar = in.w - names - 9;
 
     for (size_t t = 0; t < EXPERIMENT_TASKS; t++)
-        slowest = d->took_us[t] > slowest ? d->took_us[t] : slowest;
+        slowest = DI_MAX(slowest, d->took_us[t]);
     for (size_t t = 0; t < EXPERIMENT_TASKS; t++) {
         char took[TEXT_HUMAN_SIZE];
 
@@ -341,7 +348,7 @@ static bool draw_comparison(struct rect all, const struct snap_demo *d, int *top
 
     struct rect in = frame(all, "The comparison");
     int lines = draw_wrapped((struct rect){in.y, in.x, 0, in.w}, STYLE_TEXT, text, 0);
-    bool more = settle(all, top, in.h, lines);
+    bool more = fit_scroll(all, top, in.h, lines);
 
     draw_wrapped(in, STYLE_TEXT, text, *top);
     return more;
@@ -360,8 +367,8 @@ static bool draw_progress(struct rect all, int page, const struct curves *c, con
     }
 
     /* The table leaves room for the plot, but shows at least a page. Else PgDn would skip peers. */
-    int most = all.h - PLOT_ROWS > page + 3 ? all.h - PLOT_ROWS : page + 3;
-    bool more = draw_peers(cut_top(&all, whole < most ? whole : most), m, top);
+    int most = DI_MAX(all.h - PLOT_ROWS, page + 3);
+    bool more = draw_peers(cut_top(&all, DI_MIN(whole, most)), m, top);
     int left = all.h - (runs + 2);
 
     if (runs > 0 && left >= 0 && (left >= PLOT_LEAST || all.h < PLOT_LEAST))
@@ -374,7 +381,9 @@ static bool draw_progress(struct rect all, int page, const struct curves *c, con
 void demo_draw(struct demo *d, struct rect all, const struct curves *c, const struct moment *m)
 {
     const struct snap_demo *demo = &m->content->demo;
-    bool over = demo->text != NULL, more;
+    const bool over = demo->text != NULL;
+    bool scrolls;
+    unsigned hints = HINTS_DEMO;
     struct rect footer = {0};
 
     if (over != d->over) /* the comparison begins with its first line */
@@ -386,12 +395,18 @@ void demo_draw(struct demo *d, struct rect all, const struct curves *c, const st
         return;
     if (demo->least_us > 0 && all.h >= 10)
         draw_least_time(cut_top(&all, 1), demo->least_us);
-    if (all.h >= 4)
-        footer = (struct rect){all.y + --all.h, all.x, 1, all.w};
-    more = over ? draw_comparison(all, demo, &d->top) : draw_progress(all, d->page, c, m, &d->top);
+    if (all.h >= 4) {
+        all.h--;
+        footer = (struct rect){all.y + all.h, all.x, 1, all.w};
+    }
+    if (over)
+        scrolls = draw_comparison(all, demo, &d->top);
+    else
+        scrolls = draw_progress(all, d->page, c, m, &d->top);
+    if (scrolls)
+        hints |= HINTS_DEMO_SCROLLS;
+    if (d->goes_on)
+        hints |= HINTS_DEMO_GOES_ON;
     if (footer.h > 0)
-        hints_draw(footer,
-                   HINTS_DEMO | (more ? HINTS_DEMO_SCROLLS : 0U) |
-                       (d->goes_on ? HINTS_DEMO_GOES_ON : 0U),
-                   NULL);
+        hints_draw(footer, hints, NULL);
 }

@@ -5,6 +5,7 @@
  */
 #include "hits.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/ui/widget/fitted_line.h"
 #include "p2pdi/ui/widget/hints.h"
 #include "p2pdi/ui/widget/terminal.h"
@@ -33,15 +34,20 @@ static const char *visible_part(const struct hits *h, const struct hit_section *
 {
     const char *text = s->text + s->best.from;
     struct slice rest = slice_of(text), found;
-    const char *blank = NULL;
 
-    if (query_find(&h->found.results.query, &rest, &found) != 0 && rest.p - text > cells)
-        while (found.p - text > LEAD_MAX && (blank = strchr(text, ' ')) != NULL && blank < found.p)
-            text = blank + 1;
+    if (query_find(&h->found.results.query, &rest, &found) == 0 || rest.p - text <= cells)
+        return text;
+    while (found.p - text > LEAD_MAX) {
+        const char *blank = strchr(text, ' ');
+
+        if (blank == NULL || blank >= found.p)
+            break;
+        text = blank + 1;
+    }
     return text;
 }
 
-static const char *context_of(const struct hits *h, const struct search_hit *hit)
+static const char *snippet_of(const struct hits *h, const struct search_hit *hit)
 {
     return visible_part(h, &hit->sections[0], 2 * (h->body.w - MARGIN) - LEAD_MAX);
 }
@@ -49,7 +55,7 @@ static const char *context_of(const struct hits *h, const struct search_hit *hit
 /* Returns the row, counted from the top of the hit, of its second-best section. */
 static int further_row(const struct hits *h, const struct search_hit *hit)
 {
-    const int row = text_cells(context_of(h, hit)) > h->body.w - MARGIN ? 4 : 3;
+    const int row = text_cells(snippet_of(h, hit)) > h->body.w - MARGIN ? 4 : 3;
 
     return hit->sections[0].update_count > 0 ? row + 1 : row;
 }
@@ -59,7 +65,7 @@ static int rows_of(const struct hits *h, size_t i)
 {
     const struct search_hit *hit = &h->found.results.hits[i];
 
-    return further_row(h, hit) + (hit->section_count > 1 ? (int)hit->section_count - 1 : 0);
+    return further_row(h, hit) + DI_MAX((int)hit->section_count - 1, 0);
 }
 
 /* Counts the hits from `first` on that fit on the screen. Returns at least 1. */
@@ -159,16 +165,19 @@ static int draw_updates(const struct hits *h, int y, int x, const struct hit_sec
     return taken;
 }
 
-static void draw_contexts(const struct hits *h, int y, const struct search_hit *hit)
+static void draw_snippets(const struct hits *h, int y, const struct search_hit *hit)
 {
     const int x = h->body.x + MARGIN, w = h->body.w - MARGIN, further = further_row(h, hit);
-    const char *text = context_of(h, hit);
+    const char *text = snippet_of(h, hit);
     const size_t len = text_fit(text, w);
+    const char *rest = text + len;
     char line[CELL_SIZE];
 
     snprintf(line, sizeof(line), "%.*s", (int)slice_trim((struct slice){text, len}).n, text);
     draw_marked(h, y + 2, x, STYLE_TEXT, line);
-    draw_marked(h, y + 3, x, STYLE_TEXT, text + len + (text[len] == ' '));
+    if (*rest == ' ')
+        rest++;
+    draw_marked(h, y + 3, x, STYLE_TEXT, rest);
     (void)draw_updates(h, y + further - 1, x, &hit->sections[0]);
     for (size_t i = 1; i < hit->section_count; i++) {
         const int row = y + further + (int)i - 1;
@@ -227,7 +236,7 @@ static void draw_hit(const struct hits *h, int y, size_t i, const struct moment 
     if (h->body.h < 2)
         return;
     draw_facts(h, y + 1, hit, b);
-    draw_contexts(h, y, hit);
+    draw_snippets(h, y, hit);
 }
 
 static void draw_header(const struct hits *h, struct rect r)

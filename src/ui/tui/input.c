@@ -19,15 +19,18 @@ static char *search_word(struct app *a)
     struct reader *document = app_document(a);
     struct grid *t = dash_table(&a->dash);
 
-    return document != NULL ? document->search : t != NULL ? t->search : NULL;
+    if (document != NULL)
+        return document->search;
+    return t != NULL ? t->search : NULL;
 }
 
 static bool search(struct app *a, bool forward, bool from_here)
 {
     struct reader *document = app_document(a);
 
-    return document != NULL ? reader_search(document, forward, from_here)
-                            : grid_search(dash_table(&a->dash), forward, from_here);
+    if (document != NULL)
+        return reader_search(document, forward, from_here);
+    return grid_search(dash_table(&a->dash), forward, from_here);
 }
 
 #define MATCH_SIZE 200
@@ -37,14 +40,15 @@ static void format_match(struct app *a, bool found, char out[MATCH_SIZE])
     struct reader *document = app_document(a);
     size_t at = 0, of = 0;
 
-    if (found && document != NULL)
-        reader_matches(document, &at, &of);
-    else if (found)
-        grid_matches(dash_table(&a->dash), &at, &of);
-    if (found)
-        snprintf(out, MATCH_SIZE, "/%s: %zu of %zu", search_word(a), at, of);
-    else
+    if (!found) {
         snprintf(out, MATCH_SIZE, "not found: %s", search_word(a));
+        return;
+    }
+    if (document != NULL)
+        reader_matches(document, &at, &of);
+    else
+        grid_matches(dash_table(&a->dash), &at, &of);
+    snprintf(out, MATCH_SIZE, "/%s: %zu of %zu", search_word(a), at, of);
 }
 
 static void tell_search(struct app *a, bool found)
@@ -69,6 +73,8 @@ static void search_again(struct app *a, bool forward)
 
 static void open_prompt(struct app *a, enum prompt_kind kind)
 {
+    static const char *const labels[] = {
+        [PROMPT_COMMAND] = ":", [PROMPT_SEARCH] = "/", [PROMPT_FILTER] = "\\"};
     struct reader *document = app_document(a);
     struct grid *t = dash_table(&a->dash);
 
@@ -76,19 +82,18 @@ static void open_prompt(struct app *a, enum prompt_kind kind)
         app_say(a, "this pane has no rows: 1 goes to the peers");
         return;
     }
-    a->place_before = document != NULL ? *reader_position(document) : t != NULL ? t->cursor : 0;
     if (document != NULL) {
+        a->place_before = *reader_position(document);
         a->term_before = document->term;
         document->term = 0;
+    } else {
+        a->place_before = t != NULL ? t->cursor : 0;
     }
     if (kind == PROMPT_FILTER && t != NULL)
         snprintf(a->before, sizeof(a->before), "%s", t->by.filter);
     else if (kind == PROMPT_SEARCH)
         snprintf(a->before, sizeof(a->before), "%s", search_word(a));
-    prompt_open(&a->prompt, kind,
-                kind == PROMPT_COMMAND  ? ":"
-                : kind == PROMPT_SEARCH ? "/"
-                                        : "\\");
+    prompt_open(&a->prompt, kind, labels[kind]);
 }
 
 /* Searches and filters work as they are typed. */
@@ -311,7 +316,9 @@ static void dash_key(struct app *a, enum key_action action)
         back(a);
         break;
     default:
-        if (!(a->cfg->kind == TUI_PEER && command_key(a, action)) && t != NULL)
+        if (a->cfg->kind == TUI_PEER && command_key(a, action))
+            break;
+        if (t != NULL)
             table_key(t, action);
         break;
     }

@@ -69,7 +69,8 @@ static void set_order(struct grid *t, const char *value)
     size_t n = strlen(value), end = sizeof(REVERSED) - 1;
     bool reverse = n > end && strcmp(value + n - end, REVERSED) == 0;
 
-    n -= reverse ? end : 0;
+    if (reverse)
+        n -= end;
     for (size_t i = 0; i <= t->type->column_count; i++) {
         const char *name = column_name(t->type, i);
 

@@ -1,6 +1,8 @@
 /* Divides the screen among the panes of each dashboard. Pure. */
 #include "layout.h"
 
+#include "p2pdi/common/base/minmax.h"
+
 #include <string.h>
 
 /* A smaller screen shows one pane of a peer at a time. */
@@ -39,7 +41,9 @@ static struct rect begin(struct layout *l, int rows, int cols)
 
 static int clamp(int value, int low, int high)
 {
-    return value < low ? low : value > high ? high : value;
+    if (value < low)
+        return low;
+    return DI_MIN(value, high);
 }
 
 static struct rect cut_bottom(struct rect *from, int h)
@@ -52,7 +56,7 @@ static struct rect cut_bottom(struct rect *from, int h)
 
 struct rect cut_top(struct rect *from, int h)
 {
-    struct rect cut = {from->y, from->x, h < from->h ? h : from->h, from->w};
+    struct rect cut = {from->y, from->x, DI_MIN(h, from->h), from->w};
 
     from->y += cut.h;
     from->h -= cut.h;
@@ -67,7 +71,7 @@ static struct rect cut_right(struct rect *from, int w)
 
 static void put_lists(struct layout *l, struct rect area, const struct layout_needs *n)
 {
-    int wanted = n->peers > 100 ? 100 : (int)n->peers; /* the frame and the titles add 3 lines */
+    const int wanted = (int)DI_MIN(n->peers, 100U); /* the frame and the titles add 3 lines */
 
     l->pane[PANE_1] = cut_top(&area, clamp(wanted + 3, 4, area.h * 3 / 10));
     l->pane[PANE_2] = area;
@@ -87,7 +91,8 @@ static void put_tables(struct layout *l, struct rect area, const struct layout_n
 {
     const int lines = area.h - TABLES - 1;
     /* At 80 by 24 these shares show five peers, five downloads and a line of uploads. */
-    const int peers = clamp(lines * 3 / 8, 2, 6 + lines / 8), transfers = (lines - peers) * 3 / 5;
+    const int peers = clamp(lines * 3 / 8, 2, 6 + lines / 8);
+    const int transfers = (lines - peers) * 3 / 5;
     const int share[TABLES] = {peers, lines - peers - transfers, transfers};
     const size_t rows[TABLES] = {n->peers > 0 ? n->peers : 2, n->rfcs + 2,
                                  n->downloads + n->uploads};
@@ -128,11 +133,12 @@ void layout_peer(struct layout *l, int rows, int cols, const struct layout_needs
     struct rect body = begin(l, rows, cols);
     const bool below = rows >= ROWS_FOR_BELOW;
     const bool beside = cols >= (below ? COLS_FOR_BESIDE : COLS_FOR_BESIDE_LOW);
+    const bool is_small = cols < COLS_FOR_MANY || rows < ROWS_FOR_MANY;
+    const bool log_needs_screen = n->focus == PANE_4 && !below && !beside;
 
     if (rows >= ROWS_FOR_LOAD)
         l->load = cut_top(&body, 1);
-    if (n->alone || cols < COLS_FOR_MANY || rows < ROWS_FOR_MANY ||
-        (n->focus == PANE_4 && !below && !beside)) {
+    if (n->alone || is_small || log_needs_screen) {
         put_alone(l, body, n);
         return;
     }

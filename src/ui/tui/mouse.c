@@ -13,10 +13,12 @@ void mouse_switch(struct app *a)
     bool wanted = !a->mouse;
 
     a->mouse = screen_set_mouse(wanted);
-    app_say(a, "%s",
-            a->mouse ? "mouse on"
-            : wanted ? "this terminal reports no mouse"
-                     : "mouse off");
+    if (a->mouse)
+        app_say(a, "mouse on");
+    else if (wanted)
+        app_say(a, "this terminal reports no mouse");
+    else
+        app_say(a, "mouse off");
 }
 
 static void wheel(struct app *a, struct grid *under, bool up)

@@ -71,14 +71,14 @@ static void show(struct app *a, struct document *d, const struct reader_place *a
 
 /* ---- a document that is not here ------------------------------------------------------------- */
 
-static bool has_page(const struct app *a)
+static bool shows_download(const struct app *a)
 {
     return a->reader.document != NULL && a->reader.document->waiting;
 }
 
 bool open_is_waiting(const struct app *a)
 {
-    return has_page(a) && !a->wanted.over;
+    return shows_download(a) && !a->wanted.over;
 }
 
 /*
@@ -92,7 +92,7 @@ static bool look_up(struct app *a, uint32_t rfc)
 
     if (r != NULL)
         snprintf(title, RFC_TITLE_SIZE, "%s", shared_text_str(r->title));
-    else if (a->reader.document != NULL && !has_page(a) &&
+    else if (a->reader.document != NULL && !shows_download(a) &&
              !rfc_text_reference_title(a->reader.document->text, rfc, title))
         title[0] = '\0';
     return r != NULL && r->holders > 0;
@@ -211,7 +211,7 @@ bool open_last(struct app *a)
 
     if (!reader_back(&a->reader, &place))
         return false;
-    if (!has_page(a) && place.rfc == a->reader.document->rfc &&
+    if (!shows_download(a) && place.rfc == a->reader.document->rfc &&
         place.all_errata == a->reader.at.all_errata) {
         reader_go(&a->reader, &place);
         return true;
@@ -260,7 +260,7 @@ bool open_update(struct app *a)
 
     if (a->wanted.left != 0)
         tell_left(a);
-    if (!has_page(a))
+    if (!shows_download(a))
         return true;
 
     uint32_t rfc = a->reader.document->rfc;
@@ -292,7 +292,7 @@ static void leave_page(struct app *a, bool back)
 
 bool open_key(struct app *a, enum key_action action)
 {
-    if (a->help.document != NULL || !has_page(a))
+    if (a->help.document != NULL || !shows_download(a))
         return false;
 
     uint32_t rfc = a->reader.document->rfc;
@@ -323,17 +323,23 @@ bool open_key(struct app *a, enum key_action action)
 
 /* ---- other texts ----------------------------------------------------------------------------- */
 
+/* Returns the table that the help explains; NULL while a document or the hits cover the panes. */
+static const struct table_type *table_for_help(struct app *a)
+{
+    const struct grid *t = dash_table(&a->dash);
+
+    if (app_document(a) != NULL || a->hits.is_open)
+        return NULL;
+    return t != NULL ? t->type : &view_rates;
+}
+
 void open_help(struct app *a)
 {
-    struct grid *t = dash_table(&a->dash);
-    const struct table_type *type = app_document(a) != NULL || a->hits.is_open ? NULL
-                                    : t != NULL                                ? t->type
-                                                                               : &view_rates;
     const struct help_request request = {.context = app_context(a),
                                          .has_dashboard =
                                              a->cfg->kind != TUI_LIBRARY && a->cfg->read_rfc == 0,
                                          .pane = dash_pane_name(&a->dash, a->dash.focus),
-                                         .table = type,
+                                         .table = table_for_help(a),
                                          .cells = screen_width()};
     struct document *d;
 

@@ -6,7 +6,6 @@
 #include "views.h"
 
 #include <inttypes.h>
-#include <limits.h>
 #include <stdio.h>
 
 #define TABLE_TITLE_SIZE (sizeof(((struct order *)0)->filter) + CELL_SIZE)
@@ -50,8 +49,17 @@ enum title_form { TITLE_WHOLE, TITLE_NO_ZEROS, TITLE_NO_NAME, TITLE_SHORT, TITLE
 static void title_index(const char *table, const struct snap_peer_status *s, enum title_form form,
                         char out[TITLE_SIZE])
 {
-    snprintf(out, TITLE_SIZE, "2%s%s (%zu%s, %zu here)", form < TITLE_NO_NAME ? " RFC index" : ":",
-             table, s->known, form < TITLE_SHORT ? " known" : "", s->held);
+    const char *name = form < TITLE_NO_NAME ? " RFC index" : ":";
+    const char *known = form < TITLE_SHORT ? " known" : "";
+
+    snprintf(out, TITLE_SIZE, "2%s%s (%zu%s, %zu here)", name, table, s->known, known, s->held);
+}
+
+static const char *transfers_name(const struct snap_peer_status *s, enum title_form form)
+{
+    if (form < TITLE_NO_NAME)
+        return s->syncing ? " Transfers, sync" : " Transfers";
+    return s->syncing ? " sync" : ":";
 }
 
 static void title_transfers(const char *table, const struct snap_peer_status *s,
@@ -65,10 +73,7 @@ static void title_transfers(const char *table, const struct snap_peer_status *s,
                   {s->done, "done", "done", true},
                   {s->failed, "failed", "fail", true},
                   {s->queued, "queued", "wait", false}};
-    const char *name = form < TITLE_NO_NAME ? s->syncing ? " Transfers, sync" : " Transfers"
-                       : s->syncing         ? " sync"
-                                            : ":";
-    int n = snprintf(out, TITLE_SIZE, "3%s%s", name, table);
+    int n = snprintf(out, TITLE_SIZE, "3%s%s", transfers_name(s, form), table);
     const char *gap = "  ";
 
     for (size_t i = 0; i < sizeof(counts) / sizeof(counts[0]); i++) {
@@ -126,13 +131,28 @@ static const char *tunnel_legend(const struct snap_content *c)
     return has_tunnels(&c->peers) ? "  ~: by tunnel" : "";
 }
 
+/* Writes the title of a peer's index, transfers or plot, in the longest form that fits w cells. */
+static void title_fitted(enum pane p, const char *table, const struct moment *m, int w,
+                         char out[TITLE_SIZE])
+{
+    for (enum title_form form = TITLE_WHOLE; form < TITLE_FORMS; form++) {
+        if (p == PANE_2)
+            title_index(table, &m->content->peer, form, out);
+        else if (p == PANE_3)
+            title_transfers(table, &m->content->peer, form, out);
+        else
+            title_plot(m, form, out);
+        if (text_cells(out) <= w)
+            return;
+    }
+}
+
 void title_format(enum tui_kind kind, enum pane p, const struct grid *t, const struct moment *m,
                   int w, char out[TITLE_SIZE])
 {
     size_t peers = kind == TUI_RS ? m->content->records.count : m->content->peers.count;
     unsigned long long chosen = t != NULL ? t->by.argument : 0;
     char table[TABLE_TITLE_SIZE] = "";
-    int cells = INT_MAX;
 
     if (t != NULL)
         table_state(t, m, table);
@@ -152,15 +172,7 @@ void title_format(enum tui_kind kind, enum pane p, const struct grid *t, const s
         snprintf(out, TITLE_SIZE, "3 Last requests%s  %llu polls left out", table,
                  (unsigned long long)m->content->rs.polls);
     else
-        for (enum title_form form = TITLE_WHOLE; form < TITLE_FORMS && cells > w; form++) {
-            if (p == PANE_2)
-                title_index(table, &m->content->peer, form, out);
-            else if (p == PANE_3)
-                title_transfers(table, &m->content->peer, form, out);
-            else
-                title_plot(m, form, out);
-            cells = text_cells(out);
-        }
+        title_fitted(p, table, m, w, out);
 }
 
 /* ---- the first line of a dashboard ----------------------------------------------------------- */
@@ -196,9 +208,10 @@ static void add_reach(struct fitted_line *p, const struct snap_peer_status *s,
 
     if (s->gives && s->reachable != SNAP_REACHABLE_YES)
         fitted_line_add(p, 71, STYLE_TEXT, "reachable by tunnel");
+    else if (s->reachable == SNAP_REACHABLE_NO && may_allow)
+        fitted_line_add(p, 84, STYLE_BAD, "reachable no: T allows tunnels");
     else if (s->reachable == SNAP_REACHABLE_NO)
-        fitted_line_add(p, may_allow ? 84 : 60, STYLE_BAD, "reachable no%s",
-                        may_allow ? ": T allows tunnels" : "");
+        fitted_line_add(p, 60, STYLE_BAD, "reachable no");
     else if (may_allow && seems_isolated(peers))
         fitted_line_add(p, 84, STYLE_BAD, "isolated? T allows tunnels");
     else if (s->reachable == SNAP_REACHABLE_YES)

@@ -1,6 +1,7 @@
 /* Draws the topmost layer of the screen, and the messages and questions. In the thread of tui_run. */
 #include "app.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/ui/widget/terminal.h"
 
 #include <stdarg.h>
@@ -17,15 +18,20 @@ enum key_context app_context(const struct app *a)
                                                 [TUI_DEMO] = KEY_IN_DEMO,
                                                 [TUI_LIBRARY] = KEY_IN_LIBRARY};
 
-    return a->help.document != NULL     ? KEY_IN_HELP
-           : a->reader.document != NULL ? KEY_IN_READER
-           : a->hits.is_open            ? KEY_IN_HITS
-                                        : contexts[a->cfg->kind];
+    if (a->help.document != NULL)
+        return KEY_IN_HELP;
+    if (a->reader.document != NULL)
+        return KEY_IN_READER;
+    if (a->hits.is_open)
+        return KEY_IN_HITS;
+    return contexts[a->cfg->kind];
 }
 
 struct reader *app_document(struct app *a)
 {
-    return a->help.document != NULL ? &a->help : a->reader.document != NULL ? &a->reader : NULL;
+    if (a->help.document != NULL)
+        return &a->help;
+    return a->reader.document != NULL ? &a->reader : NULL;
 }
 
 /* ---- messages -------------------------------------------------------------------------------- */
@@ -80,6 +86,14 @@ static bool has_message(const struct app *a)
            (a->message_drawn_us == 0 || a->moment.now_us - a->message_drawn_us < a->message_us);
 }
 
+/* May a log line replace the message? It must be more severe, or as severe as a provisional one. */
+static bool replaces_message(const struct app *a, enum snap_level level)
+{
+    if (!has_message(a) || level < a->message_level)
+        return true;
+    return a->message_waits && level == a->message_level;
+}
+
 /*
  * Shows new warnings, errors and answers to commands at the bottom, unless the log has the focus.
  * In the log pane, other lines may push them out of sight at once.
@@ -87,9 +101,11 @@ static bool has_message(const struct app *a)
 static void tell_log(struct app *a)
 {
     const struct rows *log = &a->moment.content->log;
-    uint64_t end = log->first + log->count, seen = a->log_seen > 0 ? a->log_seen - 1 : 0;
+    const uint64_t end = log->first + log->count;
+    const uint64_t seen = a->log_seen > 0 ? a->log_seen - 1 : 0;
     /* Of what was logged before there was a screen, only problems are of interest. */
     bool quiet = a->cfg->kind != TUI_PEER || a->log_seen == 0;
+    const enum snap_level mildest = quiet ? SNAP_WARN : SNAP_ANSWER;
     const struct snap_line *told = NULL;
 
     a->log_seen = end + 1;
@@ -97,15 +113,13 @@ static void tell_log(struct app *a)
         return;
     if (a->reader.document != NULL && a->reader.document->waiting)
         return; /* the page about the download shows the problem itself */
-    for (uint64_t i = seen > log->first ? seen : log->first; i < end; i++) {
+    for (uint64_t i = DI_MAX(seen, log->first); i < end; i++) {
         const struct snap_line *line = rows_at(log, (size_t)(i - log->first));
 
-        if (line->level <= (quiet ? SNAP_WARN : SNAP_ANSWER) &&
-            (told == NULL || line->level <= told->level))
+        if (line->level <= mildest && (told == NULL || line->level <= told->level))
             told = line;
     }
-    if (told == NULL ||
-        (has_message(a) && (int)a->message_level + a->message_waits <= (int)told->level))
+    if (told == NULL || !replaces_message(a, told->level))
         return;
     app_expect(a, shared_text_str(told->text));
     a->message_level = told->level;
@@ -115,12 +129,14 @@ static void tell_log(struct app *a)
 
 static void draw_message(struct app *a, struct rect all)
 {
+    unsigned style = STYLE_TEXT | STYLE_BOLD;
+
     if (a->message_drawn_us == 0)
         a->message_drawn_us = a->moment.now_us;
-
-    unsigned style = a->message_level == SNAP_ERROR  ? STYLE_BAD
-                     : a->message_level == SNAP_WARN ? STYLE_BUSY
-                                                     : STYLE_TEXT | STYLE_BOLD;
+    if (a->message_level == SNAP_ERROR)
+        style = STYLE_BAD;
+    else if (a->message_level == SNAP_WARN)
+        style = STYLE_BUSY;
 
     /* The message goes above the bottom line, so that the list of keys stays visible. */
     if (app_context(a) == KEY_IN_PEER && a->dash.layout.last_line.h > 0)
@@ -131,10 +147,13 @@ static void draw_message(struct app *a, struct rect all)
 /* Returns the reader's row for the cursor: the chosen section, link or match, or else row 0. */
 static size_t chosen_line(const struct reader *r)
 {
-    return r->contents                                      ? r->contents_at - r->contents_top
-           : r->at.has_link && r->at.link_line >= r->at.top ? r->at.link_line - r->at.top
-           : r->has_found && r->found_line >= r->at.top     ? r->found_line - r->at.top
-                                                            : 0;
+    if (r->contents)
+        return r->contents_at - r->contents_top;
+    if (r->at.has_link && r->at.link_line >= r->at.top)
+        return r->at.link_line - r->at.top;
+    if (r->has_found && r->found_line >= r->at.top)
+        return r->found_line - r->at.top;
+    return 0;
 }
 
 void app_draw(struct app *a)

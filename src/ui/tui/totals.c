@@ -6,6 +6,7 @@
 #include "p2pdi/ui/widget/grid.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/minmax.h"
 
 #include <stdio.h>
 
@@ -14,8 +15,15 @@
 
 void whole_format_left(uint64_t seconds, char out[WHOLE_SIZE])
 {
-    uint64_t step = seconds < 20 ? 1 : seconds < 120 ? 5 : 60;
-    unsigned long long s = (seconds + step - 1) / step * step, minutes = s / 60;
+    uint64_t step = 60;
+
+    if (seconds < 20)
+        step = 1;
+    else if (seconds < 120)
+        step = 5;
+
+    const unsigned long long s = (seconds + step - 1) / step * step;
+    const unsigned long long minutes = s / 60;
 
     if (s < 120)
         snprintf(out, WHOLE_SIZE, "%llu s", s);
@@ -77,7 +85,7 @@ static void add_lists(struct fitted_line *p, const struct snap_peer_status *s, c
     fitted_line_add(p, 75, STYLE_DIM, "%sreading indexes: %s of %s", dot, here, all);
 }
 
-void whole_draw_line(struct rect line, const struct moment *m)
+void totals_draw_line(struct rect line, const struct moment *m)
 {
     const struct snap_peer_status *s = &m->content->peer;
     const char *dot = cells_glyphs()->utf8 ? "· " : "- ";
@@ -93,7 +101,7 @@ void whole_draw_line(struct rect line, const struct moment *m)
     for (size_t i = 0; i < p.count; i++)
         cells += text_cells(p.part[i].text) + 1;
     if (cells > 0 && line.x > 0)
-        draw_blank(line.y, line.x - 1, 1 + (cells <= line.w ? cells : line.w + 1), STYLE_TEXT);
+        draw_blank(line.y, line.x - 1, 1 + DI_MIN(cells, line.w + 1), STYLE_TEXT);
     fitted_line_draw(&p, line, 1);
 }
 
@@ -160,7 +168,7 @@ static void draw_more(struct rect line, const struct rows *rows, size_t first)
     fitted_line_draw(&p, line, 2);
 }
 
-struct rect whole_draw_uploads(struct rect r, bool focused, const struct moment *m)
+struct rect totals_draw_uploads(struct rect r, bool focused, const struct moment *m)
 {
     const struct snap_content *c = m->content;
     const int count = (int)c->uploads.count;
@@ -171,15 +179,19 @@ struct rect whole_draw_uploads(struct rect r, bool focused, const struct moment 
         kept = 1;
     if (c->transfers.count < (size_t)kept)
         kept = (int)c->transfers.count;
-    const int h = count < r.h - kept ? count : r.h - kept, whole = h < count ? h - 1 : h;
+
+    const int h = DI_MIN(count, r.h - kept);
+    /* If not all uploads fit, the last line sums up the rest. */
+    const int listed = h < count ? h - 1 : h;
+
     if (h <= 0)
         return r;
     r.h -= h;
     grid_init(&t, &uploads);
     grid_update(&t, &c->uploads, m->now_us);
-    grid_draw(&t, (struct rect){r.y + r.h, r.x, whole, r.w}, false, m);
+    grid_draw(&t, (struct rect){r.y + r.h, r.x, listed, r.w}, false, m);
     grid_fini(&t);
-    if (whole < count)
-        draw_more((struct rect){r.y + r.h + whole, r.x, 1, r.w}, &c->uploads, (size_t)whole);
+    if (listed < count)
+        draw_more((struct rect){r.y + r.h + listed, r.x, 1, r.w}, &c->uploads, (size_t)listed);
     return r;
 }

@@ -5,10 +5,10 @@
 #include "p2pdi/ui/widget/column.h"
 
 /* Draws the uploads at the end of r. Returns what is left for the downloads. */
-struct rect whole_draw_uploads(struct rect r, bool focused, const struct moment *m);
+struct rect totals_draw_uploads(struct rect r, bool focused, const struct moment *m);
 
 /* Draws the line about all downloads. It may lie on the edge of a frame. */
-void whole_draw_line(struct rect line, const struct moment *m);
+void totals_draw_line(struct rect line, const struct moment *m);
 
 #define WHOLE_SIZE 64
 /* Writes an estimate of the time left, coarsely rounded up: "45 s", "3 min", "1 h 20 min". */

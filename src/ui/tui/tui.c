@@ -10,6 +10,7 @@
 #include "kept.h"
 #include "open.h"
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/system/system.h"
 #include "p2pdi/ui/widget/terminal.h"
@@ -48,7 +49,7 @@ static bool has_ended(const struct snap_peer_status *before, const struct snap_p
 }
 
 /* Takes the newest snapshot. Returns whether anything has changed. */
-static bool fetch(struct app *a)
+static bool take_snapshot(struct app *a)
 {
     struct snapshot *s = a->cfg->snapshot(a->cfg->ctx);
 
@@ -84,7 +85,8 @@ static bool take_answers(struct app *a)
 
     bool has_briefs = cfg->briefs(cfg->library, c->rfcs.count + c->peer.held, &a->briefs);
 
-    a->dash.table[PANE_2].stale |= has_briefs; /* the index may be sorted by year or status */
+    if (has_briefs) /* the index may be sorted by year or status */
+        a->dash.table[PANE_2].stale = true;
     if (!a->hits.is_open || a->hits.found.is_over || !cfg->found(cfg->library, &a->hits.found))
         return has_briefs;
     if (hits_chosen(&a->hits) == NULL || a->hits.section >= hits_chosen(&a->hits)->section_count)
@@ -193,6 +195,25 @@ static bool on_keys(struct app *a)
     return true;
 }
 
+/* Returns how often clocks are drawn: TTLs each second, running timers ten times a second. */
+static int64_t redraw_period_us(const struct app *a)
+{
+    const struct snap_content *c = a->moment.content;
+    const bool has_timers =
+        c != NULL && (c->peer.active > 0 || c->demo.running || open_is_waiting(a));
+
+    return has_timers ? FRAME_US : CLOCK_US_PER_S;
+}
+
+static void redraw(struct app *a)
+{
+    a->moment.now_us = now_us(a);
+    a->moment.wall_s = wall_s(a);
+    if (open_update(a))
+        app_draw(a);
+    kept_save(a);
+}
+
 enum source { FROM_KEYS, FROM_SIGNALS, FROM_WAKE, SOURCES };
 
 static enum di_err loop(struct app *a)
@@ -206,25 +227,19 @@ static enum di_err loop(struct app *a)
             return DI_OK;
 
         int64_t now = clock_mono_us();
-        bool running =
-            a->moment.content != NULL && (a->moment.content->peer.active > 0 ||
-                                          a->moment.content->demo.running || open_is_waiting(a));
-        /* Draws clocks: TTLs each second, the timers of running transfers ten times a second. */
-        int64_t period_us = running ? FRAME_US : CLOCK_US_PER_S;
+        int64_t period_us = redraw_period_us(a);
         bool due = now - drawn_us >= period_us;
 
         if ((news && now - looked_us >= FRAME_US) || (due && now - looked_us >= period_us)) {
-            a->dirty = fetch(a) || a->dirty;
-            a->dirty = take_answers(a) || a->dirty;
+            if (take_snapshot(a))
+                a->dirty = true;
+            if (take_answers(a))
+                a->dirty = true;
             looked_us = now;
             news = false;
         }
         if ((a->dirty || due) && a->snapshot != NULL) {
-            a->moment.now_us = now_us(a);
-            a->moment.wall_s = wall_s(a);
-            if (open_update(a))
-                app_draw(a);
-            kept_save(a);
+            redraw(a);
             drawn_us = clock_mono_us();
         }
 
@@ -241,7 +256,7 @@ static enum di_err loop(struct app *a)
             [FROM_WAKE] = {.fd = news ? -1 : a->cfg->wake_fd, .events = POLLIN},
         };
 
-        if (system_poll(fds, SOURCES, wait_us <= 0 ? 0 : wait_us) < 0 && errno != EINTR)
+        if (system_poll(fds, SOURCES, DI_MAX(wait_us, 0)) < 0 && errno != EINTR)
             return DI_IO;
         if (fds[FROM_WAKE].revents != 0) {
             wake_fd_clear((struct wake_fd){.fd = a->cfg->wake_fd});

@@ -1,6 +1,8 @@
 /* The tables of the RS: the record of each peer, active or gone, and the last requests. */
 #include "views.h"
 
+#include "p2pdi/common/base/minmax.h"
+
 #include <stdio.h>
 
 /* ---- records --------------------------------------------------------------------------------- */
@@ -32,7 +34,9 @@ static uint64_t state_key(const void *row)
 {
     const struct snap_record *r = row;
 
-    return !r->active ? RECORD_GONE : r->dead ? RECORD_DEAD : RECORD_ACTIVE;
+    if (!r->active)
+        return RECORD_GONE;
+    return r->dead ? RECORD_DEAD : RECORD_ACTIVE;
 }
 
 static void state_format(const struct moment *m, const void *row, char out[CELL_SIZE])
@@ -109,6 +113,11 @@ const struct table_type view_records_outside = {
     .describe = describe_record,
 };
 
+static const char *text_or_dash(const struct shared_text *text)
+{
+    return text != NULL ? shared_text_str(text) : "-";
+}
+
 int view_draw_record(struct rect r, const struct snap_record *record, const struct moment *m)
 {
     char text[ROW_TEXT_SIZE], addr[CELL_SIZE], ttl[CELL_SIZE], last[FORMAT_SIZE];
@@ -123,13 +132,12 @@ int view_draw_record(struct rect r, const struct snap_record *record, const stru
                  record->registrations, record->registrations == 1 ? "" : "s", last);
     if (!m->content->rs.from_outside)
         snprintf(text + n, sizeof(text) - (size_t)n, "  name %.256s  os %.256s",
-                 record->name != NULL ? shared_text_str(record->name) : "-",
-                 record->os != NULL ? shared_text_str(record->os) : "-");
+                 text_or_dash(record->name), text_or_dash(record->os));
     r.h /= 2;
 
     int lines = draw_wrapped(r, record_style(record), text, 0);
 
-    return lines < r.h ? lines : r.h;
+    return DI_MIN(lines, r.h);
 }
 
 /* ---- requests -------------------------------------------------------------------------------- */

@@ -131,10 +131,11 @@ static void draw_progress(const struct moment *m, const void *row, struct rect c
     const struct snap_transfer *t = row;
     const int y = cell.y, x = cell.x, w = cell.w;
     char text[CELL_SIZE] = "";
-    const unsigned reverse = style & STYLE_REVERSE, as = state_format(m, t, w, text);
+    const unsigned reverse = style & STYLE_REVERSE;
+    const unsigned text_style = state_format(m, t, w, text);
 
     if (text[0] != '\0') {
-        draw_field(y, x, w, as | reverse, text, false, NULL);
+        draw_field(y, x, w, text_style | reverse, text, false, NULL);
         return;
     }
 
@@ -143,8 +144,10 @@ static void draw_progress(const struct moment *m, const void *row, struct rect c
 
     snprintf(text, sizeof(text), "%u%%", percent_of(t));
     /* The bar keeps its colours in the selected row: in reverse, a full one would look empty. */
-    draw_bar(y, x, bar, done ? STYLE_GOOD : STYLE_BUSY, done ? 1 : t->have_bytes,
-             done ? 1 : t->size_bytes);
+    if (done)
+        draw_bar(y, x, bar, STYLE_GOOD, 1, 1);
+    else
+        draw_bar(y, x, bar, STYLE_BUSY, t->have_bytes, t->size_bytes);
     draw_field(y, x + bar, w - bar, STYLE_TEXT | reverse, done ? "done" : text, true, NULL);
 }
 
@@ -223,10 +226,12 @@ static void total_format(const struct moment *m, const void *row, char out[CELL_
 {
     const struct snap_transfer *t = row;
     int64_t begin = m->content->peer.run_start_us;
-    int64_t end = t->end_us != 0 && t->end_us >= begin ? t->end_us
-                  : t->state == SNAP_TRANSFER_ACTIVE   ? m->now_us
-                                                       : 0;
+    int64_t end = 0;
 
+    if (t->end_us != 0 && t->end_us >= begin)
+        end = t->end_us;
+    else if (t->state == SNAP_TRANSFER_ACTIVE)
+        end = m->now_us;
     if (begin != 0 && end != 0)
         text_human_duration_us(end - begin, out);
 }

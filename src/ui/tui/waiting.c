@@ -4,6 +4,7 @@
 #include "p2pdi/ui/widget/cells.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/text.h"
 
 #include <stdio.h>
@@ -21,7 +22,7 @@ struct page {
 /* Adds a text, in as many lines as it needs. The rest of a wrapped line gets the same indentation. */
 static void add(struct page *p, enum style style, const char *text)
 {
-    int room = p->w > 2 * MARGIN + 10 ? p->w - 2 * MARGIN : 10;
+    int room = DI_MAX(p->w - 2 * MARGIN, 10);
     int indent = 0;
 
     do {
@@ -34,7 +35,8 @@ static void add(struct page *p, enum style style, const char *text)
         else if (indent == 0)
             indent = (int)strspn(text, " ") % (room / 2);
         text += n;
-        text += *text == '\n';
+        if (*text == '\n')
+            text++;
     } while (*text != '\0');
 }
 
@@ -71,14 +73,18 @@ static void add_asked(struct page *p, const struct tui_fetch *f)
 static void add_progress(struct page *p, const struct tui_fetch *f)
 {
     const struct glyphs *g = cells_glyphs();
-    int cells = p->w - 2 * MARGIN - 6 < BAR_CELLS ? p->w - 2 * MARGIN - 6 : BAR_CELLS;
+    int cells = DI_MIN(p->w - 2 * MARGIN - 6, BAR_CELLS);
     uint64_t size = f->size_bytes > 0 ? f->size_bytes : 1;
     uint64_t eighths = cells > 0 ? (uint64_t)cells * 8 * f->have_bytes / size : 0;
     char have[TEXT_HUMAN_SIZE], all[TEXT_HUMAN_SIZE], from[SNAP_HOST_SIZE], line[256];
 
     buf_printf(&p->text, "%*s", MARGIN, "");
-    for (int i = 0; i < cells; i++, eighths -= eighths < 8 ? eighths : 8)
-        buf_append_str(&p->text, g->bar[eighths < 8 ? eighths : 8]);
+    for (int i = 0; i < cells; i++) {
+        const uint64_t level = DI_MIN(eighths, 8U);
+
+        buf_append_str(&p->text, g->bar[level]);
+        eighths -= level;
+    }
     buf_printf(&p->text, " %3u%%\n", (unsigned)(100 * f->have_bytes / size));
     buf_append_char(&p->styles, STYLE_GOOD);
     text_human_bytes(f->have_bytes, have);
