@@ -198,8 +198,10 @@ enum di_err demo_show(struct lab *lab, enum demo_kind kind, struct experiment *o
     lab_observe(lab, d->interrupt.fd, on_progress, d);
     enum di_err err = top_screen_init(&d->screen);
     d->screen.board.content.demo.is_experiment = kind == DEMO_LEADING;
+    if (err == DI_OK && d->interrupt.fd < 0)
+        err = DI_LIMIT;
     if (err == DI_OK)
-        err = d->interrupt.fd < 0 ? DI_LIMIT : thread_start(&d->thread, "lab", run_lab, d);
+        err = thread_start(&d->thread, "lab", run_lab, d);
     if (err == DI_OK) {
         top_screen_connect(&d->screen, &tui);
         signals_notify(on_signal, d);

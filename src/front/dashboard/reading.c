@@ -5,6 +5,7 @@
 #include "reading.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/ask.h"
@@ -29,7 +30,7 @@ struct fetch {
      */
     struct tui_fetch told;
     bool is_planned;
-    char here[128]; /* why the RFC could not be stored on this machine; else "" */
+    char local_why[128]; /* why the RFC could not be stored on this machine; else "" */
 };
 
 struct fetches {
@@ -57,8 +58,8 @@ void fetches_on_event(struct fetches *f, const struct peer_event *ev)
     lock_acquire(&f->lock);
     struct fetch *t = find(f, ev->rfc);
     if (t != NULL) {
-        snprintf(t->here, sizeof(t->here), "%s", ev->why != NULL ? ev->why : "");
-        t->told.asked_count = ev->count < TUI_ASKED_MAX ? ev->count : TUI_ASKED_MAX;
+        snprintf(t->local_why, sizeof(t->local_why), "%s", ev->why != NULL ? ev->why : "");
+        t->told.asked_count = DI_MIN(ev->count, (size_t)TUI_ASKED_MAX);
         for (size_t i = 0; i < t->told.asked_count; i++) {
             struct tui_asked *to = &t->told.asked[i];
 
@@ -135,15 +136,16 @@ static void explain_locked(struct fetch *t, const struct peer_result *r, const s
     if (r->failed == 0) {
         snprintf(why, size, "%s", r->cancelled ? "The download was cancelled." : "");
     } else if (r->local > 0) {
-        snprintf(why, size, "It could not be stored here%s%s.", t->here[0] != '\0' ? ": " : "",
-                 t->here);
+        snprintf(why, size, "It could not be stored here%s%s.", t->local_why[0] != '\0' ? ": " : "",
+                 t->local_why);
         t->told.asked_count = 0; /* the peers are not at fault, so they are not listed */
     } else if (r->nobody == 0) {
         snprintf(why, size, "It could not be downloaded.");
     } else {
-        snprintf(why, size, "Nobody has it as text.%s%s%s",
-                 t->told.asked_count == 0 ? " No other peer is active." : "",
-                 c->n > 0 ? "\n\nA browser or viewer can open:" : "", c->list);
+        const char *no_peers = t->told.asked_count == 0 ? " No other peer is active." : "";
+        const char *heading = c->n > 0 ? "\n\nA browser or viewer can open:" : "";
+
+        snprintf(why, size, "Nobody has it as text.%s%s%s", no_peers, heading, c->list);
     }
 }
 

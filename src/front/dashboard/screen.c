@@ -245,20 +245,22 @@ struct tui_line screen_read_line(const char *line)
 
     while (batch_text_next(&text, &rest)) {
         enum batch_verb v = batch_take_verb(&rest);
-        out.prints |=
-            v == BATCH_PEERS || v == BATCH_INDEX || v == BATCH_TRANSFERS || v == BATCH_STATUS;
+        if (v == BATCH_PEERS || v == BATCH_INDEX || v == BATCH_TRANSFERS || v == BATCH_STATUS)
+            out.prints = true;
     }
     rest = slice_of(line); /* starts over, keeping "#" comments: a filter may be "#8609" */
     enum batch_verb verb = batch_take_verb(&rest);
     bool is_q = user_text_is(user_text_trim(slice_of(line)), "q"); /* ":q" quits, as in vi */
+    bool is_single = strchr(line, ';') == NULL;
     out.arguments = rest;
     if (is_q || (verb == BATCH_QUIT && user_text_trim(rest).n == 0))
         out.kind = TUI_LINE_QUIT;
-    else if (strchr(line, ';') == NULL)
-        out.kind = verb == BATCH_PEERS       ? TUI_LINE_PEERS
-                   : verb == BATCH_INDEX     ? TUI_LINE_INDEX
-                   : verb == BATCH_TRANSFERS ? TUI_LINE_TRANSFERS
-                                             : TUI_LINE_OTHER;
+    else if (is_single && verb == BATCH_PEERS)
+        out.kind = TUI_LINE_PEERS;
+    else if (is_single && verb == BATCH_INDEX)
+        out.kind = TUI_LINE_INDEX;
+    else if (is_single && verb == BATCH_TRANSFERS)
+        out.kind = TUI_LINE_TRANSFERS;
     return out;
 }
 
@@ -485,9 +487,10 @@ enum cli_exit screen_open(const struct options *o, const char *library, struct e
         s->is_manual = options_flag(o, OPT_MANUAL);
         s->wake_viewers = (struct wake_fd){-1, -1};
         s->log.fd = -1;
-        err = wake_fd_open(&s->wake) != 0 || (!hidden && wake_fd_open(&s->wake_viewers) != 0)
-                  ? di_err_from_errno(errno)
-                  : peer_view_new(screen_on_news, s, &s->view);
+        if (wake_fd_open(&s->wake) != 0 || (!hidden && wake_fd_open(&s->wake_viewers) != 0))
+            err = di_err_from_errno(errno);
+        else
+            err = peer_view_new(screen_on_news, s, &s->view);
     }
     if (err == DI_OK) {
         *out = s;

@@ -109,10 +109,10 @@ static void on_resumed(void *arg, bool has_work, size_t count)
     if (count > 0)
         snprintf(rfcs, sizeof(rfcs), ", %zu RFC%s", count, count == 1 ? "" : "s");
     answering = true;
-    if (has_work)
-        events_say(all->events, "%s the queue of the last run%s: %sX cancels",
-                   all->awaits_user ? "paused" : "resuming", rfcs,
-                   all->awaits_user ? "P resumes, " : "");
+    if (has_work && all->awaits_user)
+        events_say(all->events, "paused the queue of the last run%s: P resumes, X cancels", rfcs);
+    else if (has_work)
+        events_say(all->events, "resuming the queue of the last run%s: X cancels", rfcs);
     answering = false;
     lock_acquire(&all->lock);
     all->resumes = false;
@@ -167,7 +167,8 @@ static unsigned classify(struct slice text)
         batch_command_fini(&c);
         if (err != DI_OK)
             break; /* script_run_text reports the syntax error later */
-        any |= c.off ? 0 : traits[c.verb];
+        if (!c.off)
+            any |= traits[c.verb];
         each &= traits[c.verb];
     }
     return any & (each | LASTS | FOR_SCRIPTS);
@@ -220,7 +221,8 @@ void screen_commands_put(struct screen_commands *all, const char *text, bool typ
         taken = start_get_job_locked(all, l);
     else if (taken)
         DL_APPEND(all->queue, l);
-    all->lines += taken;
+    if (taken)
+        all->lines++;
     cond_broadcast(&all->changed);
     while (taken && (kind & STEERS) && !l->is_planned &&
            cond_wait_until(&all->changed, &all->lock, until_us))

@@ -117,7 +117,8 @@ static void look_at_cards(struct search_worker *l)
     briefs_add_all(&b, &l->heard);
     lock_acquire(&l->lock);
     l->has_briefs = !l->has_query;
-    l->looked_at = l->has_query ? 0 : l->looked_at; /* a search has interrupted the look-up */
+    if (l->has_query) /* a search has interrupted the look-up, so it is repeated later */
+        l->looked_at = 0;
     briefs_fini(&l->briefs);
     l->briefs = b;
     lock_release(&l->lock);
@@ -182,7 +183,8 @@ static void search_texts(struct search_worker *l, const struct search_query *q, 
     struct consult *c = NULL;
     struct consult_gaps gaps;
     cfg.may_index = l->with.has_index;
-    cfg.walk_peers = asks_peers ? cfg.walk_peers : NULL;
+    if (!asks_peers)
+        cfg.walk_peers = NULL;
     cfg.walk_search_peers = cfg.walk_peers != NULL ? walk_search_peers : NULL;
     cfg.is_cancelled = is_superseded;
     cfg.waiting = tell_waiting;

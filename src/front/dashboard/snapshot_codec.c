@@ -9,6 +9,8 @@
  */
 #include "p2pdi/front/dashboard/snapshot_codec.h"
 
+#include "p2pdi/common/base/minmax.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -124,7 +126,7 @@ static void write_row(struct buf *out, const struct rows_type *t, const void *ro
     buf_commit(out, t->size);
     for (size_t i = 0; i < t->text_count; i++) {
         const struct shared_text *text = row_text(t, row, i);
-        uint32_t len = text == NULL ? NO_TEXT : text->len < TEXT_MAX ? text->len : TEXT_MAX;
+        uint32_t len = text == NULL ? NO_TEXT : DI_MIN(text->len, (uint32_t)TEXT_MAX);
 
         buf_append(out, &len, sizeof(len));
         if (text != NULL)
@@ -155,7 +157,7 @@ static size_t known_rows(const struct rows *before, const struct rows *now, size
     if (old >= before->chunk_count || before->chunks[old] != now->chunks[i])
         return 0;
     size_t rows = before->count - (size_t)old * ROWS_PER_CHUNK;
-    return rows < ROWS_PER_CHUNK ? rows : ROWS_PER_CHUNK;
+    return DI_MIN(rows, (size_t)ROWS_PER_CHUNK);
 }
 
 static void write_table(struct buf *out, const struct rows *before, const struct rows *now)
@@ -163,10 +165,9 @@ static void write_table(struct buf *out, const struct rows *before, const struct
     write_number(out, now->first);
     write_number(out, now->count);
     for (size_t i = 0; i < now->chunk_count; i++) {
-        size_t begin = i * ROWS_PER_CHUNK, end = begin + ROWS_PER_CHUNK;
+        const size_t begin = i * ROWS_PER_CHUNK + known_rows(before, now, i);
+        const size_t end = DI_MIN((i + 1) * ROWS_PER_CHUNK, now->count);
 
-        begin += known_rows(before, now, i);
-        end = end < now->count ? end : now->count;
         if (begin >= end)
             continue;
         write_number(out, begin);

@@ -79,7 +79,8 @@ void top_screen_connect(struct top_screen *s, struct tui_config *cfg)
 enum cli_exit top_screen_run(struct top_screen *s, struct events *e, struct tui_config *cfg)
 {
     char root[STATE_PATH_SIZE];
-    bool has_root = state_default_root(root) == DI_OK && access(root, W_OK) == 0, waits = true;
+    const bool has_root = state_default_root(root) == DI_OK && access(root, W_OK) == 0;
+    bool waits = true;
     int64_t until_us = clock_mono_us() + FIRST_US;
     enum cli_exit code = CLI_EXIT_OK;
 

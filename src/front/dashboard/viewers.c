@@ -91,18 +91,42 @@ static void answer(struct viewer *w, const struct viewer_message *request, enum 
 
 /* ---- requests -------------------------------------------------------------------------------- */
 
+static void answer_cancel(const struct tui_config *screen, struct viewer *w,
+                          const struct viewer_message *m, const char *sent)
+{
+    const size_t len = (size_t)m->len;
+    void *ranges = malloc(len + 1);
+
+    if (ranges == NULL)
+        return;
+    memcpy(ranges, sent, len); /* `sent` may be misaligned */
+    const struct tui_cancelled c =
+        screen->cancel(screen->ctx, ranges, len / sizeof(struct rfc_range));
+    /* The `top` of 1.6.0 reads any answer that is longer than the count as 0. */
+    answer(w, m, DI_OK, &c, c.count > 0 ? sizeof(c.count) : sizeof(c.count) + 1);
+    free(ranges);
+}
+
+static void answer_open(const struct tui_config *screen, struct viewer *w,
+                        const struct viewer_message *m)
+{
+    char *bytes = NULL;
+    size_t len = 0;
+    const enum di_err err = screen->open(screen->ctx, m->number, &bytes, &len);
+
+    answer(w, m, err, bytes, err == DI_OK ? len : 0);
+    free(bytes);
+}
+
 /* Handles a viewer's request. An RS answers only VIEWER_WATCH, since it lacks the other callbacks. */
 static void on_request(struct viewers *v, struct viewer *w, const struct viewer_message *m,
                        const char *sent)
 {
     const struct tui_config *screen = &v->cfg.screen;
-    enum di_err err = DI_OK;
-    struct tui_fetch fetch;
-    char *bytes = NULL;
-    size_t n = 0;
 
     if (m->request == VIEWER_WATCH) {
-        v->begun = v->begun || v->cfg.begin(screen->ctx);
+        if (!v->begun)
+            v->begun = v->cfg.begin(screen->ctx);
         w->watches = v->begun;
         if (!v->begun)
             net_local_hang_up(w->fd);
@@ -114,18 +138,13 @@ static void on_request(struct viewers *v, struct viewer *w, const struct viewer_
         screen->choose(screen->ctx, m->number);
     } else if (m->request == VIEWER_FETCH) {
         screen->fetch(screen->ctx, m->number);
-    } else if (m->request == VIEWER_CANCEL && (bytes = malloc((size_t)m->len + 1)) != NULL) {
-        memcpy(bytes, sent, (size_t)m->len); /* `sent` may be misaligned */
-        const struct tui_cancelled c = screen->cancel(screen->ctx, (const void *)bytes,
-                                                      (size_t)m->len / sizeof(struct rfc_range));
-        /* The `top` of 1.6.0 reads any answer that is longer than the count as 0. */
-        answer(w, m, DI_OK, &c, c.count > 0 ? sizeof(c.count) : sizeof(c.count) + 1);
-        free(bytes);
+    } else if (m->request == VIEWER_CANCEL) {
+        answer_cancel(screen, w, m, sent);
     } else if (m->request == VIEWER_OPEN) {
-        err = screen->open(screen->ctx, m->number, &bytes, &n);
-        answer(w, m, err, bytes, err == DI_OK ? n : 0);
-        free(bytes);
+        answer_open(screen, w, m);
     } else if (m->request == VIEWER_FETCHED) {
+        struct tui_fetch fetch;
+
         screen->fetched(screen->ctx, m->number, &fetch);
         answer(w, m, DI_OK, &fetch, sizeof(fetch));
     }
@@ -226,7 +245,9 @@ static int64_t next_look_us(const struct viewers *v)
             return 0;
         ready = true;
     }
-    return ready ? v->looked_us + (v->news || v->busy ? FRAME_US : CLOCK_US_PER_S) : INT64_MAX;
+    if (!ready)
+        return INT64_MAX;
+    return v->looked_us + (v->news || v->busy ? FRAME_US : CLOCK_US_PER_S);
 }
 
 /* Sends a new snapshot to each viewer that has read the last one. */
@@ -247,16 +268,25 @@ static void look(struct viewers *v)
     snapshot_unref(s);
 }
 
+static int poll_timeout_ms(const struct viewers *v)
+{
+    const int64_t next_us = next_look_us(v);
+    const int64_t left_us = next_us - clock_mono_us();
+
+    if (v->count == 0) /* the viewers are gone, but one of their commands still runs */
+        return 1000;
+    if (next_us == INT64_MAX)
+        return -1;
+    return left_us <= 0 ? 0 : (int)(left_us / 1000) + 1;
+}
+
 /* Waits for the sockets, a wake-up, or the time of the next snapshot. Then reads and writes. */
 static void wait_and_answer(struct viewers *v)
 {
     struct pollfd fds[VIEWERS_MAX + 2] = {{.fd = v->listener, .events = POLLIN},
                                           {.fd = v->cfg.wake.fd, .events = POLLIN}};
-    int64_t next_us = next_look_us(v), left_us = next_us - clock_mono_us();
-    int timeout_ms = left_us <= 0 ? 0 : next_us == INT64_MAX ? -1 : (int)(left_us / 1000) + 1;
+    const int timeout_ms = poll_timeout_ms(v);
 
-    if (v->count == 0) /* the viewers are gone, but one of their commands still runs */
-        timeout_ms = 1000;
     for (size_t i = 0; i < v->count; i++)
         fds[i + 2] = (struct pollfd){
             .fd = v->viewer[i].fd, .events = (short)(v->viewer[i].out.len > 0 ? POLLOUT : POLLIN)};
