@@ -41,12 +41,15 @@ static bool read_greeting(int fd, char line[VIEWERS_GREETING_MAX])
             line[n] = '\0';
             return true;
         }
-        if (got == 0 || (got < 0 && ((errno != EAGAIN && errno != EINTR) || left_us <= 0)))
-            return false;
-        if (got == 1)
+        if (got == 1) {
             n++;
-        else
-            (void)poll(&p, 1, (int)(left_us / 1000) + 1); /* read tells what is wrong */
+            continue;
+        }
+        const bool may_retry = got < 0 && (errno == EAGAIN || errno == EINTR);
+
+        if (!may_retry || left_us <= 0)
+            return false;
+        (void)poll(&p, 1, (int)(left_us / 1000) + 1); /* the next read reports any error */
     }
     return false;
 }
@@ -85,8 +88,10 @@ static enum di_err try_directory(struct daemons *s, const char *dir)
     struct daemon one = {.fd = -1};
 
     enum di_err err = net_local_connect(dir, VIEWERS_SOCKET, &one.fd);
-    s->foreign += err == DI_ACCESS;
-    s->silent += err == DI_BUSY;
+    if (err == DI_ACCESS)
+        s->foreign++;
+    else if (err == DI_BUSY)
+        s->silent++;
     if (err != DI_OK)
         return DI_OK;
     if (!read_greeting(one.fd, line) || !parse_greeting(line, &one)) {
@@ -191,15 +196,15 @@ static enum di_err find_anywhere(struct daemons *s, const char *root)
 static enum di_err find(struct daemons *s, const struct options *o)
 {
     const struct setting *state = &o->set[OPT_STATE];
+    const bool is_default = state->source == SOURCE_DEFAULT || state->source == SOURCE_NONE;
     char *root = state->value == NULL ? NULL : realpath(state->value, NULL);
     enum di_err err = DI_OK;
 
     if (root != NULL)
         err = find_below(s, root);
-    else
-        s->foreign += state->value != NULL && errno == EACCES;
-    if (err == DI_OK &&
-        (o->arg_count > 0 || state->source == SOURCE_DEFAULT || state->source == SOURCE_NONE))
+    else if (state->value != NULL && errno == EACCES)
+        s->foreign++;
+    if (err == DI_OK && (o->arg_count > 0 || is_default))
         err = find_anywhere(s, root != NULL ? root : "/");
     free(root);
     return err;

@@ -72,7 +72,8 @@ static enum di_err take_messages(struct top_daemon *d)
             err = snapshot_codec_read(&d->screen.board, (struct slice){bytes, (size_t)head.len});
         else
             err = take_answer_locked(d, &head, bytes);
-        d->screen.filled = d->screen.filled || (err == DI_OK && head.request == VIEWER_WATCH);
+        if (err == DI_OK && head.request == VIEWER_WATCH)
+            d->screen.filled = true;
         top_screen_tell_locked(&d->screen);
         lock_release(&d->screen.lock);
         buf_consume(&d->in, sizeof(head) + (size_t)head.len);
@@ -189,8 +190,8 @@ static void on_command(void *ctx, const char *line)
 {
     struct top_daemon *d = ctx;
 
-    (void)request(d, VIEWER_COMMAND, 0, line,
-                  strlen(line) + 1); /* if it fails, the connection ends */
+    /* If sending fails, the connection ends, which the receiving thread notices. */
+    (void)request(d, VIEWER_COMMAND, 0, line, strlen(line) + 1);
     if (!says_quit(line))
         return;
     lock_acquire(&d->screen.lock);

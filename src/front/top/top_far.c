@@ -35,7 +35,7 @@ struct text {
     struct thread thread;
     /* Guarded by the screen's lock. */
     bool over;
-    bool is_refused; /* a signed list is in force, which may be why the text was not found */
+    bool has_signed_list; /* the signed list may be the reason why the text was not found */
     enum di_err err;
     char *bytes;
     size_t len;
@@ -91,32 +91,43 @@ static struct snap_peer *find_holder(struct rows *peers, const struct addr *a)
     return p;
 }
 
+/* Returns the last row if it has this RFC, or else appends a row. NULL: no memory. */
+static struct snap_rfc *find_document(struct rows *rfcs, const struct wire_index_row *from)
+{
+    struct snap_rfc *row = rfcs->count == 0 ? NULL : rows_edit(rfcs, rfcs->count - 1);
+
+    if (row != NULL && row->rfc == from->rfc)
+        return row;
+    row = rows_append(rfcs);
+    if (row != NULL)
+        *row = (struct snap_rfc){.rfc = from->rfc,
+                                 .size_bytes = from->size_bytes,
+                                 .title = shared_text_new(slice_of(from->title))};
+    return row;
+}
+
 /* Adds a row of the received index. That has a row for each RFC and holder, grouped by RFC. */
 static bool add_document(void *arg, const struct wire_index_row *from)
 {
     struct top_far *f = arg;
     struct snap_content *c = &f->next.content;
-    struct snap_rfc *row = c->rfcs.count == 0 ? NULL : rows_edit(&c->rfcs, c->rfcs.count - 1);
-    struct snap_peer *holder = NULL;
+    struct snap_rfc *row = find_document(&c->rfcs, from);
 
-    if (row == NULL || row->rfc != from->rfc) {
-        row = rows_append(&c->rfcs);
-        if (row != NULL)
-            *row = (struct snap_rfc){.rfc = from->rfc,
-                                     .size_bytes = from->size_bytes,
-                                     .title = shared_text_new(slice_of(from->title))};
-    }
-    bool is_own = addr_equal(&from->holder, &f->addr);
-    if (row != NULL && !is_own)
-        holder = find_holder(&c->peers, &from->holder);
-    f->failed = row == NULL || (!is_own && holder == NULL);
-    if (f->failed)
+    f->failed = row == NULL;
+    if (row == NULL)
         return false;
-    if (is_own) {
-        c->peer.held += row->state != SNAP_RFC_HELD;
+    if (addr_equal(&from->holder, &f->addr)) {
+        if (row->state != SNAP_RFC_HELD)
+            c->peer.held++;
         row->state = SNAP_RFC_HELD;
         return true;
     }
+
+    struct snap_peer *holder = find_holder(&c->peers, &from->holder);
+
+    f->failed = holder == NULL;
+    if (holder == NULL)
+        return false;
     holder->documents++;
     if (row->holders < SNAP_HOLDERS_MAX)
         row->holder[row->holders] = holder->peer;
@@ -167,11 +178,17 @@ static enum di_err look(struct top_far *f)
     snap_board_fini(&f->next);
     snap_board_init(&f->next);
     f->failed = false;
-    enum di_err err =
-        f->is_rs ? asker_peers_again(f->asker, &f->addr, &f->seen, until_us, add_record, f)
-                 : asker_index_again(f->asker, &f->addr, &f->seen, until_us, add_document, f);
-    if (err != DI_OK || f->failed)
-        return f->failed ? DI_NOMEM : err;
+
+    enum di_err err;
+
+    if (f->is_rs)
+        err = asker_peers_again(f->asker, &f->addr, &f->seen, until_us, add_record, f);
+    else
+        err = asker_index_again(f->asker, &f->addr, &f->seen, until_us, add_document, f);
+    if (f->failed)
+        return DI_NOMEM;
+    if (err != DI_OK)
+        return err;
     if (f->seen.changed)
         show_next(f);
     return DI_OK;
@@ -216,10 +233,11 @@ static void keep_looking(void *arg)
         int64_t asked_us = clock_mono_us();
         enum di_err err = look(f);
 
-        if (err != before && err != DI_CANCELLED) {
-            snprintf(text, sizeof(text), "%s%s", err == DI_OK ? "it answers again" : "no answer: ",
-                     err == DI_OK ? "" : di_err_text(err));
-            say(f, err == DI_OK ? SNAP_INFO : SNAP_WARN, slice_of(text));
+        if (err != before && err == DI_OK) {
+            say(f, SNAP_INFO, SLICE("it answers again"));
+        } else if (err != before && err != DI_CANCELLED) {
+            snprintf(text, sizeof(text), "no answer: %s", di_err_text(err));
+            say(f, SNAP_WARN, slice_of(text));
         }
         before = err;
         /* Asks at most once a second, even if the server answers each long poll at once. */
@@ -278,14 +296,15 @@ static void read_text(void *arg)
 
     if (err == DI_OK)
         err = consult_open(c, CONSULT_BYTES, &doc);
-    err = err == DI_OK ? doc.text_err : err;
+    if (err == DI_OK)
+        err = doc.text_err;
     lock_acquire(&f->screen.lock);
     f->text.len = doc.bytes.len;
     if (err == DI_OK && (f->text.bytes = malloc(doc.bytes.len + 1)) == NULL)
         err = DI_NOMEM;
     if (err == DI_OK)
         memcpy(f->text.bytes, buf_bytes(&doc.bytes), doc.bytes.len);
-    f->text.is_refused = doc.listing != CONSULT_NOT_TRUSTING;
+    f->text.has_signed_list = doc.listing != CONSULT_NOT_TRUSTING;
     end_text_locked(f, err);
     lock_release(&f->screen.lock);
     consult_close(&doc);
@@ -343,7 +362,7 @@ static void on_fetched(void *ctx, uint32_t rfc, struct tui_fetch *out)
         snprintf(out->why, sizeof(out->why), "Another document was opened meanwhile.");
     else if (f->text.err == DI_NOT_FOUND)
         snprintf(out->why, sizeof(out->why), "This peer does not have it as text%s.",
-                 f->text.is_refused ? " that the signed list allows" : "");
+                 f->text.has_signed_list ? " that the signed list allows" : "");
     else if (f->text.err != DI_OK)
         snprintf(out->why, sizeof(out->why), "It cannot be read: %s.", di_err_text(f->text.err));
     lock_release(&f->screen.lock);
@@ -364,19 +383,34 @@ static enum di_err on_open(void *ctx, uint32_t rfc, char **bytes, size_t *len)
 
 /* ---- start and end --------------------------------------------------------------------------- */
 
+static const char *hint_for(enum di_err err, bool resolved)
+{
+    if (net_keys_hint(err) != NULL)
+        return net_keys_hint(err);
+    if (!resolved)
+        return "check the name, or use the address";
+    switch (err) {
+    case DI_BUSY:
+        return "the same command again, later";
+    case DI_REFUSED:
+        return "check the port, and that it runs there";
+    case DI_PROTOCOL:
+        return "check the port: p2pdi peers lists those of all peers";
+    default:
+        return "check the network, and the firewall there";
+    }
+}
+
 static enum cli_exit fail(struct events *e, const char *name, enum di_err err, bool resolved)
 {
-    const char *why = !resolved            ? "its name does not resolve"
-                      : err == DI_PROTOCOL ? "what answers there is neither a peer nor a server"
-                                           : di_err_text(err);
-    const char *hint = net_keys_hint(err) != NULL ? net_keys_hint(err)
-                       : !resolved                ? "check the name, or use the address"
-                       : err == DI_BUSY           ? "the same command again, later"
-                       : err == DI_REFUSED        ? "check the port, and that it runs there"
-                       : err == DI_PROTOCOL ? "check the port: p2pdi peers lists those of all peers"
-                                            : "check the network, and the firewall there";
+    const char *why = di_err_text(err);
 
-    return events_fail(e, CLI_EXIT_RS, hint, why, "%.200s cannot be shown", name);
+    if (!resolved)
+        why = "its name does not resolve";
+    else if (err == DI_PROTOCOL)
+        why = "what answers there is neither a peer nor a server";
+    return events_fail(e, CLI_EXIT_RS, hint_for(err, resolved), why, "%.200s cannot be shown",
+                       name);
 }
 
 /* Finds the address, and whether a peer or an RS answers there. */
