@@ -5,11 +5,13 @@
  *     each table      the permanent number of its first row, how many there are, then runs of rows:
  *                     where it begins, its length, its rows. The last run has none.
  *
- * The bytes of a row or status are followed by its texts, each with its length.
+ * The bytes of a row or status are followed by its texts, each with its length. The row of an RFC
+ * has an enum library_format in place of the pointer `format`.
  */
 #include "p2pdi/front/dashboard/snapshot_codec.h"
 
 #include "p2pdi/common/base/minmax.h"
+#include "p2pdi/library/store/library.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -114,6 +116,18 @@ static void write_number(struct buf *out, uint64_t n)
     buf_append(out, &n, sizeof(n));
 }
 
+/* Replaces the pointer snap_rfc.format, which is invalid in another process, by a number. */
+static void encode_format(char *raw, const struct snap_rfc *row)
+{
+    uintptr_t number = LIBRARY_TXT;
+
+    _Static_assert(sizeof(number) == sizeof(row->format), "the number fills the pointer's place");
+    for (enum library_format f = LIBRARY_TXT; row->format != NULL && f < LIBRARY_FORMATS; f++)
+        if (strcmp(row->format, library_format_suffix(f)) == 0)
+            number = f;
+    memcpy(raw + offsetof(struct snap_rfc, format), &number, sizeof(number));
+}
+
 static void write_row(struct buf *out, const struct rows_type *t, const void *row)
 {
     char *to = buf_reserve(out, t->size);
@@ -123,6 +137,8 @@ static void write_row(struct buf *out, const struct rows_type *t, const void *ro
     memcpy(to, row, t->size);
     for (size_t i = 0; i < t->text_count; i++)
         row_put_text(t, to, i, NULL); /* does not reveal this process's pointers */
+    if (t == &snap_rfc_type)
+        encode_format(to, row);
     buf_commit(out, t->size);
     for (size_t i = 0; i < t->text_count; i++) {
         const struct shared_text *text = row_text(t, row, i);
@@ -238,6 +254,19 @@ static enum di_err read_text(struct slice *in, struct shared_text **out)
     return *out == NULL ? DI_NOMEM : DI_OK;
 }
 
+/* Turns the number in snap_rfc.format back into a pointer. An unknown number counts as text. */
+static void decode_format(char *raw)
+{
+    char *member = raw + offsetof(struct snap_rfc, format);
+    const char *format = NULL;
+    uintptr_t number = 0;
+
+    memcpy(&number, member, sizeof(number));
+    if (number != LIBRARY_TXT && number < LIBRARY_FORMATS)
+        format = library_format_suffix((enum library_format)number);
+    memcpy(member, &format, sizeof(format));
+}
+
 /* Replaces a row, texts included. */
 static enum di_err read_row(struct slice *in, const struct rows_type *t, void *row)
 {
@@ -254,6 +283,8 @@ static enum di_err read_row(struct slice *in, const struct rows_type *t, void *r
         row_put_text(t, raw, i, text);
         shared_text_unref(row_text(t, row, i));
     }
+    if (t == &snap_rfc_type)
+        decode_format(raw);
     memcpy(row, raw, t->size);
     return err;
 }
