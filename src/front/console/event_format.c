@@ -233,7 +233,8 @@ static void text_tried(struct buf *out, const struct peer_event *ev, enum sched_
     size_t count = 0;
 
     for (size_t i = 0; i < ev->count; i++)
-        count += ev->tried[i].why == why;
+        if (ev->tried[i].why == why)
+            count++;
     if (count > 1)
         buf_printf(out, "%s (", sched_why_text(why));
     const char *gap = "";
@@ -257,12 +258,12 @@ static void text_tried(struct buf *out, const struct peer_event *ev, enum sched_
 static void text_failed(struct buf *out, const struct peer_event *ev)
 {
     const unsigned local = 1U << SCHED_LOCAL | 1U << SCHED_LOCKED;
-    unsigned seen = 0; /* a bit for each enum sched_why */
+    unsigned reasons = 0; /* a bit for each enum sched_why */
     const char *gap = "";
 
     for (size_t i = 0; i < ev->count; i++)
-        seen |= 1U << ev->tried[i].why;
-    if ((seen & local) != 0) {
+        reasons |= 1U << ev->tried[i].why;
+    if ((reasons & local) != 0) {
         buf_printf(out, "RFC %" PRIu32 " could not be stored here%s%s", ev->rfc,
                    ev->why != NULL ? ": " : "", or_empty(ev->why));
         gap = "; ";
@@ -270,11 +271,13 @@ static void text_failed(struct buf *out, const struct peer_event *ev)
         buf_printf(out, "RFC %" PRIu32 " failed: %s", ev->rfc,
                    ev->count == 0 ? "nobody has it" : "");
     }
-    seen = local;
+    unsigned written = local;
     for (size_t i = 0; i < ev->count; i++) {
-        if ((seen & 1U << ev->tried[i].why) != 0)
+        const unsigned reason = 1U << ev->tried[i].why;
+
+        if ((written & reason) != 0)
             continue;
-        seen |= 1U << ev->tried[i].why;
+        written |= reason;
         buf_append_str(out, gap);
         text_tried(out, ev, ev->tried[i].why);
         gap = ", ";
@@ -308,11 +311,13 @@ static void text_candidates(struct buf *out, const struct peer_event *ev)
         bool is_here = i == 0 && ev->kind == PEER_EV_DIFFERS;
         if (!is_here && c->holders == 0)
             continue;
-        buf_printf(out, "%s%" PRIu64 " bytes%s", i == 0 ? ": " : "; ", c->size_bytes,
-                   is_here ? " here" : "");
+        buf_append_str(out, i == 0 ? ": " : "; ");
+        buf_printf(out, "%" PRIu64 " bytes%s", c->size_bytes, is_here ? " here" : "");
+        const char *gap = is_here ? " and at " : " at ";
         for (size_t k = 0; k < c->holders && k < CANDIDATE_NAMED_MAX; k++) {
             addr_format(&c->named[k], name);
-            buf_printf(out, "%s%s", k > 0 ? ", " : is_here ? " and at " : " at ", name);
+            buf_printf(out, "%s%s", gap, name);
+            gap = ", ";
         }
         if (c->holders > CANDIDATE_NAMED_MAX)
             buf_printf(out, " and %u more", c->holders - CANDIDATE_NAMED_MAX);
@@ -389,10 +394,21 @@ static void text_library(struct buf *out, const struct peer_event *ev)
     buf_append_char(out, '\n');
 }
 
+static void text_registered(struct buf *out, const struct peer_event *ev, const char *server)
+{
+    buf_printf(out, "registered as peer %" PRIu32 " for %" PRIu32 " s, reachable: %s", ev->peer_id,
+               ev->ttl_s, wire_reachable_word(ev->reachable));
+    if (ev->addr.port != 0)
+        buf_printf(out, ", server %s", server);
+    if (ev->tunnel && ev->reachable != WIRE_REACHABLE_YES)
+        buf_append_str(out, "; it gives through the server");
+    buf_append_char(out, '\n');
+}
+
 void event_format_text(struct buf *out, const struct peer_event *ev)
 {
     char at[ADDR_TEXT_SIZE], size[TEXT_HUMAN_SIZE], time[TEXT_HUMAN_SIZE];
-    bool has_addr = ev->addr.port != 0;
+    char received[TEXT_HUMAN_SIZE];
 
     addr_format(&ev->addr, at);
     text_human_bytes(ev->bytes, size);
@@ -405,15 +421,13 @@ void event_format_text(struct buf *out, const struct peer_event *ev)
         text_library(out, ev);
         break;
     case PEER_EV_REGISTERED:
-        buf_printf(out, "registered as peer %" PRIu32 " for %" PRIu32 " s, reachable: %s%s%s%s\n",
-                   ev->peer_id, ev->ttl_s, wire_reachable_word(ev->reachable),
-                   has_addr ? ", server " : "", has_addr ? at : "",
-                   ev->tunnel && ev->reachable != WIRE_REACHABLE_YES
-                       ? "; it gives through the server"
-                       : "");
+        text_registered(out, ev, at);
         break;
     case PEER_EV_LEFT:
-        buf_printf(out, "left%s%s\n", has_addr ? " " : "", has_addr ? at : "");
+        if (ev->addr.port != 0)
+            buf_printf(out, "left %s\n", at);
+        else
+            buf_append_str(out, "left\n");
         break;
     case PEER_EV_PEERS:
         if (ev->count == 0)
@@ -426,8 +440,8 @@ void event_format_text(struct buf *out, const struct peer_event *ev)
         text_index(out, ev);
         break;
     case PEER_EV_RECEIVING:
-        text_human_bytes(ev->here, time);
-        buf_printf(out, "the list of %s is coming: %s of %s\n", at, time, size);
+        text_human_bytes(ev->here, received);
+        buf_printf(out, "the list of %s is coming: %s of %s\n", at, received, size);
         break;
     case PEER_EV_START:
         buf_printf(out, "RFC %" PRIu32 " from %s: started\n", ev->rfc, at);

@@ -5,6 +5,7 @@
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/minmax.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -35,7 +36,7 @@ static int write_all(struct event_writer *w, int fd, const char *bytes, size_t l
     return 0;
 }
 
-static void note_locked(struct event_writer *w, int fd, int errnum)
+static void note_error_locked(struct event_writer *w, int fd, int errnum)
 {
     if (errnum == 0 || fd != STDOUT_FILENO || w->broken)
         return;
@@ -55,19 +56,20 @@ static void write_locked(struct event_writer *w)
     w->run_count = w->run_cap = 0;
     w->hurry = false;
     for (size_t i = 0; i < count;) {
-        size_t len = runs[i].len < PIECE_BYTES ? runs[i].len : PIECE_BYTES;
+        size_t len = DI_MIN(runs[i].len, PIECE_BYTES);
         int errnum = 0;
         if (runs[i].fd != STDOUT_FILENO || !w->broken) {
             lock_release(&w->lock);
             errnum = write_all(w, runs[i].fd, buf_bytes(&text) + at, len);
             lock_acquire(&w->lock);
         }
-        note_locked(w, runs[i].fd, errnum);
+        note_error_locked(w, runs[i].fd, errnum);
         at += len;
         runs[i].len -= len;
         w->bytes -= len;
         cond_broadcast(&w->less);
-        i += runs[i].len == 0;
+        if (runs[i].len == 0)
+            i++;
     }
     buf_fini(&text);
     free(runs);
@@ -124,14 +126,14 @@ static void append_locked(struct event_writer *w, int fd, const char *text, size
 
     if (is_first || w->runs[w->run_count - 1].fd != fd) {
         if (!ARRAY_ROOM(w->runs, w->run_count, w->run_cap)) {
-            note_locked(w, fd, ENOMEM);
+            note_error_locked(w, fd, ENOMEM);
             return;
         }
         w->runs[w->run_count++] = (struct event_run){.fd = fd};
     }
     buf_append(&w->text, text, len);
     if (buf_status(&w->text) != DI_OK) {
-        note_locked(w, fd, ENOMEM);
+        note_error_locked(w, fd, ENOMEM);
         return;
     }
     w->runs[w->run_count - 1].len += len;
@@ -152,14 +154,14 @@ void event_writer_put(struct event_writer *w, int fd, const char *text, size_t l
     if (is_wanted && w->thread.started)
         append_locked(w, fd, text, len, hurry);
     else if (is_wanted)
-        note_locked(w, fd, write_all(w, fd, text, len));
+        note_error_locked(w, fd, write_all(w, fd, text, len));
     lock_release(&w->lock);
 }
 
 void event_writer_break(struct event_writer *w)
 {
     lock_acquire(&w->lock);
-    note_locked(w, STDOUT_FILENO, ENOMEM);
+    note_error_locked(w, STDOUT_FILENO, ENOMEM);
     lock_release(&w->lock);
 }
 

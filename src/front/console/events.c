@@ -160,11 +160,19 @@ static bool is_failure_printed_locked(struct events *e, const struct peer_event 
         reasons |= 2U << ev->tried[i].why;
     bool print =
         e->level == EVENTS_VERBOSE || f->printed < FAILURES_PRINTED || (reasons & ~f->reasons) != 0;
-    f->printed += print;
-    f->only_counted += !print;
+    if (print)
+        f->printed++;
+    else
+        f->only_counted++;
     f->reasons |= reasons;
     f->last_us = ev->at_us;
     return print;
+}
+
+static bool ends_burst(const struct event_failures *f, const struct peer_event *ev)
+{
+    return ev->kind == PEER_EV_COMPLETE || ev->kind == PEER_EV_LEFT || ev->kind == PEER_EV_ERROR ||
+           ev->at_us - f->last_us > FAILURES_APART_US;
 }
 
 /* Prints how many failures were only counted, if ev ends a burst of failures. NULL always ends it. */
@@ -173,8 +181,7 @@ static void end_failures_locked(struct events *e, const struct peer_event *ev)
     size_t n = e->failures.only_counted;
     struct buf text;
 
-    if (ev != NULL && ev->kind != PEER_EV_COMPLETE && ev->kind != PEER_EV_LEFT &&
-        ev->kind != PEER_EV_ERROR && ev->at_us - e->failures.last_us <= FAILURES_APART_US)
+    if (ev != NULL && !ends_burst(&e->failures, ev))
         return;
     e->failures = (struct event_failures){0};
     if (n == 0)
@@ -308,8 +315,10 @@ void events_peer(void *arg, const struct peer_event *ev)
         event_format_text(&text, ev);
         if (is_warning(ev))
             put_err_locked(e, LOG_WARN, PROGRAM "warning: ", &text);
+        else if (failed)
+            put_err_locked(e, LOG_ERROR, PROGRAM, &text);
         else
-            put_err_locked(e, failed ? LOG_ERROR : LOG_INFO, failed ? PROGRAM : "", &text);
+            put_err_locked(e, LOG_INFO, "", &text);
     }
     /* The JSON comes last, so that a script that has read it finds the message on standard error. */
     if (e->json) {

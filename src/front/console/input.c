@@ -4,6 +4,7 @@
 #include "p2pdi/front/console/signals.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/user_text.h"
 #include "p2pdi/common/system/system.h"
 
@@ -14,6 +15,7 @@
 #include <unistd.h>
 
 #define READ_BYTES ((size_t)64 << 10)
+#define POLL_MAX_MS 3600000
 #define BACKGROUND_LOOK_MS 1000 /* how often to look whether the process is in the foreground */
 
 void input_init(struct input *in, bool keep)
@@ -44,13 +46,14 @@ static enum input_event wait_readable(bool input, int64_t deadline_us)
             if (left_us <= 0)
                 return INPUT_TIMEOUT;
             int64_t left_ms = (left_us + CLOCK_US_PER_MS - 1) / CLOCK_US_PER_MS;
-            timeout_ms = left_ms > 3600000 ? 3600000 : (int)left_ms;
+            timeout_ms = (int)DI_MIN(left_ms, POLL_MAX_MS);
         }
         /* In the background, reading from the terminal would stop the process. */
-        bool silent = input && signals_in_background(STDIN_FILENO);
-        if (silent && (timeout_ms < 0 || timeout_ms > BACKGROUND_LOOK_MS))
+        const bool is_in_background = input && signals_in_background(STDIN_FILENO);
+        const bool polls_input = input && !is_in_background;
+        if (is_in_background && (timeout_ms < 0 || timeout_ms > BACKGROUND_LOOK_MS))
             timeout_ms = BACKGROUND_LOOK_MS;
-        int n = system_poll(fds, input && !silent ? 2 : 1, timeout_ms * CLOCK_US_PER_MS);
+        int n = system_poll(fds, polls_input ? 2 : 1, timeout_ms * CLOCK_US_PER_MS);
         /*
          * A failed poll is not the end of the input, or the batch command `hold` would return at
          * once.
@@ -61,8 +64,7 @@ static enum input_event wait_readable(bool input, int64_t deadline_us)
             clock_nap();
         if (n > 0 && fds[0].revents != 0)
             return INPUT_SIGNAL;
-        if (n > 0 && input && !silent && fds[1].revents != 0 &&
-            !signals_in_background(STDIN_FILENO))
+        if (n > 0 && polls_input && fds[1].revents != 0 && !signals_in_background(STDIN_FILENO))
             return INPUT_LINE;
     }
 }
@@ -140,7 +142,7 @@ enum input_event input_wait_end(struct input *in)
 enum input_event input_sleep(int64_t us)
 {
     int64_t now_us = clock_mono_us();
-    return wait_readable(false, us > INT64_MAX - 1 - now_us ? INT64_MAX - 1 : now_us + us);
+    return wait_readable(false, now_us + DI_MIN(us, INT64_MAX - 1 - now_us));
 }
 
 bool input_agrees(bool by_default)
@@ -153,7 +155,8 @@ bool input_agrees(bool by_default)
     if (input_line(&in, &line) == INPUT_LINE) {
         const struct slice word = user_text_word(&line);
 
-        agrees = word.n == 0 ? by_default : user_text_is(word, "y") || user_text_is(word, "yes");
+        if (word.n > 0)
+            agrees = user_text_is(word, "y") || user_text_is(word, "yes");
     }
     input_fini(&in);
     return agrees;

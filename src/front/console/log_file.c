@@ -23,9 +23,12 @@ enum di_err log_file_open(struct log_file *f, const char *dir)
     int n = snprintf(f->path, sizeof(f->path), "%s/log", dir);
 
     f->bytes = 0;
-    f->fd = n > 0 && (size_t)n < sizeof(f->path) ? open_path(f->path) : -1;
+    f->fd = -1;
+    if (n <= 0 || (size_t)n >= sizeof(f->path))
+        return DI_LIMIT;
+    f->fd = open_path(f->path);
     if (f->fd < 0)
-        return n > 0 && (size_t)n < sizeof(f->path) ? di_err_from_errno(errno) : DI_LIMIT;
+        return di_err_from_errno(errno);
     if (fstat(f->fd, &st) == 0 && st.st_size > 0)
         f->bytes = (size_t)st.st_size;
     return DI_OK;
@@ -38,7 +41,7 @@ void log_file_close(struct log_file *f)
     f->fd = -1;
 }
 
-static void turn_over(struct log_file *f)
+static void rotate(struct log_file *f)
 {
     char old[sizeof(f->path) + 2];
 
@@ -60,7 +63,7 @@ void log_file_write(struct log_file *f, enum log_level level, struct slice line)
     text_clean(clean, sizeof(clean), line);
     size_t n = (size_t)snprintf(text, sizeof(text), "%s %c %s\n", at, "EWID"[level & 3], clean);
     if (f->bytes + n > LOG_FILE_MAX)
-        turn_over(f);
+        rotate(f);
     if (f->fd >= 0 && write(f->fd, text, n) == (ssize_t)n)
         f->bytes += n;
 }

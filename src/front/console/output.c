@@ -47,15 +47,22 @@ bool output_is_journal(void)
     return strcmp(journal, stream) == 0;
 }
 
+static bool shows_styles(void)
+{
+    const char *term = getenv("TERM"), *no_color = getenv("NO_COLOR");
+
+    if (output_columns() == 0 || term == NULL || strcmp(term, "dumb") == 0)
+        return false;
+    return no_color == NULL || *no_color == '\0';
+}
+
 void output_styled(struct buf *out, enum output_style style, struct slice text)
 {
     /* Red and magenta can be read on light and on dark backgrounds. */
     static const char *const codes[] = {
         [OUTPUT_BOLD] = "1", [OUTPUT_DIM] = "2", [OUTPUT_BAD] = "31", [OUTPUT_MATCH] = "1;35"};
-    const char *term = getenv("TERM"), *no_color = getenv("NO_COLOR");
 
-    if (style == OUTPUT_PLAIN || text.n == 0 || output_columns() == 0 || term == NULL ||
-        strcmp(term, "dumb") == 0 || (no_color != NULL && *no_color != '\0'))
+    if (style == OUTPUT_PLAIN || text.n == 0 || !shows_styles())
         buf_append(out, text.p, text.n);
     else
         buf_printf(out, "\033[%sm%.*s\033[m", codes[style], (int)text.n, text.p);
@@ -123,25 +130,33 @@ static size_t measure_word(struct slice text, size_t *cells)
     return n;
 }
 
+static void fold_line(struct buf *out, size_t columns, struct slice line)
+{
+    size_t used = 0;
+
+    while (line.n > 0) {
+        size_t cells = 0;
+        const size_t n = measure_word(line, &cells);
+        /* The blank after the word must fit too, or the next row would begin with it. */
+        const size_t needed = n < line.n ? cells + 1 : cells;
+        const bool moves_to_next_row =
+            *line.p != ' ' && used + needed > columns && needed <= columns;
+        const size_t padding = moves_to_next_row ? columns - used : 0;
+
+        buf_printf(out, "%*s%.*s", (int)padding, "", (int)n, line.p);
+        used = (used + padding + cells) % columns;
+        line = (struct slice){line.p + n, line.n - n};
+    }
+}
+
 void output_fold(struct buf *out, int fd, struct slice text)
 {
     const size_t columns = size_of_terminal(fd).ws_col;
 
     while (columns > 0 && text.n > 0) {
-        struct slice line = slice_split(text, '\n', &text);
-
-        for (size_t used = 0, cells = 0; line.n > 0;) {
-            const size_t n = measure_word(line, &cells);
-            /* The blank after the word must fit too, or the next row would begin with it. */
-            const size_t needed = cells + (n < line.n ? 1 : 0);
-            const size_t fill =
-                *line.p != ' ' && used + needed > columns && needed <= columns ? columns - used : 0;
-
-            buf_printf(out, "%*s%.*s", (int)fill, "", (int)n, line.p);
-            used = (used + fill + cells) % columns;
-            line = (struct slice){line.p + n, line.n - n};
-        }
-        buf_append_str(out, text.p != NULL ? "\n" : "");
+        fold_line(out, columns, slice_split(text, '\n', &text));
+        if (text.p != NULL)
+            buf_append_char(out, '\n');
     }
     buf_append(out, text.p, text.n);
 }

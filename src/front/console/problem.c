@@ -1,6 +1,8 @@
 /* Builds error messages, and suggests the word that a user probably meant. Any thread. */
 #include "p2pdi/front/console/problem.h"
 
+#include "p2pdi/common/base/minmax.h"
+
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
@@ -28,9 +30,11 @@ void problem_hint(struct problem *p, const char *fmt, ...)
 
 const char *cli_unreadable(enum di_err err)
 {
-    return err == DI_LIMIT     ? "it is too large"
-           : err == DI_INVALID ? "it is no text in UTF-8 or UTF-16"
-                               : di_err_text(err);
+    if (err == DI_LIMIT)
+        return "it is too large";
+    if (err == DI_INVALID)
+        return "it is no text in UTF-8 or UTF-16";
+    return di_err_text(err);
 }
 
 void cli_append_quoted(struct buf *out, const char *text, const char *special)
@@ -64,14 +68,15 @@ static size_t distance(struct slice a, struct slice b)
         d[0][j] = j;
     for (size_t i = 1; i <= a.n; i++) {
         for (size_t j = 1; j <= b.n; j++) {
-            size_t best = d[i - 1][j - 1] + (is_same(a.p[i - 1], b.p[j - 1]) ? 0 : 1);
-            if (d[i - 1][j] + 1 < best)
-                best = d[i - 1][j] + 1;
-            if (d[i][j - 1] + 1 < best)
-                best = d[i][j - 1] + 1;
-            if (i > 1 && j > 1 && is_same(a.p[i - 1], b.p[j - 2]) &&
-                is_same(a.p[i - 2], b.p[j - 1]) && d[i - 2][j - 2] + 1 < best)
-                best = d[i - 2][j - 2] + 1;
+            const size_t replace_cost = is_same(a.p[i - 1], b.p[j - 1]) ? 0 : 1;
+            const bool is_swap = i > 1 && j > 1 && is_same(a.p[i - 1], b.p[j - 2]) &&
+                                 is_same(a.p[i - 2], b.p[j - 1]);
+            size_t best = d[i - 1][j - 1] + replace_cost;
+
+            best = DI_MIN(best, d[i - 1][j] + 1);
+            best = DI_MIN(best, d[i][j - 1] + 1);
+            if (is_swap)
+                best = DI_MIN(best, d[i - 2][j - 2] + 1);
             d[i][j] = best;
         }
     }
@@ -108,7 +113,8 @@ const char *nearest_word(struct slice word, const char *const *candidates, size_
         size_t n = distance(word, c);
         if (word.n >= 3 && c.n > word.n && strncasecmp(c.p, word.p, word.n) == 0)
             n = 1; /* the beginning of a word counts like one typing error */
-        if (n <= 1 + c.n / 4 && n < c.n && (best == NULL || n < best_distance)) {
+        const bool is_close = n <= 1 + c.n / 4 && n < c.n;
+        if (is_close && (best == NULL || n < best_distance)) {
             best = candidates[i];
             best_distance = n;
         }

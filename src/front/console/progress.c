@@ -2,6 +2,7 @@
 #include "p2pdi/front/console/progress.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/timeout.h"
 
 #include <stdio.h>
@@ -71,24 +72,29 @@ static void format_growing(char out[PROGRESS_LINE_SIZE], size_t columns,
     snprintf(out, PROGRESS_LINE_SIZE, "%.*s", columns > 1 ? (int)columns - 1 : 0, line);
 }
 
-void progress_format(char out[PROGRESS_LINE_SIZE], size_t columns, const struct progress_state *s)
+/* Returns the most bytes of a line. The last column stays free, so that the line does not wrap. */
+static size_t line_limit(size_t columns)
+{
+    return columns > 0 && columns < PROGRESS_LINE_SIZE ? columns - 1 : 79;
+}
+
+static void format_stalled(char out[PROGRESS_LINE_SIZE], size_t columns,
+                           const struct progress_state *s)
+{
+    char size[TEXT_HUMAN_SIZE], silent[TEXT_HUMAN_SIZE];
+
+    text_human_bytes(s->here.bytes, size);
+    format_eta(silent, s->silent_us);
+    snprintf(out, PROGRESS_LINE_SIZE, "%zu/%zu files  %s  waiting for %s: silent for %s",
+             s->finished, s->total, size, s->awaited, silent);
+    out[line_limit(columns)] = '\0';
+}
+
+static void format_bar(char out[PROGRESS_LINE_SIZE], size_t columns, const struct progress_state *s)
 {
     char size[TEXT_HUMAN_SIZE], rate[TEXT_HUMAN_SIZE], eta[TEXT_HUMAN_SIZE] = "-";
-
-    if (s->awaited[0] != '\0') {
-        text_human_bytes(s->here.bytes, size);
-        format_eta(eta, s->silent_us);
-        snprintf(out, PROGRESS_LINE_SIZE, "%zu/%zu files  %s  waiting for %s: silent for %s",
-                 s->finished, s->total, size, s->awaited, eta);
-        out[columns > 0 && columns < PROGRESS_LINE_SIZE ? columns - 1 : 79] = '\0';
-        return;
-    }
-    if (s->total == 0 || s->outlook.grows) {
-        format_growing(out, columns, s);
-        return;
-    }
     double total = (double)s->total;
-    double here = s->here.documents < total ? s->here.documents : total;
+    double here = DI_MIN(s->here.documents, total);
     double came = here - s->before.documents;
     text_human_bytes(s->here.bytes, size);
     text_human_bytes(rate_of(s), rate);
@@ -97,7 +103,7 @@ void progress_format(char out[PROGRESS_LINE_SIZE], size_t columns, const struct 
     int used = snprintf(out, PROGRESS_LINE_SIZE, "%zu/%zu files  %s  %s/s  eta %s  ", s->finished,
                         s->total, size, rate, eta);
     size_t end = used < 0 ? 0 : (size_t)used;
-    size_t most = columns > 0 && columns < PROGRESS_LINE_SIZE ? columns - 1 : 79;
+    size_t most = line_limit(columns);
     if (end + 12 <= most) {
         size_t room = most - end - 2;
         size_t filled = (size_t)((double)room * here / total);
@@ -107,7 +113,17 @@ void progress_format(char out[PROGRESS_LINE_SIZE], size_t columns, const struct 
         end += room;
         out[end++] = ']';
     }
-    out[end < most ? end : most] = '\0';
+    out[DI_MIN(end, most)] = '\0';
+}
+
+void progress_format(char out[PROGRESS_LINE_SIZE], size_t columns, const struct progress_state *s)
+{
+    if (s->awaited[0] != '\0')
+        format_stalled(out, columns, s);
+    else if (s->total == 0 || s->outlook.grows)
+        format_growing(out, columns, s);
+    else
+        format_bar(out, columns, s);
 }
 
 /* Sums over the downloads in progress. */

@@ -45,7 +45,9 @@ void peer_table_fini(struct peer_table *t)
 static int by_peer(const void *a, const void *b)
 {
     const struct wire_peer_row *x = a, *y = b;
-    return (x->peer > y->peer) - (x->peer < y->peer);
+    if (x->peer == y->peer)
+        return 0;
+    return x->peer < y->peer ? -1 : 1;
 }
 
 /* Formats "Oct  1 20:33", or like the original program: "Tue Oct  1 20:33:53 2019". */
@@ -53,10 +55,11 @@ static void format_local_time(int64_t wall_s, bool is_short, char out[32])
 {
     time_t t = (time_t)wall_s;
     struct tm tm;
+    size_t len = 0;
 
-    if (localtime_r(&t, &tm) == NULL ||
-        (is_short ? strftime(out, 32, "%b %e %H:%M", &tm)
-                  : strftime(out, 32, "%a %b %e %H:%M:%S %Y", &tm)) == 0)
+    if (localtime_r(&t, &tm) != NULL)
+        len = strftime(out, 32, is_short ? "%b %e %H:%M" : "%a %b %e %H:%M:%S %Y", &tm);
+    if (len == 0)
         snprintf(out, 32, "%" PRId64, wall_s);
 }
 
@@ -199,13 +202,11 @@ bool index_table_add(void *arg, const struct rfc_entry *e)
 
 static int by_document(const void *a, const void *b)
 {
-    const struct rfc_entry *x = &((const struct index_row *)a)->entry;
-    const struct rfc_entry *y = &((const struct index_row *)b)->entry;
-    const int worse =
-        (int)((const struct index_row *)a)->grade - (int)((const struct index_row *)b)->grade;
+    const struct index_row *row_a = a, *row_b = b;
+    const struct rfc_entry *x = &row_a->entry, *y = &row_b->entry;
 
-    if (worse != 0)
-        return worse;
+    if (row_a->grade != row_b->grade)
+        return row_a->grade < row_b->grade ? -1 : 1;
     if (x->rfc != y->rfc)
         return x->rfc < y->rfc ? -1 : 1;
     int order = memcmp(&x->sha256, &y->sha256, sizeof(x->sha256));
@@ -228,7 +229,8 @@ size_t index_table_grade(struct index_table *t, struct slice words)
     for (; t->rows[t->count - 1].grade != t->rows[0].grade; t->count--) {
         struct index_row *last = &t->rows[t->count - 1];
 
-        dropped += last->entry.rfc != last[-1].entry.rfc ? 1 : 0;
+        if (last->entry.rfc != last[-1].entry.rfc)
+            dropped++;
         free(last->title);
     }
     return dropped;
@@ -254,7 +256,7 @@ static void append_holder(struct buf *out, const struct rfc_entry *e,
     buf_append_str(out, name);
 }
 
-static bool is_same_version(const struct rfc_entry *a, const struct rfc_entry *b)
+static bool is_same_edition(const struct rfc_entry *a, const struct rfc_entry *b)
 {
     return a->rfc == b->rfc && sha256_equal(&a->sha256, &b->sha256);
 }
@@ -287,7 +289,7 @@ static size_t append_holders(struct buf *out, const struct index_table *t, size_
 {
     size_t n = 0;
 
-    for (; i + n < t->count && is_same_version(&t->rows[i].entry, &t->rows[i + n].entry); n++) {
+    for (; i + n < t->count && is_same_edition(&t->rows[i].entry, &t->rows[i + n].entry); n++) {
         if (n >= most)
             continue;
         buf_append_str(out, n == 0 ? "" : ",");
@@ -326,7 +328,7 @@ static void format_lines(const struct index_table *t, const struct peer_table *p
         size_t start = out->len;
         n = append_holders(out, t, i, peers, form->holders_shown);
         int used = (int)(out->len - start);
-        buf_printf(out, "%*s  ", used < form->holders ? form->holders - used : 0, "");
+        buf_printf(out, "%*s  ", DI_MAX(form->holders - used, 0), "");
         if (has_facts) {
             struct brief b = briefs_get(t->briefs, first->rfc);
             buf_printf(out, "%4.0u  %-6s  ", b.year, rfc_status_brief(b.status));
@@ -347,7 +349,8 @@ size_t index_table_format(struct index_table *t, const struct peer_table *peers,
     if (t->count > 1)
         qsort(t->rows, t->count, sizeof(t->rows[0]), by_document);
     for (size_t i = 0; i < t->count; i++) {
-        ev.documents += i == 0 || t->rows[i].entry.rfc != t->rows[i - 1].entry.rfc;
+        if (i == 0 || t->rows[i].entry.rfc != t->rows[i - 1].entry.rfc)
+            ev.documents++;
         if (e->json)
             event_format_entry(out, &(struct listed){&t->rows[i].entry, t->briefs},
                                events_since_start_us(e));
