@@ -36,7 +36,7 @@ static const struct limits {
     [PEERS_FOR_DOWNLOAD] = {WAIT_SERVER_FOR_GET, true, WAIT_ROUND, RECENT_PEERS_MAX},
 };
 
-struct asking {
+struct peers_query {
     const struct where *where;
     const struct options *options;
     const struct limits *limits;
@@ -84,7 +84,7 @@ static void remember(const struct options *o, const struct server *s)
     buf_fini(&rows);
 }
 
-static void recall(struct asking *a, const char *server)
+static void recall(struct peers_query *a, const char *server)
 {
     char key[KEY_NAME_SIZE];
     struct wire_rows cursor = {0};
@@ -101,13 +101,13 @@ static void recall(struct asking *a, const char *server)
     free(rows);
 }
 
-static bool may_recall(const struct asking *a)
+static bool may_recall(const struct peers_query *a)
 {
     return a->limits->asks_remembered && a->where->may_recall;
 }
 
 /* Resolves --rs, and loads each server's remembered peers, even if its name does not resolve. */
-static void list_servers(struct asking *a, struct problem *p)
+static void list_servers(struct peers_query *a, struct problem *p)
 {
     const struct where *w = a->where;
     const bool is_found = w->source == SERVERS_FOUND;
@@ -140,10 +140,18 @@ static void list_servers(struct asking *a, struct problem *p)
 
 static void cancel(void *arg)
 {
-    asker_cancel(((struct asking *)arg)->asker);
+    asker_cancel(((struct peers_query *)arg)->asker);
 }
 
-static void ask_server(struct asking *a, struct server *s)
+static bool have_all_answered_locked(const struct peers_query *a)
+{
+    for (size_t i = 0; i < a->word_count; i++)
+        if (!a->is_heard[i])
+            return false;
+    return true;
+}
+
+static void ask_server(struct peers_query *a, struct server *s)
 {
     struct asker_seen seen = {.kept = a->kept != NULL ? &a->kept[s - a->servers] : NULL};
 
@@ -151,11 +159,15 @@ static void ask_server(struct asking *a, struct server *s)
         asker_peers_again(a->asker, &s->addr, &seen, a->start_us + timeout_of(a->limits->server),
                           peer_table_add, &s->peers);
     lock_acquire(&a->lock);
-    a->has_list |= s->err == DI_OK;
-    a->is_refused |= s->err == DI_KEY_NEEDED || s->err == DI_KEY_NONE || s->err == DI_KEY_UNKNOWN;
-    a->failed += s->err != DI_OK;
-    a->is_heard[s->word] |= s->err == DI_OK;
-    if (memchr(a->is_heard, 0, a->word_count) == NULL)
+    if (s->err == DI_OK) {
+        a->has_list = true;
+        a->is_heard[s->word] = true;
+    } else {
+        a->failed++;
+    }
+    if (s->err == DI_KEY_NEEDED || s->err == DI_KEY_NONE || s->err == DI_KEY_UNKNOWN)
+        a->is_refused = true;
+    if (have_all_answered_locked(a))
         a->all.stake = STAKE_NOTHING;
     cond_signal(&a->changed);
     lock_release(&a->lock);
@@ -166,7 +178,7 @@ static void ask_server(struct asking *a, struct server *s)
 /* Probes remembered peer i. The request reveals nothing about this machine, and has a short answer. */
 static void ask_peer(void *arg, size_t i)
 {
-    struct asking *a = arg;
+    struct peers_query *a = arg;
     const struct wire_peer_row *row = &a->remembered.rows[i];
     struct buf field;
 
@@ -188,7 +200,7 @@ static void ask_peer(void *arg, size_t i)
  * Gives the servers a head start, and then probes the remembered peers. The requests to the servers
  * go on: on a slow link they answer before any peer does.
  */
-static void ask_remembered(struct asking *a)
+static void ask_remembered(struct peers_query *a)
 {
     const struct rtt *d = asker_rtt(a->asker);
 
@@ -206,7 +218,7 @@ static void ask_remembered(struct asking *a)
 
 static void ask(void *arg, size_t i)
 {
-    struct asking *a = arg;
+    struct peers_query *a = arg;
 
     if (i < a->count)
         ask_server(a, &a->servers[i]);
@@ -218,19 +230,20 @@ static void ask(void *arg, size_t i)
  * Returns how much the other servers' answers matter once one server has answered. That sets how
  * long they are awaited.
  */
-static enum stake stake_of(const struct asking *a, const struct peers_question *q)
+static enum stake stake_of(const struct peers_query *a, const struct peers_question *q)
 {
-    if (q->purpose == PEERS_FOR_DOWNLOAD || a->word_count < 2 ||
-        (q->purpose == PEERS_FOR_EXTRAS && q->consult != NULL && consult_is_whole(q->consult)))
+    if (q->purpose == PEERS_FOR_DOWNLOAD || a->word_count < 2)
+        return STAKE_NOTHING;
+    if (q->purpose == PEERS_FOR_EXTRAS && q->consult != NULL && consult_is_whole(q->consult))
         return STAKE_NOTHING;
     return STAKE_MORE;
 }
 
-static void ask_all(struct asking *a, const struct peers_question *q)
+static void ask_all(struct peers_query *a, const struct peers_question *q)
 {
     asker_set_classic(a->asker, options_flag(a->options, OPT_CLASSIC));
     asker_limit_peers(a->asker, a->limits->sample);
-    a->all = (struct at_once){.count = a->count + (a->remembered.count > 0),
+    a->all = (struct at_once){.count = a->count,
                               .ask = ask,
                               .cancel = cancel,
                               .stake = stake_of(a, q),
@@ -238,6 +251,8 @@ static void ask_all(struct asking *a, const struct peers_question *q)
                               .arg = a,
                               .is_cancelled = q->is_cancelled,
                               .cancelled_arg = q->cancelled_arg};
+    if (a->remembered.count > 0)
+        a->all.count++; /* one more task probes the remembered peers */
     a->start_us = clock_mono_us();
     lock_init(&a->lock);
     cond_init(&a->changed);
@@ -250,7 +265,7 @@ static void ask_all(struct asking *a, const struct peers_question *q)
 
 /* ---- the result ------------------------------------------------------------------------------ */
 
-static void merge_lists(const struct asking *a, struct peer_table *out)
+static void merge_lists(const struct peers_query *a, struct peer_table *out)
 {
     size_t lists = 0;
 
@@ -267,14 +282,15 @@ static void merge_lists(const struct asking *a, struct peer_table *out)
         out->count = registrar_merge_rows(out->rows, out->count);
 }
 
-static void name_unheard(const struct asking *a, struct events *e)
+static void name_unheard(const struct peers_query *a, struct events *e)
 {
     for (size_t word = 0; word < a->word_count; word++) {
         enum di_err err = DI_NOT_FOUND; /* stays so if the server's name does not resolve */
         char name[NAME_SIZE];
 
         for (const struct server *s = a->servers; s < a->servers + a->count; s++)
-            err = s->word == word ? s->err : err;
+            if (s->word == word)
+                err = s->err;
         snprintf(name, sizeof(name), "%.*s", (int)a->words[word].n, a->words[word].p);
         if (!a->is_heard[word])
             unheard_tell_server(e, name, err == DI_CANCELLED ? DI_TIMEOUT : err);
@@ -285,13 +301,14 @@ static void explain(const struct server *s, enum di_err err, struct problem *p)
 {
     char name[ADDR_TEXT_SIZE];
 
-    err = err == DI_CANCELLED ? DI_TIMEOUT : err;
+    if (err == DI_CANCELLED)
+        err = DI_TIMEOUT;
     addr_format(&s->addr, name);
     problem_set(p, setup_server_hint(err), setup_server_trouble(err),
                 "registration server %s cannot be asked", name);
 }
 
-static enum peers_source do_without_server(struct asking *a, struct events *e,
+static enum peers_source do_without_server(struct peers_query *a, struct events *e,
                                            struct peer_table *out, struct problem *p)
 {
     const bool is_alone = !a->where->needs->needs_server && nearby_is_alone(a->where);
@@ -317,7 +334,7 @@ enum peers_source active_peers(const struct where *w, struct events *e,
                                const struct peers_question *q, struct peer_table *out,
                                struct problem *p)
 {
-    struct asking a = {
+    struct peers_query a = {
         .where = w, .options = w->options, .limits = &limits[q->purpose], .kept = q->kept};
     enum peers_source source = PEERS_UNKNOWN;
 

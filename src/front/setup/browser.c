@@ -69,7 +69,8 @@ static const char *split_command(const char *p, const char *address, struct buf 
         const bool is_gap = quote == '\0' && (*p == ' ' || *p == '\t');
 
         if (is_gap) {
-            buf_append(out, "", is_in_word ? 1 : 0);
+            if (is_in_word)
+                buf_append_char(out, '\0');
         } else if (*p == quote) {
             quote = '\0';
         } else if (quote == '\0' && (*p == '"' || *p == '\'') && strchr(p + 1, *p) != NULL) {
@@ -138,10 +139,15 @@ static bool run_command(const char **commands, const char *address)
 /* Tries each command of a colon-separated list, as man(1) does with $BROWSER. */
 static bool run_any(const char *commands, const char *address)
 {
-    while (commands != NULL && *(commands += strspn(commands, ": \t")) != '\0')
+    if (commands == NULL)
+        return false;
+    for (;;) {
+        commands += strspn(commands, ": \t");
+        if (*commands == '\0')
+            return false;
         if (run_command(&commands, address))
             return true;
-    return false;
+    }
 }
 
 /* wslview and rundll32.exe are for WSL, where explorer.exe cannot open a URL with a query. */

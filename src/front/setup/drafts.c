@@ -23,10 +23,11 @@ static bool looks_like_file(struct slice path)
 {
     const struct slice ending = SLICE(".txt");
 
-    return path.n > 0 && path.n < PATH_MAX && memmem(path.p, path.n, "://", 3) == NULL &&
-           (memchr(path.p, '/', path.n) != NULL ||
-            (path.n > ending.n &&
-             slice_equal_nocase((struct slice){path.p + path.n - ending.n, ending.n}, ending)));
+    if (path.n == 0 || path.n >= PATH_MAX || memmem(path.p, path.n, "://", 3) != NULL)
+        return false;
+    if (memchr(path.p, '/', path.n) != NULL)
+        return true;
+    return path.n > ending.n && slice_equal_nocase(slice_after(path, path.n - ending.n), ending);
 }
 
 /* A path may have a "#", so the longest one is tried first. */
@@ -60,12 +61,17 @@ static void tell_difference(struct inquiry *in, const struct consult_rfc *doc)
     struct buf b;
 
     buf_init(&b, EVENTS_RESULT_MAX);
-    buf_printf(&b, "the file %s RFC %u, whose standing is %s%s",
+    buf_printf(&b, "the file %s RFC %u, whose standing is %s",
                doc->text_err == DI_OK ? "differs from" : "could not be compared with", doc->rfc,
-               rfc_standing_word(standing), standing >= RFC_STANDING_UPDATED ? "; see " : "");
+               rfc_standing_word(standing));
+    if (standing >= RFC_STANDING_UPDATED)
+        buf_append_str(&b, "; see ");
     rfc_notes_list(&b, standing == RFC_STANDING_OBSOLETE ? &n->current : &n->updated_by);
-    buf_printf(&b, "%s%s%s%c", doc->gaps.old_index[0] != '\0' ? "; as of " : "",
-               doc->gaps.old_index, doc->gaps.is_unchecked ? " (unchecked)" : "", '\0');
+    if (doc->gaps.old_index[0] != '\0')
+        buf_printf(&b, "; as of %s", doc->gaps.old_index);
+    if (doc->gaps.is_unchecked)
+        buf_append_str(&b, " (unchecked)");
+    buf_append_char(&b, '\0');
     events_gap(in->events, buf_status(&b) == DI_OK ? buf_bytes(&b) : "the file is no RFC");
     buf_fini(&b);
 }
@@ -131,17 +137,20 @@ enum cli_exit drafts_read(struct events *e, const char *argument, struct rfc_pla
 
     *out = (struct rfc_place){0};
     if (err == DI_OK && text[strspn(text, " \t\n")] != '\0') {
+        const char *anchor = argument + n;
+
+        if (*anchor == '#')
+            anchor++;
         out->rfc = draft_add(path, text);
-        (void)text_clean(out->anchor, sizeof(out->anchor),
-                         slice_of(argument + n + (argument[n] == '#')));
+        (void)text_clean(out->anchor, sizeof(out->anchor), slice_of(anchor));
         return CLI_EXIT_OK;
     }
     free(path);
     free(text);
-    return events_fail(
-        e, CLI_EXIT_USAGE,
-        err == DI_ACCESS ? "ls -l, for its owner and mode" : "p2pdi read ./draft-x-04.txt",
-        err == DI_OK ? "it is empty" : why_unread(err), "cannot read %.*s", (int)n, argument);
+    const char *hint =
+        err == DI_ACCESS ? "ls -l, for its owner and mode" : "p2pdi read ./draft-x-04.txt";
+    const char *why = err == DI_OK ? "it is empty" : why_unread(err);
+    return events_fail(e, CLI_EXIT_USAGE, hint, why, "cannot read %.*s", (int)n, argument);
 }
 
 const char *drafts_missing(struct slice argument)

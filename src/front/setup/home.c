@@ -147,21 +147,23 @@ enum cli_exit home_take_slot(const struct needs *n, const struct options *o, str
 
 static struct candidate_library look_at(const char *library, const char *remembered)
 {
-    const bool exists = access(library, F_OK) == 0,
-               is_remembered = home_is_same(library, remembered);
-    return (struct candidate_library){exists, exists && !is_remembered && home_has_rfcs(library),
-                                      is_remembered};
+    const bool exists = access(library, F_OK) == 0;
+    const bool is_remembered = home_is_same(library, remembered);
+
+    return (struct candidate_library){.exists = exists,
+                                      .has_rfcs =
+                                          exists && !is_remembered && home_has_rfcs(library),
+                                      .is_remembered = is_remembered};
 }
 
 static void find_libraries(const struct options *o, const char *state, struct facts *f)
 {
     /* The systemd user units set this variable, because their working directory is arbitrary. */
     const char *value = getenv("P2PDI_REMEMBERED");
+    const bool is_named = o->set[OPT_SHARE].source != SOURCE_DEFAULT;
     f->takes_remembered = value != NULL && strcmp(value, "yes") == 0;
-    (void)state_running_find(
-        state, o->set[OPT_SHARE].source != SOURCE_DEFAULT ? options_text(o, OPT_SHARE) : "",
-        &f->peer);
-    if (o->set[OPT_SHARE].source != SOURCE_DEFAULT || !home_find_remembered(state, f->remembered))
+    (void)state_running_find(state, is_named ? options_text(o, OPT_SHARE) : "", &f->peer);
+    if (is_named || !home_find_remembered(state, f->remembered))
         return;
     f->remembered_has_rfcs = look_for_rfcs(f->remembered) != DI_NOT_FOUND;
     f->share = look_at(options_text(o, OPT_SHARE), f->remembered);
@@ -230,10 +232,11 @@ struct where home_choose(const struct needs *n, const struct options *o, const c
 enum cli_exit home_await_disk(const struct where *w, struct events *e)
 {
     const char *state = options_text(w->options, OPT_STATE);
+    const bool writes =
+        w->needs->library >= LIBRARY_WRITTEN || options_flag(w->options, OPT_REPAIR);
     struct absent_mount disk;
     struct problem p;
-    if ((w->needs->library < LIBRARY_WRITTEN && !options_flag(w->options, OPT_REPAIR)) ||
-        !setup_disk_is_away(w, &disk, &p))
+    if (!writes || !setup_disk_is_away(w, &disk, &p))
         return CLI_EXIT_OK;
     if (w->facts->can_ask) {
         events_say(e,

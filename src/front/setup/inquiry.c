@@ -41,7 +41,8 @@ static void on_waiting(void *arg, const char *sentence)
 static bool is_cancelled(void *arg)
 {
     struct inquiry *q = arg;
-    q->is_given_up = q->is_given_up || (q->is_waiting && q->screen->ends_wait());
+    if (!q->is_given_up && q->is_waiting)
+        q->is_given_up = q->screen->ends_wait();
     return q->is_given_up || is_interrupted() ||
            (q->is_cancelled != NULL && q->is_cancelled(q->cancelled_arg));
 }
@@ -88,9 +89,12 @@ void inquiry_find_peers(struct inquiry *q, enum consult_need need)
     /* Searching the network for a server would delay every answer of a stand-alone library. */
     if (!q->has_texts || options_flag(o, OPT_DISCOVER))
         nearby_server(q->where, q->events);
-    const struct peers_question question = {need == CONSULT_NEEDED ? PEERS_FOR_ANSWER
-                                                                   : PEERS_FOR_EXTRAS,
-                                            q->is_cancelled, q->cancelled_arg, q->consult, NULL};
+    const struct peers_question question = {
+        .purpose = need == CONSULT_NEEDED ? PEERS_FOR_ANSWER : PEERS_FOR_EXTRAS,
+        .is_cancelled = q->is_cancelled,
+        .cancelled_arg = q->cancelled_arg,
+        .consult = q->consult,
+    };
     const enum peers_source source = active_peers(w, q->events, &question, &q->peers, &q->server);
     q->has_server = source == PEERS_OF_SERVER || source == PEERS_REMEMBERED;
     q->has_failed_server = source == PEERS_UNKNOWN;
@@ -105,8 +109,9 @@ static bool walk_peers(void *arg, const struct consult_walk *walk)
     struct inquiry *q = arg;
     q->has_texts |= walk->has_texts;
     inquiry_find_peers(q, q->where->needs->judges && !q->has_texts ? CONSULT_NEEDED : walk->need);
-    for (size_t i = 0; i < q->peers.count && walk->visit(walk->arg, &q->peers.rows[i]); i++)
-        continue;
+    for (size_t i = 0; i < q->peers.count; i++)
+        if (!walk->visit(walk->arg, &q->peers.rows[i]))
+            break;
     return true;
 }
 
@@ -187,7 +192,9 @@ enum cli_exit inquiry_run(struct where *w, struct events *e,
     consult_free(q.consult);
     peer_table_fini(&q.peers);
     buf_fini(&q.gaps);
-    return signals_exit_or(err == DI_OK || is_interrupted() ? CLI_EXIT_OK : report(&q, err));
+    if (err != DI_OK && !is_interrupted())
+        return signals_exit_or(report(&q, err));
+    return signals_exit_or(CLI_EXIT_OK);
 }
 
 /* ---- what is missing ------------------------------------------------------------------------- */
@@ -328,27 +335,29 @@ enum cli_exit inquiry_nobody(struct inquiry *q, const struct consult_gaps *gaps,
         hint = "the same command in a moment";
     else if (!gaps->has_texts)
         hint = "p2pdi get all";
-    (void)snprintf(why, sizeof why, "the library %.100s%s%.100s%s %s%s", library,
-                   second != NULL ? " (with " : "", second != NULL ? second : "",
-                   second != NULL ? ")" : "", about_library(q, gaps), peers);
+    if (second != NULL)
+        (void)snprintf(why, sizeof why, "the library %.100s (with %.100s) %s%s", library, second,
+                       about_library(q, gaps), peers);
+    else
+        (void)snprintf(why, sizeof why, "the library %.100s %s%s", library, about_library(q, gaps),
+                       peers);
     return events_fail(q->events, CLI_EXIT_NOBODY, hint, why, "%s", what);
 }
 
 /* Reports why no text of the RFC was found, when --trust is in force. */
 static enum cli_exit fail_by_list(struct events *e, uint32_t rfc, enum consult_listing listing)
 {
-    const bool is_wanted = listing == CONSULT_ALLOWED;
+    const char *hint = "the same command with --unlisted";
+    const char *why = "it is not in the signed list";
 
-    if (listing == CONSULT_NO_LIST)
-        return events_fail(e, CLI_EXIT_NOBODY, "p2pdi peers; the librarian's peer must be active",
-                           "no list by a signer of --trust is here, or at a peer that answers",
-                           "cannot read RFC %u", rfc);
-    return events_fail(
-        e, CLI_EXIT_NOBODY, is_wanted ? "p2pdi peers" : "the same command with --unlisted",
-        is_wanted
-            ? "neither the library nor a peer that answers has a text that the signed list allows"
-            : "it is not in the signed list",
-        "cannot read RFC %u", rfc);
+    if (listing == CONSULT_NO_LIST) {
+        hint = "p2pdi peers; the librarian's peer must be active";
+        why = "no list by a signer of --trust is here, or at a peer that answers";
+    } else if (listing == CONSULT_ALLOWED) {
+        hint = "p2pdi peers";
+        why = "neither the library nor a peer that answers has a text that the signed list allows";
+    }
+    return events_fail(e, CLI_EXIT_NOBODY, hint, why, "cannot read RFC %u", rfc);
 }
 
 /*
@@ -379,8 +388,9 @@ bool inquiry_tell_absent(struct inquiry *q, struct slice numbers)
     struct slice word;
     size_t asked = 0, absent = 0;
 
-    while (asked++ < ABSENT_MAX &&
-           rfc_set_next(&numbers, RFC_NUMBER_MAX, &range, &word) == RFC_SET_RANGE) {
+    for (; asked < ABSENT_MAX; asked++) {
+        if (rfc_set_next(&numbers, RFC_NUMBER_MAX, &range, &word) != RFC_SET_RANGE)
+            break;
         struct consult_rfc doc = {.rfc = range.first};
 
         if (range.first == range.last && consult_open(q->consult, CONSULT_ABSENCE, &doc) == DI_OK &&
@@ -390,7 +400,7 @@ bool inquiry_tell_absent(struct inquiry *q, struct slice numbers)
         }
         consult_close(&doc);
     }
-    return absent > 0 && absent + 1 == asked && word.n == 0;
+    return absent > 0 && absent == asked && word.n == 0;
 }
 
 enum cli_exit inquiry_no_text(struct inquiry *q, struct consult_rfc *doc)

@@ -101,11 +101,11 @@ enum cli_exit network_key_begin(const struct needs *n, const struct options *o, 
 {
     char why[KEY_WHY_SIZE], text[NETWORK_KEY_TEXT_SIZE];
 
-    if (!option_applies(OPT_KEY, o->command))
-        return setenv("P2PDI_KEY", OPTION_NO_KEY, 1) == 0
-                   ? CLI_EXIT_OK
-                   : events_fail(e, CLI_EXIT_OPEN, "ulimit -a", di_err_text(DI_NOMEM),
-                                 "cannot start");
+    if (!option_applies(OPT_KEY, o->command)) {
+        if (setenv("P2PDI_KEY", OPTION_NO_KEY, 1) == 0)
+            return CLI_EXIT_OK;
+        return events_fail(e, CLI_EXIT_OPEN, "ulimit -a", di_err_text(DI_NOMEM), "cannot start");
+    }
 
     const char *path = n->edits_key ? NULL : key_file(o);
     enum gate_web web = path != NULL ? GATE_WEB_LOCAL : GATE_WEB_ALL;

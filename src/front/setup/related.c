@@ -31,9 +31,11 @@ static bool take_series(struct slice *line, struct slice *before, struct briefs_
         struct slice after = rest, next = user_text_word(&after);
         q->series = rfc_series_parse(word, &q->series_number);
         if (q->series == RFC_SERIES_NONE && next.n > 0) {
-            q->series = rfc_series_parse((struct slice){word.p, (size_t)(next.p - word.p) + next.n},
-                                         &q->series_number);
-            rest = q->series != RFC_SERIES_NONE ? after : rest;
+            const struct slice two_words = {word.p, (size_t)(next.p - word.p) + next.n};
+
+            q->series = rfc_series_parse(two_words, &q->series_number);
+            if (q->series != RFC_SERIES_NONE)
+                rest = after;
         }
         if (q->series != RFC_SERIES_NONE) {
             before->n = (size_t)(word.p - line->p);
@@ -50,7 +52,7 @@ bool related_has_series(struct slice line)
     return take_series(&line, &before, &(struct briefs_question){0});
 }
 
-struct expanding {
+struct series_expansion {
     struct slice line;
     struct buf *out;
     enum cli_exit code;
@@ -58,7 +60,7 @@ struct expanding {
 
 static enum di_err expand(struct inquiry *in, void *arg)
 {
-    struct expanding *x = arg;
+    struct series_expansion *x = arg;
     struct briefs_question q = {0};
     struct slice rest = x->line, before;
     while (x->code == CLI_EXIT_OK && take_series(&rest, &before, &q)) {
@@ -83,7 +85,7 @@ static enum di_err expand(struct inquiry *in, void *arg)
 enum cli_exit related_expand_series(struct where *w, struct events *e, struct slice line,
                                     struct buf *out)
 {
-    struct expanding x = {line, out, CLI_EXIT_OK};
+    struct series_expansion x = {line, out, CLI_EXIT_OK};
     enum cli_exit code = inquiry_run(w, e, expand, &x);
     return code != CLI_EXIT_OK ? code : x.code;
 }
@@ -111,7 +113,7 @@ void related_tell_absent(struct where *w, struct peer *peer, struct events *e, s
 
 /* ---- references ------------------------------------------------------------------------------ */
 
-struct citing {
+struct citing_rfcs {
     const struct batch_command *asked;
     struct number_set rfcs; /* the requested RFCs that the library has */
 };
@@ -126,7 +128,7 @@ static bool is_asked(const struct batch_command *c, uint32_t rfc)
 
 static bool see_entry(void *arg, const struct rfc_entry *e)
 {
-    struct citing *citing = arg;
+    struct citing_rfcs *citing = arg;
     if (e->own && !e->withdrawn && is_asked(citing->asked, e->rfc))
         (void)number_set_add(&citing->rfcs, e->rfc);
     return true;
@@ -156,11 +158,22 @@ static enum di_err add_cited(struct consult *c, uint32_t rfc, enum references wh
     return err;
 }
 
+static void tell_cited(struct events *e, size_t count, enum references which, bool is_undivided)
+{
+    const char *kind = which == REFERENCES_ALL ? "" : " as normative";
+    const char *hint = "";
+
+    if (is_undivided)
+        hint = "; --with-references=all also gets the references that a text "
+               "calls neither normative nor informative";
+    events_say(e, "%zu more %s cited%s%s", count, count == 1 ? "RFC is" : "RFCs are", kind, hint);
+}
+
 enum di_err related_references(const struct where *w, struct peer *peer, struct events *e,
                                enum references which, const struct batch_command *asked,
                                struct batch_command *out)
 {
-    struct citing citing = {.asked = asked};
+    struct citing_rfcs citing = {.asked = asked};
     struct number_set cited = {0};
     bool is_undivided = false;
     struct consult *c = NULL;
@@ -179,12 +192,9 @@ enum di_err related_references(const struct where *w, struct peer *peer, struct 
             out->ranges[out->count++] = (struct rfc_range){cited.at[i], cited.at[i]};
     }
     if (err == DI_OK && citing.rfcs.count > 0)
-        events_say(e, "%zu more RFC%s cited%s%s", out->count, out->count == 1 ? " is" : "s are",
-                   which == REFERENCES_ALL ? "" : " as normative",
-                   is_undivided ? "; --with-references=all also gets the references that a text "
-                                  "calls neither normative nor informative"
-                                : "");
-    err = cited.failed || citing.rfcs.failed ? DI_NOMEM : err;
+        tell_cited(e, out->count, which, is_undivided);
+    if (cited.failed || citing.rfcs.failed)
+        err = DI_NOMEM;
     consult_free(c);
     number_set_fini(&cited);
     number_set_fini(&citing.rfcs);
@@ -218,9 +228,9 @@ static bool walk_peers(void *arg, const struct consult_walk *walk)
     const struct successors *s = arg;
     struct peer_table peers = {0};
     peer_walk_peers(s->peer, peer_table_add, &peers);
-    for (size_t i = 0; i < peers.count && i < ASKED_MAX && walk->visit(walk->arg, &peers.rows[i]);
-         i++)
-        continue;
+    for (size_t i = 0; i < peers.count && i < ASKED_MAX; i++)
+        if (!walk->visit(walk->arg, &peers.rows[i]))
+            break;
     peer_table_fini(&peers);
     return true;
 }

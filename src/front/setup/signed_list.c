@@ -22,8 +22,9 @@
 /* Loads the library's signed list, with --trust. The library may be NULL, or not exist yet. */
 static void look_for_list(const char *library)
 {
-    const int dir_fd =
-        trust_is_on() && library != NULL ? open(library, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+    if (!trust_is_on() || library == NULL)
+        return;
+    const int dir_fd = open(library, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
     if (dir_fd >= 0) {
         trust_look(dir_fd);
@@ -40,11 +41,11 @@ void signed_list_look(const struct where *w)
 enum cli_exit signed_list_begin(const struct where *w, struct events *e)
 {
     const struct options *o = w->options;
-    if (!option_applies(OPT_TRUST, o->command))
-        return setenv("P2PDI_TRUST", SSHSIG_NOBODY, 1) == 0
-                   ? CLI_EXIT_OK
-                   : events_fail(e, CLI_EXIT_OPEN, "ulimit -a", di_err_text(DI_NOMEM),
-                                 "cannot start");
+    if (!option_applies(OPT_TRUST, o->command)) {
+        if (setenv("P2PDI_TRUST", SSHSIG_NOBODY, 1) == 0)
+            return CLI_EXIT_OK;
+        return events_fail(e, CLI_EXIT_OPEN, "ulimit -a", di_err_text(DI_NOMEM), "cannot start");
+    }
 
     struct trust_config cfg = {.takes_unlisted = options_flag(o, OPT_UNLISTED),
                                .state = options_text(o, OPT_STATE)};
@@ -84,9 +85,10 @@ void signed_list_print_file(struct events *e, const char *state, uint32_t file, 
         if (why != NULL)
             json_text(&out, "why", why);
         event_json_end(&out);
+    } else if (why != NULL) {
+        buf_printf(&out, "%-9s %s: %s\n", state, name, why);
     } else {
-        buf_printf(&out, "%-9s %s%s%s\n", state, name, why != NULL ? ": " : "",
-                   why != NULL ? why : "");
+        buf_printf(&out, "%-9s %s\n", state, name);
     }
     events_result(e, &out);
     buf_fini(&out);
@@ -105,10 +107,12 @@ static bool note_if_unsigned(void *arg, const struct surveyed *f)
     struct unsigned_files *u = arg;
     const struct sha256 *listed = sums_find(u->list, f->file);
     const bool can_be_signed = f->err == DI_OK && (f->file < SUMS_COMPANION(0) || f->doubt == NULL);
+    const bool is_unsigned = can_be_signed && (listed == NULL || !sha256_equal(listed, &f->sha256));
     char name[SUMS_NAME_SIZE];
 
-    if (can_be_signed && (listed == NULL || !sha256_equal(listed, &f->sha256)) &&
-        u->count++ < NAMED_MAX) {
+    if (is_unsigned)
+        u->count++;
+    if (is_unsigned && u->count <= NAMED_MAX) {
         const size_t len = strlen(u->names);
 
         sums_format_name(f->file, name);
@@ -128,10 +132,11 @@ bool signed_list_has_unsigned(const char *dir, char what[SIGNED_LIST_WHAT_SIZE])
     const bool has_some = sums_read(dir_fd, &u.list) == NULL &&
                           library_survey(dir, dir_fd, note_if_unsigned, &u) == DI_OK && u.count > 0;
 
+    const char *subject = u.count == 1 ? "file is" : "files are";
+    const char *object = u.count == 1 ? "it" : "them";
     snprintf(what, SIGNED_LIST_WHAT_SIZE,
-             "%zu %s not signed yet, so peers with --trust refuse %s: %s%s", u.count,
-             u.count == 1 ? "file is" : "files are", u.count == 1 ? "it" : "them", u.names,
-             u.count > NAMED_MAX ? ", ..." : "");
+             "%zu %s not signed yet, so peers with --trust refuse %s: %s%s", u.count, subject,
+             object, u.names, u.count > NAMED_MAX ? ", ..." : "");
     sums_unref(u.list);
     (void)close(dir_fd);
     return has_some;

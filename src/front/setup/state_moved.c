@@ -24,6 +24,8 @@
 
 enum place { PLACE_STATE, PLACE_CONFIG, PLACE_COUNT };
 
+#define PROTECTION_LINE PLACE_COUNT /* index of the line that names the key and `trust` */
+
 static const struct {
     const char *variable, *below_home;
     const char *files[2]; /* the directory is in use if it has one of these files */
@@ -207,7 +209,9 @@ static const char *find_dropped(const struct options *o, struct protection noted
 
     if (noted.has_key && !kept.has_key && is_unsaid(o, OPT_KEY) && !needs_of(o->command)->edits_key)
         return "the key";
-    return noted.has_trust && !kept.has_trust && is_unsaid(o, OPT_TRUST) ? "`trust`" : NULL;
+    if (noted.has_trust && !kept.has_trust && is_unsaid(o, OPT_TRUST))
+        return "`trust`";
+    return NULL;
 }
 
 bool state_moved_keep_protection(const struct options *o, struct problem *p)
@@ -242,8 +246,9 @@ const char *state_moved_missing(const struct options *o)
 
     load(&note);
 
-    const struct protection noted = {.has_key = strstr(note.lines[PLACE_COUNT], KEY) != NULL,
-                                     .has_trust = strstr(note.lines[PLACE_COUNT], TRUST) != NULL};
+    const struct protection noted = {.has_key = strstr(note.lines[PROTECTION_LINE], KEY) != NULL,
+                                     .has_trust =
+                                         strstr(note.lines[PROTECTION_LINE], TRUST) != NULL};
 
     if (is_given[PLACE_CONFIG] || is_in_use(PLACE_CONFIG, note.lines[PLACE_CONFIG]))
         return NULL;
@@ -256,9 +261,25 @@ static const char *moved_to(enum place p)
     char usual[STATE_PATH_SIZE];
     const char *value = value_of(p);
 
-    return find_default(p, usual) && strcmp(value, usual) != 0 && strchr(value, '\n') == NULL
-               ? value
-               : "";
+    if (!find_default(p, usual) || strcmp(value, usual) == 0 || strchr(value, '\n') != NULL)
+        return "";
+    return value;
+}
+
+/* Returns the line that says whether the configuration below dir has a key and `trust`. */
+static const char *protection_line(enum command c, const char *dir, const char *old_line)
+{
+    const bool is_current = is_given[PLACE_CONFIG] && strcmp(dir, moved_to(PLACE_CONFIG)) == 0;
+
+    if (!is_current)
+        return old_line;
+    const struct protection p = read_protection(dir, c, &(struct problem){0});
+    const bool has_key = p.has_key || has_file(dir, "p2pdi/key");
+    const bool has_trust = p.has_trust || (p.is_special && strstr(old_line, TRUST) != NULL);
+
+    if (has_key)
+        return has_trust ? KEY TRUST : KEY;
+    return has_trust ? TRUST : "";
 }
 
 void state_moved_note(enum command c)
@@ -275,19 +296,12 @@ void state_moved_note(enum command c)
             now[p] = before.lines[p];
     }
 
-    const bool is_read =
-        is_given[PLACE_CONFIG] && strcmp(now[PLACE_CONFIG], moved_to(PLACE_CONFIG)) == 0;
-    const struct protection p =
-        read_protection(is_read ? now[PLACE_CONFIG] : "", c, &(struct problem){0});
-    const bool has_key = p.has_key || (is_read && has_file(now[PLACE_CONFIG], "p2pdi/key"));
-    const bool has_trust =
-        p.has_trust || (p.is_special && strstr(before.lines[PLACE_COUNT], TRUST) != NULL);
-
-    snprintf(text, sizeof(text), "%s\n%s\n%s%s%s", now[PLACE_STATE], now[PLACE_CONFIG],
-             is_read ? "" : before.lines[PLACE_COUNT], has_key ? KEY : "", has_trust ? TRUST : "");
-    if (!find_note_directory(dir) ||
-        (access(dir, F_OK) != 0 && !is_in_use(PLACE_STATE, now[PLACE_STATE]) &&
-         !is_in_use(PLACE_CONFIG, now[PLACE_CONFIG])))
+    snprintf(text, sizeof(text), "%s\n%s\n%s", now[PLACE_STATE], now[PLACE_CONFIG],
+             protection_line(c, now[PLACE_CONFIG], before.lines[PROTECTION_LINE]));
+    if (!find_note_directory(dir))
+        return;
+    if (access(dir, F_OK) != 0 && !is_in_use(PLACE_STATE, now[PLACE_STATE]) &&
+        !is_in_use(PLACE_CONFIG, now[PLACE_CONFIG]))
         return; /* no moved files exist that a later command would need to find */
     if (strcmp(text, "\n\n") == 0)
         state_note_forget(dir, NOTE);

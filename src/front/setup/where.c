@@ -149,19 +149,18 @@ static void choose_servers(struct where *w, bool has_agreed)
 struct where where_decide(const struct needs *n, const struct options *o, struct facts *f)
 {
     struct where w = {.needs = n, .options = o, .facts = f};
-    const bool is_told = options_text(o, OPT_DISCOVER) != NULL;
+    const bool is_discover_set = options_text(o, OPT_DISCOVER) != NULL;
     const bool is_classic = options_flag(o, OPT_CLASSIC);
 
     if (n->library != LIBRARY_UNUSED)
         choose_libraries(&w);
-    w.wants_found = is_told ? options_flag(o, OPT_DISCOVER) : f->has_key;
-    choose_servers(&w, w.wants_found || f->has_agreed);
-
-    const bool is_chosen =
-        w.source == SERVERS_FOUND ? w.wants_found || f->has_agreed : w.source != SERVERS_NONE;
+    w.wants_found = is_discover_set ? options_flag(o, OPT_DISCOVER) : f->has_key;
+    const bool accepts_found = w.wants_found || f->has_agreed;
+    choose_servers(&w, accepts_found);
+    const bool is_chosen = w.source == SERVERS_FOUND ? accepts_found : w.source != SERVERS_NONE;
 
     w.may_look = w.source == SERVERS_DEFAULT && !is_classic && !f->has_searched &&
-                 (w.wants_found || !is_told);
+                 (w.wants_found || !is_discover_set);
     /*
      * With --classic a short-lived command does not register: the original RS never removes a
      * record, and the original peers crash on a long list.
