@@ -105,6 +105,13 @@ static enum cli_exit run_loaded(command_fn *run, const struct options *o, const 
     return code;
 }
 
+static enum events_level level_of(const struct options *o)
+{
+    if (options_flag(o, OPT_QUIET))
+        return EVENTS_QUIET;
+    return options_flag(o, OPT_VERBOSE) ? EVENTS_VERBOSE : EVENTS_NORMAL;
+}
+
 static enum cli_exit run_command(struct events *e, enum command c, command_fn *run, int argc,
                                  char **argv, struct buf *text)
 {
@@ -136,10 +143,7 @@ static enum cli_exit run_command(struct events *e, enum command c, command_fn *r
         events_problem(e, &p);
         code = CLI_EXIT_USAGE;
     } else {
-        events_configure(e, options_flag(&o, OPT_JSON),
-                         options_flag(&o, OPT_QUIET)     ? EVENTS_QUIET
-                         : options_flag(&o, OPT_VERBOSE) ? EVENTS_VERBOSE
-                                                         : EVENTS_NORMAL);
+        events_configure(e, options_flag(&o, OPT_JSON), level_of(&o));
         code = run_loaded(run, &o, user_file, e);
     }
     options_fini(&o);
@@ -211,7 +215,8 @@ static enum cli_exit fail_unknown(struct events *e, char *const *words)
 /* Runs the command that argv[1] names, or prints help, version, manual or completions. */
 static enum cli_exit run_word(struct events *e, int argc, char **argv, struct buf *text)
 {
-    const char *word = argc > 1 ? argv[1] : "", *next = argc > 2 ? argv[2] : "";
+    const char *word = argc > 1 ? argv[1] : "";
+    const char *next = argc > 2 ? argv[2] : "";
     const char *name = word + strspn(word, "-");
     const enum command c = find_command(word);
 
@@ -254,12 +259,16 @@ int main(int argc, char **argv)
     struct buf text;
     int64_t start_us = clock_mono_us();
     char flag[] = "--help";
-    char *asked[] = {argv[0], argc > 2 ? argv[2] : flag, argc > 2 ? flag : NULL, NULL};
+    char *help_argv[] = {argv[0], flag, NULL, NULL};
 
     /* `help get` means `get --help`. */
     if (argc > 1 && strcasecmp(argv[1], "help") == 0) {
-        argc = argc > 2 ? 3 : 2;
-        argv = asked;
+        if (argc > 2) {
+            help_argv[1] = argv[2];
+            help_argv[2] = flag;
+            argc = 3;
+        }
+        argv = help_argv;
     }
 
     /* In the background, reading the terminal or showing a dashboard would stop the process. */
@@ -275,9 +284,11 @@ int main(int argc, char **argv)
     e.json = wants_json(argc, argv);
     buf_init(&text, EVENTS_RESULT_MAX);
     enum di_err err = signals_start();
-    enum cli_exit code = err == DI_OK ? run_word(&e, argc, argv, &text)
-                                      : events_fail(&e, CLI_EXIT_OPEN, "ulimit -a",
-                                                    di_err_text(err), "cannot start");
+    enum cli_exit code;
+    if (err == DI_OK)
+        code = run_word(&e, argc, argv, &text);
+    else
+        code = events_fail(&e, CLI_EXIT_OPEN, "ulimit -a", di_err_text(err), "cannot start");
     if (text.len > 0)
         events_result(&e, &text);
     buf_fini(&text);

@@ -14,6 +14,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/ask.h"
 #include "p2pdi/common/client/at_once.h"
@@ -301,7 +302,7 @@ static void check_clock(struct doctor *d, const struct addr *rs, uint32_t peer)
         doctor_report(d, CLI_EXIT_OK, "clock", "", "agrees with the server's");
     else
         doctor_report(d, NOTE, "clock", "timedatectl set-ntp true, here or there",
-                      "%" PRId64 " s %s the server's", ahead_s < 0 ? -ahead_s : ahead_s,
+                      "%" PRId64 " s %s the server's", DI_MAX(ahead_s, -ahead_s),
                       ahead_s < 0 ? "behind" : "ahead of");
 }
 
@@ -315,11 +316,14 @@ static void check_tethers(struct doctor *d, const struct addr *rs)
                                {.name = "p2pdi_tethers_possible{role=\"rs\"}"}};
 
     const int64_t until_us = clock_mono_us() + timeout_of(WAIT_DOCTOR_SERVER);
-    if (asker_metrics(d->asker, rs, until_us, m, 2) == DI_OK && m[1].is_told)
-        doctor_report(d, m[0].value < m[1].value ? CLI_EXIT_OK : NOTE, "tethers",
-                      m[0].value < m[1].value ? "" : "a higher ulimit -Hn for the server",
-                      "the server holds connections to peers: %u of %u possible", m[0].value,
-                      m[1].value);
+    if (asker_metrics(d->asker, rs, until_us, m, 2) != DI_OK || !m[1].is_told)
+        return;
+    const unsigned held = m[0].value, possible = m[1].value;
+    const bool is_full = held >= possible;
+    const char *hint = is_full ? "a higher ulimit -Hn for the server" : "";
+
+    doctor_report(d, is_full ? NOTE : CLI_EXIT_OK, "tethers", hint,
+                  "the server holds connections to peers: %u of %u possible", held, possible);
 }
 
 /* Reports with which servers the peer is registered, if there are several. */
@@ -347,7 +351,7 @@ static void check_registered(struct doctor *d, const struct peer_status *status)
  * Skips the check of reachability with a server that the user has not chosen. Registering would
  * reveal this machine to all users of that server.
  */
-static void spare_stranger(struct doctor *d)
+static void skip_registration(struct doctor *d)
 {
     struct problem p;
     char name[ADDR_TEXT_SIZE];
@@ -371,7 +375,7 @@ static void check_as_peer(struct doctor *d)
     const int64_t until_us = clock_mono_us() + timeout_of(WAIT_PROMPT);
     do {
         peer_status(d->peer, &status);
-        expected = d->answer_count < status.server_count ? d->answer_count : status.server_count;
+        expected = DI_MIN(d->answer_count, status.server_count);
     } while (status.registered_count < expected && clock_mono_us() < until_us &&
              poll(NULL, 0, 10) == 0);
     check_registered(d, &status);
@@ -392,9 +396,11 @@ static void check_terminal(struct doctor *d)
         doctor_report(d, NOTE, "terminal", "", "no dashboard here: %s", why);
         return;
     }
-    const bool utf8 = screen_has_utf8();
-    doctor_report(d, utf8 ? CLI_EXIT_OK : NOTE, "terminal", utf8 ? "" : "export LC_ALL=C.UTF-8",
-                  "%s", utf8 ? getenv("TERM") : "no UTF-8: bars and plots in ASCII");
+    if (screen_has_utf8())
+        doctor_report(d, CLI_EXIT_OK, "terminal", "", "%s", getenv("TERM"));
+    else
+        doctor_report(d, NOTE, "terminal", "export LC_ALL=C.UTF-8",
+                      "no UTF-8: bars and plots in ASCII");
 }
 
 static void cancel(void *arg)
@@ -438,7 +444,7 @@ enum cli_exit cmd_doctor(struct where *w, struct events *e)
     else
         check_servers(&d);
     if (d.peer != NULL && d.answered != NULL && d.is_stranger)
-        spare_stranger(&d);
+        skip_registration(&d);
     else if (d.answered != NULL && options_flag(o, OPT_CLASSIC))
         doctor_report(&d, NOTE, "reachable", "",
                       "not tried: the original's server does not connect back");

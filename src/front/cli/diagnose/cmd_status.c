@@ -131,8 +131,10 @@ static void add_companions(struct sheet *s, int dir_fd)
             companions_own(all, c, &f);
             if (f.why == NULL && f.id.size_bytes > 0)
                 f.why = "it differs from the signed list";
-            row(s, labels[c][0], "no %s%s%s", companion_name(c), f.why ? " that counts: " : "",
-                f.why ? f.why : "");
+            if (f.why != NULL)
+                row(s, labels[c][0], "no %s that counts: %s", companion_name(c), f.why);
+            else
+                row(s, labels[c][0], "no %s", companion_name(c));
         }
     }
     companions_free(all);
@@ -153,14 +155,17 @@ static void add_list(struct sheet *s, int dir_fd)
 
     json_bool(&s->json, "signed", why == NULL);
     if (why != NULL) {
-        const bool is_there = sums_read_serial(dir_fd, &serial) == DI_OK;
-        row(s, "signed", "no%s%s", is_there ? ", " SUMS_FILE " does not hold: " : "",
-            is_there ? why : "");
+        if (sums_read_serial(dir_fd, &serial) == DI_OK)
+            row(s, "signed", "no, " SUMS_FILE " does not hold: %s", why);
+        else
+            row(s, "signed", "no");
         return;
     }
     for (const struct sums_entry *e = list->entries; e < list->entries + list->count; e++) {
-        listed += e->file < SUMS_COMPANION(0);
-        here += number_set_has(&s->stock.texts, e->file);
+        if (e->file < SUMS_COMPANION(0))
+            listed++;
+        if (number_set_has(&s->stock.texts, e->file))
+            here++;
     }
     sums_format_date(list->serial, date);
     sshsig_format_signer(&list->signer, signer);
@@ -195,7 +200,8 @@ static void add_index(struct sheet *s)
 
 static void add_work(struct sheet *s, size_t *count, const char *what)
 {
-    row(s, (*count)++ == 0 ? "work" : "", "%s", what);
+    row(s, *count == 0 ? "work" : "", "%s", what);
+    (*count)++;
     json_text(&s->json, NULL, what);
 }
 
@@ -216,8 +222,11 @@ static void add_peer(struct sheet *s, const char *state)
         return;
     }
     const bool is_of_library = strcmp(peer.library, s->library) == 0;
-    row(s, "peer", "running%s%s%s%s", is_of_library ? "" : " on ",
-        is_of_library ? "" : peer.library, *peer.rs != '\0' ? ", for the server " : "", peer.rs);
+    const char *for_server = *peer.rs != '\0' ? ", for the server " : "";
+    if (is_of_library)
+        row(s, "peer", "running%s%s", for_server, peer.rs);
+    else
+        row(s, "peer", "running on %s%s%s", peer.library, for_server, peer.rs);
     const pid_t id = state_occupant_id(peer.directory);
     if (id != 0)
         row(s, "process", "%d", (int)id);

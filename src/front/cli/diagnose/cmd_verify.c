@@ -80,7 +80,8 @@ static bool note_unreadable(void *arg, const struct surveyed *f)
         (void)events_fail(u->events, CLI_EXIT_INCOMPLETE, "",
                           f->file == 0 && f->doubt != NULL ? f->doubt : di_err_text(f->err),
                           "%.200s cannot be read", f->path);
-    u->count += f->err != DI_OK;
+    if (f->err != DI_OK)
+        u->count++;
     return signals_exit_code() == 0;
 }
 
@@ -263,7 +264,8 @@ static bool compare_file(void *arg, const struct surveyed *f)
     numbers_add(&c->here, f->file);
     if (verdict == TRUST_DIFFERS)
         numbers_add(&c->differing, f->file);
-    c->unlisted += verdict == TRUST_UNLISTED;
+    if (verdict == TRUST_UNLISTED)
+        c->unlisted++;
     if (verdict != TRUST_RIGHT && c->events != NULL)
         signed_list_print_file(c->events, verdict == TRUST_DIFFERS ? "differs" : "unlisted",
                                f->file, f->doubt);

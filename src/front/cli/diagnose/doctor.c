@@ -10,10 +10,17 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+static const char *result_word(int result)
+{
+    if (result == CLI_EXIT_OK)
+        return "ok";
+    return result == NOTE ? "note" : "failed";
+}
+
 void doctor_report(struct doctor *d, int result, const char *name, const char *hint,
                    const char *fmt, ...)
 {
-    const char *word = result == CLI_EXIT_OK ? "ok" : result == NOTE ? "note" : "failed";
+    const char *word = result_word(result);
     struct buf out;
     char what[1024];
     va_list ap;

@@ -64,7 +64,7 @@ void doctor_check_list(struct doctor *d)
 
 /* ---- the lists of others --------------------------------------------------------------------- */
 
-struct asking {
+struct signer_survey {
     struct asker *asker;
     int64_t deadline_us;
     size_t count;
@@ -77,7 +77,7 @@ struct asking {
 
 static bool add_peer(void *arg, const struct wire_peer_row *row)
 {
-    struct asking *a = arg;
+    struct signer_survey *a = arg;
 
     a->offers[a->count++].peer = row->addr;
     return a->count < ASKED_MAX;
@@ -85,7 +85,7 @@ static bool add_peer(void *arg, const struct wire_peer_row *row)
 
 static void ask_peer(void *arg, size_t i)
 {
-    struct asking *a = arg;
+    struct signer_survey *a = arg;
     struct offer *o = &a->offers[i];
     struct buf field;
 
@@ -95,7 +95,7 @@ static void ask_peer(void *arg, size_t i)
     buf_fini(&field);
 }
 
-static bool is_first_of_signer(const struct asking *a, const struct offer *o)
+static bool is_first_of_signer(const struct signer_survey *a, const struct offer *o)
 {
     for (const struct offer *before = a->offers; before < o; before++)
         if (before->what[0] != '\0' && sha256_equal(&before->signer, &o->signer))
@@ -105,7 +105,7 @@ static bool is_first_of_signer(const struct asking *a, const struct offer *o)
 
 void doctor_check_signers(struct doctor *d)
 {
-    struct asking a = {.asker = d->asker};
+    struct signer_survey a = {.asker = d->asker};
     char name[ADDR_TEXT_SIZE];
 
     if (!trust_is_on() ||

@@ -67,9 +67,11 @@ static enum di_err append_input(struct buf *text)
         buf_append(text, line.p, line.n);
     }
     input_fini(&in);
-    if (ev == INPUT_END && memchr(buf_bytes(text), '\0', text->len) != NULL)
-        return DI_INVALID;
-    return ev == INPUT_END ? DI_OK : ev == INPUT_SIGNAL ? DI_CANCELLED : DI_LIMIT;
+    if (ev == INPUT_SIGNAL)
+        return DI_CANCELLED;
+    if (ev != INPUT_END)
+        return DI_LIMIT;
+    return memchr(buf_bytes(text), '\0', text->len) != NULL ? DI_INVALID : DI_OK;
 }
 
 /* Gives a better hint if a rejected argument is a directory, a file of numbers, or "help". */
@@ -106,10 +108,9 @@ static enum di_err read_line(const struct options *o, struct buf *text)
     }
 
     const size_t verb = strlen("get");
-    const uint32_t cited =
-        text->len > verb
-            ? rfc_place_in_list((struct slice){buf_bytes(text) + verb, text->len - verb})
-            : 0;
+    if (text->len <= verb)
+        return err;
+    const uint32_t cited = rfc_place_in_list(slice_after(buf_slice(text), verb));
 
     if (cited != 0) {
         buf_clear(text);
@@ -262,7 +263,8 @@ static enum cli_exit run(struct where *w, struct get *g, const struct batch_comm
         related_tell_absent(w, own.peer, g->events, numbers);
     if (which != REFERENCES_NONE && (code == CLI_EXIT_OK || code == CLI_EXIT_INCOMPLETE)) {
         enum cli_exit second = download_references(w, g, which, c);
-        code = second != CLI_EXIT_OK ? second : code;
+        if (second != CLI_EXIT_OK)
+            code = second;
     }
     successors_tell(&g->successors, own.peer, g->events);
     setup_peer_close(&own);

@@ -24,7 +24,7 @@
 #define BAR_EVERY_US (100 * CLOCK_US_PER_MS)
 #define LINE_EVERY_US (10 * CLOCK_US_PER_S) /* between progress lines, without a terminal */
 
-struct telling {
+struct update_report {
     struct events *events;
     const char *library;
     char real[PATH_MAX]; /* the library's absolute path */
@@ -39,7 +39,7 @@ struct telling {
 
 static void on_progress(void *arg, size_t done, size_t total)
 {
-    struct telling *t = arg;
+    struct update_report *t = arg;
     char line[64];
     if (clock_mono_us() < t->shown_us + (t->has_bar ? BAR_EVERY_US : LINE_EVERY_US))
         return;
@@ -55,7 +55,7 @@ static void on_progress(void *arg, size_t done, size_t total)
         events_say(t->events, "%s", line);
 }
 
-static void format_json(struct telling *t, const struct update_change *c)
+static void format_json(struct update_report *t, const struct update_change *c)
 {
     static const char *const words[] = {
 #define X(name, word) word,
@@ -70,16 +70,17 @@ static void format_json(struct telling *t, const struct update_change *c)
         json_u64(out, "rfc", c->rfc);
     if (c->title[0] != '\0')
         json_text(out, "title", c->title);
-    if (c->kind != UPDATE_NEW)
-        json_text(out, c->kind == UPDATE_REPLACED ? "kept" : "why",
-                  c->kind == UPDATE_REPLACED ? c->kept : c->why);
+    if (c->kind == UPDATE_REPLACED)
+        json_text(out, "kept", c->kept);
+    else if (c->kind != UPDATE_NEW)
+        json_text(out, "why", c->why);
     if (c->is_lacking)
         json_bool(out, "lacking", true);
     event_json_end(out);
 }
 
 /* May one more message about a file be logged at this level? Counts the message. */
-static bool has_room(struct telling *t, enum log_level level)
+static bool has_room(struct update_report *t, enum log_level level)
 {
     if (t->events->level == EVENTS_VERBOSE)
         return true;
@@ -90,7 +91,7 @@ static bool has_room(struct telling *t, enum log_level level)
 
 static void on_doubted(void *arg, const char *file, const char *doubt)
 {
-    struct telling *t = arg;
+    struct update_report *t = arg;
     t->doubts++;
     if (has_room(t, LOG_WARN))
         log_write(LOG_WARN, "%s %s", file, doubt);
@@ -98,10 +99,11 @@ static void on_doubted(void *arg, const char *file, const char *doubt)
 
 static void on_changed(void *arg, const struct update_change *c)
 {
-    struct telling *t = arg;
+    struct update_report *t = arg;
     const enum log_level level = c->is_lacking ? LOG_ERROR : LOG_WARN;
     t->counts[c->kind]++;
-    t->lacking += c->is_lacking;
+    if (c->is_lacking)
+        t->lacking++;
     if (t->events->json) {
         format_json(t, c);
     } else if (c->kind == UPDATE_REFUSED || c->kind == UPDATE_ABSENT) {
@@ -123,7 +125,7 @@ static void on_changed(void *arg, const struct update_change *c)
     }
 }
 
-static void say_totals(const struct telling *t, const struct update_result *r, bool is_whole)
+static void say_totals(const struct update_report *t, const struct update_result *r, bool is_whole)
 {
     char rest[96] = "the rest is up to date";
     if (!is_whole)
@@ -137,7 +139,7 @@ static void say_totals(const struct telling *t, const struct update_result *r, b
                t->counts[UPDATE_REPLACED], t->counts[UPDATE_REFUSED], rest);
 }
 
-static void tell_result(struct telling *t, const struct update_result *r, bool is_whole)
+static void tell_result(struct update_report *t, const struct update_result *r, bool is_whole)
 {
     struct events *e = t->events;
     if (t->new_count > LISTED_MAX && e->level != EVENTS_VERBOSE) {
@@ -209,7 +211,8 @@ static enum di_err build_index(struct inquiry *q, void *arg)
     return DI_OK;
 }
 
-static void say_next(const struct options *o, const struct telling *t, bool is_home, uint32_t rfc)
+static void say_next(const struct options *o, const struct update_report *t, bool is_home,
+                     uint32_t rfc)
 {
     const enum setting_source source = o->set[OPT_SHARE].source;
     const bool is_configured = source == SOURCE_USER || source == SOURCE_SYSTEM;
@@ -223,7 +226,7 @@ static void say_next(const struct options *o, const struct telling *t, bool is_h
 }
 
 /* Remembers the library, prints its path, builds its search index, and suggests the next commands. */
-static enum cli_exit hand_over(struct where *w, const struct telling *t, bool is_whole)
+static enum cli_exit hand_over(struct where *w, const struct update_report *t, bool is_whole)
 {
     const bool is_home = home_remember(w);
     enum cli_exit code = signals_exit_or(CLI_EXIT_OK);
@@ -242,10 +245,11 @@ static enum cli_exit hand_over(struct where *w, const struct telling *t, bool is
 
 enum cli_exit cmd_update(struct where *w, struct events *e)
 {
-    struct telling t = {.events = e,
-                        .library = w->library,
-                        .has_bar = !e->json && e->level != EVENTS_QUIET && progress_is_wanted(),
-                        .shown_us = clock_mono_us()};
+    struct update_report t = {.events = e,
+                              .library = w->library,
+                              .has_bar =
+                                  !e->json && e->level != EVENTS_QUIET && progress_is_wanted(),
+                              .shown_us = clock_mono_us()};
     const struct update_config cfg = {
         .library = t.library,
         .from = options_text(w->options, OPT_FROM),

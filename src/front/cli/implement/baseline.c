@@ -12,19 +12,21 @@
 
 struct baseline_use {
     bool is_used;
-    /*
-     * How many entries from this one on are known to be used: [0] for matching without the hash,
-     * [1] with it.
-     */
-    size_t passed[2];
+    /* How many entries from this one on are known to be used, for each way of matching. */
+    size_t passed_without_hash, passed_with_hash;
 };
 
 bool baseline_is(const char *text)
 {
     text += strspn(text, " \t\r\n");
-    for (const char *head = BASELINE_HEAD; *head != '\n'; head++, text += strspn(text, " \t"))
-        if (*head != ' ' && *text++ != *head)
+    for (const char *head = BASELINE_HEAD; *head != '\n'; head++) {
+        if (*head == ' ')
+            continue;
+        if (*text != *head)
             return false;
+        text++;
+        text += strspn(text, " \t");
+    }
     return strchr("\r\n", *text) != NULL;
 }
 
@@ -61,8 +63,12 @@ enum di_err baseline_init(struct baseline *b, char *text, size_t *line)
     struct slice rest = slice_of(text);
     bool is_baseline = baseline_is(text);
 
-    for (*line = 1; is_baseline && rest.p != NULL; *line += is_baseline ? 1 : 0)
+    *line = 1;
+    while (is_baseline && rest.p != NULL) {
         is_baseline = is_good(slice_split(rest, '\n', &rest));
+        if (is_baseline)
+            (*line)++;
+    }
 
     const enum di_err err = sorted_lines_init(&b->lines, text, strlen(text), '\n');
 
@@ -108,10 +114,14 @@ bool baseline_accepts(struct baseline *b, struct slice line, bool needs_hash)
     const struct slice start = {line.p, line.n - 1 - (needs_hash ? 0 : HASH_DIGITS)};
     const size_t first = sorted_lines_find(&b->lines, start);
 
-    while (b->uses != NULL &&
-           sorted_lines_begin(&b->lines, first + b->uses[first].passed[needs_hash], start)) {
-        struct baseline_use *use = &b->uses[first + b->uses[first].passed[needs_hash]++];
+    if (b->uses == NULL)
+        return false;
+    size_t *passed =
+        needs_hash ? &b->uses[first].passed_with_hash : &b->uses[first].passed_without_hash;
+    while (sorted_lines_begin(&b->lines, first + *passed, start)) {
+        struct baseline_use *use = &b->uses[first + *passed];
 
+        (*passed)++;
         if (!use->is_used) {
             use->is_used = true;
             return true;
@@ -124,7 +134,7 @@ static bool is_below(const char *line, struct slice uri)
 {
     if (uri.n > 0)
         return strchr("/ ", line[uri.n]) != NULL || uri.p[uri.n - 1] == '/';
-    return strchr("#", line[0]) == NULL && strncmp(line, "../", 3) != 0 &&
+    return line[0] != '\0' && line[0] != '#' && strncmp(line, "../", 3) != 0 &&
            strncmp(line, "file:", 5) != 0;
 }
 

@@ -68,7 +68,7 @@ static const char *name_of(const char *path, char whole[PATH_MAX])
     if (strcmp(path, "-") != 0 && realpath(".", here) != NULL && realpath(path, whole) != NULL) {
         const size_t n = strlen(here);
 
-        if (strncmp(whole, here, n) == 0 && strchr("/", whole[n]) != NULL)
+        if (strncmp(whole, here, n) == 0 && (whole[n] == '/' || whole[n] == '\0'))
             return whole + n + strspn(whole + n, "/");
     }
     return path;
@@ -91,7 +91,8 @@ static void add_citation(void *arg, const struct rfc_citation *at)
         buf_append(&c->paths, name, strlen(name) + 1);
         c->path = NULL;
     }
-    c->lacks_memory |= buf_status(&c->paths) != DI_OK || !ARRAY_ROOM(c->cited, c->count, c->cap);
+    if (buf_status(&c->paths) != DI_OK || !ARRAY_ROOM(c->cited, c->count, c->cap))
+        c->lacks_memory = true;
     if (!c->lacks_memory) {
         c->cited[c->count] = (struct cited){.at = *at,
                                             .order = c->count,
@@ -116,15 +117,18 @@ static int by_order(const void *a, const void *b)
 {
     const struct cited *x = a, *y = b;
 
-    return (x->order > y->order) - (x->order < y->order);
+    if (x->order == y->order)
+        return 0;
+    return x->order < y->order ? -1 : 1;
 }
 
 static int by_rfc(const void *a, const void *b)
 {
     const struct cited *x = a, *y = b;
 
-    return x->at.rfc == y->at.rfc ? by_order(a, b)
-                                  : (x->at.rfc > y->at.rfc) - (x->at.rfc < y->at.rfc);
+    if (x->at.rfc == y->at.rfc)
+        return by_order(a, b);
+    return x->at.rfc < y->at.rfc ? -1 : 1;
 }
 
 /* ---- judging --------------------------------------------------------------------------------- */
@@ -133,29 +137,49 @@ static int by_rfc(const void *a, const void *b)
  * Does a paragraph begin with this number, such as "4.2"? Then it may be a heading that the parser
  * has missed, or a numbered paragraph.
  */
-static bool begins_line(const struct rfc_text *t, const char *number)
+static bool begins_paragraph(const struct rfc_text *t, const char *number)
 {
     const size_t n = strlen(number);
 
     for (const struct rfc_line *l = t->lines; l < t->lines + t->count; l++) {
         const char *s = l->text + l->indent;
 
-        if (strncmp(s, number, n) == 0 && strchr(" ", s[n + (s[n] == '.')]) != NULL &&
-            (l == t->lines || l[-1].len == 0))
+        if (strncmp(s, number, n) != 0)
+            continue;
+        s += n;
+        if (*s == '.')
+            s++;
+        const bool is_whole_number = *s == ' ' || *s == '\0';
+        const bool follows_empty_line = l == t->lines || l[-1].len == 0;
+
+        if (is_whole_number && follows_empty_line)
             return strchr(number, '.') != NULL || t->numbered_count == 0;
     }
     return false;
+}
+
+/* Adds the ids of the section's verified technical errata. */
+static void collect_errata(const struct consult_rfc *doc, const struct rfc_section *s,
+                           struct number_set *out)
+{
+    for (size_t i = 0; i < doc->notes.errata_count; i++) {
+        const struct rfc_erratum_place *p = &doc->places[i];
+
+        if (p->erratum->state != RFC_ERRATUM_VERIFIED || !p->erratum->technical)
+            continue;
+        if (p->how != RFC_PLACED_AT_TOP && rfc_text_section_at(doc->text, p->line) == s)
+            (void)number_set_add(out, p->erratum->id);
+    }
 }
 
 static void judge(struct known *k, const struct rfc_citation *at, struct finding *v)
 {
     const struct rfc_text *t = k->doc.text;
     struct rfc_section place;
-    const struct rfc_section *s =
-        t != NULL && rfc_anchor_lines_among(t, at->anchor, &k->anchors, &place)
-            ? rfc_text_section_at(t, place.line)
-            : NULL;
+    const struct rfc_section *s = NULL;
 
+    if (t != NULL && rfc_anchor_lines_among(t, at->anchor, &k->anchors, &place))
+        s = rfc_text_section_at(t, place.line);
     if (k->is_unknown) {
         v->kind = k->doc.info.absence == RFC_NOT_ISSUED ? FINDING_NOT_ISSUED : FINDING_UNKNOWN;
     } else if (s != NULL) {
@@ -163,19 +187,16 @@ static void judge(struct known *k, const struct rfc_citation *at, struct finding
         v->successor = rfc_notes_successor(&k->doc.notes, (size_t)(s - t->sections));
     } else if (!at->is_sure || !rfc_anchor_number(at->anchor, v->section)) {
         v->section[0] = '\0';
-    } else if (t != NULL && !begins_line(t, v->section)) {
+    } else if (t != NULL && !begins_paragraph(t, v->section)) {
         v->kind = FINDING_NO_SECTION;
     }
-    for (size_t i = 0; s != NULL && i < k->doc.notes.errata_count; i++) {
-        const struct rfc_erratum_place *p = &k->doc.places[i];
-
-        if (p->erratum->state == RFC_ERRATUM_VERIFIED && p->erratum->technical &&
-            p->how != RFC_PLACED_AT_TOP && rfc_text_section_at(t, p->line) == s)
-            (void)number_set_add(&v->errata, p->erratum->id);
-    }
-    if (v->kind == FINDING_NONE && rfc_notes_standing(&k->doc.notes) == RFC_STANDING_OBSOLETE)
+    if (s != NULL)
+        collect_errata(&k->doc, s, &v->errata);
+    if (v->kind != FINDING_NONE)
+        return;
+    if (rfc_notes_standing(&k->doc.notes) == RFC_STANDING_OBSOLETE)
         v->kind = FINDING_OBSOLETE;
-    else if (v->kind == FINDING_NONE && v->errata.count > 0)
+    else if (v->errata.count > 0)
         v->kind = FINDING_ERRATUM;
 }
 
@@ -204,12 +225,14 @@ static void keep(struct check *c, struct cited *x, const struct finding *f)
  * Is citation x redundant, because `other` on the same line cites the same place or a more exact
  * one? A URL often stands beside a citation in words.
  */
-static bool is_said_by(const struct cited *x, const struct cited *other)
+static bool is_covered_by(const struct cited *x, const struct cited *other)
 {
     if (x->path != other->path || x->at.line != other->at.line)
         return false;
-    if (x->at.anchor[0] == '\0' || other->at.anchor[0] == '\0')
-        return x->at.anchor[0] == '\0' && (other->at.anchor[0] != '\0' || other < x);
+    if (x->at.anchor[0] == '\0')
+        return other->at.anchor[0] != '\0' || other < x;
+    if (other->at.anchor[0] == '\0')
+        return false;
 
     char ours[RFC_SECTION_SIZE], theirs[RFC_SECTION_SIZE];
 
@@ -240,7 +263,8 @@ static enum di_err check_rfc(struct inquiry *in, struct check *c, struct cited *
         err = consult_open(in->consult, CONSULT_ABSENCE, doc);
         c->why_unknown = doc->gaps;
     } else if (err == DI_OK) {
-        c->code = doc->text_err == DI_OK ? c->code : inquiry_no_text(in, doc);
+        if (doc->text_err != DI_OK)
+            c->code = inquiry_no_text(in, doc);
         c->has_index |= doc->notes.has_index;
         c->lacks_index |= !doc->notes.has_index;
         c->lacks_errata |= needs_text && !doc->notes.has_errata;
@@ -257,7 +281,7 @@ static enum di_err check_rfc(struct inquiry *in, struct check *c, struct cited *
                             .notes = &doc->notes,
                             .is_unchecked = doc->gaps.is_unchecked};
 
-        if ((x > first && is_said_by(x, x - 1)) || (x + 1 < end && is_said_by(x, x + 1)))
+        if ((x > first && is_covered_by(x, x - 1)) || (x + 1 < end && is_covered_by(x, x + 1)))
             continue;
         judge(&k, &x->at, &f);
         if (f.kind != FINDING_NONE)
@@ -315,8 +339,10 @@ static enum di_err check_all(struct inquiry *in, void *arg)
     for (size_t i = 0, end = 0; i < c->count && err == DI_OK && c->code != CLI_EXIT_RS; i = end) {
         while (end < c->count && c->cited[end].at.rfc == c->cited[i].at.rfc)
             end++;
-        err = signals_exit_code() != 0 ? DI_CANCELLED
-                                       : check_rfc(in, c, c->cited + i, c->cited + end);
+        if (signals_exit_code() != 0)
+            err = DI_CANCELLED;
+        else
+            err = check_rfc(in, c, c->cited + i, c->cited + end);
         c->rfcs++;
     }
     if (err != DI_OK || buf_status(&c->findings) != DI_OK)
@@ -338,13 +364,15 @@ static enum cli_exit print_findings(const struct check *c, bool is_whole, size_t
     buf_init(&out, EVENTS_RESULT_MAX);
     if (c->format == FORMAT_SARIF)
         finding_begin_sarif(&out);
-    buf_append_str(&out, c->format == FORMAT_BASELINE ? BASELINE_HEAD : "");
+    else if (c->format == FORMAT_BASELINE)
+        buf_append_str(&out, BASELINE_HEAD);
     for (size_t i = 0; i < c->count; i++) {
         const struct cited *x = &c->cited[i];
 
         if (x->kind == FINDING_NONE)
             continue;
-        buf_append_str(&out, c->format == FORMAT_SARIF && *found > 0 ? "," : "");
+        if (c->format == FORMAT_SARIF && *found > 0)
+            buf_append_char(&out, ',');
         if (c->format == FORMAT_BASELINE)
             buf_append(&out, buf_bytes(&c->findings) + x->from, x->text - x->from);
         else
@@ -390,8 +418,10 @@ static enum cli_exit print(struct check *c, const struct options *o)
         events_gap(e, "something may be missing: without a whole errata.json an erratum may pass");
     if (c->is_unchecked)
         events_gap(e, "some RFCs were judged by facts that the signed list does not vouch for");
-    if (code != CLI_EXIT_OK || c->code == CLI_EXIT_RS)
-        return code != CLI_EXIT_OK ? code : c->code;
+    if (code != CLI_EXIT_OK)
+        return code;
+    if (c->code == CLI_EXIT_RS)
+        return CLI_EXIT_RS;
     if (fails)
         events_say(e, FINDING_HELP);
     if (is_whole)
@@ -400,8 +430,10 @@ static enum cli_exit print(struct check *c, const struct options *o)
                "files: %zu, skipped: %zu, citations: %zu, RFCs: %zu, accepted: %zu, findings: %zu",
                c->files.read, c->files.skipped, c->count + c->marked, c->rfcs,
                c->marked + c->accepted, found);
-    if (c->code != CLI_EXIT_OK || fails)
-        return c->code != CLI_EXIT_OK ? c->code : CLI_EXIT_FINDINGS;
+    if (c->code != CLI_EXIT_OK)
+        return c->code;
+    if (fails)
+        return CLI_EXIT_FINDINGS;
     return has_gaps ? CLI_EXIT_INCOMPLETE : CLI_EXIT_OK;
 }
 

@@ -1,5 +1,6 @@
 /* `p2pdi diff`: compares an RFC or section with its successor, or with another one. Main thread. */
 #include "p2pdi/common/base/json.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/front/cli/commands.h"
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/console/output.h"
@@ -39,8 +40,7 @@ static enum cli_exit print(struct events *e, const struct consult_rfc *doc)
     buf_init(&out, EVENTS_RESULT_MAX);
     for (size_t i = 0; i < doc->diff.count; i++) {
         if (!e->json) {
-            rfc_diff_write(&out, &doc->diff, i, columns < COLUMNS_MAX ? columns : COLUMNS_MAX,
-                           put_colored);
+            rfc_diff_write(&out, &doc->diff, i, DI_MIN(columns, COLUMNS_MAX), put_colored);
             continue;
         }
         event_json_begin(&out, "difference", events_since_start_us(e));
@@ -93,8 +93,9 @@ static bool read_places(struct slice words, struct places *p)
         const struct slice second = {words.p + i + 1, words.n - i - 1};
         uint32_t section = 0;
 
-        if (words.p[i] == ' ' && !text_parse_u32(second, SECTION_MAX, &section) &&
-            is_place((struct slice){words.p, i}, RFC_PLACE_SURE, &p->old) &&
+        if (words.p[i] != ' ' || text_parse_u32(second, SECTION_MAX, &section))
+            continue;
+        if (is_place((struct slice){words.p, i}, RFC_PLACE_SURE, &p->old) &&
             strchr(p->old.anchor, ' ') == NULL && is_place(second, RFC_PLACE_SURE, &p->against))
             return true;
     }
@@ -148,8 +149,7 @@ enum cli_exit cmd_diff(struct where *w, struct events *e)
     else if (!read_places(words, &p))
         code = events_fail(e, CLI_EXIT_USAGE, "p2pdi diff 7231#6.5.1, or p2pdi diff 2616 7231",
                            "diff takes one or two places in RFCs, or in files that exist",
-                           "cannot compare `%.*s`",
-                           (int)(words.n < SHOWN_MAX ? words.n : SHOWN_MAX), words.p);
+                           "cannot compare `%.*s`", (int)DI_MIN(words.n, SHOWN_MAX), words.p);
     /* If both arguments mean the same RFC and one is a file, compare the RFC with that file. */
     for (int i = 1; i >= 0 && code == CLI_EXIT_OK && w->options->arg_count == 2; i--)
         if (p.old.rfc == p.against.rfc && p.against.anchor[0] == '\0' &&

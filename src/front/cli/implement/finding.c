@@ -39,9 +39,11 @@ static void append_sentence(struct buf *out, const struct finding *f)
     if (f->section[0] != '\0')
         buf_printf(out, " %s %s", text_is_digit(f->section[0]) ? "section" : "appendix",
                    f->section);
-    buf_append_str(out, f->kind == FINDING_NOT_ISSUED ? " was never issued" : "");
-    buf_append_str(out, f->kind == FINDING_UNKNOWN ? " is not in the index" : "");
-    if (f->kind == FINDING_NO_SECTION)
+    if (f->kind == FINDING_NOT_ISSUED)
+        buf_append_str(out, " was never issued");
+    else if (f->kind == FINDING_UNKNOWN)
+        buf_append_str(out, " is not in the index");
+    else if (f->kind == FINDING_NO_SECTION)
         buf_printf(out, " does not exist%s", is_obsolete ? ", and the RFC" : "");
     if (is_obsolete) {
         buf_append_str(out, " is obsolete; in force: ");
@@ -58,7 +60,8 @@ static void append_sentence(struct buf *out, const struct finding *f)
         for (size_t i = 0; i < f->errata.count; i++)
             buf_printf(out, "%s %u", i > 0 ? "," : "", f->errata.at[i]);
     }
-    buf_append_str(out, f->is_unchecked ? " (unchecked)" : "");
+    if (f->is_unchecked)
+        buf_append_str(out, " (unchecked)");
 }
 
 void finding_append_line(struct buf *out, const struct finding *f)

@@ -63,9 +63,10 @@ static bool read_all(int fd, struct buf *out)
     for (char *room; (room = buf_reserve(out, PIECE)) != NULL;) {
         struct pollfd fds[] = {{.fd = fd, .events = POLLIN},
                                {.fd = signals_fd(), .events = POLLIN}};
-        const ssize_t n =
-            poll(fds, 2, SILENCE_MS) > 0 && fds[1].revents == 0 ? read(fd, room, PIECE) : -1;
 
+        if (poll(fds, 2, SILENCE_MS) <= 0 || fds[1].revents != 0)
+            return false;
+        const ssize_t n = read(fd, room, PIECE);
         if (n <= 0)
             return n == 0;
         buf_commit(out, (size_t)n);

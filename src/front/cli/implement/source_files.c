@@ -173,6 +173,14 @@ static bool matches(const struct walk *w, struct slice given, const char *path)
     return false;
 }
 
+/* Is the folder skipped as hidden? `below` is its path relative to git's folder. */
+static bool is_hidden(const struct checkout *git, const char *name, const char *below)
+{
+    if (git->is_unanswered)
+        return strcmp(name, ".git") == 0;
+    return name[0] == '.' && !git_tracks_below(&git->files, below);
+}
+
 /* Returns why an entry of a folder is skipped; NULL: it is read. */
 static const char *why_skipped(const struct walk *w, const struct checkout *git, const char *path,
                                const struct stat *st)
@@ -190,8 +198,7 @@ static const char *why_skipped(const struct walk *w, const struct checkout *git,
         return NULL;
     if (!S_ISDIR(st->st_mode))
         return S_ISLNK(st->st_mode) ? "it is a link" : "it is no regular file";
-    if (git->is_unanswered ? strcmp(name, ".git") == 0
-                           : name[0] == '.' && !git_tracks_below(&git->files, below))
+    if (is_hidden(git, name, below))
         return "it is hidden";
     for (size_t i = 0; i < 2; i++)
         if (st->st_dev == w->libraries[i].st_dev && st->st_ino == w->libraries[i].st_ino)

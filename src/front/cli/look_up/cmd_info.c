@@ -25,7 +25,7 @@
 #define CHANGES_SHOWN 2 /* a terminal gets titles for at most this many "Changes" sections */
 #define RFCS_MAX 100000
 
-struct asked {
+struct info_command {
     struct number_set rfcs;
     enum rfc_series series; /* set if the user has named a series, such as bcp14 */
     uint32_t series_number;
@@ -156,7 +156,8 @@ static void add_errata(struct sheet *s, const struct rfc_info *info)
     for (enum rfc_erratum_state state = 0; state < RFC_ERRATUM_STATE_COUNT; state++) {
         size_t count = 0;
         for (size_t i = 0; i < info->erratum_count; i++)
-            count += info->errata[i].state == state;
+            if (info->errata[i].state == state)
+                count++;
         if (count == 0)
             continue;
         begin_row(s, label);
@@ -223,10 +224,11 @@ static void add_facts(struct sheet *s, const struct rfc_info *info)
 
 /* ---- the command ----------------------------------------------------------------------------- */
 
-static void flush(struct inquiry *in, struct asked *a, struct buf *out)
+static void flush(struct inquiry *in, struct info_command *a, struct buf *out)
 {
     enum cli_exit code = events_table(in->events, out, true);
-    a->code = code != CLI_EXIT_OK ? code : a->code;
+    if (code != CLI_EXIT_OK)
+        a->code = code;
     buf_clear(out);
 }
 
@@ -234,7 +236,7 @@ static void flush(struct inquiry *in, struct asked *a, struct buf *out)
  * Prints the facts of an RFC. "Cited by" needs the search index, which may have to be built, so the
  * other rows are printed first.
  */
-static enum di_err print_info(struct inquiry *in, struct asked *a, struct consult_rfc *doc)
+static enum di_err print_info(struct inquiry *in, struct info_command *a, struct consult_rfc *doc)
 {
     const struct rfc_info *info = &doc->info;
     struct events *e = in->events;
@@ -244,7 +246,9 @@ static enum di_err print_info(struct inquiry *in, struct asked *a, struct consul
                       .is_whole = e->level == EVENTS_VERBOSE};
     buf_init(&s.out, EVENTS_RESULT_MAX);
     if (!e->json) {
-        buf_append_str(&s.out, a->printed++ > 0 ? "\n" : "");
+        if (a->printed > 0)
+            buf_append_char(&s.out, '\n');
+        a->printed++;
         add_facts(&s, info);
         flush(in, a, &s.out);
     }
@@ -261,12 +265,14 @@ static enum di_err print_info(struct inquiry *in, struct asked *a, struct consul
     return err;
 }
 
-static void print_entry(struct inquiry *in, struct asked *a, const struct rfc_info *info)
+static void print_entry(struct inquiry *in, struct info_command *a, const struct rfc_info *info)
 {
     struct buf entry, event;
     buf_init(&entry, EVENTS_RESULT_MAX);
     buf_init(&event, EVENTS_RESULT_MAX);
-    buf_append_str(&entry, a->printed++ > 0 && !in->events->json ? "\n" : "");
+    if (a->printed > 0 && !in->events->json)
+        buf_append_char(&entry, '\n');
+    a->printed++;
     if (info->is_unchecked)
         buf_append_str(&entry, "% unchecked: the signed list does not vouch for this entry\n");
     rfc_bibtex(&entry, &info->card);
@@ -281,17 +287,17 @@ static void print_entry(struct inquiry *in, struct asked *a, const struct rfc_in
     buf_fini(&entry);
 }
 
-static enum di_err tell_one(struct inquiry *in, struct asked *a, uint32_t rfc)
+static enum di_err tell_one(struct inquiry *in, struct info_command *a, uint32_t rfc)
 {
     struct consult_rfc doc = {.rfc = rfc};
     char what[48];
-    const bool is_cited = options_flag(in->where->options, OPT_BIBTEX);
-    enum di_err err = consult_open(in->consult, is_cited ? CONSULT_INFO : CONSULT_CHANGES, &doc);
-    const bool is_known = doc.info_err == DI_OK && !(is_cited && doc.info.card.title[0] == '\0');
+    const bool is_bibtex = options_flag(in->where->options, OPT_BIBTEX);
+    enum di_err err = consult_open(in->consult, is_bibtex ? CONSULT_INFO : CONSULT_CHANGES, &doc);
+    const bool is_known = doc.info_err == DI_OK && !(is_bibtex && doc.info.card.title[0] == '\0');
     (void)snprintf(what, sizeof what, "nothing is known about RFC %u", rfc);
     if (signals_exit_code() != 0)
         err = DI_CANCELLED;
-    else if (err == DI_OK && is_known && is_cited)
+    else if (err == DI_OK && is_known && is_bibtex)
         print_entry(in, a, &doc.info);
     else if (err == DI_OK && is_known)
         err = print_info(in, a, &doc);
@@ -305,7 +311,7 @@ static enum di_err tell_one(struct inquiry *in, struct asked *a, uint32_t rfc)
 
 static enum di_err tell_all(struct inquiry *in, void *arg)
 {
-    struct asked *a = arg;
+    struct info_command *a = arg;
     enum di_err err = DI_OK;
     if (a->series != RFC_SERIES_NONE)
         err = inquiry_series(in, a->series, a->series_number, &a->rfcs, &a->code);
@@ -316,7 +322,7 @@ static enum di_err tell_all(struct inquiry *in, void *arg)
     return err;
 }
 
-static enum cli_exit read_arguments(struct slice text, struct events *e, struct asked *a)
+static enum cli_exit read_arguments(struct slice text, struct events *e, struct info_command *a)
 {
     enum rfc_set_part part = RFC_SET_END;
     struct rfc_range range;
@@ -349,7 +355,7 @@ static enum cli_exit read_arguments(struct slice text, struct events *e, struct 
                        "cannot tell about `%.*s`", shown(word), word.p);
 }
 
-static enum cli_exit read_draft(const struct options *o, struct events *e, struct asked *a)
+static enum cli_exit read_draft(const struct options *o, struct events *e, struct info_command *a)
 {
     struct rfc_place place;
     if (o->arg_count > 1 || options_flag(o, OPT_BIBTEX))
@@ -363,13 +369,15 @@ static enum cli_exit read_draft(const struct options *o, struct events *e, struc
 
 enum cli_exit cmd_info(struct where *w, struct events *e)
 {
-    struct asked a = {0};
+    struct info_command a = {0};
     struct buf text;
     buf_init(&text, EVENTS_RESULT_MAX);
     drafts_compare(w, e);
-    enum cli_exit code = w->options->arg_count > 0 && drafts_is_file(w->options->args[0])
-                             ? read_draft(w->options, e, &a)
-                             : read_arguments(options_words(w->options, &text), e, &a);
+    enum cli_exit code;
+    if (w->options->arg_count > 0 && drafts_is_file(w->options->args[0]))
+        code = read_draft(w->options, e, &a);
+    else
+        code = read_arguments(options_words(w->options, &text), e, &a);
     if (code == CLI_EXIT_OK)
         code = inquiry_run(w, e, tell_all, &a);
     buf_fini(&text);

@@ -8,6 +8,7 @@
 #include "p2pdi/front/setup/active_peers.h"
 #include "p2pdi/front/setup/inquiry.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/user_text.h"
 #include "p2pdi/rfc/cite/pattern.h"
 #include "p2pdi/rfc/cite/place.h"
@@ -82,12 +83,16 @@ static bool has_words(struct slice pattern)
 static enum cli_exit fail_among_peers(struct inquiry *in, const struct listing *l)
 {
     const struct slice pattern = l->holders.pattern;
-    const int shown = pattern.n < 100 ? (int)pattern.n : 100;
+    const int shown = (int)DI_MIN(pattern.n, 100);
     char explained[RFC_SET_WHY_SIZE], hint[RFC_SET_WHY_SIZE] = "p2pdi peers";
-    const char *why = pattern_explain(pattern, explained)    ? explained
-                      : in->peers.count == 0                 ? "no peer is active"
-                      : l->holders.silent == in->peers.count ? "no peer told what it has"
-                                                             : "the active peers were asked";
+    const char *why = "the active peers were asked";
+
+    if (pattern_explain(pattern, explained))
+        why = explained;
+    else if (in->peers.count == 0)
+        why = "no peer is active";
+    else if (l->holders.silent == in->peers.count)
+        why = "no peer told what it has";
 
     /* The pattern was taken for a number, but the user may have meant a word of a title. */
     if (shown > 0 && isdigit((unsigned char)pattern.p[0]))
@@ -130,8 +135,9 @@ static enum cli_exit print(struct inquiry *in, struct listing *l)
         return code;
     if (inquiry_tell_absent(in, l->holders.pattern))
         return CLI_EXIT_NOBODY;
-    if ((l->holders.author != NULL || l->holders.since != 0) &&
-        (l->holders.has_own || in->peers.count > l->holders.silent))
+    const bool is_filtered = l->holders.author != NULL || l->holders.since != 0;
+    const bool has_source = l->holders.has_own || in->peers.count > l->holders.silent;
+    if (is_filtered && has_source)
         return events_fail(e, CLI_EXIT_NOBODY, "p2pdi ls without --author and --since", "",
                            "no RFC fits");
     return l->is_alone ? fail_alone(in, l) : fail_among_peers(in, l);
@@ -154,7 +160,8 @@ static enum di_err list_documents(struct inquiry *in, void *arg)
     if (err == DI_OK && (l->code == CLI_EXIT_OK || l->table.count > 0)) {
         const enum cli_exit code = print(in, l);
 
-        l->code = l->code != CLI_EXIT_OK ? l->code : code;
+        if (l->code == CLI_EXIT_OK)
+            l->code = code;
     }
     inquiry_note(in, &l->holders.gaps);
     inquiry_tell_gaps(in);

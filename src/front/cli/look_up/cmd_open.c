@@ -78,8 +78,9 @@ static enum cli_exit show(struct events *e, const char *site, struct slice typed
                           " has shown it: open this address yourself");
     }
     buf_fini(&address);
-    return err == DI_OK ? CLI_EXIT_OK
-                        : events_fail(e, CLI_EXIT_OPEN, "ulimit -a", di_err_text(err), "open");
+    if (err != DI_OK)
+        return events_fail(e, CLI_EXIT_OPEN, "ulimit -a", di_err_text(err), "open");
+    return CLI_EXIT_OK;
 }
 
 static void on_event(void *arg, const struct peer_event *ev)
@@ -113,9 +114,11 @@ static enum cli_exit serve(struct where *w, struct events *e, struct slice typed
     if (code != CLI_EXIT_OK)
         return code;
     if (peer_wait_scanned(own.peer) == DI_OK && browser_site(peer_addr(own.peer), false, site)) {
-        events_say(e, "showing %s%s to this machine until Ctrl-C",
-                   has_library ? w->library : "the RFCs of the server ",
-                   has_library ? "" : w->servers);
+        if (has_library)
+            events_say(e, "showing %s to this machine until Ctrl-C", w->library);
+        else
+            events_say(e, "showing the RFCs of the server %s to this machine until Ctrl-C",
+                       w->servers);
         code = show(e, site, typed);
     }
     if (code == CLI_EXIT_OK)

@@ -25,7 +25,7 @@
 #define ARGUMENTS_SIZE 2048
 #define GRAMMAR_HINT "p2pdi read 5322 --grammar=addr-spec"
 
-struct reading {
+struct read_command {
     struct top_screen screen; /* first, since the screen's callbacks get its address */
     struct inquiry *inquiry;
     /* What the user has named; for a series, place.rfc is the current part. */
@@ -44,12 +44,13 @@ struct reading {
  */
 static enum di_err open_text(void *ctx, uint32_t rfc, char **bytes, size_t *len)
 {
-    struct reading *r = ctx;
+    struct read_command *r = ctx;
     struct consult_rfc other = {.rfc = rfc}, *doc = rfc == r->doc.rfc ? &r->doc : &other;
     enum di_err err = consult_open(r->inquiry->consult, CONSULT_BYTES, doc);
 
     inquiry_end_wait(r->inquiry);
-    err = err == DI_OK ? doc->text_err : err;
+    if (err == DI_OK)
+        err = doc->text_err;
     r->has_borrowed = doc->is_borrowed;
     *len = doc->bytes.len;
     if (err == DI_OK && (*bytes = malloc(*len + 1)) == NULL)
@@ -62,7 +63,7 @@ static enum di_err open_text(void *ctx, uint32_t rfc, char **bytes, size_t *len)
 
 static void look_up(void *ctx, unsigned parts, struct consult_rfc *doc)
 {
-    const struct reading *r = ctx;
+    const struct read_command *r = ctx;
 
     doc->is_borrowed = r->has_borrowed;
     (void)!consult_open(r->inquiry->consult, parts, doc); /* the text is shown in any case */
@@ -100,7 +101,16 @@ static enum cli_exit parse_draft(const struct options *o, struct events *e, stru
     return code;
 }
 
-static enum cli_exit parse(const struct options *o, struct events *e, struct reading *r)
+/* Do the arguments name something to read? Without any, a terminal gets the list of the library. */
+static bool parse_place(const struct options *o, const struct events *e, struct slice words,
+                        struct rfc_place *place)
+{
+    if (o->arg_count == 0)
+        return opens_screen(o, e);
+    return rfc_place_parse(words, place) != RFC_PLACE_NONE;
+}
+
+static enum cli_exit parse(const struct options *o, struct events *e, struct read_command *r)
 {
     enum cli_exit code = CLI_EXIT_OK;
     const bool is_grammar = options_text(o, OPT_GRAMMAR) != NULL;
@@ -119,8 +129,7 @@ static enum cli_exit parse(const struct options *o, struct events *e, struct rea
                            "read");
     else if (o->arg_count > 0 && drafts_is_file(o->args[0]))
         code = parse_draft(o, e, words, &r->place);
-    else if (o->arg_count == 0 ? !opens_screen(o, e)
-                               : rfc_place_parse(words, &r->place) == RFC_PLACE_NONE)
+    else if (!parse_place(o, e, words, &r->place))
         code = events_fail(e, CLI_EXIT_USAGE, is_grammar ? GRAMMAR_HINT : "p2pdi read 9111#4.2",
                            why, "read");
     buf_fini(&typed);
@@ -136,11 +145,10 @@ static enum cli_exit fail_to_find(struct events *e, const struct rfc_text *t, ch
     while (rfc_text_section(t, number) == NULL && (dot = strrchr(number, '.')) != NULL)
         *dot = '\0';
 
-    bool has_above = rfc_text_section(t, number) != NULL;
-
-    snprintf(hint, sizeof(hint), "p2pdi read %s%s%s",
-             draft_text(t->rfc) != NULL ? "FILE" : rfc_label(t->rfc).text, has_above ? "#" : "",
-             has_above ? number : "");
+    snprintf(hint, sizeof(hint), "p2pdi read %s",
+             draft_text(t->rfc) != NULL ? "FILE" : rfc_label(t->rfc).text);
+    if (rfc_text_section(t, number) != NULL)
+        snprintf(hint + strlen(hint), sizeof(hint) - strlen(hint), "#%s", number);
     return events_fail(e, CLI_EXIT_USAGE, hint, why, "cannot read %s", rfc_name(t->rfc).text);
 }
 
@@ -166,7 +174,7 @@ static void format_lines(struct buf *out, const struct rfc_text *t, const char *
     }
 }
 
-static void format_event(struct buf *out, const struct reading *r, const struct rfc_section *s,
+static void format_event(struct buf *out, const struct read_command *r, const struct rfc_section *s,
                          const struct buf *lines)
 {
     const struct rfc_text *t = r->doc.text;
@@ -184,6 +192,20 @@ static void format_event(struct buf *out, const struct reading *r, const struct 
     event_json_end(out);
 }
 
+static void append_updated_sections(struct buf *out, const struct rfc_text *t,
+                                    const struct rfc_notes *notes)
+{
+    buf_append_str(out, "Its updates name these sections, and perhaps more:");
+    for (size_t i = 0; i < notes->finding_count; i++) {
+        const struct rfc_finding *f = &notes->findings[i];
+
+        if (i == 0 || f[-1].from != f->from)
+            buf_printf(out, "\n  %u#%s:", t->rfc, t->sections[f->from].number);
+        buf_printf(out, " %u%s%s", f->rfc, f->section[0] != '\0' ? "#" : "", f->section);
+    }
+    buf_append_char(out, '\n');
+}
+
 /*
  * Says whether the RFC is obsolete or updated, and what later RFCs say about section s. If s is
  * NULL, lists the updates of all sections.
@@ -197,22 +219,14 @@ static void tell_standing(struct events *e, const struct rfc_text *t, const stru
     rfc_notes_standing_text(&said, t->rfc, notes);
     if (s != NULL)
         rfc_notes_describe(&said, notes, t, s);
-    for (size_t i = 0; s == NULL && i < notes->finding_count; i++) {
-        const struct rfc_finding *f = &notes->findings[i];
-
-        if (i == 0)
-            buf_append_str(&said, "Its updates name these sections, and perhaps more:");
-        if (i == 0 || f[-1].from != f->from)
-            buf_printf(&said, "\n  %u#%s:", t->rfc, t->sections[f->from].number);
-        buf_printf(&said, " %u%s%s%s", f->rfc, f->section[0] != '\0' ? "#" : "", f->section,
-                   i + 1 == notes->finding_count ? "\n" : "");
-    }
+    else if (notes->finding_count > 0)
+        append_updated_sections(&said, t, notes);
     if (said.len > 0)
         events_say(e, "%.*s", (int)said.len - 1, buf_bytes(&said));
     buf_fini(&said);
 }
 
-static enum cli_exit print(struct events *e, struct reading *r, const struct rfc_section *s)
+static enum cli_exit print(struct events *e, struct read_command *r, const struct rfc_section *s)
 {
     struct consult_rfc *doc = &r->doc;
     enum cli_exit code = CLI_EXIT_OK;
@@ -246,7 +260,8 @@ static enum cli_exit print_checklist(struct inquiry *in, struct consult_rfc *doc
     return code;
 }
 
-static enum cli_exit print_grammar(struct events *e, struct reading *r, const struct rfc_section *s)
+static enum cli_exit print_grammar(struct events *e, struct read_command *r,
+                                   const struct rfc_section *s)
 {
     const char *rule = options_text(r->inquiry->where->options, OPT_GRAMMAR);
     struct rfc_grammar *g = &r->doc.grammar;
@@ -264,12 +279,14 @@ static enum cli_exit print_grammar(struct events *e, struct reading *r, const st
         return signals_exit_or(CLI_EXIT_OPEN);
     if (err != DI_OK)
         return events_fail(e, CLI_EXIT_OPEN, "", di_err_text(err), "cannot collect the grammar");
+    if (g->abnf.len == 0 && is_all)
+        return events_fail(e, CLI_EXIT_NOBODY, "", buf_bytes(&g->left_out),
+                           "%s%s has no rule in ABNF", s != NULL ? "this section of " : "",
+                           rfc_name(r->doc.rfc).text);
     if (g->abnf.len == 0)
-        return events_fail(e, CLI_EXIT_NOBODY,
-                           is_all ? "" : "--grammar without a name, which prints all rules",
-                           buf_bytes(&g->left_out), "%s%s has no rule %s",
-                           s != NULL && is_all ? "this section of " : "", rfc_name(r->doc.rfc).text,
-                           is_all ? "in ABNF" : name);
+        return events_fail(e, CLI_EXIT_NOBODY, "--grammar without a name, which prints all rules",
+                           buf_bytes(&g->left_out), "%s has no rule %s", rfc_name(r->doc.rfc).text,
+                           name);
     buf_init(&event, EVENTS_RESULT_MAX);
     if (e->json)
         format_event(&event, r, s, &g->abnf);
@@ -300,7 +317,7 @@ bool cmd_read_has_terminal(const struct events *e)
 /* Adds a row to the list on the screen. No other thread runs yet. */
 static bool add_row(void *arg, const struct card_brief *card)
 {
-    struct reading *r = arg;
+    struct read_command *r = arg;
     struct snap_rfc *row = rows_append(&r->screen.board.content.rfcs);
 
     if (row == NULL)
@@ -315,7 +332,7 @@ static bool add_row(void *arg, const struct card_brief *card)
 
 static bool hand_over_briefs(void *library, size_t documents, struct briefs *out)
 {
-    struct reading *r = library;
+    struct read_command *r = library;
 
     (void)documents;
     if (r->briefs.count == 0)
@@ -326,7 +343,7 @@ static bool hand_over_briefs(void *library, size_t documents, struct briefs *out
     return true;
 }
 
-static void add_parts(struct reading *r)
+static void add_parts(struct read_command *r)
 {
     struct consult_gaps gaps;
 
@@ -344,7 +361,7 @@ static void add_parts(struct reading *r)
 }
 
 /* Opens the full-screen reader. For a series, closing the text shows the list of its parts. */
-static enum cli_exit show(struct events *e, struct reading *r)
+static enum cli_exit show(struct events *e, struct read_command *r)
 {
     struct tui_config cfg = {.kind = r->parts.count > 1 ? TUI_LIBRARY : TUI_PEER,
                              .title = r->series_name,
@@ -365,22 +382,23 @@ static enum cli_exit show(struct events *e, struct reading *r)
 
 static enum cli_exit fail_empty(const struct where *w, struct events *e)
 {
-    const bool has_team = w->source == SERVERS_NAMED;
+    const char *hint = "p2pdi update, which fills one, or p2pdi --help";
     char why[DI_LONG_WHY_SIZE];
 
     unusable_tell(e, w->library);
-    snprintf(why, sizeof(why), "%.200s has no RFCs%s%.200s", w->library,
-             has_team ? "; they come from the peers of the server " : "",
-             has_team ? w->servers : "");
-    return events_fail(
-        e, CLI_EXIT_USAGE,
-        has_team ? "p2pdi search WORDS, p2pdi 9110, or p2pdi open; p2pdi mirror gets them all"
-                 : "p2pdi update, which fills one, or p2pdi --help",
-        why, "there is no library to open");
+    if (w->source == SERVERS_NAMED) {
+        snprintf(why, sizeof(why),
+                 "%.200s has no RFCs; they come from the peers of the server %.200s", w->library,
+                 w->servers);
+        hint = "p2pdi search WORDS, p2pdi 9110, or p2pdi open; p2pdi mirror gets them all";
+    } else {
+        snprintf(why, sizeof(why), "%.200s has no RFCs", w->library);
+    }
+    return events_fail(e, CLI_EXIT_USAGE, hint, why, "there is no library to open");
 }
 
 /* Shows the list of the library. It asks no other machine. */
-static enum di_err browse(struct inquiry *in, struct reading *r)
+static enum di_err browse(struct inquiry *in, struct read_command *r)
 {
     const struct search_worker_config with = {.state = options_text(in->where->options, OPT_STATE),
                                               .library = in->where->library,
@@ -409,7 +427,7 @@ static enum di_err browse(struct inquiry *in, struct reading *r)
 
 /* ---- the command ----------------------------------------------------------------------------- */
 
-static enum cli_exit read_text(struct events *e, struct reading *r)
+static enum cli_exit read_text(struct events *e, struct read_command *r)
 {
     const struct rfc_text *t = r->doc.text;
     const struct options *o = r->inquiry->where->options;
@@ -420,11 +438,12 @@ static enum cli_exit read_text(struct events *e, struct reading *r)
         return fail_to_find(e, t, number);
     if (opens_screen(o, e))
         return show(e, r);
-    if (options_text(o, OPT_GRAMMAR) != NULL)
-        return s != NULL || r->place.anchor[0] == '\0'
-                   ? print_grammar(e, r, s)
-                   : events_fail(e, CLI_EXIT_USAGE, GRAMMAR_HINT, "", "no section %s",
-                                 r->place.anchor);
+    if (options_text(o, OPT_GRAMMAR) != NULL) {
+        if (s == NULL && r->place.anchor[0] != '\0')
+            return events_fail(e, CLI_EXIT_USAGE, GRAMMAR_HINT, "", "no section %s",
+                               r->place.anchor);
+        return print_grammar(e, r, s);
+    }
     /* The text is shown even if its status and errata cannot be looked up. */
     (void)!consult_open(r->inquiry->consult, CONSULT_NOTES, &r->doc);
     const enum cli_exit code = options_flag(o, OPT_REQUIREMENTS)
@@ -439,7 +458,7 @@ static enum cli_exit read_text(struct events *e, struct reading *r)
     return code;
 }
 
-static enum di_err read_rfc(struct inquiry *in, struct reading *r)
+static enum di_err read_rfc(struct inquiry *in, struct read_command *r)
 {
     r->doc = (struct consult_rfc){.rfc = r->place.rfc};
 
@@ -452,7 +471,7 @@ static enum di_err read_rfc(struct inquiry *in, struct reading *r)
 }
 
 /* Prints all RFCs of a series in turn. On a terminal, opens the first readable one in the reader. */
-static enum di_err read_series(struct inquiry *in, struct reading *r)
+static enum di_err read_series(struct inquiry *in, struct read_command *r)
 {
     enum di_err err =
         inquiry_series(in, r->place.series, r->place.series_number, &r->parts, &r->code);
@@ -468,13 +487,16 @@ static enum di_err read_series(struct inquiry *in, struct reading *r)
                               "cannot read a section of %s", r->series_name);
         return DI_OK;
     }
-    for (size_t i = 0;
-         i < r->parts.count && err == DI_OK && in->screen == NULL && signals_exit_code() == 0;
-         i++) {
+    for (size_t i = 0; i < r->parts.count && err == DI_OK; i++) {
+        const bool has_opened_reader = in->screen != NULL;
+
+        if (has_opened_reader || signals_exit_code() != 0)
+            break;
         r->place.rfc = r->parts.at[i];
         r->code = CLI_EXIT_OK;
         err = read_rfc(in, r);
-        worst = r->code != CLI_EXIT_OK ? r->code : worst;
+        if (r->code != CLI_EXIT_OK)
+            worst = r->code;
     }
     r->code = worst;
     return err;
@@ -482,7 +504,7 @@ static enum di_err read_series(struct inquiry *in, struct reading *r)
 
 static enum di_err read_any(struct inquiry *in, void *arg)
 {
-    struct reading *r = arg;
+    struct read_command *r = arg;
 
     r->inquiry = in;
     if (in->where->options->arg_count == 0)
@@ -498,12 +520,14 @@ static enum di_err read_any(struct inquiry *in, void *arg)
 
 enum cli_exit cmd_read(struct where *w, struct events *e)
 {
-    struct reading r = {0};
+    struct read_command r = {0};
     drafts_compare(w, e);
     const enum di_err err = top_screen_init(&r.screen);
-    enum cli_exit code =
-        err == DI_OK ? parse(w->options, e, &r)
-                     : events_fail(e, CLI_EXIT_OPEN, "ulimit -a", di_err_text(err), "cannot start");
+    enum cli_exit code;
+    if (err == DI_OK)
+        code = parse(w->options, e, &r);
+    else
+        code = events_fail(e, CLI_EXIT_OPEN, "ulimit -a", di_err_text(err), "cannot start");
 
     r.screen.filled = true; /* the screen need not wait for data from another thread */
     if (code == CLI_EXIT_OK)

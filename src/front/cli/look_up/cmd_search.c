@@ -13,14 +13,14 @@
 #define FURTHER "  - " /* before the second and third section */
 #define AROUND_ROWS 3  /* terminal rows kept for the command, the closing hint and the prompt */
 
-struct searched {
+struct search_command {
     struct search_request request;
     enum cli_exit code;
 };
 
 /* ---- for pipes and files --------------------------------------------------------------------- */
 
-static void append_context(struct buf *out, const struct hit_section *s)
+static void append_snippet(struct buf *out, const struct hit_section *s)
 {
     char updates[HIT_UPDATES_SIZE];
     if (s->text[0] != '\0')
@@ -62,14 +62,14 @@ static void append_hit(struct buf *out, const struct search_hit *hit)
     if (hit->is_unchecked)
         buf_append_str(out, " (unchecked)");
     buf_append_char(out, '\n');
-    append_context(out, &hit->sections[0]);
+    append_snippet(out, &hit->sections[0]);
     for (size_t i = 1; i < hit->section_count; i++) {
         buf_append_str(out, FURTHER);
         append_place(out, hit->rfc, &hit->sections[i]);
         if (hit->sections[i].number[0] == '\0' && hit->sections[i].title[0] == '\0')
             buf_append_str(out, "First page");
         buf_append_char(out, '\n');
-        append_context(out, &hit->sections[i]);
+        append_snippet(out, &hit->sections[i]);
     }
 }
 
@@ -112,7 +112,8 @@ static size_t rows_for_hits(struct inquiry *in, const struct search_results *r,
     size_t taken = AROUND_ROWS + rows_of(strlen(r->remark));
     if (in->where->options->set[OPT_LIMIT].source != SOURCE_DEFAULT)
         return SIZE_MAX;
-    taken += gaps->lacks_standing ? rows_of(strlen("(" RFC_UNKNOWN_SENTENCE ")")) : 0;
+    if (gaps->lacks_standing)
+        taken += rows_of(strlen("(" RFC_UNKNOWN_SENTENCE ")"));
     for (size_t i = 0; i < gaps->count; i++)
         taken += rows_of(strlen("p2pdi: ") + strlen(gaps->sentences[i]));
     return output_rows() > taken ? output_rows() - taken : 0;
@@ -139,7 +140,7 @@ static enum cli_exit show_hits(struct inquiry *in, const struct search_results *
 
 static enum di_err find(struct inquiry *in, void *arg)
 {
-    struct searched *s = arg;
+    struct search_command *s = arg;
     struct search_results results = {0};
     struct consult_gaps gaps;
     char what[QUERY_BYTES_MAX + 32];
@@ -167,8 +168,8 @@ static enum di_err find(struct inquiry *in, void *arg)
 enum cli_exit cmd_search(struct where *w, struct events *e)
 {
     const struct options *o = w->options;
-    struct searched s = {.request = {.only_current = options_flag(o, OPT_CURRENT),
-                                     .limit = (size_t)options_number(o, OPT_LIMIT)}};
+    struct search_command s = {.request = {.only_current = options_flag(o, OPT_CURRENT),
+                                           .limit = (size_t)options_number(o, OPT_LIMIT)}};
     struct buf typed;
     buf_init(&typed, QUERY_BYTES_MAX);
     /* Restore the quotes that the shell has removed from a phrase among other arguments. */

@@ -17,10 +17,10 @@
 #define GAP "  "
 #define DOTS "..."
 #define TEXT_SIZE 1024
-#define WIDE 72        /* a terminal with this many columns gets the status in full */
-#define TALL 36        /* a terminal with this many rows gets two lines of each snippet */
-#define BEST_CONTEXT 5 /* the most lines for the snippet of the best hit */
-#define ANSWER_HITS 3  /* for a question, this many top hits may get whole sentences */
+#define WIDE 72             /* a terminal with this many columns gets the status in full */
+#define TALL 36             /* a terminal with this many rows gets two lines of each snippet */
+#define BEST_SNIPPET_ROWS 5 /* the most lines for the snippet of the best hit */
+#define ANSWER_HITS 3       /* for a question, this many top hits may get whole sentences */
 
 struct sheet {
     struct buf *out;
@@ -29,11 +29,11 @@ struct sheet {
     size_t rows;
 };
 
-enum quote { QUOTE_NONE, QUOTE_SENTENCE, QUOTE_CONTEXT };
+enum quote { QUOTE_NONE, QUOTE_SENTENCE, QUOTE_SNIPPET };
 
 /* How much of a hit is shown. */
 struct form {
-    size_t context_rows;
+    size_t snippet_rows;
     bool has_further;                    /* also list the sections after the best one */
     enum quote quotes[HIT_SECTIONS_MAX]; /* how much of each section is quoted in full */
 };
@@ -118,7 +118,7 @@ static void put_facts(struct sheet *s, const struct search_hit *hit)
     end_row(s);
 }
 
-static void put_context(struct sheet *s, const char *text, size_t rows)
+static void put_snippet(struct sheet *s, const char *text, size_t rows)
 {
     char line[TEXT_SIZE];
 
@@ -171,11 +171,11 @@ static void put_hit(struct sheet *s, const struct search_hit *hit, struct form f
             end_row(s);
         }
         if (form.quotes[i] == QUOTE_SENTENCE && text_clean(sentence, sizeof(sentence), best) > 0)
-            put_context(s, sentence, HIT_TEXT_SIZE);
+            put_snippet(s, sentence, HIT_TEXT_SIZE);
         else if (!is_cut)
-            put_context(s, at->text, HIT_TEXT_SIZE);
+            put_snippet(s, at->text, HIT_TEXT_SIZE);
         else if (i == 0)
-            put_context(s, best.p, form.context_rows);
+            put_snippet(s, best.p, form.snippet_rows);
         put_updates(s, at);
     }
 }
@@ -192,6 +192,41 @@ static size_t count_rows(struct sheet s, const struct search_hit *hit, struct fo
     return s.rows;
 }
 
+/* The sections that plan_quotes has tried to fit, and the one to try next. */
+struct quote_cursor {
+    bool is_tried[ANSWER_HITS][HIT_SECTIONS_MAX];
+    size_t hit, section;
+};
+
+/*
+ * Moves the cursor to the untried section with the best score. It chooses among all sections of the
+ * quoted hits, and the first section of the hit after them. Returns false if none is left.
+ */
+static bool choose_next(struct quote_cursor *c, const struct search_results *r,
+                        const struct form forms[ANSWER_HITS])
+{
+    double best = -INFINITY;
+
+    for (size_t h = 0; h < ANSWER_HITS && h < r->count; h++) {
+        const struct search_hit *hit = &r->hits[h];
+        const bool is_quoted = forms[h].quotes[0] != QUOTE_NONE;
+        const size_t candidates = is_quoted ? hit->section_count : 1;
+
+        for (size_t i = 0; i < candidates; i++) {
+            const double score = hit->fame + hit->sections[i].score;
+
+            if (!c->is_tried[h][i] && score > best) {
+                best = score;
+                c->hit = h;
+                c->section = i;
+            }
+        }
+        if (!is_quoted)
+            break;
+    }
+    return !c->is_tried[c->hit][c->section];
+}
+
 /*
  * Gives `quote` to as many sections as fit into `rows`, best score first. A hit is quoted only if
  * the hits before it are, and a further section only if the hit's first section is.
@@ -199,44 +234,31 @@ static size_t count_rows(struct sheet s, const struct search_hit *hit, struct fo
 static void plan_quotes(const struct sheet *s, const struct search_results *r, size_t rows,
                         enum quote quote, struct form forms[ANSWER_HITS])
 {
-    bool is_tried[ANSWER_HITS][HIT_SECTIONS_MAX] = {0};
+    struct quote_cursor c = {0};
 
-    for (size_t hit = 0, section = 0; !is_tried[hit][section];) {
-        const struct form before = forms[hit];
-        double most = -INFINITY;
+    do {
+        const struct form before = forms[c.hit];
         size_t taken = 0;
 
-        is_tried[hit][section] = true;
-        forms[hit].quotes[section] = quote;
+        c.is_tried[c.hit][c.section] = true;
+        forms[c.hit].quotes[c.section] = quote;
         for (size_t h = 0; h < ANSWER_HITS && forms[h].quotes[0] != QUOTE_NONE; h++)
             taken += count_rows(*s, &r->hits[h], forms[h]);
-        if (taken - 1 > rows)
-            forms[hit] = before;
-        for (size_t h = 0; h < ANSWER_HITS && h < r->count; h++) {
-            const bool is_shown = forms[h].quotes[0] != QUOTE_NONE;
-
-            for (size_t i = 0; i < (is_shown ? r->hits[h].section_count : 1); i++)
-                if (!is_tried[h][i] && r->hits[h].fame + r->hits[h].sections[i].score > most) {
-                    most = r->hits[h].fame + r->hits[h].sections[i].score;
-                    hit = h;
-                    section = i;
-                }
-            if (!is_shown)
-                break;
-        }
-    }
+        if (taken - 1 > rows) /* no empty row follows the last hit */
+            forms[c.hit] = before;
+    } while (choose_next(&c, r, forms));
 }
 
 size_t hit_lines_format(struct buf *out, const struct search_results *r, size_t rows)
 {
-    const struct form best = {.context_rows = BEST_CONTEXT, .has_further = true};
-    const struct form other = {.context_rows = output_rows() >= TALL ? 2 : 1, .has_further = true};
+    const struct form best = {.snippet_rows = BEST_SNIPPET_ROWS, .has_further = true};
+    const struct form other = {.snippet_rows = output_rows() >= TALL ? 2 : 1, .has_further = true};
     struct form planned[ANSWER_HITS] = {0};
     struct sheet s = {.out = out, .query = &r->query, .room = (int)output_columns()};
 
     if (r->query.is_question && r->count > 0) {
         plan_quotes(&s, r, rows, QUOTE_SENTENCE, planned);
-        plan_quotes(&s, r, rows, QUOTE_CONTEXT, planned);
+        plan_quotes(&s, r, rows, QUOTE_SNIPPET, planned);
     }
     for (size_t i = 0; i < r->count; i++) {
         struct form form = i == 0 ? best : other;
@@ -244,7 +266,7 @@ size_t hit_lines_format(struct buf *out, const struct search_results *r, size_t 
         if (i < ANSWER_HITS && planned[i].quotes[0] != QUOTE_NONE)
             form = planned[i];
         else if (s.rows + count_rows(s, &r->hits[i], form) - (i == 0 ? 1 : 0) > rows)
-            form = (struct form){.context_rows = 1};
+            form = (struct form){.snippet_rows = 1};
         if (i > 0 && s.rows + count_rows(s, &r->hits[i], form) > rows)
             return i;
         if (i > 0)

@@ -48,26 +48,42 @@ static enum cli_exit read_file(const struct options *o, struct events *e, const 
     return err == DI_INVALID ? CLI_EXIT_USAGE : CLI_EXIT_OPEN;
 }
 
+static enum cli_exit fail_two_sources(struct events *e, const char *option)
+{
+    return events_fail(e, CLI_EXIT_USAGE, "p2pdi peer --help", "each of them gives commands",
+                       "%s and a file together", option);
+}
+
+/* Takes the commands from -c, from --batch=FILE, from a file argument or from standard input. */
 static enum cli_exit choose_source(const struct options *o, struct events *e, struct source *out)
 {
-    const char *file = o->arg_count > 0 ? o->args[0] : NULL;
     const char *batch = options_text(o, OPT_BATCH);
-    bool input = false; /* a bare --batch reads standard input, unless a file is named */
+    bool is_batch_on = false;
+    const bool batch_names_file = batch != NULL && !options_parse_flag(batch, &is_batch_on);
+    const bool has_argument = o->arg_count > 0;
+    const char *file = NULL;
 
     *out = (struct source){.name = SCRIPT_OPTION, .text = options_text(o, OPT_COMMAND)};
-    bool named = batch != NULL && !options_parse_flag(batch, &input);
-    if ((out->text != NULL) + (file != NULL) + named > 1)
-        return events_fail(e, CLI_EXIT_USAGE, "p2pdi peer --help", "each of them gives commands",
-                           "%s and a file together", out->text != NULL ? "-c" : "--batch=FILE");
-    if (named)
-        file = batch;
-    else if (file != NULL && option_value_copy(KIND_FILE, file, &out->path) == DI_OK)
-        file = out->path;
-    if (out->text != NULL || (file == NULL && !input))
+    if (out->text != NULL && (batch_names_file || has_argument))
+        return fail_two_sources(e, "-c");
+    if (batch_names_file && has_argument)
+        return fail_two_sources(e, "--batch=FILE");
+    if (out->text != NULL)
         return CLI_EXIT_OK;
-    if (file != NULL && strcmp(file, "-") != 0)
+
+    if (batch_names_file) {
+        file = batch;
+    } else if (has_argument) {
+        file = o->args[0];
+        if (option_value_copy(KIND_FILE, file, &out->path) == DI_OK)
+            file = out->path;
+    }
+    if (file == NULL)
+        out->input = is_batch_on;
+    else if (strcmp(file, "-") == 0)
+        out->input = true;
+    else
         return read_file(o, e, file, out);
-    out->input = true;
     return CLI_EXIT_OK;
 }
 

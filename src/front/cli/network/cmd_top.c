@@ -127,8 +127,9 @@ static const struct daemon *find_port(const struct daemons *all, uint16_t port,
     for (size_t i = 0; i < all->count; i++) {
         const struct daemon *d = &all->list[i];
 
-        if (d->understood && d->addr.port == port &&
-            (at == NULL || (d->is_rs && (addr_is_any(&d->addr) || addr_same_host(&d->addr, at)))))
+        if (!d->understood || d->addr.port != port)
+            continue;
+        if (at == NULL || (d->is_rs && (addr_is_any(&d->addr) || addr_same_host(&d->addr, at))))
             return d;
     }
     return NULL;

@@ -95,9 +95,11 @@ static enum phase describe(const struct mirror_status *s, bool takes_unlisted, s
                    plural(s->held));
         append_skipped(out, s);
     } else {
-        buf_printf(out, "has everything %s%s: %zu RFC%s",
-                   needs_peers ? "that the peers offer" : "in the signed list of ",
-                   needs_peers ? "" : date, s->held, plural(s->held));
+        if (needs_peers)
+            buf_append_str(out, "has everything that the peers offer");
+        else
+            buf_printf(out, "has everything in the signed list of %s", date);
+        buf_printf(out, ": %zu RFC%s", s->held, plural(s->held));
         append_skipped(out, s);
         return PHASE_COMPLETE;
     }
@@ -189,20 +191,24 @@ static void run(void *arg)
         const enum phase phase = describe(&s, options_flag(r->where->options, OPT_UNLISTED), &text);
         const struct slice sentence = buf_slice(&text);
         const bool is_steady = phase != PHASE_WORKING && slice_equal(sentence, slice_of(seen));
+        const bool is_due = now_us >= progress_us;
+        const bool is_worth_telling = is_steady || (phase == PHASE_WORKING && is_due);
 
         (void)text_clean(seen, sizeof(seen), sentence);
-        if (is_steady || s.pending > 0 || now_us >= progress_us)
+        if (is_steady || s.pending > 0 || is_due)
             note(r, seen, noted);
-        if (buf_status(&text) == DI_OK && strcmp(seen, told) != 0 &&
-            (is_steady || (phase == PHASE_WORKING && now_us >= progress_us))) {
+        if (buf_status(&text) == DI_OK && strcmp(seen, told) != 0 && is_worth_telling) {
             tell(r, &s, phase, seen);
             memcpy(told, seen, sizeof(told));
         }
-        if (now_us >= progress_us || is_steady)
+        if (is_due || is_steady)
             progress_us = now_us + PROGRESS_US;
-        until_us = is_steady ? progress_us : 0;
-        if (is_steady && phase == PHASE_COMPLETE)
+        if (!is_steady)
+            until_us = 0;
+        else if (phase == PHASE_COMPLETE)
             until_us = INT64_MAX;
+        else
+            until_us = progress_us;
     }
     buf_fini(&text);
 }

@@ -118,9 +118,10 @@ static enum cli_exit save(const struct key_command *k)
     if (err == DI_OK)
         err = change(k, &text);
     buf_fini(&text);
-    return err == DI_OK ? CLI_EXIT_OK
-                        : events_fail(k->events, CLI_EXIT_OPEN, "--key OTHER-FILE",
-                                      di_err_text(err), "cannot write %.200s", k->path);
+    if (err == DI_OK)
+        return CLI_EXIT_OK;
+    return events_fail(k->events, CLI_EXIT_OPEN, "--key OTHER-FILE", di_err_text(err),
+                       "cannot write %.200s", k->path);
 }
 
 /* ---- what is printed ------------------------------------------------------------------------- */
@@ -184,7 +185,8 @@ static enum cli_exit put(struct key_command *k, const struct key_list *more)
         if (list->count == KEYS_MAX)
             return events_fail(k->events, CLI_EXIT_USAGE, "p2pdi key drop NAME",
                                "a file holds at most 4 keys", "%.200s is full", k->path);
-        memmove(list->key + 1, list->key, list->count++ * sizeof(list->key[0]));
+        memmove(list->key + 1, list->key, list->count * sizeof(list->key[0]));
+        list->count++;
         list->key[0] = more->key[i];
     }
 
@@ -295,7 +297,8 @@ static enum cli_exit run_drop(struct key_command *k)
 
     size_t at = (size_t)(found - k->list.key);
 
-    memmove(k->list.key + at, found + 1, (--k->list.count - at) * sizeof(*found));
+    k->list.count--;
+    memmove(k->list.key + at, found + 1, (k->list.count - at) * sizeof(*found));
 
     enum cli_exit code = save(k);
 
@@ -335,10 +338,11 @@ enum cli_exit cmd_key(struct where *w, struct events *e)
     for (size_t i = 0; i < sizeof(actions) / sizeof(actions[0]); i++)
         if (strcmp(o->arg_count > 0 ? o->args[0] : "", actions[i].word) == 0)
             a = &actions[i];
-    if (a == NULL || o->arg_count != a->arg_count)
+    if (a == NULL)
         return events_fail(e, CLI_EXIT_USAGE, "p2pdi key --help",
-                           a != NULL ? a->misused : "it knows new, add, show and drop", "key%s%s",
-                           a != NULL ? " " : "", a != NULL ? a->word : "");
+                           "it knows new, add, show and drop", "key");
+    if (o->arg_count != a->arg_count)
+        return events_fail(e, CLI_EXIT_USAGE, "p2pdi key --help", a->misused, "key %s", a->word);
     if (k.path == NULL || strcmp(k.path, OPTION_NO_KEY) == 0)
         return events_fail(e, CLI_EXIT_USAGE, "p2pdi key --key FILE",
                            k.path == NULL ? "HOME is not set" : "the setting `key` is none",
@@ -349,5 +353,7 @@ enum cli_exit cmd_key(struct where *w, struct events *e)
 
     enum di_err err = key_list_load(k.path, &k.list, why);
 
-    return err == DI_OK || err == DI_NOT_FOUND ? a->run(&k) : network_key_fail(e, k.path, err, why);
+    if (err != DI_OK && err != DI_NOT_FOUND)
+        return network_key_fail(e, k.path, err, why);
+    return a->run(&k);
 }

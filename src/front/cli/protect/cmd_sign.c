@@ -21,7 +21,7 @@
 
 #define REMOVED_MAX 100 /* dropping more texts, or over half of them, needs confirmation */
 
-struct signing {
+struct sign_command {
     struct events *events;
     struct sign_key key;
     int dir_fd;
@@ -36,9 +36,22 @@ struct signing {
 
 /* ---- what is to be signed -------------------------------------------------------------------- */
 
+/* Counts and prints a file that the last list lacks, or has with another hash. */
+static void note_change(struct sign_command *s, const struct surveyed *f, bool is_new)
+{
+    if (is_new)
+        s->added++;
+    else if (f->file < SUMS_COMPANION(0)) /* the index and the errata change every week */
+        s->changed++;
+    if (f->doubt != NULL)
+        s->doubted++;
+    if (s->last.count > 0 || f->doubt != NULL) /* a first list does not print each file */
+        signed_list_print_file(s->events, is_new ? "added" : "changed", f->file, f->doubt);
+}
+
 static bool on_file(void *arg, const struct surveyed *f)
 {
-    struct signing *s = arg;
+    struct sign_command *s = arg;
     const struct sha256 *last = sums_find(&s->last, f->file);
     const bool is_companion = f->file >= SUMS_COMPANION(0);
     char name[SUMS_NAME_SIZE];
@@ -49,40 +62,39 @@ static bool on_file(void *arg, const struct surveyed *f)
         return true;
     }
     if (f->err != DI_OK || !ARRAY_ROOM(s->next.entries, s->next.count, s->cap)) {
-        s->code =
-            events_fail(s->events, CLI_EXIT_OPEN, "p2pdi library, with the same --share",
-                        f->file == 0 ? f->doubt : di_err_text(f->err != DI_OK ? f->err : DI_NOMEM),
-                        "cannot read %.150s", f->path);
+        const enum di_err err = f->err != DI_OK ? f->err : DI_NOMEM;
+        const char *why = f->file == 0 ? f->doubt : di_err_text(err);
+
+        s->code = events_fail(s->events, CLI_EXIT_OPEN, "p2pdi library, with the same --share", why,
+                              "cannot read %.150s", f->path);
         return false;
     }
     s->next.entries[s->next.count++] = (struct sums_entry){f->file, f->sha256};
     if (is_companion)
         s->next.editions[f->file - SUMS_COMPANION(0)] = f->edition;
     sums_format_name(f->file, name);
-    s->elsewhere += strcmp(name, f->path) != 0;
-    if (last == NULL || !sha256_equal(last, &f->sha256)) {
-        s->added += last == NULL;
-        s->changed += last != NULL && !is_companion; /* the index and errata change every week */
-        s->doubted += f->doubt != NULL;
-        if (s->last.count > 0 || f->doubt != NULL) /* a first list does not print each file */
-            signed_list_print_file(s->events, last == NULL ? "added" : "changed", f->file,
-                                   f->doubt);
-    }
+    if (strcmp(name, f->path) != 0)
+        s->elsewhere++;
+    if (last == NULL || !sha256_equal(last, &f->sha256))
+        note_change(s, f, last == NULL);
     return signals_exit_code() == 0;
 }
 
-static void tell_removed(struct signing *s)
+static void tell_removed(struct sign_command *s)
 {
     size_t texts = 0, texts_gone = 0;
 
     for (size_t i = 0; i < s->last.count; i++) {
         const uint32_t file = s->last.entries[i].file;
+        const bool is_text = file < SUMS_COMPANION(0);
 
-        texts += file < SUMS_COMPANION(0);
+        if (is_text)
+            texts++;
         if (sums_find(&s->next, file) == NULL) {
             signed_list_print_file(s->events, "removed", file, NULL);
             s->removed++;
-            texts_gone += file < SUMS_COMPANION(0);
+            if (is_text)
+                texts_gone++;
         }
     }
     s->drops_many = texts_gone > texts / 2 || texts_gone > REMOVED_MAX;
@@ -94,18 +106,19 @@ static void tell_removed(struct signing *s)
 }
 
 /* Reads the last list. Its signature must be right, or a forged line would hide a change. */
-static enum cli_exit read_last(const char *dir, struct signing *s, struct sums **last)
+static enum cli_exit read_last(const char *dir, struct sign_command *s, struct sums **last)
 {
     uint64_t serial = 0;
     enum di_err err = sums_read_serial(s->dir_fd, &serial);
     const char *why = err == DI_OK ? sums_read(s->dir_fd, last) : NULL;
 
+    if (err == DI_INVALID)
+        return events_fail(s->events, CLI_EXIT_OPEN, "give it another name",
+                           "p2pdi sign has not made it", "%.150s/" SUMS_FILE " is not replaced",
+                           dir);
     if (err != DI_OK && err != DI_NOT_FOUND)
-        return events_fail(s->events, CLI_EXIT_OPEN,
-                           err == DI_INVALID ? "give it another name"
-                                             : "ls -l, for its owner and mode",
-                           err == DI_INVALID ? "p2pdi sign has not made it" : di_err_text(err),
-                           "%.150s/" SUMS_FILE " is not replaced", dir);
+        return events_fail(s->events, CLI_EXIT_OPEN, "ls -l, for its owner and mode",
+                           di_err_text(err), "%.150s/" SUMS_FILE " is not replaced", dir);
     if (why != NULL) {
         log_write(LOG_WARN, "the last " SUMS_FILE " cannot tell what has changed: %s", why);
         s->is_last_damaged = true;
@@ -122,7 +135,7 @@ static enum cli_exit read_last(const char *dir, struct signing *s, struct sums *
 }
 
 /* Does the signer differ from that of the last list? If so, warns, also with --yes. */
-static bool is_other_signer(const struct signing *s, const struct sha256 *signer)
+static bool is_other_signer(const struct sign_command *s, const struct sha256 *signer)
 {
     char usual[SSHSIG_SIGNER_SIZE], other[SSHSIG_SIGNER_SIZE];
 
@@ -139,7 +152,8 @@ static bool is_other_signer(const struct signing *s, const struct sha256 *signer
  * Asks the user to confirm a suspicious list. This comes after signing, since only the signature
  * identifies the key for certain.
  */
-static enum cli_exit ask(const struct options *o, const struct signing *s, const struct sums *list)
+static enum cli_exit ask(const struct options *o, const struct sign_command *s,
+                         const struct sums *list)
 {
     const char *why = "some texts have changed, or are doubtful";
     const char *hint = "look at them, then p2pdi sign --yes, with the same options";
@@ -164,13 +178,14 @@ static enum cli_exit ask(const struct options *o, const struct signing *s, const
         events_say(s->events, "%s. Sign? [y/N]", why);
         yes = input_agrees(false);
     }
-    return yes ? CLI_EXIT_OK
-               : events_fail(s->events, CLI_EXIT_INCOMPLETE, hint, why, "nothing is signed");
+    if (yes)
+        return CLI_EXIT_OK;
+    return events_fail(s->events, CLI_EXIT_INCOMPLETE, hint, why, "nothing is signed");
 }
 
 /* ---- the command ----------------------------------------------------------------------------- */
 
-static enum cli_exit print_signed(const struct signing *s, const struct sums *list)
+static enum cli_exit print_signed(const struct sign_command *s, const struct sums *list)
 {
     struct events *e = s->events;
     char signer[SSHSIG_SIGNER_SIZE], date[SUMS_DATE_SIZE];
@@ -203,20 +218,20 @@ static enum cli_exit print_signed(const struct signing *s, const struct sums *li
     return code;
 }
 
-static enum cli_exit write_list(const struct signing *s, const struct sums *list)
+static enum cli_exit write_list(const struct sign_command *s, const struct sums *list)
 {
     const enum di_err err = sums_write(s->dir_fd, list);
 
     if (err == DI_OK)
         return print_signed(s, list);
-    return events_fail(s->events, CLI_EXIT_OPEN,
-                       err == DI_IN_USE ? "the same command again"
-                                        : "p2pdi doctor, with the same --share",
-                       err == DI_IN_USE ? "another program is writing it" : di_err_text(err),
-                       "cannot write " SUMS_FILE);
+    if (err == DI_IN_USE)
+        return events_fail(s->events, CLI_EXIT_OPEN, "the same command again",
+                           "another program is writing it", "cannot write " SUMS_FILE);
+    return events_fail(s->events, CLI_EXIT_OPEN, "p2pdi doctor, with the same --share",
+                       di_err_text(err), "cannot write " SUMS_FILE);
 }
 
-static enum cli_exit sign_and_write(const struct options *o, const struct signing *s)
+static enum cli_exit sign_and_write(const struct options *o, const struct sign_command *s)
 {
     enum cli_exit code = CLI_EXIT_OPEN;
     struct sums *list = NULL;
@@ -238,7 +253,7 @@ static enum cli_exit sign_and_write(const struct options *o, const struct signin
     return code;
 }
 
-static enum cli_exit sign(const struct where *w, struct signing *s)
+static enum cli_exit sign(const struct where *w, struct sign_command *s)
 {
     const char *dir = w->library;
     const enum di_err err = library_survey(dir, s->dir_fd, on_file, s);
@@ -257,7 +272,7 @@ static enum cli_exit sign(const struct where *w, struct signing *s)
 
 enum cli_exit cmd_sign(struct where *w, struct events *e)
 {
-    struct signing s = {.events = e, .key.path = options_text(w->options, OPT_WITH)};
+    struct sign_command s = {.events = e, .key.path = options_text(w->options, OPT_WITH)};
     struct sums *last = NULL;
     struct problem p;
 

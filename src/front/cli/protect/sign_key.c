@@ -126,10 +126,12 @@ static bool run_ssh_keygen(const struct sign_key *key, const char *file, struct 
     int status = 0;
 
     const int errnum = program_start(words, &(struct program_setup){0}, &pid);
+    if (errnum == ENOENT) {
+        problem_set(p, "install OpenSSH's client", "it is not installed", "cannot run ssh-keygen");
+        return false;
+    }
     if (errnum != 0) {
-        problem_set(p, errnum == ENOENT ? "install OpenSSH's client" : "ssh-keygen -l, by hand",
-                    errnum == ENOENT ? "it is not installed" : strerror(errnum),
-                    "cannot run ssh-keygen");
+        problem_set(p, "ssh-keygen -l, by hand", strerror(errnum), "cannot run ssh-keygen");
         return false;
     }
     while (waitpid(pid, &status, 0) < 0 && errno == EINTR)

@@ -20,7 +20,8 @@ static size_t count_named(const struct experiment_computer *list, size_t count, 
     size_t n = 0;
 
     for (size_t i = 0; i < count; i++)
-        n += strcmp(list[i].name, name) == 0;
+        if (strcmp(list[i].name, name) == 0)
+            n++;
     return n;
 }
 
@@ -96,8 +97,10 @@ bool classroom_wait(struct lab *lab, size_t machines, struct events *e, struct i
         call_roll(lab, machines, &roll, e);
         if (ev == INPUT_LINE || ev == INPUT_SIGNAL || 1 + roll.count == machines)
             return ev != INPUT_SIGNAL;
-        ev = ev == INPUT_END || ev == INPUT_TOO_LONG ? input_sleep(LOOK_US)
-                                                     : input_line_within(in, LOOK_US, &line);
+        if (ev == INPUT_END || ev == INPUT_TOO_LONG)
+            ev = input_sleep(LOOK_US);
+        else
+            ev = input_line_within(in, LOOK_US, &line);
     }
 }
 
@@ -107,8 +110,8 @@ void classroom_tell_carried(const struct experiment_progress *p, struct events *
         bool is_new = p->peer[i].is_carried;
 
         for (size_t k = 0; k < i; k++)
-            is_new =
-                is_new && !(p->peer[k].is_carried && p->peer[k].computer == p->peer[i].computer);
+            if (p->peer[k].is_carried && p->peer[k].computer == p->peer[i].computer)
+                is_new = false;
         if (is_new)
             events_say(e, "%s is reached through the leader, which carries its documents",
                        p->peer[i].computer);

@@ -161,9 +161,11 @@ static enum di_err run(struct session *s, struct experiment *x)
 {
     bool is_demo = s->o->command == COMMAND_DEMO;
 
-    if ((is_demo || options_number(s->o, OPT_MACHINES) > 1) && is_shown(s->e))
-        return demo_show(s->lab, is_demo ? DEMO_ALONE : DEMO_LEADING, x,
-                         is_demo && options_flag(s->o, OPT_TRY) ? &s->goes_on : NULL, s->why);
+    if ((is_demo || options_number(s->o, OPT_MACHINES) > 1) && is_shown(s->e)) {
+        bool *goes_on = is_demo && options_flag(s->o, OPT_TRY) ? &s->goes_on : NULL;
+
+        return demo_show(s->lab, is_demo ? DEMO_ALONE : DEMO_LEADING, x, goes_on, s->why);
+    }
     lab_observe(s->lab, signals_fd(), show_progress, s);
 
     enum di_err err = lab_run(s->lab, x, s->why);
