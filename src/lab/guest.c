@@ -12,7 +12,6 @@
 #include "workplace.h"
 
 #include "p2pdi/common/base/timeout.h"
-#include "p2pdi/common/net/connect.h"
 #include "p2pdi/common/net/monitor.h"
 #include "p2pdi/common/system/host.h"
 
@@ -302,17 +301,6 @@ static enum di_err take_part(struct visit *v)
     return err;
 }
 
-/* Will the next read of orders return at once? Waits until until_us for the thread "orders". */
-static bool await_orders(struct leader_conn *t, int64_t until_us)
-{
-    struct pollfd orders = {.fd = t->pipe[0], .events = POLLIN};
-
-    if (t->end != DI_OK)
-        return true;
-    return orders.fd >= 0 && clock_mono_us() < until_us &&
-           poll_until(&orders, 1, until_us) == DI_OK;
-}
-
 /*
  * Reads the result and the `bye` that may still be in flight after the leader has closed a connection.
  * A leader that is done does not wait for a slow guest.
@@ -328,7 +316,7 @@ static enum di_err hear_last_words(struct visit *v)
             if (lab_message_parse(line, &m) == DI_OK && (m.kind == LAB_RESULT || m.kind == LAB_BYE))
                 err = obey(v, &m);
         }
-    } while (await_orders(&v->leader_conn, until_us) &&
+    } while (leader_conn_await_orders(&v->leader_conn, until_us) &&
              leader_conn_read_orders(&v->leader_conn) == DI_OK);
     return v->is_over ? err : DI_CLOSED;
 }

@@ -5,6 +5,7 @@
 
 #include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/timeout.h"
+#include "p2pdi/common/net/connect.h"
 #include "p2pdi/common/net/waker.h"
 #include "p2pdi/common/system/system.h"
 #include "p2pdi/lab/lab.h"
@@ -224,6 +225,16 @@ void leader_conn_close(struct leader_conn *t, const char *why)
     net_stream_close(t->requests);
     net_stream_close(t->polls);
     buf_fini(&t->orders);
+}
+
+bool leader_conn_await_orders(struct leader_conn *t, int64_t until_us)
+{
+    struct pollfd orders = {.fd = t->pipe[0], .events = POLLIN};
+
+    if (t->end != DI_OK)
+        return true;
+    return orders.fd >= 0 && clock_mono_us() < until_us &&
+           poll_until(&orders, 1, until_us) == DI_OK;
 }
 
 enum di_err leader_conn_read_orders(struct leader_conn *t)

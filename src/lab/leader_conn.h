@@ -33,6 +33,8 @@ enum di_err leader_conn_open(struct leader_conn *t, const char *invitation,
 /* Closes the connections. First tells the leader why this computer leaves, unless `why` is NULL. */
 void leader_conn_close(struct leader_conn *t, const char *why);
 
+/* Waits for orders, at most until until_us. Returns true if leader_conn_read_orders will not block. */
+bool leader_conn_await_orders(struct leader_conn *t, int64_t until_us);
 /*
  * Reads orders into t->orders. Call it when t->pipe[0] is readable. Fails when no more orders will
  * come.
