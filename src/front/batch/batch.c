@@ -40,6 +40,23 @@ static struct slice before_comment(struct slice s, bool numbers)
     return s;
 }
 
+static bool has_digit(struct slice s)
+{
+    for (size_t at = 0; at < s.n; at++)
+        if (text_is_digit(s.p[at]))
+            return true;
+    return false;
+}
+
+static struct slice last_word(struct slice s)
+{
+    struct slice last = {0};
+
+    for (struct slice rest = user_text_trim(s); rest.n > 0;)
+        last = user_text_word(&rest);
+    return last;
+}
+
 /*
  * Returns a command without its comment. "#8609" is an RFC number after the word RFC, and in a `get`
  * or `cancel` with no number before it. In "get 8609 #8610" the "#" starts a comment; since the user
@@ -47,26 +64,26 @@ static struct slice before_comment(struct slice s, bool numbers)
  */
 static struct slice cut_comment(struct slice s, struct slice *doubt)
 {
-    struct slice head = before_comment(s, false), whole = before_comment(s, true), last = {0};
+    const struct slice head = before_comment(s, false);
+    const struct slice with_numbers = before_comment(s, true);
     struct batch_command c;
     char why[BATCH_WHY_SIZE];
     const char *hint = NULL;
 
-    if (head.n == whole.n)
+    if (head.n == with_numbers.n)
         return head;
-    bool fits = batch_command_parse(whole, &c, why, &hint) == DI_OK;
-    bool takes_set = c.verb == BATCH_GET || c.verb == BATCH_CANCEL, has_number = false;
+    const bool is_valid = batch_command_parse(with_numbers, &c, why, &hint) == DI_OK;
+    const bool takes_set = c.verb == BATCH_GET || c.verb == BATCH_CANCEL;
+    const bool takes_numbers = takes_set || c.verb == BATCH_INDEX;
+
     batch_command_fini(&c);
-    for (size_t at = 0; at < head.n; at++)
-        has_number = has_number || text_is_digit(head.p[at]);
-    for (struct slice rest = user_text_trim(head); rest.n > 0;)
-        last = user_text_word(&rest);
-    if (user_text_is(last, "rfc") && (takes_set || c.verb == BATCH_INDEX))
-        return whole;
-    if (takes_set && fits && !has_number)
-        return whole;
-    if (takes_set && fits)
-        *doubt = user_text_trim((struct slice){head.p + head.n, whole.n - head.n});
+    if (takes_numbers && user_text_is(last_word(head), "rfc"))
+        return with_numbers;
+    if (!takes_set || !is_valid)
+        return head;
+    if (!has_digit(head))
+        return with_numbers;
+    *doubt = user_text_trim((struct slice){head.p + head.n, with_numbers.n - head.n});
     return head;
 }
 
@@ -105,7 +122,7 @@ static int64_t unit_us(struct slice name)
                  {"hour", 3600 * CLOCK_US_PER_S}, {"d", 86400 * CLOCK_US_PER_S},
                  {"day", 86400 * CLOCK_US_PER_S}};
 
-    if (name.n > 3 && (name.p[name.n - 1] | 0x20) == 's')
+    if (name.n > 3 && text_lower(name.p[name.n - 1]) == 's')
         name.n--;
     for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++)
         if (user_text_is(name, units[i].name))
@@ -413,10 +430,11 @@ void batch_format_help(struct buf *out)
         const struct batch_info *b = batch_info(i);
         char left[80];
         int width = snprintf(left, sizeof(left), "  %s %s", b->word, b->arguments);
-        bool fits = width < BATCH_HELP_COLUMN;
 
-        buf_printf(out, "%s%s%*s", left, fits ? "" : "\n", BATCH_HELP_COLUMN - (fits ? width : 0),
-                   "");
+        if (width < BATCH_HELP_COLUMN)
+            buf_printf(out, "%-*s", BATCH_HELP_COLUMN, left);
+        else
+            buf_printf(out, "%s\n%*s", left, BATCH_HELP_COLUMN, "");
         /* Only the first sentence of the help text is shown; the manual has the rest. */
         buf_printf(out, "%.*s\n", (int)strcspn(b->help, "."), b->help);
     }

@@ -306,8 +306,8 @@ static bool has_whole_list(const struct goal *g)
 }
 
 /* Reports a machine that did not answer. The get is incomplete unless the whole signed list is here. */
-static void miss(const struct goal *g, struct goal_verdict *v, const char *what, const char *why,
-                 const char *hint)
+static void report_silence(const struct goal *g, struct goal_verdict *v, const char *what,
+                           const char *why, const char *hint)
 {
     const struct phrase remark =
         phrase("%s; %s needs nothing more, but there may be a newer one", what, name_list(g).text);
@@ -341,7 +341,7 @@ static void check_unheard(const struct goal *g, struct goal_verdict *v)
     }
     if (silent->unheard.count > named)
         what = phrase("%s and %zu more", what.text, silent->unheard.count - named);
-    miss(g, v, what.text, "what nobody else has is missing here", hint);
+    report_silence(g, v, what.text, "what nobody else has is missing here", hint);
 }
 
 static void name_servers(const struct goal *g, struct goal_verdict *v)
@@ -368,8 +368,15 @@ static void check_servers(const struct goal *g, struct goal_verdict *v)
     if (gaps->has_no_server)
         what = "only the peers of an earlier list were asked";
     if (what != NULL)
-        miss(g, v, what, "other peers may have more",
-             "the same command again, when the server answers");
+        report_silence(g, v, what, "other peers may have more",
+                       "the same command again, when the server answers");
+}
+
+static struct phrase name_dead(const struct addr *one, size_t count)
+{
+    if (count == 1)
+        return phrase("1 dead peer is left out (%s)", name_peer(one).text);
+    return phrase("%zu dead peers are left out (%s and more)", count, name_peer(one).text);
 }
 
 /*
@@ -384,9 +391,7 @@ static void check_dead(const struct goal *g, struct goal_verdict *v)
     if (count == 0)
         return;
     const bool are_named_as_failed = owed->count <= g->end->result.failed;
-    const struct phrase dead =
-        phrase("%zu dead %s left out (%s%s)", count, count == 1 ? "peer is" : "peers are",
-               name_peer(&g->end->gaps.one_dead).text, count == 1 ? "" : " and more");
+    const struct phrase dead = name_dead(&g->end->gaps.one_dead, count);
     const struct phrase lacking = phrase("%s that only a dead peer has offered (%s)",
                                          count_lacking(owed).text, name_rfcs(owed).text);
 
@@ -450,7 +455,7 @@ static void check_firewalled(const struct goal *g, struct goal_verdict *v)
     if (silent->firewalled.needs_tunnel)
         hint = "p2pdi peer --tunnel there, or p2pdi doctor on that machine";
     if (why.text[0] != '\0')
-        miss(g, v, what.text, why.text, hint);
+        report_silence(g, v, what.text, why.text, hint);
     else
         excuse(g, v, what.text, silent->firewalled.needs_tunnel);
 }

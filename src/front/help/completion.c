@@ -13,9 +13,11 @@ static const char *words_of(enum option_kind k)
         return "text json sarif baseline";
     if (k == KIND_REFERENCES)
         return "normative all";
-    return k == KIND_TASK       ? "centralised best worst swarm all"
-           : k == KIND_COMPRESS ? "auto always never"
-                                : NULL;
+    if (k == KIND_TASK)
+        return "centralised best worst swarm all";
+    if (k == KIND_COMPRESS)
+        return "auto always never";
+    return NULL;
 }
 
 static bool is_optional(enum option_kind k)
@@ -126,6 +128,35 @@ static void complete_bash(struct buf *out)
                         "complete -F _p2pdi p2pdi\n");
 }
 
+static void put_zsh_value(struct buf *out, const struct option_info *o)
+{
+    buf_append_str(out, is_optional(o->kind) ? "::" : ":");
+    cli_append_quoted(out, o->value, "[]:\\");
+    buf_append_char(out, ':');
+    if (words_of(o->kind) != NULL)
+        buf_printf(out, "(%s)", words_of(o->kind));
+    else if (o->kind == KIND_DIR)
+        buf_append_str(out, "_files -/");
+    else if (is_file(o->kind))
+        buf_append_str(out, "_files");
+}
+
+static void put_zsh_option(struct buf *out, const struct option_info *o)
+{
+    buf_printf(out, " \\\n  '--%s", o->name);
+    /* In zsh, "=" takes the value as the next word or after "="; "=-" only after "=". */
+    if (is_optional(o->kind))
+        buf_append_str(out, "=-");
+    else if (o->value != NULL)
+        buf_append_char(out, '=');
+    buf_append_char(out, '[');
+    cli_append_quoted(out, o->help, "[]:\\");
+    buf_append_char(out, ']');
+    if (o->value != NULL)
+        put_zsh_value(out, o);
+    buf_append_char(out, '\'');
+}
+
 static void complete_zsh(struct buf *out)
 {
     buf_printf(out, "#compdef p2pdi\n_p2pdi()\n{\n%slocal -a commands\ncommands=(\n", zsh_places);
@@ -138,29 +169,9 @@ static void complete_zsh(struct buf *out)
                         "shift words\n((CURRENT--))\ncase $words[1] in\n");
     for (enum command c = 0; c < COMMAND_COUNT; c++) {
         buf_printf(out, "%s) _arguments", command_info(c)->name);
-        for (enum option_id i = 0; i < OPTION_COUNT; i++) {
-            const struct option_info *o = option_info(i);
-            if (!option_applies(i, c))
-                continue;
-            /* In zsh, "=" takes the value as the next word or after "="; "=-" only after "=". */
-            buf_printf(out, " \\\n  '--%s%s[", o->name,
-                       is_optional(o->kind) ? "=-"
-                       : o->value != NULL   ? "="
-                                            : "");
-            cli_append_quoted(out, o->help, "[]:\\");
-            buf_append_char(out, ']');
-            if (o->value != NULL) {
-                buf_append_str(out, is_optional(o->kind) ? "::" : ":");
-                cli_append_quoted(out, o->value, "[]:\\");
-                if (words_of(o->kind) != NULL)
-                    buf_printf(out, ":(%s)", words_of(o->kind));
-                else
-                    buf_append_str(out, o->kind == KIND_DIR ? ":_files -/"
-                                        : is_file(o->kind)  ? ":_files"
-                                                            : ":");
-            }
-            buf_append_char(out, '\'');
-        }
+        for (enum option_id i = 0; i < OPTION_COUNT; i++)
+            if (option_applies(i, c))
+                put_zsh_option(out, option_info(i));
         if (argument_words[c] != NULL)
             buf_printf(out, " \\\n  '*:word:(%s)'", argument_words[c]);
         else if (takes_files(c))

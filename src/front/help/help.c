@@ -109,12 +109,12 @@ static const char *default_of(enum option_id id, enum command c)
 static void explain_option(struct buf *out, const struct option_info *o, const char *deflt)
 {
     char letter[8] = "", left[LINE_MOST];
+    const char *value = o->value != NULL ? o->value : "";
+    const bool needs_blank = o->value != NULL && strncmp(o->value, "[=", 2) != 0;
 
     if (o->letter != 0)
         snprintf(letter, sizeof(letter), "-%c, ", o->letter);
-    snprintf(left, sizeof(left), "%s--%s%s%s", letter, o->name,
-             o->value == NULL || strncmp(o->value, "[=", 2) == 0 ? "" : " ",
-             o->value == NULL ? "" : o->value);
+    snprintf(left, sizeof(left), "%s--%s%s%s", letter, o->name, needs_blank ? " " : "", value);
     buf_printf(out, "  %-*s%s", COLUMN - 2, left, o->help);
     if (deflt != NULL)
         buf_printf(out, " (%s)", deflt);
@@ -134,7 +134,8 @@ static enum option_group group_of(enum option_id id)
     if (id == OPT_BELL || id == OPT_WIFI) /* `p2pdi peer --help` has to fit a screen */
         return GROUP_SHARED;
     for (enum command c = 0; c < COMMAND_COUNT; c++)
-        commands += option_applies(id, c);
+        if (option_applies(id, c))
+            commands++;
     if (commands == 1)
         return GROUP_OWN;
     return commands < SHARED_BY ? GROUP_RELATED : GROUP_SHARED;

@@ -65,34 +65,44 @@ static void example(struct buf *out, struct slice line)
     buf_append_char(out, '\n');
 }
 
+/* Does the mdoc line end at this blank? Each sentence and each literal text begins a new line. */
+static bool is_line_break(const char *blank, size_t column)
+{
+    if (column == 0 || blank[-1] == '.' || blank[1] == '`')
+        return true;
+    return column + 1 + strcspn(blank + 1, " ") > LINE_MOST;
+}
+
 /* Appends running text. A newline in it begins a paragraph, and a tab a line of an example. */
 static void prose(struct buf *out, const char *c)
 {
     size_t column = 0;
 
     while (*c != '\0') {
-        bool ends = *c == ' ' &&
-                    (column == 0 || c[-1] == '.' || column + 1 + strcspn(c + 1, " ") > LINE_MOST);
-        if (ends || *c == '`' || *c == '\n' || *c == '\t')
-            end_line(out, &column);
         if (*c == '\t') {
             const struct slice line = {c + 1, strcspn(c + 1, "\t\n")};
+
+            end_line(out, &column);
             example(out, line);
             c = line.p + line.n;
-            continue;
-        }
-        if (*c == '`') {
+        } else if (*c == '`') {
+            end_line(out, &column);
             c = literal(out, c + 1);
-            continue;
-        }
-        if (*c == '\n')
+        } else if (*c == '\n') {
+            end_line(out, &column);
             buf_append_str(out, ".Pp\n");
-        else if (!ends && !(*c == ' ' && c[1] == '`')) {
+            c++;
+        } else if (*c == ' ' && is_line_break(c, column)) {
+            end_line(out, &column);
+            c++;
+        } else {
             /* mdoc would take a line that begins with "." for a macro. */
-            buf_append_str(out, column++ == 0 && *c == '.' ? "\\&" : "");
+            if (column == 0 && *c == '.')
+                buf_append_str(out, "\\&");
             put_char(out, *c);
+            column++;
+            c++;
         }
-        c++;
     }
     end_line(out, &column);
 }
@@ -123,12 +133,14 @@ static void item(struct buf *out, const char *macro, const char *name, const cha
 static void commands_of(struct buf *out, bool of_lab)
 {
     for (enum command i = 0; i < COMMAND_COUNT; i++) {
-        if (((ON_LAB >> i & 1U) != 0) != of_lab)
+        const bool is_of_lab = (ON_LAB >> i & 1U) != 0;
+
+        if (is_of_lab != of_lab)
             continue;
         item(out, "Cm p2pdi", command_info(i)->name, command_info(i)->arguments);
         prose(out, command_info(i)->summary);
+        buf_append_str(out, ".Pp\n");
         for (size_t j = 0; j < 2; j++) {
-            buf_append_str(out, j == 0 ? ".Pp\n" : "");
             prose(out, manual_examples[i][j]);
             example(out, slice_of(command_info(i)->examples[j]));
         }
@@ -145,16 +157,20 @@ static void takers(struct buf *text, enum option_id id)
         return;
     }
     for (enum command c = 0; c < COMMAND_COUNT; c++)
-        count += option_applies(id, c);
+        if (option_applies(id, c))
+            count++;
     buf_append_str(text, "This option is for");
     for (enum command c = 0; c < COMMAND_COUNT; c++) {
         if (!option_applies(id, c))
             continue;
         named++;
-        buf_printf(text, " `%s`%s", command_info(c)->name,
-                   named == count       ? "."
-                   : named + 1 == count ? " and"
-                                        : ",");
+        buf_printf(text, " `%s`", command_info(c)->name);
+        if (named == count)
+            buf_append_char(text, '.');
+        else if (named + 1 == count)
+            buf_append_str(text, " and");
+        else
+            buf_append_char(text, ',');
     }
 }
 
@@ -162,10 +178,11 @@ static void options_of(struct buf *out, bool of_lab)
 {
     for (enum option_id i = 0; i < OPTION_COUNT; i++) {
         const struct option_info *o = option_info(i);
+        const bool is_of_lab = (o->commands & ~ON_LAB) == 0;
         char macro[16] = "Fl", name[32];
         struct buf text;
 
-        if (((o->commands & ~ON_LAB) == 0) != of_lab)
+        if (is_of_lab != of_lab)
             continue;
         if (o->letter != 0)
             snprintf(macro, sizeof(macro), "Fl %c , Fl", o->letter);

@@ -57,7 +57,17 @@ static const struct rfc_section *home_of(const struct answer *a, const struct rf
 static void write_rfcs(struct answer *a, const char *label, const uint32_t *rfcs, size_t count)
 {
     for (size_t i = 0; i < count; i++)
-        buf_printf(a->out, "%s%u%s", i == 0 ? label : ", ", rfcs[i], i + 1 == count ? "\n" : "");
+        buf_printf(a->out, "%s%u", i == 0 ? label : ", ", rfcs[i]);
+    if (count > 0)
+        buf_append_char(a->out, '\n');
+}
+
+/* Is `inner` the section `outer` or one of its subsections? NULL matches only NULL. */
+static bool lies_in(const struct rfc_section *inner, const struct rfc_section *outer)
+{
+    if (inner == NULL || outer == NULL)
+        return inner == outer;
+    return inner->line >= outer->line && inner->line < outer->end;
 }
 
 /* Lists the verified errata in section s. If s is NULL, lists the errata whose section is unknown. */
@@ -67,17 +77,17 @@ static void write_errata(struct answer *a, const char *label, const struct rfc_s
     for (size_t i = 0; i < a->doc.notes.errata_count; i++) {
         const struct rfc_erratum *e = &a->doc.notes.errata[i];
         const struct rfc_section *home = home_of(a, e);
-        const bool is_meant =
-            s == NULL || home == NULL ? home == s : home->line >= s->line && home->line < s->end;
-        if (e->state != RFC_ERRATUM_VERIFIED || !is_meant)
+        if (e->state != RFC_ERRATUM_VERIFIED || !lies_in(home, s))
             continue;
-        buf_printf(a->out, "%s%u (%s", count++ == 0 ? label : ", ", e->id,
-                   e->technical ? "technical" : "editorial");
+        buf_append_str(a->out, count == 0 ? label : ", ");
+        count++;
+        buf_printf(a->out, "%u (%s", e->id, e->technical ? "technical" : "editorial");
         if (home != s)
             buf_printf(a->out, ", in %s", home->number[0] != '\0' ? home->number : home->title);
         buf_append_char(a->out, ')');
     }
-    buf_append_str(a->out, count > 0 ? "\n" : "");
+    if (count > 0)
+        buf_append_char(a->out, '\n');
 }
 
 static void write_head(struct answer *a, const char *title)
@@ -168,11 +178,15 @@ static enum di_err write_lines(struct answer *a, const struct rfc_section *withi
 {
     const struct rfc_text *t = a->doc.text;
     const enum di_err err = rfc_notes_insert(a->doc.text, &a->doc.notes, RFC_NOTES_VERIFIED);
-    for (size_t i = within != NULL ? within->line : 0;
-         i < (within != NULL ? within->end : t->count); i++) {
+    const size_t first = within != NULL ? within->line : 0;
+    const size_t end = within != NULL ? within->end : t->count;
+
+    for (size_t i = first; i < end; i++) {
         const struct rfc_line *line = &t->lines[i];
         /* An erratum stays with the paragraph that it corrects. */
-        if (!is_on_page(a, line->len, i > 0 && line[-1].len == 0 && line->note == RFC_NOTE_NONE))
+        const bool begins_paragraph = i > 0 && line[-1].len == 0 && line->note == RFC_NOTE_NONE;
+
+        if (!is_on_page(a, line->len, begins_paragraph))
             continue;
         write_section(a, rfc_text_section_at(t, i));
         buf_printf(a->out, "%s\n", line->text);
@@ -234,7 +248,8 @@ static void write_info(struct answer *a, const struct rfc_info *info)
         if (!is_on_page(a, strlen(s->number) + strlen(s->title), true))
             continue;
         buf_printf(a->out, "%s%s%s", s->number, s->number[0] != '\0' ? " " : "", s->title);
-        buf_append_str(a->out, rfc_notes_successor(&a->doc.notes, i) != NULL ? " -> " : "");
+        if (rfc_notes_successor(&a->doc.notes, i) != NULL)
+            buf_append_str(a->out, " -> ");
         (void)rfc_notes_list_successors(a->out, &a->doc.notes, i, false);
         buf_append_char(a->out, '\n');
     }
@@ -246,7 +261,8 @@ static enum di_err answer_info(struct answer *a)
         open_rfc(a, CONSULT_TEXT | CONSULT_CHANGES | CONSULT_PLACES | CONSULT_SUCCESSORS);
     if (err != DI_OK)
         return err;
-    if (a->doc.info_err != DI_OK && a->doc.text == NULL) { /* the facts alone would be an answer */
+    /* The facts about an RFC are an answer even without its text; only the contents are missing then. */
+    if (a->doc.info_err != DI_OK && a->doc.text == NULL) {
         a->code = inquiry_no_text(a->in, &a->doc);
         return DI_OK;
     }
@@ -283,8 +299,10 @@ static enum di_err answer_section(struct answer *a)
     buf_append_char(a->out, '\n');
     if (is_grammar)
         write_grammar(a);
+    else if (a->call->tool == MCP_READ)
+        err = write_lines(a, s);
     else
-        err = a->call->tool == MCP_READ ? write_lines(a, s) : write_requirements(a, s);
+        err = write_requirements(a, s);
     end_pages(a);
     return err;
 }
@@ -320,15 +338,17 @@ static enum di_err answer_diff(struct answer *a)
     }
     a->doc.question = (struct rfc_diff_question){a->call->anchor, against.rfc, against.anchor};
     const enum di_err err = open_rfc(a, CONSULT_DIFF | CONSULT_PLACES);
-    if (err == DI_OK && a->doc.text == NULL)
+    if (err != DI_OK)
+        return err;
+    if (a->doc.text == NULL)
         a->code = inquiry_no_text(a->in, &a->doc);
-    else if (err == DI_OK && diff->lacks_text)
+    else if (diff->lacks_text)
         a->code = inquiry_nobody(a->in, &a->doc.gaps, diff->failure);
-    else if (err == DI_OK && diff->failure[0] != '\0')
+    else if (diff->failure[0] != '\0')
         a->code = events_fail(a->in->events, CLI_EXIT_USAGE,
                               "the tool info, which lists the sections", "", "%s", diff->failure);
-    if (err != DI_OK || diff->count == 0)
-        return err;
+    if (diff->count == 0)
+        return DI_OK;
     (void)consult_title(a->in->consult, a->doc.rfc, true, title);
     write_head(a, title);
     buf_append_str(a->out, "[-These words-] went, and {+these+} came.\n\n");
@@ -344,9 +364,10 @@ static enum di_err write_hit(struct answer *a, const struct search_hit *hit, boo
     char updates[HIT_UPDATES_SIZE];
     a->doc.rfc = hit->rfc;
     enum di_err err = open_rfc(a, CONSULT_NOTES);
-    a->doc.info.is_unchecked |= hit->is_unchecked;
-    if (a->doc.notes.current.count ==
-        0) { /* the peer that sent the hit may be late with the RFC's notes */
+    if (hit->is_unchecked)
+        a->doc.info.is_unchecked = true;
+    /* The hit also names the RFCs in force, in case the peer that sent it is late with the notes. */
+    if (a->doc.notes.current.count == 0) {
         a->doc.notes.current.count = hit->current_count;
         memcpy(a->doc.notes.current.rfcs, hit->current, sizeof hit->current);
     }
@@ -383,9 +404,11 @@ static enum di_err answer_search(struct answer *a)
     /* Finding nothing is an error only if there was nothing to search. */
     if (err == DI_OK && results.count == 0 && results.absence == RFC_NOT_ABSENT)
         a->code = inquiry_nobody(a->in, &gaps, "nothing found");
-    a->code = results.has_searched ? CLI_EXIT_OK : a->code;
+    if (results.has_searched)
+        a->code = CLI_EXIT_OK;
     for (size_t i = 0; i < results.count && err == DI_OK; i++) {
-        buf_append_str(a->out, i > 0 ? "\n" : "");
+        if (i > 0)
+            buf_append_char(a->out, '\n');
         err = write_hit(a, &results.hits[i], i == 0);
         close_rfc(a);
     }

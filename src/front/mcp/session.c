@@ -40,9 +40,9 @@ enum error {
 /* Returns the text of a JSON string, or an empty slice for any other value. */
 static struct slice text_of(const json_t *value)
 {
-    return json_is_string(value)
-               ? (struct slice){json_string_value(value), json_string_length(value)}
-               : SLICE("");
+    if (!json_is_string(value))
+        return SLICE("");
+    return (struct slice){json_string_value(value), json_string_length(value)};
 }
 
 static bool says(const json_t *value, const char *text)
@@ -60,7 +60,7 @@ static const json_t *revision_of(const json_t *request)
     return json_object_get(param(request, "_meta"), META "protocolVersion");
 }
 
-static bool is_spoken(const json_t *revision)
+static bool is_supported(const json_t *revision)
 {
     for (const char *const *r = revisions; *r != NULL; r++)
         if (says(revision, *r))
@@ -178,7 +178,7 @@ static void answer(struct buf *out, const json_t *request, const json_t *method)
         const json_t *asked = param(request, "protocolVersion");
         begin(out, request, "result");
         json_slice(out, "protocolVersion",
-                   is_spoken(asked) && !says(asked, MODERN) ? text_of(asked) : SLICE(LEGACY));
+                   is_supported(asked) && !says(asked, MODERN) ? text_of(asked) : SLICE(LEGACY));
         write_identity(out, "serverInfo");
         write_offer(out);
     } else if (!is_modern && says(method, "ping")) {
@@ -197,7 +197,7 @@ static bool take_request(struct buf *out, const json_t *request, const json_t *m
         json_object_get(param(request, "_meta"), META "clientCapabilities");
     const bool needs_meta =
         revision != NULL || capabilities != NULL || says(method, "server/discover");
-    if (json_is_string(revision) && !is_spoken(revision))
+    if (json_is_string(revision) && !is_supported(revision))
         refuse(out, request, UNSUPPORTED_VERSION, "Unsupported protocol version");
     else if (needs_meta && !(json_is_string(revision) && json_is_object(capabilities)))
         refuse(out, request, INVALID_PARAMS,
@@ -214,8 +214,10 @@ static bool take_message(struct mcp_session *s, struct buf *out, const json_t *m
 {
     const json_t *id = json_object_get(message, "id"), *method = json_object_get(message, "method");
     const json_t *params = json_object_get(message, "params");
-    if (!says(json_object_get(message, "jsonrpc"), "2.0") || !json_is_string(method) ||
-        (id != NULL && !json_is_string(id) && !json_is_integer(id)))
+    const bool is_json_rpc = says(json_object_get(message, "jsonrpc"), "2.0");
+    const bool has_bad_id = id != NULL && !json_is_string(id) && !json_is_integer(id);
+
+    if (!is_json_rpc || !json_is_string(method) || has_bad_id)
         refuse(out, message, INVALID_REQUEST, "This is no request of JSON-RPC 2.0");
     else if (id != NULL && params != NULL && !json_is_object(params))
         refuse(out, message, INVALID_PARAMS, "params must be an object");
@@ -351,8 +353,10 @@ bool mcp_session_next(struct mcp_session *s, struct mcp_call *out)
 void mcp_session_progress(struct mcp_session *s, size_t done, size_t total)
 {
     const json_t *token = json_object_get(param(s->running, "_meta"), "progressToken");
+    const bool is_wanted = json_is_string(token) || json_is_integer(token);
+
     /* MCP demands that the progress value grows with each notification. */
-    if ((!json_is_string(token) && !json_is_integer(token)) || done <= s->progress + total / 100)
+    if (!is_wanted || done <= s->progress + total / 100)
         return;
     s->progress = done;
     buf_append_str(&s->out,

@@ -163,8 +163,9 @@ static bool is_filler(enum argument a, const json_t *value, struct slice text)
 {
     if (text.p == NULL)
         return json_array_size(value) + json_object_size(value) == 0;
-    return slice_trim(text).n == 0 || json_is_false(value) ||
-           (slice_equal(text, SLICE("0")) && !(a == SECTION && json_is_string(value)));
+    if (slice_equal(text, SLICE("0")))
+        return a != SECTION || !json_is_string(value);
+    return slice_trim(text).n == 0 || json_is_false(value);
 }
 
 /* Stores an argument's value in the call. Returns false if the value is invalid. */
@@ -221,16 +222,25 @@ static void read_argument(enum argument a, const json_t *value, struct mcp_call 
     }
 }
 
+static bool takes_name(enum mcp_tool tool, const char *name)
+{
+    for (enum argument a = 0; a < ARGUMENT_COUNT; a++)
+        if (takes(tool, a) && strcmp(name, arguments[a].name) == 0)
+            return true;
+    return false;
+}
+
 static void note_unknown(enum mcp_tool tool, json_t *given, struct buf *notes)
 {
     size_t unknown = 0;
     for (void *at = json_object_iter(given); at != NULL; at = json_object_iter_next(given, at)) {
         const char *key = json_object_iter_key(at);
         char name[48];
-        enum argument a = 0;
-        while (a < ARGUMENT_COUNT && !(takes(tool, a) && strcmp(key, arguments[a].name) == 0))
-            a++;
-        if (a < ARGUMENT_COUNT || ++unknown > NAMED_MAX)
+
+        if (takes_name(tool, key))
+            continue;
+        unknown++;
+        if (unknown > NAMED_MAX)
             continue;
         (void)text_clean(name, sizeof name, slice_of(key));
         buf_printf(notes, "The argument \"%s\" is unknown, and was ignored.\n", name);

@@ -59,6 +59,27 @@ static char *cut(char *line, struct slice part)
     return start;
 }
 
+/* Reads the text after a line's "=". Changes the text, so that *value is a string inside it. */
+static enum config_line read_value(char *text, char **value)
+{
+    const struct slice trimmed = user_text_trim(slice_of(text));
+    struct slice quoted = trimmed, behind = {0};
+
+    if (!starts_with(trimmed, "\"'")) {
+        *value = cut(text, without_comment(slice_of(text)));
+        return CONFIG_SETTING;
+    }
+    const bool is_good = find_quoted(trimmed, &quoted, &behind);
+
+    *value = cut(text, quoted);
+    if (is_good)
+        return CONFIG_SETTING;
+    if (behind.n == 0)
+        return CONFIG_BAD;
+    memmove(*value + quoted.n, cut(text, behind), behind.n + 1);
+    return CONFIG_HALF_QUOTED;
+}
+
 enum config_line config_line_next(char **text, char **key, char **value)
 {
     char *line = strsep(text, "\n");
@@ -71,22 +92,19 @@ enum config_line config_line_next(char **text, char **key, char **value)
     char *equals = strchr(*key, '=');
     if (equals == NULL || equals == *key)
         return CONFIG_BAD;
-    struct slice set = slice_of(equals + 1), quoted = user_text_trim(set), behind = {0};
     cut(line, user_text_trim((struct slice){*key, (size_t)(equals - *key)}));
-    bool plain = !starts_with(quoted, "\"'");
-    bool good = plain || find_quoted(quoted, &quoted, &behind);
-    *value = cut(line, plain ? without_comment(set) : quoted);
-    if (good || behind.n == 0)
-        return good ? CONFIG_SETTING : CONFIG_BAD;
-    memmove(*value + quoted.n, cut(line, behind), behind.n + 1);
-    return CONFIG_HALF_QUOTED;
+    return read_value(equals + 1, value);
 }
 
 void config_append_value(struct buf *out, const char *value)
 {
     struct slice s = slice_of(value);
     bool plain = s.n > 0 && !starts_with(s, "\"'#;") && slice_equal(without_comment(s), s);
-    const char *quote = plain ? "" : strchr(value, '"') == NULL ? "\"" : "'";
 
-    buf_printf(out, "%s%s%s", quote, value, quote);
+    if (plain)
+        buf_append_str(out, value);
+    else if (strchr(value, '"') == NULL)
+        buf_printf(out, "\"%s\"", value);
+    else
+        buf_printf(out, "'%s'", value);
 }

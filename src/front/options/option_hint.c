@@ -92,17 +92,22 @@ void option_hint_unknown(const struct options *o, char *const *word, struct prob
                  nearest != NULL ? nearest : "help");
 }
 
+/* Could a word such as "yes" or "1" be a script file, a word of a title, an RFC number or a port? */
+static bool may_be_argument(enum command c, const char *word)
+{
+    if (c == COMMAND_PEER)
+        return access(word, F_OK) == 0;
+    if (c == COMMAND_LS)
+        return true;
+    return command_info(c)->most > 0 && strcmp(word, "1") == 0;
+}
+
 bool option_hint_flag(const struct options *o, const char *flag, const char *word,
                       struct problem *p)
 {
     bool yes = false;
-    /* The word may be a real argument: a word of a title, a script file, an RFC number or a port. */
-    bool has_place = o->command == COMMAND_PEER
-                         ? access(word, F_OK) == 0
-                         : o->command == COMMAND_LS ||
-                               (command_info(o->command)->most > 0 && strcmp(word, "1") == 0);
 
-    if (has_place || !options_parse_typed_flag(slice_of(word), &yes))
+    if (may_be_argument(o->command, word) || !options_parse_typed_flag(slice_of(word), &yes))
         return false;
     problem_set(p, "", "yes or no stands behind =", "--%s %.80s", flag, word);
     problem_hint(p, "p2pdi %s --%s=%s", command_info(o->command)->name, flag, yes ? "yes" : "no");
@@ -141,14 +146,24 @@ void option_hint_search(char *const *words, const char *command, struct problem 
     buf_fini(&line);
 }
 
+/* Does c point to a leading zero in a number of an IPv4 address, as in "127.0.0.010"? */
+static bool is_leading_zero(const char *text, const char *c)
+{
+    if (*c != '0' || !text_is_digit(c[1]))
+        return false;
+    const bool begins_number = c == text || strchr(".,/[ ", c[-1]) != NULL;
+    const char after_address = c[strspn(c, "0123456789.")];
+
+    return begins_number && strchr(":,/] ", after_address) != NULL;
+}
+
 void option_hint_zeros(const struct options *o, enum option_id id, char *text, struct problem *p)
 {
     enum option_kind kind = option_info(id)->kind;
     const char *need = NULL;
 
     for (char *c = text; *c != '\0'; c++)
-        while (*c == '0' && text_is_digit(c[1]) && (c == text || strchr(".,/[ ", c[-1]) != NULL) &&
-               strchr(":,/] ", c[strspn(c, "0123456789.")]) != NULL)
+        while (is_leading_zero(text, c))
             memmove(c, c + 1, strlen(c));
     if ((kind != KIND_SERVERS && kind != KIND_LISTEN) || !option_value_is_good(kind, text, &need))
         return;

@@ -92,16 +92,19 @@ static void tidy_servers(char *text)
 
 enum di_err option_value_copy(enum option_kind kind, const char *text, char **out)
 {
-    if (kind == KIND_DIR || kind == KIND_FILE || kind == KIND_KEY || kind == KIND_SSH_KEY ||
-        kind == KIND_BASELINE)
+    const bool is_path = kind == KIND_DIR || kind == KIND_FILE || kind == KIND_KEY ||
+                         kind == KIND_SSH_KEY || kind == KIND_BASELINE;
+    const bool is_word = kind == KIND_FORMAT || kind == KIND_FLAG || kind == KIND_WEB ||
+                         kind == KIND_TASK || kind == KIND_COMPRESS;
+
+    if (is_path)
         return expand_home(text, out);
     *out = strdup(text);
     if (*out == NULL)
         return DI_NOMEM;
     if (kind == KIND_GLOBS)
         return DI_OK;
-    tidy(*out, kind == KIND_FORMAT || kind == KIND_FLAG || kind == KIND_WEB || kind == KIND_TASK ||
-                   kind == KIND_COMPRESS);
+    tidy(*out, is_word);
     if (kind == KIND_SERVERS)
         tidy_servers(*out);
     return DI_OK;
@@ -164,7 +167,10 @@ bool options_parse_references(const char *text, enum references *out)
 
     if (!is_all && !user_text_is(slice_of(text), "normative") && !options_parse_flag(text, &yes))
         return false;
-    *out = is_all ? REFERENCES_ALL : yes ? REFERENCES_NORMATIVE : REFERENCES_NONE;
+    if (is_all)
+        *out = REFERENCES_ALL;
+    else
+        *out = yes ? REFERENCES_NORMATIVE : REFERENCES_NONE;
     return true;
 }
 

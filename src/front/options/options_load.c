@@ -2,6 +2,7 @@
 #include "p2pdi/front/options/config.h"
 #include "p2pdi/front/options/options.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/text_file.h"
 #include "p2pdi/common/base/user_text.h"
 #include "p2pdi/common/state/state.h"
@@ -20,6 +21,13 @@
 static const char *name_of(const struct options *o)
 {
     return command_info(o->command)->name;
+}
+
+static bool overrides(const struct setting *later, const struct setting *earlier)
+{
+    if (earlier->source == SOURCE_NONE)
+        return true;
+    return earlier->source == later->source && (later->for_command || !earlier->for_command);
 }
 
 /*
@@ -47,8 +55,7 @@ static enum di_err take(struct options *o, enum option_id id, const char *text, 
         option_hint_zeros(o, id, copy, p);
         err = DI_INVALID;
     }
-    if (err == DI_OK && (had->source == SOURCE_NONE ||
-                         (had->source == s.source && (s.for_command || !had->for_command)))) {
+    if (err == DI_OK && overrides(&s, had)) {
         free(had->value);
         s.value = copy;
         *had = s;
@@ -74,8 +81,11 @@ static enum di_err add_to(struct setting *s, const char *between, const char *mo
 {
     char *joined = NULL;
 
-    if (asprintf(&joined, "%s%s%s", s->value == NULL ? "" : s->value,
-                 s->value == NULL ? "" : between, more) < 0)
+    if (s->value == NULL)
+        joined = strdup(more);
+    else if (asprintf(&joined, "%s%s%s", s->value, between, more) < 0)
+        return DI_NOMEM;
+    if (joined == NULL)
         return DI_NOMEM;
     free(s->value);
     *s = (struct setting){.value = joined, .source = SOURCE_LINE};
@@ -88,6 +98,17 @@ static bool takes_sets(const struct options *o)
     return command_info(o->command)->most == INT_MAX;
 }
 
+/* Returns the option for which getopt has returned c, or OPTION_COUNT if the command has none. */
+static enum option_id find_option(const struct options *o, int c)
+{
+    if (c >= LONG_OPTION)
+        return (enum option_id)(c - LONG_OPTION);
+    for (enum option_id id = 0; id < OPTION_COUNT; id++)
+        if (option_info(id)->letter == c && option_applies(id, o->command))
+            return id;
+    return OPTION_COUNT;
+}
+
 /*
  * Handles `c`, which getopt has returned for a word. *flag is the name of the previous option if that
  * was a flag without "=yes" or "=no", and otherwise NULL.
@@ -96,7 +117,6 @@ static enum di_err take_word(struct options *o, int c, char **word, const char *
                              struct problem *p)
 {
     char where[64];
-    enum option_id id = 0;
 
     if (c == ARGUMENT && *flag != NULL && option_hint_flag(o, *flag, *word, p))
         return DI_INVALID;
@@ -114,11 +134,7 @@ static enum di_err take_word(struct options *o, int c, char **word, const char *
         o->args[o->arg_count++] = *word;
         return DI_OK;
     }
-    if (c >= LONG_OPTION)
-        id = (enum option_id)(c - LONG_OPTION);
-    while (c < LONG_OPTION && id < OPTION_COUNT &&
-           (option_info(id)->letter != c || !option_applies(id, o->command)))
-        id++;
+    const enum option_id id = find_option(o, c);
     if (id == OPTION_COUNT) {
         option_hint_unknown(o, word, p);
         return DI_INVALID;
@@ -175,7 +191,6 @@ static enum di_err load_line(struct options *o, int argc, char **argv, struct pr
     struct buf shorts;
     const char *last_flag = NULL;
     size_t long_count = 0;
-    int c, at = 1;
 
     buf_init(&shorts, 256);
     /* "-": return arguments in their place, as ARGUMENT. ":": tell a missing value from '?'. */
@@ -206,9 +221,13 @@ static enum di_err load_line(struct options *o, int argc, char **argv, struct pr
     opterr = 0;
     optind = 0; /* makes glibc start anew */
     o->args = argv + 1;
-    for (; err == DI_OK && (c = next_word(argc, argv, buf_bytes(&shorts), longs, at)) != -1;
-         at = optind)
+    for (int at = 1; err == DI_OK; at = optind) {
+        const int c = next_word(argc, argv, buf_bytes(&shorts), longs, at);
+
+        if (c == -1)
+            break;
         err = take_word(o, c, argv + at, &last_flag, p);
+    }
     while (err == DI_OK && optind < argc) /* all words after "--" are arguments */
         o->args[o->arg_count++] = argv[optind++];
     buf_fini(&shorts);
@@ -223,16 +242,13 @@ static enum di_err check_arguments(const struct options *o, struct problem *p)
     int fewest = options_flag(o, OPT_PRINT_CONFIG) ? 0 : c->fewest;
     if (o->arg_count >= fewest && o->arg_count <= c->most)
         return DI_OK;
-    if (o->arg_count < fewest) {
-        problem_set(p, "",
-                    o->command == COMMAND_GET      ? "which RFCs? give numbers, ranges A-B or 'all'"
-                    : o->command == COMMAND_SEARCH ? "which words?"
-                                                   : "an argument is missing",
+    if (o->arg_count < fewest && o->command == COMMAND_GET) {
+        problem_set(p, "", "which RFCs? give numbers, ranges A-B or 'all'", "%s", c->name);
+        problem_hint(p, "p2pdi get --help");
+    } else if (o->arg_count < fewest) {
+        problem_set(p, "", o->command == COMMAND_SEARCH ? "which words?" : "an argument is missing",
                     "%s", c->name);
-        if (o->command == COMMAND_GET)
-            problem_hint(p, "p2pdi get --help");
-        else
-            problem_hint(p, "%s", c->examples[0]);
+        problem_hint(p, "%s", c->examples[0]);
     } else {
         problem_set(p, "", c->most == 0 ? "this command takes only options" : "one too many",
                     "%s: %.80s", c->name, o->args[c->most]);
@@ -249,8 +265,9 @@ static enum di_err check_arguments(const struct options *o, struct problem *p)
  */
 static bool is_for_peers(enum option_id id, enum command c)
 {
-    return c == COMMAND_RS ? id == OPT_TUNNEL || id == OPT_UP
-                           : c == COMMAND_EXPERIMENT && id == OPT_LISTEN;
+    if (c == COMMAND_RS)
+        return id == OPT_TUNNEL || id == OPT_UP;
+    return c == COMMAND_EXPERIMENT && id == OPT_LISTEN;
 }
 
 static enum di_err load_environment(struct options *o, struct problem *p)
@@ -283,11 +300,15 @@ static bool find_key(const char *key, enum option_id *id, unsigned *commands)
     for (enum command c = 0; c < COMMAND_COUNT; c++)
         if (slice_equal_nocase(command, slice_of(command_info(c)->name)))
             *commands = c == COMMAND_PEER ? ON(PEER) | ON(MIRROR) : 1U << c;
-    for (*id = 0; *id < OPTION_COUNT; (*id)++)
-        if (option_info(*id)->anywhere &&
-            slice_equal_nocase(slice_of(option_info(*id)->name), slice_of(name)))
-            return (*commands & option_info(*id)->commands) != 0 &&
-                   !(*id == OPT_LISTEN && *commands == ON(EXPERIMENT));
+    for (*id = 0; *id < OPTION_COUNT; (*id)++) {
+        const struct option_info *info = option_info(*id);
+
+        if (!info->anywhere || !slice_equal_nocase(slice_of(info->name), slice_of(name)))
+            continue;
+        if (*id == OPT_LISTEN && *commands == ON(EXPERIMENT))
+            return false;
+        return (*commands & info->commands) != 0;
+    }
     return false;
 }
 
@@ -307,7 +328,9 @@ static enum di_err take_line(struct options *o, struct setting s, const char *ke
     if ((commands >> o->command & 1U) == 0 || !option_applies(id, o->command))
         return DI_OK;
     s.for_command = commands != ON_ALL;
-    return !s.for_command && is_for_peers(id, o->command) ? DI_OK : take(o, id, value, s, where, p);
+    if (!s.for_command && is_for_peers(id, o->command))
+        return DI_OK;
+    return take(o, id, value, s, where, p);
 }
 
 static enum di_err load_file(struct options *o, enum setting_source source, const char *path,
@@ -381,7 +404,8 @@ static enum di_err set_default(struct options *o, enum option_id id, const char 
         value = o->command == COMMAND_RS ? ":65423" : ":0";
     } else if (id == OPT_RS) {
         const char *other = getenv("P2PDI_DEFAULT_RS");
-        value = other != NULL && addr_parse(slice_of(other), &(struct addr){0}) ? other : value;
+        if (other != NULL && addr_parse(slice_of(other), &(struct addr){0}))
+            value = other;
     } else if (id == OPT_TUNNEL && o->command == COMMAND_RS) {
         value = "yes";
     } else if (id == OPT_KEY) {
@@ -389,8 +413,8 @@ static enum di_err set_default(struct options *o, enum option_id id, const char 
     } else if (id == OPT_STATE) {
         value = state_default_root(text) == DI_OK ? text : NULL;
     } else if (id == OPT_WORKERS) {
-        long threads = 2 * sysconf(_SC_NPROCESSORS_ONLN), most = 256;
-        snprintf(text, sizeof(text), "%ld", threads < 4 ? 4 : threads > most ? most : threads);
+        const long threads = DI_MAX(2 * sysconf(_SC_NPROCESSORS_ONLN), 4);
+        snprintf(text, sizeof(text), "%ld", DI_MIN(threads, 256));
         value = text;
     }
     if (value == NULL)
