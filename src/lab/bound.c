@@ -23,8 +23,8 @@ struct load {
  * unlimited.
  */
 DI_PRINTF(4, 5)
-static void compare(struct experiment_link *busiest, double bytes, uint64_t bps, const char *name,
-                    ...)
+static void keep_busiest(struct experiment_link *busiest, double bytes, uint64_t bps,
+                         const char *name, ...)
 {
     int64_t us = bps == 0 ? 0 : llround(1e6 * bytes / (double)bps);
     va_list ap;
@@ -42,11 +42,11 @@ static struct experiment_link busiest_of(const struct experiment *e, const struc
     struct experiment_link busiest = {.name = "none"};
 
     for (size_t i = 0; i < e->peers; i++)
-        compare(&busiest, l->peer_up[i], e->up_bps, "from P%zu", i);
+        keep_busiest(&busiest, l->peer_up[i], e->up_bps, "from P%zu", i);
     /* Computer c is named after its first peer, which also has the number c. */
     for (size_t c = 0; c < e->computers; c++) {
-        compare(&busiest, l->up[c], e->computer[c].up_bps, "from P%zu's computer", c);
-        compare(&busiest, l->down[c], e->computer[c].down_bps, "to P%zu's computer", c);
+        keep_busiest(&busiest, l->up[c], e->computer[c].up_bps, "from P%zu's computer", c);
+        keep_busiest(&busiest, l->down[c], e->computer[c].down_bps, "to P%zu's computer", c);
     }
     return busiest;
 }
@@ -113,7 +113,8 @@ struct need {
 
 static void add_need(struct need *n, double peer_bytes, double all_bytes)
 {
-    n->bytes = ++n->peers == 1 ? peer_bytes : all_bytes;
+    n->peers++;
+    n->bytes = n->peers == 1 ? peer_bytes : all_bytes;
 }
 
 static bool reaches_a_guest(const struct experiment *e, const struct experiment_run *run, size_t c)
@@ -162,14 +163,15 @@ static struct experiment_link busiest_in_swarm(const struct experiment *e,
         l.down[c] = here[c].bytes;
         crossing += here[c].bytes;
         uplinks_bps += e->computer[c].up_bps;
-        through += with_tunnels && !reaches_a_guest(e, run, c) ? here[c].bytes : 0;
+        if (with_tunnels && !reaches_a_guest(e, run, c))
+            through += here[c].bytes;
     }
     l.up[0] = fmax(elsewhere.bytes, through);
 
     struct experiment_link busiest = busiest_of(e, &l);
 
-    compare(&busiest, wire, e->up_bps * e->peers, "from all peers");
-    compare(&busiest, crossing, uplinks_bps, "from all computers");
+    keep_busiest(&busiest, wire, e->up_bps * e->peers, "from all peers");
+    keep_busiest(&busiest, crossing, uplinks_bps, "from all computers");
     return busiest;
 }
 
@@ -179,9 +181,10 @@ static int64_t add_rounds(const struct experiment *e, struct experiment_run *run
     int64_t us = 0;
 
     for (size_t round = 0; round < run->rounds; round++) {
-        run->busiest[round] = run->task == EXPERIMENT_SWARM
-                                  ? busiest_in_swarm(e, run, all_bytes, with_tunnels)
-                                  : busiest_in_round(e, run, round, with_tunnels);
+        if (run->task == EXPERIMENT_SWARM)
+            run->busiest[round] = busiest_in_swarm(e, run, all_bytes, with_tunnels);
+        else
+            run->busiest[round] = busiest_in_round(e, run, round, with_tunnels);
         us += run->busiest[round].us;
     }
     return us;

@@ -25,7 +25,8 @@ void child_init(struct child *c)
  * Sets up the child and executes the program. The parent may have threads, so only async-signal-safe
  * calls are allowed here.
  */
-static void become(const char *program, const char *const argv[], const int fds[3], pid_t parent)
+static void exec_child(const char *program, const char *const argv[], const int fds[3],
+                       pid_t parent)
 {
     union {
         const char *const *given;
@@ -71,7 +72,7 @@ enum di_err child_start(struct child *c, const char *program, const char *const 
     system_hold_descriptors(true);
     c->pid = fork();
     if (c->pid == 0)
-        become(program, argv, (int[]){in[0], out[1], err_fd}, parent);
+        exec_child(program, argv, (int[]){in[0], out[1], err_fd}, parent);
     system_hold_descriptors(false);
     if (c->pid < 0) {
         c->pid = 0;

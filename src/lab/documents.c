@@ -82,7 +82,9 @@ static int by_number(const void *a, const void *b)
 {
     const struct lab_document *x = a, *y = b;
 
-    return (x->number > y->number) - (x->number < y->number);
+    if (x->number == y->number)
+        return 0;
+    return x->number < y->number ? -1 : 1;
 }
 
 /* Moves d->count random documents to the front of the list, and sorts each peer's group by number. */
@@ -104,7 +106,7 @@ static void choose(struct documents *d, size_t available, uint64_t seed)
 
 /* ---- a user's directory ---------------------------------------------------------------------- */
 
-struct taking {
+struct directory_scan {
     struct documents *d;
     const char *from;
     size_t count, capacity; /* used and allocated entries of d->list */
@@ -114,7 +116,7 @@ struct taking {
 
 static void list_text(void *arg, uint32_t rfc, const char *name)
 {
-    struct taking *t = arg;
+    struct directory_scan *t = arg;
 
     (void)name;
     if (ARRAY_ROOM(t->d->list, t->count, t->capacity))
@@ -125,7 +127,7 @@ static void list_text(void *arg, uint32_t rfc, const char *name)
 
 static void copy_if_chosen(void *arg, uint32_t rfc, const char *name)
 {
-    struct taking *t = arg;
+    struct directory_scan *t = arg;
     char from[PATH_MAX], to[4200];
 
     if (t->err != DI_OK || documents_find(t->d, rfc) == NULL)
@@ -141,14 +143,16 @@ static void copy_if_chosen(void *arg, uint32_t rfc, const char *name)
 static enum di_err take_from_directory(struct documents *d, const struct lab_config *cfg,
                                        char why[DI_LONG_WHY_SIZE])
 {
-    struct taking t = {.d = d, .from = cfg->rfcs, .why = why};
+    struct directory_scan t = {.d = d, .from = cfg->rfcs, .why = why};
     enum di_err err = library_texts(cfg->rfcs, list_text, NULL, &t);
 
-    if (err != DI_OK)
+    if (err != DI_OK) {
         snprintf(why, DI_LONG_WHY_SIZE, "cannot read the directory %.300s: %s", cfg->rfcs,
                  di_err_text(err));
-    if (err != DI_OK || t.err != DI_OK)
-        return err != DI_OK ? err : t.err;
+        return err;
+    }
+    if (t.err != DI_OK)
+        return t.err;
     if (t.count < d->count) {
         snprintf(why, DI_LONG_WHY_SIZE,
                  "%.300s holds %zu documents that a peer would offer as text, %zu are needed; use "
@@ -189,7 +193,9 @@ static enum di_err generate(const struct documents *d, const struct lab_config *
         else
             lab_generate_sized(cfg->seed, d->list[i].number, (size_t)cfg->size_bytes, &b);
         path_of(path, d->dir, d->list[i].number);
-        err = buf_status(&b) == DI_OK ? write_file(path, buf_bytes(&b), b.len) : buf_status(&b);
+        err = buf_status(&b);
+        if (err == DI_OK)
+            err = write_file(path, buf_bytes(&b), b.len);
     }
     buf_fini(&b);
     if (err != DI_OK)
@@ -309,10 +315,10 @@ enum di_err documents_write(const struct documents *d, size_t index, const struc
     path_of(path, d->dir, d->list[index].number);
     sha256_of(buf_bytes(text), text->len, &sha256);
 
-    enum di_err err = sha256_equal(&sha256, &d->list[index].sha256)
-                          ? write_file(path, buf_bytes(text), text->len)
-                          : DI_MISMATCH;
+    enum di_err err = DI_MISMATCH;
 
+    if (sha256_equal(&sha256, &d->list[index].sha256))
+        err = write_file(path, buf_bytes(text), text->len);
     if (err != DI_OK)
         snprintf(why, DI_LONG_WHY_SIZE, "cannot store %.300s: %s", path, di_err_text(err));
     return err;

@@ -78,75 +78,103 @@ static void read_unanswered(const json_t *rows, struct lab_event *ev)
     }
 }
 
+/* The members of an event as jansson gives them, before they are checked. */
+struct members {
+    json_int_t port, count, files, rfc, us, bytes, wire_bytes;
+    const char *host, *from, *sha256, *what, *why;
+    json_t *tried;
+};
+
+/* Reads the members that an event of that kind must have. Returns false if one is missing or mistyped. */
+static bool unpack_members(json_t *o, enum lab_event_kind kind, struct members *m)
+{
+    switch (kind) {
+    case LAB_EV_LISTENING:
+        return json_unpack(o, "{s:s, s:I}", "host", &m->host, "port", &m->port) == 0;
+    case LAB_EV_PEERS:
+        return json_unpack(o, "{s:I}", "count", &m->count) == 0;
+    case LAB_EV_INDEX:
+        return json_unpack(o, "{s:I}", "rfcs", &m->count) == 0;
+    case LAB_EV_COMPLETE:
+        return json_unpack(o, "{s:I}", "files", &m->files) == 0;
+    case LAB_EV_START:
+        return json_unpack(o, "{s:I, s:s, s?I}", "rfc", &m->rfc, "from", &m->from, "bytes",
+                           &m->bytes) == 0;
+    case LAB_EV_DONE:
+        return json_unpack(o, "{s:I, s:s, s:I, s:I, s:I, s:s}", "rfc", &m->rfc, "from", &m->from,
+                           "us", &m->us, "bytes", &m->bytes, "wire_bytes", &m->wire_bytes, "sha256",
+                           &m->sha256) == 0;
+    case LAB_EV_FAILED:
+        return json_unpack(o, "{s:I, s:o}", "rfc", &m->rfc, "tried", &m->tried) == 0;
+    case LAB_EV_ERROR:
+        return json_unpack(o, "{s:s, s:s}", "what", &m->what, "why", &m->why) == 0;
+    default:
+        return true;
+    }
+}
+
+static bool is_up_to(json_int_t number, json_int_t most)
+{
+    return number >= 0 && number <= most;
+}
+
+static bool are_numbers_in_range(const struct members *m)
+{
+    if (m->files < 0 || m->bytes < 0 || m->wire_bytes < 0)
+        return false;
+    return is_up_to(m->port, UINT16_MAX) && is_up_to(m->count, UINT32_MAX) &&
+           is_up_to(m->rfc, UINT32_MAX) && is_up_to(m->us, TIME_MAX_US);
+}
+
+/* Checks the members, and stores them in the event. Returns false if one is invalid. */
+static bool store_members(const struct members *m, struct lab_event *ev)
+{
+    if (!are_numbers_in_range(m))
+        return false;
+    if (m->host != NULL && !addr_parse_host(slice_of(m->host), &ev->addr))
+        return false;
+    if (m->from != NULL && !addr_parse(slice_of(m->from), &ev->addr))
+        return false;
+    if (m->sha256 != NULL && !sha256_parse(slice_of(m->sha256), &ev->sha256))
+        return false;
+    if (m->tried != NULL && !json_is_array(m->tried))
+        return false;
+    if (m->host != NULL)
+        ev->addr.port = (uint16_t)m->port;
+    ev->count = (uint64_t)m->count;
+    ev->rfc = (uint32_t)m->rfc;
+    ev->us = m->us;
+    ev->bytes = (uint64_t)m->bytes;
+    ev->wire_bytes = (uint64_t)m->wire_bytes;
+    if (m->tried != NULL)
+        describe_failure(m->tried, ev);
+    if (m->what != NULL) {
+        char both[600];
+
+        snprintf(both, sizeof(both), "%s: %s", m->what, m->why);
+        text_clean(ev->text, sizeof(ev->text), slice_of(both));
+    }
+    return true;
+}
+
 static bool read_event(json_t *o, struct lab_event *ev)
 {
-    json_int_t port = 0, count = 1, files = 0, rfc = 0, us = 0, bytes = 0, wire_bytes = 0;
-    const char *name, *host = NULL, *from = NULL, *hex = NULL, *what = NULL, *why = NULL;
-    json_t *tried = NULL;
+    struct members members = {.count = 1};
+    const char *name;
     double t;
-    int wrong = json_unpack(o, "{s:s, s:F}", "event", &name, "t", &t);
 
-    if (wrong != 0 || fabs(t) > TIME_MAX_US / 1e6)
+    if (json_unpack(o, "{s:s, s:F}", "event", &name, "t", &t) != 0 || fabs(t) > TIME_MAX_US / 1e6)
         return false;
     ev->kind = kind_of(name);
     ev->t_us = llround(t * 1e6);
-    switch (ev->kind) {
-    case LAB_EV_LISTENING:
-        wrong = json_unpack(o, "{s:s, s:I}", "host", &host, "port", &port);
-        break;
-    case LAB_EV_PEERS:
-        wrong = json_unpack(o, "{s:I}", "count", &count);
-        break;
-    case LAB_EV_INDEX:
-        wrong = json_unpack(o, "{s:I}", "rfcs", &count);
-        break;
-    case LAB_EV_COMPLETE:
-        wrong = json_unpack(o, "{s:I}", "files", &files);
-        break;
-    case LAB_EV_START:
-        wrong = json_unpack(o, "{s:I, s:s, s?I}", "rfc", &rfc, "from", &from, "bytes", &bytes);
-        break;
-    case LAB_EV_DONE:
-        wrong = json_unpack(o, "{s:I, s:s, s:I, s:I, s:I, s:s}", "rfc", &rfc, "from", &from, "us",
-                            &us, "bytes", &bytes, "wire_bytes", &wire_bytes, "sha256", &hex);
-        break;
-    case LAB_EV_FAILED:
-        wrong = json_unpack(o, "{s:I, s:o}", "rfc", &rfc, "tried", &tried);
-        break;
-    case LAB_EV_ERROR:
-        wrong = json_unpack(o, "{s:s, s:s}", "what", &what, "why", &why);
-        break;
-    default:
-        break;
-    }
-    if (wrong != 0 || port < 0 || port > UINT16_MAX || count < 0 || count > UINT32_MAX ||
-        files < 0 || rfc < 0 || rfc > UINT32_MAX || us < 0 || us > TIME_MAX_US || bytes < 0 ||
-        wire_bytes < 0 || (host != NULL && !addr_parse_host(slice_of(host), &ev->addr)) ||
-        (from != NULL && !addr_parse(slice_of(from), &ev->addr)) ||
-        (hex != NULL && !sha256_parse(slice_of(hex), &ev->sha256)) ||
-        (tried != NULL && !json_is_array(tried)))
+    if (!unpack_members(o, ev->kind, &members) || !store_members(&members, ev))
         return false;
-    if (host != NULL)
-        ev->addr.port = (uint16_t)port;
-    ev->count = (uint64_t)count;
-    ev->rfc = (uint32_t)rfc;
     ev->id = id_of(o);
     ev->tunnel = json_is_true(json_object_get(o, "tunnel"));
     read_peers(json_object_get(o, "peers"), ev);
     read_unanswered(json_object_get(o, "unanswered"), ev);
-    ev->us = us;
     const json_int_t own_us = json_integer_value(json_object_get(o, "own_us"));
-    ev->own_us = own_us > 0 && own_us < us ? own_us : us; /* older peers send no own_us */
-    ev->bytes = (uint64_t)bytes;
-    ev->wire_bytes = (uint64_t)wire_bytes;
-    if (tried != NULL)
-        describe_failure(tried, ev);
-    if (what != NULL) {
-        char both[600];
-
-        snprintf(both, sizeof(both), "%s: %s", what, why);
-        text_clean(ev->text, sizeof(ev->text), slice_of(both));
-    }
+    ev->own_us = own_us > 0 && own_us < ev->us ? own_us : ev->us; /* older peers send no own_us */
     return true;
 }
 

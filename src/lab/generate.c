@@ -2,6 +2,7 @@
  * Generates documents that look like RFCs from a seed: a header, sections, paragraphs of random words,
  * pages of 58 lines. Integers only, so that every machine makes the same bytes. Pure.
  */
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/random.h"
 #include "p2pdi/lab/lab.h"
 
@@ -181,12 +182,14 @@ static void put_paragraph(struct draft *d)
     for (uint64_t count = 20 + prng_below(&d->p, 100); count > 0; count--) {
         uint64_t a = prng_below(&d->p, sizeof(words) / sizeof(words[0]));
         uint64_t b = prng_below(&d->p, sizeof(words) / sizeof(words[0]));
-        const char *word = words[a < b ? a : b];
+        const char *word = words[DI_MIN(a, b)];
         bool begins = left == 0;
 
         if (begins)
             left = 5 + (size_t)prng_below(&d->p, 15);
-        left = count == 1 ? 0 : left - 1;
+        left--;
+        if (count == 1)
+            left = 0;
         if (used + strlen(word) + 2 > TEXT_WIDTH) {
             put_line(d, line);
             used = 2;

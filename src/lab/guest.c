@@ -95,7 +95,8 @@ static enum di_err pass_on(void *arg, size_t computer, const struct lab_message 
     (void)computer;
     if (m->kind == LAB_EVENT)
         err = look_at_event(v, (size_t)m->n[REPORT_PEER], m->text);
-    v->is_cut_off = v->is_cut_off || m->kind == LAB_UNREACHED;
+    if (m->kind == LAB_UNREACHED)
+        v->is_cut_off = true;
     return err == DI_OK ? leader_conn_send(&v->leader_conn, *m) : err;
 }
 
@@ -161,9 +162,9 @@ static enum di_err probe(struct visit *v, uint64_t push, uint64_t pull)
         err = leader_conn_send(&v->leader_conn, (struct lab_message){LAB_PULL, .n = {0, pull}});
     if (err == DI_OK)
         err = leader_conn_receive(&v->leader_conn, pull, NULL);
-    return err == DI_OK
-               ? leader_conn_send(&v->leader_conn, (struct lab_message){.kind = LAB_PROBED})
-               : err;
+    if (err != DI_OK)
+        return err;
+    return leader_conn_send(&v->leader_conn, (struct lab_message){.kind = LAB_PROBED});
 }
 
 /*
@@ -210,7 +211,8 @@ static enum di_err obey(struct visit *v, const struct lab_message *m)
     char clean[512];
     enum di_err err;
 
-    v->is_waiting = v->is_waiting && (m->kind == LAB_DOCUMENT || m->kind == LAB_OVER);
+    if (m->kind != LAB_DOCUMENT && m->kind != LAB_OVER)
+        v->is_waiting = false;
     switch (m->kind) {
     case LAB_DOCUMENT:
         return list_document(v, m);
@@ -266,8 +268,10 @@ static enum di_err settle_in(struct visit *v, const struct lab_message *welcome)
     v->documents = v->docs.count;
     v->docs.count = 0;
     v->docs.list = calloc(v->documents, sizeof(*v->docs.list));
-    if (err != DI_OK || v->docs.list == NULL)
-        return err != DI_OK ? err : DI_NOMEM;
+    if (err != DI_OK)
+        return err;
+    if (v->docs.list == NULL)
+        return DI_NOMEM;
 
     /* Each peer's library may end up with all documents, and so may the directory of originals. */
     uint64_t library = v->bytes + v->documents * BLOCK_BYTES;

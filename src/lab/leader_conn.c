@@ -264,7 +264,7 @@ enum di_err leader_conn_send_filler(struct leader_conn *t, uint64_t bytes)
     enum di_err err = DI_OK;
 
     while (bytes > 0 && err == DI_OK) {
-        size_t n = bytes < PIECE ? (size_t)bytes : PIECE;
+        size_t n = (size_t)DI_MIN(bytes, PIECE);
 
         err = net_stream_send(t->requests, zeros, n, silence_ends_us());
         bytes -= n;
@@ -280,7 +280,7 @@ enum di_err leader_conn_receive(struct leader_conn *t, uint64_t bytes, struct bu
         char piece[PIECE];
         size_t got = 0;
 
-        err = net_stream_recv(t->requests, piece, bytes < PIECE ? (size_t)bytes : PIECE, &got,
+        err = net_stream_recv(t->requests, piece, (size_t)DI_MIN(bytes, PIECE), &got,
                               silence_ends_us());
         if (out != NULL)
             buf_append(out, piece, got);

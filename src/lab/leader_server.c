@@ -74,12 +74,14 @@ enum di_err leader_server_open(const struct lab_config *cfg, const struct docume
         buf_init(&r->guest[i].orders, QUEUE_MAX);
         buf_init(&r->guest[i].reports, QUEUE_MAX);
     }
-    (void)wake_fd_open(&r->news);
+    (void)wake_fd_open(&r->wake);
 
-    enum di_err err =
-        r->news.fd < 0 ? di_err_from_errno(errno)
-                       : net_server_start(&server, &leader_service, r, &r->stats, &r->server, why);
+    enum di_err err;
 
+    if (r->wake.fd < 0)
+        err = di_err_from_errno(errno);
+    else
+        err = net_server_start(&server, &leader_service, r, &r->stats, &r->server, why);
     if (err != DI_OK) {
         r->server = NULL;
         leader_server_close(r, "");
@@ -100,7 +102,8 @@ static bool has_orders(struct leader_server *r)
 
     lock_acquire(&r->lock);
     for (const struct guest *g = r->guest; g < r->guest + GUESTS_MAX; g++)
-        has = has || (is_there(g) && g->orders.len > 0);
+        if (is_there(g) && g->orders.len > 0)
+            has = true;
     lock_release(&r->lock);
     return has;
 }
@@ -125,7 +128,7 @@ void leader_server_close(struct leader_server *r, const char *trouble)
         buf_fini(&r->guest[i].orders);
         buf_fini(&r->guest[i].reports);
     }
-    wake_fd_close(r->news);
+    wake_fd_close(r->wake);
     lock_fini(&r->lock);
     free(r);
 }
@@ -260,7 +263,7 @@ bool leader_server_repeats(struct leader_server *r, size_t computer)
 
 int leader_server_fd(const struct leader_server *r)
 {
-    return r->news.fd;
+    return r->wake.fd;
 }
 
 static enum di_err read_guest(struct leader_server *r, size_t computer, lab_report_fn *take,
@@ -295,7 +298,7 @@ enum di_err leader_server_read(struct leader_server *r, lab_report_fn *take, voi
 {
     enum di_err err = DI_OK;
 
-    wake_fd_clear(r->news);
+    wake_fd_clear(r->wake);
     lock_acquire(&r->lock);
     lose_silent_locked(r);
     lock_release(&r->lock);

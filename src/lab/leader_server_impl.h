@@ -50,7 +50,7 @@ struct leader_server {
     struct stats_counters stats;
     char code[CODE_LENGTH + 1];
     char invitation[ADDR_TEXT_SIZE + CODE_LENGTH + 1];
-    struct wake_fd news;
+    struct wake_fd wake;
     /* The guests by their computer number, which starts at 1; only for the lab's thread. */
     struct guest *computer[EXPERIMENT_COMPUTERS_MAX];
     size_t computers;

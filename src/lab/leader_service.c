@@ -20,7 +20,7 @@ void leader_lose_guest_locked(struct leader_server *r, struct guest *g, const ch
     /* If the guest wakes up, its next request ends the connection. Then the guest joins again. */
     if (!g->takes_part)
         g->token = 0;
-    wake_fd_signal(r->news);
+    wake_fd_signal(r->wake);
 }
 
 void leader_list_documents_locked(const struct leader_server *r, struct guest *g)
@@ -128,15 +128,22 @@ static struct lab_message join_locked(struct leader_server *r, struct net_conn *
                                 .n = {g->token, r->cfg->peers, r->cfg->files, r->most_bytes}};
 }
 
+static struct guest *find_guest_locked(struct leader_server *r, uint64_t token)
+{
+    for (struct guest *g = r->guest; g < r->guest + GUESTS_MAX; g++) {
+        if (g->token != 0 && g->token == token)
+            return g;
+    }
+    return NULL;
+}
+
 /* Records a guest's message. Returns false if no guest has the message's token. */
 static bool hear_locked(struct leader_server *r, struct net_conn *c, const struct lab_message *m)
 {
-    struct guest *g = r->guest;
+    struct guest *g = find_guest_locked(r, m->n[REPORT_TOKEN]);
     char how[300];
 
-    while (g < r->guest + GUESTS_MAX && (g->token == 0 || g->token != m->n[REPORT_TOKEN]))
-        g++;
-    if (g == r->guest + GUESTS_MAX)
+    if (g == NULL)
         return false;
     g->heard_us = clock_mono_us();
     if (m->kind == LAB_NEXT) {
@@ -154,7 +161,7 @@ static bool hear_locked(struct leader_server *r, struct net_conn *c, const struc
         g->resets--;
     } else if (m->kind >= LAB_EVENT && g->resets == 0 && g->takes_part) {
         lab_message_format(&g->reports, m);
-        wake_fd_signal(r->news);
+        wake_fd_signal(r->wake);
     }
     return true;
 }
@@ -221,7 +228,8 @@ static void pass_to_rs(struct leader_server *r, struct net_conn *c)
 
     lock_acquire(&r->lock);
     for (const struct guest *g = r->guest; g < r->guest + GUESTS_MAX; g++)
-        has_joined = has_joined || (is_there(g) && addr_same_host(from, &g->from));
+        if (is_there(g) && addr_same_host(from, &g->from))
+            has_joined = true;
     if (has_joined && r->rs != NULL)
         rs_adopt(r->rs, c);
     else

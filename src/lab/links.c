@@ -45,9 +45,9 @@ static enum di_err wait_for_answers(struct probe *p)
 
     for (size_t c = p->first; c < p->first + p->count; c++) {
         while (p->is_due[c] && err == DI_OK) {
-            err = clock_mono_us() < deadline_us
-                      ? lab_listen(lab, on_report, p)
-                      : lab_blame(lab, c, "took too long to measure its link", p->why);
+            if (clock_mono_us() >= deadline_us)
+                return lab_blame(lab, c, "took too long to measure its link", p->why);
+            err = lab_listen(lab, on_report, p);
         }
     }
     return err;
@@ -107,16 +107,19 @@ static enum di_err measure(struct probe *p, enum direction d, uint64_t *bps)
     while (err == DI_OK) {
         err = time_transfer(p, d, bytes, &us);
         /* A busy moment may have made the round trips seem longer than they are. */
-        us -= trips_us < us / 4 ? trips_us : us / 4;
+        us -= DI_MIN(trips_us, us / 4);
 
         uint64_t rate = bytes * p->count * CLOCK_US_PER_S / (uint64_t)us;
 
         if (us >= ENOUGH_US || bytes == LAB_PROBE_MAX) {
-            *bps = rate > *bps ? rate : *bps;
+            *bps = DI_MAX(*bps, rate);
             break;
         }
-        bytes = us * GROWTH_MAX < AIM_US ? bytes * GROWTH_MAX : bytes * AIM_US / (uint64_t)us;
-        bytes = bytes < LAB_PROBE_MAX ? bytes : LAB_PROBE_MAX;
+        if (us * GROWTH_MAX < AIM_US)
+            bytes *= GROWTH_MAX;
+        else
+            bytes = bytes * AIM_US / (uint64_t)us;
+        bytes = DI_MIN(bytes, LAB_PROBE_MAX);
     }
     return err;
 }
@@ -134,8 +137,8 @@ enum di_err links_measure(struct lab *lab, char why[DI_LONG_WHY_SIZE])
         err = measure(&p, TO_LEADER, &guest->up_bps);
         if (err == DI_OK)
             err = measure(&p, FROM_LEADER, &guest->down_bps);
-        leader->down_bps = guest->up_bps > leader->down_bps ? guest->up_bps : leader->down_bps;
-        leader->up_bps = guest->down_bps > leader->up_bps ? guest->down_bps : leader->up_bps;
+        leader->down_bps = DI_MAX(leader->down_bps, guest->up_bps);
+        leader->up_bps = DI_MAX(leader->up_bps, guest->down_bps);
     }
     p.first = 1;
     p.count = e->computers - 1;

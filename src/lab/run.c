@@ -7,6 +7,8 @@
 
 #include "tasks.h"
 
+#include "p2pdi/common/base/minmax.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -62,7 +64,7 @@ static enum di_err start(struct run *r)
  * Has each computer connect to the first peer of each other one, unless both have tunnels. Only failures
  * are reported.
  */
-static enum di_err try_ways(struct run *r)
+static enum di_err check_reachability(struct run *r)
 {
     size_t computers = r->lab->out->computers;
     enum di_err err = DI_OK;
@@ -106,7 +108,7 @@ static enum di_err meet(struct run *r)
     if (err == DI_OK)
         err = list_peers(r);
     if (err == DI_OK)
-        err = try_ways(r);
+        err = check_reachability(r);
     if (err == DI_OK)
         err = step(r, LAB_RFCQUERY, LAB_EV_INDEX, r->lab->docs.count, "asking for the indexes");
     /* A second peer list shows which peers each peer has reached through a tunnel. */
@@ -122,7 +124,8 @@ static enum di_err begin_round(struct run *r, size_t round)
         struct plan_get get;
         bool asks = plan_get(r->task, round, i, run_peers(r), &get);
 
-        t->said[LAB_EV_COMPLETE] = !asks; /* a peer that asks for nothing is complete at once */
+        /* A peer that asks for nothing is complete at once. */
+        t->said[LAB_EV_COMPLETE] = asks ? 0 : 1;
         t->missed = 0;
         if (!asks)
             continue;
@@ -153,7 +156,9 @@ static int by_arrival(const void *a, const void *b)
 {
     const struct experiment_file *x = a, *y = b;
 
-    return (x->at_us > y->at_us) - (x->at_us < y->at_us);
+    if (x->at_us == y->at_us)
+        return 0;
+    return x->at_us < y->at_us ? -1 : 1;
 }
 
 /*
@@ -173,7 +178,7 @@ static void settle_times(struct run *r)
             struct experiment_file *f = &peer->files[k];
 
             /* Events are written a little late, so the arrival is capped at the time of publication. */
-            f->at_us = f->at_us < f->published_us ? f->at_us + offset : f->published_us + offset;
+            f->at_us = DI_MIN(f->at_us, f->published_us) + offset;
             f->published_us += offset;
         }
         qsort(peer->files, peer->count, sizeof(*peer->files), by_arrival);

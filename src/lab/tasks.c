@@ -21,7 +21,9 @@ bool plan_downloads(enum experiment_task task, size_t peer)
 
 size_t plan_rounds(enum experiment_task task, size_t peers)
 {
-    return task == EXPERIMENT_BEST ? peers - 1 : task == EXPERIMENT_WORST ? peers : 1;
+    if (task == EXPERIMENT_BEST)
+        return peers - 1;
+    return task == EXPERIMENT_WORST ? peers : 1;
 }
 
 bool plan_get(enum experiment_task task, size_t round, size_t peer, size_t peers,

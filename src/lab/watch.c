@@ -29,9 +29,9 @@ enum di_err lab_listen(struct lab *lab, lab_report_fn *take, void *arg)
 
     if (others[0].revents != 0)
         return DI_CANCELLED;
-    return err == DI_OK && lab->leader_server != NULL
-               ? leader_server_read(lab->leader_server, take, arg)
-               : err;
+    if (err != DI_OK || lab->leader_server == NULL)
+        return err;
+    return leader_server_read(lab->leader_server, take, arg);
 }
 
 enum di_err lab_fail(char why[DI_LONG_WHY_SIZE], enum di_err err, const char *fmt, ...)
@@ -200,7 +200,8 @@ static void on_neighbour(struct run *r, size_t i, const struct lab_neighbour *n)
         if (r->awaited == LAB_EV_PEERS)
             r->told[i].missed &= ~bit_of(k);
         if (n->is_tunnelled && holder != 0) {
-            computers[holder].is_carried = r->progress.peer[k].is_carried = true;
+            computers[holder].is_carried = true;
+            r->progress.peer[k].is_carried = true;
             r->out->tunnelled[asker] |= UINT64_C(1) << holder;
         }
     }
@@ -212,11 +213,11 @@ static void on_neighbour(struct run *r, size_t i, const struct lab_neighbour *n)
  */
 static size_t peer_at(const struct run *r, size_t asker, const struct addr *addr)
 {
-    size_t i = 0;
-
-    while (i < run_peers(r) && (i == asker || !addr_equal(run_address(r, asker, i), addr)))
-        i++;
-    return i;
+    for (size_t i = 0; i < run_peers(r); i++) {
+        if (i != asker && addr_equal(run_address(r, asker, i), addr))
+            return i;
+    }
+    return run_peers(r);
 }
 
 static void on_index(struct run *r, size_t i, const struct lab_event *ev)
@@ -268,6 +269,20 @@ static enum di_err on_failed(struct run *r, size_t i, const struct lab_event *ev
     return lab_blame(r->lab, r->told[holder].computer, what, r->why);
 }
 
+/* Records when a download began. If its holder fails, another `start` follows, which is ignored. */
+static void on_start(struct run *r, size_t i, const struct lab_event *ev)
+{
+    const struct lab_document *doc = documents_find(&r->lab->docs, ev->rfc);
+
+    if (doc == NULL)
+        return;
+
+    int64_t *start_t_us = &r->told[i].start_t_us[doc - r->lab->docs.list];
+
+    if (*start_t_us == 0)
+        *start_t_us = ev->t_us;
+}
+
 static enum di_err on_done(struct run *r, size_t i, const struct lab_event *ev)
 {
     struct experiment_peer *peer = &r->out->peer[i];
@@ -282,20 +297,21 @@ static enum di_err on_done(struct run *r, size_t i, const struct lab_event *ev)
         return lab_fail(r->why, DI_MISMATCH, "%s took RFC %u from P%zu with a wrong SHA-256",
                         r->told[i].name, ev->rfc, holder);
     int64_t start_t_us = r->told[i].start_t_us[doc - r->lab->docs.list];
+    const bool is_carried = ev->tunnel && r->told[i].computer != 0 && r->told[holder].computer != 0;
 
     /* These times are on the peer's own clock; settle_times in run.c converts them. */
-    peer->files[peer->count++] = (struct experiment_file){
-        .rfc = ev->rfc,
-        .holder = (uint32_t)holder,
-        .is_carried = ev->tunnel && r->told[i].computer != 0 && r->told[holder].computer != 0,
-        .bytes = ev->bytes,
-        .wire_bytes = ev->wire_bytes,
-        .us = ev->us,
-        .own_us = ev->own_us,
-        .at_us = start_t_us == 0 ? ev->t_us : start_t_us + ev->us,
-        .published_us = ev->t_us};
-    r->lab->out->computer[r->told[holder].computer].is_carried |=
-        peer->files[peer->count - 1].is_carried;
+    peer->files[peer->count++] =
+        (struct experiment_file){.rfc = ev->rfc,
+                                 .holder = (uint32_t)holder,
+                                 .is_carried = is_carried,
+                                 .bytes = ev->bytes,
+                                 .wire_bytes = ev->wire_bytes,
+                                 .us = ev->us,
+                                 .own_us = ev->own_us,
+                                 .at_us = start_t_us == 0 ? ev->t_us : start_t_us + ev->us,
+                                 .published_us = ev->t_us};
+    if (is_carried)
+        r->lab->out->computer[r->told[holder].computer].is_carried = true;
     r->told[i].failed_us = 0;
     r->told[i].missed &= ~bit_of(holder);
     r->progress.peer[i].done = peer->count;
@@ -307,7 +323,6 @@ static enum di_err on_done(struct run *r, size_t i, const struct lab_event *ev)
 static enum di_err on_event(struct run *r, size_t i, const struct lab_event *ev, int64_t clock_us)
 {
     struct told *t = &r->told[i];
-    const struct lab_document *doc;
     int64_t offset = clock_us - ev->t_us;
 
     if (offset < t->clock_offset_us)
@@ -317,7 +332,8 @@ static enum di_err on_event(struct run *r, size_t i, const struct lab_event *ev,
         t->addr = ev->addr;
         break;
     case LAB_EV_REGISTERED:
-        r->progress.registered += t->said[LAB_EV_REGISTERED] == 0;
+        if (t->said[LAB_EV_REGISTERED] == 0)
+            r->progress.registered++;
         t->id = ev->id;
         t->has_tunnels = ev->tunnel;
         if (r->awaited == LAB_EV_REGISTERED)
@@ -331,10 +347,8 @@ static enum di_err on_event(struct run *r, size_t i, const struct lab_event *ev,
         on_index(r, i, ev);
         break;
     case LAB_EV_START:
-        doc = documents_find(&r->lab->docs, ev->rfc);
-        /* Only a document's first `start` event counts. Another one follows if the holder fails. */
-        if (i != RS && doc != NULL && t->start_t_us[doc - r->lab->docs.list] == 0)
-            t->start_t_us[doc - r->lab->docs.list] = ev->t_us;
+        if (i != RS)
+            on_start(r, i, ev);
         break;
     case LAB_EV_DONE:
         return i == RS ? DI_OK : on_done(r, i, ev);
@@ -393,10 +407,13 @@ static enum di_err on_end(struct run *r, size_t i, int status, const char *last_
         snprintf(how, sizeof(how), "exit code %d", code);
     else
         snprintf(how, sizeof(how), "signal %d", WTERMSIG(status));
-    return lab_fail(r->why, DI_PROTOCOL, "%s ended %s(%s)%s%.250s", t->name,
-                    t->may_end ? "" : "too early ", how,
-                    t->complaint[0] != '\0' || words[0] != '\0' ? ": " : "",
-                    t->complaint[0] != '\0' ? t->complaint : words);
+
+    const char *when = t->may_end ? "" : "too early ";
+    const char *cause = t->complaint[0] != '\0' ? t->complaint : words;
+
+    if (cause[0] == '\0')
+        return lab_fail(r->why, DI_PROTOCOL, "%s ended %s(%s)", t->name, when, how);
+    return lab_fail(r->why, DI_PROTOCOL, "%s ended %s(%s): %.250s", t->name, when, how, cause);
 }
 
 static enum di_err on_child_report(struct run *r, size_t i, const struct lab_message *m)
@@ -419,6 +436,8 @@ static enum di_err on_unreached(struct run *r, size_t computer, size_t peer, con
 {
     size_t target = r->told[peer].computer;
     const bool blames_asker = target == 0 || r->told[peer].has_tunnels;
+    const size_t culprit = blames_asker ? computer : target;
+    const size_t other = blames_asker ? target : computer;
     char clean[100], what[380];
 
     text_clean(clean, sizeof(clean), slice_of(text));
@@ -426,8 +445,8 @@ static enum di_err on_unreached(struct run *r, size_t computer, size_t peer, con
              "%s %s: %s; a firewall or the access point may be in the way, and p2pdi before 1.5 "
              "has no tunnels",
              blames_asker ? "cannot reach" : "cannot be reached from",
-             r->lab->out->computer[blames_asker ? target : computer].name, clean);
-    return lab_blame(r->lab, blames_asker ? computer : target, what, r->why);
+             r->lab->out->computer[other].name, clean);
+    return lab_blame(r->lab, culprit, what, r->why);
 }
 
 enum di_err run_on_report(void *arg, size_t computer, const struct lab_message *m)
@@ -486,8 +505,10 @@ static enum di_err wait_for(struct run *r, size_t first, size_t count, enum lab_
      * Downloads may use the run's whole time. So may the start with guests, which first fetch
      * documents.
      */
-    if (deadline > r->deadline_us || kind == LAB_EV_COMPLETE ||
-        (kind == LAB_EV_LISTENING && r->lab->station.is_spread))
+    const bool moves_documents =
+        kind == LAB_EV_COMPLETE || (kind == LAB_EV_LISTENING && r->lab->station.is_spread);
+
+    if (moves_documents || deadline > r->deadline_us)
         deadline = r->deadline_us;
     r->awaited = kind;
     for (size_t i = first; i < first + count; i++) {

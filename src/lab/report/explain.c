@@ -59,7 +59,8 @@ static void say_senders(struct page *p, const struct experiment *e, enum experim
     size_t busiest = 0;
 
     for (size_t i = 1; i < e->peers; i++)
-        busiest = it.sent[i] > it.sent[busiest] ? i : busiest;
+        if (it.sent[i] > it.sent[busiest])
+            busiest = i;
     if (task == EXPERIMENT_CENTRALISED)
         page_say(p, "With one server, P0 sent all %s, and the other peers sent nothing. ", all.s);
     else if (task == EXPERIMENT_BEST)
@@ -113,10 +114,12 @@ static void put_tunnels(struct page *p, const struct experiment *e)
     size_t carried = 0;
 
     for (size_t c = 0; c < e->computers; c++)
-        carried += e->computer[c].is_carried;
+        if (e->computer[c].is_carried)
+            carried++;
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
         bytes += experiment_carried_bytes(e->runs[t]);
-        all_bytes += e->runs[t] != NULL ? run_totals(e, t).wire_bytes : 0;
+        if (e->runs[t] != NULL)
+            all_bytes += run_totals(e, t).wire_bytes;
     }
     if (carried == 0)
         return;
@@ -170,8 +173,10 @@ void put_answer(struct page *p, const struct experiment *e)
         if (!is_compared(e, t))
             continue;
         compared++;
-        wins += is_faster(e, t, EXPERIMENT_CENTRALISED);
-        losses += is_faster(e, EXPERIMENT_CENTRALISED, t);
+        if (is_faster(e, t, EXPERIMENT_CENTRALISED))
+            wins++;
+        if (is_faster(e, EXPERIMENT_CENTRALISED, t))
+            losses++;
     }
     if (compared == 0)
         page_say(p, "An answer needs the times of centralised and of another arrangement.");

@@ -1,6 +1,7 @@
 /* Writes headings, paragraphs and tables, as text of 80 columns or as HTML. Pure. */
 #include "page.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/html/html.h"
 
 #define COLUMNS 79
@@ -43,7 +44,8 @@ static size_t width_of(struct slice s)
     size_t width = 0;
 
     for (size_t i = 0; i < s.n; i++)
-        width += ((uint8_t)s.p[i] & 0xc0) != 0x80;
+        if (((uint8_t)s.p[i] & 0xc0) != 0x80)
+            width++;
     return width;
 }
 
@@ -153,7 +155,7 @@ static void put_text_table(struct buf *out, struct slice rows, size_t word_colum
 
     while ((count = next_row(&rest, cells)) > 0) {
         for (size_t i = 0; i < count; i++)
-            widths[i] = width_of(cells[i]) > widths[i] ? width_of(cells[i]) : widths[i];
+            widths[i] = DI_MAX(widths[i], width_of(cells[i]));
     }
     while ((count = next_row(&rows, cells)) > 0) {
         size_t blanks = 0;

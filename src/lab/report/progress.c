@@ -1,9 +1,13 @@
 /* Draws the progress bars of a run. Pure. */
 #include "p2pdi/lab/report/report.h"
 
+#include "p2pdi/common/base/minmax.h"
+
 #include <stdio.h>
 
+#define BAR_MIN 10
 #define BAR_MAX 50
+#define BESIDE_BAR 23 /* columns for the peer's name, the brackets, "9999/9999" and the bytes */
 
 const char *report_phase_text(enum experiment_phase phase)
 {
@@ -26,9 +30,16 @@ void report_step(char out[REPORT_STEP_SIZE], const struct experiment_progress *p
                  experiment_task_title(p->task), report_phase_text(p->phase));
 }
 
+static size_t bar_width(size_t columns)
+{
+    if (columns < BESIDE_BAR + BAR_MIN)
+        return BAR_MIN;
+    return DI_MIN(columns - BESIDE_BAR, (size_t)BAR_MAX);
+}
+
 static void put_bar(struct buf *out, size_t done, size_t all, size_t width)
 {
-    size_t filled = all == 0 ? 0 : width * (done < all ? done : all) / all;
+    size_t filled = all == 0 ? 0 : width * DI_MIN(done, all) / all;
 
     buf_append_char(out, '[');
     for (size_t i = 0; i < width; i++)
@@ -47,8 +58,7 @@ void report_progress(struct buf *out, const struct experiment_progress *p, size_
     snprintf(line, sizeof(line), "%s %s", step, duration);
     buf_printf(out, "%.*s\n", (int)columns, line);
 
-    /* The peer's name, the brackets, "9999/9999" and the bytes take 23 columns beside the bar. */
-    size_t width = columns > 23 + BAR_MAX ? BAR_MAX : (columns > 33 ? columns - 23 : 10);
+    const size_t width = bar_width(columns);
 
     for (size_t i = 0, lines = 1; i < p->peers && lines < rows; i++) {
         char bytes[TEXT_HUMAN_SIZE];

@@ -1,6 +1,8 @@
 /* Adds up, rounds and formats the numbers of the reports. Pure. */
 #include "internal.h"
 
+#include "p2pdi/common/base/minmax.h"
+
 #include <math.h>
 #include <stdio.h>
 
@@ -123,8 +125,8 @@ struct run_totals run_totals(const struct experiment *e, enum experiment_task ta
     for (size_t i = 0; i < e->repeats[task]; i++) {
         int64_t us = e->repeat_us[task][i];
 
-        t.least_us = us < t.least_us ? us : t.least_us;
-        t.most_us = us > t.most_us ? us : t.most_us;
+        t.least_us = DI_MIN(t.least_us, us);
+        t.most_us = DI_MAX(t.most_us, us);
     }
     return t;
 }

@@ -1,6 +1,8 @@
 /* Draws the four tasks: which peer holds what at the start, and which sends to which. Pure. */
 #include "svg.h"
 
+#include "p2pdi/common/base/minmax.h"
+
 #include <math.h>
 
 /* Lengths are pixels. */
@@ -30,6 +32,20 @@ static void put_arrow(struct buf *out, struct point from, struct point to)
                lround(from.x + dx), lround(from.y + dy), lround(to.x - dx), lround(to.y - dy));
 }
 
+static bool sends_to_next(enum experiment_task task, size_t peer, size_t peers)
+{
+    if (task == EXPERIMENT_SWARM)
+        return peer > 0 && peer + 1 < peers;
+    return task == EXPERIMENT_BEST;
+}
+
+static bool gets_from_p0(enum experiment_task task, size_t peer)
+{
+    if (task == EXPERIMENT_SWARM)
+        return peer % 2 == 1;
+    return task != EXPERIMENT_BEST && peer > 0;
+}
+
 static void put_peers(struct buf *out, enum experiment_task task, size_t peers)
 {
     bool has_shares = task == EXPERIMENT_BEST || task == EXPERIMENT_WORST;
@@ -41,9 +57,9 @@ static void put_peers(struct buf *out, enum experiment_task task, size_t peers)
         buf_printf(out,
                    "<circle class=\"peer\" cx=\"%ld\" cy=\"%ld\" r=\"%d\" fill-opacity=\"%s\"/>\n",
                    lround(at.x), lround(at.y), DOT, has_shares ? ".35" : ink);
-        if (task == EXPERIMENT_BEST || (task == EXPERIMENT_SWARM && i > 0 && i + 1 < peers))
+        if (sends_to_next(task, i, peers))
             put_arrow(out, at, place_of(task, i + 1, peers));
-        if (task != EXPERIMENT_BEST && i > 0 && (task != EXPERIMENT_SWARM || i % 2 == 1))
+        if (gets_from_p0(task, i))
             put_arrow(out, place_of(task, 0, peers), at);
     }
 }
@@ -67,7 +83,7 @@ void svg_arrangements(struct buf *out, const struct experiment *e)
 
         svg_text(out, x, 18 * PX, SVG_MIDDLE, "head", system_name(t));
         svg_text(out, x, 40 * PX, SVG_MIDDLE, "tick", "P0");
-        put_peers(out, t, e->peers < DOTS_MAX ? e->peers : DOTS_MAX);
+        put_peers(out, t, DI_MIN(e->peers, (size_t)DOTS_MAX));
         svg_text(out, x, 170 * PX, SVG_MIDDLE, "tick", captions[t][0]);
         svg_text(out, x, 186 * PX, SVG_MIDDLE, "tick", captions[t][1]);
     }

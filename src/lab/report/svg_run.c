@@ -62,8 +62,12 @@ static int64_t nice_step(int64_t max, int64_t count)
 {
     int64_t step = 1;
 
-    for (unsigned i = 0; max / step > count; i++)
-        step = i % 3 == 1 ? step / 2 * 5 : step * 2;
+    for (unsigned i = 0; max / step > count; i++) {
+        if (i % 3 == 1)
+            step = step / 2 * 5;
+        else
+            step *= 2;
+    }
     return step;
 }
 
@@ -76,7 +80,9 @@ static struct value_text tick_text(int64_t us, int64_t step_us)
 
     for (; step_us % 10 == 0 && out.s[len - 1] != '.'; step_us /= 10)
         len--;
-    out.s[out.s[len - 1] == '.' ? len - 1 : len] = '\0';
+    if (out.s[len - 1] == '.')
+        len--;
+    out.s[len] = '\0';
     return out;
 }
 

@@ -1,6 +1,7 @@
 /* Draws the report's chart: a bar for the time of each task, with a mark at its bound. Pure. */
 #include "svg.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/lab/report/report.h"
 
 #include <stdio.h>
@@ -19,11 +20,11 @@ static void put_bar(struct buf *out, const struct experiment *e, enum experiment
     const struct experiment_run *run = e->runs[task], *central = e->runs[EXPERIMENT_CENTRALISED];
     int64_t us = experiment_run_us(run), length = svg_scale(us, max_us, LONGEST);
     int64_t bound = svg_scale(run->bound_us, max_us, LONGEST);
-    int64_t x = LEFT + (bound > length ? bound : length) + 8 * PX;
+    int64_t x = LEFT + DI_MAX(bound, length) + 8 * PX;
     char text[120];
 
     svg_text(out, LEFT - 10 * PX, y + 15 * PX, SVG_END, "", system_name(task));
-    svg_rect(out, LEFT, y, length < PX ? PX : length, BAR, run == central ? "central" : "shared");
+    svg_rect(out, LEFT, y, DI_MAX(length, PX), BAR, run == central ? "central" : "shared");
     if (run->bound_us > 0)
         svg_line(out, LEFT + bound, y - 3 * PX, LEFT + bound, y + BAR + 3 * PX, "bound");
     if (central == NULL || run == central)
@@ -55,7 +56,7 @@ void report_svg_totals(struct buf *out, const struct experiment *e)
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
         if (e->runs[t] == NULL)
             continue;
-        put_bar(out, e, t, y, bound_us > max_us ? bound_us : max_us);
+        put_bar(out, e, t, y, DI_MAX(bound_us, max_us));
         y += ROW;
     }
     svg_end(out);

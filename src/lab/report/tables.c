@@ -1,6 +1,7 @@
 /* Writes the tables of the report, each with its legend. Pure. */
 #include "page.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/html/html.h"
 
 #include <stdio.h>
@@ -36,7 +37,8 @@ static int64_t largest_skew_us(const struct experiment *e)
     int64_t most = e->interrupted == NULL ? 0 : e->interrupted->skew_us;
 
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++)
-        most = e->runs[t] != NULL && e->runs[t]->skew_us > most ? e->runs[t]->skew_us : most;
+        if (e->runs[t] != NULL)
+            most = DI_MAX(most, e->runs[t]->skew_us);
     return most;
 }
 
@@ -59,7 +61,10 @@ void put_computers(struct page *p, const struct experiment *e)
     for (size_t c = 0; c < e->computers; c++) {
         const struct experiment_computer *it = &e->computer[c];
 
-        page_say(p, "%s%s\t", it->name, c == 0 ? ", leader" : it->is_carried ? ", by tunnel" : "");
+        if (c == 0)
+            page_say(p, "%s, leader\t", it->name);
+        else
+            page_say(p, "%s%s\t", it->name, it->is_carried ? ", by tunnel" : "");
         if (is_wide)
             page_say(p, "%s\t", it->machine);
         for (size_t i = c; i < e->peers; i += e->computers)
@@ -197,8 +202,10 @@ void put_summary(struct page *p, const struct experiment *e)
     bool has_range = false, has_two_medians = false, has_bound = has_bounds(e);
 
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
-        has_range = has_range || e->repeats[t] > 1;
-        has_two_medians = has_two_medians || (e->repeats[t] > 0 && e->repeats[t] % 2 == 0);
+        if (e->repeats[t] > 1)
+            has_range = true;
+        if (e->repeats[t] > 0 && e->repeats[t] % 2 == 0)
+            has_two_medians = true;
     }
     page_say(p, "Arrangement\tTime%s%s\tMoved\n", has_range ? "\tRange" : "",
              has_bound ? "\tBound\tRatio" : "");
