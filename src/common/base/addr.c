@@ -93,7 +93,9 @@ int addr_compare(const struct addr *a, const struct addr *b)
 
     if (hosts != 0)
         return hosts < 0 ? -1 : 1;
-    return (a->port > b->port) - (a->port < b->port);
+    if (a->port != b->port)
+        return a->port < b->port ? -1 : 1;
+    return 0;
 }
 
 void addr_format_host(const struct addr *a, char out[ADDR_HOST_SIZE])
@@ -158,7 +160,9 @@ static uint32_t zone_of(struct slice s)
     memcpy(name, s.p, s.n);
     name[s.n] = '\0';
     index = if_nametoindex(name);
-    return index != 0 || text_parse_u64(s, UINT16_MAX, &index) ? (uint32_t)index : 0;
+    if (index == 0 && !text_parse_u64(s, UINT16_MAX, &index))
+        return 0;
+    return (uint32_t)index;
 }
 
 bool addr_parse_host_zone(struct slice s, struct addr *a)
@@ -199,18 +203,24 @@ static bool parse_port(struct slice s, uint16_t *out)
  */
 static bool is_host(struct slice s)
 {
-    bool is_name = false, is_octal = false;
+    bool is_name = false;
 
     for (size_t i = 0; i < s.n; i++) {
         if ((uint8_t)s.p[i] <= ' ' || strchr("\"'/\\,;@?#<>[]*", s.p[i]) != NULL)
             return false;
-        is_name = is_name || (!text_is_digit(s.p[i]) && s.p[i] != '.');
+        if (!text_is_digit(s.p[i]) && s.p[i] != '.')
+            is_name = true;
     }
-    for (uint64_t n = 0; !is_name && s.p != NULL;) {
-        struct slice part = slice_split(s, '.', &s);
-        is_octal = is_octal || (text_parse_u64(part, UINT64_MAX, &n) && n >= 8 && part.p[0] == '0');
+    if (is_name)
+        return true;
+    while (s.p != NULL) {
+        const struct slice part = slice_split(s, '.', &s);
+        uint64_t n = 0;
+
+        if (text_parse_u64(part, UINT64_MAX, &n) && n >= 8 && part.p[0] == '0')
+            return false;
     }
-    return !is_octal;
+    return true;
 }
 
 struct slice addr_trim(struct slice s)
@@ -225,29 +235,53 @@ struct slice addr_trim(struct slice s)
     return s;
 }
 
+/* Splits "[V6]" or "[V6]:PORT". port->p is NULL if there is no port. */
+static bool split_bracketed(struct slice s, struct slice *host, struct slice *port)
+{
+    struct slice rest;
+
+    *host = slice_split(slice_after(s, 1), ']', &rest);
+    *port = (struct slice){0};
+    if (host->n == 0 || rest.p == NULL)
+        return false;
+    if (rest.n == 0)
+        return true;
+    *port = slice_after(rest, 1);
+    return rest.p[0] == ':';
+}
+
+/* Splits "HOST", "HOST:PORT", "PORT" or an IPv6 address. port->p is NULL if there is no port. */
+static bool split_unbracketed(struct slice s, struct slice *host, struct slice *port)
+{
+    uint64_t number = 0;
+
+    *host = slice_split(s, ':', port);
+    const bool is_ipv6 = port->n > 0 && memchr(port->p, ':', port->n) != NULL;
+    if (is_ipv6) {
+        struct addr parsed = {0};
+        struct slice zone;
+
+        *host = s;
+        *port = (struct slice){0};
+        return addr_parse_host(slice_split(s, '%', &zone), &parsed);
+    }
+    if (port->p == NULL && text_parse_u64(s, UINT64_MAX, &number)) {
+        host->n = 0;
+        *port = s;
+    }
+    return true;
+}
+
 bool addr_split(struct slice s, struct slice *host, uint16_t *port)
 {
-    struct slice name, number, zone;
-    struct addr a = {0};
-    uint64_t n = 0;
+    struct slice name, number;
 
     s = addr_trim(s);
     if (s.n > 0 && s.p[0] == '[') {
-        name = slice_split((struct slice){s.p + 1, s.n - 1}, ']', &number);
-        if (name.n == 0 || number.p == NULL || (number.n > 0 && number.p[0] != ':'))
+        if (!split_bracketed(s, &name, &number))
             return false;
-        number = number.n > 0 ? (struct slice){number.p + 1, number.n - 1} : (struct slice){0};
-    } else {
-        name = slice_split(s, ':', &number);
-        if (number.n > 0 && memchr(number.p, ':', number.n) != NULL) {
-            name = s; /* an IPv6 address, without a port; a zone may stand behind it */
-            number.p = NULL;
-            if (!addr_parse_host(slice_split(s, '%', &zone), &a))
-                return false;
-        } else if (number.p == NULL && text_parse_u64(s, UINT64_MAX, &n)) {
-            name.n = 0;
-            number = s;
-        }
+    } else if (!split_unbracketed(s, &name, &number)) {
+        return false;
     }
     if (slice_equal(name, SLICE("*")))
         name.n = 0;

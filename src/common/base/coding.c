@@ -67,9 +67,12 @@ static enum di_err encode_zstd(int level, const void *bytes, size_t len, char *o
     if (context == NULL)
         return DI_NOMEM;
     bool is_fast = level <= CODING_LEVEL_FAST; /* the fast level's default table is smaller still */
-    size_t n = set_up(context, level, is_fast ? 0 : HASH_LOG, is_fast ? 0 : CHAIN_LOG)
-                   ? ZSTD_compress2(context, out, cap, bytes, len)
-                   : (size_t)-1;
+    const int hash_log = is_fast ? 0 : HASH_LOG;
+    const int chain_log = is_fast ? 0 : CHAIN_LOG;
+    size_t n = (size_t)-1; /* libzstd's generic error code */
+
+    if (set_up(context, level, hash_log, chain_log))
+        n = ZSTD_compress2(context, out, cap, bytes, len);
     /* Compressing may have failed half way. */
     (void)ZSTD_CCtx_reset(context, ZSTD_reset_session_only);
     if (!coding_keep(&contexts, context, ZSTD_sizeof_CCtx(context)))
@@ -184,10 +187,12 @@ enum di_err encoder_encode(struct encoder *e, struct slice text, const _Atomic(b
             buf_commit(out, to.pos);
             break;
         }
-        err = ZSTD_isError(left)  ? DI_NOMEM
-              : to.pos == to.size ? DI_LIMIT
-              : pauses && *stop   ? DI_CANCELLED
-                                  : DI_OK;
+        if (ZSTD_isError(left))
+            err = DI_NOMEM;
+        else if (to.pos == to.size)
+            err = DI_LIMIT;
+        else if (pauses && *stop)
+            err = DI_CANCELLED;
     }
     return err;
 }

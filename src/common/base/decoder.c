@@ -107,7 +107,7 @@ enum di_err decoder_use(struct decoder *d, struct slice dictionary)
  * Does the frame begin with zstd's magic number, as far as it has arrived? libzstd would also
  * accept its old formats, whose decoders have no limit for the window, and frames to be skipped.
  */
-static bool is_beginning(struct decoder *d, const unsigned char *bytes, size_t len)
+static bool check_magic(struct decoder *d, const unsigned char *bytes, size_t len)
 {
     static const unsigned char magic[MAGIC_SIZE] = {0x28, 0xb5, 0x2f, 0xfd};
     for (size_t i = 0; i < len && d->checked < sizeof(magic); i++, d->checked++)
@@ -125,7 +125,7 @@ enum di_err decoder_feed(struct decoder *d, const void *bytes, size_t len,
                          enum di_err (*put)(void *arg, const void *bytes, size_t len), void *arg)
 {
     bool full = false; /* the output was full, so libzstd may have more */
-    if (!is_beginning(d, bytes, len))
+    if (!check_magic(d, bytes, len))
         return DI_PROTOCOL;
     /*
      * libzstd treats a frame that arrives in one piece differently, so the first byte goes alone.
@@ -172,7 +172,9 @@ bool decoder_has_ended(const struct decoder *d)
 static bool is_window_allowed(const unsigned char *frame, size_t size)
 {
     bool is_single = (frame[4] & 0x20) != 0; /* the window is as long as the text */
-    return is_single ? size <= (size_t)1 << WINDOW_LOG_MAX : frame[5] <= (WINDOW_LOG_MAX - 10) << 3;
+    if (is_single)
+        return size <= (size_t)1 << WINDOW_LOG_MAX;
+    return frame[5] <= (WINDOW_LOG_MAX - 10) << 3;
 }
 
 /*
@@ -201,7 +203,7 @@ enum di_err decoder_whole(struct decoder *d, const void *frame, size_t len, void
 {
     d->checked = 0;
     /* Demand exactly one frame: libzstd would accept several. */
-    if (!is_beginning(d, frame, len) || ZSTD_findFrameCompressedSize(frame, len) != len ||
+    if (!check_magic(d, frame, len) || ZSTD_findFrameCompressedSize(frame, len) != len ||
         !is_window_allowed(frame, text_len))
         return DI_PROTOCOL;
     size_t n = ZSTD_decompressDCtx(d->context, out, text_len, frame, len);

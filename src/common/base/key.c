@@ -98,7 +98,11 @@ static const char *find_digit(char typed)
 {
     int c = toupper((unsigned char)typed);
 
-    return memchr(alphabet, c == 'O' ? '0' : c == 'I' || c == 'L' ? '1' : c, sizeof(alphabet) - 1);
+    if (c == 'O')
+        c = '0';
+    else if (c == 'I' || c == 'L')
+        c = '1';
+    return memchr(alphabet, c, sizeof(alphabet) - 1);
 }
 
 /* Returns what is wrong with the line, or NULL. *is_empty: it has no key. */
@@ -160,8 +164,12 @@ enum di_err key_list_parse(struct slice text, struct key_list *out, char why[KEY
         const char *wrong = parse_line(slice_split(text, '\n', &text), &k, &is_empty);
 
         if (wrong != NULL) {
+            const bool is_only_line = number == 1 && text.n == 0;
+
+            if (is_only_line)
+                return fail(DI_INVALID, wrong, why);
             snprintf(why, KEY_WHY_SIZE, "line %u: %s", number, wrong);
-            return number == 1 && text.n == 0 ? fail(DI_INVALID, wrong, why) : DI_INVALID;
+            return DI_INVALID;
         }
         if (!is_empty && set_name(&k) != DI_OK)
             return fail(DI_NOMEM, NULL, why);

@@ -22,14 +22,14 @@ static bool says(DIR *all, const char *supply, const char *name, const char *lin
 bool power_is_on_battery(const char *supplies)
 {
     DIR *all = opendir(supplies);
-    bool is = false;
+    bool is_on_battery = false;
     if (all == NULL)
         return false;
     /* The battery of a mouse or a pen has the scope "Device". */
-    for (const struct dirent *e; !is && (e = readdir(all)) != NULL;)
-        is = says(all, e->d_name, "type", "Battery\n") &&
-             !says(all, e->d_name, "scope", "Device\n") &&
-             says(all, e->d_name, "status", "Discharging\n");
+    for (const struct dirent *e; !is_on_battery && (e = readdir(all)) != NULL;)
+        is_on_battery = says(all, e->d_name, "type", "Battery\n") &&
+                        !says(all, e->d_name, "scope", "Device\n") &&
+                        says(all, e->d_name, "status", "Discharging\n");
     (void)closedir(all);
-    return is;
+    return is_on_battery;
 }

@@ -15,7 +15,7 @@
  * Does the program need a session of its own? rsync catches SIGHUP even under nohup. In its own
  * session it gets no SIGHUP from our terminal.
  */
-static bool is_apart(const struct program_setup *setup)
+static bool needs_own_session(const struct program_setup *setup)
 {
     struct sigaction hup;
 
@@ -33,7 +33,7 @@ int program_start(const char *const argv[], const struct program_setup *setup, p
     memcpy(&args, &argv, sizeof(args));
     posix_spawnattr_init(&attr);
     posix_spawnattr_setflags(&attr, (short)(POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF |
-                                            (is_apart(setup) ? POSIX_SPAWN_SETSID : 0)));
+                                            (needs_own_session(setup) ? POSIX_SPAWN_SETSID : 0)));
     sigemptyset(&set);
     posix_spawnattr_setsigmask(&attr, &set);
     sigaddset(&set, SIGPIPE); /* a program that writes to us must end if we are killed */

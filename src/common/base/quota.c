@@ -3,6 +3,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/hash.h"
+#include "p2pdi/common/base/minmax.h"
 
 #include <string.h>
 
@@ -38,7 +39,7 @@ bool quota_take(struct quota *q, struct quota_rate rate, const struct addr *from
     int64_t paid_us = atomic_load(place), next_us;
 
     do {
-        next_us = (paid_us > now_us ? paid_us : now_us) + each_us;
+        next_us = DI_MAX(paid_us, now_us) + each_us;
         if (next_us - now_us > rate.at_once * each_us)
             return false;
     } while (!atomic_compare_exchange_weak(place, &paid_us, next_us));

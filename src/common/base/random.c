@@ -1,6 +1,8 @@
 /* Kernel randomness, and xoshiro256** (Blackman, Vigna) seeded through splitmix64. */
 #include "p2pdi/common/base/random.h"
 
+#include "p2pdi/common/base/minmax.h"
+
 #include <stdlib.h>
 #include <sys/random.h>
 #include <unistd.h>
@@ -10,7 +12,7 @@
 void random_secret(void *bytes, size_t len)
 {
     for (size_t at = 0; at < len; at += ENTROPY_MAX)
-        if (getentropy((char *)bytes + at, len - at < ENTROPY_MAX ? len - at : ENTROPY_MAX) != 0)
+        if (getentropy((char *)bytes + at, DI_MIN(len - at, ENTROPY_MAX)) != 0)
             abort(); /* Without secrets the RS would give out cookies that can be guessed. */
 }
 

@@ -58,7 +58,8 @@ static bool unarmour(struct slice text, unsigned char blob[SSHSIG_MAX], struct s
     for (size_t i = 0; i < text.n - end.n; i++) {
         if (text.p[i] != '\n')
             digits[count++] = (unsigned char)text.p[i];
-        padding += text.p[i] == '=';
+        if (text.p[i] == '=')
+            padding++;
     }
     const int len = count > 0 ? EVP_DecodeBlock(blob, digits, count) - padding : 0;
     *out = (struct slice){(const char *)blob, len > 0 ? (size_t)len : 0};
@@ -85,11 +86,13 @@ static bool is_signed(struct slice key, struct slice signature, const struct buf
 static bool put_signed_data(struct buf *b, struct slice namespace, struct slice hash,
                             struct slice message)
 {
-    const EVP_MD *md = slice_equal(hash, SLICE("sha512"))   ? EVP_sha512()
-                       : slice_equal(hash, SLICE("sha256")) ? EVP_sha256()
-                                                            : NULL;
+    const EVP_MD *md = NULL;
     unsigned char digest[EVP_MAX_MD_SIZE];
     unsigned len = 0;
+    if (slice_equal(hash, SLICE("sha512")))
+        md = EVP_sha512();
+    else if (slice_equal(hash, SLICE("sha256")))
+        md = EVP_sha256();
     if (md == NULL || EVP_Digest(message.p, message.n, digest, &len, md, NULL) != 1)
         return false;
     buf_append_str(b, MAGIC);

@@ -107,7 +107,7 @@ static bool parse_unit(struct slice s, unsigned *bits)
     static const struct {
         const char *name;
         unsigned bits;
-        bool first_counts; /* the case of the first letter must match */
+        bool is_case_sensitive; /* the case of the first letter must match */
     } units[] = {{"", 8, false},     {"B", 8, true},      {"Bps", 8, true},  {"bps", 1, true},
                  {"byte", 8, false}, {"bytes", 8, false}, {"bit", 1, false}, {"bits", 1, false}};
     struct slice time;
@@ -120,7 +120,7 @@ static bool parse_unit(struct slice s, unsigned *bits)
     for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++) {
         *bits = units[i].bits;
         if (slice_equal_nocase(s, slice_of(units[i].name)) &&
-            (!units[i].first_counts || s.p[0] == units[i].name[0]))
+            (!units[i].is_case_sensitive || s.p[0] == units[i].name[0]))
             return true;
     }
     return false;
@@ -147,16 +147,40 @@ bool text_next_decimal(struct slice *s, uint64_t *whole, uint64_t *millionths)
         *s = (struct slice){s->p + 1, s->n - 1};
         fraction = next_digits(s);
     }
-    for (size_t i = 0; i < 6; i++)
-        *millionths = *millionths * 10 + (i < fraction.n ? (uint64_t)(fraction.p[i] - '0') : 0);
-    return has_point == (fraction.n > 0) && digits.n + fraction.n > 0 &&
-           (digits.n == 0 || text_parse_u64(digits, UINT64_MAX, whole));
+    for (size_t i = 0; i < 6; i++) {
+        *millionths *= 10;
+        if (i < fraction.n)
+            *millionths += (uint64_t)(fraction.p[i] - '0');
+    }
+    if (has_point && fraction.n == 0)
+        return false;
+    if (digits.n == 0)
+        return has_point;
+    return text_parse_u64(digits, UINT64_MAX, whole);
+}
+
+/* Takes a prefix such as "k" or "Mi" off the front of s. Returns its factor; 1 without a prefix. */
+static uint64_t take_prefix(struct slice *s)
+{
+    static const char prefixes[] = "kmgt";
+    const char *prefix = s->n > 0 ? strchr(prefixes, text_lower(s->p[0])) : NULL;
+    uint64_t base = 1000, factor = 1;
+
+    if (prefix == NULL || *prefix == '\0')
+        return 1;
+    *s = slice_after(*s, 1);
+    if (s->n > 0 && text_lower(s->p[0]) == 'i') {
+        base = 1024;
+        *s = slice_after(*s, 1);
+    }
+    for (const char *c = prefixes; c <= prefix; c++)
+        factor *= base;
+    return factor;
 }
 
 bool text_parse_size(struct slice s, uint64_t *out_bytes)
 {
-    static const char prefixes[] = "kmgt";
-    uint64_t factor = 1, whole = 0, part = 0;
+    uint64_t whole = 0, part = 0;
     unsigned bits = 8;
 
     s = slice_trim(s);
@@ -167,18 +191,22 @@ bool text_parse_size(struct slice s, uint64_t *out_bytes)
         digit++;
     bool is_zero = digit == s.p;
     s = slice_trim(s);
-    const char *prefix = s.n > 0 ? strchr(prefixes, text_lower(s.p[0])) : NULL;
-    if (prefix != NULL && *prefix != '\0') {
-        bool binary = s.n > 1 && text_lower(s.p[1]) == 'i';
-        s = (struct slice){s.p + 1 + binary, s.n - 1 - binary};
-        for (const char *c = prefixes; c <= prefix; c++)
-            factor *= binary ? 1024 : 1000;
-    }
+    const uint64_t factor = take_prefix(&s);
     part = part * factor / 1000000;
     if (!parse_unit(s, &bits) || whole > (UINT64_MAX - part) / factor)
         return false;
     *out_bytes = (whole * factor + part) / (8 / bits);
     return *out_bytes > 0 || is_zero; /* 0 means "no limit", so nothing may be rounded to it */
+}
+
+/* Divides by an even number, and rounds a half up. */
+static uint64_t divide_rounded(uint64_t n, uint64_t divisor)
+{
+    uint64_t quotient = n / divisor;
+
+    if (n % divisor >= divisor / 2)
+        quotient++;
+    return quotient;
 }
 
 void text_short_bytes(uint64_t bytes, char out[TEXT_HUMAN_SIZE])
@@ -188,21 +216,23 @@ void text_short_bytes(uint64_t bytes, char out[TEXT_HUMAN_SIZE])
     size_t unit = 0;
 
     /* Takes the next unit as soon as rounding would print 1000. */
-    while (unit < sizeof(units) - 2 && bytes >= 1000 * scale - (unit == 0 ? 0 : scale / 2)) {
+    while (unit < sizeof(units) - 2 && bytes >= 1000 * scale - scale / 2) {
         scale *= 1000;
         unit++;
     }
 
-    uint64_t tenths = unit == 0 ? 0 : bytes / (scale / 10) + (bytes % (scale / 10) >= scale / 20);
-
-    if (unit == 0)
+    if (unit == 0) {
         snprintf(out, TEXT_HUMAN_SIZE, "%uB", (unsigned)bytes);
-    else if (tenths < 100)
+        return;
+    }
+
+    const uint64_t tenths = divide_rounded(bytes, scale / 10);
+
+    if (tenths < 100)
         snprintf(out, TEXT_HUMAN_SIZE, "%u.%u%c", (unsigned)(tenths / 10), (unsigned)(tenths % 10),
                  units[unit]);
     else
-        snprintf(out, TEXT_HUMAN_SIZE, "%u%c",
-                 (unsigned)(bytes / scale + (bytes % scale >= scale / 2)), units[unit]);
+        snprintf(out, TEXT_HUMAN_SIZE, "%u%c", (unsigned)divide_rounded(bytes, scale), units[unit]);
 }
 
 void text_human_bytes(uint64_t bytes, char out[TEXT_HUMAN_SIZE])
@@ -212,8 +242,10 @@ void text_human_bytes(uint64_t bytes, char out[TEXT_HUMAN_SIZE])
     size_t n = strlen(out) - 1;
     char unit = out[n];
 
-    snprintf(out + n, TEXT_HUMAN_SIZE - n, " %c%s", unit == 'K' ? 'k' : unit,
-             unit == 'B' ? "" : "B");
+    if (unit == 'B')
+        snprintf(out + n, TEXT_HUMAN_SIZE - n, " B");
+    else
+        snprintf(out + n, TEXT_HUMAN_SIZE - n, " %cB", unit == 'K' ? 'k' : unit);
 }
 
 void text_human_duration_us(int64_t us, char out[TEXT_HUMAN_SIZE])
@@ -223,9 +255,9 @@ void text_human_duration_us(int64_t us, char out[TEXT_HUMAN_SIZE])
     if (us > DURATION_MAX_US)
         us = DURATION_MAX_US;
 
-    int64_t ms_tenths = us / 100 + (us % 100 >= 50);
-    int64_t s_hundredths = us / 10000 + (us % 10000 >= 5000);
-    int64_t s = us / 1000000 + (us % 1000000 >= 500000);
+    const uint64_t ms_tenths = divide_rounded((uint64_t)us, 100);
+    const uint64_t s_hundredths = divide_rounded((uint64_t)us, 10000);
+    const uint64_t s = divide_rounded((uint64_t)us, 1000000);
 
     if (us < 1000)
         snprintf(out, TEXT_HUMAN_SIZE, "%dus", (int)us);

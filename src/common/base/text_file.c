@@ -10,10 +10,19 @@
 
 /* ---- characters ------------------------------------------------------------------------------ */
 
+static size_t utf8_length(uint32_t c)
+{
+    if (c < 0x80)
+        return 1;
+    if (c < 0x800)
+        return 2;
+    return c < 0x10000 ? 3 : 4;
+}
+
 void text_append_utf8(struct buf *out, uint32_t c)
 {
     char bytes[4] = {(char)c};
-    size_t n = c < 0x80 ? 1 : c < 0x800 ? 2 : c < 0x10000 ? 3 : 4;
+    const size_t n = utf8_length(c);
 
     if (n > 1) {
         for (size_t i = n - 1; i > 0; i--, c >>= 6)
@@ -27,7 +36,9 @@ void text_append_utf8(struct buf *out, uint32_t c)
 static uint32_t unit_at(const struct text_decoder *d, struct slice s, size_t at)
 {
     size_t high = d->form == TEXT_FORM_UTF16_BE ? 0 : 1;
-    return at + 2 > s.n ? 0 : (uint32_t)(uint8_t)s.p[at + high] << 8 | (uint8_t)s.p[at + 1 - high];
+    if (at + 2 > s.n)
+        return 0;
+    return (uint32_t)(uint8_t)s.p[at + high] << 8 | (uint8_t)s.p[at + 1 - high];
 }
 
 /*
@@ -39,13 +50,14 @@ static size_t next_utf16(const struct text_decoder *d, struct slice s, bool last
     uint32_t low = unit_at(d, s, 2);
 
     *c = unit_at(d, s, 0);
-    if (s.n < 2 || (*c >> 10 == 0xd800 >> 10 && s.n < 4 && !last))
+    const bool is_high_surrogate = *c >= 0xd800 && *c <= 0xdbff;
+    if (s.n < 2 || (is_high_surrogate && s.n < 4 && !last))
         return 0;
-    if (*c >> 10 == 0xd800 >> 10 && low >> 10 == 0xdc00 >> 10) {
+    if (is_high_surrogate && low >= 0xdc00 && low <= 0xdfff) {
         *c = 0x10000 + ((*c & 0x3ff) << 10) + (low & 0x3ff);
         return 4;
     }
-    if (*c >> 11 == 0xd800 >> 11) /* an unpaired surrogate */
+    if (*c >= 0xd800 && *c <= 0xdfff) /* an unpaired surrogate */
         *c = REPLACEMENT;
     return 2;
 }
@@ -56,18 +68,24 @@ static size_t next_utf16(const struct text_decoder *d, struct slice s, bool last
  */
 static bool find_form(struct text_decoder *d, struct slice s, bool last, size_t *mark)
 {
-    uint8_t a = (uint8_t)s.p[0], b = s.n > 1 ? (uint8_t)s.p[1] : a;
-
-    if (!last && (s.n < 2 || (s.n == 2 && a == 0xef && b == 0xbb)))
+    if (!last && (s.n < 2 || slice_equal(s, SLICE("\xef\xbb"))))
         return false;
-    if (a == 0xef && b == 0xbb && s.n > 2 && (uint8_t)s.p[2] == 0xbf)
+    d->form = TEXT_FORM_BYTES;
+    if (s.n < 2)
+        return true;
+    if (slice_starts_with(s, TEXT_BOM)) {
         *mark = 3;
-    else if ((a == 0xff && b == 0xfe) || (a == 0xfe && b == 0xff))
+    } else if (slice_starts_with(s, SLICE("\xff\xfe"))) {
+        d->form = TEXT_FORM_UTF16_LE;
         *mark = 2;
-    if (*mark == 3 || (*mark == 0 && (a == 0) == (b == 0)))
-        d->form = TEXT_FORM_BYTES;
-    else
-        d->form = a == 0xff || b == 0 ? TEXT_FORM_UTF16_LE : TEXT_FORM_UTF16_BE;
+    } else if (slice_starts_with(s, SLICE("\xfe\xff"))) {
+        d->form = TEXT_FORM_UTF16_BE;
+        *mark = 2;
+    } else if (s.p[0] != '\0' && s.p[1] == '\0') {
+        d->form = TEXT_FORM_UTF16_LE;
+    } else if (s.p[0] == '\0' && s.p[1] != '\0') {
+        d->form = TEXT_FORM_UTF16_BE;
+    }
     return true;
 }
 
@@ -85,13 +103,15 @@ size_t text_decode(struct text_decoder *d, struct slice piece, bool last, struct
             len = next_utf16(d, rest, last, &c);
         if (len == 0)
             return last ? piece.n : at;
-        bool second = d->after_cr && c == '\n'; /* the LF of a CR LF */
+        const bool ends_crlf = d->after_cr && c == '\n';
         d->after_cr = c == '\r';
+        if (ends_crlf)
+            continue;
         if (d->after_cr)
             c = '\n';
-        if (d->form != TEXT_FORM_BYTES && !second)
+        if (d->form != TEXT_FORM_BYTES)
             text_append_utf8(out, c);
-        else if (!second)
+        else
             buf_append_char(out, (char)c);
     }
     return at;
@@ -110,10 +130,14 @@ enum di_err text_file_read(const char *path, size_t max, char **text)
         return di_err_from_errno(errno);
     char *bytes = malloc(max + 1);
     size_t len = bytes == NULL ? 0 : fread(bytes, 1, max + 1, f);
-    enum di_err err = bytes == NULL ? DI_NOMEM
-                      : ferror(f)   ? di_err_from_errno(errno)
-                      : len > max   ? DI_LIMIT
-                                    : DI_OK;
+    enum di_err err = DI_OK;
+
+    if (bytes == NULL)
+        err = DI_NOMEM;
+    else if (ferror(f))
+        err = di_err_from_errno(errno);
+    else if (len > max)
+        err = DI_LIMIT;
     fclose(f);
     buf_init(&out, 2 * max + 1); /* UTF-8 is at most 1.5 times as long as UTF-16 */
     if (err == DI_OK) {

@@ -1,6 +1,8 @@
 /* RFC 3339 and HTTP's dates in UTC, to the second. Any thread. */
 #include "p2pdi/common/base/text.h"
 
+#include "p2pdi/common/base/minmax.h"
+
 #include <string.h>
 #include <time.h>
 
@@ -18,7 +20,8 @@ static void put_digits(char *to, int value, size_t width)
 /* Converts a time to a date in UTC, clamped to the years 0 to 9999. */
 static struct tm calendar(int64_t wall_s)
 {
-    time_t at = wall_s < YEAR_0000_S ? YEAR_0000_S : wall_s > YEAR_9999_S ? YEAR_9999_S : wall_s;
+    const int64_t capped_s = DI_MIN(wall_s, YEAR_9999_S);
+    const time_t at = DI_MAX(capped_s, YEAR_0000_S);
     struct tm t;
 
     gmtime_r(&at, &t);

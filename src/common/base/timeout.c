@@ -2,6 +2,7 @@
 #include "p2pdi/common/base/timeout.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/text.h"
 
 #include <assert.h>
@@ -119,6 +120,6 @@ bool timeout_wait(struct cond *changed, struct lock *held, int64_t until_us)
     const int64_t now_us = clock_mono_us(), look_us = now_us + TIMEOUT_LOOK_US;
 
     if (now_us < until_us)
-        (void)cond_wait_until(changed, held, until_us < look_us ? until_us : look_us);
+        (void)cond_wait_until(changed, held, DI_MIN(until_us, look_us));
     return now_us < until_us;
 }
