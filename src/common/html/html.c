@@ -114,6 +114,13 @@ void html_put(struct buf *out, const char *markup, ...)
     va_end(ap);
 }
 
+static const char *policy_of(const struct html_page *page)
+{
+    if (page->style_href == NULL)
+        return FILE_POLICY;
+    return page->has_far_forms ? HTML_POLICY_FORMS : HTML_POLICY;
+}
+
 void html_page_begin(struct buf *out, const struct html_page *page)
 {
     html_put(out,
@@ -121,10 +128,7 @@ void html_page_begin(struct buf *out, const struct html_page *page)
              "<meta http-equiv=\"Content-Security-Policy\" content=\"%s\">\n"
              "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n"
              "<meta name=\"color-scheme\" content=\"light dark\">\n<title>%s</title>\n",
-             page->style_href == NULL ? FILE_POLICY
-             : page->has_far_forms    ? HTML_POLICY_FORMS
-                                      : HTML_POLICY,
-             page->title);
+             policy_of(page), page->title);
     if (page->style_href != NULL)
         html_put(out, "<link rel=\"stylesheet\" href=\"%s\">\n", page->style_href);
     else

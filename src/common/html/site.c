@@ -31,14 +31,16 @@ bool site_file(struct slice path, struct slice *text, const char **type)
 
 void site_search_box(struct buf *out, const struct site_page *page)
 {
+    const char *action = page->is_of_rs ? "library" : "search";
+    const char *words = page->words != NULL ? page->words : "";
+    const char *placeholder = page->is_front ? "Words, or a number" : "Words or 9110";
+
     html_put(out,
              "<form class=\"search\" role=\"search\" action=\"%s%s\">"
              "<input type=\"search\" name=\"q\" value=\"%s\" maxlength=\"200\" required "
              "aria-label=\"Search the RFCs\" placeholder=\"%s\">"
              "<button>Search</button></form>\n",
-             page->root, page->is_of_rs ? "library" : "search",
-             page->words != NULL ? page->words : "",
-             page->is_front ? "Words, or a number" : "Words or 9110");
+             page->root, action, words, placeholder);
 }
 
 void site_begin(struct buf *out, const struct site_page *page)
