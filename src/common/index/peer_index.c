@@ -1,6 +1,7 @@
 /* The RS's registry: registering, leaving, renewing, running out. Pure, under the RS's lock. */
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/minmax.h"
 
 #include "peer_record.h"
 
@@ -144,7 +145,7 @@ void peer_index_set_tunnel(struct peer_index *ix, const struct sha256 *cookie, u
 
 static void idle_append(struct peer_index *ix, struct record *r, int64_t since_s)
 {
-    r->idle.since_s = since_s > r->stamps.last_s ? since_s : r->stamps.last_s;
+    r->idle.since_s = DI_MAX(since_s, (int64_t)r->stamps.last_s);
     DL_APPEND2(ix->idle, r, idle.older, idle.newer);
 }
 
@@ -264,9 +265,14 @@ static enum di_err set_names(char **names, const char *name, const char *os)
 {
     size_t name_len = strnlen(name, PEER_NAME_SIZE - 1), os_len = strnlen(os, PEER_NAME_SIZE - 1);
 
-    if (*names != NULL && strlen(*names) == name_len && memcmp(*names, name, name_len) == 0 &&
-        strlen(*names + name_len + 1) == os_len && memcmp(*names + name_len + 1, os, os_len) == 0)
-        return DI_OK;
+    if (*names != NULL) {
+        const struct slice old_name = slice_of(*names);
+        const struct slice old_os = slice_of(*names + old_name.n + 1);
+
+        if (slice_equal(old_name, (struct slice){name, name_len}) &&
+            slice_equal(old_os, (struct slice){os, os_len}))
+            return DI_OK;
+    }
 
     char *p = malloc(name_len + os_len + 2);
 

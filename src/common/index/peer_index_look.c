@@ -43,16 +43,22 @@ enum di_err peer_record_copy(const struct peer_index *ix, const struct record *r
         .dead = active && r->is_dead,
         .reachable = active && r->is_reachable,
         .was_reached = active && r->was_reached,
-        .holds = r->holds_kind == HOLDS_FIREWALLED ? peer_record_holds(r) : NULL,
-        .holds_on_request = r->holds_kind == HOLDS_ON_REQUEST ? peer_record_holds(r) : NULL,
-        .tunnel_tag = giver != NULL ? giver->tag : 0,
-        .rtt_us = giver != NULL ? giver->rtt_us : 0,
         .on_all_interfaces = r->is_reachable && r->is_on_all_interfaces,
-        .ttl_s = active ? expiry_left_s(&r->expiry, now_us) : 0,
-        .expires_us = active ? r->expiry.at_s * CLOCK_US_PER_S : 0,
         .registrations = day_counts_count(&r->stamps, wall_s),
         .last_registered_s = r->stamps.last_s,
     };
+    if (active) {
+        out->ttl_s = expiry_left_s(&r->expiry, now_us);
+        out->expires_us = r->expiry.at_s * CLOCK_US_PER_S;
+    }
+    if (r->holds_kind == HOLDS_FIREWALLED)
+        out->holds = peer_record_holds(r);
+    else if (r->holds_kind == HOLDS_ON_REQUEST)
+        out->holds_on_request = peer_record_holds(r);
+    if (giver != NULL) {
+        out->tunnel_tag = giver->tag;
+        out->rtt_us = giver->rtt_us;
+    }
     memcpy(out->name, r->names, name_size);
     memcpy(out->version, ix->versions[r->version], sizeof(out->version));
     memcpy(out->os, r->names + name_size, strlen(r->names + name_size) + 1);
@@ -103,8 +109,9 @@ size_t peer_index_stamps(struct peer_index *ix, const struct sha256 *cookie,
 }
 
 /* Calls visit with a copy of the record. */
-static bool show(const struct peer_index *ix, const struct record *r, int64_t now_us,
-                 int64_t wall_s, bool (*visit)(void *arg, const struct peer_record *r), void *arg)
+static bool visit_copy(const struct peer_index *ix, const struct record *r, int64_t now_us,
+                       int64_t wall_s, bool (*visit)(void *arg, const struct peer_record *r),
+                       void *arg)
 {
     struct peer_record copy;
 
@@ -120,10 +127,13 @@ void peer_index_walk(struct peer_index *ix, enum peer_walk which, int64_t now_us
     for (size_t i = 0; i < count; i++) {
         const struct record *r = of[which == PEER_WALK_INACTIVE ? count - 1 - i : i];
 
-        if (r == NULL || (which != PEER_WALK_ALL &&
-                          peer_record_is_active(r, now_us) != (which == PEER_WALK_ACTIVE)))
+        if (r == NULL)
             continue;
-        if (!show(ix, r, now_us, wall_s, visit, arg))
+        if (which == PEER_WALK_ACTIVE && !peer_record_is_active(r, now_us))
+            continue;
+        if (which == PEER_WALK_INACTIVE && peer_record_is_active(r, now_us))
+            continue;
+        if (!visit_copy(ix, r, now_us, wall_s, visit, arg))
             return;
     }
 }
@@ -140,7 +150,7 @@ bool peer_index_walk_since(struct peer_index *ix, struct slice version, int64_t 
         const struct record *r =
             (struct record *)(void *)((char *)c - offsetof(struct record, change));
 
-        if (!show(ix, r, now_us, wall_s, visit, arg))
+        if (!visit_copy(ix, r, now_us, wall_s, visit, arg))
             break;
     }
     return true;
@@ -164,14 +174,17 @@ void peer_index_sample(struct peer_index *ix, size_t n, uint32_t but, uint64_t s
         r->active_at = (uint32_t)i;
         if (r->peer == but || r->is_dead || !peer_record_is_active(r, now_us))
             continue;
-        if (!show(ix, r, now_us, wall_s, visit, arg))
+        if (!visit_copy(ix, r, now_us, wall_s, visit, arg))
             return;
         n--;
     }
     for (size_t i = 0; i < ix->active_count && n > 0; i++) {
         const struct record *r = ix->active[i];
 
-        if (r->peer != but && r->is_dead && peer_record_is_active(r, now_us))
-            n = show(ix, r, now_us, wall_s, visit, arg) ? n - 1 : 0;
+        if (r->peer == but || !r->is_dead || !peer_record_is_active(r, now_us))
+            continue;
+        if (!visit_copy(ix, r, now_us, wall_s, visit, arg))
+            return;
+        n--;
     }
 }

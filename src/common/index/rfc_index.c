@@ -5,6 +5,7 @@
 #include "rfc_table.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/minmax.h"
 
 #include <stdlib.h>
 #include <utlist.h>
@@ -99,12 +100,20 @@ static void enter(struct rfc_index *ix, struct entry *e)
         ix->documents++;
 }
 
-static void count_hand(struct rfc_index *ix, const struct entry *e, bool more)
+static void count_learned(struct rfc_index *ix, const struct entry *e)
 {
     if (e->first_hand)
-        e->of.holder->first_hand += more ? 1 : UINT32_MAX;
+        e->of.holder->first_hand++;
     else
-        ix->second_hand += more ? 1 : SIZE_MAX;
+        ix->second_hand++;
+}
+
+static void uncount_learned(struct rfc_index *ix, const struct entry *e)
+{
+    if (e->first_hand)
+        e->of.holder->first_hand--;
+    else
+        ix->second_hand--;
 }
 
 /* Takes the entry out, and keeps it for deltas. May free others that were withdrawn long ago. */
@@ -113,7 +122,7 @@ static void withdraw(struct rfc_index *ix, struct entry *e)
     struct scope *s = scope_of(ix, e);
 
     if (e->of.holder != NULL) {
-        count_hand(ix, e, false);
+        uncount_learned(ix, e);
         expiry_clear(&ix->expiry, &e->expiry);
         DL_DELETE(e->of.holder->entries, e);
         e->of.holder->live--;
@@ -143,18 +152,18 @@ enum di_err rfc_index_own_put(struct rfc_index *ix, const struct rfc_entry *row)
 {
     struct rfc_entry own = *row;
     struct entry *e = NULL;
-    bool is_other = false;
+    bool is_changed = false;
 
     if (row->rfc == 0)
         return DI_INVALID;
     own.own = true;
-    if (rfc_table_put(&ix->table, &own, &e, &is_other) != DI_OK)
+    if (rfc_table_put(&ix->table, &own, &e, &is_changed) != DI_OK)
         return DI_NOMEM;
     if (e->withdrawn) {
         enter(ix, e);
-        is_other = true;
+        is_changed = true;
     }
-    if (is_other)
+    if (is_changed)
         touch(ix, e);
     return DI_OK;
 }
@@ -176,7 +185,11 @@ static uint32_t left_s(const struct entry *e, int64_t now_us)
 
     if (!e->first_hand || e->renewals == h->renewals)
         return expiry_left_s(&e->expiry, now_us);
-    return gone_s <= 0 ? RFC_TTL_S : gone_s < RFC_TTL_S ? (uint32_t)(RFC_TTL_S - gone_s) : 0;
+    if (gone_s <= 0)
+        return RFC_TTL_S;
+    if (gone_s >= RFC_TTL_S)
+        return 0;
+    return (uint32_t)(RFC_TTL_S - gone_s);
 }
 
 void rfc_index_expire(struct rfc_index *ix, int64_t now_us)
@@ -214,7 +227,7 @@ enum di_err rfc_index_learn(struct rfc_index *ix, const struct rfc_entry *row, b
                             int64_t now_us)
 {
     struct rfc_entry learned = *row;
-    uint32_t ttl_s = row->withdrawn ? 0 : row->ttl_s < RFC_TTL_S ? row->ttl_s : RFC_TTL_S;
+    uint32_t ttl_s = row->withdrawn ? 0 : DI_MIN(row->ttl_s, RFC_TTL_S);
 
     if (row->rfc == 0)
         return DI_INVALID;
@@ -235,25 +248,25 @@ enum di_err rfc_index_learn(struct rfc_index *ix, const struct rfc_entry *row, b
     if (e == NULL && is_full(ix, h, first_hand))
         return DI_LIMIT;
 
-    bool is_other = false;
+    bool is_changed = false;
 
     learned.own = false;
-    if (rfc_table_put(&ix->table, &learned, &e, &is_other) != DI_OK)
+    if (rfc_table_put(&ix->table, &learned, &e, &is_changed) != DI_OK)
         return DI_NOMEM;
     if (e->withdrawn) {
         enter(ix, e);
-        is_other = true;
+        is_changed = true;
     } else {
-        count_hand(ix, e, false);
+        uncount_learned(ix, e);
     }
     e->first_hand = first_hand;
-    count_hand(ix, e, true);
+    count_learned(ix, e);
     if (first_hand) {
         e->round = e->of.holder->round;
         e->renewals = e->of.holder->renewals;
     }
     expiry_set(&ix->expiry, &e->expiry, ttl_s, now_us);
-    if (is_other)
+    if (is_changed)
         touch(ix, e);
     return DI_OK;
 }
@@ -375,11 +388,11 @@ static bool visit_entry(const struct entry *e, enum rfc_scope scope, int64_t now
 static bool visit_document(const struct rfc_document *d, enum rfc_scope scope, int64_t now_us,
                            bool (*visit)(void *arg, const struct rfc_entry *e), void *arg)
 {
+    const bool lists_own = d->own != NULL && !d->own->entry.withdrawn &&
+                           (scope != RFC_SCOPE_ALL || is_text(&d->own->entry));
     const struct entry *e;
 
-    if (d->own != NULL && !d->own->entry.withdrawn &&
-        (scope != RFC_SCOPE_ALL || is_text(&d->own->entry)) &&
-        !visit_entry(&d->own->entry, scope, now_us, visit, arg))
+    if (lists_own && !visit_entry(&d->own->entry, scope, now_us, visit, arg))
         return false;
     if (scope == RFC_SCOPE_OWN)
         return true;

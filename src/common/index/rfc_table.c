@@ -68,7 +68,9 @@ struct entry *rfc_table_entry(const struct rfc_table *t, struct rfc_document *d,
 static int compare_numbers(const void *a, const void *b)
 {
     const struct rfc_document *const *x = a, *const *y = b;
-    return ((*x)->rfc > (*y)->rfc) - ((*x)->rfc < (*y)->rfc);
+    if ((*x)->rfc == (*y)->rfc)
+        return 0;
+    return (*x)->rfc < (*y)->rfc ? -1 : 1;
 }
 
 void rfc_table_sort(struct rfc_table *t)
@@ -120,8 +122,10 @@ static struct rfc_document *document_get(struct rfc_table *t, uint32_t rfc)
 {
     struct rfc_document *d = hash_set_find(&t->documents, &rfc);
 
-    if (d == NULL && order_has_room(t) &&
-        (d = hash_set_make(&t->documents, sizeof(*d), &rfc)) != NULL)
+    if (d != NULL || !order_has_room(t))
+        return d;
+    d = hash_set_make(&t->documents, sizeof(*d), &rfc);
+    if (d != NULL)
         order_append(t, d);
     return d;
 }
@@ -240,19 +244,19 @@ static struct entry *entry_there(const struct rfc_table *t, struct rfc_document 
 }
 
 enum di_err rfc_table_put(struct rfc_table *t, const struct rfc_entry *row, struct entry **out,
-                          bool *is_other)
+                          bool *is_changed)
 {
     struct rfc_document *d = document_get(t, row->rfc);
     struct rfc_holder *h = NULL;
     struct rfc_edition *ed = NULL;
     struct entry *e = NULL;
 
-    *is_other = false;
+    *is_changed = false;
     if (d == NULL || edition_get(t, d, row, &ed) != DI_OK)
         goto no_memory;
     if (!row->own && (h = holder_get(t, &row->holder)) == NULL)
         goto no_memory;
-    if (edition_retitle(ed, row, is_other) != DI_OK)
+    if (edition_retitle(ed, row, is_changed) != DI_OK)
         goto no_memory;
     if (row->own)
         ed->facts = row->facts;
@@ -266,7 +270,7 @@ enum di_err rfc_table_put(struct rfc_table *t, const struct rfc_entry *row, stru
         ed->refs++;
         old->refs--;
         edition_release(t, old);
-        *is_other = true;
+        *is_changed = true;
     }
     *out = e;
     return DI_OK;

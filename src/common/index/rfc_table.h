@@ -83,11 +83,11 @@ struct entry *rfc_table_entry(const struct rfc_table *t, struct rfc_document *d,
 
 /*
  * Finds or makes the row's entry, with document, holder (NULL for an own one) and edition. A new
- * entry starts as withdrawn, and is only in the table's lists. *is_other: the edition or title has
- * changed. DI_NOMEM: nothing is changed.
+ * entry starts as withdrawn, and is only in the table's lists. *is_changed: the edition or title
+ * has changed. DI_NOMEM: nothing is changed.
  */
 enum di_err rfc_table_put(struct rfc_table *t, const struct rfc_entry *row, struct entry **out,
-                          bool *is_other) DI_MUST_CHECK;
+                          bool *is_changed) DI_MUST_CHECK;
 /* Frees an entry that is only in the table's lists, with parts that no other entry refers to. */
 void rfc_table_remove(struct rfc_table *t, struct entry *e);
 /* Sorts t->order by number, and closes its holes. */
