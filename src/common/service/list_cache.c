@@ -55,7 +55,9 @@ static bool is_delta(const struct list_key *key)
 
 static struct shelf *shelf_of(struct list_cache *c, const struct list_key *key)
 {
-    return &c->shelf[2 * key->kind + is_delta(key)];
+    const unsigned whole = 2 * key->kind;
+
+    return &c->shelf[is_delta(key) ? whole + 1 : whole];
 }
 
 static struct list_place *find_locked(struct list_cache *c, const struct list_key *key)
@@ -80,8 +82,8 @@ static bool is_full_locked(struct list_cache *c, struct shelf *s)
     return atomic_load(&s->alive) >= kept + c->held_max;
 }
 
-static bool is_good(const struct list_place *p, enum list_life life, const char *version,
-                    int64_t asked_us)
+static bool is_fresh(const struct list_place *p, enum list_life life, const char *version,
+                     int64_t asked_us)
 {
     if (p->begun_us > asked_us)
         return true;
@@ -167,25 +169,25 @@ enum di_err list_cache_get(struct list_cache *c, const struct list_key *key, int
         struct shelf *s = shelf_of(c, key);
         struct list_place *p = find_locked(c, key);
         bool *is_writing = life == LIST_HUGE ? &c->is_writing_huge : &s->is_writing;
-        bool write = !*is_writing;
         /* If no list may be written, the cached one is served even if it is stale. */
         bool is_barred = is_full_locked(c, s) || (*is_writing && life == LIST_HUGE);
-        *out = p != NULL && (is_barred || is_good(p, life, version, asked_us))
-                   ? service_page_ref(p->page)
-                   : NULL;
-        if (*out == NULL && !is_barred) {
-            if (write)
-                *is_writing = true;
-            else
-                cond_wait(&c->written, &c->lock);
-        }
-        lock_release(&c->lock);
-        if (*out != NULL)
+        if (p != NULL && (is_barred || is_fresh(p, life, version, asked_us))) {
+            *out = service_page_ref(p->page);
+            lock_release(&c->lock);
             return DI_OK;
-        if (is_barred)
+        }
+        if (is_barred) {
+            *out = NULL;
+            lock_release(&c->lock);
             return DI_BUSY;
-        if (write)
+        }
+        if (!*is_writing) {
+            *is_writing = true;
+            lock_release(&c->lock);
             return write_and_keep(c, key, life, is_writing, out);
+        }
+        cond_wait(&c->written, &c->lock);
+        lock_release(&c->lock);
     }
 }
 

@@ -157,8 +157,9 @@ struct service_body service_encode(const struct service *s, struct service_page 
  * Traces the answer, and makes pieces of its body, each with a reference to the page. Returns how
  * many.
  */
-static size_t cut(struct service *s, const struct addr *remote, const struct buf *head,
-                  const struct service_body *body, struct net_shared pieces[NET_SHARED_MAX])
+static size_t trace_and_split(struct service *s, const struct addr *remote, const struct buf *head,
+                              const struct service_body *body,
+                              struct net_shared pieces[NET_SHARED_MAX])
 {
     static const struct service_body nothing;
     size_t count = 0;
@@ -191,8 +192,8 @@ void service_send(struct service_request *q, struct buf *head, const struct serv
         service_send_error(q, 500, di_err_text(DI_NOMEM));
         return;
     }
-    size_t count = cut(q->service, net_conn_remote(q->conn), head,
-                       q->wire->method != WIRE_HTTP_HEAD ? body : NULL, pieces);
+    size_t count = trace_and_split(q->service, net_conn_remote(q->conn), head,
+                                   q->wire->method != WIRE_HTTP_HEAD ? body : NULL, pieces);
     net_conn_send_buf(q->conn, head);
     for (size_t i = 0; i < count; i++)
         net_conn_send_shared(q->conn, pieces[i].bytes, pieces[i].len, pieces[i].release,
@@ -296,8 +297,10 @@ static enum di_err write_unknown(const struct service_request *q, struct service
 static int page_status(struct wire_request r, const struct page_about *about)
 {
     const struct wire_validators now = {.sha256 = &about->tag};
+    if (about->is_not_found)
+        return 404;
     r.if_modified_since = r.if_unmodified_since = (struct slice){0};
-    return about->is_not_found ? 404 : wire_check_conditions(&r, about->has_tag ? &now : NULL);
+    return wire_check_conditions(&r, about->has_tag ? &now : NULL);
 }
 
 /* Writes the head of the answer with that page, and returns its body. */
@@ -395,7 +398,7 @@ void service_answer(struct service *s, struct net_token token, const struct addr
                     struct buf *head, const struct service_body *body)
 {
     struct net_shared pieces[NET_SHARED_MAX];
-    size_t count = cut(s, remote, head, body, pieces);
+    size_t count = trace_and_split(s, remote, head, body, pieces);
     net_server_answer(s->server, token, head, pieces, count);
 }
 

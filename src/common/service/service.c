@@ -23,7 +23,9 @@ enum net_verdict service_frame(void *ctx, struct net_frame *f, const char *data,
         .skip_len = frame.body_len,
         .ends_by_pause = verdict == WIRE_MORE && frame.form == WIRE_LINE,
     };
-    return verdict == WIRE_WHOLE ? NET_WHOLE : verdict == WIRE_MORE ? NET_MORE : NET_BAD;
+    if (verdict == WIRE_WHOLE)
+        return NET_WHOLE;
+    return verdict == WIRE_MORE ? NET_MORE : NET_BAD;
 }
 
 void service_refuse(void *ctx, enum net_refusal why, const char *data, size_t len, struct buf *out)

@@ -81,22 +81,30 @@ void service_page_describe(struct page_about *about, const struct buf *text, con
     about->policy = policy;
 }
 
+/* Compresses the page's text, unless another thread has done that. false: send the plain text. */
+static bool try_to_compress(struct service_page *p, enum coding c, int level)
+{
+    struct buf *coded = &p->coded[c];
+    const bool is_long = p->text.len >= LONG_TEXT;
+
+    if (c == CODING_IDENTITY || p->text.len < ENCODED_MIN)
+        return false;
+    if (is_long && atomic_exchange(&encoding_long, true))
+        return false;
+    lock_acquire(&p->lock);
+    const bool is_ready =
+        coded->len > 0 || coding_encode(c, level, buf_bytes(&p->text), p->text.len, coded) == DI_OK;
+    lock_release(&p->lock);
+    atomic_store(&p->ready[c], is_ready);
+    if (is_long)
+        atomic_store(&encoding_long, false);
+    return is_ready;
+}
+
 const struct buf *service_page_coded(struct service_page *p, enum coding *c, int level)
 {
-    struct buf *coded = &p->coded[*c];
-    bool is_long = p->text.len >= LONG_TEXT;
-    bool good = atomic_load(&p->ready[*c]);
-    if (!good && *c != CODING_IDENTITY && p->text.len >= ENCODED_MIN &&
-        !(is_long && atomic_exchange(&encoding_long, true))) {
-        lock_acquire(&p->lock);
-        good = coded->len > 0 ||
-               coding_encode(*c, level, buf_bytes(&p->text), p->text.len, coded) == DI_OK;
-        lock_release(&p->lock);
-        atomic_store(&p->ready[*c], good);
-        if (is_long)
-            atomic_store(&encoding_long, false);
-    }
-    if (!good)
-        *c = CODING_IDENTITY;
-    return good ? coded : &p->text;
+    if (atomic_load(&p->ready[*c]) || try_to_compress(p, *c, level))
+        return &p->coded[*c];
+    *c = CODING_IDENTITY;
+    return &p->text;
 }
