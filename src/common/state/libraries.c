@@ -3,6 +3,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/state/hosts.h"
 #include "p2pdi/common/state/sqlite_util.h"
 
@@ -71,7 +72,7 @@ enum di_err state_library_directory(const char *root, const char *library,
 
 /* ---- directories whose library is gone ------------------------------------------------------- */
 
-struct looking {
+struct slot_scan {
     const char *root, *library;
     const char *slot; /* the directory to look through (hosts.h) */
     bool is_vacant;   /* no computer holds the slot, so indexes of existing libraries count, too */
@@ -87,16 +88,16 @@ static bool belongs_to(const char *root, const char *library, const char *direct
 }
 
 /* Is it the directory of the caller's library, of the remembered one, or of one that a peer had? */
-static bool is_of_known_library(const struct looking *k, const char *directory)
+static bool is_of_known_library(const struct slot_scan *scan, const char *directory)
 {
     char library[STATE_PATH_SIZE], peer[STATE_PATH_SIZE + NAME_MAX + 1];
-    bool is = belongs_to(k->root, k->library, directory) ||
-              (state_home_load(k->root, library) && belongs_to(k->root, library, directory));
-    DIR *all = opendir(k->slot);
+    bool is = belongs_to(scan->root, scan->library, directory) ||
+              (state_home_load(scan->root, library) && belongs_to(scan->root, library, directory));
+    DIR *all = opendir(scan->slot);
     for (const struct dirent *e; all != NULL && !is && (e = readdir(all)) != NULL;) {
-        (void)snprintf(peer, sizeof peer, "%s/%s", k->slot, e->d_name);
+        (void)snprintf(peer, sizeof peer, "%s/%s", scan->slot, e->d_name);
         is = state_note_load(peer, STATE_RUNNING_FILE, library, sizeof library) &&
-             belongs_to(k->root, library, directory);
+             belongs_to(scan->root, library, directory);
     }
     if (all != NULL)
         (void)closedir(all);
@@ -107,12 +108,12 @@ static bool is_of_known_library(const struct looking *k, const char *directory)
  * Does the library of this state directory still exist? Sets l->library. A library that cannot be
  * looked at, as on a failing disk, counts as found.
  */
-static bool is_found(const struct looking *k, struct left_behind *l)
+static bool is_found(const struct slot_scan *scan, struct left_behind *l)
 {
     char own[STATE_PATH_SIZE];
     if (!state_note_load(l->directory, RECORD, l->library, sizeof l->library))
-        return is_of_known_library(k, l->directory);
-    const enum di_err err = directory_of(k->root, l->library, own);
+        return is_of_known_library(scan, l->directory);
+    const enum di_err err = directory_of(scan->root, l->library, own);
     return err == DI_OK ? strcmp(own, l->directory) == 0 : err != DI_NOT_FOUND;
 }
 
@@ -126,27 +127,27 @@ static int64_t last_use_s(const char *directory)
     int64_t last_s = 0;
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
         const int64_t at_s = changed_s(directory, names[i]);
-        last_s = at_s > last_s ? at_s : last_s;
+        last_s = DI_MAX(last_s, at_s);
     }
     return last_s;
 }
 
-static void look(const struct looking *k)
+static void scan_slot(const struct slot_scan *scan)
 {
-    DIR *all = opendir(k->slot);
+    DIR *all = opendir(scan->slot);
     struct left_behind l = {0};
     struct stat st;
     if (all == NULL)
         return;
     for (const struct dirent *e; (e = readdir(all)) != NULL;) {
-        if (strncmp(e->d_name, PREFIX, strlen(PREFIX)) != 0 || strlen(e->d_name) != NAME_SIZE - 1 ||
-            snprintf(l.directory, STATE_PATH_SIZE, "%s/%s", k->slot, e->d_name) >=
-                STATE_PATH_SIZE ||
-            lstat(l.directory, &st) != 0 || !S_ISDIR(st.st_mode))
+        if (strncmp(e->d_name, PREFIX, strlen(PREFIX)) != 0 || strlen(e->d_name) != NAME_SIZE - 1)
+            continue;
+        const int len = snprintf(l.directory, STATE_PATH_SIZE, "%s/%s", scan->slot, e->d_name);
+        if (len >= STATE_PATH_SIZE || lstat(l.directory, &st) != 0 || !S_ISDIR(st.st_mode))
             continue;
         l.used_s = last_use_s(l.directory);
-        if (l.used_s < k->before_s && (k->is_vacant || !is_found(k, &l)))
-            k->visit(k->arg, &l);
+        if (l.used_s < scan->before_s && (scan->is_vacant || !is_found(scan, &l)))
+            scan->visit(scan->arg, &l);
     }
     (void)closedir(all);
 }
@@ -154,12 +155,12 @@ static void look(const struct looking *k)
 void state_left_behind(const char *root, const char *library, left_behind_fn *visit, void *arg)
 {
     char slot[STATE_PATH_SIZE];
-    look(&(struct looking){.root = root,
-                           .library = library,
-                           .slot = state_slot_directory(root, slot),
-                           .before_s = INT64_MAX,
-                           .visit = visit,
-                           .arg = arg});
+    scan_slot(&(struct slot_scan){.root = root,
+                                  .library = library,
+                                  .slot = state_slot_directory(root, slot),
+                                  .before_s = INT64_MAX,
+                                  .visit = visit,
+                                  .arg = arg});
 }
 
 /*
@@ -205,7 +206,7 @@ static void remove_from_vacant_slots(const char *root, int64_t before_s)
         if (!state_slot_is_vacant(e->d_name))
             continue;
         (void)snprintf(slot, sizeof slot, "%s/%s", root, e->d_name);
-        look(&(struct looking){
+        scan_slot(&(struct slot_scan){
             .slot = slot, .is_vacant = true, .before_s = before_s, .visit = remove_one});
     }
     (void)closedir(all);
@@ -215,10 +216,10 @@ void state_remove_left_behind(const char *root, const char *library)
 {
     const int64_t before_s = clock_wall_s() - LEFT_BEHIND_DAYS * DAY_S;
     char slot[STATE_PATH_SIZE];
-    look(&(struct looking){.root = root,
-                           .library = library,
-                           .slot = state_slot_directory(root, slot),
-                           .before_s = before_s,
-                           .visit = remove_one});
+    scan_slot(&(struct slot_scan){.root = root,
+                                  .library = library,
+                                  .slot = state_slot_directory(root, slot),
+                                  .before_s = before_s,
+                                  .visit = remove_one});
     remove_from_vacant_slots(root, before_s);
 }

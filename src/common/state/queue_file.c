@@ -76,9 +76,13 @@ static bool parse_line(struct queue_file *q, struct slice line)
         q->compares_all = slice_equal(line, SLICE("all"));
         return q->compares_all || number_set_parse(&q->compared, line);
     }
-    if (line.p != NULL && !(addr_parse(slice_split(line, ' ', &line), &holder) &&
-                            holder.port != 0 && text_parse_u32(line, UINT32_MAX, &id)))
-        return false;
+    if (line.p != NULL) {
+        const struct slice address = slice_split(line, ' ', &line);
+
+        if (!addr_parse(address, &holder) || holder.port == 0 ||
+            !text_parse_u32(line, UINT32_MAX, &id))
+            return false;
+    }
 
     struct number_set *rfcs = rfcs_of(q, &holder, id);
 

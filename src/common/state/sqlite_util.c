@@ -199,7 +199,7 @@ static enum di_err check_size(sqlite3 *db, const char *path)
 
 /*
  * Does the header say that this SQLite may not write? Then a later version wrote the file, or the
- * file is damaged. look_at has made sure that it is not a matter of permissions.
+ * file is damaged. check_writable has made sure that it is not a matter of permissions.
  */
 static bool may_only_be_read(sqlite3 *db)
 {
@@ -210,14 +210,15 @@ static bool may_only_be_read(sqlite3 *db)
  * Can the file be opened for writing? DI_NOT_FOUND: it must be made. DI_CORRUPT: it is empty, which
  * SQLite would take for a new one.
  */
-static enum di_err look_at(const char *path, const struct sqlite_schema *schema)
+static enum di_err check_writable(const char *path, const struct sqlite_schema *schema)
 {
     struct stat st;
     /* Closing a descriptor would take away the locks of this process's other connections. */
-    if (schema->is_shared)
-        return lstat(path, &st) != 0 || access(path, W_OK) != 0 ? di_err_from_errno(errno)
-               : st.st_size == 0                                ? DI_CORRUPT
-                                                                : DI_OK;
+    if (schema->is_shared) {
+        if (lstat(path, &st) != 0 || access(path, W_OK) != 0)
+            return di_err_from_errno(errno);
+        return st.st_size == 0 ? DI_CORRUPT : DI_OK;
+    }
     int fd = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
     if (fd < 0)
         return errno == ENOENT ? DI_NOT_FOUND : di_err_from_errno(errno);
@@ -259,7 +260,7 @@ enum di_err sqlite_open_checked(const char *path, const struct sqlite_schema *sc
     if (strlen(path) >= PATH_SIZE)
         return DI_LIMIT;
     bool logged = has_log(path);
-    enum di_err err = look_at(path, schema);
+    enum di_err err = check_writable(path, schema);
     if (err == DI_NOT_FOUND)
         err = make_new(path, schema);
     if (err != DI_OK)
@@ -325,9 +326,10 @@ enum di_err sqlite_open_reading(const char *path, const struct sqlite_schema *sc
 enum di_err sqlite_copy(sqlite3 *db, sqlite3 **out)
 {
     sqlite3 *copy = NULL;
-    sqlite3_backup *backup = sqlite3_open(":memory:", &copy) == SQLITE_OK
-                                 ? sqlite3_backup_init(copy, "main", db, "main")
-                                 : NULL;
+    sqlite3_backup *backup = NULL;
+
+    if (sqlite3_open(":memory:", &copy) == SQLITE_OK)
+        backup = sqlite3_backup_init(copy, "main", db, "main");
     const bool is_whole = backup != NULL && sqlite3_backup_step(backup, -1) == SQLITE_DONE;
     if (sqlite3_backup_finish(backup) == SQLITE_OK && is_whole) {
         *out = copy;

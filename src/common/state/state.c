@@ -187,12 +187,18 @@ static enum di_err read_number(const char *path, uint64_t max, uint64_t *number)
 
 /* ---- notes ---------------------------------------------------------------------------------- */
 
-bool state_note_load(const char *dir, const char *name, char *out, size_t size)
+static int open_for_reading(const char *dir, const char *name)
 {
     char path[STATE_PATH_SIZE];
-    const int fd = join(path, dir, name) == DI_OK
-                       ? open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK)
-                       : -1;
+
+    if (join(path, dir, name) != DI_OK)
+        return -1;
+    return open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+}
+
+bool state_note_load(const char *dir, const char *name, char *out, size_t size)
+{
+    const int fd = open_for_reading(dir, name);
     const ssize_t n = fd >= 0 ? read(fd, out, size) : -1;
     close_if_open(fd);
     if (n <= 0 || memchr(out, '\0', (size_t)n) == NULL)
@@ -206,9 +212,10 @@ enum di_err state_note_save(const char *dir, const char *name, const char *text)
     enum di_err err = join(path, dir, name);
     if (err == DI_OK)
         err = state_make_path(dir);
+    if (err != DI_OK)
+        return err;
     (void)snprintf(fresh, sizeof fresh, "%s.new", path);
-    return err == DI_OK ? sync_replace(path, fresh, (struct slice){text, strlen(text) + 1}, false)
-                        : err;
+    return sync_replace(path, fresh, (struct slice){text, strlen(text) + 1}, false);
 }
 
 void state_note_forget(const char *dir, const char *name)
@@ -220,20 +227,16 @@ void state_note_forget(const char *dir, const char *name)
 
 bool state_is_locked(const char *dir, const char *name)
 {
-    char path[STATE_PATH_SIZE];
     struct flock lock = {.l_type = F_WRLCK};
-    const int fd = join(path, dir, name) == DI_OK
-                       ? open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK)
-                       : -1;
+    const int fd = open_for_reading(dir, name);
     if (fd < 0)
         return false;
-    /*
-     * Where fcntl also sees flock's locks, skip flock: trying it could lock the file's owner out.
-     */
-    const bool is = (fcntl(fd, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK) ||
-                    (!HOST_LOCKS_MEET && flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK);
+    bool is_locked = fcntl(fd, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+    /* Where fcntl also sees flock's locks, skip flock: it could lock the file's owner out. */
+    if (!is_locked && !HOST_LOCKS_MEET)
+        is_locked = flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
     (void)close(fd);
-    return is;
+    return is_locked;
 }
 
 /* ---- the cookies ---------------------------------------------------------------------------- */

@@ -64,7 +64,12 @@ enum di_err sync_replace(const char *path, const char *fresh, struct slice text,
     if (fd < 0)
         return di_err_from_errno(errno);
     ssize_t n = write(fd, text.p, text.n);
-    enum di_err err = n < 0 ? di_err_from_errno(errno) : lasts ? disk_sync(fd, fsync, NULL) : DI_OK;
+    enum di_err err = DI_OK;
+
+    if (n < 0)
+        err = di_err_from_errno(errno);
+    else if (lasts)
+        err = disk_sync(fd, fsync, NULL);
     if (err == DI_OK && (size_t)n < text.n)
         err = DI_NO_SPACE;
     if (close(fd) != 0 && err == DI_OK)
