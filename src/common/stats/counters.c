@@ -2,6 +2,7 @@
 #include "p2pdi/common/stats/counters.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/minmax.h"
 
 #include <stdatomic.h>
 
@@ -39,12 +40,12 @@ static uint64_t value_in(const struct stats_window *w, int64_t second)
 struct stats_load stats_load(const struct stats_counters *s)
 {
     const int64_t last_s = clock_mono_us() / CLOCK_US_PER_S - 1;
-    const uint64_t were = value_in(&s->workers_busy, last_s),
-                   are = value_in(&s->workers_busy, last_s + 1);
+    const uint64_t busy_before = value_in(&s->workers_busy, last_s);
+    const uint64_t busy_now = value_in(&s->workers_busy, last_s + 1);
 
     return (struct stats_load){.connections = (uint64_t)STATS_GET(s, connections_open),
                                .workers = (uint64_t)STATS_GET(s, workers),
-                               .workers_busy = were > are ? were : are,
+                               .workers_busy = DI_MAX(busy_before, busy_now),
                                .downloaders = (uint64_t)STATS_GET(s, downloaders),
                                .downloaders_busy = (uint64_t)STATS_GET(s, downloaders_busy),
                                .paused = (uint64_t)STATS_GET(s, downloads_paused),

@@ -66,7 +66,7 @@ int64_t experiment_run_us(const struct experiment_run *run)
     int64_t most = 0;
 
     for (size_t i = 0; i < EXPERIMENT_PEERS_MAX; i++)
-        most = run->peer[i].elapsed_us > most ? run->peer[i].elapsed_us : most;
+        most = DI_MAX(most, run->peer[i].elapsed_us);
     return most;
 }
 
@@ -76,7 +76,8 @@ uint64_t experiment_carried_bytes(const struct experiment_run *run)
 
     for (size_t i = 0; run != NULL && i < EXPERIMENT_PEERS_MAX; i++)
         for (size_t k = 0; k < run->peer[i].count; k++)
-            bytes += run->peer[i].files[k].is_carried ? run->peer[i].files[k].wire_bytes : 0;
+            if (run->peer[i].files[k].is_carried)
+                bytes += run->peer[i].files[k].wire_bytes;
     return bytes;
 }
 
@@ -128,7 +129,8 @@ size_t experiment_runs(const struct experiment *e)
     size_t n = 0;
 
     for (size_t t = 0; t < EXPERIMENT_TASKS; t++)
-        n += e->runs[t] != NULL;
+        if (e->runs[t] != NULL)
+            n++;
     return n;
 }
 

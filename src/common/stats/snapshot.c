@@ -117,8 +117,13 @@ static void keep_problems(struct rows *log)
         if (!is_problem(log, end))
             others++;
     for (size_t i = end; i-- > 0;) {
-        struct snap_line *from = is_problem(log, i) ? rows_edit(log, i) : NULL;
-        struct snap_line *to = from != NULL ? rows_edit(log, --end) : NULL;
+        if (!is_problem(log, i))
+            continue;
+        struct snap_line *from = rows_edit(log, i);
+        if (from == NULL)
+            continue;
+        end--;
+        struct snap_line *to = rows_edit(log, end);
 
         if (to == NULL)
             continue;
