@@ -98,18 +98,29 @@ void poller_remove(struct poller *p, int fd)
     (void)epoll_ctl(p->fd, EPOLL_CTL_DEL, fd, &(struct epoll_event){0});
 }
 
+static unsigned translate_events(uint32_t epoll_events)
+{
+    unsigned events = 0;
+
+    if (epoll_events & EPOLLIN)
+        events |= POLLER_INPUT;
+    if (epoll_events & EPOLLOUT)
+        events |= POLLER_ROOM;
+    if (epoll_events & EPOLLRDHUP)
+        events |= POLLER_END;
+    if (epoll_events & (EPOLLERR | EPOLLHUP))
+        events |= POLLER_GONE;
+    return events;
+}
+
 int poller_wait(struct poller *p, struct poller_event out[POLLER_EVENTS], int timeout_ms)
 {
     struct epoll_event events[POLLER_EVENTS];
     const int n = epoll_wait(p->fd, events, POLLER_EVENTS, timeout_ms);
 
     for (int i = 0; i < n; i++) {
-        const uint32_t e = events[i].events;
-
         out[i].id = events[i].data.u64;
-        out[i].news = (e & EPOLLIN ? POLLER_INPUT : 0U) | (e & EPOLLOUT ? POLLER_ROOM : 0U) |
-                      (e & EPOLLRDHUP ? POLLER_END : 0U) |
-                      (e & (EPOLLERR | EPOLLHUP) ? POLLER_GONE : 0U);
+        out[i].news = translate_events(events[i].events);
     }
     return n;
 }

@@ -53,7 +53,10 @@ void system_hold_descriptors(bool holds)
 {
     static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 
-    (void)(holds ? pthread_mutex_lock(&lock) : pthread_mutex_unlock(&lock));
+    if (holds)
+        (void)pthread_mutex_lock(&lock);
+    else
+        (void)pthread_mutex_unlock(&lock);
 }
 
 /* Forks a watchdog, which kills this process when the parent ends, and ends with this process. */

@@ -173,13 +173,15 @@ static nfds_t gather_locked(struct poller *p)
  * Translates poll's events. macOS gives a reader POLLHUP as soon as the other side stops sending,
  * although that side may still read.
  */
-static unsigned news_of(const struct pollfd *f)
+static unsigned translate_events(const struct pollfd *f)
 {
     const unsigned room = f->revents & POLLOUT ? POLLER_ROOM : 0;
 
     if (f->revents & (POLLERR | POLLNVAL) || (f->revents & POLLHUP && !(f->events & POLLIN)))
         return POLLER_GONE;
-    return f->revents & (POLLIN | POLLHUP) ? room | POLLER_INPUT | peek(f->fd) : room;
+    if (f->revents & (POLLIN | POLLHUP))
+        return room | POLLER_INPUT | peek(f->fd);
+    return room;
 }
 
 int poller_wait(struct poller *p, struct poller_event out[POLLER_EVENTS], int timeout_ms)
@@ -202,7 +204,7 @@ int poller_wait(struct poller *p, struct poller_event out[POLLER_EVENTS], int ti
 
         if (f->revents == 0 || !e->is_polled)
             continue;
-        out[n++] = (struct poller_event){e->id, e->is_steady ? POLLER_INPUT : news_of(f)};
+        out[n++] = (struct poller_event){e->id, e->is_steady ? POLLER_INPUT : translate_events(f)};
         e->is_armed = e->is_steady;
         p->first = (size_t)f->fd + 1;
     }
@@ -222,10 +224,12 @@ static void look_at_machine(struct machine_watch *w)
     w->addresses = 0;
     for (const struct ifaddrs *i = all; i != NULL; i = i->ifa_next) {
         const int family = i->ifa_addr != NULL ? i->ifa_addr->sa_family : AF_UNSPEC;
+        if (family != AF_INET && family != AF_INET6)
+            continue;
         const size_t len =
             family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6);
 
-        for (size_t at = 0; (family == AF_INET || family == AF_INET6) && at < len; at++)
+        for (size_t at = 0; at < len; at++)
             w->addresses = w->addresses * 257 + ((const uint8_t *)i->ifa_addr)[at] + i->ifa_flags;
     }
     freeifaddrs(all);
