@@ -78,11 +78,15 @@ bool head_parse_date(struct slice s, int64_t now_s, int64_t *out_s)
     const bool month_first = parse_month(words[1], &t.tm_mon);
     const struct slice day = words[month_first ? 2 : 1];
     const struct slice year_word = words[month_first ? 4 : 3];
+    const struct slice time_word = words[month_first ? 3 : 4];
+    const struct slice zone = month_first ? SLICE("") : SLICE("GMT");
 
-    if (words[0].n < 3 || s.n > 0 || (!month_first && !parse_month(words[2], &t.tm_mon)) ||
-        !slice_equal(words[5], month_first ? SLICE("") : SLICE("GMT")) ||
-        !parse_number(day, 31, &t.tm_mday) || !parse_number(year_word, 9999, &year) ||
-        !parse_time(words[month_first ? 3 : 4], &t))
+    if (words[0].n < 3 || s.n > 0 || !slice_equal(words[5], zone))
+        return false;
+    if (!month_first && !parse_month(words[2], &t.tm_mon))
+        return false;
+    if (!parse_number(day, 31, &t.tm_mday) || !parse_number(year_word, 9999, &year) ||
+        !parse_time(time_word, &t))
         return false;
     t.tm_year = year - 1900;
     if (year_word.n == 2) {
@@ -128,9 +132,13 @@ static bool names_digest(const struct wire_request *r, enum head_field field, st
     sha256_format(digest, hex);
     for (bool is_first = true; value.p != NULL; is_first = false) {
         struct slice tags = slice_split(value, '\n', &value);
-        if ((is_first ||
-             slice_equal_nocase(slice_split(tags, ':', &tags), slice_of(head_field_name(field)))) &&
-            list_names(tags, hex, is_strong))
+        if (!is_first) {
+            const struct slice name = slice_split(tags, ':', &tags);
+
+            if (!slice_equal_nocase(name, slice_of(head_field_name(field))))
+                continue;
+        }
+        if (list_names(tags, hex, is_strong))
             return true;
     }
     return false;

@@ -1,6 +1,8 @@
 /* Lines and fields of a head, and the first line of a request (PROTOCOL.md). Pure, any thread. */
 #include "head.h"
 
+#include "p2pdi/common/base/minmax.h"
+
 #include <string.h>
 
 static const struct slice field_names[HEAD_FIELD_COUNT] = {
@@ -90,7 +92,7 @@ int head_parse_first(struct slice line, struct head_first *first, struct wire_fa
         if (major != 1)
             return wire_fault_set(fault, 505, "this server speaks HTTP/1.1");
         /* A later minor version is treated as HTTP/1.1 (RFC 9110, 2.5). */
-        first->http_minor = minor > 0;
+        first->http_minor = DI_MIN(minor, 1U);
         return 0;
     }
     return wire_fault_set(fault, 400, "the first line ends in neither P2P-DI/1.0 nor HTTP/1.1");
@@ -171,7 +173,8 @@ bool head_walk_next(struct head_walk *w, uint64_t known, struct head_line *out,
         return false;
     if (out->id == HEAD_FIELD_COUNT)
         return true;
-    if (w->seen & ~(is_http ? lists | http_lists : lists) & HEAD_BIT(out->id)) {
+    const uint64_t repeatable = is_http ? lists | http_lists : lists;
+    if (w->seen & ~repeatable & HEAD_BIT(out->id)) {
         wire_fault_set(fault, 400, "%s stands twice", head_field_name(out->id));
         return false;
     }
@@ -200,9 +203,9 @@ static unsigned weight_of(struct slice parameters)
     if (q.n < 3 || text_lower(q.p[0]) != 'q' || q.p[1] != '=')
         return 1000;
     q = (struct slice){q.p + 2, q.n - 2};
-    return text_next_decimal(&q, &whole, &millionths) && q.n == 0 && whole == 0
-               ? (unsigned)(millionths + 999) / 1000
-               : 1000;
+    if (!text_next_decimal(&q, &whole, &millionths) || q.n > 0 || whole > 0)
+        return 1000;
+    return (unsigned)(millionths + 999) / 1000;
 }
 
 bool head_accepts_html(struct slice list)
@@ -233,10 +236,14 @@ unsigned head_parse_accept(struct slice list, enum wire_form form)
             plain = weight_of(parameters);
     }
 
-    unsigned best = zstd > gzip ? zstd : gzip;
-    unsigned least = form != WIRE_HTTP || best == 0 ? 1 : best > plain ? best : plain;
-    unsigned accept =
-        (zstd >= least ? (unsigned)WIRE_ZSTD : 0U) | (gzip >= least ? (unsigned)WIRE_GZIP : 0U);
+    const unsigned best = DI_MAX(zstd, gzip);
+    unsigned least_weight = 1, accept = 0;
 
+    if (form == WIRE_HTTP && best > 0)
+        least_weight = DI_MAX(best, plain);
+    if (zstd >= least_weight)
+        accept |= WIRE_ZSTD;
+    if (gzip >= least_weight)
+        accept |= WIRE_GZIP;
     return accept;
 }

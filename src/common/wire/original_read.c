@@ -96,15 +96,18 @@ int wire_any_parse(const char *request, size_t len, struct wire_request *out,
 
     int status = 0;
 
-    if (buf_status(&framed) != DI_OK)
+    if (buf_status(&framed) != DI_OK) {
         status = wire_fault_set(fault, 431, "the line has too many fields");
-    else if (wire_request_frame(&frame, buf_bytes(&framed), framed.len) != WIRE_WHOLE)
-        status = (*fault = frame.fault).status;
-    else if (!slice_equal_nocase(words, SLICE("CLOSE CONNECTION")))
+    } else if (wire_request_frame(&frame, buf_bytes(&framed), framed.len) != WIRE_WHOLE) {
+        *fault = frame.fault;
+        status = fault->status;
+    } else if (!slice_equal_nocase(words, SLICE("CLOSE CONNECTION"))) {
         status = wire_request_parse(buf_bytes(&framed), framed.len, out, fault);
+    }
     buf_fini(&framed);
     out->form = WIRE_LINE;
-    out->close |= out->method == WIRE_GET_RFC; /* closing marks the document's end */
+    if (out->method == WIRE_GET_RFC)
+        out->close = true; /* closing marks the document's end */
     return status;
 }
 
@@ -206,25 +209,36 @@ static enum wire_verdict take_argument(struct reader *r, const struct instructio
     return i->action == TEXT ? WIRE_BAD : WIRE_WHOLE;
 }
 
+/* Takes an escape, \uXXXX or \UXXXXXXXX, off the front of *s. false: no valid one is there. */
+static bool take_escape(struct slice *s, uint32_t *c)
+{
+    if (s->n < 2 || s->p[0] != '\\' || text_lower(s->p[1]) != 'u')
+        return false;
+
+    const size_t digits = s->p[1] == 'U' ? 8 : 4;
+    char hex[9] = "";
+
+    if (s->n < 2 + digits)
+        return false;
+    memcpy(hex, s->p + 2, digits);
+    const unsigned long value = strtoul(hex, NULL, 16);
+    if (strspn(hex, "0123456789abcdefABCDEF") != digits || value > 0x10ffff)
+        return false;
+    *c = (uint32_t)value;
+    *s = slice_after(*s, 2 + digits);
+    return true;
+}
+
 /* Decodes a text of protocol 0: Latin-1, with \uXXXX and \UXXXXXXXX for other characters. */
 static struct slice unescape(struct buf *out, struct slice s)
 {
     buf_clear(out);
-    for (size_t at = 0; at < s.n; at++) {
-        unsigned long c = (unsigned char)s.p[at];
-        char hex[10]; /* an escape's 'u' or 'U', and its digits */
+    for (struct slice rest = s; rest.n > 0;) {
+        uint32_t c = (unsigned char)rest.p[0];
 
-        if (c == '\\') {
-            const int n = s.n - at > 1 && s.p[at + 1] == 'U' ? 9 : 5;
-            (void)snprintf(hex, sizeof(hex), "%.*s", s.n - at > (size_t)n ? n : 0, s.p + at + 1);
-            const bool is_escape = (hex[0] == 'u' || hex[0] == 'U') &&
-                                   strspn(hex + 1, "0123456789abcdefABCDEF") == (size_t)n - 1;
-            if (is_escape && strtoul(hex + 1, NULL, 16) <= 0x10ffff) {
-                c = strtoul(hex + 1, NULL, 16);
-                at += (size_t)n;
-            }
-        }
-        text_append_utf8(out, (uint32_t)c);
+        if (!take_escape(&rest, &c))
+            rest = slice_after(rest, 1);
+        text_append_utf8(out, c);
     }
     return buf_status(out) == DI_OK ? buf_slice(out) : s;
 }
@@ -251,10 +265,12 @@ static enum wire_verdict run(struct reader *r, const struct instruction *i)
         return v;
     switch (i->action) {
     case PUT:
-        n = i->argument == 0 ? r->count : n;
+        if (i->argument == 0)
+            n = r->count;
         if (n > r->count || n >= MEMO_MAX || !ARRAY_ROOM(r->memo, r->count, r->cap))
             return WIRE_BAD;
-        r->count += n == r->count;
+        if (n == r->count)
+            r->count++;
         r->memo[n] = r->last;
         return v;
     case GET:

@@ -32,8 +32,9 @@ void wire_line_format(struct buf *out, const struct wire_request *r)
      */
     if (r->has_cookie || r->method != WIRE_REGISTER)
         buf_printf(out, " Cookie: %ju", (uintmax_t)r->cookie);
-    buf_printf(out, r->method == WIRE_REGISTER ? " Port: %u " : " %u ",
-               r->has_port ? r->port : UINT16_MAX);
+    if (r->method == WIRE_REGISTER)
+        buf_append_str(out, " Port:");
+    buf_printf(out, " %u ", r->has_port ? r->port : UINT16_MAX);
 }
 
 void wire_line_shield(struct buf *request)

@@ -1,14 +1,20 @@
 /* Parses the field Range, and applies it to a body. Pure, any thread. */
 #include "head.h"
 
+#include "p2pdi/common/base/minmax.h"
+
 bool head_parse_range(struct slice value, enum wire_form form, struct wire_range *out)
 {
     static const struct slice unit = {"bytes=", 6};
     struct wire_range r = {0};
     struct slice first, last;
 
-    if (value.n < unit.n || !(form == WIRE_HTTP ? slice_equal_nocase : slice_equal)(
-                                (struct slice){value.p, unit.n}, unit))
+    if (value.n < unit.n)
+        return false;
+    const struct slice sent_unit = {value.p, unit.n};
+    const bool is_bytes =
+        form == WIRE_HTTP ? slice_equal_nocase(sent_unit, unit) : slice_equal(sent_unit, unit);
+    if (!is_bytes)
         return false;
     first = slice_split((struct slice){value.p + unit.n, value.n - unit.n}, '-', &last);
     if (last.p == NULL)
@@ -40,10 +46,10 @@ int wire_range_apply(const struct wire_range *r, uint64_t total, uint64_t *first
         return 200;
     }
     if (r->kind == WIRE_RANGE_SUFFIX) {
-        count = r->last < total ? r->last : total;
+        count = DI_MIN(r->last, total);
         from = total - count;
     } else {
-        from = r->first < total ? r->first : total;
+        from = DI_MIN(r->first, total);
         count = total - from;
         if (r->kind == WIRE_RANGE_FROM_TO && r->last - r->first < count)
             count = r->last - r->first + 1;

@@ -179,8 +179,12 @@ static int parse_host(struct slice value, struct wire_request *r, struct wire_fa
 /* Notes a list of ETags. If the field is repeated, *all spans from its first value to its last. */
 static void parse_tags(struct slice value, struct slice *all, bool *any)
 {
-    *all = all->p == NULL ? value : (struct slice){all->p, (size_t)(value.p + value.n - all->p)};
-    *any |= slice_equal(value, SLICE("*"));
+    if (all->p == NULL)
+        *all = value;
+    else
+        all->n = (size_t)(value.p + value.n - all->p);
+    if (slice_equal(value, SLICE("*")))
+        *any = true;
 }
 
 /* A date field that comes twice is ignored (RFC 9110, 13.1.3 and 13.1.4). */
@@ -334,8 +338,13 @@ static int check_fields(const struct wire_request *r, uint64_t seen, struct wire
         return wire_fault_set(fault, 400, "REGISTER needs a Port");
     if (r->method == WIRE_PROBE && r->nonce.p == NULL)
         return wire_fault_set(fault, 400, "PROBE needs a Nonce");
-    if (r->method == WIRE_TUNNEL && (r->has_cookie ? r->peer != 0 : r->peer == 0 || !r->has_port))
-        return wire_fault_set(fault, 400, "TUNNEL needs either Peer and Port, or a Cookie");
+    if (r->method == WIRE_TUNNEL) {
+        const bool asks_for_peer = !r->has_cookie && r->peer != 0 && r->has_port;
+        const bool offers_itself = r->has_cookie && r->peer == 0;
+
+        if (!asks_for_peer && !offers_itself)
+            return wire_fault_set(fault, 400, "TUNNEL needs either Peer and Port, or a Cookie");
+    }
     if (r->limit != 0 && (seen & (HEAD_BIT(HEAD_SINCE) | HEAD_BIT(HEAD_WAIT))))
         return wire_fault_set(fault, 400, "Limit goes with neither Since nor Wait");
     return 0;

@@ -225,9 +225,30 @@ static void parse_tunnel(struct slice s, struct wire_peer_row *row)
     row->tunnel.rtt_us = us < RTT_MAX_US ? us : RTT_MAX_US;
 }
 
+/* Parses the columns of PEER_HEADER_MORE. A missing column counts as empty. */
+static void parse_optional_columns(struct wire_rows *c, struct slice rest,
+                                   struct wire_peer_row *row)
+{
+    const struct slice version = slice_split(rest, '\t', &rest);
+    const struct slice name = slice_split(rest, '\t', &rest);
+    const struct slice dead = slice_split(rest, '\t', &rest);
+    const struct slice holds = slice_split(rest, '\t', &rest);
+    const struct slice tunnel = slice_split(rest, '\t', &rest);
+
+    (void)text_clean(row->version, sizeof(row->version), version);
+    if (strcmp(row->version, unknown_version) == 0)
+        row->version[0] = '\0';
+    (void)text_clean(row->name, sizeof(row->name), name);
+    row->dead = slice_equal(dead, SLICE("1"));
+    c->holds = holds;
+    row->is_firewalled =
+        holds.n > 0 && holds.n <= WIRE_HOLDS_MAX && row->reachable != WIRE_REACHABLE_YES;
+    parse_tunnel(tunnel, row);
+}
+
 bool wire_peer_rows_next(struct wire_rows *c, struct slice body, struct wire_peer_row *row)
 {
-    struct slice col[PEER_COLUMNS], more, others = {0}, last = {0};
+    struct slice col[PEER_COLUMNS], more;
     uint32_t active;
 
     if (!take_row(c, body, PEER_HEADER, col, PEER_COLUMNS, &more))
@@ -248,18 +269,7 @@ bool wire_peer_rows_next(struct wire_rows *c, struct slice body, struct wire_pee
         return fail(c, "Last-Registered is not a time in UTC, such as 2026-01-02T03:04:05Z");
     if (!parse_reachable(col[7], &row->reachable))
         return fail(c, "Reachable is not yes, no or unknown");
-    if (more.p != NULL)
-        (void)text_clean(row->version, sizeof(row->version), slice_split(more, '\t', &others));
-    if (others.p != NULL)
-        (void)text_clean(row->name, sizeof(row->name), slice_split(others, '\t', &last));
-    row->dead = last.p != NULL && slice_equal(slice_split(last, '\t', &last), SLICE("1"));
-    c->holds = last.p != NULL ? slice_split(last, '\t', &last) : last;
-    if (last.p != NULL)
-        parse_tunnel(slice_split(last, '\t', &last), row);
-    row->is_firewalled =
-        c->holds.n > 0 && c->holds.n <= WIRE_HOLDS_MAX && row->reachable != WIRE_REACHABLE_YES;
-    if (strcmp(row->version, unknown_version) == 0)
-        row->version[0] = '\0';
+    parse_optional_columns(c, more, row);
     return true;
 }
 
