@@ -147,12 +147,14 @@ enum di_err goal_check(struct update *u, enum di_err so_far)
             doubt(u, item);
         if (lacks && hint == NULL)
             hint = item->hint;
-        lacking += lacks;
-        u->result->offered += item->is_offered;
+        if (lacks)
+            lacking++;
+        if (item->is_offered)
+            u->result->offered++;
     }
     if (so_far != DI_OK)
         return so_far;
-    if (u->is_short)
+    if (u->is_out_of_memory)
         return update_fail(u, DI_NOMEM, "cannot update", u->cfg->library, NULL, "");
     if (u->list_why != NULL)
         return update_fail(u, DI_REMOTE, "cannot take the signed list of", u->from, u->list_why,

@@ -23,7 +23,7 @@ struct item *items_get(struct update *u, uint32_t file)
     if (at < u->count && u->items[at].file == file)
         return &u->items[at];
     if (!ARRAY_ROOM(u->items, u->count, u->cap)) {
-        u->is_short = true;
+        u->is_out_of_memory = true;
         return NULL;
     }
     struct item *item = &u->items[at];
@@ -48,7 +48,8 @@ static void set_text(struct update *u, char **field, const char *text)
 {
     free(*field);
     *field = strdup(text);
-    u->is_short |= *field == NULL;
+    if (*field == NULL)
+        u->is_out_of_memory = true;
 }
 
 void item_arrive(struct update *u, struct item *item, const char *path)
@@ -108,7 +109,7 @@ static bool note_ours(void *arg, const struct surveyed *s)
 enum di_err items_read_library(struct update *u)
 {
     enum di_err err = library_survey(u->library, u->library_fd, note_ours, u);
-    if (err == DI_OK && u->is_short)
+    if (err == DI_OK && u->is_out_of_memory)
         err = DI_NOMEM;
     return err == DI_OK ? err : update_fail(u, err, "cannot read", u->cfg->library, NULL, "");
 }

@@ -127,21 +127,32 @@ static void on_line(void *arg, struct slice line)
 
 /* ---- which files to fetch -------------------------------------------------------------------- */
 
+/* Adds --compare-dest for a directory below the library, once. r->compared must have room. */
+static void add_compared(struct rsync *r, struct slice dir)
+{
+    char option[2 * PATH_MAX];
+    (void)snprintf(option, sizeof option, "--compare-dest=%s/%.*s", r->update->library, (int)dir.n,
+                   dir.p);
+    for (size_t i = 0; i < r->compared_count; i++)
+        if (strcmp(r->compared[i], option) == 0)
+            return;
+    r->compared[r->compared_count] = strdup(option);
+    if (r->compared[r->compared_count] != NULL)
+        r->compared_count++;
+}
+
 /* Lets rsync compare with the library's directory, and with those below it that have texts. */
 static void choose_compared(struct rsync *r)
 {
     const struct update *u = r->update;
-    char option[2 * PATH_MAX];
-    for (size_t i = 0; i <= u->count && r->compared_count < COMPARED_MAX; i++) {
-        const char *path = i > 0 ? u->items[i - 1].ours : NULL;
+    add_compared(r, SLICE(""));
+    for (size_t i = 0; i < u->count && r->compared_count < COMPARED_MAX; i++) {
+        const char *path = u->items[i].ours;
         const char *slash = path != NULL ? strrchr(path, '/') : NULL;
-        (void)snprintf(option, sizeof option, "--compare-dest=%s/%.*s", u->library,
-                       slash != NULL ? (int)(slash - path) : 0, slash != NULL ? path : "");
-        size_t at = 0;
-        while (at < r->compared_count && strcmp(r->compared[at], option) != 0)
-            at++;
-        if (at == r->compared_count && (r->compared[at] = strdup(option)) != NULL)
-            r->compared_count++;
+        struct slice dir = SLICE("");
+        if (slash != NULL)
+            dir = (struct slice){path, (size_t)(slash - path)};
+        add_compared(r, dir);
     }
 }
 
@@ -317,8 +328,12 @@ static enum di_err fetch(struct rsync *r)
     struct update *u = r->update;
     enum di_err err = DI_OK;
     /* Without a list every text would be refused, so no text is fetched before there is one. */
-    if (trust_is_on() && trust_serial() == 0 &&
-        ((err = run(r, PASS_LIST)) != DI_OK || (err = goal_take_list(u)) != DI_OK))
+    if (trust_is_on() && trust_serial() == 0) {
+        err = run(r, PASS_LIST);
+        if (err == DI_OK)
+            err = goal_take_list(u);
+    }
+    if (err != DI_OK)
         return err;
     err = run(r, PASS_ALL);
     for (size_t i = 0; err == DI_OK && i < u->count; i++)
@@ -327,7 +342,8 @@ static enum di_err fetch(struct rsync *r)
         err = run(r, PASS_LIST);
     if (err == DI_OK || r->done > 0) {
         const enum di_err listed = goal_take_list(u);
-        err = listed != DI_OK ? listed : err;
+        if (listed != DI_OK)
+            err = listed;
     }
     return err == DI_OK && has_doubted(u) ? run(r, PASS_DOUBTED) : err;
 }

@@ -72,8 +72,8 @@ struct update {
 
     struct item *items; /* sorted by file */
     size_t count, cap;
-    bool is_short;      /* memory ran out, so items is incomplete */
-    size_t unread_dirs; /* directories of the source that cannot be read */
+    bool is_out_of_memory; /* memory ran out, so items is incomplete */
+    size_t unread_dirs;    /* directories of the source that cannot be read */
 
     struct sums *list;    /* the source's signed list, by any signer; NULL: no valid one */
     const char *list_why; /* why --trust refuses the source's list; NULL: it does not */

@@ -118,8 +118,10 @@ static void judge_companion(struct update *u, struct item *item, struct slice th
                     "date, to check the clock; then the same command");
         item->is_unknown = true;
     } else if (why != NULL) {
-        item_refuse(u, item, no_text_of(theirs) != NULL ? no_text_of(theirs) : why,
-                    item->is_asked ? HINT_LATER : HINT_COPY_AGAIN);
+        const char *no_text = no_text_of(theirs);
+        if (no_text != NULL)
+            why = no_text;
+        item_refuse(u, item, why, item->is_asked ? HINT_LATER : HINT_COPY_AGAIN);
         item->is_unknown = item->is_asked; /* the site may have a newer, sound file */
     } else if (looks_older && !u->is_editor) {
         item_refuse(u, item, "the library has a newer edition", "");
@@ -141,9 +143,9 @@ static const char *why_worse(const struct update *u, const struct item *item, st
     sha256_of(theirs.p, theirs.n, &both[1].sha256);
     verdict_read(both, 2, 0, ours);
     verdict_read(both, 2, 1, theirs);
+    const bool is_ours_listed = listed != NULL && sha256_equal(listed, &item->sha256);
     if (both[1].evidence.flaw == FLAW_CUT ||
-        (listed != NULL && sha256_equal(listed, &item->sha256) && theirs.n < ours.n &&
-         memcmp(theirs.p, ours.p, theirs.n) == 0))
+        (is_ours_listed && theirs.n < ours.n && memcmp(theirs.p, ours.p, theirs.n) == 0))
         return "it is only the beginning of the library's copy";
     if (both[1].evidence.flaw == FLAW_CRLF)
         return "it is the library's copy with CRLF line ends";
@@ -158,10 +160,13 @@ static void judge_text(struct update *u, struct item *item, struct slice theirs)
     const char *why = no_text_of(theirs);
     if (why == NULL && item->ours != NULL) {
         const enum di_err err = load(u->library_fd, item->ours, &ours);
-        if (err == DI_OK)
+        if (err == DI_OK) {
             why = why_worse(u, item, theirs, ours.bytes);
-        else if ((item->is_unknown = err == DI_NOMEM))
-            why = di_err_text(err);
+        } else {
+            item->is_unknown = err == DI_NOMEM;
+            if (item->is_unknown)
+                why = di_err_text(err);
+        }
     }
     free(ours.owned);
     if (why != NULL)
@@ -259,12 +264,29 @@ static bool is_folder(int dir_fd, const char *name)
     return fstatat(dir_fd, name, &st, AT_SYMLINK_NOFOLLOW) == 0 && S_ISDIR(st.st_mode);
 }
 
+/* Makes the source's copy wait in "incoming", to be moved into the library. */
+static enum di_err stage(const struct update *u, struct item *item, const struct content *theirs,
+                         const struct sha256 *digest)
+{
+    const struct slice bytes = theirs->bytes;
+    char title[RFC_TITLE_SIZE];
+    enum di_err err = DI_OK;
+    if (u->kind == FROM_DIRECTORY)
+        err = copy_in(u, item->name, theirs);
+    item->is_due = err == DI_OK;
+    item->is_sound = err == DI_OK;
+    item->sha256 = *digest;
+    item->seems_cut = bytes.n > 0 && library_seems_cut(bytes.n, bytes.p[bytes.n - 1]);
+    if (item_is_text(item) && title_from_head(bytes, title))
+        item->title = strdup(title);
+    return err;
+}
+
 /* Decides on one file. An error means that nothing more can be stored. */
 static enum di_err consider(struct update *u, struct item *item)
 {
     struct content theirs = {0};
     struct sha256 digest;
-    char title[RFC_TITLE_SIZE];
     enum di_err err = load(u->source_fd, item->theirs, &theirs);
     if (err != DI_OK) {
         item_refuse(u, item, di_err_text(err), HINT_UNREAD);
@@ -285,17 +307,11 @@ static enum di_err consider(struct update *u, struct item *item)
                     "the same command, once that directory has another name");
         item->is_unknown = true;
     } else if (!item->is_refused) {
-        if (u->kind == FROM_DIRECTORY)
-            err = copy_in(u, item->name, &theirs);
-        item->is_due = item->is_sound = err == DI_OK;
-        item->sha256 = digest;
-        item->seems_cut = theirs.bytes.n > 0 &&
-                          library_seems_cut(theirs.bytes.n, theirs.bytes.p[theirs.bytes.n - 1]);
-        if (item_is_text(item) && title_from_head(theirs.bytes, title))
-            item->title = strdup(title);
+        err = stage(u, item, &theirs, &digest);
     }
-    if (item->is_asked && item_is_text(item) && item->seems_cut && !item->is_unknown &&
-        (!item->is_refused || no_text_of(theirs.bytes) == NULL))
+    const bool is_cut_text = item_is_text(item) && item->seems_cut;
+    const bool has_site_answered = item->is_asked && !item->is_unknown;
+    if (is_cut_text && has_site_answered && (!item->is_refused || no_text_of(theirs.bytes) == NULL))
         update_note_compared(u, &item->sha256);
     free(theirs.owned);
     return err;
@@ -326,31 +342,37 @@ static enum di_err sync_due(const struct update *u, size_t due)
     return err == DI_OK ? disk_flush(u->incoming_fd, NULL) : err;
 }
 
-static enum di_err name_item(const struct update *u, struct item *item)
+static enum di_err install_item(const struct update *u, struct item *item)
 {
     char from[HIDDEN_PATH_SIZE];
     (void)snprintf(from, sizeof from, HIDDEN_INCOMING "/%.40s", path_in_incoming(u, item));
     if (item_is_text(item))
         return hidden_replace(u->library_fd, from, item->name, item->kept);
     const enum di_err err = hidden_replace_edition(u->library_fd, from, item->name, item->kept);
-    return err == DI_OK && item->overrules
-               ? hidden_retire_edition(u->library_fd, item->name, item->kept)
-               : err;
+    if (err != DI_OK || !item->overrules)
+        return err;
+    return hidden_retire_edition(u->library_fd, item->name, item->kept);
 }
 
-static enum di_err name_due(struct update *u)
+static enum di_err install_due(struct update *u)
 {
     size_t due = 0;
     for (size_t i = 0; i < u->count; i++)
-        due += u->items[i].is_due;
+        if (u->items[i].is_due)
+            due++;
     if (due == 0)
         return DI_OK;
     enum di_err err = sync_due(u, due);
-    for (struct item *item = u->items; item < u->items + u->count; item++)
-        item->is_due = item->is_due && err == DI_OK && (err = name_item(u, item)) == DI_OK;
+    for (struct item *item = u->items; item < u->items + u->count; item++) {
+        if (item->is_due && err == DI_OK)
+            err = install_item(u, item);
+        if (err != DI_OK)
+            item->is_due = false;
+    }
     const enum di_err synced = disk_sync(u->library_fd, fsync, NULL);
     for (struct item *item = u->items; item < u->items + u->count; item++) {
-        item->is_done |= item->is_due && synced == DI_OK;
+        if (item->is_due && synced == DI_OK)
+            item->is_done = true;
         item->is_due = false;
     }
     return err != DI_OK ? err : synced;
@@ -362,7 +384,8 @@ enum di_err update_take(struct update *u)
     enum di_err err = DI_OK;
     size_t done = 0, total = 0;
     for (size_t i = 0; i < u->count; i++)
-        total += u->items[i].theirs != NULL;
+        if (u->items[i].theirs != NULL)
+            total++;
     for (size_t i = 0; i < u->count && err == DI_OK; i++) {
         if (u->items[i].theirs == NULL || u->items[i].is_judged)
             continue;
@@ -371,9 +394,10 @@ enum di_err update_take(struct update *u)
         if (copies)
             u->cfg->progress(u->cfg->arg, ++done, total);
     }
-    const enum di_err named = name_due(u); /* also stores the files that arrived before a failure */
-    if (named != DI_OK)
-        err = named;
+    /* Also store the files that arrived before a failure. */
+    const enum di_err installed = install_due(u);
+    if (installed != DI_OK)
+        err = installed;
     if (err == DI_OK || err == DI_CANCELLED)
         return err;
     return update_fail(u, err, "cannot store files in", u->cfg->library, NULL, "");

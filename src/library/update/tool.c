@@ -33,11 +33,12 @@ enum di_err tool_start(const struct update *u, struct tool *t, const char *const
     if (errnum == 0)
         return DI_OK;
     t->pid = 0;
+    if (errnum != ENOENT)
+        return update_fail(u, DI_NOT_FOUND, "cannot run", argv[0], strerror(errnum),
+                           HINT_OTHER_SOURCE);
     (void)snprintf(hint, sizeof hint, HOST_INSTALLER " %s, or p2pdi update --from DIRECTORY",
                    argv[0]);
-    return update_fail(u, DI_NOT_FOUND, "cannot run", argv[0],
-                       errnum == ENOENT ? "it is not installed" : strerror(errnum),
-                       errnum == ENOENT ? hint : HINT_OTHER_SOURCE);
+    return update_fail(u, DI_NOT_FOUND, "cannot run", argv[0], "it is not installed", hint);
 }
 
 static void reap(struct tool *t)
@@ -83,7 +84,8 @@ bool tool_read(const struct update *u, struct tool *tools, size_t count)
     size_t running = 0;
     for (size_t i = 0; i < count; i++) {
         fds[1 + i] = (struct pollfd){tools[i].pid != 0 ? tools[i].fd : -1, POLLIN, 0};
-        running += tools[i].pid != 0;
+        if (tools[i].pid != 0)
+            running++;
         if (tools[i].pid != 0 && tools[i].timeout_ms > 0)
             silent = &tools[i];
     }

@@ -41,7 +41,11 @@ static enum di_err classify(struct update *u)
 {
     const char *from = u->from;
     struct stat st;
-    const int errnum = stat(from, &st) != 0 ? errno : S_ISDIR(st.st_mode) ? 0 : ENOTDIR;
+    int errnum = 0;
+    if (stat(from, &st) != 0)
+        errnum = errno;
+    else if (!S_ISDIR(st.st_mode))
+        errnum = ENOTDIR;
     if (errnum == 0) {
         u->kind = FROM_DIRECTORY;
         return DI_OK;
@@ -85,16 +89,23 @@ static void clear_incoming(const struct update *u, bool keeps_texts)
  * rsync gives a file its name only once it is complete. So the texts that a killed update fetched
  * from the same source are kept, unless the machine has rebooted since: they were not synced.
  */
-static void prepare_incoming(const struct update *u)
+static bool may_resume(const struct update *u)
 {
     char from[PATH_MAX] = "";
     struct timespec up;
     struct stat st;
-    clear_incoming(u, readlinkat(u->incoming_fd, SOURCE_LINK, from, sizeof from - 1) > 0 &&
-                          strcmp(from, u->from) == 0 &&
-                          fstatat(u->incoming_fd, SOURCE_LINK, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
-                          clock_gettime(HOST_CLOCK_BOOT, &up) == 0 &&
-                          clock_wall_s() - st.st_mtime < up.tv_sec);
+    if (readlinkat(u->incoming_fd, SOURCE_LINK, from, sizeof from - 1) <= 0 ||
+        strcmp(from, u->from) != 0)
+        return false;
+    if (fstatat(u->incoming_fd, SOURCE_LINK, &st, AT_SYMLINK_NOFOLLOW) != 0 ||
+        clock_gettime(HOST_CLOCK_BOOT, &up) != 0)
+        return false;
+    return clock_wall_s() - st.st_mtime < up.tv_sec;
+}
+
+static void prepare_incoming(const struct update *u)
+{
+    clear_incoming(u, may_resume(u));
     const int rc = u->kind == FROM_RSYNC ? symlinkat(u->from, u->incoming_fd, SOURCE_LINK) : 0;
     (void)rc; /* without symlinks, the files of a killed update are fetched again */
 }

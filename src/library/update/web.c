@@ -9,6 +9,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/library/companion/companions.h"
 #include "p2pdi/library/companion/trust.h"
 #include "p2pdi/rfc/metadata/rfc_index_txt.h"
@@ -83,9 +84,12 @@ static struct reply_verdict judge(struct site *s, struct item *item, const struc
     struct reply_verdict v = reply_judge(r, is_there ? st.st_size : -1);
     /* A body without an end marker counts as whole once it has come twice with the same length. */
     if (v.kind == REPLY_UNMARKED) {
-        v.kind = item->unmarked_bytes == st.st_size ? REPLY_WHOLE : v.kind;
-        s->round.has_gained |= item->unmarked_bytes == 0 && st.st_size > 0;
-        item->unmarked_bytes = st.st_size > 0 ? st.st_size : item->unmarked_bytes;
+        if (item->unmarked_bytes == st.st_size)
+            v.kind = REPLY_WHOLE;
+        if (item->unmarked_bytes == 0 && st.st_size > 0)
+            s->round.has_gained = true;
+        if (st.st_size > 0)
+            item->unmarked_bytes = st.st_size;
     } else if (v.kind == REPLY_WHOLE && r->head.coding == REPLY_GZIP) {
         const enum di_err err = update_unpack(s->update, part);
         if (err == DI_PROTOCOL) {
@@ -95,7 +99,8 @@ static struct reply_verdict judge(struct site *s, struct item *item, const struc
             (void)snprintf(v.why, sizeof v.why, "%s", di_err_text(err));
         }
     }
-    s->has_answered |= r->status != 0;
+    if (r->status != 0)
+        s->has_answered = true;
     if (v.kind == REPLY_UNREACHED)
         v.kind = s->has_answered ? REPLY_BROKEN : REPLY_REFUSED;
     return v;
@@ -107,6 +112,18 @@ static void settle(struct site *s, struct item *item)
     s->update->cfg->progress(s->update->cfg->arg, ++s->done, s->total);
 }
 
+/* Counts a failed request. Returns whether the round must end. */
+static bool count_failure(struct round *round, const struct item *item, enum reply_kind kind)
+{
+    if (kind == REPLY_BUSY || item->file == SUMS_COMPANION(COMPANION_INDEX))
+        return true;
+    if (kind == REPLY_UNMARKED)
+        return false;
+    if (kind == REPLY_GONE)
+        return ++round->gone == GONE_MAX;
+    return ++round->failures == FAILURES_MAX;
+}
+
 /* Notes the failure, and ends the round if no other file should be asked for. */
 static void fail_item(struct site *s, struct item *item, const struct reply_verdict *v)
 {
@@ -115,9 +132,7 @@ static void fail_item(struct site *s, struct item *item, const struct reply_verd
     char url[PATH_MAX];
     const bool is_gone = v->kind == REPLY_GONE, is_final = is_gone || v->kind == REPLY_REFUSED;
     (void)update_fail(u, DI_REMOTE, "cannot download", url_of(s, item, url), v->why, v->hint);
-    if (v->kind == REPLY_BUSY || item->file == SUMS_COMPANION(COMPANION_INDEX) ||
-        (is_gone && ++round->gone == GONE_MAX) ||
-        (!is_gone && v->kind != REPLY_UNMARKED && ++round->failures == FAILURES_MAX)) {
+    if (count_failure(round, item, v->kind)) {
         round->is_over = true;
         round->err = is_final ? DI_REMOTE : DI_OK;
         return;
@@ -140,7 +155,7 @@ static void on_reply(struct site *s, struct item *item, const struct reply *r)
     const struct reply_verdict v = judge(s, item, r);
     if (v.kind == REPLY_BUSY) {
         s->was_busy = true;
-        round->pause_s = r->head.pause_s > round->pause_s ? r->head.pause_s : round->pause_s;
+        round->pause_s = DI_MAX(round->pause_s, r->head.pause_s);
     }
     if (v.kind == REPLY_WHOLE) {
         item_arrive(u, item, part_of(item, part));
@@ -246,8 +261,10 @@ static enum di_err run_round(struct site *s, bool takes)
                 err = continue_lane(s, i);
         if (err == DI_OK && takes)
             err = update_take(s->update);
-    } while (err == DI_OK && tool_read(s->update, s->tools, lanes) &&
-             (err = s->round.err) == DI_OK && !s->round.is_over);
+        if (err != DI_OK || !tool_read(s->update, s->tools, lanes))
+            break;
+        err = s->round.err;
+    } while (err == DI_OK && !s->round.is_over);
     for (size_t i = 0; i < lanes; i++)
         tool_stop(&s->tools[i]);
     return err == DI_OK && takes ? update_take(s->update) : err;
@@ -278,9 +295,11 @@ static enum di_err download(struct site *s, bool takes)
     enum di_err err = DI_OK;
     s->done = s->total = 0;
     for (size_t i = 0; i < u->count; i++)
-        s->total += u->items[i].is_wanted;
-    for (unsigned retries = 0; err == DI_OK && (err = run_round(s, takes)) == DI_OK; retries++) {
-        if (s->done == s->total || update_is_cancelled(u))
+        if (u->items[i].is_wanted)
+            s->total++;
+    for (unsigned retries = 0; err == DI_OK; retries++) {
+        err = run_round(s, takes);
+        if (err != DI_OK || s->done == s->total || update_is_cancelled(u))
             break;
         if (s->round.has_gained)
             retries = 0;
@@ -289,7 +308,7 @@ static enum di_err download(struct site *s, bool takes)
             err = s->round.is_over ? DI_REMOTE : DI_OK;
             break;
         }
-        err = pause_for(u, s->round.pause_s > 1 << retries ? s->round.pause_s : 1 << retries);
+        err = pause_for(u, DI_MAX(s->round.pause_s, INT64_C(1) << retries));
     }
     for (size_t i = 0; i < u->count; i++)
         u->items[i].is_wanted = false;
@@ -334,22 +353,25 @@ static void ask_for_text(void *arg, uint32_t rfc)
 static enum di_err ask_for_texts(struct update *u, const char *address)
 {
     const struct item *item = items_get(u, SUMS_COMPANION(COMPANION_INDEX));
-    struct companion_edition edition;
     struct file_id id;
     char *bytes = NULL;
-    const enum di_err err =
-        item != NULL && item->theirs != NULL
-            ? companion_read(u->incoming_fd, item->theirs, COMPANION_INDEX, &bytes, &id)
-            : DI_NOMEM;
-    const struct slice index = {bytes, err == DI_OK ? (size_t)id.size_bytes : 0};
-    const char *why = err == DI_OK ? companion_judge(COMPANION_INDEX, index, ANY_TIME_S, &edition)
-                                   : di_err_text(err);
-    if (why == NULL)
-        rfc_index_txt_texts(index, ask_for_text, u);
+    enum di_err err = DI_NOMEM;
+    if (item != NULL && item->theirs != NULL)
+        err = companion_read(u->incoming_fd, item->theirs, COMPANION_INDEX, &bytes, &id);
+    const char *why = NULL;
+    if (err == DI_OK) {
+        const struct slice index = {bytes, (size_t)id.size_bytes};
+        struct companion_edition edition;
+        why = companion_judge(COMPANION_INDEX, index, ANY_TIME_S, &edition);
+        if (why == NULL)
+            rfc_index_txt_texts(index, ask_for_text, u);
+    } else {
+        why = di_err_text(err);
+    }
     free(bytes);
-    return why == NULL ? DI_OK
-                       : update_fail(u, DI_REMOTE, "cannot use the rfc-index.txt of", address, why,
-                                     HINT_BROWSER);
+    if (why == NULL)
+        return DI_OK;
+    return update_fail(u, DI_REMOTE, "cannot use the rfc-index.txt of", address, why, HINT_BROWSER);
 }
 
 enum di_err update_by_web(struct update *u, const char *site, bool with_texts)
