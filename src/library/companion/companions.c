@@ -127,10 +127,16 @@ void companions_free(struct companions *all)
 
 /* ---- reading --------------------------------------------------------------------------------- */
 
+static size_t slot_of(enum companion c, bool is_received)
+{
+    const size_t own = 2 * (size_t)c;
+    return is_received ? own + 1 : own;
+}
+
 static struct companion_file get_file(struct companions *all, enum companion c, bool is_received)
 {
     lock_acquire(&all->lock);
-    const struct companion_file f = all->files[2 * c + is_received];
+    const struct companion_file f = all->files[slot_of(c, is_received)];
     lock_release(&all->lock);
     return f;
 }
@@ -138,7 +144,7 @@ static struct companion_file get_file(struct companions *all, enum companion c, 
 static void set_file(struct companions *all, enum companion c, const struct companion_file *f)
 {
     lock_acquire(&all->lock);
-    all->files[2 * c + f->is_received] = *f;
+    all->files[slot_of(c, f->is_received)] = *f;
     all->changes++;
     lock_release(&all->lock);
 }
@@ -185,7 +191,9 @@ static bool look_at(struct companions *all, enum companion c, bool is_received)
     f.why = NULL;
     f.edition = (struct companion_edition){0};
     const bool reads = err == DI_OK && !recall(all, &f);
-    if (reads && (err = companion_read(all->dir_fd, f.path, c, &bytes, &f.id)) == DI_OK)
+    if (reads)
+        err = companion_read(all->dir_fd, f.path, c, &bytes, &f.id);
+    if (reads && err == DI_OK)
         judge(c, (struct slice){bytes, (size_t)f.id.size_bytes}, &f);
     else if (err != DI_OK && err != DI_NOT_FOUND)
         f.why = why_unread(err);
@@ -200,7 +208,8 @@ void companions_look(struct companions *all)
     bool has_read = false;
     trust_look(all->dir_fd);
     for (size_t i = 0; i < FILES; i++)
-        has_read = look_at(all, (enum companion)(i / 2), i % 2 == 1) || has_read;
+        if (look_at(all, (enum companion)(i / 2), i % 2 == 1))
+            has_read = true;
     if (has_read)
         remember(all);
 }

@@ -80,7 +80,9 @@ static bool find_file(struct slice name, uint32_t *file)
 static int by_file(const void *a, const void *b)
 {
     const struct sums_entry *x = a, *y = b;
-    return (x->file > y->file) - (x->file < y->file);
+    if (x->file == y->file)
+        return 0;
+    return x->file < y->file ? -1 : 1;
 }
 
 const char *sums_parse(struct slice text, struct sums *out)

@@ -87,9 +87,9 @@ static void remember(const struct sums *list)
     char name[SHA256_HEX_SIZE];
     struct file_id id;
     sha256_format(&list->signer, name);
-    const enum di_err err = trust.memory_fd >= 0 ? beneath_store(trust.memory_fd, trust.memory_fd,
-                                                                 name, list->body, &id)
-                                                 : DI_ACCESS;
+    enum di_err err = DI_ACCESS;
+    if (trust.memory_fd >= 0)
+        err = beneath_store(trust.memory_fd, trust.memory_fd, name, list->body, &id);
     if (err != DI_OK && err != DI_IN_USE)
         log_write(LOG_WARN,
                   "the signed list cannot be kept in the state directory (%s), so the next run "
@@ -220,8 +220,9 @@ bool trust_keep(int dir_fd)
     if (list == NULL)
         return true;
     enum di_err err = sums_read_serial(dir_fd, &serial);
-    if (err == DI_NOT_FOUND ||
-        (err == DI_OK && (serial < list->serial || (serial == list->serial && is_damaged(dir_fd)))))
+    const bool is_older = err == DI_OK && serial < list->serial;
+    const bool is_same = err == DI_OK && serial == list->serial;
+    if (err == DI_NOT_FOUND || is_older || (is_same && is_damaged(dir_fd)))
         err = sums_write(dir_fd, list);
     if (err != DI_OK && err != DI_INVALID && err != DI_IN_USE)
         log_write(LOG_WARN, SUMS_FILE " cannot be written into the library: %s", di_err_text(err));
@@ -256,10 +257,11 @@ enum trust_verdict trust_judge(uint32_t file, const struct sha256 *sha256)
     if (list == NULL)
         return TRUST_NO_LIST;
     const struct sha256 *listed = sums_find(list, file);
-    const enum trust_verdict verdict = listed == NULL ? TRUST_UNLISTED
-                                       : sha256 == NULL || sha256_equal(sha256, listed)
-                                           ? TRUST_RIGHT
-                                           : TRUST_DIFFERS;
+    enum trust_verdict verdict = TRUST_RIGHT;
+    if (listed == NULL)
+        verdict = TRUST_UNLISTED;
+    else if (sha256 != NULL && !sha256_equal(sha256, listed))
+        verdict = TRUST_DIFFERS;
     sums_unref(list);
     return verdict;
 }

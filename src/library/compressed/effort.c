@@ -2,6 +2,7 @@
 #include "effort.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/minmax.h"
 
 /*
  * The share of the time that compressing may take. The thread also has to read and send, and the
@@ -27,7 +28,10 @@ static const enum encoder_strength strengths[EFFORT_STEPS] = {ENCODER_QUICK, ENC
 unsigned allowance_step(struct allowance *a, int64_t now_us)
 {
     const int64_t since_us = now_us - a->at_us;
-    a->left_us = since_us < PAUSE_US ? a->left_us + since_us * SHARE_PERCENT / 100 : 0;
+    if (since_us < PAUSE_US)
+        a->left_us += since_us * SHARE_PERCENT / 100;
+    else
+        a->left_us = 0;
     a->at_us = now_us;
     if (a->left_us >= FULL_US)
         a->left_us = FULL_US - 1;
@@ -36,8 +40,8 @@ unsigned allowance_step(struct allowance *a, int64_t now_us)
 
 void allowance_spend(struct allowance *a, int64_t took_us, int64_t ran_us)
 {
-    const int64_t cost_us = ran_us + (took_us > ran_us ? (took_us - ran_us) * WAIT_COSTS : 0);
-    a->left_us -= cost_us < ran_us * COSTS_MAX ? cost_us : ran_us * COSTS_MAX;
+    const int64_t waited_us = DI_MAX(took_us - ran_us, 0);
+    a->left_us -= DI_MIN(ran_us + waited_us * WAIT_COSTS, ran_us * COSTS_MAX);
     /* Limit the debt, or one large document would weaken the compression for seconds. */
     if (a->left_us < -STEP_US)
         a->left_us = -STEP_US;
@@ -101,7 +105,8 @@ static enum di_err encode_against(const struct effort_turn *t, struct slice text
 enum di_err effort_encode(const struct effort_turn *t, int level, struct slice text,
                           struct buf *out)
 {
-    level = t->has_time ? STRONG_LEVEL : level;
+    if (t->has_time)
+        level = STRONG_LEVEL;
     int64_t ran_us = clock_thread_us(), took_us = clock_mono_us();
     const enum di_err err = t->step != NULL
                                 ? encode_against(t, text, out)

@@ -139,7 +139,9 @@ static enum di_err append_record(struct pass *w, const struct sha256 *dictionary
 static int compare_places(const void *rfc, const void *place)
 {
     const uint32_t a = *(const uint32_t *)rfc, b = ((const struct place *)place)->rfc;
-    return (a > b) - (a < b);
+    if (a == b)
+        return 0;
+    return a < b ? -1 : 1;
 }
 
 static struct place *find_place(struct place *all, size_t count, uint32_t rfc,
@@ -209,9 +211,19 @@ static enum di_err load_dictionary(struct precompress *p, struct pass *w,
     if ((uint64_t)disk.f_bavail * disk.f_frsize < w->text_bytes)
         return DI_NO_SPACE; /* leave the space to downloads */
     err = dictionary_make(p->lib, recipe, &p->bg_task.stop, &w->dictionary);
-    return err != DI_OK
-               ? err
-               : append_record(w, &none, (struct record){.of = recipe->name}, &w->dictionary);
+    if (err != DI_OK)
+        return err;
+    return append_record(w, &none, (struct record){.of = recipe->name}, &w->dictionary);
+}
+
+/* Reads the head of the record at w->end. False: the record is cut off, or ends behind limit. */
+static bool read_head(const struct pass *w, uint64_t limit, struct record *r)
+{
+    char last;
+    if (!read_exactly(w->fd, w->end, r, sizeof *r) || r->len == 0)
+        return false;
+    const uint64_t end = w->end + sizeof *r + r->len;
+    return end <= limit && read_exactly(w->fd, end - 1, &last, 1);
 }
 
 /*
@@ -233,20 +245,20 @@ static enum di_err load_places(struct precompress *p, struct pass *w)
         p->told_bytes = 0;
     if (limit > w->text_bytes / DISK_SHARE)
         limit = w->text_bytes / DISK_SHARE;
-    for (char last; read_exactly(w->fd, w->end, &r, sizeof r) && r.len > 0 &&
-                    w->end + sizeof r + r.len <= limit &&
-                    read_exactly(w->fd, w->end + sizeof r + r.len - 1, &last, 1);
-         w->end += sizeof r + r.len) {
+    while (read_head(w, limit, &r)) {
         struct place *place = find_place(places, w->count, r.rfc, &r.of);
         if (place != NULL)
             *place = (struct place){r.rfc, r.len, w->end, r.of};
+        w->end += sizeof r + r.len;
     }
     publish(p, &w->dictionary, places, w->count);
-    struct stat st; /* truncate only if needed, to leave a correct file untouched */
-    return fstat(w->fd, &st) == 0 &&
-                   ((uint64_t)st.st_size == w->end || ftruncate(w->fd, (off_t)w->end) == 0)
-               ? DI_OK
-               : DI_IO;
+    struct stat st;
+    if (fstat(w->fd, &st) != 0)
+        return DI_IO;
+    /* Truncate only if needed, to leave a correct file untouched. */
+    if ((uint64_t)st.st_size != w->end && ftruncate(w->fd, (off_t)w->end) != 0)
+        return DI_IO;
+    return DI_OK;
 }
 
 static enum di_err add_text(struct precompress *p, struct pass *w, struct encoder *encoder,
@@ -384,11 +396,13 @@ struct compressed *precompress_get(struct precompress *p, const struct library_d
     struct buf frame;
     buf_init(&frame, place.len);
     int fd = open(p->path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
-    enum di_err err = fd >= 0 ? read_record(fd, place.at, dictionary, &doc->sha256, &frame)
-                      : errno == ENOENT ? DI_CORRUPT
-                                        : DI_IO;
-    if (fd >= 0)
+    enum di_err err = DI_IO;
+    if (fd >= 0) {
+        err = read_record(fd, place.at, dictionary, &doc->sha256, &frame);
         (void)close(fd);
+    } else if (errno == ENOENT) {
+        err = DI_CORRUPT;
+    }
     struct compressed *d = err == DI_OK ? compressed_copy(&doc->sha256, buf_slice(&frame)) : NULL;
     buf_fini(&frame);
     if (err == DI_CORRUPT) {

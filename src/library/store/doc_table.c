@@ -181,7 +181,9 @@ size_t library_count(struct library *lib)
 static int compare_numbers(const void *a, const void *b)
 {
     const struct library_doc *const *x = a, *const *y = b;
-    return ((*x)->rfc > (*y)->rfc) - ((*x)->rfc < (*y)->rfc);
+    if ((*x)->rfc == (*y)->rfc)
+        return 0;
+    return (*x)->rfc < (*y)->rfc ? -1 : 1;
 }
 
 enum di_err library_get_texts(struct library *lib, uint64_t max_bytes,

@@ -54,7 +54,8 @@ struct library_file *file_cache_get_locked(struct file_cache *fc, struct doc *d)
     struct library_file *f = d->file;
     if (f == NULL)
         return NULL;
-    f->hits += f->hits < HITS_MIN;
+    if (f->hits < HITS_MIN)
+        f->hits++;
     if (fc->list != f) {
         DL_DELETE(fc->list, f);
         DL_PREPEND(fc->list, f);

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <utlist.h>
 
-#define OF_ONE_NUMBER 2 /* parts kept per RFC, since the right edition is not known yet */
+#define PARTS_PER_RFC 2 /* parts kept per RFC, since the right edition is not known yet */
 #define BYTES_MAX (UINT64_C(1) << 30)
 
 void leftovers_init(struct leftovers *l, int dir_fd)
@@ -48,7 +48,8 @@ static void delete_of_locked(struct leftovers *l, uint32_t rfc, size_t keep)
     size_t count = 0;
     lock_assert_held(&l->lock);
     DL_FOREACH (l->list, o)
-        count += o->rfc == rfc;
+        if (o->rfc == rfc)
+            count++;
     DL_FOREACH_SAFE (l->list, o, next) {
         if (o->rfc != rfc || count <= keep)
             continue;
@@ -80,7 +81,7 @@ void leftovers_add(struct leftovers *l, const char *name, uint32_t rfc, uint64_t
         forget_locked(l, before);
     DL_APPEND(l->list, o);
     l->bytes += bytes;
-    delete_of_locked(l, rfc, OF_ONE_NUMBER);
+    delete_of_locked(l, rfc, PARTS_PER_RFC);
     while (l->bytes > BYTES_MAX && l->list->next != NULL)
         delete_locked(l, l->list);
     lock_release(&l->lock);

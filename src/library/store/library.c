@@ -19,7 +19,7 @@
  * Above this many documents, the heap is trimmed after the first scan. A smaller scan needs less
  * memory than the first download.
  */
-#define MANY 4096
+#define TRIM_ABOVE_DOCUMENTS 4096
 
 /* ---- the thread ----------------------------------------------------------------------------- */
 
@@ -66,7 +66,7 @@ static void run(void *arg)
     library_scan(lib);
     if (!atomic_load(&lib->stop)) /* a stopped scan may be incomplete */
         lib->events.scanned(lib->arg, library_count(lib), lib->left_out);
-    if (library_count(lib) > MANY)
+    if (library_count(lib) > TRIM_ABOVE_DOCUMENTS)
         heap_trim(); /* gives the scan's memory back */
 
     while (!atomic_load(&lib->stop)) {

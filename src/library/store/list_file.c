@@ -80,7 +80,8 @@ void look_take(struct library *lib, const struct listed_file *f, enum di_err err
         /* A file that is being written stays listed. Clients are told to come back later. */
         if (listed && err != DI_IN_USE) {
             doc_table_remove(lib, now->key);
-            lib->rescan = lib->rescan || lib->rivals; /* another file may take its place */
+            if (lib->rivals)
+                lib->rescan = true; /* another file may take its place */
         }
     } else if (!listed || !file_id_equal(&now->id, &h->id) ||
                !sha256_equal(&now->shown.sha256, &h->sha256)) {
@@ -104,12 +105,14 @@ void look_at_file(struct library *lib, const char *name, enum look_why event)
     enum di_err err = listing_admits(lib->dir_fd, lib->titles, &f, why);
     bool admitted = err == DI_OK;
     if (now != NULL && !look_is_listed_as(now, name)) {
-        lib->rivals = lib->rivals || admitted;
+        if (admitted)
+            lib->rivals = true;
         if (!admitted || name_compare(now->rank, now->name, f.parsed.rank, name) < 0)
             return;
     } else if (admitted && now != NULL && file_id_equal(&now->id, &f.id) &&
                (!written || now->to_close)) {
-        now->to_close = now->to_close && !written;
+        if (written)
+            now->to_close = false;
         return;
     }
     if (admitted)

@@ -28,7 +28,7 @@
 #define DOCUMENTS_MAX RFC_HOLDER_ENTRIES_MAX /* other peers refuse a longer index */
 
 /* The state of one call of listing_read. */
-struct reading {
+struct dir_reader {
     int dir_fd;
     const struct rfc_titles *titles;
     const struct listing_events *events;
@@ -38,14 +38,14 @@ struct reading {
 };
 
 /* Counts and reports a file that is not offered. may_be_rfc: it may be an RFC that is then missing. */
-static void leave_out(struct reading *r, const char *path, const char *why, bool may_be_rfc)
+static void leave_out(struct dir_reader *r, const char *path, const char *why, bool may_be_rfc)
 {
     r->l->left_out++;
     if (r->events->left_out != NULL && (may_be_rfc || !r->events->only_rfcs))
         r->events->left_out(r->events->arg, path, why);
 }
 
-static void tell_unreadable(const struct reading *r, const char *path, const char *why)
+static void tell_unreadable(const struct dir_reader *r, const char *path, const char *why)
 {
     if (r->events->unreadable != NULL)
         r->events->unreadable(r->events->arg, path, why);
@@ -57,8 +57,8 @@ static void tell_unreadable(const struct reading *r, const char *path, const cha
  * Does the text's first page confirm that it is this RFC? Somebody's notes about an RFC may have
  * its number, but not its heading.
  */
-static bool says_so(struct slice head, uint32_t rfc, const struct rfc_titles *titles,
-                    bool has_words)
+static bool head_confirms(struct slice head, uint32_t rfc, const struct rfc_titles *titles,
+                          bool has_words)
 {
     char title[RFC_TITLE_SIZE];
     uint32_t number = 0;
@@ -93,7 +93,7 @@ static enum di_err confirm(int dir_fd, const struct rfc_titles *titles, struct l
     if (n < 0)
         return DI_IO;
     struct slice head = {bytes, (size_t)n};
-    return says_so(head, f->parsed.rfc, titles, words[0] != '\0') ? DI_OK : DI_MISMATCH;
+    return head_confirms(head, f->parsed.rfc, titles, words[0] != '\0') ? DI_OK : DI_MISMATCH;
 }
 
 static void explain_mismatch(const struct listed_file *f, char why[LISTING_WHY_SIZE])
@@ -166,7 +166,7 @@ static const char *unpacker(const char *path)
     return NULL;
 }
 
-static void refuse_name(struct reading *r, const char *path, bool is_link, bool may_be_rfc)
+static void refuse_name(struct dir_reader *r, const char *path, bool is_link, bool may_be_rfc)
 {
     char why[LISTING_WHY_SIZE] = "its name is not like rfc8609.txt (or .pdf, .xml, .html)";
     const char *program = unpacker(path);
@@ -212,7 +212,7 @@ bool listing_enters(const char *path)
     return name_depth(path) < DEPTH_MAX && why_set_aside(path) == NULL;
 }
 
-static void take_directory(struct reading *r, const char *path)
+static void take_directory(struct dir_reader *r, const char *path)
 {
     char why[LISTING_WHY_SIZE];
     if (listing_enters(path) && r->dir_count < LISTING_DIRECTORIES_MAX) {
@@ -232,7 +232,7 @@ static void take_directory(struct reading *r, const char *path)
 }
 
 /* Some file systems do not tell the type of an entry. */
-static unsigned char type_of(const struct reading *r, const struct dirent *e, const char *path)
+static unsigned char type_of(const struct dir_reader *r, const struct dirent *e, const char *path)
 {
     struct stat st;
     if (e->d_type != DT_UNKNOWN || fstatat(r->dir_fd, path, &st, AT_SYMLINK_NOFOLLOW) != 0)
@@ -241,7 +241,7 @@ static unsigned char type_of(const struct reading *r, const struct dirent *e, co
 }
 
 /* dir: the path of the directory that has the entry, "" for the library's own. */
-static void take_entry(struct reading *r, const char *dir, const struct dirent *e)
+static void take_entry(struct dir_reader *r, const char *dir, const struct dirent *e)
 {
     char below[PATH_MAX];
     const char *path = e->d_name;
@@ -281,7 +281,7 @@ static void take_entry(struct reading *r, const char *dir, const struct dirent *
 }
 
 /* The library's own directory is "". */
-static enum di_err read_directory(struct reading *r, const char *path)
+static enum di_err read_directory(struct dir_reader *r, const char *path)
 {
     /* A new descriptor, since reading moves the position of dir_fd. */
     int fd = openat(r->dir_fd, path[0] == '\0' ? "." : path,
@@ -305,7 +305,7 @@ static enum di_err read_directory(struct reading *r, const char *path)
 }
 
 /* Reads the directories below the library's own, the nearest first. */
-static enum di_err read_below(struct reading *r)
+static enum di_err read_below(struct dir_reader *r)
 {
     char path[PATH_MAX];
     for (size_t at = 0; at < r->dirs.len; at += strlen(path) + 1) {
@@ -320,7 +320,8 @@ static enum di_err read_below(struct reading *r)
             continue;
         leave_out(r, path, di_err_text(err), true);
         tell_unreadable(r, path, di_err_text(err));
-        r->l->unread += err == DI_LIMIT; /* too many open files */
+        if (err == DI_LIMIT) /* too many open files */
+            r->l->unread++;
     }
     return buf_status(&r->dirs);
 }
@@ -331,7 +332,8 @@ static size_t count_names(const struct buf *names)
 {
     size_t n = 0;
     for (size_t i = 0; i < names->len; i++)
-        n += buf_bytes(names)[i] == '\0';
+        if (buf_bytes(names)[i] == '\0')
+            n++;
     return n;
 }
 
@@ -367,7 +369,7 @@ static int compare_claims(const void *a, const void *b)
  * text is checked here, so that a bad file cannot hide a good one. Other texts are checked when
  * they are hashed.
  */
-static enum di_err admit(struct reading *r, size_t at, char why[LISTING_WHY_SIZE])
+static enum di_err admit(struct dir_reader *r, size_t at, char why[LISTING_WHY_SIZE])
 {
     struct listed_file *f = &r->l->file[at];
     const bool has_rival = at + 1 < r->l->count && f[1].parsed.rfc == f->parsed.rfc &&
@@ -381,12 +383,27 @@ static enum di_err admit(struct reading *r, size_t at, char why[LISTING_WHY_SIZE
     if (no_text == NULL)
         return DI_OK;
     (void)snprintf(why, LISTING_WHY_SIZE, "%s", no_text);
-    r->l->rivals += has_rival;
+    if (has_rival)
+        r->l->rivals++;
     return DI_MISMATCH;
 }
 
+static void reject(struct dir_reader *r, const struct listed_file *f, enum di_err err,
+                   const char *why, bool may_be_rfc)
+{
+    leave_out(r, f->name, why, may_be_rfc);
+    if (err == DI_IN_USE)
+        r->l->unread++;
+    if (f->parsed.format != LIBRARY_TXT)
+        return;
+    if (r->events->rejected != NULL)
+        r->events->rejected(r->events->arg, f, err, why);
+    else if (err == DI_IN_USE || err == DI_ACCESS)
+        tell_unreadable(r, f->name, why);
+}
+
 /* Keeps, for each number and format, the first file that may be offered. */
-static void settle(struct reading *r)
+static void choose_files(struct dir_reader *r)
 {
     struct listing *l = r->l;
     char why[LISTING_WHY_SIZE];
@@ -412,19 +429,13 @@ static void settle(struct reading *r)
             continue;
         }
         enum di_err err = admit(r, i, why);
-        if (err == DI_OK) {
-            numbers += is_new;
-            l->file[kept++] = *f;
-        } else {
-            leave_out(r, f->name, why, is_new && name_mentioned(f->name) != 0);
-        }
-        l->unread += err == DI_IN_USE;
-        if (err == DI_OK || f->parsed.format != LIBRARY_TXT)
+        if (err != DI_OK) {
+            reject(r, f, err, why, is_new && name_mentioned(f->name) != 0);
             continue;
-        if (r->events->rejected != NULL)
-            r->events->rejected(r->events->arg, f, err, why);
-        else if (err == DI_IN_USE || err == DI_ACCESS)
-            tell_unreadable(r, f->name, why);
+        }
+        if (is_new)
+            numbers++;
+        l->file[kept++] = *f;
     }
     l->count = kept;
 }
@@ -432,7 +443,7 @@ static void settle(struct reading *r)
 enum di_err listing_read(int dir_fd, const struct rfc_titles *titles,
                          const struct listing_events *events, struct listing *out)
 {
-    struct reading r = {.dir_fd = dir_fd, .titles = titles, .events = events, .l = out};
+    struct dir_reader r = {.dir_fd = dir_fd, .titles = titles, .events = events, .l = out};
     *out = (struct listing){0};
     buf_init(&out->names, NAMES_MAX);
     buf_init(&r.dirs, (size_t)LISTING_DIRECTORIES_MAX * PATH_MAX);
@@ -449,7 +460,7 @@ enum di_err listing_read(int dir_fd, const struct rfc_titles *titles,
         return DI_NOMEM;
     sort_out(out);
     qsort(out->file, out->count, sizeof *out->file, compare_claims);
-    settle(&r);
+    choose_files(&r);
     return DI_OK;
 }
 
@@ -509,7 +520,8 @@ enum di_err library_review(const char *dir, const char *only, library_left_out_f
     enum di_err err = listing_review(dir, &events, &l);
     *out = (struct library_offer){.documents = err == DI_OK ? l.count : 0};
     for (size_t i = 0; err == DI_OK && i < l.count; i++)
-        out->texts += l.file[i].parsed.format == LIBRARY_TXT;
+        if (l.file[i].parsed.format == LIBRARY_TXT)
+            out->texts++;
     listing_free(&l);
     return err;
 }
@@ -547,7 +559,8 @@ enum di_err library_find_text(const char *dir, uint32_t below)
     bool has = false;
     const enum di_err err = listing_review(dir, &(struct listing_events){0}, &l);
     for (size_t i = 0; err == DI_OK && i < l.count; i++)
-        has |= l.file[i].parsed.format == LIBRARY_TXT && l.file[i].parsed.rfc < below;
+        if (l.file[i].parsed.format == LIBRARY_TXT && l.file[i].parsed.rfc < below)
+            has = true;
     listing_free(&l);
     return err == DI_OK && !has ? DI_NOT_FOUND : err;
 }

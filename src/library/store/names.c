@@ -252,7 +252,8 @@ int name_depth(const char *path)
 {
     int depth = 0;
     for (; *path != '\0'; path++)
-        depth += *path == '/';
+        if (*path == '/')
+            depth++;
     return depth;
 }
 

@@ -31,8 +31,10 @@ static enum di_err open_file(int dir_fd, const char *name, int *fd, struct file_
         if (err != DI_INVALID && err != DI_ACCESS)
             continue;
         enum di_err cleared = beneath_delete_unowned(dir_fd, name);
-        if (cleared == DI_OK || cleared == DI_IN_USE)
-            err = cleared == DI_OK ? DI_NOT_FOUND : DI_IN_USE;
+        if (cleared == DI_OK)
+            err = DI_NOT_FOUND;
+        else if (cleared == DI_IN_USE)
+            err = DI_IN_USE;
     }
     return err;
 }

@@ -6,6 +6,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
+#include "p2pdi/common/base/minmax.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -14,7 +15,7 @@
 #include <sys/stat.h>
 
 #define SCAN_AGAIN_US (5 * CLOCK_US_PER_S)
-#define PAUSE 20 /* scans that repeat take at most a twentieth of the time */
+#define PAUSE_FACTOR 20 /* scans that repeat take at most a twentieth of the time */
 #define PAUSE_MAX_US (60 * CLOCK_US_PER_S)
 #define OLD_PART_S (INT64_C(7) * 24 * 3600)
 #define HELPERS_MAX 16
@@ -115,7 +116,8 @@ static bool run_jobs(struct scan *s)
         if (job->err == DI_MISMATCH)
             on_left_out(s, job->file->name, job->hashed.no_text);
         publish_queued(lib);
-        s->files.left_out += job->err != DI_OK && job->err != DI_IN_USE && job->err != DI_NOT_FOUND;
+        if (job->err != DI_OK && job->err != DI_IN_USE && job->err != DI_NOT_FOUND)
+            s->files.left_out++;
         done++;
     }
     atomic_store(&s->next_job, s->job_count);
@@ -153,8 +155,9 @@ static bool recall(struct library *lib, const struct listed_file *f, struct hash
 static int compare_keys(const void *key, const void *file)
 {
     const struct doc_name *x = key, *y = &((const struct listed_file *)file)->parsed;
-    return x->rfc != y->rfc ? (x->rfc > y->rfc) - (x->rfc < y->rfc)
-                            : (int)x->format - (int)y->format;
+    if (x->rfc != y->rfc)
+        return x->rfc < y->rfc ? -1 : 1;
+    return (int)x->format - (int)y->format;
 }
 
 /*
@@ -297,7 +300,7 @@ void library_scan(struct library *lib)
     if (s.rows_left > 0 && !atomic_load(&lib->stop))
         hash_cache_walk(lib->cache, forget_unlisted, lib);
     lib->left_out = s.files.left_out;
-    const int64_t pause_us = PAUSE * took_us < PAUSE_MAX_US ? PAUSE * took_us : PAUSE_MAX_US;
+    const int64_t pause_us = DI_MIN(PAUSE_FACTOR * took_us, PAUSE_MAX_US);
     if (lib->scans_often && lib->next_scan_us < start_us + took_us + pause_us)
         lib->next_scan_us = start_us + took_us + pause_us;
 out:

@@ -3,21 +3,21 @@
 
 #include "listing.h"
 
-struct sifting {
+struct visitor {
     void (*visit)(void *arg, const struct sifted *s);
     void *arg;
 };
 
 static void on_unreadable(void *arg, const char *path, const char *why)
 {
-    const struct sifting *s = arg;
+    const struct visitor *s = arg;
     s->visit(s->arg, &(struct sifted){.path = path, .why = why, .is_unread = true});
 }
 
 /* Reports a rejected text, unless its name is like "2024_payslip.txt" and may be no RFC at all. */
 static void on_rejected(void *arg, const struct listed_file *f, enum di_err err, const char *why)
 {
-    const struct sifting *s = arg;
+    const struct visitor *s = arg;
     const bool is_unread = err == DI_IN_USE || err == DI_ACCESS;
     if (is_unread || f->parsed.rank != NAME_DOUBTFUL)
         s->visit(s->arg, &(struct sifted){f->parsed.rfc, f->name, why, is_unread});
@@ -26,7 +26,7 @@ static void on_rejected(void *arg, const struct listed_file *f, enum di_err err,
 enum di_err library_sift(const char *dir, void (*visit)(void *arg, const struct sifted *s),
                          void *arg)
 {
-    struct sifting s = {visit, arg};
+    struct visitor s = {visit, arg};
     const struct listing_events events = {
         .unreadable = on_unreadable, .rejected = on_rejected, .arg = &s};
     struct listing l;

@@ -177,19 +177,26 @@ static void watch_anew(struct library *lib)
     lib->rescan = true;
 }
 
+/* Does the library's path still lead to dir_fd? Also true if an error hides the answer. */
+static bool is_at_its_path(const struct library *lib)
+{
+    struct stat there, ours;
+    if (stat(lib->path, &there) != 0)
+        return errno != ENOENT && errno != ENOTDIR;
+    if (fstat(lib->dir_fd, &ours) != 0)
+        return true;
+    return there.st_dev == ours.st_dev && there.st_ino == ours.st_ino;
+}
+
 /* Uses the directory that is at the library's path, unless that is the bare mount point of its disk. */
 static void follow_path(struct library *lib)
 {
-    struct stat there, ours;
     struct absent_mount disk;
     const bool is_first = lib->checked_us == 0;
     lib->checked_us = clock_mono_us();
     if (lib->checked_us >= lib->check_us)
         lib->check_us = INT64_MAX;
-    const bool is_same = stat(lib->path, &there) != 0
-                             ? errno != ENOENT && errno != ENOTDIR
-                             : fstat(lib->dir_fd, &ours) != 0 ||
-                                   (there.st_dev == ours.st_dev && there.st_ino == ours.st_ino);
+    const bool is_same = is_at_its_path(lib);
     if (is_same && !lib->gone && !is_first)
         return;
     const bool was_missed = lib->is_disk_missed;
