@@ -1,15 +1,15 @@
-/* Turns the blocks, links and errata of a text into HTML. Pure. */
+/* Turns the blocks, tables and errata of a text into HTML. Pure. */
 #include "article.h"
 
+#include "article_line.h"
 #include "markup.h"
 #include "remarks.h"
 
-#include "p2pdi/rfc/extract/requirements.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/rfc/notes/errata_place.h"
 #include "p2pdi/rfc/text/anchor.h"
 #include "p2pdi/rfc/text/blocks.h"
 #include "p2pdi/rfc/text/table.h"
-#include "p2pdi/rfc/text/url.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -21,205 +21,6 @@
 #define CONTENTS_DEPTH 3   /* deeper sections are not in the table of contents */
 #define FOLDED_HEAD_MAX 40 /* lines; a longer RFC header says more than ours, and stays open */
 
-struct article {
-    struct buf *out;
-    const struct rfc_text *text;
-    const struct rfc_notes *notes;
-    const struct article_extras *extras;
-    const struct rfc_block *blocks_end;
-    struct rfc_url address; /* the last URL that was written */
-    struct rfc_phrase hit;  /* the search hit; its line is SIZE_MAX if there is none */
-    struct rfc_anchors anchors;
-    size_t anchors_written;
-    const char *heading_id;           /* id of the last heading; points into anchors */
-    bool *is_target;                  /* for each line: it needs the anchor "line-N" */
-    struct rfc_erratum_place *errata; /* in the order of the text */
-    size_t errata_count, errata_written;
-    bool is_prose;   /* the current block is not preformatted */
-    unsigned margin; /* the indentation of ordinary paragraphs */
-};
-
-/* ---- anchors --------------------------------------------------------------------------------- */
-
-/* Returns the id of the section, figure or paragraph that begins at that line; "": there is none. */
-static const char *id_at(const struct article *a, size_t line)
-{
-    size_t count = 0;
-    const struct rfc_anchor *first = rfc_anchors_at(&a->anchors, line, &count);
-
-    if (count > 1 && strncmp(first->id, "page-", 5) == 0)
-        first++;
-    return count > 0 ? first->id : "";
-}
-
-static void find_targets(struct article *a)
-{
-    const struct rfc_text *t = a->text;
-
-    for (size_t i = 0; i < t->link_count; i++) {
-        const struct rfc_link *l = &t->links[i];
-        if (l->rfc == 0)
-            a->is_target[l->target_line] |=
-                l->kind == RFC_LINK_CITATION || id_at(a, l->target_line)[0] == '\0';
-    }
-    for (size_t i = 0; i < t->section_count; i++)
-        a->is_target[t->sections[i].line] = id_at(a, t->sections[i].line)[0] == '\0';
-}
-
-/* Writes the href for a link to a line, and closes the opening <a> tag. */
-static void put_href(const struct article *a, size_t line)
-{
-    const char *id = id_at(a, line);
-
-    html_put(a->out, " href=\"#");
-    html_url_part(a->out, slice_of(id));
-    if (id[0] == '\0')
-        html_put(a->out, "line-%u", a->text->lines[line].source);
-    html_put(a->out, "\">");
-}
-
-/*
- * Writes the anchors of a line. The lines must come in their order. The first anchor of a heading is
- * the id of its element.
- */
-static void put_target(struct article *a, size_t line)
-{
-    const struct rfc_anchors *all = &a->anchors;
-
-    for (; a->anchors_written < all->count && all->at[a->anchors_written].line <= line;
-         a->anchors_written++)
-        if (all->at[a->anchors_written].id != a->heading_id)
-            html_put(a->out, "<span id=\"%s\"></span>", all->at[a->anchors_written].id);
-    if (a->is_target[line])
-        html_put(a->out, "<span id=\"line-%u\"></span>", a->text->lines[line].source);
-    if (a->hit.line == line)
-        html_put(a->out, "<span id=\"hit\"></span>");
-}
-
-/* ---- words ----------------------------------------------------------------------------------- */
-
-/* Writes n bytes of a line, and highlights those that belong to the search hit. */
-static void put_text(const struct article *a, size_t line, const char *at, size_t n)
-{
-    const char *text = a->text->lines[line].text;
-    size_t from = (size_t)(at - text), to = from + n;
-    const size_t first = line == a->hit.line && a->hit.from > from ? a->hit.from : from;
-    const size_t end = line == a->hit.last_line && a->hit.to < to ? a->hit.to : to;
-
-    if (a->hit.line <= line && line <= a->hit.last_line && first < end) {
-        html_put(a->out, "%.*s<mark>%.*s</mark>", (int)(first - from), text + from,
-                 (int)(end - first), text + first);
-        from = end;
-    }
-    html_text(a->out, (struct slice){text + from, to - from});
-}
-
-/* Are there two capitals in a row? Most lines have none, and so no key word like MUST. */
-static bool has_capitals(const char *s, size_t n)
-{
-    for (size_t i = 2; i < n; i += 2)
-        if ((uint8_t)(s[i] - 'A') < 26 &&
-            ((uint8_t)(s[i - 1] - 'A') < 26 || (uint8_t)(s[i + 1] - 'A') < 26))
-            return true;
-    return false;
-}
-
-static bool ends_with(const struct rfc_line *l, const char *word)
-{
-    return l->len >= strlen(word) && strcmp(l->text + l->len - strlen(word), word) == 0;
-}
-
-/* Finds the next BCP 14 key word in a line, or a "NOT" that a line break has split from one. */
-static struct slice next_key_word(const struct rfc_text *t, const struct rfc_line *l,
-                                  const char *at)
-{
-    if (at == l->text + l->indent && strncmp(at, "NOT", 3) == 0 && strchr(" ,.:", at[3]) != NULL &&
-        l > t->lines &&
-        (ends_with(l - 1, "MUST") || ends_with(l - 1, "SHOULD") || ends_with(l - 1, "SHALL")))
-        return (struct slice){at, 3};
-
-    const struct slice key = rfc_key_word_next(l->text, at);
-
-    if (key.n == 0 && key.p - at >= 3 && ends_with(l, " NOT") && l + 1 < t->lines + t->count &&
-        strncmp(l[1].text + l[1].indent, "RECOMMENDED", 11) == 0)
-        return (struct slice){key.p - 3, 3};
-    return key;
-}
-
-/* Writes the bytes from..to of a line. In prose it marks the key words of BCP 14. */
-static void put_plain(const struct article *a, size_t line, size_t from, size_t to)
-{
-    const struct rfc_line *l = &a->text->lines[line];
-    const char *at = l->text + from, *end = l->text + to;
-    const bool may_have_key = a->is_prose && has_capitals(at, to - from);
-
-    for (struct slice key;
-         may_have_key && (key = next_key_word(a->text, l, at)).n > 0 && key.p + key.n <= end;
-         at = key.p + key.n) {
-        put_text(a, line, at, (size_t)(key.p - at));
-        html_put(a->out, "<b class=\"bcp14\">");
-        put_text(a, line, key.p, key.n);
-        html_put(a->out, "</b>");
-    }
-    put_text(a, line, at, (size_t)(end - at));
-}
-
-/* As put_plain, and also writes the links to RFCs and sections within these bytes. */
-static void put_linked(const struct article *a, size_t line, size_t from, size_t to)
-{
-    const char *text = a->text->lines[line].text;
-    size_t count = 0;
-    const struct rfc_link *l = rfc_text_links(a->text, line, &count);
-
-    for (; count > 0; count--, l++) {
-        if (l->from < from || l->to > to)
-            continue;
-        put_plain(a, line, from, l->from);
-        if (l->rfc == 0) {
-            html_put(a->out, "<a");
-            put_href(a, l->target_line);
-        } else {
-            markup_begin_link(a->out, l->rfc, l->section, &a->extras->cited);
-        }
-        put_text(a, line, text + l->from, (size_t)(l->to - l->from));
-        html_put(a->out, "</a>");
-        from = l->to;
-    }
-    if (from < to)
-        put_plain(a, line, from, to);
-}
-
-/* As put_linked, and also links URLs. Each line of a wrapped URL links to the whole URL. */
-static void put_words(struct article *a, size_t line, size_t from, size_t end)
-{
-    const struct rfc_line *l = &a->text->lines[line];
-    struct rfc_url *w = &a->address;
-
-    while (from < end && ((w->line < line && line <= w->last_line && from <= l->indent) ||
-                          (rfc_url_find(a->text, line, from, w) && w->from < end))) {
-        const size_t first = w->line == line ? w->from : l->indent;
-        const size_t to = w->last_line == line ? w->to : l->len;
-
-        put_linked(a, line, from, first);
-        html_put(a->out, "<a href=\"%s\" rel=\"noreferrer\">", w->text);
-        put_text(a, line, l->text + first, to - first);
-        html_put(a->out, "</a>");
-        from = to;
-    }
-    put_linked(a, line, from, end);
-}
-
-/* Writes what stands between a line of prose and the next one. */
-static void put_line_end(const struct article *a, size_t line)
-{
-    const struct rfc_line *l = &a->text->lines[line];
-    const struct rfc_url *w = &a->address;
-
-    if (w->last_line <= line &&
-        (!rfc_line_joins_next(l) || (w->last_line == line && w->to == l->len)))
-        html_put(a->out, a->hit.line <= line && line < a->hit.last_line ? "<mark>\n</mark>" : "\n");
-}
-
 /* ---- blocks ---------------------------------------------------------------------------------- */
 
 /* Writes a block as running text, from the byte `from` of its first line on. */
@@ -227,10 +28,11 @@ static void put_flowing(struct article *a, const struct rfc_block *b, size_t fro
 {
     for (size_t i = b->line; i < b->end; i++) {
         if (i > b->line || b->kind != RFC_BLOCK_HEADING)
-            put_target(a, i);
-        put_words(a, i, i == b->line ? from : a->text->lines[i].indent, a->text->lines[i].len);
+            article_put_target(a, i);
+        article_put_words(a, i, i == b->line ? from : a->text->lines[i].indent,
+                          a->text->lines[i].len);
         if (i + 1 < b->end)
-            put_line_end(a, i);
+            article_put_line_end(a, i);
     }
 }
 
@@ -250,7 +52,7 @@ static void put_title(const struct article *a, const struct rfc_section *s)
 static void put_heading(struct article *a, const struct rfc_block *b)
 {
     const struct rfc_section *s = rfc_text_section_at(a->text, b->line);
-    const char *id = id_at(a, b->line);
+    const char *id = article_id_at(a, b->line);
     int level = s->depth < 4 ? s->depth + 2 : 6;
 
     a->heading_id = id;
@@ -259,9 +61,9 @@ static void put_heading(struct article *a, const struct rfc_block *b)
         html_put(a->out, " id=\"%s\"", id);
     html_put(a->out, ">");
     for (size_t i = s->line; i < s->line + s->heading_lines; i++)
-        put_target(a, i);
+        article_put_target(a, i);
     html_put(a->out, "<a");
-    put_href(a, b->line);
+    article_put_href(a, b->line);
     put_title(a, s);
     html_put(a->out, "</a></h%d>\n", level);
     remarks_put_findings(a->out, a->notes, a->text, s, a->extras);
@@ -277,9 +79,12 @@ static bool is_label(const struct article *a, const struct rfc_block *b)
 {
     const struct rfc_line *l = &a->text->lines[b->line];
 
-    return b->end == b->line + 1 && l->len - l->indent <= LABEL_MAX && l->part == RFC_PART_BODY &&
-           strchr(".,;", l->text[l->len - 1]) == NULL && b + 1 < a->blocks_end &&
-           b[1].kind == RFC_BLOCK_PARAGRAPH && b[1].marker == 0 && b[1].indent > b->indent;
+    const bool is_short_line = b->end == b->line + 1 && l->len - l->indent <= LABEL_MAX;
+    if (!is_short_line || l->part != RFC_PART_BODY || strchr(".,;", l->text[l->len - 1]) != NULL)
+        return false;
+    const struct rfc_block *next = b + 1;
+    return next < a->blocks_end && next->kind == RFC_BLOCK_PARAGRAPH && next->marker == 0 &&
+           next->indent > b->indent;
 }
 
 static const char *class_of(const struct article *a, const struct rfc_block *b)
@@ -299,7 +104,7 @@ static unsigned steps_of(const struct article *a, const struct rfc_block *b)
 {
     const unsigned steps = b->indent > a->margin ? (b->indent - a->margin + 1) / STEP : 0;
 
-    return steps < STEPS_MAX ? steps : STEPS_MAX;
+    return DI_MIN(steps, STEPS_MAX);
 }
 
 static void put_paragraph(struct article *a, const struct rfc_block *b)
@@ -311,13 +116,14 @@ static void put_paragraph(struct article *a, const struct rfc_block *b)
              b->end < a->text->count && lines[b->end].len > 0 ? " tight" : "");
     if (b->marker > 0) {
         html_put(a->out, "<span>");
-        put_linked(a, b->line, first->indent, from);
+        article_put_linked(a, b->line, first->indent, from);
         html_put(a->out, "</span> <span>");
     }
-    a->is_target[b->line] |= id_at(a, b->line)[0] == '\0';
+    if (article_id_at(a, b->line)[0] == '\0')
+        a->is_target[b->line] = true;
     put_flowing(a, b, from);
     html_put(a->out, "<a class=\"here\" title=\"Link\"");
-    put_href(a, b->line);
+    article_put_href(a, b->line);
     html_put(a->out, "</a>");
     html_put(a->out, b->marker > 0 ? "</span></p>\n" : "</p>\n");
 }
@@ -330,12 +136,12 @@ static void put_aside(struct article *a, const struct rfc_block *b)
         const struct rfc_line *l = &a->text->lines[i];
         const size_t from = l->indent + strspn(l->text + l->indent, "| ");
 
-        put_target(a, i);
-        put_words(a, i, from, l->len);
+        article_put_target(a, i);
+        article_put_words(a, i, from, l->len);
         if (from == l->len)
             html_put(a->out, "</p>\n<p>");
         else
-            put_line_end(a, i);
+            article_put_line_end(a, i);
     }
     html_put(a->out, "</p></blockquote>\n");
 }
@@ -345,9 +151,12 @@ static bool begins_part(const struct rfc_line *l, const struct rfc_line *first)
 {
     const char *words = l->text + l->indent;
 
-    return l - first >= 2 && l->len > 0 && l[-1].len == 0 && strncmp(words, "Figure ", 7) != 0 &&
-           strncmp(words, "Table ", 6) != 0 &&
-           (strchr(words, '|') == NULL || strpbrk(l[-2].text, "|0123456789") == NULL);
+    const bool follows_gap = l - first >= 2 && l->len > 0 && l[-1].len == 0;
+    if (!follows_gap || strncmp(words, "Figure ", 7) == 0 || strncmp(words, "Table ", 6) == 0)
+        return false;
+    const bool continues_drawing =
+        strchr(words, '|') != NULL && strpbrk(l[-2].text, "|0123456789") != NULL;
+    return !continues_drawing;
 }
 
 static void put_shape(struct article *a, size_t line, size_t end, size_t indent)
@@ -365,14 +174,14 @@ static void put_shape(struct article *a, size_t line, size_t end, size_t indent)
     const bool is_tall = end - line > SHEET_LINES;
 
     for (size_t i = line; i < end; i++)
-        width = lines[i].len > width ? lines[i].len : width;
+        width = DI_MAX(width, lines[i].len);
     markup_begin_pre(a->out, width - indent, is_tall ? " tall" : "");
     html_put(a->out, is_tall ? "<span>" : "");
     for (size_t i = line; i < end; i++) {
         if (is_tall && begins_part(&lines[i], &lines[line]))
             html_put(a->out, "</span><span>");
-        put_target(a, i);
-        put_words(a, i, indent, lines[i].len);
+        article_put_target(a, i);
+        article_put_words(a, i, indent, lines[i].len);
         html_put(a->out, i + 1 < end ? "\n" : "");
     }
     html_put(a->out, is_tall ? "</span></pre>\n" : "</pre>\n");
@@ -391,14 +200,14 @@ static void put_cell(struct article *a, size_t line, size_t end, size_t column)
         const size_t from = (size_t)(cell.p - l->text);
 
         if (column == 0)
-            put_target(a, line);
+            article_put_target(a, line);
         if (cell.n == 0)
             continue;
         if (has_words && !rfc_table_wraps(l, column))
             html_put(a->out, "<br>");
         else if (has_words && !is_joined)
             html_put(a->out, "\n");
-        put_words(a, line, from, from + cell.n);
+        article_put_words(a, line, from, from + cell.n);
         has_words = true;
         is_joined =
             cell.n > 1 && cell.p[cell.n - 2] != ' ' && strchr("-/", cell.p[cell.n - 1]) != NULL;
@@ -412,13 +221,16 @@ static void put_table(struct article *a, const struct rfc_table *t)
     size_t line = (size_t)(t->top - lines), bottom = (size_t)(t->bottom - lines);
 
     html_put(a->out, "<figure tabindex=\"0\">");
-    put_target(a, line);
+    article_put_target(a, line);
     html_put(a->out, "<table>\n");
-    for (size_t n; line < bottom; line += (n == 0 ? 1 : n)) {
+    while (line < bottom) {
         const bool is_head = &lines[line] < t->middle;
 
-        if ((n = rfc_table_row(t, &lines[line])) == 0)
+        const size_t n = rfc_table_row(t, &lines[line]);
+        if (n == 0) {
+            line++;
             continue;
+        }
         html_put(a->out, "<tr>");
         for (size_t c = 0; c < t->columns; c++) {
             html_put(a->out, is_head ? "<th>" : "<td>");
@@ -426,9 +238,10 @@ static void put_table(struct article *a, const struct rfc_table *t)
             html_put(a->out, is_head ? "</th>" : "</td>");
         }
         html_put(a->out, "</tr>\n");
+        line += n;
     }
     html_put(a->out, "</table>");
-    put_target(a, line++);
+    article_put_target(a, line++);
     if (t->end > &lines[line]) {
         html_put(a->out, "<figcaption>");
         put_flowing(a, &(struct rfc_block){.line = line + 1, .end = (size_t)(t->end - lines)},
@@ -516,7 +329,8 @@ static unsigned commonest_indent(const struct rfc_block *blocks, size_t count)
         if (b->kind != RFC_BLOCK_PARAGRAPH || b->marker > 0 || b->indent >= 16)
             continue;
         lines[b->indent] += b->end - b->line;
-        best = lines[b->indent] > lines[best] ? b->indent : best;
+        if (lines[b->indent] > lines[best])
+            best = b->indent;
     }
     return best;
 }
@@ -539,7 +353,7 @@ static void put_contents(const struct article *a)
         if (s->depth >= CONTENTS_DEPTH)
             continue;
         html_put(a->out, "<li class=\"i%d%s\"><a", s->depth, s == of_hit ? " of-hit" : "");
-        put_href(a, s->line);
+        article_put_href(a, s->line);
         html_put(a->out, "%s%s %s</a></li>\n", s->number, s->number[0] != '\0' ? "." : "",
                  s->title);
     }
@@ -550,7 +364,7 @@ static enum di_err put_article(struct article *a, const struct rfc_block *blocks
 {
     const struct rfc_text *t = a->text;
 
-    find_targets(a);
+    article_find_targets(a);
     a->blocks_end = count > 0 ? blocks + count : NULL;
     a->margin = commonest_indent(blocks, count);
     for (size_t i = 0; i < count && buf_status(a->out) == DI_OK; i++) {

@@ -17,13 +17,15 @@ static void add(struct cited *c, uint32_t rfc)
 static bool set_tip(void *arg, const struct card_brief *card)
 {
     struct cited *c = arg;
-    const bool has_status = card->status != RFC_STATUS_UNKNOWN;
     char **tip = &c->tips[number_set_place(&c->rfcs, card->rfc)];
-
-    if (*tip == NULL && card->title[0] != '\0' &&
-        asprintf(tip, "RFC %u: %.*s%s%s%s", card->rfc, RFC_TITLE_SIZE, card->title,
-                 has_status ? " · " : "", has_status ? rfc_status_text(card->status) : "",
-                 card->is_obsolete ? " · Obsolete" : "") < 0)
+    if (*tip != NULL || card->title[0] == '\0')
+        return true;
+    const bool has_status = card->status != RFC_STATUS_UNKNOWN;
+    const char *dot = has_status ? " · " : "";
+    const char *status = has_status ? rfc_status_text(card->status) : "";
+    const char *obsolete = card->is_obsolete ? " · Obsolete" : "";
+    if (asprintf(tip, "RFC %u: %.*s%s%s%s", card->rfc, RFC_TITLE_SIZE, card->title, dot, status,
+                 obsolete) < 0)
         *tip = NULL;
     return true;
 }
@@ -64,7 +66,7 @@ void cited_fini(struct cited *c)
 
 const char *cited_tip(const struct cited *c, uint32_t rfc)
 {
-    return c->tips != NULL && number_set_has(&c->rfcs, rfc)
-               ? c->tips[number_set_place(&c->rfcs, rfc)]
-               : NULL;
+    if (c->tips == NULL || !number_set_has(&c->rfcs, rfc))
+        return NULL;
+    return c->tips[number_set_place(&c->rfcs, rfc)];
 }

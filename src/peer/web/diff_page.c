@@ -30,25 +30,29 @@ static void put_places(struct buf *out, const struct rfc_diff_item *item)
 /* Writes a marked diff. Each line is a <p>, so that a long line wraps at its own indentation. */
 static void put_text(struct buf *out, const char *s)
 {
+    bool is_deletion = false;
     html_put(out, "<div class=\"words\">");
-    for (const char *end = "</ins>"; *s != '\0'; s += *s == '\n') {
+    while (*s != '\0') {
         const size_t indent = strspn(s, " ");
-
         html_put(out, "<p><span>%.*s</span><span>", (int)indent, s);
-        for (s += indent; *s != '\0' && *s != '\n';) {
+        s += indent;
+        while (*s != '\0' && *s != '\n') {
             const size_t n = strcspn(s, "\n" RFC_DIFF_MARKS);
-
-            if (n > 0)
+            if (n > 0) {
                 html_text(out, (struct slice){s, n});
-            else if (*s == RFC_DIFF_END)
-                buf_append_str(out, end);
-            else
-                buf_append_str(out, *s == RFC_DIFF_WENT ? "<del>" : "<ins>");
-            if (n == 0 && *s != RFC_DIFF_END)
-                end = *s == RFC_DIFF_WENT ? "</del>" : "</ins>";
-            s += n > 0 ? n : 1;
+                s += n;
+            } else if (*s == RFC_DIFF_END) {
+                buf_append_str(out, is_deletion ? "</del>" : "</ins>");
+                s++;
+            } else {
+                is_deletion = *s == RFC_DIFF_WENT;
+                buf_append_str(out, is_deletion ? "<del>" : "<ins>");
+                s++;
+            }
         }
         html_put(out, "</span></p>\n");
+        if (*s == '\n')
+            s++;
     }
     html_put(out, "</div>\n");
 }

@@ -307,8 +307,10 @@ static void put_list(struct buf *out, const struct visit *v, const struct page_s
     size_t end = s->count - first > PAGE_ROWS ? first + PAGE_ROWS : s->count;
     if (v->year != 0)
         (void)snprintf(year, sizeof year, " of %u", v->year);
-    (void)snprintf(title, sizeof title, "RFCs%s%s%s", year, v->has_status ? ": " : "",
-                   v->has_status ? rfc_status_text(v->status) : "");
+    if (v->has_status)
+        (void)snprintf(title, sizeof title, "RFCs%s: %s", year, rfc_status_text(v->status));
+    else
+        (void)snprintf(title, sizeof title, "RFCs%s", year);
     const struct site_page page = {.title = title, .root = "./"};
     site_begin(out, &page);
     html_put(out, "<main id=\"main\"><h1>%s</h1>\n", title);
@@ -352,13 +354,24 @@ static void keep_titles(struct shelf *s, const struct page_source *from, struct 
         b->grade = pattern_fits(words, b->rfc, title) ? pattern_grade(words, b->rfc, title)
                                                       : PATTERN_GRADES;
         by_grade[b->grade]++;
-        best = b->grade < best ? b->grade : best;
+        if (b->grade < best)
+            best = b->grade;
     }
     for (size_t i = 0; i < s->count && best < PATTERN_GRADES; i++)
         if (s->books[i].grade == best)
             s->books[kept++] = s->books[i];
     s->dropped = s->count - by_grade[PATTERN_GRADES] - kept;
     s->count = kept;
+}
+
+static bool passes_filters(const struct book *b, const struct visit *v,
+                           const struct number_set *of_author)
+{
+    if ((v->year != 0 && b->year != v->year) || b->year < v->since)
+        return false;
+    if (v->has_status && b->status != v->status)
+        return false;
+    return v->author[0] == '\0' || number_set_has(of_author, b->rfc);
 }
 
 enum di_err list_page(const struct visit *v, const struct page_source *from, struct buf *out)
@@ -370,9 +383,7 @@ enum di_err list_page(const struct visit *v, const struct page_source *from, str
     if (err == DI_OK && v->author[0] != '\0')
         err = consult_author(from->consult, v->author, &of_author, &s.gaps);
     for (size_t i = 0; i < s.count; i++)
-        if ((v->year == 0 || s.books[i].year == v->year) && s.books[i].year >= v->since &&
-            (!v->has_status || s.books[i].status == v->status) &&
-            (v->author[0] == '\0' || number_set_has(&of_author, s.books[i].rfc)))
+        if (passes_filters(&s.books[i], v, &of_author))
             s.books[kept++] = s.books[i];
     s.count = kept;
     if (v->title[0] != '\0')
@@ -427,11 +438,11 @@ enum di_err series_page(const struct visit *v, const struct page_source *from, s
     enum di_err err = consult_briefs(from->consult, &series, &parts, &gaps);
     for (size_t i = 0; i < parts.count; i++)
         (void)number_set_add(&rfcs, parts.at[i].rfc);
+    if (err == DI_OK && rfcs.count == 0)
+        err = DI_NOT_FOUND;
     if (err == DI_OK)
-        err = rfcs.count == 0
-                  ? DI_NOT_FOUND
-                  : consult_briefs(from->consult, &(struct briefs_question){.rfcs = &rfcs}, &parts,
-                                   &gaps);
+        err =
+            consult_briefs(from->consult, &(struct briefs_question){.rfcs = &rfcs}, &parts, &gaps);
     if (err == DI_OK)
         put_series(out, v, from, &parts, &gaps);
     number_set_fini(&rfcs);

@@ -15,18 +15,18 @@
 #define CITATION_MAX 8192
 #define PAGE_BYTES_PER_LINE 72
 
-struct reading {
+struct page_data {
     const struct page_source *from;
     struct consult_rfc *doc;
     struct article_extras extras;
 };
 
-static bool is_obsolete(const struct reading *r)
+static bool is_obsolete(const struct page_data *r)
 {
     return r->doc->info.standing == RFC_STANDING_OBSOLETE;
 }
 
-static void put_numbers(struct buf *out, const struct reading *r, const struct number_set *rfcs)
+static void put_numbers(struct buf *out, const struct page_data *r, const struct number_set *rfcs)
 {
     for (size_t i = 0; i < rfcs->count; i++) {
         html_put(out, i > 0 ? ", " : "RFC ");
@@ -35,7 +35,7 @@ static void put_numbers(struct buf *out, const struct reading *r, const struct n
     }
 }
 
-static void put_rfcs(struct buf *out, const struct reading *r, const char *term,
+static void put_rfcs(struct buf *out, const struct page_data *r, const char *term,
                      const struct number_set *rfcs)
 {
     bool is_long = rfcs->count > LISTED_MAX;
@@ -51,7 +51,7 @@ static void put_rfcs(struct buf *out, const struct reading *r, const char *term,
     html_put(out, is_long ? "</details></dd>\n" : "</dd>\n");
 }
 
-static void put_successors(struct buf *out, const struct reading *r)
+static void put_successors(struct buf *out, const struct page_data *r)
 {
     const struct number_set *current = &r->doc->info.lists[INFO_CURRENT];
     if (!is_obsolete(r))
@@ -70,7 +70,7 @@ static void put_successors(struct buf *out, const struct reading *r)
     html_put(out, "</div>\n");
 }
 
-static void put_errata(struct buf *out, const struct reading *r)
+static void put_errata(struct buf *out, const struct page_data *r)
 {
     size_t by_state[RFC_ERRATUM_STATE_COUNT] = {0}, shown = 0;
     if (!r->doc->info.has_errata)
@@ -96,7 +96,7 @@ static void put_errata(struct buf *out, const struct reading *r)
 }
 
 /* Writes links to the RFC's formats. Returns whether the library has any of them. */
-static bool put_formats(struct buf *out, const struct reading *r)
+static bool put_formats(struct buf *out, const struct page_data *r)
 {
     static const char *const names[LIBRARY_FORMATS] = {[LIBRARY_TXT] = "Plain text",
                                                        [LIBRARY_PDF] = "PDF",
@@ -120,7 +120,7 @@ static bool put_formats(struct buf *out, const struct reading *r)
 }
 
 /* Writes the bar with the RFC's status, which stays visible while the page scrolls. */
-static void put_standing(struct buf *out, const struct reading *r)
+static void put_standing(struct buf *out, const struct page_data *r)
 {
     const struct number_set *current = &r->doc->info.lists[INFO_CURRENT];
     const struct number_set *updates = &r->doc->info.lists[INFO_UPDATED_BY];
@@ -144,7 +144,7 @@ static void put_standing(struct buf *out, const struct reading *r)
     html_put(out, "</div>\n");
 }
 
-static void put_title(struct buf *out, const struct reading *r)
+static void put_title(struct buf *out, const struct page_data *r)
 {
     const struct rfc_card *card = &r->doc->info.card;
     html_put(out, "<header><h1>%s</h1>\n<p class=\"faint\">", card->title);
@@ -171,7 +171,7 @@ static void put_citation(struct buf *out, const struct rfc_card *card)
     buf_fini(&entry);
 }
 
-static void put_facts(struct buf *out, const struct reading *r)
+static void put_facts(struct buf *out, const struct page_data *r)
 {
     const struct number_set *lists = r->doc->info.lists;
     html_put(out, "<dl class=\"facts\">\n");
@@ -212,7 +212,7 @@ static void put_facts(struct buf *out, const struct reading *r)
 }
 
 /* If the RFC has no card yet, fills in its facts from the catalog and the text's first page. */
-static void complete_card(struct reading *r)
+static void complete_card(struct page_data *r)
 {
     struct rfc_card *card = &r->doc->info.card;
     struct rfc_head head = {0};
@@ -229,7 +229,7 @@ static void complete_card(struct reading *r)
     card->status = rfc_status_parse(slice_of(head.category));
 }
 
-static enum di_err put_page(struct buf *out, const struct reading *r)
+static enum di_err put_page(struct buf *out, const struct page_data *r)
 {
     char title[RFC_TITLE_SIZE + 32];
     enum di_err err = DI_OK;
@@ -255,7 +255,7 @@ static enum di_err put_page(struct buf *out, const struct reading *r)
 }
 
 /* Gets errata and successor sections. Only `compares` waits for a comparison with later RFCs. */
-static enum di_err read_notes(struct reading *r, bool compares)
+static enum di_err read_notes(struct page_data *r, bool compares)
 {
     const bool has_later = r->doc->info.standing >= RFC_STANDING_UPDATED;
     unsigned parts = r->doc->info.erratum_count > 0 ? CONSULT_NOTES : 0;
@@ -283,7 +283,7 @@ static struct rfc_phrase find_hit(const struct visit *v, const struct rfc_text *
 static enum di_err write_page(const struct visit *v, const struct page_source *from, bool compares,
                               struct buf *out)
 {
-    struct reading r = {.from = from, .doc = from->doc};
+    struct page_data r = {.from = from, .doc = from->doc};
     struct rfc_phrase hit;
     if (v->hit[0] != '\0' && r.doc->text != NULL) {
         hit = find_hit(v, r.doc->text);

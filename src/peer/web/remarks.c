@@ -3,6 +3,7 @@
 
 #include "markup.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/rfc/notes/changes.h"
 
 #include <stdlib.h>
@@ -24,6 +25,12 @@ static struct slice trimmed(const char *text)
     return (struct slice){first, (size_t)(end - first)};
 }
 
+static bool looks_preformatted(struct slice s)
+{
+    return memchr(s.p, '|', s.n) != NULL || memchr(s.p, '=', s.n) != NULL ||
+           memmem(s.p, s.n, "   ", 3) != NULL || memmem(s.p, s.n, "+-", 2) != NULL;
+}
+
 /* Begins the <pre> of a quotation. Plain sentences get the class "prose", and rewrap on a phone. */
 static void begin_quote(struct buf *out, struct slice quote)
 {
@@ -33,11 +40,10 @@ static void begin_quote(struct buf *out, struct slice quote)
     for (bool is_first = true; quote.p != NULL; is_first = false) {
         const struct slice line = slice_split(quote, '\n', &quote), words = slice_trim(line);
 
-        width = line.n > width ? line.n : width;
-        is_prose = is_prose && (is_first || quote.p == NULL || words.n >= FILLED_MIN) &&
-                   memchr(words.p, '|', words.n) == NULL && memchr(words.p, '=', words.n) == NULL &&
-                   memmem(words.p, words.n, "   ", 3) == NULL &&
-                   memmem(words.p, words.n, "+-", 2) == NULL;
+        const bool is_inner = !is_first && quote.p != NULL;
+        width = DI_MAX(width, line.n);
+        if (is_prose && ((is_inner && words.n < FILLED_MIN) || looks_preformatted(words)))
+            is_prose = false;
     }
     markup_begin_pre(out, width, is_prose ? " prose" : "");
 }

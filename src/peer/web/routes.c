@@ -85,16 +85,21 @@ static enum di_err write_info(const struct visit *v, const struct page_source *f
     search_json_info(out, &doc->info);
     write_gaps(out, &doc->gaps);
     end_object(out);
-    return err != DI_OK || (doc->info.absence == RFC_NOT_ISSUED && v->is_of_peer) ? err
-                                                                                  : doc->info_err;
+    if (err != DI_OK)
+        return err;
+    if (doc->info.absence == RFC_NOT_ISSUED && v->is_of_peer)
+        return DI_OK;
+    return doc->info_err;
 }
 
 static enum di_err write_cards(const struct visit *v, const struct page_source *from,
                                struct buf *out)
 {
-    const struct briefs_question q = {v->series, v->series_number,
-                                      v->rfcs.count > 0 ? &v->rfcs : NULL, v->first,
-                                      v->last != 0 ? v->last : RFC_NUMBER_MAX};
+    const struct briefs_question q = {.series = v->series,
+                                      .series_number = v->series_number,
+                                      .rfcs = v->rfcs.count > 0 ? &v->rfcs : NULL,
+                                      .first = v->first,
+                                      .last = v->last != 0 ? v->last : RFC_NUMBER_MAX};
     struct briefs briefs = {0};
     struct consult_gaps gaps;
     const enum di_err err = consult_briefs(from->consult, &q, &briefs, &gaps);
@@ -220,8 +225,10 @@ static const char *read_parameter(struct slice name, struct slice value, struct 
         (v->rfcs.count > 0 || !number_set_parse(&v->rfcs, value) ||
          v->rfcs.count > SEARCH_LIMIT_MAX))
         return "rfcs needs at most 100 numbers in ascending order";
-    v->is_of_peer |= slice_equal(name, SLICE("rfcs")) || slice_equal(name, SLICE("own"));
-    v->takes_proposals |= slice_equal(name, SLICE("propose"));
+    if (slice_equal(name, SLICE("rfcs")) || slice_equal(name, SLICE("own")))
+        v->is_of_peer = true;
+    if (slice_equal(name, SLICE("propose")))
+        v->takes_proposals = true;
     if (slice_equal(name, SLICE("in")) && !text_parse_u32(value, RFC_NUMBER_MAX, &v->within))
         return "in needs the number of an RFC";
     if (slice_equal(name, SLICE("section")))
@@ -313,9 +320,12 @@ void route_read_origin(struct slice head, struct visit *v)
 {
     struct slice host = field_of(head, "Host"), prefix = field_of(head, "X-Forwarded-Prefix");
     bool is_secure = slice_equal_nocase(field_of(head, "X-Forwarded-Proto"), SLICE("https"));
-    host = host.n > 0 ? host : SLICE("localhost");
-    prefix.n -= prefix.n > 0 && prefix.p[prefix.n - 1] == '/';
+    if (host.n == 0)
+        host = SLICE("localhost");
+    if (prefix.n > 0 && prefix.p[prefix.n - 1] == '/')
+        prefix.n--;
+    if (prefix.n > 0 && prefix.p[0] != '/')
+        prefix.n = 0;
     (void)snprintf(v->origin, sizeof v->origin, "http%s://%.*s%.*s", is_secure ? "s" : "",
-                   (int)host.n, host.p, prefix.n > 0 && prefix.p[0] == '/' ? (int)prefix.n : 0,
-                   prefix.p);
+                   (int)host.n, host.p, (int)prefix.n, prefix.p);
 }

@@ -2,6 +2,7 @@
 #include "markup.h"
 #include "pages.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/html/site.h"
 
 #include <ctype.h>
@@ -140,7 +141,7 @@ enum di_err search_page(const struct visit *v, const struct page_source *from, s
     html_put(out, "</ol>\n");
     if (results.count == v->request.limit && results.count < SEARCH_LIMIT_MAX) {
         other = v->request;
-        other.limit = other.limit * 3 < SEARCH_LIMIT_MAX ? other.limit * 3 : SEARCH_LIMIT_MAX;
+        other.limit = DI_MIN(other.limit * 3, SEARCH_LIMIT_MAX);
         html_put(out, "<p class=\"pages\">");
         put_search_link(out, &other, "More results");
         html_put(out, "</p>\n");

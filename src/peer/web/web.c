@@ -8,6 +8,7 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/hash.h"
 #include "p2pdi/common/base/heap.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/html/site.h"
 #include "p2pdi/common/server/tunnel.h"
@@ -54,11 +55,14 @@ struct lane {
     size_t first, count;
 };
 
+/* Only the thread of LANE_OTHERS asks other peers. */
+enum { LANE_LOCAL, LANE_OTHERS, LANES };
+
 struct web {
     struct web_parts with;
     struct page_cache kept;
     _Atomic(uint64_t) unsent_bytes;
-    struct lane lanes[2]; /* the second one asks other peers */
+    struct lane lanes[LANES];
 
     struct lock lock; /* guards what follows */
     bool stop;
@@ -70,8 +74,13 @@ static int64_t *allowance_locked(struct web *w, const struct addr *remote, int64
     /* A host may have all the addresses of an IPv6 network. */
     size_t len = addr_is_ipv4(remote) ? sizeof remote->ip : sizeof remote->ip / 2;
     int64_t *full_us = &w->full_us[hash_bytes(remote->ip, len) % ALLOWANCES];
-    *full_us = *full_us > now_us ? *full_us : now_us;
+    *full_us = DI_MAX(*full_us, now_us);
     return full_us;
+}
+
+static bool is_cacheable(const struct visit *v)
+{
+    return v->route->write == read_page && v->hit[0] == '\0';
 }
 
 static void free_job(struct job *job)
@@ -111,15 +120,18 @@ static void answer(struct lane *l, const struct job *job)
     buf_init(&made.page, PAGE_MAX);
     enum di_err err = writer_write(&l->writer, &job->visit, job->asked_us + time_us, &made);
     /* Only the pages that show a text write their own body for a 404. */
-    if ((err == DI_OK ||
-         (err == DI_NOT_FOUND && (route->needs & NEEDS_TEXT) && made.page.len > 0)) &&
-        (page = service_page_new(&made.page, &l->web->unsent_bytes)) == NULL)
-        err = DI_NOMEM;
+    const bool has_own_404 =
+        err == DI_NOT_FOUND && (route->needs & NEEDS_TEXT) && made.page.len > 0;
+    if (err == DI_OK || has_own_404) {
+        page = service_page_new(&made.page, &l->web->unsent_bytes);
+        if (page == NULL)
+            err = DI_NOMEM;
+    }
     if (page != NULL) {
         struct page_about *about = service_page_about(page);
         service_page_describe(about, service_page_text(page), HTML_POLICY);
         about->is_not_found = err == DI_NOT_FOUND;
-        if (route->write == read_page && job->visit.hit[0] == '\0' && made.is_of_own_text)
+        if (is_cacheable(&job->visit) && made.is_of_own_text)
             page_cache_put(&l->web->kept, job->visit.rfc, &made.text, page);
         service_answer_page(job->service, job->token, &job->remote, &job->wire, route->type, page);
     } else {
@@ -145,8 +157,7 @@ static void run(void *arg)
             answer(l, job);
             int64_t now_us = clock_mono_us(), took_us = now_us - began_us;
             lock_acquire(&w->lock);
-            *allowance_locked(w, &job->remote, now_us) +=
-                took_us < CHARGE_MAX_US ? took_us : CHARGE_MAX_US;
+            *allowance_locked(w, &job->remote, now_us) += DI_MIN(took_us, CHARGE_MAX_US);
             free_job(job);
             trim_us = now_us + TRIM_US;
         } else if (trim_us == 0) {
@@ -213,22 +224,30 @@ static void queue_job(struct lane *l, struct service_request *q, struct visit *v
         free_job(job);
 }
 
+static struct lane *choose_lane(struct web *w, const struct visit *v, bool has_text)
+{
+    const struct peer_config *cfg = &w->with.env->cfg;
+    const unsigned needs = v->route->needs;
+    const bool needs_others = (needs & NEEDS_OTHERS) && (!has_text || (needs & NEEDS_LATER));
+    if (!needs_others || v->is_of_peer)
+        return &w->lanes[LANE_LOCAL];
+    const bool has_server = cfg->rs_count > 0 || cfg->rs_names != NULL;
+    return &w->lanes[has_server ? LANE_OTHERS : LANE_LOCAL];
+}
+
 /* Sends a cached page, or queues the request. Takes v->rfcs. */
 static void serve_visit(struct web *w, struct service_request *q, struct visit *v,
                         struct wire_fault *fault)
 {
     struct library *lib = w->with.env->library;
     const struct library_doc *doc = lib != NULL ? library_get(lib, v->rfc, LIBRARY_TXT) : NULL;
-    struct service_page *page = doc != NULL && v->route->write == read_page && v->hit[0] == '\0'
-                                    ? page_cache_get(&w->kept, v->rfc, &doc->sha256)
-                                    : NULL;
-    const struct peer_config *cfg = &w->with.env->cfg;
-    bool asks_others = (v->route->needs & NEEDS_OTHERS) &&
-                       (doc == NULL || (v->route->needs & NEEDS_LATER)) && !v->is_of_peer &&
-                       (cfg->rs_count > 0 || cfg->rs_names != NULL);
+    struct service_page *page = NULL;
+    if (doc != NULL && is_cacheable(v))
+        page = page_cache_get(&w->kept, v->rfc, &doc->sha256);
+    struct lane *lane = choose_lane(w, v, doc != NULL);
     library_doc_unref(doc);
     if (page == NULL) {
-        queue_job(&w->lanes[asks_others], q, v, fault);
+        queue_job(lane, q, v, fault);
         return;
     }
     service_send_page(q, v->route->type, page);
@@ -236,13 +255,19 @@ static void serve_visit(struct web *w, struct service_request *q, struct visit *
     number_set_fini(&v->rfcs);
 }
 
+/* Has this peer a search index, or does the request need none? */
+static bool can_answer(const struct web *w, const struct visit *v)
+{
+    if (w->with.indexer != NULL || (v->route->needs & NEEDS_ONLY_CARDS))
+        return true;
+    return !(v->route->needs & NEEDS_INDEX) && v->rfcs.count == 0;
+}
+
 bool web_serve(struct web *w, struct service_request *q)
 {
     struct wire_fault fault;
     struct visit v;
-    bool is_page = route_find(q->wire->target, q->wire->query, &v, &fault) &&
-                   (w->with.indexer != NULL || (v.route->needs & NEEDS_ONLY_CARDS) ||
-                    !((v.route->needs & NEEDS_INDEX) || v.rfcs.count > 0));
+    bool is_page = route_find(q->wire->target, q->wire->query, &v, &fault) && can_answer(w, &v);
     /* A tunnel serves only the JSON pages, for other peers. */
     if (is_page && net_conn_is_tunnel(q->conn)) {
         is_page = strcmp(v.route->type, "application/json") == 0;
@@ -252,11 +277,13 @@ bool web_serve(struct web *w, struct service_request *q)
         serve_visit(w, q, &v, &fault);
     else
         number_set_fini(&v.rfcs);
-    if (is_page && fault.status == 302)
+    if (!is_page)
+        return false;
+    if (fault.status == 302)
         service_send_redirect(q, fault.text);
-    else if (is_page && fault.status != 0)
+    else if (fault.status != 0)
         service_send_error(q, fault.status, fault.text);
-    return is_page;
+    return true;
 }
 
 /* ---- start and stop -------------------------------------------------------------------------- */
@@ -269,9 +296,9 @@ enum di_err web_new(const struct web_parts *parts, struct web **out)
     w->with = *parts;
     page_cache_init(&w->kept);
     lock_init(&w->lock);
-    for (struct lane *l = w->lanes; l < w->lanes + 2; l++) {
+    for (struct lane *l = w->lanes; l < w->lanes + LANES; l++) {
         l->web = w;
-        l->writer = (struct writer){.with = &w->with, .asks_others = l > w->lanes};
+        l->writer = (struct writer){.with = &w->with, .asks_others = l == &w->lanes[LANE_OTHERS]};
         cond_init(&l->wake);
     }
     *out = w;
@@ -282,7 +309,7 @@ void web_stop(struct web *w)
 {
     if (w == NULL)
         return;
-    for (struct lane *l = w->lanes; l < w->lanes + 2; l++) {
+    for (struct lane *l = w->lanes; l < w->lanes + LANES; l++) {
         atomic_store(&l->writer.stop, true);
         lock_acquire(&w->lock);
         w->stop = true;
@@ -296,7 +323,7 @@ void web_free(struct web *w)
 {
     if (w == NULL)
         return;
-    for (struct lane *l = w->lanes; l < w->lanes + 2; l++)
+    for (struct lane *l = w->lanes; l < w->lanes + LANES; l++)
         cond_fini(&l->wake);
     page_cache_fini(&w->kept);
     lock_fini(&w->lock);

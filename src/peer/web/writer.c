@@ -2,6 +2,7 @@
 #include "writer.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/library/store/library.h"
 #include "p2pdi/lookup/fulltext/indexer.h"
 #include "p2pdi/peer/catalog/catalog.h"
@@ -33,9 +34,9 @@ static bool others_have_more(struct writer *w)
     int64_t began_us = clock_mono_us();
     if (began_us >= w->next_look_us) {
         w->with->look_around(w->with->arg);
-        int64_t now_us = clock_mono_us(), rest_us = (now_us - began_us) * LOOK_SHARE;
-        rest_us = rest_us < LOOK_MAX_US ? rest_us : LOOK_MAX_US;
-        w->next_look_us = now_us + (rest_us > LOOK_MIN_US ? rest_us : LOOK_MIN_US);
+        const int64_t now_us = clock_mono_us();
+        const int64_t rest_us = DI_MIN((now_us - began_us) * LOOK_SHARE, LOOK_MAX_US);
+        w->next_look_us = now_us + DI_MAX(rest_us, LOOK_MIN_US);
     }
     catalog_count(w->with->catalog, &n);
     return n.documents > n.owned;
