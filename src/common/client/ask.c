@@ -104,9 +104,12 @@ static enum di_err ask(struct asker *a, const struct addr *to, struct wire_reque
     int status = reply->head.status;
     if (status == 200 || status == 204 || (status == 304 && request->since.p != NULL))
         return DI_OK;
-    err = status == 302                                      ? DI_BUSY
-          : status == 404 && request->method == WIRE_GET_RFC ? DI_NOT_FOUND
-                                                             : reply_fault(reply);
+    if (status == 302)
+        err = DI_BUSY;
+    else if (status == 404 && request->method == WIRE_GET_RFC)
+        err = DI_NOT_FOUND;
+    else
+        err = reply_fault(reply);
     /* No warning for a 405 to PQUERY: callers provoke it to tell a peer from a server. */
     if (err == DI_PROTOCOL && (status != 405 || request->method != WIRE_PQUERY))
         err = reply_unexpected(reply, to, request->method == WIRE_PQUERY ? "PQUERY" : "GET");
@@ -320,11 +323,13 @@ enum di_err asker_page(struct asker *a, const struct addr *peer, struct slice pa
     if (slice_starts_with(buf_slice(out), SLICE("P2P-DI/1.0 40")))
         return DI_NOT_FOUND; /* a peer need not speak HTTP */
     uint32_t status = take_http_head(out);
-    return status == 200   ? DI_OK
-           : status == 404 ? DI_NOT_FOUND
-           : status == 401 || status == 403
-               ? DI_ACCESS
-               : reply_fault(&(struct reply){.head.status = (int)status});
+    if (status == 200)
+        return DI_OK;
+    if (status == 404)
+        return DI_NOT_FOUND;
+    if (status == 401 || status == 403)
+        return DI_ACCESS;
+    return reply_fault(&(struct reply){.head.status = (int)status});
 }
 
 enum di_err asker_metrics(struct asker *a, const struct addr *to, int64_t deadline_us,

@@ -6,6 +6,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/coding.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/originals.h"
 #include "p2pdi/common/client/sink.h"
@@ -352,7 +353,7 @@ static enum di_err receive_body(struct reply *r, int64_t deadline_us)
     while (buf_status(body) == DI_OK && body->len < len) {
         size_t got = 0;
         uint64_t left = len - body->len;
-        size_t want = left < ((size_t)256 << 10) ? (size_t)left : (size_t)256 << 10;
+        size_t want = (size_t)DI_MIN(left, (uint64_t)256 << 10);
         char *room = buf_reserve(body, want);
         if (room == NULL)
             break;
@@ -395,7 +396,7 @@ size_t reply_length(const struct reply *r)
         return len;
     uint64_t says = coding_length(buf_bytes(&r->body), len);
     uint64_t max = DECODED_MIN + DECODED_RATIO_MAX * (uint64_t)len;
-    return (size_t)(says < max ? says : max);
+    return (size_t)DI_MIN(says, max);
 }
 
 enum di_err reply_decode(struct reply *r, size_t max)
@@ -409,7 +410,7 @@ enum di_err reply_decode(struct reply *r, size_t max)
         return DI_PROTOCOL;
     if (says != UINT64_MAX && says > max)
         return DI_LONG_INDEX;
-    buf_init(&text, len < max ? len : max);
+    buf_init(&text, DI_MIN(len, max));
     /* Reserve all at once, because a buffer that grows needs twice the memory. */
     (void)buf_reserve(&text, text.max);
     enum di_err err = coding_decode(buf_bytes(&r->body), r->body.len, &text);
@@ -442,12 +443,49 @@ static enum di_err exchange(struct client *c, const struct buf *message,
     return client_head(c, &out->head, client_extend(c, clock_mono_us() + limits->linger_us));
 }
 
+/* Takes the connection out of *kept. Returns NULL if there is none that is still open. */
+static struct client *take_kept(struct sink *sink, struct net_waker *waker, struct client **kept)
+{
+    if (kept == NULL || *kept == NULL)
+        return NULL;
+    struct client *c = *kept;
+    *kept = NULL;
+    if (c->sink == NULL) { /* the connection comes from reply_detach */
+        c->sink = sink;
+        c->link.waker = waker;
+        net_stream_cancel_by(c->stream, waker);
+    }
+    if (client_is_idle_alive(c))
+        return c;
+    client_close(c);
+    return NULL;
+}
+
+/* Checks the length that the reply's head announces, and gets the body, directly or relayed. */
+static enum di_err get_announced_body(struct reply *r, const struct addr *from,
+                                      const struct wire_request *request,
+                                      const struct call_limits *limits)
+{
+    const struct wire_response *head = &r->head;
+    const bool is_index = request->method == WIRE_GET_INDEX;
+    if (limits->rows_max > 0 && head->content_length > limits->rows_max * ROW_BYTES)
+        return DI_LIMIT; /* older peers ignore the field Limit */
+    if (is_index && head->content_length > PEER_BODY_MAX)
+        return DI_LONG_INDEX;
+    if (head->relayed_len > 0) {
+        if (!is_index || !request->has_port || head->relayed_len > WIRE_RELAYED_INDEX_MAX)
+            return explain_answer(from, "Relay is not asked for, or is too long");
+        return client_read_relayed(r->client, head, INT64_MAX, &r->body);
+    }
+    if (!head->has_content_length)
+        return DI_OK;
+    return read_body(r, limits->deadline_us);
+}
+
 enum di_err client_call(struct sink *sink, const struct addr *to,
                         const struct wire_request *request, const struct call_limits *limits,
                         struct client **kept, struct reply *out)
 {
-    int64_t deadline_us = limits->deadline_us;
-    struct client *old = kept != NULL ? *kept : NULL;
     enum di_err err = DI_OK;
     struct buf message;
     *out = (struct reply){0};
@@ -456,21 +494,12 @@ enum di_err client_call(struct sink *sink, const struct addr *to,
     wire_request_format(&message, request);
     if (request->method == WIRE_REGISTER)
         wire_line_shield(&message);
-    if (kept != NULL)
-        *kept = NULL;
-    if (old != NULL && old->sink == NULL) {
-        old->sink = sink;
-        old->link.waker = limits->waker;
-        net_stream_cancel_by(old->stream, limits->waker);
+    out->client = take_kept(sink, limits->waker, kept);
+    if (out->client == NULL) {
+        struct rtt *rtt = limits->rtt != NULL ? limits->rtt : &sink->rtt;
+        const size_t cap = kept != NULL ? CLIENT_BUFFER : CALL_BUFFER;
+        err = open_measured(sink, rtt, to, cap, limits->waker, first_by_us(limits), &out->client);
     }
-    if (old != NULL && client_is_idle_alive(old))
-        out->client = old;
-    else
-        client_close(old);
-    if (out->client == NULL)
-        err = open_measured(sink, limits->rtt != NULL ? limits->rtt : &sink->rtt, to,
-                            kept != NULL ? CLIENT_BUFFER : CALL_BUFFER, limits->waker,
-                            first_by_us(limits), &out->client);
     if (err == DI_OK)
         err = exchange(out->client, &message, limits, out);
     if (limits->is_routine)
@@ -480,19 +509,8 @@ enum di_err client_call(struct sink *sink, const struct addr *to,
                                                               .request = request,
                                                               .status = out->head.status,
                                                               .err = err});
-    if (err == DI_OK && limits->rows_max > 0 &&
-        out->head.content_length > limits->rows_max * ROW_BYTES)
-        err = DI_LIMIT; /* older peers ignore Limit */
-    if (err == DI_OK && request->method == WIRE_GET_INDEX &&
-        out->head.content_length > PEER_BODY_MAX)
-        err = DI_LONG_INDEX;
-    if (err == DI_OK && out->head.relayed_len > 0)
-        err = request->method == WIRE_GET_INDEX && request->has_port &&
-                      out->head.relayed_len <= WIRE_RELAYED_INDEX_MAX
-                  ? client_read_relayed(out->client, &out->head, INT64_MAX, &out->body)
-                  : explain_answer(to, "Relay is not asked for, or is too long");
-    else if (err == DI_OK && out->head.has_content_length)
-        err = read_body(out, deadline_us);
+    if (err == DI_OK)
+        err = get_announced_body(out, to, request, limits);
     buf_fini(&message);
     if (err != DI_OK) {
         reply_fini(out);
@@ -530,8 +548,9 @@ struct client *reply_release(struct reply *r)
 
 struct client *reply_detach(struct reply *r)
 {
-    struct client *c =
-        r->head.close || r->client->stream == NULL ? NULL : malloc(sizeof(*c) + CALL_BUFFER);
+    if (r->head.close || r->client->stream == NULL)
+        return NULL;
+    struct client *c = malloc(sizeof(*c) + CALL_BUFFER);
     if (c != NULL) {
         *c = (struct client){
             .stream = r->client->stream, .remote = r->client->remote, .cap = CALL_BUFFER};

@@ -3,6 +3,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/coding.h"
+#include "p2pdi/common/base/minmax.h"
 
 #define STEP_BYTES 1024 /* bytes read between two checks of the deadline */
 
@@ -30,8 +31,8 @@ enum di_err client_companion(struct client *c, const char *name, bool compressed
         err = client_head(c, &head, deadline_us);
     if (err != DI_OK)
         return err;
-    if (head.content_length > out->max ||
-        (head.status == 200 && (!head.has_sha256 || head.content_length + head.relayed_len == 0)))
+    const bool announces_file = head.has_sha256 && head.content_length + head.relayed_len > 0;
+    if (head.content_length > out->max || (head.status == 200 && !announces_file))
         return explain_answer(client_remote(c),
                               "%s needs SHA-256, and a Content-Length from 1 to %zu", name,
                               out->max);
@@ -39,9 +40,9 @@ enum di_err client_companion(struct client *c, const char *name, bool compressed
         err = client_read_relayed(c, &head, end_us, out);
     while (err == DI_OK && out->len < head.content_length) {
         const uint64_t left = head.content_length - out->len;
-        err = clock_mono_us() < end_us
-                  ? client_read(c, left < STEP_BYTES ? left : STEP_BYTES, out, 0)
-                  : DI_TIMEOUT;
+        if (clock_mono_us() >= end_us)
+            return DI_TIMEOUT;
+        err = client_read(c, DI_MIN(left, (uint64_t)STEP_BYTES), out, 0);
     }
     if (err == DI_OK && head.status != 200)
         err = head.status == 404 ? DI_NOT_FOUND : DI_REMOTE;

@@ -79,11 +79,14 @@ enum di_err client_look_up(struct client *c, const struct lookup *l, int64_t dea
 {
     struct pace pace = {.deadline_us = client_extend(c, deadline_us)};
     enum di_err err = DI_OK, refusal = DI_OK;
-    for (*answers = 0; *answers < l->count && err == DI_OK; *answers += err == DI_OK) {
+    *answers = 0;
+    while (*answers < l->count && err == DI_OK) {
         if (*answers % AT_ONCE == 0)
             err = ask(c, l, *answers, pace.deadline_us);
         if (err == DI_OK)
             err = hear(c, l, l->rfcs[*answers], &pace, &refusal);
+        if (err == DI_OK)
+            ++*answers;
     }
     return refusal != DI_OK ? refusal : err;
 }

@@ -3,6 +3,7 @@
  * form (docs/ORIGINAL.md). The calling thread waits. Each request has connections of its own.
  */
 #include "p2pdi/common/base/log.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/client.h"
 #include "p2pdi/common/client/originals.h"
@@ -30,10 +31,9 @@
 /* ---- one-line messages ----------------------------------------------------------------------- */
 
 /* Returns the deadline for the next bytes. */
-static int64_t soon_us(const struct original_link *l)
+static int64_t next_deadline_us(const struct original_link *l)
 {
-    int64_t soon_us = clock_mono_us() + timeout_of(WAIT_CALL);
-    return soon_us < l->pace.deadline_us ? soon_us : l->pace.deadline_us;
+    return DI_MIN(clock_mono_us() + timeout_of(WAIT_CALL), l->pace.deadline_us);
 }
 
 /*
@@ -58,7 +58,7 @@ static enum di_err say(const struct original_link *l, struct net_stream *s, stru
     enum di_err err = buf_status(&out);
     if (err == DI_OK) {
         sink_trace(l->sink, false, &l->to, buf_bytes(&out), out.len, NULL, 0);
-        err = net_stream_send(s, buf_bytes(&out), out.len, soon_us(l));
+        err = net_stream_send(s, buf_bytes(&out), out.len, next_deadline_us(l));
     }
     buf_fini(&out);
     return err;
@@ -74,7 +74,7 @@ static enum di_err hear(struct original_link *l, struct net_stream *s, struct bu
     if (room == NULL)
         return buf_status(in) == DI_NOMEM ? DI_NOMEM : DI_PROTOCOL;
     enum di_err err =
-        net_stream_recv(s, room, RECV_BYTES, &got, until_us < soon_us(l) ? until_us : soon_us(l));
+        net_stream_recv(s, room, RECV_BYTES, &got, DI_MIN(until_us, next_deadline_us(l)));
     buf_commit(in, got);
     pace_on_bytes(&l->pace, got);
     return err;
@@ -192,6 +192,23 @@ struct rs_answer {
     struct buf rest;  /* from the answer to PQUERY: the pickle */
 };
 
+/* Sends a request until its answer begins to arrive. Each try waits twice as long as the last. */
+static enum di_err send_until_answered(struct original_link *l, struct net_stream *s,
+                                       const struct wire_request *q, int64_t rtt_us, struct buf *in)
+{
+    int64_t wait_us = is_repeated(q->method) ? REPEAT_US + 2 * rtt_us : timeout_of(WAIT_CALL);
+    for (;;) {
+        enum di_err err = say(l, s, *q);
+        if (err == DI_OK)
+            err = hear(l, s, in, wait_us);
+        if (err != DI_TIMEOUT)
+            return err;
+        wait_us *= 2;
+        if (wait_us >= timeout_of(WAIT_CALL) || clock_mono_us() >= next_deadline_us(l))
+            return DI_TIMEOUT;
+    }
+}
+
 /* Sends one request, and reads its answer. DI_ACCESS: the RS refuses it. */
 static enum di_err talk(struct original_link *l, struct net_stream *s, const struct wire_request *q,
                         int64_t rtt_us, struct rs_answer *a)
@@ -199,26 +216,19 @@ static enum di_err talk(struct original_link *l, struct net_stream *s, const str
     const struct slice version = SLICE("P2P-DI/");
     const size_t host_at = wire_line_ok(q->method).n;
     enum wire_verdict verdict = WIRE_MORE;
-    int64_t wait_us = is_repeated(q->method) ? REPEAT_US + 2 * rtt_us : timeout_of(WAIT_CALL);
     struct buf *in = &a->rest;
     size_t line_len = 0;
-    enum di_err err = DI_OK;
     buf_clear(in);
-    do {
-        err = say(l, s, *q);
-        if (err == DI_OK)
-            err = hear(l, s, in, wait_us);
-        wait_us *= 2;
-    } while (err == DI_TIMEOUT && wait_us < timeout_of(WAIT_CALL) && clock_mono_us() < soon_us(l));
+    enum di_err err = send_until_answered(l, s, q, rtt_us, in);
     while (err == DI_OK && verdict == WIRE_MORE) {
         verdict = wire_line_answer_parse(buf_slice(in), q->method, &a->cookie, &line_len);
         if (verdict == WIRE_MORE)
             err = hear(l, s, in, timeout_of(WAIT_CALL));
     }
-    if (err == DI_OK && verdict == WIRE_BAD)
-        return in->len > version.n && memcmp(buf_bytes(in), version.p, version.n) == 0
-                   ? DI_ACCESS
-                   : DI_PROTOCOL;
+    if (err == DI_OK && verdict == WIRE_BAD) {
+        const bool is_refusal = in->len > version.n && slice_starts_with(buf_slice(in), version);
+        return is_refusal ? DI_ACCESS : DI_PROTOCOL;
+    }
     if (err != DI_OK || q->method != WIRE_PQUERY)
         return err;
     if (!addr_parse_host((struct slice){buf_bytes(in) + host_at, line_len - host_at}, &a->host))
@@ -233,7 +243,7 @@ static enum di_err call_rs(struct original_link *l, struct wire_request q, enum 
 {
     struct net_stream *s = NULL;
     const int64_t begun_us = clock_mono_us();
-    enum di_err err = net_stream_open(&l->to, soon_us(l), l->waker, &s);
+    enum di_err err = net_stream_open(&l->to, next_deadline_us(l), l->waker, &s);
     const int64_t rtt_us = clock_mono_us() - begun_us;
     q.method = WIRE_REGISTER;
     /* KEEP-ALIVE renews the record of a REGISTER on the same connection. */
@@ -261,10 +271,11 @@ static enum di_err check_by_list(struct peer_rows *rows, const struct rs_answer 
     /* p2pdi's RS lists no cookies, and checks them itself. */
     if (wire_pickle_is_ours(buf_slice(&a->rest)))
         return DI_OK;
-    if (q->has_cookie)
-        return rows->own.addr.port == q->port && addr_same_host(&rows->own.addr, &a->host)
-                   ? DI_OK
-                   : DI_ACCESS;
+    if (q->has_cookie) {
+        const bool is_own_record =
+            rows->own.addr.port == q->port && addr_same_host(&rows->own.addr, &a->host);
+        return is_own_record ? DI_OK : DI_ACCESS;
+    }
     bool would_overflow = len <= WIRE_LINE_PEERS_MAX && len + RECORD_BYTES > WIRE_LINE_PEERS_MAX;
     return q->method == WIRE_REGISTER && would_overflow ? DI_FULL_LIST : DI_OK;
 }
@@ -309,7 +320,7 @@ static enum di_err ask_rs(struct original_link *l, const struct wire_request *q)
 /* Connects, and asks for the index. *s is to be closed in every case. */
 static enum di_err ask_index(struct original_link *l, struct net_stream **s, struct buf *pickle)
 {
-    enum di_err err = net_stream_open(&l->to, soon_us(l), l->waker, s);
+    enum di_err err = net_stream_open(&l->to, next_deadline_us(l), l->waker, s);
     if (err != DI_OK)
         return err;
     net_stream_limit(*s, l->limit);
@@ -513,7 +524,7 @@ static enum di_err answer_next(struct original_link *l, int64_t deadline_us,
     if (err == DI_OK && *stream != NULL) {
         /* The server has turned out to be p2pdi, so it gets the framed requests unchanged. */
         sink_trace(l->sink, false, &l->to, head, l->asked.len, NULL, 0);
-        return net_stream_send(*stream, head, l->asked.len, soon_us(l));
+        return net_stream_send(*stream, head, l->asked.len, next_deadline_us(l));
     }
     buf_consume(&l->asked, frame.head_len);
     return err == DI_OK ? buf_status(&l->given) : err;
@@ -529,7 +540,7 @@ enum di_err original_recv(struct original_link *l, void *bytes, size_t cap, size
         if (err != DI_OK || *stream != NULL)
             return err;
     }
-    *got = l->given.len < cap ? l->given.len : cap;
+    *got = DI_MIN(l->given.len, cap);
     memcpy(bytes, buf_bytes(&l->given), *got);
     buf_consume(&l->given, *got);
     return DI_OK;
