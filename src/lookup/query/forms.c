@@ -21,7 +21,8 @@ void query_add_form(struct search_query *q, const char *words, unsigned terms, b
     if (q->form_count == QUERY_FORMS_MAX || size > sizeof q->pool - q->pool_bytes)
         return;
     for (const char *p = words; *p != '\0'; p++)
-        length += *p == ' ';
+        if (*p == ' ')
+            length++;
     q->forms[q->form_count++] =
         (struct query_form){(uint16_t)q->pool_bytes, (uint16_t)terms, (uint8_t)length, is_prefix};
     memcpy(q->pool + q->pool_bytes, words, size);
@@ -112,7 +113,7 @@ static bool ends_with(const char *words, const char *end)
 }
 
 /* Adds the plural of a singular, and the other way round. */
-static void add_number(struct search_query *q, unsigned terms, const char *words)
+static void add_plural_or_singular(struct search_query *q, unsigned terms, const char *words)
 {
     static const char *const endings[][2] = {{"ies", "y"},   {"sses", "ss"}, {"xes", "x"},
                                              {"ss", "sses"}, {"s", ""},      {"ey", "eys"},
@@ -162,7 +163,7 @@ static void add_likely(struct search_query *q, size_t term)
         add_numbered(q, 1U << term, words);
     else
         add_address(q, term);
-    add_number(q, 1U << term, words);
+    add_plural_or_singular(q, 1U << term, words);
     if (respell(words, BRITISH, other) || respell(words, AMERICAN, other))
         add_changed(q, 1U << term, other, 0, 0, "");
     if (q->terms[term].gap == 0 && term != 0 && has_variants(q, term - 1)) {

@@ -88,6 +88,12 @@ static bool is_prefix(struct slice text, const char *words)
     return text.p[text.n - 1] == '*' && strlen(blank == NULL ? words : blank + 1) >= PREFIX_MIN;
 }
 
+/* Is it a word that asks for an amount only in a question? */
+static bool asks_amount_in_question(const char *words, bool follows_how)
+{
+    return is_listed(follows_how ? "|short|" : "|highest|lowest|shortest|", words);
+}
+
 static void take_terms(struct search_query *q, const struct piece *pieces, size_t count,
                        bool with_fillers)
 {
@@ -101,28 +107,37 @@ static void take_terms(struct search_query *q, const struct piece *pieces, size_
             continue;
         words[len - 1] = '\0';
         bool has_star = is_prefix(text, words);
-        const bool is_how =
-            p > pieces && user_text_is(p[-1].text, "how") && is_listed(after_how, words);
-        q->asks_amount |= is_how || is_listed(amounts, words);
-        if (p == pieces && count >= QUESTION_WORDS_MIN && !p->is_quoted)
+        const bool is_first = p == pieces;
+        const bool follows_how = !is_first && user_text_is(p[-1].text, "how");
+        const bool is_how_much = follows_how && is_listed(after_how, words);
+        if (is_how_much || is_listed(amounts, words))
+            q->asks_amount = true;
+        if (is_first && count >= QUESTION_WORDS_MIN && !p->is_quoted)
             q->is_question = is_listed(question_words, words) && !is_capitals(text, true);
-        else if (q->is_question)
-            q->asks_amount |= is_listed(
-                user_text_is(p[-1].text, "how") ? "|short|" : "|highest|lowest|shortest|", words);
-        if (!with_fillers && !p->is_quoted && !has_star &&
-            (is_how || is_filler(words, text, p == pieces))) {
+        else if (q->is_question && asks_amount_in_question(words, follows_how))
+            q->asks_amount = true;
+
+        const bool may_skip = !with_fillers && !p->is_quoted && !has_star;
+        if (may_skip && (is_how_much || is_filler(words, text, is_first))) {
             gap += length;
             continue;
         }
-        q->is_cut |= q->count == QUERY_TERMS_MAX || (has_star && prefixes == QUERY_PREFIXES_MAX);
-        if (q->count == QUERY_TERMS_MAX)
+        if (q->count == QUERY_TERMS_MAX) {
+            q->is_cut = true;
             break;
-        has_star &= prefixes < QUERY_PREFIXES_MAX;
-        prefixes += has_star;
+        }
+        if (has_star && prefixes == QUERY_PREFIXES_MAX) {
+            q->is_cut = true;
+            has_star = false;
+        }
+        if (has_star)
+            prefixes++;
+
         query_add_form(q, words, 1U << q->count, has_star);
-        q->quoted |= (unsigned)p->is_quoted << q->count;
-        q->terms[q->count++] = (struct query_term){
-            {(uint16_t)(text.p - q->typed), (uint16_t)text.n}, (uint8_t)gap, p->is_quoted};
+        if (p->is_quoted)
+            q->quoted |= 1U << q->count;
+        const struct query_span typed = {(uint16_t)(text.p - q->typed), (uint16_t)text.n};
+        q->terms[q->count++] = (struct query_term){typed, (uint8_t)gap, p->is_quoted};
         gap = 0;
     }
 }
@@ -138,7 +153,8 @@ enum di_err query_parse(struct slice typed, struct search_query *out)
     memcpy(out->typed, clean, strlen(clean));
     for (struct slice rest = slice_of(out->typed); rest.n > 0 && count < PIECES_MAX;) {
         pieces[count] = take_piece(&rest);
-        count += pieces[count].text.n > 0;
+        if (pieces[count].text.n > 0)
+            count++;
     }
     query_read_names(out, pieces, count);
     take_terms(out, pieces, count, false);

@@ -1,6 +1,7 @@
 /* Finds the terms of a query in a text. Pure. */
 #include "p2pdi/lookup/query/query.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/lookup/cards/words.h"
 
 #include <string.h>
@@ -11,7 +12,7 @@ static bool take_words(const char *words, bool is_prefix, struct slice *text)
     struct slice wanted = slice_of(words), rest = *text;
     while (wanted.p != NULL) {
         struct slice word = slice_split(wanted, ' ', &wanted);
-        struct slice near = {rest.p, rest.n < QUERY_BYTES_MAX ? rest.n : QUERY_BYTES_MAX};
+        struct slice near = {rest.p, DI_MIN(rest.n, (size_t)QUERY_BYTES_MAX)};
         char folded[QUERY_BYTES_MAX + 1];
         const char *begin = NULL;
         size_t len = words_next(&near, folded, &begin);
@@ -52,7 +53,7 @@ static unsigned take_terms(const struct search_query *q, const char *folded, siz
 unsigned query_find(const struct search_query *q, struct slice *rest, struct slice *found)
 {
     while (rest->n > 0) {
-        struct slice near = {rest->p, rest->n < QUERY_BYTES_MAX ? rest->n : QUERY_BYTES_MAX};
+        struct slice near = {rest->p, DI_MIN(rest->n, (size_t)QUERY_BYTES_MAX)};
         char folded[QUERY_BYTES_MAX + 1];
         const char *begin = NULL, *end = rest->p + rest->n;
         size_t len = words_next(&near, folded, &begin);

@@ -68,11 +68,14 @@ static bool read_list(struct search_query *q)
     enum rfc_set_part part = RFC_SET_END;
     if (has_byte(rest, '"') || has_byte(rest, '#'))
         return false;
-    while ((part = rfc_set_next(&rest, RFC_NUMBER_MAX, &range, &word)) == RFC_SET_RANGE &&
-           (range.first >= RFC_BARE_MIN || says_rfc(word)) &&
-           range.last - range.first < QUERY_RFCS_MAX - q->rfc_count)
+    while ((part = rfc_set_next(&rest, RFC_NUMBER_MAX, &range, &word)) == RFC_SET_RANGE) {
+        const bool means_rfcs = range.first >= RFC_BARE_MIN || says_rfc(word);
+        const bool has_room = range.last - range.first < QUERY_RFCS_MAX - q->rfc_count;
+        if (!means_rfcs || !has_room)
+            break;
         for (uint32_t rfc = range.first; rfc <= range.last; rfc++)
             add_rfc(q, rfc);
+    }
     if (part != RFC_SET_END || q->rfc_count < 2)
         q->rfc_count = 0;
     return q->rfc_count > 0;

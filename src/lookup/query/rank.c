@@ -56,12 +56,19 @@ const struct defined *scores_definition(const struct scores *s, uint32_t rfc)
     return NULL;
 }
 
+static bool is_better_definition(const struct defined *d, const struct defined *old)
+{
+    if (d->is_sure != old->is_sure)
+        return d->is_sure;
+    return d->strength > old->strength;
+}
+
 void scores_define(struct scores *s, struct defined d)
 {
     const struct defined *old = scores_definition(s, d.rfc);
     if (old == NULL && s->defined_count < DEFINED_MAX)
         s->defined[s->defined_count++] = d;
-    else if (old != NULL && (old->is_sure != d.is_sure ? d.is_sure : old->strength < d.strength))
+    else if (old != NULL && is_better_definition(&d, old))
         s->defined[old - s->defined] = d;
 }
 
@@ -149,7 +156,8 @@ static size_t count_new(const struct scores *libraries, size_t i)
 {
     size_t count = 0;
     for (size_t k = 0; k < libraries[i].held.count; k++)
-        count += holder_of(libraries, i, libraries[i].held.at[k]) == i;
+        if (holder_of(libraries, i, libraries[i].held.at[k]) == i)
+            count++;
     return count;
 }
 
@@ -203,7 +211,9 @@ static int by_score(const void *a, const void *b)
     const struct ranked *x = a, *y = b;
     if (x->score > y->score || x->score < y->score)
         return x->score > y->score ? -1 : 1;
-    return (x->rfc < y->rfc) - (x->rfc > y->rfc);
+    if (x->rfc != y->rfc)
+        return x->rfc > y->rfc ? -1 : 1;
+    return 0;
 }
 
 static bool matches(const struct search_query *q, uint32_t rfc, const struct sum *sum)
