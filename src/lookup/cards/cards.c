@@ -2,6 +2,7 @@
 #include "cards_impl.h"
 
 #include "p2pdi/common/base/hash.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/library/folder/beneath.h"
 #include "p2pdi/lookup/cards/words.h"
 #include "p2pdi/rfc/metadata/head.h"
@@ -31,11 +32,12 @@ void cards_put(struct cards *c, const struct rfc_card *card, bool is_listed)
                  card->status, card->series, card->series_number, is_listed);
     for (enum rfc_relation r = 0; r < RFC_RELATION_COUNT; r++)
         for (size_t i = 0; i < card->relatives[r].count; i++) {
-            uint32_t other = card->relatives[r].rfcs[i];
+            const uint32_t other = card->relatives[r].rfcs[i];
+            const uint32_t older = is_by_newer(r) ? card->rfc : other;
+            const uint32_t newer = is_by_newer(r) ? other : card->rfc;
             (void)db_run(&c->db,
                          "INSERT OR IGNORE INTO relation SELECT ?1, ?2, ?3, ?4 WHERE ?2 != ?3",
-                         "uuuu", is_obsoleting(r), is_by_newer(r) ? card->rfc : other,
-                         is_by_newer(r) ? other : card->rfc, is_listed);
+                         "uuuu", is_obsoleting(r), older, newer, is_listed);
         }
 }
 
@@ -162,13 +164,15 @@ static bool relation_counts(struct cards *c, sqlite3_stmt *row)
 
 const char *cards_trouble(struct cards *c, enum cards_part part)
 {
-    static const char *const sentences[][2] = {
+    static const struct {
+        const char *index, *errata;
+    } sentences[] = {
         [RFC_LIST_OTHER] = {"rfc-index.txt is not the RFC Editor's index, or cannot be read",
                             "errata.json is not the RFC Editor's list, or cannot be read"},
         [RFC_LIST_CUT_OFF] = {"rfc-index.txt is cut off: later RFCs are known by their texts alone",
                               "errata.json is cut off or damaged: some errata are missing"},
-        [RFC_LIST_FUTURE] =
-            {"rfc-index.txt is dated in the future: is this machine's clock right?"},
+        [RFC_LIST_FUTURE] = {"rfc-index.txt is dated in the future: is this machine's clock right?",
+                             NULL},
         [RFC_LIST_UTF16] = {NULL,
                             "errata.json was saved as UTF-16, and is not used: save it as UTF-8"},
     };
@@ -177,7 +181,9 @@ const char *cards_trouble(struct cards *c, enum cards_part part)
     if (!e.is_read && e.chosen_by != 0 && e.verdict == RFC_LIST_WHOLE)
         return is_errata ? "errata.json differs from the signed list, and is not used"
                          : "rfc-index.txt differs from the signed list, and is not used";
-    return e.verdict > 0 && e.verdict <= RFC_LIST_UTF16 ? sentences[e.verdict][is_errata] : NULL;
+    if (e.verdict == RFC_LIST_WHOLE || e.verdict > RFC_LIST_UTF16)
+        return NULL;
+    return is_errata ? sentences[e.verdict].errata : sentences[e.verdict].index;
 }
 
 static void read_relatives(struct cards *c, uint32_t rfc, enum rfc_relation r,
@@ -372,7 +378,7 @@ int64_t cards_text_stamp(struct cards *c, uint32_t rfc, char title[RFC_TITLE_SIZ
 /* Has the text the heading of an RFC, or else the title of its card? Early RFCs have no heading. */
 static bool is_an_rfc(struct slice text, const char *card_title)
 {
-    struct slice head = {text.p, text.n < TITLE_HEAD_BYTES ? text.n : TITLE_HEAD_BYTES};
+    struct slice head = {text.p, DI_MIN(text.n, (size_t)TITLE_HEAD_BYTES)};
     char title[RFC_TITLE_SIZE], own[RFC_TITLE_SIZE + 1], listed[RFC_TITLE_SIZE + 1];
     uint32_t n = 0;
     if (head_is_of_rfc(head, &n))
@@ -396,9 +402,12 @@ static enum di_err read_file(int dir_fd, const char *name, const char *title, st
         err = linked_open(dir_fd, name, &fd, &id);
     if (err != DI_OK)
         return err;
-    size_t want = id.size_bytes < out->max - out->len ? (size_t)id.size_bytes : out->max - out->len;
+    size_t want = (size_t)DI_MIN(id.size_bytes, out->max - out->len);
     char *bytes = buf_reserve(out, want);
-    err = want == 0 ? DI_OK : bytes == NULL ? DI_NOMEM : file_read(fd, 0, bytes, want, &got);
+    if (want > 0 && bytes == NULL)
+        err = DI_NOMEM;
+    else if (want > 0)
+        err = file_read(fd, 0, bytes, want, &got);
     (void)close(fd);
     /* A symbolic link may have been pointed at any other file since the library was listed. */
     if (err == DI_OK && is_link && !is_an_rfc((struct slice){bytes, got}, title))
@@ -421,7 +430,7 @@ enum di_err cards_read_text(struct cards *c, uint32_t rfc, struct buf *out)
     return err;
 }
 
-static bool has_mark(int fd)
+static bool has_byte_order_mark(int fd)
 {
     char start[3];
     size_t got = 0;
@@ -440,7 +449,7 @@ enum di_err cards_open_text(struct cards *c, uint32_t rfc, size_t text_bytes, in
         err = beneath_open(c->dir_fd, db_text(row, 0), &fd, &id);
     if (err != DI_OK)
         return err;
-    *start = id.size_bytes > text_bytes && has_mark(fd) ? TEXT_BOM.n : 0;
+    *start = id.size_bytes > text_bytes && has_byte_order_mark(fd) ? TEXT_BOM.n : 0;
     if (id.size_bytes - *start != text_bytes) {
         (void)close(fd);
         return DI_INVALID;

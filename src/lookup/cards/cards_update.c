@@ -95,9 +95,13 @@ static int64_t list_stamp(const struct cards *c, const struct list *l)
 static bool list_is_stale(struct cards *c, const struct list *l)
 {
     const struct cards_edition e = cards_edition(c, l->part);
-    return e.stamp != list_stamp(c, l) || cards_is_refused(l->companion, &e) ||
-           (l->part == CARDS_INDEX && e.is_read && db_note(&c->db, NOTE_INDEX_DATED) != e.stamp) ||
-           (e.chosen_by != 0 && e.chosen_by != cards_signed_stamp(l->companion));
+    if (e.stamp != list_stamp(c, l) || cards_is_refused(l->companion, &e))
+        return true;
+    const bool lacks_date =
+        l->part == CARDS_INDEX && e.is_read && db_note(&c->db, NOTE_INDEX_DATED) != e.stamp;
+    if (lacks_date)
+        return true;
+    return e.chosen_by != 0 && e.chosen_by != cards_signed_stamp(l->companion);
 }
 
 /*
@@ -278,7 +282,8 @@ static bool earlier_will_do(struct cards *c, unsigned parts)
                    (db_note(&c->db, NOTE_LISTED) != 0 || cards_edition(c, CARDS_INDEX).is_read);
     for (const struct list *l = lists; l < lists + LIST_COUNT; l++) {
         const struct cards_edition e = cards_edition(c, l->part);
-        will_do &= !(parts & l->part) || !cards_is_refused(l->companion, &e);
+        if ((parts & l->part) && cards_is_refused(l->companion, &e))
+            will_do = false;
     }
     return will_do;
 }
@@ -286,14 +291,14 @@ static bool earlier_will_do(struct cards *c, unsigned parts)
 static void update(struct cards *c, unsigned parts)
 {
     bool lists_texts = (parts & CARDS_TEXTS) && ((parts & CARDS_LIST_ANEW) || needs_listing(c));
-    bool has_news = false;
+    bool has_new_list = false;
     for (const struct list *l = lists; l < lists + LIST_COUNT; l++)
-        has_news |= (parts & l->part) && list_is_stale(c, l);
-    if (!has_news && !lists_texts)
+        has_new_list |= (parts & l->part) && list_is_stale(c, l);
+    if (!has_new_list && !lists_texts)
         return;
     db_make_writable(&c->db);
     if ((parts & CARDS_NO_WAIT) && !db_wait_for_writer(&c->db, WRITER_US)) {
-        c->is_stale = has_news;
+        c->is_stale = has_new_list;
         db_fail(&c->db, earlier_will_do(c, parts) ? DI_OK : DI_IN_USE);
         return;
     }

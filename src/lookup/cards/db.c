@@ -342,9 +342,9 @@ void db_set_note(struct db *db, const char *name, int64_t value)
 
 void db_begin(struct db *db)
 {
+    db_fail(db, db->why_unwritable);
     if (db->err == DI_OK)
-        db_fail(db, db->why_unwritable != DI_OK ? db->why_unwritable
-                                                : wait_for_lock(db, DB_LOCK_WRITE));
+        db_fail(db, wait_for_lock(db, DB_LOCK_WRITE));
     db_script(db, "PRAGMA cache_size = 500; BEGIN IMMEDIATE");
 }
 

@@ -18,7 +18,7 @@ static size_t fold_wide(struct slice s, char *out, size_t *taken)
     *taken = text_utf8_next(s, &cp);
     if (cp >= 0xC0 && cp < 0x180) {
         *out = latin[cp - 0xC0];
-        return *out != ' ';
+        return *out != ' ' ? 1 : 0;
     }
     bool is_sign = cp < 0xC0 || (cp >= 0x2000 && cp < 0x3040) || (cp >= 0xFE00 && cp < 0x10000);
     if (!is_sign)
@@ -53,6 +53,12 @@ size_t words_next(struct slice *rest, char *out, const char **begin)
     return len;
 }
 
+/* Returns 1 if a word begins at p[i], else 0. A number lets the caller count without a branch. */
+static inline uint8_t count_word_start(const uint8_t *p, size_t i)
+{
+    return is_word_byte(p[i]) > is_word_byte(p[i - 1]);
+}
+
 /*
  * All bytes of a library pass this loop. It has blocks of fixed length and no branch, so that
  * compilers vectorize it.
@@ -67,16 +73,18 @@ bool words_count_ascii(struct slice text, uint32_t *count)
         uint8_t begun = 0;
         for (size_t k = 0; k < BLOCK; k++) {
             all |= p[i + k];
-            begun += (uint8_t)(is_word_byte(p[i + k]) > is_word_byte(p[i + k - 1]));
+            begun += count_word_start(p, i + k);
         }
         words += begun;
     }
     for (; i < text.n; i++) {
         all |= p[i];
-        words += is_word_byte(p[i]) > is_word_byte(p[i - 1]);
+        words += count_word_start(p, i);
     }
-    *count += all < 0x80 ? words : 0;
-    return all < 0x80;
+    if (all >= 0x80)
+        return false;
+    *count += words;
+    return true;
 }
 
 /* The loop has no branch on where words end: those are hard to predict. */
