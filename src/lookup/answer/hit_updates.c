@@ -4,6 +4,8 @@
  */
 #include "p2pdi/lookup/answer/hit_updates.h"
 
+#include "p2pdi/common/base/minmax.h"
+
 #include <stdio.h>
 
 #define RULE_TERMS_MIN 3 /* a shorter query, as "CDS record", asks for a thing and not for a rule */
@@ -98,13 +100,13 @@ static bool changes_rule(const struct search_query *q, const struct search_hit *
  */
 static void lift(struct search_results *r, const struct ranked *ranked)
 {
-    const size_t count = r->count < HIT_UPDATES_WINDOW ? r->count : HIT_UPDATES_WINDOW;
+    const size_t count = DI_MIN(r->count, (size_t)HIT_UPDATES_WINDOW);
     double scores[HIT_UPDATES_WINDOW];
     for (size_t i = 0; i < count; i++) {
         scores[i] = ranked[i].score;
         for (size_t k = 0; k < i; k++) {
             const double lead = ranked[i].text - ranked[k].text;
-            const double score = ranked[k].score + (lead > 0 ? lead : 0) + 0.001;
+            const double score = ranked[k].score + DI_MAX(lead, 0.0) + 0.001;
             if (score > scores[i] && changes_rule(&r->query, &r->hits[i], &r->hits[k], lead))
                 scores[i] = score;
         }
@@ -124,10 +126,11 @@ static void lift(struct search_results *r, const struct ranked *ranked)
 
 void hit_updates_weigh(struct search_results *r, const struct ranking *ranking)
 {
-    for (size_t i = 0; i < r->count && !query_is_place(&r->query); i++)
+    if (r->count == 0 || query_is_place(&r->query))
+        return;
+    for (size_t i = 0; i < r->count; i++)
         name_found(r, ranking, i);
-    if (r->query.count >= RULE_TERMS_MIN && !query_is_place(&r->query) && r->count > 0 &&
-        !ranking->best[0].is_definition)
+    if (r->query.count >= RULE_TERMS_MIN && !ranking->best[0].is_definition)
         lift(r, ranking->best);
 }
 
@@ -136,11 +139,15 @@ bool hit_updates_describe(const struct hit_section *s, bool is_change, char out[
     const char *lead = is_change ? "This section may be updated by RFC " : "See also RFC ";
     int n = 0, count = 0;
     out[0] = '\0';
-    for (const struct hit_update *u = s->updates; u < s->updates + s->update_count; u++)
-        if (u->is_change == is_change)
-            n += snprintf(out + n, HIT_UPDATES_SIZE - (size_t)n, "%s%u%s%s",
-                          count++ == 0 ? lead : ", ", u->rfc, u->section[0] != '\0' ? "#" : "",
-                          u->section);
+    for (const struct hit_update *u = s->updates; u < s->updates + s->update_count; u++) {
+        if (u->is_change != is_change)
+            continue;
+        const char *before = count == 0 ? lead : ", ";
+        const char *hash = u->section[0] != '\0' ? "#" : "";
+        n += snprintf(out + n, HIT_UPDATES_SIZE - (size_t)n, "%s%u%s%s", before, u->rfc, hash,
+                      u->section);
+        count++;
+    }
     const char *why = count == 1 ? ", which updates this RFC" : ", which update this RFC";
     if (count > 0)
         (void)text_clean(out + n, HIT_UPDATES_SIZE - (size_t)n,

@@ -60,8 +60,9 @@ static void read_relatives(const json_t *list, struct rfc_relatives *to)
 {
     struct rfc_relatives r = {0};
     for (size_t i = 0; i < json_array_size(list) && r.count < RFC_RELATIVES_MAX; i++) {
-        r.rfcs[r.count] = number_of(json_array_get(list, i), RFC_NUMBER_MAX);
-        r.count += r.rfcs[r.count] != 0;
+        const uint32_t rfc = number_of(json_array_get(list, i), RFC_NUMBER_MAX);
+        if (rfc != 0)
+            r.rfcs[r.count++] = rfc;
     }
     if (r.count > to->count)
         *to = r;
@@ -222,7 +223,7 @@ bool search_json_read_scores(struct slice json, struct scores *out)
         read_term(json_array_get(terms, i), &out->weights[i], &out->spellings[i]);
         /* An older peer sends no terms; if it has all words, none is corrected. */
         if (terms == NULL)
-            out->spellings[i].texts = out->has_all_words;
+            out->spellings[i].texts = out->has_all_words ? 1 : 0;
     }
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const struct score s = read_score(json_array_get(rows, i), out->has_all_words);
@@ -533,7 +534,8 @@ bool search_json_read_briefs(struct slice json, struct briefs *to)
         struct brief b = {.rfc = number_of(json_array_get(row, 0), RFC_NUMBER_MAX),
                           .year = number_of(json_array_get(row, 1), 9999)};
         for (enum rfc_status s = 0; s < RFC_STATUS_COUNT && status != NULL; s++)
-            b.status = strcmp(status, rfc_status_brief(s)) == 0 ? s : b.status;
+            if (strcmp(status, rfc_status_brief(s)) == 0)
+                b.status = s;
         if (b.rfc > last) {
             briefs_add(to, b);
             last = b.rfc;
@@ -579,7 +581,8 @@ bool search_json_read_notes(struct slice json, uint32_t rfc, struct rfc_notes *t
 {
     json_t *root = load(json), *errata = json_object_get(root, "errata");
     bool is_good = json_is_array(errata), takes_errata = to->errata_count == 0;
-    to->year = to->year != 0 ? to->year : READ_NUMBER(root, "year", 9999);
+    if (to->year == 0)
+        to->year = READ_NUMBER(root, "year", 9999);
     to->status = briefs_better_status(to->status, rfc_status_parse(text_at(root, "status")));
     to->has_index |= READ_FLAG(root, "index_known");
     read_index_date(root, &to->index_date_s);
