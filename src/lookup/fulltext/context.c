@@ -4,6 +4,7 @@
 #include "fulltext_impl.h"
 
 #include "p2pdi/common/base/array.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/lookup/cards/words.h"
 #include "p2pdi/lookup/query/forms.h"
 #include "p2pdi/rfc/extract/definitions.h"
@@ -63,6 +64,25 @@ static bool is_ruler_top(const struct rfc_text *t, size_t i)
            is_drawn(line[1].text + line[1].indent);
 }
 
+/* Appends a line up to byte `end`, with single blanks, and the blank or line feed that follows it. */
+static void append_line(struct buf *out, const struct rfc_line *line, size_t end,
+                        bool ends_paragraph)
+{
+    char *room = buf_reserve(out, (size_t)line->len + 1);
+    size_t len = 0;
+    if (room == NULL)
+        return;
+    for (size_t k = line->indent; k < end; k++)
+        if (line->text[k] != ' ' || line->text[k + 1] != ' ')
+            room[len++] = line->text[k];
+    const bool is_hyphenated = len >= 2 && room[len - 1] == '-' && room[len - 2] != ' ';
+    if (ends_paragraph)
+        room[len++] = '\n';
+    else if (!is_hyphenated)
+        room[len++] = ' ';
+    buf_commit(out, len);
+}
+
 /*
  * Joins the lines with single blanks. Each paragraph ends with a line feed. Drawings, tables and the
  * comments of a grammar are left out. BREAK stands in their place, and before and behind each rule.
@@ -83,19 +103,9 @@ static void join_lines(const struct rfc_text *t, size_t first, struct buf *out)
             buf_append_char(out, BREAK);
         const char *comment = is_rule ? strstr(line->text, " ;") : NULL;
         const size_t end = comment != NULL ? (size_t)(comment - line->text) : line->len;
-        char *room =
-            end <= line->indent || is_figure ? NULL : buf_reserve(out, (size_t)line->len + 1);
-        size_t len = 0;
-        if (room == NULL)
-            continue;
-        for (size_t k = line->indent; k < end; k++) {
-            room[len] = line->text[k];
-            len += line->text[k] != ' ' || line->text[k + 1] != ' ';
-        }
-        const bool is_last = i + 1 == t->count || line[1].len == 0;
-        if (is_last || len < 2 || room[len - 1] != '-' || room[len - 2] == ' ')
-            room[len++] = is_last ? '\n' : ' ';
-        buf_commit(out, len);
+        const bool ends_paragraph = i + 1 == t->count || line[1].len == 0;
+        if (end > line->indent && !is_figure)
+            append_line(out, line, end, ends_paragraph);
     }
 }
 
@@ -104,10 +114,14 @@ static struct slice take_sentence(struct slice *rest)
 {
     const char *p = rest->p;
     size_t n = 0;
-    while (n < rest->n && p[n++] != '\n' && p[n - 1] != BREAK)
-        if (p[n - 1] == ' ' && n > 3 && p[n - 2] == '.' && p[n - 4] != '.' && n < rest->n &&
-            (p[n] < 'a' || p[n] > 'z'))
+    while (n < rest->n) {
+        const char c = p[n++];
+        if (c == '\n' || c == BREAK)
             break;
+        const bool follows_full_stop = c == ' ' && n > 3 && p[n - 2] == '.' && p[n - 4] != '.';
+        if (follows_full_stop && n < rest->n && !words_is_letter(p[n]))
+            break;
+    }
     *rest = (struct slice){p + n, rest->n - n};
     return (struct slice){p, n};
 }
@@ -199,13 +213,35 @@ static bool has_amount(struct slice text, bool is_question)
         const char *next = rest.n > 0 ? rest.p : "";
         if (word.n == 0)
             continue;
-        if ((text_is_digit(*word.p) && text_is_digit(word.p[word.n - 1]) &&
-             words_is_letter(*before) && words_is_letter(*next)) ||
-            (is_question && is_amount_in_prose(before, word, next)))
+        const bool is_number = text_is_digit(*word.p) && text_is_digit(word.p[word.n - 1]);
+        if (is_number && words_is_letter(*before) && words_is_letter(*next))
+            return true;
+        if (is_question && is_amount_in_prose(before, word, next))
             return true;
         before = word.p;
     }
     return false;
+}
+
+/* Scores a start by its terms, the terms of the next start, and an amount that it states. */
+static void score_start(const struct context_request *w, struct start *start,
+                        const struct start *next, double bonus)
+{
+    const struct search_query *q = w->query;
+    const ptrdiff_t bytes = next->at - start->at;
+    start->score = worth(w, start->terms) * (start->is_inside ? INSIDE_WEIGHT : 1) + bonus;
+    start->needs_next = start->len > 0 && start->at[start->len - 1] == ':';
+    if (start->terms == 0)
+        return;
+    if (bytes < HIT_TEXT_SIZE / 2) {
+        const unsigned further_terms = next->terms & ~start->terms;
+        start->score += NEXT_WEIGHT * worth(w, further_terms);
+        if ((further_terms & ~w->known) != 0)
+            start->needs_next = true;
+    }
+    if (q->asks_amount && bytes > 0 &&
+        has_amount((struct slice){start->at, (size_t)bytes}, q->is_question))
+        start->score += q->is_question ? ASKED_AMOUNT_WORTH : AMOUNT_WORTH;
 }
 
 /*
@@ -220,27 +256,20 @@ static enum di_err score_starts(const struct context_request *w, struct slice te
     const char *key_word = q->is_question ? rfc_key_word_next(first, first).p : last;
     struct slice sentence = {0};
     struct start start = take_start(q, &sentence, &text);
-    double most = 0,
-           bonus = w->heading.p != NULL ? FIRST_WORTH * share_of(w->weights, w->known) : 0;
+    double most = 0;
+    double bonus = w->heading.p != NULL ? FIRST_WORTH * share_of(w->weights, w->known) : 0;
     /* The highest score that a sentence can reach, apart from the bonus for the first sentence. */
     const double top = worth(w, (1U << q->count) - 1) + (q->asks_amount ? AMOUNT_WORTH : 0);
-    for (bool is_last = false; !is_last && (q->is_question || most < top || out->count == 0);) {
-        is_last = text.n + sentence.n == 0;
+    for (;;) {
+        const bool is_last = text.n + sentence.n == 0;
         struct start next = {.at = last};
         if (!is_last)
             next = take_start(q, &sentence, &text);
-        start.score = worth(w, start.terms) * (start.is_inside ? INSIDE_WEIGHT : 1) + bonus;
-        start.needs_next = start.len > 0 && start.at[start.len - 1] == ':';
-        if (start.terms != 0 && !is_last && next.at - start.at < HIT_TEXT_SIZE / 2) {
-            start.score += NEXT_WEIGHT * worth(w, next.terms & ~start.terms);
-            start.needs_next |= (next.terms & ~start.terms & ~w->known) != 0;
-        }
-        if (start.terms != 0 && q->asks_amount && next.at > start.at &&
-            has_amount((struct slice){start.at, (size_t)(next.at - start.at)}, q->is_question))
-            start.score += q->is_question ? ASKED_AMOUNT_WORTH : AMOUNT_WORTH;
+        score_start(w, &start, &next, bonus);
         if (key_word < start.at)
             key_word = rfc_key_word_next(first, start.at).p;
-        if (start.terms != 0 && key_word < (start.len > 0 ? start.at + start.len : next.at))
+        const char *end = start.len > 0 ? start.at + start.len : next.at;
+        if (start.terms != 0 && key_word < end)
             start.score += RULE_WORTH;
         if (start.score > most) {
             most = start.score;
@@ -249,10 +278,11 @@ static enum di_err score_starts(const struct context_request *w, struct slice te
         if (!ARRAY_ROOM(out->at, out->count, out->cap))
             return DI_NOMEM;
         out->at[out->count++] = start;
+        if (is_last || (!q->is_question && most >= top))
+            return DI_OK;
         start = next;
         bonus = 0;
     }
-    return DI_OK;
 }
 
 /* Writes the snippet from `start` on. If it is too long, cuts it after a word and adds "...". */
@@ -262,7 +292,8 @@ static void cut_line(struct slice text, struct start start, char out[HIT_TEXT_SI
     while (shown.n > 0 && *shown.p == BREAK)
         shown = (struct slice){shown.p + 1, shown.n - 1};
     shown = slice_split(shown, BREAK, &text);
-    shown.n -= shown.n > 0 && shown.p[shown.n - 1] == '\n';
+    if (shown.n > 0 && shown.p[shown.n - 1] == '\n')
+        shown.n--;
     size_t lead = start.is_inside ? text_clean(out, HIT_TEXT_SIZE, SLICE("...")) : 0;
     shown = slice_trim(shown);
     size_t len = text_clean(out + lead, HIT_TEXT_SIZE - lead - 3, shown);
@@ -332,7 +363,7 @@ enum di_err context_write(const struct context_request *request, struct slice pa
     struct search_query stems;
     struct buf joined;
     struct starts all = {0};
-    passage.n = passage.n < PASSAGE_BYTES_MAX ? passage.n : PASSAGE_BYTES_MAX;
+    passage.n = DI_MIN(passage.n, (size_t)PASSAGE_BYTES_MAX);
     enum di_err err = rfc_text_new_lines(passage, &t);
     if (err != DI_OK)
         return err;

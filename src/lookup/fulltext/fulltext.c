@@ -61,8 +61,9 @@ enum di_err fulltext_open(struct cards *cards, struct fulltext **out)
         return DI_NOMEM;
     f->cards = cards;
     db_open(&f->db, cards_place(cards), "search.db", &schema);
-    if ((fulltext_is_read_only(f) || f->db.err == DI_ACCESS || f->db.err == DI_READ_ONLY) &&
-        cards_text_count(cards) < PRIVATE_MAX && !fulltext_is_complete(f)) {
+    const bool is_unwritable =
+        fulltext_is_read_only(f) || f->db.err == DI_ACCESS || f->db.err == DI_READ_ONLY;
+    if (is_unwritable && cards_text_count(cards) < PRIVATE_MAX && !fulltext_is_complete(f)) {
         db_close(&f->db);
         db_open(&f->db, cards_place(cards), NULL, &schema);
     }
@@ -222,11 +223,16 @@ static void begin_text(struct update *u, uint32_t rfc, struct new_text *n)
     const bool is_mined = defined_is_kept(u->f, rfc);
     /* Another process may have indexed the text since it was found pending. */
     n->is_done = is_mined && is_indexed(u->f, rfc, n->stamp);
-    if (n->is_done || (n->read_err = cards_read_text(u->f->cards, rfc, &n->file)) != DI_OK)
+    if (n->is_done)
         return;
-    n->digest = mix(mix(n->file.len > FULLTEXT_TEXT_MAX, slice_of(n->title)), new_text_bytes(n));
-    if ((is_mined && has_digest(u->f, n)) ||
-        (u->ahead > 1 && thread_start(&n->thread, "parse", new_text_parse, n) == DI_OK))
+    n->read_err = cards_read_text(u->f->cards, rfc, &n->file);
+    if (n->read_err != DI_OK)
+        return;
+    const int64_t key = n->file.len > FULLTEXT_TEXT_MAX ? 1 : 0;
+    n->digest = mix(mix(key, slice_of(n->title)), new_text_bytes(n));
+    if (is_mined && has_digest(u->f, n))
+        return;
+    if (u->ahead > 1 && thread_start(&n->thread, "parse", new_text_parse, n) == DI_OK)
         return;
     n->cancel = (struct rfc_cancel){u->f->db.place.is_cancelled, u->f->db.place.arg};
     new_text_parse(n);

@@ -5,6 +5,7 @@
 #include "fulltext_impl.h"
 
 #include "p2pdi/common/base/coding.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/lookup/cards/words.h"
 #include "p2pdi/rfc/metadata/head.h"
 
@@ -31,7 +32,7 @@ struct reach {
 };
 static const struct reach citation_reach = {4, 2}, section_reach = {8, 3};
 
-struct adding {
+struct text_rows {
     const struct rfc_text *t;
     /* The links being indexed: at first those within the text, later those to other RFCs. */
     const struct rfc_link **links;
@@ -57,14 +58,17 @@ static void append_folded(struct buf *out, struct slice text, uint32_t *words)
 static struct slice last_words(struct slice text, unsigned *wanted)
 {
     size_t from = text.n;
-    for (; from > 0 && *wanted > 0 && text.n - from < NEAR_BYTES; from--)
-        *wanted -= text.p[from - 1] != ' ' && (from == 1 || text.p[from - 2] == ' ');
+    for (; from > 0 && *wanted > 0 && text.n - from < NEAR_BYTES; from--) {
+        const bool begins_word = text.p[from - 1] != ' ' && (from == 1 || text.p[from - 2] == ' ');
+        if (begins_word)
+            --*wanted;
+    }
     return (struct slice){text.p + from, text.n - from};
 }
 
 static struct slice first_words(struct slice text, unsigned wanted)
 {
-    text.n = text.n < NEAR_BYTES ? text.n : NEAR_BYTES;
+    text.n = DI_MIN(text.n, (size_t)NEAR_BYTES);
     struct slice rest = text;
     for (; wanted > 0 && rest.n > 0; wanted--)
         (void)slice_split(slice_trim(rest), ' ', &rest);
@@ -72,7 +76,7 @@ static struct slice first_words(struct slice text, unsigned wanted)
 }
 
 /* Appends the words around a link, and its label if that is a name such as [SMTP]. */
-static void append_around(struct adding *a, const struct rfc_link *link, struct reach reach,
+static void append_around(struct text_rows *a, const struct rfc_link *link, struct reach reach,
                           struct buf *out, uint32_t *words)
 {
     const struct rfc_line *line = &a->t->lines[link->line];
@@ -116,10 +120,12 @@ static int by_target(const void *a, const void *b)
         return x->rfc < y->rfc ? -1 : 1;
     if (x->rfc == 0 && x->target_line != y->target_line)
         return x->target_line < y->target_line ? -1 : 1;
-    return (x > y) - (x < y);
+    if (x != y)
+        return x < y ? -1 : 1;
+    return 0;
 }
 
-static void choose_links(struct adding *a,
+static void choose_links(struct text_rows *a,
                          bool (*is_wanted)(const struct rfc_text *, const struct rfc_link *))
 {
     a->link_count = 0;
@@ -135,7 +141,7 @@ static void add_cite(struct db *db, int64_t row, uint32_t cited, uint32_t sectio
     (void)db_run(db, "INSERT OR IGNORE INTO cite VALUES (?, ?, ?)", "uui", cited, section, row);
 }
 
-static void add_citations(struct db *db, struct adding *a, int64_t row)
+static void add_citations(struct db *db, struct text_rows *a, int64_t row)
 {
     uint32_t words = 0;
     choose_links(a, is_to_other_rfc);
@@ -192,7 +198,7 @@ static uint32_t take_lines(struct slice *text, uint32_t count)
 }
 
 /* text_at: if not 0, the first line has a heading up to that byte, and text behind it. */
-static void add_passage(struct adding *a, struct passage p, size_t first, size_t end,
+static void add_passage(struct text_rows *a, struct passage p, size_t first, size_t end,
                         size_t text_at)
 {
     const struct rfc_text *t = a->t;
@@ -203,7 +209,7 @@ static void add_passage(struct adding *a, struct passage p, size_t first, size_t
                       &p.words[TEXT_HEADINGS]);
         append_folded(&a->columns[TEXT_BODY], slice_of(line->text + text_at), &p.words[TEXT_BODY]);
     }
-    for (size_t i = first + runs_on; i < end; i++) {
+    for (size_t i = runs_on ? first + 1 : first; i < end; i++) {
         const struct rfc_line *line = &t->lines[i];
         enum text_column c = column_of(line);
         buf_append(&a->run, line->text + line->indent, (size_t)(line->len - line->indent));
@@ -217,10 +223,11 @@ static void add_passage(struct adding *a, struct passage p, size_t first, size_t
          a->next_link++)
         append_around(a, a->links[a->next_link], section_reach, &a->columns[TEXT_LINKS],
                       &p.words[TEXT_LINKS]);
-    uint32_t from = a->passage_count++ == 0 ? 1 : t->lines[first].source;
+    uint32_t from = a->passage_count == 0 ? 1 : t->lines[first].source;
     uint32_t to = end < t->count ? t->lines[end].source : t->lines[t->count - 1].source + 1;
     p.size_bytes = take_lines(&a->rest, to > from ? to - from : 0);
     passages_append(&a->passages, &p);
+    a->passage_count++;
 }
 
 /*
@@ -258,7 +265,7 @@ static bool is_aside(const struct rfc_section *s, const char *folded_title)
  * Adds a section's passages; section 0 is the text before the first heading. Returns false at the
  * end of the text.
  */
-static bool add_section(struct adding *a, size_t number)
+static bool add_section(struct text_rows *a, size_t number)
 {
     const struct rfc_text *t = a->t;
     size_t first = 0, end = number < t->section_count ? t->sections[number].line : t->count;
@@ -288,7 +295,7 @@ static bool add_section(struct adding *a, size_t number)
 }
 
 /* Fills the columns and passages of the text. Leaves the compressed headings in a->run. */
-static enum di_err fill_columns(struct adding *a, const char *title)
+static enum di_err fill_columns(struct text_rows *a, const char *title)
 {
     uint32_t words = 0;
     /* Reserve the largest column at once, so that it is not copied whenever it grows. */
@@ -305,7 +312,7 @@ static enum di_err fill_columns(struct adding *a, const char *title)
 void fulltext_add(struct fulltext *f, int64_t row, const struct new_text *n)
 {
     struct db *db = &f->db;
-    struct adding *a = n->rows;
+    struct text_rows *a = n->rows;
     db_fail(db, buf_status(&a->passages));
     db_fail(db, buf_status(&a->headings));
     for (enum text_column c = 0; c < TEXT_COLUMNS; c++)
@@ -321,7 +328,7 @@ void fulltext_add(struct fulltext *f, int64_t row, const struct new_text *n)
     add_citations(db, a, row);
 }
 
-static void each_buf(struct adding *a, void (*apply)(struct buf *))
+static void each_buf(struct text_rows *a, void (*apply)(struct buf *))
 {
     for (enum text_column c = 0; c < TEXT_COLUMNS; c++)
         apply(&a->columns[c]);
@@ -347,10 +354,10 @@ void new_text_parse(void *new_text)
     mentions_mine(n);
     n->rows = malloc(sizeof *n->rows);
     if (n->rows != NULL) {
-        *n->rows =
-            (struct adding){.t = n->t,
-                            .links = calloc(n->t->link_count + 1, sizeof(const struct rfc_link *)),
-                            .rest = n->plain};
+        *n->rows = (struct text_rows){
+            .t = n->t,
+            .links = calloc(n->t->link_count + 1, sizeof(const struct rfc_link *)),
+            .rest = n->plain};
         each_buf(n->rows, init_unbounded);
     }
     n->err = n->rows != NULL && n->rows->links != NULL ? fill_columns(n->rows, n->title) : DI_NOMEM;

@@ -51,14 +51,14 @@ struct mark {
     uint32_t kind, strength, at;
 };
 
-struct mining {
+struct mark_collector {
     struct buf *marks;
     uint32_t *starts; /* for each line: its first byte in the file */
 };
 
 static void note_mark(void *arg, const struct rfc_definition *d)
 {
-    const struct mining *m = arg;
+    const struct mark_collector *m = arg;
     struct mark mark = {.kind = d->kind, .strength = d->strength, .at = m->starts[d->line]};
     uint32_t words = 0;
     mark.name[words_fold(d->name, mark.name, &words)] = '\0';
@@ -68,7 +68,7 @@ static void note_mark(void *arg, const struct rfc_definition *d)
 
 void defined_mine(struct new_text *n)
 {
-    struct mining m = {&n->marks, calloc(n->t->count + 1, sizeof *m.starts)};
+    struct mark_collector m = {&n->marks, calloc(n->t->count + 1, sizeof *m.starts)};
     struct slice rest = n->plain;
     uint32_t source = 1;
     for (size_t i = 0; i < n->t->count && m.starts != NULL; i++) {
@@ -110,7 +110,7 @@ struct part {
     size_t term;
 };
 
-struct asking {
+struct definition_query {
     struct fulltext *f;
     const struct term_places *places;
     struct scores *out;
@@ -120,7 +120,8 @@ struct asking {
 
 static bool note_standard(void *strength, const struct card_brief *brief)
 {
-    *(uint32_t *)strength += status_is_standard(brief->status) ? STANDARD_WORTH : 0;
+    if (status_is_standard(brief->status))
+        *(uint32_t *)strength += STANDARD_WORTH;
     return false;
 }
 
@@ -128,8 +129,8 @@ static bool note_standard(void *strength, const struct card_brief *brief)
  * Adds the definitions of a name. `others` are the terms that a text must have in its title,
  * abstract or headings.
  */
-static void look_up(struct asking *a, const struct part *name, unsigned kind, unsigned others,
-                    bool is_sure)
+static void look_up(struct definition_query *a, const struct part *name, unsigned kind,
+                    unsigned others, bool is_sure)
 {
     const bool is_word = !text_is_digit(*name->words) && kind != RFC_KIND_MAIL;
     sqlite3_stmt *rows = db_ask(&a->f->db,
@@ -152,7 +153,8 @@ static void look_up(struct asking *a, const struct part *name, unsigned kind, un
          */
         if (is_word && mark < RFC_MARK_CLEAR && kind != RFC_KIND_RULE)
             d.at = DEFINED_ANYWHERE;
-        d.is_sure &= !is_word || mark > RFC_MARK_HINT;
+        if (is_word && mark <= RFC_MARK_HINT)
+            d.is_sure = false;
         cards_each(a->f->cards, d.rfc, d.rfc, note_standard, &d.strength);
         scores_define(a->out, d);
         a->out->has_all_words |= d.is_sure;
@@ -161,11 +163,25 @@ static void look_up(struct asking *a, const struct part *name, unsigned kind, un
     }
 }
 
+/* Returns the set with the part's term; it is empty for a filler. */
+static unsigned term_set_of(const struct part *p)
+{
+    return p->term < QUERY_TERMS_MAX ? 1U << p->term : 0;
+}
+
+/* Returns how many further terms a query may have if it asks for the definition of this name. */
+static int other_terms_max(const struct part *name, bool is_number)
+{
+    if (is_number)
+        return NUMBER_OTHERS_MAX;
+    return name->term < QUERY_TERMS_MAX ? 1 : 0;
+}
+
 /*
  * Looks up `name` as a name of that kind, if the other parts of the query fit the kind, as "header"
  * does in "ETag header".
  */
-static void try_kind(struct asking *a, const struct part *name, unsigned kind)
+static void try_kind(struct definition_query *a, const struct part *name, unsigned kind)
 {
     const struct rfc_kind *row = &rfc_kinds[kind];
     const bool is_joined = strchr(name->words, ' ')[1] != '\0';
@@ -178,58 +194,77 @@ static void try_kind(struct asking *a, const struct part *name, unsigned kind)
         const bool is_beside = rfc_kind_phrase(row->beside, p->words) > 0;
         /* In "type 3 code 4", the 4 only refines the 3. */
         const bool is_detail = p > name + 1 && is_number && strcmp(p[-1].words, "code ") == 0;
-        if (p == name && (is_typed || is_beside) && !is_joined && a->count > 1)
-            return;
-        has_word |= p != name && is_typed;
-        if (p != name && !is_typed && !is_beside && !is_detail)
-            others |= (1U << p->term) & UINT16_MAX;
+        if (p == name) {
+            if ((is_typed || is_beside) && !is_joined && a->count > 1)
+                return; /* the word describes the kind, so it is not the name */
+        } else if (is_typed) {
+            has_word = true;
+        } else if (!is_beside && !is_detail) {
+            others |= term_set_of(p);
+        }
     }
-    const bool is_sure = has_word || (!row->needs_word && (is_joined || kind == RFC_KIND_STATUS));
-    const bool is_term = name->term < QUERY_TERMS_MAX;
-    const int others_max = is_number ? NUMBER_OTHERS_MAX : is_term;
-    /* Ordinary words such as "Case" and "Page" are surnames, too. */
-    if (kind == RFC_KIND_AUTHOR && a->count == 1 && is_term)
-        has_word = a->places->only_outside[name->term] >= SURNAME_SHARE;
-    if (__builtin_popcount(others) <= others_max && (!is_number || row->max > 0) &&
-        (is_sure || has_word ||
-         (a->count == 1 && !is_number && !row->needs_word && kind != RFC_KIND_AUTHOR)))
-        look_up(a, name, kind, others, is_sure || has_word);
+    if (__builtin_popcount(others) > other_terms_max(name, is_number))
+        return;
+    if (is_number && row->max == 0)
+        return;
+
+    const bool is_alone = a->count == 1;
+    const bool is_distinctive = !row->needs_word && (is_joined || kind == RFC_KIND_STATUS);
+    /* Ordinary words such as "Case" and "Page" are surnames, too, so their use in the texts decides. */
+    const bool is_surname = kind == RFC_KIND_AUTHOR && is_alone && name->term < QUERY_TERMS_MAX &&
+                            a->places->only_outside[name->term] >= SURNAME_SHARE;
+    const bool is_sure = has_word || is_distinctive || is_surname;
+    const bool is_plain_word =
+        is_alone && !is_number && !row->needs_word && kind != RFC_KIND_AUTHOR;
+    if (is_sure || is_plain_word)
+        look_up(a, name, kind, others, is_sure);
+}
+
+/* Does the part stand alone, after a reply code, or beside a word that suggests a mail status? */
+static bool has_mail_context(const struct definition_query *a, const struct part *p)
+{
+    const char *mail_words = rfc_kinds[RFC_KIND_MAIL].typed;
+    if (a->count == 1)
+        return true;
+    if (p == a->parts)
+        return rfc_kind_phrase(mail_words, p[1].words) > 0;
+    return text_is_digit(*p[-1].words) || rfc_kind_phrase(mail_words, p[-1].words) > 0;
 }
 
 /*
  * Looks up a mail status such as "5.7.1", which RFCs define as "X.7.1". A pasted reply has a reply
  * code before the status, and any text after it.
  */
-static bool try_mail_status(struct asking *a, const struct part *p)
+static bool try_mail_status(struct definition_query *a, const struct part *p)
 {
     struct part name = *p;
     const size_t at = *p->typed.p == '(' || *p->typed.p == '[' ? strspn(p->typed.p, "([#") : 0;
-    if (strchr("245x", *p->words) == NULL || p->typed.n < at + 5 || p->typed.p[at + 1] != '.' ||
-        (p > a->parts && rfc_kind_phrase("section", p[-1].words) > 0))
+    const bool looks_like_status =
+        strchr("245x", *p->words) != NULL && p->typed.n >= at + 5 && p->typed.p[at + 1] == '.';
+    if (!looks_like_status)
+        return false;
+    if (p > a->parts && rfc_kind_phrase("section", p[-1].words) > 0)
         return false;
     name.words[0] = 'x';
-    if (a->count == 1 ||
-        (p > a->parts && (text_is_digit(*p[-1].words) ||
-                          rfc_kind_phrase(rfc_kinds[RFC_KIND_MAIL].typed, p[-1].words) > 0)) ||
-        (p == a->parts && rfc_kind_phrase(rfc_kinds[RFC_KIND_MAIL].typed, p[1].words) > 0))
+    if (has_mail_context(a, p))
         look_up(a, &name, RFC_KIND_MAIL, 0, true);
     return a->out->defined_count > 0;
 }
 
 /* Looks up "Roy Fielding" as the author "R Fielding", in the texts that contain "Roy". */
-static void try_full_name(struct asking *a)
+static void try_full_name(struct definition_query *a)
 {
     struct part name = a->parts[a->count - 1];
     (void)snprintf(name.words, sizeof name.words, "%c %.70s", *a->parts[0].words,
                    a->parts[a->count - 1].words);
     if (name.term < QUERY_TERMS_MAX && a->places->only_outside[name.term] >= FULL_NAME_SHARE)
-        look_up(a, &name, RFC_KIND_AUTHOR, (1U << a->parts[0].term) & UINT16_MAX, true);
+        look_up(a, &name, RFC_KIND_AUTHOR, term_set_of(&a->parts[0]), true);
 }
 
 void defined_find(struct fulltext *f, const struct search_query *q,
                   const struct term_places *places, struct scores *out)
 {
-    struct asking a = {.f = f, .places = places, .out = out};
+    struct definition_query a = {.f = f, .places = places, .out = out};
     if (q->quoted != 0 || db_note(&f->db, NOTE_DEFINES) == 0)
         return;
     for (struct slice rest = slice_of(q->typed); rest.n > 0 && a.count < PARTS_MAX;) {
@@ -239,8 +274,10 @@ void defined_find(struct fulltext *f, const struct search_query *q,
         for (size_t i = 0; i < q->count; i++)
             if (q->typed + q->terms[i].typed.from == p->typed.p)
                 p->term = i;
-        if (p->typed.n + 1 < sizeof p->words && words_fold(p->typed, p->words, &words) > 0 &&
-            (p->term < QUERY_TERMS_MAX || p->typed.p == q->typed || !words_is_letter(*p->typed.p)))
+        if (p->typed.n + 1 >= sizeof p->words || words_fold(p->typed, p->words, &words) == 0)
+            continue;
+        /* A filler may be a name if it comes first or has a capital, as in "the From header". */
+        if (p->term < QUERY_TERMS_MAX || p->typed.p == q->typed || !words_is_letter(*p->typed.p))
             a.count++;
     }
     for (size_t i = 0; i < a.count; i++)

@@ -60,7 +60,7 @@ struct new_text {
     struct rfc_text *t;
     struct slice plain; /* the text as decoded by titles_plain */
     struct buf decoded, marks, mentions;
-    struct adding *rows; /* what fulltext_add writes */
+    struct text_rows *rows; /* what fulltext_add writes */
 };
 
 static inline struct slice new_text_bytes(const struct new_text *n)

@@ -12,7 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
-struct locating {
+struct locator {
     struct fulltext *f;
     const struct search_query *query;
     const double *weights;
@@ -27,7 +27,7 @@ struct locating {
     struct slice text;
 };
 
-static void read_headings(struct locating *l)
+static void read_headings(struct locator *l)
 {
     struct db *db = &l->f->db;
     sqlite3_stmt *row = db_ask(db, "SELECT headings FROM passages WHERE rfc = ?", "u", l->rfc);
@@ -40,7 +40,7 @@ static void read_headings(struct locating *l)
 }
 
 /* Returns the title of a section, and its number in *number. */
-static struct slice heading_of(const struct locating *l, uint32_t section, struct slice *number)
+static struct slice heading_of(const struct locator *l, uint32_t section, struct slice *number)
 {
     struct slice rest = buf_slice(&l->headings), line = SLICE(""), title;
     for (uint32_t i = 0; i < section; i++)
@@ -49,7 +49,7 @@ static struct slice heading_of(const struct locating *l, uint32_t section, struc
     return title.p != NULL ? title : SLICE("");
 }
 
-static struct slice whole_text(struct locating *l)
+static struct slice whole_text(struct locator *l)
 {
     if (l->text.p == NULL) {
         enum di_err err = cards_read_text(l->f->cards, l->rfc, &l->file);
@@ -60,7 +60,7 @@ static struct slice whole_text(struct locating *l)
 }
 
 /* Reads the whole file only if it is a link, has changed, or must be decoded. */
-static struct slice read_passage(struct locating *l, const struct passage *p, struct buf *room)
+static struct slice read_passage(struct locator *l, const struct passage *p, struct buf *room)
 {
     char *bytes = l->fd >= 0 && l->text.p == NULL ? buf_reserve(room, p->size_bytes) : NULL;
     const ssize_t got =
@@ -91,7 +91,7 @@ static bool has_text(const struct passage *p)
  * Adds the passage's section to the hit. The snippet ignores the first `skipped` bytes of the
  * passage.
  */
-static void add_section(struct locating *l, const struct passage *p, size_t skipped,
+static void add_section(struct locator *l, const struct passage *p, size_t skipped,
                         struct search_hit *hit)
 {
     struct hit_section *out = &hit->sections[hit->section_count++];
@@ -116,7 +116,7 @@ static void add_section(struct locating *l, const struct passage *p, size_t skip
 }
 
 /* Returns the first passage of the section that the query names; NULL: there is none. */
-static const struct passage *named_passage(struct locating *l)
+static const struct passage *named_passage(struct locator *l)
 {
     struct rfc_text *t = NULL;
     if (l->query->anchor[0] == '\0' || l->query->rfcs[0] != l->rfc)
@@ -133,7 +133,7 @@ static const struct passage *named_passage(struct locating *l)
 }
 
 /* Returns the passage that contains the byte offset `at`, or NULL. */
-static const struct passage *passage_at(const struct locating *l, uint32_t at)
+static const struct passage *passage_at(const struct locator *l, uint32_t at)
 {
     for (size_t i = 0; i < l->passages.count; i++)
         if (at - l->passages.at[i].from < l->passages.at[i].size_bytes)
@@ -155,7 +155,23 @@ static void rank_last(struct search_hit *hit, double passage_score, size_t top)
     hit->sections[at] = last;
 }
 
-static void describe(struct locating *l, const struct score *score, const struct defined *defined,
+/* Returns the first passage with text under a heading, else the first with text at all, or NULL. */
+static const struct passage *first_with_text(const struct passages *passages)
+{
+    const struct passage *first = NULL;
+    for (size_t i = 0; i < passages->count; i++) {
+        const struct passage *p = &passages->at[i];
+        if (!has_text(p))
+            continue;
+        if (p->section > 0)
+            return p;
+        if (first == NULL)
+            first = p;
+    }
+    return first;
+}
+
+static void describe(struct locator *l, const struct score *score, const struct defined *defined,
                      struct search_hit *hit)
 {
     l->rfc = hit->rfc;
@@ -163,23 +179,26 @@ static void describe(struct locating *l, const struct score *score, const struct
     read_headings(l);
     if (cards_open_text(l->f->cards, l->rfc, l->passages.text_bytes, &l->fd, &l->start) != DI_OK)
         l->fd = -1;
-    const struct passage *named = named_passage(l), *all = l->passages.at;
-    if (named != NULL)
+    const struct passage *named = named_passage(l);
+    if (named != NULL) {
         add_section(l, named, 0, hit);
-    else if (defined != NULL && (named = passage_at(l, defined->at)) != NULL)
-        add_section(l, named, defined->at - named->from, hit);
-    for (size_t i = 0; i < score->passage_count && hit->section_count < HIT_SECTIONS_MAX; i++)
-        if (score->passages[i] < l->passages.count &&
-            (named == NULL || all[score->passages[i]].section != named->section)) {
-            add_section(l, &all[score->passages[i]], 0, hit);
-            if (l->query->is_question)
-                rank_last(hit, score->passage_scores[i], named != NULL ? 1 : 0);
-        }
+    } else if (defined != NULL) {
+        named = passage_at(l, defined->at);
+        if (named != NULL)
+            add_section(l, named, defined->at - named->from, hit);
+    }
+    for (size_t i = 0; i < score->passage_count && hit->section_count < HIT_SECTIONS_MAX; i++) {
+        if (score->passages[i] >= l->passages.count)
+            continue;
+        const struct passage *p = &l->passages.at[score->passages[i]];
+        if (named != NULL && p->section == named->section)
+            continue;
+        add_section(l, p, 0, hit);
+        if (l->query->is_question)
+            rank_last(hit, score->passage_scores[i], named != NULL ? 1 : 0);
+    }
     /* If no word matches, show the first section that has text. */
-    const struct passage *first = NULL;
-    for (size_t i = 0; i < l->passages.count && (first == NULL || first->section == 0); i++)
-        if (has_text(&all[i]) && (first == NULL || all[i].section > 0))
-            first = &all[i];
+    const struct passage *first = first_with_text(&l->passages);
     if (hit->section_count == 0 && first != NULL)
         add_section(l, first, 0, hit);
     if (l->fd >= 0)
@@ -231,7 +250,7 @@ static bool take_known(const struct search_query *q, const struct scores *known,
 void fulltext_locate(struct fulltext *f, const struct search_query *q, const struct scores *known,
                      struct search_hit *const *hits, size_t count)
 {
-    struct locating l = {.f = f, .query = q, .weights = known->weights};
+    struct locator l = {.f = f, .query = q, .weights = known->weights};
     struct score scores[SEARCH_LIMIT_MAX];
     bool lacks[SEARCH_LIMIT_MAX] = {0};
     struct search_query loose = *q;

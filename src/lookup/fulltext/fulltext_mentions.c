@@ -41,14 +41,14 @@ void mentions_prepare(struct fulltext *f)
     db_set_note(&f->db, NOTE_MENTIONS, 1);
 }
 
-struct mentioning {
+struct mention_collector {
     struct new_text *n;
     uint32_t cited;
 };
 
 static void note_section(void *arg, const char *number, struct rfc_mention mention)
 {
-    const struct mentioning *m = arg;
+    const struct mention_collector *m = arg;
     (void)mention;
     for (int dots = 0; dots < 2 && buf_status(&m->n->mentions) == DI_OK; dots++) {
         struct row row = {.cited = m->cited};
@@ -65,7 +65,7 @@ void mentions_mine(struct new_text *n)
     buf_init(&n->mentions, ROWS_MAX * sizeof(struct row));
     for (size_t i = 0; i < head.updates_count && buf_status(&n->mentions) == DI_OK; i++)
         rfc_mentions_find(n->t, head.updates[i], note_section,
-                          &(struct mentioning){n, head.updates[i]});
+                          &(struct mention_collector){n, head.updates[i]});
 }
 
 void mentions_add(struct fulltext *f, const struct new_text *n)

@@ -6,6 +6,7 @@
 #include "fulltext_impl.h"
 
 #include "p2pdi/common/base/array.h"
+#include "p2pdi/common/base/minmax.h"
 
 #include <math.h>
 #include <stdlib.h>
@@ -123,7 +124,7 @@ static int count_form(const Fts5ExtensionApi *api, Fts5Context *fts, void *arg)
     }
     for (unsigned rest = terms; rest != 0; rest &= rest - 1) {
         uint8_t *sum = &c->times[__builtin_ctz(rest)];
-        *sum = (uint8_t)(*sum + times < COUNTED_MAX ? *sum + times : COUNTED_MAX);
+        *sum = (uint8_t)DI_MIN(*sum + times, (unsigned)COUNTED_MAX);
     }
     if (s->form < s->q->count)
         c->as_typed++;
@@ -328,16 +329,22 @@ struct best {
     size_t count;
 };
 
+static bool ranks_above(const struct best *b, size_t i, uint32_t rfc, float score)
+{
+    if (score > b->at[i].score)
+        return true;
+    return score >= b->at[i].score && rfc > b->at[i].candidate->rfc;
+}
+
 static void offer(struct best *b, const struct candidate *c, float score)
 {
     size_t i = b->count;
-    for (; i > 0 && (score > b->at[i - 1].score ||
-                     (score >= b->at[i - 1].score && c->rfc > b->at[i - 1].candidate->rfc));
-         i--)
+    for (; i > 0 && ranks_above(b, i - 1, c->rfc, score); i--)
         b->at[i] = b->at[i - 1];
     b->at[i].candidate = c;
     b->at[i].score = score;
-    b->count += b->count < LISTED_MAX;
+    if (b->count < LISTED_MAX)
+        b->count++;
 }
 
 static void add_scores(struct survey *s, const struct best *b, struct number_set *told)
@@ -377,7 +384,7 @@ static void choose(struct survey *s)
             offer(&by_others, c, c->by_others);
     }
     add_scores(s, &by_total, &told);
-    const size_t scored = s->out->count < SCORED_MAX ? s->out->count : SCORED_MAX;
+    const size_t scored = DI_MIN(s->out->count, (size_t)SCORED_MAX);
     add_scores(s, &by_others, &told);
     uint32_t cited[3 * LISTED_MAX] = {0};
     /* In ascending order, each database page is read once. */

@@ -72,7 +72,8 @@ enum di_err passages_read(struct slice packed, struct passages *out)
         p->key = take_number(&packed);
         if (out->count == PASSAGES_MAX || p->size_bytes > out->text_bytes - from)
             return DI_CORRUPT;
-        section += p->level > 0;
+        if (p->level > 0)
+            section++;
         p->from = from;
         p->section = section;
         from += p->size_bytes;

@@ -5,6 +5,7 @@
 #include "fulltext_impl.h"
 
 #include "p2pdi/common/base/array.h"
+#include "p2pdi/common/base/minmax.h"
 
 #include <math.h>
 #include <stdlib.h>
@@ -88,7 +89,7 @@ struct trail {
     int covered; /* the position of the word after all matches so far */
 };
 
-struct judging {
+struct passage_scorer {
     struct fulltext *f;
     const struct search_query *q;
     const struct query_form *forms[QUERY_FORMS_MAX]; /* by the number of FTS5's phrase */
@@ -136,13 +137,13 @@ void fulltext_passages(struct fulltext *f, uint32_t rfc, struct passages *out)
  * Records a match in the trail. Returns the summed weight of the terms that end here in the typed
  * order.
  */
-static double follow(const struct judging *j, struct trail *t, const struct cursor *c)
+static double follow(const struct passage_scorer *ps, struct trail *t, const struct cursor *c)
 {
     const unsigned terms = c->form->terms;
     const int first = __builtin_ctz(terms);
-    double phrase = share_of(j->weights, terms);
+    double phrase = share_of(ps->weights, terms);
     if (first > 0 && (t->terms >> (first - 1) & 1) != 0 && c->word >= t->end[first - 1] &&
-        c->word <= t->end[first - 1] + j->q->terms[first].gap)
+        c->word <= t->end[first - 1] + ps->q->terms[first].gap)
         phrase += t->phrase[first - 1];
     for (unsigned rest = terms; rest != 0; rest &= rest - 1) {
         t->end[__builtin_ctz(rest)] = c->word + c->form->length;
@@ -154,7 +155,8 @@ static double follow(const struct judging *j, struct trail *t, const struct curs
 
 static void note_heading(struct found *found, struct trail *t, const struct cursor *c)
 {
-    const int from = c->word > t->covered ? c->word : t->covered, end = c->word + c->form->length;
+    const int from = DI_MAX(c->word, t->covered);
+    const int end = c->word + c->form->length;
     found->in_heading |= c->form->terms;
     if (end > from) {
         found->heading_words += (uint16_t)(end - from);
@@ -162,14 +164,14 @@ static void note_heading(struct found *found, struct trail *t, const struct curs
     }
 }
 
-static void note_text(struct judging *j, struct found *found, struct trail *t,
+static void note_text(struct passage_scorer *ps, struct found *found, struct trail *t,
                       const struct cursor *c)
 {
-    const bool ends_phrase = follow(j, t, c) > WHOLE;
+    const bool ends_phrase = follow(ps, t, c) > WHOLE;
     double window = 0;
     for (unsigned rest = t->terms; rest != 0; rest &= rest - 1)
         if (t->end[__builtin_ctz(rest)] + WINDOW_WORDS > c->word + 1)
-            window += j->weights[__builtin_ctz(rest)];
+            window += ps->weights[__builtin_ctz(rest)];
     for (unsigned rest = c->form->terms; rest != 0; rest &= rest - 1) {
         const int term = __builtin_ctz(rest);
         if (found->times[term] < UINT8_MAX)
@@ -178,11 +180,13 @@ static void note_text(struct judging *j, struct found *found, struct trail *t,
     found->in_text |= c->form->terms;
     if (window > found->window)
         found->window = (float)window;
-    found->has_phrase |= ends_phrase;
-    j->phrases += ends_phrase;
+    if (ends_phrase) {
+        found->has_phrase = true;
+        ps->phrases++;
+    }
 }
 
-static void note_place(struct judging *j, struct found *found, struct trail *t,
+static void note_place(struct passage_scorer *ps, struct found *found, struct trail *t,
                        const struct cursor *c)
 {
     if (c->column == TEXT_LINKS)
@@ -192,8 +196,8 @@ static void note_place(struct judging *j, struct found *found, struct trail *t,
     else if (c->column == TEXT_TITLE || c->column == TEXT_HEADINGS)
         note_heading(found, t, c);
     else
-        note_text(j, found, t, c);
-    j->terms |= found->in_heading | found->in_text;
+        note_text(ps, found, t, c);
+    ps->terms |= found->in_heading | found->in_text;
 }
 
 static struct cursor *first_cursor(struct cursor *cursors, size_t count)
@@ -209,30 +213,31 @@ static struct cursor *first_cursor(struct cursor *cursors, size_t count)
  * Is the match only a heading's section number? The number precedes the title, which ends at word
  * `end`.
  */
-static bool is_own_number(const struct judging *j, const struct cursor *c, const struct passage *p,
-                          int64_t end)
+static bool is_own_number(const struct passage_scorer *ps, const struct cursor *c,
+                          const struct passage *p, int64_t end)
 {
-    return c->column == TEXT_HEADINGS && !j->asks_section && j->numbers == 0 && p->key != 0 &&
-           c->word < end - p->words[TEXT_TITLE] && text_is_digit(j->q->pool[c->form->at]);
+    return c->column == TEXT_HEADINGS && !ps->asks_section && ps->numbers == 0 && p->key != 0 &&
+           c->word < end - p->words[TEXT_TITLE] && text_is_digit(ps->q->pool[c->form->at]);
 }
 
 /*
  * Assigns the matches of all forms to their passages. Matches come sorted by column, then by
  * position.
  */
-static void read_places(struct judging *j, const Fts5ExtensionApi *api, Fts5Context *fts)
+static void read_places(struct passage_scorer *ps, const Fts5ExtensionApi *api, Fts5Context *fts)
 {
     struct cursor cursors[QUERY_FORMS_MAX];
     struct trail trail = {0};
     size_t count = 0, next = 0;
     int column = TEXT_TITLE;
     int64_t end = INT64_MAX; /* the word at which passage next - 1 ends in `column` */
-    for (size_t i = 0; i < j->form_count; i++) {
+    for (size_t i = 0; i < ps->form_count; i++) {
         struct cursor *c = &cursors[count];
-        c->form = j->forms[i];
+        c->form = ps->forms[i];
         c->column = -1;
         (void)api->xPhraseFirst(fts, (int)i, &c->places, &c->column, &c->word);
-        count += c->column >= 0 && (c->form->terms & j->numbers) == 0;
+        if (c->column >= 0 && (c->form->terms & ps->numbers) == 0)
+            count++;
     }
     while (count > 0) {
         struct cursor *c = first_cursor(cursors, count);
@@ -243,42 +248,47 @@ static void read_places(struct judging *j, const Fts5ExtensionApi *api, Fts5Cont
             end = 0;
             next = 0;
         }
-        for (; c->word >= end && next < j->passages.count; next++) {
-            end += j->passages.at[next].words[column];
+        for (; c->word >= end && next < ps->passages.count; next++) {
+            end += ps->passages.at[next].words[column];
             trail.terms = 0;
             trail.covered = 0;
         }
         if (next == 0)
-            note_place(j, &j->title, &trail, c);
-        else if (!is_own_number(j, c, &j->passages.at[next - 1], end))
-            note_place(j, &j->found[next - 1], &trail, c);
+            note_place(ps, &ps->title, &trail, c);
+        else if (!is_own_number(ps, c, &ps->passages.at[next - 1], end))
+            note_place(ps, &ps->found[next - 1], &trail, c);
         api->xPhraseNext(fts, &c->places, &c->column, &c->word);
         if (c->column < 0)
             *c = cursors[--count];
     }
 }
 
-static void read_cited(struct judging *j, uint32_t rfc)
+static void read_cited(struct passage_scorer *ps, uint32_t rfc)
 {
     sqlite3_stmt *rows =
-        db_ask(&j->f->db, "SELECT section, count FROM cited WHERE rfc = ? AND section > 0 LIMIT ?",
+        db_ask(&ps->f->db, "SELECT section, count FROM cited WHERE rfc = ? AND section > 0 LIMIT ?",
                "uu", rfc, CITED_SECTIONS_MAX);
-    for (j->cited_count = 0; db_next(&j->f->db, rows); j->cited_count++)
-        j->cited[j->cited_count] = (struct cited_section){db_u32(rows, 0), db_u32(rows, 1)};
+    for (ps->cited_count = 0; db_next(&ps->f->db, rows); ps->cited_count++)
+        ps->cited[ps->cited_count] = (struct cited_section){db_u32(rows, 0), db_u32(rows, 1)};
 }
 
 static int by_key(const void *key, const void *cited)
 {
     const uint32_t a = *(const uint32_t *)key, b = ((const struct cited_section *)cited)->key;
-    return (a > b) - (a < b);
+    if (a != b)
+        return a < b ? -1 : 1;
+    return 0;
 }
 
 /* ---- what that is worth ---------------------------------------------------------------------- */
 
 static double covered(const struct found *found, uint32_t words)
 {
-    return found->heading_words >= words ? found->heading_words > 0
-                                         : (double)found->heading_words / words;
+    if (found->heading_words == 0)
+        return 0;
+    if (found->heading_words >= words)
+        return 1;
+    return (double)found->heading_words / words;
 }
 
 static bool note_status(void *signals, const struct card_brief *brief)
@@ -287,50 +297,51 @@ static bool note_status(void *signals, const struct card_brief *brief)
     return false;
 }
 
-static void signals_of_text(const struct judging *j, uint32_t rfc, uint32_t title_words,
+static void signals_of_text(const struct passage_scorer *ps, uint32_t rfc, uint32_t title_words,
                             double signals[SIGNAL_COUNT])
 {
-    signals[SIGNAL_TITLE] = share_of(j->weights, j->title.in_heading);
-    signals[SIGNAL_TITLE_WHOLE] = j->q->count > 1 && signals[SIGNAL_TITLE] > WHOLE;
-    signals[SIGNAL_TITLE_COVERED] = covered(&j->title, title_words);
-    signals[SIGNAL_TEXT] = share_of(j->weights, j->terms);
-    signals[SIGNAL_TEXT_PHRASES] = j->phrases / (j->phrases + 2.0);
-    signals[SIGNAL_NUMBER] = (j->numbers & 1) != 0 && signals[SIGNAL_TEXT] > WHOLE;
-    cards_each(j->f->cards, rfc, rfc, note_status, signals);
+    signals[SIGNAL_TITLE] = share_of(ps->weights, ps->title.in_heading);
+    signals[SIGNAL_TITLE_WHOLE] = ps->q->count > 1 && signals[SIGNAL_TITLE] > WHOLE;
+    signals[SIGNAL_TITLE_COVERED] = covered(&ps->title, title_words);
+    signals[SIGNAL_TEXT] = share_of(ps->weights, ps->terms);
+    signals[SIGNAL_TEXT_PHRASES] = ps->phrases / (ps->phrases + 2.0);
+    signals[SIGNAL_NUMBER] = (ps->numbers & 1) != 0 && signals[SIGNAL_TEXT] > WHOLE;
+    cards_each(ps->f->cards, rfc, rfc, note_status, signals);
 }
 
 /*
  * Sets the signals of passage i. `heading` has the matches in the first passage of its section, and
  * `above` the terms in the parent headings.
  */
-static void signals_of_passage(const struct judging *j, size_t i, const struct found *heading,
-                               unsigned above, double signals[SIGNAL_COUNT])
+static void signals_of_passage(const struct passage_scorer *ps, size_t i,
+                               const struct found *heading, unsigned above,
+                               double signals[SIGNAL_COUNT])
 {
-    const struct passage *p = &j->passages.at[i];
-    const struct found *found = &j->found[i];
-    const unsigned title = j->title.in_heading, headings = heading->in_heading | above;
+    const struct passage *p = &ps->passages.at[i];
+    const struct found *found = &ps->found[i];
+    const unsigned title = ps->title.in_heading, headings = heading->in_heading | above;
     const double words = p->words[TEXT_BODY] + p->words[TEXT_ABSTRACT];
     const struct cited_section *cited =
-        bsearch(&p->key, j->cited, j->cited_count, sizeof *j->cited, by_key);
+        bsearch(&p->key, ps->cited, ps->cited_count, sizeof *ps->cited, by_key);
     signals[SIGNAL_OFTEN] = 0;
     for (unsigned rest = found->in_text; rest != 0; rest &= rest - 1) {
         const double times = found->times[__builtin_ctz(rest)];
         signals[SIGNAL_OFTEN] +=
-            j->weights[__builtin_ctz(rest)] * times / (times + 0.5 + words / 400);
+            ps->weights[__builtin_ctz(rest)] * times / (times + 0.5 + words / 400);
     }
-    signals[SIGNAL_ANYWHERE] = share_of(j->weights, found->in_text | headings | title);
-    signals[SIGNAL_WINDOW] = fmax(found->window, share_of(j->weights, found->in_heading));
+    signals[SIGNAL_ANYWHERE] = share_of(ps->weights, found->in_text | headings | title);
+    signals[SIGNAL_WINDOW] = fmax(found->window, share_of(ps->weights, found->in_heading));
     signals[SIGNAL_PHRASE] = found->has_phrase;
-    signals[SIGNAL_HEADING_NEW] = share_of(j->weights, heading->in_heading & ~title);
+    signals[SIGNAL_HEADING_NEW] = share_of(ps->weights, heading->in_heading & ~title);
     signals[SIGNAL_HEADING_COVERED] = covered(heading, p->words[TEXT_TITLE]);
-    signals[SIGNAL_HEADING_WHOLE] = j->q->count > 1 && heading->heading_words > 1 &&
+    signals[SIGNAL_HEADING_WHOLE] = ps->q->count > 1 && heading->heading_words > 1 &&
                                     signals[SIGNAL_HEADING_COVERED] > WHOLE &&
-                                    share_of(j->weights, heading->in_heading | title) > WHOLE;
-    signals[SIGNAL_HEADINGS] = share_of(j->weights, headings);
-    signals[SIGNAL_HEADING] = share_of(j->weights, heading->in_heading);
+                                    share_of(ps->weights, heading->in_heading | title) > WHOLE;
+    signals[SIGNAL_HEADINGS] = share_of(ps->weights, headings);
+    signals[SIGNAL_HEADING] = share_of(ps->weights, heading->in_heading);
     signals[SIGNAL_ABSTRACT] = p->words[TEXT_ABSTRACT] > 0;
     signals[SIGNAL_CITED] = cited == NULL ? 0 : log1p(cited->texts);
-    signals[SIGNAL_LINKS] = share_of(j->weights, heading->in_links);
+    signals[SIGNAL_LINKS] = share_of(ps->weights, heading->in_links);
     signals[SIGNAL_ASIDE] = p->is_aside;
     signals[SIGNAL_LENGTH] = words / (words + 100);
 }
@@ -361,25 +372,28 @@ static void offer(struct podium *best, const struct passages *passages, size_t p
         i++;
     if (i < best->count && best->at[i].worth >= worth)
         return;
-    best->count += i == best->count && best->count < HIT_SECTIONS_MAX;
+    if (i == best->count && best->count < HIT_SECTIONS_MAX)
+        best->count++;
     for (; i > 0 && best->at[i - 1].worth < worth; i--)
         best->at[i] = best->at[i - 1];
     best->at[i].worth = worth;
     best->at[i].passage = (uint16_t)passage;
 }
 
-static void score_passages(const struct judging *j, double signals[SIGNAL_COUNT], struct score *out)
+static void score_passages(const struct passage_scorer *ps, double signals[SIGNAL_COUNT],
+                           struct score *out)
 {
     const double of_text = worth(signals);
-    const struct found *heading = j->found;
+    const unsigned wanted = ps->q->quoted != 0 ? ps->q->quoted : ~0U;
+    const struct found *heading = ps->found;
     struct podium best = {0}, of_rest = {0};
     /* In above[n] are the terms of the enclosing headings down to level n. */
     unsigned above[LEVELS_MAX + 1] = {0}, level = 1;
-    for (size_t i = 0; i < j->passages.count; i++) {
-        const struct found *found = &j->found[i];
-        if (j->passages.at[i].level > 0) {
+    for (size_t i = 0; i < ps->passages.count; i++) {
+        const struct found *found = &ps->found[i];
+        if (ps->passages.at[i].level > 0) {
             heading = found;
-            level = j->passages.at[i].level;
+            level = ps->passages.at[i].level;
             if (level > LEVELS_MAX)
                 level = LEVELS_MAX;
             for (unsigned deeper = level; deeper <= LEVELS_MAX; deeper++)
@@ -387,15 +401,15 @@ static void score_passages(const struct judging *j, double signals[SIGNAL_COUNT]
         }
         const unsigned terms = found->in_text | found->in_heading;
         /* The passage that has a quoted term must be shown, however well others match. */
-        if (terms != 0 && (j->q->quoted == 0 || (terms & j->q->quoted) != 0)) {
-            signals_of_passage(j, i, heading, above[level - 1], signals);
-            offer(&best, &j->passages, i, worth(signals));
-        } else if ((found->in_rest & (j->q->quoted != 0 ? j->q->quoted : ~0U)) != 0) {
-            offer(&of_rest, &j->passages, i, share_of(j->weights, found->in_rest));
+        if ((terms & wanted) != 0) {
+            signals_of_passage(ps, i, heading, above[level - 1], signals);
+            offer(&best, &ps->passages, i, worth(signals));
+        } else if ((found->in_rest & wanted) != 0) {
+            offer(&of_rest, &ps->passages, i, share_of(ps->weights, found->in_rest));
         }
     }
     const double text = best.count > 0 ? best.at[0].worth : of_text;
-    if (best.count == 0 && j->title.in_heading == 0)
+    if (best.count == 0 && ps->title.in_heading == 0)
         best = of_rest;
     out->text = (uint32_t)fmin(1 + 1000 * fmax(text, 0), SCORE_TEXT_MAX);
     for (out->passage_count = 0; out->passage_count < best.count; out->passage_count++) {
@@ -404,20 +418,20 @@ static void score_passages(const struct judging *j, double signals[SIGNAL_COUNT]
     }
 }
 
-static bool begin_text(struct judging *j, uint32_t rfc)
+static bool begin_text(struct passage_scorer *ps, uint32_t rfc)
 {
-    fulltext_passages(j->f, rfc, &j->passages);
-    read_cited(j, rfc);
-    while (j->found_cap <= j->passages.count)
-        if (!ARRAY_ROOM(j->found, j->found_cap, j->found_cap)) {
-            db_fail(&j->f->db, DI_NOMEM);
+    fulltext_passages(ps->f, rfc, &ps->passages);
+    read_cited(ps, rfc);
+    while (ps->found_cap <= ps->passages.count)
+        if (!ARRAY_ROOM(ps->found, ps->found_cap, ps->found_cap)) {
+            db_fail(&ps->f->db, DI_NOMEM);
             return false;
         }
-    memset(j->found, 0, j->passages.count * sizeof *j->found);
-    j->terms = j->numbers = terms_of_number(j->q, rfc);
-    j->title = (struct found){.in_heading = (uint16_t)j->numbers};
-    j->phrases = 0;
-    return j->f->db.err == DI_OK;
+    memset(ps->found, 0, ps->passages.count * sizeof *ps->found);
+    ps->terms = ps->numbers = terms_of_number(ps->q, rfc);
+    ps->title = (struct found){.in_heading = (uint16_t)ps->numbers};
+    ps->phrases = 0;
+    return ps->f->db.err == DI_OK;
 }
 
 /*
@@ -427,55 +441,56 @@ static bool begin_text(struct judging *j, uint32_t rfc)
 static void judge_row(const Fts5ExtensionApi *api, Fts5Context *fts, sqlite3_context *result,
                       int argc, sqlite3_value **argv)
 {
-    struct judging *j = match_arg(api, fts);
+    struct passage_scorer *ps = match_arg(api, fts);
     const int64_t row = api->xRowid(fts);
     const uint32_t rfc = row_rfc(row);
     (void)result, (void)argc, (void)argv;
-    if (!number_set_has(&j->rfcs, rfc) || row_is_dead(j->f, row))
+    if (!number_set_has(&ps->rfcs, rfc) || row_is_dead(ps->f, row))
         return;
     double signals[SIGNAL_COUNT] = {0};
     int title_words = 0;
-    for (struct score *s = j->scores; s != NULL && s < j->scores + j->count; s++)
-        if (s->rfc == rfc && begin_text(j, rfc)) {
-            read_places(j, api, fts);
-            if (j->title.in_heading != 0)
+    for (struct score *s = ps->scores; s != NULL && s < ps->scores + ps->count; s++)
+        if (s->rfc == rfc && begin_text(ps, rfc)) {
+            read_places(ps, api, fts);
+            if (ps->title.in_heading != 0)
                 (void)api->xColumnSize(fts, TEXT_TITLE, &title_words);
-            signals_of_text(j, rfc, (uint32_t)title_words, signals);
-            score_passages(j, signals, s);
+            signals_of_text(ps, rfc, (uint32_t)title_words, signals);
+            score_passages(ps, signals, s);
         }
 }
 
 void sections_score(struct fulltext *f, const struct search_query *q, const bool *forms,
                     const double weights[QUERY_TERMS_MAX], struct score *scores, size_t count)
 {
-    struct judging j = {.f = f, .q = q, .weights = weights, .scores = scores, .count = count};
+    struct passage_scorer ps = {
+        .f = f, .q = q, .weights = weights, .scores = scores, .count = count};
     struct buf match;
     bool passes_all = count > LOOKED_UP_MAX;
     for (size_t i = 0; i < q->form_count; i++)
         if (forms == NULL || forms[i]) {
-            j.forms[j.form_count++] = &q->forms[i];
+            ps.forms[ps.form_count++] = &q->forms[i];
             /* FTS5 would expand a prefix again for each look-up. */
             passes_all |= q->forms[i].is_prefix;
         }
-    if (count == 0 || j.form_count == 0)
+    if (count == 0 || ps.form_count == 0)
         return;
-    j.asks_section = q->is_within || strcasestr(q->typed, "section") != NULL ||
-                     strchr(q->typed, '#') != NULL || strstr(q->typed, "§") != NULL;
+    ps.asks_section = q->is_within || strcasestr(q->typed, "section") != NULL ||
+                      strchr(q->typed, '#') != NULL || strstr(q->typed, "§") != NULL;
     buf_init(&match, MATCH_MAX);
     match_any(&match, q, forms);
     const char *expression = match_end(f, &match);
     for (size_t i = 0; i < count; i++)
-        (void)number_set_add(&j.rfcs, scores[i].rfc);
-    db_fail(&f->db, j.rfcs.failed ? DI_NOMEM : DI_OK);
-    match_define(f, "judge", judge_row, &j);
+        (void)number_set_add(&ps.rfcs, scores[i].rfc);
+    db_fail(&f->db, ps.rfcs.failed ? DI_NOMEM : DI_OK);
+    match_define(f, "judge", judge_row, &ps);
     if (passes_all)
         (void)db_run(&f->db, JUDGE, "s", expression);
-    for (size_t i = 0; i < j.rfcs.count && !passes_all; i++) {
-        const int64_t row = db_run(&f->db, "SELECT row FROM doc WHERE rfc = ?", "u", j.rfcs.at[i]);
+    for (size_t i = 0; i < ps.rfcs.count && !passes_all; i++) {
+        const int64_t row = db_run(&f->db, "SELECT row FROM doc WHERE rfc = ?", "u", ps.rfcs.at[i]);
         (void)db_run(&f->db, JUDGE " AND rowid = ?", "si", expression, row);
     }
-    number_set_fini(&j.rfcs);
+    number_set_fini(&ps.rfcs);
     buf_fini(&match);
-    passages_fini(&j.passages);
-    free(j.found);
+    passages_fini(&ps.passages);
+    free(ps.found);
 }

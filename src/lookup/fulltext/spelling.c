@@ -112,7 +112,8 @@ static void check_joined(const struct speller *s, const char *words, struct spel
         struct spelling other;
         (void)text_clean(alone, sizeof alone, word);
         const uint32_t texts = is_letters(word) ? count_texts(f, alone) : UINT32_MAX;
-        tries += is_rare(s, texts);
+        if (is_rare(s, texts))
+            tries++;
         if (!find_neighbour(s, word, texts, &other))
             continue;
         struct spelling whole = {0};
