@@ -2,6 +2,7 @@
 #include "consult_impl.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/minmax.h"
 
 #include "p2pdi/common/state/hosts.h"
 
@@ -59,15 +60,15 @@ static void say_rfcs(struct consult_gaps *g, const char *before, const struct co
         buf_printf(&names, "%s%u", i > 0 ? ", " : "", rfcs->first[i]);
     if (rfcs->count > CONSULT_NAMED_MAX)
         buf_printf(&names, " and %zu more", rfcs->count - CONSULT_NAMED_MAX);
-    consult_say(g, "%s%s %.*s %s", before, rfcs->count == 1 ? "RFC" : "RFCs", (int)names.len,
-                buf_bytes(&names), rfcs->count == 1 ? one : several);
+    const char *noun = rfcs->count == 1 ? "RFC" : "RFCs";
+    const char *predicate = rfcs->count == 1 ? one : several;
+    consult_say(g, "%s%s %.*s %s", before, noun, (int)names.len, buf_bytes(&names), predicate);
     buf_fini(&names);
 }
 
-static void say_peers(const struct consult *c, struct consult_gaps *g)
+static void say_silent_peers(const struct others *o, struct consult_gaps *g)
 {
-    const struct others *o = c->others;
-    size_t silent = 0, busy = 0, unasked = 0, indexing = 0;
+    size_t silent = 0;
     bool needs_tunnel = false;
     struct buf names;
     buf_init(&names, CONSULT_SENTENCE_SIZE);
@@ -78,18 +79,34 @@ static void say_peers(const struct consult *c, struct consult_gaps *g)
             buf_printf(&names, "%s%s", silent > 1 ? ", " : "", name);
         if (p->needs_tunnel)
             needs_tunnel = true;
-        busy += p->state == OTHER_BUSY || p->was_busy;
-        unasked += p->state == OTHER_NO_TUNNEL;
-        indexing += p->holdings.is_indexing || p->was_indexing;
-        g->has_unable |= p->state == OTHER_UNABLE;
     }
-    g->is_early |= indexing + g->lacks.starting > 0;
-    if (silent > 0)
-        consult_say(g, MISSING "%zu peer%s did not answer in time: %.*s%s%s", silent,
-                    silent == 1 ? "" : "s", (int)names.len, buf_bytes(&names),
-                    silent > SILENT_NAMED_MAX ? " and more" : "",
-                    needs_tunnel ? "; " DI_TUNNEL_HINT : "");
+    if (silent > 0) {
+        const char *plural = silent == 1 ? "" : "s";
+        const char *more = silent > SILENT_NAMED_MAX ? " and more" : "";
+        const char *hint = needs_tunnel ? "; " DI_TUNNEL_HINT : "";
+        consult_say(g, MISSING "%zu peer%s did not answer in time: %.*s%s%s", silent, plural,
+                    (int)names.len, buf_bytes(&names), more, hint);
+    }
     buf_fini(&names);
+}
+
+static void say_peers(const struct consult *c, struct consult_gaps *g)
+{
+    const struct others *o = c->others;
+    size_t busy = 0, unasked = 0, indexing = 0;
+    for (const struct other *p = o->at; p < o->at + o->count; p++) {
+        if (p->state == OTHER_BUSY || p->was_busy)
+            busy++;
+        if (p->state == OTHER_NO_TUNNEL)
+            unasked++;
+        if (p->holdings.is_indexing || p->was_indexing)
+            indexing++;
+        if (p->state == OTHER_UNABLE)
+            g->has_unable = true;
+    }
+    if (indexing > 0 || g->lacks.starting > 0)
+        g->is_early = true;
+    say_silent_peers(o, g);
     say_count(g, unasked, "peer was not asked: the server has no tunnel left",
               "peers were not asked: the server has no tunnel left");
     say_count(g, busy, "peer has too many questions", "peers have too many questions");
@@ -145,11 +162,11 @@ static void say_library(const struct consult_library *l, struct consult_gaps *g)
 /* Does a full-text index lack texts while it is read-only, and no other process writes it? */
 static bool is_stuck(const struct consult *c)
 {
-    bool is = false;
     for (const struct consult_library *l = c->libraries; l < c->libraries + CONSULT_LIBRARIES; l++)
-        is |= l->from.is_partial && fulltext_is_read_only(l->from.fulltext) &&
-              !fulltext_is_written(l->from.fulltext);
-    return is;
+        if (l->from.is_partial && fulltext_is_read_only(l->from.fulltext) &&
+            !fulltext_is_written(l->from.fulltext))
+            return true;
+    return false;
 }
 
 /* Returns the date of the newest local rfc-index.txt, or else of the peers' newest; 0: not known. */
@@ -158,8 +175,8 @@ static int64_t index_date_s(const struct consult *c, const struct consult_lacks 
     int64_t own_s = 0, told_s = lacks->told_date_s;
     for (const struct consult_library *l = c->libraries; l < c->libraries + CONSULT_LIBRARIES;
          l++) {
-        const int64_t date_s = l->from.cards != NULL ? cards_index_date_s(l->from.cards) : 0;
-        own_s = date_s > own_s ? date_s : own_s;
+        if (l->from.cards != NULL)
+            own_s = DI_MAX(own_s, cards_index_date_s(l->from.cards));
     }
     for (size_t i = 0; c->others != NULL && i < c->others->count; i++)
         if (c->others->at[i].holdings.index_date_s > told_s)

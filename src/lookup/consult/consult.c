@@ -176,7 +176,7 @@ bool consult_next_unheard(const struct consult *c, size_t *at, char name[ADDR_TE
         const struct other *p = &c->others->at[*at];
 
         addr_format(&p->addr, name);
-        if (p->state == OTHER_SILENT || p->state == OTHER_NO_TUNNEL || p->has_kept_index)
+        if (p->state == OTHER_SILENT || p->state == OTHER_NO_TUNNEL || p->has_ignored_ls)
             return true;
     }
     return false;

@@ -178,12 +178,15 @@ struct briefs_request {
 static bool are_unchecked(struct consult *c, const struct briefs *b)
 {
     struct cards *cards = c->at->from.cards;
-    bool are = c->is_trusting && b->count > SEARCH_LIMIT_MAX && !is_signed(c, CARDS_INDEX);
-    for (size_t i = 0; i < b->count && !are; i++)
-        are = cards_is_unchecked(cards, b->at[i].rfc);
-    for (size_t i = 0; i < b->lineage.count && !are; i++)
-        are = cards_is_unchecked(cards, b->lineage.steps[LINEAGE_LATER][i].to);
-    return are;
+    if (c->is_trusting && b->count > SEARCH_LIMIT_MAX && !is_signed(c, CARDS_INDEX))
+        return true;
+    for (size_t i = 0; i < b->count; i++)
+        if (cards_is_unchecked(cards, b->at[i].rfc))
+            return true;
+    for (size_t i = 0; i < b->lineage.count; i++)
+        if (cards_is_unchecked(cards, b->lineage.steps[LINEAGE_LATER][i].to))
+            return true;
+    return false;
 }
 
 static enum di_err ask_briefs(struct consult *c, void *arg)
@@ -245,9 +248,9 @@ enum di_err consult_find_briefs(struct consult *c, const struct briefs_question 
         !consult_has_index(c->at) && q->rfcs != NULL && c->cfg.walk_peers != NULL;
     struct briefs_request b = {.question = q};
     struct number_set lacking = {0};
-    enum di_err err = is_for_peers && c->cfg.skips_listing
-                          ? DI_OK
-                          : consult_ask(c, CARDS_INDEX | CARDS_TEXTS, ask_briefs, &b);
+    enum di_err err = DI_OK;
+    if (!is_for_peers || !c->cfg.skips_listing)
+        err = consult_ask(c, CARDS_INDEX | CARDS_TEXTS, ask_briefs, &b);
     briefs_add_all(to, &b.own);
     for (size_t i = 0; q->rfcs != NULL && i < q->rfcs->count; i++)
         if (is_for_peers || briefs_get(&b.own, q->rfcs->at[i]).rfc == 0)
@@ -340,7 +343,8 @@ static bool merge_notes(const struct consult *c, struct rfc_notes *own,
     own->has_index |= heard->has_index;
     own->has_errata |= heard->has_errata;
     if (own->year == 0 || !is_signed(c, CARDS_INDEX)) {
-        own->year = own->year != 0 ? own->year : heard->year;
+        if (own->year == 0)
+            own->year = heard->year;
         own->status = briefs_better_status(own->status, heard->status);
         if (heard->current.count > own->current.count)
             own->current = heard->current;
@@ -366,9 +370,9 @@ enum di_err consult_find_notes(struct consult *c, uint32_t rfc, bool is_patient,
     (void)consult_turn_to_facts(c, rfc);
     const enum di_err err = consult_ask(c, CARDS_ALL, ask_notes, &n);
     c->lacks->has_loose_facts |= n.is_unchecked;
-    struct others *o = (out->has_index && out->has_errata) || err == DI_CANCELLED
-                           ? NULL
-                           : consult_others(c, CONSULT_MAY_ADD);
+    if ((out->has_index && out->has_errata) || err == DI_CANCELLED)
+        return err;
+    struct others *o = consult_others(c, CONSULT_MAY_ADD);
     if (o == NULL)
         return err;
     (void)snprintf(path, sizeof path, "/notes/%u.json", rfc);

@@ -61,11 +61,13 @@ static bool fits(const struct survey *s, const struct rfc_entry *e)
 /* With --trust the pattern has to fit the signed title, which is looked up later. */
 static bool add_offer(struct survey *s, struct offers *to, const struct rfc_entry *e)
 {
-    s->lacks_memory |= !number_set_add(&s->offered, e->rfc) && s->offered.failed;
+    if (!number_set_add(&s->offered, e->rfc) && s->offered.failed)
+        s->lacks_memory = true;
     if (!s->consult->is_trusting && !fits(s, e))
         return true;
     char *title = strdup(e->title);
-    s->lacks_memory |= title == NULL || !ARRAY_ROOM(to->at, to->count, to->cap);
+    if (title == NULL || !ARRAY_ROOM(to->at, to->count, to->cap))
+        s->lacks_memory = true;
     if (s->lacks_memory) {
         free(title);
         return false;
@@ -144,7 +146,8 @@ static void on_document(void *arg, struct wire_index_row *row, struct slice head
     lock_acquire(&s->lock);
     if (!has_offer(&s->single, row->rfc, NULL))
         for (size_t i = 0; i < s->few_count; i++)
-            s->found += s->few[i] == row->rfc;
+            if (s->few[i] == row->rfc)
+                s->found++;
     (void)add_row(s, &s->single, row);
     check_found_locked(s);
     lock_release(&s->lock);
@@ -187,7 +190,7 @@ static enum di_err ask_peers(struct survey *s)
     for (size_t i = 0; i < c->others->count; i++)
         if (!s->asked[i].has_answered) {
             c->others->at[i].state = OTHER_UNABLE;
-            c->others->at[i].has_kept_index = true;
+            c->others->at[i].has_ignored_ls = true;
         }
     return err;
 }
@@ -295,7 +298,8 @@ static enum di_err find_years(struct survey *s, struct consult_holders *h)
     if (rfcs.count > 0)
         err = consult_find_briefs(s->consult, &(struct briefs_question){.rfcs = &rfcs}, &h->briefs);
     for (size_t i = 0; i < rfcs.count; i++)
-        undated += briefs_get(&h->briefs, rfcs.at[i]).year == 0 ? 1 : 0;
+        if (briefs_get(&h->briefs, rfcs.at[i]).year == 0)
+            undated++;
     if (undated > 0)
         consult_say(&h->gaps, "RFCs that are left out since their year is not known: %zu", undated);
     s->lacks_memory |= rfcs.failed;

@@ -45,10 +45,14 @@ struct consult_library *consult_turn_to_facts(struct consult *c, uint32_t rfc)
         of_text = cards != NULL && cards_has_text(cards, rfc) ? c->at : NULL;
     }
     consult_turn_to_index(c, CARDS_ALL);
-    if (of_text != NULL && of_text != c->at &&
-        (open_all(c, c->at) == NULL || !cards_get(c->at->from.cards, rfc, &card) || card.year == 0))
+    if (of_text == NULL || of_text == c->at)
+        return c->at;
+    struct cards *of_index = open_all(c, c->at);
+    const bool index_knows_rfc =
+        of_index != NULL && cards_get(of_index, rfc, &card) && card.year != 0;
+    if (!index_knows_rfc)
         c->at = of_text;
-    return of_text != NULL ? of_text : c->at;
+    return of_text;
 }
 
 /* ---- cards ----------------------------------------------------------------------------------- */
@@ -144,7 +148,8 @@ static enum di_err ask_stock(struct consult *c, void *arg)
     fulltext_pending(from->fulltext, &pending);
     out->unindexed = 0;
     for (size_t i = 0; i < pending.count; i++) /* `pending` includes deleted texts */
-        out->unindexed += number_set_has(&out->texts, pending.at[i]);
+        if (number_set_has(&out->texts, pending.at[i]))
+            out->unindexed++;
     out->is_indexing = fulltext_is_written(from->fulltext);
     number_set_fini(&pending);
     return DI_OK;

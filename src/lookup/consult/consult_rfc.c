@@ -27,7 +27,8 @@ static enum di_err add_bytes(struct consult *c, struct consult_rfc *doc)
         buf_clear(&doc->bytes);
         const enum di_err err = consult_fetch(c, doc->rfc, &doc->bytes);
         doc->is_borrowed = err == DI_OK;
-        doc->text_err = err == DI_NOT_FOUND ? doc->text_err : err;
+        if (err != DI_NOT_FOUND)
+            doc->text_err = err;
     } else if (doc->text_err != DI_OK && doc->text_err != DI_LIMIT) {
         return doc->text_err; /* the library cannot be read */
     }
@@ -134,9 +135,9 @@ static enum di_err add_places(struct consult *c, struct consult_rfc *doc)
     if (doc->shown == NULL)
         return DI_OK;
     doc->places = calloc(n->errata_count + 1, sizeof *doc->places);
-    return doc->places == NULL
-               ? DI_NOMEM
-               : rfc_errata_place(doc->shown, n->errata, n->errata_count, doc->places);
+    if (doc->places == NULL)
+        return DI_NOMEM;
+    return rfc_errata_place(doc->shown, n->errata, n->errata_count, doc->places);
 }
 
 /* ---- the findings ---------------------------------------------------------------------------- */
@@ -180,12 +181,16 @@ static enum di_err read_later(void *arg, uint32_t rfc, struct buf *out)
         return buf_status(out);
     }
     enum di_err err = consult_own_text(c, CONSULT_FIRST, CARDS_ALL, rfc, out);
-    if ((err == DI_NOT_FOUND || err == DI_IO) && (is_needed || f->texts[at].len > 0) &&
-        consult_others(c, CONSULT_MAY_ADD) != NULL) {
+    const bool is_missing = err == DI_NOT_FOUND || err == DI_IO;
+    const bool is_downloaded = !is_needed && f->texts[at].len > 0;
+    if (is_missing && (is_needed || is_downloaded) && consult_others(c, CONSULT_MAY_ADD) != NULL) {
         buf_clear(out);
-        if (!is_needed)
+        if (is_downloaded) {
             buf_append(out, buf_bytes(&f->texts[at]), f->texts[at].len);
-        err = is_needed ? consult_fetch(c, rfc, out) : buf_status(out);
+            err = buf_status(out);
+        } else {
+            err = consult_fetch(c, rfc, out);
+        }
     }
     consult_step(c, NULL);
     if (err != DI_OK && is_needed)
@@ -197,9 +202,12 @@ static enum di_err read_later(void *arg, uint32_t rfc, struct buf *out)
 /* The findings are sorted by section, so all kinds that are wanted are found together. */
 static enum di_err add_findings(struct consult *c, struct consult_rfc *doc)
 {
-    const unsigned kinds = (doc->parts & CONSULT_SUCCESSORS ? RFC_FINDING_SUCCESSOR : 0U) |
-                           (doc->parts & CONSULT_UPDATES ? RFC_FINDING_UPDATE : 0U);
     struct later_texts f = {.consult = c};
+    unsigned kinds = 0;
+    if (doc->parts & CONSULT_SUCCESSORS)
+        kinds |= RFC_FINDING_SUCCESSOR;
+    if (doc->parts & CONSULT_UPDATES)
+        kinds |= RFC_FINDING_UPDATE;
     doc->notes.finding_count = 0;
     if (doc->shown == NULL || doc->shown->section_count == 0)
         return DI_OK;
@@ -319,9 +327,9 @@ static enum di_err open_cited(void *arg, uint32_t rfc, struct rfc_text **text,
 
 static enum di_err add_grammar(struct consult *c, struct consult_rfc *doc)
 {
-    return doc->shown == NULL
-               ? DI_OK
-               : rfc_grammar_make(doc->shown, &doc->notes, open_cited, c, &doc->grammar);
+    if (doc->shown == NULL)
+        return DI_OK;
+    return rfc_grammar_make(doc->shown, &doc->notes, open_cited, c, &doc->grammar);
 }
 
 /* ---- all of it ------------------------------------------------------------------------------- */
@@ -354,7 +362,8 @@ enum di_err consult_open(struct consult *c, unsigned parts, struct consult_rfc *
     const bool is_draft = draft_text(doc->rfc) != NULL;
     enum di_err err = DI_OK;
     for (const struct step *s = steps; s < steps + STEP_COUNT; s++)
-        parts |= parts & s->parts ? s->needs : 0;
+        if (parts & s->parts)
+            parts |= s->needs;
     parts &= ~doc->parts;
     doc->parts |= parts;
     consult_begin(c, &doc->gaps);

@@ -120,9 +120,11 @@ static enum di_err ask_search(struct consult *c, void *arg)
     c->lacks->lacks_index = false;
     for (size_t i = 0; i < 2 && s->own[i] != NULL && err == DI_OK; i++) {
         if (consult_lacks_index(s->own[i], s->from.others) &&
-            consult_may_build(c, s->own[i], s->results->has_searched) &&
-            (err = consult_build_index(c, s->own[i])) == DI_OK)
-            err = find(c, s);
+            consult_may_build(c, s->own[i], s->results->has_searched)) {
+            err = consult_build_index(c, s->own[i]);
+            if (err == DI_OK)
+                err = find(c, s);
+        }
         c->lacks->lacks_index |= consult_lacks_index(s->own[i], s->from.others);
     }
     if (err != DI_OK)
@@ -205,9 +207,9 @@ static enum di_err search_changes(struct consult *c, const struct search_request
     if (err == DI_OK && later != 0)
         err = consult_find_changes(c, old, later, &info);
     /* For an indirect successor, fall back on the changes that the direct successors list. */
-    if (err == DI_OK && info.changes.count == 0 &&
-        (later == 0 || (number_set_has(&info.lists[INFO_CURRENT], later) &&
-                        !number_set_has(&info.lists[INFO_OBSOLETED_BY], later))))
+    const bool is_indirect = number_set_has(&info.lists[INFO_CURRENT], later) &&
+                             !number_set_has(&info.lists[INFO_OBSOLETED_BY], later);
+    if (err == DI_OK && info.changes.count == 0 && (later == 0 || is_indirect))
         err = consult_add_changes(c, &info);
     if ((out->hits = calloc(info.changes.count + 1, sizeof *out->hits)) == NULL)
         err = DI_NOMEM;

@@ -19,7 +19,8 @@ struct text_request {
     struct consult *consult;
     const uint32_t *rfcs;
     size_t count;
-    bool is_hurried;
+    /* The answer can do without these texts: timeouts start at once, and busy peers are skipped. */
+    bool is_optional;
     int64_t until_us;
     /* The offers, at [RFC's index * peer_count + peer's index]. A row whose rfc is 0 is no offer. */
     struct wire_index_row *rows;
@@ -35,7 +36,7 @@ struct text_request {
 
 static bool tries_again(const struct text_request *l, enum di_err err)
 {
-    if (err != DI_BUSY || l->is_hurried || clock_mono_us() > l->until_us)
+    if (err != DI_BUSY || l->is_optional || clock_mono_us() > l->until_us)
         return false;
     for (int i = 0; i < AGAIN_NAPS; i++)
         clock_nap();
@@ -72,7 +73,7 @@ static void ask_for_offer(void *arg, size_t i)
     struct offerer o = {l, i};
     const struct lookup lookup = {
         .rfcs = l->rfcs, .count = l->count, .head_bytes = 1, .found = on_found, .arg = &o};
-    if (l->is_hurried)
+    if (l->is_optional)
         at_once_enough(&l->round.asking);
     if (i < OTHERS_MAX && l->consult->others->at[i].state == OTHER_SILENT)
         return;
@@ -127,12 +128,15 @@ static enum di_err find_offers(struct text_request *l)
     const enum di_err err = run_step(l, c->peer_count, ask_for_offer);
     c->lacks->starting = 0;
     for (size_t i = 0; i < c->peer_count; i++) {
-        c->lacks->starting += l->errs[i] == DI_BUSY;
+        if (l->errs[i] == DI_BUSY)
+            c->lacks->starting++;
         if (i < OTHERS_MAX && has_waited_in_vain(l->errs[i]))
             others_note_result(c->others, &c->others->at[i], l->errs[i]);
-        for (size_t k = 0, first = 0; k < l->count; k++, first += c->peer_count)
-            if (l->rows[first + i].rfc != 0)
-                l->rows[first + l->offer_counts[k]++] = l->rows[first + i];
+        for (size_t k = 0; k < l->count; k++) {
+            struct wire_index_row *offers = l->rows + k * c->peer_count;
+            if (offers[i].rfc != 0)
+                offers[l->offer_counts[k]++] = offers[i];
+        }
     }
     return err;
 }
@@ -204,7 +208,7 @@ static void download_share(void *arg, size_t first)
 enum di_err consult_fetch_many(struct consult *c, const struct rfc_relatives *rfcs, struct buf *out)
 {
     struct text_request l = {
-        .consult = c, .rfcs = rfcs->rfcs, .count = rfcs->count, .is_hurried = true, .text = out};
+        .consult = c, .rfcs = rfcs->rfcs, .count = rfcs->count, .is_optional = true, .text = out};
     for (size_t i = 0; i < l.count; i++)
         buf_clear(&out[i]);
     if (l.count == 0 || !c->cfg.may_borrow || consult_others(c, CONSULT_MAY_ADD) == NULL)
@@ -264,7 +268,8 @@ enum di_err consult_own_text(struct consult *c, enum consult_which first, unsign
         c->at = &c->libraries[which];
         const enum di_err own_err =
             consult_ask(c, parts, read_own, &(struct own_request){rfc, out});
-        err = own_err == DI_NOT_FOUND ? err : own_err;
+        if (own_err != DI_NOT_FOUND)
+            err = own_err;
     }
     return err;
 }

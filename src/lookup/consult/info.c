@@ -2,6 +2,7 @@
 #include "consult_impl.h"
 
 #include "p2pdi/common/base/array.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/rfc/cite/draft.h"
 #include "p2pdi/rfc/metadata/head.h"
 
@@ -35,9 +36,8 @@ enum di_err search_draft_info(uint32_t number, struct rfc_info *out)
     struct rfc_text *t = NULL;
     out->card.rfc = number;
     out->has_text = out->has_errata = true;
-    enum di_err err = rfc_card_from_head(
-        (struct slice){bytes.p, bytes.n < TITLE_HEAD_BYTES ? bytes.n : TITLE_HEAD_BYTES},
-        &out->card);
+    const struct slice head = {bytes.p, DI_MIN(bytes.n, (size_t)TITLE_HEAD_BYTES)};
+    enum di_err err = rfc_card_from_head(head, &out->card);
     char *name = strstr(out->card.title, " draft-"); /* the draft's name follows the title */
     if (name != NULL)
         *name = '\0';
@@ -103,7 +103,9 @@ static enum di_err add_own(const struct search *s, uint32_t rfc, struct rfc_info
         (s->is_trusting && info->has_errata && !cards_are_signed(s->cards, CARDS_ERRATA));
     if (s->fulltext != NULL)
         fulltext_citers(s->fulltext, rfc, &info->lists[INFO_CITED_BY]);
-    return s->skips_text ? DI_OK : read_text(s->second != NULL ? s->second->cards : s->cards, info);
+    if (s->skips_text)
+        return DI_OK;
+    return read_text(s->second != NULL ? s->second->cards : s->cards, info);
 }
 
 /*
@@ -141,7 +143,13 @@ static void merge(const struct search *s, struct rfc_info *info, struct rfc_info
 /* Returns a number that grows whenever merge takes something. */
 static size_t count_facts(const struct rfc_info *info)
 {
-    size_t count = (size_t)(info->card.title[0] != '\0') + info->has_text + info->has_errata;
+    size_t count = 0;
+    if (info->card.title[0] != '\0')
+        count++;
+    if (info->has_text)
+        count++;
+    if (info->has_errata)
+        count++;
     for (enum info_list l = 0; l < INFO_LIST_COUNT; l++)
         count += info->lists[l].count;
     return count;
@@ -215,7 +223,8 @@ enum di_err search_info(const struct search *s, uint32_t rfc, struct rfc_info *o
     bool is_known = out->has_text || out->card.title[0] != '\0' || out->erratum_count > 0;
     for (enum info_list l = 0; l < INFO_LIST_COUNT; l++) {
         is_known |= out->lists[l].count > 0;
-        err = out->lists[l].failed ? DI_NOMEM : err;
+        if (out->lists[l].failed)
+            err = DI_NOMEM;
     }
     /*
      * Other RFCs may cite a number that was never issued, and a team may use such a number for a

@@ -105,9 +105,11 @@ static bool is_needed_locked(const struct round *r, const struct other *peer)
     for (size_t i = 0; i < peer->holdings.rfcs.count; i++) {
         uint32_t rfc = peer->holdings.rfcs.at[i];
         size_t holders = number_set_has(r->held, rfc) ? HOLDERS_ENOUGH : 0;
-        for (const struct other *p = o->at; p < o->at + o->count && holders < HOLDERS_ENOUGH; p++)
-            holders += (p->state == OTHER_ASKED || p->state == OTHER_ANSWERED) &&
-                       !p->holdings.is_indexing && number_set_has(&p->holdings.rfcs, rfc);
+        for (const struct other *p = o->at; p < o->at + o->count && holders < HOLDERS_ENOUGH; p++) {
+            const bool is_asked = p->state == OTHER_ASKED || p->state == OTHER_ANSWERED;
+            if (is_asked && !p->holdings.is_indexing && number_set_has(&p->holdings.rfcs, rfc))
+                holders++;
+        }
         if (holders < HOLDERS_ENOUGH)
             return true;
     }
@@ -212,7 +214,8 @@ enum di_err others_run_round(const struct consult_config *cfg, const struct sear
     if (r->others != NULL)
         asker_note_accepts(r->asker, r->others->has_accepted, r->others->count);
     r->asking.cancel = cancel_round;
-    r->asking.stake = r->asking.stake != STAKE_NOTHING ? r->asking.stake : STAKE_ANSWER;
+    if (r->asking.stake == STAKE_NOTHING)
+        r->asking.stake = STAKE_ANSWER;
     r->asking.rtt = asker_rtt(r->asker);
     r->asking.arg = r;
     r->asking.is_cancelled = place->is_cancelled;

@@ -83,7 +83,8 @@ enum di_err consult_list_own(struct consult *c, const struct consult_library *l,
     for (size_t i = 0; err == DI_OK && i < s.rfcs.count; i++)
         add_row(lib, s.rfcs.at[i], visit, arg);
     library_close(lib);
-    err = s.rfcs.failed ? DI_NOMEM : err;
+    if (s.rfcs.failed)
+        err = DI_NOMEM;
     number_set_fini(&s.rfcs);
     return err;
 }

@@ -5,6 +5,7 @@
  */
 #include "others_impl.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/lookup/answer/hit_updates.h"
 
 #include <stdio.h>
@@ -13,7 +14,7 @@
 #include <strings.h>
 
 /* The state of one search. In `libraries`, the local libraries come before those of the peers. */
-struct searching {
+struct search_state {
     const struct search *from;
     const struct search *own[2];
     size_t own_count;
@@ -39,7 +40,7 @@ static void append_path(struct buf *out, const char *page, const struct search_q
  * Drops the scores of an unfinished index if finished peers cover its texts: its weights and
  * citations are skewed.
  */
-static void prefer_finished(struct searching *s, const struct others *o)
+static void prefer_finished(struct search_state *s, const struct others *o)
 {
     for (size_t i = 0; i < s->count; i++) {
         const bool is_partial =
@@ -56,11 +57,12 @@ static bool has_signed_index(const struct search *s)
     return s != NULL && s->cards != NULL && cards_are_signed(s->cards, CARDS_INDEX);
 }
 
-static void ask_for_scores(struct searching *s, struct others *o)
+static void ask_for_scores(struct search_state *s, struct others *o)
 {
     struct buf path;
     buf_init(&path, WIRE_HEAD_MAX);
-    const struct number_set none = {0}, *held = s->from->is_partial ? &none : &s->libraries[0].held;
+    const struct number_set none = {0};
+    const struct number_set *held = s->from->is_partial ? &none : &s->libraries[0].held;
     const bool is_signed = has_signed_index(s->from) || has_signed_index(s->from->second);
     append_path(&path, "scores.json", s->query);
     buf_append_str(&path, "&propose=1");
@@ -81,37 +83,51 @@ static void ask_for_scores(struct searching *s, struct others *o)
     prefer_finished(s, o);
 }
 
-static void ask_for_hits(const struct searching *s, struct others *o, struct search_hit *hits)
+/* Writes the request for the hits that the peer holds. It stays empty if the peer holds none. */
+static void write_hits_question(const struct search_state *s, size_t library, struct other *p)
 {
-    const struct ranking *r = &s->ranking;
-    for (size_t i = 0; i < o->count; i++) {
-        struct number_set rfcs = {0};
-        for (size_t k = 0; k < s->described; k++)
-            if (r->best[k].library == s->own_count + i)
-                (void)number_set_add(&rfcs, r->best[k].rfc);
-        buf_clear(&o->at[i].question);
-        if (rfcs.count > 0) {
-            append_path(&o->at[i].question, "search.json", s->query);
-            buf_append_str(&o->at[i].question, "&rfcs=");
-            number_set_format(&rfcs, &o->at[i].question);
-        }
-        number_set_fini(&rfcs);
+    struct number_set rfcs = {0};
+    for (size_t k = 0; k < s->described; k++)
+        if (s->ranking.best[k].library == library)
+            (void)number_set_add(&rfcs, s->ranking.best[k].rfc);
+    buf_clear(&p->question);
+    if (rfcs.count > 0) {
+        append_path(&p->question, "search.json", s->query);
+        buf_append_str(&p->question, "&rfcs=");
+        number_set_format(&rfcs, &p->question);
     }
+    number_set_fini(&rfcs);
+}
+
+/* Copies from the peer's answer the hits that the peer was asked for. */
+static void take_hits(const struct search_state *s, size_t library, struct other *p,
+                      struct search_hit *hits)
+{
+    struct search_results theirs = {0};
+    if (p->question.len == 0 || p->state != OTHER_ANSWERED)
+        return;
+    if (!search_json_read_results(buf_slice(&p->answer), &theirs))
+        p->state = OTHER_SILENT;
+    for (size_t k = 0; k < s->described; k++) {
+        if (s->ranking.best[k].library != library)
+            continue;
+        for (size_t h = 0; h < theirs.count; h++)
+            if (theirs.hits[h].rfc == hits[k].rfc) {
+                hits[k] = theirs.hits[h];
+                hits[k].is_unchecked = s->from->is_trusting;
+                hits[k].has_index = p->holdings.index_date_s != 0;
+            }
+    }
+    free(theirs.hits);
+}
+
+static void ask_for_hits(const struct search_state *s, struct others *o, struct search_hit *hits)
+{
+    for (size_t i = 0; i < o->count; i++)
+        write_hits_question(s, s->own_count + i, &o->at[i]);
     others_ask_again(o);
-    for (size_t i = 0; i < o->count; i++) {
-        struct search_results theirs = {0};
-        if (o->at[i].question.len > 0 && o->at[i].state == OTHER_ANSWERED &&
-            !search_json_read_results(buf_slice(&o->at[i].answer), &theirs))
-            o->at[i].state = OTHER_SILENT;
-        for (size_t k = 0; k < s->described; k++)
-            for (size_t h = 0; h < theirs.count && r->best[k].library == s->own_count + i; h++)
-                if (theirs.hits[h].rfc == hits[k].rfc) {
-                    hits[k] = theirs.hits[h];
-                    hits[k].is_unchecked = s->from->is_trusting;
-                    hits[k].has_index = o->at[i].holdings.index_date_s != 0;
-                }
-        free(theirs.hits);
-    }
+    for (size_t i = 0; i < o->count; i++)
+        take_hits(s, s->own_count + i, &o->at[i], hits);
 }
 
 /* Takes the hit's updaters from the local card if that lists more, or comes from the signed index. */
@@ -158,7 +174,7 @@ static void add_card(const struct search *s, const struct lineage *lineage, stru
 }
 
 /* Finds the sections of the hits that a local library holds. */
-static void locate(const struct searching *s, size_t library, struct search_results *r)
+static void locate(const struct search_state *s, size_t library, struct search_results *r)
 {
     struct search_hit *own[SEARCH_LIMIT_MAX];
     size_t count = 0;
@@ -171,7 +187,7 @@ static void locate(const struct searching *s, size_t library, struct search_resu
     fulltext_find_updates(s->own[library]->fulltext, own, count);
 }
 
-static void make_hits(const struct searching *s, struct search_results *out)
+static void make_hits(const struct search_state *s, struct search_results *out)
 {
     const struct ranking *r = &s->ranking;
     bool needs_peers = false;
@@ -199,7 +215,7 @@ enum di_err search_status(const struct search *s)
     return s->cards != NULL ? cards_status(s->cards) : DI_OK;
 }
 
-static void gather_scores(struct searching *s, unsigned parts)
+static void gather_scores(struct search_state *s, unsigned parts)
 {
     for (size_t i = 0; i < s->count; i++)
         scores_fini(&s->libraries[i]);
@@ -211,7 +227,7 @@ static void gather_scores(struct searching *s, unsigned parts)
 }
 
 /* Gathers the scores of the query as it was probably meant. */
-static enum respelt understand(struct searching *s)
+static enum respelt understand(struct search_state *s)
 {
     gather_scores(s, SCORES_RFCS | SCORES_SPELLINGS);
     const enum respelt respelt = rank_respell(s->libraries, s->count, s->query);
@@ -223,7 +239,7 @@ static enum respelt understand(struct searching *s)
     return respelt;
 }
 
-static bool is_held(const struct searching *s, uint32_t rfc)
+static bool is_held(const struct search_state *s, uint32_t rfc)
 {
     for (size_t i = 0; i < s->count; i++)
         if (number_set_has(&s->libraries[i].held, rfc))
@@ -242,7 +258,7 @@ static bool has_named_section(const struct search_results *r)
     return strcasecmp(number, shown) == 0;
 }
 
-static void write_remark(const struct searching *s, struct search_results *r)
+static void write_remark(const struct search_state *s, struct search_results *r)
 {
     const struct search_query *q = &r->query;
     char *out = r->remark;
@@ -280,7 +296,7 @@ static size_t count_described(size_t limit, size_t ranked)
         limit = HIT_UPDATES_WINDOW;
     if (limit > SEARCH_LIMIT_MAX)
         limit = SEARCH_LIMIT_MAX;
-    return ranked < limit ? ranked : limit;
+    return DI_MIN(ranked, limit);
 }
 
 enum di_err search_find(const struct search *from, const struct search_request *request,
@@ -289,12 +305,12 @@ enum di_err search_find(const struct search *from, const struct search_request *
     const size_t own_count = from->second != NULL ? 2 : 1;
     const size_t count = own_count + (from->others != NULL ? from->others->count : 0);
     *out = (struct search_results){.query = request->query};
-    struct searching s = {.from = from,
-                          .own = {from, from->second},
-                          .own_count = own_count,
-                          .query = &out->query,
-                          .libraries = calloc(count, sizeof *s.libraries),
-                          .count = count};
+    struct search_state s = {.from = from,
+                             .own = {from, from->second},
+                             .own_count = own_count,
+                             .query = &out->query,
+                             .libraries = calloc(count, sizeof *s.libraries),
+                             .count = count};
     if (s.libraries == NULL)
         return DI_NOMEM;
     const struct lineage *own = from->cards != NULL ? cards_lineage(from->cards) : NULL;
@@ -345,12 +361,12 @@ enum di_err search_scores(const struct search *s, const struct search_query *q,
         fulltext_scores(s->fulltext, q, SCORES_RFCS | SCORES_SPELLINGS, out);
         return search_status(s);
     }
-    (void)understand(&(struct searching){.from = &alone,
-                                         .own = {&alone},
-                                         .own_count = 1,
-                                         .query = &meant,
-                                         .libraries = out,
-                                         .count = 1});
+    (void)understand(&(struct search_state){.from = &alone,
+                                            .own = {&alone},
+                                            .own_count = 1,
+                                            .query = &meant,
+                                            .libraries = out,
+                                            .count = 1});
     /*
      * An older peer, which takes no proposals, does not parse "9111#4.2" as a section. It shows
      * only RFCs with a score.
@@ -365,7 +381,7 @@ enum di_err search_describe(const struct search *s, const struct search_query *q
                             const struct number_set *rfcs, struct search_results *out)
 {
     struct search_hit *hits[SEARCH_LIMIT_MAX];
-    size_t count = rfcs->count < SEARCH_LIMIT_MAX ? rfcs->count : SEARCH_LIMIT_MAX;
+    size_t count = DI_MIN(rfcs->count, (size_t)SEARCH_LIMIT_MAX);
     struct scores known = {0};
     *out = (struct search_results){.hits = calloc(count + 1, sizeof *out->hits), .query = *q};
     if (out->hits == NULL)
