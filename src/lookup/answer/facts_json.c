@@ -1,0 +1,253 @@
+/* Writes and parses the facts about RFCs as JSON: info, briefs and notes. Pure. */
+#include "json_members.h"
+
+#include "p2pdi/common/base/array.h"
+#include "p2pdi/rfc/cite/draft.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define ITEMS_MAX 10000 /* sections or errata of one RFC */
+
+static const char *const list_keys[] = {
+#define X(name, key) key,
+    INFO_LIST_MAP(X)
+#undef X
+};
+
+/* ---- what is known about an RFC -------------------------------------------------------------- */
+
+static void write_card(struct buf *out, const struct rfc_card *card)
+{
+    rfc_name_json(out, card->rfc);
+    json_text(out, "title", card->title);
+    json_text(out, "authors", card->authors);
+    json_u64(out, "year", card->year);
+    json_u64(out, "month", card->month);
+    json_u64(out, "day", card->day);
+    json_text(out, "status", rfc_status_text(card->status));
+    if (card->series != RFC_SERIES_NONE)
+        buf_printf(out, ",\"also\":\"%s%u\"", rfc_series_text(card->series), card->series_number);
+}
+
+static void read_card(const json_t *root, struct rfc_card *card)
+{
+    card->rfc = READ_NUMBER(root, "rfc", RFC_NUMBER_MAX);
+    READ_TEXT(root, "title", card->title);
+    READ_TEXT(root, "authors", card->authors);
+    card->year = READ_NUMBER(root, "year", 9999);
+    card->month = READ_NUMBER(root, "month", 12);
+    card->day = READ_NUMBER(root, "day", 31);
+    card->status = rfc_status_parse(text_at(root, "status"));
+    card->series = rfc_series_parse(text_at(root, "also"), &card->series_number);
+}
+
+void search_json_info(struct buf *out, const struct rfc_info *info)
+{
+    write_card(out, &info->card);
+    for (enum info_list l = 0; l < INFO_LIST_COUNT; l++)
+        json_numbers(out, list_keys[l], info->lists[l].at, info->lists[l].count);
+    json_text(out, "standing", rfc_standing_word(info->standing));
+    if (info->is_unchecked)
+        json_bool(out, "unchecked", true);
+    if (info->changes.count > 0) {
+        json_array_begin(out, "changes");
+        for (size_t i = 0; i < info->changes.count; i++)
+            rfc_finding_json(out, NULL, &info->changes.at[i]);
+        json_array_end(out);
+    }
+    json_bool(out, "text_known", info->has_text);
+    json_array_begin(out, "sections");
+    for (size_t i = 0; i < info->section_count; i++) {
+        json_object_begin(out, NULL);
+        json_text(out, "number", info->sections[i].number);
+        json_text(out, "title", info->sections[i].title);
+        json_object_end(out);
+    }
+    json_array_end(out);
+    json_bool(out, "errata_known", info->has_errata);
+    if (info->absence != RFC_NOT_ABSENT)
+        json_bool(out, info->absence == RFC_NOT_ISSUED ? "not_issued" : "no_text", true);
+    json_array_begin(out, "errata");
+    for (size_t i = 0; i < info->erratum_count; i++) {
+        const struct info_erratum *e = &info->errata[i];
+        json_object_begin(out, NULL);
+        json_u64(out, "id", e->id);
+        json_text(out, "state", rfc_erratum_state_word(e->state));
+        json_text(out, "type", e->technical ? "technical" : "editorial");
+        json_text(out, "section", e->section);
+        json_object_end(out);
+    }
+    json_array_end(out);
+}
+
+static void read_sections(const json_t *list, struct rfc_info *info)
+{
+    for (size_t i = 0; i < json_array_size(list) && i < ITEMS_MAX &&
+                       ARRAY_ROOM(info->sections, info->section_count, info->section_cap);
+         i++) {
+        struct info_section *s = &info->sections[info->section_count++];
+        READ_TEXT(json_array_get(list, i), "number", s->number);
+        READ_TEXT(json_array_get(list, i), "title", s->title);
+    }
+}
+
+static enum rfc_erratum_state read_state(const json_t *erratum)
+{
+    for (enum rfc_erratum_state state = 0; state < RFC_ERRATUM_STATE_COUNT; state++)
+        if (slice_equal(text_at(erratum, "state"), slice_of(rfc_erratum_state_word(state))))
+            return state;
+    return RFC_ERRATUM_REPORTED;
+}
+
+static void read_errata(const json_t *list, struct rfc_info *info)
+{
+    for (size_t i = 0; i < json_array_size(list) && i < ITEMS_MAX &&
+                       ARRAY_ROOM(info->errata, info->erratum_count, info->erratum_cap);
+         i++) {
+        const json_t *from = json_array_get(list, i);
+        struct info_erratum *e = &info->errata[info->erratum_count++];
+        e->id = READ_NUMBER(from, "id", UINT32_MAX);
+        e->technical = slice_equal(text_at(from, "type"), SLICE("technical"));
+        e->state = read_state(from);
+        READ_TEXT(from, "section", e->section);
+    }
+}
+
+bool search_json_read_info(struct slice json, struct rfc_info *out)
+{
+    json_t *root = load(json);
+    memset(out, 0, sizeof *out);
+    read_card(root, &out->card);
+    for (enum info_list l = 0; l < INFO_LIST_COUNT; l++) {
+        const json_t *list = json_object_get(root, list_keys[l]);
+        for (size_t i = 0, last = 0; i < json_array_size(list); i++) {
+            uint32_t rfc = number_of(json_array_get(list, i), RFC_NUMBER_MAX);
+            if (rfc > last && number_set_add(&out->lists[l], rfc))
+                last = rfc;
+        }
+    }
+    out->has_text = READ_FLAG(root, "text_known");
+    out->has_errata = READ_FLAG(root, "errata_known");
+    if (READ_FLAG(root, "not_issued"))
+        out->absence = RFC_NOT_ISSUED;
+    else if (READ_FLAG(root, "no_text"))
+        out->absence = RFC_WITHOUT_TEXT;
+    read_sections(json_object_get(root, "sections"), out);
+    read_errata(json_object_get(root, "errata"), out);
+    json_decref(root);
+    return out->card.rfc != 0;
+}
+
+void rfc_info_fini(struct rfc_info *info)
+{
+    for (enum info_list l = 0; l < INFO_LIST_COUNT; l++)
+        number_set_fini(&info->lists[l]);
+    free(info->sections);
+    free(info->errata);
+    memset(info, 0, sizeof *info);
+}
+
+/* ---- briefs and notes ------------------------------------------------------------------------ */
+
+void search_json_briefs(struct buf *out, const struct briefs *b)
+{
+    json_array_begin(out, "cards");
+    for (const struct brief *c = b->at; c != NULL && c < b->at + b->count; c++) {
+        json_array_begin(out, NULL);
+        json_u64(out, NULL, c->rfc);
+        json_u64(out, NULL, c->year);
+        json_text(out, NULL, rfc_status_brief(c->status));
+        json_array_end(out);
+    }
+    json_array_end(out);
+    write_successors(out, &b->lineage);
+    write_index_date(out, b->index_date_s);
+    buf_append_str(out, ",\"updated\":\"");
+    number_set_format(&b->updated, out);
+    buf_append_char(out, '"');
+}
+
+bool search_json_read_briefs(struct slice json, struct briefs *to)
+{
+    json_t *root = load(json), *cards = json_object_get(root, "cards");
+    bool is_good = json_is_array(cards);
+    for (size_t i = 0, last = 0; i < json_array_size(cards); i++) {
+        const json_t *row = json_array_get(cards, i);
+        const char *status = json_string_value(json_array_get(row, 2));
+        struct brief b = {.rfc = number_of(json_array_get(row, 0), RFC_NUMBER_MAX),
+                          .year = number_of(json_array_get(row, 1), 9999)};
+        for (enum rfc_status s = 0; s < RFC_STATUS_COUNT && status != NULL; s++)
+            if (strcmp(status, rfc_status_brief(s)) == 0)
+                b.status = s;
+        if (b.rfc > last) {
+            briefs_add(to, b);
+            last = b.rfc;
+        }
+    }
+    read_successors(json_object_get(root, "successors"), &to->lineage);
+    struct number_set updated = {0};
+    if (number_set_parse(&updated, text_at(root, "updated")))
+        read_index_date(root, &to->index_date_s);
+    number_set_add_all(&to->updated, &updated);
+    number_set_fini(&updated);
+    json_decref(root);
+    return is_good;
+}
+
+void search_json_notes(struct buf *out, const struct rfc_notes *n)
+{
+    json_u64(out, "year", n->year);
+    json_text(out, "status", rfc_status_text(n->status));
+    json_numbers(out, "current", n->current.rfcs, n->current.count);
+    json_numbers(out, "updated_by", n->updated_by.rfcs, n->updated_by.count);
+    json_bool(out, "index_known", n->has_index);
+    write_index_date(out, n->index_date_s);
+    json_bool(out, "errata_known", n->has_errata);
+    json_array_begin(out, "errata");
+    for (const struct rfc_erratum *e = n->errata; e < n->errata + n->errata_count; e++) {
+        json_object_begin(out, NULL);
+        json_u64(out, "id", e->id);
+        json_text(out, "state", rfc_erratum_state_word(e->state));
+        json_text(out, "type", e->technical ? "technical" : "editorial");
+        json_text(out, "section", e->section);
+        json_text(out, "original", e->original);
+        json_text(out, "corrected", e->corrected);
+        json_text(out, "notes", e->notes);
+        json_text(out, "submitted", e->submitted);
+        json_text(out, "submitter", e->submitter);
+        json_object_end(out);
+    }
+    json_array_end(out);
+}
+
+bool search_json_read_notes(struct slice json, uint32_t rfc, struct rfc_notes *to)
+{
+    json_t *root = load(json), *errata = json_object_get(root, "errata");
+    bool is_good = json_is_array(errata), takes_errata = to->errata_count == 0;
+    if (to->year == 0)
+        to->year = READ_NUMBER(root, "year", 9999);
+    to->status = briefs_better_status(to->status, rfc_status_parse(text_at(root, "status")));
+    to->has_index |= READ_FLAG(root, "index_known");
+    read_index_date(root, &to->index_date_s);
+    to->has_errata |= READ_FLAG(root, "errata_known");
+    read_relatives(json_object_get(root, "current"), &to->current);
+    read_relatives(json_object_get(root, "updated_by"), &to->updated_by);
+    for (size_t i = 0; i < json_array_size(errata) && i < ITEMS_MAX && takes_errata; i++) {
+        const json_t *from = json_array_get(errata, i);
+        const struct rfc_erratum e = {.id = READ_NUMBER(from, "id", UINT32_MAX),
+                                      .rfc = rfc,
+                                      .state = read_state(from),
+                                      .technical =
+                                          slice_equal(text_at(from, "type"), SLICE("technical")),
+                                      .section = text_at(from, "section").p,
+                                      .original = text_at(from, "original").p,
+                                      .corrected = text_at(from, "corrected").p,
+                                      .notes = text_at(from, "notes").p,
+                                      .submitted = text_at(from, "submitted").p,
+                                      .submitter = text_at(from, "submitter").p};
+        takes_errata = rfc_notes_add_erratum(to, &e);
+    }
+    json_decref(root);
+    return is_good;
+}
