@@ -43,6 +43,14 @@ if script -qec true /dev/null </dev/null >/dev/null 2>&1; then # there is a pseu
     has_not screen.log Native
 fi
 
+# Without rfc-index.txt, a filter says what it may have missed.
+mkdir bare.rfcs
+sed 's/June 1999//' full.rfcs/rfc8601.txt >bare.rfcs/rfc8601.txt
+expect 4 nobody ls --author Nobody --share bare.rfcs
+has nobody.err 'only the texts here tell their authors'
+expect 4 undated ls --since 1990 --share bare.rfcs
+has undated.err 'their year is not known: 1'
+
 signer librarian
 sign full.rfcs
 start_rs rs

@@ -208,6 +208,10 @@ enum di_err consult_end(struct consult *c, struct consult_gaps *g, enum di_err e
     say_rfcs(g, "", &lacks.unread, "here cannot be read", "here cannot be read");
     say_rfcs(g, MISSING, &lacks.uncompared, "is not at hand, so no section was compared with it",
              "are not at hand, so no section was compared with them");
+    if (lacks.lacks_authors)
+        consult_say(g, "without an rfc-index.txt, only the texts here tell their authors");
+    if (lacks.undated > 0)
+        consult_say(g, "RFCs that are left out since their year is not known: %zu", lacks.undated);
     if (lacks.lacks_index && is_stuck(c))
         consult_say(g,
                     MISSING "some texts are not in the search index, which cannot be written here");

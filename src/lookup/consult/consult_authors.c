@@ -71,8 +71,7 @@ static void ask_peers(void *arg, size_t unused)
     }
 }
 
-enum di_err consult_find_author(struct consult *c, const char *name, struct number_set *out,
-                                struct consult_gaps *gaps)
+enum di_err consult_find_author(struct consult *c, const char *name, struct number_set *out)
 {
     struct author_question q = {
         .round.asking = {.count = 1, .ask = ask_peers}, .name = name, .rfcs = out};
@@ -82,8 +81,7 @@ enum di_err consult_find_author(struct consult *c, const char *name, struct numb
         err = consult_run_round(c, &q.round);
         c->lacks->has_loose_facts |= c->is_trusting && q.has_index;
     }
-    if (!q.has_index)
-        consult_say(gaps, "without an rfc-index.txt, only the texts here tell their authors");
+    c->lacks->lacks_authors = !q.has_index;
     return err == DI_OK && out->failed ? DI_NOMEM : err;
 }
 
@@ -91,5 +89,5 @@ enum di_err consult_author(struct consult *c, const char *name, struct number_se
                            struct consult_gaps *gaps)
 {
     consult_begin(c, gaps);
-    return consult_end(c, gaps, consult_find_author(c, name, out, gaps));
+    return consult_end(c, gaps, consult_find_author(c, name, out));
 }

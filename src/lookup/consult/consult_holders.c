@@ -291,7 +291,6 @@ static bool visit_all(struct survey *s, struct consult_holders *h, struct number
 static enum di_err find_years(struct survey *s, struct consult_holders *h)
 {
     struct number_set rfcs = {0};
-    size_t undated = 0;
     enum di_err err = DI_OK;
     for (size_t i = 0; i < s->all.count; i++)
         (void)number_set_add(&rfcs, s->all.at[i].entry.rfc);
@@ -299,9 +298,7 @@ static enum di_err find_years(struct survey *s, struct consult_holders *h)
         err = consult_find_briefs(s->consult, &(struct briefs_question){.rfcs = &rfcs}, &h->briefs);
     for (size_t i = 0; i < rfcs.count; i++)
         if (briefs_get(&h->briefs, rfcs.at[i]).year == 0)
-            undated++;
-    if (undated > 0)
-        consult_say(&h->gaps, "RFCs that are left out since their year is not known: %zu", undated);
+            s->consult->lacks->undated++;
     s->lacks_memory |= rfcs.failed;
     number_set_fini(&rfcs);
     return err;
@@ -321,7 +318,7 @@ enum di_err consult_holders(struct consult *c, struct consult_holders *h)
     for (enum consult_which which = CONSULT_FIRST; which <= CONSULT_SECOND && err == DI_OK; which++)
         err = add_library(&s, &c->libraries[which]);
     if (err == DI_OK && h->author != NULL)
-        err = consult_find_author(c, h->author, &s.of_author, &h->gaps);
+        err = consult_find_author(c, h->author, &s.of_author);
     if (err == DI_OK && h->since != 0)
         err = find_years(&s, h);
     const bool has_loose_title = err == DI_OK && visit_all(&s, h, &rfcs);

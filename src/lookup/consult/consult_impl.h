@@ -102,6 +102,7 @@ enum di_err consult_end(struct consult *c, struct consult_gaps *gaps, enum di_er
  */
 void consult_note_standing(struct consult *c, enum rfc_standing standing, bool has_index);
 void consult_name(struct consult_named *to, uint32_t rfc);
+/* Adds a sentence. Call it only in or after consult_end, which drops all earlier sentences. */
 void consult_say(struct consult_gaps *g, const char *fmt, ...) DI_PRINTF(2, 3);
 
 /* ---- consult_library.c ----------------------------------------------------------------------- */
@@ -188,8 +189,8 @@ void consult_ask_briefs(struct consult *c, struct others *o, const struct briefs
 /* Does what consult_title does without peers, within another answer. */
 bool consult_find_title(struct consult *c, uint32_t rfc, char out[RFC_TITLE_SIZE]);
 /* Does what consult_author does, within an answer that has begun. */
-enum di_err consult_find_author(struct consult *c, const char *name, struct number_set *out,
-                                struct consult_gaps *gaps) DI_MUST_CHECK;
+enum di_err consult_find_author(struct consult *c, const char *name, struct number_set *out)
+    DI_MUST_CHECK;
 
 /* ---- change_sections.c ----------------------------------------------------------------------- */
 

@@ -32,7 +32,9 @@ struct consult_lacks {
     /* Local texts that differ from the signed list, cannot be read, or are too long. */
     struct consult_named differing, unread, cut;
     struct consult_named uncompared; /* later RFCs whose texts were not available for comparison */
-    size_t starting;                 /* peers that did not say in time whether they hold a text */
+    bool lacks_authors;              /* an author was looked for without an rfc-index.txt */
+    size_t undated;  /* RFCs that --since has left out, because their year is not known */
+    size_t starting; /* peers that did not say in time whether they hold a text */
 };
 
 struct consult_gaps {
