@@ -14,7 +14,7 @@ static bool is_fatal(enum di_err err)
 
 static enum di_err add_bytes(struct consult *c, struct consult_rfc *doc)
 {
-    const enum consult_which first = c->cfg.list_offers != NULL ? CONSULT_SECOND : CONSULT_FIRST;
+    const enum consult_which first = c->cfg.is_for_web_page ? CONSULT_SECOND : CONSULT_FIRST;
     const unsigned parts = doc->parts & CONSULT_NOTES ? CARDS_ALL : CARDS_INDEX | CARDS_TEXTS;
     buf_init(&doc->bytes, SIZE_MAX / 2); /* the library and the download have their limits */
     doc->text_err = consult_own_text(c, first, parts, doc->rfc, &doc->bytes);

@@ -95,13 +95,13 @@ static void ask_for_offer(void *arg, size_t i)
 static void download(void *arg, size_t i)
 {
     struct text_request *l = arg;
-    const int64_t time_us =
-        timeout_of(l->consult->cfg.list_offers != NULL ? WAIT_PAGE_TEXT : WAIT_FILE);
+    const bool is_for_web_page = l->consult->cfg.is_for_web_page;
+    const int64_t time_us = timeout_of(is_for_web_page ? WAIT_PAGE_TEXT : WAIT_FILE);
     (void)i;
     do
         l->text_errs[0] = borrow_text(l->round.asker, l->rows, l->offer_counts[0],
                                       clock_mono_us() + time_us, l->text);
-    while (l->consult->cfg.list_offers == NULL && tries_again(l, l->text_errs[0]));
+    while (!is_for_web_page && tries_again(l, l->text_errs[0]));
 }
 
 static enum di_err run_step(struct text_request *l, size_t count, void (*ask)(void *arg, size_t i))

@@ -151,6 +151,7 @@ static enum di_err begin_page(struct writer *w, const struct visit *v, struct co
                                  .takes_earlier = !(v->route->needs & NEEDS_ONLY_CARDS),
                                  .trace = env->cfg.trace != NULL ? trace : NULL,
                                  .trace_arg = &env->sink,
+                                 .is_for_web_page = true,
                                  .list_offers = list_offers,
                                  .is_cancelled = is_over};
     if (is_over(w))

@@ -72,8 +72,13 @@ struct consult_config {
     /* With --trust, signed facts that no library has are downloaded into the state directory. */
     bool may_keep_signed;
     /*
-     * For a peer, which reads its own library by itself and knows who holds the rest. Lists the offers
-     * of a text; *rows is for free(). The peers are then not asked for them.
+     * The answer is for a peer's web page. That peer reads the shown text from its own library by
+     * itself. A browser waits, so a download gets less time, and a busy holder is not asked again.
+     */
+    bool is_for_web_page;
+    /*
+     * Lists the offers of a text, if the caller knows the holders; *rows is for free(). The peers are
+     * then not asked for offers.
      */
     enum di_err (*list_offers)(void *arg, uint32_t rfc, struct wire_index_row **rows,
                                size_t *count);
