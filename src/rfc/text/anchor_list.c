@@ -7,6 +7,7 @@
  */
 #include "p2pdi/rfc/text/anchor.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/rfc/text/blocks.h"
 #include "p2pdi/rfc/text/parse.h"
 
@@ -90,7 +91,8 @@ static void write_name(const char *title, char out[RFC_ID_SIZE])
 
         if (c != 0 && (c != '-' || out[n - 1] != '-'))
             out[n++] = c;
-        kept = c != 0 && typed != ' ' ? n : kept;
+        if (c != 0 && typed != ' ')
+            kept = n;
         s = (struct slice){s.p + len, s.n - len};
     }
     out[kept > begun ? kept : 0] = '\0';
@@ -158,14 +160,17 @@ static void add_section(struct listing *l, const struct rfc_section *s)
 static const char *read_caption(const struct rfc_line *line, char number[RFC_SECTION_SIZE])
 {
     const char *s = line_words(line);
-    const size_t word = *s == 'F' || *s == 'T' ? scan_word(s, "Figure |Table ") : 0;
+
+    if (*s != 'F' && *s != 'T')
+        return NULL;
+
+    const size_t word = scan_word(s, "Figure |Table ");
     const size_t digits = word > 0 ? scan_section(s + word, number) : 0;
 
+    if (digits == 0 || line->part == RFC_PART_CONTENTS)
+        return NULL;
     s += word + digits;
-    return digits > 0 && line->part != RFC_PART_CONTENTS &&
-                   (*s == '\0' || scan_word(s, ":|.| -|  ") > 0)
-               ? s
-               : NULL;
+    return *s == '\0' || scan_word(s, ":|.| -|  ") > 0 ? s : NULL;
 }
 
 /*
@@ -208,7 +213,8 @@ static void add_titled(struct listing *l, const struct rfc_block *blocks, size_t
             add_section(l, rfc_text_section_at(l->t, blocks[i].line));
         else
             add_captions(l, &blocks[i], &top);
-        top = blocks[i].kind == RFC_BLOCK_SHAPE ? top : SIZE_MAX;
+        if (blocks[i].kind != RFC_BLOCK_SHAPE)
+            top = SIZE_MAX;
     }
 }
 
@@ -223,7 +229,7 @@ static void add_pages(struct listing *l)
             end++;
         while (line < t->count && t->lines[line].len == 0)
             line++;
-        end = end > line ? end : line;
+        end = DI_MAX(end, line);
         if (line < t->count)
             add(l, line, end, "page-%s", t->pages[page].number);
     }
@@ -261,11 +267,11 @@ static enum list list_of(const struct rfc_text *t, const struct rfc_block *b,
 
     const bool is_explained_below = next != NULL && next->line == b->end && next->indent > MARGIN;
     const char *gap = strstr(words, "  ");
+    const bool is_explained_beside = b->end == b->line + 1 && gap != NULL && gap[-1] == ':';
 
-    return b->has_term || b->hanging > 0 || is_explained_below ||
-                   (b->end == b->line + 1 && gap != NULL && gap[-1] == ':')
-               ? LIST_TERMS
-               : LIST_NONE;
+    if (b->has_term || b->hanging > 0 || is_explained_below || is_explained_beside)
+        return LIST_TERMS;
+    return LIST_NONE;
 }
 
 static void add_paragraphs(struct listing *l, const struct rfc_block *blocks, size_t count)
@@ -281,8 +287,9 @@ static void add_paragraphs(struct listing *l, const struct rfc_block *blocks, si
         if (b->kind == RFC_BLOCK_HEADING) {
             const struct rfc_section *s = rfc_text_section_at(l->t, b->line);
 
-            (void)snprintf(section, sizeof(section), "%s-%s", word_of(s), s->number);
-            section[s->number[0] != '\0' ? sizeof(section) - 1 : 0] = '\0';
+            section[0] = '\0';
+            if (s->number[0] != '\0')
+                (void)snprintf(section, sizeof(section), "%s-%s", word_of(s), s->number);
             paragraph = 0;
             list = LIST_NONE;
             continue;
@@ -292,8 +299,9 @@ static void add_paragraphs(struct listing *l, const struct rfc_block *blocks, si
             continue;
 
         const enum list before = list;
+        const struct rfc_block *next = i + 1 < count ? b + 1 : NULL;
 
-        list = b->indent > MARGIN ? LIST_NONE : list_of(l->t, b, i + 1 < count ? b + 1 : NULL);
+        list = b->indent > MARGIN ? LIST_NONE : list_of(l->t, b, next);
         if (list == LIST_NONE && first[-1].len > 0) { /* the paragraph goes on */
             list = before;
             continue;
@@ -304,11 +312,13 @@ static void add_paragraphs(struct listing *l, const struct rfc_block *blocks, si
         }
         if (b->kind == RFC_BLOCK_ASIDE)
             add(l, b->line, b->end, "%s-%u.1", section, paragraph);
+        if (list == LIST_NONE)
+            continue;
         /* In a definition list, the term and its definition count as two items. */
-        for (int n = list == LIST_TERMS ? 2 : 1; list != LIST_NONE && n > 0; n--)
+        if (list == LIST_TERMS)
             add(l, b->line, b->end, "%s-%u.%u", section, paragraph, ++item);
-        if (list != LIST_NONE)
-            add(l, b->line, b->end, "%s-%u.%u.1", section, paragraph, item);
+        add(l, b->line, b->end, "%s-%u.%u", section, paragraph, ++item);
+        add(l, b->line, b->end, "%s-%u.%u.1", section, paragraph, item);
     }
 }
 
@@ -320,7 +330,9 @@ static int compare_places(const void *x, const void *y)
 
     if (a->line != b->line)
         return a->line < b->line ? -1 : 1;
-    return (a->rank > b->rank) - (a->rank < b->rank);
+    if (a->rank != b->rank)
+        return a->rank < b->rank ? -1 : 1;
+    return 0;
 }
 
 static int match_any(const void *a, const void *b)

@@ -62,14 +62,19 @@ static bool read_levels(struct heading *h, bool roman, bool is_appendix)
         s += strcspn(s, ".-");
     }
     while (*s != '\0') {
-        unsigned long n = strtoul(s + !text_is_digit(*s), &s, 10);
+        if (!text_is_digit(*s))
+            s++;
+
+        unsigned long n = strtoul(s, &s, 10);
 
         if (h->levels == HEADING_LEVELS || n >= HEADING_APPENDIX)
             return false;
         h->level[h->levels++] = (int)n;
     }
-    h->levels -= h->levels > 1 && h->level[h->levels - 1] == 0;
-    h->level[0] += is_appendix ? HEADING_APPENDIX : 0;
+    if (h->levels > 1 && h->level[h->levels - 1] == 0)
+        h->levels--;
+    if (is_appendix)
+        h->level[0] += HEADING_APPENDIX;
     return true;
 }
 
@@ -96,7 +101,11 @@ static size_t count_lines(const struct rfc_text *t, const struct heading *h)
             l[n - 1].len + 1 + strcspn(line_words(l + n), " ") < FULL_FROM ||
             l[n].text[l[n].len - 1] == ':')
             return 1;
-    return n > 1 && l[n - 1].text[l[n - 1].len - 1] == '.' && l[1].indent != h->title_at ? 1 : n;
+
+    const bool is_sentence =
+        n > 1 && l[n - 1].text[l[n - 1].len - 1] == '.' && l[1].indent != h->title_at;
+
+    return is_sentence ? 1 : n;
 }
 
 /* Does s begin like a sentence: with a capital, two lower-case words, and no wide gaps? */
@@ -106,9 +115,12 @@ static bool begins_a_sentence(const char *s)
 
     if (!is_upper(*s) && *s != '"')
         return false;
-    for (; (s = strchr(s + 1, ' ')) != NULL; small_words += is_lower(s[1]))
+    while ((s = strchr(s + 1, ' ')) != NULL) {
         if (s[1] == ' ' && strchr(".:?", s[-1]) == NULL)
             return false;
+        if (is_lower(s[1]))
+            small_words++;
+    }
     return small_words >= 2;
 }
 
@@ -158,53 +170,53 @@ static void find_run_in(const struct rfc_text *t, struct heading *h)
 /* ---- the score ------------------------------------------------------------------------------- */
 
 /* A numbered line with its surroundings: the input of the scoring rules below. */
-struct look {
+struct numbered_line {
     const struct heading *h;
     const struct rfc_line *line, *before;
     const char *title;
     bool stands_alone; /* an empty line or underline follows, or the body begins in the same line */
 };
 
-static bool follows_a_line(const struct look *k)
+static bool follows_a_line(const struct numbered_line *k)
 {
     return !is_gap(k->before);
 }
 
-static bool follows_a_full_line(const struct look *k)
+static bool follows_a_full_line(const struct numbered_line *k)
 {
     return follows_a_line(k) && k->before->indent <= k->line->indent &&
            k->before->len >= FULL_FROM - 10;
 }
 
-static bool runs_into_its_text(const struct look *k)
+static bool runs_into_its_text(const struct numbered_line *k)
 {
     return k->h->text_at > 0;
 }
 
 /* Does text follow the title as in a list item: after a full stop, or after a single blank? */
-static bool runs_on_as_an_item(const struct look *k)
+static bool runs_on_as_an_item(const struct numbered_line *k)
 {
     const char *end = k->line->text + k->h->title_end;
 
     return runs_into_its_text(k) && (end[-1] == '.' || end[1] != ' ');
 }
 
-static bool has_text_below(const struct look *k)
+static bool has_text_below(const struct numbered_line *k)
 {
     return !k->stands_alone;
 }
 
-static bool begins_a_paragraph(const struct look *k)
+static bool begins_a_paragraph(const struct numbered_line *k)
 {
     return has_text_below(k) && k->line->len >= FULL_FROM;
 }
 
-static bool is_indented_and_wrapped(const struct look *k)
+static bool is_indented_and_wrapped(const struct numbered_line *k)
 {
     return k->line->indent > 0 && k->h->lines > 1;
 }
 
-static bool ends_as_a_sentence(const struct look *k)
+static bool ends_as_a_sentence(const struct numbered_line *k)
 {
     const struct rfc_line *last = k->line + k->h->lines - 1;
 
@@ -212,43 +224,43 @@ static bool ends_as_a_sentence(const struct look *k)
            strchr(".,;", last->text[last->len - 1]) != NULL;
 }
 
-static bool lacks_a_capital(const struct look *k)
+static bool lacks_a_capital(const struct numbered_line *k)
 {
     return !is_upper(*k->title) && !(k->h->is_named && *k->title == '\0');
 }
 
-static bool is_justified(const struct look *k)
+static bool is_justified(const struct numbered_line *k)
 {
     return k->line->len >= FULL_FROM && !runs_into_its_text(k) && strstr(k->title, "  ") != NULL;
 }
 
-static bool is_part_of_a_sentence(const struct look *k)
+static bool is_part_of_a_sentence(const struct numbered_line *k)
 {
     return is_lower(*k->title) && is_alnum(k->title[-2]) &&
            (k->h->is_named || !k->stands_alone || is_justified(k));
 }
 
-static bool has_no_letter(const struct look *k)
+static bool has_no_letter(const struct numbered_line *k)
 {
     return *k->title != '\0' && strpbrk(k->title, UPPER LOWER) == NULL;
 }
 
-static bool has_columns(const struct look *k)
+static bool has_columns(const struct numbered_line *k)
 {
     return !runs_into_its_text(k) && strstr(k->title, "    ") != NULL;
 }
 
-static bool is_centred_in_capitals(const struct look *k)
+static bool is_centred_in_capitals(const struct numbered_line *k)
 {
     return k->h->is_centred && k->stands_alone && strpbrk(k->title, LOWER) == NULL;
 }
 
-static bool is_indented(const struct look *k)
+static bool is_indented(const struct numbered_line *k)
 {
     return k->line->indent > 0 && !is_centred_in_capitals(k);
 }
 
-static bool is_indented_without_dot(const struct look *k)
+static bool is_indented_without_dot(const struct numbered_line *k)
 {
     return is_indented(k) && line_words(k->line)[strlen(k->h->number)] == ' ';
 }
@@ -258,7 +270,7 @@ static bool is_indented_without_dot(const struct look *k)
  * so these are doubted more than "3.1" or "Appendix A". In the examples "/" begins a line.
  */
 static const struct {
-    bool (*is_seen)(const struct look *k);
+    bool (*is_seen)(const struct numbered_line *k);
     int if_simple, otherwise;
 } signs[] = {
     /* clang-format off */
@@ -283,12 +295,12 @@ static const struct {
 
 static int score_of(const struct rfc_text *t, const struct heading *h)
 {
-    const struct look k = {.h = h,
-                           .line = &t->lines[h->line],
-                           .before = line_at(t, h->line - 1),
-                           .title = t->lines[h->line].text + h->title_at,
-                           .stands_alone =
-                               h->text_at > 0 || is_gap(line_at(t, h->line + h->lines))};
+    const struct numbered_line k = {.h = h,
+                                    .line = &t->lines[h->line],
+                                    .before = line_at(t, h->line - 1),
+                                    .title = t->lines[h->line].text + h->title_at,
+                                    .stands_alone =
+                                        h->text_at > 0 || is_gap(line_at(t, h->line + h->lines))};
     bool is_simple = h->levels == 1 && !h->is_named;
     int score = HEADING_GOOD;
 
@@ -308,7 +320,7 @@ static bool ends_number(const char *number, const char *s)
 {
     bool has_dot = *s == '.' || *s == ':';
 
-    if (s[has_dot] == '\0')
+    if (*s == '\0' || (has_dot && s[1] == '\0'))
         return strchr(number, '.') != NULL;
     if (has_dot)
         return s[1] == ' ' || is_alnum(s[1]);
@@ -324,7 +336,8 @@ bool heading_numbered(const struct rfc_text *t, size_t line, bool roman, struct 
     bool is_appendix = word > 0 && *s == 'A';
     char number[RFC_SECTION_SIZE];
 
-    s += word > 0 ? word + strspn(s + word, " ") : 0;
+    if (word > 0)
+        s += word + strspn(s + word, " ");
 
     size_t n = scan_section(s, number);
 
@@ -337,12 +350,13 @@ bool heading_numbered(const struct rfc_text *t, size_t line, bool roman, struct 
                             .is_named = word > 0};
     memcpy(out->number, number, sizeof(number));
     s += n;
-    n = *s == '.' || *s == ':';
     if (word == 0 && !ends_number(number, s))
         return false;
     if (word > 0 && *s != '\0' && strchr(" .:-", *s) == NULL)
         return false;
-    s += n + strspn(s + n, " ");
+    if (*s == '.' || *s == ':')
+        s++;
+    s += strspn(s, " ");
     s += scan_word(s, "-- |- |: |\xe2\x80\x94 ");
     s += word > 0 ? strspn(s, " -") : strspn(s, " ");
     out->title_at = (size_t)(s - l->text);
@@ -385,7 +399,9 @@ bool heading_plain(const struct rfc_text *t, size_t line, struct heading *out, b
     const char *s = line_words(l);
     size_t n = scan_word(s, usual);
 
-    *is_usual = (n > 0 && s[n + (s[n] == ':')] == '\0') || names_references(s);
+    if (n > 0 && s[n] == ':')
+        n++;
+    *is_usual = (n > 0 && s[n] == '\0') || names_references(s);
     *out = (struct heading){.line = line,
                             .lines = 1,
                             .title_at = l->indent,

@@ -1,6 +1,7 @@
 /* Decodes a file, and splits it into lines of clean UTF-8. Pure. */
 #include "p2pdi/rfc/text/lines.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/text_file.h"
 
 #include <stdlib.h>
@@ -56,11 +57,11 @@ static size_t type_line(struct slice raw, char out[RFC_LINE_SIZE])
 
     while (at < raw.n && width < CELLS_MAX) {
         at += next_character((struct slice){raw.p + at, raw.n - at}, &c);
-        if (c == '\b')
-            column -= column > 0;
+        if (c == '\b' && column > 0)
+            column--;
         else if (c == '\t')
             column += TAB_STOP - column % TAB_STOP;
-        else if (c != '\f')
+        else if (c != '\b' && c != '\f')
             column++;
         while (width < column)
             cells[width++] = ' ';
@@ -105,7 +106,8 @@ size_t lines_next(struct slice *rest, char out[RFC_LINE_SIZE], bool *page_ends)
         *page_ends = memchr(raw.p, '\f', taken) != NULL;
         len = strlen(out);
     }
-    taken += taken < rest->n && rest->p[taken] == '\n';
+    if (taken < rest->n && rest->p[taken] == '\n')
+        taken++;
     *rest = (struct slice){rest->p + taken, rest->n - taken};
     while (len > 0 && out[len - 1] == ' ')
         len--;
@@ -117,7 +119,7 @@ size_t lines_next(struct slice *rest, char out[RFC_LINE_SIZE], bool *page_ends)
 
 enum di_err grow_up_to(size_t most, void *items, size_t *cap, size_t item_size)
 {
-    size_t more = 2 * *cap + 16 < most ? 2 * *cap + 16 : most;
+    size_t more = DI_MIN(2 * *cap + 16, most);
     void *old, *new;
 
     if (more <= *cap)
@@ -132,7 +134,7 @@ enum di_err grow_up_to(size_t most, void *items, size_t *cap, size_t item_size)
     return DI_OK;
 }
 
-struct reading {
+struct line_reader {
     struct rfc_text *t;
     struct slice rest;
     size_t cap, bytes_used, bytes_cap;
@@ -140,7 +142,7 @@ struct reading {
     size_t empty_run;
 };
 
-static inline enum di_err add_line(struct reading *r, struct rfc_line line)
+static inline enum di_err add_line(struct line_reader *r, struct rfc_line line)
 {
     enum di_err err = ROOM_UP_TO(LINES_MAX(r->t), r->t->lines, r->t->count, r->cap);
 
@@ -151,7 +153,7 @@ static inline enum di_err add_line(struct reading *r, struct rfc_line line)
     return err;
 }
 
-static enum di_err read_line(struct reading *r)
+static enum di_err read_line(struct line_reader *r)
 {
     struct rfc_line line = {.source = r->source};
     enum di_err err = DI_OK;
@@ -166,7 +168,8 @@ static enum di_err read_line(struct reading *r)
 
     line.len = (uint16_t)lines_next(&r->rest, at, &page_ends);
     line.indent = (uint16_t)strspn(at, " ");
-    r->source += r->rest.p[-1] == '\n';
+    if (r->rest.p[-1] == '\n')
+        r->source++;
     r->empty_run = line.len > 0 || page_ends ? 0 : r->empty_run + 1;
     if (r->empty_run > EMPTY_RUN_MAX)
         return DI_OK;
@@ -181,7 +184,7 @@ static enum di_err read_line(struct reading *r)
 enum di_err lines_read(struct rfc_text *t, struct slice bytes)
 {
     struct buf plain;
-    struct reading r = {.t = t, .rest = lines_plain(bytes, &plain), .source = 1};
+    struct line_reader r = {.t = t, .rest = lines_plain(bytes, &plain), .source = 1};
 
     t->size_bytes = bytes.n;
     r.bytes_cap = bytes.n + RFC_LINE_SIZE + 1; /* enough for nearly all texts */

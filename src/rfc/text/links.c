@@ -37,7 +37,8 @@ struct finder {
 static const char *skip_blanks(const char *s)
 {
     for (;; s++) {
-        s += s[0] == '\xc2' && s[1] == '\xa0' ? 1 : 0; /* a no-break space */
+        if (s[0] == '\xc2' && s[1] == '\xa0') /* a no-break space */
+            s++;
         if (*s != ' ' && (*s != '\xa0' || s[-1] != '\xc2'))
             return s;
     }
@@ -81,7 +82,9 @@ static int compare_labels(const void *a, const void *b)
     const struct rfc_reference *y = *(const struct rfc_reference *const *)b;
     int order = strcasecmp(x->label, y->label);
 
-    return order != 0 ? order : (x > y) - (x < y);
+    if (order != 0 || x == y)
+        return order;
+    return x < y ? -1 : 1;
 }
 
 static const struct rfc_reference *find_label(const struct finder *f, const char *s, size_t n)
@@ -102,33 +105,41 @@ static const struct rfc_reference *find_label(const struct finder *f, const char
     return f->by_label[low];
 }
 
-/* Reads "[HTTP]" or "RFC 793", or the "[1" or ", 2" of "[1, 2]". */
-static bool read_citation(const struct finder *f, const char *s, struct cited *out)
+/* Reads "[HTTP]", or the "[1" or ", 2]" of "[1, 2]". */
+static bool read_label(const struct finder *f, const char *s, struct cited *out)
 {
+    const char *label = skip_blanks(s + 1);
     size_t n = 0;
 
-    *out = (struct cited){0};
-    if (*s == '[' || *s == ',') {
-        const char *label = skip_blanks(s + 1);
+    while (n < RFC_LABEL_SIZE && label[n] != '\0' && strchr("[],", label[n]) == NULL)
+        n++;
+    if (label[n] != ']' && label[n] != ',')
+        return false;
+    out->reference = find_label(f, label, n);
+    out->end = label + n;
+    if (*out->end == ']')
+        out->end++;
+    if (out->reference == NULL)
+        return n > 0 && scan_rfc(label, &out->rfc) == n;
 
-        while (n < RFC_LABEL_SIZE && label[n] != '\0' && strchr("[],", label[n]) == NULL)
-            n++;
-        if (label[n] != ']' && label[n] != ',')
-            return false;
-        out->reference = find_label(f, label, n);
-        out->end = label + n + (label[n] == ']');
-        /* "a[1]" and "[1] IMPLICIT" are code. */
-        if (out->reference != NULL && text_is_digit(*label) &&
-            ((*s == '[' && s > f->start && is_alnum(s[-1]) && !is_upper(s[-1])) ||
-             scan_word(out->end, " IMPLICIT| EXPLICIT") > 0))
-            return false;
-        if (out->reference != NULL)
-            out->rfc = out->reference->rfc;
-        else if (n == 0 || scan_rfc(label, &out->rfc) != n)
-            return false;
-        return true;
-    }
-    n = scan_rfc(s, &out->rfc);
+    /* "a[1]" and "[1] IMPLICIT" are code. */
+    const bool is_subscript = *s == '[' && s > f->start && is_alnum(s[-1]) && !is_upper(s[-1]);
+
+    if (text_is_digit(*label) && (is_subscript || scan_word(out->end, " IMPLICIT| EXPLICIT") > 0))
+        return false;
+    out->rfc = out->reference->rfc;
+    return true;
+}
+
+/* Reads "RFC 793", or the label of a reference, such as "[HTTP]". */
+static bool read_citation(const struct finder *f, const char *s, struct cited *out)
+{
+    *out = (struct cited){0};
+    if (*s == '[' || *s == ',')
+        return read_label(f, s, out);
+
+    size_t n = scan_rfc(s, &out->rfc);
+
     out->end = s + n;
     if (n == 0 && strncmp(s, "RFC ", 4) == 0) {
         s = skip_blanks(s + 3);
@@ -156,10 +167,11 @@ static void add_citation(struct finder *f, const char *from, const struct cited 
 /* Returns what follows a separator in a list of numbers; NULL: the list ends. */
 static const char *next_in_list(const char *s)
 {
-    const char *next = skip_blanks(s + (*s == ',' || *s == '-'));
+    const bool has_sign = *s == ',' || *s == '-';
+    const char *next = skip_blanks(has_sign ? s + 1 : s);
 
     next = skip_blanks(next + scan_word(next, "and |or |to |through |& "));
-    return *s == ',' || *s == '-' || next > skip_blanks(s) ? next : NULL;
+    return has_sign || next > skip_blanks(s) ? next : NULL;
 }
 
 /* Adds each number of "RFCs 793, 879 and 1122". Returns what follows. */
@@ -182,12 +194,16 @@ static const char *add_numbers(struct finder *f, const char *from, const char *s
 /* Skips a title behind the number of a section: (Server Identity Check) or , "Framing", */
 static const char *skip_title(const char *s)
 {
-    const char *open = skip_blanks(s + (*s == ',' || *s == '.')), *close = NULL;
+    const char *open = skip_blanks(*s == ',' || *s == '.' ? s + 1 : s);
+    const char *close = NULL;
 
     if (*open == '(' || *open == '"')
         close = memchr(open + 1, *open == '(' ? ')' : '"', strnlen(open + 1, TITLE_BYTES_MAX));
-    return skip_blanks(close == NULL ? s + (s[0] == '.' && strncmp(s, ". of ", 5) == 0)
-                                     : close + 1 + (close[1] == ','));
+    if (close != NULL)
+        s = close[1] == ',' ? close + 2 : close + 1;
+    else if (s[0] == '.' && strncmp(s, ". of ", 5) == 0)
+        s++;
+    return skip_blanks(s);
 }
 
 /* Skips the item behind the number of a section: the rest of "4.e" or "3.2(a)". */
@@ -200,7 +216,9 @@ static const char *skip_item(const char *s)
             n++;
         if (n > ITEM_BYTES_MAX)
             break;
-        s += n + (*s == '(' && s[n] == ')');
+        if (*s == '(' && s[n] == ')')
+            n++;
+        s += n;
     }
     return s;
 }
@@ -229,7 +247,8 @@ static enum owner read_owner(struct finder *f, const char *s, struct cited *out)
         return OWNER_THIS;
     is_of = is_of || (n > 0 && begins_name(s));
     for (int i = 0; i < NAME_WORDS_MAX && *s != '\0'; i++) {
-        s += i > 0 && *s == '(';
+        if (i > 0 && *s == '(')
+            s++;
         if (*s != ',' && read_citation(f, s, out)) {
             f->awaited = s;
             return OWNER_CITED;
@@ -237,7 +256,8 @@ static enum owner read_owner(struct finder *f, const char *s, struct cited *out)
         if (!is_of || (!quoted && scan_word(s, "Section|Appendix|is |are |as ") > 0))
             break;
         for (; *s != '\0' && *s != ' ' && (*s != '[' || s[-1] == ' '); s++)
-            quoted ^= *s == '"';
+            if (*s == '"')
+                quoted = !quoted;
         if (!quoted && strchr(".;:)", s[-1]) != NULL && *skip_blanks(s) != '[')
             break;
         s = skip_blanks(s);
@@ -293,10 +313,54 @@ static const char *next_section(const char *end, bool is_plural, bool is_letter)
     return is_plural || strchr(number, '.') != NULL ? s : NULL;
 }
 
+/* Skips the " and Section 5" of "Section 4 and Section 5 of [HTTP]", up to four times. */
+static const char *skip_further_sections(const char *s)
+{
+    for (int i = 0; i < 4; i++) {
+        const char *next = next_in_list(s);
+        const size_t word = next != NULL ? scan_word(next, "Section |Appendix ") : 0;
+
+        if (word == 0)
+            break;
+        next = skip_blanks(next + word);
+
+        char number[RFC_SECTION_SIZE];
+        const size_t digits = scan_section(next, number);
+
+        if (digits == 0)
+            break;
+        s = next + digits;
+    }
+    return s;
+}
+
+/* Finds the document that the sections from s to end belong to, by the words after or before them. */
+static enum owner find_owner(struct finder *f, const char *s, const char *end, struct cited *out)
+{
+    enum owner whose = read_owner(f, end, out);
+
+    if (whose == OWNER_THIS || whose == OWNER_CITED)
+        return whose;
+    /* The citation may come first: "[HTTP], Section 4". */
+    if (f->last.end != NULL) {
+        const char *next = skip_blanks(f->last.end + scan_word(f->last.end, "],|),|,|]|'s"));
+
+        if (next + scan_word(next, "(|in ") == s) {
+            whose = OWNER_CITED;
+            *out = f->last;
+        }
+        f->last.end = NULL; /* a citation applies only to the section directly after it */
+    }
+    /* "[X.509], Section 4" means another document, even if the references lack that label. */
+    if (whose == OWNER_UNSAID && s - f->start > 3 && strncmp(s - 3, "], ", 3) == 0)
+        return OWNER_UNKNOWN;
+    return whose;
+}
+
 /* Adds the links of "Section 4", "Appendices A and B" or "Figure 3" at s. Returns what follows. */
 static const char *add_sections(struct finder *f, const char *s, size_t word)
 {
-    const char *first = skip_blanks(s + word), *end = NULL, *gap;
+    const char *first = skip_blanks(s + word), *end = NULL;
     bool is_plural = text_lower(s[word - 1]) == 's', is_letter = is_upper(*first);
     struct rfc_link link = {0};
     struct cited owner = {0};
@@ -306,36 +370,16 @@ static const char *add_sections(struct finder *f, const char *s, size_t word)
     memcpy(f->section, link.section, sizeof(f->section));
     for (const char *p = first; p != NULL; p = next_section(end, is_plural, is_letter))
         end = p + scan_section(p, link.section);
-    /* In "Section 4 and Section 5 of [HTTP]", the document is named after the last section. */
-    const char *last = end;
 
-    for (int i = 0; i < 4 && (gap = next_in_list(last)) != NULL; i++) {
-        size_t n = scan_word(gap, "Section |Appendix "), digits;
+    const char *last = skip_further_sections(end);
+    const enum owner whose = find_owner(f, s, last, &owner);
 
-        if (n == 0 || (digits = scan_section(skip_blanks(gap + n), link.section)) == 0)
-            break;
-        last = skip_blanks(gap + n) + digits;
-    }
-
-    enum owner whose = read_owner(f, last, &owner);
-
-    gap = f->last.end;
-    if ((whose == OWNER_UNSAID || whose == OWNER_UNKNOWN) &&
-        gap != NULL) { /* "[HTTP], Section 4" */
-        gap = skip_blanks(gap + scan_word(gap, "],|),|,|]|'s"));
-        if (gap + scan_word(gap, "(|in ") == s) {
-            whose = OWNER_CITED;
-            owner = f->last;
-        }
-        f->last.end = NULL; /* a citation applies only to the section directly after it */
-    }
-    /* "[X.509], Section 4" with an unknown label means another document, so it gets no link. */
-    if (whose == OWNER_UNSAID && s - f->start > 3 && strncmp(s - 3, "], ", 3) == 0)
-        return end;
     if (whose == OWNER_UNKNOWN || (whose == OWNER_CITED && owner.rfc == 0))
         return end;
-    link.rfc = whose == OWNER_CITED ? owner.rfc : 0;
-    link.reference = whose == OWNER_CITED ? owner.reference : NULL;
+    if (whose == OWNER_CITED) {
+        link.rfc = owner.rfc;
+        link.reference = owner.reference;
+    }
     for (const char *p = first; p != NULL && goes_on(f);
          s = p = next_section(end, is_plural, is_letter)) {
         end = p + scan_section(p, link.section);
@@ -429,7 +473,8 @@ static void read_row(struct finder *f, bool *in_list)
     if (l->part == RFC_PART_HEAD) {
         n = scan_word(s, "Obsoletes:|Updates:");
         *in_list = n > 0 || (*in_list && text_is_digit(*s) && l->indent < 20);
-        s = *in_list ? add_numbers(f, skip_blanks(s + n), skip_blanks(s + n)) : s;
+        if (*in_list)
+            s = add_numbers(f, skip_blanks(s + n), skip_blanks(s + n));
     } else if ((n = scan_section(s, link.section)) > 0 && (s[n] == '.' || n > 1 || !is_upper(*s))) {
         add_section(f, s, s + n, link);
         s += n;

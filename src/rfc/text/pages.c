@@ -45,11 +45,15 @@ static uint64_t letters_of(const struct rfc_line *l)
     for (const char *s = line_words(l); *s != '\0'; s++) {
         uint64_t x = (uint64_t)*s * 0x9e3779b97f4a7c15U;
 
-        sum += is_upper(*s) || is_lower(*s) ? x * (x >> 32) : 0;
-        numbers += text_is_digit(*s) && !text_is_digit(s[1]);
+        if (is_upper(*s) || is_lower(*s))
+            sum += x * (x >> 32);
+        if (text_is_digit(*s) && !text_is_digit(s[1]))
+            numbers++;
     }
     /* Without letters, the count of numbers tells a page number from a telephone number. */
-    return sum == 0 ? numbers : sum + (numbers > 0);
+    if (sum == 0)
+        return numbers;
+    return numbers > 0 ? sum + 1 : sum;
 }
 
 /* Returns the next page break in a direction, +1 or -1; count if there is none. */
@@ -137,12 +141,17 @@ static bool goes_on(const struct rfc_line *before, const struct rfc_line *after)
     const char *words = line_words(after);
     bool is_full = before->len + 1 + strcspn(words, " ") > 69 && strstr(words, "   ") == NULL;
 
-    return strchr(".:;!?", before->text[before->len - 1]) == NULL &&
-           before->indent == after->indent && is_alnum(*words) &&
-           (is_lower(*words)
-                ? after->indent > 0 || is_full
-                : after->indent > 0 && is_full && strstr(line_words(before), "   ") == NULL &&
-                      words[strspn(words, "0123456789")] != '.');
+    if (strchr(".:;!?", before->text[before->len - 1]) != NULL)
+        return false;
+    if (before->indent != after->indent || !is_alnum(*words))
+        return false;
+    if (is_lower(*words))
+        return after->indent > 0 || is_full;
+
+    const bool follows_columns = strstr(line_words(before), "   ") != NULL;
+    const bool is_numbered = words[strspn(words, "0123456789")] == '.';
+
+    return after->indent > 0 && is_full && !follows_columns && !is_numbered;
 }
 
 enum di_err pages_find(struct rfc_text *t)
@@ -183,12 +192,15 @@ void pages_fold(struct rfc_text *t)
         if (l.len == 0 || (l.part == MARGIN && kept > 0) || is_footer ||
             (lacks_header && is_standard_header(&l))) {
             after_break |= l.len > 0 || l.part == LINE_PAGE_BREAK;
-            lacks_header = l.len > 0 ? is_footer : lacks_header;
+            if (l.len > 0)
+                lacks_header = is_footer;
             empty++;
             continue;
         }
-        if (kept == 0 || after_break)
-            empty = kept > 0 && !goes_on(&lines[kept - 1], &l);
+        if (kept == 0)
+            empty = 0;
+        else if (after_break)
+            empty = goes_on(&lines[kept - 1], &l) ? 0 : 1;
         for (size_t k = 0; k < empty && k < 2; k++) {
             lines[kept++] = (struct rfc_line){.text = end, .source = l.source - 1};
             *end++ = '\0';

@@ -1,6 +1,8 @@
 /* Scans words, RFC numbers and section numbers, and joins lines, for the parsers of a text. Pure. */
 #include "p2pdi/rfc/text/parse.h"
 
+#include "p2pdi/common/base/minmax.h"
+
 #include <string.h>
 
 #define RFC_DIGITS_MAX 6
@@ -41,9 +43,9 @@ size_t scan_number(const char *s, uint32_t *rfc)
 {
     size_t n = count_digits(s);
 
-    return n <= RFC_DIGITS_MAX && text_parse_u32((struct slice){s, n}, UINT32_MAX, rfc) && *rfc > 0
-               ? n
-               : 0;
+    if (n > RFC_DIGITS_MAX || !text_parse_u32((struct slice){s, n}, UINT32_MAX, rfc))
+        return 0;
+    return *rfc > 0 ? n : 0;
 }
 
 size_t scan_rfc(const char *s, uint32_t *rfc)
@@ -62,11 +64,11 @@ size_t scan_section(const char *s, char out[RFC_SECTION_SIZE])
     size_t n = count_digits(s), digits;
 
     if (n == 0 && is_upper(*s))
-        n = strspn(s, "IVX") > 1 ? strspn(s, "IVX") : 1;
+        n = DI_MAX(strspn(s, "IVX"), 1);
     if (n == 0 || (text_is_digit(*s) && n > 3))
         return 0;
-    if (is_upper(*s))
-        n += s[n] == '-' && text_is_digit(s[n + 1]) ? 1 + count_digits(s + n + 1) : 0;
+    if (is_upper(*s) && s[n] == '-' && text_is_digit(s[n + 1]))
+        n += 1 + count_digits(s + n + 1);
     while (s[n] == '.' && (digits = count_digits(s + n + 1)) > 0)
         n += 1 + digits;
     if (n >= RFC_SECTION_SIZE || is_alnum(s[n]))

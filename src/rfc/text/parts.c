@@ -53,7 +53,8 @@ static bool names_boilerplate(const char *title)
         if (n == 0)
             return false;
         title += n;
-        title += is_word ? scan_word(title, "'s|es|s") : 0;
+        if (is_word)
+            title += scan_word(title, "'s|es|s");
     }
     return true;
 }
@@ -65,7 +66,8 @@ static bool names_boilerplate(const char *title)
 static bool is_about_acknowledgments(const struct rfc_text *t, const struct rfc_section *s,
                                      size_t end)
 {
-    size_t mentions = s->depth > 0;
+    const size_t needed = s->depth > 0 ? 1 : 2;
+    size_t mentions = 0;
 
     if (scan_word(s->title, "Acknowledg") == 0)
         return false;
@@ -74,10 +76,11 @@ static bool is_about_acknowledgments(const struct rfc_text *t, const struct rfc_
 
         if (strcasestr(line, "thank") != NULL || strcasestr(line, "contribut") != NULL)
             return false;
-        mentions += strcasestr(line, "acknowledgment") != NULL ||
-                    strcasestr(line, "acknowledgement") != NULL || strstr(line, " ACK") != NULL;
+        if (strcasestr(line, "acknowledgment") != NULL ||
+            strcasestr(line, "acknowledgement") != NULL || strstr(line, " ACK") != NULL)
+            mentions++;
     }
-    return mentions >= 2;
+    return mentions >= needed;
 }
 
 /* Classifies a section, mostly by its title. end: the line of the next heading. */
@@ -111,8 +114,10 @@ static size_t part_end(const struct rfc_text *t, enum rfc_part part, size_t line
     for (size_t i = line, prose = 0; i < next; i++) {
         const struct rfc_line *l = &t->lines[i];
 
-        prose =
-            l->len - l->indent > PROSE_FROM && !text_is_digit(l->text[l->len - 1]) ? prose + 1 : 0;
+        if (l->len - l->indent > PROSE_FROM && !text_is_digit(l->text[l->len - 1]))
+            prose++;
+        else
+            prose = 0;
         if (prose >= 2 && is_lower(*line_words(l)) && l->indent == l[-1].indent && l->indent < 8)
             return i + 1 - prose;
     }

@@ -20,9 +20,9 @@ static size_t scan_label(const char *s, char out[RFC_LABEL_SIZE])
         return 0;
     if (bracket ? s[n + 1] != ']' : n > 3 || s[n] != '.' || s[n + 1] != ' ')
         return 0;
-    memcpy(out, s + bracket, n);
+    memcpy(out, bracket ? s + 1 : s, n);
     out[n] = '\0';
-    return n + 1 + bracket;
+    return bracket ? n + 2 : n + 1;
 }
 
 /* Returns the kind that a heading names, or `otherwise`. */
@@ -178,12 +178,19 @@ bool rfc_text_reference_title(const struct rfc_text *t, uint32_t rfc, char out[R
         if (t->references[i].rfc != rfc)
             continue;
         join_lines(t, t->references[i].line, t->references[i].end, text, sizeof(text));
-        for (const char *from = text, *to;
-             (from = strchr(from, '"')) != NULL && (to = strchr(++from, '"')) != NULL;
-             from = to + 1)
-            if (next_rfc(to + 1, &number) == NULL || number == rfc)
+        for (const char *from = strchr(text, '"'); from != NULL;) {
+            const char *title = from + 1, *end = strchr(title, '"');
+
+            if (end == NULL)
+                break;
+            if (next_rfc(end + 1, &number) == NULL || number == rfc) {
+                if (end[-1] == ',')
+                    end--;
                 return text_clean(out, RFC_TITLE_SIZE,
-                                  (struct slice){from, (size_t)(to - from) - (to[-1] == ',')}) > 0;
+                                  (struct slice){title, (size_t)(end - title)}) > 0;
+            }
+            from = strchr(end + 1, '"');
+        }
     }
     return false;
 }

@@ -8,6 +8,8 @@
  */
 #include "heading.h"
 
+#include "p2pdi/common/base/minmax.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -59,7 +61,7 @@ static int step_cost(const struct heading *a, const struct heading *b)
     skipped = b->level[same] - (same < a->levels ? a->level[same] : 0) - 1;
     if (same == 0 && a->level[0] < HEADING_APPENDIX && b->level[0] >= HEADING_APPENDIX)
         skipped = b->level[0] - HEADING_APPENDIX - 1;
-    skipped = skipped < 0 ? 0 : skipped;
+    skipped = DI_MAX(skipped, 0);
     for (int i = same + 1; i < b->levels; i++)
         skipped += b->level[i];
     if (skipped < 4)
@@ -75,8 +77,8 @@ static int style_cost(const struct heading *usual, const struct heading *h)
     if (h->is_named && h->level[0] >= HEADING_APPENDIX)
         return h->indent > 0 && !h->is_centred && usual->indent == 0 ? 6 : 0;
 
-    int cost =
-        h->levels == 1 && h->level[0] < HEADING_APPENDIX && h->is_roman != usual->is_roman ? 8 : 0;
+    const bool is_chapter = h->levels == 1 && h->level[0] < HEADING_APPENDIX;
+    const int cost = is_chapter && h->is_roman != usual->is_roman ? 8 : 0;
 
     if (usual->indent == h->indent || (usual->is_centred && h->is_centred))
         return cost;
@@ -118,7 +120,8 @@ static void choose_chain(struct finder *f)
         struct candidate *c = &f->all[i];
         bool is_zero = c->h.levels == 1 && c->h.level[0] == 0;
 
-        c->h.score += is_sure(f, &c->h) ? HEADING_GOOD : 0;
+        if (is_sure(f, &c->h))
+            c->h.score += HEADING_GOOD;
         c->sum = c->h.score - (is_zero ? 4 : step_cost(&start, &c->h));
         c->before = NONE;
         if (best != NONE)
@@ -166,9 +169,11 @@ static void doubt_empty_ones(struct finder *f)
 static enum di_err add_candidates(struct finder *f, size_t line, bool is_unnumbered)
 {
     char first = *line_words(&f->t->lines[line]);
-    int readings = is_upper(first) ? 2 : text_is_digit(first);
+    int readings = is_upper(first) ? 2 : 1;
     struct heading h;
 
+    if (!is_upper(first) && !text_is_digit(first))
+        return DI_OK;
     for (int roman = 0; roman < readings; roman++) {
         if (!heading_numbered(f->t, line, roman, &h) || h.score < SCORE_MIN)
             continue;
@@ -194,8 +199,10 @@ static enum di_err find_candidates(struct finder *f)
         const struct rfc_line *l = &f->t->lines[i];
         char first = *line_words(l);
 
-        filled += l->len > 0;
-        at_margin += l->len > 0 && l->indent == 0 && is_lower(first);
+        if (l->len > 0)
+            filled++;
+        if (l->len > 0 && l->indent == 0 && is_lower(first))
+            at_margin++;
         is_unnumbered |= l->indent == 0 && first == 'I' && strcasecmp(l->text, "Introduction") == 0;
         err = rfc_text_is_cancelled(f->t, i) ? DI_CANCELLED : add_candidates(f, i, is_unnumbered);
     }
@@ -331,11 +338,13 @@ static enum di_err add_numbered(struct finder *f, const struct candidate *c, siz
 {
     const struct heading *h = &c->h;
     bool is_appendix = h->level[0] >= HEADING_APPENDIX, taken = is_taken(f, c, first);
+    int depth = h->levels - 1;
 
     f->is_nested = !is_appendix && (f->is_nested || (f->in_appendix && taken && h->level[0] == 1));
     f->in_appendix = is_appendix || f->is_nested;
-    return add_section(f, h, !taken && !f->is_nested,
-                       h->levels - 1 + (f->is_nested && h->levels < HEADING_LEVELS));
+    if (f->is_nested && h->levels < HEADING_LEVELS)
+        depth++;
+    return add_section(f, h, !taken && !f->is_nested, depth);
 }
 
 /*
@@ -362,9 +371,11 @@ static enum di_err add_plain(struct finder *f, size_t line, bool is_between)
                  (h.score > 0 || (h.indent == 0 && f->is_indented && last->number[0] == '\0'));
     if (!counts)
         return DI_OK;
-    return add_section(f, &h, false,
-                       names_references(line_words(&t->lines[line])) &&
-                           names_references(last->title));
+
+    const bool is_subsection =
+        names_references(line_words(&t->lines[line])) && names_references(last->title);
+
+    return add_section(f, &h, false, is_subsection ? 1 : 0);
 }
 
 static enum di_err make_sections(struct finder *f)
@@ -373,9 +384,11 @@ static enum di_err make_sections(struct finder *f)
     enum di_err err = sort_chosen(f);
 
     for (size_t i = 0; i < f->count; i++) {
-        if (f->all[i].is_chosen && first == NONE)
-            first = f->all[i].h.line;
-        last = f->all[i].is_chosen ? f->all[i].h.line : last;
+        if (!f->all[i].is_chosen)
+            continue;
+        last = f->all[i].h.line;
+        if (first == NONE)
+            first = last;
     }
     for (size_t line = 0, step = 0; line < f->t->count && err == DI_OK; step++) {
         struct candidate *c = NULL;
@@ -429,7 +442,8 @@ enum di_err sections_find(struct rfc_text *t)
 
         enum di_err made = make_sections(&f);
 
-        err = made != DI_OK ? made : err;
+        if (made != DI_OK)
+            err = made;
         find_ends(t);
     }
     free((void *)f.chosen);

@@ -88,9 +88,13 @@ static bool is_row(const struct rfc_table *t, const struct rfc_line *first, size
 
             if (has_layout(l, c))
                 return false;
-            filled += cell.n > 0;
-            small += cell.n > 0 && is_lower(*cell.p);
-            wrapped += cell.n > 0 && *line_words(l - 1) == '|' && rfc_table_wraps(l, c);
+            if (cell.n == 0)
+                continue;
+            filled++;
+            if (is_lower(*cell.p))
+                small++;
+            if (*line_words(l - 1) == '|' && rfc_table_wraps(l, c))
+                wrapped++;
         }
         if (l < t->middle)
             continue;
@@ -135,7 +139,8 @@ bool rfc_table_read(const struct rfc_line *top, const struct rfc_line *end, stru
         return false;
     *t = (struct rfc_table){.top = top};
     for (const char *s = line_words(top) + 1; *s != '\0'; s++)
-        t->columns += *s == '+';
+        if (*s == '+')
+            t->columns++;
     if (t->columns < 2 || t->columns > COLUMNS_MAX || !read_grid(t, end))
         return false;
     t->is_modern = has_only(top, "+=") && has_only(t->middle, "+=");
@@ -144,7 +149,8 @@ bool rfc_table_read(const struct rfc_line *top, const struct rfc_line *end, stru
 
         if (!is_row(t, l, lines))
             return false;
-        rows += lines > 0 && l > t->middle;
+        if (lines > 0 && l > t->middle)
+            rows++;
         l += lines > 0 ? lines : 1;
     }
 
@@ -154,9 +160,11 @@ bool rfc_table_read(const struct rfc_line *top, const struct rfc_line *end, stru
     if (scan_word(below, "Table |Figure ") > 0)
         for (t->end++; t->end < end && t->end->len > 0;)
             t->end++;
-    return *below != '|' &&
-           ((t->is_modern && scan_word(below, "Fig") == 0) || scan_word(below, "Table ") > 0 ||
-            (t->rows != RFC_ROWS_RULED && rows >= LIST_ROWS_MIN));
+    if (*below == '|')
+        return false;
+    if (scan_word(below, "Table ") > 0 || (t->is_modern && scan_word(below, "Fig") == 0))
+        return true;
+    return t->rows != RFC_ROWS_RULED && rows >= LIST_ROWS_MIN;
 }
 
 bool rfc_table_has_column(const struct rfc_line *l)
@@ -164,7 +172,9 @@ bool rfc_table_has_column(const struct rfc_line *l)
     if (l[0].len == l[1].len) /* justified text has wide gaps by chance */
         return false;
     for (const char *gap = line_words(l); (gap = strstr(gap, "  ")) != NULL;) {
-        const size_t at = (size_t)((gap += strspn(gap, " ")) - l->text);
+        gap += strspn(gap, " ");
+
+        const size_t at = (size_t)(gap - l->text);
         size_t n = 0;
 
         /* A gap within the first four bytes may only follow a bullet. */

@@ -65,8 +65,11 @@ static bool read_address(const struct rfc_text *t, struct rfc_url *a)
     a->text[len - cut] = '\0';
     a->last_line = (size_t)(l - t->lines);
     a->to = (size_t)(s - l->text) + n - cut;
-    return cut < n && (s[n] != '\0' || !in_brackets) && s[n] != '{' && s[n] != '\\' &&
-           (s[n] != '<' || s[n + 1] == '/');
+
+    const bool is_unclosed = in_brackets && s[n] == '\0';
+    const bool is_template = s[n] == '{' || s[n] == '\\' || (s[n] == '<' && s[n + 1] != '/');
+
+    return cut < n && !is_unclosed && !is_template;
 }
 
 bool rfc_url_find(const struct rfc_text *t, size_t line, size_t from, struct rfc_url *out)
