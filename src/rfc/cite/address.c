@@ -26,10 +26,9 @@ static size_t scan_name(const char *s, struct rfc_address *out)
     const size_t digits = strspn(s + word, "0123456789");
 
     out->series = rfc_series_parse((struct slice){s, word + digits}, &out->number);
-    return text_parse_u32((struct slice){s + word, digits}, RFC_NUMBER_MAX, &out->number) &&
-                   out->number > 0
-               ? word + digits
-               : 0;
+    if (!text_parse_u32((struct slice){s + word, digits}, RFC_NUMBER_MAX, &out->number))
+        return 0;
+    return out->number > 0 ? word + digits : 0;
 }
 
 /* The RFC Editor's list of the errata of an RFC is "/errata_search.php?rfc=9110". */
@@ -69,7 +68,9 @@ bool rfc_address_parse(struct slice path, struct slice query, struct rfc_address
             strcasecmp(rest + 1, formats[i]) == 0)
             out->format = formats[i];
     rest += scan_word(rest, SUFFIXES "|" DATATRACKER_TABS);
-    return rest[*rest == '/'] == '\0';
+    if (*rest == '/')
+        rest++;
+    return *rest == '\0';
 }
 
 void rfc_address_page(struct buf *out, const struct rfc_address *a)

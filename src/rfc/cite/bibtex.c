@@ -21,8 +21,7 @@ static void append_text(struct buf *out, struct slice text)
         n = text_utf8_next((struct slice){s, text.n - i}, &c);
         if (c < 128 && sign_names[c] != NULL)
             buf_printf(out, "{\\text%s}", sign_names[c]);
-        else if (c >= 128 &&
-                 i == 0) /* without braces, BibTeX would shorten a name to half a UTF-8 character */
+        else if (c >= 128 && i == 0) /* BibTeX must not cut an initial to its first byte */
             buf_printf(out, "{\\relax %.*s}", (int)n, s);
         else
             buf_printf(out, "%s%.*s", strchr("#$%&_", *s) != NULL ? "\\" : "", (int)n, s);

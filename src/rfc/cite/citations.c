@@ -51,10 +51,11 @@ static const char *skip_gap(const char *s)
 /* Returns the next item of "4, 5 and 6"; NULL: no separator follows. */
 static const char *next_item(const char *s)
 {
-    const char *next = skip_gap(s + (*s == ',' || *s == '/'));
+    const bool has_sign = *s == ',' || *s == '/';
+    const char *next = skip_gap(has_sign ? s + 1 : s);
     const size_t n = scan_word(next, "and|or|&");
 
-    return n > 0 || *s == ',' || *s == '/' ? skip_gap(next + n) : NULL;
+    return n > 0 || has_sign ? skip_gap(next + n) : NULL;
 }
 
 /* Reads "section 4.2" or "Appendices A and B". Returns what follows; NULL: it is something else. */
@@ -76,9 +77,13 @@ static const char *read_sections(const char *s, struct sections *out)
         /* Skips a repeated word, as in "section 4 and section 5". */
         const char *again = skip_gap(s + scan_word(s, SECTION_WORDS));
         const size_t n = scan_section(again, number);
+        const bool is_bare = s != first && again == s;
 
-        if (n == 0 || (s != first && again == s &&
-                       (is_upper(*s) != is_upper(*first) || (!is_plural && !strchr(number, '.')))))
+        if (n == 0)
+            break;
+        if (is_bare && is_upper(*s) != is_upper(*first))
+            break;
+        if (is_bare && !is_plural && strchr(number, '.') == NULL)
             break;
         end = again + n;
         out->count++;
@@ -93,13 +98,17 @@ static const char *skip_title(const char *s)
 
     if (*s == '(' || *s == '"')
         close = memchr(s + 1, *s == '(' ? ')' : '"', strnlen(s + 1, NEAR));
-    return close != NULL ? skip_gap(close + 1 + (close[1] == ',')) : s;
+    if (close == NULL)
+        return s;
+    return skip_gap(close[1] == ',' ? close + 2 : close + 1);
 }
 
 /* Returns what follows the " of " in "section 4 (Framing) of RFC 9112"; NULL: there is none. */
 static const char *skip_of(const char *s, const char *words)
 {
-    s = skip_title(skip_gap(s + (*s == '.' || *s == ',')));
+    if (*s == '.' || *s == ',')
+        s++;
+    s = skip_title(skip_gap(s));
 
     const size_t n = scan_word(s, words);
 
@@ -152,10 +161,12 @@ static const char *read_sections_behind(const char *s, struct sections *out)
     }
 
     const size_t n = scan_section(gap, out->numbers[0]);
+    const bool is_bare_section =
+        end == NULL && n > 0 && strchr(out->numbers[0], '.') != NULL && line_end == NULL;
 
     out->is_sure = false;
-    out->count = end == NULL && n > 0 && strchr(out->numbers[0], '.') != NULL && line_end == NULL;
-    return out->count > 0 ? gap + n : s;
+    out->count = is_bare_section ? 1 : 0;
+    return is_bare_section ? gap + n : s;
 }
 
 /* Reads the ".html#section-4.2" that ends a link. Returns what follows. */
@@ -185,8 +196,9 @@ static const char *link_around(const struct finder *f, const char *rfc)
 
     const size_t n = (size_t)(rfc - s);
 
-    return n > 0 && rfc[-1] == '/' && (memmem(s, n, "://", 3) || memmem(s, n, ".org/", 5)) ? s
-                                                                                           : NULL;
+    if (n == 0 || rfc[-1] != '/')
+        return NULL;
+    return memmem(s, n, "://", 3) != NULL || memmem(s, n, ".org/", 5) != NULL ? s : NULL;
 }
 
 /* Is "rfc822" a part of a name, as in time.RFC822, RFC822-MIB and message/rfc822? */
@@ -257,6 +269,28 @@ static void report(struct finder *f, const char *begin, const char *end, uint32_
     }
 }
 
+/* Reports the further numbers of "RFCs 793 and 1122" or "RFC 1034/1035". Returns what follows. */
+static const char *report_further_rfcs(struct finder *f, const char *end, bool is_plural)
+{
+    static const struct sections none = {0};
+
+    while (is_plural || *end == '/') {
+        const char *next = next_item(end);
+        uint32_t rfc;
+
+        if (next == NULL)
+            break;
+
+        const size_t digits = scan_number(next, &rfc);
+
+        if (digits < 3 || is_alnum(next[digits]))
+            break;
+        end = next + digits;
+        report(f, next, end, rfc, &none);
+    }
+    return end;
+}
+
 static void read_citation(struct finder *f, const char *s)
 {
     const bool is_plural = s[3] == 's';
@@ -279,17 +313,24 @@ static void read_citation(struct finder *f, const char *s)
         end = read_anchor(end, &found);
     if (found.count == 0)
         end = read_sections_behind(end, &found);
-    if (link == NULL && found.count == 0 && end == word.p + word.n && digits - s <= 4 &&
-        strchr("cC-", digits[-1]) != NULL && code_names_has(&f->names, word))
+
+    const bool stands_alone = link == NULL && found.count == 0 && end == word.p + word.n;
+    const bool is_one_word = digits - s <= 4 && strchr("cC-", digits[-1]) != NULL;
+
+    if (stands_alone && is_one_word && code_names_has(&f->names, word))
         return;
     report(f, begin != NULL ? begin : s, end, rfc, &found);
-    /* Reports the further numbers of "RFCs 793 and 1122" or "RFC 1034/1035". */
-    while (found.count == 0 && (is_plural || *end == '/') && (s = next_item(end)) != NULL &&
-           scan_number(s, &rfc) >= 3 && !is_alnum(s[scan_number(s, &rfc)])) {
-        end = s + scan_number(s, &rfc);
-        report(f, s, end, rfc, &found);
-    }
+    if (found.count == 0)
+        end = report_further_rfcs(f, end, is_plural);
     f->done = end;
+}
+
+/* Does a word begin at s? It does in "_rfc822_", but not in "parse_rfc822". */
+static bool begins_word(const char *text, const char *s)
+{
+    if (s > text && s[-1] == '_')
+        s--;
+    return s == text || !is_alnum(s[-1]);
 }
 
 void rfc_citations_find(const char *text, rfc_citation_fn *each, void *arg)
@@ -303,7 +344,9 @@ void rfc_citations_find(const char *text, rfc_citation_fn *each, void *arg)
                        .arg = arg};
 
     next_mark(&f, text);
-    for (const char *s = text; (s = strcasestr(s, "rfc")) != NULL; s = s < f.done ? f.done : s + 3)
-        if (s == text || (!is_alnum(s[-1]) && (s[-1] != '_' || s - text < 2 || !is_alnum(s[-2]))))
+    for (const char *s = text; (s = strcasestr(s, "rfc")) != NULL;) {
+        if (begins_word(text, s))
             read_citation(&f, s);
+        s = s < f.done ? f.done : s + 3;
+    }
 }

@@ -47,7 +47,10 @@ static void read_up_to(struct code_names *n, const char *word)
             sign = begin_comment(n, s);
         else if ((sign = scan_word(s, n->comment_end)) > 0)
             n->comment_end = NULL;
-        n->is_in_string = *s != '\n' && sign == 0 && n->is_in_string != (*s == '"');
+        if (*s == '\n' || sign > 0)
+            n->is_in_string = false;
+        else if (*s == '"')
+            n->is_in_string = !n->is_in_string;
         n->read += sign > 0 ? sign : 1;
     }
 }
@@ -117,7 +120,7 @@ static bool is_name_anywhere(const struct place *p, bool is_mixed_case)
 
 static bool is_name_in_code(const struct place *p, bool is_in_string)
 {
-    const size_t brackets = follows(p, "(") && *p->end == ')';
+    const size_t brackets = follows(p, "(") && *p->end == ')' ? 1 : 0;
     const char *before = p->word - brackets;
     const size_t words = count_words(p, -1) + count_words(p, 1);
 

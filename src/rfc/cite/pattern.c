@@ -12,8 +12,8 @@ static bool has_word(const char *title, struct slice word)
 {
     if (word.p[0] >= '0' && word.p[0] <= '9' && memchr(word.p, '*', word.n) != NULL)
         return false;
-    if (memchr(word.p, '\0', word.n) !=
-        NULL) /* a NUL would make the comparison run past the title's end */
+    /* A NUL would make the comparison run past the title's end. */
+    if (memchr(word.p, '\0', word.n) != NULL)
         return false;
     while (word.p != NULL) {
         struct slice part = slice_split(word, '*', &word);
@@ -110,7 +110,8 @@ static enum pattern_grade grade_word(const char *title, struct slice word)
         if (strncasecmp(at, word.p, word.n) != 0 || (at > title && are_joined(at[-1], *at)))
             continue;
         const char *last = at + word.n - 1;
-        last += last[1] == 's' ? 1 : 0;
+        if (last[1] == 's')
+            last++;
         if (!are_joined(*last, last[1]))
             return PATTERN_WHOLE;
         best = PATTERN_BEGINS;
@@ -130,7 +131,8 @@ enum pattern_grade pattern_grade(struct slice pattern, uint32_t rfc, const char 
         if (memchr(word.p, '*', word.n) != NULL || memchr(word.p, '\0', word.n) != NULL)
             continue;
         const enum pattern_grade grade = grade_word(title, word);
-        worst = grade > worst ? grade : worst;
+        if (grade > worst)
+            worst = grade;
     }
     return worst;
 }
@@ -138,11 +140,13 @@ enum pattern_grade pattern_grade(struct slice pattern, uint32_t rfc, const char 
 /* Takes the next run of letters; it is empty at the end. */
 static struct slice next_letters(struct slice *rest)
 {
+    while (rest->n > 0 && !is_letter(*rest->p))
+        *rest = (struct slice){rest->p + 1, rest->n - 1};
+
     struct slice word = {rest->p, 0};
 
-    for (; rest->n > 0 && (word.n == 0 || is_letter(*rest->p)); rest->p++, rest->n--)
-        word = is_letter(*rest->p) ? (struct slice){word.p, word.n + 1}
-                                   : (struct slice){rest->p + 1, 0};
+    for (; rest->n > 0 && is_letter(*rest->p); rest->p++, rest->n--)
+        word.n++;
     return word;
 }
 

@@ -70,7 +70,8 @@ bool rfc_place_section(struct slice text, bool is_bare, char anchor[RFC_ANCHOR_S
 /* Reads the name of a series such as "bcp14", alone or at the end of a URL. */
 static bool read_series(struct slice text, struct rfc_place *out)
 {
-    text.n -= ends_with(text, SLICE("/"));
+    if (ends_with(text, SLICE("/")))
+        text.n--;
 
     const char *slash = text.n > 0 ? text_find_last(text.p, '/', text.n) : NULL;
 

@@ -1,6 +1,7 @@
 /* Parses numbers, ranges and lists of RFCs, as people write them. Pure. */
 #include "p2pdi/rfc/cite/rfc_set.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/user_text.h"
 
 #include <stdio.h>
@@ -143,10 +144,9 @@ static struct slice file_name(struct slice path)
 static bool take_link(struct slice word, struct slice *rest, uint32_t max, struct rfc_range *out)
 {
     struct slice anchor, query, path = slice_split(slice_split(word, '#', &anchor), '?', &query);
-    struct slice name =
-        anchor.p != NULL && text_is_digit(peek(path)) && memchr(path.p, '/', path.n) == NULL
-            ? path
-            : file_name(path);
+    const bool is_number_with_anchor =
+        anchor.p != NULL && text_is_digit(peek(path)) && memchr(path.p, '/', path.n) == NULL;
+    struct slice name = is_number_with_anchor ? path : file_name(path);
     uint32_t other = 0;
 
     if (name.n > 5 && user_text_is((struct slice){name.p + name.n - 5, 5}, ".html"))
@@ -231,7 +231,6 @@ bool rfc_set_explain(struct slice word, char why[RFC_SET_WHY_SIZE])
         snprintf(more, sizeof(more), "no RFC number or range: write 8609 or 8600-8610");
     else
         return false;
-    snprintf(why, RFC_SET_WHY_SIZE, "'%.*s' is %s",
-             (int)(word.n < WORD_SHOWN ? word.n : WORD_SHOWN), word.p, more);
+    snprintf(why, RFC_SET_WHY_SIZE, "'%.*s' is %s", (int)DI_MIN(word.n, WORD_SHOWN), word.p, more);
     return true;
 }
