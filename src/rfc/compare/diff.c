@@ -6,6 +6,7 @@
  */
 #include "diff_impl.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/rfc/cite/draft.h"
 #include "p2pdi/rfc/compare/change_list.h"
 #include "p2pdi/rfc/text/anchor.h"
@@ -104,21 +105,28 @@ static void add_side(struct diff *d, struct pair *p, struct diff_part *first,
     else
         p->head.later[p->head.later_count++] = place;
     p->headings[side] += first->heading;
-    for (struct diff_part *at = first; at < end; at = at->pair == d->pair ? at + 1 : end_of(at))
-        if (at->pair != d->pair && (at == first || at->takers == 0)) {
+    for (struct diff_part *at = first; at < end;) {
+        if (at->pair == d->pair) {
+            at++;
+        } else if (at > first && at->predecessors > 0) {
+            at = end_of(at);
+        } else {
             diff_append_part(&p->sides[side], at, at > first);
             p->drawings[side] += at->drawings;
             at->pair = d->pair;
             for (size_t i = 0; i < at->rule_count; i++)
                 d->members[d->member_count++] = (uint16_t)(at->first_rule + i);
+            at++;
         }
+    }
     d->work -= ((int64_t)(p->sides[side].len - len) + (end - first)) * WORK_PER_BYTE;
 }
 
 static void end_pair(struct diff *d, struct pair *p)
 {
     for (size_t i = 0; i < 2; i++) {
-        d->err = buf_status(&p->sides[i]) != DI_OK ? DI_NOMEM : d->err;
+        if (buf_status(&p->sides[i]) != DI_OK)
+            d->err = DI_NOMEM;
         buf_fini(&p->sides[i]);
     }
 }
@@ -128,7 +136,7 @@ static bool judge(struct pair *p, struct diff_words w)
 {
     struct rfc_diff_item *head = &p->head;
     const bool has_same_words = w.kept == w.before && w.kept == w.after;
-    const size_t shorter = w.before < w.after ? w.before : w.after;
+    const size_t shorter = DI_MIN(w.before, w.after);
     const bool is_alike = !w.is_too_long && (double)w.kept >= KEPT_MIN * (double)shorter;
 
     head->change = "changed";
@@ -194,7 +202,7 @@ static void add_requirements(struct diff *d)
     struct buf counts;
 
     add_note(d, "");
-    buf_init(&counts, sizeof(d->lost.summary));
+    buf_init(&counts, sizeof(d->dummy.summary));
     (void)diff_rules(d, true, &counts);
     if (d->err == DI_OK && counts.len > 0)
         SAY(&d->out->items[note], "Requirements: %.*s.", (int)counts.len, buf_bytes(&counts));
@@ -251,15 +259,19 @@ static void compare_sections(struct diff *d, struct diff_part *first, const stru
         struct pair p = begin_pair(d);
 
         add_side(d, &p, old, old + 1);
-        /* An empty old section skips the successor's text if another section has that successor. */
-        for (struct diff_part **s = old->successors; s < old->successors + old->successor_count;
-             s++)
-            add_side(d, &p, *s, old->words == 0 && (*s)->takes_words ? *s : end_of(*s));
+        for (size_t i = 0; i < old->successor_count; i++) {
+            struct diff_part *later = old->successors[i];
+            /* If several old sections share a successor, an empty one is not compared with its text. */
+            const bool skips_text = old->words == 0 && later->succeeds_text;
+
+            add_side(d, &p, later, skips_text ? later : end_of(later));
+        }
         old->item = d->out->count;
         compare(d, &p, are_rows);
     }
     for (size_t differing = SIZE_MAX; d->err == DI_OK && old > first;) {
-        if (is_contents(--old) && are_rows)
+        old--;
+        if (are_rows && is_contents(old))
             continue;
         struct rfc_diff_item *head = &d->out->items[old->item];
 
@@ -280,7 +292,7 @@ static void add_new_sections(struct diff *d)
     add_note(d, "No section leads to these. They may have words of other sections or RFCs.");
     for (struct diff_text *t = d->texts + 1; t < d->texts + d->text_count; t++)
         for (struct diff_part *at = t->parts; at < t->end && goes_on(d); at++)
-            if (at->takers == 0 && !is_contents(at)) {
+            if (at->predecessors == 0 && !is_contents(at)) {
                 struct pair p = begin_pair(d);
 
                 p.head.change = "new";
@@ -399,12 +411,12 @@ static bool check_question(struct diff *d, const struct rfc_diff_question *q,
         FAIL(d, "name another RFC than %u, or two of its sections", old->rfc);
     } else if (q->against == 0 && notes->current.count == 0) {
         struct rfc_diff_item *note = diff_add(d, RFC_DIFF_NOTE, NULL);
+        const char *hint = "";
 
+        if (notes->updated_by.count > 0)
+            hint = " But other RFCs update it. Read the section to find them, and name two places.";
         SAY(note, "RFC %u is not %sobsolete, so there is nothing to compare it with.%s", old->rfc,
-            notes->has_index ? "" : "known to be ",
-            notes->updated_by.count == 0
-                ? ""
-                : " But other RFCs update it. Read the section to find them, and name two places.");
+            notes->has_index ? "" : "known to be ", hint);
     }
     return d->out->failure[0] == '\0' && d->out->count == 0;
 }

@@ -22,11 +22,11 @@ struct diff_part {
     uint64_t heading, words, drawings;
     struct diff_part *successors[RFC_SUCCESSORS_MAX]; /* in the order of their texts */
     size_t successor_count, first_rule, rule_count;
-    size_t item;      /* for an old part: the index of its item in the result */
-    unsigned takers;  /* how many old parts have this part as a successor */
-    unsigned pair;    /* the number of the last comparison that included this part; 0: none */
-    bool takes_words; /* a predecessor of this part has body text, not just a heading */
-    bool is_copy;     /* a predecessor of this part has exactly the same words */
+    size_t item;           /* for an old part: the index of its item in the result */
+    unsigned predecessors; /* how many old parts have this part as a successor */
+    unsigned pair;         /* the number of the last comparison that included this part; 0: none */
+    bool succeeds_text;    /* a predecessor of this part has body text, not just a heading */
+    bool is_copy;          /* a predecessor of this part has exactly the same words */
 };
 
 struct diff_text {
@@ -50,7 +50,7 @@ struct diff {
     unsigned pair;                  /* the number of the current comparison of sections, from 1 */
     int64_t work;                   /* how many pairs of words may still be compared */
     enum di_err err;
-    struct rfc_diff_item lost; /* dummy item, which diff_add returns after an error */
+    struct rfc_diff_item dummy; /* dummy item, which diff_add returns after an error */
 };
 
 /* These are in diff_items.c. */

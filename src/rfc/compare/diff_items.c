@@ -30,7 +30,7 @@ struct rfc_diff_item *diff_add(struct diff *d, enum rfc_diff_kind kind, struct b
         buf_fini(text);
     if (d->err != DI_OK) {
         free(item.text);
-        return memset(&d->lost, 0, sizeof(d->lost));
+        return memset(&d->dummy, 0, sizeof(d->dummy));
     }
     out->items[out->count] = item;
     return &out->items[out->count++];
@@ -45,7 +45,7 @@ enum di_err rfc_diff_add_standing(struct rfc_diff *d, uint32_t rfc, const struct
 
     if (later->count == 0)
         return DI_OK;
-    buf_init(&list, sizeof(adding.lost.summary) / 2);
+    buf_init(&list, sizeof(adding.dummy.summary) / 2);
     rfc_notes_list(&list, later);
 
     struct rfc_diff_item *note = diff_add(&adding, RFC_DIFF_NOTE, NULL);

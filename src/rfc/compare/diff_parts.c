@@ -52,9 +52,10 @@ enum di_err diff_find_parts(struct diff_text *t)
         return DI_NOMEM;
     t->top = (struct rfc_section){.title = DIFF_TOP};
     for (size_t i = 0; i <= text->section_count; i++) {
-        *t->end = (struct diff_part){t, i > 0 ? &text->sections[i - 1] : &t->top,
-                                     .end = i < text->section_count ? text->sections[i].line
-                                                                    : text->count};
+        const struct rfc_section *section = i > 0 ? &text->sections[i - 1] : &t->top;
+        const size_t end = i < text->section_count ? text->sections[i].line : text->count;
+
+        *t->end = (struct diff_part){.in = t, .section = section, .end = end};
         hash_part(t->end++);
     }
     return diff_find_paragraphs(t);
@@ -73,21 +74,37 @@ struct diff_text *diff_later_text(struct diff *d, uint32_t rfc)
     return NULL;
 }
 
+static bool comes_after(const struct diff_part *a, const struct diff_part *b)
+{
+    if (a->in != b->in)
+        return a->in > b->in;
+    return a > b;
+}
+
 static void add_successor(struct diff_part *old, struct diff_part *later)
 {
     struct diff_part **at = &old->successors[old->successor_count++];
 
-    for (; at > old->successors &&
-           (at[-1]->in != later->in ? at[-1]->in > later->in : at[-1] > later);
-         at--)
+    for (; at > old->successors && comes_after(at[-1], later); at--)
         *at = at[-1];
     *at = later;
-    later->takers++;
+    later->predecessors++;
     later->is_copy |= old->words != 0 && old->words == later->words;
-    later->takes_words |= old->words != 0;
+    later->succeeds_text |= old->words != 0;
 }
 
 enum trait { NUMBER = 1, HEADING = 2, WORDS = 4 };
+
+static bool agree_in(unsigned traits, const struct diff_part *old, const struct diff_part *later)
+{
+    if ((traits & WORDS) != 0 && later->words != old->words)
+        return false;
+    if ((traits & HEADING) != 0 && later->heading != old->heading)
+        return false;
+    if ((traits & NUMBER) != 0)
+        return strcmp(later->section->number, old->section->number) == 0;
+    return later->words != 0;
+}
 
 /* Pairs unpaired old and later parts that agree in `traits`. Parts without body text need NUMBER. */
 static void pair_equals(struct diff *d, unsigned traits)
@@ -95,10 +112,7 @@ static void pair_equals(struct diff *d, unsigned traits)
     for (struct diff_part *old = d->texts->parts; old < d->texts->end; old++)
         for (const struct diff_text *t = d->texts + 1; t < d->texts + d->text_count; t++)
             for (struct diff_part *p = t->parts; p < t->end && old->successor_count == 0; p++)
-                if (p->takers == 0 && (!(traits & WORDS) || p->words == old->words) &&
-                    (!(traits & HEADING) || p->heading == old->heading) &&
-                    (traits & NUMBER ? strcmp(p->section->number, old->section->number) == 0
-                                     : p->words != 0))
+                if (p->predecessors == 0 && agree_in(traits, old, p))
                     add_successor(old, p);
 }
 
@@ -107,7 +121,7 @@ static void pair_similar(struct diff *d, bool is_whole)
     struct moves *m = moves_new(d->texts[0].text->rfc);
     struct rfc_notes found = {0};
     enum di_err err = m == NULL ? DI_NOMEM : DI_OK;
-    bool is_single = false;
+    bool is_unpaired = false;
 
     for (size_t i = 0; i < d->text_count && err == DI_OK; i++)
         err = moves_add(m, d->texts[i].text);
@@ -121,8 +135,9 @@ static void pair_similar(struct diff *d, bool is_whole)
         struct diff_part *old = &d->texts->parts[f->from + 1];
         struct diff_part *later = diff_part_of(t, rfc_text_section(t->text, f->section));
 
-        is_single = f->rank == 0 ? old->successor_count == 0 : is_single;
-        if (is_single && !later->is_copy)
+        if (f->rank == 0)
+            is_unpaired = old->successor_count == 0;
+        if (is_unpaired && !later->is_copy)
             add_successor(old, later);
     }
     rfc_notes_fini(&found);

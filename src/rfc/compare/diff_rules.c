@@ -66,7 +66,7 @@ static void read_words(struct diff_rule *r)
 {
     struct slice key = rfc_key_word_next(r->text, r->text);
 
-    for (const char *p = r->text; *p != '\0'; p += *p != '\0') {
+    for (const char *p = r->text; *p != '\0';) {
         char word[32];
         size_t n = 0;
 
@@ -82,10 +82,13 @@ static void read_words(struct diff_rule *r)
         for (; is_alnum(*p) && n < sizeof(word); p++)
             word[n++] = text_lower(*p);
         if (n >= WORD_MIN || (n > 0 && text_is_digit(word[0]))) {
-            const uint64_t bit = rfc_changes_key((struct slice){word, n - (word[n - 1] == 's')});
+            const size_t stem = word[n - 1] == 's' ? n - 1 : n;
+            const uint64_t bit = rfc_changes_key((struct slice){word, stem});
 
             r->set[bit / 64 % SET_WORDS] |= UINT64_C(1) << bit % 64;
         }
+        if (*p != '\0')
+            p++;
     }
     for (size_t i = 0; i < SET_WORDS; i++)
         r->set_count += __builtin_popcountll(r->set[i]);
@@ -133,7 +136,8 @@ void diff_read_rules(struct diff *d)
             rfc_requirements_find(d->texts[i].text, NULL, &(struct rfc_notes){0}, add_rule,
                                   &(struct text_reader){d, &d->texts[i]});
 
-        d->err = err != DI_OK ? err : d->err;
+        if (err != DI_OK)
+            d->err = err;
         if (i == 0)
             d->old_rule_count = d->rule_count;
     }
@@ -186,7 +190,8 @@ static struct diff_rule *find_twin(const struct diff *d, const struct diff_rule 
             continue;
         if (is_in_pair(d, t) && t->matched != d->pair)
             return t;
-        best = best == NULL || is_in_pair(d, t) ? t : best;
+        if (best == NULL || is_in_pair(d, t))
+            best = t;
     }
     return best;
 }
@@ -234,7 +239,10 @@ static struct diff_rule *find_later(const struct diff *d, const struct diff_rule
     struct diff_rule *best = has_changed(d, old) ? find_close(d, old) : NULL;
     float most = 0; /* by how much the best match exceeds its threshold */
 
-    if ((best != NULL && find_close(d, best) == old) || (best = find_twin(d, old)) != NULL)
+    if (best != NULL && find_close(d, best) == old)
+        return best;
+    best = find_twin(d, old);
+    if (best != NULL)
         return best;
     for (struct diff_rule *r = d->rules + d->old_rule_count; r < d->rules + d->rule_count; r++) {
         const float like = has_changed(d, r) ? likeness(old, r) : 0;

@@ -2,6 +2,7 @@
 #include "p2pdi/rfc/compare/diff.h"
 
 #include "p2pdi/common/base/json.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/rfc/cite/draft.h"
 
 #include <string.h>
@@ -76,7 +77,7 @@ static const char *put_line(struct lines *l, const char *s, size_t used, size_t 
         s = word + n;
     }
     buf_append_char(l->out, '\n');
-    return s + (*s == '\n');
+    return *s == '\n' ? s + 1 : s;
 }
 
 static void put_text(struct lines *l, const char *s, size_t margin)
@@ -87,7 +88,7 @@ static void put_text(struct lines *l, const char *s, size_t margin)
         const size_t hanging = margin + indent + (marker <= 3 && gap > 1 ? marker + gap : 0);
 
         buf_printf(l->out, "%*s", (int)margin, "");
-        s = put_line(l, s, margin, hanging < l->columns / 2 ? hanging : l->columns / 2);
+        s = put_line(l, s, margin, DI_MIN(hanging, l->columns / 2));
     }
 }
 
@@ -111,6 +112,14 @@ static void append_head(struct buf *out, const struct rfc_diff_item *item)
     }
 }
 
+/* Returns the indentation for the further lines of an item's heading. */
+static size_t hanging_of(enum rfc_diff_kind kind)
+{
+    if (kind == RFC_DIFF_ROW || kind == RFC_DIFF_REQUIREMENT)
+        return LABEL_COLUMNS;
+    return kind == RFC_DIFF_NOTE ? 0 : strlen("== ");
+}
+
 void rfc_diff_write(struct buf *out, const struct rfc_diff *d, size_t item, size_t columns,
                     rfc_diff_put_fn *put)
 {
@@ -130,10 +139,11 @@ void rfc_diff_write(struct buf *out, const struct rfc_diff *d, size_t item, size
     if (it->kind == RFC_DIFF_SECTION)
         buf_printf(&head, "\n   %s%s", it->change, it->summary[0] != '\0' ? ": " : "");
     else if (it->kind != RFC_DIFF_NOTE && it->summary[0] != '\0')
-        buf_printf(&head, "\n%*s", is_listed ? LABEL_COLUMNS : 3, "");
+        buf_printf(&head, "\n%*s", (int)hanging_of(it->kind), "");
     buf_printf(&head, "%s%c", it->summary, '\0');
-    for (const char *s = buf_status(&head) == DI_OK ? buf_bytes(&head) : ""; *s != '\0';)
-        s = put_line(&l, s, 0, is_listed ? LABEL_COLUMNS : 3 * (size_t)(it->kind != RFC_DIFF_NOTE));
+    if (buf_status(&head) == DI_OK)
+        for (const char *s = buf_bytes(&head); *s != '\0';)
+            s = put_line(&l, s, 0, hanging_of(it->kind));
     buf_fini(&head);
     if (it->text == NULL)
         return;

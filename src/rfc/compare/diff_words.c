@@ -2,6 +2,7 @@
 #include "diff_impl.h"
 
 #include "p2pdi/common/base/array.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/rfc/notes/changes.h"
 #include "p2pdi/rfc/text/blocks.h"
 #include "p2pdi/rfc/text/parse.h"
@@ -9,8 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ISLAND_MAX                                                                                 \
-    3 /* so many words that stay between longer changes are chance, and count as changed */
+/* Up to this many equal words between longer changes match by chance, and count as changed. */
+#define ISLAND_MAX 3
 
 /* ---- paragraphs ------------------------------------------------------------------------------ */
 
@@ -75,6 +76,13 @@ struct side {
     size_t count, cap;
 };
 
+static void side_fini(struct side *s)
+{
+    free(s->words);
+    free(s->keys);
+    free(s->stays);
+}
+
 static bool begins_line(const struct side *s, size_t i)
 {
     return i == 0 || i >= s->count || memchr(s->words[i].lead.p, '\n', s->words[i].lead.n) != NULL;
@@ -136,12 +144,13 @@ static size_t drop_islands(struct side *a, struct side *b)
             n++;
 
         const size_t went = count_changed(a, i + n), came = count_changed(b, k + n);
-        const size_t after = went > came ? went : came;
+        const size_t after = DI_MAX(went, came);
         const bool is_island = n <= ISLAND_MAX && before > n && after > n;
 
         memset(a->stays + i, !is_island, n);
         memset(b->stays + k, !is_island, n);
-        kept += is_island ? 0 : n;
+        if (!is_island)
+            kept += n;
         before = after;
         i += n + went;
         k += n + came;
@@ -193,7 +202,9 @@ static void merge(const struct side *a, const struct side *b, struct buf *out)
         else if (has_broken && k == 0)
             lead = SLICE("\n\n   ");
         put_word(&m, b->stays[k] ? RFC_DIFF_PLAIN : RFC_DIFF_CAME, lead, b->words[k].text);
-        i += b->stays[k++];
+        if (b->stays[k])
+            i++;
+        k++;
     }
     put_word(&m, RFC_DIFF_PLAIN, SLICE(""), SLICE(""));
 }
@@ -218,10 +229,7 @@ struct diff_words diff_words(struct diff *d, struct slice before, struct slice a
         merge(&a, &b, marked);
     if (err == DI_NOMEM)
         d->err = err;
-    for (struct side *s = &a; s != NULL; s = s == &a ? &b : NULL) {
-        free(s->words);
-        free(s->keys);
-        free(s->stays);
-    }
+    side_fini(&a);
+    side_fini(&b);
     return words;
 }

@@ -90,7 +90,9 @@ static int compare_findings(const void *x, const void *y)
         return a->kind < b->kind ? -1 : 1;
     if (a->rank != b->rank)
         return a->rank < b->rank ? -1 : 1;
-    return (a->rfc > b->rfc) - (a->rfc < b->rfc);
+    if (a->rfc != b->rfc)
+        return a->rfc < b->rfc ? -1 : 1;
+    return 0;
 }
 
 enum di_err rfc_findings_add(struct rfc_notes *notes, const struct rfc_text *t, unsigned kinds,

@@ -22,8 +22,7 @@
 #define WORD_BITS 16
 #define SECTIONS_MAX 4000 /* this limit and USES_MAX apply to all texts together */
 #define USES_MAX 2000000
-#define COMMON_SECTIONS                                                                            \
-    250 /* a word that stands in more of them is left out, which limits the work */
+#define COMMON_SECTIONS 250 /* a word in more sections than this is ignored, to limit the work */
 
 #define SUBSECTION_SHARE 0.3F /* the weight of a subsection's words in its parent section */
 #define TITLE_BONUS 0.12F     /* weight of the titles' cosine similarity in the score */
@@ -50,8 +49,8 @@
 #define SISTER_LACK_MAX 0.1F
 #define WEAK_LACK_MAX 0.6F
 #define WEAK_COSINE 0.35F
-#define FAR_COSINE                                                                                 \
-    0.4F /* below it, a section with another origin needs a word of our title in its own */
+/* Below this cosine, a section that is more like another old one must share a word of the title. */
+#define FAR_COSINE 0.4F
 
 /*
  * A successor is certain if it reaches a row's score, and rivals stay below rival_share of its own.
@@ -144,7 +143,8 @@ static void add_words(struct moves *m, struct vectors *v, const char *p)
             hash = stem;
         if (hash != 0)
             add_word(m, v, (uint16_t)(hash >> (32 - WORD_BITS)), 1);
-        p += *p != '\0';
+        if (*p != '\0')
+            p++;
     }
 }
 
@@ -222,9 +222,10 @@ static void weigh(struct vectors *v, size_t sections)
             struct use *u = &v->uses[k];
             const float spread = v->spread[u->word];
 
-            u->weight = spread > COMMON_SECTIONS
-                            ? 0
-                            : logf(1 + u->weight) * logf((float)(sections + 1) / spread);
+            if (spread > COMMON_SECTIONS)
+                u->weight = 0;
+            else
+                u->weight = logf(1 + u->weight) * logf((float)(sections + 1) / spread);
             squares += u->weight * u->weight;
         }
         for (size_t k = v->first[i]; k < v->first[i + 1] && squares > 0; k++)
@@ -440,7 +441,8 @@ static void choose(const struct moves *m, struct choice *c, bool is_whole)
          * withdrawn.
          */
         for (size_t i = m->old_count; i < m->count; i++)
-            c->scores[i] = c->titles[i] > SAME_TITLE && i != next ? c->scores[i] : 0;
+            if (c->titles[i] <= SAME_TITLE || i == next)
+                c->scores[i] = 0;
         next = best_other(m, c);
     }
     if (next == 0 ||
