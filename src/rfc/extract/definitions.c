@@ -4,6 +4,7 @@
  */
 #include "p2pdi/rfc/extract/definitions.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/rfc/text/parse.h"
 
 #include <stdio.h>
@@ -84,7 +85,10 @@ static bool has_phrase(const char *list, const char *text)
 static void tell(const struct miner *m, unsigned kind, struct slice name, size_t line,
                  unsigned strength)
 {
-    strength += (m->usual >> kind & 1) * BONUS - (m->is_aside ? BONUS : 0);
+    if ((m->usual >> kind & 1) != 0)
+        strength += BONUS;
+    if (m->is_aside)
+        strength -= BONUS;
     if ((m->kinds >> kind & 1) != 0 && name.n > 0 && name.n < RFC_NAME_SIZE)
         m->visit(m->arg, &(struct rfc_definition){kind, name, line, strength});
 }
@@ -156,8 +160,7 @@ static void begin_section(struct miner *m, const struct rfc_section *s)
     m->above = 0;
     const size_t first = s->line + s->heading_lines;
     if (strchr(s->title, ' ') == NULL)
-        join_lines(m->t, first, first + NEAR_LINES < s->end ? first + NEAR_LINES : s->end, opening,
-                   sizeof opening);
+        join_lines(m->t, first, DI_MIN(first + NEAR_LINES, s->end), opening, sizeof opening);
     if (m->t->lines[s->line].part == RFC_PART_HEADING)
         read_heading(m, s->title, opening,
                      m->top < m->iana_end ? RFC_MARK_LISTED : RFC_MARK_HEADING + 2);
@@ -172,7 +175,8 @@ size_t rfc_rule_begun(const struct rfc_line *line)
     while (is_alnum(name[n]) || name[n] == '-')
         n++;
     const char *p = name + n + strspn(name + n, " ");
-    p += *p == ':';
+    if (*p == ':')
+        p++;
     return !text_is_digit(*name) && *p == '=' && (p[1] == ' ' || p[1] == '\0') ? n : 0;
 }
 
@@ -240,7 +244,8 @@ static void read_form(struct miner *m, size_t line)
 static void read_code(const struct miner *m, size_t line)
 {
     const char *rest = line_words(&m->t->lines[line]);
-    rest += rest[1] == ')' ? 2 : 0; /* skips an item's number, such as "1)" */
+    if (rest[1] == ')') /* skips an item's number, such as "1)" */
+        rest += 2;
     if (strchr("XC123456 ", *rest) == NULL)
         return;
     const struct slice first = take_word(&rest);
@@ -255,8 +260,12 @@ static void read_code(const struct miner *m, size_t line)
     const bool is_row = !is_form && ((line + 1 < m->t->count && m->t->lines[line + 1].len > 0) ||
                                      m->paragraph != line);
     (void)snprintf(name, sizeof name, "X%.*s", (int)code.n - 1, code.p + 1);
-    tell(m, RFC_KIND_MAIL, slice_of(name), line,
-         is_row ? RFC_MARK_HINT : RFC_MARK_HEADING - (is_reply ? BONUS : 0));
+    unsigned strength = RFC_MARK_HEADING;
+    if (is_row)
+        strength = RFC_MARK_HINT;
+    else if (is_reply)
+        strength -= BONUS;
+    tell(m, RFC_KIND_MAIL, slice_of(name), line, strength);
 }
 
 /* ---- numbers --------------------------------------------------------------------------------- */
@@ -352,7 +361,7 @@ static void read_words(struct miner *m, size_t line)
             text_is_digit(*word.p) && *rest != ']' && text_parse_u32(word, UINT16_MAX, &number);
         const bool is_value = is_number && line != m->top && (*rest != '.' || word.p != first) &&
                               rfc_kind_phrase(COUNTERS, m->word.p) == 0 &&
-                              rfc_kind_phrase(COUNTERS, rest + (*rest == ' ')) == 0;
+                              rfc_kind_phrase(COUNTERS, *rest == ' ' ? rest + 1 : rest) == 0;
         if (is_value)
             read_number(m, line, word, number);
         if (is_number || *rest == '.') {
@@ -364,29 +373,52 @@ static void read_words(struct miner *m, size_t line)
 
 /* ---- the text -------------------------------------------------------------------------------- */
 
+/* Counts for each kind how often a line names its protocol in capitals, as "DNS" or "DHCPv6". */
+static void count_subjects(const char *line, unsigned named[RFC_KINDS])
+{
+    for (const char *p = line; *p != '\0'; p++) {
+        const bool begins_acronym =
+            is_upper(*p) && is_upper(p[1]) && (p == line || !is_alnum(p[-1]));
+        if (!begins_acronym)
+            continue;
+        for (unsigned k = 0; k < RFC_KINDS; k++)
+            if (rfc_kinds[k].subject != NULL && rfc_kind_phrase(rfc_kinds[k].subject, p) > 0)
+                named[k]++;
+    }
+}
+
+/* May a text define names of this kind? mentions: how often its first pages name the protocol. */
+static bool may_define(const struct rfc_kind *kind, const char *title, unsigned mentions)
+{
+    if (has_phrase(kind->subject, title))
+        return true;
+    if (kind->subject != NULL && mentions < SUBJECT_TIMES)
+        return false;
+    return !has_phrase(kind->foreign, title);
+}
+
 static void choose_kinds(struct miner *m, const char *title)
 {
     unsigned named[RFC_KINDS] = {0};
     for (size_t i = 0; i < m->t->count; i++) {
-        const char *rest = m->t->lines[i].text;
-        if (strstr(rest, "BNF") != NULL)
+        const char *line = m->t->lines[i].text;
+        if (strstr(line, "BNF") != NULL)
             m->kinds = 1U << RFC_KIND_RULE;
-        for (const char *p = rest; i < SUBJECT_LINES && *p != '\0'; p++)
-            for (unsigned k = 0;
-                 is_upper(*p) && is_upper(p[1]) && (p == rest || !is_alnum(p[-1])) && k < RFC_KINDS;
-                 k++)
-                if (rfc_kinds[k].subject != NULL)
-                    named[k] += rfc_kind_phrase(rfc_kinds[k].subject, p) > 0;
+        if (i < SUBJECT_LINES)
+            count_subjects(line, named);
     }
     for (unsigned k = RFC_KIND_RULE + 1; k < RFC_KINDS; k++) {
         const struct rfc_kind *row = &rfc_kinds[k];
-        if (!has_phrase(row->subject, title) &&
-            ((row->subject != NULL && named[k] < SUBJECT_TIMES) || has_phrase(row->foreign, title)))
+        if (!may_define(row, title, named[k]))
             continue;
         m->kinds |= 1U << k;
-        m->usual |= (unsigned)has_phrase(row->usual, title) << k;
-        for (const char *cue = row->cues; cue != NULL; cue = strchr(cue, '|'))
-            m->cue_starts[hash_of(cue += *cue == '|')] |= 1U << k;
+        if (has_phrase(row->usual, title))
+            m->usual |= 1U << k;
+        for (const char *cue = row->cues; cue != NULL; cue = strchr(cue, '|')) {
+            if (*cue == '|')
+                cue++;
+            m->cue_starts[hash_of(cue)] |= 1U << k;
+        }
     }
 }
 
@@ -418,7 +450,9 @@ void rfc_definitions_find(const struct rfc_text *t, const char *title,
     unsigned numbered = 7;
     choose_kinds(&m, title);
     for (size_t i = 0, section = 0; i < t->count && !rfc_text_is_cancelled(t, i); i++) {
-        numbered = numbered >> 1 | (unsigned)has_number(t, i + 2) << 2;
+        numbered >>= 1;
+        if (has_number(t, i + 2))
+            numbered |= 1U << 2;
         if (section < t->section_count && t->sections[section].line <= i)
             begin_section(&m, &t->sections[section++]);
         if (t->lines[i].len == 0 || t->lines[i].part > RFC_PART_ABSTRACT)
@@ -433,9 +467,11 @@ void rfc_definitions_find(const struct rfc_text *t, const char *title,
         read_code(&m, i);
         read_rule(&m, i);
         read_form(&m, i);
-        if (i == m.top || i < m.iana_end || (numbered & 7) != 0)
+        if (i == m.top || i < m.iana_end || numbered != 0) {
             read_words(&m, i);
-        else
-            m.barrier = m.count += NEAR_WORDS;
+        } else {
+            m.count += NEAR_WORDS;
+            m.barrier = m.count;
+        }
     }
 }

@@ -82,8 +82,10 @@ static const char *read_repeat(struct scan *s, const char *p)
     if (sign == '*') {
         put(s, p, fewest.n + 1 + most.n);
     } else {
-        s->fewest = text_parse_u32(fewest, UINT32_MAX, &s->fewest) ? s->fewest : 0;
-        s->most = text_parse_u32(most, UINT32_MAX, &s->most) ? s->most : 0;
+        if (!text_parse_u32(fewest, UINT32_MAX, &s->fewest))
+            s->fewest = 0;
+        if (!text_parse_u32(most, UINT32_MAX, &s->most))
+            s->most = 0;
         put(s, s->fewest == 0 ? "[ " : "( ", 2);
         s->is_in_list = s->rule.has_list = true;
         s->list_at = s->out->len;
@@ -112,13 +114,15 @@ static size_t literal_length(const char *p)
 /* Reads a prose value, "<...>", which may continue in the next line. */
 static const char *read_prose(struct scan *s, const char *p)
 {
+    const size_t shortest = s->is_in_prose ? 2 : 3;
     size_t n = strcspn(p, ">");
-    for (; n + (s->is_in_prose ? 1 : 0) > 2 && strncmp(p + n - 2, "<\">", 3) == 0;
-         n = strcspn(p, ">")) { /* a nested <">, as in <any but <">>, becomes DQUOTE */
+    /* A nested <">, as in <any but <">>, becomes DQUOTE. */
+    while (n >= shortest && strncmp(p + n - 2, "<\">", 3) == 0) {
         if (put(s, p, n - 2) == NULL)
             return NULL;
         put(s, "DQUOTE", strlen("DQUOTE"));
         p += n + 1;
+        n = strcspn(p, ">");
     }
     s->is_in_prose = p[n] == '\0';
     p = put(s, p, s->is_in_prose ? n : n + 1);
@@ -279,7 +283,8 @@ static bool read_rule(struct scan *s, const struct rfc_text *t, size_t first, co
     const bool is_good = read_line(s, sign + (r->adds ? 2 : 1)) && read_further(s, t, column);
     r->is_broken = !is_good || r->name.n != grammar_name(r->name.p).n;
     r->len = s->out->len - r->at;
-    r->prose.n = s->elements == 1 ? r->prose.n : 0;
+    if (s->elements != 1)
+        r->prose.n = 0;
     buf_append_char(s->out, '\0');
     /* Without a blank around "=", the line is probably an example such as realm="x". */
     return sign != r->name.p + r->name.n || sign[1] == ' ' || r->adds || (is_good && r->is_typical);
@@ -304,7 +309,8 @@ enum di_err grammar_rules_find(const struct rfc_text *t, struct grammar_rules *o
     for (size_t first = 0, end = 0; first < out->count; first = end) {
         size_t good = 0;
         for (; end < out->count && out->at[end].section == out->at[first].section; end++)
-            good += out->at[end].is_broken ? 0 : 1;
+            if (!out->at[end].is_broken)
+                good++;
         for (size_t i = first; i < end; i++)
             out->at[i].neighbours = good;
     }

@@ -47,15 +47,22 @@ const struct rfc_kind rfc_kinds[RFC_KINDS] = {
 
 size_t rfc_kind_phrase(const char *list, const char *text)
 {
-    for (const char *p = list; p != NULL && *p != '\0'; p += *p == '|') {
+    for (const char *p = list; p != NULL && *p != '\0';) {
         const char *s = text;
         size_t words = 1;
-        for (; *p != '|' && *p != '\0' && (*p == text_lower(*s) || (*p == ' ' && *s == '-')); p++)
-            for (words += *p == ' ', s++; *p == ' ' && *s == ' ';)
+        for (; *p != '|' && *p != '\0' && (*p == text_lower(*s) || (*p == ' ' && *s == '-')); p++) {
+            s++;
+            if (*p != ' ')
+                continue;
+            words++;
+            while (*s == ' ')
                 s++;
+        }
         if ((*p == '|' || *p == '\0') && !is_alnum(*s))
             return words;
         while (*p != '|' && *p != '\0')
+            p++;
+        if (*p == '|')
             p++;
     }
     return 0;

@@ -4,6 +4,7 @@
  */
 #include "p2pdi/rfc/extract/requirements.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/rfc/cite/draft.h"
 #include "p2pdi/rfc/notes/errata_place.h"
 #include "p2pdi/rfc/text/blocks.h"
@@ -124,8 +125,8 @@ static bool quotes(const struct rfc_erratum *e, const char *sentence)
 {
     char old[TEXT_SIZE], ours[TEXT_SIZE];
     const size_t old_len = squeeze(e->original, old), len = squeeze(sentence, ours);
-    const size_t shorter = old_len < len ? old_len : len;
-    const size_t run = shorter < QUOTED_MIN ? shorter : QUOTED_MIN;
+    const size_t shorter = DI_MIN(old_len, len);
+    const size_t run = DI_MIN(shorter, QUOTED_MIN);
 
     for (size_t i = 0; run > 0 && i + run <= len; i++)
         if (memmem(old, old_len, ours + i, run) != NULL)
@@ -157,9 +158,11 @@ static bool ends_sentence(struct slice word, bool is_first)
 
     while (stop > word.p && strchr(")\"'", *stop) != NULL)
         stop--;
-    if (stop == word.p || strchr(".?!", *stop) == NULL || stop[-1] == '.' ||
-        (is_first && strspn(word.p, "0123456789.") == word.n) ||
-        scan_word(word.p + (*word.p == '('), ABBREVIATIONS) > 0)
+    if (stop == word.p || strchr(".?!", *stop) == NULL || stop[-1] == '.')
+        return false;
+    if (is_first && strspn(word.p, "0123456789.") == word.n)
+        return false;
+    if (scan_word(*word.p == '(' ? word.p + 1 : word.p, ABBREVIATIONS) > 0)
         return false;
     /* A lower-case word may begin a sentence, but not after what may be an abbreviation. */
     return !is_lower(end[1]) || (word.n > 3 && memchr(word.p, '.', word.n) == end - 1 &&
