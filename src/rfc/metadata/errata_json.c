@@ -4,6 +4,7 @@
  */
 #include "p2pdi/rfc/metadata/errata_json.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/rfc/metadata/no_text.h"
 
 #include "p2pdi/common/base/rfc_facts.h"
@@ -97,8 +98,8 @@ static bool take(struct slice *s, struct slice token)
 static json_t *take_value(struct slice *s)
 {
     json_error_t where;
-    json_t *value = json_loadb(s->p, s->n < OBJECT_MAX ? s->n : OBJECT_MAX,
-                               JSON_DISABLE_EOF_CHECK | JSON_ALLOW_NUL, &where);
+    json_t *value =
+        json_loadb(s->p, DI_MIN(s->n, OBJECT_MAX), JSON_DISABLE_EOF_CHECK | JSON_ALLOW_NUL, &where);
     if (value != NULL) {
         *s = (struct slice){s->p + where.position, s->n - (size_t)where.position};
         skip_space(s);

@@ -6,6 +6,7 @@
  */
 #include "p2pdi/rfc/metadata/head.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/rfc/text/parse.h"
 
 #include <ctype.h>
@@ -197,7 +198,7 @@ struct slice titles_plain(struct slice text, struct buf *plain)
 /* The first page, without a byte-order mark. */
 static struct slice first_page(struct slice text, struct buf *plain)
 {
-    text.n = text.n < TITLE_HEAD_BYTES ? text.n : TITLE_HEAD_BYTES;
+    text.n = DI_MIN(text.n, TITLE_HEAD_BYTES);
     return lines_plain(text, plain);
 }
 

@@ -7,6 +7,7 @@
  */
 #include "p2pdi/rfc/text/parse.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/rfc/metadata/head.h"
 
 #include <stdio.h>
@@ -16,14 +17,14 @@
 #define TOP_LINES 48
 #define RIGHT_FROM 28 /* the header's right-hand column begins at this offset or later */
 
-struct reading {
+struct head_reader {
     struct rfc_head *head;
     uint32_t *list; /* the list of numbers that may go on in the next line */
     size_t *count;
 };
 
 /* Adds the RFC numbers of "RFCs 882, #883 (NIC 41952)". Stops at another series, such as IEN. */
-static void add_numbers(struct reading *r, const char *s)
+static void add_numbers(struct head_reader *r, const char *s)
 {
     uint32_t rfc;
 
@@ -36,7 +37,7 @@ static void add_numbers(struct reading *r, const char *s)
     }
 }
 
-static void read_left(struct reading *r, const char *s)
+static void read_left(struct head_reader *r, const char *s)
 {
     struct rfc_head *h = r->head;
     size_t n;
@@ -95,7 +96,7 @@ static size_t right_column(const struct rfc_line *l)
 
 void rfc_text_head(const struct rfc_text *t, struct rfc_head *out)
 {
-    struct reading r = {.head = out};
+    struct head_reader r = {.head = out};
     size_t end = t->section_count > 0 ? t->sections[0].line : t->count;
     char left[RFC_LINE_SIZE];
     bool first_block = true;
@@ -118,7 +119,7 @@ void rfc_text_head(const struct rfc_text *t, struct rfc_head *out)
 
 static void set_relatives(struct rfc_relatives *r, const uint32_t *rfcs, size_t count)
 {
-    r->count = count < RFC_RELATIVES_MAX ? count : RFC_RELATIVES_MAX;
+    r->count = DI_MIN(count, RFC_RELATIVES_MAX);
     memcpy(r->rfcs, rfcs, r->count * sizeof *rfcs);
 }
 

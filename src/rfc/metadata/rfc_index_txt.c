@@ -10,6 +10,7 @@
  */
 #include "p2pdi/rfc/metadata/rfc_index_txt.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/rfc/metadata/head.h"
 
 #include "p2pdi/common/base/array.h"
@@ -103,7 +104,7 @@ static size_t append_line(char *entry, size_t len, struct slice line)
     bool hyphen = len >= 2 && entry[len - 1] == '-' && isalpha((unsigned char)entry[len - 2]);
     if (len > 0 && !hyphen && len < ENTRY_MAX)
         entry[len++] = ' ';
-    size_t n = line.n < ENTRY_MAX - len ? line.n : ENTRY_MAX - len;
+    size_t n = DI_MIN(line.n, ENTRY_MAX - len);
     memcpy(entry + len, line.p, n);
     return len + n;
 }
@@ -234,7 +235,7 @@ static void read_facts(struct slice entry, struct rfc_card *e)
         read_field(slice_split(fields, ')', &fields), e);
 }
 
-struct reading {
+struct entry_reader {
     rfc_card_fn *each;
     void *ctx;
     size_t count;
@@ -244,15 +245,17 @@ struct reading {
 
 static bool read_entry(void *ctx, uint32_t rfc, struct slice entry)
 {
-    struct reading *r = ctx;
+    struct entry_reader *r = ctx;
     if (slice_equal(entry, SLICE("Not Issued."))) {
         r->last_whole = true;
         return true;
     }
     struct slice doi = behind(entry, "(DOI:");
     r->has_doi |= doi.p != NULL;
-    r->last_whole = behind(r->has_doi ? doi : behind(entry, "(Status:"), ")").p != NULL;
-    r->count += r->last_whole;
+    const struct slice last_field = r->has_doi ? doi : behind(entry, "(Status:");
+    r->last_whole = behind(last_field, ")").p != NULL;
+    if (r->last_whole)
+        r->count++;
     if (!r->last_whole || r->each == NULL)
         return true;
     struct rfc_card e = {.rfc = rfc};
@@ -265,8 +268,8 @@ static bool read_entry(void *ctx, uint32_t rfc, struct slice entry)
 /* Reads "(CREATED ON: 08/21/2026.)". Returns 0 if the preamble has no such date. */
 static int64_t read_date(struct slice text)
 {
-    struct slice date = behind(
-        (struct slice){text.p, text.n < PREAMBLE_MAX ? text.n : PREAMBLE_MAX}, "CREATED ON: ");
+    struct slice date =
+        behind((struct slice){text.p, DI_MIN(text.n, PREAMBLE_MAX)}, "CREATED ON: ");
     char stamp[TEXT_RFC3339_SIZE] = "0000-00-00T00:00:00Z";
     int64_t date_s = 0;
     if (date.n < 10)
@@ -280,7 +283,7 @@ static int64_t read_date(struct slice text)
 struct rfc_list_edition rfc_index_txt_read(struct slice text, int64_t now_s, rfc_card_fn *each,
                                            void *ctx)
 {
-    struct reading r = {.each = each, .ctx = ctx};
+    struct entry_reader r = {.each = each, .ctx = ctx};
     struct buf plain;
     text = titles_plain(text, &plain);
     walk(text, read_entry, &r);
@@ -300,7 +303,8 @@ struct rfc_list_edition rfc_index_txt_read(struct slice text, int64_t now_s, rfc
 static struct slice formats_of(struct slice entry)
 {
     struct slice formats = behind(entry, "(Format:"), rest = {0};
-    formats = formats.p != NULL ? slice_split(formats, ')', &rest) : formats;
+    if (formats.p != NULL)
+        formats = slice_split(formats, ')', &rest);
     return rest.p != NULL ? formats : (struct slice){0};
 }
 
@@ -346,7 +350,9 @@ static int compare_at(const void *a, const void *b)
 {
     const struct title_at *x = a;
     const struct title_at *y = b;
-    return (x->rfc > y->rfc) - (x->rfc < y->rfc);
+    if (x->rfc != y->rfc)
+        return x->rfc < y->rfc ? -1 : 1;
+    return 0;
 }
 
 enum di_err rfc_titles_parse(struct slice text, struct rfc_titles **out)

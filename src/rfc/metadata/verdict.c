@@ -125,7 +125,8 @@ size_t candidates_add(struct candidate *all, size_t count, const struct candidat
         return count + 1;
     }
     for (size_t i = 2; i < count; i++)
-        least = all[i].holders < all[least].holders ? i : least;
+        if (all[i].holders < all[least].holders)
+            least = i;
     if (c->holders > all[least].holders)
         all[least] = *c;
     return count;
