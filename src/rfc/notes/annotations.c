@@ -37,11 +37,11 @@ bool rfc_notes_add_erratum(void *notes, const struct rfc_erratum *e)
         return true;
     for (size_t i = 0; i < count; i++)
         size += strlen(*strings[i]) + 1;
+    if (!ARRAY_ROOM(n->errata, n->errata_count, n->errata_cap) ||
+        !ARRAY_ROOM(n->strings, n->errata_count, n->strings_cap))
+        return false;
 
-    char *block = ARRAY_ROOM(n->errata, n->errata_count, n->errata_cap) &&
-                          ARRAY_ROOM(n->strings, n->errata_count, n->strings_cap)
-                      ? malloc(size)
-                      : NULL;
+    char *block = malloc(size);
 
     if (block == NULL)
         return false;
@@ -59,7 +59,8 @@ size_t rfc_notes_unverified(const struct rfc_notes *n)
     size_t count = 0;
 
     for (size_t i = 0; i < n->errata_count; i++)
-        count += n->errata[i].state != RFC_ERRATUM_VERIFIED;
+        if (n->errata[i].state != RFC_ERRATUM_VERIFIED)
+            count++;
     return count;
 }
 
@@ -238,9 +239,14 @@ static size_t first_part(const char *s, size_t room)
 {
     size_t n = strlen(s), cut = n;
 
-    for (size_t i = strspn(s, " ") + 1; i < n && n > room && (i <= room || cut == n); i++)
-        if (s[i] == ' ' && s[i - 1] != ' ' && (i < 3 || strncmp(s + i - 3, "RFC", 3) != 0))
+    if (n <= room)
+        return n;
+    for (size_t i = strspn(s, " ") + 1; i < n && (i <= room || cut == n); i++) {
+        const bool ends_word = s[i] == ' ' && s[i - 1] != ' ';
+
+        if (ends_word && (i < 3 || strncmp(s + i - 3, "RFC", 3) != 0))
             cut = i;
+    }
     return cut;
 }
 
@@ -476,7 +482,8 @@ enum di_err rfc_notes_insert(struct rfc_text *t, const struct rfc_notes *n, unsi
         t->note_bytes = bytes;
         t->note_marks = buf_detach(&w.marks, &at, &size);
     } else {
-        err = err != DI_OK ? err : DI_NOMEM;
+        if (err == DI_OK)
+            err = DI_NOMEM;
         free(links);
         free(lines);
         free(bytes);

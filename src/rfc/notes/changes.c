@@ -3,6 +3,7 @@
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/hash.h"
+#include "p2pdi/common/base/minmax.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -75,7 +76,7 @@ static void find_skips(struct rfc_words a, struct rfc_words b, uint32_t *stay, u
             const uint32_t below = stay[k], beside = stay[k + 1];
             const size_t bit = i * b.count + k;
 
-            stay[k] = below > beside ? below : beside;
+            stay[k] = DI_MAX(below, beside);
             if (a.keys[i] == b.keys[k])
                 stay[k] = (uint32_t)diagonal + 1;
             skips[bit / 8] |= (uint8_t)((below >= beside) << bit % 8);
@@ -120,24 +121,45 @@ enum di_err rfc_changes_align(struct rfc_words a, struct rfc_words b, uint64_t *
     return has_room ? DI_OK : DI_NOMEM;
 }
 
+static void mark_changed(const struct side *s, const bool *stays)
+{
+    for (size_t i = 0; i < s->count; i++)
+        if (!stays[i])
+            mark(s, i);
+}
+
+/* Fills keys and stays for the words of a, and then those of b. Returns how many words of a stay. */
+static size_t align_sides(const struct side *a, const struct side *b, uint64_t *keys, bool *stays)
+{
+    const struct rfc_words before = {keys, stays, a->count};
+    const struct rfc_words after = {keys + a->count, stays + a->count, b->count};
+    uint64_t pairs = PAIRS_MAX;
+    size_t kept = 0;
+
+    for (size_t i = 0; i < a->count; i++)
+        keys[i] = rfc_changes_key(a->words[i]);
+    for (size_t i = 0; i < b->count; i++)
+        keys[a->count + i] = rfc_changes_key(b->words[i]);
+    if (rfc_changes_align(before, after, &pairs) != DI_OK)
+        return 0;
+    for (size_t i = 0; i < a->count; i++)
+        if (stays[i])
+            kept++;
+    return kept;
+}
+
+/* Marks the changed words, if at least half of the shorter text stays. */
 static void compare(const struct side *a, const struct side *b)
 {
     const size_t count = a->count + b->count;
-    uint64_t *keys = calloc(count, sizeof(*keys)), pairs = PAIRS_MAX;
+    uint64_t *keys = calloc(count, sizeof(*keys));
     bool *stays = calloc(count, sizeof(*stays));
-    size_t kept = 0;
 
-    for (size_t i = 0; i < count && keys != NULL; i++)
-        keys[i] = rfc_changes_key(i < a->count ? a->words[i] : b->words[i - a->count]);
     if (keys != NULL && stays != NULL &&
-        rfc_changes_align((struct rfc_words){keys, stays, a->count},
-                          (struct rfc_words){keys + a->count, stays + a->count, b->count},
-                          &pairs) == DI_OK)
-        for (size_t i = 0; i < a->count; i++)
-            kept += stays[i];
-    for (size_t i = 0; i < count && 2 * kept >= (a->count < b->count ? a->count : b->count); i++)
-        if (!stays[i])
-            mark(i < a->count ? a : b, i < a->count ? i : i - a->count);
+        2 * align_sides(a, b, keys, stays) >= DI_MIN(a->count, b->count)) {
+        mark_changed(a, stays);
+        mark_changed(b, stays + a->count);
+    }
     free(keys);
     free(stays);
 }

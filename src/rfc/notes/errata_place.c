@@ -10,6 +10,7 @@
  */
 #include "p2pdi/rfc/notes/errata_place.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/rfc/text/parse.h"
 
 #include <stdlib.h>
@@ -47,11 +48,14 @@ static enum di_err squeeze(const struct rfc_text *t, struct squeezed *out)
 
     char *bytes = out->bytes;
 
-    for (size_t i = 0; i < t->count; out->starts[++i] = n)
+    for (size_t i = 0; i < t->count; i++) {
+        /* Stores every byte and overwrites the unwanted ones, so that the loop needs no branch. */
         for (const char *s = line_words(&t->lines[i]); *s != '\0'; s++) {
             bytes[n] = *s;
-            n += !is_left_out[(uint8_t)*s];
+            n += is_left_out[(uint8_t)*s] ? 0 : 1;
         }
+        out->starts[i + 1] = n;
+    }
     return DI_OK;
 }
 
@@ -94,7 +98,7 @@ struct placer {
 /* Takes from the budget. Returns false if it is used up. */
 static bool spend(struct placer *p, size_t cost)
 {
-    p->budget -= cost < p->budget ? cost : p->budget;
+    p->budget -= DI_MIN(cost, p->budget);
     return p->budget > 0;
 }
 
@@ -251,7 +255,9 @@ static int compare_places(const void *x, const void *y)
 
     if (a->before != b->before)
         return a->before < b->before ? -1 : 1;
-    return (a->erratum > b->erratum) - (a->erratum < b->erratum);
+    if (a->erratum != b->erratum)
+        return a->erratum < b->erratum ? -1 : 1;
+    return 0;
 }
 
 enum di_err rfc_errata_place(const struct rfc_text *t, const struct rfc_erratum *errata,
