@@ -143,6 +143,14 @@ bool client_is_idle_alive(struct client *c)
            (c->stream == NULL || net_stream_is_idle_alive(c->stream));
 }
 
+struct client *client_if_alive(struct client *c)
+{
+    if (c != NULL && client_is_idle_alive(c))
+        return c;
+    client_close(c);
+    return NULL;
+}
+
 enum di_err client_send(struct client *c, const struct buf *message, int64_t deadline_us)
 {
     if (buf_status(message) != DI_OK)
@@ -455,10 +463,7 @@ static struct client *take_kept(struct sink *sink, struct net_waker *waker, stru
         c->link.waker = waker;
         net_stream_cancel_by(c->stream, waker);
     }
-    if (client_is_idle_alive(c))
-        return c;
-    client_close(c);
-    return NULL;
+    return client_if_alive(c);
 }
 
 /* Checks the length that the reply's head announces, and gets the body, directly or relayed. */

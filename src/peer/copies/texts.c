@@ -76,15 +76,12 @@ static enum di_err receive(struct client *link, const struct candidate *c, struc
 static enum di_err fetch_from(struct peer_env *env, const struct copies_parts *with, uint32_t rfc,
                               const struct candidate *c, struct fetched *out)
 {
-    struct client *link = downloads_borrow(with->downloads, &out->from);
+    struct client *link = client_if_alive(downloads_borrow(with->downloads, &out->from));
     enum di_err err = DI_OK;
 
-    if (link == NULL || !client_is_idle_alive(link)) {
-        client_close(link);
-        link = NULL;
+    if (link == NULL)
         err = client_open(&env->sink, &out->from, CLIENT_BUFFER, env->stop.waker,
                           clock_mono_us() + timeout_of(WAIT_CALL), &link);
-    }
     if (err == DI_OK && !neighbours_may_ask(with->neighbours, &out->from))
         err = DI_NOT_FOUND;
     if (err == DI_OK) {

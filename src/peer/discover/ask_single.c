@@ -52,9 +52,8 @@ static enum di_err look_up(struct queries *q, const struct addr *peer, const str
     size_t answers;
     do {
         answers = 0;
-        if (c == NULL || !client_is_idle_alive(c)) {
-            client_close(c);
-            c = NULL;
+        c = client_if_alive(c);
+        if (c == NULL) {
             is_new = true;
             err = client_open(&env->sink, peer, CLIENT_BUFFER, env->stop.waker,
                               DI_MIN(connect_us, deadline_us), &c);

@@ -30,9 +30,9 @@ static enum di_err connect_anew(struct session *s)
 /* Takes the idle connection *kept if it is still open, and otherwise connects anew. */
 static enum di_err connect(struct session *s, struct client **kept)
 {
-    s->client = *kept;
+    s->client = client_if_alive(*kept);
     *kept = NULL;
-    if (s->client == NULL || !client_is_idle_alive(s->client))
+    if (s->client == NULL)
         return connect_anew(s);
     client_limit(s->client, s->owner->env->down);
     /*

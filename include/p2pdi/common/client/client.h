@@ -64,6 +64,8 @@ int64_t client_rtt_us(const struct client *c);
 int64_t client_extend(const struct client *c, int64_t deadline_us);
 /* Is the connection still open, with nothing left to read? */
 bool client_is_idle_alive(struct client *c);
+/* Returns the idle connection c if it is still open. Otherwise frees it, and returns NULL. c may be NULL. */
+struct client *client_if_alive(struct client *c);
 /* Sends a message made by wire_request_format. */
 enum di_err client_send(struct client *c, const struct buf *message, int64_t deadline_us)
     DI_MUST_CHECK;
