@@ -41,12 +41,10 @@ static enum di_err ask_holders(struct asker *asker, uint32_t rfc, const struct c
     for (size_t i = 0; i < count && err != DI_OK && err != DI_CANCELLED; i++) {
         int64_t until_us = i + 1 < count ? (clock_mono_us() + deadline_us) / 2 : deadline_us;
         struct borrowed got = {0};
-        struct sha256 digest;
         err = asker_document(asker, &c->named[i], rfc, until_us, &got.bytes, &got.len);
         if (err != DI_OK)
             continue;
-        sha256_of(got.bytes, got.len, &digest);
-        if (got.len == c->size_bytes && sha256_equal(&digest, &c->sha256)) {
+        if (candidate_has_text(c, (struct slice){got.bytes, got.len})) {
             *out = got;
         } else {
             free(got.bytes);

@@ -11,7 +11,6 @@
 #include "p2pdi/peer/download/download.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 enum di_err texts_read_own(struct peer_env *env, uint32_t rfc, struct candidate *all, size_t count)
 {
@@ -50,27 +49,20 @@ bool copies_look_whole(struct peer_env *env, uint32_t rfc)
 
 static enum di_err receive(struct client *link, const struct candidate *c, struct fetched *out)
 {
-    struct pace pace = pace_begin(0);
+    const int64_t deadline_us = clock_mono_us() + timeout_of(WAIT_CALL);
     struct wire_response head;
-    struct sha256 digest;
-    const size_t len = (size_t)c->size_bytes;
 
-    enum di_err err = client_head(link, &head, pace.deadline_us);
+    enum di_err err = client_head(link, &head, deadline_us);
     if (err != DI_OK)
         return err;
-    if (head.status != 200 || head.content_length != len)
+    if (head.status != 200 || head.content_length != c->size_bytes)
         return DI_PROTOCOL;
     out->date_s = head.modified_s;
-    for (size_t here = 0, got = 0; here < len; here += got) {
-        const char *bytes = NULL;
-        err = client_bytes(link, len - here, &bytes, &got, pace.deadline_us);
-        if (err != DI_OK)
-            return err;
-        memcpy(out->bytes + here, bytes, got);
-        pace_on_bytes(&pace, got);
-    }
-    sha256_of(out->bytes, len, &digest);
-    return sha256_equal(&digest, &c->sha256) ? DI_OK : DI_MISMATCH;
+    buf_clear(&out->body);
+    err = client_read(link, c->size_bytes, &out->body, deadline_us);
+    if (err == DI_OK && !candidate_has_text(c, buf_slice(&out->body)))
+        return DI_MISMATCH;
+    return err;
 }
 
 static enum di_err fetch_from(struct peer_env *env, const struct copies_parts *with, uint32_t rfc,
@@ -106,9 +98,7 @@ enum di_err texts_fetch(struct peer_env *env, const struct copies_parts *with, u
 
     if (c->size_bytes > VERDICT_TEXT_MAX)
         return DI_LIMIT;
-    out->bytes = malloc((size_t)c->size_bytes + 1);
-    if (out->bytes == NULL)
-        return DI_NOMEM;
+    buf_init(&out->body, VERDICT_TEXT_MAX);
     for (size_t i = 0; i < c->holders && i < CANDIDATE_NAMED_MAX && err != DI_OK; i++) {
         out->from = c->named[i];
         /* A holder may leave while we ask the earlier holders, or while we connect to it. */
@@ -117,9 +107,8 @@ enum di_err texts_fetch(struct peer_env *env, const struct copies_parts *with, u
         else if (neighbours_may_ask(with->neighbours, &out->from))
             err = fetch_from(env, with, rfc, c, out);
     }
-    if (err != DI_OK) {
-        free(out->bytes);
-        out->bytes = NULL;
-    }
+    out->has_arrived = err == DI_OK;
+    if (!out->has_arrived)
+        buf_fini(&out->body);
     return err;
 }

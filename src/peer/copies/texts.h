@@ -5,12 +5,14 @@
 #ifndef P2PDI_COPIES_TEXTS_H
 #define P2PDI_COPIES_TEXTS_H
 
+#include "p2pdi/common/base/buf.h"
 #include "p2pdi/peer/copies/copies.h"
 #include "p2pdi/rfc/metadata/verdict.h"
 
 /* A text that a holder has sent. */
 struct fetched {
-    char *bytes; /* from malloc; NULL until the text has been fetched */
+    bool has_arrived;
+    struct buf body;
     struct addr from;
     int64_t date_s;
 };

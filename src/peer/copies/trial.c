@@ -86,7 +86,7 @@ enum di_err trial_init(struct trial *t, struct peer_env *env, const struct copie
 void trial_fini(struct trial *t)
 {
     for (size_t i = 0; i < t->count; i++)
-        free(t->texts[i].bytes);
+        buf_fini(&t->texts[i].body);
 }
 
 /* ---- the verdict ----------------------------------------------------------------------------- */
@@ -101,11 +101,10 @@ void trial_run(struct trial *t, struct peer_env *env, const struct copies_parts 
     while ((t->winner = verdict_choose(t->all, t->count)) != 0) {
         struct candidate *c = &t->all[t->winner];
         struct fetched *text = &t->texts[t->winner];
-        if (text->bytes != NULL)
+        if (text->has_arrived)
             return;
         if (texts_fetch(env, with, t->rfc, c, text) == DI_OK) {
-            verdict_read(t->all, t->count, t->winner,
-                         (struct slice){text->bytes, (size_t)c->size_bytes});
+            verdict_read(t->all, t->count, t->winner, buf_slice(&text->body));
         } else {
             c->holders = 0;
             t->is_undecided = true;
@@ -155,7 +154,8 @@ static enum di_err write_part(const struct trial *t, struct library *lib, struct
     if (have > 0)
         err = library_part_reset(*out);
     if (err == DI_OK)
-        err = library_part_append(*out, t->texts[t->winner].bytes, (size_t)c->size_bytes);
+        err =
+            library_part_append(*out, buf_bytes(&t->texts[t->winner].body), (size_t)c->size_bytes);
     if (err == DI_OK)
         err = library_part_verify(*out);
     library_part_set_date(*out, t->texts[t->winner].date_s);

@@ -109,6 +109,14 @@ bool verdict_is_by_vote(const struct candidate *all, size_t count, size_t chosen
 
 /* ---- lists of candidates --------------------------------------------------------------------- */
 
+bool candidate_has_text(const struct candidate *c, struct slice text)
+{
+    struct sha256 digest;
+
+    sha256_of(text.p, text.n, &digest);
+    return text.n == c->size_bytes && sha256_equal(&digest, &c->sha256);
+}
+
 void candidate_add_holder(struct candidate *c, const struct addr *holder)
 {
     if (c->holders < CANDIDATE_NAMED_MAX)

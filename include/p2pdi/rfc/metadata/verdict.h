@@ -58,6 +58,8 @@ size_t verdict_choose(const struct candidate *all, size_t count);
 /* Was all[chosen] chosen only by its number of holders, since another candidate is flawless too? */
 bool verdict_is_by_vote(const struct candidate *all, size_t count, size_t chosen);
 
+/* Does the text have the size and the SHA-256 of this edition? */
+bool candidate_has_text(const struct candidate *c, struct slice text);
 void candidate_add_holder(struct candidate *c, const struct addr *holder);
 /*
  * Adds a candidate to an array of VERDICT_CANDIDATES_MAX, and returns the new count. If it is full,
