@@ -10,8 +10,9 @@
  */
 #include "internal.h"
 
+#include "p2pdi/common/client/client.h"
+#include "p2pdi/common/client/sink.h"
 #include "p2pdi/common/net/alive.h"
-#include "p2pdi/common/net/stream.h"
 
 #include <fcntl.h>
 #include <string.h>
@@ -24,29 +25,20 @@
 static bool ask_number(const struct addr *at, int64_t deadline_us,
                        char number[CHANGES_VERSION_SIZE])
 {
-    static const char question[] =
-        "GET RFC-Index P2P-DI/1.0\r\nScope: own\r\nConnection: close\r\n\r\n";
-    char head[4096];
-    size_t len = 0;
-    struct wire_frame frame = {0};
-    struct wire_response answer = {0};
-    struct wire_fault fault;
+    const struct wire_request request = {
+        .method = WIRE_GET_INDEX, .scope_own = true, .close = true};
+    struct sink sink = {0};
+    struct client *c = NULL;
+    struct wire_response answer;
     struct slice rest;
-    struct net_stream *s = NULL;
-    enum wire_verdict is = WIRE_MORE;
+
     number[0] = '\0';
-    if (net_stream_open(at, deadline_us, NULL, &s) != DI_OK)
+    if (client_open(&sink, at, CALL_BUFFER, NULL, deadline_us, &c) != DI_OK)
         return false;
-    enum di_err err = net_stream_send(s, question, sizeof(question) - 1, deadline_us);
-    while (err == DI_OK && is == WIRE_MORE && len < sizeof(head)) {
-        size_t got = 0;
-        err = net_stream_recv(s, head + len, sizeof(head) - len, &got, deadline_us);
-        len += got;
-        is = wire_response_frame(&frame, head, len);
-    }
-    net_stream_close(s);
-    if (is == WIRE_WHOLE && wire_response_parse(head, frame.head_len, &answer, &fault) == DI_OK)
+    if (client_request(c, request, deadline_us) == DI_OK &&
+        client_head(c, &answer, deadline_us) == DI_OK)
         changes_copy_version(number, slice_split(answer.index_version, '.', &rest));
+    client_close(c);
     return true;
 }
 
