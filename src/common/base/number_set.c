@@ -57,16 +57,21 @@ void number_set_add_all(struct number_set *s, const struct number_set *others)
     s->failed |= others->failed;
 }
 
+void number_set_format_ranges(const uint32_t *rfcs, size_t count, uint32_t step, struct buf *out)
+{
+    for (size_t i = 0; i < count; i++) {
+        size_t first = i;
+        while (i + 1 < count && rfcs[i + 1] - rfcs[i] <= step)
+            i++;
+        buf_printf(out, "%s%u", first == 0 ? "" : ",", rfcs[first]);
+        if (i > first)
+            buf_printf(out, "-%u", rfcs[i]);
+    }
+}
+
 void number_set_format(const struct number_set *s, struct buf *out)
 {
-    for (size_t i = 0; i < s->count; i++) {
-        size_t first = i;
-        while (i + 1 < s->count && s->at[i + 1] == s->at[i] + 1)
-            i++;
-        buf_printf(out, "%s%u", first == 0 ? "" : ",", s->at[first]);
-        if (i > first)
-            buf_printf(out, "-%u", s->at[i]);
-    }
+    number_set_format_ranges(s->at, s->count, 1, out);
 }
 
 /*

@@ -5,6 +5,7 @@
 #include "holds.h"
 
 #include "p2pdi/common/base/minmax.h"
+#include "p2pdi/common/base/number_set.h"
 #include "p2pdi/library/store/library.h"
 #include "p2pdi/peer/catalog/catalog.h"
 #include "p2pdi/peer/companion_sync/companion_sync.h"
@@ -41,13 +42,7 @@ static void write_value(struct numbers *s, uint32_t step, const char *items, str
     buf_clear(out);
     if (numbers_sort(s) != DI_OK)
         return;
-    for (size_t first = 0, last = 0; first < s->count; first = ++last) {
-        while (last + 1 < s->count && s->n[last + 1] - s->n[last] <= step)
-            last++;
-        buf_printf(out, "%s%" PRIu32, first > 0 ? "," : "", s->n[first]);
-        if (last > first)
-            buf_printf(out, "-%" PRIu32, s->n[last]);
-    }
+    number_set_format_ranges(s->n, s->count, step, out);
     if (s->count == 0)
         buf_append_str(out, "none");
     if (items[0] != '\0')

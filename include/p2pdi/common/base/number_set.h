@@ -21,6 +21,8 @@ void number_set_add_all(struct number_set *s, const struct number_set *others);
 /* Returns the index of the first number that is at least rfc. */
 size_t number_set_place(const struct number_set *s, uint32_t rfc);
 bool number_set_has(const struct number_set *s, uint32_t rfc);
+/* Appends ascending numbers as ranges. Numbers that lie at most `step` apart make one range. */
+void number_set_format_ranges(const uint32_t *rfcs, size_t count, uint32_t step, struct buf *out);
 /* Appends the set as ranges, such as "1-5,7". */
 void number_set_format(const struct number_set *s, struct buf *out);
 /*
