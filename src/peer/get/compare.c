@@ -12,10 +12,10 @@
 
 #include <stdlib.h>
 
-/* A neighbour's time to answer is a fixed time, plus this multiple of the server's time. */
+/* A neighbour's timeout grows by this multiple of the time that the server took to answer. */
 #define GLANCE_JOINS 4
 
-/* Are these copies few, and do they all end as a whole text does? */
+/* Are there at most LOOKUP_MAX of these local RFCs, and does none look truncated? */
 static bool look_whole(struct getter *g, const struct numbers *held)
 {
     bool are_whole = held->count <= LOOKUP_MAX;
@@ -25,8 +25,8 @@ static bool look_whole(struct getter *g, const struct numbers *held)
 }
 
 /*
- * Asks which editions others have of these documents, which are here. Without any documents it asks for
- * whole indexes. Neighbours that fail are left out.
+ * Asks the neighbours which editions they have of the local RFCs in `held`. If `held` is empty,
+ * asks for whole indexes. Neighbours that fail are left out.
  */
 static void ask_about_held(struct getter *g, const struct numbers *held, int64_t joining_us)
 {

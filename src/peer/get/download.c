@@ -9,7 +9,10 @@
  */
 #define AGAIN_US (10 * CLOCK_US_PER_S)
 
-/* While some documents wait for a holder, the others are compared already. DI_CANCELLED. */
+/*
+ * Waits for the job's downloads. While some RFCs lack a holder, compares the other copies with the
+ * peers' editions. May fail with DI_CANCELLED.
+ */
 static enum di_err await_documents(struct get_job *job)
 {
     struct getter *g = job->with;
@@ -38,7 +41,8 @@ enum di_err job_download(struct get_job *job)
     const enum di_err err = await_documents(job);
 
     job_end_waiting(job);
-    if (job->wait.result.done < job->wait.rfcs.count) /* note the holders that came meanwhile */
+    /* If some RFCs have not arrived, record their current holders for a later get. */
+    if (job->wait.result.done < job->wait.rfcs.count)
         planned_add(job->with, &job->wait.rfcs);
     /* The comparison needs peers, and a restored queue without downloads has not looked for any. */
     if (err == DI_OK && !job_searches(job))

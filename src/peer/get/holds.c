@@ -96,7 +96,10 @@ void holds_write(struct getter *g, struct buf *out)
 
 /* ---- other peers ----------------------------------------------------------------------------- */
 
-/* Finds the bitmap among the items after the semicolon. Without one it has no digits. */
+/*
+ * Finds the bitmap in the part of a Holds value after the semicolon. If there is none, the result
+ * is empty.
+ */
 static struct bitmap find_bitmap(struct slice items)
 {
     while (items.p != NULL) {

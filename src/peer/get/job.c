@@ -5,12 +5,13 @@
 
 #include <stdlib.h>
 
-/* Is there nobody to ask, or no signed list to go by? The verdict then says so. */
+/* Must the get end early, since it has no peer to ask, or lacks the signed list for --trust? */
 static bool is_hopeless(const struct get_job *job)
 {
     struct neighbours *neighbours = job->with->neighbours;
 
-    if (job_is_restored(job)) /* its downloads are planned, and wait for both */
+    /* A resumed or undone get keeps waiting until peers and the signed list appear. */
+    if (job_is_restored(job))
         return false;
     if (trust_is_on() && trust_serial() == 0)
         return true;

@@ -14,39 +14,44 @@
 
 struct get_job {
     struct getter *with;
-    /* The request and its origin. The RFCs of a restored queue are only in `wait`. */
+    /* What the user has asked for. After a restart or an undo, the RFCs are only in `wait`. */
     struct peer_get what;
     struct get_wait wait; /* the planned RFCs, and the result */
     int64_t start_us;
-    struct get_job *next; /* in saved_queue.gets_of_all, under that lock */
+    struct get_job *next; /* link in saved_queue.gets_of_all; guarded by saved_queue.lock */
 
-    /* join */
+    /* State of job_join, which finds other peers. */
     bool is_joining;    /* the job has begun to register */
     int64_t joining_us; /* how long the server took to answer; 0: not known */
     int64_t joined_us;  /* when the job began to ask other peers */
 
-    /* search and download */
+    /* State of job_search and job_download. */
     int64_t search_us; /* when the search began */
     bool needs_seeker;
     int64_t noted_us; /* when the planned RFCs were last written to their file */
-    size_t noted;     /* how many were written then */
+    size_t noted;     /* how many planned RFCs were last written to their file */
 
-    /* compare */
+    /* State of job_compare, which checks our copies against other peers' editions. */
     struct peer_get compared; /* names the copies that are compared with other peers' editions */
     struct rfc_range *ranges; /* owns the ranges of `compared` in a restored job */
     struct numbers held;      /* the RFCs here whose editions the neighbours are asked for */
     bool wants_companions;
-    bool is_early;       /* the downloads began before all servers had answered */
-    bool follows_vote;   /* the user had none of the RFCs, so the majority may replace any copy */
+    bool is_early; /* the downloads began before all servers had answered */
+    /* None of the RFCs was here before the get, so the holders' majority may replace any copy. */
+    bool follows_vote;
     bool has_asked;      /* the comparison after the downloads has asked the neighbours */
     int64_t compared_us; /* when the last comparison began */
 
-    /* ask again */
-    bool has_missed;  /* a peer or server has been silent, so offers may have come late */
-    bool must_ask;    /* a silent peer or server may have something that the get wants */
-    int64_t asked_us; /* when the get last gave up waiting for silent machines */
+    /* State of job_ask_again, which retries the servers and peers that have not answered. */
+    bool has_missed; /* a peer or server has been silent, so offers may have come late */
+    bool must_ask;   /* a silent peer or server may have something that the get wants */
+    /*
+     * When the search for holders, or the last retry, ended. A peer that has timed out is not asked
+     * again until RETRY_AFTER_US later.
+     */
+    int64_t asked_us;
     struct missed_peers missed;
-    struct missed_peers told; /* the silent peers' last Holds values, for missed_ask_holds */
+    struct missed_peers told; /* cache of what the servers said that silent peers hold */
     struct get_gaps gaps;
 };
 
@@ -61,7 +66,7 @@ static inline bool job_is_queued(const struct get_job *job)
     return job->what.origin == GET_SCREEN || job_is_restored(job);
 }
 
-/* Has the job still to find out which RFCs it means? A restored list of RFCs has not. */
+/* Must the job ask the peers which RFCs exist? Not if it only restores a fixed list of RFCs. */
 static inline bool job_searches(const struct get_job *job)
 {
     return !job_is_restored(job) || job->what.all;
@@ -105,7 +110,10 @@ enum di_err job_ask_again(struct get_job *job) DI_MUST_CHECK;
 
 /* ---- steps that several phases share --------------------------------------------------------- */
 
-/* Waits until another peer is known and the queue does not wait for the user. DI_CANCELLED. */
+/*
+ * Waits until another peer is known, and the user has released a paused queue from the last run.
+ * May fail with DI_CANCELLED.
+ */
 enum di_err job_await_peers(const struct get_job *job) DI_MUST_CHECK;
 /*
  * With --trust, waits until the catalog has been checked against the newest signed list. A copy
@@ -128,7 +136,10 @@ enum di_err job_plan_known(struct get_job *job, bool last);
 void job_need_seeker(struct get_job *job, bool needs);
 /* Ends the job's wait for documents, and releases its pool. A second call does nothing. */
 void job_end_waiting(struct get_job *job);
-/* Notes who has not answered the search for holders, which has just ended. DI_NOMEM. */
+/*
+ * Notes the servers and peers that have not answered the search for holders. Call this when the
+ * search ends. May fail with DI_NOMEM.
+ */
 enum di_err job_note_missed(struct get_job *job) DI_MUST_CHECK;
 /*
  * Asks the servers and peers again that have not answered, and fills in `missed` and `gaps`.
@@ -140,14 +151,20 @@ enum di_err job_take_last_look(struct get_job *job) DI_MUST_CHECK;
  * leaves out a text of which another holder has the same bytes, unless the job has downloaded it.
  */
 void job_list_doubtful(const struct get_job *job, struct numbers *out);
-/* Copies the facts that decide the status and the final messages, except out->owed. DI_NOMEM. */
+/*
+ * Copies the facts that decide the exit status and the final messages to *out. The caller sets
+ * out->owed. May fail with DI_NOMEM.
+ */
 enum di_err job_take_snapshot(const struct get_job *job, struct get_snapshot *out) DI_MUST_CHECK;
 
 /* ---- saved_queue.c --------------------------------------------------------------------------- */
 
 /* Adds RFCs to the queue. from: the only holder that may send them; port 0: any. */
 void saved_queue_add(struct getter *g, const struct numbers *rfcs, const struct addr *from);
-/* Notes the job's last steps. They stay in the queue until all jobs have called saved_queue_end. */
+/*
+ * Enters the job into the saved queue, with its steps after the downloads: comparing copies and
+ * getting companion files. The steps stay until all jobs have called saved_queue_end.
+ */
 void saved_queue_begin(struct get_job *job);
 void saved_queue_end(const struct get_job *job);
 /* Notes which copies in the library the get has to compare. All are known only after the scan. */
@@ -178,9 +195,9 @@ void planned_add(struct getter *g, const struct numbers *rfcs);
 void planned_remove(struct getter *g, const struct rfc_range *ranges, size_t count,
                     struct numbers *removed);
 /*
- * Forgets the planned documents that have come, at the end of a get. Returns those that the get
- * means and that only dead peers have offered. is_over: the get has ended without an error or an
- * interrupt.
+ * Removes the RFCs that have arrived from the file of planned RFCs, at the end of a get. Returns
+ * the wanted RFCs that are still lacking, and whose recorded holder is dead. is_over: the get has
+ * ended without an error or an interrupt.
  */
 struct rfc_summary planned_settle(struct getter *g, const struct peer_get *what, bool is_over);
 

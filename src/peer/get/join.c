@@ -32,7 +32,7 @@ static enum di_err ask_rs(struct getter *g, bool joining, enum purpose purpose)
         return err;
     const bool was_unreachable = err == DI_UNREACHABLE;
     struct call_limits limits = purpose_limits(g->env, purpose);
-    limits.deadline_us -= clock_mono_us() - start_us; /* the time includes the REGISTER */
+    limits.deadline_us -= clock_mono_us() - start_us; /* REGISTER has used some of the timeout */
     err = neighbours_refresh(g->neighbours, &limits, false, NULL);
     if (was_unreachable && err == DI_OK) /* the network has come back after the REGISTER */
         registrar_begin(g->registrar);
@@ -153,7 +153,7 @@ enum di_err job_join(struct get_job *job)
         return DI_OK;
     if (!job_is_restored(job))
         err = get_begin_joining(g, knows_holder, &job->is_joining);
-    else if (!knows_holder) /* an undo does not register, and outlasts any outage */
+    else if (!knows_holder) /* an undo waits for peers without a limit, and does not register */
         err = job_await_peers(job);
     if (err == DI_CANCELLED || (err != DI_OK && !knows_holder))
         return err;

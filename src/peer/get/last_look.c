@@ -62,7 +62,7 @@ static void note_servers(struct get_job *job)
 struct question {
     struct get_job *job;
     struct numbers few; /* the RFCs to ask for one by one; if empty, whole indexes are asked for */
-    bool retries;       /* also ask the peers that have cost the get a timeout */
+    bool retries;       /* also ask the peers that have already timed out */
 };
 
 /* Could an answer of that peer change the result of the get? */
@@ -167,7 +167,7 @@ static enum di_err note_missed(struct get_job *job, bool only_silent)
 
     for (size_t i = 0; i < job->missed.count; i++) {
         const struct missed_peer *peer = &job->missed.list[i];
-        /* A newcomer may have answered only another thread, which asked about other documents. */
+        /* A newly listed peer may have answered only another thread, about other documents. */
         const bool is_doubtful = peer->state.owes_index || peer->state.listed_us > job->search_us;
         const bool counts = only_silent ? peer->state.is_silent : is_doubtful;
 
@@ -189,7 +189,10 @@ enum di_err job_note_missed(struct get_job *job)
     return note_missed(job, false);
 }
 
-/* Has the peer of `from` missed the search, but answered about a single number since? */
+/*
+ * For a get from one peer that the user has named: is that peer answering again, although its index
+ * has not arrived?
+ */
 static bool is_named_back(const struct get_job *job)
 {
     return job->missed.count > 0 && job->missed.list[0].state.outcome == DI_OK;
@@ -242,7 +245,7 @@ static enum di_err get_late_offers(struct get_job *job)
     return err;
 }
 
-/* It downloads after asking, so each peer is either noted as silent or has had its offers taken. */
+/* Asks first and downloads afterwards, so that the get misses no offer of a peer that answers. */
 enum di_err job_ask_again(struct get_job *job)
 {
     enum di_err err = DI_OK;

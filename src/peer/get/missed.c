@@ -90,7 +90,7 @@ static void take_holds(void *arg, const struct wire_peer_row *row, struct slice 
     }
 }
 
-/* Gives each peer that is out of reach the Holds value that it has in `told`. */
+/* Copies the cached summary of each unreachable peer's library (Holds) from `told` to `m`. */
 static void recall_holds(struct missed_peers *m, const struct missed_peers *told)
 {
     for (size_t i = 0; i < m->count; i++) {
@@ -102,7 +102,7 @@ static void recall_holds(struct missed_peers *m, const struct missed_peers *told
     }
 }
 
-/* Replaces `told` with a copy of `m`. Without memory `told` is empty, and so excuses nobody. */
+/* Replaces the cache `told` with a copy of `m`. If memory runs out, the cache is empty. */
 static void remember_holds(const struct missed_peers *m, struct missed_peers *told)
 {
     missed_fini(told);
@@ -219,7 +219,7 @@ bool get_sum_up_silent(struct getter *g, struct silent_peers *out)
 
 /* ---- for the search -------------------------------------------------------------------------- */
 
-/* Does a silent peer pass the test? Without memory the answer is no. */
+/* Does `test` hold for any peer that has not answered? Returns false if memory runs out. */
 static bool has_silent(struct getter *g, const struct peer_get *what,
                        bool (*test)(const struct missed_peer *peer))
 {

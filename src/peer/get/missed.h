@@ -14,8 +14,8 @@ struct missed_peer {
     /* The server's summary of the peer's library (holds.h); empty: no server has a valid one. */
     char holds[WIRE_HOLDS_MAX + 1];
     struct holds_surplus surplus; /* what only this peer has; valid unless `holds` is empty */
-    bool has_row;                 /* the answer to missed_ask_holds lists this peer */
-    bool is_asked;                /* the get's final questions have already covered this peer */
+    bool has_row;                 /* a server has listed this peer in missed_ask_holds */
+    bool is_asked;                /* the current round of retries has handled this peer */
 };
 
 struct missed_peers {
@@ -25,7 +25,7 @@ struct missed_peers {
 
 /*
  * Replaces `m`, which is zeroed at first, with the peers whose answers the get lacks at this
- * moment. It knows the Holds values of firewalled peers only. DI_NOMEM.
+ * moment. Fills in `holds` only for firewalled peers. May fail with DI_NOMEM.
  */
 enum di_err missed_list(struct getter *g, const struct peer_get *what, struct missed_peers *m)
     DI_MUST_CHECK;
@@ -40,14 +40,17 @@ struct missed_peer *missed_find(const struct missed_peers *m, const struct misse
  */
 void missed_ask_holds(struct getter *g, const struct peer_get *what, struct missed_peers *m,
                       struct missed_peers *told);
-/* May that peer add something to the get, for all that its server knows? */
+/* May the peer have something that the get lacks, judging by the server's summary of its library? */
 bool missed_may_have_more(const struct missed_peer *peer);
 /* Counts and names the silent peers for the get's exit status and final messages. */
 struct silent_peers missed_sum_up(struct getter *g, const struct missed_peers *m);
 
-/* Is a firewalled peer silent that may add something to the get? */
+/* Has a firewalled peer failed to answer, although it may have something that the get lacks? */
 bool missed_needs_firewalled(struct getter *g, const struct peer_get *what);
-/* Is a peer silent that allows tunnels? A search gives such a peer too little time at first. */
+/*
+ * Has a peer that allows tunnels failed to answer? A search's first timeout is too short for a
+ * tunnel.
+ */
 bool missed_has_tunnel(struct getter *g, const struct peer_get *what);
 /*
  * Have all failing peers had their time to connect, and do their servers know that they hold

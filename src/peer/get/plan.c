@@ -73,7 +73,7 @@ static enum di_err plan_known_locked(struct get_job *job, bool last)
     enum di_err err = select_wanted(g->catalog, &job->what, !last, &order);
 
     numbers_remove(&order, &job->wait.rfcs);
-    if (job->what.origin == GET_UNDO) /* an undo takes back only the last cancel */
+    if (job->what.origin == GET_UNDO) /* an undo must not restore RFCs of earlier cancels */
         downloads_leave_out_cancelled(g->downloads, &order);
     if (err == DI_OK)
         err = numbers_sorted(&order, &sorted);

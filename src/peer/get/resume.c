@@ -1,6 +1,6 @@
 /*
- * Cancels downloads, and fills in the job that restores some: those of the last run, or those that
- * the user has just cancelled. The caller's thread.
+ * Cancels downloads, resumes the downloads of the last run, and undoes the last cancel. The
+ * caller's thread.
  */
 #include "job.h"
 
@@ -46,7 +46,7 @@ size_t get_cancel(struct getter *g, const struct rfc_range *ranges, size_t range
     return count;
 }
 
-/* Plans a line of a queue. Returns how many of its RFCs the library lacks. */
+/* Plans the downloads in one line of a saved queue. Returns how many of its RFCs are lacking. */
 static size_t plan_line_locked(struct get_job *job, struct numbers *rfcs,
                                const struct queue_line *line)
 {
@@ -79,8 +79,8 @@ static void add_set(struct numbers *to, const struct number_set *set)
 }
 
 /*
- * Gives the job the RFCs and the last steps of a queue. Returns how many of the RFCs the library
- * lacks. The caller holds the lock `planning`.
+ * Loads a saved queue into the job: the RFCs, the copies to compare, and whether to get companion
+ * files. Returns how many of the RFCs the library lacks. The caller holds the lock `planning`.
  */
 static size_t restore_locked(struct get_job *job, const struct queue_file *queue)
 {
@@ -100,7 +100,7 @@ static size_t restore_locked(struct get_job *job, const struct queue_file *queue
         /* The majority's edition must not replace a copy from a holder that the user chose. */
         if (line.holder.port == 0)
             add_set(&compared, &line.rfcs);
-        lock_release(queue_lock); /* planning removes the RFCs that are here from the queue */
+        lock_release(queue_lock); /* planning takes this lock, to drop the RFCs that are here */
         count += plan_line_locked(job, &rfcs, &line);
         numbers_fini(&rfcs);
         lock_acquire(queue_lock);

@@ -76,7 +76,7 @@ void saved_queue_begin(struct get_job *job)
     if (!job_is_queued(job))
         return;
     lock_acquire(&c->lock);
-    if (!job_is_restored(job)) /* such a job has counted since its queue was restored */
+    if (!job_is_restored(job)) /* restoring the queue has counted a restored job already */
         c->gets++;
     if (what->all) {
         LL_PREPEND(c->gets_of_all, job);
@@ -169,7 +169,10 @@ static bool are_serial(struct getter *g, const struct numbers *rfcs)
     return true;
 }
 
-/* Notes in `what` which `get all` an undo repeats. One from all peers covers the others. */
+/*
+ * Empties the list of running `get all` jobs, and notes in `what` the one that an undo repeats. A
+ * get from all peers is preferred, since it includes any get from a single peer.
+ */
 static void drop_gets_of_all_locked(struct saved_queue *c, struct peer_get *what)
 {
     for (const struct get_job *job = c->gets_of_all; job != NULL; job = job->next) {

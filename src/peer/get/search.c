@@ -8,10 +8,10 @@
 
 /* An index counts as slow if a search has planned nothing after this time. */
 #define SLOW_INDEX_US (300 * CLOCK_US_PER_MS)
-/* An older index does not show that a peer has nothing new (docs/GET.md). */
+/* A get counts a peer's index as outdated if the index is older than this (docs/GET.md). */
 #define CURRENT_US (10 * CLOCK_US_PER_S)
 
-/* Does the first index take long, or will it because the server is far? */
+/* Is the first peer's index slow to arrive, or likely to be slow because the server is distant? */
 static bool is_index_slow(const struct get_job *job)
 {
     const struct peer_env *env = job->with->env;
@@ -32,7 +32,7 @@ static enum di_err on_news(void *arg, bool grows)
         seeker_look(job->with->seeker);
     }
     if (job->wait.rfcs.count > job->noted && clock_mono_us() - job->noted_us >= CLOCK_US_PER_S) {
-        /* A search may take long, and the get may be killed. */
+        /* Save the planned RFCs each second, since the get may be killed during a long search. */
         planned_add(job->with, &job->wait.rfcs);
         job->noted = job->wait.rfcs.count;
         job->noted_us = clock_mono_us();

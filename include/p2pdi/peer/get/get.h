@@ -11,16 +11,18 @@
 /* What one call of peer_drop has cancelled. */
 struct dropped {
     /*
-     * The cancelled RFCs. If everything was cancelled, also the last steps.
+     * The cancelled RFCs. If everything was cancelled, also the flags for comparing copies and
+     * getting companion files.
      */
     struct queue_file queue;
-    struct peer_get
-        what; /* has `serial`; if a `get all` was cancelled, also `all` and its `from` */
+    /* Only `serial` is set, and after a cancelled `get all` also `all` and its `from`. */
+    struct peer_get what;
 };
 
 /*
- * What the user of a screen has asked for: RFCs, their chosen holders, and the *last steps*, which
- * are to compare copies and to get companion files. It serves a restart and an undo.
+ * The downloads that the user of a dashboard has asked for, kept for a restart and for an undo. The
+ * queue has the RFCs, their chosen holders, and the *last steps* after the downloads: comparing
+ * copies, and getting companion files.
  */
 struct saved_queue {
     atomic_bool is_kept; /* the queue is written to a file: peer_keep_queue was called */
@@ -32,7 +34,7 @@ struct saved_queue {
     size_t gets;            /* gets that have not ended; a resumed queue counts as one */
     int64_t saved_us;       /* when the file was last written */
     enum di_err told;       /* the result of the last write, so that a failure is logged once */
-    struct get_job *gets_of_all; /* those that have neither ended nor been cancelled */
+    struct get_job *gets_of_all; /* list of the running, uncancelled `get all` jobs */
 };
 
 /* What all gets of a peer share. peer.c fills in the modules. */
@@ -71,7 +73,10 @@ enum di_err get_begin_joining(struct getter *g, bool once, bool *joining) DI_MUS
 /* Waits for the registration, and reports a failure. That fails no get: all RFCs may be here. */
 void get_end_joining(struct getter *g);
 
-/* Sums up the silent peers as a `get all` would, but asks nobody. false: out of memory. */
+/*
+ * Counts and names the peers that have not answered, as a `get all` would, but sends no request.
+ * Returns false if memory runs out.
+ */
 bool get_sum_up_silent(struct getter *g, struct silent_peers *out);
 
 /* Loads the queue of the last run, and saves the queue from this call on. */
@@ -84,7 +89,7 @@ void saved_queue_release(struct getter *g);
 
 /* May this peer tell its servers what it holds? Not before the library is scanned. */
 bool holds_may_tell(struct getter *g);
-/* Writes this peer's Holds value, or nothing if the peer may not tell. */
+/* Writes the field Holds, a summary of our library. Writes nothing unless holds_may_tell. */
 void holds_write(struct getter *g, struct buf *out);
 
 #endif

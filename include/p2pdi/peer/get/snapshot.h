@@ -52,9 +52,10 @@ struct silent_peers {
 
 /* The servers and peers that a get has still not heard from at its end. */
 struct get_gaps {
-    bool is_open; /* further peers could add to the get: it means all RFCs, or a range with gaps */
+    /* An unheard peer could have more wanted RFCs: the get is for all, or its range has gaps. */
+    bool is_open;
     struct silent_peers silent;
-    bool has_no_server; /* the get knows only remembered peers, if any */
+    bool has_no_server; /* no server has answered, so the get knows only remembered peers */
     bool is_sample;     /* there are too many peers, so the get has asked only some */
     struct unheard_server servers[PEER_RS_MAX];
     size_t server_count;
