@@ -67,7 +67,10 @@ static void end_locked(struct neighbours *n, struct neighbour *e, enum di_err ou
                      claim->hurries_firewalled && e->row.tunnel.tag != 0;
 }
 
-/* Is a request of our own still wanted? `before` is the neighbour's outcome when the wait began. */
+/*
+ * Does a thread that waits for another thread's request still need to ask the neighbour itself?
+ * `before` is the neighbour's outcome when the wait began.
+ */
 static bool wants_turn(const struct neighbour *e, enum turn turn, enum di_err before)
 {
     if (turn == TURN_IF_NEW)
@@ -100,7 +103,10 @@ static bool await_turn_locked(struct neighbours *n, const struct addr *a, enum t
     while (e != NULL && neighbour_is_usable(e) && wants_turn(e, turn, before)) {
         if (!neighbour_is_being_asked(e))
             return true;
-        /* A list that is arriving may be this peer's first index. Merging it takes time, too. */
+        /*
+         * Extend the wait while a list is arriving: it may be the neighbour's first index, which
+         * must then be merged, too.
+         */
         if (turn == TURN_IF_MISSED && !neighbour_has_told(e) && n->env->sink.list_bytes > 0)
             until_us = DI_MAX(until_us, clock_mono_us() + timeout_of(WAIT_WORK));
         if (stop_is_requested(&n->env->stop) || !timeout_wait(&n->unclaimed, &n->lock, until_us))

@@ -17,7 +17,10 @@
 #define LOOK_EVERY_US (20 * CLOCK_US_PER_MS)
 #define LOOK_SHARE 10
 
-/* Should the search wait while another thread tries a tunnel again? The seeker tries for ever. */
+/*
+ * Should the search wait while another thread retries a tunnel? The wait needs a limit, since the
+ * thread "seeker" retries for ever.
+ */
 static bool awaits_second_tries(const struct holder_search *s)
 {
     if (s->state.hurries_firewalled)
@@ -105,7 +108,7 @@ void holder_search_list_few(const struct peer_get *what, struct numbers *out)
         numbers_fini(out);
 }
 
-/* Lets only later answers count, and leaves out the documents that are here. */
+/* Starts the search afresh: ignores earlier answers, and drops the RFCs that are already here. */
 static void begin_pass(struct holder_search *s)
 {
     struct numbers *rfcs = &s->state.few;

@@ -52,11 +52,11 @@ struct neighbour {
     size_t rows;         /* rows in the neighbour's last whole index, plus those in later deltas */
     bool is_behind;      /* at its last answer, the neighbour had far fewer documents than we had */
     size_t first_rows;   /* rows in the first index that the neighbour sent */
-    int64_t heard_us;    /* the time for which the neighbour's last answer holds; 0 if none came */
+    int64_t heard_us;    /* when the neighbour last showed that it is alive; 0 if never */
     enum di_err outcome; /* the result of the last request; DI_OK before the first */
     bool owes_index;     /* the neighbour has failed, and has sent no index since */
     int64_t told_us;     /* when the neighbour last answered a request for its index */
-    bool is_outdated;    /* that was long before the latest get */
+    bool is_outdated;    /* the neighbour's last index came long before the latest get began */
     int64_t arrived_us;  /* when the neighbour last answered while we lacked its current index */
     bool has_accepted;   /* the last request had a connection, so no firewall is in the way */
     bool is_tunnelled;   /* the last request to the neighbour went through a tunnel */
@@ -99,7 +99,7 @@ static inline bool neighbour_has_failed(const struct neighbour *e)
     return e->outcome != DI_OK;
 }
 
-/* Did the last request run out of time, or find no route? A hurried request proves nothing. */
+/* Did the last request time out, or find no route? A shortened timeout does not count. */
 static inline bool neighbour_was_unreached(const struct neighbour *e)
 {
     return (e->outcome == DI_TIMEOUT || e->outcome == DI_UNREACHABLE) && !e->was_hurried;

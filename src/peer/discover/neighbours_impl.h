@@ -21,7 +21,10 @@ struct neighbours {
     struct neighbours_parts with;
     atomic_bool is_fixed; /* neighbours_fix_list has set the list, so no server is asked */
 
-    /* Keeps an older state from reaching the downloads last. Comes before the lock of each module. */
+    /*
+     * Serialises neighbours_tell_ids, so that an older list of ids cannot overwrite a newer list in
+     * the downloads. Taken before the lock of each module.
+     */
     struct lock telling;
 
     struct lock lock; /* guards all below */
@@ -38,7 +41,7 @@ struct neighbours {
     int64_t heard_us; /* when any neighbour last answered */
     uint64_t news;    /* counts the events that wake neighbours_wait_news */
     struct cond more_news;
-    struct cond unclaimed; /* a request for an index has ended */
+    struct cond unclaimed; /* signalled when a request for an index has ended */
 };
 
 struct neighbour *neighbours_find_locked(struct neighbours *n, const struct addr *a);

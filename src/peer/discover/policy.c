@@ -49,8 +49,8 @@ static bool should_retry(const struct policy_search *s, const struct policy_fact
     if (s->has_retried)
         return false;
     /*
-     * If nobody has one of a few wanted RFCs, the user should learn that soon. But a newcomer may
-     * only have been asked for its index, by another thread.
+     * In a search for a few RFCs, do not retry failed peers: the user should learn soon that nobody
+     * has an RFC. But do ask a new peer that another thread is still asking for its index.
      */
     if (s->gives_up && s->few.count > 0)
         return f->neighbours.any_first_index && !f->neighbours.any_failed;

@@ -24,7 +24,7 @@ enum policy_step {
     POLICY_RETRY,   /* ask the neighbours that failed again, with more time */
     POLICY_PAUSE,   /* a failed neighbour may answer soon: wait for ROUND_EVERY_US */
     POLICY_AWAIT,   /* wait for an index that another thread has asked for */
-    POLICY_UNHURRY, /* begin anew if a hurried neighbour is needed, and give it the usual time */
+    POLICY_UNHURRY, /* search again with full timeouts if a firewalled peer is needed */
     POLICY_GIVE_UP, /* no peer that answers has the missing documents */
     POLICY_END,
 };
@@ -48,8 +48,8 @@ struct policy_facts {
     bool lacks; /* something is still missing; if not, the other facts are not read */
     struct neighbours_survey neighbours;
     bool may_answer; /* a failed neighbour may answer soon; read only after POLICY_LIST */
-    bool
-        needs_firewalled; /* a silent firewalled peer may have more; read only after POLICY_UNHURRY */
+    /* A firewalled peer that has not answered may have more. Read only after POLICY_UNHURRY. */
+    bool needs_firewalled;
 };
 
 /* Decides the next step, and notes it in s. */

@@ -1,4 +1,4 @@
-/* Has the table of whom a peer asks for which purpose, and how long it waits. Any thread. */
+/* Tabulates whom a peer asks for each purpose, and how long it waits. Any thread. */
 #include "p2pdi/peer/discover/purpose.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -8,10 +8,10 @@
 #define ALL SIZE_MAX
 
 struct row {
-    enum answer_wait whole; /* for the whole answer */
+    enum answer_wait whole; /* the timeout for the whole answer */
     /*
-     * For the answer's first bytes. Without has_first the machine gets `whole`, unless its last
-     * answer suggests another time (query.c, ask_single.c).
+     * The timeout for the answer's first bytes. Without has_first, `whole` applies, unless the
+     * peer's last answer suggests another time (query.c, ask_single.c).
      */
     enum answer_wait first;
     bool has_first;
@@ -19,7 +19,7 @@ struct row {
     enum stake stake;                   /* how long further servers get, once one has answered */
     enum whom_kind whom;
     enum turn turn;
-    size_t others; /* the most neighbours to ask besides the partners */
+    size_t others; /* the most neighbours to ask besides the long-polled ones */
     size_t rows_max;
 };
 
@@ -45,17 +45,22 @@ static const struct row rows[] = {
     [ASK_NAMED]             = {WHOLE(CALL), WHOM(ALL, 1)},
     [LIST_FOR_NAMED]        = {WHOLE(CALL), FIRST(PROMPT)},
 
-    /* A server has not answered yet. Its peers may know more, or may have a text that is cut here. */
+    /*
+     * Waits for a late server, whose peers may have more RFCs, or a whole copy of a truncated text.
+     */
     [LIST_FOR_MORE]         = {WHOLE(CALL), .stake = STAKE_MORE},
     [LIST_FOR_VERDICT]      = {WHOLE(CALL), .stake = STAKE_VERDICT},
-    /* A get compares the copies here. If all look whole, only a warning is at stake. */
+    /*
+     * A get compares our copies with other editions. If none looks truncated, the wait is short,
+     * since a missed answer costs only a warning.
+     */
     [ASK_EDITIONS]          = {WHOLE(CALL), FIRST(PROMPT), WHOM(ALL, MANY), .hurries_firewalled = true},
     [ASK_EDITIONS_OF_WHOLE] = {WHOLE(CALL), FIRST(SILENCE), WHOM(ALL, MANY), .hurries_firewalled = true},
     [ASK_EDITIONS_OF_QUEUE] = {WHOLE(CALL), FIRST(PROMPT), WHOM(ALL, MANY), .hurries_firewalled = true,
                                .turn = TURN_IF_NEW},
     [ASK_ABOUT_CUT]         = {WHOLE(VERDICT), FIRST(VERDICT), WHOM(UNHEARD_OR_FAILED, MANY)},
 
-    /* The last look of a get. A machine that has already cost a timeout gets only a glance. */
+    /* The retries at the end of a get. A machine that has timed out before gets a short timeout. */
     [LIST_LAST]             = {WHOLE(VERDICT), .stake = STAKE_VERDICT, .is_glance = true},
     [LIST_LAST_GLANCE]      = {WHOLE(GLANCE), .stake = STAKE_VERDICT, .is_glance = true},
     [ASK_LAST]              = {WHOLE(CALL), FIRST(CALL), WHOM(ALL, 1), .turn = TURN_IF_MISSED},
@@ -65,7 +70,7 @@ static const struct row rows[] = {
     [LIST_FOR_NEWS]         = {WHOLE(CALL)},
     [LIST_AFTER_FAILURE]    = {WHOLE(CALL), FIRST(PROMPT)},
     [ASK_NEWS]              = {WHOLE(CALL), WHOM(NOT_POLLED, SOME)},
-    /* `rfcquery` and `verify`. */
+    /* The commands `rfcquery` and `verify` ask all neighbours. */
     [ASK_EVERYONE]          = {WHOLE(CALL), FIRST(PROMPT), WHOM(ALL, ALL), .turn = TURN_ALWAYS},
     [ASK_EVERYONE_AGAIN]    = {WHOLE(CALL), WHOM(FAILED, ALL), .turn = TURN_ALWAYS},
     /* Somebody waits for a web page or for the hits of a search. */

@@ -177,7 +177,7 @@ static enum di_err ask(struct queries *q, const struct addr *from, enum rfc_scop
     return err;
 }
 
-/* Gives a request back the time that it has waited for its turn. */
+/* Extends a request's deadlines by the time that it has waited for another thread's request. */
 static void make_up_for_wait(struct call_limits *limits, enum turn turn, int64_t waited_us)
 {
     if (turn != TURN_ALWAYS)

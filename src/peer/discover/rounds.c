@@ -166,7 +166,7 @@ static bool find_holders(struct rounds *r, struct plan_mark plan)
         case POLICY_LIST:
             if (neighbours_is_sample(r->with->neighbours) ||
                 neighbours_is_partial(r->with->neighbours))
-                neighbours_want_all(r->with->neighbours); /* the known peers were asked in vain */
+                neighbours_want_all(r->with->neighbours); /* no known peer has the RFCs */
             (void)ask_rs(r);
             break;
         case POLICY_MORE:

@@ -109,7 +109,7 @@ bool neighbours_may_ask(struct neighbours *n, const struct addr *peer);
 struct dealings {
     uint64_t tunnel_tag; /* identifies the neighbour in tunnels; 0 if it accepts none */
     bool has_answered;   /* the neighbour has answered, and has not left since */
-    /* The neighbour has sent Holds, but neither the server nor this peer reaches it directly. */
+    /* The server lists the neighbour as firewalled, and this peer has not reached it directly. */
     bool is_firewalled;
     bool asked;        /* the neighbour has sent its index, or a request to it has failed */
     bool failed;       /* the last answer did not come or was useless */
@@ -134,7 +134,7 @@ struct whom {
     } kind;
     int64_t since_us;
     size_t others;  /* the most neighbours to ask besides those that are always asked */
-    bool newcomers; /* in a swarm of classroom size, also ask all that were never asked */
+    bool newcomers; /* with at most CLASS_MAX neighbours, also ask all that were never asked */
     /* If not NULL, only this neighbour is considered, whatever `kind` says. */
     const struct addr *only;
 };
@@ -145,7 +145,7 @@ enum di_err neighbours_list(struct neighbours *n, const struct whom *whom, struc
 /* Facts about the neighbours that may be asked. Each flag is set if it holds for at least one. */
 struct neighbours_survey {
     bool any_unasked; /* a neighbour was neither asked nor heard since the given time */
-    /* A neighbour that has not failed is not being asked, and has sent no index since then. */
+    /* A working neighbour has sent no index since the given time, and no thread is asking it. */
     bool any_old_index;
     bool any_failed; /* a neighbour's last answer did not come or was useless */
     bool any_absent; /* a neighbour has stopped answering, and may return without registering */
@@ -159,10 +159,10 @@ struct neighbours_survey neighbours_survey(struct neighbours *n, int64_t since_u
 
 /* Says whether a thread waits for its turn while another thread asks the same neighbour. */
 enum turn {
-    TURN_NEVER,     /* the other thread merges the answer for both */
-    TURN_IF_NEW,    /* while the neighbour has neither sent its index nor failed */
-    TURN_IF_MISSED, /* while we lack its current index, unless it fails in a new way */
-    TURN_ALWAYS,    /* the user wants an answer to a request of their own */
+    TURN_NEVER,     /* do not wait: the other thread merges the answer for both */
+    TURN_IF_NEW,    /* wait while the neighbour has neither sent its index nor failed */
+    TURN_IF_MISSED, /* wait while we lack the neighbour's current index and get no new error */
+    TURN_ALWAYS,    /* always wait: the user wants an answer to a request of their own */
 };
 
 /* One request to a neighbour: what the table knew beforehand, and what the caller reports back. */
@@ -270,7 +270,7 @@ size_t neighbours_unanswered(struct neighbours *n, int64_t since_us, size_t *ans
 /* A neighbour whose index has never come, or has not come since the neighbour last failed. */
 struct missed_neighbour {
     struct addr addr;
-    uint32_t id;         /* at its server; 0: no server has listed the neighbour */
+    uint32_t id;         /* the neighbour's peer id; 0: no server has listed the neighbour */
     int64_t listed_us;   /* since when the neighbour has been in our list of peers */
     uint64_t tunnel_tag; /* 0: the neighbour allows no tunnels */
     enum di_err outcome; /* how the last question to the neighbour ended; DI_OK before the first */
@@ -279,7 +279,7 @@ struct missed_neighbour {
      * neighbour holds at present.
      */
     bool is_silent;
-    /* The neighbour has sent Holds, but neither the server nor this peer reaches it directly. */
+    /* The server lists the neighbour as firewalled, and this peer has not reached it directly. */
     bool is_firewalled;
     bool has_told;   /* the neighbour's index has come at some time */
     bool owes_index; /* the neighbour has failed, and has sent no index since */
@@ -299,7 +299,10 @@ enum di_err neighbours_list_missed(struct neighbours *n, const struct addr *only
 bool neighbours_is_missed(struct neighbours *n, const struct addr *a, struct missed_neighbour *out);
 /* Has a neighbour that was new, or had failed before, answered since since_us? */
 bool neighbours_has_arrived(struct neighbours *n, int64_t since_us);
-/* Lets each neighbour whose last index came before that time count as silent if it fails. */
+/*
+ * Marks the indexes that arrived before before_us as outdated. If a request to such a neighbour
+ * fails, its documents count as unknown (neighbours_silent).
+ */
 void neighbours_outdate(struct neighbours *n, int64_t before_us);
 /* Asks the servers for peers, even after neighbours_fix_list. An answer replaces the fixed list. */
 void neighbours_refresh_anyway(struct neighbours *n, const struct call_limits *limits);

@@ -7,7 +7,7 @@
 
 #include "p2pdi/peer/discover/query.h"
 
-/* A purpose LIST_ asks the servers for their peers, and ASK_ asks peers what they hold. */
+/* Why a request is sent. LIST_* asks the servers for peers; ASK_* asks peers what they hold. */
 enum purpose {
     LIST_TO_JOIN,
     LIST_IN_OUTAGE,
@@ -39,11 +39,11 @@ enum purpose {
     ASK_FOR_READER,
 };
 
-/* Returns the query for a purpose ASK_, with times that count from now_us. Pure. */
+/* Returns the query for one of the ASK_* purposes. Its timeouts count from now_us. Pure. */
 struct query purpose_query(enum purpose purpose, int64_t now_us);
 /* Returns the limits for a request that begins at this moment. A stop cancels the request. */
 struct call_limits purpose_limits(const struct peer_env *env, enum purpose purpose);
-/* Asks the servers for a purpose LIST_, and updates the neighbours. */
+/* Asks the servers for peers, with the timeouts of a LIST_* purpose, and updates the neighbours. */
 enum di_err purpose_ask_servers(struct queries *q, enum purpose purpose);
 
 #endif
