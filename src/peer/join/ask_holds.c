@@ -46,7 +46,7 @@ bool registrar_ask_holds(struct registrar *r, registrar_holds_fn *visit, void *a
         lock_release(&r->lock);
         if (!is_overdue && rs_client_is_heard(r->rs, i) && ask_server(r, i, visit, arg))
             whole++;
-        else if (!is_overdue && has_failed) /* the merged list has none of its peers */
+        else if (!is_overdue && has_failed) /* the merged list has no peers from this server */
             left_out++;
     }
     return whole > 0 && whole + left_out == r->count;

@@ -122,7 +122,8 @@ static void keep_cookie(struct membership *m, uint64_t cookie)
     bool is_shared = m->is_shared && m->cookie == cookie;
     lock_release(&m->all->lock);
     enum di_err err = state_cookie_save(state, rs_client_place(m->all->rs, m->server), cookie);
-    if (err == DI_OK && is_shared) /* this server knows the shared cookie, so no other needs it */
+    /* The cookie that old releases kept for all servers is this server's, so drop the shared copy. */
+    if (err == DI_OK && is_shared)
         err = state_cookie_forget(state, 0);
     if (err != DI_OK)
         log_write(LOG_WARN, "the cookie could not be kept: %s", di_err_text(err));
@@ -263,8 +264,8 @@ enum di_err exchange_leave(struct membership *m, int64_t deadline_us)
 }
 
 /*
- * Keeps the reply's connection open as the tether, if the server has agreed by echoing our
- * Nonce.
+ * Keeps the reply's connection open as the standing connection to the server (m->tether), if the
+ * server has agreed by echoing our Nonce.
  */
 static void take_tether(struct membership *m, const struct wire_request *q, struct reply *reply)
 {
@@ -341,7 +342,10 @@ enum di_err exchange_keepalive(struct membership *m, int64_t deadline_us)
     lock_acquire(&m->all->lock);
     if (is_reached)
         m->reachable = WIRE_REACHABLE_YES;
-    /* The server drops the Holds of a peer that it reaches, so send Holds-On-Request at once. */
+    /*
+     * The server has reached us, and so drops our library's summary (Holds). Send the summary again
+     * at once, as Holds-On-Request.
+     */
     if (is_reached && q.holds.n > 0)
         m->holds_us = 0;
     registrar_on_renewed_locked(m, ttl_s);

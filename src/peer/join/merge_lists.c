@@ -18,7 +18,7 @@ struct placed_row {
     struct wire_peer_row row;
     struct addr place; /* the row's address, but 127.0.0.1 for a duplicate on this machine */
     size_t number;     /* the row's position in the input, which is in the order of the servers */
-    bool has_address;  /* an earlier merge chose this peer as the one that its address stands for */
+    bool has_address;  /* an earlier merge chose this peer among those that share its address */
 };
 
 static int by_number(const struct placed_row *x, const struct placed_row *y)

@@ -69,16 +69,17 @@ struct membership {
     struct rtt rtt;
 
     /* Guarded by the registrar's lock. */
-    bool registered;     /* the RS lists this peer, as far as is known here */
-    int64_t due_us;      /* when the thread renews the registration, or tries again */
-    uint64_t asked;      /* how many requests callers have made to the thread */
-    uint64_t answered;   /* how many of the callers' requests the thread has finished */
-    enum di_err result;  /* the result of the last finished request */
-    uint64_t told;       /* sequence number of the last request whose result the user was told */
-    enum target target;  /* the most that any pending request asks for */
+    bool registered;    /* the RS lists this peer, as far as is known here */
+    int64_t due_us;     /* when the thread renews the registration, or tries again */
+    uint64_t asked;     /* how many requests callers have made to the thread */
+    uint64_t answered;  /* how many of the callers' requests the thread has finished */
+    enum di_err result; /* the result of the last finished request */
+    uint64_t told;      /* sequence number of the last request whose result the user was told */
+    /* The strongest action among the pending requests: be listed, renew, or register anew. */
+    enum target target;
     int64_t deadline_us; /* the latest deadline of the pending requests */
     int64_t prompt_us;   /* when the pending requests should be done, unless the server hangs */
-    unsigned callers;    /* waiting callers; one of them emits the event in `news` */
+    unsigned callers;    /* how many callers wait; one of them emits the event in `news` */
     bool has_news;
     struct peer_event news;
 
@@ -187,7 +188,7 @@ void membership_on_changed(struct membership *m, bool woke);
  * not all return together.
  */
 int64_t registrar_jitter_locked(struct registrar *r, int64_t us);
-/* Notes that the server has granted ttl_s seconds, and schedules a renewal after about a third. */
+/* Notes that the server has granted ttl_s seconds. Schedules a renewal after about ttl_s / 3. */
 void registrar_on_renewed_locked(struct membership *m, uint32_t ttl_s);
 /*
  * Notes that the server does not list this peer. The thread registers at once, if that is

@@ -131,8 +131,8 @@ bool registrar_holds(struct registrar *r, const struct addr *peer, uint64_t tag,
                      char out[WIRE_HOLDS_MAX + 1]);
 /*
  * Asks each server that has answered last time for the Holds values of all its peers, and waits for
- * the answers. Calls visit for each row; the value may be empty. Returns whether the answers are
- * whole, so that a peer of the merged list that has no row has left.
+ * the answers. Calls visit for each row; the value may be empty. Returns whether the answers cover
+ * all peers. If so, a known peer that was not visited has left.
  */
 typedef void registrar_holds_fn(void *arg, const struct wire_peer_row *row, struct slice holds);
 bool registrar_ask_holds(struct registrar *r, registrar_holds_fn *visit, void *arg);
