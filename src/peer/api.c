@@ -179,7 +179,11 @@ static enum di_err poll_servers(struct peer *p, int64_t now_us, int64_t deadline
     const int64_t call_us = now_us + POLL_S * CLOCK_US_PER_S + timeout_of(WAIT_CALL);
     struct call_limits limits = {.deadline_us = DI_MIN(call_us, deadline_us),
                                  .waker = p->env.stop.waker};
-    if (rs_client_count(p->rs) == 1) /* a long poll to several servers would wake that waker */
+    /*
+     * Long-poll only a single server. With several, the first answer would wake limits.waker, which
+     * here is the peer's stop signal.
+     */
+    if (rs_client_count(p->rs) == 1)
         limits.wait_s = (unsigned)DI_MIN(left_s, POLL_S);
     return neighbours_refresh(p->neighbours, &limits, false, changed);
 }
@@ -249,7 +253,7 @@ enum di_err peer_pquery(struct peer *p, int64_t timeout_us)
 
 #define PQUERY_HINT "ask for the peer list again (pquery): the peer may have left"
 
-/* Would --tunnel help the peer `from`, or with NULL one of the peers that the event lists as tried? */
+/* Would --tunnel help to reach `from`, which may be NULL, or any of the peers in all->tried? */
 static bool would_tunnel_help(struct peer *p, const struct addr *from, const struct peer_event *all)
 {
     for (size_t i = 0; i < all->count; i++)
@@ -367,7 +371,7 @@ enum di_err peer_rfcquery(struct peer *p, const struct addr *from, int64_t timeo
     struct peer_event ev = {.kind = PEER_EV_INDEX};
     struct catalog_counts n;
     enum di_err err = DI_OK;
-    seeker_pause_polls(p->seeker, true); /* a peer answers one question of ours at a time */
+    seeker_pause_polls(p->seeker, true); /* an open long poll would block our request */
     if (from != NULL) {
         err = ask_named(p, from, &limits);
     } else {

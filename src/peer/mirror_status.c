@@ -46,7 +46,7 @@ static size_t count_skipped(struct peer *p)
     return count;
 }
 
-/* Takes the firewalled peers out of the silent ones if they have nothing for the mirror. */
+/* Does not count firewalled peers in out->silent if they hold nothing that the mirror lacks. */
 static void judge_silent(struct peer *p, struct mirror_status *out)
 {
     struct silent_peers silent;

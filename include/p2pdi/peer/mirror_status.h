@@ -15,7 +15,8 @@ struct mirror_status {
     /* Some peers have not been asked for their indexes yet, or are still answering. */
     bool has_unasked;
     size_t silent; /* peers that were asked, and have never sent their indexes */
-    bool is_busy;  /* the mirror scans or downloads, so of the rest only `companions` is set */
+    /* The mirror is scanning or downloading. Of the fields below, only `companions` is then set. */
+    bool is_busy;
 
     bool needs_tunnel; /* --tunnel would help one of the silent peers */
     size_t skipped;    /* generated demo documents that peers offer; a mirror takes none */

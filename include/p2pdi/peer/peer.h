@@ -69,7 +69,7 @@ const struct stats_counters *peer_stats(const struct peer *p);
  * DI_REFUSED, DI_UNREACHABLE, DI_TIMEOUT, DI_CLOSED, DI_PROTOCOL, DI_CANCELLED.
  */
 
-/* Registers until peer_leave. A thread renews, and goes on trying after a failure or an outage. */
+/* Registers until peer_leave. A thread renews the registration, and retries after failures. */
 enum di_err peer_register(struct peer *p, int64_t timeout_us) DI_MUST_CHECK;
 enum di_err peer_leave(struct peer *p, int64_t timeout_us) DI_MUST_CHECK;
 enum di_err peer_keepalive(struct peer *p, int64_t timeout_us) DI_MUST_CHECK;
@@ -85,7 +85,7 @@ enum di_err peer_pquery(struct peer *p, int64_t timeout_us) DI_MUST_CHECK;
  */
 enum di_err peer_rfcquery(struct peer *p, const struct addr *from, int64_t timeout_us)
     DI_MUST_CHECK;
-/* Finds a peer as a user writes it: by the id of a known peer, or HOST:PORT. DI_NOT_FOUND. */
+/* Converts a known peer's id, or HOST:PORT, to an address. May fail with DI_NOT_FOUND. */
 enum di_err peer_resolve(struct peer *p, struct slice word, struct addr *out) DI_MUST_CHECK;
 
 /* ---- downloads ------------------------------------------------------------------------------- */
@@ -217,8 +217,8 @@ struct peer_status {
     uint32_t ttl_s;
     enum wire_reachable reachable;
     /*
-     * allows_tunnels: the user allows tunnels to this peer. gives: besides, a server offers such
-     * tunnels.
+     * allows_tunnels: the user allows tunnels to this peer. gives: a server has also agreed to
+     * relay such tunnels.
      */
     bool allows_tunnels, gives;
     size_t peers, documents, held;
@@ -231,7 +231,7 @@ struct peer_status {
 };
 void peer_status(struct peer *p, struct peer_status *out);
 
-/* Reads a document that is held; *bytes is for free(). DI_NOT_FOUND, DI_IO, DI_NOMEM. */
+/* Reads an RFC of the library. The caller frees *bytes. DI_NOT_FOUND, DI_IO, DI_NOMEM. */
 enum di_err peer_read(struct peer *p, uint32_t rfc, char **bytes, size_t *len) DI_MUST_CHECK;
 /*
  * Cancels the downloads of the documents in all ranges. peer_sync does not want them again, and
@@ -258,7 +258,7 @@ bool peer_paused(struct peer *p);
 void peer_limit(struct peer *p, bool up, uint64_t rate);
 /* Counts the uploads of RFCs and of companions, such as rfc-index.txt. */
 struct net_uploads peer_uploads(struct peer *p);
-/* Closes the idle connections to holders, which count them as uploads. */
+/* Closes our idle connections to holders, since a holder counts each connection as an upload. */
 void peer_close_idle(struct peer *p);
 
 /* ---- for a view (view/view.h) ---------------------------------------------------------------- */

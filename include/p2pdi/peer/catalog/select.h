@@ -26,11 +26,11 @@ struct get_snapshot;
 
 /* Who has begun a get. That decides how long it waits for a holder that is gone. */
 enum get_origin {
-    GET_REPAIR,  /* `verify --repair`, which does not wait */
-    GET_SCRIPT,  /* a script or `p2pdi get`, which waits for a restart */
-    GET_SCREEN,  /* a key or a typed line; this and the following wait for ever */
-    GET_RESUMED, /* the queue of the last run */
-    GET_UNDO,    /* the downloads that the user has just cancelled */
+    GET_REPAIR,  /* `verify --repair`, which does not wait for a lost holder */
+    GET_SCRIPT,  /* a script or `p2pdi get`, which gives a lost holder time to restart */
+    GET_SCREEN,  /* a dashboard's key or command; waits for a holder without a limit */
+    GET_RESUMED, /* the saved queue of the last run; waits without a limit */
+    GET_UNDO,    /* an undo of the last cancel; waits without a limit */
 };
 
 struct peer_get {
@@ -92,9 +92,9 @@ bool select_means(const struct peer_get *what, uint32_t rfc);
 /* Adds the documents that the request names and this peer holds. */
 void select_held(struct catalog *c, const struct peer_get *what, struct numbers *out);
 /*
- * Does the request mean the same documents whatever offers may still come? That holds for single
- * numbers, and for ranges whose numbers are all here or offered. With `from`, only that peer's
- * offers count.
+ * Is the set of requested RFCs fixed, so that further offers cannot enlarge it? That holds for
+ * single numbers, and for ranges whose numbers are all here or offered. With `from`, only that
+ * peer's offers count.
  */
 bool select_is_final(struct catalog *c, const struct peer_get *what);
 /*
