@@ -155,7 +155,7 @@ static void begin_attempt(struct race *r, struct race_lane *lane)
     const size_t i = lane->next++;
     const struct addr *to = &r->to[i / 2];
     const bool is_last_address = i / 2 + 1 >= lane->end / 2;
-    /* If race_begin has listed an address twice, the first entry means "from own_address". */
+    /* Of two equal addresses in a row, the first is tried with own_address as the source. */
     const bool from_own = !is_last_address && addr_equal(to, to + 1);
     const bool is_second = i % 2 == 1;
     bool is_open = false;
@@ -170,7 +170,7 @@ static void begin_attempt(struct race *r, struct race_lane *lane)
         end_attempt(r, i, err);
 }
 
-/* Returns the lane whose next attempt is due first. NULL: all attempts have begun. */
+/* Returns the series of connection attempts that is due next; NULL if all attempts have begun. */
 static struct race_lane *next_lane(struct race *r)
 {
     struct race_lane *first = NULL;

@@ -76,7 +76,7 @@ int64_t net_limit_take(struct net_limit *l, bool *joined, uint64_t n)
         l->joined++;
         *joined = true;
     }
-    /* n exceeds a portion only if the limit was just lowered. Do not charge for the excess. */
+    /* Charge at most one read's allowance. n is larger only if the limit was just lowered. */
     bucket_spend(&l->bucket, DI_MIN(n, net_limit_portion(l)), now_us);
     int64_t at_us = bucket_when(&l->bucket, 0);
     lock_release(&l->lock);

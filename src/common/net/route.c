@@ -73,7 +73,7 @@ static bool pause_take_turn(int64_t turn_us, int64_t now_us)
 struct attempt {
     struct route_addresses addresses;
     const struct net_waker *cancel;
-    struct race direct; /* has no addresses while the direct way is put off */
+    struct race direct; /* the direct connection attempts; empty while they are postponed */
     /* No direct connection is being tried yet, because a tunnel has lately opened first. */
     bool puts_off_direct;
     /* With puts_off_direct: when to try a direct connection, even if a tunnel may still open. */
@@ -82,25 +82,32 @@ struct attempt {
     struct dial dials[ROUTE_SERVERS_MAX]; /* dials[i] opens the tunnel of routes[i] */
     size_t count;                         /* number of routes */
     size_t begun;                         /* number of servers that have been asked for a tunnel */
-    int64_t next_us;     /* when the next server is asked, though earlier ways may still work */
-    int64_t deadline_us; /* when the direct way times out */
-    /* Once all other ways have failed, the peer's further addresses are awaited until this time. */
+    /* When to ask the next server for a tunnel, even if earlier attempts are still running. */
+    int64_t next_us;
+    int64_t deadline_us; /* when the direct connection attempts time out */
+    /*
+     * Once the peer's main address and all tunnels have failed, the attempts to its other addresses
+     * may go on until this time.
+     */
     int64_t further_us;
-    bool is_hurried; /* the caller has little time, so a tunnel gets none beyond the deadline */
+    bool is_hurried; /* the caller's deadline is short, and is not extended for a tunnel */
 };
 
 /*
- * Returns how long the direct way is tried alone. A peer that the server has reached gets time for a
- * lost packet.
+ * Returns how long a direct connection is tried before a tunnel is requested, too. If the server
+ * could connect to the peer, that time allows for one lost packet.
  */
 static int64_t head_start_us(const struct route *r)
 {
     if (r->is_tunnel)
-        return 0; /* a tunnel takes two round trips, so the direct way still wins if it works */
+        return 0; /* a tunnel takes two round trips, so a direct connection can still win */
     return r->rtt_us + (r->is_reached ? TIMEOUT_TWO_TRIES_US : TIMEOUT_LOOK_US);
 }
 
-/* Returns the round trip of tunnel i. Full queues may have made it longer than the table says. */
+/*
+ * Returns the round-trip time through tunnel i: the routing table's value, plus any extra delay
+ * that was seen while connecting to the server.
+ */
 static int64_t rtt_of(const struct attempt *a, size_t i)
 {
     const int64_t more_us = a->dials[i].connect_us - a->routes[i].request.rtt_us;
@@ -143,7 +150,7 @@ static int64_t times_out_us(const struct attempt *a)
     return a->deadline_us + head_start_us(a->routes) + open_us;
 }
 
-/* Returns when to ask the next server for a tunnel. That is at once if the way before has failed. */
+/* Returns when to ask the next server for a tunnel: at once if the previous attempt has failed. */
 static int64_t next_dial_us(const struct attempt *a)
 {
     if (a->begun == a->count)
@@ -160,7 +167,10 @@ static void begin_direct(struct attempt *a, int64_t now_us)
     race_begin(&a->direct, a->addresses.at, a->addresses.count, a->cancel);
 }
 
-/* Begins without the direct way. If the server hangs, half of the time is left for the direct way. */
+/*
+ * Postpones the direct connection, so that tunnels are tried first. At least half of the time
+ * remains for the direct connection, in case the server hangs.
+ */
 static void put_off_direct(struct attempt *a, int64_t now_us)
 {
     const int64_t late_us = timeout_of(WAIT_PROMPT) + OPEN_TRIPS * a->routes[0].rtt_us;
@@ -228,7 +238,10 @@ static enum di_err await_further_addresses(struct attempt *a, int64_t now_us)
     return err;
 }
 
-/* Ends the race after a server had no tunnel left. A direct way that was put off gets a short try. */
+/*
+ * Ends the attempt after a server has refused a tunnel because of its limit. If the direct
+ * connection was postponed, it is still tried for a short time.
+ */
 static enum di_err end_at_full_server(struct attempt *a, int64_t now_us)
 {
     pause_begin(now_us);
@@ -242,7 +255,10 @@ static enum di_err end_at_full_server(struct attempt *a, int64_t now_us)
     return err;
 }
 
-/* Runs the race. DI_OK: one way is open, or all have failed and the direct way has the error. */
+/*
+ * Races the direct connection against the tunnels. DI_OK means that one of them has connected, or
+ * that all have failed and a->direct holds the error.
+ */
 static enum di_err run(struct attempt *a, struct rtt *d)
 {
     enum di_err err = DI_OK;
@@ -321,7 +337,10 @@ enum di_err route_connect_directly(const struct route_target *to, int64_t deadli
     return err;
 }
 
-/* Hands the winner to the caller. Closes all other sockets, but for a direct attempt that may yet connect. */
+/*
+ * Puts the connection that opened first into *out, and closes the other sockets. If a tunnel has
+ * won, an unfinished direct attempt goes on in the background.
+ */
 static enum di_err finish(struct attempt *a, enum di_err err, struct connected *out)
 {
     if (has_dial_result(a, DI_OK) && !race_is_over(&a->direct))
@@ -350,7 +369,10 @@ static bool has_lately_lost(const struct route *r, int64_t now_us)
     return now_us < r->direct_lost_us + DIRECT_PAUSE_US;
 }
 
-/* Copies the routes to a peer, with what its pending attempt has shown. Returns their number. */
+/*
+ * Copies the routes to a peer, and returns their number. First updates them if a direct attempt has
+ * connected in the background.
+ */
 static size_t current_routes(const struct addr *name, struct route out[ROUTE_SERVERS_MAX])
 {
     if (!net_route_has_tunnel(name))
@@ -373,7 +395,10 @@ bool route_is_direct_since(const struct addr *name, int64_t since_us)
     return current_routes(name, routes) > 0 && routes[0].direct_opened_us > since_us;
 }
 
-/* Takes the connection that the peer's pending attempt has opened. A new attempt might lose again. */
+/*
+ * Takes a direct connection to the peer that has opened in the background, if there is one. A new
+ * direct attempt might again be slower than a tunnel.
+ */
 static bool take_pending(const struct route *r, struct connected *out)
 {
     struct route_addresses addresses;
@@ -386,7 +411,10 @@ static bool take_pending(const struct route *r, struct connected *out)
         close_if_open(link.fd);
         return false;
     }
-    /* The attempt's own duration is no round trip, and would lengthen the timeouts. */
+    /*
+     * Report the route's round-trip time. The time that this slow connection took to open would
+     * make the timeouts too long.
+     */
     *out = (struct connected){.fd = link.fd, .took_us = r->rtt_us};
     note_winner(&race, &r->name, &addresses, out);
     route_table_note_way(&r->name, false);

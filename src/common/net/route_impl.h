@@ -19,12 +19,12 @@ struct connected {
     int fd;
     int64_t took_us; /* how long connecting took; for a tunnel, the tunnel's round trip */
     bool is_tunnel;
-    /* For a tunnel: when the direct way to the peer was last tried in vain. */
+    /* For a tunnel: when a direct connection to the peer was last tried without success. */
     int64_t direct_lost_us;
     struct addr at; /* the address that has accepted a direct connection */
     /* Another program may have accepted. Send PROBE and call route_judge_probe before any use. */
     bool needs_probe;
-    uint64_t tag; /* the tag that PROBE must return at a further address of the peer */
+    uint64_t tag; /* the peer's identifier, which PROBE must return at an alternative address */
 };
 
 /*

@@ -1,18 +1,21 @@
-/* Lets direct attempts go on that have lost the race against a tunnel. Any thread. */
+/* Keeps direct connection attempts running after a tunnel has opened first. Any thread. */
 #ifndef P2PDI_NET_ROUTE_PENDING_H
 #define P2PDI_NET_ROUTE_PENDING_H
 
 #include "route_table.h"
 
 /*
- * Takes the race to these addresses of the peer `name`. Ends the race if that peer has a pending
- * attempt already, or if too many peers have one.
+ * Takes over `race`, the unfinished direct connection attempts to the peer `name`, and keeps it
+ * running. Closes the race instead if one is kept for that peer already, or if too many are kept.
  */
 void route_pending_keep(const struct addr *name, struct race *race,
                         const struct route_addresses *addresses);
-/* Tells the routing table if the peer's pending attempt has connected. Does not wait. */
+/* Updates the routing table if a background attempt has connected to the peer. Does not wait. */
 void route_pending_look(const struct addr *name);
-/* Looks likewise. If the attempt has connected, returns true and gives its race to the caller. */
+/*
+ * Works like route_pending_look. If the attempt has connected, also moves it to *race and
+ * *addresses, and returns true.
+ */
 bool route_pending_take(const struct addr *name, struct race *race,
                         struct route_addresses *addresses);
 

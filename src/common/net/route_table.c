@@ -31,7 +31,11 @@ static struct {
     uint64_t notes; /* counts the updates of routes */
     /* One bit for each loopback port at which a server has reached a peer that has no tag. */
     uint8_t untagged_ports[(UINT16_MAX + 1) / 8];
-    uint64_t displaced_tag; /* this process's tag, if another peer is listed at its port; else 0 */
+    /*
+     * The tag that identifies this process, if a server lists another peer at this process's
+     * loopback port; otherwise 0.
+     */
+    uint64_t displaced_tag;
 } routes = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
 /*
@@ -134,7 +138,7 @@ bool net_route_alias(struct wire_peer_row *row)
     if (copy.tag != 0) {
         copy.name.port = row->addr.port = net_route_alias_port(copy.tag);
         copy.is_tunnel = true;
-        copy.is_reached = false; /* nobody listens on a made-up port */
+        copy.is_reached = false; /* the port is only an alias, so no program listens on it */
         copy.noted = ++routes.notes;
         *place_locked(&copy.name, &copy.request.server) = copy;
     }
@@ -328,7 +332,11 @@ bool route_table_doubts(const struct addr *name)
 static bool confirm_locked(const struct addr *name, uint64_t tag)
 {
     struct route *listed = find_locked(name);
-    bool has_this_name = false; /* at any server: some may still list the peer's earlier process */
+    /*
+     * Does any server list this tag at the address `name`? One server is enough, since the others
+     * may still list the tag that the peer had before a restart.
+     */
+    bool has_this_name = false;
 
     if (tag != 0 && tag == routes.displaced_tag)
         return false;

@@ -13,10 +13,10 @@ struct route {
     struct addr name;            /* the address that callers use for the peer */
     uint64_t tag;                /* identifies the peer's process at all of its servers */
     struct dial_request request; /* asks the server for a tunnel to the peer */
-    int64_t rtt_us;    /* round trip through the tunnel; the direct way is hardly longer */
-    int64_t margin_us; /* timeouts add this margin to the round trip */
-    uint64_t noted;    /* sequence number of the route's last update */
-    int64_t ends_us;   /* when the route expires; INT64_MAX while the server lists the tag */
+    int64_t rtt_us;              /* round trip through the tunnel; a direct one is hardly longer */
+    int64_t margin_us;           /* timeouts add this margin to the round trip */
+    uint64_t noted;              /* sequence number of the route's last update */
+    int64_t ends_us; /* when the route expires; INT64_MAX while the server offers the tunnel */
     /*
      * After PROBE has failed at the address `name`, connections to the peer's other addresses do
      * not also try `name` until this time.
@@ -42,7 +42,7 @@ struct route_addresses {
      */
     struct addr at[RACE_LANES_MAX];
     size_t count;
-    uint64_t tag; /* the peer's tag, if there are further addresses */
+    uint64_t tag; /* identifies the peer's process; set if there are several addresses */
 };
 
 /*

@@ -23,7 +23,11 @@ static enum unreached_cause cause_of(const struct wire_peer_row *row, enum di_er
         return UNREACHED_BEHIND_NAT;
     if (row->place == WIRE_PLACE_HERE)
         return refuses ? UNREACHED_ENDED : UNREACHED_UNKNOWN;
-    if (row->place == WIRE_PLACE_FORWARDED) /* on loopback, only a program that hangs is silent */
+    /*
+     * Behind a port forward the peer's address is loopback. A timeout there means that a program
+     * hangs, not that the network blocks the connection.
+     */
+    if (row->place == WIRE_PLACE_FORWARDED)
         return refuses ? UNREACHED_AT_SERVER : UNREACHED_UNKNOWN;
     if (is_reached && refuses)
         return UNREACHED_ENDED;

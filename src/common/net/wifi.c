@@ -31,7 +31,10 @@ static bool is_bypassed(const struct net_subnet *subnet)
 {
     struct addr other = subnet->own, source;
 
-    /* Inverting the bits of a host gives another host, and never the address for broadcasts. */
+    /*
+     * Make up another address in the subnet by inverting the host bits of our own. The result is
+     * never the broadcast address.
+     */
     for (size_t i = addr_is_ipv4(&other) ? 12 : 0; i < sizeof(other.ip); i++)
         other.ip[i] ^= (uint8_t)~subnet->mask.ip[i];
     return net_source(&other, &source) && !addr_same_host(&source, &subnet->own);

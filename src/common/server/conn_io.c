@@ -232,7 +232,7 @@ static enum step finish(struct net_conn *c)
     const bool is_input_used_up = c->skip_left == 0 && c->in.len == 0;
 
     if (c->ending == ENDING_CLOSE && is_input_used_up) {
-        /* Do not read from a tether: its input is for the holder of the duplicated socket. */
+        /* A duplicate of the socket keeps this connection open. Leave the input for its owner. */
         if (c->is_tether)
             return STEP_CLOSE;
         if (discard(c) != STEP_ON)

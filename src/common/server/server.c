@@ -17,9 +17,12 @@
 
 #define CONNECTIONS_MOST 16384U
 
-/* Connections leave a quarter of the descriptors to open documents, but at most this many. */
+/* A quarter of the file descriptors, but at most this many, is reserved for open documents. */
 #define DOCUMENT_FDS ((rlim_t)16384)
-/* Connections leave three eighths of the descriptors to all other uses, but at most this many. */
+/*
+ * Three eighths of the file descriptors, but at most this many, are reserved for uses other than
+ * connections and documents.
+ */
 #define OTHER_FDS ((rlim_t)320)
 
 #define IDLE_US (60 * CLOCK_US_PER_S)

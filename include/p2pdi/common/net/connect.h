@@ -45,11 +45,11 @@ struct race {
     size_t count, lane_count;
     bool is_won; /* an attempt has connected */
     size_t won;  /* the index of the attempt that has connected; valid if is_won */
-    /* How long the winning attempt took. Without a winner: the first lane's last failed attempt. */
+    /* Duration of the winning connection attempt, or else of the last failed one in lanes[0]. */
     int64_t took_us;
     /*
-     * Why the first lane has failed. It is DI_REFUSED if any address refused, since that shows that
-     * a machine is there. Otherwise it is the latest error.
+     * Why the connection attempts of lanes[0] have failed. The error is DI_REFUSED if any address
+     * refused, since that shows that a machine is there. Otherwise it is the latest error.
      */
     enum di_err err;
 };
@@ -67,7 +67,7 @@ void race_begin(struct race *r, const struct addr *to, size_t count,
  */
 enum di_err race_step(struct race *r, int64_t deadline_us, struct pollfd *beside, size_t count)
     DI_MUST_CHECK;
-/* Lets the race outlive the waker that race_begin was given. */
+/* Stops watching the waker that can cancel the race, so that the waker may be freed first. */
 void race_forget_waker(struct race *r);
 bool race_is_won(const struct race *r);
 bool race_is_over(const struct race *r);

@@ -17,7 +17,10 @@ struct wire_peer_row;
 void net_route_place(struct wire_peer_row *row, const struct addr *server);
 /* Notes that a server has listed the row. rtt_us is the round trip to that server. */
 void net_route_note(const struct wire_peer_row *row, const struct addr *server, int64_t rtt_us);
-/* Notes that a server lists another peer at this process's loopback port, as behind `ssh -L`. */
+/*
+ * Notes that a server lists another peer at this process's own loopback port, which happens behind
+ * `ssh -L`. own_tag identifies this process, so that it does not mistake itself for that peer.
+ */
 void net_route_note_displaced(uint64_t own_tag);
 /*
  * Makes connections to the row's address go to the row's peer, even if other servers list other
@@ -48,7 +51,7 @@ bool net_route_has_tunnel(const struct addr *peer);
 bool net_route_is_tunnel(const struct addr *peer);
 /* Does that peer run on the machine of a server that makes tunnels? */
 bool net_route_is_at_server(const struct addr *peer);
-/* Has a server lately had no tunnel left? Then callers should close their idle tunnels. */
+/* Has a server lately been at its limit of tunnels? Then callers should close their idle ones. */
 bool net_tunnels_are_scarce(void);
 
 #endif

@@ -123,8 +123,8 @@ enum di_err net_stream_recv(struct net_stream *s, void *bytes, size_t cap, size_
                             int64_t deadline_us) DI_MUST_CHECK;
 bool net_stream_is_tunnel(const struct net_stream *s);
 /*
- * Is s a tunnel that should get no more requests, because it is old or the direct way has opened? A
- * new stream tries to connect directly.
+ * Is s a tunnel that should get no more requests, because it is old or the peer has become directly
+ * reachable? A new stream tries to connect directly.
  */
 bool net_stream_is_stale(const struct net_stream *s);
 /*

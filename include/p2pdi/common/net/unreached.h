@@ -7,12 +7,13 @@
 
 /* The likeliest reason why a peer cannot be reached. */
 enum unreached_cause {
-    UNREACHED_UNKNOWN,      /* no sign of a network fault, or that the peer has exited */
+    UNREACHED_UNKNOWN,      /* nothing points to a network fault or to the peer's exit */
     UNREACHED_ENDED,        /* the peer has exited without sending LEAVE */
     UNREACHED_TUNNEL_LIMIT, /* the server has no tunnel left */
-    UNREACHED_BEHIND_NAT,   /* NAT or a firewall keeps the server out, too */
+    UNREACHED_BEHIND_NAT,   /* NAT or a firewall blocks even the server's connections */
     UNREACHED_ISOLATED,     /* the server reaches the peer, but this machine does not */
-    UNREACHED_AT_SERVER, /* the peer runs beside the server, and only the server's port is open */
+    /* The peer is on the server's machine, where only the server's port is open. */
+    UNREACHED_AT_SERVER,
     UNREACHED_CAUSES
 };
 

@@ -12,7 +12,11 @@ struct net_uploads {
 /* When an upload ends. */
 enum net_upload_end {
     UPLOAD_UNTIL_CLOSE, /* when the connection closes */
-    UPLOAD_EXPIRES /* then, or 15 s after the answer has left: browsers keep idle connections */
+    /*
+     * When the connection closes, or at the latest 15 s after the answer was sent, since browsers
+     * keep idle connections open.
+     */
+    UPLOAD_EXPIRES
 };
 
 /* Counts the answer to the current request as an upload. Call it from serve(). */
