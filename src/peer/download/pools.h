@@ -45,7 +45,10 @@ struct pool {
     struct cond work;
     bool serial; /* the pool fetches one document at a time, in the order wanted */
     bool stop;
-    /* Callers between pool_plan_begin and pool_plan_end; nothing is given up meanwhile. */
+    /*
+     * Number of callers that are still adding documents and offers (pool_plan_begin). No document
+     * is given up meanwhile.
+     */
     unsigned plans;
     enum pool_search search;
     size_t thread_count; /* most threads; another is started only when all started ones are busy */

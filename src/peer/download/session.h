@@ -43,7 +43,7 @@ struct session {
     /* The session ends to switch dictionaries, so it requests no more documents. */
     bool changes_dictionary;
     struct sha256 offered; /* digest of the dictionary that the holder has offered */
-    bool late;             /* other holders would be quicker: the session ends */
+    bool late;             /* the session ends because other holders would deliver sooner */
     int64_t check_us;      /* when to ask the scheduler again whether the holder is too slow */
     bool yields;           /* the session ends to make way for a document that the user waits for */
 };

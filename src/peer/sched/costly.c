@@ -1,4 +1,7 @@
-/* Tells which holders are costly beside the lead. Pure, under the caller's lock. */
+/*
+ * Tells whether downloads from neighbours take bandwidth from the fastest holder. Pure, under the
+ * caller's lock.
+ */
 #include "costly.h"
 
 static bool is_wireless(const struct sched *s, const struct holder *h)
@@ -21,7 +24,10 @@ static bool are_most_behind_tunnels(const struct sched *s)
     const unsigned others = HASH_COUNT(s->holders) - 1;
     unsigned tunnels = 0;
 
-    /* A holder is forgotten whenever it offers nothing that is wanted. */
+    /*
+     * With no other holder known, keep the previous answer. The scheduler forgets a holder whenever
+     * that holder offers no wanted document.
+     */
     if (others == 0)
         return s->trial.is_costly;
     for (const struct holder *h = s->holders; h != NULL; h = h->hh.next)

@@ -1,7 +1,8 @@
 /*
- * Finds out whether the bytes of other holders may take the place of the lead's. Such holders are
- * *costly*. On one Wi-Fi their bytes cross the air twice, and those of a lead on a cable once.
- * Through a tunnel their bytes cross the link of a lead on the server's machine. Pure.
+ * Finds out whether downloads from other holders take bandwidth from the lead, the fastest holder.
+ * Such holders are called "costly". On a shared Wi-Fi their bytes cross the air twice, and those of
+ * a wired lead only once. Through a tunnel their bytes use the server's network link, which a lead
+ * on the server's machine needs, too. Pure.
  */
 #ifndef P2PDI_SCHED_COSTLY_H
 #define P2PDI_SCHED_COSTLY_H
@@ -10,7 +11,7 @@
 
 /* Is the holder known to be on this machine's Wi-Fi, or behind a tunnel? */
 bool costly_has_detour(const struct sched *s, const struct holder *h);
-/* Would the neighbours be costly if this holder were the lead? */
+/* Would downloads from the neighbours take bandwidth from `lead`, on Wi-Fi or through tunnels? */
 bool costly_beside(const struct sched *s, const struct holder *lead);
 
 #endif

@@ -17,11 +17,14 @@
 #include <limits.h>
 
 #define LINKS_MAX 8U
-/* The window covers this many round trips, since TCP may double its rate twice meanwhile. */
+/*
+ * The requests in flight ask for as many bytes as arrive in this many round trips at the measured
+ * rate. TCP's slow start may quadruple that rate before the requests are answered.
+ */
 #define AHEAD_TRIPS 4
-/* The window of a new connection: what TCP's slow start sends in two round trips. */
+/* Bytes that a new connection requests ahead: what TCP's slow start sends in two round trips. */
 #define AHEAD_BYTES 50000.0
-/* Below this round-trip time, the first window shrinks in proportion. */
+/* Below this round-trip time, a new connection requests proportionally fewer bytes ahead. */
 #define AHEAD_FULL_US 100000
 #define PERIOD_TRIPS 2     /* a rate is measured over at least this many round trips */
 #define PERIOD_BYTES 20000 /* a rate is measured over at least this many bytes */
@@ -93,8 +96,8 @@ static bool is_left_to_neighbour(const struct sched *s, const struct offer *o)
 static unsigned count_shares(const struct sched *s, const struct holder *h, int64_t now_us)
 {
     /*
-     * Full queues in a local swarm lengthen round trips, as distance does. A swarm counts as local
-     * unless its registration server is distant, too.
+     * In a busy local swarm, queueing delay can make a near holder seem distant. So a swarm counts
+     * as local unless the round trip to its registration server is long, too.
      */
     const bool is_local_swarm = s->is_swarm && !s->neighbours.has_far_server;
 
@@ -172,7 +175,10 @@ static double window_bytes(const struct holder *h, unsigned links)
     const double last_trip_bytes = line->rate * (double)line->rtt_us;
     const double current_trip_bytes = (h->meter.total.bytes - line->period.bytes) / PERIOD_TRIPS;
     const double trip_bytes = DI_MAX(last_trip_bytes, current_trip_bytes);
-    /* A shorter path starts with less: it soon shows its rate, and whether other peers share it. */
+    /*
+     * Request fewer bytes at first if the round trip is short. The scheduler then soon learns the
+     * rate, and whether other peers share the network path.
+     */
     const double first_bytes = AHEAD_BYTES * DI_MIN((double)line->rtt_us / AHEAD_FULL_US, 1.0);
 
     return compression * (first_bytes + AHEAD_TRIPS * trip_bytes / links);
@@ -224,7 +230,10 @@ bool far_wants_link(const struct sched *s, const struct holder *h, bool if_near,
  */
 static bool is_window_full(const struct link *l)
 {
-    /* Until its first document, a link gets no part of the rate that other links have measured. */
+    /*
+     * A link that has delivered no document keeps the initial window: dividing the holder's
+     * measured rate by UINT_MAX links adds next to nothing.
+     */
     const unsigned links = l->delivered > 0 ? l->holder->links : UINT_MAX;
     uint64_t waiting_bytes = 0;
 

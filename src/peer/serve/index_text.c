@@ -16,7 +16,8 @@
 #include <string.h>
 
 /*
- * The longest delta of the index. Beyond that the client gets all rows, which are cached for all.
+ * The most bytes in a list of index changes. Beyond that, the client gets the whole index, whose
+ * cached text all clients share.
  */
 #define DELTA_MAX ((size_t)64 << 10)
 
@@ -99,7 +100,10 @@ static enum list_life look(void *ctx, const struct list_key *key, char version[P
     if (scope_of(key) == RFC_SCOPE_ALL && key->since[0] == '\0' && catalog_is_large(s->catalog))
         return LIST_HUGE;
     catalog_version(s->catalog, scope_of(key), version);
-    /* The HTML listing must age, because a new PDF beside a text leaves the version unchanged. */
+    /*
+     * A cached HTML listing must expire: adding a PDF of an RFC that has a text changes the
+     * listing, but not the index's version.
+     */
     if (key->kind == PEER_LIST_HTML)
         return LIST_AGES;
     return scope_of(key) == RFC_SCOPE_OWN ? LIST_EXACT : LIST_AGES;

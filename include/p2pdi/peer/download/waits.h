@@ -25,9 +25,10 @@ struct peer_result {
     size_t voted;    /* documents whose holders differed, so that the majority decided */
     /* Local copies that were kept, although other peers have a better or more common edition. */
     size_t differing;
-    size_t replaced;         /* copies here that were replaced by a better edition */
-    uint32_t last_flawed;    /* an RFC whose flawed copy could not be replaced; 0: none */
-    uint32_t last_undecided; /* an RFC whose copy could not be compared; 0: none */
+    size_t replaced;      /* local copies that were replaced by a better edition */
+    uint32_t last_flawed; /* an RFC whose flawed copy could not be replaced; 0: none */
+    /* An RFC whose local copy could not be compared with other editions; 0: none. */
+    uint32_t last_undecided;
     /*
      * Has the bit 1 << c for each companion file c, such as rfc-index.txt, that is still lacking.
      */
