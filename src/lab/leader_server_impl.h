@@ -45,7 +45,8 @@ struct guest {
 struct leader_server {
     const struct lab_config *cfg;
     const struct documents *docs;
-    uint64_t most_bytes; /* total size of the first documents; a repeat may use smaller ones */
+    /* The total size of the documents in the first experiment. A repeated one may use smaller documents. */
+    uint64_t most_bytes;
     struct net_server *server;
     struct stats_counters stats;
     char code[CODE_LENGTH + 1];

@@ -35,8 +35,9 @@
 struct peer;
 
 /*
- * Opens the peer's port, starts its threads, and scans the library in the background. Copies what
- * cfg points to, except for cfg->state. On failure, `why` gets a sentence for the user.
+ * Opens the peer's port, starts its threads, and scans the library in the background. Copies cfg and
+ * the path of the library. All else that cfg points to must outlive the peer. On failure, `why` gets
+ * a sentence for the user.
  */
 enum di_err peer_start(const struct peer_config *cfg, struct peer **out, char why[DI_WHY_SIZE])
     DI_MUST_CHECK;

@@ -76,7 +76,7 @@ static void run(void *arg)
             watch_look_at_mounts(lib);
         if (atomic_exchange(&lib->found_changed, false))
             lib->incomplete = true; /* the next scan hashes the file again */
-        /* Another rfc-index.txt may confirm that other files are RFCs. */
+        /* A changed rfc-index.txt may confirm further files as RFCs, so scan again. */
         if (atomic_exchange(&lib->companions_due, false) && !lib->gone && look_at_companions(lib))
             lib->rescan = true;
         int64_t now_us = clock_mono_us();

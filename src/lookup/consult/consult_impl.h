@@ -186,9 +186,9 @@ void consult_judge_list(struct consult *c, const struct number_set *rfcs, struct
 /* Asks the peers for briefs, and adds them to `to`. o may be NULL. */
 void consult_ask_briefs(struct consult *c, struct others *o, const struct briefs_question *q,
                         struct briefs *to);
-/* Does what consult_title does without peers, within another answer. */
+/* Writes an RFC's title as one step of a look-up that has begun. Asks no peers. False: none is known. */
 bool consult_find_title(struct consult *c, uint32_t rfc, char out[RFC_TITLE_SIZE]);
-/* Does what consult_author does, within an answer that has begun. */
+/* Finds an author's RFCs, like consult_author, as one step of a look-up that has begun. */
 enum di_err consult_find_author(struct consult *c, const char *name, struct number_set *out)
     DI_MUST_CHECK;
 

@@ -1,4 +1,4 @@
-/* Makes the tooltips for links to other RFCs. The threads of web.c. */
+/* Makes the tooltips for links to other RFCs. Runs on the threads of web.c. */
 #include "cited.h"
 
 #include "p2pdi/peer/catalog/catalog.h"

@@ -1,4 +1,4 @@
-/* Writes the page that compares an RFC or a section with its successor. The threads of web.c. */
+/* Writes the page that compares an RFC or a section with its successor. Runs on the threads of web.c. */
 #include "markup.h"
 #include "pages.h"
 

@@ -1,4 +1,4 @@
-/* The front page, and the lists by number, year, status, title, author and series. The threads of web.c. */
+/* The front page, and the lists by number, year, status, title, author and series. Runs on the threads of web.c. */
 #include "pages.h"
 
 #include "p2pdi/common/html/site.h"

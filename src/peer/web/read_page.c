@@ -1,4 +1,4 @@
-/* Writes an RFC as an HTML page with its facts at the top, or as plain text. The threads of web.c. */
+/* Writes an RFC as an HTML page with its facts at the top, or as plain text. Runs on the threads of web.c. */
 #include "article.h"
 #include "markup.h"
 #include "pages.h"

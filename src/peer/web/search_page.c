@@ -1,4 +1,4 @@
-/* Writes the page of search results, and the OpenSearch description. The threads of web.c. */
+/* Writes the page of search results, and the OpenSearch description. Runs on the threads of web.c. */
 #include "markup.h"
 #include "pages.h"
 

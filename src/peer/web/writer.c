@@ -1,4 +1,4 @@
-/* Gathers what a page needs, and calls its route's write function. The threads of web.c. */
+/* Gathers what a page needs, and calls its route's write function. Runs on the threads of web.c. */
 #include "writer.h"
 
 #include "p2pdi/common/base/clock.h"

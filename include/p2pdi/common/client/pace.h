@@ -16,7 +16,7 @@ struct pace {
     int64_t deadline_us; /* when the next bytes have to be here */
     size_t bytes;        /* received since the deadline was set */
 };
-/* The first bytes get until deadline_us, and at least WAIT_CALL. */
+/* Begins to time an answer. Its first bytes are due at deadline_us, but not before WAIT_CALL has passed. */
 struct pace pace_begin(int64_t deadline_us);
 void pace_on_bytes(struct pace *p, size_t count);
 

@@ -48,7 +48,7 @@ struct page_about *service_page_about(struct service_page *p);
 /*
  * Returns the text in coding *c; the first caller compresses it. The result lives as long as the
  * page. Returns the plain text, and sets *c to CODING_IDENTITY, if compressing fails or does not
- * pay. So it does for a long text while another thread compresses a long text.
+ * pay. A long text also stays plain while another thread compresses a long text.
  */
 const struct buf *service_page_coded(struct service_page *p, enum coding *c, int level);
 
