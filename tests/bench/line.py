@@ -138,6 +138,13 @@ class Network(contextlib.ExitStack):
         self.link_count += 1
         return self.link_count - 1
 
+    def make_fair(self, channels, stations, fair_to):
+        """Lets these links serve "stations" or "flows" in turn. The links must have no delay."""
+        for link in channels:
+            self.order(f"fair-{fair_to}", link)
+        for host in stations:
+            self.order("station", host)
+
     def add_way(self, sender, receiver, links):
         """Connects the hosts with these numbers, in one direction."""
         self.order("way", sender, receiver, *links)

@@ -27,6 +27,7 @@ class Net:
     limits_only_sending: bool = False  # no host has a limit for what it receives
     air: float = 0  # one channel that all receivers share, for both directions
     channels: int = 1  # so many access points of that rate, which the hosts take in turn
+    fair_to: str = ""  # a channel serves "stations" or "flows" in turn, with a queue of fixed size for each
     wired: int = 0  # so many receivers, the last ones, have a cable instead
     hides_air: bool = False  # the system does not tell that a host is on the air, as in a virtual machine
     has_own_wifi: bool = False  # each receiver has a fast Wi-Fi and a subnet of its own
@@ -93,6 +94,8 @@ def add_shared_links(network, net):
     """Returns a function that lists the shared links between two hosts."""
     inside = range(0 if net.is_holder_inside else 1, net.receivers + 1)
     channels = [network.add_link(net.air, 0, net.queue_ms) for _ in range(net.channels) if net.air]
+    if net.fair_to:
+        network.make_fair(channels, net.on_air(), net.fair_to)
     if net.hub:
         inward, outward = (network.add_link(net.hub, 0, net.queue_ms) for _ in range(2))
     elif net.office_line:
@@ -232,6 +235,8 @@ KINDS = {
     "air-all": replace(AIR, air=16, is_holder_inside=True),
     "air-isolated": replace(AIR, wall="isolated"),
     "air-tunnel": replace(AIR, wall="isolated", has_tunnels=True),
+    "air-station": replace(AIR, fair_to="stations"),
+    "air-flow": replace(AIR, fair_to="flows"),
     "air-2": replace(AIR, receivers=2, air=4),
     "air-30": replace(AIR, receivers=29, air=10),
     "air-late": replace(AIR, air=4, apart_s=3),
@@ -244,6 +249,7 @@ KINDS = {
     "air-vm": replace(AIR, hides_air=True),
     "air-vm-tunnel": replace(AIR, hides_air=True, wall="nat", has_tunnels=True),
     "air-thin": THIN,
+    "air-thin-flow": replace(THIN, fair_to="flows"),
     "air-thin-20": replace(THIN, receivers=20),
     "air-half": replace(THIN, air=12),
     "air-mixed-thin": replace(THIN, wired=3),

@@ -6,6 +6,9 @@
  *
  *   host FD                      adds an inherited tun device; host n has the address 10.9.0.(n + 1)
  *   link MBIT DELAY_MS QUEUE_MS  adds a link, which sends in order of arrival; MBIT may be inf
+ *   fair-stations LINK           lets a link without delay serve the stations in turn, as Wi-Fi may
+ *   fair-flows LINK              lets a link without delay serve the TCP flows in turn
+ *   station HOST                 says that the first fair link from this host leads to its access point
  *   way FROM TO LINK...          names the links between two hosts; without a way, packets are dropped
  *   loss SHARE                   drops that share of all packets at random
  *   report                       prints the figures since the last report: the bytes that the hosts have
@@ -13,6 +16,7 @@
  *                                and the share of the time in which this program was late
  */
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/minmax.h"
 
 #include <poll.h>
 #include <stdbool.h>
@@ -26,9 +30,13 @@
 #define HOPS_MAX 6
 #define NUMBERS_MAX (2 + HOPS_MAX)
 #define PACKET_BYTES_MAX 1500
-#define QUEUE_PACKETS_MIN 12 /* on a slow link, a queue of QUEUE_MS would be too short for TCP */
-#define DESTINATION_AT 16    /* in the header of IPv4 */
+#define QUEUE_PACKETS_MIN 12   /* on a slow link, a queue of QUEUE_MS would be too short for TCP */
+#define DESTINATION_AT 16      /* in the header of IPv4 */
+#define PORTS_AT 20            /* both ports of TCP, behind a header of IPv4 without options */
+#define FAIR_QUEUE_BYTES 24000 /* for each station or flow in each direction; replaces QUEUE_MS */
 #define LATE_MS 10
+
+enum fairness { FAIR_NONE, FAIR_STATIONS, FAIR_FLOWS };
 
 struct way {
     size_t hops;
@@ -39,8 +47,10 @@ struct packet {
     struct packet *next;
     const struct way *way;
     size_t hops_done, size;
-    int to_fd;
-    double due_ms; /* when it reaches the next link, or the host */
+    int from_fd, to_fd;
+    bool is_uplink; /* the packet is on its way from a station to the access point */
+    size_t turn;    /* a fair link sends the packet with the lowest turn first */
+    double due_ms;  /* when it reaches the next link, or the host */
     unsigned char bytes[PACKET_BYTES_MAX];
 };
 
@@ -48,12 +58,16 @@ struct link {
     double ms_per_byte, delay_ms, queue_ms;
     double free_at_ms, busy_ms;
     struct packet *first, *last; /* in the queue or under way, in the order in which they are due */
+    enum fairness fairness;
+    struct packet *waiting; /* the queues of a fair link, as one list that is sorted by turn */
+    size_t turn;            /* of the packet that was last taken from `waiting` */
 };
 
 static struct pollfd watched[1 + HOSTS_MAX] = {{.fd = STDIN_FILENO, .events = POLLIN}};
 static struct pollfd *const hosts = watched + 1;
 static struct link links[LINKS_MAX];
 static struct way ways[HOSTS_MAX][HOSTS_MAX];
+static bool is_station[HOSTS_MAX];
 static size_t host_count, link_count;
 static double loss;
 static unsigned short chance[3] = {1, 2, 3};
@@ -75,21 +89,12 @@ static double now_ms(void)
     return (double)clock_mono_us() / CLOCK_US_PER_MS;
 }
 
-/* Takes the packet, and puts it on its next link. Returns false if the queue is full. */
-static bool enqueue(struct packet *packet)
+/* Takes the packet, and sends it as soon as the link is free. */
+static void transmit(struct link *link, struct packet *packet)
 {
-    struct link *link = packet->way->link[packet->hops_done++];
-    const double wait_ms = link->free_at_ms - packet->due_ms;
     const double sending_ms = (double)packet->size * link->ms_per_byte;
 
-    if (wait_ms > link->queue_ms &&
-        wait_ms > QUEUE_PACKETS_MIN * PACKET_BYTES_MAX * link->ms_per_byte) {
-        free(packet);
-        return false;
-    }
-    if (wait_ms < 0)
-        link->free_at_ms = packet->due_ms;
-    link->free_at_ms += sending_ms;
+    link->free_at_ms = DI_MAX(link->free_at_ms, packet->due_ms) + sending_ms;
     link->busy_ms += sending_ms;
 
     packet->due_ms = link->free_at_ms + link->delay_ms;
@@ -99,6 +104,71 @@ static bool enqueue(struct packet *packet)
     else
         link->last->next = packet;
     link->last = packet;
+}
+
+static bool is_same_queue(const struct link *link, const struct packet *a, const struct packet *b)
+{
+    if (a->is_uplink != b->is_uplink)
+        return false;
+    if (link->fairness == FAIR_FLOWS)
+        return a->way == b->way && memcmp(a->bytes + PORTS_AT, b->bytes + PORTS_AT, 4) == 0;
+    if (a->is_uplink)
+        return a->from_fd == b->from_fd;
+    return a->to_fd == b->to_fd;
+}
+
+/*
+ * Takes the packet, and lets it wait for a busy fair link. Returns false if its queue is full.
+ * This is self-clocked fair queueing: turns count bytes, so each queue gets the same rate.
+ */
+static bool enqueue_fairly(struct link *link, struct packet *packet)
+{
+    struct packet **place = &link->waiting;
+    size_t queued_bytes = 0;
+
+    packet->turn = link->turn + packet->size;
+    for (const struct packet *other = link->waiting; other != NULL; other = other->next) {
+        if (is_same_queue(link, packet, other)) {
+            queued_bytes += other->size;
+            packet->turn = other->turn + packet->size;
+        }
+    }
+    if (queued_bytes > FAIR_QUEUE_BYTES) {
+        free(packet);
+        return false;
+    }
+    while (*place != NULL && (*place)->turn <= packet->turn)
+        place = &(*place)->next;
+    packet->next = *place;
+    *place = packet;
+    return true;
+}
+
+static void transmit_next_waiting(struct link *link)
+{
+    struct packet *packet = link->waiting;
+
+    if (packet == NULL)
+        return;
+    link->waiting = packet->next;
+    link->turn = packet->turn;
+    transmit(link, packet);
+}
+
+/* Takes the packet, and puts it on its next link. Returns false if the queue is full. */
+static bool enqueue(struct packet *packet)
+{
+    struct link *link = packet->way->link[packet->hops_done++];
+    const double wait_ms = link->free_at_ms - packet->due_ms;
+
+    if (link->fairness != FAIR_NONE && link->first != NULL)
+        return enqueue_fairly(link, packet);
+    if (wait_ms > link->queue_ms &&
+        wait_ms > QUEUE_PACKETS_MIN * PACKET_BYTES_MAX * link->ms_per_byte) {
+        free(packet);
+        return false;
+    }
+    transmit(link, packet);
     return true;
 }
 
@@ -119,7 +189,7 @@ static bool route(struct packet *packet, size_t from)
 
 static void take_packets(size_t from, double at_ms)
 {
-    struct packet got = {.due_ms = at_ms};
+    struct packet got = {.from_fd = hosts[from].fd, .is_uplink = is_station[from], .due_ms = at_ms};
     ssize_t size;
 
     while ((size = read(hosts[from].fd, got.bytes, sizeof got.bytes)) > 0) {
@@ -158,6 +228,10 @@ static int move_packets(double until_ms)
         if (packet->due_ms > until_ms)
             return (int)(packet->due_ms - until_ms) + 1;
         link->first = packet->next;
+        if (link->fairness != FAIR_NONE) {
+            packet->is_uplink = false;
+            transmit_next_waiting(link);
+        }
         if (packet->hops_done < packet->way->hops) {
             enqueue(packet);
         } else {
@@ -219,6 +293,12 @@ static void obey(char *order)
         require(link_count < LINKS_MAX, "too many links");
         links[link_count++] = (struct link){
             .ms_per_byte = 0.008 / numbers[0], .delay_ms = numbers[1], .queue_ms = numbers[2]};
+    } else if (strcmp(verb, "fair-stations") == 0 && count == 1) {
+        links[index_below(numbers[0], link_count)].fairness = FAIR_STATIONS;
+    } else if (strcmp(verb, "fair-flows") == 0 && count == 1) {
+        links[index_below(numbers[0], link_count)].fairness = FAIR_FLOWS;
+    } else if (strcmp(verb, "station") == 0 && count == 1) {
+        is_station[index_below(numbers[0], host_count)] = true;
     } else if (strcmp(verb, "way") == 0 && count > 2) {
         add_way(numbers, count);
     } else if (strcmp(verb, "loss") == 0 && count == 1) {
