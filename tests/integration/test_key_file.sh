@@ -48,6 +48,11 @@ cp other other.backup
 expect 0 drop key drop "$name" --key other
 has_not other "$key"
 has drop.err 'other.backup still has that key'
+odd='keys [old]\1'
+cp other.backup "$odd"
+cp other.backup "$odd.backup"
+expect 0 drop key drop "$name" --key "$odd"
+has drop.err "$odd.backup still has that key"
 
 # What cannot be trusted stops the start.
 : >empty

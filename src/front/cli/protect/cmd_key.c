@@ -272,11 +272,17 @@ static enum cli_exit run_add(struct key_command *k)
  */
 static void tell_of_copies(const struct key_command *k)
 {
-    char pattern[PATH_MAX + 1], why[KEY_WHY_SIZE];
+    char pattern[2 * PATH_MAX], why[KEY_WHY_SIZE];
+    size_t len = 0;
     struct key_list copy;
     glob_t found;
 
-    snprintf(pattern, sizeof(pattern), "%s*", k->target);
+    for (const char *c = k->target; *c != '\0'; c++) {
+        if (strchr("*?[\\", *c) != NULL)
+            pattern[len++] = '\\';
+        pattern[len++] = *c;
+    }
+    snprintf(pattern + len, sizeof(pattern) - len, "*");
     if (glob(pattern, 0, NULL, &found) != 0)
         return;
     for (size_t i = 0; i < found.gl_pathc; i++)
