@@ -50,6 +50,11 @@ expect 4 nobody ls --author Nobody --share bare.rfcs
 has nobody.err 'only the texts here tell their authors'
 expect 4 undated ls --since 1990 --share bare.rfcs
 has undated.err 'their year is not known: 1'
+# The filters read the first pages, also of texts that have just arrived.
+cp full.rfcs/rfc8602.txt bare.rfcs
+lists 8602 --since 2000 --share bare.rfcs
+cp full.rfcs/rfc8603.txt bare.rfcs
+lists 8603 8603 --author Bird --share bare.rfcs
 
 signer librarian
 sign full.rfcs

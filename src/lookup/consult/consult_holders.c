@@ -308,7 +308,11 @@ enum di_err consult_holders(struct consult *c, struct consult_holders *h)
 {
     struct survey s = {.consult = c, .pattern = h->pattern};
     struct number_set rfcs = {0};
+    const bool skips_listing = c->cfg.skips_listing;
     s.few_count = list_few(h->pattern, s.few);
+    /* If no rfc-index.txt has an RFC, only its first page tells the authors and the year. */
+    if (h->author != NULL || h->since != 0)
+        c->cfg.skips_listing = false;
     consult_begin(c, &h->gaps);
     const bool has_peers = consult_others(c, CONSULT_NEEDED) != NULL;
     s.asked = calloc(c->peer_count + 1, sizeof *s.asked);
@@ -321,6 +325,7 @@ enum di_err consult_holders(struct consult *c, struct consult_holders *h)
         err = consult_find_author(c, h->author, &s.of_author);
     if (err == DI_OK && h->since != 0)
         err = find_years(&s, h);
+    c->cfg.skips_listing = skips_listing;
     const bool has_loose_title = err == DI_OK && visit_all(&s, h, &rfcs);
     if (rfcs.count > 0 && h->since == 0) /* a failure only leaves out years and statuses */
         (void)!consult_find_briefs(c, &(struct briefs_question){.rfcs = &rfcs}, &h->briefs);
