@@ -283,7 +283,7 @@ static bool draw_peers(struct rect r, const struct moment *m, int *top)
         snprintf(title, sizeof(title), "RS and %zu peers%s", d->peers, legend);
 
     struct rect in = frame(r, title);
-    const int title_lines = in.h >= 3 ? 1 : 0;
+    const int title_lines = in.h >= 2 ? 1 : 0;
     bool more = fit_scroll(r, top, in.h - title_lines, (int)rows.count);
 
     t.cursor = t.top = (size_t)*top;
