@@ -6,6 +6,7 @@ The proxy wants the login ada:secret while there is a file proxy.login. Each req
 A file PATH.how beside a file has a word for each of its next answers. A word joins these by "+":
   chunked, unmarked  instead of Content-Length; only the end of the connection ends an unmarked body
   gzip, short        packed; then only half of that is the body
+  empty              the body has no bytes
   cut, stall         the connection ends, or stays silent, after half of the body
   hang-up, http      no answer; a redirect to port 80
   429+2, 503+date    that status, with Retry-After; the date is in an hour
@@ -73,6 +74,8 @@ class Site(http.server.BaseHTTPRequestHandler):
             body = gzip.compress(body)
         if "short" in how:
             body = body[:len(body) // 2]
+        if "empty" in how:
+            body = b""
         if "chunked" in how:
             fields["Transfer_Encoding"] = "chunked"
             body = b"%x\r\n%s\r\n0\r\n\r\n" % (len(body), body)

@@ -20,6 +20,7 @@ for home in /nowhere "$work"; do
     how 8607 500
     how 8608 hang-up
     how 8609 gzip+short
+    how 8610 empty+unmarked
     rm -rf a
     CURL_HOME=$home update 0 a "${mirror[@]}"
     is_whole a

@@ -84,7 +84,7 @@ static struct reply_verdict judge(struct site *s, struct item *item, const struc
     struct reply_verdict v = reply_judge(r, is_there ? st.st_size : -1);
     /* A body without an end marker counts as whole once it has come twice with the same length. */
     if (v.kind == REPLY_UNMARKED) {
-        if (item->unmarked_bytes == st.st_size)
+        if (st.st_size > 0 && item->unmarked_bytes == st.st_size)
             v.kind = REPLY_WHOLE;
         if (item->unmarked_bytes == 0 && st.st_size > 0)
             s->round.has_gained = true;
