@@ -95,3 +95,12 @@ if script -qec true /dev/null </dev/null >/dev/null 2>&1; then # there is a pseu
 fi
 expect 0 version VERSION
 expect 0 shell completion /bin/bash
+
+# Behind a flag, "on" or "no" may begin a query, or name a file.
+document words.rfcs 8609
+echo 'An on path attacker reads the packets.' >>words.rfcs/rfc8609.txt
+expect 0 query search --json on path attacker --share words.rfcs
+expect 2 value search attacker --quiet no --share words.rfcs
+has value.err --quiet=no
+echo 'This file cites nothing.' >no
+expect 0 file check --json no --share words.rfcs

@@ -92,12 +92,17 @@ void option_hint_unknown(const struct options *o, char *const *word, struct prob
                  nearest != NULL ? nearest : "help");
 }
 
-/* Could a word such as "yes" or "1" be a script file, a word of a title, an RFC number or a port? */
-static bool may_be_argument(enum command c, const char *word)
+/* Could a word such as "yes" or "1" be a file, a word to look for, an RFC number or a port? */
+static bool may_be_argument(const struct options *o, const char *word)
 {
+    const enum command c = o->command;
+    const bool takes_file = c == COMMAND_READ || c == COMMAND_INFO || c == COMMAND_CHECK;
+    /* In `search cache --json no`, the query has ended before the flag. */
+    const bool begins_query = (c == COMMAND_SEARCH || c == COMMAND_OPEN) && o->arg_count == 0;
+
     if (c == COMMAND_PEER)
         return access(word, F_OK) == 0;
-    if (c == COMMAND_LS)
+    if (c == COMMAND_LS || begins_query || (takes_file && access(word, F_OK) == 0))
         return true;
     return command_info(c)->most > 0 && strcmp(word, "1") == 0;
 }
@@ -107,7 +112,7 @@ bool option_hint_flag(const struct options *o, const char *flag, const char *wor
 {
     bool yes = false;
 
-    if (may_be_argument(o->command, word) || !options_parse_typed_flag(slice_of(word), &yes))
+    if (may_be_argument(o, word) || !options_parse_typed_flag(slice_of(word), &yes))
         return false;
     problem_set(p, "", "yes or no stands behind =", "--%s %.80s", flag, word);
     problem_hint(p, "p2pdi %s --%s=%s", command_info(o->command)->name, flag, yes ? "yes" : "no");
