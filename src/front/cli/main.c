@@ -203,7 +203,7 @@ static enum cli_exit fail_unknown(struct events *e, char *const *words)
         command_info(find_command(nearest))->most == 0)
         nearest = NULL;
     if (!has_more && batch_is_script(slice_of(word)))
-        problem_hint(&p, "p2pdi peer -c '%.50s'", word);
+        problem_hint(&p, "p2pdi peer -c %c%.50s%c", quote_of(word), word, quote_of(word));
     else if (nearest == NULL && batch_is_script(slice_of(get)))
         problem_hint(&p, "p2pdi %s", get);
     else

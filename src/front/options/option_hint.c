@@ -119,14 +119,6 @@ bool option_hint_flag(const struct options *o, const char *flag, const char *wor
     return true;
 }
 
-/* Returns the quote that protects the word from a shell, or "" if the word needs none. */
-static const char *quote_for(const char *word)
-{
-    if (strpbrk(word, " \t\"'$&;()<>|*?[]#~`\\!{}") == NULL)
-        return "";
-    return strchr(word, '\'') == NULL ? "'" : "\"";
-}
-
 void option_hint_search(char *const *words, const char *command, struct problem *p)
 {
     struct buf line;
@@ -186,7 +178,7 @@ void option_hint_argument(const struct options *o, const char *word, struct prob
     enum option_id id = OPT_HELP;
 
     if (is_peer && append_words(script, o->args, o->arg_count) && o->is_script(slice_of(script))) {
-        problem_hint(p, "p2pdi peer -c '%s'", script + 1);
+        problem_hint(p, "p2pdi peer -c %c%s%c", quote_of(script), script + 1, quote_of(script));
         return;
     }
     if (exists && S_ISDIR(st.st_mode) && option_applies(OPT_SHARE, o->command))

@@ -3,6 +3,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/random.h"
+#include "p2pdi/common/base/user_text.h"
 #include "p2pdi/common/client/originals.h"
 
 #include <stdio.h>
@@ -104,19 +105,22 @@ void emit_error(struct peer_env *env, const char *what, const char *why, const c
 
 static const char *hint_for(const struct peer_env *env, enum di_err err, char room[HINT_SIZE])
 {
+    const char *dir = env->cfg.library;
+
     switch (err) {
     case DI_NOMEM:
         return "memory is short: end other programs, or raise its limit (ulimit -v)";
     case DI_LIMIT:
         return "some limit of this process is too low: see ulimit -a";
     case DI_NO_SPACE:
-        snprintf(room, HINT_SIZE, "df -h '%.200s', and make room there", env->cfg.library);
+        snprintf(room, HINT_SIZE, "df -h %c%.200s%c, and make room there", quote_of(dir), dir,
+                 quote_of(dir));
         return room;
     case DI_READ_ONLY:
         return "mount the library's file system for writing, or name another one with --share";
     case DI_ACCESS:
     case DI_NOT_FOUND:
-        snprintf(room, HINT_SIZE, "ls -ld '%.200s'", env->cfg.library);
+        snprintf(room, HINT_SIZE, "ls -ld %c%.200s%c", quote_of(dir), dir, quote_of(dir));
         return room;
     default:
         return "check the library: p2pdi doctor, with the same --share";

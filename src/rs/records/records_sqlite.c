@@ -19,6 +19,7 @@
 #include "p2pdi/common/base/hash.h"
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/base/thread.h"
+#include "p2pdi/common/base/user_text.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -290,8 +291,8 @@ static void say_damaged(const char *path, char why[DI_WHY_SIZE])
     int dir_len = slash == NULL ? 1 : (int)(slash - path);
     (void)snprintf(why, DI_WHY_SIZE,
                    "%.30s is damaged or not ours. To set it aside and begin an empty registry: "
-                   "cd '%.*s' && for f in %.30s*; do mv \"$f\" \"damaged-$f\"; done",
-                   name, dir_len, slash == NULL ? "." : path, name);
+                   "cd %c%.*s%c && for f in %.30s*; do mv \"$f\" \"damaged-$f\"; done",
+                   name, quote_of(path), dir_len, slash == NULL ? "." : path, quote_of(path), name);
 }
 
 /* Runs the statement with the parameters ?1 and ?2. The statement need not use ?2. */

@@ -7,6 +7,8 @@
 
 #include "p2pdi/common/base/text.h"
 
+#include <string.h>
+
 #define USER_TEXT_BLANKS " \t\r\n\v\f"
 #define TYPED_QUOTES "\"'`"
 
@@ -34,5 +36,19 @@ struct slice user_text_word(struct slice *rest);
 bool user_text_take(struct slice *s, const char *text);
 /* Is it that word, in upper or lower case? */
 bool user_text_is(struct slice word, const char *text);
+
+/* Returns the quote character to put around a name in a suggested shell command. */
+static inline char quote_of(const char *name)
+{
+    return strchr(name, '\'') == NULL ? '\'' : '"';
+}
+
+/* Returns the quote that protects the word from a shell, or "" if the word needs none. */
+static inline const char *quote_for(const char *word)
+{
+    if (strpbrk(word, " \t\"'$&;()<>|*?[]#~`\\!{}") == NULL)
+        return "";
+    return strchr(word, '\'') == NULL ? "'" : "\"";
+}
 
 #endif

@@ -5,6 +5,7 @@
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/common/base/err.h"
 #include "p2pdi/common/base/text.h"
+#include "p2pdi/common/base/user_text.h"
 
 #include <string.h>
 
@@ -46,12 +47,6 @@ void problem_hint(struct problem *p, const char *fmt, ...) DI_PRINTF(2, 3);
 static inline int shown(struct slice word)
 {
     return (int)(word.n < 80 ? word.n : 80);
-}
-
-/* Returns the quote character to put around a name in a suggested shell command. */
-static inline char quote_of(const char *name)
-{
-    return strchr(name, '\'') == NULL ? '\'' : '"';
 }
 
 /* Returns the message for an error of text_file_read. */

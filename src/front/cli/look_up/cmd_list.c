@@ -83,7 +83,8 @@ static bool has_words(struct slice pattern)
 static enum cli_exit fail_among_peers(struct inquiry *in, const struct listing *l)
 {
     const struct slice pattern = l->holders.pattern;
-    const int shown = (int)DI_MIN(pattern.n, 100);
+    char words[101];
+    const int shown = (int)DI_MIN(pattern.n, sizeof(words) - 1);
     char explained[RFC_SET_WHY_SIZE], hint[RFC_SET_WHY_SIZE] = "p2pdi peers";
     const char *why = "the active peers were asked";
 
@@ -94,9 +95,11 @@ static enum cli_exit fail_among_peers(struct inquiry *in, const struct listing *
     else if (l->holders.silent == in->peers.count)
         why = "no peer told what it has";
 
+    snprintf(words, sizeof(words), "%.*s", shown, pattern.p);
     /* The pattern was taken for a number, but the user may have meant a word of a title. */
     if (shown > 0 && isdigit((unsigned char)pattern.p[0]))
-        snprintf(hint, sizeof(hint), "p2pdi peers, or p2pdi ls title %.*s", shown, pattern.p);
+        snprintf(hint, sizeof(hint), "p2pdi peers, or p2pdi ls title %s%s%s", quote_for(words),
+                 words, quote_for(words));
     else if (has_words(pattern) && in->peers.count > l->holders.silent)
         snprintf(hint, sizeof(hint),
                  "p2pdi peers, or p2pdi search, which also looks into the texts");

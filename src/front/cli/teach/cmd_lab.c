@@ -101,10 +101,12 @@ static void hint_at_directory(const struct options *o, enum di_err err, const ch
     const char *command = command_info(o->command)->name;
     const char *dir = getenv("TMPDIR");
 
+    if (dir == NULL || *dir != '/')
+        dir = "/tmp";
     /* A peer that runs out of space reports that only as text, in `why`. */
     if (err == DI_NO_SPACE || strstr(why, LAB_UNSTORED) != NULL)
-        problem_hint(p, "df -h '%.150s', or TMPDIR=OTHER-DIR p2pdi %s",
-                     dir != NULL && *dir == '/' ? dir : "/tmp", command);
+        problem_hint(p, "df -h %c%.150s%c, or TMPDIR=OTHER-DIR p2pdi %s", quote_of(dir), dir,
+                     quote_of(dir), command);
     else if (err == DI_READ_ONLY || strncmp(why, unmade, strlen(unmade)) == 0)
         problem_hint(p, "TMPDIR=OTHER-DIR p2pdi %s", command);
     else
