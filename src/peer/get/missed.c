@@ -126,9 +126,13 @@ void missed_ask_holds(struct getter *g, const struct peer_get *what, struct miss
     }
     for (size_t i = 0; i < m->count; i++) {
         struct missed_peer *peer = &m->list[i];
+        const bool has_left = is_whole && peer->state.id != 0 && !peer->has_row;
+        /* A dead peer stays a neighbour if the user has named its address. */
+        const bool is_dead =
+            !what->has_from && registrar_names_dead(g->registrar, &peer->state.addr);
 
         compare_holds(g, what, peer);
-        if (is_whole && peer->state.id != 0 && !peer->has_row)
+        if (has_left || is_dead)
             peer->state.is_silent = false;
     }
 }

@@ -36,7 +36,7 @@ struct missed_peer *missed_find(const struct missed_peers *m, const struct misse
  * For each silent peer that is not firewalled, asks the servers what that peer holds, and notes
  * which of those documents the get lacks. `told`, which is zeroed at first, keeps the last value of
  * each peer during one get. That value counts if no server has one, as after a server's restart.
- * A peer that turns out to have left is not silent any more.
+ * A peer that turns out to have left, or to be dead, is not silent any more.
  */
 void missed_ask_holds(struct getter *g, const struct peer_get *what, struct missed_peers *m,
                       struct missed_peers *told);
