@@ -1,4 +1,4 @@
-/* The steps of a play that count calls within the user's peer, or let them fail. One thread. */
+/* The steps of a play that count calls within the user's peer, or let them stall or fail. One thread. */
 #include "play.h"
 
 #include "p2pdi/common/state/queue_file.h"
@@ -15,6 +15,7 @@ static struct function {
     const char *name;
     long calls;
     bool is_broken;
+    bool stalls;    /* its next call waits first */
     long only_call; /* the one that fails, from 1 on; 0: all do */
 } functions[FUNCTIONS_MAX];
 
@@ -38,6 +39,10 @@ static bool fails(const char *name)
         return false;
     struct function *f = function_of(name);
 
+    if (f->stalls) {
+        f->stalls = false;
+        scene_sleep(5 * SECOND);
+    }
     f->calls++;
     return f->is_broken && (f->only_call == 0 || f->only_call == f->calls);
 }
@@ -96,6 +101,12 @@ static void breaks(struct host *h, const char *text)
     f->only_call = strtol(text + strlen(f->name), NULL, 10);
 }
 
+static void stalls(struct host *h, const char *text)
+{
+    (void)h;
+    function_of(text)->stalls = true;
+}
+
 static void called(struct host *h, const char *text)
 {
     const struct function *f = function_of(text);
@@ -106,6 +117,7 @@ static void called(struct host *h, const char *text)
 
 const struct play_verb play_call_verbs[] = {
     {"breaks", breaks}, /* that function fails from here on; with a number, only that call of it */
+    {"stalls", stalls}, /* the next call of that function takes five seconds */
     {"called", called}, /* that function so often in this play, such as "copies_check 1-2" */
     {NULL, NULL},
 };

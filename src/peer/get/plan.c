@@ -3,6 +3,8 @@
 
 #include "p2pdi/library/companion/trust.h"
 
+#include <stdlib.h>
+
 void job_need_seeker(struct get_job *job, bool needs)
 {
     if (job->needs_seeker != needs)
@@ -65,10 +67,31 @@ static struct sched_terms terms_of(const struct get_job *job)
     return terms;
 }
 
+/* Does each of these RFCs have a holder that may be asked? Without memory the answer is no. */
+static bool are_all_offered(const struct get_job *job, const struct numbers *sorted)
+{
+    struct getter *g = job->with;
+    struct holding *offers = NULL;
+    struct numbers offered = {0};
+    size_t count = 0;
+
+    if (select_offers(g->catalog, sorted, &offers, &count) != DI_OK)
+        count = 0;
+    count = neighbours_filter(g->neighbours, offers, count);
+    for (size_t i = 0; i < count; i++)
+        if (!job->what.has_from || addr_equal(&offers[i].holder, &job->what.from))
+            numbers_add(&offered, offers[i].rfc);
+    const bool are_all = numbers_sort(&offered) == DI_OK && offered.count == sorted->count;
+
+    numbers_fini(&offered);
+    free(offers);
+    return are_all;
+}
+
 static enum di_err plan_known_locked(struct get_job *job, bool last)
 {
     struct getter *g = job->with;
-    const struct sched_terms terms = terms_of(job);
+    struct sched_terms terms = terms_of(job);
     struct numbers order = {0}, sorted = {0};
     enum di_err err = select_wanted(g->catalog, &job->what, !last, &order);
 
@@ -78,6 +101,9 @@ static enum di_err plan_known_locked(struct get_job *job, bool last)
     if (err == DI_OK)
         err = numbers_sorted(&order, &sorted);
     if (err == DI_OK && sorted.count > 0) {
+        /* A holder may leave while the queue is saved, before the scheduler hears of its offers. */
+        if (job_is_queued(job) && are_all_offered(job, &sorted))
+            terms.timeout = SCHED_EVEN_UNKNOWN;
         if (job_is_queued(job))
             saved_queue_add(g, &sorted, &terms.only);
         err = job_plan_locked(job, &order, &sorted, &terms);
