@@ -7,6 +7,7 @@
 #include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/client/lookup.h"
 #include "p2pdi/peer/download/download.h"
+#include "p2pdi/peer/join/rs_client.h"
 
 #include "holder_search_impl.h"
 
@@ -120,10 +121,23 @@ static void begin_pass(struct holder_search *s)
     s->state.since_us = clock_mono_us();
 }
 
-/* Asks the servers for peers. If that fails, the search goes on with the known neighbours. */
+static bool are_servers_silent(struct rs_client *rs)
+{
+    bool is_silent = true;
+    for (size_t i = 0; i < rs_client_count(rs) && is_silent; i++)
+        (void)rs_client_address(rs, i, &is_silent);
+    return is_silent;
+}
+
+/*
+ * Asks the servers for peers. If that fails, the search goes on with the known neighbours. Silent
+ * servers get no more time than a silent holder, since each further try would cost a timeout.
+ */
 static void ask_rs(struct holder_search *s)
 {
     const enum purpose purpose = s->state.only == NULL ? LIST_FOR_SEARCH : LIST_FOR_NAMED;
+    if (clock_mono_us() >= s->needed_us + SCHED_OUTAGE_US && are_servers_silent(s->with->rs))
+        return;
     if (neighbours_is_partial(s->with->neighbours))
         neighbours_want_all(s->with->neighbours);
     if (purpose_ask_servers(s->with, purpose) == DI_CANCELLED)

@@ -24,6 +24,14 @@ void neighbours_outdate(struct neighbours *n, int64_t before_us)
     lock_release(&n->lock);
 }
 
+/* A peer that has left its server stays in the table if the user has ever named its address. */
+static bool counts_for_get(const struct neighbour *e, const struct addr *only)
+{
+    if (only != NULL)
+        return addr_equal(only, &e->addr);
+    return e->listed || e->listed_us == 0;
+}
+
 enum di_err neighbours_list_missed(struct neighbours *n, const struct addr *only,
                                    struct missed_neighbour **out, size_t *count)
 {
@@ -31,7 +39,7 @@ enum di_err neighbours_list_missed(struct neighbours *n, const struct addr *only
     lock_acquire(&n->lock);
     *out = calloc(HASH_COUNT(n->table) + 1, sizeof(**out));
     for (const struct neighbour *e = n->table; e != NULL && *out != NULL; e = e->hh.next)
-        if (neighbour_is_missed(e) && (only == NULL || addr_equal(only, &e->addr)))
+        if (neighbour_is_missed(e) && counts_for_get(e, only))
             (*out)[(*count)++] = describe(e);
     lock_release(&n->lock);
     return *out != NULL ? DI_OK : DI_NOMEM;

@@ -290,8 +290,8 @@ static inline bool neighbours_has_cost_time(enum di_err outcome)
     return outcome != DI_OK && outcome != DI_REFUSED;
 }
 /*
- * Makes a heap array of the neighbours whose current index we lack. If `only` is not NULL,
- * considers just that neighbour. May fail with DI_NOMEM.
+ * Makes a heap array of the neighbours whose current index we lack, and that have not left. If
+ * `only` is not NULL, considers just that neighbour, even if it has left. May fail with DI_NOMEM.
  */
 enum di_err neighbours_list_missed(struct neighbours *n, const struct addr *only,
                                    struct missed_neighbour **out, size_t *count) DI_MUST_CHECK;
