@@ -368,10 +368,9 @@ static void tell_awaited(const struct addr *a, enum di_err outcome, int64_t left
 bool neighbours_may_answer(struct neighbours *n, const struct addr *only, int64_t since_us)
 {
     int64_t now_us = clock_mono_us(), left_us = 0;
-    bool is_online = false, any = false;
+    const bool is_online = rs_client_survey(n->with.rs).is_any_heard;
+    bool any = false;
     struct neighbour told = {0};
-    for (size_t i = 0; i < rs_client_count(n->with.rs) && !is_online; i++)
-        is_online = rs_client_is_heard(n->with.rs, i);
     lock_acquire(&n->lock);
     int64_t newest_us = since_us;
     for (const struct neighbour *e = n->table; e != NULL; e = e->hh.next)

@@ -121,14 +121,6 @@ static void begin_pass(struct holder_search *s)
     s->state.since_us = clock_mono_us();
 }
 
-static bool are_servers_silent(struct rs_client *rs)
-{
-    bool is_silent = true;
-    for (size_t i = 0; i < rs_client_count(rs) && is_silent; i++)
-        (void)rs_client_address(rs, i, &is_silent);
-    return is_silent;
-}
-
 /*
  * Asks the servers for peers. If that fails, the search goes on with the known neighbours. Silent
  * servers get no more time than a silent holder, since each further try would cost a timeout.
@@ -136,7 +128,8 @@ static bool are_servers_silent(struct rs_client *rs)
 static void ask_rs(struct holder_search *s)
 {
     const enum purpose purpose = s->state.only == NULL ? LIST_FOR_SEARCH : LIST_FOR_NAMED;
-    if (clock_mono_us() >= s->needed_us + SCHED_OUTAGE_US && are_servers_silent(s->with->rs))
+    if (clock_mono_us() >= s->needed_us + SCHED_OUTAGE_US &&
+        rs_client_survey(s->with->rs).are_all_silent)
         return;
     if (neighbours_is_partial(s->with->neighbours))
         neighbours_want_all(s->with->neighbours);

@@ -5,16 +5,6 @@
 #include "p2pdi/library/companion/trust.h"
 #include "p2pdi/peer/join/rs_client.h"
 
-/* Is the address of any server known? A server's name may not have resolved. */
-static bool has_address(struct getter *g)
-{
-    bool is_silent = false;
-    for (size_t i = 0; i < rs_client_count(g->rs); i++)
-        if (rs_client_address(g->rs, i, &is_silent).port != 0)
-            return true;
-    return false;
-}
-
 /* Asks the servers for peers, and registers first if `joining` is set. */
 static enum di_err ask_rs(struct getter *g, bool joining, enum purpose purpose)
 {
@@ -48,8 +38,8 @@ static enum di_err find_peers(struct getter *g, bool joining, bool once)
     int64_t until_us = clock_mono_us() + SCHED_OUTAGE_US;
     enum di_err err = ask_rs(g, joining, LIST_TO_JOIN);
     bool is_told = false;
-    while ((err == DI_TIMEOUT || err == DI_UNREACHABLE) && !once && has_address(g) &&
-           clock_mono_us() < until_us) {
+    while ((err == DI_TIMEOUT || err == DI_UNREACHABLE) && !once &&
+           rs_client_survey(g->rs).has_address && clock_mono_us() < until_us) {
         if (!is_told)
             log_write(LOG_WARN, "the registration server does not answer: %s; trying for %d s",
                       di_err_text(err), (int)(SCHED_OUTAGE_US / CLOCK_US_PER_S));

@@ -14,28 +14,20 @@
 
 /* ---- servers --------------------------------------------------------------------------------- */
 
-static bool is_any_server_heard(struct getter *g)
-{
-    for (size_t i = 0; i < rs_client_count(g->rs); i++)
-        if (rs_client_is_heard(g->rs, i))
-            return true;
-    return false;
-}
-
 /* Could asking the servers again reveal more peers? A silent server or a dead peer may be back. */
 static bool has_incomplete_list(struct getter *g)
 {
     struct unheard_server servers[PEER_RS_MAX];
     struct addr dead;
 
-    return !is_any_server_heard(g) || registrar_unheard(g->registrar, servers) > 0 ||
+    return !rs_client_survey(g->rs).is_any_heard || registrar_unheard(g->registrar, servers) > 0 ||
            registrar_dead(g->registrar, &dead) > 0;
 }
 
 /* Asks all servers for their lists, since a silent peer may be back at another port. */
 static void ask_servers(struct getter *g)
 {
-    const bool glances = !is_any_server_heard(g);
+    const bool glances = !rs_client_survey(g->rs).is_any_heard;
     struct call_limits limits = purpose_limits(g->env, glances ? LIST_LAST_GLANCE : LIST_LAST);
 
     if (glances)

@@ -137,6 +137,20 @@ bool rs_client_is_heard(struct rs_client *c, size_t server)
     return is_heard;
 }
 
+struct rs_survey rs_client_survey(struct rs_client *c)
+{
+    struct rs_survey s = {.are_all_silent = true};
+    lock_acquire(&c->lock);
+    for (size_t i = 0; i < rs_client_count(c); i++) {
+        const struct link *l = &c->links[i];
+        s.has_address = s.has_address || l->is.addr[l->at].port != 0;
+        s.is_any_heard = s.is_any_heard || l->heard;
+        s.are_all_silent = s.are_all_silent && l->silent;
+    }
+    lock_release(&c->lock);
+    return s;
+}
+
 static bool is_transport(enum di_err err)
 {
     return err == DI_REFUSED || err == DI_UNREACHABLE || err == DI_TIMEOUT || err == DI_CLOSED;

@@ -51,6 +51,15 @@ enum di_err rs_call(struct rs_client *c, size_t server, struct wire_request *req
 struct addr rs_client_address(struct rs_client *c, size_t server, bool *silent);
 /* Did the server answer the last call? */
 bool rs_client_is_heard(struct rs_client *c, size_t server);
+
+/* The state of all servers together. Before its first call, a server is neither heard nor silent. */
+struct rs_survey {
+    bool has_address;    /* some server has an address; a host name may not have resolved */
+    bool is_any_heard;   /* some server has answered its last call */
+    bool are_all_silent; /* each server has left its last call unanswered */
+};
+struct rs_survey rs_client_survey(struct rs_client *c);
+
 /* Writes the server's address to `out`, or its host name if that does not resolve. */
 void rs_client_name(struct rs_client *c, size_t server, char *out, size_t size);
 /* Reports `err` as a failure of all servers, unless it is DI_OK or DI_CANCELLED. Returns `err`. */
