@@ -67,8 +67,8 @@ MAY_FAIL(downloads_serial_pool, (struct downloads *d, struct pool **out), d, out
 MAY_FAIL(waits_extend, (struct waits *s, struct get_wait *get, struct pool *pool, const struct numbers *more),
          s, get, pool, more)
 MAY_FAIL(neighbours_list_missed,
-         (struct neighbours *n, const struct addr *only, struct missed_neighbour **out, size_t *count),
-         n, only, out, count)
+         (struct neighbours *n, const struct addr *only, missed_neighbour_fn *add, void *arg),
+         n, only, add, arg)
 MAY_FAIL(copies_check,
          (struct copies *c, const struct peer_get *what, enum copies_replace which, struct copies_result *out),
          c, what, which, out)

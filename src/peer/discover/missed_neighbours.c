@@ -1,8 +1,6 @@
 /* Tells a get which neighbours and servers it has to ask again before it ends. Any thread. */
 #include "neighbours_impl.h"
 
-#include <stdlib.h>
-
 static struct missed_neighbour describe(const struct neighbour *e)
 {
     return (struct missed_neighbour){.addr = e->addr,
@@ -33,16 +31,15 @@ static bool counts_for_get(const struct neighbour *e, const struct addr *only)
 }
 
 enum di_err neighbours_list_missed(struct neighbours *n, const struct addr *only,
-                                   struct missed_neighbour **out, size_t *count)
+                                   missed_neighbour_fn *add, void *arg)
 {
-    *count = 0;
+    enum di_err err = DI_OK;
     lock_acquire(&n->lock);
-    *out = calloc(HASH_COUNT(n->table) + 1, sizeof(**out));
-    for (const struct neighbour *e = n->table; e != NULL && *out != NULL; e = e->hh.next)
+    for (const struct neighbour *e = n->table; e != NULL && err == DI_OK; e = e->hh.next)
         if (neighbour_is_missed(e) && counts_for_get(e, only))
-            (*out)[(*count)++] = describe(e);
+            err = add(arg, describe(e));
     lock_release(&n->lock);
-    return *out != NULL ? DI_OK : DI_NOMEM;
+    return err;
 }
 
 bool neighbours_is_missed(struct neighbours *n, const struct addr *a, struct missed_neighbour *out)

@@ -164,14 +164,14 @@ enum di_err job_compare(struct get_job *job)
 /* Does another holder that answers have the same bytes as the copy here? */
 static bool is_confirmed(struct getter *g, uint32_t rfc)
 {
-    const struct library_doc *doc = library_get(g->env->library, rfc, LIBRARY_TXT);
     const struct numbers one = {.n = &rfc, .count = 1};
     struct holding *offers = NULL;
     size_t count = 0;
     bool is_same = false;
-    if (doc == NULL || select_offers(g->catalog, &one, &offers, &count) != DI_OK)
-        count = 0;
-    for (size_t i = 0; i < count && !is_same; i++) {
+    if (select_offers(g->catalog, &one, &offers, &count) != DI_OK)
+        return false;
+    const struct library_doc *doc = library_get(g->env->library, rfc, LIBRARY_TXT);
+    for (size_t i = 0; i < count && doc != NULL && !is_same; i++) {
         const bool serves_this_library = offers[i].holder.port == g->env->cfg.twin_port;
         if (!serves_this_library && sha256_equal(&offers[i].sha256, &doc->sha256))
             is_same = neighbours_silent(g->neighbours, &offers[i].holder, NULL, 0) == 0;

@@ -156,9 +156,6 @@ bool holds_compare(struct getter *g, const char *holds, const struct peer_get *w
     struct rfc_range held;
     enum rfc_set_part part;
 
-    *out = (struct holds_surplus){0};
-    if (holds[0] == '\0')
-        return false;
     while ((part = next_range(&rest, &held)) == RFC_SET_RANGE) {
         if (what->all)
             add_lacking(g->catalog, &bitmap, held, held, &lacking);
@@ -167,7 +164,7 @@ bool holds_compare(struct getter *g, const char *holds, const struct peer_get *w
     }
     const bool is_valid = part == RFC_SET_END && numbers_sort(&lacking) == DI_OK;
 
-    out->rfcs = rfc_summary_of(&lacking);
+    *out = (struct holds_surplus){.rfcs = rfc_summary_of(&lacking)};
     if (what->all)
         out->companions = companion_sync_unoffered(g->companion_sync, items);
     numbers_fini(&lacking);

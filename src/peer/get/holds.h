@@ -13,7 +13,7 @@ struct holds_surplus {
     unsigned companions; /* the bit 1 << c for each companion of which that peer has the newest */
 };
 
-/* Compares another peer's Holds value with a get. Returns false if the value is empty or wrong. */
+/* Compares another peer's Holds value with a get. Returns false if the value is wrong. */
 bool holds_compare(struct getter *g, const char *holds, const struct peer_get *what,
                    struct holds_surplus *out);
 /* Returns one of `rfcs` that the Holds value names, or 0. */

@@ -4,6 +4,7 @@
  */
 #include "missed.h"
 
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/timeout.h"
 
@@ -33,26 +34,31 @@ static void compare_holds(struct getter *g, const struct peer_get *what, struct 
         peer->holds[0] = '\0';
 }
 
+static enum di_err add_peer(void *peers, struct missed_neighbour state)
+{
+    struct missed_peers *m = peers;
+
+    if (!ARRAY_ROOM(m->list, m->count, m->cap))
+        return DI_NOMEM;
+    m->list[m->count++] = (struct missed_peer){.state = state};
+    return DI_OK;
+}
+
 enum di_err missed_list(struct getter *g, const struct peer_get *what, struct missed_peers *m)
 {
     const struct addr *only = what->has_from ? &what->from : NULL;
-    struct missed_neighbour *found = NULL;
-    size_t count = 0;
 
     missed_fini(m);
-    if (neighbours_list_missed(g->neighbours, only, &found, &count) != DI_OK)
-        return DI_NOMEM;
-    m->list = calloc(count + 1, sizeof(*m->list));
-    for (; m->list != NULL && m->count < count; m->count++) {
-        struct missed_peer *peer = &m->list[m->count];
+    const enum di_err err = neighbours_list_missed(g->neighbours, only, add_peer, m);
 
-        peer->state = found[m->count];
+    for (size_t i = 0; i < m->count; i++) {
+        struct missed_peer *peer = &m->list[i];
+
         if (peer->state.is_firewalled &&
             registrar_holds(g->registrar, &peer->state.addr, peer->state.tunnel_tag, peer->holds))
             compare_holds(g, what, peer);
     }
-    free(found);
-    return m->list != NULL ? DI_OK : DI_NOMEM;
+    return err;
 }
 
 /*
@@ -63,6 +69,16 @@ static bool is_out_of_reach(const struct missed_peer *peer)
 {
     return peer->state.is_silent && !peer->state.is_firewalled &&
            sched_why_is_unreached(catalog_why(peer->state.outcome));
+}
+
+/* Does `test` hold for any silent peer of `m`? */
+static bool is_any_silent(const struct missed_peers *m,
+                          bool (*test)(const struct missed_peer *peer))
+{
+    for (size_t i = 0; i < m->count; i++)
+        if (m->list[i].state.is_silent && test(&m->list[i]))
+            return true;
+    return false;
 }
 
 struct holds_answer {
@@ -90,40 +106,30 @@ static void take_holds(void *arg, const struct wire_peer_row *row, struct slice 
     }
 }
 
-/* Copies the cached summary of each unreachable peer's library (Holds) from `told` to `m`. */
-static void recall_holds(struct missed_peers *m, const struct missed_peers *told)
+/*
+ * Keeps the peer's Holds value in the cache `told`. If no server has sent one, takes it from there.
+ * Without memory for the cache, only the servers' latest answers count.
+ */
+static void cache_holds(struct missed_peer *peer, struct missed_peers *told)
 {
-    for (size_t i = 0; i < m->count; i++) {
-        struct missed_peer *peer = &m->list[i];
-        const struct missed_peer *earlier = missed_find(told, &peer->state);
+    if (missed_find(told, &peer->state) == NULL && add_peer(told, peer->state) != DI_OK)
+        return;
+    struct missed_peer *cached = missed_find(told, &peer->state);
 
-        if (earlier != NULL && is_out_of_reach(peer))
-            memcpy(peer->holds, earlier->holds, sizeof(peer->holds));
-    }
-}
-
-/* Replaces the cache `told` with a copy of `m`. If memory runs out, the cache is empty. */
-static void remember_holds(const struct missed_peers *m, struct missed_peers *told)
-{
-    missed_fini(told);
-    told->list = calloc(m->count + 1, sizeof(*told->list));
-    for (; told->list != NULL && told->count < m->count; told->count++)
-        told->list[told->count] = m->list[told->count];
+    if (peer->holds[0] != '\0')
+        *cached = *peer;
+    else
+        memcpy(peer->holds, cached->holds, sizeof(peer->holds));
 }
 
 void missed_ask_holds(struct getter *g, const struct peer_get *what, struct missed_peers *m,
                       struct missed_peers *told)
 {
-    bool is_needed = false, is_whole = false;
+    bool is_whole = false;
 
-    for (size_t i = 0; i < m->count && !is_needed; i++)
-        is_needed = is_out_of_reach(&m->list[i]);
-    if (is_needed && select_believes_holds() && !what->has_from) {
-        recall_holds(m, told);
+    if (is_any_silent(m, is_out_of_reach) && select_believes_holds() && !what->has_from)
         is_whole =
             registrar_ask_holds(g->registrar, take_holds, &(struct holds_answer){g->neighbours, m});
-        remember_holds(m, told);
-    }
     for (size_t i = 0; i < m->count; i++) {
         struct missed_peer *peer = &m->list[i];
         const bool has_left = is_whole && peer->state.id != 0 && !peer->has_row;
@@ -131,6 +137,8 @@ void missed_ask_holds(struct getter *g, const struct peer_get *what, struct miss
         const bool is_dead =
             !what->has_from && registrar_names_dead(g->registrar, &peer->state.addr);
 
+        if (is_out_of_reach(peer))
+            cache_holds(peer, told);
         compare_holds(g, what, peer);
         if (has_left || is_dead)
             peer->state.is_silent = false;
@@ -228,12 +236,8 @@ static bool has_silent(struct getter *g, const struct peer_get *what,
                        bool (*test)(const struct missed_peer *peer))
 {
     struct missed_peers m = {0};
-    bool has = false;
+    const bool has = missed_list(g, what, &m) == DI_OK && is_any_silent(&m, test);
 
-    if (missed_list(g, what, &m) != DI_OK)
-        return false;
-    for (size_t i = 0; i < m.count && !has; i++)
-        has = m.list[i].state.is_silent && test(&m.list[i]);
     missed_fini(&m);
     return has;
 }
@@ -263,10 +267,8 @@ bool missed_are_excused(struct getter *g, const struct peer_get *what, int64_t s
 {
     const bool had_time = clock_mono_us() >= start_us + timeout_of(WAIT_CONNECT_HOLDER);
     struct missed_peers m = {0};
-    bool are_excused = true;
+    bool are_excused = select_believes_holds() && missed_list(g, what, &m) == DI_OK;
 
-    if (!select_believes_holds() || missed_list(g, what, &m) != DI_OK)
-        return false;
     missed_ask_holds(g, what, &m, told);
     for (size_t i = 0; i < m.count && are_excused; i++) {
         const struct missed_peer *peer = &m.list[i];

@@ -20,7 +20,7 @@ struct missed_peer {
 
 struct missed_peers {
     struct missed_peer *list;
-    size_t count;
+    size_t count, cap;
 };
 
 /*

@@ -76,7 +76,7 @@ static bool are_all_offered(const struct get_job *job, const struct numbers *sor
     size_t count = 0;
 
     if (select_offers(g->catalog, sorted, &offers, &count) != DI_OK)
-        count = 0;
+        return false;
     count = neighbours_filter(g->neighbours, offers, count);
     for (size_t i = 0; i < count; i++)
         if (!job->what.has_from || addr_equal(&offers[i].holder, &job->what.from))

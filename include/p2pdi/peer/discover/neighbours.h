@@ -289,12 +289,14 @@ static inline bool neighbours_has_cost_time(enum di_err outcome)
 {
     return outcome != DI_OK && outcome != DI_REFUSED;
 }
+typedef enum di_err missed_neighbour_fn(void *arg, struct missed_neighbour neighbour);
 /*
- * Makes a heap array of the neighbours whose current index we lack, and that have not left. If
- * `only` is not NULL, considers just that neighbour, even if it has left. May fail with DI_NOMEM.
+ * Calls `add`, under the table's lock, for each neighbour whose current index we lack, and that has
+ * not left. If `only` is not NULL, considers just that neighbour, even if it has left. Stops at the
+ * first error of `add`, and returns it.
  */
 enum di_err neighbours_list_missed(struct neighbours *n, const struct addr *only,
-                                   struct missed_neighbour **out, size_t *count) DI_MUST_CHECK;
+                                   missed_neighbour_fn *add, void *arg) DI_MUST_CHECK;
 /* Do we lack the current index of the neighbour at `a`? If so, fills in *out. */
 bool neighbours_is_missed(struct neighbours *n, const struct addr *a, struct missed_neighbour *out);
 /* Has a neighbour that was new, or had failed before, answered since since_us? */
