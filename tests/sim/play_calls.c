@@ -1,15 +1,18 @@
 /* The steps of a play that count calls within the user's peer, or let them stall or fail. One thread. */
 #include "play.h"
 
+#include "p2pdi/common/base/log.h"
 #include "p2pdi/common/state/queue_file.h"
 #include "p2pdi/library/store/library.h"
+#include "p2pdi/peer/companion_sync/companion_sync.h"
 #include "p2pdi/peer/discover/neighbours.h"
 #include "p2pdi/peer/discover/seek.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define FUNCTIONS_MAX 16
+#define FUNCTIONS_MAX 32
 
 static struct function {
     const char *name;
@@ -41,6 +44,7 @@ static bool fails(const char *name)
 
     if (f->stalls) {
         f->stalls = false;
+        log_write(LOG_WARN, "%s stalls", name);
         scene_sleep(5 * SECOND);
     }
     f->calls++;
@@ -60,6 +64,8 @@ static bool fails(const char *name)
 /* clang-format off */
 MAY_FAIL(select_wanted, (struct catalog *c, const struct peer_get *what, bool known, struct numbers *out),
          c, what, known, out)
+MAY_FAIL(select_offers, (struct catalog *c, const struct numbers *of, struct holding **out, size_t *count),
+         c, of, out, count)
 MAY_FAIL(numbers_sort, (struct numbers *s), s)
 MAY_FAIL(numbers_sorted, (const struct numbers *s, struct numbers *out), s, out)
 MAY_FAIL(downloads_pool, (struct downloads *d, struct pool **out), d, out)
@@ -78,6 +84,23 @@ MAY_FAIL(library_part_append, (struct library_part *part, const void *bytes, siz
 
 __typeof__(library_is_away) __wrap_library_is_away;
 __typeof__(seeker_look) __real_seeker_look, __wrap_seeker_look;
+__typeof__(sock_connect) __real_sock_connect, __wrap_sock_connect;
+__typeof__(companion_sync_get) __real_companion_sync_get, __wrap_companion_sync_get;
+
+unsigned __wrap_companion_sync_get(struct companion_sync *t)
+{
+    EXPECT(!fails("companion_sync_get")); /* it can only stall */
+    return __real_companion_sync_get(t);
+}
+
+/* Fails as on a machine without a network. */
+int __wrap_sock_connect(struct sock *s, const struct addr *to)
+{
+    if (!fails("sock_connect"))
+        return __real_sock_connect(s, to);
+    errno = ENETUNREACH;
+    return -1;
+}
 
 bool __wrap_library_is_away(const struct library *lib)
 {
@@ -101,6 +124,12 @@ static void breaks(struct host *h, const char *text)
     f->only_call = strtol(text + strlen(f->name), NULL, 10);
 }
 
+static void mends(struct host *h, const char *text)
+{
+    (void)h;
+    function_of(text)->is_broken = false;
+}
+
 static void stalls(struct host *h, const char *text)
 {
     (void)h;
@@ -117,7 +146,9 @@ static void called(struct host *h, const char *text)
 
 const struct play_verb play_call_verbs[] = {
     {"breaks", breaks}, /* that function fails from here on; with a number, only that call of it */
-    {"stalls", stalls}, /* the next call of that function takes five seconds */
+    {"mends", mends},   /* that function works again */
+    {"stalls",
+     stalls}, /* the next call of that function prints "NAME stalls", and takes five seconds */
     {"called", called}, /* that function so often in this play, such as "copies_check 1-2" */
     {NULL, NULL},
 };

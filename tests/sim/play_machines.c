@@ -90,6 +90,18 @@ static void locks(struct host *h, const char *text)
     EXPECT(inode_lock(must(file_open(text, O_RDONLY, 0)), h));
 }
 
+static void locks_part(struct host *h, const char *text)
+{
+    char hex[SHA256_HEX_SIZE], path[128];
+    struct sha256 edition;
+
+    sha256_of(scene_text(PLAY_RFC_BYTES), PLAY_RFC_BYTES, &edition);
+    sha256_format(&edition, hex);
+    (void)snprintf(path, sizeof(path), "/lib/.rfc%s.%s.part", text, hex);
+    disk_put(h->disk, path, scene_text(1), 1);
+    locks(h, path);
+}
+
 static void trust(struct host *h, const char *text)
 {
     struct sums_entry entries[RFCS_MAX];
@@ -152,6 +164,8 @@ static void start_peer(void *proc)
         cfg.rs[cfg.rs_count++] = scene_addr(SERVER);
     if (scene_has(options, "T"))
         cfg.rs[cfg.rs_count++] = scene_addr(SECOND_SERVER);
+    if (scene_has(options, "stateless"))
+        cfg.state_root = NULL;
     if (scene_has(options, "moved"))
         cfg.listen.port++;
     EXPECT(state_dir_open("/state", "peer", &states[p->host->at], why) == DI_OK);
@@ -274,17 +288,18 @@ static void delay(struct host *h, const char *text)
 }
 
 const struct play_verb play_machine_verbs[] = {
-    {"has", has},             /* these RFCs; "cut": half of each; "other": another edition */
-    {"scatters", scatters},   /* has 300 RFCs from 100000 on, which lie so far apart */
-    {"has-index", has_index}, /* rfc-index.txt */
-    {"loses", loses},         /* that file */
-    {"locks", locks},         /* that file, as another process would */
+    {"has", has},               /* these RFCs; "cut": half of each; "other": another edition */
+    {"scatters", scatters},     /* has 300 RFCs from 100000 on, which lie so far apart */
+    {"has-index", has_index},   /* rfc-index.txt */
+    {"loses", loses},           /* that file */
+    {"locks", locks},           /* that file, as another process would */
+    {"locks-part", locks_part}, /* as another process would that downloads that RFC */
     /* All peers trust a list of these RFCs, or lack a list. Further words: "index", "unlisted". */
     {"trust", trust},
     /*
      * Each peer but the user's registers. "T", "ST": its servers, if not S. "slow": an RFC takes five
-     * seconds. "moved": at another port. "taker": it only downloads. Also "tunnel", "manual"
-     * and "unscanned".
+     * seconds. "moved": at another port. "taker": it only downloads. Also "tunnel", "manual",
+     * "stateless" and "unscanned".
      */
     {"starts", starts},
     {"serves", serves},        /* has, and starts */

@@ -4,6 +4,7 @@
 #include "p2pdi/common/base/number_set.h"
 #include "p2pdi/common/state/mounts.h"
 #include "p2pdi/front/batch/script.h"
+#include "p2pdi/peer/mirror_status.h"
 
 #include <fcntl.h>
 #include <fnmatch.h>
@@ -142,6 +143,19 @@ static void run_queue(void *text)
     end_command(CLI_EXIT_OK);
 }
 
+static void run_repair(void *text)
+{
+    const struct peer_get all = {.all = true, .origin = GET_REPAIR};
+    struct peer_result result = {0};
+    char line[80];
+
+    EXPECT(peer_get(task_proc()->peer, &all, &result) == DI_OK);
+    (void)snprintf(line, sizeof(line), "repaired done=%zu failed=%zu silent=%zu", result.done,
+                   result.failed, result.silent_count);
+    on_log(text, LOG_INFO, line);
+    end_command(CLI_EXIT_OK);
+}
+
 static void mark(struct host *h, const char *text)
 {
     (void)h, (void)text;
@@ -183,6 +197,17 @@ static void type(struct host *h, const char *text)
 static void dashboard(struct host *h, const char *text)
 {
     begin_command(h, run_queue, text);
+}
+
+static void repairs(struct host *h, const char *text)
+{
+    begin_command(h, run_repair, text);
+}
+
+static void verbose(struct host *h, const char *text)
+{
+    (void)h, (void)text;
+    log_set_level(LOG_INFO);
 }
 
 static void pass_time(struct host *h, const char *text)
@@ -239,6 +264,14 @@ static void commands(struct host *h, const char *text)
 {
     (void)h;
     play_expect_number(running, text);
+}
+
+static void mirror_misses(struct host *h, const char *text)
+{
+    struct mirror_status now;
+
+    peer_mirror_status(h->proc->peer, &now);
+    play_expect_number((double)now.silent, text);
 }
 
 static int count_matches(const struct buf *texts, const char *part)
@@ -369,16 +402,19 @@ static void has_queue(struct host *h, const char *text)
 }
 
 const struct play_verb play_user_verbs[] = {
-    /* Each of these three sets the mark, and gives its command a tenth of a second to begin. */
+    /* Each of these four sets the mark, and gives its command a tenth of a second to begin. */
     {"run", run},             /* a script, with its end */
     {"type", type},           /* a line at a dashboard */
     {"dashboard", dashboard}, /* keeps and resumes the queue; "paused": as with --manual */
+    {"repairs", repairs},     /* gets all, as `verify --repair` does, and prints the result */
+    {"verbose", verbose},     /* prints the log from the level "info" on */
     {"remembers", remembers}, /* "A" or "nobody", in place of a server's list */
     {"syncs", syncs},         /* that peer downloads whatever appears */
     {"wait", pass_time},      /* seconds */
     {"ends", ends},         /* waits for all commands; the last has that status, if one is given */
     {"commands", commands}, /* so many are running */
     {"holds", holds},       /* just these RFCs are here in the usual edition */
+    {"mirror-misses", mirror_misses}, /* a mirror would report so many silent peers */
     /* These count from the mark on. */
     {"mark", mark},
     {"took", took},       /* seconds until the last command has ended, such as 4-5 */

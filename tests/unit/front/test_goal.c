@@ -151,6 +151,7 @@ static const struct row {
     {&all, {GOT_ONE, OPEN, .gaps.silent.excused = {1, AT(4), false}},
      "ok\nremark: no answer from *:4; as far as its server knows*[!)]"},
     {&all, {GOT_ONE, OPEN, .gaps.silent.excused = {2, AT(4), true}}, "ok\nremark: *:4 and others; *--tunnel*"},
+    {&all, {GOT_ONE, FAILED_7, OPEN, .gaps.silent.excused = {1, AT(4), false}}, "1\n1 of 2 *"},
 
     /* Dead peers. */
     {&all, {GOT_ONE, OPEN, DEAD(1)}, "ok\ngap: 1 dead peer is left out (*:3)"},
@@ -160,6 +161,8 @@ static const struct row {
 
     /* Servers. */
     {&all, {GOT_ONE, OPEN, SERVERS(false, false)}, "ok\nserver: a\nserver: b"},
+    {&all, {GOT_ONE, OPEN, .gaps.server_count = 1, .gaps.servers = {{"a", DI_REFUSED, false}, {"b", DI_TIMEOUT, true}}},
+     "ok\nserver: a"},
     {&all, {OPEN, SERVERS(true, false)}, "0 short\nserver: a\nserver: b\n* accepts connections, *"},
     {&all, {OPEN, SERVERS(false, true)}, "0 short\nserver: a\nserver: b\n* accepts connections, *"},
     {&all, {OPEN, SERVERS(true, true), NO_SERVER, .peers = 1}, "0 short\nonly the peers of an earlier list *"},
