@@ -245,7 +245,8 @@ static void play_peer(struct host *h, const char *status, const char *body)
                     body) > 0);
     answers[h->at] = answer;
     (void)scene_listen((int)h->at, repeat_answer);
-    (void)scene_register((int)h->at, "");
+    if (states[h->at].path[0] == '\0') /* else it takes the place of a real peer that has died */
+        (void)scene_register((int)h->at, "");
 }
 
 static void answers_with(struct host *h, const char *text)
