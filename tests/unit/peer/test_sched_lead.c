@@ -233,6 +233,23 @@ TEST(a_much_slower_neighbour_is_found_out_beside_a_slow_lead_too)
     sched_free(t.sched);
 }
 
+TEST(a_slow_lead_must_stall_for_seconds_before_a_useless_neighbour_is_tried_early)
+{
+    struct team t = begin(FAST / 1000);
+
+    t.holder[LEAD].bytes_a_tick = FAST / 20;
+    run(&t, 20); /* the pause has grown, and lasts for over ten more seconds */
+
+    const int asked = t.holder[NEIGHBOUR].asked;
+
+    t.holder[LEAD].bytes_a_tick = 0;
+    run(&t, 2);
+    assert_int_equal(t.holder[NEIGHBOUR].asked, asked);
+    run(&t, 3);
+    assert_true(t.holder[NEIGHBOUR].asked > asked);
+    sched_free(t.sched);
+}
+
 static enum sched_way way_by_server(const struct addr *holder)
 {
     const struct addr lead = addr_ipv4(10, 0, 0, 1, 1);
