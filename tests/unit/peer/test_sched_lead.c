@@ -297,3 +297,19 @@ TEST(a_costly_neighbour_is_asked_only_if_it_is_clearly_faster)
         sched_free(t.sched);
     }
 }
+
+TEST(a_costly_neighbour_that_was_far_ahead_stays_in_the_swarm_while_it_is_well_ahead)
+{
+    struct team t = begin(FAST);
+
+    sched_set_neighbours(t.sched, &(struct sched_neighbours){.wifi = SCHED_WIFI_STATED});
+    t.holder[LEAD].bytes_a_tick = FAST / 10;
+    run(&t, 0.5);
+    t.holder[NEIGHBOUR].bytes_a_tick = FAST / 4;
+    run(&t, 3);
+    assert_int_equal(t.holder[LEAD].pinned, 0);
+    t.holder[NEIGHBOUR].bytes_a_tick = FAST / 10;
+    run(&t, 3);
+    assert_true(t.holder[LEAD].pinned > 0);
+    sched_free(t.sched);
+}
