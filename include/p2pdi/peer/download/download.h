@@ -222,8 +222,8 @@ void downloads_give_up_unstored(struct downloads *d);
 size_t downloads_count_idle(struct downloads *d);
 /*
  * Delays a poll of `peer` while downloads are running and its answer could give no thread work.
- * Waits until until_us at most, or a little longer while one much faster holder delivers
- * everything. Returns false if *over is set. To end the wait, set *over and call
+ * Waits until until_us at most, or SCHED_NEWS_PAUSE_US longer while one much faster holder
+ * delivers everything. Returns false if *over is set. To end the wait, set *over and call
  * downloads_wake_awaiting.
  */
 bool downloads_await_need(struct downloads *d, const struct addr *peer, int64_t until_us,
