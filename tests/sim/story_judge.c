@@ -434,6 +434,8 @@ static void judge_failure(void)
           "false alarm: host %u has status %d, and lacks nothing", get->machine, get->status);
     if (had_server_outage(get->machine, get->begin_us, w.now_us) || finds_no_list())
         return;
+    if (get->means_queue && request->from != 0 && history[request->from].port != PEER_PORT)
+        return; /* the queue may name the peer's old address */
     for (uint32_t rfc = 1; rfc < rfc_end; rfc++)
         for (unsigned peer = 0; peer < plot.machines && is_lacking(rfc); peer++)
             CHECK(!is_promised(peer, rfc) || is_silent(peer),

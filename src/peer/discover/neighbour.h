@@ -57,6 +57,7 @@ struct neighbour {
     bool owes_index;     /* the neighbour has failed, and has sent no index since */
     int64_t told_us;     /* when the neighbour last answered a request for its index */
     bool is_outdated;    /* the neighbour's last index came long before the latest get began */
+    bool is_refreshing;  /* the latest request for the index began while our copy was outdated */
     int64_t arrived_us;  /* when the neighbour last answered while we lacked its current index */
     bool has_accepted;   /* the last request had a connection, so no firewall is in the way */
     bool is_tunnelled;   /* the last request to the neighbour went through a tunnel */

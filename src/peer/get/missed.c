@@ -62,13 +62,15 @@ enum di_err missed_list(struct getter *g, const struct peer_get *what, struct mi
 }
 
 /*
- * Is `peer` unreachable or silent, although it is not firewalled? A wrong or busy answer does not
- * count.
+ * Is `peer` unreachable or silent, although it is not firewalled? A closed connection counts, since
+ * the peer may have just ended. A wrong or busy answer does not count.
  */
 static bool is_out_of_reach(const struct missed_peer *peer)
 {
+    const enum sched_why why = catalog_why(peer->state.outcome);
+
     return peer->state.is_silent && !peer->state.is_firewalled &&
-           sched_why_is_unreached(catalog_why(peer->state.outcome));
+           (sched_why_is_unreached(why) || why == SCHED_CLOSED);
 }
 
 /* Does `test` hold for any silent peer of `m`? */

@@ -168,6 +168,7 @@ enum turn {
 /* One request to a neighbour: what the table knew beforehand, and what the caller reports back. */
 struct claim {
     char since[CHANGES_VERSION_SIZE]; /* the version of the neighbour's index that we have */
+    bool is_refreshing;               /* our copy of the index is too old for the latest get */
     bool was_unreached;               /* the last request had enough time, and got no answer */
     int64_t connect_us;               /* the timeout for connecting to the neighbour */
     /*
