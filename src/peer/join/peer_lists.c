@@ -106,14 +106,19 @@ static void discount_dead_locked(struct roster *l, bool is_delta)
     }
 }
 
-/* Applies a delta or a whole list to our copy. `since` and `limit` are those of the request. */
+/*
+ * Applies a delta or a whole list to our copy. `since` and `limit` are those of the request.
+ * DI_IN_USE: another thread has discarded the version that the delta builds on, so ask again.
+ */
 static enum di_err take_rows_locked(struct roster *l, const struct wire_response *head,
                                     struct rows *rows, const char *since, uint64_t limit)
 {
     enum di_err err = DI_OK;
     age_locked(l);
-    if (head->delta && strcmp(l->version, since) != 0)
-        return DI_OK; /* another thread has asked meanwhile and got a newer list */
+    if (head->delta && strcmp(l->version, since) != 0) {
+        const bool has_newer_list = l->version[0] != '\0'; /* from another thread's request */
+        return has_newer_list ? DI_OK : DI_IN_USE;
+    }
     if (head->delta) {
         for (size_t i = 0; i < rows->count && err == DI_OK; i++)
             err = change_row(&l->rows, &rows->list[i]);
@@ -225,7 +230,7 @@ static enum di_err ask(struct membership *m, uint64_t limit, const struct call_l
 {
     bool unknown = false;
     enum di_err err = ask_once(m, limit, limits, &unknown);
-    if (err == DI_OK && unknown)
+    if (err == DI_IN_USE || (err == DI_OK && unknown))
         err = ask_once(m, limit, limits, &unknown);
     if (err == DI_OK && unknown)
         return DI_PROTOCOL;
