@@ -114,10 +114,12 @@ static void take_holds(void *arg, const struct wire_peer_row *row, struct slice 
  */
 static void cache_holds(struct missed_peer *peer, struct missed_peers *told)
 {
-    if (missed_find(told, &peer->state) == NULL && add_peer(told, peer->state) != DI_OK)
-        return;
     struct missed_peer *cached = missed_find(told, &peer->state);
 
+    if (cached == NULL && add_peer(told, peer->state) == DI_OK)
+        cached = &told->list[told->count - 1];
+    if (cached == NULL)
+        return;
     if (peer->holds[0] != '\0')
         *cached = *peer;
     else
