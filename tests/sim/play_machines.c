@@ -5,6 +5,8 @@
 #include "p2pdi/library/companion/trust.h"
 #include "p2pdi/rs/rs.h"
 
+#include "../../src/library/store/names.h"
+
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -92,12 +94,12 @@ static void locks(struct host *h, const char *text)
 
 static void locks_part(struct host *h, const char *text)
 {
-    char hex[SHA256_HEX_SIZE], path[128];
+    char name[NAME_PART_SIZE], path[128];
     struct sha256 edition;
 
     sha256_of(scene_text(PLAY_RFC_BYTES), PLAY_RFC_BYTES, &edition);
-    sha256_format(&edition, hex);
-    (void)snprintf(path, sizeof(path), "/lib/.rfc%s.%s.part", text, hex);
+    name_format_part((uint32_t)strtoul(text, NULL, 10), &edition, name);
+    (void)snprintf(path, sizeof(path), "/lib/%s", name);
     disk_put(h->disk, path, scene_text(1), 1);
     locks(h, path);
 }

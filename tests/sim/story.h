@@ -157,6 +157,7 @@ int64_t story_last_change_us(const struct story_get *get);
     X(UNKNOWN_HOLDS, "fails: the server does not know what a silent peer has")                     \
     X(ONLY_DEAD, "fails: dead peers, and no living peer offers anything")                          \
     X(SILENT_FROM, "fails: the peer of `from` is silent")                                          \
+    X(MOVED_FROM, "waits: the peer of `from` has moved")                                           \
     X(UNSIGNED, "fails: a silent peer with --trust --unlisted")                                    \
     X(NO_LIST, "fails: no peer that answers has a signed list")                                    \
     X(CUT_COPY, "fails: a cut copy could not be compared")                                         \

@@ -434,8 +434,10 @@ static void judge_failure(void)
           "false alarm: host %u has status %d, and lacks nothing", get->machine, get->status);
     if (had_server_outage(get->machine, get->begin_us, w.now_us) || finds_no_list())
         return;
-    if (get->means_queue && request->from != 0 && history[request->from].port != PEER_PORT)
-        return; /* the queue may name the peer's old address */
+    const bool has_moved = request->from != 0 && history[request->from].port != PEER_PORT;
+
+    if (get->means_queue && has_moved && is_excepted(EXCEPT_MOVED_FROM))
+        return;
     for (uint32_t rfc = 1; rfc < rfc_end; rfc++)
         for (unsigned peer = 0; peer < plot.machines && is_lacking(rfc); peer++)
             CHECK(!is_promised(peer, rfc) || is_silent(peer),
