@@ -4,6 +4,8 @@
  */
 #include "job.h"
 
+#include "p2pdi/peer/join/rs_client.h"
+
 #include <stdlib.h>
 
 size_t get_cancel(struct getter *g, const struct rfc_range *ranges, size_t range_count,
@@ -51,13 +53,15 @@ static size_t plan_line_locked(struct get_job *job, struct numbers *rfcs,
                                const struct queue_line *line)
 {
     struct getter *g = job->with;
-    const struct sched_terms terms = {
-        .timeout = SCHED_EVEN_UNKNOWN, .only = line->holder, .only_id = line->holder_id};
+    struct sched_terms terms = {.timeout = SCHED_EVEN_UNKNOWN, .only = line->holder};
     size_t count = 0;
     enum di_err err = rfcs->err;
 
     numbers_remove(rfcs, &job->wait.rfcs);
-    if (terms.only.port != 0 && terms.only_id == 0)
+    /* With several servers, a peer's id changes as servers and other peers come and go. */
+    if (rs_client_count(g->rs) <= 1)
+        terms.only_id = line->holder_id;
+    if (line->holder.port != 0 && line->holder_id == 0)
         neighbours_add_named(g->neighbours, &terms.only);
     if (err == DI_OK)
         err = job_plan_locked(job, rfcs, rfcs, &terms);
