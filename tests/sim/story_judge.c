@@ -172,6 +172,11 @@ static bool is_silent(unsigned peer)
     return !answers(peer);
 }
 
+static bool has_moved(unsigned peer)
+{
+    return history[peer].port != PEER_PORT;
+}
+
 /* May a server have taken that peer for dead during the get? */
 static bool is_dead(unsigned peer)
 {
@@ -309,6 +314,12 @@ static bool is_blamed(unsigned peer)
     return is_address_blamed(peer) && is_silent(peer);
 }
 
+/* A peer that has moved is silent at its old address. */
+static bool is_old_address_blamed(unsigned peer)
+{
+    return is_address_blamed(peer) && (is_silent(peer) || has_moved(peer));
+}
+
 /* Had the peer left that server when the get last asked there? */
 static bool has_left(unsigned peer, unsigned server)
 {
@@ -334,17 +345,14 @@ static bool blames_named_stranger(void)
 {
     const unsigned peer = plot.servers;
     const int64_t named_us = history[get->machine].started_us;
-    const bool has_moved = history[peer].port != PEER_PORT;
 
-    if (!is_silent(peer) && !has_moved)
-        return false;
-    return request->past == PAST_ASKED_ONE && is_address_blamed(peer) &&
+    return request->past == PAST_ASKED_ONE && is_old_address_blamed(peer) &&
            (plot.machine[peer].is_new || had_lost_contact(peer, named_us, named_us));
 }
 
 static bool has_silent_server(unsigned peer)
 {
-    return is_blamed(peer) && had_server_outage(peer, get->begin_us, w.now_us);
+    return is_old_address_blamed(peer) && had_server_outage(peer, get->begin_us, w.now_us);
 }
 
 static unsigned count_servers_out(unsigned kinds)
@@ -410,6 +418,8 @@ static enum story_exception excuse_failure(void)
         return EXCEPT_NO_LIST;
     if (get->status == 1 && blames_named_stranger())
         return EXCEPT_UNKNOWN_HOLDS;
+    if (get->status == 1 && is_any_source(has_silent_server))
+        return EXCEPT_SILENT_SERVER;
     if (get->status != 1 || !is_any_source(is_silent))
         return EXCEPT_NONE;
     if (request->from != 0)
@@ -420,8 +430,6 @@ static enum story_exception excuse_failure(void)
         return EXCEPT_ONLY_DEAD;
     if (says("could not be compared") && is_any_copy_cut())
         return EXCEPT_CUT_COPY;
-    if (is_any_source(has_silent_server))
-        return EXCEPT_SILENT_SERVER;
     if (is_any_source(has_unknown_holds))
         return EXCEPT_UNKNOWN_HOLDS;
     return EXCEPT_NONE;
@@ -434,9 +442,8 @@ static void judge_failure(void)
           "false alarm: host %u has status %d, and lacks nothing", get->machine, get->status);
     if (had_server_outage(get->machine, get->begin_us, w.now_us) || finds_no_list())
         return;
-    const bool has_moved = request->from != 0 && history[request->from].port != PEER_PORT;
-
-    if (get->means_queue && has_moved && is_excepted(EXCEPT_MOVED_FROM))
+    if (get->means_queue && request->from != 0 && has_moved(request->from) &&
+        is_excepted(EXCEPT_MOVED_FROM))
         return;
     for (uint32_t rfc = 1; rfc < rfc_end; rfc++)
         for (unsigned peer = 0; peer < plot.machines && is_lacking(rfc); peer++)
