@@ -129,7 +129,7 @@ enum di_err neighbours_claim(struct neighbours *n, const struct addr *a, enum tu
         err = DI_IN_USE;
     } else {
         e->index = policy_index_after(e->index, INDEX_ON_ASK);
-        e->is_refreshing = out->is_refreshing = e->is_outdated;
+        e->is_long_poll = limits->wait_s > 0;
         begin_locked(e, out);
     }
     lock_release(&n->lock);

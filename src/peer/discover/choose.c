@@ -121,9 +121,8 @@ static void add_to_survey(struct neighbours_survey *s, const struct neighbour *e
         s->any_old_index = true;
     if (e->has_untried_tunnel)
         s->any_untried_tunnel = true;
-    /* A long poll that was open before the get says that the neighbour has nothing new. */
-    const bool has_nothing_new = e->polled && !e->is_refreshing;
-    const bool is_stale = e->is_outdated && !has_nothing_new && !neighbour_has_failed(e);
+    /* An open long poll says that the neighbour has nothing new. */
+    const bool is_stale = e->is_outdated && !e->is_long_poll && !neighbour_has_failed(e);
     if (is_being_asked && (neighbour_is_new(e) || is_stale))
         s->any_first_index = true;
     if (!neighbour_has_failed(e))

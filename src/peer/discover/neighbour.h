@@ -43,7 +43,7 @@ struct neighbour {
     /* The state of our requests to this neighbour. */
     uint32_t lot; /* random rank; in a large swarm the lowest ranks are long-polled */
     bool partner;
-    bool polled;           /* a long poll to the neighbour is open */
+    bool polled;           /* a thread "poll N" keeps asking the neighbour */
     unsigned futile_polls; /* long polls in a row that the neighbour treated as plain requests */
     enum index_state index;
     char version[CHANGES_VERSION_SIZE]; /* the index version that we have; empty if none */
@@ -57,7 +57,7 @@ struct neighbour {
     bool owes_index;     /* the neighbour has failed, and has sent no index since */
     int64_t told_us;     /* when the neighbour last answered a request for its index */
     bool is_outdated;    /* the neighbour's last index came long before the latest get began */
-    bool is_refreshing;  /* the latest request for the index began while our copy was outdated */
+    bool is_long_poll;   /* the latest request for the index is a long poll */
     int64_t arrived_us;  /* when the neighbour last answered while we lacked its current index */
     bool has_accepted;   /* the last request had a connection, so no firewall is in the way */
     bool is_tunnelled;   /* the last request to the neighbour went through a tunnel */

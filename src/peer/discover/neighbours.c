@@ -180,6 +180,7 @@ struct dealings neighbours_dealings(struct neighbours *n, const struct addr *a)
                               .failed = e->distrusted || !answered,
                               .has_answered = neighbour_is_usable(e) && e->heard_us != 0,
                               .is_firewalled = neighbour_is_firewalled(e),
+                              .told_us = e->told_us,
                               .tunnel_tag = e->row.tunnel.tag};
         d.needs_tunnel =
             e->listed && !e->has_accepted && unreached_why(&e->row, e->outcome).needs_tunnel;

@@ -35,6 +35,11 @@
  * pays: the newest documents are the rarest, and other peers wait for them.
  */
 #define BUSY_PAUSE_US (200 * CLOCK_US_PER_MS)
+/*
+ * A get takes an open long poll to mean that the peer has nothing new. So a long poll may begin only
+ * this soon after the peer's last answer. Otherwise a plain request comes first.
+ */
+#define GAP_MAX_US (5 * CLOCK_US_PER_S)
 
 /* The thread that long-polls one neighbour. */
 struct poller {
@@ -80,13 +85,24 @@ void polls_free(struct polls *p)
 
 /* ---- polling one neighbour ------------------------------------------------------------------- */
 
-static enum di_err poll_once(const struct poller *poller, struct client **kept, bool *changed)
+/* Returns how long the peer may hold the next request; 0: it must answer at once. */
+static unsigned choose_wait_s(const struct poller *poller)
 {
     struct polls *p = poller->owner;
-    unsigned wait_s = p->wait_s;
+    const int64_t told_us = neighbours_dealings(p->with->neighbours, &poller->partner).told_us;
+    return clock_mono_us() - told_us <= GAP_MAX_US ? p->wait_s : 0;
+}
+
+static enum di_err poll_once(const struct poller *poller, unsigned wait_s, struct client **kept,
+                             bool *changed)
+{
+    struct polls *p = poller->owner;
+    int64_t timeout_us = DI_MAX(wait_s, p->wait_s) * CLOCK_US_PER_S + timeout_of(WAIT_POLL_GRACE);
+    if (wait_s == 0) /* a get may be waiting for this answer */
+        timeout_us = DI_MIN(timeout_us, timeout_of(WAIT_CALL));
     struct call_limits limits = {
         .wait_s = wait_s,
-        .deadline_us = clock_mono_us() + wait_s * CLOCK_US_PER_S + timeout_of(WAIT_POLL_GRACE),
+        .deadline_us = clock_mono_us() + timeout_us,
         .waker = p->interrupt,
     };
     enum di_err err = query_one(p->with, &poller->partner, RFC_SCOPE_OWN, &limits, kept, changed);
@@ -111,10 +127,11 @@ static void poll_partner(void *arg)
         bool changed = false;
         int64_t before_us = clock_thread_us();
         asked_us = clock_mono_us();
-        err = poll_once(poller, &kept, &changed);
+        const unsigned wait_s = choose_wait_s(poller);
+        err = poll_once(poller, wait_s, &kept, &changed);
         int64_t now_us = clock_mono_us(), rest_us = PAUSE_SHARE * (clock_thread_us() - before_us);
         const bool is_too_costly = changed && rest_us > REST_MAX_US;
-        const bool ignores_wait = !changed && now_us - asked_us < POLL_QUIET_US;
+        const bool ignores_wait = wait_s > 0 && !changed && now_us - asked_us < POLL_QUIET_US;
         if (is_too_costly || ignores_wait)
             break;
         if (err == DI_OK && changed)

@@ -205,10 +205,6 @@ static enum di_err query_once(struct queries *q, const struct addr *from, enum r
      */
     if (claim.was_unreached && now.first_us == 0 && now.wait_s == 0)
         now.first_us = clock_mono_us() + timeout_of(WAIT_PROMPT);
-    if (claim.is_refreshing && now.wait_s > 0) { /* a get waits for this answer: no long poll */
-        now.wait_s = 0;
-        now.deadline_us = DI_MIN(now.deadline_us, clock_mono_us() + timeout_of(WAIT_CALL));
-    }
     err = ask(q, from, scope, &now, kept, &claim, changed, reused);
     /*
      * A proxy cuts a long poll that is silent for too long. A plain question shows whether the peer

@@ -108,6 +108,7 @@ bool neighbours_may_ask(struct neighbours *n, const struct addr *peer);
 /* A summary of our requests to one neighbour. All zero for an unknown neighbour. */
 struct dealings {
     uint64_t tunnel_tag; /* identifies the neighbour in tunnels; 0 if it accepts none */
+    int64_t told_us;     /* when the neighbour last answered a request for its index */
     bool has_answered;   /* the neighbour has answered, and has not left since */
     /* The server lists the neighbour as firewalled, and this peer has not reached it directly. */
     bool is_firewalled;
@@ -168,7 +169,6 @@ enum turn {
 /* One request to a neighbour: what the table knew beforehand, and what the caller reports back. */
 struct claim {
     char since[CHANGES_VERSION_SIZE]; /* the version of the neighbour's index that we have */
-    bool is_refreshing;               /* our copy of the index is too old for the latest get */
     bool was_unreached;               /* the last request had enough time, and got no answer */
     int64_t connect_us;               /* the timeout for connecting to the neighbour */
     /*
