@@ -74,7 +74,7 @@ static bool begins(const char *text, const char *start)
 static void note_request(struct story_membership *m, uint16_t port, const char *text)
 {
     if (begins(text, "REGISTER ")) {
-        m->told_us = 0;
+        m->told_us = m->left_us = 0;
     } else if (begins(text, "LEAVE ")) {
         m->registered_us = 0;
         m->leaving_port = port;

@@ -226,6 +226,13 @@ static bool are_its_servers_down(unsigned peer)
     return true;
 }
 
+static bool has_joined_after_asker(unsigned peer)
+{
+    const int64_t joined_us = DI_MAX(history[peer].started_us, history[peer].at[0].registered_us);
+
+    return joined_us > history[get->machine].started_us;
+}
+
 static enum story_exception excuse_success(unsigned peer, uint32_t rfc)
 {
     const int64_t gained_us = written_us[peer][rfc];
@@ -238,8 +245,7 @@ static enum story_exception excuse_success(unsigned peer, uint32_t rfc)
         return EXCEPT_DEAD_HOLDER;
     if (plot.servers > 1 && are_its_servers_down(peer))
         return EXCEPT_SERVER_DOWN;
-    if (plot.servers == 1 && was_out(0, ANY_OUTAGE) &&
-        history[peer].started_us > history[get->machine].started_us)
+    if (plot.servers == 1 && was_out(0, ANY_OUTAGE) && has_joined_after_asker(peer))
         return EXCEPT_OLD_LIST;
     return EXCEPT_NONE;
 }
