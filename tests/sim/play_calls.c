@@ -2,6 +2,7 @@
 #include "play.h"
 
 #include "p2pdi/common/base/log.h"
+#include "p2pdi/common/state/disk.h"
 #include "p2pdi/common/state/queue_file.h"
 #include "p2pdi/library/store/library.h"
 #include "p2pdi/peer/companion_sync/companion_sync.h"
@@ -80,6 +81,7 @@ MAY_FAIL(copies_check,
          c, what, which, out)
 MAY_FAIL(queue_file_save, (const char *dir, const char *name, struct queue_file *q), dir, name, q)
 MAY_FAIL(library_part_append, (struct library_part *part, const void *bytes, size_t len), part, bytes, len)
+MAY_FAIL(disk_flush, (int fd, bool *is_unsure), fd, is_unsure)
 /* clang-format on */
 
 __typeof__(library_is_away) __wrap_library_is_away;

@@ -132,6 +132,11 @@ enum di_err job_plan_locked(struct get_job *job, const struct numbers *order,
  * includes the numbers that no known peer offers; the seeker thread then searches for those.
  */
 enum di_err job_plan_known(struct get_job *job, bool last);
+/*
+ * Works like job_plan_known, and then waits until the wanted documents that other commands have just
+ * downloaded are on the disk. The catalog lists them before that. It plans those that were not stored.
+ */
+enum di_err job_plan_rest(struct get_job *job, bool last) DI_MUST_CHECK;
 /* Says whether the thread "seeker" has to look for holders on behalf of this job. */
 void job_need_seeker(struct get_job *job, bool needs);
 /* Ends the job's wait for documents, and releases its pool. A second call does nothing. */

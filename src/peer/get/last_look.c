@@ -228,7 +228,7 @@ static enum di_err get_late_offers(struct get_job *job)
 
     job_await_list(job); /* a late peer may have brought a newer signed list */
     waits_add(job->with->waits, &job->wait);
-    enum di_err err = job_plan_known(job, false);
+    enum di_err err = job_plan_rest(job, false);
     if (err == DI_OK && job->wait.rfcs.count > planned) {
         planned_add(job->with, &job->wait.rfcs);
         err = job_download(job);

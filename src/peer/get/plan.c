@@ -129,6 +129,15 @@ enum di_err job_plan_known(struct get_job *job, bool last)
     return err;
 }
 
+enum di_err job_plan_rest(struct get_job *job, bool last)
+{
+    const enum di_err err = job_plan_known(job, last);
+
+    if (err == DI_OK && downloads_await_stored(job->with->downloads, &job->what, &job->wait.rfcs))
+        return job_plan_known(job, last);
+    return err;
+}
+
 /*
  * Queues the downloads whose holders are known already. It ignores errors, because the get plans
  * again later and reports them then.

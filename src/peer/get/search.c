@@ -77,7 +77,7 @@ enum di_err job_search(struct get_job *job)
         err = job_note_missed(job);
     waits_set_growing(g->waits, &job->wait, false);
     if (err == DI_OK && !stop_is_requested(&g->env->stop))
-        err = job_plan_known(job, true);
+        err = job_plan_rest(job, true);
     if (stop_is_requested(&g->env->stop))
         err = DI_CANCELLED;
     planned_add(g, &job->wait.rfcs);

@@ -172,6 +172,12 @@ struct outlook {
 struct outlook downloads_outlook(struct downloads *d);
 /* Adds to `out` the wanted RFC numbers in the range from `first` to `last`. */
 void downloads_list(struct downloads *d, uint32_t first, uint32_t last, struct numbers *out);
+/*
+ * Waits for the documents that `what` means, and that are being put on the disk at this moment. It
+ * leaves out those in `except`, which is ascending. Returns whether there were any.
+ */
+bool downloads_await_stored(struct downloads *d, const struct peer_get *what,
+                            const struct numbers *except);
 
 /* ---- documents without a holder -------------------------------------------------------------- */
 
