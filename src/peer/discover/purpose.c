@@ -33,8 +33,10 @@ static const struct row rows[] = {
     [LIST_TO_JOIN]          = {WHOLE(CALL), FIRST(PROMPT)},
     [LIST_IN_OUTAGE]        = {WHOLE(CALL), FIRST(CALL)},
     /* Each answer to a request for an index names the signed list, so one row is enough. */
-    [ASK_SIGNED_LIST]       = {WHOLE(PROMPT), WHOM(ALL, MANY), .rows_max = 1, .is_glance = true},
-    [ASK_ANY_SIGNED_LIST]   = {WHOLE(CALL), WHOM(ALL, ALL), .rows_max = 1, .is_glance = true},
+    [ASK_SIGNED_LIST]       = {WHOLE(PROMPT), WHOM(ALL, MANY), .rows_max = 1, .is_glance = true,
+                               .turn = TURN_IF_NEW},
+    [ASK_ANY_SIGNED_LIST]   = {WHOLE(CALL), WHOM(ALL, ALL), .rows_max = 1, .is_glance = true,
+                               .turn = TURN_IF_MISSED},
 
     /* The search for holders. Most peers answer at once, and the others get more time later. */
     [ASK_INDEX]             = {WHOLE(CALL), FIRST(PROMPT), WHOM(ALL, MANY)},
