@@ -28,6 +28,8 @@ enum story_origin { BY_NOBODY, BY_SCRIPT, BY_SCREEN, BY_RESUMING, BY_UNDO };
 enum story_trust { TRUSTS_ALL, TRUSTS_LIST, TRUSTS_UNLISTED };
 /* What a script has done before its get. */
 enum story_past { PAST_NONE, PAST_REGISTERED, PAST_ASKED_ONE, PAST_ASKED_ALL };
+/* A command that the user gives shortly before the get. */
+enum story_prelude { PRELUDE_NONE, PRELUDE_SYNC, PRELUDE_GET_ONE, PRELUDE_GET_ALL };
 
 struct story_request {
     enum story_origin origin;
@@ -39,6 +41,8 @@ struct story_request {
     bool is_serial;
     bool leaves; /* the peer ends after its get */
     int64_t at_us;
+    enum story_prelude prelude;
+    int64_t prelude_us; /* so long before at_us; the get waits for the prelude's end */
     /* The user cancels or quits after break_us, and takes the get up again after pause_us. */
     int64_t break_us, pause_us;
 };
@@ -175,6 +179,7 @@ enum story_exception {
 struct story_result {
     char broken[400]; /* the first broken promise; "" */
     int64_t took_us;  /* from plot.get_us to the end of the first asker's get */
+    bool has_left_out_prelude;
     unsigned statuses[STATUS_WAITS + 1], exceptions[EXCEPT_NONE]; /* numbers of gets */
 };
 
@@ -186,6 +191,7 @@ void story_judge(const struct story_get *ended, struct story_result *result);
 struct story_config {
     uint64_t seed;
     bool tells, tells_traffic;
+    bool plays_preludes;
     void (*on_switch)(struct proc *to); /* gives each process its own global variables */
 };
 

@@ -140,6 +140,25 @@ static void prepare(struct peer *peer, const struct story_request *r)
         (void)!peer_rfcquery(peer, r->past == PAST_ASKED_ONE ? &first : NULL, CALL_US);
 }
 
+/* Nobody judges the prelude. */
+static void play_prelude(struct proc *p, const struct story_request *r)
+{
+    static const struct rfc_range first = {1, 1};
+    struct peer_get what = {.all = true, .origin = GET_SCRIPT};
+    struct peer_result result;
+
+    if (r->prelude == PRELUDE_NONE)
+        return;
+    (void)proc_sleep(p, r->at_us - r->prelude_us - w.now_us);
+    world_tell("host %u begins its prelude", p->host->at);
+    if (r->prelude == PRELUDE_GET_ONE)
+        what = (struct peer_get){.ranges = &first, .count = 1, .origin = GET_SCRIPT};
+    if (r->prelude == PRELUDE_SYNC)
+        (void)!peer_sync(p->peer);
+    else
+        (void)!peer_get(p->peer, &what, &result);
+}
+
 bool story_use_peer(struct proc *p, struct story_get *get)
 {
     const struct story_request *r = request_of(get);
@@ -149,6 +168,7 @@ bool story_use_peer(struct proc *p, struct story_get *get)
         return true;
     }
     prepare(p->peer, r);
+    play_prelude(p, r);
     (void)proc_sleep(p, r->at_us - w.now_us);
 
     struct task *typed = task_start(p, "get", type_get, get);

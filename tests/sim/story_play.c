@@ -407,6 +407,15 @@ static void begin(void)
         schedule(&plot.events[i]);
 }
 
+static void leave_out_preludes(void)
+{
+    for (unsigned i = 0; i < plot.machines; i++) {
+        if (plot.machine[i].request.prelude != PRELUDE_NONE)
+            stage.report->result.has_left_out_prelude = true;
+        plot.machine[i].request.prelude = PRELUDE_NONE;
+    }
+}
+
 static _Noreturn void run_world(void)
 {
     static struct world_config cfg = {.is_week = true, .begin_scene = begin};
@@ -415,6 +424,8 @@ static _Noreturn void run_world(void)
     (void)signal(SIGSEGV, SIG_DFL); /* cmocka would go on with the next test */
     timeout_set_factor(1);
     story_draw(stage.cfg.seed);
+    if (!stage.cfg.plays_preludes)
+        leave_out_preludes();
     if (stage.cfg.tells)
         story_tell_plot();
     cfg.seed = stage.cfg.seed;
@@ -450,7 +461,8 @@ struct story_result story_play(const struct story_config *cfg)
     if (stage.report == MAP_FAILED)
         abort();
     stage.rehearsed_us = 0;
-    play_once(&(struct story_config){.seed = cfg->seed, .on_switch = cfg->on_switch});
+    play_once(&(struct story_config){
+        .seed = cfg->seed, .plays_preludes = cfg->plays_preludes, .on_switch = cfg->on_switch});
     if (stage.report->has_left_out_events && stage.report->result.broken[0] == '\0')
         stage.rehearsed_us = DI_MAX(stage.report->result.took_us, 1);
     if (stage.rehearsed_us != 0 || cfg->tells)

@@ -122,6 +122,14 @@ static void draw_request(struct story_request *r)
     r->pause_us = percent(80) ? draw_moment_us() : 15 * SECOND;
 }
 
+static void draw_prelude(struct story_request *r)
+{
+    if (r->origin != BY_SCRIPT || r->past == PAST_NONE)
+        return;
+    r->prelude = (enum story_prelude)draw(PRELUDE_SYNC, PRELUDE_GET_ALL);
+    r->prelude_us = percent(50) ? draw_moment_us() : MS * draw(1000, 20000);
+}
+
 /* ---- events ---------------------------------------------------------------------------------- */
 
 static void draw_time(struct story_event *e)
@@ -211,6 +219,9 @@ void story_draw(uint64_t seed)
     for (size_t i = 0; i < plot.event_count; i++)
         if (plot.events[i].kind == ARRIVES)
             plot.machine[plot.events[i].machine].is_new = true;
+    /* Further choices go here, so that the seeds in tests/lists/seeds keep their stories. */
+    for (unsigned i = plot.first_asker; i < plot.machines; i++)
+        draw_prelude(&plot.machine[i].request);
 }
 
 /* ---- in words -------------------------------------------------------------------------------- */
@@ -243,10 +254,11 @@ static void tell_request(const struct story_request *r)
     static const char *const origins[] = {"", "script", "screen", "resumed queue", "undo"};
     static const char *const pasts[] = {"", "register; ", "register; rfcquery FIRST; ",
                                         "register; rfcquery; "};
+    static const char *const preludes[] = {"", "sync; ", "get 1; ", "get all; "};
     static const char *const trusts[] = {"", " with --trust", " with --trust --unlisted"};
 
-    printf("    %s%s: %sget%s", origins[r->origin], trusts[r->trust], pasts[r->past],
-           r->count == 0 ? " all" : "");
+    printf("    %s%s: %s%sget%s", origins[r->origin], trusts[r->trust], pasts[r->past],
+           preludes[r->prelude], r->count == 0 ? " all" : "");
     for (size_t i = 0; i < r->count; i++)
         printf(" %u-%u", r->ranges[i].first, r->ranges[i].last);
     if (r->from != 0)

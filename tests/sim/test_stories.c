@@ -14,8 +14,8 @@
 
 #include <string.h>
 
-#define STORIES 350
-#define SANITIZED_STORIES 20
+#define STORIES 250
+#define SANITIZED_STORIES 15
 #define FULL_STORIES 5000
 #define PROCESS_ROUTES_MAX 64
 
@@ -126,6 +126,22 @@ static void print_sum(const struct story_result *sum)
             printf("%6u need the exception \"%s\"\n", sum->exceptions[i], exceptions[i]);
 }
 
+/* Plays a story, and if it holds, plays it again with its preludes. Returns whether both have held. */
+static bool play_both(struct story_config cfg, struct story_result *sum)
+{
+    struct story_result r = story_play(&cfg);
+
+    add_up(sum, &r);
+    if (r.broken[0] == '\0' && r.has_left_out_prelude) {
+        cfg.plays_preludes = true;
+        r = story_play(&cfg);
+        add_up(sum, &r);
+    }
+    if (r.broken[0] != '\0')
+        printf("SEED=%ju TELL=1: %s\n", (uintmax_t)cfg.seed, r.broken);
+    return r.broken[0] == '\0';
+}
+
 TEST(each_get_keeps_its_promises)
 {
     struct story_config cfg = {.seed = number_in("SEED", 1),
@@ -135,15 +151,9 @@ TEST(each_get_keeps_its_promises)
     struct story_result sum = {0};
     unsigned broken = 0;
 
-    for (uint64_t left = count_stories(); left > 0; left--, cfg.seed++) {
-        const struct story_result r = story_play(&cfg);
-
-        add_up(&sum, &r);
-        if (r.broken[0] != '\0') {
-            printf("SEED=%ju TELL=1: %s\n", (uintmax_t)cfg.seed, r.broken);
+    for (uint64_t left = count_stories(); left > 0; left--, cfg.seed++)
+        if (!play_both(cfg, &sum))
             broken++;
-        }
-    }
     print_sum(&sum);
     assert_int_equal(broken, 0);
 }
