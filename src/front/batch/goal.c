@@ -174,6 +174,8 @@ static bool has_found_nothing(const struct goal *g)
     if (g->get->all || r->cancelled || silent->unheard.count > 0 ||
         silent->firewalled.rfcs.count > 0)
         return false;
+    if (g->end->list.unlisted.count > 0 && !g->end->gaps.is_open) /* nobody was asked for those */
+        return false;
     if (g->get->has_from && !g->end->list.is_on)
         return true;
     /* If there are offers, another check tells why they were not taken. */
