@@ -178,6 +178,7 @@ void neighbours_unclaim(struct neighbours *n, const struct addr *a, enum di_err 
                         const struct claim *claim)
 {
     bool was_new = false, has_failed = false, is_back = false, has_left = false;
+    bool is_reached_again = false;
     const size_t progress = neighbours_progress(n);
     lock_acquire(&n->lock);
     struct neighbour *e = neighbours_find_locked(n, a);
@@ -185,6 +186,7 @@ void neighbours_unclaim(struct neighbours *n, const struct addr *a, enum di_err 
         if (outcome != DI_CANCELLED) {
             was_new = neighbour_is_new(e);
             is_back = outcome == DI_OK && e->outcome == DI_REFUSED;
+            is_reached_again = outcome == DI_OK && neighbour_was_unreached(e);
             has_failed = outcome != DI_OK && outcome != e->outcome;
             note_index(e, outcome, claim, progress);
             end_locked(n, e, outcome, claim);
@@ -204,7 +206,8 @@ void neighbours_unclaim(struct neighbours *n, const struct addr *a, enum di_err 
         catalog_drop_holder(n->with.catalog, a);
     if (has_failed)
         log_failure(a, outcome);
-    if (is_back)
+    /* A timeout may only mean a slow holder, which keeps its backoff unless it is needed. */
+    if (is_back || (is_reached_again && downloads_lack_holders(n->with.downloads)))
         downloads_holder_back(n->with.downloads, a);
     else if (outcome == DI_OK)
         downloads_holder_heard(n->with.downloads, a);
