@@ -88,6 +88,16 @@ struct holds_answer {
     struct missed_peers *missed;
 };
 
+/* May the row mean that peer at another port or address? Two servers may give two peers one id. */
+static bool may_have_moved(const struct missed_neighbour *peer, const struct wire_peer_row *row,
+                           bool is_new_address)
+{
+    if (row->peer % REGISTRAR_ID_OFFSET != peer->id % REGISTRAR_ID_OFFSET)
+        return false;
+    return addr_same_host(&row->addr, &peer->addr) ||
+           (is_new_address && row->addr.port == peer->addr.port);
+}
+
 static void take_holds(void *arg, const struct wire_peer_row *row, struct slice holds)
 {
     const struct holds_answer *answer = arg;
@@ -98,10 +108,9 @@ static void take_holds(void *arg, const struct wire_peer_row *row, struct slice 
         struct missed_peer *peer = &m->list[i];
         const struct missed_neighbour *state = &peer->state;
         const bool is_its_row = registrar_is_row_of(row, &state->addr, state->tunnel_tag);
-        const bool may_have_moved =
-            is_new_address && row->peer == state->id && row->addr.port == state->addr.port;
 
-        if (is_its_row || may_have_moved || addr_equal(&row->addr, &state->addr))
+        if (is_its_row || may_have_moved(state, row, is_new_address) ||
+            addr_equal(&row->addr, &state->addr))
             peer->has_row = true;
         if (is_its_row && is_out_of_reach(peer) && holds.n > 0)
             (void)text_clean(peer->holds, sizeof(peer->holds), holds);

@@ -11,9 +11,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The offset that is added to a peer's id if another peer has the same id at an earlier server. */
-#define IDS 1000000
-
 struct placed_row {
     struct wire_peer_row row;
     struct addr place; /* the row's address, but 127.0.0.1 for a duplicate on this machine */
@@ -144,7 +141,7 @@ size_t registrar_merge_rows(struct wire_peer_row *rows, size_t count)
         rows[i] = all[i].row;
         net_route_choose(&rows[i]);
         if (is_taken) /* two servers gave this id to different peers: make it unique */
-            rows[i].peer = rows[i - 1].peer + IDS;
+            rows[i].peer = rows[i - 1].peer + REGISTRAR_ID_OFFSET;
     }
     free(all);
     return kept;

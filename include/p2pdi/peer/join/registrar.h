@@ -144,6 +144,8 @@ bool registrar_names_dead(struct registrar *r, const struct addr *peer);
 void registrar_forget_versions(struct registrar *r);
 /* Does a server that has answered since since_us list the peer as alive? */
 bool registrar_names(struct registrar *r, const struct wire_peer_row *peer, int64_t since_us);
+/* The offset that is added to a peer's id if another peer has the same id at an earlier server. */
+#define REGISTRAR_ID_OFFSET 1000000
 /*
  * Removes duplicate peers from `rows`, which holds the lists of several servers one after another.
  * If different peers have the same id, the later ones get new ids. Returns the new count.
