@@ -226,11 +226,16 @@ static bool are_its_servers_down(unsigned peer)
     return true;
 }
 
-static bool has_joined_after_asker(unsigned peer)
+/* May the asker's last list lack that peer, or lack that RFC among what a silent peer holds? */
+static bool is_newer_than_list(unsigned peer, uint32_t rfc)
 {
+    const int64_t list_us = history[get->machine].started_us;
     const int64_t joined_us = DI_MAX(history[peer].started_us, history[peer].at[0].registered_us);
+    const bool is_gained = written_us[peer][rfc] > history[peer].started_us;
 
-    return joined_us > history[get->machine].started_us;
+    if (is_silent(peer) && is_gained && written_us[peer][rfc] + TELLING_US > list_us)
+        return true;
+    return joined_us > list_us;
 }
 
 static enum story_exception excuse_success(unsigned peer, uint32_t rfc)
@@ -245,7 +250,7 @@ static enum story_exception excuse_success(unsigned peer, uint32_t rfc)
         return EXCEPT_DEAD_HOLDER;
     if (plot.servers > 1 && are_its_servers_down(peer))
         return EXCEPT_SERVER_DOWN;
-    if (plot.servers == 1 && was_out(0, ANY_OUTAGE) && has_joined_after_asker(peer))
+    if (plot.servers == 1 && was_out(0, ANY_OUTAGE) && is_newer_than_list(peer, rfc))
         return EXCEPT_OLD_LIST;
     return EXCEPT_NONE;
 }
@@ -525,13 +530,13 @@ static bool has_lacking_rfc(unsigned peer)
     return false;
 }
 
-/* Counts the peers that have something for the get, and had an outage during it. */
+/* Counts the peers that have something for the get, and have moved, or had an outage during it. */
 static unsigned count_lost_holders(void)
 {
     unsigned count = 0;
 
     for (unsigned peer = 0; peer < plot.machines; peer++)
-        if (was_out(peer, ANY_OUTAGE) && has_lacking_rfc(peer))
+        if ((was_out(peer, ANY_OUTAGE) || has_moved(peer)) && has_lacking_rfc(peer))
             count++;
     return count;
 }
