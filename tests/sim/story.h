@@ -42,7 +42,7 @@ struct story_request {
     bool leaves; /* the peer ends after its get */
     int64_t at_us;
     enum story_prelude prelude;
-    int64_t prelude_us; /* so long before at_us; the get waits for the prelude's end */
+    int64_t prelude_us; /* so long before at_us; only a script waits for the prelude's end */
     /* The user cancels or quits after break_us, and takes the get up again after pause_us. */
     int64_t break_us, pause_us;
 };
@@ -154,7 +154,7 @@ int64_t story_last_change_us(const struct story_get *get);
     X(LAST_GAIN, "0: gained just before that")                                                     \
     X(DEAD_HOLDER, "0: the holder is dead")                                                        \
     X(SERVER_DOWN, "0: one of several servers cannot be reached")                                  \
-    X(OLD_LIST, "0: the only server is out, and its last list lacks the holder")                   \
+    X(OLD_LIST, "0: the only server is out, and its last list lacks the offer")                    \
     X(NO_SERVER, "fails: no server answers")                                                       \
     X(HANGING_SERVER, "fails: one of several servers hangs")                                       \
     X(SILENT_SERVER, "fails: a peer and its server are silent")                                    \

@@ -141,14 +141,14 @@ static void prepare(struct peer *peer, const struct story_request *r)
 }
 
 /* Nobody judges the prelude. */
-static void play_prelude(struct proc *p, const struct story_request *r)
+static void play_prelude(void *get)
 {
+    struct proc *p = task_proc();
+    const struct story_request *r = request_of(get);
     static const struct rfc_range first = {1, 1};
     struct peer_get what = {.all = true, .origin = GET_SCRIPT};
     struct peer_result result;
 
-    if (r->prelude == PRELUDE_NONE)
-        return;
     (void)proc_sleep(p, r->at_us - r->prelude_us - w.now_us);
     world_tell("host %u begins its prelude", p->host->at);
     if (r->prelude == PRELUDE_GET_ONE)
@@ -168,7 +168,10 @@ bool story_use_peer(struct proc *p, struct story_get *get)
         return true;
     }
     prepare(p->peer, r);
-    play_prelude(p, r);
+    if (r->prelude != PRELUDE_NONE && r->origin == BY_SCRIPT)
+        play_prelude(get);
+    else if (r->prelude != PRELUDE_NONE)
+        task_detach(task_start(p, "prelude", play_prelude, get));
     (void)proc_sleep(p, r->at_us - w.now_us);
 
     struct task *typed = task_start(p, "get", type_get, get);

@@ -124,7 +124,7 @@ static void draw_request(struct story_request *r)
 
 static void draw_prelude(struct story_request *r)
 {
-    if (r->origin != BY_SCRIPT || r->past == PAST_NONE)
+    if (r->origin > BY_SCREEN || r->past == PAST_NONE)
         return;
     r->prelude = (enum story_prelude)draw(PRELUDE_SYNC, PRELUDE_GET_ALL);
     r->prelude_us = percent(50) ? draw_moment_us() : MS * draw(1000, 20000);
