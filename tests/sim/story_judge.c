@@ -177,6 +177,20 @@ static bool has_moved(unsigned peer)
     return history[peer].port != PEER_PORT;
 }
 
+/* When may a server first find the port closed? One that has restarted counts from its own start. */
+static int64_t first_probe_us(unsigned peer, int64_t ended_us)
+{
+    int64_t since_us = ended_us;
+
+    for (unsigned s = 0; s < plot.servers; s++) {
+        const int64_t started_us = history[s].started_us;
+
+        if (uses(peer, s) && started_us > STORY_START_US && started_us + DEAD_US > ended_us)
+            since_us = DI_MIN(since_us, started_us);
+    }
+    return since_us + DEAD_US;
+}
+
 /* May a server have taken that peer for dead during the get? */
 static bool is_dead(unsigned peer)
 {
@@ -184,7 +198,7 @@ static bool is_dead(unsigned peer)
         const struct story_outage *o = &history[peer].outages[i];
 
         if ((ENDED & 1U << o->kind) != 0 && o->until_us > get->begin_us &&
-            o->from_us + DEAD_US <= DI_MIN(o->until_us, w.now_us))
+            first_probe_us(peer, o->from_us) <= DI_MIN(o->until_us, w.now_us))
             return true;
     }
     return false;
