@@ -127,20 +127,13 @@ static enum di_err ask_new_peers(struct get_job *job, bool retries)
     return err;
 }
 
-/* Clears is_silent for each peer that has left the servers' lists. Returns whether there is any. */
-static bool excuse_unlisted(struct get_job *job)
+/* Has another thread found that a missed peer has left the servers' lists? */
+static bool is_any_unlisted(const struct get_job *job)
 {
-    bool is_any = false;
-
-    for (size_t i = 0; i < job->missed.count; i++) {
-        struct missed_neighbour *state = &job->missed.list[i].state;
-
-        if (!neighbours_may_ask(job->with->neighbours, &state->addr)) {
-            state->is_silent = false;
-            is_any = true;
-        }
-    }
-    return is_any;
+    for (size_t i = 0; i < job->missed.count; i++)
+        if (!neighbours_may_ask(job->with->neighbours, &job->missed.list[i].state.addr))
+            return true;
+    return false;
 }
 
 /* Lists and asks the peers whose answers the get lacks. DI_NOMEM. */
@@ -153,10 +146,15 @@ static enum di_err ask_missed_peers(struct get_job *job, bool retries)
     ask_peers(job, retries);
     const bool has_new_failure = neighbours_silent(g->neighbours, NULL, NULL, 0) > silent;
 
-    /* A peer that has just failed may have left. It may be back at another port, as may one that has left the list. */
-    if (err == DI_OK && (has_new_failure || excuse_unlisted(job)))
+    /* Such a peer may have left its server, or be back at another port. */
+    if (err == DI_OK && (has_new_failure || is_any_unlisted(job)))
         err = ask_new_peers(job, retries);
-    (void)excuse_unlisted(job);
+    for (size_t i = 0; i < job->missed.count; i++) {
+        struct missed_neighbour *state = &job->missed.list[i].state;
+
+        if (!neighbours_may_ask(g->neighbours, &state->addr))
+            state->is_silent = false;
+    }
     return err;
 }
 

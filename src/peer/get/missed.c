@@ -89,27 +89,27 @@ struct holds_answer {
 };
 
 /* May the row mean that peer at another port or address? Two servers may give two peers one id. */
-static bool may_have_moved(const struct missed_neighbour *peer, const struct wire_peer_row *row,
-                           bool is_new_address)
+static bool may_have_moved(struct neighbours *n, const struct missed_neighbour *peer,
+                           const struct wire_peer_row *row)
 {
     if (row->peer % REGISTRAR_ID_OFFSET != peer->id % REGISTRAR_ID_OFFSET)
         return false;
-    return addr_same_host(&row->addr, &peer->addr) ||
-           (is_new_address && row->addr.port == peer->addr.port);
+    if (addr_same_host(&row->addr, &peer->addr))
+        return !neighbours_dealings(n, &row->addr).has_answered;
+    return row->addr.port == peer->addr.port && !neighbours_may_ask(n, &row->addr);
 }
 
 static void take_holds(void *arg, const struct wire_peer_row *row, struct slice holds)
 {
     const struct holds_answer *answer = arg;
     struct missed_peers *m = answer->missed;
-    const bool is_new_address = !neighbours_may_ask(answer->neighbours, &row->addr);
 
     for (size_t i = 0; i < m->count; i++) {
         struct missed_peer *peer = &m->list[i];
         const struct missed_neighbour *state = &peer->state;
         const bool is_its_row = registrar_is_row_of(row, &state->addr, state->tunnel_tag);
 
-        if (is_its_row || may_have_moved(state, row, is_new_address) ||
+        if (is_its_row || may_have_moved(answer->neighbours, state, row) ||
             addr_equal(&row->addr, &state->addr))
             peer->has_row = true;
         if (is_its_row && is_out_of_reach(peer) && holds.n > 0)

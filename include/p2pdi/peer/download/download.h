@@ -174,7 +174,8 @@ struct outlook downloads_outlook(struct downloads *d);
 void downloads_list(struct downloads *d, uint32_t first, uint32_t last, struct numbers *out);
 /*
  * Waits for the documents that `what` means, and that are being put on the disk at this moment. It
- * leaves out those in `except`, which is ascending. Returns whether there were any.
+ * leaves out those in `except`, which is ascending. Returns whether there were any. If memory runs
+ * out, it waits for fewer.
  */
 bool downloads_await_stored(struct downloads *d, const struct peer_get *what,
                             const struct numbers *except);
