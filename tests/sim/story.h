@@ -166,6 +166,7 @@ int64_t story_last_change_us(const struct story_get *get);
     X(NO_LIST, "fails: no peer that answers has a signed list")                                    \
     X(CUT_COPY, "fails: a cut copy could not be compared")                                         \
     X(SECOND_WAIT, "waits: single numbers beside a range")                                         \
+    X(SERIAL_WAIT, "waits: `serial` beside `sync`")                                                \
     X(SEVERAL_HOLDERS, "waits: several holders fall silent")                                       \
     X(ALONE, "waits: a restored queue finds no peer")
 

@@ -565,6 +565,9 @@ static void judge_time(void)
             most_us = WAITS_US;
     if (idle_us > WAITS_US && lacks_number_beside_range() && is_excepted(EXCEPT_SECOND_WAIT))
         most_us *= 2;
+    if (idle_us > WAITS_US && request->is_serial && request->prelude == PRELUDE_SYNC &&
+        is_excepted(EXCEPT_SERIAL_WAIT))
+        most_us *= 2;
     if (idle_us > most_us && get->status != STATUS_WAITS && count_lost_holders() > 1 &&
         is_excepted(EXCEPT_SEVERAL_HOLDERS))
         most_us = count_lost_holders() * WAITS_US;
