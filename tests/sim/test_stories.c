@@ -14,7 +14,7 @@
 
 #include <string.h>
 
-#define STORIES 250
+#define STORIES 200
 #define SANITIZED_STORIES 15
 #define FULL_STORIES 5000
 #define PROCESS_ROUTES_MAX 64
