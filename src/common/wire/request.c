@@ -97,17 +97,18 @@ static bool parse_target(struct slice s, struct wire_request *r)
         if (c <= ' ' || c >= 0x7f)
             return false;
     }
+    s = slice_split(s, '?', &r->query);
     if (s.n >= scheme.n && slice_equal_nocase((struct slice){s.p, scheme.n}, scheme)) {
         s = (struct slice){s.p + scheme.n, s.n - scheme.n};
-        while (n < s.n && s.p[n] != '/' && s.p[n] != '?')
+        while (n < s.n && s.p[n] != '/')
             n++;
         if (n == 0)
             return false;
-        s = n < s.n && s.p[n] == '/' ? (struct slice){s.p + n, s.n - n} : SLICE("/");
+        s = n < s.n ? (struct slice){s.p + n, s.n - n} : SLICE("/");
     }
     if (s.n == 0 || s.p[0] != '/')
         return false;
-    r->target = slice_split(s, '?', &r->query);
+    r->target = s;
     return true;
 }
 

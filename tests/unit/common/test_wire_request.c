@@ -17,6 +17,8 @@ static void describe(struct buf *out, const struct wire_request *r)
                wire_method_words(r->method));
     if (r->form == WIRE_HTTP)
         buf_printf(out, " 1.%u %.*s", r->http_minor, (int)r->target.n, r->target.p);
+    if (r->query.n > 0)
+        buf_printf(out, " query=%.*s", (int)r->query.n, r->query.p);
     if (r->method == WIRE_GET_RFC)
         buf_printf(out, " %u", r->rfc);
     if (r->host.n > 0 && !slice_equal(r->host, SLICE("a")))
@@ -138,12 +140,12 @@ static const struct request_case cases[] = {
     {"GET / " H "Transfer-Encoding: chunked" E E, 0, "http GET 1.1 / close"},
     {"GET / " H "Expect: 100-continue" E "Content-Length: 5" E E, 0, "http GET 1.1 / close"},
     {"GET / " H "Connection: close" E E, 0, "http GET 1.1 / close"},
-    {"GET /a?b=c?d " H E, 0, "http GET 1.1 /a"},
+    {"GET /a?b=c?d " H E, 0, "http GET 1.1 /a query=b=c?d"},
     {"GET /? " H E, 0, "http GET 1.1 /"},
-    {"GET http://h:80/a/b?c " H E, 0, "http GET 1.1 /a/b"},
+    {"GET http://h:80/a/b?c " H E, 0, "http GET 1.1 /a/b query=c"},
     {"GET http://h/ab " H E, 0, "http GET 1.1 /ab"},
     {"GET HTTP://h " H E, 0, "http GET 1.1 /"},
-    {"GET http://h?a=/b " H E, 0, "http GET 1.1 /"},
+    {"GET http://h?a=/b " H E, 0, "http GET 1.1 / query=a=/b"},
     {"GET / " H "Cookie: a=b" E "Port: x" E "Limit: 0" E "Since: 1" E E, 0, "http GET 1.1 /"},
     {"GET / " H "Accept-Encoding: gzip, deflate, br, zstd" E E, 0, "http GET 1.1 / zstd gzip"},
     {"GET / " H "Range: bytes=0-499" E E, 0, "http GET 1.1 / range=0..499"},
@@ -211,6 +213,7 @@ static const struct request_case cases[] = {
     {"GET * " H E, 400, ""},
     {"GET https://h/ " H E, 400, ""},
     {"GET http:///a " H E, 400, ""},
+    {"GET http://?a " H E, 400, ""},
     {"G(T / " H E, 400, ""},
     {"GET / HTTP/3.0" E E, 505, ""},
     {"GET / HTTP/1" E E, 400, ""},
