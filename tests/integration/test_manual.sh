@@ -1,5 +1,6 @@
 #!/bin/bash
 # The version, the manual pages, the help and the completions are well-formed.
+sources=$(realpath "$(dirname "$0")/../../src")
 # shellcheck source=tests/integration/lib.sh
 source "$(dirname "$0")/lib.sh"
 
@@ -17,6 +18,12 @@ done
 has page.log --downloads 'EXIT STATUS' 'The program asks first if' 'p2pdi-batch(7)'
 has_not page.log rfcquery 'The object has' --machines
 has pageevents.log 'The object has rfc, tried.'
+# The manual also has each event that a command writes by itself.
+events=$(grep -rhoE 'event_json_begin\([^,]+, "[a-z_]+' "$sources" | cut -d '"' -f 2)
+[[ -n $events ]] || fail "the sources have no event"
+for event in $events; do
+    grep -qxF ".It Cm $event" pageevents || fail "the manual lacks the event $event"
+done
 # shellcheck disable=SC1111 # the pages have these quotes
 {
     has pagebatch.log 'P2PDI-BATCH(7)' rfcquery "with ‘;’ between them" 'Renew the registration.'

@@ -137,7 +137,7 @@
       "obsolete one. `sections` has up to three, the best first, each with `section`, `title` "    \
       "and `text`. If a spelling was corrected, a further member `corrected` has the words that "  \
       "were searched. With `--trust`, a further member `unchecked` marks what the signed list "    \
-      "does not vouch for, here and in the next six events.",                                      \
+      "does not vouch for, here and in the next seven events.",                                    \
       "rfc, title, status, year, obsolete, current, standing, sections, section, section_title, "  \
       "text")                                                                                      \
     X("obsolete",                                                                                  \
@@ -159,11 +159,16 @@
       "rfc, section, level, text, errata, standing, current, updated_by")                          \
     X("bibtex", "`info --bibtex` prints this entry.", "rfc, entry")                                \
     X("finding",                                                                                   \
-      "`check` has found a citation that needs attention. `kind` is obsolete, no_section or "      \
-      "erratum. "                                                                                  \
+      "`check` has found a citation that needs attention. `kind` is obsolete, no_section, "        \
+      "erratum or not_issued. "                                                                    \
       "If the section in force is known, a further member `successor` has its rfc, section and "   \
       "title.",                                                                                    \
       "file, line, rfc, section, kind, current, errata")                                           \
+    X("difference",                                                                                \
+      "This is a paragraph of `diff`. `kind` is note, changes, row, section, text or "             \
+      "requirement. `change` and `old` may be left out. Each piece has text, went or came.",       \
+      "kind, change, old, later, summary, pieces")                                                 \
+    X("page", "`open` prints this address.", "url")                                                \
     X("change", "`update` says that a file is new, replaced, refused, or absent from the source.", \
       "change, file, rfc, title, kept, why, lacking")                                              \
     X("updated", "These are the totals of `update`.",                                              \
