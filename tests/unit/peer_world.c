@@ -146,6 +146,7 @@ void node_start(struct node *n, const struct world *w)
         .workers = 2,
         .compress = n->compress,
         .up_rate = n->up_rate,
+        .wifi = n->wifi,
         .downloads = n->downloads,
         .down_rate = n->down_rate,
         .only_downloads = n->only_downloads,

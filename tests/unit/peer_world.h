@@ -34,6 +34,7 @@ struct node {
     char dir[256], state_root[256];
     struct state_dir state;
     enum peer_compress compress; /* set it before node_start, like the rates */
+    enum peer_wifi wifi;
     uint64_t up_rate, down_rate;
     bool only_downloads;
     unsigned downloads;     /* threads; 0: the default */

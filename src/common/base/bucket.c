@@ -1,10 +1,14 @@
 /* Token bucket. Pure; counted in millionths of a byte, so that nothing is ever rounded away. */
 #include "p2pdi/common/base/bucket.h"
 
+#include "p2pdi/common/base/minmax.h"
+
 #define UNIT CLOCK_US_PER_S /* a byte, in units of level: rate times microseconds */
 #define PORTIONS_A_SECOND 100
 #define PORTION_MIN 1500
 #define PORTION_MAX (UINT64_C(256) << 10)
+/* A balance of delays holds at most this time. After a longer time without delay, it starts anew. */
+#define DELAYS_MEMORY_US (500 * CLOCK_US_PER_MS)
 
 uint64_t bucket_portion(const struct bucket *b)
 {
@@ -82,4 +86,26 @@ int64_t bucket_when(const struct bucket *b, uint64_t n)
     if (b->rate == 0 || missing <= 0)
         return b->at_us;
     return b->at_us + (missing + rate - 1) / rate;
+}
+
+static int64_t balance_us(const struct bucket_delays *d, int64_t now_us)
+{
+    const int64_t passed_us = now_us - d->since_us;
+
+    if (d->is_delaying)
+        return DI_MIN(d->balance_us + passed_us, DELAYS_MEMORY_US);
+    if (passed_us > DELAYS_MEMORY_US)
+        return 0;
+    return DI_MAX(d->balance_us - passed_us, -DELAYS_MEMORY_US);
+}
+
+void bucket_delays_note(struct bucket_delays *d, bool is_delaying, int64_t now_us)
+{
+    if (is_delaying != d->is_delaying)
+        *d = (struct bucket_delays){is_delaying, now_us, balance_us(d, now_us)};
+}
+
+bool bucket_delays_prevail(const struct bucket_delays *d, int64_t now_us)
+{
+    return balance_us(d, now_us) > 0;
 }

@@ -214,6 +214,8 @@ struct net_throttle {
     struct lock lock;
     /* The lock guards the fields from here on. */
     struct bucket bucket;
+    /* A delay begins when the bucket is empty, and ends when no connection has bytes to send. */
+    struct bucket_delays delays;
     struct net_queue waiting;
     unsigned sharing; /* how many connections are sending, or wait for their turn */
 };

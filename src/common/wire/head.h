@@ -46,6 +46,7 @@
     X(SHA256, "SHA-256")                                                                           \
     X(SHARED_DICTIONARY, "Shared-Dictionary")                                                      \
     X(SINCE, "Since")                                                                              \
+    X(THROTTLED, "Throttled")                                                                      \
     X(TRANSFER_ENCODING, "Transfer-Encoding")                                                      \
     X(TTL, "TTL")                                                                                  \
     X(TUNNEL, "Tunnel")                                                                            \

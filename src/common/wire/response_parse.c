@@ -8,7 +8,8 @@ static const uint64_t known_fields =
     HEAD_BIT(HEAD_LAST_MODIFIED) | HEAD_BIT(HEAD_LOCATION) | HEAD_BIT(HEAD_NONCE) |
     HEAD_BIT(HEAD_PEER) | HEAD_BIT(HEAD_REACHABLE) | HEAD_BIT(HEAD_RETRY_AFTER) |
     HEAD_BIT(HEAD_SERVER) | HEAD_BIT(HEAD_SHA256) | HEAD_BIT(HEAD_SHARED_DICTIONARY) |
-    HEAD_BIT(HEAD_RELAY) | HEAD_BIT(HEAD_TTL) | HEAD_BIT(HEAD_TUNNEL) | HEAD_BIT(HEAD_WIRELESS);
+    HEAD_BIT(HEAD_RELAY) | HEAD_BIT(HEAD_THROTTLED) | HEAD_BIT(HEAD_TTL) | HEAD_BIT(HEAD_TUNNEL) |
+    HEAD_BIT(HEAD_WIRELESS);
 
 /* Parses "bytes first-last/total". */
 static bool parse_content_range(struct slice value, struct wire_response *r)
@@ -49,6 +50,13 @@ static bool parse_relay(struct slice value, struct wire_response *r)
         return false;
     r->relayed_len = (size_t)len;
     return len > 0;
+}
+
+static enum wire_wireless parse_wireless(struct slice value)
+{
+    if (slice_equal_nocase(value, SLICE("yes")))
+        return WIRE_WIRELESS_YES;
+    return slice_equal_nocase(value, SLICE("stated")) ? WIRE_WIRELESS_STATED : WIRE_WIRELESS_NO;
 }
 
 static bool parse_field(struct head_line line, struct wire_response *r)
@@ -115,11 +123,14 @@ static bool parse_field(struct head_line line, struct wire_response *r)
     case HEAD_SHARED_DICTIONARY:
         r->has_dictionary = sha256_parse(line.value, &r->dictionary);
         return r->has_dictionary;
+    case HEAD_THROTTLED:
+        r->is_throttled = slice_equal_nocase(line.value, SLICE("yes"));
+        return true;
     case HEAD_TTL:
         r->has_ttl = text_parse_u32(line.value, WIRE_TTL_MAX_S, &r->ttl_s);
         return r->has_ttl;
     case HEAD_WIRELESS:
-        r->is_wireless = slice_equal_nocase(line.value, SLICE("yes"));
+        r->wireless = parse_wireless(line.value);
         return true;
     default:
         return true;

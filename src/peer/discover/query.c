@@ -109,7 +109,7 @@ static enum di_err take_reply(struct queries *q, const struct addr *from,
     if (reply->head.has_dictionary)
         downloads_on_dictionary(q->downloads, from, &reply->head.dictionary);
     if (has_index || reply->head.status == 304)
-        neighbours_set_wireless(q->neighbours, from, reply->head.is_wireless);
+        neighbours_set_wireless(q->neighbours, from, reply->head.wireless);
     claim->is_whole = has_index && !reply->head.delta;
     const enum di_err err = apply_reply(q, from, request, reply, &claim->rows);
     judge_poll(claim, is_poll, version);

@@ -124,6 +124,8 @@ static struct service_body make_answer(const struct service *s, const struct ind
     serve_tell_companions(serve, head);
     if (k->is_wireless)
         wire_head_field(head, "Wireless", "yes");
+    else if (serve->env->cfg.wifi == PEER_WIFI_YES)
+        wire_head_field(head, "Wireless", "stated");
     /* While the library is being scanned, tell the client to ask again for more documents. */
     if (!catalog_is_scanned(serve->catalog))
         wire_head_field_u64(head, "Retry-After", WIRE_RETRY_AFTER_S);

@@ -57,6 +57,10 @@ static void describe(struct buf *out, const struct wire_response *r)
         buf_printf(out, " retry=%u", r->retry_after_s);
     if (r->nonce.n > 0)
         buf_printf(out, " nonce=%.*s", (int)r->nonce.n, r->nonce.p);
+    if (r->is_throttled)
+        buf_append_str(out, " throttled");
+    if (r->wireless != WIRE_WIRELESS_NO)
+        buf_append_str(out, r->wireless == WIRE_WIRELESS_YES ? " wireless" : " stated");
     if (r->close)
         buf_append_str(out, " close");
     buf_append_char(out, '\0');
@@ -98,6 +102,9 @@ static const struct {
     {"503 Service Unavailable" E "Retry-After: 1" E "Connection: close" E E, "503 retry=1 close"},
     {"200 OK" E "Nonce: n" E "Connection: keep-alive" E E, "200 nonce=n"},
     {"200 OK" E "X-New: 1" E "Port: x" E "Host: y" E "X-New: 2" E E, "200"},
+    {"200 OK" E "Throttled: yes" E "Wireless: Yes" E E, "200 throttled wireless"},
+    {"200 OK" E "Wireless: stated" E E, "200 stated"},
+    {"200 OK" E "Throttled: 5" E "Wireless: maybe" E E, "200"},
     {"299 New" E E, "299"},
     {"200 " E E, "200"},
 

@@ -1,5 +1,5 @@
-/* What a peer tells its downloads about the neighbours on its Wi-Fi. */
-/* ld: -Wl,--wrap=net_wifi_read -Wl,--wrap=downloads_set_neighbours -Wl,--wrap=net_monitor_watch */
+/* What a peer tells its downloads about the neighbours on its Wi-Fi, and about their upload limits. */
+/* ld: -Wl,--wrap=net_wifi_read -Wl,--wrap=downloads_set_neighbours -Wl,--wrap=net_monitor_watch -Wl,--wrap=sched_on_throttled */
 #include "../../support/test.h"
 #include "../peer_world.h"
 
@@ -10,12 +10,20 @@
 static struct net_wifi system_tells;
 static _Atomic(struct downloads *) watched;
 static _Atomic(enum sched_wifi) told_wifi;
-static _Atomic(size_t) told_wireless;
+static _Atomic(size_t) told_wireless, told_stated, told_throttled;
 
 struct net_wifi __wrap_net_wifi_read(void);
 void __real_downloads_set_neighbours(struct downloads *d, const struct sched_neighbours *n);
 void __wrap_downloads_set_neighbours(struct downloads *d, const struct sched_neighbours *n);
 enum di_err __wrap_net_monitor_watch(net_changed_fn *changed, void *arg, struct net_monitor **out);
+__typeof__(sched_on_throttled) __real_sched_on_throttled, __wrap_sched_on_throttled;
+
+void __wrap_sched_on_throttled(struct sched *s, uint32_t link, bool is_throttled)
+{
+    __real_sched_on_throttled(s, link, is_throttled);
+    if (is_throttled)
+        told_throttled++;
+}
 
 /* Each peer keeps what it was told at its start, whatever happens to the real network. */
 enum di_err __wrap_net_monitor_watch(net_changed_fn *changed, void *arg, struct net_monitor **out)
@@ -33,14 +41,18 @@ struct net_wifi __wrap_net_wifi_read(void)
 
 void __wrap_downloads_set_neighbours(struct downloads *d, const struct sched_neighbours *n)
 {
-    size_t wireless = 0;
+    size_t wireless = 0, stated = 0;
 
     __real_downloads_set_neighbours(d, n);
     if (d != watched)
         return;
-    for (size_t i = 0; i < n->count; i++)
+    for (size_t i = 0; i < n->count; i++) {
         if (n->is_wireless[i])
             wireless++;
+        if (n->has_stated_wifi[i])
+            stated++;
+    }
+    told_stated = stated;
     told_wireless = wireless;
     told_wifi = n->wifi;
 }
@@ -82,4 +94,60 @@ TEST_WITH(only_other_machines_in_the_wireless_subnet_share_the_air, world_setup,
     }
     node_fini(&holders[0]);
     node_fini(&holders[1]);
+}
+
+TEST_WITH(a_laptop_among_cables_shares_no_air_until_a_neighbour_states_it, world_setup,
+          world_teardown)
+{
+    struct node holders[3], asker;
+
+    for (uint32_t i = 0; i < 3; i++) {
+        const bool states = i == 2;
+
+        node_init(&holders[i], "holder");
+        node_write(&holders[i], 1 + i, 1, 3000);
+        holders[i].wifi = states ? PEER_WIFI_YES : PEER_WIFI_ASK;
+        start(&holders[i], 1, 1); /* its Wi-Fi has another subnet, so it answers over a cable */
+        node_join(&holders[i]);
+
+        node_init(&asker, "asker");
+        start(&asker, 0, 9);
+        watched = peer_modules(asker.peer).downloads;
+        node_join(&asker);
+        (void)node_get_all(&asker);
+        assert_int_equal(told_wifi, states ? SCHED_WIFI_LIKELY : SCHED_WIFI_UNKNOWN);
+        assert_int_equal(told_stated, states ? 1 : 0);
+        assert_int_equal(told_wireless, 0);
+        node_fini(&asker);
+    }
+    for (size_t i = 0; i < 3; i++)
+        node_fini(&holders[i]);
+}
+
+TEST_WITH(a_holder_tells_of_its_upload_limit_only_while_that_delays_it, world_setup, world_teardown)
+{
+    static const struct {
+        uint64_t rate;
+        bool tells;
+    } limits[] = {{UINT64_C(1) << 40, false}, {30000, true}, {0, false}};
+    struct node holder, asker;
+
+    node_init(&holder, "holder");
+    for (uint32_t rfc = 1; rfc <= 6; rfc++)
+        node_write(&holder, rfc, rfc, 10000);
+    holder.compress = PEER_COMPRESS_NEVER;
+    start(&holder, 0, 1);
+    node_join(&holder);
+    for (size_t i = 0; i < sizeof(limits) / sizeof(limits[0]); i++) {
+        peer_limit(holder.peer, true, limits[i].rate);
+        told_throttled = 0;
+        node_init(&asker, "asker");
+        start(&asker, 0, 9);
+        node_join(&asker);
+        (void)node_get_all(&asker);
+        assert_true(node_holds(&asker, 6, 6, 10000));
+        assert_int_equal(told_throttled > 0, limits[i].tells);
+        node_fini(&asker);
+    }
+    node_fini(&holder);
 }

@@ -48,4 +48,19 @@ void bucket_return(struct bucket *b, uint64_t n);
 /* Returns when the bucket will have n bytes if none are taken. That time may have passed. */
 int64_t bucket_when(const struct bucket *b, uint64_t n);
 
+/* Weighs the time in which a limit has delayed a sender against the other time. Starts zeroed. */
+struct bucket_delays {
+    bool is_delaying;
+    int64_t since_us;   /* when is_delaying last changed */
+    int64_t balance_us; /* the time with delay minus the time without, until since_us */
+};
+
+/* Records whether the limit delays the sender from now on. */
+void bucket_delays_note(struct bucket_delays *d, bool is_delaying, int64_t now_us);
+/*
+ * Has the limit lately delayed the sender for most of the time? A limit far above the network's
+ * rate delays only bursts, so it does not count.
+ */
+bool bucket_delays_prevail(const struct bucket_delays *d, int64_t now_us);
+
 #endif

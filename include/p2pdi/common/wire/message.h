@@ -213,6 +213,13 @@ uint64_t wire_tunnel_tag(struct slice nonce);
 
 /* ---- responses ----------------------------------------------------------------------------- */
 
+/* The field Wireless: does the peer send over Wi-Fi? */
+enum wire_wireless {
+    WIRE_WIRELESS_NO,     /* the field is missing, or has an unknown value */
+    WIRE_WIRELESS_STATED, /* only the peer's user says so */
+    WIRE_WIRELESS_YES     /* the peer's system says so */
+};
+
 struct wire_response {
     int status;
     bool close;
@@ -232,7 +239,8 @@ struct wire_response {
     struct slice companions;
     bool delta;
     bool has_only_numbers; /* Delta: numbers */
-    bool is_wireless;      /* Wireless: yes */
+    bool is_throttled;     /* Throttled: yes */
+    enum wire_wireless wireless;
     bool has_sha256;
     struct sha256 sha256;
     int64_t modified_s; /* Last-Modified; 0: none */
