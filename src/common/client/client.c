@@ -44,6 +44,7 @@ struct client {
     size_t cap, start, end;
     size_t head_len; /* the last head stays in the buffer at `start` until the next call */
     bool has_answered;
+    const struct answer_watch *watch; /* may be NULL */
     char data[];
 };
 
@@ -122,6 +123,11 @@ void client_limit(struct client *c, struct net_limit *limit)
         net_stream_limit(c->stream, limit);
 }
 
+void client_watch(struct client *c, const struct answer_watch *watch)
+{
+    c->watch = watch;
+}
+
 void client_close(struct client *c)
 {
     if (c == NULL)
@@ -171,7 +177,16 @@ static enum di_err receive(struct client *c, void *bytes, size_t cap, size_t *go
         if (err != DI_OK || c->stream == NULL)
             return err;
     }
-    return net_stream_recv(c->stream, bytes, cap, got, deadline_us);
+    if (c->watch == NULL)
+        return net_stream_recv(c->stream, bytes, cap, got, deadline_us);
+    for (;;) {
+        const int64_t look_us = DI_MIN(deadline_us, clock_mono_us() + TIMEOUT_LOOK_US);
+        const enum di_err err = net_stream_recv(c->stream, bytes, cap, got, look_us);
+        if (!c->watch->goes_on(c->watch->arg, *got))
+            return DI_CANCELLED;
+        if (err != DI_TIMEOUT || look_us == deadline_us)
+            return err;
+    }
 }
 
 /* Receives more bytes. DI_PROTOCOL: the buffer is full, and still the message is not complete. */
@@ -331,6 +346,7 @@ enum di_err client_read_relayed(struct client *c, const struct wire_response *he
                            .holder = c->remote,
                            .waker = c->link.waker,
                            .limit = c->link.limit,
+                           .watch = c->watch,
                            .end_us = end_us};
     if (c->sink->get_relayed == NULL || head->content_length > 0 || body.len > out->max)
         return explain_answer(&c->remote, "Relay is not asked for, is too long, or has a body");
@@ -505,8 +521,12 @@ enum di_err client_call(struct sink *sink, const struct addr *to,
         const size_t cap = kept != NULL ? CLIENT_BUFFER : CALL_BUFFER;
         err = open_measured(sink, rtt, to, cap, limits->waker, first_by_us(limits), &out->client);
     }
-    if (err == DI_OK)
+    if (err == DI_OK) {
+        client_watch(out->client, limits->watch);
         err = exchange(out->client, &message, limits, out);
+    }
+    if (err == DI_OK && limits->watch != NULL)
+        limits->watch->on_head(limits->watch->arg, &out->head);
     if (limits->is_routine)
         sink->tracer.polls++;
     else
@@ -519,11 +539,12 @@ enum di_err client_call(struct sink *sink, const struct addr *to,
     buf_fini(&message);
     if (err != DI_OK) {
         reply_fini(out);
-    } else if (out->body.len > 0 && out->head.encoding == WIRE_IDENTITY &&
-               out->client->stream != NULL) {
-        sink_trace(sink, true, to, "", 0, buf_bytes(&out->body), out->body.len);
+        return err;
     }
-    return err;
+    client_watch(out->client, NULL);
+    if (out->body.len > 0 && out->head.encoding == WIRE_IDENTITY && out->client->stream != NULL)
+        sink_trace(sink, true, to, "", 0, buf_bytes(&out->body), out->body.len);
+    return DI_OK;
 }
 
 enum di_err reply_fault(const struct reply *r)

@@ -19,6 +19,7 @@
     X(CONTENT_RANGE, "Content-Range")                                                              \
     X(COOKIE, "Cookie")                                                                            \
     X(DELTA, "Delta")                                                                              \
+    X(DIGEST_FIRST, "Digest-First")                                                                \
     X(EXPECT, "Expect")                                                                            \
     X(HOLDS, "Holds")                                                                              \
     X(HOLDS_ON_REQUEST, "Holds-On-Request")                                                        \
@@ -28,6 +29,7 @@
     X(IF_NONE_MATCH, "If-None-Match")                                                              \
     X(IF_RANGE, "If-Range")                                                                        \
     X(IF_UNMODIFIED_SINCE, "If-Unmodified-Since")                                                  \
+    X(INDEX_DIGEST, "Index-Digest")                                                                \
     X(INDEX_VERSION, "Index-Version")                                                              \
     X(LAST_MODIFIED, "Last-Modified")                                                              \
     X(LIMIT, "Limit")                                                                              \

@@ -14,7 +14,7 @@ static const uint64_t framed_fields =
     HEAD_BIT(HEAD_RANGE) | HEAD_BIT(HEAD_REDIRECT) | HEAD_BIT(HEAD_SCOPE) |
     HEAD_BIT(HEAD_SHARED_DICTIONARY) | HEAD_BIT(HEAD_DELTA) | HEAD_BIT(HEAD_SINCE) |
     HEAD_BIT(HEAD_USER_AGENT) | HEAD_BIT(HEAD_WAIT) | HEAD_BIT(HEAD_HOLDS) |
-    HEAD_BIT(HEAD_HOLDS_ON_REQUEST) | HEAD_BIT(HEAD_TUNNEL);
+    HEAD_BIT(HEAD_HOLDS_ON_REQUEST) | HEAD_BIT(HEAD_TUNNEL) | HEAD_BIT(HEAD_DIGEST_FIRST);
 /* The fields that are read over HTTP. Cookie and others mean something else in HTTP, or nothing. */
 static const uint64_t http_fields =
     HEAD_BIT(HEAD_ACCEPT) | HEAD_BIT(HEAD_ACCEPT_ENCODING) | HEAD_BIT(HEAD_CONNECTION) |
@@ -238,6 +238,9 @@ static int parse_field(struct head_line line, struct wire_request *r, struct wir
         break;
     case HEAD_DELTA:
         r->takes_numbers = slice_equal_nocase(line.value, SLICE("numbers"));
+        break;
+    case HEAD_DIGEST_FIRST:
+        r->wants_digest_first = slice_equal_nocase(line.value, SLICE("yes"));
         break;
     case HEAD_EXPECT:
     case HEAD_TRANSFER_ENCODING:

@@ -5,11 +5,11 @@ static const uint64_t known_fields =
     HEAD_BIT(HEAD_ACTIVE_PEERS) | HEAD_BIT(HEAD_COMPANIONS) | HEAD_BIT(HEAD_CONNECTION) |
     HEAD_BIT(HEAD_CONTENT_ENCODING) | HEAD_BIT(HEAD_CONTENT_LENGTH) | HEAD_BIT(HEAD_CONTENT_RANGE) |
     HEAD_BIT(HEAD_COOKIE) | HEAD_BIT(HEAD_DELTA) | HEAD_BIT(HEAD_INDEX_VERSION) |
-    HEAD_BIT(HEAD_LAST_MODIFIED) | HEAD_BIT(HEAD_LOCATION) | HEAD_BIT(HEAD_NONCE) |
-    HEAD_BIT(HEAD_PEER) | HEAD_BIT(HEAD_REACHABLE) | HEAD_BIT(HEAD_RETRY_AFTER) |
-    HEAD_BIT(HEAD_SERVER) | HEAD_BIT(HEAD_SHA256) | HEAD_BIT(HEAD_SHARED_DICTIONARY) |
-    HEAD_BIT(HEAD_RELAY) | HEAD_BIT(HEAD_THROTTLED) | HEAD_BIT(HEAD_TTL) | HEAD_BIT(HEAD_TUNNEL) |
-    HEAD_BIT(HEAD_WIRELESS);
+    HEAD_BIT(HEAD_INDEX_DIGEST) | HEAD_BIT(HEAD_LAST_MODIFIED) | HEAD_BIT(HEAD_LOCATION) |
+    HEAD_BIT(HEAD_NONCE) | HEAD_BIT(HEAD_PEER) | HEAD_BIT(HEAD_REACHABLE) |
+    HEAD_BIT(HEAD_RETRY_AFTER) | HEAD_BIT(HEAD_SERVER) | HEAD_BIT(HEAD_SHA256) |
+    HEAD_BIT(HEAD_SHARED_DICTIONARY) | HEAD_BIT(HEAD_RELAY) | HEAD_BIT(HEAD_THROTTLED) |
+    HEAD_BIT(HEAD_TTL) | HEAD_BIT(HEAD_TUNNEL) | HEAD_BIT(HEAD_WIRELESS);
 
 /* Parses "bytes first-last/total". */
 static bool parse_content_range(struct slice value, struct wire_response *r)
@@ -86,6 +86,9 @@ static bool parse_field(struct head_line line, struct wire_response *r)
         r->has_only_numbers = slice_equal_nocase(line.value, SLICE("numbers"));
         r->delta = r->has_only_numbers || slice_equal_nocase(line.value, SLICE("yes"));
         return r->delta;
+    case HEAD_INDEX_DIGEST: /* another program may mean something else by this name */
+        r->has_index_digest = sha256_parse(line.value, &r->index_digest);
+        return true;
     case HEAD_INDEX_VERSION:
         r->index_version = line.value;
         return true;

@@ -302,6 +302,34 @@ size_t wire_rows_count(struct slice body)
     return lines > 0 ? lines - 1 : 0;
 }
 
+/* Returns the length of the line's first `count` columns with their tabs; line.n if it has fewer. */
+static size_t columns_len(struct slice line, unsigned count)
+{
+    struct slice rest = line;
+
+    for (unsigned i = 0; i < count && rest.n > 0; i++)
+        (void)slice_split(rest, '\t', &rest);
+    return line.n - rest.n;
+}
+
+void wire_index_digest(struct slice table, struct sha256 *out)
+{
+    enum { BEFORE_HOLDER = 2, WITH_HOLDER = 4 };
+    struct sha256_stream rows;
+
+    sha256_start(&rows);
+    (void)slice_split(table, '\n', &table); /* the header row */
+    while (table.n > 0) {
+        const struct slice line = slice_split(table, '\n', &table);
+        const size_t after_holder = columns_len(line, WITH_HOLDER);
+
+        sha256_add(&rows, line.p, columns_len(line, BEFORE_HOLDER));
+        sha256_add(&rows, line.p + after_holder, line.n - after_holder);
+        sha256_add(&rows, "\n", 1);
+    }
+    sha256_finish(&rows, out);
+}
+
 bool wire_numbers_next(struct slice *body, uint32_t *rfc)
 {
     return text_parse_u32(slice_split(*body, '\n', body), WIRE_RFC_MAX, rfc) && *rfc != 0;

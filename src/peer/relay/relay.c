@@ -108,6 +108,7 @@ static enum di_err receive_rest(struct receipt *r, const struct addr *from, size
     if (err != DI_OK)
         return err;
     client_limit(c, r->body->limit);
+    client_watch(c, r->body->watch);
     err = ask_for_rest(r, c, piece);
     r->pace = pace_begin(0);
     while (err == DI_OK && compressed_filled(r->bytes) < r->body->len)

@@ -24,7 +24,7 @@ struct index_query {
     struct list_key rows; /* rows.since is the client's version of the index; empty for all rows */
     struct addr remote;
     struct addr relay_to; /* where the client can pass the index on to others; port 0: it cannot */
-    bool takes_numbers;
+    bool takes_numbers, wants_digest_first;
     bool close;
     bool is_wireless; /* the answer leaves this machine over Wi-Fi */
     enum coding coding;
@@ -106,7 +106,17 @@ static bool describe_body(struct serve *s, const struct index_query *k,
     return !is_relayed;
 }
 
-/* Formats the answer's head and returns its body. If nothing has changed, that is an empty 304. */
+static void tell_digest(const struct page_about *about, struct buf *head)
+{
+    char hex[SHA256_HEX_SIZE];
+    sha256_format(&about->digest, hex);
+    wire_head_field(head, "Index-Digest", hex);
+}
+
+/*
+ * Formats the answer's head and returns its body. The answer is an empty 304 if nothing has changed,
+ * or if the client wants only the digest.
+ */
 static struct service_body make_answer(const struct service *s, const struct index_query *k,
                                        struct service_page *page, struct buf *head)
 {
@@ -114,20 +124,27 @@ static struct service_body make_answer(const struct service *s, const struct ind
     const struct page_about *about = service_page_about(page);
     enum coding c = k->coding;
     struct service_body body = {0};
-    if (is_news(page))
+    const bool is_scanned = catalog_is_scanned(serve->catalog);
+    const bool has_digest = about->has_digest && is_scanned;
+    const bool is_digest_enough = has_digest && k->wants_digest_first;
+    if (is_news(page) && !is_digest_enough)
         body = service_encode(s, page, &c);
     buf_init(head, HEAD_MAX);
     if (k->form == WIRE_LINE)
         return body; /* the one-line protocol has no head */
     wire_head_begin(head, WIRE_FRAMED, body.page != NULL ? 200 : 304);
     wire_head_field(head, "Index-Version", about->version);
+    if (has_digest)
+        tell_digest(about, head);
+    if (is_digest_enough && c != CODING_IDENTITY)
+        coded_tell_dictionary(serve, head);
     serve_tell_companions(serve, head);
     if (k->is_wireless)
         wire_head_field(head, "Wireless", "yes");
     else if (serve->env->cfg.wifi == PEER_WIFI_YES)
         wire_head_field(head, "Wireless", "stated");
     /* While the library is being scanned, tell the client to ask again for more documents. */
-    if (!catalog_is_scanned(serve->catalog))
+    if (!is_scanned)
         wire_head_field_u64(head, "Retry-After", WIRE_RETRY_AFTER_S);
     if (body.page != NULL) {
         const bool body_follows = describe_body(serve, k, about, body.part[0], c, head);
@@ -215,6 +232,7 @@ static struct index_query read_query(const struct service_request *q, const stru
         .rows = {.kind = kind_of_rows(w), .local = serve_address(s, local)},
         .remote = *net_conn_remote(q->conn),
         .relay_to = relay_client(q),
+        .wants_digest_first = w->wants_digest_first,
         .close = w->close,
         .is_wireless = net_wifi_find(&wifi, local) != NULL,
         .coding = coded_list(q),

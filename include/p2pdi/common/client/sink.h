@@ -10,6 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+struct answer_watch;
 struct net_limit;
 struct net_waker;
 struct originals;
@@ -27,9 +28,10 @@ struct relayed {
     struct sha256 name;
     size_t len;
     struct addr holder, previous; /* previous: the peer that asked before; port 0: none */
-    /* Waker and limit belong to the connection to the holder; may be NULL. */
+    /* Waker, limit and watch belong to the connection to the holder; may be NULL. */
     struct net_waker *waker;
     struct net_limit *limit;
+    const struct answer_watch *watch;
     int64_t end_us;
 };
 

@@ -21,7 +21,9 @@ struct page_about {
     bool delta;                      /* the list has only what changed since an earlier version */
     bool has_only_numbers;           /* the delta has RFC numbers in place of rows */
     size_t count;                    /* the number of rows */
-    void *index; /* for the writer's own use: heap memory, freed with the page */
+    bool has_digest;
+    struct sha256 digest; /* sent as Index-Digest */
+    void *index;          /* for the writer's own use: heap memory, freed with the page */
     bool has_tag;
     struct sha256 tag;  /* the page's ETag */
     const char *policy; /* the page's Content-Security-Policy; NULL: none */

@@ -24,7 +24,8 @@
 #define WIRE_HOLDS_MAX 2048 /* bytes of the field Holds */
 #define WIRE_WAIT_MAX_S 60
 #define WIRE_TTL_MAX_S 7200
-#define WIRE_NUMBERS_MAX 10000 /* the most RFC numbers in a delta that has only numbers */
+#define WIRE_NUMBERS_MAX 10000   /* the most RFC numbers in a delta that has only numbers */
+#define WIRE_DIGEST_ROWS_MIN 128 /* a shorter index is sent at once, and has no Index-Digest */
 #define WIRE_RELAYED_MAX ((size_t)16 << 20)      /* the most bytes of a relayed body */
 #define WIRE_RELAYED_INDEX_MAX ((size_t)2 << 20) /* the most bytes of a relayed index */
 #define WIRE_RETRY_AFTER_S 1                     /* the Retry-After of 429 and 503 */
@@ -170,6 +171,7 @@ struct wire_request {
     bool scope_own;
     bool allows_redirect, forbids_redirect; /* Redirect: yes, or no */
     bool takes_numbers;                     /* Delta: numbers */
+    bool wants_digest_first;                /* Digest-First: yes */
     unsigned accept;                        /* bits of enum wire_encoding */
     bool accepts_html;                      /* WIRE_HTTP: Accept names text/html */
     bool varies;         /* set by the server: the answer depends on Accept, so Vary names it */
@@ -236,6 +238,9 @@ struct wire_response {
     bool has_active_peers;
     uint64_t active_peers;
     struct slice index_version;
+    bool has_index_digest;
+    struct sha256
+        index_digest; /* wire_index_digest of the whole index; a 304 leaves its rows out */
     struct slice companions;
     bool delta;
     bool has_only_numbers; /* Delta: numbers */

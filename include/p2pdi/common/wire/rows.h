@@ -82,6 +82,11 @@ bool wire_index_rows_next(struct wire_rows *c, struct slice body, struct wire_in
 
 /* Counts a body's lines, less one: a table's header row, or the digest in a delta of numbers. */
 size_t wire_rows_count(struct slice body);
+/*
+ * Hashes the rows of an index without the holder's host and port, so that peers with the same
+ * documents have the same digest (PROTOCOL.md, "Equal indexes").
+ */
+void wire_index_digest(struct slice table, struct sha256 *out);
 /* These read a delta that has only numbers (PROTOCOL.md, "News as numbers"). false: it is wrong. */
 bool wire_numbers_next(struct slice *body, uint32_t *rfc);
 bool wire_numbers_end(struct slice rest, struct sha256 *editions);
