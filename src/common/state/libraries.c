@@ -1,4 +1,4 @@
-/* The file "home" and the directories "library-…" of the state. Any thread. */
+/* The files "home" and "user-home", and the directories "library-…" of the state. Any thread. */
 #include "p2pdi/common/state/libraries.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -8,6 +8,7 @@
 #include "p2pdi/common/state/sqlite_util.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,6 +16,7 @@
 #include <unistd.h>
 
 #define HOME "home"
+#define USER_HOME "user-home"
 #define RECORD "path" /* the file with the library's path; it is rewritten on each day of use */
 #define PREFIX "library-"
 #define NAME_SIZE (sizeof PREFIX + 32)
@@ -36,7 +38,49 @@ bool state_home_load(const char *root, char out[STATE_PATH_SIZE])
 
 enum di_err state_home_save(const char *root, const char *library)
 {
-    return save_real_path(root, HOME, library);
+    char real[STATE_PATH_SIZE];
+    const enum di_err err = save_real_path(root, HOME, library);
+    if (err != DI_OK)
+        return err;
+    state_note_forget(root, USER_HOME); /* it was noted for the library before this one */
+    if (state_home_load(root, real))
+        state_user_home_note(root, real);
+    return DI_OK;
+}
+
+static bool find_user_home(char out[PATH_MAX])
+{
+    const char *home = getenv("HOME");
+    return home != NULL && realpath(home, out) != NULL;
+}
+
+/* Is path the directory dir, or below it? Both are real paths. */
+static bool lies_in(const char *path, const char *dir)
+{
+    const size_t len = strlen(dir);
+    return strncmp(path, dir, len) == 0 && (path[len] == '/' || path[len] == '\0');
+}
+
+void state_user_home_note(const char *root, const char *library)
+{
+    char home[PATH_MAX], noted[STATE_PATH_SIZE];
+    if (!find_user_home(home) || !lies_in(library, home))
+        return;
+    if (!state_note_load(root, USER_HOME, noted, sizeof noted) || strcmp(noted, home) != 0)
+        (void)!state_note_save(root, USER_HOME, home); /* the state may be read-only */
+}
+
+void state_user_home_follow(const char *root, char library[STATE_PATH_SIZE])
+{
+    char old[STATE_PATH_SIZE], home[PATH_MAX], moved[PATH_MAX + STATE_PATH_SIZE], real[PATH_MAX];
+    if (!state_note_load(root, USER_HOME, old, sizeof old) || !lies_in(library, old))
+        return;
+    /* While the old home exists, $HOME may be somebody else's. */
+    if (access(old, F_OK) == 0 || errno != ENOENT || !find_user_home(home))
+        return;
+    (void)snprintf(moved, sizeof moved, "%s%s", home, library + strlen(old));
+    if (realpath(moved, real) != NULL)
+        (void)snprintf(library, STATE_PATH_SIZE, "%s", real);
 }
 
 static enum di_err directory_of(const char *root, const char *library, char out[STATE_PATH_SIZE])

@@ -64,40 +64,15 @@ bool home_is_same(const char *one, const char *other)
            a.st_ino == b.st_ino;
 }
 
-/* Does the directory exist whose path is the start of path, up to end? */
-static bool has_directory(const char *path, const char *end)
-{
-    char start[STATE_PATH_SIZE];
-    (void)snprintf(start, sizeof start, "%.*s/", (int)(end - path), path);
-    return access(start, F_OK) == 0 || errno != ENOENT;
-}
-
-/*
- * Updates the library's path after the user's home was renamed. Each missing directory above the
- * library may have been the old home, so the rest of the path is tried below $HOME.
- */
-static void follow_renamed_home(char library[STATE_PATH_SIZE])
-{
-    const char *home = getenv("HOME");
-    char moved[2 * STATE_PATH_SIZE], real[PATH_MAX];
-    if (home == NULL)
-        return;
-    for (const char *rest = library; rest != NULL; rest = strchr(rest + 1, '/')) {
-        (void)snprintf(moved, sizeof moved, "%s%s", home, rest);
-        if (!has_directory(library, rest) && realpath(moved, real) != NULL && home_has_rfcs(real)) {
-            (void)snprintf(library, STATE_PATH_SIZE, "%s", real);
-            return;
-        }
-    }
-}
-
 bool home_find_remembered(const char *state, char out[STATE_PATH_SIZE])
 {
     struct absent_mount disk;
     if (!state_home_load(state, out))
         return false;
-    if (access(out, F_OK) != 0 && !library_disk_is_away(state, out, &disk))
-        follow_renamed_home(out);
+    if (access(out, F_OK) == 0)
+        state_user_home_note(state, out);
+    else if (!library_disk_is_away(state, out, &disk))
+        state_user_home_follow(state, out);
     return true;
 }
 

@@ -11,7 +11,15 @@
 
 /* Reads the real path of the remembered library, which may be gone. false: none is remembered. */
 bool state_home_load(const char *root, char out[STATE_PATH_SIZE]);
+/* Remembers the library, and notes the user's home if the library lies in it. */
 enum di_err state_home_save(const char *root, const char *library) DI_MUST_CHECK;
+/* Notes the user's home if the remembered library lies in it. library: from state_home_load. */
+void state_user_home_note(const char *root, const char *library);
+/*
+ * Follows a renamed home. If the noted home is gone, and $HOME has the remembered library at the same
+ * place, this replaces the library's path.
+ */
+void state_user_home_follow(const char *root, char library[STATE_PATH_SIZE]);
 
 /* An orphaned state directory (state_library_directory): its library cannot be found. */
 struct left_behind {

@@ -22,8 +22,8 @@ bool home_has_rfcs(const char *library);
 /* Do both paths lead to the same directory? */
 bool home_is_same(const char *one, const char *other);
 /*
- * Tells the real path of the remembered library, which may be gone. After the user's home was renamed,
- * that is the library's path in the new home. False: none is remembered. Any thread.
+ * Tells the real path of the remembered library, which may be gone. It notes the user's home while the
+ * library lies in it, and follows that home if it is renamed. False: none is remembered. Any thread.
  */
 bool home_find_remembered(const char *state, char out[STATE_PATH_SIZE]);
 /*
