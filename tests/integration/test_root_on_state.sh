@@ -52,3 +52,27 @@ touch roots
 for lock in "$state"/library-*/cards.db.lock; do ln -f roots "$lock"; done
 expect 0 status status --share library --state "$state"
 [[ -O roots ]] || fail "root's file was given away"
+
+# without CAPABILITIES MODE OWNER: root lacks them, and works in a new folder of another user that has
+# this mode. Then the state belongs to OWNER.
+without() {
+    local dir=without$1.$2
+    mkdir -p "$dir/library"
+    chown -R 65533:65534 "$dir"
+    chmod "$2" "$dir" "$dir/library"
+    printf '#!/bin/bash\nexec setpriv --bounding-set %s %q "$@"\n' "$1" "$P2PDI" >limited
+    chmod +x limited
+    local places=(--share "$dir/library" --state "$dir/state")
+    P2PDI=./limited expect 0 get get all --rs "$rs" --listen 127.0.0.1:0 --trust "$signer" "${places[@]}"
+    P2PDI=./limited expect 0 search search document --rs "$rs" "${places[@]}"
+    ls "$dir"/library/{rfc8601.txt,SHA256SUMS,SHA256SUMS.sig,.p2pdi/rfc-index.txt} >/dev/null
+    ls "$dir"/state/library-*/search.db >/dev/null
+    [[ $(stat -c %u:%a "$dir/library/.p2pdi") == "65533:$2" ]] || fail "$dir: .p2pdi differs from its parent"
+    [[ -z $(find "$dir/state" ! -uid "$3") ]] || fail "$dir: the state does not belong to $3"
+}
+
+echo 'root keeps what it could not use afterwards'
+without -dac_override 777 0
+without -dac_override,-dac_read_search,-fowner 777 0
+without -fowner 755 65533
+without -fowner 1777 0

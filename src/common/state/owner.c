@@ -37,7 +37,9 @@ void state_give_away(int fd, int dir_fd)
 {
     struct stat dir;
 
-    if (geteuid() == 0 && fstat(dir_fd, &dir) == 0 && dir.st_uid != 0)
+    if (geteuid() != 0 || fstat(dir_fd, &dir) != 0 || dir.st_uid == 0)
+        return;
+    if (system_root_can_use_any_file((dir.st_mode & S_ISVTX) != 0))
         (void)!fchown(fd, dir.st_uid, dir.st_gid); /* some disks keep no owners */
 }
 

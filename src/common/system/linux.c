@@ -2,6 +2,7 @@
 #include "p2pdi/common/system/system.h"
 
 #include <limits.h>
+#include <linux/capability.h>
 #include <linux/openat2.h>
 #include <malloc.h>
 #include <sched.h>
@@ -81,6 +82,17 @@ void system_end_with(pid_t parent)
     (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (getppid() != parent)
         _exit(127);
+}
+
+bool system_root_can_use_any_file(bool is_sticky)
+{
+    struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
+    struct __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3] = {0};
+    uint32_t needed = 1U << CAP_DAC_OVERRIDE;
+
+    if (is_sticky)
+        needed |= 1U << CAP_FOWNER;
+    return syscall(SYS_capget, &header, sets) == 0 && (sets[0].effective & needed) == needed;
 }
 
 /* ---- waiting --------------------------------------------------------------------------------- */

@@ -76,6 +76,12 @@ void system_end_with(pid_t parent)
     _exit(0);
 }
 
+bool system_root_can_use_any_file(bool is_sticky)
+{
+    (void)is_sticky;
+    return true;
+}
+
 /* ---- waiting --------------------------------------------------------------------------------- */
 
 /* The poll of macOS does not support devices. So select waits for input wherever it can. */

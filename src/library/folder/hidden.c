@@ -28,9 +28,11 @@ static enum di_err open_folder(int parent_fd, const char *name, int *out_fd)
     if (fd < 0)
         return di_err_from_errno(errno);
     if (is_new && fstat(parent_fd, &parent) == 0) {
-        const int rc = fchown(fd, geteuid() == 0 ? parent.st_uid : (uid_t)-1, parent.st_gid);
-        (void)rc; /* fchown fails if we are not in the parent's group */
+        (void)!fchown(fd, (uid_t)-1, parent.st_gid); /* fails if we are not in the parent's group */
         (void)fchmod(fd, (parent.st_mode & 07777) | S_IRWXU);
+        /* The owner comes last: root without CAP_FOWNER can only set the mode of its own folder. */
+        if (geteuid() == 0)
+            (void)!fchown(fd, parent.st_uid, (gid_t)-1);
     }
     const enum di_err err = is_new ? disk_sync(parent_fd, fsync, NULL) : DI_OK;
     if (err == DI_OK)

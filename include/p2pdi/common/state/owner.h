@@ -10,7 +10,10 @@
 int state_open_file(const char *path, int flags);
 /* Works like mkdir(2) with the mode 0700. */
 int state_mkdir(const char *path);
-/* If root runs this, it gives a file that it has just made to the owner of that directory. */
+/*
+ * If root runs this, it gives a file that it has just made to the owner of that directory. Root keeps
+ * the file if it could not use it afterwards.
+ */
 void state_give_away(int fd, int dir_fd);
 
 #endif

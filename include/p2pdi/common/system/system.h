@@ -42,6 +42,11 @@ unsigned system_processors(void);
 void system_hold_descriptors(bool holds);
 /* Has this process killed when its parent ends. For a child, between fork and exec. */
 void system_end_with(pid_t parent);
+/*
+ * Can this process, which root runs, open, rename and delete the files of other users? is_sticky: their
+ * directory has the sticky bit.
+ */
+bool system_root_can_use_any_file(bool is_sticky);
 
 /* ---- waiting --------------------------------------------------------------------------------- */
 
