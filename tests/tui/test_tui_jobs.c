@@ -225,6 +225,19 @@ TEST(a_terminal_that_reads_again_gets_the_current_screen)
     program_quit(&v);
 }
 
+TEST(a_terminal_named_unknown_gets_plain_text_if_the_command_has_any)
+{
+    program_library("full", 3);
+    program_shell(&v, 24, 100, "TERM=unknown exec \"$P2PDI\" " READ);
+    vt_wait(&v, "The Lost"); /* the last lines of the text */
+    assert_int_equal(vt_wait_end(&v), 0);
+    vt_stop(&v);
+
+    program_shell(&v, 24, 100, "TERM=unknown exec \"$P2PDI\" rs --state $DIR/unknown" LOCAL);
+    vt_wait(&v, "Peer index");
+    program_quit(&v);
+}
+
 TEST(an_unknown_terminal_counts_as_xterm)
 {
     program_shell(&v, 24, 100, "TERM=newcomer exec \"$P2PDI\" rs --state $DIR/new" LOCAL);

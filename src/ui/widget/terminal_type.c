@@ -72,6 +72,13 @@ bool screen_is_usable(int in_fd, int out_fd, char why[DI_WHY_SIZE])
     return can;
 }
 
+bool screen_is_preferred(int in_fd, int out_fd)
+{
+    char why[DI_WHY_SIZE];
+
+    return strcmp(variable("TERM"), "unknown") != 0 && screen_is_usable(in_fd, out_fd, why);
+}
+
 static bool locale_names_utf8(void)
 {
     const char *name = variable("LC_ALL");

@@ -21,6 +21,11 @@ void screen_end_soon(void);
  * an unknown TERM counts as xterm. Do not call this while the screen runs.
  */
 bool screen_is_usable(int in_fd, int out_fd, char why[DI_WHY_SIZE]);
+/*
+ * Should a command that can also print plain text use the screen? TERM=unknown says that the terminal
+ * may understand nothing else. Do not call this while the screen runs.
+ */
+bool screen_is_preferred(int in_fd, int out_fd);
 /* Does the screen write UTF-8? */
 bool screen_has_utf8(void);
 /* Does another job have the terminal, as after `bg`? */

@@ -308,10 +308,7 @@ static const struct inquiry_screen waits = {screen_tell_wait, screen_ends_wait};
 
 bool cmd_read_has_terminal(const struct events *e)
 {
-    char why[DI_WHY_SIZE];
-
-    return !e->json && isatty(STDIN_FILENO) == 1 && isatty(STDOUT_FILENO) == 1 &&
-           screen_is_usable(STDIN_FILENO, STDOUT_FILENO, why);
+    return !e->json && screen_is_preferred(STDIN_FILENO, STDOUT_FILENO);
 }
 
 /* Adds a row to the list on the screen. No other thread runs yet. */

@@ -152,10 +152,7 @@ static enum cli_exit open_lab(struct session *s, struct lab_config *cfg)
 /* Can the terminal show the experiment full-screen? Otherwise its progress is printed as text. */
 static bool is_shown(const struct events *e)
 {
-    char why[DI_WHY_SIZE];
-
-    return !e->json && e->level != EVENTS_QUIET &&
-           screen_is_usable(STDIN_FILENO, STDOUT_FILENO, why);
+    return !e->json && e->level != EVENTS_QUIET && screen_is_preferred(STDIN_FILENO, STDOUT_FILENO);
 }
 
 /* Runs the tasks. The demo, and the leader of several computers, use the full screen if possible. */
