@@ -93,4 +93,4 @@ close_input limited
 says limited.err "$notice"
 eventually later has_exited
 ended limited 0
-has limited.err 'uploads are cut off'
+has limited.err 'uploads may be cut off'

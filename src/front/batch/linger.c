@@ -68,5 +68,5 @@ void script_linger(const struct batch_session *s)
     events_say(s->events, "serving on while others download from here, for %d minutes at most",
                LIMIT_S / 60);
     if (!await_quiet(s->peer))
-        events_say(s->events, "the time is up, so uploads are cut off; `hold` serves longer");
+        events_say(s->events, "the time is up, so uploads may be cut off; `hold` serves longer");
 }
