@@ -12,6 +12,7 @@
 #include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/ask.h"
 #include "p2pdi/common/client/at_once.h"
+#include "p2pdi/common/client/crowd.h"
 #include "p2pdi/common/client/find.h"
 #include "p2pdi/common/net/keys.h"
 #include "p2pdi/common/state/recent_peers.h"
@@ -24,6 +25,8 @@
 
 #define NAME_SIZE 300
 
+_Static_assert(RECENT_PEERS_MAX == CROWD_PEERS_MAX, "a command remembers all peers that it asks");
+
 static const struct limits {
     enum answer_wait server;
     bool asks_remembered;
@@ -33,7 +36,7 @@ static const struct limits {
     [PEERS_FOR_LIST] = {.server = WAIT_CALL},
     [PEERS_FOR_EXTRAS] = {WAIT_CONNECT, true, WAIT_GLANCE, 0},
     [PEERS_FOR_ANSWER] = {WAIT_CALL, true, WAIT_ROUND, 0},
-    [PEERS_FOR_DOWNLOAD] = {WAIT_SERVER_FOR_GET, true, WAIT_ROUND, RECENT_PEERS_MAX},
+    [PEERS_FOR_DOWNLOAD] = {WAIT_SERVER_FOR_GET, true, WAIT_ROUND, CROWD_PEERS_MAX},
 };
 
 struct peers_query {
@@ -43,7 +46,8 @@ struct peers_query {
     struct client **kept;
     struct asker *asker; /* is cancelled after the first answers */
     struct at_once all;
-    int64_t start_us, peers_until_us;
+    int64_t start_us;
+    int64_t peer_timeout_us; /* for each remembered peer */
     struct server {
         char name[NAME_SIZE]; /* the key under which the server's list is saved */
         struct addr addr;     /* a server with several addresses has an entry for each */
@@ -184,7 +188,8 @@ static void ask_peer(void *arg, size_t i)
 
     buf_init(&field, WIRE_HEAD_MAX);
     asker_note_peer(a->asker, row);
-    const enum di_err err = asker_companions_field(a->asker, &row->addr, a->peers_until_us, &field);
+    const enum di_err err =
+        asker_companions_field(a->asker, &row->addr, clock_mono_us() + a->peer_timeout_us, &field);
     buf_fini(&field);
     if (err != DI_OK && err != DI_BUSY)
         return;
@@ -211,9 +216,10 @@ static void ask_remembered(struct peers_query *a)
         continue;
     const bool asks = !a->has_list && !a->is_refused;
     lock_release(&a->lock);
-    a->peers_until_us = clock_mono_us() + timeout_of(a->limits->remembered) + timeout_extra_us(d);
+    a->peer_timeout_us = timeout_of(a->limits->remembered) + timeout_extra_us(d);
     if (asks)
-        at_once_run(&(struct at_once){.count = a->remembered.count, .ask = ask_peer, .arg = a});
+        at_once_run(&(struct at_once){
+            .count = a->remembered.count, .ask = ask_peer, .cancel = cancel, .arg = a});
 }
 
 static void ask(void *arg, size_t i)

@@ -114,7 +114,7 @@ static void say_peers(const struct consult *c, struct consult_gaps *g)
     say_count(g, g->lacks.starting, "peer is still reading its library",
               "peers are still reading their libraries");
     if (g->lacks.has_asked_few)
-        consult_say(g, MISSING "only %d of %zu peers were asked", OTHERS_MAX, c->peer_count);
+        consult_say(g, MISSING "only %d of %zu peers were asked", CROWD_PEERS_MAX, c->peer_count);
 }
 
 static void say_index(const struct consult_library *l, struct consult_gaps *g)

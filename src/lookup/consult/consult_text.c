@@ -75,7 +75,7 @@ static void ask_for_offer(void *arg, size_t i)
         .rfcs = l->rfcs, .count = l->count, .head_bytes = 1, .found = on_found, .arg = &o};
     if (l->is_optional)
         at_once_enough(&l->round.asking);
-    if (i < OTHERS_MAX && l->consult->others->at[i].state == OTHER_SILENT)
+    if (i < CROWD_PEERS_MAX && l->consult->others->at[i].state == OTHER_SILENT)
         return;
     do
         l->errs[i] = asker_look_up(l->round.asker, peer, &lookup,
@@ -130,7 +130,7 @@ static enum di_err find_offers(struct text_request *l)
     for (size_t i = 0; i < c->peer_count; i++) {
         if (l->errs[i] == DI_BUSY)
             c->lacks->starting++;
-        if (i < OTHERS_MAX && has_waited_in_vain(l->errs[i]))
+        if (i < CROWD_PEERS_MAX && has_waited_in_vain(l->errs[i]))
             others_note_result(c->others, &c->others->at[i], l->errs[i]);
         for (size_t k = 0; k < l->count; k++) {
             struct wire_index_row *offers = l->rows + k * c->peer_count;

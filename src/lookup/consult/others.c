@@ -22,6 +22,9 @@ struct round {
     bool has_answer;          /* this library has an answer, so the peers' timeout starts at once */
     bool is_any_reply_enough; /* even a 404 starts the timeout for the other peers */
     enum stake stake;
+    /* The peers with a finished search index that got the question. others->lock guards them. */
+    const struct other *asked[CROWD_PEERS_MAX];
+    size_t asked_count;
 };
 
 struct others *others_new(const struct consult_config *cfg, const struct search_place *place,
@@ -34,7 +37,7 @@ struct others *others_new(const struct consult_config *cfg, const struct search_
     o->peers = peers;
     o->place = place;
     lock_init(&o->lock);
-    for (; o->count < count && o->count < OTHERS_MAX; o->count++) {
+    for (; o->count < count && o->count < CROWD_PEERS_MAX; o->count++) {
         struct other *p = &o->at[o->count];
         const bool is_classic = strcmp(peers[o->count].version, WIRE_LINE_VERSION) == 0;
         p->addr = peers[o->count].addr;
@@ -60,12 +63,16 @@ void others_free(struct others *o)
 
 bool others_cover(const struct others *o, const struct number_set *rfcs)
 {
+    const struct number_set *finished[CROWD_PEERS_MAX];
+    size_t count = 0;
+    for (const struct other *p = o->at; p < o->at + o->count; p++)
+        if (p->state == OTHER_ANSWERED && !p->holdings.is_indexing)
+            finished[count++] = &p->holdings.rfcs;
     bool covers = true;
     for (size_t i = 0; i < rfcs->count && covers; i++) {
         covers = false;
-        for (const struct other *p = o->at; p < o->at + o->count && !covers; p++)
-            covers = p->state == OTHER_ANSWERED && !p->holdings.is_indexing &&
-                     number_set_has(&p->holdings.rfcs, rfcs->at[i]);
+        for (size_t k = 0; k < count && !covers; k++)
+            covers = number_set_has(finished[k], rfcs->at[i]);
     }
     return covers;
 }
@@ -98,16 +105,16 @@ static enum di_err fetch(const struct round *r, struct other *p, struct slice pa
 
 static bool is_needed_locked(const struct round *r, const struct other *peer)
 {
-    const struct others *o = r->others;
     /* The peer's cards may know RFCs that it has not indexed yet. */
     if (peer->holdings.is_indexing && !r->has_answer)
         return true;
     for (size_t i = 0; i < peer->holdings.rfcs.count; i++) {
         uint32_t rfc = peer->holdings.rfcs.at[i];
         size_t holders = number_set_has(r->held, rfc) ? HOLDERS_ENOUGH : 0;
-        for (const struct other *p = o->at; p < o->at + o->count && holders < HOLDERS_ENOUGH; p++) {
+        for (size_t k = 0; k < r->asked_count && holders < HOLDERS_ENOUGH; k++) {
+            const struct other *p = r->asked[k];
             const bool is_asked = p->state == OTHER_ASKED || p->state == OTHER_ANSWERED;
-            if (is_asked && !p->holdings.is_indexing && number_set_has(&p->holdings.rfcs, rfc))
+            if (is_asked && number_set_has(&p->holdings.rfcs, rfc))
                 holders++;
         }
         if (holders < HOLDERS_ENOUGH)
@@ -132,7 +139,7 @@ void others_note_result(const struct others *o, struct other *p, enum di_err err
 }
 
 /* Learns what the peer holds. Returns whether it is to get the question. */
-static bool ask_holdings(const struct round *r, struct other *p, int64_t began_us)
+static bool ask_holdings(struct round *r, struct other *p, int64_t began_us)
 {
     enum di_err err = DI_OK;
     do {
@@ -149,7 +156,12 @@ static bool ask_holdings(const struct round *r, struct other *p, int64_t began_u
         p->state = OTHER_UNABLE;
     else
         others_note_result(r->others, p, err);
+    if (is_needed && !p->holdings.is_indexing)
+        r->asked[r->asked_count++] = p;
     lock_release(&r->others->lock);
+    buf_fini(&p->answer);
+    if (!is_needed) /* the numbers of a whole library take 64 KiB */
+        number_set_fini(&p->holdings.rfcs);
     return is_needed;
 }
 

@@ -9,11 +9,10 @@
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/client/ask.h"
 #include "p2pdi/common/client/at_once.h"
+#include "p2pdi/common/client/crowd.h"
 #include "search.h"
 
 #include "p2pdi/lookup/consult/consult.h"
-
-#define OTHERS_MAX 64
 
 struct other {
     struct addr addr;
@@ -41,9 +40,9 @@ struct other {
 };
 
 struct others {
-    struct other at[OTHERS_MAX];
+    struct other at[CROWD_PEERS_MAX];
     /* The peer has accepted a connection, so it needs no tunnel. */
-    _Atomic(bool) has_accepted[OTHERS_MAX];
+    _Atomic(bool) has_accepted[CROWD_PEERS_MAX];
     const struct wire_peer_row *peers;
     size_t count;
     const struct consult_config *cfg;
@@ -65,7 +64,7 @@ enum di_err others_run_round(const struct consult_config *cfg, const struct sear
                              const struct wire_peer_row *peers, size_t count,
                              struct consult_round *r) DI_MUST_CHECK;
 
-/* Takes the first OTHERS_MAX peers, and keeps the pointers. Returns NULL if there is no memory. */
+/* Takes the first CROWD_PEERS_MAX peers, and keeps the pointers. Returns NULL if there is no memory. */
 struct others *others_new(const struct consult_config *cfg, const struct search_place *place,
                           const struct wire_peer_row *peers, size_t count);
 void others_free(struct others *o);

@@ -154,10 +154,15 @@ static size_t holder_of(const struct scores *libraries, size_t before, uint32_t 
 /* Counts the texts of a library that no earlier one holds. */
 static size_t count_new(const struct scores *libraries, size_t i)
 {
-    size_t count = 0;
-    for (size_t k = 0; k < libraries[i].held.count; k++)
-        if (holder_of(libraries, i, libraries[i].held.at[k]) == i)
+    size_t count = 0, holder = i;
+    for (size_t k = 0; k < libraries[i].held.count; k++) {
+        const uint32_t rfc = libraries[i].held.at[k];
+        /* Trying the holder of the text before spares most searches through a thousand peers. */
+        if (holder == i || !number_set_has(&libraries[holder].held, rfc))
+            holder = holder_of(libraries, i, rfc);
+        if (holder == i)
             count++;
+    }
     return count;
 }
 

@@ -4,7 +4,7 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/client/at_once.h"
 
-#define MANY 200 /* more than there are threads */
+#define MANY 100 /* more than there are threads at first */
 #define NEVER_US (3600 * CLOCK_US_PER_S)
 
 struct crowd {
@@ -14,11 +14,15 @@ struct crowd {
     unsigned asked[MANY];
     size_t arrived;
     bool is_cancelled;
+    size_t begun_at_cancel;
 };
 
 static void cancel(void *arg)
 {
     struct crowd *c = arg;
+    lock_acquire(&c->asking.lock);
+    c->begun_at_cancel = c->asking.begun;
+    lock_release(&c->asking.lock);
     lock_acquire(&c->lock);
     c->is_cancelled = true;
     cond_broadcast(&c->changed);
@@ -57,7 +61,7 @@ static void hang_until_cancelled(void *arg, size_t i)
     lock_release(&c->lock);
 }
 
-/* Checks that each one is asked once. Returns whether any was cancelled. */
+/* Checks that each one is asked once, and none in vain. Returns whether any was cancelled. */
 static bool run(struct at_once how)
 {
     struct crowd c = {.asking = how};
@@ -69,6 +73,8 @@ static bool run(struct at_once how)
     lock_fini(&c.lock);
     for (size_t i = 0; i < MANY; i++)
         assert_int_equal(c.asked[i], i < how.count);
+    if (c.is_cancelled && how.cancel != NULL)
+        assert_int_equal(c.begun_at_cancel, how.count);
     return c.is_cancelled;
 }
 

@@ -37,18 +37,21 @@ struct at_once {
     struct lock lock; /* guards all below */
     struct cond changed;
     size_t begun, ended;
+    int64_t last_begun_us;
     int64_t enough_us; /* when at_once_enough was first called; INT64_MAX: not yet */
 };
 
 /*
- * Calls ask for each number below count, up to 64 at a time. Returns when all calls have returned.
+ * Calls ask for each number below count, 64 at a time. Returns when all calls have returned. With
+ * `cancel` and without `meanwhile`, it adds threads while silent machines hold up the others.
  * If no thread can be started, the caller's thread asks one after another, and calls neither cancel
  * nor meanwhile.
  */
 void at_once_run(struct at_once *a);
 /*
  * Reports that the answers so far are enough. The first call starts a timeout, after which the
- * remaining requests are cancelled. The callback ask calls this, also in the middle of an answer.
+ * remaining requests are cancelled. That timeout starts no sooner than the last request. The
+ * callback ask calls this, also in the middle of an answer.
  */
 void at_once_enough(struct at_once *a);
 

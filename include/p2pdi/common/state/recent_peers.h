@@ -8,7 +8,7 @@
 
 #include "p2pdi/common/base/text.h"
 
-#define RECENT_PEERS_MAX 256
+#define RECENT_PEERS_MAX 1024
 
 struct recent_peers {
     const char *root;   /* what --state names; NULL: nothing is kept */

@@ -1,0 +1,93 @@
+"""Commands that ask a thousand peers. One stand-in plays all of them, each at an address of its own."""
+import contextlib
+import json
+import os
+import resource
+import socket
+from pathlib import Path
+from unittest import mock
+
+from stand_ins import PORT, StandIn, ask, command, eventually, library, page, peer, reply, run_steps, same, step
+from tunnel_wire import running
+
+LIMIT = 1024
+HEADER = "RFC\tTitle\tHostname\tPort\tTTL\tSize\tSHA-256\n"
+HOLDER = f"127.0.0.1:{PORT}"
+resource.setrlimit(resource.RLIMIT_NOFILE, (1024, 1024))
+
+
+def seats(port, count):
+    return [f"10.8.{1 + n // 250}.{1 + n % 250}:{port}" for n in range(count)]
+
+
+def server_of(addresses):
+    """The peers have the ids 1, 2 and so on."""
+    table = "Hostname\tPeer\tActive\tTTL\tPort\tRegistrations\tLast-Registered\tReachable\n"
+    for n, address in enumerate(addresses):
+        host, port = address.split(":")
+        table += f"{host}\t{n + 1}\t1\t7200\t{port}\t1\t2026-01-02T03:04:05Z\tyes\n"
+    return StandIn({"PQUERY": reply(table.encode())})
+
+
+def asked(server, words, state=None):
+    """Returns what the command prints, and what it says on standard error."""
+    done = command(*words.split(), "--rs", server.address, "--share", library(), state=state)
+    return done.stdout, Path("command.err").read_text()
+
+
+def short_waits():
+    """For a step that tests silence. A run with the real waits keeps them."""
+    return mock.patch.dict(os.environ, {"P2PDI_TIMEOUT_FACTOR": "2"} if "P2PDI_TIMEOUT_FACTOR" in os.environ else {})
+
+
+def empty_peers():
+    return StandIn({"GET RFC-Index": reply(HEADER.encode()),
+                    "GET /holdings.json": page(json.dumps({"rfcs": "", "indexing": False, "successors": []})),
+                    "GET /": reply(status=404, version="HTTP/1.1")})
+
+
+@contextlib.contextmanager
+def real_holder():
+    share = library()
+    (share / "rfc7.txt").write_text("Request for Comments: 7\n\n        Pigeon Post\n\nAbstract\n\n   A pigeon coos.\n")
+    with running(*peer(share)):
+        eventually(lambda: b'"indexing":false,"rfcs":"7"' in ask("/holdings.json").body)
+        yield
+
+
+@step
+def the_only_holder_is_found_at_the_end_of_a_full_list():
+    crowd = empty_peers()
+    server = server_of([*seats(crowd.port, LIMIT - 1), HOLDER])
+    with real_holder():
+        for words in "ls", "read 7", "info 7", "search pigeon":
+            printed, said = asked(server, words)
+            assert "Pigeon Post" in printed and "missing" not in said, (words, printed, said)
+    same([r.first for r in crowd.requests if "pigeon" in r.first], [], "peers without texts got the words")
+
+
+@step
+def beyond_the_limit_a_search_warns():
+    _, said = asked(server_of(seats(empty_peers().port, LIMIT + 1)), "search pigeon")
+    assert "only 1024 of 1025 peers were asked" in said, said
+
+
+@step
+def silent_peers_do_not_hide_the_holder():
+    with socket.create_server(("0.0.0.0", 0), backlog=LIMIT) as silent, real_holder(), short_waits():
+        printed, said = asked(server_of([*seats(silent.getsockname()[1], 200), HOLDER]), "search pigeon")
+    assert "Pigeon Post" in printed and "200 peers did not answer in time" in said, (printed, said)
+
+
+@step
+def a_full_list_is_remembered_for_the_time_without_a_server():
+    server, state = server_of([*seats(1, LIMIT - 1), HOLDER]), library()
+    with real_holder():
+        for answer in server.answers["PQUERY"], reply(status=500):
+            server.answers["PQUERY"] = answer
+            printed, said = asked(server, "read 7", state)
+            assert "Pigeon Post" in printed, said
+    assert "asking the peers that it last named" in said, said
+
+
+run_steps()
