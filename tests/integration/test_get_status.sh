@@ -39,6 +39,25 @@ with_list() { cp master/SHA256SUMS* got; }
 document got 8601
 rs='' row 'No server is named' 'here already' 8601
 rs=127.0.0.1:1 row 'Neither a server nor' refused all
+
+# Only a running peer has a last list, so this row takes a script.
+start_rs brief
+document holder.rfcs 8601
+start_peer holder
+offer holder 1
+start_peer running -q
+say running 'get all'
+event running complete
+crash brief
+say running 'get all'
+event running complete
+[[ $(field old_list) == true && $(field ok) == true ]] || fail "the event hides the old list: $line"
+event running unheard
+has running.err "no answer from the server $rs" 'went by an older list'
+close_input running
+ended running 0
+grep -F 'an older list' table | grep '| 0 |$' >>tried
+
 start_rs spare
 spare=$rs
 row 'finds no other peer' 'no other peer is active' all

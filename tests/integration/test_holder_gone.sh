@@ -19,7 +19,7 @@ event a index
 # It still accepts connections but does not answer, until it is gone: whatever it was asked for breaks off.
 # shellcheck disable=SC2154 # b is set by eval above
 freeze "${pid[b]}"
-say a 'get all'
+say a 'get 9001-9004'
 while event a start; do
     [[ $(field from) == "$b" ]] && break
 done

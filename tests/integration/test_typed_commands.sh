@@ -59,7 +59,7 @@ kill -KILL "${pid[c]}"
 wait "${pid[c]}" || true # until then its port still accepts connections
 unset 'pid[c]'
 expect 1 silent get all "${asked[@]}"
-has silent.err "no answer from $c (connection refused)" 'what nobody else has is missing here'
+has silent.err "no answer from $c (connection refused)" 'what nobody else has may be missing here'
 expect 1 told get all -v "${asked[@]}"
 has told.err "no index from $c: connection refused"
 expect 1 script peer -c 'get all; status' "${asked[@]}"

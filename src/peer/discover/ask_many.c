@@ -38,12 +38,11 @@ static struct call_limits limits_of(const struct answers *a)
     return p;
 }
 
-static void ask_for_index(struct answers *a, const struct addr *peer,
-                          const struct call_limits *limits)
+static void ask_for_index(struct answers *a, const struct addr *peer, const struct query *query)
 {
-    if (clock_mono_us() >= limits->deadline_us)
+    if (clock_mono_us() >= query->limits.deadline_us)
         return;
-    const enum di_err err = query_in_turn(a->q, peer, a->query->scope, limits, a->query->turn);
+    const enum di_err err = query_in_turn(a->q, peer, query);
     /* DI_IN_USE is no failure: another thread is asking the peer, and merges the answer for us. */
     if (err != DI_OK && err != DI_IN_USE) {
         int none = DI_OK;
@@ -56,11 +55,12 @@ static void ask(void *arg, size_t i)
 {
     struct answers *a = arg;
     if (!stop_is_requested(&a->q->env->stop)) {
-        const struct call_limits limits = limits_of(a);
-        if (a->query->few != NULL)
-            ask_for_documents(a->q, &a->peers[i], a->query->few, &limits);
+        struct query query = *a->query;
+        query.limits = limits_of(a);
+        if (query.few != NULL)
+            ask_for_documents(a->q, &a->peers[i], &query);
         else
-            ask_for_index(a, &a->peers[i], &limits);
+            ask_for_index(a, &a->peers[i], &query);
     }
     if (++a->ended == a->count && a->query->meanwhile != NULL)
         neighbours_tell_news(a->q->neighbours);

@@ -5,10 +5,9 @@
 #include "p2pdi/peer/discover/query.h"
 
 /*
- * Asks the peer which of the documents `rfcs` it holds. Notes the outcome in the table of
+ * Asks the peer which of the documents query->few it holds. Notes the outcome in the table of
  * neighbours.
  */
-void ask_for_documents(struct queries *q, const struct addr *peer, const struct numbers *rfcs,
-                       const struct call_limits *limits);
+void ask_for_documents(struct queries *q, const struct addr *peer, const struct query *query);
 
 #endif

@@ -186,19 +186,19 @@ static void make_up_for_wait(struct call_limits *limits, enum turn turn, int64_t
         limits->first_us = DI_MIN(limits->first_us + waited_us, limits->deadline_us);
 }
 
-static enum di_err query_once(struct queries *q, const struct addr *from, enum rfc_scope scope,
-                              const struct call_limits *limits, enum turn turn,
+static enum di_err query_once(struct queries *q, const struct addr *from, const struct query *query,
                               struct client **kept, bool *changed, bool *reused)
 {
-    struct claim claim = {.hurries_firewalled = limits->hurries_firewalled};
-    struct call_limits now = *limits;
+    const enum rfc_scope scope = query->scope;
+    struct call_limits now = query->limits;
+    struct claim claim = {.hurries_firewalled = now.hurries_firewalled, .get_us = query->get_us};
     *changed = *reused = false;
     const bool is_first = !neighbours_dealings(q->neighbours, from).asked;
     const int64_t start_us = clock_mono_us();
-    enum di_err err = neighbours_claim(q->neighbours, from, turn, limits, &claim);
+    enum di_err err = neighbours_claim(q->neighbours, from, query->turn, &now, &claim);
     if (err != DI_OK)
         return err;
-    make_up_for_wait(&now, turn, claim.asked_us - start_us);
+    make_up_for_wait(&now, query->turn, claim.asked_us - start_us);
     /*
      * A peer that was not reached last time gets a short timeout, so that it does not hold up the
      * round of queries. A long poll keeps its time.
@@ -231,30 +231,30 @@ static enum di_err query_once(struct queries *q, const struct addr *from, enum r
 }
 
 static enum di_err query_or_reconnect(struct queries *q, const struct addr *from,
-                                      enum rfc_scope scope, const struct call_limits *limits,
-                                      enum turn turn, struct client **kept, bool *changed)
+                                      const struct query *query, struct client **kept,
+                                      bool *changed)
 {
     bool reused = false;
-    enum di_err err = query_once(q, from, scope, limits, turn, kept, changed, &reused);
+    enum di_err err = query_once(q, from, query, kept, changed, &reused);
     if (err != DI_CLOSED || !reused)
         return err;
     /* The peer may have closed the idle connection. Try a new one, unless the peer has left. */
-    enum di_err again = query_once(q, from, scope, limits, turn, kept, changed, &reused);
+    enum di_err again = query_once(q, from, query, kept, changed, &reused);
     return again == DI_ACCESS ? err : again;
 }
 
 enum di_err query_one(struct queries *q, const struct addr *from, enum rfc_scope scope,
                       const struct call_limits *limits, struct client **kept, bool *changed)
 {
-    return query_or_reconnect(q, from, scope, limits, TURN_NEVER, kept, changed);
+    const struct query query = {.scope = scope, .limits = *limits, .turn = TURN_NEVER};
+    return query_or_reconnect(q, from, &query, kept, changed);
 }
 
-enum di_err query_in_turn(struct queries *q, const struct addr *from, enum rfc_scope scope,
-                          const struct call_limits *limits, enum turn turn)
+enum di_err query_in_turn(struct queries *q, const struct addr *from, const struct query *query)
 {
     bool changed = false;
-    const enum di_err err = query_or_reconnect(q, from, scope, limits, turn, NULL, &changed);
-    if (err == DI_IN_USE && turn == TURN_ALWAYS)
+    const enum di_err err = query_or_reconnect(q, from, query, NULL, &changed);
+    if (err == DI_IN_USE && query->turn == TURN_ALWAYS)
         return stop_is_requested(&q->env->stop) ? DI_CANCELLED : DI_TIMEOUT;
     return err;
 }

@@ -24,6 +24,7 @@ struct rounds {
     bool is_polled;     /* long polls have kept the list of peers current since the last round */
     bool rs_silent;     /* the server did not answer, and the user was told */
     int64_t lacking_us; /* since when some document has lacked a holder; 0 if none does */
+    int64_t sought_us;  /* earlier answers were not about all documents that lack a holder */
     struct policy_sync retry;
 };
 

@@ -94,10 +94,10 @@ struct downloads {
     size_t finished_count;          /* number of transfers that have finished since the start */
     struct publishing *publishing;  /* documents being made durable; hashed by RFC number */
     struct cond published;
-    struct cond needs;        /* signalled when a poll of other peers may have become useful */
-    struct missing *missing;  /* documents with failed requests; hashed by RFC number */
-    struct numbers cancelled; /* RFCs that the user has cancelled, ascending */
-    struct plan_mark planned;
+    struct cond needs;          /* signalled when a poll of other peers may have become useful */
+    struct missing *missing;    /* documents with failed requests; hashed by RFC number */
+    struct numbers cancelled;   /* RFCs that the user has cancelled, ascending */
+    int64_t planned_us;         /* when downloads_plan was last called */
     int64_t next_dictionary_us; /* no compression dictionary is downloaded before this time */
     bool is_dictionary_coming;  /* one session is downloading a compression dictionary */
     int64_t dictionary_due_us;  /* sessions wait until this time for a dictionary that is coming */

@@ -5,19 +5,18 @@ enum di_err downloads_plan(struct downloads *d, struct pool *pool, const struct 
                            const struct numbers *sorted, const struct sched_terms *terms)
 {
     lock_acquire(&d->lock);
-    d->planned.count++;
-    d->planned.last_us = clock_mono_us();
+    d->planned_us = clock_mono_us();
     d->is_redirected = false;
     lock_release(&d->lock);
     return pool_want(d, pool, order, sorted, terms);
 }
 
-struct plan_mark downloads_last_plan(struct downloads *d)
+int64_t downloads_planned_us(struct downloads *d)
 {
     lock_acquire(&d->lock);
-    struct plan_mark mark = d->planned;
+    const int64_t planned_us = d->planned_us;
     lock_release(&d->lock);
-    return mark;
+    return planned_us;
 }
 
 /* ---- sync, which wants every offered document ------------------------------------------------ */

@@ -52,6 +52,7 @@ static void emit_complete(struct getter *g, const struct get_snapshot *end, bool
                                      .ok = ok,
                                      .files = end->result.done,
                                      .dead = end->gaps.dead,
+                                     .has_old_list = end->gaps.is_open && end->gaps.has_old_list,
                                      .what = g->env->cfg.library,
                                      .bytes = end->result.bytes,
                                      .us = end->result.us,

@@ -11,6 +11,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* The offset that is added to a peer's id if another peer has the same id at an earlier server. */
+#define ID_OFFSET 1000000
+
 struct placed_row {
     struct wire_peer_row row;
     struct addr place; /* the row's address, but 127.0.0.1 for a duplicate on this machine */
@@ -141,7 +144,7 @@ size_t registrar_merge_rows(struct wire_peer_row *rows, size_t count)
         rows[i] = all[i].row;
         net_route_choose(&rows[i]);
         if (is_taken) /* two servers gave this id to different peers: make it unique */
-            rows[i].peer = rows[i - 1].peer + REGISTRAR_ID_OFFSET;
+            rows[i].peer = rows[i - 1].peer + ID_OFFSET;
     }
     free(all);
     return kept;

@@ -78,6 +78,8 @@ enum di_err sched_want_on(struct sched *s, uint32_t rfc, const struct sched_term
     if (terms->only.port != 0)
         plan_limit(s, d);
     plan_settle(s, d);
+    if (terms->timeout != SCHED_NO_WAIT) /* sync wants a document again with each answer */
+        d->is_sought = false;
     plan_park(s, d, false); /* a document that is wanted anew gets a new search for holders */
     return DI_OK;
 }

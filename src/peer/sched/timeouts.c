@@ -77,19 +77,35 @@ static bool awaits_return(const struct wanted_doc *d, int64_t now_us, struct add
     return awaits;
 }
 
-void sched_apply_timeouts(struct sched *s, int64_t now_us, struct addr *lost)
+bool sched_begin_search(struct sched *s)
+{
+    bool has_new = false;
+
+    for (struct wanted_doc *d = s->exhausted; d != NULL; d = d->next) {
+        if (!d->is_sought)
+            has_new = true;
+        d->is_sought = true;
+    }
+    return has_new;
+}
+
+bool sched_apply_timeouts(struct sched *s, int64_t now_us, struct addr *lost)
 {
     struct wanted_doc *d = NULL, *next = NULL;
+    bool are_all_sought = true;
 
     DL_FOREACH_SAFE (s->exhausted, d, next) {
-        d->has_time = false;
-        if (d->is_hopeless)
+        d->has_time = !d->is_sought;
+        if (!d->is_sought)
+            are_all_sought = false;
+        if (d->is_hopeless || !d->is_sought)
             continue;
         if (d->terms.timeout == SCHED_SHORT)
             d->has_time = awaits_return(d, now_us, lost);
         if (waits_without_end(d))
             plan_park(s, d, true);
     }
+    return are_all_sought;
 }
 
 size_t sched_parked(const struct sched *s)

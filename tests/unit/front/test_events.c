@@ -90,7 +90,8 @@ TEST(events_have_their_fields_and_a_sentence)
     assert_event(
         (struct peer_event){.kind = PEER_EV_COMPLETE, .files = 2, .bytes = 3, .us = 4, .ok = true},
         "complete",
-        ",\"files\":2,\"bytes\":3,\"us\":4,\"voted\":0,\"differing\":0,\"replaced\":0,\"dead\":0,"
+        ",\"files\":2,\"bytes\":3,\"us\":4,\"voted\":0,\"differing\":0,\"replaced\":0,"
+        "\"old_list\":false,\"dead\":0,"
         "\"ok\":true",
         "2 files, 3 B, in 4us\n");
     assert_event((struct peer_event){.kind = PEER_EV_DROPPED, .rfc = 5}, "dropped", ",\"rfc\":5",

@@ -166,6 +166,7 @@ static const struct row {
     {&all, {OPEN, SERVERS(true, false)}, "0 short\nserver: a\nserver: b\n* accepts connections, *"},
     {&all, {OPEN, SERVERS(false, true)}, "0 short\nserver: a\nserver: b\n* accepts connections, *"},
     {&all, {OPEN, SERVERS(true, true), NO_SERVER, .peers = 1}, "0 short\nonly the peers of an earlier list *"},
+    {&all, {OPEN, SERVERS(false, false), .gaps.has_old_list = true}, "ok\nserver: a\nserver: b\ngap: * an older list of peers; others may have more"},
     {&all, {NO_SERVER}, "3\ncannot get what others have | it is down | start it"},
     {&two, {NO_SERVER, .first_absent = 1}, "3\ncannot get RFC 1 | it is down | start it"},
     {&two, {NO_SERVER, HERE}, "ok\nremark: *: it is here already"},

@@ -13,6 +13,7 @@ static struct sched *wanting(enum sched_timeout timeout)
 
 static bool fails_at(struct sched *s, int64_t now_us)
 {
+    sched_begin_search(s);
     sched_apply_timeouts(s, now_us, &(struct addr){0});
     return is_exhausted(s);
 }

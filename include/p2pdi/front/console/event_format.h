@@ -71,10 +71,12 @@
       M(u64, "serial", ev->serial), M(u64, "files", ev->files))                                    \
     X(COMPLETE, "complete",                                                                        \
       "A `get` has ended. `ok` is false if it has failed, was cancelled, or lacks something. "     \
-      "`dead` counts the peers that have ended without leaving.",                                  \
+      "`dead` counts the peers that have ended without leaving. `old_list` says that no "          \
+      "server has answered, so that the `get` went by an older list of peers.",                    \
       M(u64, "files", ev->files), M(u64, "bytes", ev->bytes), M(i64, "us", ev->us),                \
       M(u64, "voted", ev->voted), M(u64, "differing", ev->differing),                              \
-      M(u64, "replaced", ev->replaced), M(u64, "dead", ev->dead), M(bool, "ok", ev->ok))           \
+      M(u64, "replaced", ev->replaced), M(bool, "old_list", ev->has_old_list),                     \
+      M(u64, "dead", ev->dead), M(bool, "ok", ev->ok))                                             \
     X(ERROR, "error", "Something has gone wrong.", M(any_text, "what", ev->what),                  \
       M(any_text, "why", ev->why), M(any_text, "hint", ev->hint))
 #define TRANSFER_MEMBERS                                                                           \

@@ -45,19 +45,13 @@ struct queries {
 enum di_err query_one(struct queries *q, const struct addr *from, enum rfc_scope scope,
                       const struct call_limits *limits, struct client **kept, bool *changed);
 
-/*
- * Works like query_one, but first waits for its turn. With TURN_ALWAYS the deadline includes that
- * wait, and DI_TIMEOUT replaces DI_IN_USE. Otherwise the limits count from the end of the wait.
- */
-enum di_err query_in_turn(struct queries *q, const struct addr *from, enum rfc_scope scope,
-                          const struct call_limits *limits, enum turn turn);
-
 /* A question to several neighbours. purpose_query makes one. */
 struct query {
     struct whom whom;
     /* Ask which of these documents each peer holds; NULL: ask for indexes. */
     const struct numbers *few;
     enum turn turn;
+    int64_t get_us;       /* when the get began that needs the answers; 0: no get does */
     enum rfc_scope scope; /* whether to ask for a peer's own documents, or for all that it knows */
     /*
      * The time limits for each peer. They count from when that peer is asked, so a silent
@@ -72,6 +66,11 @@ struct query {
     void (*meanwhile)(void *arg, uint64_t seen);
     void *arg;
 };
+/*
+ * Works like query_one, but first waits for query->turn. With TURN_ALWAYS the deadline includes that
+ * wait, and DI_TIMEOUT replaces DI_IN_USE. Otherwise the limits count from the end of the wait.
+ */
+enum di_err query_in_turn(struct queries *q, const struct addr *from, const struct query *query);
 /*
  * Asks the neighbours that query->whom selects, in parallel. Fails with DI_NOMEM or DI_CANCELLED,
  * or with the first error if all requests for an index have failed.

@@ -196,27 +196,20 @@ size_t downloads_lacking(struct downloads *d, uint32_t *out, size_t max);
 bool downloads_are_coming(struct downloads *d, size_t most);
 /*
  * Reports that a search for holders begins. Pools that lack holders then need no further search
- * until something changes.
+ * until something changes. Returns whether a document lacks a holder that the last search did not cover.
  */
-void downloads_on_round(struct downloads *d);
+bool downloads_on_round(struct downloads *d);
 /* Has a pool run out of holders to try since the last search for holders began? */
 bool downloads_are_stuck(struct downloads *d);
 
-/*
- * Identifies the latest call of downloads_plan. A search for holders keeps the mark from its start,
- * to notice documents that were wanted later.
- */
-struct plan_mark {
-    uint64_t count;  /* calls of downloads_plan so far */
-    int64_t last_us; /* when downloads_plan was last called */
-};
-struct plan_mark downloads_last_plan(struct downloads *d);
+/* Returns when downloads_plan was last called. */
+int64_t downloads_planned_us(struct downloads *d);
 /*
  * Gives up and reports each document that no known holder can deliver and whose timeout is over.
- * Returns false if downloads_plan was called after the mark `since`. Other peers may have the newly
- * wanted documents, so another search for holders must come first.
+ * Returns false if a document has come to lack a holder after downloads_on_round. Nobody was asked
+ * about that document, so it waits for another search.
  */
-bool downloads_give_up(struct downloads *d, struct plan_mark since);
+bool downloads_give_up(struct downloads *d);
 /* Gives up the documents that this machine cannot store, since no other holder could help. */
 void downloads_give_up_unstored(struct downloads *d);
 

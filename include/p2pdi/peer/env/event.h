@@ -73,7 +73,7 @@ enum peer_event_kind {
     /* A signed list of digests has come into force. Sets serial and files; sha256 is the signer. */
     PEER_EV_LIST,
     /*
-     * A get has ended. Sets files, bytes, us, voted, differing, replaced, dead and ok. `what` is the
+     * A get has ended. Sets files, bytes, us, voted, differing, replaced, dead, has_old_list and ok. `what` is the
      * library's directory.
      */
     PEER_EV_COMPLETE,
@@ -107,6 +107,7 @@ struct peer_event {
     enum flaw flaw;
     bool ok;
     size_t voted, differing, replaced, dead;
+    bool has_old_list;
     size_t documents, entries, files;
     const char *what, *why, *hint;
 };
