@@ -5,6 +5,8 @@
 
 #include <string.h>
 
+#define DEAD_US (40 * SECOND)
+
 struct story_history history[HOSTS_MAX];
 static int64_t changed_us;
 
@@ -19,19 +21,20 @@ void story_begin_outage(unsigned machine, enum story_event_kind kind)
     changed_us = w.now_us;
 }
 
-void story_end_outage(unsigned machine)
+void story_end_outage(unsigned machine, unsigned kinds)
 {
     struct story_history *h = &history[machine];
 
     world_tell("host %u runs", machine);
-    if (h->outage_count > 0)
-        h->outages[h->outage_count - 1].until_us = w.now_us;
+    for (size_t i = 0; i < h->outage_count; i++) /* an asker may restart while it is cut off */
+        if (h->outages[i].until_us == NEVER && (kinds & 1U << h->outages[i].kind) != 0)
+            h->outages[i].until_us = w.now_us;
     changed_us = w.now_us;
 }
 
 void story_note_start(unsigned machine)
 {
-    story_end_outage(machine);
+    story_end_outage(machine, 1U << KILLED | 1U << STOPPED);
     history[machine].started_us = w.now_us;
     if (machine < plot.servers)
         for (unsigned i = 0; i < plot.machines; i++)
@@ -47,6 +50,38 @@ bool story_had_outage(unsigned machine, unsigned kinds, int64_t from_us, int64_t
             return true;
     }
     return false;
+}
+
+bool story_uses(unsigned peer, unsigned server)
+{
+    return (plot.machine[peer].servers & 1U << server) != 0;
+}
+
+bool story_had_server_outage(unsigned peer, int64_t from_us, int64_t until_us)
+{
+    for (unsigned s = 0; s < plot.servers; s++)
+        if (story_uses(peer, s) && story_had_outage(s, ANY_OUTAGE, from_us, until_us))
+            return true;
+    return false;
+}
+
+bool story_had_lost_contact(unsigned peer, int64_t from_us, int64_t until_us)
+{
+    return story_had_outage(peer, ANY_OUTAGE, from_us, until_us) ||
+           story_had_server_outage(peer, from_us, until_us);
+}
+
+int64_t story_first_probe_us(unsigned peer, int64_t ended_us)
+{
+    int64_t since_us = ended_us;
+
+    for (unsigned s = 0; s < plot.servers; s++) {
+        const int64_t started_us = history[s].started_us;
+
+        if (story_uses(peer, s) && started_us > STORY_START_US && started_us + DEAD_US > ended_us)
+            since_us = DI_MIN(since_us, started_us);
+    }
+    return since_us + DEAD_US;
 }
 
 int64_t story_last_change_us(const struct story_get *get)

@@ -108,6 +108,8 @@ static void tap(const struct sock *s, int kind, const void *bytes, size_t len)
     char text[4096];
 
     (void)snprintf(text, sizeof(text), "%s%.*s", names[kind], (int)len, (const char *)bytes);
+    if (host_of(&s->remote) == NULL) /* the asker has left that address */
+        return;
     story_note_segment(s, text);
     if (!stage.cfg.tells_traffic)
         return;
@@ -274,18 +276,20 @@ static void start_program(void *host)
 
 /* ---- events ---------------------------------------------------------------------------------- */
 
-static void tell_wake_up(void *proc)
+static void tell_surroundings(void *event)
 {
-    const struct proc *p = proc;
+    const struct story_event *e = event;
+    const struct proc *p = task_proc();
 
     if (p->changed != NULL)
-        p->changed(p->changed_arg, true);
+        p->changed(p->changed_arg, e->kind == ASLEEP);
 }
 
 static void come_back(void *event)
 {
     const struct story_event *e = event;
     struct host *h = &w.host[e->machine];
+    const bool moves = e->moves && e == &plot.mishap;
 
     if (e->kind == KILLED || e->kind == STOPPED) {
         if (e->moves)
@@ -293,15 +297,19 @@ static void come_back(void *event)
         start_program(h);
         return;
     }
-    story_end_outage(e->machine);
-    if (e->kind == SUSPENDED) {
-        proc_continue(h->proc);
-    } else if (e->kind == ASLEEP) {
-        host_wake(h);
-        task_detach(task_start(h->proc, "monitor", tell_wake_up, h->proc));
-    } else {
-        lay_cables();
+    story_end_outage(e->machine, 1U << e->kind);
+    if (moves) {
+        h->ip = addr_ipv4(10, 0, 1, (uint8_t)(e->machine + 1), 0);
+        world_tell("host %u has another address", e->machine);
     }
+    if (e->kind == SUSPENDED)
+        proc_continue(h->proc);
+    else if (e->kind == ASLEEP)
+        host_wake(h);
+    else
+        lay_cables();
+    if (h->proc != NULL && (e->kind == ASLEEP || moves))
+        task_detach(task_start(h->proc, "monitor", tell_surroundings, event));
 }
 
 static void strike(struct story_event *e)
@@ -405,14 +413,20 @@ static void begin(void)
     keep_alive(NULL);
     for (size_t i = 0; i < plot.event_count; i++)
         schedule(&plot.events[i]);
+    if (stage.cfg.take == TAKE_MISHAP)
+        schedule(&plot.mishap);
 }
 
-static void leave_out_preludes(void)
+static void choose_take(void)
 {
+    bool *adds = stage.report->result.adds;
+
+    adds[TAKE_MISHAP] = plot.has_mishap;
     for (unsigned i = 0; i < plot.machines; i++) {
         if (plot.machine[i].request.prelude != PRELUDE_NONE)
-            stage.report->result.has_left_out_prelude = true;
-        plot.machine[i].request.prelude = PRELUDE_NONE;
+            adds[TAKE_PRELUDES] = true;
+        if (stage.cfg.take < TAKE_PRELUDES)
+            plot.machine[i].request.prelude = PRELUDE_NONE;
     }
 }
 
@@ -424,8 +438,7 @@ static _Noreturn void run_world(void)
     (void)signal(SIGSEGV, SIG_DFL); /* cmocka would go on with the next test */
     timeout_set_factor(1);
     story_draw(stage.cfg.seed);
-    if (!stage.cfg.plays_preludes)
-        leave_out_preludes();
+    choose_take();
     if (stage.cfg.tells)
         story_tell_plot();
     cfg.seed = stage.cfg.seed;
@@ -461,8 +474,8 @@ struct story_result story_play(const struct story_config *cfg)
     if (stage.report == MAP_FAILED)
         abort();
     stage.rehearsed_us = 0;
-    play_once(&(struct story_config){
-        .seed = cfg->seed, .plays_preludes = cfg->plays_preludes, .on_switch = cfg->on_switch});
+    play_once(
+        &(struct story_config){.seed = cfg->seed, .take = cfg->take, .on_switch = cfg->on_switch});
     if (stage.report->has_left_out_events && stage.report->result.broken[0] == '\0')
         stage.rehearsed_us = DI_MAX(stage.report->result.took_us, 1);
     if (stage.rehearsed_us != 0 || cfg->tells)

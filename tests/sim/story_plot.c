@@ -194,6 +194,16 @@ static void draw_coincidence(void)
     }
 }
 
+/* Lets the asker sleep or lose its link. After a moment without a link, only its address is new. */
+static void draw_mishap(struct story_event *e)
+{
+    e->machine = plot.first_asker;
+    e->kind = percent(40) ? ASLEEP : CUT_OFF;
+    draw_time(e);
+    e->lasts_us = percent(50) ? draw_moment_us() : MS * draw(1000, 30000);
+    e->moves = percent(60);
+}
+
 /* The plot must still be zeroed. */
 void story_draw(uint64_t seed)
 {
@@ -222,6 +232,8 @@ void story_draw(uint64_t seed)
     /* Further choices go here, so that the seeds in tests/lists/seeds keep their stories. */
     for (unsigned i = plot.first_asker; i < plot.machines; i++)
         draw_prelude(&plot.machine[i].request);
+    plot.has_mishap = plot.machines == plot.first_asker + 1 && percent(30);
+    draw_mishap(&plot.mishap);
 }
 
 /* ---- in words -------------------------------------------------------------------------------- */

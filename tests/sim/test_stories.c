@@ -126,19 +126,20 @@ static void print_sum(const struct story_result *sum)
             printf("%6u need the exception \"%s\"\n", sum->exceptions[i], exceptions[i]);
 }
 
-/* Plays a story, and if it holds, plays it again with its preludes. Returns whether both have held. */
-static bool play_both(struct story_config cfg, struct story_result *sum)
+/* Plays the takes of a story until one breaks a promise. Returns whether all have held. */
+static bool play_takes(struct story_config cfg, struct story_result *sum)
 {
-    struct story_result r = story_play(&cfg);
+    struct story_result r = {.adds[TAKE_PLAIN] = true};
 
-    add_up(sum, &r);
-    if (r.broken[0] == '\0' && r.has_left_out_prelude) {
-        cfg.plays_preludes = true;
+    for (cfg.take = TAKE_PLAIN; cfg.take < STORY_TAKES && r.broken[0] == '\0'; cfg.take++) {
+        if (!r.adds[cfg.take])
+            continue;
         r = story_play(&cfg);
         add_up(sum, &r);
     }
     if (r.broken[0] != '\0')
         printf("SEED=%ju TELL=1: %s\n", (uintmax_t)cfg.seed, r.broken);
+    (void)fflush(stdout); /* a failed assertion may abort the program */
     return r.broken[0] == '\0';
 }
 
@@ -152,7 +153,7 @@ TEST(each_get_keeps_its_promises)
     unsigned broken = 0;
 
     for (uint64_t left = count_stories(); left > 0; left--, cfg.seed++)
-        if (!play_both(cfg, &sum))
+        if (!play_takes(cfg, &sum))
             broken++;
     print_sum(&sum);
     assert_int_equal(broken, 0);
