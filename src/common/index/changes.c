@@ -29,6 +29,11 @@ void changes_forget(struct changes *c, struct change *e)
     e->sequence = 0;
 }
 
+void changes_touch_all(struct changes *c)
+{
+    c->forgotten = ++c->sequence;
+}
+
 void changes_version(const struct changes *c, char out[CHANGES_VERSION_SIZE])
 {
     (void)snprintf(out, CHANGES_VERSION_SIZE, "%016" PRIx64 ".%" PRIu64, c->run, c->sequence);

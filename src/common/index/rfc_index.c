@@ -1,8 +1,7 @@
 /* A peer's RFC index: merging, ageing, changes. Pure, under the peer's lock. */
 #include "p2pdi/common/index/rfc_index.h"
 
-#include "expiry.h"
-#include "rfc_table.h"
+#include "rfc_index_impl.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/minmax.h"
@@ -18,23 +17,6 @@ _Static_assert(RFC_TTL_S <= EXPIRY_TTL_MAX_S, "the wheel is too small");
  */
 #define WITHDRAWN_SLACK 1024
 
-/* Entries of one scope. Withdrawn ones are kept for deltas. */
-struct scope {
-    size_t live;
-    struct entry *withdrawn; /* oldest first */
-    size_t withdrawn_count;
-};
-
-struct rfc_index {
-    struct rfc_table table;
-    struct scope own, learned;
-    size_t second_hand; /* live entries that a peer other than their holder has told */
-    size_t entries_max;
-    size_t documents; /* documents that have a live entry */
-    struct changes changes_all, changes_own;
-    struct expiry expiry;
-};
-
 enum di_err rfc_index_new(uint64_t run, size_t entries_max, struct rfc_index **out)
 {
     struct rfc_index *ix = calloc(1, sizeof(*ix));
@@ -42,6 +24,7 @@ enum di_err rfc_index_new(uint64_t run, size_t entries_max, struct rfc_index **o
     if (ix == NULL)
         return DI_NOMEM;
     rfc_table_init(&ix->table);
+    ix->packs.table = &ix->table;
     /* Different run numbers make a version of one scope invalid in the other scope. */
     changes_init(&ix->changes_all, run);
     changes_init(&ix->changes_own, run ^ 1);
@@ -96,8 +79,7 @@ static void enter(struct rfc_index *ix, struct entry *e)
         DL_APPEND(e->of.holder->entries, e);
         e->of.holder->live++;
     }
-    if (e->of.document->live++ == 0)
-        ix->documents++;
+    rfc_table_count(&ix->table, e->of.document);
 }
 
 static void count_learned(struct rfc_index *ix, const struct entry *e)
@@ -129,8 +111,7 @@ static void withdraw(struct rfc_index *ix, struct entry *e)
     }
     e->withdrawn = true;
     s->live--;
-    if (--e->of.document->live == 0)
-        ix->documents--;
+    rfc_table_uncount(&ix->table, e->of.document);
     touch(ix, e);
     DL_APPEND(s->withdrawn, e);
     s->withdrawn_count++;
@@ -142,6 +123,8 @@ void rfc_index_free(struct rfc_index *ix)
 {
     if (ix == NULL)
         return;
+    while (ix->packs.all != NULL)
+        pack_detach(&ix->packs, ix->packs.all->holders);
     rfc_table_fini(&ix->table);
     free(ix);
 }
@@ -178,13 +161,10 @@ void rfc_index_own_drop(struct rfc_index *ix, uint32_t rfc)
 
 /* ---- other peers' documents ------------------------------------------------------------------ */
 
-static uint32_t left_s(const struct entry *e, int64_t now_us)
+static uint32_t renewed_left_s(const struct rfc_holder *h, int64_t now_us)
 {
-    const struct rfc_holder *h = e->of.holder;
     const int64_t gone_s = now_us / CLOCK_US_PER_S - h->renewed_s;
 
-    if (!e->first_hand || e->renewals == h->renewals)
-        return expiry_left_s(&e->expiry, now_us);
     if (gone_s <= 0)
         return RFC_TTL_S;
     if (gone_s >= RFC_TTL_S)
@@ -192,10 +172,44 @@ static uint32_t left_s(const struct entry *e, int64_t now_us)
     return (uint32_t)(RFC_TTL_S - gone_s);
 }
 
+static uint32_t left_s(const struct entry *e, int64_t now_us)
+{
+    if (!e->first_hand || e->renewals == e->of.holder->renewals)
+        return expiry_left_s(&e->expiry, now_us);
+    return renewed_left_s(e->of.holder, now_us);
+}
+
+/* Takes the holder's pack away, if it has one. That may free the holder. */
+static void unpack(struct rfc_index *ix, struct rfc_holder *h)
+{
+    if (h == NULL || h->pack == NULL)
+        return;
+    pack_detach(&ix->packs, h);
+    changes_touch_all(&ix->changes_all);
+}
+
+static void expire_packs(struct rfc_index *ix, int64_t now_us)
+{
+    struct pack *p, *next_pack;
+    struct rfc_holder *h, *next_holder;
+
+    ix->packs_due_s = INT64_MAX;
+    DL_FOREACH_SAFE (ix->packs.all, p, next_pack) {
+        DL_FOREACH_SAFE2 (p->holders, h, next_holder, pack_next) {
+            if (renewed_left_s(h, now_us) == 0)
+                unpack(ix, h);
+            else
+                ix->packs_due_s = DI_MIN(ix->packs_due_s, h->renewed_s + RFC_TTL_S);
+        }
+    }
+}
+
 void rfc_index_expire(struct rfc_index *ix, int64_t now_us)
 {
     struct expiry_node *n;
 
+    if (now_us / CLOCK_US_PER_S >= ix->packs_due_s)
+        expire_packs(ix, now_us);
     while ((n = expiry_pop(&ix->expiry, now_us)) != NULL) {
         struct entry *e = (struct entry *)(void *)((char *)n - offsetof(struct entry, expiry));
         const uint32_t ttl_s = left_s(e, now_us);
@@ -220,7 +234,7 @@ static bool is_full(const struct rfc_index *ix, const struct rfc_holder *h, bool
 {
     return ix->learned.live >= ix->entries_max ||
            (!first_hand && ix->second_hand >= ix->entries_max / 2) ||
-           (h != NULL && h->live >= RFC_HOLDER_ENTRIES_MAX);
+           (h != NULL && h->live + h->packed >= RFC_HOLDER_ENTRIES_MAX);
 }
 
 enum di_err rfc_index_learn(struct rfc_index *ix, const struct rfc_entry *row, bool first_hand,
@@ -236,8 +250,13 @@ enum di_err rfc_index_learn(struct rfc_index *ix, const struct rfc_entry *row, b
     struct rfc_holder *h = hash_set_find(&ix->table.holders, &row->holder);
     struct entry *e = find_live(ix, row->rfc, h);
 
-    if (!first_hand && h != NULL && h->first_hand > 0)
+    if (!first_hand && h != NULL && (h->first_hand > 0 || h->packed > 0))
         return DI_OK;
+    if (pack_edition(h, row->rfc) != NULL) { /* an entry takes the place of the pack's row */
+        if (pack_take_out(&ix->packs, h, row->rfc) != DI_OK)
+            return DI_NOMEM;
+        changes_touch_all(&ix->changes_all);
+    }
     if (ttl_s == 0) {
         if (e != NULL)
             withdraw(ix, e);
@@ -289,6 +308,7 @@ void rfc_index_full_end(struct rfc_index *ix, const struct addr *holder)
     DL_FOREACH_SAFE (h->entries, e, next)
         if (!e->first_hand || e->round != h->round)
             withdraw(ix, e);
+    unpack(ix, hash_set_find(&ix->table.holders, holder));
 }
 
 void rfc_index_renew(struct rfc_index *ix, const struct addr *holder, int64_t now_us)
@@ -307,27 +327,34 @@ void rfc_index_renew(struct rfc_index *ix, const struct addr *holder, int64_t no
     h->renewed_s = now_us / CLOCK_US_PER_S;
 }
 
+void rfc_index_drop_entries(struct rfc_index *ix, struct rfc_holder *h)
+{
+    struct entry *e, *next;
+
+    DL_FOREACH_SAFE (h->entries, e, next)
+        withdraw(ix, e);
+}
+
 void rfc_index_drop_holder(struct rfc_index *ix, const struct addr *holder)
 {
     struct rfc_holder *h = hash_set_find(&ix->table.holders, holder);
-    struct entry *e, *next;
 
     if (h == NULL)
         return;
-    DL_FOREACH_SAFE (h->entries, e, next)
-        withdraw(ix, e);
+    rfc_index_drop_entries(ix, h);
+    unpack(ix, hash_set_find(&ix->table.holders, holder));
 }
 
 /* ---- queries --------------------------------------------------------------------------------- */
 
 size_t rfc_index_documents(const struct rfc_index *ix)
 {
-    return ix->documents;
+    return ix->table.live_documents;
 }
 
 size_t rfc_index_entries(const struct rfc_index *ix)
 {
-    return ix->own.live + ix->learned.live;
+    return ix->own.live + ix->learned.live + ix->packs.live;
 }
 
 size_t rfc_index_owned(const struct rfc_index *ix)
@@ -351,9 +378,10 @@ bool rfc_index_knows(const struct rfc_index *ix, const struct rfc_entry *row)
 {
     struct rfc_holder *h = hash_set_find(&ix->table.holders, &row->holder);
     const struct entry *e = find_live(ix, row->rfc, h);
+    const struct rfc_edition *ed = e != NULL ? e->edition : pack_edition(h, row->rfc);
 
-    return e != NULL && e->edition->size_bytes == row->size_bytes &&
-           sha256_equal(&e->edition->sha256, &row->sha256);
+    return ed != NULL && ed->size_bytes == row->size_bytes &&
+           sha256_equal(&ed->sha256, &row->sha256);
 }
 
 void rfc_index_version(const struct rfc_index *ix, enum rfc_scope scope,
@@ -385,7 +413,28 @@ static bool visit_entry(const struct entry *e, enum rfc_scope scope, int64_t now
     return visit(arg, &copy);
 }
 
-static bool visit_document(const struct rfc_document *d, enum rfc_scope scope, int64_t now_us,
+/* Visits the pack's row of this document once for each holder. */
+static bool visit_pack(const struct pack *p, uint32_t rfc, int64_t now_us,
+                       bool (*visit)(void *arg, const struct rfc_entry *e), void *arg)
+{
+    const size_t at = pack_seek(p, rfc);
+
+    if (at == p->count || p->rows[at]->rfc != rfc)
+        return true;
+
+    struct rfc_entry copy = {.rfc = rfc, .facts = p->rows[at]->facts, .title = p->rows[at]->title};
+
+    for (const struct rfc_holder *h = p->holders; h != NULL; h = h->pack_next) {
+        copy.holder = h->addr;
+        copy.ttl_s = renewed_left_s(h, now_us);
+        if (pack_keeps(h, at) && !visit(arg, &copy))
+            return false;
+    }
+    return true;
+}
+
+static bool visit_document(const struct rfc_index *ix, const struct rfc_document *d,
+                           enum rfc_scope scope, int64_t now_us,
                            bool (*visit)(void *arg, const struct rfc_entry *e), void *arg)
 {
     const bool lists_own = d->own != NULL && !d->own->entry.withdrawn &&
@@ -399,6 +448,9 @@ static bool visit_document(const struct rfc_document *d, enum rfc_scope scope, i
     DL_FOREACH2 (d->entries, e, doc_next)
         if (!e->withdrawn && !visit_entry(e, scope, now_us, visit, arg))
             return false;
+    for (const struct pack *p = ix->packs.all; p != NULL && d->packs > 0; p = p->next)
+        if (!visit_pack(p, d->rfc, now_us, visit, arg))
+            return false;
     return true;
 }
 
@@ -408,7 +460,7 @@ void rfc_index_walk(struct rfc_index *ix, enum rfc_scope scope, int64_t now_us,
     rfc_index_expire(ix, now_us);
     rfc_table_sort(&ix->table);
     for (size_t i = 0; i < ix->table.order_count; i++)
-        if (!visit_document(ix->table.order[i], scope, now_us, visit, arg))
+        if (!visit_document(ix, ix->table.order[i], scope, now_us, visit, arg))
             return;
 }
 
@@ -420,7 +472,7 @@ void rfc_index_find(struct rfc_index *ix, uint32_t rfc, int64_t now_us,
     const struct rfc_document *d = hash_set_find(&ix->table.documents, &rfc);
 
     if (d != NULL)
-        (void)visit_document(d, RFC_SCOPE_ALL, now_us, visit, arg);
+        (void)visit_document(ix, d, RFC_SCOPE_ALL, now_us, visit, arg);
 }
 
 static const struct entry *entry_of(struct change *c, enum rfc_scope scope)

@@ -111,7 +111,7 @@ static bool order_has_room(struct rfc_table *t)
 
 static void document_release(struct rfc_table *t, struct rfc_document *d)
 {
-    if (d == NULL || d->entries != NULL || d->own != NULL)
+    if (d == NULL || d->entries != NULL || d->own != NULL || d->packs > 0)
         return;
     hash_set_remove(&t->documents, d);
     t->order[d->order_at] = NULL;
@@ -163,9 +163,9 @@ static struct rfc_edition *edition_find(const struct rfc_table *t, const struct 
 {
     const struct entry *e = d->own != NULL ? &d->own->entry : d->entries;
 
-    if (e == NULL)
+    if (e == NULL && d->packs == 0)
         return NULL;
-    if (memcmp((const char *)e->edition + KEY_AT, key, KEY_END - KEY_AT) == 0)
+    if (e != NULL && memcmp((const char *)e->edition + KEY_AT, key, KEY_END - KEY_AT) == 0)
         return e->edition;
     return hash_set_find(&t->editions, key);
 }
@@ -208,6 +208,63 @@ static enum di_err edition_retitle(struct rfc_edition *ed, const struct rfc_entr
     ed->title = copy;
     *changed = true;
     return DI_OK;
+}
+
+/* ---- parts that packs refer to --------------------------------------------------------------- */
+
+enum di_err rfc_table_hold_edition(struct rfc_table *t, const struct rfc_entry *row,
+                                   struct rfc_edition **out)
+{
+    struct rfc_document *d = document_get(t, row->rfc);
+    bool is_changed = false;
+
+    *out = NULL;
+    if (d == NULL || edition_get(t, d, row, out) != DI_OK ||
+        edition_retitle(*out, row, &is_changed) != DI_OK) {
+        edition_release(t, *out);
+        document_release(t, d);
+        return DI_NOMEM;
+    }
+    (*out)->refs++;
+    d->packs++;
+    return DI_OK;
+}
+
+void rfc_table_release_edition(struct rfc_table *t, struct rfc_edition *ed)
+{
+    struct rfc_document *d = hash_set_find(&t->documents, &ed->rfc);
+
+    ed->refs--;
+    d->packs--;
+    edition_release(t, ed);
+    document_release(t, d);
+}
+
+struct rfc_holder *rfc_table_hold_holder(struct rfc_table *t, const struct addr *addr)
+{
+    struct rfc_holder *h = holder_get(t, addr);
+
+    if (h != NULL)
+        h->refs++;
+    return h;
+}
+
+void rfc_table_release_holder(struct rfc_table *t, struct rfc_holder *h)
+{
+    h->refs--;
+    holder_release(t, h);
+}
+
+void rfc_table_count(struct rfc_table *t, struct rfc_document *d)
+{
+    if (d->live++ == 0)
+        t->live_documents++;
+}
+
+void rfc_table_uncount(struct rfc_table *t, struct rfc_document *d)
+{
+    if (--d->live == 0)
+        t->live_documents--;
 }
 
 /* ---- entries --------------------------------------------------------------------------------- */

@@ -38,6 +38,8 @@ void changes_init(struct changes *c, uint64_t run);
 void changes_touch(struct changes *c, struct change *e);
 /* Takes the entry out. Clients that have not heard of its last change must be sent everything. */
 void changes_forget(struct changes *c, struct change *e);
+/* Notes a change that no entry records. Clients with an earlier version must be sent everything. */
+void changes_touch_all(struct changes *c);
 /* Writes the current version. */
 void changes_version(const struct changes *c, char out[CHANGES_VERSION_SIZE]);
 /* Copies a version that a peer sent. If the version is too long, out is empty. */

@@ -39,7 +39,8 @@ struct rfc_entry {
 
 /*
  * Makes an empty index. entries_max limits the entries learned from other peers. At most half of
- * these may be second-hand: told by a peer other than the holder.
+ * these may be second-hand: told by a peer other than the holder. Packed rows (see below) do not
+ * count. They may have entries_max editions, and 16 times as many rows, not counting equal indexes.
  */
 enum di_err rfc_index_new(uint64_t run, size_t entries_max, struct rfc_index **out) DI_MUST_CHECK;
 void rfc_index_free(struct rfc_index *ix);
@@ -74,6 +75,41 @@ void rfc_index_renew(struct rfc_index *ix, const struct addr *holder, int64_t no
 void rfc_index_drop_holder(struct rfc_index *ix, const struct addr *holder);
 /* Drops the entries that have expired. */
 void rfc_index_expire(struct rfc_index *ix, int64_t now_us);
+
+/* ---- packed rows: they take little memory, and holders with equal indexes share them ----------- */
+
+/* A holder's whole index of its own texts, by strictly ascending number, and with full TTLs. */
+struct rfc_whole {
+    struct addr holder;
+    struct sha256 digest; /* names these rows; the caller has computed it from them */
+    /* Writes the next row; false at the end. Must not call the index. */
+    bool (*next)(void *arg, struct rfc_entry *row);
+    void *arg;
+};
+/*
+ * Replaces all that is known of the holder. Reads no row if the index has that digest already.
+ * DI_NOMEM, DI_LIMIT: nothing is changed.
+ */
+enum di_err rfc_index_put_whole(struct rfc_index *ix, const struct rfc_whole *whole, int64_t now_us)
+    DI_MUST_CHECK;
+/* Does some holder have the rows that rfc_index_put_whole got with this digest? */
+bool rfc_index_has_digest(const struct rfc_index *ix, const struct sha256 *digest);
+/* Works like rfc_index_put_whole for rows that are here. DI_NOT_FOUND: they are not. DI_NOMEM. */
+enum di_err rfc_index_credit(struct rfc_index *ix, const struct addr *holder,
+                             const struct sha256 *digest, int64_t now_us) DI_MUST_CHECK;
+/*
+ * Renews the holder's rows after a delta, and packs its entries if they take much room. So
+ * holders that grow by deltas do not fill the index.
+ */
+void rfc_index_delta_end(struct rfc_index *ix, const struct addr *holder, int64_t now_us);
+/*
+ * Copies up to `max` of the holder's packed rows, beginning with the number `first`, without their
+ * titles. Returns how many.
+ */
+size_t rfc_index_packed_rows(const struct rfc_index *ix, const struct addr *holder, uint32_t first,
+                             struct rfc_entry *out, size_t max);
+
+/* ---- queries --------------------------------------------------------------------------------- */
 
 size_t rfc_index_documents(const struct rfc_index *ix); /* distinct numbers */
 size_t rfc_index_entries(const struct rfc_index *ix);   /* counts own and learned entries */

@@ -1,0 +1,30 @@
+/* What rfc_index.c, which keeps the entries, shares with rfc_index_packs.c. Pure. */
+#ifndef P2PDI_INDEX_RFC_INDEX_IMPL_H
+#define P2PDI_INDEX_RFC_INDEX_IMPL_H
+
+#include "expiry.h"
+#include "pack.h"
+#include "rfc_table.h"
+
+/* Entries of one scope. Withdrawn ones are kept for deltas. */
+struct scope {
+    size_t live;
+    struct entry *withdrawn; /* oldest first */
+    size_t withdrawn_count;
+};
+
+struct rfc_index {
+    struct rfc_table table;
+    struct scope own, learned;
+    size_t second_hand; /* live entries that a peer other than their holder has told */
+    size_t entries_max;
+    struct changes changes_all, changes_own;
+    struct expiry expiry;
+    struct packs packs;
+    int64_t packs_due_s; /* no holder's pack expires before this second */
+};
+
+/* Withdraws all entries of the holder, and leaves its pack. That may free a holder that is not held. */
+void rfc_index_drop_entries(struct rfc_index *ix, struct rfc_holder *h);
+
+#endif
