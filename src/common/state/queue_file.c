@@ -29,9 +29,14 @@ bool queue_file_has_steps(const struct queue_file *q)
 /* Returns the numbers of that holder. NULL: there is no room for another one. */
 static struct number_set *rfcs_of(struct queue_file *q, const struct addr *holder, uint32_t id)
 {
-    for (size_t i = 0; i < q->count; i++)
-        if (addr_equal(&q->lines[i].holder, holder) && q->lines[i].holder_id == id)
-            return &q->lines[i].rfcs;
+    for (size_t i = 0; i < q->count; i++) {
+        const size_t at = (q->last + i) % q->count;
+
+        if (addr_equal(&q->lines[at].holder, holder) && q->lines[at].holder_id == id) {
+            q->last = at;
+            return &q->lines[at].rfcs;
+        }
+    }
     if (q->count == QUEUE_LINES_MAX || !ARRAY_ROOM(q->lines, q->count, q->cap))
         return NULL;
     q->lines[q->count] = (struct queue_line){.holder = *holder, .holder_id = id};

@@ -5,13 +5,14 @@
 #include "p2pdi/peer/catalog/select.h"
 
 #include "p2pdi/common/base/array.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/wire/message.h"
 #include "p2pdi/library/companion/trust.h"
 #include "p2pdi/peer/catalog/catalog.h"
 
 #include <stdlib.h>
 
-#define FEW 32 /* up to this many RFCs are looked up one by one; more need a walk of the index */
+#define BATCH ((size_t)256)
 
 void numbers_add(struct numbers *s, uint32_t n)
 {
@@ -268,8 +269,16 @@ struct holding holding_of(const struct rfc_entry *e)
         .rfc = e->rfc, .holder = e->holder, .size_bytes = e->size_bytes, .sha256 = e->sha256};
 }
 
+bool numbers_next_batch(const struct numbers *all, struct numbers *batch)
+{
+    const size_t done = batch->n != NULL ? (size_t)(batch->n - all->n) + batch->count : 0;
+    if (done == all->count)
+        return false;
+    *batch = (struct numbers){.n = all->n + done, .count = DI_MIN(all->count - done, BATCH)};
+    return true;
+}
+
 struct collection {
-    const struct numbers *of; /* the RFCs whose offers are collected, in ascending order */
     struct holding *offers;
     size_t count, cap;
     enum di_err err;
@@ -278,7 +287,7 @@ struct collection {
 static bool collect_row(void *arg, const struct rfc_entry *e)
 {
     struct collection *c = arg;
-    if (e->own || !numbers_have(c->of, e->rfc) || !trust_allows(e->rfc, &e->sha256))
+    if (e->own || !trust_allows(e->rfc, &e->sha256))
         return true;
     if (!ARRAY_ROOM(c->offers, c->count, c->cap)) {
         c->err = DI_NOMEM;
@@ -291,13 +300,9 @@ static bool collect_row(void *arg, const struct rfc_entry *e)
 enum di_err select_offers(struct catalog *c, const struct numbers *of, struct holding **out,
                           size_t *count)
 {
-    struct collection found = {.of = of};
-    if (of->count > FEW) {
-        catalog_walk(c, RFC_SCOPE_ALL, NULL, collect_row, &found);
-    } else {
-        for (size_t i = 0; i < of->count; i++)
-            catalog_find(c, of->n[i], collect_row, &found);
-    }
+    struct collection found = {0};
+    for (size_t i = 0; i < of->count; i++)
+        catalog_find(c, of->n[i], collect_row, &found);
     if (found.err != DI_OK) {
         free(found.offers);
         return found.err;

@@ -68,7 +68,7 @@ static struct sched_terms terms_of(const struct get_job *job)
 }
 
 /* Does each of these RFCs have a holder that may be asked? Without memory the answer is no. */
-static bool are_all_offered(const struct get_job *job, const struct numbers *sorted)
+static bool is_batch_offered(const struct get_job *job, const struct numbers *sorted)
 {
     struct getter *g = job->with;
     struct holding *offers = NULL;
@@ -86,6 +86,14 @@ static bool are_all_offered(const struct get_job *job, const struct numbers *sor
     numbers_fini(&offered);
     free(offers);
     return are_all;
+}
+
+static bool are_all_offered(const struct get_job *job, const struct numbers *sorted)
+{
+    for (struct numbers batch = {0}; numbers_next_batch(sorted, &batch);)
+        if (!is_batch_offered(job, &batch))
+            return false;
+    return true;
 }
 
 static enum di_err plan_known_locked(struct get_job *job, bool last)

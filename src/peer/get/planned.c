@@ -65,21 +65,34 @@ static void close_plans(struct plans *plans)
     (void)close(plans->lock_fd);
 }
 
+static void add_offers(struct getter *g, const struct holding *offers, size_t count,
+                       struct plans *plans)
+{
+    for (size_t i = 0; i < count; i++)
+        if (!catalog_has(g->catalog, offers[i].rfc) &&
+            !downloads_is_cancelled(g->downloads, offers[i].rfc))
+            queue_file_add(&plans->queue, offers[i].rfc, &offers[i].holder, 0);
+}
+
 void planned_add(struct getter *g, const struct numbers *rfcs)
 {
-    struct holding *offers = NULL;
-    size_t count = 0;
     struct plans plans;
+    bool is_open = false;
 
-    if (select_offers(g->catalog, rfcs, &offers, &count) == DI_OK && count > 0 &&
-        open_plans(g, true, &plans)) {
-        for (size_t i = 0; i < count; i++)
-            if (!catalog_has(g->catalog, offers[i].rfc) &&
-                !downloads_is_cancelled(g->downloads, offers[i].rfc))
-                queue_file_add(&plans.queue, offers[i].rfc, &offers[i].holder, 0);
-        close_plans(&plans);
+    for (struct numbers batch = {0}; numbers_next_batch(rfcs, &batch);) {
+        struct holding *offers = NULL;
+        size_t count = 0;
+
+        if (select_offers(g->catalog, &batch, &offers, &count) != DI_OK || count == 0)
+            continue;
+        if (!is_open)
+            is_open = open_plans(g, true, &plans);
+        if (is_open)
+            add_offers(g, offers, count, &plans);
+        free(offers);
     }
-    free(offers);
+    if (is_open)
+        close_plans(&plans);
 }
 
 void planned_remove(struct getter *g, const struct rfc_range *ranges, size_t count,

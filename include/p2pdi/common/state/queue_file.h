@@ -6,7 +6,7 @@
 #include "p2pdi/common/base/key.h"
 #include "p2pdi/common/base/number_set.h"
 
-#define QUEUE_LINES_MAX 256
+#define QUEUE_LINES_MAX 1024 /* as many as there may be peers */
 
 struct queue_line {
     struct number_set rfcs;
@@ -19,6 +19,7 @@ struct queue_file {
     char key[KEY_NAME_SIZE]; /* the name of the network's key; "": it has none */
     struct queue_line *lines;
     size_t count, cap;
+    size_t last; /* the line that was last added to; the search for a holder begins there */
     /* Only version 2 of the file records the steps after a download: companions and comparing. */
     bool is_version_2;
     bool wants_companions, compares_all;

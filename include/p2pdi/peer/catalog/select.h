@@ -110,6 +110,11 @@ enum di_err select_wanted(struct catalog *c, const struct peer_get *what, bool k
 void select_untrusted(struct catalog *c, const struct peer_get *what, struct numbers *out);
 /* Adds the requested documents that the signed list names and that are not here, ascending. */
 void select_listed(struct catalog *c, const struct peer_get *what, struct numbers *out);
+/*
+ * Points *batch, which is zeroed at first, at the next few numbers of `all`. Returns false after the
+ * last. The offers of a whole library by hundreds of holders would not fit in memory at once.
+ */
+bool numbers_next_batch(const struct numbers *all, struct numbers *batch);
 /* Makes a heap array of all offers of the documents in `of`, which are ascending. DI_NOMEM. */
 enum di_err select_offers(struct catalog *c, const struct numbers *of, struct holding **out,
                           size_t *count) DI_MUST_CHECK;
