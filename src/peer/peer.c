@@ -434,6 +434,7 @@ enum di_err peer_start(const struct peer_config *cfg, struct peer **out, char wh
     if (p == NULL)
         return DI_NOMEM;
     lock_init(&p->queries.decoding);
+    index_race_init(&p->queries.race);
     lock_init(&p->getter.planning);
     lock_init(&p->getter.saved_queue.lock);
     enum di_err err = env_init(&p->env, cfg);
@@ -526,6 +527,7 @@ void peer_stop(struct peer *p)
     copies_free(p->copies);
     seeker_free(p->seeker);
     companion_sync_free(p->companion_sync);
+    index_race_fini(&p->queries.race);
     lock_fini(&p->queries.decoding);
     lock_fini(&p->getter.planning);
     lock_fini(&p->getter.saved_queue.lock);

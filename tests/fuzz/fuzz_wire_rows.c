@@ -85,5 +85,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     check(body, peers_again);
     check(body, index_again);
     check_numbers(body);
+    wire_index_digest(body, &(struct sha256){0});
     return 0;
 }

@@ -23,6 +23,7 @@ struct sent {
     int from, to;
     bool is_end;
     const char *text;
+    size_t len;
 };
 
 static struct {
@@ -71,8 +72,12 @@ void scene_skip(int64_t us)
 
 static void record(const struct sock *from, int kind, const void *bytes, size_t len)
 {
-    struct sent s = {w.now_us, (int)from->host->at, (int)host_of(&from->remote)->at,
-                     kind == SEG_FIN || kind == SEG_RESET, CLOSES};
+    struct sent s = {w.now_us,
+                     (int)from->host->at,
+                     (int)host_of(&from->remote)->at,
+                     kind == SEG_FIN || kind == SEG_RESET,
+                     CLOSES,
+                     len};
 
     if (kind == SEG_ACCEPTED)
         return;
@@ -116,6 +121,16 @@ int64_t scene_last(int from, int to, const char *text)
             return s->at_us;
     }
     return 0;
+}
+
+int64_t scene_bytes(int to, int64_t since_us)
+{
+    int64_t bytes = 0;
+
+    for (size_t i = 0; i < stage.sent_count; i++)
+        if (stage.sent[i].to == to && stage.sent[i].at_us >= since_us)
+            bytes += (int64_t)stage.sent[i].len;
+    return bytes;
 }
 
 /* ---- real programs --------------------------------------------------------------------------- */
@@ -216,6 +231,11 @@ void scene_put_rfcs(int host, int count, size_t size)
         disk_put(w.host[host].disk, path, text, size);
     }
     scene_sleep(10 * SECOND); /* a peer does not trust a file that has just been written */
+}
+
+void scene_notify(int host)
+{
+    fds_notify(&stage.procs[host]);
 }
 
 void scene_erase_disk(int host)

@@ -44,6 +44,8 @@ struct peer *scene_join(int host, struct peer_config cfg);
 const char *scene_text(size_t size);
 /* Puts the RFCs from 1 to count into a library. */
 void scene_put_rfcs(int host, int count, size_t size);
+/* Tells the running peer of that host that its library has changed. */
+void scene_notify(int host);
 void scene_erase_disk(int host);
 
 /* ---- played partners ------------------------------------------------------------------------- */
@@ -72,5 +74,7 @@ int64_t scene_await(int from, int to, const char *text);
 int64_t scene_mark(void);
 /* Returns when the last segment with that text was sent; 0: never. CLOSES does not count. */
 int64_t scene_last(int from, int to, const char *text);
+/* Returns how many bytes were sent to that host since then. */
+int64_t scene_bytes(int to, int64_t since_us);
 
 #endif

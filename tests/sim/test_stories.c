@@ -3,6 +3,7 @@
  * ROUNDS=n plays n stories from SEED on. SEED=n TELL=1 tells one story, and TELL=2 also its traffic.
  */
 /* ld: @tests/sim/world.ld -Wl,--wrap=sshsig_check -Wl,--wrap=access -Wl,--wrap=hidden_replace */
+/* ld: -Wl,--wrap=wire_index_is_long */
 #include "../support/test.h"
 
 #include "story.h"
@@ -81,6 +82,16 @@ const char *__wrap_sshsig_check(struct slice signature, const char *namespace, s
     return NULL;
 }
 
+/* The libraries of a story are small. In every second story they count as long, and have digests. */
+static bool has_digests;
+
+bool __wrap_wire_index_is_long(size_t rows);
+
+bool __wrap_wire_index_is_long(size_t rows)
+{
+    return has_digests && rows > 0;
+}
+
 /* ---- the stories ----------------------------------------------------------------------------- */
 
 static uint64_t number_in(const char *variable, uint64_t otherwise)
@@ -131,6 +142,7 @@ static bool play_takes(struct story_config cfg, struct story_result *sum)
 {
     struct story_result r = {.adds[TAKE_PLAIN] = true};
 
+    has_digests = cfg.seed % 2 == 1;
     for (cfg.take = TAKE_PLAIN; cfg.take < STORY_TAKES && r.broken[0] == '\0'; cfg.take++) {
         if (!r.adds[cfg.take])
             continue;

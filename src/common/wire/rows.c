@@ -302,6 +302,11 @@ size_t wire_rows_count(struct slice body)
     return lines > 0 ? lines - 1 : 0;
 }
 
+bool wire_index_is_long(size_t rows)
+{
+    return rows >= WIRE_DIGEST_ROWS_MIN;
+}
+
 /* Returns the length of the line's first `count` columns with their tabs; line.n if it has fewer. */
 static size_t columns_len(struct slice line, unsigned count)
 {

@@ -189,11 +189,19 @@ void catalog_merge_begin(struct catalog *c, const struct addr *holder, bool full
     lock_release(&c->lock);
 }
 
+static void tell_full(struct catalog *c)
+{
+    if (!atomic_exchange(&c->told_full, true))
+        log_write(LOG_WARN,
+                  "entries of other peers are left out: the limit is 100,000 for each holder and "
+                  "1,000,000 different ones in all, at most half of them told by a third peer");
+}
+
 enum di_err catalog_merge_add(struct catalog *c, const struct rfc_entry *rows, size_t count,
                               const struct addr *holder, bool *believed)
 {
     enum di_err err = DI_OK;
-    bool is_full = false;
+    bool is_full = false, lacks_own_row = false;
     int64_t now_us = enter(c);
     for (size_t i = 0; i < count && err == DI_OK; i++) {
         bool own = addr_equal(&rows[i].holder, holder);
@@ -201,15 +209,14 @@ enum di_err catalog_merge_add(struct catalog *c, const struct rfc_entry *rows, s
         believed[i] = own || rfc_index_knows(c->index, &rows[i]);
         if (err == DI_LIMIT) {
             is_full = true;
+            lacks_own_row = lacks_own_row || own;
             err = DI_OK; /* a full index leaves the row out, and the merge goes on */
         }
     }
     lock_release(&c->lock);
-    if (is_full && !atomic_exchange(&c->told_full, true))
-        log_write(LOG_WARN,
-                  "entries of other peers are left out: the limit is 100,000 for each holder and "
-                  "1,000,000 in all, at most half of them told by a third peer");
-    return err;
+    if (is_full)
+        tell_full(c);
+    return err == DI_OK && lacks_own_row ? DI_LIMIT : err;
 }
 
 void catalog_merge_end(struct catalog *c, const struct addr *holder, bool full)
@@ -218,9 +225,47 @@ void catalog_merge_end(struct catalog *c, const struct addr *holder, bool full)
     if (full)
         rfc_index_full_end(c->index, holder);
     else
-        rfc_index_renew(c->index, holder, now_us);
+        rfc_index_delta_end(c->index, holder, now_us);
     lock_release(&c->lock);
     c->events.changed(c->events.arg);
+}
+
+enum di_err catalog_put_whole(struct catalog *c, const struct rfc_whole *whole)
+{
+    const int64_t now_us = enter(c);
+    const enum di_err err = rfc_index_put_whole(c->index, whole, now_us);
+    lock_release(&c->lock);
+    if (err == DI_LIMIT)
+        tell_full(c);
+    c->events.changed(c->events.arg);
+    return err;
+}
+
+bool catalog_has_digest(struct catalog *c, const struct sha256 *digest)
+{
+    (void)enter(c);
+    const bool has = rfc_index_has_digest(c->index, digest);
+    lock_release(&c->lock);
+    return has;
+}
+
+enum di_err catalog_credit(struct catalog *c, const struct addr *holder,
+                           const struct sha256 *digest)
+{
+    const int64_t now_us = enter(c);
+    const enum di_err err = rfc_index_credit(c->index, holder, digest, now_us);
+    lock_release(&c->lock);
+    c->events.changed(c->events.arg);
+    return err;
+}
+
+size_t catalog_packed_rows(struct catalog *c, const struct addr *holder, uint32_t first,
+                           struct rfc_entry *out, size_t max)
+{
+    (void)enter(c);
+    const size_t count = rfc_index_packed_rows(c->index, holder, first, out, max);
+    lock_release(&c->lock);
+    return count;
 }
 
 void catalog_renew(struct catalog *c, const struct addr *holder)

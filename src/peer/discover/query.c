@@ -65,6 +65,12 @@ static void fit_to_link(const struct queries *q, const struct client *link,
         request->has_port = false;
 }
 
+/* Does the reply have rows, or stand for rows that another holder has sent? */
+static bool has_index(const struct wire_response *head)
+{
+    return head->status == 200 || (head->status == 304 && head->has_index_digest);
+}
+
 /* Updates the catalog as the reply's status demands. If an index came, *rows gets its length. */
 static enum di_err apply_reply(struct queries *q, const struct addr *from,
                                const struct wire_request *request, struct reply *reply,
@@ -79,6 +85,8 @@ static enum di_err apply_reply(struct queries *q, const struct addr *from,
             return explain_answer(from, "the index has a Delta that was not asked for");
         return merge_answer(q, from, request->scope_own, reply, rows);
     }
+    if (has_index(head) && request->scope_own)
+        return merge_digest(q, from, &head->index_digest, rows);
     if (head->status == 304) {
         if (!asked_for_delta)
             return reply_unexpected(reply, from, "GET RFC-Index without Since");
@@ -100,7 +108,7 @@ static enum di_err take_reply(struct queries *q, const struct addr *from,
                               const struct wire_request *request, struct reply *reply, bool is_poll,
                               struct client **kept, struct claim *claim)
 {
-    const bool has_index = reply->head.status == 200;
+    const bool is_index = has_index(&reply->head);
     char version[CHANGES_VERSION_SIZE];
     changes_copy_version(version, reply->head.index_version);
     if (kept == NULL) /* the downloads need the connection as soon as the first rows are merged */
@@ -108,13 +116,13 @@ static enum di_err take_reply(struct queries *q, const struct addr *from,
     net_limit_spend(q->env->down, reply->body.len);
     if (reply->head.has_dictionary)
         downloads_on_dictionary(q->downloads, from, &reply->head.dictionary);
-    if (has_index || reply->head.status == 304)
+    if (is_index || reply->head.status == 304)
         neighbours_set_wireless(q->neighbours, from, reply->head.wireless);
-    claim->is_whole = has_index && !reply->head.delta;
+    claim->is_whole = is_index && !reply->head.delta;
     const enum di_err err = apply_reply(q, from, request, reply, &claim->rows);
     judge_poll(claim, is_poll, version);
 
-    const bool has_merge_failed = has_index && err != DI_OK && err != DI_NOT_FOUND;
+    const bool has_merge_failed = is_index && err != DI_OK && err != DI_NOT_FOUND;
     /* Deltas build only on the peer's own documents. Its whole catalog has another version. */
     if (has_merge_failed || !request->scope_own)
         claim->since[0] = '\0';
@@ -123,6 +131,37 @@ static enum di_err take_reply(struct queries *q, const struct addr *from,
     if (kept != NULL)
         *kept = reply_release(reply);
     return err;
+}
+
+/* One request for an index, as the callbacks of the race see it. */
+struct question {
+    struct queries *q;
+    const struct addr *from;
+    const struct wire_request *request;
+    const struct call_limits *limits;
+    struct client **kept;
+    struct claim *claim;
+    bool *changed;
+};
+
+static bool has_digest(void *arg, const struct sha256 *digest)
+{
+    const struct question *a = arg;
+    return catalog_has_digest(a->q->catalog, digest);
+}
+
+static enum di_err take_answer(void *arg, struct reply *reply)
+{
+    const struct question *a = arg;
+    const struct slice companions = reply->head.companions;
+    if (companions.p != NULL) {
+        const enum di_err err =
+            companion_sync_on_heard(a->q->companion_sync, a->from, companions, a->limits->waker);
+        if (err != DI_OK)
+            return err;
+    }
+    *a->changed = has_index(&reply->head);
+    return take_reply(a->q, a->from, a->request, reply, a->limits->wait_s > 0, a->kept, a->claim);
 }
 
 /*
@@ -160,20 +199,20 @@ static enum di_err ask(struct queries *q, const struct addr *from, enum rfc_scop
         return DI_CLOSED;
     }
 
-    struct reply reply;
+    struct question question = {q, from, &request, limits, kept, claim, changed};
+    const struct index_call call = {.sink = &q->env->sink,
+                                    .to = from,
+                                    .request = &request,
+                                    .limits = limits,
+                                    .link = link,
+                                    .has = q->env->cfg.is_manual ? NULL : has_digest,
+                                    .take = take_answer,
+                                    .arg = &question,
+                                    .has_answered = &claim->heard};
     fit_to_link(q, *link, &request);
-    err = client_call(&q->env->sink, from, &request, limits, link, &reply);
-    claim->heard = reply.head.status != 0;
-    if (err != DI_OK)
-        return err;
-    if (reply.head.companions.p != NULL)
-        err =
-            companion_sync_on_heard(q->companion_sync, from, reply.head.companions, limits->waker);
-    if (err == DI_OK) {
-        *changed = reply.head.status == 200;
-        err = take_reply(q, from, &request, &reply, limits->wait_s > 0, kept, claim);
-    }
-    reply_fini(&reply);
+    claim->heard = false;
+    err = index_race_call(&q->race, &call);
+    client_close(shared); /* it is left only if the call was cancelled while it waited */
     return err;
 }
 

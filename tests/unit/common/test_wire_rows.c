@@ -314,3 +314,20 @@ TEST(a_body_cut_short_is_never_a_shorter_body)
         release(part);
     }
 }
+
+static void expect_digest(const char *table, const char *hashed)
+{
+    struct sha256 digest, wanted;
+
+    wire_index_digest(slice_of(table), &digest);
+    sha256_of(hashed, strlen(hashed), &wanted);
+    assert_true(sha256_equal(&digest, &wanted));
+}
+
+TEST(the_digest_of_an_index_covers_all_columns_but_the_holder)
+{
+    expect_digest("head\n1\tOne\t192.0.2.1\t4000\t7200\t5\tab\n2\t\t::1\t80\t0\t6\tcd\tmore\n",
+                  "1\tOne\t7200\t5\tab\n2\t\t0\t6\tcd\tmore\n");
+    expect_digest("head\n\nshort\trow", "\nshort\trow\n");
+    expect_digest("", "");
+}

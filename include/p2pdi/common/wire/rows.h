@@ -82,6 +82,8 @@ bool wire_index_rows_next(struct wire_rows *c, struct slice body, struct wire_in
 
 /* Counts a body's lines, less one: a table's header row, or the digest in a delta of numbers. */
 size_t wire_rows_count(struct slice body);
+/* Is an index of so many rows worth a round trip for its digest? */
+bool wire_index_is_long(size_t rows);
 /*
  * Hashes the rows of an index without the holder's host and port, so that peers with the same
  * documents have the same digest (PROTOCOL.md, "Equal indexes").

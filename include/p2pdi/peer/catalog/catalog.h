@@ -53,11 +53,19 @@ void catalog_wake(struct catalog *c);
 void catalog_merge_begin(struct catalog *c, const struct addr *holder, bool full);
 /*
  * Adds rows that `holder` has sent, and sets believed[i] if row i was accepted. A row about a third
- * peer is left out if that peer itself says otherwise.
+ * peer is left out if that peer itself says otherwise. DI_LIMIT: the index is full, and has left out
+ * a row about `holder` itself.
  */
 enum di_err catalog_merge_add(struct catalog *c, const struct rfc_entry *rows, size_t count,
                               const struct addr *holder, bool *believed) DI_MUST_CHECK;
 void catalog_merge_end(struct catalog *c, const struct addr *holder, bool full);
+/* These work like the functions of rfc_index.h with the same names. */
+enum di_err catalog_put_whole(struct catalog *c, const struct rfc_whole *whole) DI_MUST_CHECK;
+bool catalog_has_digest(struct catalog *c, const struct sha256 *digest);
+enum di_err catalog_credit(struct catalog *c, const struct addr *holder,
+                           const struct sha256 *digest) DI_MUST_CHECK;
+size_t catalog_packed_rows(struct catalog *c, const struct addr *holder, uint32_t first,
+                           struct rfc_entry *out, size_t max);
 /* Restarts the TTL of all rows of a holder that has reported no change. */
 void catalog_renew(struct catalog *c, const struct addr *holder);
 void catalog_drop_holder(struct catalog *c, const struct addr *holder);

@@ -7,6 +7,7 @@
 
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/client/client.h"
+#include "p2pdi/common/client/index_race.h"
 #include "p2pdi/common/index/rfc_index.h"
 #include "p2pdi/peer/discover/neighbours.h"
 #include "p2pdi/peer/env/env.h"
@@ -33,6 +34,7 @@ struct queries {
      * table, so only one is in memory at a time. Taken before all other locks.
      */
     struct lock decoding;
+    struct index_race race;
 };
 
 /*

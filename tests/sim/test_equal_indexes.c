@@ -1,0 +1,321 @@
+/* A peer receives an index once, however many holders have it. In virtual time (scene.h). */
+/* ld: @tests/sim/world.ld -Wl,--wrap=rfc_index_new */
+#include "../support/test.h"
+
+#include "times.h"
+
+#include "p2pdi/common/base/timeout.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#define RFCS 400
+#define SIZE 100              /* bytes of an RFC */
+#define INDEX_BYTES 37000     /* about what the rows of RFCS documents take, uncompressed */
+#define CRAWL 1000            /* bytes/s, at which these rows take over half a minute */
+#define LAST (WEEK_HOSTS - 1) /* the holders are the hosts from HOLDER to this one */
+#define ALL_SLOW ((1 << WEEK_HOSTS) - 1)
+
+static void start_holder(int host, int rfcs, uint64_t up_rate)
+{
+    scene_put_rfcs(host, rfcs, SIZE);
+    (void)scene_join(host, (struct peer_config){.up_rate = up_rate});
+}
+
+/* The asker takes its indexes uncompressed, since the RFCs of a scene have no entropy. */
+static struct peer *start_asker(struct peer_config cfg)
+{
+    cfg.compress = PEER_COMPRESS_NEVER;
+    struct peer *p = scene_join(PEER, cfg);
+
+    EXPECT(peer_pquery(p, MINUTE) == DI_OK);
+    return p;
+}
+
+/* Starts equal holders. `slow` has a bit for each host that crawls. */
+static void start_holders(unsigned slow)
+{
+    scene_start_server();
+    for (int host = HOLDER; host <= LAST; host++)
+        start_holder(host, RFCS, (slow >> host & 1) != 0 ? CRAWL : 0);
+}
+
+static bool count_row(void *arg, const struct rfc_entry *e)
+{
+    int *rows = arg;
+
+    for (int host = HOLDER; host <= LAST && !e->own; host++)
+        if (addr_same_host(&e->holder, &w.host[host].ip))
+            rows[host]++;
+    return true;
+}
+
+static int rows_of(struct peer *p, int host)
+{
+    int rows[WEEK_HOSTS] = {0};
+
+    peer_walk_index(p, count_row, rows);
+    return rows[host];
+}
+
+/* Gets all, and returns how long it took until all holders' rows were known. */
+static int64_t get_all(struct peer *p, size_t lacking)
+{
+    const struct peer_get get = {.all = true, .origin = GET_SCRIPT};
+    const int64_t start_us = w.now_us;
+    struct peer_result result;
+
+    EXPECT(peer_get(p, &get, &result) == DI_OK && result.done == lacking && result.failed == 0);
+    for (int host = HOLDER; host <= LAST; host++)
+        EXPECT(rows_of(p, host) >= RFCS);
+    return w.now_us - start_us;
+}
+
+static struct peer *start_full_asker(void)
+{
+    scene_put_rfcs(PEER, RFCS, SIZE);
+    return start_asker((struct peer_config){0});
+}
+
+static int64_t bytes_among_equals(int slow)
+{
+    start_holders((unsigned)slow);
+    struct peer *p = start_full_asker();
+    const int64_t start_us = w.now_us;
+
+    (void)get_all(p, 0);
+    return scene_bytes(PEER, start_us);
+}
+
+static int64_t time_beside_slow_equals(int slow)
+{
+    start_holders((unsigned)slow);
+    return get_all(start_full_asker(), 0);
+}
+
+static void stop_first_sender(void *arg)
+{
+    (void)arg;
+    for (;;) {
+        scene_sleep(MS);
+        for (int host = HOLDER; host <= LAST; host++) {
+            if (scene_last(host, PEER, "\t7200\t") != 0) {
+                host_sleep(&w.host[host]);
+                return;
+            }
+        }
+    }
+}
+
+static int64_t time_beside_sleeping_sender(UNUSED)
+{
+    scene_start_server();
+    for (int host = HOLDER; host <= LAST; host++)
+        start_holder(host, RFCS, (uint64_t)2 * INDEX_BYTES);
+    struct peer *p = start_full_asker();
+
+    (void)task_start(task_proc(), "stop", stop_first_sender, NULL);
+    return get_all(p, 0);
+}
+
+static int64_t slow_holder_has_more(UNUSED)
+{
+    scene_start_server();
+    for (int host = HOLDER; host < LAST; host++)
+        start_holder(host, RFCS, 0);
+    start_holder(LAST, RFCS + 1, CRAWL);
+    return get_all(start_full_asker(), 1);
+}
+
+static int64_t one_equal_changes(int changing)
+{
+    start_holders(0);
+    struct peer *p = start_full_asker();
+
+    (void)get_all(p, 0);
+    disk_put(w.host[changing].disk, "/lib/rfc9000.txt", scene_text(SIZE), SIZE);
+    scene_notify(changing);
+    scene_sleep(2 * MINUTE);
+    const int64_t start_us = w.now_us;
+
+    (void)get_all(p, 1);
+    for (int host = HOLDER; host <= LAST; host++)
+        EXPECT(rows_of(p, host) == (host == changing ? RFCS + 1 : RFCS));
+    return scene_bytes(PEER, start_us);
+}
+
+/* ---- a holder whose rows do not fit its digest ------------------------------------------------ */
+
+static const char *true_digest;
+
+static void send_other_rows(void *sock)
+{
+    struct buf rows;
+
+    buf_init(&rows, (size_t)2 * INDEX_BYTES);
+    wire_index_header_format(&rows);
+    for (uint32_t rfc = 1; rfc <= RFCS / 2; rfc++)
+        wire_index_row_format(
+            &rows,
+            &(struct wire_index_row){.rfc = rfc, .ttl_s = RFC_TTL_S, .holder = scene_addr(OTHER)});
+    while (scene_has(scene_receive(sock), "RFC-Index"))
+        scene_send(sock, OK "Index-Digest: %s\r\nContent-Length: %zu\r\n\r\n%.*s", true_digest,
+                   rows.len, (int)rows.len, buf_bytes(&rows));
+}
+
+static int64_t rows_after_false_digest(UNUSED)
+{
+    const struct peer_get from_liar = {.all = true, .has_from = true, .from = scene_addr(OTHER)};
+    const struct peer_get from_holder = {.all = true, .has_from = true, .from = scene_addr(HOLDER)};
+    struct peer_result result;
+
+    scene_start_server();
+    start_holder(HOLDER, RFCS, 0);
+    true_digest = scene_word_after(
+        scene_ask(CLIENT, HOLDER, "GET RFC-Index" V1 "Scope: own\r\nDigest-First: yes\r\n"),
+        "Index-Digest: ");
+    (void)scene_listen(OTHER, send_other_rows);
+    (void)scene_register(OTHER, "");
+    struct peer *p = start_full_asker();
+
+    EXPECT(peer_get(p, &from_liar, &result) == DI_OK && rows_of(p, OTHER) == RFCS / 2);
+    EXPECT(peer_get(p, &from_holder, &result) == DI_OK);
+    return rows_of(p, HOLDER);
+}
+
+/* ---- an index with little room ---------------------------------------------------------------- */
+
+static size_t room; /* the limit of the next RFC index; 0: the real one */
+
+enum di_err __real_rfc_index_new(uint64_t run, size_t entries_max, struct rfc_index **out);
+enum di_err __wrap_rfc_index_new(uint64_t run, size_t entries_max, struct rfc_index **out);
+
+enum di_err __wrap_rfc_index_new(uint64_t run, size_t entries_max, struct rfc_index **out)
+{
+    return __real_rfc_index_new(run, room != 0 ? room : entries_max, out);
+}
+
+static bool count_unheard(void *arg, const struct peer_get *get, const struct get_snapshot *end)
+{
+    (void)get;
+    *(int64_t *)arg = (int64_t)end->gaps.silent.unheard.count;
+    return true;
+}
+
+/* Returns how many peers the get names as unheard, which makes it fail. */
+static int64_t unheard_with_room(int rows)
+{
+    int64_t unheard = -1;
+    const struct peer_get get = {
+        .all = true, .origin = GET_SCRIPT, .judge = count_unheard, .arg = &unheard};
+    struct peer_result result;
+
+    scene_start_server();
+    for (int host = HOLDER; host <= LAST; host++)
+        start_holder(host, host == LAST ? RFCS + 1 : RFCS, 0);
+    room = (size_t)rows;
+    EXPECT(peer_get(start_asker((struct peer_config){0}), &get, &result) == DI_OK);
+    EXPECT(unheard > 0 || result.done == RFCS + 1);
+    return unheard;
+}
+
+/* ---- who sends its rows at once ------------------------------------------------------------------- */
+
+static int64_t digests_asked_first(int is_manual)
+{
+    const int last = is_manual ? LAST : HOLDER;
+    const struct peer_get get = {.all = true, .origin = GET_SCRIPT};
+    struct peer_result result;
+    int64_t asked = 0;
+
+    scene_start_server();
+    for (int host = HOLDER; host <= last; host++)
+        start_holder(host, RFCS, 0);
+    scene_put_rfcs(PEER, RFCS, SIZE);
+    EXPECT(peer_get(start_asker((struct peer_config){.is_manual = is_manual}), &get, &result) ==
+           DI_OK);
+    for (int host = HOLDER; host <= last; host++) {
+        EXPECT(scene_last(PEER, host, "GET RFC-Index") != 0);
+        if (scene_last(PEER, host, "Digest-First") != 0)
+            asked++;
+    }
+    return asked;
+}
+
+static int64_t play(scene_fn *scene, int variant)
+{
+    test_needs_linux("the kernel that the world simulates");
+    return scene_play(scene, variant, 1);
+}
+
+TEST(among_equal_holders_one_index_is_sent)
+{
+    assert_in_range(play(bytes_among_equals, 0), INDEX_BYTES / 2, 3 * INDEX_BYTES / 2);
+}
+
+TEST(among_slow_holders_two_send_at_once)
+{
+    assert_in_range(play(bytes_among_equals, ALL_SLOW), INDEX_BYTES, 3 * INDEX_BYTES);
+}
+
+TEST(no_holder_is_waited_for_if_an_equal_one_is_fast)
+{
+    for (int host = HOLDER; host <= LAST; host++) {
+        assert_in_range(play(time_beside_slow_equals, 1 << host), 0, 5 * SECOND);
+        assert_in_range(play(time_beside_slow_equals, ALL_SLOW & ~(1 << host)), 0, 5 * SECOND);
+    }
+}
+
+TEST(equally_slow_holders_take_about_the_time_of_one)
+{
+    const int64_t one_us = INDEX_BYTES / CRAWL * SECOND;
+
+    assert_in_range(play(time_beside_slow_equals, ALL_SLOW), one_us / 2, 3 * one_us / 2);
+}
+
+TEST(a_sender_that_falls_asleep_is_replaced_before_its_timeout)
+{
+    assert_in_range(play(time_beside_sleeping_sender, 0), 0, timeout_unscaled(WAIT_CALL) / 2);
+}
+
+TEST(a_slow_holder_with_another_index_is_waited_for)
+{
+    assert_in_range(play(slow_holder_has_more, 0), INDEX_BYTES / CRAWL / 2 * SECOND, 5 * MINUTE);
+}
+
+TEST(a_holder_that_has_told_only_its_digest_goes_on_with_deltas)
+{
+    assert_in_range(play(one_equal_changes, HOLDER), SIZE, INDEX_BYTES / 2);
+    assert_in_range(play(one_equal_changes, LAST), SIZE, INDEX_BYTES / 2);
+}
+
+TEST(rows_that_do_not_fit_their_digest_are_credited_to_nobody_else)
+{
+    assert_int_equal(play(rows_after_false_digest, 0), RFCS);
+}
+
+TEST(whole_libraries_do_not_fill_the_index)
+{
+    assert_int_equal(play(unheard_with_room, RFCS + 1), 0);
+}
+
+TEST(a_get_does_not_pass_over_rows_for_which_there_is_no_room)
+{
+    assert_in_range(play(unheard_with_room, RFCS / 2), 1, LAST);
+}
+
+TEST(a_lone_holder_and_the_holders_of_a_manual_peer_send_their_rows_at_once)
+{
+    assert_int_equal(play(digests_asked_first, false), 0);
+    assert_int_equal(play(digests_asked_first, true), 0);
+}
+
+/* What runs at the end of a program must not write to the world's disks. */
+int main(void)
+{
+    const int failed = test_run();
+
+    (void)fflush(stdout);
+    _exit(failed);
+}
