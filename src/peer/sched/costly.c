@@ -4,19 +4,25 @@
  */
 #include "costly.h"
 
-static bool is_wireless(const struct sched *s, const struct holder *h)
+/* Is the holder a neighbour whose entry in `flags`, an array of s->neighbours, is set? */
+static bool is_marked(const struct sched *s, const bool *flags, const struct holder *h)
 {
     const struct sched_neighbours *n = &s->neighbours;
 
     for (size_t i = 0; i < n->count; i++)
-        if (n->is_wireless[i] && addr_equal(&n->at[i], &h->addr))
+        if (flags[i] && addr_equal(&n->at[i], &h->addr))
             return true;
     return false;
 }
 
 bool costly_has_detour(const struct sched *s, const struct holder *h)
 {
-    return h->way == SCHED_WAY_TUNNEL || is_wireless(s, h);
+    return h->way == SCHED_WAY_TUNNEL || is_marked(s, s->neighbours.is_wireless, h);
+}
+
+bool costly_may_have_detour(const struct sched *s, const struct holder *h)
+{
+    return costly_has_detour(s, h) || is_marked(s, s->neighbours.has_stated_wifi, h);
 }
 
 static bool are_most_behind_tunnels(const struct sched *s)
@@ -40,9 +46,10 @@ bool costly_beside(const struct sched *s, const struct holder *lead)
 {
     const struct sched_neighbours *n = &s->neighbours;
 
-    if (n->wifi == SCHED_WIFI_DENIED)
+    /* A lead that its own limit holds back leaves room on the shared link. */
+    if (n->wifi == SCHED_WIFI_DENIED || lead->is_throttled)
         return false;
-    if (n->wifi != SCHED_WIFI_UNKNOWN && !is_wireless(s, lead))
+    if (n->wifi != SCHED_WIFI_UNKNOWN && !is_marked(s, n->is_wireless, lead))
         return true;
     return lead->way == SCHED_WAY_AT_SERVER && !n->has_far_server && are_most_behind_tunnels(s);
 }

@@ -11,6 +11,11 @@
 
 /* Is the holder known to be on this machine's Wi-Fi, or behind a tunnel? */
 bool costly_has_detour(const struct sched *s, const struct holder *h);
+/*
+ * Like costly_has_detour, but the holder's user may also have stated the Wi-Fi. That proves nothing
+ * about the lead, since a teacher on a cable may use the class's configuration.
+ */
+bool costly_may_have_detour(const struct sched *s, const struct holder *h);
 /* Would downloads from the neighbours take bandwidth from `lead`, on Wi-Fi or through tunnels? */
 bool costly_beside(const struct sched *s, const struct holder *lead);
 
