@@ -125,7 +125,7 @@ def cell(results):
 
 
 def print_line(options, kind, bound, cells, ratios):
-    print(f"{kind:15}{bound:>6}" + "".join(f"{cells[column]:>{CELL_WIDTH}}" for column in options.columns)
+    print(f"{kind:17}{bound:>6}" + "".join(f"{cells[column]:>{CELL_WIDTH}}" for column in options.columns)
           + "".join(f"{ratio:>16}" for ratio in ratios), flush=True)
 
 

@@ -41,17 +41,23 @@ class Net:
     is_last_slow: bool = False  # the last receiver has a tenth of the rates, and its time does not count
     last_up_kb: float = 0  # the last receiver's --up
     holder_up_kb: float = 0  # the holder's --up
+    all_up_kb: float = 0  # the --up of all peers
+    says_wifi: str = ""  # the "laptops" on the air have --wifi, or "all" peers
     mirrors: int = 0  # so many receivers, the first ones, have all documents already
+    has_wired_mirrors: bool = False  # the mirrors have cables, even if the other receivers are on the air
     apart_s: float = 0  # between the starts of the receivers; the longest download counts
     want: str = "all"  # or "one" large RFC; or "shares": each host has a part, and wants the rest
 
     def on_air(self):
         if not self.air:
             return ()
-        return range(0 if self.is_holder_inside else 1, self.receivers + 1 - self.wired)
+        holder = [0] if self.is_holder_inside else []
+        first = 1 + self.mirrors if self.has_wired_mirrors else 1
+        return [*holder, *range(first, self.receivers + 1 - self.wired)]
 
     def scaled(self, factor):
-        rates = ("down", "up", "holder", "server", "air", "hub", "office_line", "last_up_kb", "holder_up_kb")
+        rates = ("down", "up", "holder", "server", "air", "hub", "office_line", "last_up_kb", "holder_up_kb",
+                 "all_up_kb")
         return replace(self, **{rate: getattr(self, rate) * factor for rate in rates})
 
 
@@ -126,11 +132,13 @@ def bound_s(net, size_bytes):
     if net.want == "shares":
         return mbit * net.receivers / (net.receivers + 1) / net.down
     at_once = 1 if net.apart_s else net.receivers - net.mirrors
-    passed_on = net.receivers * net.up
+    limit = net.all_up_kb * 0.008 or float("inf")
+    holder, up = min(net.holder_up_kb * 0.008 or net.holder, limit), min(net.up, limit)
+    passed_on = net.receivers * up
     if net.wall:
-        passed_on = min(passed_on, net.server) if net.has_tunnels else 0
+        passed_on = min(passed_on, net.server or net.holder - holder) if net.has_tunnels else 0
     crossings = 2 if net.is_holder_inside else 1
-    source = (net.holder_up_kb * 0.008 or net.holder) + net.mirrors * net.up
+    source = holder + net.mirrors * up
     air = net.air * net.channels * WITH_HEADERS / WITH_ACKS
     rates = [net.down, source, (source + passed_on) / at_once, net.office_line, net.hub / at_once,
              air / max(at_once - net.wired, 1) / crossings]
@@ -153,6 +161,10 @@ class Download:
             options += ["--up", f"{self.net.last_up_kb:g}k"]
         if self.net.holder_up_kb and host.number == 0:
             options += ["--up", f"{self.net.holder_up_kb:g}k"]
+        if self.net.all_up_kb:
+            options += ["--up", f"{self.net.all_up_kb:g}k"]
+        if self.net.says_wifi == "all" or (self.net.says_wifi and host.number in self.net.on_air()):
+            options.append("--wifi")
         self.peers[host] = self.network.start(host, [self.program, *words, *options], self.homes[host])
         return self.peers[host]
 
@@ -215,6 +227,10 @@ class Download:
 
 AIR = Net(down=FAST, up=FAST, holder=FAST, trip_ms=4, air=8)
 THIN = replace(AIR, air=40, holder=4)
+VM = replace(AIR, hides_air=True)
+LIMITED = replace(AIR, air=FAST, all_up_kb=100)
+LIMITED_TUNNEL = replace(LIMITED, air=0, wall="nat", has_tunnels=True)
+CAPPED = Net(receivers=4, mirrors=3, down=20, up=2, holder=2, trip_ms=4, air=FAST)
 LINE = Net(receivers=13, down=2, up=2, holder=40, trip_ms=40, office_line=0.8, away=7, apart_s=0.3)
 MIRRORS = Net(receivers=2, mirrors=1, down=20, up=2, holder=2)
 HOME = Net(down=5, up=0.5, holder=FAST, trip_ms=30)
@@ -246,7 +262,11 @@ KINDS = {
     "air-points": replace(AIR, receivers=12, channels=3, holder=20),
     "air-points-6": replace(AIR, receivers=12, channels=6, holder=10),
     "air-points-all": replace(AIR, receivers=12, channels=6, is_holder_inside=True),
-    "air-vm": replace(AIR, hides_air=True),
+    "air-vm": VM,
+    "air-vm-stated": replace(VM, says_wifi="laptops"),
+    "air-vm-all": replace(VM, says_wifi="all"),
+    "air-vm-late": replace(VM, says_wifi="all", air=4, apart_s=3),
+    "air-vm-cables": replace(CAPPED, hides_air=True, says_wifi="laptops", has_wired_mirrors=True),
     "air-vm-tunnel": replace(AIR, hides_air=True, wall="nat", has_tunnels=True),
     "air-thin": THIN,
     "air-thin-flow": replace(THIN, fair_to="flows"),
@@ -256,6 +276,13 @@ KINDS = {
     "air-late-thin": replace(THIN, apart_s=3),
     "air-up": replace(AIR, air=40, holder_up_kb=500),
     "air-up-tunnel": replace(AIR, air=40, holder_up_kb=500, wall="isolated", has_tunnels=True),
+    "air-limited": LIMITED,
+    "air-limited-1": replace(LIMITED, receivers=4, mirrors=3),
+    "air-generous": replace(AIR, all_up_kb=3000),
+    "air-ample": replace(AIR, all_up_kb=1500),
+    "air-capped": Net(trip_ms=4, air=FAST),
+    "air-capped-1": CAPPED,
+    "air-one-laptop": Net(air=FAST, wired=5),
     "air-branch": replace(AIR, air=40, office_line=4, away=6),
     "home": HOME,
     "home-20": replace(HOME, receivers=20),
@@ -273,7 +300,10 @@ KINDS = {
     "tunnel-apart": replace(TUNNEL, server=4),
     "tunnel-thin": replace(TUNNEL, server=0.5, holder=16),
     "tunnel-wide": replace(TUNNEL, server=FAST),
+    "tunnel-limited": LIMITED_TUNNEL,
+    "tunnel-limited-1": replace(LIMITED_TUNNEL, receivers=4, mirrors=3),
     "offices": OFFICES,
+    "offices-wide": Net(office_line=FAST, away=3),
     "branch": replace(OFFICES, away=6),
     "vpn": VPN,
     "vpn-client": replace(VPN, is_holder_inside=True),

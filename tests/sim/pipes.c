@@ -92,7 +92,7 @@ static void on_event(struct world *w, const struct agenda_event *e)
         pipes_on_hop(w, e->amount);
         return;
     case CHANGE:
-        p->up_us = pipes_byte_us(w->cfg.changed_bps);
+        p->up_us = p->link_up_us = pipes_byte_us(w->cfg.changed_bps);
         return;
     }
     pipes_work(w, e->who);
@@ -114,7 +114,7 @@ static void draw_docs(struct world *w)
 
 bool pipes_is_first_holder(const struct world *w, uint32_t who, uint32_t rfc)
 {
-    return w->cfg.task == 1 ? who == 0 : rfc % w->cfg.peers == who;
+    return w->cfg.task == 1 ? who <= w->cfg.mirrors : rfc % w->cfg.peers == who;
 }
 
 /* The scheduler's callback has no argument for the world. */
@@ -145,12 +145,15 @@ static void peer_init(struct world *w, uint32_t i)
         p->up_us = pipes_byte_us(w->cfg.up_bps);
     if (i == w->cfg.peers - 1 && w->cfg.up_last_bps > 0)
         p->up_us = pipes_byte_us(w->cfg.up_last_bps);
+    p->link_up_us = p->up_us;
+    if (w->cfg.limit_bps > 0 && pipes_byte_us(w->cfg.limit_bps) > p->up_us)
+        p->up_us = pipes_byte_us(w->cfg.limit_bps);
     if (w->cfg.shared.wall == PIPES_TUNNELS)
         cfg.way_to = way_to;
     if (w->cfg.is_central)
         terms.only = pipes_addr(0);
-    if (i > 0)
-        p->begun_us = (i - 1) * w->cfg.apart_us;
+    if (i > w->cfg.mirrors)
+        p->begun_us = (i - 1 - w->cfg.mirrors) * w->cfg.apart_us;
     if (sched_new(&cfg, prng_next(&w->prng), &p->sched) != DI_OK)
         abort();
     p->holds = pipes_must(calloc(w->cfg.docs + 1, 1));

@@ -76,6 +76,7 @@ static void begin(struct world *w, uint32_t holder, uint32_t client, struct pipe
     if (r->q.len != r->q.size_bytes)
         what = SLOTS_RANGE;
     r->begun = true;
+    r->is_throttled = bucket_delays_prevail(&h->delays, w->now_us);
     r->to_send = r->to_come = 200;
     if (!h->known[rfc]) {
         r->outcome = LACKS;
@@ -160,6 +161,7 @@ static void send_next(struct world *w, uint32_t who)
     }
     while (!p->is_sending && p->turn_client != NOBODY)
         send_piece(w, who);
+    bucket_delays_note(&p->delays, p->is_sending && p->up_us > p->link_up_us, w->now_us);
 }
 
 void pipes_on_sent(struct world *w, uint32_t who)
@@ -308,6 +310,8 @@ void pipes_on_came(struct world *w, uint32_t who, struct task *t, uint32_t bytes
         struct pipes_request *r = at(t, 0);
         uint64_t part = bytes < r->to_come ? bytes : r->to_come;
 
+        if (r->outcome == SERVED && r->to_come == r->size)
+            sched_on_throttled(w->peers[who].sched, t->link, r->is_throttled);
         r->to_come -= part;
         bytes -= (uint32_t)part;
         if (r->outcome == SERVED) {
