@@ -278,11 +278,11 @@ def a_peer_fills_gaps_first_with_numbers_that_others_offer():
 
 
 @step
-def a_command_remembers_256_peers():
+def a_command_remembers_1024_peers():
     state = library()
-    server = server_of(*(f"127.0.0.1:{2000 + n}" for n in range(257)))
+    server = server_of(*(f"127.0.0.1:{2000 + n}" for n in range(1025)))
     command("read", "1", "--rs", server.address, "--share", library(), state=state)
-    same(sum(path.read_text().count("127.0.0.1") for path in state.glob("peers/*")), 256)
+    same(sum(path.read_text().count("127.0.0.1") for path in state.glob("peers/*")), 1024)
 
 
 @step
