@@ -166,7 +166,7 @@ LINK         = $(CC) $(OUR_LDFLAGS)
 
 # --- what a user types ----------------------------------------------------------------------------
 
-.PHONY: all run demo check check-heavy torture soak mutate bench bench-swarm bench-networks bench-far bench-serve bench-mirror bench-rest bench-rate bench-size bench-rs bench-tunnel bench-classroom bench-citations bench-library bench-table bench-sim fuzz asan tsan ubsan cover lint format install uninstall dist deb bundle cross clean \
+.PHONY: all run demo check check-heavy torture soak mutate bench bench-swarm bench-networks bench-far bench-serve bench-mirror bench-rest bench-rate bench-size bench-rs bench-tunnel bench-classroom bench-hall bench-citations bench-library bench-table bench-sim fuzz asan tsan ubsan cover lint format install uninstall dist deb bundle cross clean \
         distclean deps help screenshot smoke macos
 
 all: $(if $(IN_TURN),,program) ## build ./p2pdi (the default)
@@ -234,12 +234,12 @@ mutate: ## change the sources at N=300 places, one at a time: do the tests notic
 	$(Q)$(MAKE) $(AGAIN) program tests
 	$(Q)tests/isolate tests/torture/mutate $(BUILD) -n $(or $(N),300) $(if $(SEED),--seed $(SEED)) $(ARGS)
 
-bench: ## measure beside nginx, curl, rsync and others, in short (bench-swarm -networks -far -serve -mirror -rest -rate -size -rs -tunnel -classroom -citations -library -sim: one; -table: all)
+bench: ## measure beside nginx, curl, rsync and others, in short (bench-swarm -networks -far -serve -mirror -rest -rate -size -rs -tunnel -classroom -hall -citations -library -sim: one; -table: all)
 	$(Q)contrib/deps build test bench
 	$(Q)$(MAKE) $(AGAIN) run-bench
 
 # One of them, as long as it takes: make bench-swarm ARGS='--set 60 --with rsync-z'
-bench-swarm bench-networks bench-far bench-serve bench-mirror bench-rest bench-rate bench-size bench-rs bench-tunnel bench-classroom bench-citations:
+bench-swarm bench-networks bench-far bench-serve bench-mirror bench-rest bench-rate bench-size bench-rs bench-tunnel bench-classroom bench-hall bench-citations:
 	$(Q)contrib/deps build test bench
 	$(Q)$(MAKE) $(AGAIN) all build/release/tests/bench/tool_ring build/release/tests/bench/tool_carrier \
 	    build/release/tests/torture/tool_crowd
