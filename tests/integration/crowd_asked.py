@@ -1,43 +1,16 @@
-"""Commands that ask a thousand peers. One stand-in plays all of them, each at an address of its own."""
+"""Commands that ask a thousand peers."""
 import contextlib
 import json
-import os
 import resource
 import socket
-from pathlib import Path
-from unittest import mock
 
-from stand_ins import PORT, StandIn, ask, command, eventually, library, page, peer, reply, run_steps, same, step
+from crowd import HEADER, asked, seats, server_of, with_factor
+from stand_ins import PORT, StandIn, ask, eventually, library, page, peer, reply, run_steps, same, step
 from tunnel_wire import running
 
 LIMIT = 1024
-HEADER = "RFC\tTitle\tHostname\tPort\tTTL\tSize\tSHA-256\n"
 HOLDER = f"127.0.0.1:{PORT}"
 resource.setrlimit(resource.RLIMIT_NOFILE, (1024, 1024))
-
-
-def seats(port, count):
-    return [f"10.8.{1 + n // 250}.{1 + n % 250}:{port}" for n in range(count)]
-
-
-def server_of(addresses):
-    """The peers have the ids 1, 2 and so on."""
-    table = "Hostname\tPeer\tActive\tTTL\tPort\tRegistrations\tLast-Registered\tReachable\n"
-    for n, address in enumerate(addresses):
-        host, port = address.split(":")
-        table += f"{host}\t{n + 1}\t1\t7200\t{port}\t1\t2026-01-02T03:04:05Z\tyes\n"
-    return StandIn({"PQUERY": reply(table.encode())})
-
-
-def asked(server, words, state=None):
-    """Returns what the command prints, and what it says on standard error."""
-    done = command(*words.split(), "--rs", server.address, "--share", library(), state=state)
-    return done.stdout, Path("command.err").read_text()
-
-
-def short_waits():
-    """For a step that tests silence. A run with the real waits keeps them."""
-    return mock.patch.dict(os.environ, {"P2PDI_TIMEOUT_FACTOR": "2"} if "P2PDI_TIMEOUT_FACTOR" in os.environ else {})
 
 
 def empty_peers():
@@ -74,7 +47,7 @@ def beyond_the_limit_a_search_warns():
 
 @step
 def silent_peers_do_not_hide_the_holder():
-    with socket.create_server(("0.0.0.0", 0), backlog=LIMIT) as silent, real_holder(), short_waits():
+    with socket.create_server(("0.0.0.0", 0), backlog=LIMIT) as silent, real_holder(), with_factor(2):
         printed, said = asked(server_of([*seats(silent.getsockname()[1], 200), HOLDER]), "search pigeon")
     assert "Pigeon Post" in printed and "200 peers did not answer in time" in said, (printed, said)
 

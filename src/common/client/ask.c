@@ -3,6 +3,8 @@
 
 #include "p2pdi/common/base/sha256.h"
 #include "p2pdi/common/client/client.h"
+#include "p2pdi/common/client/crowd.h"
+#include "p2pdi/common/client/index_race.h"
 #include "p2pdi/common/client/lookup.h"
 #include "p2pdi/common/client/originals.h"
 #include "p2pdi/common/net/route.h"
@@ -19,6 +21,8 @@ struct asker {
     struct net_waker *waker;
     bool is_classic;
     uint64_t peers_limit;
+    struct index_race race;
+    struct lock decoding; /* lets one thread at a time have a decoded index in memory */
 };
 
 enum di_err asker_new(peer_trace_fn *trace, void *trace_arg, struct asker **out)
@@ -29,6 +33,8 @@ enum di_err asker_new(peer_trace_fn *trace, void *trace_arg, struct asker **out)
     a->sink.tracer.trace = trace;
     a->sink.tracer.arg = trace_arg;
     lock_init(&a->sink.tracer.lock);
+    index_race_init(&a->race);
+    lock_init(&a->decoding);
     enum di_err err = net_waker_new(&a->waker);
     if (err == DI_OK)
         err = originals_new(false, &a->sink.originals);
@@ -44,6 +50,8 @@ void asker_free(struct asker *a)
 {
     if (a == NULL)
         return;
+    lock_fini(&a->decoding);
+    index_race_fini(&a->race);
     lock_fini(&a->sink.tracer.lock);
     originals_free(a->sink.originals);
     net_waker_free(a->waker);
@@ -177,6 +185,29 @@ enum di_err asker_peers(struct asker *a, const struct addr *rs, int64_t deadline
     return asker_peers_again(a, rs, NULL, deadline_us, visit, arg);
 }
 
+enum di_err asker_holds(struct asker *a, const struct addr *rs, int64_t deadline_us,
+                        void (*visit)(void *arg, const struct wire_peer_row *row,
+                                      struct slice holds),
+                        void *arg)
+{
+    struct wire_request request = {
+        .method = WIRE_PQUERY, .limit = CROWD_PEERS_MAX, .holds = SLICE("all")};
+    struct wire_peer_row row;
+    struct wire_rows cursor = {0};
+    struct reply reply;
+
+    const enum di_err err = ask(a, rs, &request, deadline_us, &reply);
+    if (err != DI_OK)
+        return err;
+    while (reply.head.status == 200 && wire_peer_rows_next(&cursor, buf_slice(&reply.body), &row)) {
+        net_route_place(&row, rs);
+        if (!row.dead)
+            visit(arg, &row, cursor.holds);
+    }
+    reply_fini(&reply);
+    return cursor.fault[0] != '\0' ? explain_answer(rs, "table, %s", cursor.fault) : DI_OK;
+}
+
 enum di_err asker_index_again(struct asker *a, const struct addr *peer, struct asker_seen *seen,
                               int64_t deadline_us,
                               bool (*visit)(void *arg, const struct wire_index_row *row), void *arg)
@@ -204,6 +235,81 @@ enum di_err asker_index(struct asker *a, const struct addr *peer, int64_t deadli
                         bool (*visit)(void *arg, const struct wire_index_row *row), void *arg)
 {
     return asker_index_again(a, peer, NULL, deadline_us, visit, arg);
+}
+
+struct index_question {
+    struct asker *asker;
+    const struct addr *peer;
+    const struct index_reader *reader;
+};
+
+static bool has_index(void *arg, const struct sha256 *digest)
+{
+    const struct index_reader *r = ((const struct index_question *)arg)->reader;
+    return r->has(r->arg, digest);
+}
+
+static enum di_err read_index(const struct index_question *q, struct reply *reply)
+{
+    const struct index_reader *r = q->reader;
+    struct wire_index_row row;
+    struct wire_rows cursor = {0};
+    struct sha256 digest;
+
+    const enum di_err err = reply_decode(reply, PEER_BODY_MAX);
+    if (err != DI_OK)
+        return err;
+    const bool has_rows = reply->head.status == 200;
+    const struct slice table = has_rows ? buf_slice(&reply->body) : SLICE("");
+    while (has_rows && wire_index_rows_next(&cursor, table, &row)) {
+        row.holder = *q->peer;
+        if (!r->visit(r->arg, &row))
+            return DI_OK;
+    }
+    if (cursor.fault[0] != '\0')
+        return explain_answer(q->peer, "table, %s", cursor.fault);
+    wire_index_digest(table, &digest);
+    r->end(r->arg, &digest, reply->head.companions);
+    return DI_OK;
+}
+
+static enum di_err take_index(void *arg, struct reply *reply)
+{
+    const struct index_question *q = arg;
+    const struct wire_response *head = &reply->head;
+
+    if (head->status == 304 && head->has_index_digest && has_index(arg, &head->index_digest)) {
+        q->reader->end(q->reader->arg, &head->index_digest, head->companions);
+        return DI_OK;
+    }
+    if (head->status != 200 && head->status != 204)
+        return head->status == 302 ? DI_BUSY : reply_unexpected(reply, q->peer, "GET");
+    lock_acquire(&q->asker->decoding);
+    const enum di_err err = read_index(q, reply);
+    buf_fini(&reply->body);
+    lock_release(&q->asker->decoding);
+    return err;
+}
+
+enum di_err asker_index_once(struct asker *a, const struct addr *peer, int64_t deadline_us,
+                             const struct index_reader *reader)
+{
+    char host[ADDR_HOST_SIZE];
+    addr_format_host(peer, host);
+    struct wire_request request = {
+        .method = WIRE_GET_INDEX, .host = slice_of(host), .scope_own = true};
+    if (a->sink.tracer.trace == NULL) /* a trace shows only rows that are not compressed */
+        request.accept = WIRE_ZSTD;
+    const struct call_limits limits = {.deadline_us = deadline_us, .waker = a->waker};
+    struct index_question q = {a, peer, reader};
+    const struct index_call call = {.sink = &a->sink,
+                                    .to = peer,
+                                    .request = &request,
+                                    .limits = &limits,
+                                    .has = has_index,
+                                    .take = take_index,
+                                    .arg = &q};
+    return index_race_call(&a->race, &call);
 }
 
 /* Asks for an index of one row. A peer with more documents answers 416, but still sends the field. */

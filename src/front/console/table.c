@@ -17,6 +17,7 @@
 #define PEERS_WIDTH 88  /* columns of the full table of peers, without host and version */
 #define FACTS_WIDTH 64  /* the narrowest terminal that gets year and status */
 #define INDEX_WIDTH 120 /* the narrowest terminal that gets the wide table of documents */
+#define PRINT_BYTES ((size_t)1 << 20) /* a table with a printer keeps no more of its events */
 
 /* Is the output a terminal with fewer columns? */
 static bool is_narrow(size_t width)
@@ -181,7 +182,30 @@ void index_table_fini(struct index_table *t)
     for (size_t i = 0; i < t->count; i++)
         free(t->rows[i].title);
     free(t->rows);
+    while (t->shared != NULL) {
+        struct index_holders *next = t->shared->next;
+
+        free(t->shared);
+        t->shared = next;
+    }
     *t = (struct index_table){0};
+}
+
+bool index_table_share(void *arg, const struct addr *holders, size_t count)
+{
+    struct index_table *t = arg;
+    struct index_holders *h = malloc(sizeof(*h) + count * sizeof(h->at[0]));
+
+    if (h == NULL) {
+        t->failed = true;
+        return false;
+    }
+    h->next = t->shared;
+    h->count = count;
+    for (size_t i = 0; i < count; i++)
+        h->at[i] = holders[i];
+    t->shared = h;
+    return true;
 }
 
 bool index_table_add(void *arg, const struct rfc_entry *e)
@@ -192,6 +216,8 @@ bool index_table_add(void *arg, const struct rfc_entry *e)
         return true;
     struct index_row row = {.entry = *e, .title = strdup(e->title)};
     row.entry.title = row.title;
+    if (t->shared != NULL && t->shared->count > 1)
+        row.holders = t->shared;
     t->failed = t->failed || row.title == NULL || !ARRAY_ROOM(t->rows, t->count, t->cap);
     if (!t->failed)
         t->rows[t->count++] = row;
@@ -236,29 +262,77 @@ size_t index_table_grade(struct index_table *t, struct slice words)
     return dropped;
 }
 
+static bool is_same_edition(const struct rfc_entry *a, const struct rfc_entry *b)
+{
+    return a->rfc == b->rfc && sha256_equal(&a->sha256, &b->sha256);
+}
+
+/* The holders of one edition of a document. */
+struct edition {
+    size_t row_count, holder_count;
+    struct copy {
+        const struct index_row *row;
+        const struct addr *holder;
+    } * copies; /* the first holders, in the order of by_document; owned */
+    size_t count, cap;
+};
+
+static int by_holder(const void *a, const void *b)
+{
+    const struct copy *x = a, *y = b;
+
+    if (x->row->grade != y->row->grade)
+        return x->row->grade < y->row->grade ? -1 : 1;
+    if (x->row->entry.own != y->row->entry.own)
+        return x->row->entry.own ? -1 : 1;
+    const int order = addr_compare(x->holder, y->holder);
+    if (order != 0 || x->row == y->row)
+        return order;
+    return x->row < y->row ? -1 : 1;
+}
+
+/* Counts the rows and holders of the edition that begins in row i, and lists up to `most` holders. */
+static void read_edition(struct index_table *t, size_t i, size_t most, struct edition *out)
+{
+    const struct index_row *first = &t->rows[i], *end = t->rows + t->count;
+
+    out->row_count = out->holder_count = out->count = 0;
+    for (const struct index_row *r = first; r < end && is_same_edition(&r->entry, &first->entry);
+         r++) {
+        const struct addr *holders = r->holders != NULL ? r->holders->at : &r->entry.holder;
+        const size_t count = r->holders != NULL ? r->holders->count : 1;
+
+        /* The rows are sorted by their first holders, so later rows have none of the first `most`. */
+        for (size_t k = 0; out->row_count < most && k < DI_MIN(count, most) && !t->failed; k++) {
+            t->failed = !ARRAY_ROOM(out->copies, out->count, out->cap);
+            if (!t->failed)
+                out->copies[out->count++] = (struct copy){r, &holders[k]};
+        }
+        out->row_count++;
+        out->holder_count += count;
+    }
+    if (out->row_count > 1 && out->count > 1)
+        qsort(out->copies, out->count, sizeof(out->copies[0]), by_holder);
+    out->count = DI_MIN(out->count, most);
+}
+
 /* Appends the id of a holder, or its address if it is not in the list of peers. */
-static void append_holder(struct buf *out, const struct rfc_entry *e,
-                          const struct peer_table *peers)
+static void append_holder(struct buf *out, const struct copy *c, const struct peer_table *peers)
 {
     char name[ADDR_TEXT_SIZE];
 
-    if (e->own) {
+    if (c->row->entry.own) {
         buf_append_str(out, "here");
         return;
     }
     for (size_t i = 0; i < peers->count; i++) {
-        if (addr_equal(&peers->rows[i].addr, &e->holder)) {
+        if (addr_equal(&peers->rows[i].addr, c->holder)) {
             buf_append_u64(out, peers->rows[i].peer);
             return;
         }
     }
-    addr_format(&e->holder, name);
+    addr_format(c->holder, name);
     buf_append_str(out, name);
-}
-
-static bool is_same_edition(const struct rfc_entry *a, const struct rfc_entry *b)
-{
-    return a->rfc == b->rfc && sha256_equal(&a->sha256, &b->sha256);
 }
 
 /* Appends the title, after a mark such as "[obsolete, see 9110]" or "[updated]". */
@@ -283,21 +357,15 @@ static void append_title(struct buf *out, const struct briefs *briefs, const str
     buf_append_str(out, e->title);
 }
 
-/* Appends up to `most` holders of the edition in row i. Returns the number of rows of that edition. */
-static size_t append_holders(struct buf *out, const struct index_table *t, size_t i,
-                             const struct peer_table *peers, size_t most)
+/* Appends the listed holders of the edition, and the number of its other holders. */
+static void append_holders(struct buf *out, const struct edition *e, const struct peer_table *peers)
 {
-    size_t n = 0;
-
-    for (; i + n < t->count && is_same_edition(&t->rows[i].entry, &t->rows[i + n].entry); n++) {
-        if (n >= most)
-            continue;
-        buf_append_str(out, n == 0 ? "" : ",");
-        append_holder(out, &t->rows[i + n].entry, peers);
+    for (size_t i = 0; i < e->count; i++) {
+        buf_append_str(out, i == 0 ? "" : ",");
+        append_holder(out, &e->copies[i], peers);
     }
-    if (n > most)
-        buf_printf(out, ",+%zu", n - most);
-    return n;
+    if (e->holder_count > e->count)
+        buf_printf(out, ",+%zu", e->holder_count - e->count);
 }
 
 /* The layouts of the table of documents, for wide and for narrow terminals. */
@@ -308,17 +376,17 @@ static const struct index_form {
 } wide_form = {8, 14, 6, "Held by peers"}, narrow_form = {5, 7, 2, "Held by"};
 
 /* Appends the heading, and one line for each edition of a document. */
-static void format_lines(const struct index_table *t, const struct peer_table *peers,
-                         struct buf *out)
+static void format_lines(struct index_table *t, const struct peer_table *peers, struct buf *out)
 {
     const struct index_form *form = is_narrow(INDEX_WIDTH) ? &narrow_form : &wide_form;
     const bool has_facts = t->briefs != NULL && t->briefs->count > 0 && !is_narrow(FACTS_WIDTH);
+    struct edition edition = {0};
     struct buf title;
 
     buf_init(&title, EVENTS_RESULT_MAX);
     buf_printf(out, "%*s  %5s  %-*s  %sTitle\n", form->number, "RFC", "Size", form->holders,
                form->holders_title, has_facts ? "Year  Status  " : "");
-    for (size_t i = 0, n = 0; i < t->count; i += n) {
+    for (size_t i = 0; i < t->count; i += edition.row_count) {
         const struct rfc_entry *first = &t->rows[i].entry;
         const size_t line = out->len;
         char size[TEXT_HUMAN_SIZE];
@@ -326,7 +394,8 @@ static void format_lines(const struct index_table *t, const struct peer_table *p
         text_short_bytes(first->size_bytes, size);
         buf_printf(out, "%*" PRIu32 "  %5s  ", form->number, first->rfc, size);
         size_t start = out->len;
-        n = append_holders(out, t, i, peers, form->holders_shown);
+        read_edition(t, i, form->holders_shown, &edition);
+        append_holders(out, &edition, peers);
         int used = (int)(out->len - start);
         buf_printf(out, "%*s  ", DI_MAX(form->holders - used, 0), "");
         if (has_facts) {
@@ -339,25 +408,48 @@ static void format_lines(const struct index_table *t, const struct peer_table *p
         buf_append_char(out, '\n');
     }
     buf_fini(&title);
+    free(edition.copies);
+}
+
+/* Appends an event for each holder of each document. Returns the number of these events. */
+static size_t format_entries(struct index_table *t, const struct events *e, struct buf *out)
+{
+    struct edition edition = {0};
+    size_t entries = 0;
+
+    for (size_t i = 0; i < t->count; i += edition.row_count) {
+        read_edition(t, i, SIZE_MAX, &edition);
+        for (size_t k = 0; k < edition.count; k++) {
+            struct rfc_entry entry = edition.copies[k].row->entry;
+
+            entry.holder = *edition.copies[k].holder;
+            event_format_entry(out, &(struct listed){&entry, t->briefs}, events_since_start_us(e));
+        }
+        entries += edition.count;
+        if (t->printer != NULL && out->len > PRINT_BYTES && buf_status(out) == DI_OK) {
+            events_result(t->printer, out);
+            buf_clear(out);
+        }
+    }
+    free(edition.copies);
+    return entries;
 }
 
 size_t index_table_format(struct index_table *t, const struct peer_table *peers,
                           const struct events *e, struct buf *out)
 {
-    struct peer_event ev = {.kind = PEER_EV_INDEX, .at_us = clock_mono_us(), .entries = t->count};
+    struct peer_event ev = {.kind = PEER_EV_INDEX, .at_us = clock_mono_us()};
 
     if (t->count > 1)
         qsort(t->rows, t->count, sizeof(t->rows[0]), by_document);
-    for (size_t i = 0; i < t->count; i++) {
+    for (size_t i = 0; i < t->count; i++)
         if (i == 0 || t->rows[i].entry.rfc != t->rows[i - 1].entry.rfc)
             ev.documents++;
-        if (e->json)
-            event_format_entry(out, &(struct listed){&t->rows[i].entry, t->briefs},
-                               events_since_start_us(e));
-    }
-    if (e->json)
+    if (e->json) {
+        ev.entries = format_entries(t, e, out);
         event_format_json(out, &ev, e->start_us);
-    else if (t->count > 0)
+    } else if (t->count > 0) {
         format_lines(t, peers, out);
+    }
     return ev.documents;
 }

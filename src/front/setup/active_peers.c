@@ -359,8 +359,11 @@ enum peers_source active_peers(const struct where *w, struct events *e,
     } else if (signals_exit_code() == 0) {
         source = do_without_server(&a, e, out, p);
     }
-    for (size_t i = 0; i < a.count; i++)
+    for (size_t i = 0; i < a.count; i++) {
+        if (q->heard != NULL && a.has_list && a.servers[i].err == DI_OK)
+            q->heard->at[q->heard->count++] = a.servers[i].addr;
         peer_table_fini(&a.servers[i].peers);
+    }
     peer_table_fini(&a.remembered);
     asker_free(a.asker);
     return source;

@@ -256,7 +256,8 @@ static void write_questions(struct others *o, struct slice path)
         if (p->state == OTHER_SILENT || p->state == OTHER_NO_TUNNEL || p->state == OTHER_UNABLE)
             continue; /* the peer has failed in an earlier round */
         p->state = OTHER_WAITED_FOR;
-        buf_append(&p->question, path.p, path.n);
+        if (!p->is_spare)
+            buf_append(&p->question, path.p, path.n);
     }
 }
 

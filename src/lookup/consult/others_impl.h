@@ -29,6 +29,8 @@ struct other {
     bool needs_tunnel;           /* the peer is silent, and --tunnel there would help */
     bool was_busy, was_indexing; /* in an earlier round */
     bool has_ignored_ls;         /* the peer did not answer when `ls` asked for its documents */
+    bool
+        is_spare; /* `ls` has found quicker peers with the same library, which answer in its place */
     struct holdings holdings;
     /*
      * Only for a peer of version 1.0.0, whose notes omit it: has the peer sent /info, and does it

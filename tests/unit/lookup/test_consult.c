@@ -138,6 +138,13 @@ static bool add_number(void *rfcs, const struct card_brief *card)
     return number_set_add(rfcs, card->rfc);
 }
 
+static bool are_local(void *rfcs, const struct addr *holders, size_t count)
+{
+    (void)rfcs;
+    (void)holders;
+    return count == 0;
+}
+
 static bool add_entry(void *rfcs, const struct rfc_entry *e)
 {
     return number_set_add(rfcs, e->rfc);
@@ -158,7 +165,7 @@ TEST_WITH(the_user_finds_the_texts_of_both_libraries_and_peers_only_those_of_the
     void *other = NULL;
     struct number_set rfcs = {0};
     struct holdings held = {0};
-    struct consult_holders holders = {.visit = add_entry, .arg = &rfcs};
+    struct consult_holders holders = {.begin = are_local, .visit = add_entry, .arg = &rfcs};
     assert_int_equal(shelf_setup(&other), 0);
     shelf_rfc(*state, 2, "Fish", "", BODY("Carp."));
     shelf_rfc(other, 1, "More Fish", "", BODY("Carp and pike."));

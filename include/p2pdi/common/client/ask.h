@@ -56,6 +56,28 @@ enum di_err asker_index(struct asker *a, const struct addr *peer, int64_t deadli
                         bool (*visit)(void *arg, const struct wire_index_row *row), void *arg)
     DI_MUST_CHECK;
 
+/* Takes the index of one of many peers. */
+struct index_reader {
+    /* Has `end` got this digest before, for any peer? */
+    bool (*has)(void *arg, const struct sha256 *digest);
+    /* As for asker_index. It is not called if the peer has only named a known index. */
+    bool (*visit)(void *arg, const struct wire_index_row *row);
+    /*
+     * Is called unless a row was wrong, or visit has returned false. The digest was computed from
+     * rows that this or another reader has visited. companions: the field Companions, if any.
+     */
+    void (*end)(void *arg, const struct sha256 *digest, struct slice companions);
+    void *arg;
+};
+/* Like asker_index, but compressed. The asker's threads receive equal indexes about once. */
+enum di_err asker_index_once(struct asker *a, const struct addr *peer, int64_t deadline_us,
+                             const struct index_reader *reader) DI_MUST_CHECK;
+/* PQUERY with "Holds: all": calls visit for each active peer, with its column Holds. */
+enum di_err asker_holds(struct asker *a, const struct addr *rs, int64_t deadline_us,
+                        void (*visit)(void *arg, const struct wire_peer_row *row,
+                                      struct slice holds),
+                        void *arg) DI_MUST_CHECK;
+
 /* The state of a caller that polls a list of peers or an index. Begin with an empty version. */
 struct asker_seen {
     char version[ASKER_VERSION_SIZE];

@@ -34,9 +34,17 @@ void peer_table_format(struct peer_table *t, const struct events *e, struct buf 
 
 /* ---- index ----------------------------------------------------------------------------------- */
 
+/* Peers that hold the same documents, in ascending order. */
+struct index_holders {
+    struct index_holders *next;
+    size_t count;
+    struct addr at[];
+};
+
 struct index_row {
     struct rfc_entry entry;
-    char *title; /* owned; entry.title points to it */
+    char *title;                         /* owned; entry.title points to it */
+    const struct index_holders *holders; /* begin with entry.holder; NULL: that is the only one */
     enum pattern_grade grade;
 };
 
@@ -44,11 +52,19 @@ struct index_row {
 struct index_table {
     struct slice pattern;        /* borrowed; only matching documents are added; empty: all */
     const struct briefs *briefs; /* years and statuses; NULL: not shown. Borrowed */
-    struct index_row *rows;      /* owned */
+    /* Prints the events while they are formatted, since they may take a gigabyte. May be NULL. */
+    struct events *printer;
+    struct index_row *rows; /* owned */
     size_t count, cap;
+    struct index_holders *shared; /* an owned list; the first is for the rows that are added next */
     bool failed;
 };
 void index_table_fini(struct index_table *t);
+/*
+ * Makes each row that is added next stand for all these holders. They are in ascending order, and
+ * the rows name the first. Copies them. arg is the table. false: no memory.
+ */
+bool index_table_share(void *arg, const struct addr *holders, size_t count);
 /* Adds a row if the entry matches the pattern. A visitor for a walk of the index; arg is the table. */
 bool index_table_add(void *arg, const struct rfc_entry *e);
 /*

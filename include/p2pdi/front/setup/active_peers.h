@@ -21,6 +21,12 @@ enum peers_purpose {
     PEERS_FOR_DOWNLOAD, /* to download: the peer that starts next asks the servers again */
 };
 
+/* The addresses of the servers that have answered. */
+struct heard_servers {
+    struct addr at[PEER_RS_MAX];
+    size_t count;
+};
+
 struct peers_question {
     enum peers_purpose purpose;
     bool (*is_cancelled)(void *arg); /* ends the wait as a signal does; may be NULL */
@@ -28,6 +34,7 @@ struct peers_question {
     struct consult *consult; /* tells whether the local library is complete; may be NULL */
     /* An array of PEER_RS_MAX that receives the open connections to the servers; may be NULL. */
     struct client **kept;
+    struct heard_servers *heard; /* is empty, and gets filled; may be NULL */
 };
 
 enum peers_source {

@@ -201,6 +201,14 @@ struct consult_holders {
     struct slice pattern; /* rfc/cite/pattern.h; empty: all documents */
     const char *author;   /* NULL: any */
     unsigned since;       /* the earliest year; 0: any */
+    /* The servers that have listed the peers. They are asked what slow peers hold. */
+    const struct addr *servers;
+    size_t server_count;
+    /*
+     * Names the peers that hold each of the entries that follow, in ascending order. The entries
+     * name the first one. A local library has none. Both callbacks return false if memory is short.
+     */
+    bool (*begin)(void *arg, const struct addr *holders, size_t count);
     bool (*visit)(void *arg, const struct rfc_entry *e);
     void *arg;
 
@@ -209,7 +217,10 @@ struct consult_holders {
     bool has_own;         /* a library here was listed, and has documents */
     struct consult_gaps gaps;
 };
-/* Visits each matching document that a peer offers, and each matching local one that no peer offers. */
+/*
+ * Visits each matching document that a peer offers, and each matching local one that no peer offers.
+ * Peers with equal indexes share their entries.
+ */
 enum di_err consult_holders(struct consult *c, struct consult_holders *h) DI_MUST_CHECK;
 
 struct consult_stock {

@@ -18,11 +18,11 @@
 
 /* Asks the servers for the active peers. Sets *is_alone if no server is named and none runs here. */
 static enum cli_exit ask_server(struct where *w, struct events *e, struct peer_table *out,
-                                struct problem *p, bool *is_alone)
+                                struct heard_servers *heard, struct problem *p, bool *is_alone)
 {
     nearby_server(w, e);
 
-    const struct peers_question question = {.purpose = PEERS_FOR_LIST};
+    const struct peers_question question = {.purpose = PEERS_FOR_LIST, .heard = heard};
     const enum peers_source source = active_peers(w, e, &question, out, p);
 
     *is_alone = source == PEERS_ALONE;
@@ -37,7 +37,7 @@ enum cli_exit cmd_peers(struct where *w, struct events *e)
     struct problem p;
     struct buf out;
     bool is_alone = false;
-    enum cli_exit code = ask_server(w, e, &t, &p, &is_alone);
+    enum cli_exit code = ask_server(w, e, &t, NULL, &p, &is_alone);
 
     buf_init(&out, EVENTS_RESULT_MAX);
     if (code == CLI_EXIT_OK) {
@@ -57,6 +57,7 @@ enum cli_exit cmd_peers(struct where *w, struct events *e)
 struct listing {
     struct consult_holders holders;
     struct index_table table;
+    struct heard_servers servers;
     bool is_alone;
     enum cli_exit code;
 };
@@ -118,6 +119,8 @@ static enum cli_exit print(struct inquiry *in, struct listing *l)
 
     buf_init(&out, EVENTS_RESULT_MAX);
     l->table.briefs = &l->holders.briefs;
+    if (!l->table.failed && !in->peers.failed)
+        l->table.printer = e;
 
     const size_t dropped = e->json ? 0 : index_table_grade(&l->table, l->holders.pattern);
     const size_t documents = index_table_format(&l->table, &in->peers, e, &out);
@@ -155,7 +158,9 @@ static enum di_err list_documents(struct inquiry *in, void *arg)
     struct listing *l = arg;
 
     in->has_looked = true;
-    l->code = ask_server(in->where, in->events, &in->peers, &in->server, &l->is_alone);
+    l->code = ask_server(in->where, in->events, &in->peers, &l->servers, &in->server, &l->is_alone);
+    l->holders.servers = l->servers.at;
+    l->holders.server_count = l->servers.count;
 
     const enum di_err err =
         signals_exit_code() == 0 ? consult_holders(in->consult, &l->holders) : DI_CANCELLED;
@@ -174,7 +179,8 @@ static enum di_err list_documents(struct inquiry *in, void *arg)
 enum cli_exit cmd_ls(struct where *w, struct events *e)
 {
     const struct options *o = w->options;
-    struct listing l = {.holders = {.visit = index_table_add, .arg = &l.table}};
+    struct listing l = {
+        .holders = {.begin = index_table_share, .visit = index_table_add, .arg = &l.table}};
     struct buf text;
 
     /* All arguments are one pattern, so nobody has to quote several words. */
