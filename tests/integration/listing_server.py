@@ -1,4 +1,5 @@
-"""A stand-in for a server. It prints its address, and lists the peers of the file `rows`, which may be dead."""
+"""A stand-in for a server. It prints its address, and lists the peers of the file `rows`, which may be dead.
+It adds a line to the file `asked` for each PQUERY."""
 import socketserver
 from pathlib import Path
 
@@ -14,6 +15,10 @@ class Handler(socketserver.StreamRequestHandler):
                 rows = Path("rows").read_text().splitlines(keepends=True)
                 head = f"Active-Peers: {len(rows)}\r\nIndex-Version: v"
                 body = HEADER + "".join(rows[:int(fields.get(b"Limit", len(rows)))])
+                if Path("rotates").exists():  # the next sample differs
+                    Path("rows").write_text("".join(rows[1:] + rows[:1]))
+                with open("asked", "a") as asked:
+                    asked.write("PQUERY\n")
             self.wfile.write(f"P2P-DI/1.0 200 OK\r\n{head}\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
 
 

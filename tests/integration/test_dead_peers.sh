@@ -23,12 +23,12 @@ expect 1 alone "${get[@]}"
 has alone.err "1 dead peer is left out ($at)" 'no living peer offers anything'
 
 echo "with a living one it succeeds, and counts also the dead that its sample lacks"
-{ row 1 '' && for number in {2..301}; do row "$number" 1; done; } >rows
+{ row 1 '' && for number in {2..1101}; do row "$number" 1; done; } >rows
 expect 0 quiet "${get[@]}" -q
 cmp a.rfcs/rfc8609.txt b.rfcs/rfc8609.txt
-has quiet.err '300 dead peers are left out'
+has quiet.err '1100 dead peers are left out'
 expect 0 json "${get[@]}" --json
-has json.log '"dead":300,"ok":true'
+has json.log '"dead":1100,"ok":true'
 has_not json.err 'too many peers'
 expect 0 peers peers --json "${asked[@]}"
 [[ $(jq -c '[.. | .port? // empty]' peers.log) == "[${at#*:}]" ]] || fail "$(<peers.log)"

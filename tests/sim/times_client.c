@@ -186,7 +186,7 @@ int64_t dashboard_asks_for_ttls(UNUSED)
     scene_sleep(MINUTE);
     (void)scene_mark();
     const int64_t first_us = scene_await(SERVER, PEER, "10.0.0.3\t");
-    EXPECT(scene_last(PEER, SERVER, "Limit: 256\r\n") > first_us - SECOND);
+    EXPECT(scene_last(PEER, SERVER, "Limit: 1024\r\n") > first_us - SECOND);
     return scene_await(SERVER, PEER, "10.0.0.3\t") - first_us;
 }
 

@@ -268,13 +268,13 @@ STAGE_TEST(ttls_come_every_18_s_but_not_with_manual)
     });
 }
 
-STAGE_TEST(a_dashboard_asks_for_up_to_256_peers)
+STAGE_TEST(a_dashboard_asks_for_up_to_1024_peers)
 {
     stage_play((const struct stage_step[]){
         {SERVER, START, ""},
         {TAKER, START, "--trace"},
         {TAKER, PRESS, "4\\Limit" ENTER},
-        {TAKER, SEE, " Limit: 256"},
+        {TAKER, SEE, " Limit: 1024"},
         {0},
     });
 }

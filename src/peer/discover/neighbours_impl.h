@@ -9,11 +9,6 @@
 
 #include "neighbour.h"
 
-/*
- * The most peers that we ask the server to list. A neighbour that is missing from such a sample
- * stays in the table if we have asked it for its index.
- */
-#define LIST_MAX 256
 #define SELF_MAX 16 /* the most addresses of its own that this peer remembers */
 
 struct neighbours {
@@ -32,7 +27,7 @@ struct neighbours {
     struct prng prng;
     uint32_t self_id;  /* this peer's id at the registration server, or 0 */
     size_t active;     /* how many neighbours the servers list as active */
-    uint64_t too_many; /* the number of active peers if it exceeds LIST_MAX; otherwise 0 */
+    uint64_t too_many; /* the number of active peers if it exceeds CROWD_PEERS_MAX, or 0 */
     bool is_partial;   /* the list is no sample, but one of several servers has not answered yet */
     bool want_all;     /* the next PQUERY asks for all peers, not for a sample */
     uint64_t lists;    /* sequence number of the last list of peers that was applied */

@@ -292,7 +292,6 @@ CROWD_TEST(a_peer_polls_as_few_others_in_a_large_swarm)
     crowd_stop();
 }
 
-/* No partner has it, and the server's sample need not name the holder. */
 CROWD_TEST(a_document_is_found_although_no_partner_has_it)
 {
     node_start(&holder, &world);
@@ -318,7 +317,7 @@ CROWD_TEST(a_peer_that_is_gone_does_not_prolong_a_search)
     crowd_stop();
 }
 
-/* The server does not tell changes of a sample. */
+/* Among so many, no long poll tells of changes. */
 CROWD_TEST(sync_finds_others_when_all_known_peers_are_gone)
 {
     crowd_start(0);

@@ -136,7 +136,7 @@ LIST_TEST(a_whole_list_drops_peers_that_it_does_not_name)
 /* The server names only some of many peers, each time others. */
 LIST_TEST(a_sample_drops_no_peer_that_was_asked)
 {
-#define SAMPLE "Index-Version: a.1" E "Active-Peers: 1000"
+#define SAMPLE "Index-Version: a.1" E "Active-Peers: 2000"
     struct canned six; /* hangs up on whoever asks */
     char rows[300];
 
