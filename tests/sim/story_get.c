@@ -29,6 +29,8 @@ static void begin(struct story_get *get, enum story_origin origin, const char *w
     get->begin_us = w.now_us;
     get->status = CLI_EXIT_OK;
     get->words[0] = '\0';
+    for (unsigned s = 0; s < plot.servers; s++)
+        history[get->machine].at[s].first_list_us = 0;
 }
 
 static void note_line(struct story_get *get, const struct goal_line *line)

@@ -143,6 +143,9 @@ void story_note_segment(const struct sock *from, const char *text)
         history[sender].asked_us[receiver] = w.now_us;
     if (begins(text, "P2P-DI/1.0 206 ")) /* hundreds of these take long on a thin line */
         history[receiver].progress_us = w.now_us;
+    if (from->local.port == RS_PORT && strstr(text, "\nActive-Peers:") != NULL &&
+        history[receiver].at[sender].first_list_us == 0)
+        history[receiver].at[sender].first_list_us = w.now_us;
     if (from->remote.port == RS_PORT)
         note_request(&history[sender].at[receiver], from->local.port, text);
     if (from->local.port == RS_PORT && begins(text, "P2P-DI/1.0 200 "))

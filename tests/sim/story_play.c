@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #define TEXT_SIZE 128
+#define SLOW_RATE 300 /* bytes a second */
 #define KEEP_ALIVE_US (30 * SECOND)
 
 /* What a story's process shares with its parent. */
@@ -215,6 +216,7 @@ static void start_peer(struct proc *p, struct state_dir *state)
                               .state_root = "/state",
                               .may_tunnel = true,
                               .tunnels = m->allows_tunnels,
+                              .up_rate = p->host->at == plot.slow ? SLOW_RATE : 0,
                               .workers = 2,
                               .on_event = on_event,
                               .arg = &stage.gets[p->host->at]};
@@ -415,6 +417,8 @@ static void begin(void)
         schedule(&plot.events[i]);
     if (stage.cfg.take == TAKE_MISHAP)
         schedule(&plot.mishap);
+    if (stage.cfg.take == TAKE_CROWD)
+        schedule(&plot.latecomer);
 }
 
 static void choose_take(void)
@@ -422,6 +426,9 @@ static void choose_take(void)
     bool *adds = stage.report->result.adds;
 
     adds[TAKE_MISHAP] = plot.has_mishap;
+    adds[TAKE_CROWD] = plot.has_crowd;
+    if (stage.cfg.take == TAKE_CROWD)
+        story_add_crowd();
     for (unsigned i = 0; i < plot.machines; i++) {
         if (plot.machine[i].request.prelude != PRELUDE_NONE)
             adds[TAKE_PRELUDES] = true;

@@ -2,6 +2,11 @@
 #include "story.h"
 
 #include <stdio.h>
+#include <string.h>
+
+/* The RFCs that make the index of a slow holder long. The asker has them, too. */
+#define LONG_INDEX_FIRST 20
+#define LONG_INDEX_ROWS 100
 
 struct story_plot plot;
 static struct prng dice;
@@ -234,6 +239,24 @@ void story_draw(uint64_t seed)
         draw_prelude(&plot.machine[i].request);
     plot.has_mishap = plot.machines == plot.first_asker + 1 && percent(30);
     draw_mishap(&plot.mishap);
+    plot.has_crowd = plot.machines == plot.first_asker + 1 && percent(10);
+}
+
+void story_add_crowd(void)
+{
+    struct story_machine *asker = &plot.machine[plot.first_asker],
+                         *slow = &plot.machine[plot.servers];
+    struct story_machine *late = &plot.machine[plot.first_asker - 1];
+
+    plot.slow = plot.servers;
+    if (percent(60))
+        memcpy(slow->has, asker->has, sizeof(slow->has));
+    for (unsigned rfc = LONG_INDEX_FIRST; rfc < LONG_INDEX_FIRST + LONG_INDEX_ROWS; rfc++)
+        slow->has[rfc] = asker->has[rfc] = true;
+    late->is_new = true;
+    late->way = percent(50) ? WAY_NAT : WAY_ISOLATED;
+    plot.latecomer = (struct story_event){
+        .kind = ARRIVES, .machine = plot.first_asker - 1, .offset = MS * draw(0, 4000)};
 }
 
 /* ---- in words -------------------------------------------------------------------------------- */
@@ -299,6 +322,8 @@ void story_tell_plot(void)
 
     for (unsigned i = 0; i < plot.machines; i++) {
         printf("host %u (10.0.0.%u): %s line, ", i, i + 1, lines[plot.machine[i].line]);
+        if (plot.slow != 0 && i == plot.slow)
+            printf("slow, ");
         if (i < plot.servers)
             printf("a server\n");
         else

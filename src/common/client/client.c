@@ -525,7 +525,7 @@ enum di_err client_call(struct sink *sink, const struct addr *to,
         client_watch(out->client, limits->watch);
         err = exchange(out->client, &message, limits, out);
     }
-    if (err == DI_OK && limits->watch != NULL)
+    if (err == DI_OK && limits->watch != NULL && limits->watch->on_head != NULL)
         limits->watch->on_head(limits->watch->arg, &out->head);
     if (limits->is_routine)
         sink->tracer.polls++;

@@ -67,6 +67,8 @@ static const struct row rows[] = {
     [LIST_LAST_GLANCE]      = {WHOLE(GLANCE), .stake = STAKE_VERDICT, .is_glance = true},
     [ASK_LAST]              = {WHOLE(CALL), FIRST(CALL), WHOM(ALL, 1), .turn = TURN_IF_MISSED},
     [ASK_LAST_GLANCE]       = {WHOLE(CALL), FIRST(GLANCE), WHOM(ALL, 1), .turn = TURN_IF_MISSED},
+    [ASK_LATECOMER]         = {WHOLE(CALL), FIRST(GLANCE), WHOM(ALL, 1), .turn = TURN_IF_MISSED,
+                               .is_glance = true},
 
     /* The regular rounds of the thread "seeker". */
     [LIST_FOR_NEWS]         = {WHOLE(CALL)},

@@ -5,6 +5,7 @@
  */
 #include "p2pdi/peer/join/registrar.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/net/monitor.h"
 #include "p2pdi/common/net/route.h"
 
@@ -62,6 +63,12 @@ static int by_tag(const void *a, const void *b)
     return by_worth(x, y);
 }
 
+/* A peer is no newcomer if one of its servers has listed it before. */
+static void drop_duplicate(struct wire_peer_row *kept, const struct wire_peer_row *duplicate)
+{
+    kept->absent_us = DI_MIN(kept->absent_us, duplicate->absent_us);
+}
+
 /*
  * Keeps one row for each tunnel tag, and returns the new count. A tag identifies a peer, which
  * would otherwise count once for each of its addresses.
@@ -73,7 +80,9 @@ static size_t merge_tags(struct placed_row *rows, size_t count)
     for (size_t i = 0; i < count; i++) {
         const uint64_t tag = rows[i].row.tunnel.tag;
         const bool is_duplicate = kept > 0 && tag != 0 && tag == rows[kept - 1].row.tunnel.tag;
-        if (!is_duplicate)
+        if (is_duplicate)
+            drop_duplicate(&rows[kept - 1].row, &rows[i].row);
+        else
             rows[kept++] = rows[i];
     }
     return kept;
@@ -137,6 +146,8 @@ size_t registrar_merge_rows(struct wire_peer_row *rows, size_t count)
             is_distinct = net_route_alias(&all[i].row);
         if (is_distinct)
             all[kept++] = all[i];
+        else
+            drop_duplicate(&all[kept - 1].row, &all[i].row);
     }
     qsort(all, kept, sizeof(*all), by_id);
     for (size_t i = 0; i < kept; i++) {

@@ -3,6 +3,7 @@
  * files include this header, and each calls only those below it:
  *
  *   peer_lists.c  the peers that the servers list
+ *   newcomers.c   since when they are listed
  *   ask_holds.c   what these peers hold
  *   registrar.c   what users ask for
  *   membership.c  the thread that keeps this peer registered with one server
@@ -23,6 +24,8 @@ struct rows {
     size_t count, cap;
 };
 
+#define ROSTER_LEFT_MAX 64
+
 /* The peers that one server lists (peer_lists.c). Guarded by the registrar's lock. */
 struct roster {
     struct rows rows;
@@ -32,6 +35,8 @@ struct roster {
     uint64_t active;                    /* number of active peers, without the dead ones */
     uint64_t dead_unsent;               /* dead peers for which a sample had no room */
     char version[CHANGES_VERSION_SIZE]; /* the list's version; if empty, we ask for a whole list */
+    uint32_t left[ROSTER_LEFT_MAX];     /* a ring with the ids of the peers that have left last */
+    size_t left_count;
 
     /* The fields below are used only with several servers, which are asked in parallel. */
     struct thread thread; /* asks the server for its list of peers */
@@ -145,6 +150,11 @@ struct registrar {
     size_t count;
     struct membership with[]; /* one for each server */
 };
+
+/* ---- newcomers.c ----------------------------------------------------------------------------- */
+
+/* Sets absent_us in the rows of an answer. Call this before the answer changes the roster. */
+void registrar_note_newcomers_locked(struct roster *l, struct rows *answer, bool is_delta);
 
 /* ---- registrar.c ----------------------------------------------------------------------------- */
 

@@ -42,6 +42,8 @@ struct wire_peer_row {
     uint32_t ttl_s;
     uint32_t registrations;
     int64_t last_registered_s; /* wall clock */
+    /* Not from the wire: when the server's whole list last lacked this new peer; 0: not known. */
+    int64_t absent_us;
     enum wire_reachable reachable;
     enum wire_place place;           /* not from the wire: net_route_place sets it */
     char version[WIRE_VERSION_SIZE]; /* the peer's program version; empty: unknown */

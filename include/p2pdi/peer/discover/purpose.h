@@ -33,6 +33,7 @@ enum purpose {
     ASK_ABOUT_CUT,
     ASK_LAST,
     ASK_LAST_GLANCE,
+    ASK_LATECOMER,
     ASK_NEWS,
     ASK_EVERYONE,
     ASK_EVERYONE_AGAIN,
