@@ -274,6 +274,32 @@ TEST(a_crowded_holder_gets_one_request_at_a_time_in_a_swarm)
     assert_true(window_at_slow_holder(false) > 1);
 }
 
+/* One short document comes at once, and so the round trip seems short beside the other answers. */
+TEST(a_quick_answer_does_not_leave_the_link_idle_between_later_ones)
+{
+    struct sched *s = make_with(8, 1, false, 1);
+    int64_t now_us = 0;
+    unsigned asked = 0;
+
+    for (uint32_t rfc = 1; rfc <= 100; rfc++) {
+        want(s, rfc);
+        offer(s, rfc, 1);
+    }
+
+    const struct opened o = up_at(s, 0);
+
+    for (int i = 0; i < 40; i++) {
+        const uint32_t id = next_at(s, o, now_us).id;
+
+        now_us += i == 0 ? 1000 : 30000;
+        (void)sched_on_done(s, o.link, id, now_us);
+    }
+    while (has_next(s, o, now_us))
+        asked++;
+    assert_true(asked > 1);
+    sched_free(s);
+}
+
 /* Counts the requests in flight at holder 1 after ten answers, each of which takes 200 ms. */
 static unsigned window_in_class(bool has_other_holder)
 {
