@@ -15,6 +15,7 @@
 #include <string.h>
 
 #define METRICS_MAX ((size_t)256 << 10)
+#define DECODERS 4 /* so many threads may have a decoded index in memory */
 
 struct asker {
     struct sink sink;
@@ -22,7 +23,8 @@ struct asker {
     bool is_classic;
     uint64_t peers_limit;
     struct index_race race;
-    struct lock decoding; /* lets one thread at a time have a decoded index in memory */
+    struct lock decoders[DECODERS]; /* a thread holds one while it reads an index */
+    _Atomic(unsigned) decoded;      /* counts the indexes, which take the locks in turn */
 };
 
 enum di_err asker_new(peer_trace_fn *trace, void *trace_arg, struct asker **out)
@@ -34,7 +36,8 @@ enum di_err asker_new(peer_trace_fn *trace, void *trace_arg, struct asker **out)
     a->sink.tracer.arg = trace_arg;
     lock_init(&a->sink.tracer.lock);
     index_race_init(&a->race);
-    lock_init(&a->decoding);
+    for (size_t i = 0; i < DECODERS; i++)
+        lock_init(&a->decoders[i]);
     enum di_err err = net_waker_new(&a->waker);
     if (err == DI_OK)
         err = originals_new(false, &a->sink.originals);
@@ -50,7 +53,8 @@ void asker_free(struct asker *a)
 {
     if (a == NULL)
         return;
-    lock_fini(&a->decoding);
+    for (size_t i = 0; i < DECODERS; i++)
+        lock_fini(&a->decoders[i]);
     index_race_fini(&a->race);
     lock_fini(&a->sink.tracer.lock);
     originals_free(a->sink.originals);
@@ -284,10 +288,11 @@ static enum di_err take_index(void *arg, struct reply *reply)
     }
     if (head->status != 200 && head->status != 204)
         return head->status == 302 ? DI_BUSY : reply_unexpected(reply, q->peer, "GET");
-    lock_acquire(&q->asker->decoding);
+    struct lock *decoder = &q->asker->decoders[q->asker->decoded++ % DECODERS];
+    lock_acquire(decoder);
     const enum di_err err = read_index(q, reply);
     buf_fini(&reply->body);
-    lock_release(&q->asker->decoding);
+    lock_release(decoder);
     return err;
 }
 

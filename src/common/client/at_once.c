@@ -8,6 +8,7 @@
 #include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/client/crowd.h"
 
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/resource.h>
@@ -68,7 +69,8 @@ static void grow_if_stalled(struct at_once *a, struct reserve *r)
         return;
     lock_acquire(&a->lock);
     const size_t waiting = a->count - a->begun;
-    const bool has_stalled = waiting > 0 && a->begun < r->begun + STALL_BEGUN;
+    const bool has_worked = atomic_exchange(&a->has_worked, false);
+    const bool has_stalled = waiting > 0 && !has_worked && a->begun < r->begun + STALL_BEGUN;
     r->begun = a->begun;
     lock_release(&a->lock);
     if (has_stalled && r->threads == NULL)
@@ -161,4 +163,9 @@ void at_once_enough(struct at_once *a)
         cond_broadcast(&a->changed);
     }
     lock_release(&a->lock);
+}
+
+void at_once_note_work(struct at_once *a)
+{
+    a->has_worked = true;
 }

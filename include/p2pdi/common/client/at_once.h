@@ -34,7 +34,8 @@ struct at_once {
     void *cancelled_arg;
 
     /* Private. */
-    struct lock lock; /* guards all below */
+    _Atomic(bool) has_worked; /* see at_once_note_work */
+    struct lock lock;         /* guards all below */
     struct cond changed;
     size_t begun, ended;
     int64_t last_begun_us;
@@ -54,5 +55,10 @@ void at_once_run(struct at_once *a);
  * callback ask calls this, also in the middle of an answer.
  */
 void at_once_enough(struct at_once *a);
+/*
+ * Reports that the callback ask is busy with a long answer. No threads are added meanwhile, since
+ * their answers would only wait in memory.
+ */
+void at_once_note_work(struct at_once *a);
 
 #endif
