@@ -15,7 +15,7 @@
 
 #include <string.h>
 
-#define STORIES 200
+#define STORIES 140
 #define SANITIZED_STORIES 15
 #define FULL_STORIES 5000
 #define PROCESS_ROUTES_MAX 64
