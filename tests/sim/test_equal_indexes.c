@@ -78,20 +78,27 @@ static struct peer *start_full_asker(void)
     return start_asker((struct peer_config){0});
 }
 
+/* The asker lacks an RFC, or it would excuse slow holders in place of waiting for an index. */
+static struct peer *start_lacking_asker(void)
+{
+    scene_put_rfcs(PEER, RFCS - 1, SIZE);
+    return start_asker((struct peer_config){0});
+}
+
 static int64_t bytes_among_equals(int slow)
 {
     start_holders((unsigned)slow);
-    struct peer *p = start_full_asker();
+    struct peer *p = start_lacking_asker();
     const int64_t start_us = w.now_us;
 
-    (void)get_all(p, 0);
+    (void)get_all(p, 1);
     return scene_bytes(PEER, start_us);
 }
 
 static int64_t time_beside_slow_equals(int slow)
 {
     start_holders((unsigned)slow);
-    return get_all(start_full_asker(), 0);
+    return get_all(start_lacking_asker(), 1);
 }
 
 static void stop_first_sender(void *arg)

@@ -158,6 +158,8 @@ enum di_err job_take_last_look(struct get_job *job) DI_MUST_CHECK;
  * them. Returns whether it has. Call this often during the search.
  */
 bool job_excuse_slow(struct get_job *job);
+/* Lists the texts here that the request means, and that look truncated. */
+void job_list_cut(struct getter *g, const struct peer_get *what, struct numbers *out);
 /*
  * Lists the texts here that look truncated, and of which a silent peer may have a better copy. It
  * leaves out a text of which another holder has the same bytes, unless the job has downloaded it.

@@ -35,7 +35,7 @@ static bool has_doubts(const struct get_job *job)
     catalog_walk(job->with->catalog, RFC_SCOPE_ALL, NULL, compare_row, &seen);
     if (seen.differ)
         return true;
-    job_list_doubtful(job, &cut);
+    job_list_cut(job->with, &job->what, &cut);
     const bool has_cut = cut.count > 0 || cut.err != DI_OK;
 
     numbers_fini(&cut);
