@@ -128,17 +128,31 @@ def a_slow_index_is_abandoned_once_an_equal_one_has_come():
     assert "does not tell" not in said, said
 
 
-@step
-def a_slow_peer_is_awaited_only_if_it_may_have_more():
+def long_after_word_of(find_server):
+    """Returns a test: did the server say what the peers hold over two seconds ago?"""
     asked_at = []
 
-    def is_long_after_the_servers_word():
-        if len(server.requests) > 1:
+    def is_long_after():
+        if len(find_server().requests) > 1:
             asked_at.append(time.monotonic())
         return bool(asked_at) and asked_at[-1] > asked_at[0] + 2
+    return is_long_after
 
+
+@step
+def a_slow_peer_is_awaited_while_nothing_matches():
+    """The server knows only of texts, so the peer may have the RFC as a PDF."""
+    slow = trickling(head_of(rows_of([3])), long_after_word_of(lambda: server), b"\n")
+    server = server_of([holders_of(rows_of([1, 2])).address, slow], {slow: "1"})
+    with with_factor(1):
+        printed, said = asked(server, "ls 3-100")
+    same(held_by(printed), [(3, "2")], said)
+
+
+@step
+def a_slow_peer_is_awaited_only_if_it_may_have_more():
     nothing_new = trickling(head_of(rows_of([1])))
-    more = trickling(head_of(rows_of([3])), is_long_after_the_servers_word, b"\n")
+    more = trickling(head_of(rows_of([3])), long_after_word_of(lambda: server), b"\n")
     server = server_of([holders_of(rows_of([1, 2])).address, nothing_new, more], {nothing_new: "1", more: "3"})
     with with_factor(1):
         printed, said = asked(server, "ls")
