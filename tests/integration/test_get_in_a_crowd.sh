@@ -35,7 +35,20 @@ for words in all 8600-8610 8609 'all --from 2024'; do
     rm -r b.rfcs
 done
 
-echo "with one more, a get warns"
+echo "rfcquery asks a class for all that it knows, and a hall only for its own RFCs"
+while read -r others own_scopes option; do
+    list "${ports[@]:0:others}" "${at#*:}"
+    expect 0 queried peer -c 'pquery; rfcquery; index' --trace "${own[@]}" ${option:+"$option"} </dev/null
+    has queried.err 'GET RFC-Index'
+    found=$(grep -c 'Scope: own' queried.err || true)
+    ((found == own_scopes)) || fail "among $others others, $found requests have Scope, not $own_scopes"
+done <<END
+63 0
+64 65
+64 0 --manual
+END
+
+echo "with 1,025 peers, a get warns"
 list "${at#*:}" "${ports[@]}" 1025
 expect 0 warned get all "${own[@]}"
 has warned.err 'too many peers'
