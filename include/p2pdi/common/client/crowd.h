@@ -2,6 +2,8 @@
 #ifndef P2PDI_CLIENT_CROWD_H
 #define P2PDI_CLIENT_CROWD_H
 
+#include <stddef.h> /* C forbids a file without a declaration, and each header is compiled alone */
+
 /*
  * Among up to this many peers, a command asks all. With more, it works with a random sample of this
  * size, and warns of that. A server writes no larger sample (docs/PROTOCOL.md, "Peer rows").
