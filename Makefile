@@ -68,7 +68,7 @@ endif
 MAIN_C     := src/front/cli/main.c
 LIB_C      := $(filter-out $(MAIN_C) src/common/system/%,$(sort $(wildcard src/*/*.c src/*/*/*.c src/*/*/*/*.c))) \
               $(FILES_$(SYSTEM):%=src/common/system/%.c)
-TEST_DIRS  := unit unit/* sim dialogue tui integration torture
+TEST_DIRS  := unit unit/* sim dialogue tui torture
 TEST_C     := $(sort $(foreach d,$(TEST_DIRS),$(wildcard tests/$(d)/test_*.c)))
 # Programs that scripts of tests/torture and tests/bench run as $BUILD/tests/<directory>/tool_<name>.
 TOOL_C     := $(sort $(wildcard tests/torture/tool_*.c tests/bench/tool_*.c))
@@ -199,7 +199,7 @@ check-heavy: ## the tests that check leaves out: tests/lists/heavy, and a short 
 	$(Q)$(MAKE) $(AGAIN) check TESTS=heavy
 
 smoke: all ## a user's first ten minutes, on any system
-	$(Q)sh tests/integration/smoke $(PROGRAM)
+	$(Q)sh tests/integration/helpers/smoke $(PROGRAM)
 
 torture: ## what must hold under faults, in full and from a new seed: hours (T=kill_peer: one; SEED=7: again)
 	$(Q)contrib/deps build test

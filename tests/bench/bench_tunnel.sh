@@ -10,8 +10,8 @@ if [[ -z ${CAMPUS-} ]]; then
     exit
 fi
 tests=$(cd "$(dirname "$0")/.." && pwd)
-# shellcheck source=tests/integration/campus.sh
-. "$tests/integration/campus.sh"
+# shellcheck source=tests/integration/helpers/campus.sh
+. "$tests/integration/helpers/campus.sh"
 rounds=${1:-3}
 (($# > 1)) || set -- "$rounds" one memory sixty experiment twenty
 middle() { sort -n "$1" | awk '{ v[NR] = $1 } END { print v[int((NR + 1) / 2)] }'; }
@@ -44,7 +44,7 @@ one() {
 }
 
 memory() {
-    PYTHONPATH=$tests/integration python3 -B - "$patience" <<'END'
+    PYTHONPATH=$tests/integration/helpers python3 -B - "$patience" <<'END'
 from tunnel_wire import Giver, Path, running, socket_bytes, stall, time
 with running("rs", files=8192) as server:
     def resident():

@@ -9,8 +9,8 @@ P2PDI=$(realpath "${1:?usage: $0 PROGRAM [RATE...]}")
 shift
 (($# > 0)) || set -- 300k 50k 0
 [[ -z ${LIBRARY-} ]] || LIBRARY=$(realpath "$LIBRARY")
-# shellcheck source=tests/integration/lib.sh
-source "$(dirname "$0")/../integration/lib.sh"
+# shellcheck source=tests/integration/helpers/lib.sh
+source "$(dirname "$0")/../integration/helpers/lib.sh"
 
 mkdir all
 if [[ -n ${LIBRARY-} ]]; then

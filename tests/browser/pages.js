@@ -1,5 +1,5 @@
 // Uses the pages in headless Chromium, on a phone and on a desk. Usage: node pages.js CHROMIUM PEER RS
-// The peer has the library of tests/integration/lib_web.sh.
+// The peer has the library of tests/integration/helpers/lib_web.sh.
 'use strict';
 const assert = require('assert');
 const http = require('http');

@@ -1,5 +1,5 @@
 // Drives `p2pdi mcp` with the official clients: node clients.js COMMAND... It needs the library of `pigeons`, and the
-// state directory of `stall_searches` (tests/integration/lib_mcp.sh).
+// state directory of `stall_searches` (tests/integration/helpers/lib_mcp.sh).
 'use strict';
 const assert = require('node:assert/strict');
 const { once } = require('node:events');

@@ -1,9 +1,9 @@
 #!/bin/bash
 # Shared by the rows here: a seed that repeats a run, counts that depend on FULL, the line with the
-# result. Source it first; it brings tests/integration/lib.sh with it.
+# result. Source it first; it brings tests/integration/helpers/lib.sh with it.
 tests_dir=$(realpath "$(dirname "${BASH_SOURCE[0]}")/..")
-# shellcheck source=tests/integration/lib.sh
-source "$tests_dir/integration/lib.sh"
+# shellcheck source=tests/integration/helpers/lib.sh
+source "$tests_dir/integration/helpers/lib.sh"
 
 # A failing run's output is shown, so the seed is in it. Do not draw within $(...) or a pipeline: bash seeds those anew.
 RANDOM=${SEED:=1}

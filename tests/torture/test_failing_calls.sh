@@ -8,10 +8,10 @@
 # Not tested here: getentropy (the program aborts on purpose), locks, and calls inside libraries.
 # shellcheck source=tests/torture/lib.sh
 source "$(dirname "$0")/lib.sh"
-# shellcheck source=tests/integration/lib_web.sh
-source "$(dirname "$0")/../integration/lib_web.sh"
-# shellcheck source=tests/integration/signed.sh
-source "$(dirname "$0")/../integration/signed.sh"
+# shellcheck source=tests/integration/helpers/lib_web.sh
+source "$(dirname "$0")/../integration/helpers/lib_web.sh"
+# shellcheck source=tests/integration/helpers/signed.sh
+source "$(dirname "$0")/../integration/helpers/signed.sh"
 
 failing=$(tool failing)
 runs=${RUNS:-$(full 40 2000)} part=${PART:-$(full 6 1)}

@@ -6,8 +6,8 @@
 scripts=$(dirname "$(realpath "$0")")
 # shellcheck source=tests/torture/swarm.sh
 source "$(dirname "$0")/swarm.sh"
-# shellcheck source=tests/integration/signed.sh
-source "$scripts/../integration/signed.sh"
+# shellcheck source=tests/integration/helpers/signed.sh
+source "$scripts/../integration/helpers/signed.sh"
 
 rounds=${ROUNDS:-$(full 1 5)} documents=${DOCUMENTS:-$(full 32 160)} rate=${RATE:-500k} each=${EACH:-2}
 honest=4

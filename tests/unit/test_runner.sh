@@ -6,7 +6,7 @@ set -euo pipefail
 tests=$(cd "$(dirname "$0")/.." && pwd)
 tree=$(mktemp -d)
 trap 'rm -rf "$tree"' EXIT
-mkdir -p "$tree"/tests/{unit,integration,sim,torture,lists,support} "$tree/build/tests/unit"
+mkdir -p "$tree"/tests/{unit,integration/x,sim,torture,lists,support} "$tree/build/tests/unit"
 cp "$tests"/{run,isolate} "$tree/tests"
 cp "$tests"/support/{unshared,optional.sh} "$tree/tests/support"
 mkdir "$tree/contrib"
@@ -25,7 +25,7 @@ program() { # NAME, what it does on standard input
 }
 
 script() { # NAME, what it does on standard input
-    cat >"$tree/tests/integration/test_$1.sh"
+    cat >"$tree/tests/integration/x/test_$1.sh"
 }
 
 expect() { # TEST EXIT-CODE CLOSING-LINE [TEXT]; all tests of a variant are "variant:NAME"
@@ -119,34 +119,34 @@ expect unit/test_unbuilt 1 '0 passed, 1 failed, 0 skipped'
 script good <<'END'
 test -d "$TMPDIR" && test "${P2PDI##*/}" = p2pdi
 END
-expect integration/test_good 0 '1 passed, 0 failed, 0 skipped'
+expect integration/x/test_good 0 '1 passed, 0 failed, 0 skipped'
 script bad <<<'echo why not; exit 1'
-expect integration/test_bad 1 '0 passed, 1 failed, 0 skipped' $'why not\n     to repeat it: make check T=integration/test_bad\n'
+expect integration/x/test_bad 1 '0 passed, 1 failed, 0 skipped' $'why not\n     to repeat it: make check T=integration/x/test_bad\n'
 script away <<<'echo first; echo needs a network; exit 77'
-expect integration/test_away 0 '0 passed, 0 failed, 1 skipped' '(needs a network)'
+expect integration/x/test_away 0 '0 passed, 0 failed, 1 skipped' '(needs a network)'
 script hangs <<<'sleep 60'
-limit=1 expect integration/test_hangs 1 '0 passed, 1 failed, 0 skipped' $'\nFAILED integration/test_hangs.sh (timed out after 1 s)\n'
+limit=1 expect integration/x/test_hangs 1 '0 passed, 1 failed, 0 skipped' $'\nFAILED integration/x/test_hangs.sh (timed out after 1 s)\n'
 # These two have the exit codes of a timeout.
 script killed <<<'kill -KILL $$'
-expect integration/test_killed 1 '0 passed, 1 failed, 0 skipped' '(ended by SIGKILL after N.N s)'
+expect integration/x/test_killed 1 '0 passed, 1 failed, 0 skipped' '(ended by SIGKILL after N.N s)'
 script impatient <<<'echo "FAILED: no answer"; exit 124'
-expect integration/test_impatient 1 '0 passed, 1 failed, 0 skipped' '(FAILED: no answer)'
+expect integration/x/test_impatient 1 '0 passed, 1 failed, 0 skipped' '(FAILED: no answer)'
 
 # A test that runs a missing program is skipped at once, also if it hides the error. In CI it fails.
 script lacks <<<'rare-tool 2>/dev/null & sleep 6000'
-limit=6000 expect integration/test_lacks 0 '0 passed, 0 failed, 1 skipped' 'skipped (rare-tool is not installed): integration/'
-CI=true expect integration/test_lacks 1 '0 passed, 1 failed, 0 skipped' '(rare-tool is not installed)'
+limit=6000 expect integration/x/test_lacks 0 '0 passed, 0 failed, 1 skipped' 'skipped (rare-tool is not installed): integration/'
+CI=true expect integration/x/test_lacks 1 '0 passed, 1 failed, 0 skipped' '(rare-tool is not installed)'
 program lacks <<<'printf "[====] Running 3 test(s).\n[       OK ] a\n"; rare-tool'
 expect unit/test_lacks 0 '1 passed, 0 failed, 2 skipped' 'skipped (rare-tool is not installed): unit/'
 script typo <<<'unlisted-tool'
-expect integration/test_typo 1 '0 passed, 1 failed, 0 skipped'
+expect integration/x/test_typo 1 '0 passed, 1 failed, 0 skipped'
 
 script signals <<'END'
 for signal in INT QUIT; do ! sh -c "kill -$signal \$\$" || exit 1; done
 END
 if env --default-signal=INT true 2>/dev/null; then
     trap '' INT QUIT
-    ISOLATED='' expect integration/test_signals 0 '1 passed, 0 failed, 0 skipped'
+    ISOLATED='' expect integration/x/test_signals 0 '1 passed, 0 failed, 0 skipped'
     trap - INT QUIT
 fi
 
@@ -157,16 +157,16 @@ END
 umask 077
 ulimit -S -n 100
 ISOLATED='' P2PDI_SHARE=mine http_proxy=proxy TZ=Asia/Tokyo ROUNDS='a b' \
-    expect integration/test_apart 0 '1 passed, 0 failed, 0 skipped'
+    expect integration/x/test_apart 0 '1 passed, 0 failed, 0 skipped'
 
 # Only the simulations, the rows and a full run keep the real timeouts.
 script factor <<'END'
 echo "factor ${P2PDI_TIMEOUT_FACTOR-unset}"; exit 77
 END
-P2PDI_TIMEOUT_FACTOR=3 expect integration/test_factor 0 '0 passed, 0 failed, 1 skipped' '(factor 20)'
-FULL=1 expect integration/test_factor 0 '0 passed, 0 failed, 1 skipped' '(factor unset)'
+P2PDI_TIMEOUT_FACTOR=3 expect integration/x/test_factor 0 '0 passed, 0 failed, 1 skipped' '(factor 20)'
+FULL=1 expect integration/x/test_factor 0 '0 passed, 0 failed, 1 skipped' '(factor unset)'
 for dir in sim torture; do
-    cp "$tree/tests/integration/test_factor.sh" "$tree/tests/$dir"
+    cp "$tree/tests/integration/x/test_factor.sh" "$tree/tests/$dir"
     expect $dir/test_factor 0 '0 passed, 0 failed, 1 skipped' '(factor unset)'
     rm "$tree/tests/$dir/test_factor.sh"
 done
@@ -176,24 +176,24 @@ echo 'stalls by' >"$tree/build/jitter.so"
 script stalled <<'END'
 echo "$(<"$LD_PRELOAD") $JITTER"; exit 1
 END
-ISOLATED='' JITTER=300,20 expect integration/test_stalled 1 '0 passed, 1 failed, 0 skipped' \
-    $'stalls by 300,20\n     to repeat it: make check T=integration/test_stalled JITTER=300,20\n'
+ISOLATED='' JITTER=300,20 expect integration/x/test_stalled 1 '0 passed, 1 failed, 0 skipped' \
+    $'stalls by 300,20\n     to repeat it: make check T=integration/x/test_stalled JITTER=300,20\n'
 for bad in 300 0,20 300,100 1s,20; do
-    JITTER=$bad expect integration/test_good 2 \
+    JITTER=$bad expect integration/x/test_good 2 \
         "tests/run: JITTER=$bad is not MS,PERCENT, such as 300,20 (1 to 99999 ms, 1 to 99 percent)"
 done
 
-echo integration/test_good >"$tree/tests/lists/heavy"
+echo integration/x/test_good >"$tree/tests/lists/heavy"
 if [[ $("$tree/tests/run" --heavy release "$tree/build") != *$'\n1 passed, 0 failed, 0 skipped' ]]; then
     echo '--heavy does not run just what is listed'
     failures=$((failures + 1))
 fi
-printf 'integration/test_good\nunit/test_go*\n' >"$tree/tests/lists/posix"
+printf 'integration/x/test_good\nunit/test_go*\n' >"$tree/tests/lists/posix"
 if [[ $("$tree/tests/run" --posix release "$tree/build") != *$'\n3 passed, 0 failed, 0 skipped' ]]; then
     echo '--posix does not run just what is listed'
     failures=$((failures + 1))
 fi
-if [[ $("$tree/tests/run" --list --heavy release "$tree/build") != integration/test_good.sh ]]; then
+if [[ $("$tree/tests/run" --list --heavy release "$tree/build") != integration/x/test_good.sh ]]; then
     echo '--list --heavy does not print just what is listed'
     failures=$((failures + 1))
 fi
@@ -203,19 +203,19 @@ fi
 script seeded <<'END'
 [[ $SEED:${ONLY_SEED-} == 1: ]] || { echo "seed $SEED:${ONLY_SEED-}"; exit 1; }
 END
-expect integration/test_seeded 0 '1 passed, 0 failed, 0 skipped'
-FULL=1 expect integration/test_seeded 1 '0 passed, 1 failed, 0 skipped' '| seed '
-printf '# a comment\nintegration/test_seeded 77 why\nintegration/test_good 78\n' >"$tree/tests/lists/seeds"
-expect integration/test_seeded 1 '1 passed, 1 failed, 0 skipped' 'seed 77:1'
-SEED=5 expect integration/test_seeded 1 '0 passed, 1 failed, 0 skipped' 'seed 5:'
-echo 'integration/test_gone 77' >"$tree/tests/lists/seeds"
-expect integration/test_seeded 2 "tests/lists/seeds: there is no test 'integration/test_gone'"
+expect integration/x/test_seeded 0 '1 passed, 0 failed, 0 skipped'
+FULL=1 expect integration/x/test_seeded 1 '0 passed, 1 failed, 0 skipped' '| seed '
+printf '# a comment\nintegration/x/test_seeded 77 why\nintegration/x/test_good 78\n' >"$tree/tests/lists/seeds"
+expect integration/x/test_seeded 1 '1 passed, 1 failed, 0 skipped' 'seed 77:1'
+SEED=5 expect integration/x/test_seeded 1 '0 passed, 1 failed, 0 skipped' 'seed 5:'
+echo 'integration/x/test_gone 77' >"$tree/tests/lists/seeds"
+expect integration/x/test_seeded 2 "tests/lists/seeds: there is no test 'integration/x/test_gone'"
 : >"$tree/tests/lists/seeds"
 
 # A sanitizer runs the scripts that are listed for it, or for all.
-printf 'integration/test_good\nintegration/test_bad asan\n' >"$tree/tests/lists/sanitized"
+printf 'integration/x/test_good\nintegration/x/test_bad asan\n' >"$tree/tests/lists/sanitized"
 for want in 'asan test_bad.sh test_good.sh' 'tsan test_good.sh'; do
-    got=$("$tree/tests/run" --list "${want%% *}" "$tree/build" 2>/dev/null | sed -n 's|^integration/||p' | xargs)
+    got=$("$tree/tests/run" --list "${want%% *}" "$tree/build" 2>/dev/null | sed -n 's|^integration/x/||p' | xargs)
     if [[ $got != "${want#* }" ]]; then
         echo "expected $want; got $got"
         failures=$((failures + 1))
@@ -223,15 +223,15 @@ for want in 'asan test_bad.sh test_good.sh' 'tsan test_good.sh'; do
 done
 
 script report <<<'echo "==1==ERROR: AddressSanitizer: heap-use-after-free"'
-expect integration/test_report 1 '0 passed, 1 failed, 0 skipped' 'sanitizer report'
+expect integration/x/test_report 1 '0 passed, 1 failed, 0 skipped' 'sanitizer report'
 script race <<<'echo "WARNING: ThreadSanitizer: data race"'
-expect integration/test_race 1 '0 passed, 1 failed, 0 skipped' 'sanitizer report'
+expect integration/x/test_race 1 '0 passed, 1 failed, 0 skipped' 'sanitizer report'
 # A server whose output goes nowhere still writes its report where the runner told it to.
 script daemon <<'END'
 log=${UBSAN_OPTIONS##*log_path=}
 echo 'x.c:1:2: runtime error: signed integer overflow' >"${log%%:*}.123"
 END
-expect integration/test_daemon 1 '0 passed, 1 failed, 0 skipped' 'x.c:1:2'
+expect integration/x/test_daemon 1 '0 passed, 1 failed, 0 skipped' 'x.c:1:2'
 
 # What a test leaves running is ended with it: the reader of the pipe then sees its end. The pipe is
 # opened before the process starts: one that is ended on its way there would leave the reader waiting.
@@ -239,7 +239,7 @@ mkfifo "$tree/fifo"
 script leaves <<<"exec >'$tree/fifo' 2>&1; sleep 600 &"
 timeout 100 cat "$tree/fifo" &
 reader=$!
-expect integration/test_leaves 0 '1 passed, 0 failed, 0 skipped'
+expect integration/x/test_leaves 0 '1 passed, 0 failed, 0 skipped'
 if ! wait "$reader"; then
     echo "a process outlived its test"
     failures=$((failures + 1))

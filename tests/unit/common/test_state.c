@@ -1,6 +1,6 @@
 /* ld: -Wl,--wrap=fsync */
 /*
- * The state directory and the cookie in it. tests/integration/test_directories.sh has what can be
+ * The state directory and the cookie in it. tests/integration/library/test_directories.sh has what can be
  * in its way.
  */
 #include "../../support/test.h"

@@ -1,6 +1,6 @@
 /*
  * What the system tells of sleep and of a clock that is set. A descriptor of the test stands for the
- * kernel's timer; without one the wall clock jumps. Routes: tests/integration/test_two_machines.sh.
+ * kernel's timer; without one the wall clock jumps. Routes: tests/integration/addresses/test_two_machines.sh.
  */
 /* ld: -Wl,--wrap=timerfd_create,--wrap=timerfd_settime,--wrap=clock_gettime */
 #include "../../support/test.h"

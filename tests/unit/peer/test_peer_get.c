@@ -1,5 +1,5 @@
 /*
- * Downloads between peers in one process, over real sockets. tests/integration/test_exit_codes.sh
+ * Downloads between peers in one process, over real sockets. tests/integration/commands/test_exit_codes.sh
  * has documents that nobody has, and holders that send wrong content.
  */
 #include "../../support/test.h"

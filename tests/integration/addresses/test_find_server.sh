@@ -1,0 +1,177 @@
+#!/bin/bash
+# Without --rs, a program finds a registration server in its own network, and nowhere else.
+# The machines are network namespaces with one cable each to a switch in this one.
+if [[ -z ${FIND_SERVER-} ]]; then
+    unshare -rn true 2>/dev/null || { echo "no network namespaces here"; exit 77; }
+    FIND_SERVER=1 exec unshare -rn "$0"
+fi
+# shellcheck source=tests/integration/helpers/lib.sh
+source "$(dirname "$0")/../helpers/lib.sh"
+program=$P2PDI
+
+ip link set lo up
+ip link add br0 type bridge mcast_snooping 0
+ip link set br0 up
+
+# machine NAME [ADDRESS]: one that runs p2pdi as ./NAME, and other commands by `at NAME`.
+machine() {
+    unshare -n sleep 300 &
+    pid[$1]=$!
+    eventually is_apart "${pid[$1]}"
+    ip link add "$1" type veth peer name eth0 netns "${pid[$1]}"
+    ip link set "$1" master br0 up
+    at "$1" ip link set lo up
+    # Its IPv6 address is good at once.
+    at "$1" sh -c 'echo 0 >/proc/sys/net/ipv6/conf/eth0/accept_dad' 2>/dev/null || true
+    [[ -z ${2-} ]] || at "$1" ip addr add "$2" dev eth0
+    at "$1" ip link set eth0 up
+    printf '#!/bin/bash\nunset P2PDI_DISCOVER P2PDI_DEFAULT_RS\nexec nsenter -t %s -n %q "$@"\n' "${pid[$1]}" "$program" >"$1"
+    chmod +x "$1"
+}
+at() {
+    local name=$1
+    shift
+    nsenter -t "${pid[$name]}" -n "$@"
+}
+# on MACHINE COMMAND...: start, expect and the like with the program of that machine.
+on() {
+    P2PDI=$work/$1
+    shift
+    "$@"
+    P2PDI=$program
+}
+
+machine alpha
+machine beta 10.9.0.2/24
+machine gamma 10.9.0.3/24
+document own.rfcs 8601
+
+# Nobody answers. A peer that may use any server goes on looking for one.
+on beta expect 3 nobody peers
+has nobody.err 'none in this network answers' 'p2pdi rs'
+on gamma start willing peer --json --discover --share own.rfcs --state "$work/willing.state"
+event willing error
+
+# The server starts before its network is there.
+at alpha ip link set eth0 down
+on alpha start rs rs --listen :7000 --state "$work/rs.state" --json
+event rs listening
+at alpha ip addr add 10.9.0.1/24 dev eth0
+at alpha ip link set eth0 up
+event willing registered
+
+# Commands that ask use it, and name it. So do those on its own machine.
+for machine in alpha beta; do
+    on $machine expect 0 peers peers
+    has peers.err 'using the registration server 10.9.0.1:7000'
+    has peers.log '10.9.0.3'
+done
+on beta expect 0 get get 8601 --share new.rfcs --state "$work/get.state"
+has get.err '10.9.0.1:7000'
+cmp own.rfcs/rfc8601.txt new.rfcs/rfc8601.txt
+on beta expect 0 inside get 8601 --json --share new.rfcs --state "$work/get.state"
+has inside.log '"event":"listening"' '"host":"127.0.0.1"' # nobody else can ask it
+
+# The doctor names it.
+on beta expect 0 doctor doctor --state "$work/doctor.state" --share own.rfcs
+has doctor.log 'ok      server     10.9.0.1:7000' 'try: p2pdi doctor --rs 10.9.0.1:7000'
+
+# Neither of them offers anything there by itself, also if its state has a cookie.
+has_not rs.err ' at 10.9.0.2:'
+rm new.rfcs/rfc8601.txt
+on beta expect 0 again get --rs 10.9.0.1:7000 8601 --share new.rfcs --state "$work/get.state"
+says rs.err 'peer 2 at 10.9.0.2:'
+rm new.rfcs/rfc8601.txt
+on beta expect 0 found get 8601 --share new.rfcs --state "$work/get.state"
+[[ $(grep -c "at 10.9.0.2:.* registered" rs.err) == 1 ]] || fail "it registers: $(<rs.err)"
+
+# A peer does not register there by itself.
+on beta start shy peer --json --share own.rfcs --state "$work/shy.state"
+event shy error
+has shy.err '127.0.0.1:65423' '--discover'
+on beta expect 0 one peers
+has_not one.log '10.9.0.2 '
+
+# The question is turned off, or not needed.
+on beta expect 3 off peers --discover=no
+has_not off.err 'network'
+on beta expect 3 named peers --rs 10.9.0.2:7000
+has_not named.err 'network'
+
+# It answers each question once, and nothing else (docs/PROTOCOL.md).
+cat >ask.py <<'END'
+import select, socket, struct, sys
+s = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+link = struct.pack("4s4si", b"", b"", socket.if_nametoindex("eth0"))
+s.setsockopt(socket.IPPROTO_IP, socket.IP_MULTICAST_IF, link)
+for text in sys.argv[1:]:
+    s.sendto(text.encode() + b"\r\n", ("239.255.80.50", 65423))
+while select.select([s], [], [], 1)[0]:
+    print(s.recv(100).decode().strip())
+END
+at beta python3 ask.py 'DISCOVER 5e1f00c0ffee0001 P2P-DI/9.9' 'PQUERY P2P-DI/1.0' '' \
+    'DISCOVER 5e1f00c0ffee0002 P2P-DI/1.0' 'DISCOVER 5e1f00c0ffee0002 P2P-DI/1.0' >asked
+[[ $(<asked) == 'RS 5e1f00c0ffee0002 7000 P2P-DI/1.0' ]] || fail "it answers: $(<asked)"
+
+# Another server answers, too. Programs on its machine ask no further.
+on gamma start second rs --state "$work/second.state" --json
+event second listening
+says second.err 'on other machines: p2pdi peer --rs 10.9.0.3'
+hears_both() { on beta expect 0 two peers && grep -q 'others answer, too' two.err; }
+eventually hears_both
+on gamma expect 0 here peers
+has_not here.err 'network'
+kill -TERM "${pid[second]}"
+ended second 143
+
+# One that does not want to be found.
+on gamma start hidden rs --discover=no --state "$work/second.state" --json
+event hidden listening
+on beta expect 0 only peers
+has_not only.err 'others answer'
+
+# IPv6 does where there is no IPv4.
+machine delta
+on delta expect 0 six peers
+has six.err '[fe80::' '%eth0]:7000'
+
+# A peer asks its user first.
+# answers NAME KEY COMMAND: what the user of beta says, and what the peer does then.
+answers() {
+    mkfifo "$1.keys"
+    TERM=xterm script -qec "./beta peer --share own.rfcs --state '$work/$1.state' -c '$3'" /dev/null \
+        <"$1.keys" >"$1.screen" &
+    pid[$1]=$!
+    exec 9>"$1.keys"
+    says "$1.screen" '[y/N]'
+    echo "$2" >&9
+    wait "${pid[$1]}" || true
+    unset "pid[$1]"
+    exec 9>&-
+}
+document away.rfcs 8602
+on gamma start holder peer --json --rs 10.9.0.1:7000 --share away.rfcs --state "$work/holder.state"
+event holder registered
+answers no n 'get 8602'
+cmp away.rfcs/rfc8602.txt own.rfcs/rfc8602.txt
+answers none '' register # Enter alone
+says none.screen 'only downloads'
+has_not rs.err 'peer 4'
+answers yes y register
+has rs.err 'peer 4 at 10.9.0.2:'
+has yes.screen 'permanent' 'rs = '
+
+# The server for assistants asks nobody, even on a terminal, and sends no words there.
+call='{"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"search","arguments":{"query":"document"}}}'
+printf '%s\n\4' "$call" | timeout "$patience" script -qec "./beta mcp --state '$work/mcp.state'" /dev/null >mcp.screen
+has mcp.screen '--discover sends the words' '"isError":true'
+has_not mcp.screen '[y/N]'
+
+# The server moves to another machine. A peer that may use any finds it there.
+kill -TERM "${pid[rs]}"
+ended rs 143
+kill -TERM "${pid[hidden]}"
+ended hidden 143
+on beta start moved rs --listen :7001 --state "$work/moved.state" --json
+event willing registered
+has willing.err 'answers again'

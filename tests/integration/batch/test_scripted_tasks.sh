@@ -1,0 +1,54 @@
+#!/bin/bash
+# Types the shell loops of docs/DASHBOARD.md. The texts are small and generated; LIBRARY=~/rfcs takes real ones.
+if [[ -z ${PAGE-} ]]; then
+    unshare -rnpf --mount-proc true 2>/dev/null || { echo "no namespaces here"; exit 77; }
+    PAGE=$(realpath "$(dirname "$0")/../../../docs/DASHBOARD.md") exec unshare -rnpf --mount-proc --kill-child "$0"
+fi
+# shellcheck source=tests/integration/helpers/lib.sh
+source "$(dirname "$0")/../helpers/lib.sh"
+
+ip link set lo up
+unset P2PDI_DEFAULT_RS
+export HOME=$work/home PATH=$work:$PATH
+mkdir home all
+if [[ -n ${LIBRARY-} ]]; then
+    ln -s "$LIBRARY" home/rfcs
+    patience=300
+else
+    for n in 86{0..5}{1,2}; do document home/rfcs "$n" 20; done
+fi
+cp home/rfcs/rfc86[0-5]?.txt all
+
+# This p2pdi notes the status of each script that downloads. A busy machine can stall a peer for longer than
+# the others wait for it. So unless FULL is set, these scripts hold until the file `done` exists.
+cat >p2pdi <<'END'
+#!/bin/bash
+[[ $* == *'get all'* ]] || exec "$P2PDI" "$@"
+if [[ -n ${FULL-} ]]; then
+    "$P2PDI" "$@"
+else
+    until [[ -e done ]]; do sleep 0.1; done | "$P2PDI" "${@:1:$#-1}" "${!#}; hold"
+fi
+echo $? >>statuses
+END
+chmod +x p2pdi
+
+has_all() { diff -qr -x .p2pdi all "$1" &>/dev/null; }
+
+# type_task HEADING DIRECTORY SCRIPTS: so many scripts must succeed, and all six libraries must be complete.
+type_task() {
+    local commands shell name
+    commands=$(awk -v heading="### $1" '/^#/ {on = $0 == heading} on && sub(/^    /, "")' "$PAGE")
+    rm -f statuses 'done'
+    timeout $((2 * patience)) bash -ec "$commands"$'\nwait' >"$2.log" 2>&1 &
+    shell=$!
+    for name in p{0..5}; do eventually has_all "$2/$name"; done
+    touch 'done'
+    wait "$shell"
+    [[ $(grep -cx 0 statuses) == "$3" ]] || fail "$1: the scripts ended with $(xargs <statuses)"
+}
+
+start rs rs --json
+event rs listening
+type_task 'One holder' script1 5
+type_task 'Six holders' script2 6

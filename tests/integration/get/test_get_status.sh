@@ -1,0 +1,138 @@
+#!/bin/bash
+# Runs each row of the table "Exit status" in docs/GET.md. The expected statuses come from that table.
+here=$(dirname "$(realpath "$0")")
+# shellcheck source=tests/integration/helpers/lib.sh
+source "$here/../helpers/lib.sh"
+# shellcheck source=tests/integration/helpers/signed.sh
+source "$here/../helpers/signed.sh"
+sed -n '/^## Exit status/,$p' "$here/../../../docs/GET.md" | grep -E '\| [0-9] \|$' >table
+
+# row WORDS TEXT ARGUMENT...: a get into `got` has the status of the row with these words, and says that text.
+# The member `ok` of its last event `complete` agrees. Afterwards `got` is empty, and no peers are remembered.
+row() {
+    local found status ok=false
+    found=$(grep -F -e "$1" table) || fail "no row says '$1'"
+    [[ $found != *$'\n'* ]] || fail "several rows say '$1'"
+    echo "$found" | tee -a tried
+    status=${found: -3:1}
+    expect "$status" get get --json ${rs:+--rs "$rs"} "${own[@]}" "${@:3}"
+    ((status != 0)) || ok=true
+    line=$(grep '"complete"' get.log | tail -n 1)
+    [[ $(field ok) == "$ok" ]] || fail "the event disagrees: $line"
+    grep -qF -e "$2" get.log get.err || fail "it does not say '$2'"
+    chmod -R u+w got
+    rm -rf got got.state
+    mkdir got
+}
+own=(--listen 127.0.0.1:0 --share got --state "$work/got.state")
+crash() {
+    kill -KILL "${pid[$1]}"
+    ended "$1" 137
+}
+
+signer librarian
+trust=(--trust "$signer")
+for n in 8601 8602; do document master "$n"; done
+sign master
+with_list() { cp master/SHA256SUMS* got; }
+
+document got 8601
+rs='' row 'No server is named' 'here already' 8601
+rs=127.0.0.1:1 row 'Neither a server nor' refused all
+
+# Only a running peer has a last list, so this row takes a script.
+start_rs brief
+document holder.rfcs 8601
+start_peer holder
+offer holder 1
+start_peer running -q
+say running 'get all'
+event running complete
+crash brief
+say running 'get all'
+event running complete
+[[ $(field old_list) == true && $(field ok) == true ]] || fail "the event hides the old list: $line"
+event running unheard
+has running.err "no answer from the server $rs" 'went by an older list'
+close_input running
+ended running 0
+grep -F 'an older list' table | grep '| 0 |$' >>tried
+
+start_rs spare
+spare=$rs
+row 'finds no other peer' 'no other peer is active' all
+row 'is here or offered' 'nothing to download' 8601-8609
+
+document anna.rfcs 8603 5
+printf '\n1.  Normative References\n\n   [RFC8609]  Author, A., "Gone", RFC 8609, May 2019.\n' >>anna.rfcs/rfc8603.txt
+offering anna 8601
+say anna 'wait rfcs 2' status
+event anna status
+anna=$at
+row 'Everything that you asked for' '"files":2' all
+row 'Some of the numbers' '1 of 2 RFCs failed (8602)' 8601 8602
+row 'is here or offered' 'nothing to download' 8602
+row 'A reference' 8609 8603 --with-references
+row 'no peer has a signed list' 'a list by a signer' all "${trust[@]}"
+with_list
+row 'the list lacks a number' 'cannot get RFC 8603' 8603 "${trust[@]}"
+with_list
+row 'A file of the signed list' 'lists it, but no reachable peer has it' all "${trust[@]}"
+head -c 3000 master/rfc8601.txt >got/rfc8601.txt
+touch -d '1 hour ago' got/rfc8601.txt
+mkdir -p got/.p2pdi/replaced
+chmod a-w got/.p2pdi/replaced
+P2PDI=$(respecting_modes) row 'A flawed copy' 'still has a flaw' all
+
+rs=$rs,127.0.0.1:1 row 'servers cannot be reached' 'no answer from the server 127.0.0.1:1' all
+freeze "${pid[spare]}"
+rs=$rs,$spare with_factor 1 row 'accepts connections' "no answer from the server $spare" all
+
+# A peer that listens only on loopback does not tell its server what it holds.
+document ben.rfcs 8601
+document ben.rfcs 8602 199
+start_peer ben --listen :0
+offer ben 2
+with_list
+row 'only wrong editions' 'cannot get RFC 8602' all "${trust[@]}"
+sed 's/Line 7 /Lime 7 /' master/rfc8601.txt >got/rfc8601.txt
+row 'loses the vote' '"differing":1' all
+say ben keepalive status # ben has sent its index, so it has scanned its library
+event ben status
+crash ben
+row 'silent peer that has more' "no answer from $at" all
+document got 8602
+row 'A silent peer has nothing' 'nothing is missing because of that' all
+cp master/* got
+row 'the whole signed list is here' 'there may be a newer one' all "${trust[@]}"
+cp master/* got
+row 'has any silent peer' "no answer from $at" all "${trust[@]}" --unlisted
+start_peer ben
+offer ben 2
+crash ben
+document got 8602
+row 'does not know what it has' "no answer from $at" all
+
+document slow.rfcs 8700 20000
+start_peer slow --up 4k --compress never
+expect 0 remember get 8601 --rs "$rs" "${own[@]}"
+crash rs
+row 'could ask only' 'only the peers of an earlier list' all
+
+# A stand-in lists the dead, for which a real server takes 40 s.
+python3 "$here/../helpers/listing_server.py" >server.log &
+says server.log 127.0.0.1
+rs=$(<server.log)
+# listed ID ADDRESS DEAD
+listed() { printf '127.0.0.1\t%d\t1\t7000\t%d\t1\t2026-01-01T00:00:00Z\tyes\tunknown\t\t%s\n' "$1" "${2#*:}" "$3"; }
+listed 1 "$at" 1 >rows
+row 'no living peer' '"dead":1' all
+listed 1 "$at" '' >rows
+start cut get all --json --rs "$rs" "${own[@]}"
+event cut start
+kill -INT "${pid[cut]}"
+ended cut 130
+{ listed 1 "$at" 1 && listed 2 "$anna" ''; } >rows
+row 'had planned' 'only a dead peer has offered (8700)' all
+
+! grep -vxFf tried table || fail 'these rows were not tried'

@@ -1,0 +1,86 @@
+#!/bin/bash
+# A mirror says when it has everything, and otherwise what it lacks. `status` tells the same.
+# shellcheck source=tests/integration/helpers/lib.sh
+source "$(dirname "$0")/../helpers/lib.sh"
+# shellcheck source=tests/integration/helpers/signed.sh
+source "$(dirname "$0")/../helpers/signed.sh"
+
+# mirror NAME ARGUMENT...
+mirror() { start "$1" mirror --rs "$rs" --listen 127.0.0.1:0 --share "$1.rfcs" --state "$work/$1.state" "${@:2}"; }
+stop() {
+    kill -TERM "${pid[$1]}"
+    ended "$1" 143
+}
+
+start_rs rs
+mirror plain
+says plain.err 'the mirror has 0 RFCs, and waits for a peer'
+
+document samples.rfcs 90002
+start_peer samples
+offer samples 1
+says plain.err 'waits for a peer that offers some as text; it skips 1 generated sample'
+say samples quit
+ended samples 0
+
+signer librarian
+for number in 8609 8610 8611 8612 90001; do document a.rfcs "$number"; done
+sign a.rfcs
+mv a.rfcs/rfc861[12].txt .
+start_peer a
+offer a 3
+says plain.err 'the mirror has everything that the peers offer: 2 RFCs; it skips 1 generated sample'
+has_not plain.err 'RFC 8609 from'
+expect 0 status status --state plain.state
+has status.log 'plain.rfcs, with 2 RFCs' 'the mirror has everything' 'http://127.0.0.1:'
+
+echo "with --trust the goal is the list"
+mirror signed --trust "$signer" -v
+mirror json --trust "$signer" --json
+says signed.err 'the mirror still lacks 2 RFCs (8611-8612) of the signed list of'
+has signed.err 'RFC 8609 from'
+has_not signed.err 'has everything'
+until event json mirror && [[ $line == *'still lacks'* ]]; do :; done
+[[ $(field has_all) == false && $(field lacking) == 2 ]] || fail "$line"
+has json.log '"event":"done"'
+
+mv rfc861[12].txt a.rfcs
+says signed.err 'the mirror has everything in the signed list of'
+cmp a.rfcs/rfc8612.txt signed.rfcs/rfc8612.txt
+until event json mirror && [[ $(field has_all) == true ]]; do :; done
+[[ $(field held) == 4 ]] || fail "$line"
+says plain.err 'the mirror has everything that the peers offer: 4 RFCs'
+
+echo "without a list, and with a peer that does not answer, it does not have everything"
+signer stranger
+mirror listless --trust "$signer"
+says listless.err 'the mirror waits for a signed list'
+for name in listless signed json; do stop "$name"; done
+kill -KILL "${pid[a]}"
+ended a 137
+mirror late
+says late.err 'the mirror may lack RFCs: no answer from 1 peer'
+has_not late.err 'has everything'
+stop late
+
+echo "its library is remembered"
+stop plain
+expect 0 read read 8612 --state plain.state
+expect 0 status status --state plain.state
+has status.log 'none is running'
+
+echo "nor has it everything when the holder leaves in the middle"
+start_rs rs2
+document slow.rfcs 8613 20000
+start_peer slow --up 20k --compress never --search=no # on a busy machine, indexing so long a text delays its end
+offer slow 1
+document little.rfcs 8609
+start_peer little
+offer little 1
+mirror cut -v
+becomes cut.rfcs/rfc8609.txt little.rfcs/rfc8609.txt
+says cut.err 'RFC 8613'
+say slow quit
+ended slow 0
+says cut.err 'the mirror still lacks 1 RFC (8613)'
+has_not cut.err 'has everything'

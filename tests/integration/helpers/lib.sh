@@ -1,0 +1,279 @@
+#!/bin/bash
+# Shared by the scripts here: runs real processes of $P2PDI, talks to them through pipes, waits by
+# reading their events, never by sleeping. Source it first.
+set -euo pipefail
+
+export P2PDI_DISCOVER=no # whatever starts these scripts
+: "${P2PDI:?is not set: run this through make check T=integration/...}"
+# Sanitized programs are slower.
+patience=60
+[[ ${VARIANT-release} == release ]] || patience=240
+
+stopped_clock_c=$(realpath "$(dirname "${BASH_SOURCE[0]}")/preload/stopped_clock.c")
+work=$(mktemp -d)
+# shellcheck source=tests/support/optional.sh
+source "$(dirname "${BASH_SOURCE[0]}")/../../support/optional.sh"
+trap_missing_programs "$work/.missing" # for a script that runs without tests/run
+cd "$work"
+declare -A pid in out
+daemons=() # the ids of programs that are not our children, and run until the test ends
+
+# Runs a program that as root would change its ids, which the root of a user namespace cannot.
+# shellcheck disable=SC2034 # for who sources this
+not_root=(unshare --map-user=1 --map-group=1)
+
+# Ends what is still running. The id of a program that has ended may be a stranger's by now.
+finish_all() {
+    local rc=$? last=$BASH_COMMAND name
+    trap - EXIT
+    ! cat "$work/.missing/reason" 2>/dev/null || rc=77
+    ((rc != 77)) || exec 2>/dev/null # the last line says why a test is skipped, not what was killed
+    for name in $(jobs -pr) $(jobs -ps) "${daemons[@]}"; do
+        kill -KILL "$name" 2>/dev/null || true
+    done
+    wait 2>/dev/null || true
+    if ((rc != 0 && rc != 77)); then
+        [[ $last == exit* ]] || echo "FAILED: status $rc at: $last"
+        for name in *.err *.log; do
+            [[ -s $name ]] && { echo "--- $name"; tail -n 40 "$name"; }
+        done
+    fi
+    cd /
+    rm -rf "$work"
+    exit "$rc"
+}
+trap finish_all EXIT
+[[ ! -d .missing ]] || trap 'exit 143' TERM
+
+fail() {
+    echo "FAILED: $*"
+    exit 1
+}
+
+# needs_linux WHAT: skips the test with SYSTEM=posix.
+needs_linux() {
+    [[ ${SYSTEM-} == posix ]] || return 0
+    echo "only the back end for Linux has $1"
+    exit 77
+}
+
+# start NAME ARGUMENT...: p2pdi in the background. Its standard input is ${in[NAME]}, its output is read by
+# `event`, what it says on standard error lies in NAME.err.
+start() {
+    local name=$1 fd
+    shift
+    rm -f "$name.in" "$name.out"
+    mkfifo "$name.in" "$name.out"
+    (
+        # Nobody else holds the ends of the others' pipes open.
+        for fd in "${in[@]}" "${out[@]}"; do exec {fd}>&-; done
+        exec "$P2PDI" "$@" <"$name.in" >"$name.out" 2>>"$name.err"
+    ) &
+    pid[$name]=$!
+    exec {fd}>"$name.in"
+    in[$name]=$fd
+    exec {fd}<"$name.out"
+    out[$name]=$fd
+}
+
+# event NAME EVENT: reads on until that event comes; it is in $line then.
+event() {
+    local name=$1 want=$2
+    while IFS= read -r -t "$patience" -u "${out[$name]}" line; do
+        printf '%s\n' "$line" >>"$name.log"
+        [[ $line == *"\"event\":\"$want\""* ]] && return 0
+    done
+    fail "$name: no event '$want'; the last line was: ${line:-none}"
+}
+
+# field KEY: of the object in $line; a string, a number or true/false.
+field() {
+    local re="\"$1\":(\"([^\"]*)\"|[-0-9.]+|true|false)"
+    [[ $line =~ $re ]] || fail "no '$1' in $line"
+    printf '%s\n' "${BASH_REMATCH[2]:-${BASH_REMATCH[1]}}"
+}
+
+say() {
+    local name=$1
+    shift
+    printf '%s\n' "$@" >&"${in[$name]}"
+}
+
+# Closes a program's standard input.
+close_input() {
+    local fd=${in[$1]}
+    exec {fd}>&-
+    unset "in[$1]"
+}
+
+# ended NAME CODE: waits for the end of the program; what it still says goes to its log.
+ended() {
+    local name=$1 want=$2 rc=0 fd
+    [[ -z ${in[$name]-} ]] || close_input "$name"
+    fd=${out[$name]}
+    timeout "$patience" cat <&"$fd" >>"$name.log" || fail "$name does not end"
+    exec {fd}<&-
+    unset "out[$name]"
+    wait "${pid[$name]}" || rc=$?
+    unset "pid[$name]"
+    ((rc == want)) || fail "$name ended with $rc, not $want"
+}
+
+# start_rs NAME [ARGUMENT...]: a registration server on a free port; sets $rs to its address.
+start_rs() {
+    local name=$1
+    shift
+    start "$name" rs --listen 127.0.0.1:0 --state "$work/$name.state" --json "$@"
+    event "$name" listening
+    rs=127.0.0.1:$(field port)
+}
+
+# start_peer NAME [ARGUMENT...]: a peer of $rs that takes commands; its library is NAME.rfcs. Sets $at to its address.
+start_peer() {
+    local name=$1
+    shift
+    mkdir -p "$name.rfcs"
+    start "$name" peer --batch --json --rs "$rs" --listen 127.0.0.1:0 --share "$name.rfcs" \
+        --state "$work/$name.state" "$@"
+    event "$name" listening
+    # shellcheck disable=SC2034 # for who sources this
+    at=127.0.0.1:$(field port)
+}
+
+# offer NAME COUNT: waits until that peer has read COUNT documents of its library, then registers it.
+offer() {
+    say "$1" "wait rfcs $2 timeout 60" register
+    event "$1" registered
+}
+
+# offering NAME NUMBER...: a registration server, and a peer that offers these documents there. Sets $rs, $at, and
+# $asked to the options of others that use them.
+offering() {
+    local name=$1 number
+    shift
+    for number; do document "$name.rfcs" "$number"; done
+    start_rs rs
+    start_peer "$name"
+    offer "$name" $#
+    # shellcheck disable=SC2034
+    asked=(--rs "$rs" --listen 127.0.0.1:0 --share a.rfcs --state "$work/a.state")
+}
+
+# expect CODE NAME ARGUMENT...: runs p2pdi to its end; output in NAME.log, errors in NAME.err.
+expect() {
+    local want=$1 name=$2 rc=0
+    shift 2
+    timeout "$patience" "$P2PDI" "$@" >"$name.log" 2>"$name.err" </dev/null || rc=$?
+    ((rc == want)) || fail "p2pdi $*: exit code $rc, not $want"
+}
+
+# has FILE TEXT...: each of them is in it. A running program gets time, since a thread of its own writes its log.
+has() {
+    local file=$1 text
+    shift
+    for text; do
+        [[ $file != *.err || -z ${pid[${file%.err}]-} ]] || says "$file" "$text"
+        grep -qF -e "$text" "$file" || fail "$file does not say '$text'"
+    done
+}
+
+# eventually COMMAND...: tries it until it succeeds.
+eventually() {
+    local end=$((SECONDS + patience))
+    until "$@"; do
+        ((SECONDS < end)) || fail "waited in vain for: $*"
+        sleep 0.01
+    done
+}
+
+# with_factor N COMMAND...: for a step that tests silence. The programs that it starts give up sooner than others do.
+# A run with the real waits keeps them.
+with_factor() { P2PDI_TIMEOUT_FACTOR=${P2PDI_TIMEOUT_FACTOR:+$1} "${@:2}"; }
+
+# with_stopped_clock COMMAND...: no time passes for the programs that it starts, so they may never end by themselves.
+with_stopped_clock() {
+    if [[ ! -e $work/p2pdi.stopped ]]; then
+        cc -D_GNU_SOURCE -shared -fPIC -pthread -o "$work/clock.so" "$stopped_clock_c"
+        printf '\0\0\0\1\1\0\0\0' >"$work/clock" # 72 minutes, in either byte order
+        printf '#!/bin/bash\nSTOPPED_CLOCK=%q LD_PRELOAD=%q exec %q "$@"\n' \
+            "$work/clock" "$work/clock.so ${LD_PRELOAD-}" "$P2PDI" >"$work/p2pdi.stopped"
+        chmod +x "$work/p2pdi.stopped"
+    fi
+    P2PDI=$work/p2pdi.stopped "$@"
+}
+
+# indexed ADDRESS: waits until that peer has all its texts in its search index.
+indexed() {
+    local end=$((SECONDS + patience))
+    until [[ $(curl -sS --noproxy '*' "http://$1/holdings.json") == *'"indexing":false'* ]]; do
+        ((SECONDS < end)) || fail "$1 does not finish indexing"
+        sleep 0.1 # more requests would use up this address's allowance
+    done
+}
+
+# freeze PID...: sends SIGSTOP, and waits for all threads. On a busy machine they go on answering for a moment.
+freeze() {
+    local id
+    kill -STOP "$@"
+    for id; do eventually is_frozen "$id"; done
+}
+is_frozen() { ! grep -qs '^State:.[RSD]' "/proc/$1"/task/*/status; }
+
+# is_apart PID: has that process left our network?
+is_apart() { [[ $(readlink "/proc/$1/ns/net") != "$(readlink /proc/self/ns/net)" ]]; }
+
+# can_run_released PROGRAM: is that release built (tests/released), and would it find no configuration of the system?
+can_run_released() { [[ -x $1 && ! -s /etc/p2pdi.conf ]]; }
+
+# says FILE TEXT: waits until it does.
+says() {
+    local tries
+    for ((tries = 0; tries < patience * 20; tries++)); do
+        grep -qsF -e "$2" "$1" && return 0
+        sleep 0.05
+    done
+    fail "$1 does not say '$2'"
+}
+
+# in_time TOOK MOST WHAT: a limit for the time on the wall. A busy machine breaks it, so only a run with FULL=1 checks it.
+in_time() { [[ -z ${FULL-} ]] || (($1 < $2)) || fail "$3 takes too long: $1, not below $2"; }
+
+has_not() {
+    local file=$1 text
+    shift
+    for text; do
+        local matching=(-F -e "$text")
+        [[ $text == *[!0-9]* ]] || matching=(-E "(^|[^0-9])$text([^0-9]|$)") # a port may have these digits by chance
+        ! grep -q "${matching[@]}" "$file" || fail "$file says '$text'"
+    done
+}
+
+# document DIR NUMBER [LINES]: something of an RFC's shape.
+document() {
+    local dir=$1 number=$2 lines=${3:-200}
+    mkdir -p "$dir"
+    {
+        printf '\n\nInternet Engineering Task Force (IETF)                         A. Author\n'
+        printf 'Request for Comments: %s                                 Example\n\n\n' "$number"
+        printf '                       The Test Document Number %s\n\n' "$number"
+        awk -v n="$number" -v lines="$lines" 'BEGIN {
+            for (i = 1; i <= lines; i++) printf "   Line %d of document %d, %d.\n", i, n, i * n * 7919 % 1000003
+        }'
+    } >"$dir/rfc$number.txt"
+}
+
+# spoil_hashes STATE COUNT: makes all COUNT hashes in a peer's cache wrong. They may still be in SQLite's log.
+spoil_hashes() {
+    python3 -c 'import sqlite3, sys
+with sqlite3.connect(sys.argv[2]) as db:
+    assert db.execute("UPDATE hash SET sha256 = ?", [b"x" * 32]).rowcount == int(sys.argv[1])' "$2" "$1"/peer-*/hashes.db
+}
+
+# respecting_modes: prints a value for $P2PDI with which even root cannot read a file without permission.
+respecting_modes() {
+    local drop=''
+    ((EUID != 0)) || drop='setpriv --bounding-set -dac_override,-dac_read_search'
+    printf '#!/bin/bash\nexec %s %q "$@"\n' "$drop" "$P2PDI" >"$work/p2pdi.modes"
+    chmod +x "$work/p2pdi.modes"
+    echo "$work/p2pdi.modes"
+}

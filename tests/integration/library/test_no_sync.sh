@@ -1,0 +1,33 @@
+#!/bin/bash
+# The user is told once if the disk refuses every sync. The doctor finds that, and a sync that fails.
+# shellcheck source=tests/integration/helpers/lib.sh
+source "$(dirname "$0")/../helpers/lib.sh"
+
+strace -f -o /dev/null -e inject=syncfs:error=EIO true 2>/dev/null || { echo 'strace cannot make calls fail here'; exit 77; }
+
+# on_disk ERROR CODE NAME ARGUMENT...: like expect, while each sync ends with that error.
+on_disk() {
+    local error=$1 want=$2 name=$3 rc=0 calls=fsync,fdatasync,syncfs
+    shift 3
+    # LeakSanitizer cannot work on a process that is watched.
+    ASAN_OPTIONS="${ASAN_OPTIONS-}:detect_leaks=0" timeout "$patience" \
+        strace -f -o /dev/null -e "trace=$calls" -e "inject=$calls:error=$error" \
+        "$P2PDI" "$@" "${asked[@]}" >"$name.log" 2>"$name.err" </dev/null || rc=$?
+    ((rc == want)) || fail "p2pdi $* with $error: exit code $rc, not $want"
+}
+
+offering b 8600 8601 8602
+for error in ENOSYS EINVAL; do
+    rm -rf a.rfcs
+    on_disk "$error" 0 get get all
+    diff -r a.rfcs b.rfcs
+    [[ $(grep -c 'power cut' get.err) == 1 ]] || fail "not told once with $error"
+    on_disk "$error" 0 doctor doctor
+    has doctor.log 'power cut'
+done
+on_disk EIO 6 doctor doctor
+has doctor.log 'a.rfcs does not take downloads'
+expect 0 doctor doctor "${asked[@]}"
+has_not doctor.log 'power cut'
+say b quit
+ended b 0

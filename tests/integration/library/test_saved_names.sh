@@ -1,0 +1,79 @@
+#!/bin/bash
+# RFCs are offered as people have them: saved under many names, in sub-directories, behind links, as PDF only. Of
+# the others the peer says at its start why they are not offered.
+# shellcheck source=tests/integration/helpers/lib.sh
+source "$(dirname "$0")/../helpers/lib.sh"
+
+# save NUMBER FILE: writes RFC NUMBER to b.rfcs/FILE.
+save() {
+    document saved "$1"
+    mkdir -p "$(dirname "b.rfcs/$2")"
+    mv "saved/rfc$1.txt" "b.rfcs/$2"
+}
+save 8601 'RFC8601.TXT'
+save 8602 'rfc8602 (1).txt'
+save 8603 'rfc8603.txt.1'
+save 8604 'rfc8604 - Copy.txt'
+save 8605 'RFC 8605.txt'
+save 8606 'mirror/in-notes/rfc8606.txt'
+save 8607 '../elsewhere/a text' && ln -s '../elsewhere/a text' b.rfcs/rfc8607.txt
+printf '%%PDF-1.4\n%%%%EOF\n' >b.rfcs/rfc8608.pdf
+# not offered
+save 8611 rfc8611.txt && gzip b.rfcs/rfc8611.txt
+echo 'nobody is to read this' >elsewhere/private
+ln -s ../elsewhere/private b.rfcs/rfc8612.txt
+ln -s ../elsewhere b.rfcs/more
+echo '{}' | tee b.rfcs/rfc8613.json >b.rfcs/rfc8601.json
+truncate -s 1G b.rfcs/rfc8614.txt
+truncate -s 1G b.rfcs/rfc-index.txt
+
+start_rs rs
+start_peer b
+event b library
+[[ $(field documents) == 8 && $(field left_out) == 6 ]] || fail "not 8 and 6: $line"
+has b.err 'rfc8611.txt.gz is not offered: it is packed: what is in it is offered after gunzip' \
+    'rfc8612.txt is not offered: it is a link' 'more is not offered: it is a link' 'rfc8613.json is not offered' \
+    'rfc8614.txt is not offered: it is larger than 256 MiB' 'rfc-index.txt: it is not read: it is larger than 32 MiB'
+has_not b.err rfc8601
+expect 0 review library --share b.rfcs
+has review.log 'rfc-index.txt: it is not read: it is larger than 32 MiB' 'rfc8601.json: '
+say b register
+event b registered
+
+expect 0 list ls --rs "$rs"
+has list.log 'The Test Document' '8608' '(PDF)'
+expect 0 get get all --rs "$rs" --listen 127.0.0.1:0 --share c.rfcs --state "$work/c.state"
+[[ $(cd c.rfcs && echo *) == $(printf 'rfc860%d.txt ' {1..7} | sed 's/ $//') ]] || fail "got: $(ls c.rfcs)"
+cmp 'elsewhere/a text' c.rfcs/rfc8607.txt
+exec 9<>"/dev/tcp/${at%:*}/${at#*:}"
+printf 'GET /rfc/ HTTP/1.0\r\n\r\n' >&9
+timeout "$patience" cat <&9 >page.log
+has page.log 'href="rfc8608.pdf"' 'href="rfc8607.txt"'
+has_not page.log rfc8612
+
+# What comes later is offered, too.
+save 8621 'new/one/rfc8621.txt'
+# Downloads that went wrong are not offered. A text is offered as its name says, with a warning.
+gzip -c b.rfcs/RFC8601.TXT >b.rfcs/rfc8622.txt
+echo '<!doctype html><title>Not found</title>' >b.rfcs/rfc8623.txt
+cp b.rfcs/RFC8601.TXT b.rfcs/rfc8624.txt
+say b 'wait rfcs 10 timeout 60' quit
+ended b 0
+# A scan names such files only at the start.
+[[ ${SYSTEM-} == posix ]] ||
+    has b.err 'rfc8622.txt is not offered: it is packed' 'rfc8623.txt is not offered: it is a web page'
+has b.err 'rfc8624.txt is offered as RFC 8624, but its heading says RFC 8601'
+has_not b.err 'rfc8621.txt is offered'
+
+ln -sf ../elsewhere/private b.rfcs/rfc-index.txt
+touch b.rfcs/mirror/rfc-index.txt
+expect 0 review library --share b.rfcs
+has review.log 'rfc-index.txt: it is not read: it is a link' 'mirror/rfc-index.txt: it is read only'
+
+# The real RFC 6312 has a misprinted heading, which no user can mend.
+document d.rfcs 6212
+mv d.rfcs/rfc{6212,6312}.txt
+start_peer d
+offer d 1
+ended d 0
+has_not d.err 'heading says'

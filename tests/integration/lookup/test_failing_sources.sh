@@ -1,0 +1,67 @@
+#!/bin/bash
+# What search, info and read do when a source fails them: no place for the index, no index yet, a very long text.
+# shellcheck source=tests/integration/helpers/lib.sh
+. "$(dirname "$0")/../helpers/lib.sh"
+export XDG_STATE_HOME=$work/home XDG_CONFIG_HOME=$work/home
+start_rs rs
+
+# A text and its errata can be read without a state directory.
+document docs 8601
+printf '[{"errata_id":"7","doc-id":"RFC8601","errata_status_code":"Verified"}]' >docs/errata.json
+touch no_directory
+stateless=(--share docs --rs "$rs" --state no_directory/state)
+expect 0 stateless read 8601 "${stateless[@]}"
+has stateless.log 'Line 200 of document 8601' 'Erratum 7'
+has stateless.err 'cannot be kept in the state directory'
+expect 0 stateless_info info 8601 "${stateless[@]}"
+has stateless_info.log '1 verified: 7'
+expect 6 stateless_search search line "${stateless[@]}"
+has stateless_search.err 'cannot keep the search index'
+
+# A limit that cuts an answer is said, and read has none.
+document long 8602
+awk 'BEGIN { for (i = 0; i < 70000; i++) print "   A line of ordinary words, which is here again and again and again."
+    print "   The zebra." }' >>long/rfc8602.txt
+expect 4 long search -q zebra --share long --rs "$rs"
+has long.err 'of 1 long text only the first 4 MiB are searched'
+"$P2PDI" read 8602 --share long --rs "$rs" | tail -n 1 >long_read.log
+has long_read.log 'The zebra.'
+mkdir longer
+for n in 8603 8604; do
+    document longer $n
+    { yes "   $(printf '%0900d' 0)" || :; } | head -n 19000 >>longer/rfc$n.txt
+done
+expect 0 longer info 8603 8604 --share longer --rs "$rs" --search=no
+has longer.err 'of RFC 8603 only the first 16 MiB are read' 'of RFC 8604 only'
+
+# A file that is here, and of no use, is not called absent.
+echo '<!DOCTYPE html><p>Please log in.' >docs/rfc8605.txt
+expect 4 page read 8605 --share docs --rs "$rs"
+has page.err 'leaves out the file of that name'
+
+# A new copy of a library gets its answers from a holder that has an index, and builds its own only without one.
+mkdir holder.rfcs
+awk 'BEGIN { for (n = 1; n <= 400; n++) {
+    file = "holder.rfcs/rfc" n ".txt"
+    printf "Request for Comments: %d\n\n\n          Memo %d\n\n1.  Birds\n\n   Doves%s.\n", n, n,
+        (n % 100 == 0 ? " and owls, see RFC 7" : "") >file
+    close(file) } }'
+cp -r holder.rfcs copy
+start_peer holder
+offer holder 400
+expect 0 alone search --json owls --share copy --state other --rs "$rs" --classic
+has alone.err 'indexing 400 texts'
+indexed "$at"
+expect 0 asked search --json owls --share copy --rs "$rs"
+has_not asked.err indexing missing
+diff <(sed -E 's/"t":[0-9.]+,//' alone.log) <(sed -E 's/"t":[0-9.]+,//' asked.log) || fail 'the answers differ'
+freeze "${pid[holder]}" # a late holder still answers sooner than a new index would
+(sleep 1.2 && kill -CONT "${pid[holder]}") &
+with_factor 1 expect 0 cited info --json 7 --share copy --rs "$rs"
+has cited.log '"cited_by":[100,200,300,400]'
+has_not cited.err indexing missing
+say holder quit
+ended holder 0
+expect 0 built search owls --share copy --rs "$rs"
+has built.err 'indexing 400 texts'
+has built.log 'RFC 300'

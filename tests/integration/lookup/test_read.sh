@@ -1,0 +1,64 @@
+#!/bin/bash
+# read prints an RFC or a section of it, with its verified errata, and says what is wrong.
+# shellcheck source=tests/integration/helpers/lib.sh
+. "$(dirname "$0")/../helpers/lib.sh"
+export XDG_STATE_HOME=$work/home XDG_CONFIG_HOME=$work/home
+
+mkdir lib
+top() { printf '%s\n' 'Network Working Group                    A. Bird' "Request for Comments: $1" "$2" '' '       Pigeon Post' ''; }
+{
+    top 10 'Category: Informational'
+    printf '%s\n' '1.  Birds' '' '   A pigeon carries' '' 'Bird        Informational        [Page 1]' $'\f' \
+        'RFC 10      Pigeon Post      June 2001' '' '   one message.' '' '1.1.  Food' '' $'   Millet\033[2J.' '' \
+        '2.  Lofts' '' '   They are dry.'
+} >lib/rfc10.txt
+top 20 'Obsoletes: 10' >lib/rfc20.txt
+printf '[{"errata_id":"7","doc-id":"RFC10","errata_status_code":"Verified","orig_text":"are dry","correct_text":"are \\u001b wet"},
+{"errata_id":"8","doc-id":"RFC10","errata_status_code":"Reported","section":"2"}]' >lib/errata.json
+
+for link in '10#1' 'rfc10#section-1' 'https://example.org/rfc/rfc10.html#name-birds'; do
+    expect 0 one read "$link" --share lib
+    [[ $(<one.log) == $'1.  Birds\n\n   A pigeon carries\n   one message.\n\n1.1.  Food\n\n   Millet [2J.' ]] ||
+        fail "$link: not that section"
+done
+has one.err 'RFC 10 is obsolete. In force in its place: RFC 20'
+
+expect 0 whole read RFC 10 --share lib
+has whole.log 'Pigeon Post' '   They are dry.' '!! Erratum 7: Verified'
+! grep -q $'Page 1\\|Erratum 8\\|\033' whole.log || fail 'a page break, a reported erratum or an escape was printed'
+
+for bare in '10#1' 'rfc10#1' 'RFC 10 1' 'https://example.org/rfc/rfc10#section-1'; do
+    # shellcheck disable=SC2086 # several arguments
+    expect 0 bare $bare --share lib
+    cmp one.log bare.log
+done
+expect 2 nothing read --share lib
+has nothing.err 'an argument is missing'
+
+expect 0 json read 10 1.1 --json --share lib
+has json.log '"event":"text"' '"rfc":10,"section":"1.1","title":"Food","text":"1.1.  Food'
+
+expect 0 anchor read '10#page-2' --share lib
+has anchor.err 'names no section'
+expect 2 lacks read '10#1.7' --share lib
+has lacks.err 'it has no section 1.7' 'p2pdi read 10#1'
+expect 2 range read 10-20 --share lib
+expect 4 absent read 30 --share lib
+has absent.err 'p2pdi get 30, or p2pdi update'
+
+# A series is printed whole.
+printf '%s\n\n' '(CREATED ON: 01/02/2020.)' '10 Pigeon Post. A. Bird. June 2001. (Format: TXT) (Also BCP7) (Status: BEST CURRENT PRACTICE) (DOI: x)' \
+    '20 More Post. A. Bird. June 2002. (Format: TXT) (Also BCP7) (Status: BEST CURRENT PRACTICE) (DOI: x)' >lib/rfc-index.txt
+expect 0 series bcp7 --share lib
+has series.log 'Comments: 10' 'Comments: 20'
+expect 2 which 'bcp7#1' --share lib
+has which.err 'p2pdi read 10#1'
+expect 4 unknown BCP 8 --share lib
+
+# The count of a long list does not look like its first RFC.
+for ((n = 101; n <= 153; n++)); do
+    { top $n ''; printf '%s\n' '1.  Normative References' '' '   [RFC10]  Bird, A., "Pigeon Post", RFC 10, June 2001.'; } >lib/rfc$n.txt
+done
+expect 0 cited info 10 --share lib
+has cited.log 'Cited by      53 RFCs; the last are 134,'
+[[ ! -e rfcs ]] || fail 'a library was made'

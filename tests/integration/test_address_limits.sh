@@ -1,5 +1,0 @@
-#!/bin/bash
-# An address that asks too often gets 429, and others do not: see address_limits.py.
-# shellcheck source=tests/integration/refusals.sh
-source "$(dirname "$0")/refusals.sh"
-steps address_limits.py

@@ -1,5 +1,0 @@
-#!/bin/bash
-# ls, read, info and search among a thousand peers: see crowd_asked.py.
-# shellcheck source=tests/integration/refusals.sh
-source "$(dirname "$0")/refusals.sh"
-steps crowd_asked.py

@@ -1,5 +1,0 @@
-#!/bin/bash
-# ls among equal and among slow holders: see crowd_listed.py.
-# shellcheck source=tests/integration/refusals.sh
-source "$(dirname "$0")/refusals.sh"
-steps crowd_listed.py

@@ -1,5 +1,0 @@
-#!/bin/bash
-# What a client refuses, the most that it accepts, and what it keeps to itself: see refused_answers.py.
-# shellcheck source=tests/integration/refusals.sh
-source "$(dirname "$0")/refusals.sh"
-steps refused_answers.py

@@ -1,0 +1,42 @@
+#!/bin/bash
+# At 80 by 24, the dashboards show the way to each peer, and T allows and forbids tunnels.
+# shellcheck source=tests/integration/helpers/campus.sh
+source "$(dirname "$0")/../helpers/campus.sh"
+host anna nat
+host ben nat
+document anna.rfcs 8601
+document ben.rfcs 8602
+screen() { tmux -f /dev/null -S socket "$@"; }
+shows() { [[ $(screen capture-pane -pt "$1") == *"$2"* ]]; }
+
+screen new -d -s rs -x 80 -y 24 ./p2pdi@hub rs --up 300k
+daemons+=("$(screen display -p '#{pid}')")
+eventually shows rs '0/300 kB/s'
+holder anna --tunnel
+screen new -d -s ben -x 80 -y 24 ./p2pdi@ben peer --rs "$rs" --share ben.rfcs
+eventually shows ben 'reachable no: T allows tunnels'
+eventually shows ben '~: by tunnel'
+eventually shows ben "~1 ${outer[anna]}"
+eventually shows rs 'tunnels 1/'
+eventually shows rs '~: allows tunnels'
+eventually shows rs "~1 ${outer[anna]}"
+eventually shows rs " 2 ${outer[ben]}"
+
+screen send -t ben T
+eventually shows ben 'past your firewall? (y/n)'
+with_factor 1 gets 4 hub 8602
+screen send -t ben y
+eventually shows ben 'reachable by tunnel'
+gets 0 hub 8602
+screen send -t ben T
+eventually shows ben 'reachable no: T'
+with_factor 1 gets 4 hub 8602
+
+echo 'an isolating Wi-Fi'
+host carl isolated
+host dora isolated
+holder carl
+screen new -d -s dora -x 80 -y 24 ./p2pdi@dora peer --rs "$rs" --share dora.rfcs
+eventually shows dora 'isolated? T allows tunnels'
+# Dashboards that end in order would still write while their folders are being deleted.
+mapfile -t daemons < <(screen list-panes -aF '#{pane_pid}')
