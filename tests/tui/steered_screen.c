@@ -14,14 +14,25 @@ static int64_t drawing_clock_us(void)
 __typeof__(tui_run) draw_without_rest;
 #define clock_mono_us drawing_clock_us
 #define tui_run draw_without_rest
+#define app_draw draw_and_note
 #include "../../src/ui/tui/tui.c" /* NOLINT(bugprone-suspicious-include) */
 #undef clock_mono_us
 #undef tui_run
+#undef app_draw
+
+void app_draw(struct app *a);
 
 WRAP(tui_run);
 
 static const struct tui_config *shown;
 static size_t shown_index;
+static bool has_drawn = true; /* since the last snapshot that was counted */
+
+void draw_and_note(struct app *a)
+{
+    app_draw(a);
+    has_drawn = true;
+}
 
 static int64_t screen_clock_us(void *ctx)
 {
@@ -29,9 +40,12 @@ static int64_t screen_clock_us(void *ctx)
     return steering->now_us;
 }
 
+/* A dashboard may take two snapshots without drawing. Then the second one does not count. */
 static struct snapshot *count_look(void *ctx)
 {
-    steering->looks[shown_index]++;
+    if (has_drawn)
+        steering->looks[shown_index]++;
+    has_drawn = false;
     return shown->snapshot(ctx);
 }
 
