@@ -39,13 +39,16 @@ def held_by(printed):
     return [(int(words[0]), words[2]) for words in map(str.split, printed.splitlines()[1:])]
 
 
-def trickling(head, is_let_go=lambda: False, rest=b""):
+def trickling(head, is_let_go=lambda: False, rest=b"", look_ups=0):
     """A holder that sends the head and then only padding, until it is let go. Returns its address."""
     listener = socket.create_server(("127.0.0.1", 0))
 
     def serve(link):
         with contextlib.suppress(OSError, EOFError), link, link.makefile("rb") as file:
-            if "HTTP" in Message(file).first:
+            first = Message(file).first
+            if look_ups and first.startswith("GET RFC "):
+                return link.sendall(reply(status=404) * look_ups)
+            if "HTTP" in first:
                 return link.sendall(reply(status=404, version="HTTP/1.1"))
             left = 1 << 20
             link.sendall(head.replace(b"LENGTH", b"%d" % (len(head.split(b"\r\n\r\n")[1]) + left + len(rest))))
@@ -158,6 +161,18 @@ def a_slow_peer_is_awaited_only_if_it_may_have_more():
         printed, said = asked(server, "ls")
     same(held_by(printed), [(1, "1"), (2, "1"), (3, "3")], said)
     assert f"{nothing_new} does not tell what it has" in said, said
+
+
+@step
+def a_slow_peer_is_named_if_a_number_is_lacking():
+    for pattern, is_named in ("1-2", True), ("1", False):
+        quick = holders_of(rows_of([1]))
+        quick.answers["GET RFC 1"] = reply(b"x", "Content-Range: bytes 0-0/9", f"SHA-256: {1:064x}", status=206)
+        slow = trickling(head_of(rows_of([2])), look_ups=1 + is_named)
+        with with_factor(3):
+            printed, said = asked(server_of([quick.address, slow]), f"ls {pattern}")
+        same(held_by(printed), [(1, "1")], said)
+        same(f"{slow} is slow, and may have RFC 2 in another format" in said, is_named, said)
 
 
 run_steps()
