@@ -290,7 +290,7 @@ static void close_tether(struct membership *m)
 static void add_holds(const struct membership *m, struct wire_request *q, struct buf *holds)
 {
     const struct join_events *events = &m->all->events;
-    if (m->reachable != WIRE_REACHABLE_UNKNOWN && events->write_holds != NULL)
+    if (registrar_tells_holds(m) && events->write_holds != NULL)
         events->write_holds(events->arg, holds);
     if (buf_status(holds) != DI_OK)
         return;
@@ -300,8 +300,11 @@ static void add_holds(const struct membership *m, struct wire_request *q, struct
         q->holds_on_request = buf_slice(holds);
 }
 
-/* Renews the registration. Registers again after a 401 (unknown cookie) or 404 (inactive record). */
-enum di_err exchange_keepalive(struct membership *m, int64_t deadline_us)
+/*
+ * Renews the registration. Registers again after a 401 (unknown cookie) or 404 (inactive record),
+ * and sets *was_inactive after a 404.
+ */
+static enum di_err renew(struct membership *m, int64_t deadline_us, bool *was_inactive)
 {
     struct wire_request q = {.method = WIRE_KEEP_ALIVE, .nonce = slice_of(m->all->run)};
     struct reply reply;
@@ -335,6 +338,7 @@ enum di_err exchange_keepalive(struct membership *m, int64_t deadline_us)
     reply_fini(&reply);
     if (err != DI_OK)
         return err;
+    *was_inactive = status == 404;
     if (status == 404)
         on_lapsed(m);
     if (status == 401 || status == 404)
@@ -351,4 +355,17 @@ enum di_err exchange_keepalive(struct membership *m, int64_t deadline_us)
     registrar_on_renewed_locked(m, ttl_s);
     lock_release(&m->all->lock);
     return DI_OK;
+}
+
+enum di_err exchange_keepalive(struct membership *m, int64_t deadline_us)
+{
+    bool was_inactive = false;
+    const enum di_err err = renew(m, deadline_us, &was_inactive);
+    /*
+     * A peer with our address and port may have displaced us. Until one of us holds a tether, we
+     * would take turns, and p2pdi's server would never know what the listed one holds.
+     */
+    if (err == DI_OK && was_inactive && m->rs_version[0] != '\0')
+        return renew(m, deadline_us, &was_inactive);
+    return err;
 }

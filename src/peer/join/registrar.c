@@ -52,11 +52,17 @@ static void on_silence(void *arg, size_t server)
     lock_release(&r->lock);
 }
 
+/* p2pdi's server answers "unknown" if too many firewalled peers register at once to probe them all. */
+bool registrar_tells_holds(const struct membership *m)
+{
+    return m->reachable != WIRE_REACHABLE_UNKNOWN || m->rs_version[0] != '\0';
+}
+
 void registrar_on_library_changed(struct registrar *r)
 {
     lock_acquire(&r->lock);
     for (struct membership *m = r->with; m < r->with + r->count; m++)
-        if (m->reachable != WIRE_REACHABLE_UNKNOWN && m->holds_us == INT64_MAX) {
+        if (registrar_tells_holds(m) && m->holds_us == INT64_MAX) {
             m->holds_us = clock_mono_us() + 2 * SOON_US;
             registrar_tell_locked(m);
         }

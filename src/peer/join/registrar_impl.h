@@ -205,6 +205,8 @@ void registrar_on_renewed_locked(struct membership *m, uint32_t ttl_s);
  * wanted.
  */
 void registrar_on_lapsed_locked(struct membership *m);
+/* Does this peer tell that server what it holds? */
+bool registrar_tells_holds(const struct membership *m);
 /* Wakes the server's thread and all waiting callers, after the state has changed. */
 void registrar_tell_locked(struct membership *m);
 /*

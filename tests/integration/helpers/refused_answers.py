@@ -7,7 +7,8 @@ import subprocess
 from pathlib import Path
 from unittest import mock
 
-from stand_ins import KIB, MIB, StandIn, ask, command, eventually, library, page, peer, reply, run_steps, same, step
+from stand_ins import (KIB, MIB, StandIn, ask, command, eventually, library, page, peer, reply, run_steps, same, step,
+                       stopped)
 from tunnel_wire import running
 
 TEXT = b"A document\n"
@@ -48,14 +49,15 @@ def holder_of(table, *fields):
     return StandIn({"GET RFC-Index": reply(table, *fields), "GET RFC ": file_reply(TEXT)})
 
 
-def server_of(*addresses, reachable="yes", unreached=()):
+def server_of(*addresses, reachable="yes", unreached=(), program="student"):
     """Its rows end after Reachable, like those of version 0.1."""
     table = "Hostname\tPeer\tActive\tTTL\tPort\tRegistrations\tLast-Registered\tReachable\n"
     for n, address in enumerate(addresses):
         host, port = address.split(":")
         table += f"{host}\t{n + 2}\t1\t7200\t{port}\t1\t2026-01-02T03:04:05Z\t"
         table += "unknown\n" if address in unreached else "yes\n"
-    return StandIn({"REGISTER": reply(b"", "Cookie: 5", "Peer: 1", "TTL: 7200", f"Reachable: {reachable}"),
+    return StandIn({"REGISTER": reply(b"", "Cookie: 5", "Peer: 1", "TTL: 7200", f"Reachable: {reachable}",
+                                      f"Server: {program}"),
                     "KEEP-ALIVE": reply(), "LEAVE": reply(), "PQUERY": reply(table.encode())})
 
 
@@ -243,12 +245,24 @@ def without_a_list_read_shows_only_a_local_copy_and_marks_it():
 
 @step
 def a_peer_tells_what_it_holds_in_the_field_for_its_reach():
-    for reachable, field in ("no", "Holds"), ("yes", "Holds-On-Request"), ("unknown", None):
+    for reachable, program, field in (("no", "student", "Holds"), ("yes", "student", "Holds-On-Request"),
+                                      ("unknown", "student", None), ("unknown", "p2pdi/1.7.0", "Holds-On-Request")):
         for options in [], ["--manual"], ["--listen", "127.0.0.1:0"]:
-            server = server_of(reachable=reachable)
+            server = server_of(reachable=reachable, program=program)
             batch(server, "index; register; keepalive", *options, share=library([1, 2, 3, 9]))
             told = {name: value for name, value in server.asked("KEEP-ALIVE")[-1].fields.items() if "Holds" in name}
             same(told, {field: "1-3,9"} if field and not options else {}, (reachable, options))
+
+
+@step
+def a_displaced_peer_tells_at_once_what_it_holds_but_only_once():
+    for program, renewals in ("student", 1), ("p2pdi/1.7.0", 2):
+        server = server_of(reachable="no", program=program)
+        server.answers["KEEP-ALIVE"] = reply(status=404)
+        with stopped(*peer(library([1]), "--search=no", "--rs", server.address)) as displaced:
+            displaced.stdin.write(b"index\nregister\nkeepalive\npquery\n")
+            eventually(lambda: server.asked("PQUERY"))
+            same([request.fields.get("Holds") for request in server.asked("KEEP-ALIVE")], ["1"] * renewals, program)
 
 
 @step
