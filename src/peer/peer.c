@@ -105,7 +105,7 @@ static void on_listed(void *arg, uint64_t serial, const struct sums *list)
     p->getter.list_serial = serial;
     neighbours_tell_news(p->neighbours);
     if (downloads_wants_all(p->downloads))
-        seeker_look(p->seeker);
+        seeker_start_round(p->seeker);
 }
 
 static void on_away(void *arg, bool is_away)
@@ -113,7 +113,7 @@ static void on_away(void *arg, bool is_away)
     struct peer *p = arg;
     downloads_on_library(p->downloads, is_away);
     if (!is_away && downloads_wants_all(p->downloads))
-        seeker_look(p->seeker);
+        seeker_start_round(p->seeker);
 }
 
 static const struct library_events library_events = {
@@ -161,7 +161,7 @@ static void update_gauges(struct peer *p)
     int64_t age_s = -1;
     for (size_t i = 0; i < rs_client_count(p->rs) && !is_registered; i++) {
         (void)rs_client_address(p->rs, i, &is_silent);
-        is_registered = !is_silent && registrar_look_at(p->registrar, i).registered;
+        is_registered = !is_silent && registrar_status_at(p->registrar, i).registered;
     }
     if (library != NULL && companions_newest(library_companions(library), COMPANION_INDEX, &index))
         age_s = DI_MAX(clock_wall_s() - index.edition.date_s, 0);
@@ -178,7 +178,7 @@ static bool on_page(void *arg, struct service_request *q)
     return web_serve(p->web, q);
 }
 
-static void look_around(void *arg)
+static void refresh_catalog(void *arg)
 {
     struct peer *p = arg;
     /* If the server does not answer, go on with the peers that we already know. */
@@ -300,7 +300,7 @@ static enum di_err make_serving(struct peer *p)
     const struct web_parts parts = {.env = &p->env,
                                     .catalog = p->catalog,
                                     .indexer = p->indexer,
-                                    .look_around = look_around,
+                                    .refresh_catalog = refresh_catalog,
                                     .walk_peers = walk_peers,
                                     .walk_search_peers = walk_search_peers,
                                     .arg = p};

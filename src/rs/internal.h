@@ -389,7 +389,7 @@ enum di_err rs_list_sample(struct registry *g, size_t n, uint32_t but, const str
  * Sets *out to the list's text without the row of the peer with the id `but`; 0 omits no row.
  * Returns the number of rows in *out.
  */
-size_t rs_list_but(struct service_page *page, uint32_t but, struct service_body *out);
+size_t rs_list_without(struct service_page *page, uint32_t but, struct service_body *out);
 
 /* ---- the server ------------------------------------------------------------------------------ */
 

@@ -304,7 +304,7 @@ static void offer_tether(struct service_request *q, const struct peer_record *r,
     liveness_start(rs_of(q)->liveness);
 }
 
-static void on_looked(void *arg, enum wire_reachable reachable)
+static void on_probed_again(void *arg, enum wire_reachable reachable)
 {
     struct probe *p = arg;
     registry_on_probed(p->registry, &p->cookie, &p->at, reachable);
@@ -315,7 +315,7 @@ static void on_looked(void *arg, enum wire_reachable reachable)
  * Probes the port of a peer that is not known to be reachable. The server may have restarted since
  * the last probe, or a firewall may have been opened.
  */
-static void look_again(struct rs *rs, const struct peer_record *r)
+static void probe_again(struct rs *rs, const struct peer_record *r)
 {
     if (r->reachable || !r->active)
         return;
@@ -323,7 +323,7 @@ static void look_again(struct rs *rs, const struct peer_record *r)
     if (p == NULL)
         return;
     *p = (struct probe){rs->registry, r->cookie, r->addr};
-    probes_ask_if_idle(rs->probes, &p->at, on_looked, p);
+    probes_ask_if_idle(rs->probes, &p->at, on_probed_again, p);
 }
 
 void rs_on_keep_alive(struct service_request *q)
@@ -351,5 +351,5 @@ void rs_on_keep_alive(struct service_request *q)
     STATS_ADD(q->service->stats, keepalive_total, 1);
     service_send(q, &answer, NULL);
     if (q->wire->form != WIRE_LINE)
-        look_again(rs_of(q), &r);
+        probe_again(rs_of(q), &r);
 }

@@ -138,7 +138,8 @@ static size_t count_locked(const struct registry *g, unsigned kind)
     return kind == RS_LIST_HTML ? peer_index_known(g->index) : peer_index_active(g->index);
 }
 
-static enum list_life look(void *ctx, const struct list_key *key, char version[PAGE_VERSION_SIZE])
+static enum list_life read_version(void *ctx, const struct list_key *key,
+                                   char version[PAGE_VERSION_SIZE])
 {
     struct registry *g = ((const struct rs *)ctx)->registry;
     _Static_assert(PAGE_VERSION_SIZE == CHANGES_VERSION_SIZE, "the same versions");
@@ -224,7 +225,7 @@ static enum di_err write_list(void *ctx, const struct list_key *key, struct buf 
     return err;
 }
 
-const struct list_source rs_lists = {.look = look, .write = write_list};
+const struct list_source rs_lists = {.read_version = read_version, .write = write_list};
 
 /* ---- for one client -------------------------------------------------------------------------- */
 
@@ -264,7 +265,7 @@ enum di_err rs_list_sample(struct registry *g, size_t n, uint32_t but, const str
     return *out != NULL ? DI_OK : DI_NOMEM;
 }
 
-size_t rs_list_but(struct service_page *page, uint32_t but, struct service_body *out)
+size_t rs_list_without(struct service_page *page, uint32_t but, struct service_body *out)
 {
     const struct page_about *about = service_page_about(page);
     const struct row_at *rows = about->index;

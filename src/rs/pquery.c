@@ -40,7 +40,7 @@ struct answer {
 };
 
 /*
- * Sets three fields of *a from one look at the registry: the number of other active peers, the
+ * Sets three fields of *a from one reading of the registry: the number of other active peers, the
  * client's TTL, and the registry's version.
  */
 static void count(struct rs *rs, const struct question *k, struct answer *a)
@@ -75,7 +75,7 @@ static enum di_err get_rows(struct rs *rs, const struct question *k, const struc
     drop_rows(a);
     enum di_err err = list_cache_get(rs->service.lists, key, asked_us, &a->body.page);
     if (err == DI_OK)
-        a->rows = rs_list_but(a->body.page, k->self, &a->body);
+        a->rows = rs_list_without(a->body.page, k->self, &a->body);
     return err;
 }
 
@@ -86,7 +86,7 @@ static enum di_err get_sample(struct rs *rs, const struct question *k, struct an
     const enum di_err err =
         rs_list_sample(rs->registry, n, k->self, &k->rows.local, k->all_holds, &a->body.page);
     if (err == DI_OK)
-        a->rows = rs_list_but(a->body.page, 0, &a->body);
+        a->rows = rs_list_without(a->body.page, 0, &a->body);
     return err;
 }
 

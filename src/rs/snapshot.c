@@ -31,7 +31,7 @@ struct rs_view {
     int64_t registrations_before; /* total registrations before the current minute */
 };
 
-static void tell(struct rs_view *v)
+static void wake_screen(struct rs_view *v)
 {
     if (!atomic_load_explicit(&v->told, memory_order_relaxed) && !atomic_exchange(&v->told, true))
         v->news(v->news_arg);
@@ -103,7 +103,7 @@ static void on_changed(void *arg, const struct peer_record *r)
     lock_acquire(&v->lock);
     put_locked(v, r);
     lock_release(&v->lock);
-    tell(v);
+    wake_screen(v);
 }
 
 /* Shows all records in the dashboard, and follows their changes. Needs the registry's lock. */
@@ -150,7 +150,7 @@ void rs_view_note(const struct service_request *q, bool understood)
         rows_drop_front(&v->board.content.requests, SNAP_REQUESTS_MAX);
     }
     lock_release(&v->lock);
-    tell(v);
+    wake_screen(v);
 }
 
 void rs_view_log(struct rs *rs, int level, struct slice line)
@@ -159,12 +159,12 @@ void rs_view_log(struct rs *rs, int level, struct slice line)
     lock_acquire(&v->lock);
     snap_board_log(&v->board, (enum snap_level)level, clock_wall_s(), line);
     lock_release(&v->lock);
-    tell(v);
+    wake_screen(v);
 }
 
 /* ---- counters and rates ---------------------------------------------------------------------- */
 
-static int64_t since(int64_t *before, int64_t now)
+static int64_t take_increase(int64_t *before, int64_t now)
 {
     int64_t more = now - *before;
     *before = now;
@@ -189,8 +189,8 @@ static void sample_locked(struct rs_view *v, int64_t now_us)
     if (now_us - v->second_us >= CLOCK_US_PER_S) {
         v->second_us += CLOCK_US_PER_S;
         for (size_t k = 0; k < SNAP_REQUEST_KINDS; k++)
-            snap_history_push(&s->rate[k], since(&v->sampled[k], s->requests[k]));
-        snap_history_push(&s->error_rate, since(&v->sampled_errors, s->errors));
+            snap_history_push(&s->rate[k], take_increase(&v->sampled[k], s->requests[k]));
+        snap_history_push(&s->error_rate, take_increase(&v->sampled_errors, s->errors));
     }
     /*
      * Registrations are sampled by the minute. The last sample is the current minute, and still

@@ -54,9 +54,10 @@ static int ask(const struct service_request *q, int fd, struct wire_fault *fault
     const bool is_found =
         peer_index_find_tunnel(g->index, q->wire->peer, q->now_us, clock_wall_s(), &r) == DI_OK;
     const bool lives = is_found && r.active && !r.dead;
-    const bool gives = lives && r.addr.port == q->wire->port && may_pick_up_locked(g, &r);
+    const bool serves_by_tunnel =
+        lives && r.addr.port == q->wire->port && may_pick_up_locked(g, &r);
     lock_release(&g->lock);
-    if (!gives)
+    if (!serves_by_tunnel)
         return wire_fault_set(fault, 404, "no peer with this id and Port gives through tunnels");
     if (tunnels_add(rs_of(q)->tunnels, r.peer, fd, net_conn_remote(q->conn), fault) != 0)
         return fault->status;

@@ -65,7 +65,7 @@ struct tunnels {
     struct tunnel at[];
 };
 
-static void say(struct rs *rs, int fd, const struct addr *to, struct buf *answer)
+static void send_answer(struct rs *rs, int fd, const struct addr *to, struct buf *answer)
 {
     service_trace(&rs->tracer, false, to, buf_bytes(answer), answer->len, NULL, 0);
     net_tunnel_say(fd, buf_slice(answer));
@@ -80,7 +80,7 @@ void tunnel_refuse(struct rs *rs, int fd, const struct addr *to, const struct wi
     service_error_format(&answer, &(struct wire_request){.close = true}, fault);
     if (fault->status == 503)
         STATS_ADD(&rs->stats, tunnels_refused_total, 1);
-    say(rs, fd, to, &answer);
+    send_answer(rs, fd, to, &answer);
     net_tunnel_close(fd);
 }
 
@@ -95,7 +95,7 @@ static void agree(struct rs *rs, int fd, const struct addr *to, const struct add
     wire_head_field(&answer, "Location", text);
     wire_head_field_u64(&answer, "Content-Length", 0);
     wire_head_end(&answer);
-    say(rs, fd, to, &answer);
+    send_answer(rs, fd, to, &answer);
 }
 
 static bool is_waiting(const struct tunnel *t, uint32_t peer)

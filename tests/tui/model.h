@@ -46,7 +46,7 @@ struct model_shared {
     char commands[MODEL_COMMANDS][256];
     _Atomic(uint32_t) removed; /* this RFC is not here */
     _Atomic(int) fetch;        /* an enum model_fetch */
-    _Atomic(int64_t) late_us;  /* so much later the downloads of a scene end */
+    _Atomic(int64_t) late_us;  /* delays the end of the scene's downloads */
 };
 
 /* Fills b with a scene. */

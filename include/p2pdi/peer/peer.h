@@ -159,7 +159,7 @@ void peer_resume_queue(struct peer *p, bool awaits_user, peer_resumed_fn *on_pla
 typedef void peer_queue_fn(void *arg);
 void peer_on_queue(struct peer *p, peer_queue_fn *fn);
 
-/* ---- waiting and looking --------------------------------------------------------------------- */
+/* ---- waiting and status ---------------------------------------------------------------------- */
 
 /*
  * Wait until n other active peers are known, or n RFCs are held. timeout_us < 0: without a limit.
@@ -218,10 +218,10 @@ struct peer_status {
     uint32_t ttl_s;
     enum wire_reachable reachable;
     /*
-     * allows_tunnels: the user allows tunnels to this peer. gives: a server has also agreed to
-     * relay such tunnels.
+     * allows_tunnels: the user allows tunnels to this peer. serves_by_tunnel: a server has also
+     * agreed to relay such tunnels.
      */
-    bool allows_tunnels, gives;
+    bool allows_tunnels, serves_by_tunnel;
     size_t peers, documents, held;
     size_t pending; /* documents that are wanted, until they are safe on the disk */
     struct stats_load load;

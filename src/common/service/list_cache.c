@@ -164,7 +164,7 @@ enum di_err list_cache_get(struct list_cache *c, const struct list_key *key, int
 {
     for (;;) {
         char version[PAGE_VERSION_SIZE];
-        enum list_life life = c->source->look(c->ctx, key, version);
+        enum list_life life = c->source->read_version(c->ctx, key, version);
         lock_acquire(&c->lock);
         struct shelf *s = shelf_of(c, key);
         struct list_place *p = find_locked(c, key);

@@ -51,7 +51,7 @@ union any_row {
     X(snap_peer_status_type, snap_peer_status, only_downloads, 1)                                  \
     X(snap_peer_status_type, snap_peer_status, rs_silent, 1)                                       \
     X(snap_peer_status_type, snap_peer_status, allows_tunnels, 1)                                  \
-    X(snap_peer_status_type, snap_peer_status, gives, 1)                                           \
+    X(snap_peer_status_type, snap_peer_status, serves_by_tunnel, 1)                                \
     X(snap_peer_status_type, snap_peer_status, syncing, 1)                                         \
     X(snap_peer_status_type, snap_peer_status, sending, 1)                                         \
     X(snap_peer_status_type, snap_peer_status, grows, 1)                                           \

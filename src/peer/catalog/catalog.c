@@ -67,7 +67,7 @@ void catalog_free(struct catalog *c)
 }
 
 /* Takes the lock, and drops the entries whose TTL is over. Returns the current monotonic time. */
-static int64_t enter(struct catalog *c)
+static int64_t lock_and_expire(struct catalog *c)
 {
     int64_t now_us = clock_mono_us();
     lock_acquire(&c->lock);
@@ -83,7 +83,7 @@ bool catalog_is_large(const struct catalog *c)
 
 void catalog_count(struct catalog *c, struct catalog_counts *out)
 {
-    (void)enter(c);
+    (void)lock_and_expire(c);
     *out = (struct catalog_counts){
         .documents = rfc_index_documents(c->index),
         .entries = rfc_index_entries(c->index),
@@ -114,7 +114,7 @@ static void own_changed_locked(struct catalog *c)
 
 void catalog_own_put(struct catalog *c, const struct rfc_entry *e)
 {
-    (void)enter(c);
+    (void)lock_and_expire(c);
     enum di_err err = rfc_index_own_put(c->index, e);
     own_changed_locked(c);
     lock_release(&c->lock);
@@ -183,7 +183,7 @@ void catalog_wake(struct catalog *c)
 
 void catalog_merge_begin(struct catalog *c, const struct addr *holder, bool full)
 {
-    (void)enter(c);
+    (void)lock_and_expire(c);
     if (full)
         rfc_index_full_begin(c->index, holder);
     lock_release(&c->lock);
@@ -202,7 +202,7 @@ enum di_err catalog_merge_add(struct catalog *c, const struct rfc_entry *rows, s
 {
     enum di_err err = DI_OK;
     bool is_full = false, lacks_own_row = false;
-    int64_t now_us = enter(c);
+    int64_t now_us = lock_and_expire(c);
     for (size_t i = 0; i < count && err == DI_OK; i++) {
         bool own = addr_equal(&rows[i].holder, holder);
         err = rfc_index_learn(c->index, &rows[i], own, now_us);
@@ -221,7 +221,7 @@ enum di_err catalog_merge_add(struct catalog *c, const struct rfc_entry *rows, s
 
 void catalog_merge_end(struct catalog *c, const struct addr *holder, bool full)
 {
-    int64_t now_us = enter(c);
+    int64_t now_us = lock_and_expire(c);
     if (full)
         rfc_index_full_end(c->index, holder);
     else
@@ -232,7 +232,7 @@ void catalog_merge_end(struct catalog *c, const struct addr *holder, bool full)
 
 enum di_err catalog_put_whole(struct catalog *c, const struct rfc_whole *whole)
 {
-    const int64_t now_us = enter(c);
+    const int64_t now_us = lock_and_expire(c);
     const enum di_err err = rfc_index_put_whole(c->index, whole, now_us);
     lock_release(&c->lock);
     if (err == DI_LIMIT)
@@ -243,7 +243,7 @@ enum di_err catalog_put_whole(struct catalog *c, const struct rfc_whole *whole)
 
 bool catalog_has_digest(struct catalog *c, const struct sha256 *digest)
 {
-    (void)enter(c);
+    (void)lock_and_expire(c);
     const bool has = rfc_index_has_digest(c->index, digest);
     lock_release(&c->lock);
     return has;
@@ -252,7 +252,7 @@ bool catalog_has_digest(struct catalog *c, const struct sha256 *digest)
 enum di_err catalog_credit(struct catalog *c, const struct addr *holder,
                            const struct sha256 *digest)
 {
-    const int64_t now_us = enter(c);
+    const int64_t now_us = lock_and_expire(c);
     const enum di_err err = rfc_index_credit(c->index, holder, digest, now_us);
     lock_release(&c->lock);
     c->events.changed(c->events.arg);
@@ -262,7 +262,7 @@ enum di_err catalog_credit(struct catalog *c, const struct addr *holder,
 size_t catalog_packed_rows(struct catalog *c, const struct addr *holder, uint32_t first,
                            struct rfc_entry *out, size_t max)
 {
-    (void)enter(c);
+    (void)lock_and_expire(c);
     const size_t count = rfc_index_packed_rows(c->index, holder, first, out, max);
     lock_release(&c->lock);
     return count;
@@ -270,7 +270,7 @@ size_t catalog_packed_rows(struct catalog *c, const struct addr *holder, uint32_
 
 void catalog_renew(struct catalog *c, const struct addr *holder)
 {
-    int64_t now_us = enter(c);
+    int64_t now_us = lock_and_expire(c);
     rfc_index_renew(c->index, holder, now_us);
     lock_release(&c->lock);
 }
@@ -314,7 +314,7 @@ enum sched_why catalog_why(enum di_err err)
 
 void catalog_version(struct catalog *c, enum rfc_scope scope, char out[CHANGES_VERSION_SIZE])
 {
-    (void)enter(c);
+    (void)lock_and_expire(c);
     rfc_index_version(c->index, scope, out);
     lock_release(&c->lock);
 }
@@ -322,7 +322,7 @@ void catalog_version(struct catalog *c, enum rfc_scope scope, char out[CHANGES_V
 void catalog_walk(struct catalog *c, enum rfc_scope scope, char version[CHANGES_VERSION_SIZE],
                   bool (*visit)(void *arg, const struct rfc_entry *e), void *arg)
 {
-    int64_t now_us = enter(c);
+    int64_t now_us = lock_and_expire(c);
     if (version != NULL)
         rfc_index_version(c->index, scope, version);
     rfc_index_walk(c->index, scope, now_us, visit, arg);
@@ -333,7 +333,7 @@ bool catalog_walk_since(struct catalog *c, enum rfc_scope scope, struct slice si
                         char version[CHANGES_VERSION_SIZE],
                         bool (*visit)(void *arg, const struct rfc_entry *e), void *arg)
 {
-    int64_t now_us = enter(c);
+    int64_t now_us = lock_and_expire(c);
     rfc_index_version(c->index, scope, version);
     bool known = rfc_index_walk_since(c->index, scope, since, now_us, visit, arg);
     lock_release(&c->lock);
@@ -343,7 +343,7 @@ bool catalog_walk_since(struct catalog *c, enum rfc_scope scope, struct slice si
 void catalog_find(struct catalog *c, uint32_t rfc,
                   bool (*visit)(void *arg, const struct rfc_entry *e), void *arg)
 {
-    int64_t now_us = enter(c);
+    int64_t now_us = lock_and_expire(c);
     rfc_index_find(c->index, rfc, now_us, visit, arg);
     lock_release(&c->lock);
 }

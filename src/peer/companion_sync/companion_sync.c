@@ -147,7 +147,7 @@ static enum di_err download(struct peer_env *env, const struct addr *holder, con
     return download_once(env, holder, name, 0, waker, out);
 }
 
-static enum di_err bring(struct peer_env *env, const struct offer *o, enum companion c)
+static enum di_err fetch_companion(struct peer_env *env, const struct offer *o, enum companion c)
 {
     const struct addr *holder = &o->holder;
     struct companions *all = library_companions(env->library);
@@ -175,8 +175,8 @@ static enum di_err bring(struct peer_env *env, const struct offer *o, enum compa
 
 /* ---- the signed list ------------------------------------------------------------------------- */
 
-static enum di_err bring_list(struct companion_sync *t, const struct addr *holder, uint64_t serial,
-                              struct net_waker *waker)
+static enum di_err fetch_signed_list(struct companion_sync *t, const struct addr *holder,
+                                     uint64_t serial, struct net_waker *waker)
 {
     struct peer_env *env = t->env;
     char from[ADDR_TEXT_SIZE];
@@ -219,7 +219,7 @@ static enum di_err get_list(struct companion_sync *t, const struct addr *holder,
         t->next_list_us = clock_mono_us() + (LIST_GAP_US << DI_MIN(t->lists, DOUBLINGS_MAX));
         t->lists++;
         lock_release(&t->lock);
-        err = bring_list(t, holder, serial, waker);
+        err = fetch_signed_list(t, holder, serial, waker);
         lock_acquire(&t->lock);
         t->lists--;
         cond_broadcast(&t->changed);
@@ -313,7 +313,7 @@ static void run(void *arg)
         t->is_busy = true;
         lock_release(&t->lock);
         struct companion_file here;
-        const enum di_err err = bring(t->env, &taken, c);
+        const enum di_err err = fetch_companion(t->env, &taken, c);
         (void)companions_newest(library_companions(t->env->library), c, &here);
         lock_acquire(&t->lock);
         const bool has_failed = companion_is_newer(taken.edition, here.edition);
@@ -333,7 +333,7 @@ static void run(void *arg)
 }
 
 /* Wakes or starts the download thread if a download is due. Returns whether one will begin. */
-static bool stir_locked(struct companion_sync *t)
+static bool start_if_due_locked(struct companion_sync *t)
 {
     enum companion c = COMPANION_INDEX;
     if (find_due_locked(t, &c) == NULL)
@@ -379,7 +379,7 @@ enum di_err companion_sync_on_heard(struct companion_sync *t, const struct addr 
             editions[c] = (struct companion_edition){0};
         note_offer(t->offers[c], holder, editions[c]);
     }
-    (void)stir_locked(t);
+    (void)start_if_due_locked(t);
     lock_release(&t->lock);
     return err;
 }
@@ -388,7 +388,7 @@ void companion_sync_follow(struct companion_sync *t, bool on)
 {
     lock_acquire(&t->lock);
     t->syncs = on;
-    (void)stir_locked(t);
+    (void)start_if_due_locked(t);
     lock_release(&t->lock);
 }
 
@@ -493,7 +493,7 @@ unsigned companion_sync_get(struct companion_sync *t)
     lock_acquire(&t->lock);
     t->gets++;
     /* Look again each second: no signal comes if the library's directory disappears. */
-    while (!stop_is_requested(&t->env->stop) && (t->is_busy || stir_locked(t)))
+    while (!stop_is_requested(&t->env->stop) && (t->is_busy || start_if_due_locked(t)))
         (void)cond_wait_until(&t->changed, &t->lock, clock_mono_us() + CLOCK_US_PER_S);
     t->gets--;
     for (enum companion c = 0; c < COMPANION_COUNT; c++)

@@ -32,7 +32,7 @@ enum di_err texts_read_own(struct peer_env *env, uint32_t rfc, struct candidate 
     return err;
 }
 
-bool copies_look_whole(struct peer_env *env, uint32_t rfc)
+bool copies_seems_whole(struct peer_env *env, uint32_t rfc)
 {
     const struct library_doc *doc = library_get(env->library, rfc, LIBRARY_TXT);
     struct library_file *file = NULL;

@@ -217,7 +217,7 @@ static enum di_err ask(struct queries *q, const struct addr *from, enum rfc_scop
 }
 
 /* Extends a request's deadlines by the time that it has waited for another thread's request. */
-static void make_up_for_wait(struct call_limits *limits, enum turn turn, int64_t waited_us)
+static void extend_deadlines(struct call_limits *limits, enum turn turn, int64_t waited_us)
 {
     if (turn != TURN_ALWAYS)
         limits->deadline_us += waited_us;
@@ -237,7 +237,7 @@ static enum di_err query_once(struct queries *q, const struct addr *from, const 
     enum di_err err = neighbours_claim(q->neighbours, from, query->turn, &now, &claim);
     if (err != DI_OK)
         return err;
-    make_up_for_wait(&now, query->turn, claim.asked_us - start_us);
+    extend_deadlines(&now, query->turn, claim.asked_us - start_us);
     /*
      * A peer that was not reached last time gets a short timeout, so that it does not hold up the
      * round of queries. A long poll keeps its time.

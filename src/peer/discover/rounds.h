@@ -19,12 +19,12 @@ struct rounds {
 
     int64_t pause_us; /* the pause between rounds while no caller waits for documents */
     char version[CHANGES_VERSION_SIZE]; /* the catalog's version after the last round */
-    int64_t listed_us;  /* when a round last asked the server for its list of peers */
-    int64_t ttls_us;    /* when a dashboard needs the next whole list of peers */
-    bool is_polled;     /* long polls have kept the list of peers current since the last round */
-    bool rs_silent;     /* the server did not answer, and the user was told */
-    int64_t lacking_us; /* since when some document has lacked a holder; 0 if none does */
-    int64_t sought_us;  /* earlier answers were not about all documents that lack a holder */
+    int64_t listed_us;    /* when a round last asked the server for its list of peers */
+    int64_t ttls_due_us;  /* when a dashboard needs the next whole list of peers */
+    bool is_list_current; /* long polls have kept the list of peers current since the last round */
+    bool rs_silent;       /* the server did not answer, and the user was told */
+    int64_t lacking_us;   /* since when some document has lacked a holder; 0 if none does */
+    int64_t sought_us;    /* earlier answers were not about all documents that lack a holder */
     struct policy_sync retry;
 };
 
@@ -37,7 +37,7 @@ bool rounds_run(struct rounds *r);
 void rounds_find_helpers(struct rounds *r);
 /* Are there too many peers for a long poll to their server? */
 bool rounds_is_crowd(const struct rounds *r);
-/* Sets r->ttls_us, as if a whole list of peers had just come. */
+/* Sets r->ttls_due_us, as if a whole list of peers had just come. */
 void rounds_plan_ttls(struct rounds *r);
 /* Gets a whole list of peers with current TTLs. Returns whether peers have come or gone. */
 bool rounds_renew_ttls(struct rounds *r);

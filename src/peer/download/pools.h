@@ -156,7 +156,7 @@ void missing_forget_locked(struct downloads *d, const struct numbers *rfcs);
 /* Records the time and bytes of a failed request, so that they count in the document's totals. */
 void missing_note_request_locked(struct downloads *d, const struct peer_transfer *t);
 /* Returns the totals of the failed requests for a document; all zero if there were none. */
-const struct missing *missing_look_locked(struct downloads *d, uint32_t rfc);
+const struct missing *missing_totals_locked(struct downloads *d, uint32_t rfc);
 /* Records that the user has cancelled these documents, so that sync leaves them out. */
 void missing_cancel_locked(struct downloads *d, const struct numbers *rfcs);
 /*

@@ -115,8 +115,9 @@ static enum di_err plan_known_locked(struct get_job *job, bool last)
         if (job_is_queued(job))
             saved_queue_add(g, &sorted, &terms.only);
         err = job_plan_locked(job, &order, &sorted, &terms);
+        /* Search for holders at once, not after the next long poll. */
         if (downloads_lack_holders(g->downloads))
-            seeker_look(g->seeker); /* search for holders at once, not after the next long poll */
+            seeker_start_round(g->seeker);
         job_need_seeker(job, true);
     }
     numbers_fini(&sorted);

@@ -14,10 +14,10 @@
 
 #define REGISTER_TRIES 4
 
-void registrar_tell_locked(struct membership *m)
+void membership_wake_locked(struct membership *m)
 {
-    lock_assert_held(&m->all->lock);
-    cond_broadcast(&m->all->changed);
+    lock_assert_held(&m->registrar->lock);
+    cond_broadcast(&m->registrar->changed);
     if (m->has_tether)
         net_waker_wake(m->waker);
 }
@@ -30,36 +30,36 @@ int64_t registrar_jitter_locked(struct registrar *r, int64_t us)
 
 void registrar_on_renewed_locked(struct membership *m, uint32_t ttl_s)
 {
-    lock_assert_held(&m->all->lock);
+    lock_assert_held(&m->registrar->lock);
     int64_t ttl_us = ttl_s * CLOCK_US_PER_S;
     m->ttl_s = ttl_s;
     m->renewed_us = clock_mono_us();
     m->backoff_us = 0;
-    m->reported = false;
-    m->due_us = m->renewed_us + ttl_us / 4 + registrar_jitter_locked(m->all, ttl_us / 12 + 1);
+    m->is_outage_reported = false;
+    m->due_us = m->renewed_us + ttl_us / 4 + registrar_jitter_locked(m->registrar, ttl_us / 12 + 1);
 }
 
 void registrar_on_lapsed_locked(struct membership *m)
 {
-    lock_assert_held(&m->all->lock);
+    lock_assert_held(&m->registrar->lock);
     m->registered = false;
     m->due_us = 0;
-    registrar_tell_locked(m);
+    membership_wake_locked(m);
 }
 
 void registrar_forget_cookie(struct membership *m, uint64_t cookie, const struct buf *why)
 {
-    struct registrar *r = m->all;
+    struct registrar *r = m->registrar;
     char text[160] = "it does not know this peer";
     lock_acquire(&r->lock);
     bool ours = m->has_cookie && m->cookie == cookie;
-    bool is_shared = m->is_shared; /* the cookie may belong to another server */
+    bool is_cookie_shared = m->is_cookie_shared; /* the cookie may belong to another server */
     if (ours) {
-        m->has_cookie = m->is_shared = false;
+        m->has_cookie = m->is_cookie_shared = false;
         registrar_on_lapsed_locked(m);
     }
     lock_release(&r->lock);
-    if (!ours || is_shared)
+    if (!ours || is_cookie_shared)
         return;
     if (why->len > 0)
         (void)text_clean(text, sizeof(text), buf_slice(why));
@@ -77,8 +77,8 @@ static enum di_err call(struct membership *m, struct wire_request *q, int64_t de
      */
     struct call_limits limits = {.deadline_us = deadline_us, .waker = m->waker, .rtt = &m->rtt};
     if (q->method == WIRE_REGISTER)
-        limits.linger_us = timeout_for(NULL, m->all->count > 1 ? STAKE_MORE : STAKE_HINT);
-    return rs_call(m->all->rs, m->server, q, &limits, out);
+        limits.linger_us = timeout_for(NULL, m->registrar->count > 1 ? STAKE_MORE : STAKE_HINT);
+    return rs_call(m->registrar->rs, m->server, q, &limits, out);
 }
 
 static enum wire_reachable reachable_of(struct slice word)
@@ -89,7 +89,7 @@ static enum wire_reachable reachable_of(struct slice word)
 }
 
 /* Tells the user the likely reason why the server cannot connect to this peer, and what helps. */
-static void tell_unreachable(const struct registrar *r, bool has_asked, bool gives)
+static void tell_unreachable(const struct registrar *r, bool has_asked, bool serves_by_tunnel)
 {
     const struct addr *at = &r->env->addr;
     char text[ADDR_TEXT_SIZE];
@@ -101,7 +101,7 @@ static void tell_unreachable(const struct registrar *r, bool has_asked, bool giv
                   text, at->port);
         return;
     }
-    if (gives) {
+    if (serves_by_tunnel) {
         log_write(LOG_INFO, "other machines reach this peer through the server");
         return;
     }
@@ -117,13 +117,14 @@ static void tell_unreachable(const struct registrar *r, bool has_asked, bool giv
 /* Writes the cookie to the disk before anyone relies on it. */
 static void keep_cookie(struct membership *m, uint64_t cookie)
 {
-    const struct state_dir *state = m->all->env->cfg.state;
-    lock_acquire(&m->all->lock);
-    bool is_shared = m->is_shared && m->cookie == cookie;
-    lock_release(&m->all->lock);
-    enum di_err err = state_cookie_save(state, rs_client_place(m->all->rs, m->server), cookie);
+    const struct state_dir *state = m->registrar->env->cfg.state;
+    lock_acquire(&m->registrar->lock);
+    bool is_cookie_shared = m->is_cookie_shared && m->cookie == cookie;
+    lock_release(&m->registrar->lock);
+    enum di_err err =
+        state_cookie_save(state, rs_client_place(m->registrar->rs, m->server), cookie);
     /* The cookie that old releases kept for all servers is this server's, so drop the shared copy. */
-    if (err == DI_OK && is_shared)
+    if (err == DI_OK && is_cookie_shared)
         err = state_cookie_forget(state, 0);
     if (err != DI_OK)
         log_write(LOG_WARN, "the cookie could not be kept: %s", di_err_text(err));
@@ -133,23 +134,23 @@ static void keep_cookie(struct membership *m, uint64_t cookie)
  * Emits the event, or hands it to a caller that waits for this server. The dashboard shows an event
  * as the answer to a command only if the command's own thread emits it.
  */
-static void tell(struct membership *m, struct peer_event ev)
+static void emit_or_keep(struct membership *m, struct peer_event ev)
 {
-    lock_acquire(&m->all->lock);
-    bool is_awaited = m->callers > 0 && !m->has_news;
+    lock_acquire(&m->registrar->lock);
+    bool is_awaited = m->callers > 0 && !m->has_event;
     if (is_awaited) {
-        m->has_news = true;
-        m->news = ev;
+        m->has_event = true;
+        m->event = ev;
     }
-    lock_release(&m->all->lock);
+    lock_release(&m->registrar->lock);
     if (!is_awaited)
-        emit(m->all->env, ev);
+        emit(m->registrar->env, ev);
 }
 
 static enum di_err accept_registration(struct membership *m, const struct wire_request *q,
                                        const struct reply *reply)
 {
-    struct registrar *r = m->all;
+    struct registrar *r = m->registrar;
     const struct wire_response *head = &reply->head;
     const struct addr *from = client_remote(reply->client);
     if (head->status != 200)
@@ -162,37 +163,37 @@ static enum di_err accept_registration(struct membership *m, const struct wire_r
         return explain_answer(from, "REGISTER: the field TTL is missing or 0");
     keep_cookie(m, head->cookie);
     enum wire_reachable reachable = reachable_of(head->reachable);
-    const bool gives = q->tunnel && head->tunnel_tag != 0;
+    const bool serves_by_tunnel = q->tunnel && head->tunnel_tag != 0;
     bool silent = false;
     struct addr rs = rs_client_address(r->rs, m->server, &silent);
     lock_acquire(&r->lock);
     m->has_cookie = true;
-    m->is_shared = false;
+    m->is_cookie_shared = false;
     m->cookie = head->cookie;
     bool has_new_id = m->peer_id != head->peer;
     m->peer_id = head->peer;
     bool was_told = m->reachable == WIRE_REACHABLE_NO;
     m->reachable = reachable;
-    m->gives = gives;
-    m->alias = m->tried;
+    m->serves_by_tunnel = serves_by_tunnel;
+    m->alias = m->tried_alias;
     if (m->server == 0)
         r->env->alias_port = m->alias;
     wire_version(head->server, m->rs_version);
     m->registered = true;
     registrar_on_renewed_locked(m, head->ttl_s);
     m->tether_due_us = m->renewed_us + registrar_jitter_locked(r, REGISTRAR_TETHER_US);
-    registrar_tell_locked(m);
+    membership_wake_locked(m);
     lock_release(&r->lock);
     if (reachable == WIRE_REACHABLE_NO && !was_told)
-        tell_unreachable(r, q->tunnel, gives);
+        tell_unreachable(r, q->tunnel, serves_by_tunnel);
     if (has_new_id)
         r->events.numbered(r->events.arg);
-    tell(m, (struct peer_event){.kind = PEER_EV_REGISTERED,
-                                .addr = rs,
-                                .peer_id = head->peer,
-                                .ttl_s = head->ttl_s,
-                                .reachable = reachable,
-                                .tunnel = gives});
+    emit_or_keep(m, (struct peer_event){.kind = PEER_EV_REGISTERED,
+                                        .addr = rs,
+                                        .peer_id = head->peer,
+                                        .ttl_s = head->ttl_s,
+                                        .reachable = reachable,
+                                        .tunnel = serves_by_tunnel});
     return DI_OK;
 }
 
@@ -203,10 +204,10 @@ static enum di_err accept_registration(struct membership *m, const struct wire_r
 static void choose_port(struct membership *m, bool is_taken)
 {
     const uint16_t any = net_route_alias_port(random_cookie());
-    const uint16_t other = m->tried == 0 && m->alias != 0 ? m->alias : any;
-    lock_acquire(&m->all->lock);
-    m->tried = is_taken ? other : 0;
-    lock_release(&m->all->lock);
+    const uint16_t other = m->tried_alias == 0 && m->alias != 0 ? m->alias : any;
+    lock_acquire(&m->registrar->lock);
+    m->tried_alias = is_taken ? other : 0;
+    lock_release(&m->registrar->lock);
 }
 
 /*
@@ -217,7 +218,7 @@ enum di_err exchange_register(struct membership *m, int64_t deadline_us)
 {
     choose_port(m, false);
     for (int i = 0; i < REGISTER_TRIES; i++) {
-        struct wire_request q = {.method = WIRE_REGISTER, .nonce = slice_of(m->all->run)};
+        struct wire_request q = {.method = WIRE_REGISTER, .nonce = slice_of(m->registrar->run_id)};
         struct reply reply;
         enum di_err err = call(m, &q, deadline_us, &reply);
         if (err != DI_OK)
@@ -239,9 +240,9 @@ enum di_err exchange_register(struct membership *m, int64_t deadline_us)
 
 static void on_lapsed(struct membership *m)
 {
-    lock_acquire(&m->all->lock);
+    lock_acquire(&m->registrar->lock);
     registrar_on_lapsed_locked(m);
-    lock_release(&m->all->lock);
+    lock_release(&m->registrar->lock);
 }
 
 enum di_err exchange_leave(struct membership *m, int64_t deadline_us)
@@ -259,7 +260,7 @@ enum di_err exchange_leave(struct membership *m, int64_t deadline_us)
     if (err != DI_OK)
         return err;
     on_lapsed(m); /* the thread registers again if the user has asked for that meanwhile */
-    tell(m, (struct peer_event){.kind = PEER_EV_LEFT, .addr = rs});
+    emit_or_keep(m, (struct peer_event){.kind = PEER_EV_LEFT, .addr = rs});
     return DI_OK;
 }
 
@@ -269,13 +270,13 @@ enum di_err exchange_leave(struct membership *m, int64_t deadline_us)
  */
 static void take_tether(struct membership *m, const struct wire_request *q, struct reply *reply)
 {
-    if (reply->head.status == 200 && slice_equal(reply->head.nonce, slice_of(m->all->run)))
+    if (reply->head.status == 200 && slice_equal(reply->head.nonce, slice_of(m->registrar->run_id)))
         m->tether = reply_release(reply);
     m->is_rung = m->tether != NULL && q->tunnel && reply->head.tunnel_tag != 0;
-    lock_acquire(&m->all->lock);
+    lock_acquire(&m->registrar->lock);
     m->tether_due_us = INT64_MAX;
-    m->gives = m->is_rung;
-    lock_release(&m->all->lock);
+    m->serves_by_tunnel = m->is_rung;
+    lock_release(&m->registrar->lock);
     if (m->is_rung)
         net_stream_expect_rings(client_stream(m->tether), m->reachable != WIRE_REACHABLE_YES);
 }
@@ -289,8 +290,8 @@ static void close_tether(struct membership *m)
 /* Lets the request tell the server what this peer holds. The request then points into `holds`. */
 static void add_holds(const struct membership *m, struct wire_request *q, struct buf *holds)
 {
-    const struct join_events *events = &m->all->events;
-    if (registrar_tells_holds(m) && events->write_holds != NULL)
+    const struct join_events *events = &m->registrar->events;
+    if (membership_announces_holds(m) && events->write_holds != NULL)
         events->write_holds(events->arg, holds);
     if (buf_status(holds) != DI_OK)
         return;
@@ -306,7 +307,7 @@ static void add_holds(const struct membership *m, struct wire_request *q, struct
  */
 static enum di_err renew(struct membership *m, int64_t deadline_us, bool *was_inactive)
 {
-    struct wire_request q = {.method = WIRE_KEEP_ALIVE, .nonce = slice_of(m->all->run)};
+    struct wire_request q = {.method = WIRE_KEEP_ALIVE, .nonce = slice_of(m->registrar->run_id)};
     struct reply reply;
     struct buf holds;
     /*
@@ -315,9 +316,9 @@ static enum di_err renew(struct membership *m, int64_t deadline_us, bool *was_in
      */
     if (!m->is_rung)
         close_tether(m);
-    lock_acquire(&m->all->lock);
-    m->holds_us = INT64_MAX;
-    lock_release(&m->all->lock);
+    lock_acquire(&m->registrar->lock);
+    m->announce_due_us = INT64_MAX;
+    lock_release(&m->registrar->lock);
     buf_init(&holds, WIRE_HOLDS_MAX);
     add_holds(m, &q, &holds);
     enum di_err err = call(m, &q, deadline_us, &reply);
@@ -343,7 +344,7 @@ static enum di_err renew(struct membership *m, int64_t deadline_us, bool *was_in
         on_lapsed(m);
     if (status == 401 || status == 404)
         return exchange_register(m, deadline_us);
-    lock_acquire(&m->all->lock);
+    lock_acquire(&m->registrar->lock);
     if (is_reached)
         m->reachable = WIRE_REACHABLE_YES;
     /*
@@ -351,9 +352,9 @@ static enum di_err renew(struct membership *m, int64_t deadline_us, bool *was_in
      * at once, as Holds-On-Request.
      */
     if (is_reached && q.holds.n > 0)
-        m->holds_us = 0;
+        m->announce_due_us = 0;
     registrar_on_renewed_locked(m, ttl_s);
-    lock_release(&m->all->lock);
+    lock_release(&m->registrar->lock);
     return DI_OK;
 }
 

@@ -30,7 +30,7 @@
 static struct addr find_source(const struct membership *m)
 {
     bool silent = false;
-    struct addr source, rs = rs_client_address(m->all->rs, m->server, &silent);
+    struct addr source, rs = rs_client_address(m->registrar->rs, m->server, &silent);
     if (!net_source(&rs, &source))
         return (struct addr){0};
     return source;
@@ -49,7 +49,7 @@ static bool has_moved_locked(const struct membership *m, const struct addr *sour
 
 void membership_on_changed(struct membership *m, bool woke)
 {
-    struct registrar *r = m->all;
+    struct registrar *r = m->registrar;
     const struct addr source = find_source(m);
     lock_acquire(&r->lock);
     const bool may_be_unlisted = woke || has_moved_locked(m, &source) || m->backoff_us > 0;
@@ -57,7 +57,7 @@ void membership_on_changed(struct membership *m, bool woke)
         m->due_us = clock_mono_us() + registrar_jitter_locked(r, BACKOFF_FIRST_US);
         m->backoff_us = 0;
         m->is_changed = true;
-        registrar_tell_locked(m);
+        membership_wake_locked(m);
         if (!m->leaving)
             net_waker_wake(m->waker); /* cancel a call whose answer would go to our old address */
     }
@@ -72,16 +72,16 @@ static int64_t next_due_us_locked(const struct membership *m)
         return m->due_us;
     int64_t due_us = DI_MIN(m->due_us, m->tether_due_us);
     if (m->backoff_us == 0)
-        due_us = DI_MIN(due_us, m->holds_us);
+        due_us = DI_MIN(due_us, m->announce_due_us);
     return due_us;
 }
 
 /* Returns when the thread has to act next: 0 if a caller waits, INT64_MAX if nothing is planned. */
 static int64_t next_us_locked(const struct membership *m)
 {
-    if (m->answered != m->asked)
+    if (m->requests_done != m->requests_made)
         return 0;
-    return m->all->wanted ? next_due_us_locked(m) : INT64_MAX;
+    return m->registrar->wanted ? next_due_us_locked(m) : INT64_MAX;
 }
 
 /* Has the server asked this peer to pick up a tunnel within the last span_us? */
@@ -93,7 +93,8 @@ static bool was_rung_within(const struct membership *m, int64_t span_us)
 /* Do other peers need the server's tunnels to reach this peer? Then this peer reconnects sooner. */
 static bool is_needed_locked(const struct membership *m)
 {
-    return m->gives && (m->reachable != WIRE_REACHABLE_YES || was_rung_within(m, RUNG_LATELY_US));
+    return m->serves_by_tunnel &&
+           (m->reachable != WIRE_REACHABLE_YES || was_rung_within(m, RUNG_LATELY_US));
 }
 
 /*
@@ -102,7 +103,7 @@ static bool is_needed_locked(const struct membership *m)
  */
 static void fail_locked(struct membership *m, uint64_t asked, const char *what, enum di_err err)
 {
-    struct registrar *r = m->all;
+    struct registrar *r = m->registrar;
     lock_assert_held(&r->lock);
     /*
      * The pause grows by a quarter. If it doubled, peers with many different pauses would mix, and
@@ -114,10 +115,10 @@ static void fail_locked(struct membership *m, uint64_t asked, const char *what, 
         m->backoff_us = DI_MIN(m->backoff_us + m->backoff_us / 4, BACKOFF_LAST_US);
     m->due_us = clock_mono_us() + registrar_jitter_locked(r, m->backoff_us);
     m->tether_due_us = m->due_us;
-    if (m->reported)
+    if (m->is_outage_reported)
         return;
-    m->reported = true;
-    m->told = asked;
+    m->is_outage_reported = true;
+    m->last_reported = asked;
     lock_release(&r->lock);
     (void)rs_report_one(r->rs, m->server, what, err);
     lock_acquire(&r->lock);
@@ -125,21 +126,21 @@ static void fail_locked(struct membership *m, uint64_t asked, const char *what, 
 
 static void answer_locked(struct membership *m, uint64_t asked, enum di_err err)
 {
-    lock_assert_held(&m->all->lock);
-    if (m->answered == asked)
+    lock_assert_held(&m->registrar->lock);
+    if (m->requests_done == asked)
         return;
-    m->answered = asked;
+    m->requests_done = asked;
     m->result = err;
-    registrar_tell_locked(m);
+    membership_wake_locked(m);
 }
 
 /* Registers, renews or leaves, whichever is due or was requested. Releases the lock meanwhile. */
 static void act_locked(struct membership *m, const struct addr *source)
 {
-    struct registrar *r = m->all;
+    struct registrar *r = m->registrar;
     const int64_t now_us = clock_mono_us();
     const int64_t deadline_us = DI_MAX(now_us + timeout_of(WAIT_CALL), m->deadline_us);
-    uint64_t asked = m->asked;
+    uint64_t asked = m->requests_made;
     enum target target = m->target;
     const struct addr before = m->source;
     bool is_wanted = r->wanted, registered = m->registered;
@@ -192,8 +193,8 @@ static bool watch_tether(struct membership *m, uint64_t cookie, int64_t until_us
         err = client_head(m->tether, &nothing, until_us);
     if (err == DI_OK && m->is_rung) {
         m->rung_us = clock_mono_us();
-        net_server_pick_up(m->all->env->server, client_remote(m->tether), client_rtt_us(m->tether),
-                           cookie);
+        net_server_pick_up(m->registrar->env->server, client_remote(m->tether),
+                           client_rtt_us(m->tether), cookie);
         return true;
     }
     return err == DI_TIMEOUT || err == DI_CANCELLED;
@@ -205,7 +206,7 @@ static bool watch_tether(struct membership *m, uint64_t cookie, int64_t until_us
  */
 static void wait_locked(struct membership *m, int64_t until_us)
 {
-    struct registrar *r = m->all;
+    struct registrar *r = m->registrar;
     if (!r->wanted) {
         client_close(m->tether);
         m->tether = NULL;
@@ -238,7 +239,7 @@ static void wait_locked(struct membership *m, int64_t until_us)
  */
 static void end_locked(struct membership *m)
 {
-    struct registrar *r = m->all;
+    struct registrar *r = m->registrar;
     lock_assert_held(&r->lock);
     m->leaving = m->registered;
     if (m->leaving) {
@@ -249,18 +250,18 @@ static void end_locked(struct membership *m)
         (void)rs_report_one(r->rs, m->server, "leaving failed", err);
         lock_acquire(&r->lock);
     }
-    m->is_over = true;
-    registrar_tell_locked(m);
+    m->is_finished = true;
+    membership_wake_locked(m);
 }
 
 void membership_run(void *arg)
 {
     struct membership *m = arg;
-    struct registrar *r = m->all;
+    struct registrar *r = m->registrar;
     lock_acquire(&r->lock);
     while (!r->stop) {
         if (stop_is_requested(&r->env->stop)) {
-            answer_locked(m, m->asked, DI_CANCELLED);
+            answer_locked(m, m->requests_made, DI_CANCELLED);
             cond_wait(&r->changed, &r->lock);
         } else if (clock_mono_us() < next_us_locked(m)) {
             wait_locked(m, next_us_locked(m));

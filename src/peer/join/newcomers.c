@@ -5,7 +5,8 @@
 #include "registrar_impl.h"
 
 /* A peer keeps its id when it moves, and may keep its address when it gets a new id. */
-static const struct wire_peer_row *find(const struct rows *rows, const struct wire_peer_row *peer)
+static const struct wire_peer_row *find(const struct roster_rows *rows,
+                                        const struct wire_peer_row *peer)
 {
     for (size_t i = 0; i < rows->count; i++)
         if (rows->list[i].peer == peer->peer || addr_equal(&rows->list[i].addr, &peer->addr))
@@ -21,7 +22,7 @@ static bool has_left(const struct roster *l, uint32_t peer)
     return false;
 }
 
-void registrar_note_newcomers_locked(struct roster *l, struct rows *answer, bool is_delta)
+void registrar_note_newcomers_locked(struct roster *l, struct roster_rows *answer, bool is_delta)
 {
     for (size_t i = 0; i < answer->count; i++) {
         struct wire_peer_row *row = &answer->list[i];

@@ -19,7 +19,7 @@
 #include "p2pdi/common/net/monitor.h"
 #include "p2pdi/peer/join/registrar.h"
 
-struct rows {
+struct roster_rows {
     struct wire_peer_row *list; /* each row owns its string `holds` */
     size_t count, cap;
 };
@@ -28,7 +28,7 @@ struct rows {
 
 /* The peers that one server lists (peer_lists.c). Guarded by the registrar's lock. */
 struct roster {
-    struct rows rows;
+    struct roster_rows rows;
     int64_t aged_us;                    /* the time from which the rows' TTLs count */
     int64_t heard_us;                   /* when the server last answered a PQUERY */
     bool is_sample;                     /* the rows are only a random sample of the active peers */
@@ -68,44 +68,44 @@ enum target {
  *   no      yes         nothing: if leaving failed, the RS's record runs out
  */
 struct membership {
-    struct registrar *all;
+    struct registrar *registrar;
     size_t server; /* the server's index in the user's list (rs_client.h) */
     struct thread thread;
     struct rtt rtt;
 
     /* Guarded by the registrar's lock. */
-    bool registered;    /* the RS lists this peer, as far as is known here */
-    int64_t due_us;     /* when the thread renews the registration, or tries again */
-    uint64_t asked;     /* how many requests callers have made to the thread */
-    uint64_t answered;  /* how many of the callers' requests the thread has finished */
-    enum di_err result; /* the result of the last finished request */
-    uint64_t told;      /* sequence number of the last request whose result the user was told */
+    bool registered;        /* the RS lists this peer, as far as is known here */
+    int64_t due_us;         /* when the thread renews the registration, or tries again */
+    uint64_t requests_made; /* how many requests callers have made to the thread */
+    uint64_t requests_done; /* how many of the callers' requests the thread has finished */
+    enum di_err result;     /* the result of the last finished request */
+    uint64_t last_reported; /* sequence number of the last request whose result the user was told */
     /* The strongest action among the pending requests: be listed, renew, or register anew. */
     enum target target;
     int64_t deadline_us; /* the latest deadline of the pending requests */
-    int64_t prompt_us;   /* when the pending requests should be done, unless the server hangs */
-    unsigned callers;    /* how many callers wait; one of them emits the event in `news` */
-    bool has_news;
-    struct peer_event news;
+    int64_t expected_us; /* when the pending requests should be done, unless the server hangs */
+    unsigned callers;    /* how many callers wait; one of them emits `event` */
+    bool has_event;
+    struct peer_event event;
 
     bool has_cookie;
-    bool is_shared; /* the cookie is an old release's, and may belong to another server */
+    bool is_cookie_shared; /* the cookie is an old release's, and may belong to another server */
     uint64_t cookie;
     uint32_t peer_id, ttl_s;
     enum wire_reachable reachable;
-    bool gives;     /* the server has agreed to relay tunnels to this peer */
+    bool serves_by_tunnel; /* the server has agreed to relay tunnels to this peer */
     uint16_t alias; /* the port under which the server lists us if ours was taken; otherwise 0 */
-    uint16_t tried; /* the alias port that the current REGISTER asks for; 0 for our real port */
+    uint16_t tried_alias; /* the alias that the current REGISTER asks for; 0 for our real port */
     char rs_version[WIRE_VERSION_SIZE];
     int64_t renewed_us; /* when the TTL started */
     /*
      * When to tell the server that our documents or our consent to tunnels have changed. INT64_MAX
      * if nothing has changed.
      */
-    int64_t holds_us;
+    int64_t announce_due_us;
 
-    int64_t backoff_us; /* the pause before the next try; 0 if the last try succeeded */
-    bool reported;      /* the user was told of the current outage of this server */
+    int64_t backoff_us;      /* the pause before the next try; 0 if the last try succeeded */
+    bool is_outage_reported; /* the user was told of the current outage of this server */
 
     /*
      * An idle connection that the server keeps open while it runs and lists this peer, or NULL.
@@ -124,8 +124,8 @@ struct membership {
     struct addr source;
     bool is_changed; /* the network has changed since the thread's current request began */
 
-    bool leaving; /* the peer is stopping, and the thread sends the last LEAVE */
-    bool is_over; /* the thread has tried its last LEAVE, if any, and ends */
+    bool leaving;     /* the peer is stopping, and the thread sends the last LEAVE */
+    bool is_finished; /* the thread has tried its last LEAVE, if any, and ends */
 
     struct roster roster;
 };
@@ -135,7 +135,7 @@ struct registrar {
     struct rs_client *rs;
     struct join_events events;
     struct net_monitor *monitor; /* NULL if the system does not report network changes */
-    char run[24]; /* a random number, as text, that identifies this process in Nonce */
+    char run_id[24]; /* a random number, as text, that identifies this process in Nonce */
 
     struct lock lock; /* guards all below; never held while waiting for a server */
     struct cond changed;
@@ -148,34 +148,34 @@ struct registrar {
     struct addr one_dead;
     struct prng prng;
     size_t count;
-    struct membership with[]; /* one for each server */
+    struct membership memberships[]; /* one for each server */
 };
 
 /* ---- newcomers.c ----------------------------------------------------------------------------- */
 
 /* Sets absent_us in the rows of an answer. Call this before the answer changes the roster. */
-void registrar_note_newcomers_locked(struct roster *l, struct rows *answer, bool is_delta);
+void registrar_note_newcomers_locked(struct roster *l, struct roster_rows *answer, bool is_delta);
 
 /* ---- registrar.c ----------------------------------------------------------------------------- */
 
-void registrar_free_rows(struct rows *rows);
+void registrar_free_rows(struct roster_rows *rows);
 
 /* The state of a request that went to all servers. */
 struct progress {
-    size_t good;       /* servers that have answered with success */
-    size_t busy;       /* servers whose answer is outstanding */
-    size_t hopeful;    /* servers whose outstanding answer will probably still come */
-    int64_t prompt_us; /* by when the outstanding answers are expected, or 0 */
-    int64_t extra_us;  /* extra time for the round trips to the farthest outstanding server */
-    enum di_err first; /* the error of the first server that has failed, or DI_OK */
+    size_t succeeded;      /* servers that have answered with success */
+    size_t pending;        /* servers whose answer is outstanding */
+    size_t likely;         /* servers whose outstanding answer will probably still come */
+    int64_t expected_us;   /* by when the outstanding answers are expected, or 0 */
+    int64_t extra_us;      /* extra time for the round trips to the farthest outstanding server */
+    enum di_err first_err; /* the error of the first server that has failed, or DI_OK */
 };
 /*
  * Waits for the next server's answer, and returns false once the wait is over. After one success,
- * servers that will probably answer get a moment more, and at least until p->prompt_us. *good_us is
- * the time of the first success; the caller sets it to 0 before the first call.
+ * servers that will probably answer get a moment more, and at least until p->expected_us. The
+ * caller sets *first_success_us to 0 before the first call.
  */
-bool registrar_wait_more_locked(struct registrar *r, const struct progress *p, int64_t *good_us,
-                                int64_t deadline_us);
+bool registrar_wait_more_locked(struct registrar *r, const struct progress *p,
+                                int64_t *first_success_us, int64_t deadline_us);
 /*
  * Applies our own TTL from the answer to a PQUERY that was sent at asked_us (PROTOCOL.md "PQUERY").
  * A ttl_s of 0 means that our record is inactive or has another port. The thread then registers
@@ -206,9 +206,9 @@ void registrar_on_renewed_locked(struct membership *m, uint32_t ttl_s);
  */
 void registrar_on_lapsed_locked(struct membership *m);
 /* Does this peer tell that server what it holds? */
-bool registrar_tells_holds(const struct membership *m);
+bool membership_announces_holds(const struct membership *m);
 /* Wakes the server's thread and all waiting callers, after the state has changed. */
-void registrar_tell_locked(struct membership *m);
+void membership_wake_locked(struct membership *m);
 /*
  * Drops a cookie that the server has refused. The peer loses its id and its history there, so the
  * user is shown `why`, the server's explanation.

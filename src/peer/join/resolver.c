@@ -43,7 +43,7 @@ enum di_err lookup_new(const struct server *server, struct lookup **out)
 }
 
 /* Clears *use, which is is_running or is_owned. Frees `l` once both flags are clear. */
-static void leave(struct lookup *l, bool *use)
+static void release(struct lookup *l, bool *use)
 {
     lock_acquire(&l->lock);
     *use = false;
@@ -58,7 +58,7 @@ static void leave(struct lookup *l, bool *use)
 void lookup_free(struct lookup *l)
 {
     if (l != NULL)
-        leave(l, &l->is_owned);
+        release(l, &l->is_owned);
 }
 
 static void run(void *arg)
@@ -72,7 +72,7 @@ static void run(void *arg)
     memcpy(l->found, found, count * sizeof(found[0]));
     l->count = count;
     lock_release(&l->lock);
-    leave(l, &l->is_running);
+    release(l, &l->is_running);
 }
 
 void lookup_begin(struct lookup *l)

@@ -31,7 +31,7 @@
 #define RISE 1.2      /* the connections double if the rate beats the best rate by this factor */
 #define FADE 0.875    /* the best rate decays by this factor in each measuring period */
 #define USUAL_RATIO 4 /* usual size of a text divided by its compressed size */
-#define LOOK_MAX 256  /* most offers that are compared to choose one request */
+#define SCAN_MAX 256  /* most offers that are compared to choose one request */
 /* A neighbour that has not renewed its registration for this long is not downloading. */
 #define IDLE_US 3000000
 #define PASS_US 300000 /* time that a neighbour needs to offer a document that it has just got */
@@ -141,7 +141,7 @@ static struct offer *find_largest(const struct sched *s, const struct holder *h,
 {
     struct offer *best = NULL;
 
-    for (size_t i = 0; i < ready_count(&h->ready) && i < LOOK_MAX; i++) {
+    for (size_t i = 0; i < ready_count(&h->ready) && i < SCAN_MAX; i++) {
         struct offer *o = offer_of(h->ready.at[i]);
         const bool is_redirected = o->is_elsewhere && !o->is_pinned && h != plan_source(s);
 
@@ -195,8 +195,8 @@ static bool is_much_left(const struct sched *s, const struct holder *h, unsigned
     if (find_largest(s, h, shares, &seen_bytes) == NULL)
         return false;
 
-    /* find_largest sees at most LOOK_MAX offers, so extrapolate to the whole queue. */
-    const double scale = DI_MAX((double)ready_count(&h->ready) / LOOK_MAX, 1.0);
+    /* find_largest sees at most SCAN_MAX offers, so extrapolate to the whole queue. */
+    const double scale = DI_MAX((double)ready_count(&h->ready) / SCAN_MAX, 1.0);
 
     return (double)seen_bytes * scale > 2 * window_bytes(h, 1);
 }

@@ -126,7 +126,7 @@ static int64_t next_check_us(const struct sched *s, const struct request *r, int
     if (late_us > now_us)
         check_us = DI_MIN(check_us, late_us);
     if (lead_may_take_over(s, r))
-        check_us = DI_MIN(check_us, now_us + LEAD_LOOK_US);
+        check_us = DI_MIN(check_us, now_us + LEAD_RECHECK_US);
     return check_us;
 }
 

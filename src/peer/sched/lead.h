@@ -8,7 +8,7 @@
 #include "link.h"
 
 /* Interval at which a slow holder is compared with the fastest holder again. */
-#define LEAD_LOOK_US INT64_C(20000)
+#define LEAD_RECHECK_US INT64_C(20000)
 
 /*
  * Finds the lead (the fastest holder), and decides how many requests the neighbours get beside it.

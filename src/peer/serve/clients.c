@@ -65,7 +65,7 @@ struct net_uploads serve_uploads(struct serve *s)
     return net_server_uploads(s->service.server);
 }
 
-void serve_look_at_clients(struct serve *s, struct serve_client out[SERVE_CLIENTS_MAX])
+void serve_list_clients(struct serve *s, struct serve_client out[SERVE_CLIENTS_MAX])
 {
     struct serve_clients *c = &s->clients;
 

@@ -180,7 +180,7 @@ static bool wait_for_change(struct service_request *q, const struct index_query 
      * The index may have changed just before the request was parked. Wake the listener only in that
      * case, because it then checks every long poll.
      */
-    (void)peer_lists.look(serve_of(q), &k->rows, version);
+    (void)peer_lists.read_version(serve_of(q), &k->rows, version);
     if (strcmp(version, seen) != 0)
         net_server_wake(q->service->server);
     return true;

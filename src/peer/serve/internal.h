@@ -38,7 +38,7 @@
 #define COMPRESS_CHOICES 16
 #define CLIENT_ANSWERS 8 /* how many pipelined answers the peer remembers for each client */
 
-/* The clients that have recently downloaded from this peer, for serve_look_at_clients. */
+/* The clients that have recently downloaded from this peer, for serve_list_clients. */
 struct serve_clients {
     struct lock lock; /* guards the fields from here on */
     uint64_t asked;   /* how many documents all clients have asked for */

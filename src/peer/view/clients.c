@@ -72,7 +72,7 @@ static void measure_client(struct peer_view *v, const struct serve_client *c, st
     r->moved_us = now_us;
 }
 
-void view_look_at_clients(struct peer_view *v, struct peer *p, int64_t now_us)
+void view_update_clients(struct peer_view *v, struct peer *p, int64_t now_us)
 {
     struct serve_client clients[SERVE_CLIENTS_MAX];
     size_t count = 0;
@@ -82,7 +82,7 @@ void view_look_at_clients(struct peer_view *v, struct peer *p, int64_t now_us)
     v->clients_at_us = now_us;
     for (struct holder_row *h = v->holders; h != NULL; h = h->hh.next)
         h->up_bps = 0;
-    serve_look_at_clients(peer_modules(p).serve, clients);
+    serve_list_clients(peer_modules(p).serve, clients);
     for (size_t i = 0; i < SERVE_CLIENTS_MAX; i++) {
         const struct serve_client *c = &clients[i];
         struct client_rate *r = &v->clients[i];

@@ -63,8 +63,8 @@ static void complete_locked(struct peer_view *v, struct place *p)
 
 void view_complete_transfers_locked(struct peer_view *v)
 {
-    if (v->look_again) {
-        v->look_again = false;
+    if (v->transfers_are_stale) {
+        v->transfers_are_stale = false;
         v->lack_titles = false;
         for (struct place *p = v->transfers; p != NULL; p = p->hh.next)
             complete_locked(v, p);

@@ -371,7 +371,7 @@ static uint64_t average_bps(const struct peer_transfer *t)
  * Returns how many bytes of the document to show as received. Compressed text is decoded in large
  * blocks, so this estimates from the share of the compressed body that has arrived.
  */
-static uint64_t bytes_come(const struct peer_transfer *t)
+static uint64_t estimate_received(const struct peer_transfer *t)
 {
     if (t->wire_bytes >= t->wire_size)
         return t->have_bytes;
@@ -389,7 +389,7 @@ static void put_progress_locked(struct peer_view *v, struct place *p, const stru
         return;
     count_locked(v, row, -1);
     row->state = t->done ? SNAP_TRANSFER_SAVING : SNAP_TRANSFER_ACTIVE;
-    row->have_bytes = bytes_come(t);
+    row->have_bytes = estimate_received(t);
     row->wire_bytes = p->wire_before + t->wire_bytes;
     row->took_us = t->own_us;
     row->is_behind = t->answer_us == 0;
@@ -420,7 +420,7 @@ static void see_running_locked(struct peer_view *v, const struct peer_transfer *
     }
     if (p == NULL)
         return;
-    p->look = v->looks;
+    p->seen_in_update = v->updates;
     if (is_under_way(row_of(v, p)))
         put_progress_locked(v, p, t);
 }
@@ -434,7 +434,7 @@ static void see_finished_locked(struct peer_view *v, const struct peer_transfer 
     const struct snap_transfer *is = row_of(v, p);
     if (t->at_us < is->start_us)
         return; /* t is an earlier download of the same RFC */
-    p->look = v->looks;
+    p->seen_in_update = v->updates;
     if (is_under_way(is)) {
         put_progress_locked(v, p, t);
     } else if (is->took_us == t->own_us && is->bps != average_bps(t)) {
@@ -464,7 +464,7 @@ void view_wait_again_locked(struct peer_view *v)
 {
     lock_assert_held(&v->lock);
     for (struct place *p = v->transfers; p != NULL; p = p->hh.next) {
-        if (row_of(v, p)->state != SNAP_TRANSFER_ACTIVE || p->look == v->looks)
+        if (row_of(v, p)->state != SNAP_TRANSFER_ACTIVE || p->seen_in_update == v->updates)
             continue;
         struct snap_transfer *t = edit_locked(v, p->rfc);
         if (t == NULL)
@@ -475,12 +475,12 @@ void view_wait_again_locked(struct peer_view *v)
     }
 }
 
-size_t view_look_at_transfers(struct peer_view *v, struct peer *p)
+size_t view_update_transfers(struct peer_view *v, struct peer *p)
 {
     struct transfer_walk w = {.v = v};
     lock_acquire(&v->lock);
     uint64_t starts = v->starts;
-    v->looks++;
+    v->updates++;
     lock_release(&v->lock);
     for (struct holder_row *h = v->holders; h != NULL; h = h->hh.next) {
         h->sends_several = h->coming > 1;

@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static void tell(struct peer_view *v)
+static void wake_screen(struct peer_view *v)
 {
     if (!atomic_load_explicit(&v->told, memory_order_relaxed) && !atomic_exchange(&v->told, true))
         v->news(v->news_arg);
@@ -28,19 +28,19 @@ static void tell(struct peer_view *v)
 void peer_view_on_event(struct peer_view *v, const struct peer_event *ev)
 {
     lock_acquire(&v->lock);
-    if (ev->at_us - v->looked_us < FORGET_US)
+    if (ev->at_us - v->snapshot_us < FORGET_US)
         view_on_transfer_locked(v, ev);
     else if (v->board.content.transfers.count > 0)
         view_forget_transfers(v);
     if (ev->kind == PEER_EV_INDEX || ev->kind == PEER_EV_PEERS)
         v->index_changed = true;
     lock_release(&v->lock);
-    tell(v);
+    wake_screen(v);
 }
 
 void peer_view_on_queue(struct peer_view *v)
 {
-    tell(v);
+    wake_screen(v);
 }
 
 void peer_view_log(struct peer_view *v, int level, struct slice line)
@@ -48,7 +48,7 @@ void peer_view_log(struct peer_view *v, int level, struct slice line)
     lock_acquire(&v->lock);
     snap_board_log(&v->board, (enum snap_level)level, clock_wall_s(), line);
     lock_release(&v->lock);
-    tell(v);
+    wake_screen(v);
 }
 
 void peer_view_choose(struct peer_view *v, uint32_t peer)
@@ -57,7 +57,7 @@ void peer_view_choose(struct peer_view *v, uint32_t peer)
     lock_acquire(&v->lock);
     v->index_changed = true;
     lock_release(&v->lock);
-    tell(v);
+    wake_screen(v);
 }
 
 /* ---- snapshot -------------------------------------------------------------------------------- */
@@ -143,7 +143,8 @@ static bool has_status_changed(const struct snap_peer_status *s, const struct pe
                                       s->rs_silent == is->rs_silent && s->peer == is->peer_id;
     const bool is_same_index =
         s->known == is->documents && s->held == is->held && s->syncing == is->syncing;
-    const bool is_same_reach = s->gives == is->gives && s->allows_tunnels == is->allows_tunnels &&
+    const bool is_same_reach = s->serves_by_tunnel == is->serves_by_tunnel &&
+                               s->allows_tunnels == is->allows_tunnels &&
                                s->reachable == (enum snap_reachable)is->reachable;
     const bool is_same_load = memcmp(&s->load, &is->load, sizeof(s->load)) == 0;
     return !(is_same_registration && is_same_index && is_same_reach && is_same_load);
@@ -171,7 +172,7 @@ static void status_locked(struct peer_view *v, struct peer *p, const struct peer
     s->rs_silent = is->rs_silent;
     s->reachable = (enum snap_reachable)is->reachable;
     s->allows_tunnels = is->allows_tunnels;
-    s->gives = is->gives;
+    s->serves_by_tunnel = is->serves_by_tunnel;
     s->syncing = is->syncing;
     if (llabs(s->expires_us - expires_us) >= 3 * CLOCK_US_PER_S / 2)
         s->expires_us = expires_us;
@@ -187,14 +188,14 @@ struct snapshot *peer_view_snapshot(struct peer_view *v, struct peer *p)
     atomic_store(&v->told, false);
     lock_acquire(&v->lock);
     uint64_t starts = v->starts;
-    v->looked_us = now_us;
+    v->snapshot_us = now_us;
     lock_release(&v->lock);
     peer_status(p, &status);
-    view_look_at_clients(v, p, now_us);
-    view_look_at_peers(v, p, now_us);
-    view_look_at_index(v, p, now_us);
-    view_look_at_wanted(v, p, status.pending, now_us);
-    const size_t active = view_look_at_transfers(v, p);
+    view_update_clients(v, p, now_us);
+    view_update_peers(v, p, now_us);
+    view_update_index(v, p, now_us);
+    view_update_wanted(v, p, status.pending, now_us);
+    const size_t active = view_update_transfers(v, p);
     struct outlook outlook = downloads_outlook(peer_modules(p).downloads);
 
     lock_acquire(&v->lock);
@@ -218,7 +219,7 @@ enum di_err peer_view_new(void (*news)(void *arg), void *arg, struct peer_view *
         return DI_NOMEM;
     v->news = news;
     v->news_arg = arg;
-    v->second_us = v->looked_us = clock_mono_us();
+    v->second_us = v->snapshot_us = clock_mono_us();
     lock_init(&v->lock);
     snap_board_init(&v->board);
     *out = v;

@@ -25,11 +25,11 @@ struct place {
     UT_hash_handle hh;
     uint32_t rfc; /* the key in the hash table */
     uint32_t row;
-    uint64_t counted;      /* uncompressed bytes of this document that the view has counted */
-    uint64_t wire_before;  /* bytes on the wire from earlier attempts at this download */
-    uint64_t wire_counted; /* bytes on the wire that have been credited to their senders */
-    uint64_t look; /* the value of peer_view.looks when this download was last seen running */
-    bool changed;  /* the row has changed since the last snapshot, and is in peer_view.changed */
+    uint64_t counted;        /* uncompressed bytes of this document that the view has counted */
+    uint64_t wire_before;    /* bytes on the wire from earlier attempts at this download */
+    uint64_t wire_counted;   /* bytes on the wire that have been credited to their senders */
+    uint64_t seen_in_update; /* peer_view.updates when this download was last seen running */
+    bool changed; /* the row has changed since the last snapshot, and is in peer_view.changed */
     struct place *next_changed;
 };
 
@@ -69,9 +69,9 @@ struct peer_view {
     bool index_changed;
     struct place *transfers; /* a hash table from an RFC's number to its row of transfers */
     struct place *changed;   /* a list of the transfers that changed since the last snapshot */
-    int64_t looked_us;       /* when the last snapshot was taken */
+    int64_t snapshot_us;     /* when the last snapshot was taken */
     uint64_t starts;         /* how many downloads have begun */
-    uint64_t looks;          /* how often view_look_at_transfers has run */
+    uint64_t updates;        /* how often view_update_transfers has run */
     int64_t count[SNAP_TRANSFER_DONE + 1]; /* how many transfers are in each state */
     int64_t failed; /* how many transfers have failed, not counting cancelled ones */
     /* Finished and failed transfers in the current run of downloads. */
@@ -82,7 +82,7 @@ struct peer_view {
     /* Only the screen's thread uses the fields from here on, and the board's peers and rfcs. */
     struct holder_row *holders;
     bool lack_titles; /* some transfers have no title, because the index did not have it yet */
-    bool look_again;  /* titles, or peers' names or ids, may have changed: update all transfers */
+    bool transfers_are_stale; /* titles, or peers' names or ids, may have changed */
     char index_version[CHANGES_VERSION_SIZE];
     int64_t indexed_at_us, index_cost_us;
     uint32_t chosen; /* the peer that lists of holders never omit (peer_view_choose); 0: none */
@@ -116,19 +116,19 @@ void *view_edit_or_append(struct rows *rows, size_t at);
 void view_set_text(struct shared_text **to, struct shared_text *text);
 /* Finds or creates the record of the peer at address a. Returns NULL if memory is short. */
 struct holder_row *view_holder(struct peer_view *v, const struct addr *a);
-void view_look_at_peers(struct peer_view *v, struct peer *p, int64_t now_us);
-void view_look_at_index(struct peer_view *v, struct peer *p, int64_t now_us);
+void view_update_peers(struct peer_view *v, struct peer *p, int64_t now_us);
+void view_update_index(struct peer_view *v, struct peer *p, int64_t now_us);
 /* Returns the RFC's row in the screen's index, or NULL if it has no row yet. */
 const struct snap_rfc *view_find_rfc(const struct peer_view *v, uint32_t rfc);
 
 /* ---- wanted.c: the screen's thread ----------------------------------------------------------- */
 
 /* Shows the download queue in the index and among the transfers. pending is the queue's length. */
-void view_look_at_wanted(struct peer_view *v, struct peer *p, size_t pending, int64_t now_us);
+void view_update_wanted(struct peer_view *v, struct peer *p, size_t pending, int64_t now_us);
 
 /* ---- clients.c: the screen's thread ---------------------------------------------------------- */
 
-void view_look_at_clients(struct peer_view *v, struct peer *p, int64_t now_us);
+void view_update_clients(struct peer_view *v, struct peer *p, int64_t now_us);
 
 /* ---- log.c: the screen's thread -------------------------------------------------------------- */
 
@@ -163,12 +163,12 @@ void view_explain_locked(struct peer_view *v, const struct sched_queued *q, uint
 void view_unqueue_locked(struct peer_view *v, uint32_t rfc);
 
 /*
- * Marks as queued the active transfers that the last view_look_at_transfers did not find running.
+ * Marks as queued the active transfers that the last view_update_transfers did not find running.
  * Their holder has failed, so they wait for another holder.
  */
 void view_wait_again_locked(struct peer_view *v);
 /* Updates the progress of the running downloads, and returns their number. */
-size_t view_look_at_transfers(struct peer_view *v, struct peer *p);
+size_t view_update_transfers(struct peer_view *v, struct peer *p);
 /*
  * Updates the totals of downloads in the peer's status. over says that nothing is wanted or running
  * any more, which ends the current run of downloads.

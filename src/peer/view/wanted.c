@@ -63,7 +63,7 @@ static void queue(struct peer_view *v, const struct numbers *wanted,
     lock_release(&v->lock);
 }
 
-void view_look_at_wanted(struct peer_view *v, struct peer *p, size_t pending, int64_t now_us)
+void view_update_wanted(struct peer_view *v, struct peer *p, size_t pending, int64_t now_us)
 {
     struct numbers wanted = {0};
     if (pending == 0 && !v->was_pending)

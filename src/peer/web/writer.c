@@ -12,12 +12,12 @@
 
 #define FEW_TEXTS 1000 /* a page may list a library of this size itself: that takes only a moment */
 /*
- * After asking the other peers what they hold, the writer waits LOOK_SHARE times as long as that
- * took before it asks again, within these limits.
+ * After asking the other peers what they hold, the writer waits REFRESH_PAUSE_FACTOR times as
+ * long as that took before it asks again, within these limits.
  */
-#define LOOK_SHARE 40
-#define LOOK_MIN_US (2 * CLOCK_US_PER_S)
-#define LOOK_MAX_US (30 * CLOCK_US_PER_S)
+#define REFRESH_PAUSE_FACTOR 40
+#define REFRESH_PAUSE_MIN_US (2 * CLOCK_US_PER_S)
+#define REFRESH_PAUSE_MAX_US (30 * CLOCK_US_PER_S)
 
 static bool is_over(void *arg)
 {
@@ -32,11 +32,12 @@ static bool others_have_more(struct writer *w)
 {
     struct catalog_counts n;
     int64_t began_us = clock_mono_us();
-    if (began_us >= w->next_look_us) {
-        w->with->look_around(w->with->arg);
+    if (began_us >= w->refresh_due_us) {
+        w->with->refresh_catalog(w->with->arg);
         const int64_t now_us = clock_mono_us();
-        const int64_t rest_us = DI_MIN((now_us - began_us) * LOOK_SHARE, LOOK_MAX_US);
-        w->next_look_us = now_us + DI_MAX(rest_us, LOOK_MIN_US);
+        const int64_t rest_us =
+            DI_MIN((now_us - began_us) * REFRESH_PAUSE_FACTOR, REFRESH_PAUSE_MAX_US);
+        w->refresh_due_us = now_us + DI_MAX(rest_us, REFRESH_PAUSE_MIN_US);
     }
     catalog_count(w->with->catalog, &n);
     return n.documents > n.owned;

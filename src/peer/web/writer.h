@@ -12,10 +12,10 @@
 struct writer {
     const struct web_parts *with;
     bool asks_others;
-    int64_t deadline_us;   /* deadline of the current page */
-    int64_t next_look_us;  /* when to ask the other peers again what they hold */
-    bool others_have_more; /* other peers hold RFCs that this one lacks; set for each page */
-    _Atomic(bool) stop;    /* any thread: ends this page and all later ones with DI_CANCELLED */
+    int64_t deadline_us;    /* deadline of the current page */
+    int64_t refresh_due_us; /* when to ask the other peers again what they hold */
+    bool others_have_more;  /* other peers hold RFCs that this one lacks; set for each page */
+    _Atomic(bool) stop;     /* any thread: ends this page and all later ones with DI_CANCELLED */
 };
 
 struct written {

@@ -29,8 +29,8 @@ static const struct {
                 {"log", &view_log, ROWS(log), HINTS_RS_LOG}},
     [TUI_DEMO] = {{"", NULL, 0, HINTS_DEMO}},
     /* A library's log is not shown as a pane. New warnings appear as messages at the bottom. */
-    [TUI_LIBRARY] = {[PANE_2] = {"the library", &view_library, ROWS(rfcs), HINTS_LIBRARY},
-                     [PANE_4] = {"log", &view_log, ROWS(log), HINTS_LOG}},
+    [TUI_LIBRARY] = {[PANE_INDEX] = {"the library", &view_library, ROWS(rfcs), HINTS_LIBRARY},
+                     [PANE_LOG] = {"log", &view_log, ROWS(log), HINTS_LOG}},
 #undef ROWS
 };
 
@@ -41,7 +41,7 @@ struct grid *dash_table_of(struct dash *d, enum pane p)
 
 struct grid *dash_table_for(struct dash *d, const struct table_type *type)
 {
-    for (enum pane p = PANE_1; p < PANE_FOCUS_MAX; p++)
+    for (enum pane p = PANE_FIRST; p < PANE_FOCUS_MAX; p++)
         if (panes[d->kind][p].type == type)
             return &d->table[p];
     return NULL;
@@ -63,18 +63,18 @@ void dash_init(struct dash *d, const struct tui_config *cfg)
 
     *d = (struct dash){.kind = kind,
                        .cfg = cfg,
-                       .focus = kind == TUI_PEER || kind == TUI_LIBRARY ? PANE_2 : PANE_1};
-    for (enum pane p = PANE_1; p < PANE_FOCUS_MAX; p++)
+                       .focus = kind == TUI_PEER || kind == TUI_LIBRARY ? PANE_INDEX : PANE_PEERS};
+    for (enum pane p = PANE_FIRST; p < PANE_FOCUS_MAX; p++)
         if (dash_table_of(d, p) != NULL)
             grid_init(&d->table[p], panes[kind][p].type);
     /* A library lists the newest RFC first. A series keeps the ascending order. */
     if (kind == TUI_LIBRARY && cfg->read_rfc == 0)
-        grid_sort_reverse(&d->table[PANE_2]);
+        grid_sort_reverse(&d->table[PANE_INDEX]);
 }
 
 void dash_fini(struct dash *d)
 {
-    for (enum pane p = PANE_1; p < PANE_FOCUS_MAX; p++)
+    for (enum pane p = PANE_FIRST; p < PANE_FOCUS_MAX; p++)
         grid_fini(&d->table[p]);
     curves_fini(&d->curves);
 }
@@ -87,8 +87,8 @@ static bool is_outside(const struct moment *m)
 void dash_update(struct dash *d, const struct moment *m)
 {
     if (is_outside(m))
-        d->table[PANE_1].type = d->kind == TUI_RS ? &view_records_outside : &view_peers_outside;
-    for (enum pane p = PANE_1; p < PANE_FOCUS_MAX; p++)
+        d->table[PANE_PEERS].type = d->kind == TUI_RS ? &view_records_outside : &view_peers_outside;
+    for (enum pane p = PANE_FIRST; p < PANE_FOCUS_MAX; p++)
         if (dash_table_of(d, p) != NULL)
             grid_update(&d->table[p],
                         (const void *)((const char *)m->content + panes[d->kind][p].rows),
@@ -101,13 +101,13 @@ void dash_focus_sideways(struct dash *d, int by)
 {
     const int next = (int)d->focus + by;
 
-    if ((d->layout.alone || d->layout.joined) && next >= PANE_1 && next < PANE_FOCUS_MAX)
+    if ((d->layout.alone || d->layout.joined) && next >= PANE_FIRST && next < PANE_FOCUS_MAX)
         d->focus = (enum pane)next;
 }
 
 enum pane dash_pane_at(const struct dash *d, int y, int x)
 {
-    for (enum pane p = PANES; p-- > PANE_1;) { /* a shared edge belongs to the lower pane */
+    for (enum pane p = PANES; p-- > PANE_FIRST;) { /* a shared edge belongs to the lower pane */
         const struct rect *r = &d->layout.pane[p];
 
         if (y >= r->y && y < r->y + r->h && x >= r->x && x < r->x + r->w)
@@ -119,13 +119,13 @@ enum pane dash_pane_at(const struct dash *d, int y, int x)
 /* The record of the peer whose requests are shown; NULL: all are shown, or its record is gone. */
 static const struct snap_record *chosen_record(const struct dash *d, const struct rows *records)
 {
-    const uint64_t peer = d->table[PANE_3].by.argument;
+    const uint64_t peer = d->table[PANE_REQUESTS].by.argument;
 
     if (peer == 0)
         return NULL;
 
     /* The cursor is usually on that peer, which saves a search through all records. */
-    const struct grid *t = &d->table[PANE_1];
+    const struct grid *t = &d->table[PANE_PEERS];
     const struct snap_record *at_cursor = grid_shown(t, t->cursor);
 
     if (at_cursor != NULL && at_cursor->peer == peer)
@@ -143,7 +143,7 @@ static void draw_table(struct dash *d, enum pane p, struct rect inside, const st
 {
     struct rect r = d->layout.pane[p];
     const struct snap_record *chosen =
-        d->kind == TUI_RS && p == PANE_3 ? chosen_record(d, &m->content->records) : NULL;
+        d->kind == TUI_RS && p == PANE_REQUESTS ? chosen_record(d, &m->content->records) : NULL;
     char position[48];
 
     if (chosen != NULL) {
@@ -155,7 +155,7 @@ static void draw_table(struct dash *d, enum pane p, struct rect inside, const st
         if (m->content->rs.from_outside) /* a remote RS does not reveal its last requests */
             return;
     }
-    if (d->kind == TUI_PEER && p == PANE_3) {
+    if (d->kind == TUI_PEER && p == PANE_TRANSFERS) {
         inside = totals_draw_uploads(inside, p == d->focus, m);
         if (d->layout.framed) {
             struct rect edge = {r.y + r.h - 1, r.x + 2, 1, r.w - 4};
@@ -179,14 +179,15 @@ static void draw_table(struct dash *d, enum pane p, struct rect inside, const st
 static bool has_pane(const struct dash *d, enum pane p, const struct moment *m)
 {
     if (d->kind == TUI_LIBRARY)
-        return p == PANE_2;
+        return p == PANE_INDEX;
     if (!is_outside(m))
         return true;
-    if (p == PANE_4)
+    if (p == PANE_LOG)
         return m->content->log.count > 0;
     if (d->kind == TUI_PEER)
-        return p == PANE_2 || (p == PANE_1 && m->content->peers.count > 0);
-    return p == PANE_1 || (p == PANE_3 && d->table[PANE_3].by.argument != 0 && d->focus == PANE_3);
+        return p == PANE_INDEX || (p == PANE_PEERS && m->content->peers.count > 0);
+    return p == PANE_PEERS || (p == PANE_REQUESTS && d->table[PANE_REQUESTS].by.argument != 0 &&
+                               d->focus == PANE_REQUESTS);
 }
 
 /* Returns the first pane that exists, going from p in the direction `by` (1 or -1). */
@@ -210,7 +211,7 @@ static void draw_others(const struct dash *d, struct rect r, int taken, const st
     char text[120] = "";
     int n = 0;
 
-    for (enum pane p = PANE_1; p < PANE_FOCUS_MAX; p++)
+    for (enum pane p = PANE_FIRST; p < PANE_FOCUS_MAX; p++)
         if (d->layout.pane[p].h <= 0 && has_pane(d, p, m))
             n += snprintf(text + n, sizeof(text) - (size_t)n, "%s[%d]%s", n > 0 ? " " : "", p + 1,
                           panes[d->kind][p].name);
@@ -230,7 +231,7 @@ static void draw_pane_frame(struct dash *d, enum pane p, const struct moment *m)
         title_cells -= POSITION_CELLS;
     title_format(d->kind, p, dash_table_of(d, p), m, title_cells, title);
     draw_frame(r, title, p == d->focus);
-    if (d->layout.joined && (p == PANE_2 || p == PANE_3)) {
+    if (d->layout.joined && (p == PANE_INDEX || p == PANE_TRANSFERS)) {
         const unsigned style = p == d->focus ? STYLE_TITLE : STYLE_FRAME;
 
         draw_text(r.y, r.x, 1, style, cells_glyphs()->tee_left);
@@ -342,7 +343,7 @@ void dash_draw(struct dash *d, struct rect all, const struct moment *m)
                                  .rfcs = m->content->rfcs.count,
                                  .downloads = m->content->transfers.count,
                                  .uploads = m->content->uploads.count,
-                                 .has_log = has_pane(d, PANE_4, m)};
+                                 .has_log = has_pane(d, PANE_LOG, m)};
 
     if (is_outside(m) || d->kind == TUI_LIBRARY)
         layout_outside(&d->layout, all.h, all.w, &needs, d->kind != TUI_RS);
@@ -351,12 +352,12 @@ void dash_draw(struct dash *d, struct rect all, const struct moment *m)
     else
         layout_rs(&d->layout, all.h, all.w, &needs);
     if ((hints_of(d, s) & HINTS_FIND) != 0 && d->layout.framed)
-        draw_search_line(&d->layout.pane[PANE_2]);
-    for (enum pane p = PANE_1; p < PANES; p++)
+        draw_search_line(&d->layout.pane[PANE_INDEX]);
+    for (enum pane p = PANE_FIRST; p < PANES; p++)
         draw_pane(d, p, m);
     if (d->layout.summary.h > 0)
         totals_draw_line(d->layout.summary, m);
-    if (d->layout.last_line.h > 0 && d->layout.pane[PANE_4].h == 0)
+    if (d->layout.last_line.h > 0 && d->layout.pane[PANE_LOG].h == 0)
         draw_last_line(d->layout.last_line, m);
     if (d->layout.load.h > 0)
         header_draw_load(d->layout.load, d->kind == TUI_RS ? &m->content->rs.load : &s->load);

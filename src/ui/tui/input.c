@@ -235,7 +235,7 @@ static void hit_key(struct app *a, enum key_action action)
 static void back(struct app *a)
 {
     struct grid *t = dash_table(&a->dash);
-    bool is_detail = a->cfg->kind == TUI_RS && a->dash.focus == PANE_3;
+    bool is_detail = a->cfg->kind == TUI_RS && a->dash.focus == PANE_REQUESTS;
 
     if (t != NULL && grid_range_drop(t)) {
         return;
@@ -249,7 +249,7 @@ static void back(struct app *a)
         a->dash.alone = false;
     } else if (t != NULL && (t->by.argument != 0 || is_detail)) {
         grid_set_argument(t, 0);
-        a->dash.focus = PANE_1;
+        a->dash.focus = PANE_PEERS;
     }
 }
 

@@ -73,8 +73,8 @@ static void put_lists(struct layout *l, struct rect area, const struct layout_ne
 {
     const int wanted = (int)DI_MIN(n->peers, 100U); /* the frame and the titles add 3 lines */
 
-    l->pane[PANE_1] = cut_top(&area, clamp(wanted + 3, 4, area.h * 3 / 10));
-    l->pane[PANE_2] = area;
+    l->pane[PANE_PEERS] = cut_top(&area, clamp(wanted + 3, 4, area.h * 3 / 10));
+    l->pane[PANE_INDEX] = area;
 }
 
 /* Returns the lines that a table needs for its titles and rows, up to `most`. */
@@ -96,7 +96,8 @@ static void put_tables(struct layout *l, struct rect area, const struct layout_n
     const int share[TABLES] = {peers, lines - peers - transfers, transfers};
     const size_t rows[TABLES] = {n->peers > 0 ? n->peers : 2, n->rfcs + 2,
                                  n->downloads + n->uploads};
-    const enum pane takers[] = {n->focus < TABLES ? n->focus : PANE_2, PANE_3, PANE_2, PANE_1};
+    const enum pane takers[] = {n->focus < TABLES ? n->focus : PANE_INDEX, PANE_TRANSFERS,
+                                PANE_INDEX, PANE_PEERS};
     int h[TABLES], spare = lines;
 
     for (int p = 0; p < TABLES; p++) {
@@ -121,9 +122,9 @@ static void put_tables(struct layout *l, struct rect area, const struct layout_n
 static void put_alone(struct layout *l, struct rect body, const struct layout_needs *n)
 {
     l->alone = true;
-    if (n->working && n->focus != PANE_3 && body.h >= 3)
+    if (n->working && n->focus != PANE_TRANSFERS && body.h >= 3)
         l->summary = cut_bottom(&body, 1);
-    if (n->focus == PANE_3 && l->framed && body.h >= 16)
+    if (n->focus == PANE_TRANSFERS && l->framed && body.h >= 16)
         l->pane[PANE_PLOT] = cut_bottom(&body, clamp(body.h / 3, 7, 16));
     l->pane[n->focus] = body;
 }
@@ -134,7 +135,7 @@ void layout_peer(struct layout *l, int rows, int cols, const struct layout_needs
     const bool below = rows >= ROWS_FOR_BELOW;
     const bool beside = cols >= (below ? COLS_FOR_BESIDE : COLS_FOR_BESIDE_LOW);
     const bool is_small = cols < COLS_FOR_MANY || rows < ROWS_FOR_MANY;
-    const bool log_needs_screen = n->focus == PANE_4 && !below && !beside;
+    const bool log_needs_screen = n->focus == PANE_LOG && !below && !beside;
 
     if (rows >= ROWS_FOR_LOAD)
         l->load = cut_top(&body, 1);
@@ -144,12 +145,12 @@ void layout_peer(struct layout *l, int rows, int cols, const struct layout_needs
     }
     l->last_line = cut_bottom(&body, 1);
     if (beside) {
-        l->pane[PANE_4] = cut_right(&body, clamp(cols * 2 / 5, 0, cols - TABLES_COLS));
-        l->pane[PANE_PLOT] = cut_top(&l->pane[PANE_4], body.h * 2 / 5);
+        l->pane[PANE_LOG] = cut_right(&body, clamp(cols * 2 / 5, 0, cols - TABLES_COLS));
+        l->pane[PANE_PLOT] = cut_top(&l->pane[PANE_LOG], body.h * 2 / 5);
     } else if (below) {
-        l->pane[PANE_4] = cut_bottom(&body, n->focus == PANE_4 ? body.h / 2 : body.h * 3 / 10);
+        l->pane[PANE_LOG] = cut_bottom(&body, n->focus == PANE_LOG ? body.h / 2 : body.h * 3 / 10);
         if (cols >= COLS_FOR_BOTH)
-            l->pane[PANE_PLOT] = cut_right(&l->pane[PANE_4], cols * 2 / 5);
+            l->pane[PANE_PLOT] = cut_right(&l->pane[PANE_LOG], cols * 2 / 5);
     }
     put_tables(l, body, n);
 }
@@ -166,12 +167,12 @@ void layout_rs(struct layout *l, int rows, int cols, const struct layout_needs *
         l->alone = true;
         return;
     }
-    if (log || n->focus == PANE_4)
-        l->pane[PANE_4] = cut_bottom(&body, log ? LOG_ROWS : clamp(body.h / 3, 5, 16));
-    if (log || n->focus == PANE_3)
-        l->pane[PANE_3] = cut_bottom(&body, clamp(body.h / 3, 5, 16));
-    l->pane[PANE_2] = cut_bottom(&body, 6);
-    l->pane[PANE_1] = body;
+    if (log || n->focus == PANE_LOG)
+        l->pane[PANE_LOG] = cut_bottom(&body, log ? LOG_ROWS : clamp(body.h / 3, 5, 16));
+    if (log || n->focus == PANE_REQUESTS)
+        l->pane[PANE_REQUESTS] = cut_bottom(&body, clamp(body.h / 3, 5, 16));
+    l->pane[PANE_RATES] = cut_bottom(&body, 6);
+    l->pane[PANE_PEERS] = body;
 }
 
 void layout_outside(struct layout *l, int rows, int cols, const struct layout_needs *n, bool index)
@@ -183,12 +184,12 @@ void layout_outside(struct layout *l, int rows, int cols, const struct layout_ne
         l->alone = true;
         return;
     }
-    if (n->has_log && (rows >= ROWS_FOR_LOG || n->focus == PANE_4))
-        l->pane[PANE_4] = cut_bottom(&body, LOG_ROWS);
-    if (n->focus == PANE_3) /* pane 3 shows the record of one peer */
-        l->pane[PANE_3] = cut_bottom(&body, clamp(body.h / 2, 0, RECORD_ROWS));
+    if (n->has_log && (rows >= ROWS_FOR_LOG || n->focus == PANE_LOG))
+        l->pane[PANE_LOG] = cut_bottom(&body, LOG_ROWS);
+    if (n->focus == PANE_REQUESTS) /* that pane shows the record of one peer */
+        l->pane[PANE_REQUESTS] = cut_bottom(&body, clamp(body.h / 2, 0, RECORD_ROWS));
     if (index && n->peers > 0)
         put_lists(l, body, n);
     else
-        l->pane[index ? PANE_2 : PANE_1] = body;
+        l->pane[index ? PANE_INDEX : PANE_PEERS] = body;
 }

@@ -10,7 +10,19 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-enum pane { PANE_1, PANE_2, PANE_3, PANE_4, PANE_PLOT, PANES };
+enum pane {
+    /* The panes of a peer. A library has only the index and the log. */
+    PANE_PEERS,
+    PANE_INDEX,
+    PANE_TRANSFERS,
+    PANE_LOG,
+    PANE_PLOT,
+    PANES,
+    /* An RS has two other panes between its peers and its log. */
+    PANE_RATES = PANE_INDEX,
+    PANE_REQUESTS = PANE_TRANSFERS,
+    PANE_FIRST = PANE_PEERS
+};
 #define PANE_FOCUS_MAX 4 /* the plot cannot have the focus */
 
 struct layout {

@@ -85,7 +85,7 @@ bool open_is_waiting(const struct app *a)
  * Looks for the title in the index, then in the references of the document that is open. Returns
  * whether another peer offers the document.
  */
-static bool look_up(struct app *a, uint32_t rfc)
+static bool find_title_and_offer(struct app *a, uint32_t rfc)
 {
     const struct snap_rfc *r = view_index_row(&a->moment, rfc);
     char *title = a->wanted.title;
@@ -127,7 +127,7 @@ static struct document *fetch_document(struct app *a, uint32_t rfc, const struct
         return NULL;
     }
     a->wanted.title[0] = '\0';
-    a->wanted.offered = look_up(a, rfc);
+    a->wanted.offered = find_title_and_offer(a, rfc);
     if (waiting_new(&f, a->wanted.title, 0, &a->moment.content->peers, screen_width(), &page) !=
         DI_OK) {
         app_say(a, "out of memory");
@@ -243,7 +243,7 @@ static enum di_err renew_page(struct app *a, struct tui_fetch *f, enum di_err wh
 {
     bool was_offered = a->wanted.offered;
 
-    a->wanted.offered = look_up(a, f->rfc);
+    a->wanted.offered = find_title_and_offer(a, f->rfc);
     a->wanted.over = f->over;
     if (f->over && a->wanted.offered && !was_offered)
         a->cfg->fetch(a->cfg->ctx, f->rfc);
@@ -439,7 +439,7 @@ static void open_peer(struct app *a, uint32_t peer)
     if (!a->moment.content->peer.from_outside)
         command_send(a, line, "asking it for its index");
     a->cfg->choose(a->cfg->ctx, peer);
-    a->dash.focus = PANE_2;
+    a->dash.focus = PANE_INDEX;
     grid_set_filter(dash_table(&a->dash), "");
     grid_set_argument(dash_table(&a->dash), peer);
 }
@@ -460,17 +460,17 @@ void open_row(struct app *a)
 
     if (row == NULL)
         return;
-    if (a->dash.focus == PANE_4) {
+    if (a->dash.focus == PANE_LOG) {
         open_log_line(a, row);
-    } else if (a->cfg->kind == TUI_RS && a->dash.focus == PANE_1) {
+    } else if (a->cfg->kind == TUI_RS && a->dash.focus == PANE_PEERS) {
         /* Shows the last requests of that peer. */
-        grid_set_argument(&a->dash.table[PANE_3], ((const struct snap_record *)row)->peer);
-        a->dash.focus = PANE_3;
+        grid_set_argument(&a->dash.table[PANE_REQUESTS], ((const struct snap_record *)row)->peer);
+        a->dash.focus = PANE_REQUESTS;
     } else if (a->cfg->kind == TUI_RS) {
         return;
-    } else if (a->dash.focus == PANE_1) {
+    } else if (a->dash.focus == PANE_PEERS) {
         open_peer(a, ((const struct snap_peer *)row)->peer);
-    } else if (a->dash.focus == PANE_2) {
+    } else if (a->dash.focus == PANE_INDEX) {
         open_rfc(a, ((const struct snap_rfc *)row)->rfc, "");
     } else {
         open_rfc(a, ((const struct snap_transfer *)row)->rfc, "");

@@ -136,9 +136,9 @@ static void title_fitted(enum pane p, const char *table, const struct moment *m,
                          char out[TITLE_SIZE])
 {
     for (enum title_form form = TITLE_WHOLE; form < TITLE_FORMS; form++) {
-        if (p == PANE_2)
+        if (p == PANE_INDEX)
             title_index(table, &m->content->peer, form, out);
-        else if (p == PANE_3)
+        else if (p == PANE_TRANSFERS)
             title_transfers(table, &m->content->peer, form, out);
         else
             title_plot(m, form, out);
@@ -158,12 +158,12 @@ void title_format(enum tui_kind kind, enum pane p, const struct grid *t, const s
         table_state(t, m, table);
     if (kind == TUI_LIBRARY)
         view_library_title(table, m->content->rfcs.count, out, TITLE_SIZE);
-    else if (p == PANE_1)
+    else if (p == PANE_PEERS)
         snprintf(out, TITLE_SIZE, "1 Peer index%s (%zu)%s", table, peers,
                  tunnel_legend(m->content));
-    else if (p == PANE_4)
+    else if (p == PANE_LOG)
         title_log(table, m->content, out);
-    else if (kind == TUI_RS && p == PANE_2)
+    else if (kind == TUI_RS && p == PANE_RATES)
         snprintf(out, TITLE_SIZE, "2 Requests a second");
     else if (kind == TUI_RS && chosen != 0)
         snprintf(out, TITLE_SIZE, "3 Peer %llu%s%s", chosen,
@@ -206,7 +206,7 @@ static void add_reach(struct fitted_line *p, const struct snap_peer_status *s,
 {
     const bool may_allow = !s->allows_tunnels && !addr_is_loopback(&s->addr);
 
-    if (s->gives && s->reachable != SNAP_REACHABLE_YES)
+    if (s->serves_by_tunnel && s->reachable != SNAP_REACHABLE_YES)
         fitted_line_add(p, 71, STYLE_TEXT, "reachable by tunnel");
     else if (s->reachable == SNAP_REACHABLE_NO && may_allow)
         fitted_line_add(p, 84, STYLE_BAD, "reachable no: T allows tunnels");
@@ -215,7 +215,8 @@ static void add_reach(struct fitted_line *p, const struct snap_peer_status *s,
     else if (may_allow && seems_isolated(peers))
         fitted_line_add(p, 84, STYLE_BAD, "isolated? T allows tunnels");
     else if (s->reachable == SNAP_REACHABLE_YES)
-        fitted_line_add(p, 45, STYLE_TEXT, "reachable yes%s", s->gives ? ", also by tunnel" : "");
+        fitted_line_add(p, 45, STYLE_TEXT, "reachable yes%s",
+                        s->serves_by_tunnel ? ", also by tunnel" : "");
 }
 
 void header_draw_peer(struct rect r, const struct moment *m)

@@ -109,7 +109,7 @@ static void tell_log(struct app *a)
     const struct snap_line *told = NULL;
 
     a->log_seen = end + 1;
-    if (a->dash.focus == PANE_4 && app_context(a) != KEY_IN_READER && !a->hits.is_open)
+    if (a->dash.focus == PANE_LOG && app_context(a) != KEY_IN_READER && !a->hits.is_open)
         return;
     if (a->reader.document != NULL && a->reader.document->waiting)
         return; /* the page about the download shows the problem itself */

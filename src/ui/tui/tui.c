@@ -86,7 +86,7 @@ static bool take_answers(struct app *a)
     bool has_briefs = cfg->briefs(cfg->library, c->rfcs.count + c->peer.held, &a->briefs);
 
     if (has_briefs) /* the index may be sorted by year or status */
-        a->dash.table[PANE_2].stale = true;
+        a->dash.table[PANE_INDEX].stale = true;
     if (!a->hits.is_open || a->hits.found.is_over || !cfg->found(cfg->library, &a->hits.found))
         return has_briefs;
     if (hits_chosen(&a->hits) == NULL || a->hits.section >= hits_chosen(&a->hits)->section_count)
@@ -131,7 +131,7 @@ static void on_signals(struct app *a)
 }
 
 /* Does the process have no work left, except to show the screen? */
-static bool only_shows(const struct tui_config *cfg)
+static bool has_only_screen_left(const struct tui_config *cfg)
 {
     if (cfg->kind != TUI_DEMO)
         return cfg->elsewhere;
@@ -146,7 +146,7 @@ static bool only_shows(const struct tui_config *cfg)
 static bool await_foreground(const struct tui_config *cfg)
 {
     while (screen_is_in_background(cfg->out_fd)) {
-        if (cfg->stopping(cfg->ctx) || (isatty(cfg->out_fd) != 1 && only_shows(cfg)))
+        if (cfg->stopping(cfg->ctx) || (isatty(cfg->out_fd) != 1 && has_only_screen_left(cfg)))
             return false;
         (void)system_poll(NULL, 0, BACKGROUND_US);
     }
@@ -219,8 +219,8 @@ enum source { FROM_KEYS, FROM_SIGNALS, FROM_WAKE, SOURCES };
 static enum di_err loop(struct app *a)
 {
     int64_t began_us = clock_mono_us();
-    int64_t drawn_us = 0, looked_us = 0; /* the times of the last drawing and the last snapshot */
-    bool news = true;                    /* there may be a new snapshot */
+    int64_t drawn_us = 0, snapshot_us = 0; /* the times of the last drawing and the last snapshot */
+    bool news = true;                      /* there may be a new snapshot */
 
     while (!is_over(a)) {
         if (!keep_shown(a))
@@ -230,12 +230,12 @@ static enum di_err loop(struct app *a)
         int64_t period_us = redraw_period_us(a);
         bool due = now - drawn_us >= period_us;
 
-        if ((news && now - looked_us >= FRAME_US) || (due && now - looked_us >= period_us)) {
+        if ((news && now - snapshot_us >= FRAME_US) || (due && now - snapshot_us >= period_us)) {
             if (take_snapshot(a))
                 a->dirty = true;
             if (take_answers(a))
                 a->dirty = true;
-            looked_us = now;
+            snapshot_us = now;
             news = false;
         }
         if ((a->dirty || due) && a->snapshot != NULL) {
@@ -245,8 +245,8 @@ static enum di_err loop(struct app *a)
 
         int64_t next = drawn_us + period_us;
 
-        if (a->snapshot == NULL || (news && looked_us + FRAME_US < next))
-            next = looked_us + FRAME_US;
+        if (a->snapshot == NULL || (news && snapshot_us + FRAME_US < next))
+            next = snapshot_us + FRAME_US;
 
         int64_t wait_us = next - clock_mono_us();
         struct pollfd fds[SOURCES] = {

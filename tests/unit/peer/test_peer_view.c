@@ -219,7 +219,7 @@ VIEW_TEST(a_document_whose_holder_failed_waits_and_its_timer_goes_on)
 {
     tell(PEER_EV_START, 1, 1000);
     lock_acquire(&v->lock);
-    v->looks++; /* finds no download */
+    v->updates++; /* finds no download */
     view_wait_again_locked(v);
     lock_release(&v->lock);
     count(1, false);

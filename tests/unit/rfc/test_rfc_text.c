@@ -234,7 +234,8 @@ static void check_panes(const struct layout *l, int rows, int cols, enum pane fo
         assert_true(l->footer.h == 0 || p->y + p->h < rows);
         for (int b = a + 1; b < PANES; b++) {
             const struct rect *q = &l->pane[b];
-            const int shared = l->joined && b == a + 1 && b <= PANE_3; /* a line of their frames */
+            const int shared =
+                l->joined && b == a + 1 && b <= PANE_TRANSFERS; /* a line of their frames */
 
             assert_true(q->h == 0 || p->y + p->h - shared <= q->y || q->y + q->h <= p->y ||
                         p->x + p->w <= q->x || q->x + q->w <= p->x);

@@ -36,7 +36,8 @@ enum list_life {
 /* Called by any thread that asks for a list. The cache holds no lock then. */
 struct list_source {
     /* Tells the version of what is listed at this moment. */
-    enum list_life (*look)(void *ctx, const struct list_key *key, char version[PAGE_VERSION_SIZE]);
+    enum list_life (*read_version)(void *ctx, const struct list_key *key,
+                                   char version[PAGE_VERSION_SIZE]);
     /*
      * Appends the list to text, and fills in version, count and index. An empty text is kept like
      * any other: with it a source says that a delta is not possible.

@@ -196,8 +196,8 @@ struct snap_peer_status {
     bool registered;
     bool only_downloads; /* the peer offers nothing, and so it never registers */
     bool rs_silent;      /* the RS did not answer when it was asked last */
-    /* The user allows serving through tunnels; `gives`: a server has agreed, too. */
-    bool allows_tunnels, gives;
+    /* The user allows serving through tunnels; `serves_by_tunnel`: a server has agreed, too. */
+    bool allows_tunnels, serves_by_tunnel;
     bool syncing; /* the peer downloads every RFC that appears */
     enum snap_reachable reachable;
     int64_t expires_us;                  /* when this peer's registration expires */

@@ -55,7 +55,7 @@ enum di_err copies_check(struct copies *c, const struct peer_get *what, enum cop
  * Does our copy of the RFC end with a line end other than CRLF? Such a copy is unlikely to be
  * truncated or converted.
  */
-bool copies_look_whole(struct peer_env *env, uint32_t rfc);
+bool copies_seems_whole(struct peer_env *env, uint32_t rfc);
 /*
  * Call this when the catalog has changed, or when sync (getting every RFC) was turned on. While
  * sync is on, the thread "copies" then soon checks all copies, and replaces the flawed ones. The

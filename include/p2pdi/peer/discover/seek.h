@@ -28,7 +28,7 @@ void seeker_sync(struct seeker *s, bool on);
 /* While `on` is set, the seeker keeps asking peers for the dashboard, even if nothing is wanted. */
 void seeker_watch(struct seeker *s, bool on);
 /* Starts the next round of queries at once. */
-void seeker_look(struct seeker *s);
+void seeker_start_round(struct seeker *s);
 /* While `on` is set, no long polls are open, so that the user can query a neighbour. Calls nest. */
 void seeker_pause_polls(struct seeker *s, bool on);
 /* Starts the next round of queries at once if the downloads have no holder left to try. */

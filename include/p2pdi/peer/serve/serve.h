@@ -59,7 +59,7 @@ struct serve_client {
  * Copies the table of the most recent clients. A client keeps its index until a newer client
  * replaces it. Any thread.
  */
-void serve_look_at_clients(struct serve *s, struct serve_client out[SERVE_CLIENTS_MAX]);
+void serve_list_clients(struct serve *s, struct serve_client out[SERVE_CLIENTS_MAX]);
 /* Counts the uploads of RFCs and of companions, such as rfc-index.txt. Any thread. */
 struct net_uploads serve_uploads(struct serve *s);
 /* Returns the tracer that observes this peer's messages, both as a server and as a client. */

@@ -25,10 +25,10 @@ struct web_parts {
     struct catalog *catalog;
     struct indexer *indexer; /* NULL: this peer keeps no full-text index */
     /*
-     * Callbacks of the thread "web-others". look_around puts the other peers' holdings into the
+     * Callbacks of the thread "web-others". refresh_catalog puts the other peers' holdings into the
      * catalog.
      */
-    void (*look_around)(void *arg);
+    void (*refresh_catalog)(void *arg);
     void (*walk_peers)(void *arg, bool (*visit)(void *arg, const struct wire_peer_row *row),
                        void *visit_arg);
     /* Visits only the peers that may get search words, as peer_walk_search_peers does. */

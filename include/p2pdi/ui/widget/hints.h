@@ -6,28 +6,28 @@
 
 /* Flags for the view in focus and its state. They select the keys that the bottom line lists. */
 enum hints_place {
-    HINTS_PEERS = 1, /* panes of a peer */
-    HINTS_INDEX = 2,
-    HINTS_TRANSFERS = 4,
-    HINTS_LOG = 8,
-    HINTS_RECORDS = 16, /* panes of the RS */
-    HINTS_RATES = 32,
-    HINTS_REQUESTS = 64,
-    HINTS_RS_LOG = 128,
-    HINTS_READER = 256,
-    HINTS_CONTENTS = 512,
-    HINTS_DEMO = 1024, /* the demo has no help screen, so the bottom line lists all its keys */
-    HINTS_DEMO_SCROLLS = 2048,
+    HINTS_PEERS = 1 << 0, /* panes of a peer */
+    HINTS_INDEX = 1 << 1,
+    HINTS_TRANSFERS = 1 << 2,
+    HINTS_LOG = 1 << 3,
+    HINTS_RECORDS = 1 << 4, /* panes of the RS */
+    HINTS_RATES = 1 << 5,
+    HINTS_REQUESTS = 1 << 6,
+    HINTS_RS_LOG = 1 << 7,
+    HINTS_READER = 1 << 8,
+    HINTS_CONTENTS = 1 << 9,
+    HINTS_DEMO = 1 << 10, /* the demo has no help screen, so the bottom line lists all its keys */
+    HINTS_DEMO_SCROLLS = 1 << 11,
     HINTS_DEMO_GOES_ON = 1 << 24,
-    HINTS_OUTSIDE = 4096,     /* a remote peer or RS, of which only the public answers are shown */
-    HINTS_ERRATA = 8192,      /* the reader shows errata */
-    HINTS_UNVERIFIED = 16384, /* the open RFC has unverified errata */
-    HINTS_HITS = 32768,
-    HINTS_DOWNLOAD = 65536, /* the search results can be downloaded */
-    HINTS_LIBRARY = 131072,
-    HINTS_FIND = 262144,    /* the texts of the library can be searched */
-    HINTS_WORKING = 524288, /* downloads are active or queued */
-    HINTS_PAUSED = 1048576
+    HINTS_OUTSIDE = 1 << 12, /* a remote peer or RS, of which only the public answers are shown */
+    HINTS_ERRATA = 1 << 13,  /* the reader shows errata */
+    HINTS_UNVERIFIED = 1 << 14, /* the open RFC has unverified errata */
+    HINTS_HITS = 1 << 15,
+    HINTS_DOWNLOAD = 1 << 16, /* the search results can be downloaded */
+    HINTS_LIBRARY = 1 << 17,
+    HINTS_FIND = 1 << 18,    /* the texts of the library can be searched */
+    HINTS_WORKING = 1 << 19, /* downloads are active or queued */
+    HINTS_PAUSED = 1 << 20
 };
 
 /*

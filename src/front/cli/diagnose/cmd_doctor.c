@@ -191,16 +191,17 @@ static uint16_t chosen_port(const struct doctor *d)
  * Reports that the server could not connect to the peer. The cause is not visible from here, so
  * several remedies are named. gives: the peer serves through a tunnel.
  */
-static void fail_reachable(struct doctor *d, unsigned announced, bool gives)
+static void fail_reachable(struct doctor *d, unsigned announced, bool serves_by_tunnel)
 {
     const struct firewall_port port = {chosen_port(d) != 0 ? chosen_port(d) : USUAL_PORT, "tcp"};
     struct problem p;
 
     doctor_report(
-        d, gives ? NOTE : CLI_EXIT_RS, "reachable", gives ? "" : firewall_command(&port, 1).text,
+        d, serves_by_tunnel ? NOTE : CLI_EXIT_RS, "reachable",
+        serves_by_tunnel ? "" : firewall_command(&port, 1).text,
         "the server does not reach port %u here: a firewall or a NAT router is in the way",
         announced);
-    if (gives) {
+    if (serves_by_tunnel) {
         doctor_report(d, CLI_EXIT_OK, "tunnel", "", "others reach this machine through the server");
         return;
     }
@@ -224,7 +225,7 @@ static void fail_reachable(struct doctor *d, unsigned announced, bool gives)
  * Reports whether the server reaches the peer. A server on this machine cannot show whether other
  * machines do.
  */
-static void check_reachable(struct doctor *d, const struct peer_server *rs, bool gives)
+static void check_reachable(struct doctor *d, const struct peer_server *rs, bool serves_by_tunnel)
 {
     const struct addr *own = peer_addr(d->peer);
     const unsigned announced = (unsigned)options_number(d->options, OPT_ANNOUNCE);
@@ -239,13 +240,13 @@ static void check_reachable(struct doctor *d, const struct peer_server *rs, bool
         doctor_report(d, NOTE, "reachable", "p2pdi peer --listen :PORT",
                       "%s: only for peers on this machine", name);
     else if (is_forwarded)
-        doctor_report(d, NOTE, "reachable", gives ? "" : "p2pdi peer --tunnel",
+        doctor_report(d, NOTE, "reachable", serves_by_tunnel ? "" : "p2pdi peer --tunnel",
                       "only through tunnels: the server seems to be behind a port forward");
     else if (net_is_here(&rs->addr))
         doctor_report(d, NOTE, "reachable", "",
                       "not known: the server runs on this machine, so no firewall lies between");
     else if (rs->reachable == WIRE_REACHABLE_NO)
-        fail_reachable(d, port, gives);
+        fail_reachable(d, port, serves_by_tunnel);
     else if (rs->reachable == WIRE_REACHABLE_YES)
         doctor_report(d, CLI_EXIT_OK, "reachable", "", "the server reaches port %u here", port);
     else
@@ -276,8 +277,8 @@ static void advise_on_firewall(struct doctor *d, const struct addr *rs)
     if (d->peer != NULL)
         peer_status(d->peer, &status);
     /* A peer that serves through tunnels needs no open port. */
-    const bool opens_peer_port = !status.gives && ports[2].number != 0;
-    const bool lacks_peer_port = !status.gives && ports[2].number == 0;
+    const bool opens_peer_port = !status.serves_by_tunnel && ports[2].number != 0;
+    const bool lacks_peer_port = !status.serves_by_tunnel && ports[2].number == 0;
     doctor_report(d, NOTE, "ports", firewall_command(ports, opens_peer_port ? 3 : 2).text,
                   "if that fails, open TCP port %u, and UDP port %u for the search%s", rs->port,
                   SEARCH_PORT, lacks_peer_port ? "; peers need a port by --listen" : "");
@@ -381,7 +382,7 @@ static void check_as_peer(struct doctor *d)
     check_registered(d, &status);
     while (first + 1 < status.server_count && !status.servers[first].registered)
         first++;
-    check_reachable(d, &status.servers[first], status.gives);
+    check_reachable(d, &status.servers[first], status.serves_by_tunnel);
     check_clock(d, &status.rs, status.peer_id);
     check_tethers(d, &status.rs);
 }

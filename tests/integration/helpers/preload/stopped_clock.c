@@ -13,7 +13,7 @@
 
 #define US_PER_S INT64_C(1000000)
 #define NS_PER_S 1000000000
-#define LOOK_NS 50000000 /* so often a waiting thread looks at the clock */
+#define LOOK_NS 50000000 /* the interval between two readings of the clock */
 
 static _Atomic(int64_t) *now_us;
 
