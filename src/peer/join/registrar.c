@@ -1,6 +1,10 @@
 /*
  * Fans the user's requests to register, renew or leave out to all servers, and waits for the first
  * success. Runs on the caller's thread. membership.c does the work, in a thread for each server.
+ *
+ * A caller and a server's thread meet in struct membership. The caller raises `target` and counts
+ * requests_made up. The thread serves all pending requests at once, and sets requests_done. So a
+ * caller has its answer when requests_done has reached the number of its own request.
  */
 #include "registrar_impl.h"
 
@@ -17,19 +21,26 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SOON_US CLOCK_US_PER_S
+/* After a server has not answered, a KEEP-ALIVE follows about this much later. */
+#define RECHECK_US CLOCK_US_PER_S
+/* The servers learn of a change of the library this much later, with the changes meanwhile. */
+#define ANNOUNCE_DELAY_US (2 * CLOCK_US_PER_S)
 
 /* ---- the RS client's events ------------------------------------------------------------------ */
 
+/* Adds to a request what identifies this peer at that server: its cookie, and its alias port. */
 static void add_identity(void *arg, size_t server, struct wire_request *request)
 {
     struct registrar *r = arg;
+    const struct membership *m = &r->memberships[server];
+
     lock_acquire(&r->lock);
-    request->has_cookie = r->memberships[server].has_cookie;
-    request->cookie = r->memberships[server].cookie;
+    request->has_cookie = m->has_cookie;
+    request->cookie = m->cookie;
     request->tunnel = r->tunnels && request->nonce.n > 0;
-    const uint16_t alias = request->method == WIRE_REGISTER ? r->memberships[server].tried_alias
-                                                            : r->memberships[server].alias;
+
+    const uint16_t alias = request->method == WIRE_REGISTER ? m->tried_alias : m->alias;
+
     if (alias != 0)
         request->port = alias;
     lock_release(&r->lock);
@@ -43,14 +54,17 @@ static void on_silence(void *arg, size_t server)
 {
     struct registrar *r = arg;
     struct membership *m = &r->memberships[server];
+
     lock_acquire(&r->lock);
-    int64_t soon_us = clock_mono_us() + registrar_jitter_locked(r, SOON_US);
+    int64_t soon_us = clock_mono_us() + registrar_jitter_locked(r, RECHECK_US);
     if (r->wanted && soon_us < m->due_us) {
         m->due_us = soon_us;
         membership_wake_locked(m);
     }
     lock_release(&r->lock);
 }
+
+/* ---- announcing what this peer holds --------------------------------------------------------- */
 
 /* p2pdi's server answers "unknown" if too many firewalled peers register at once to probe them all. */
 bool membership_announces_holds(const struct membership *m)
@@ -61,11 +75,14 @@ bool membership_announces_holds(const struct membership *m)
 void registrar_on_library_changed(struct registrar *r)
 {
     lock_acquire(&r->lock);
-    for (struct membership *m = r->memberships; m < r->memberships + r->count; m++)
+    for (size_t i = 0; i < r->count; i++) {
+        struct membership *m = &r->memberships[i];
+
         if (membership_announces_holds(m) && m->announce_due_us == INT64_MAX) {
-            m->announce_due_us = clock_mono_us() + 2 * SOON_US;
+            m->announce_due_us = clock_mono_us() + ANNOUNCE_DELAY_US;
             membership_wake_locked(m);
         }
+    }
     lock_release(&r->lock);
 }
 
@@ -114,7 +131,8 @@ enum di_err registrar_new(struct peer_env *env, struct rs_client *rs,
         struct membership *m = &r->memberships[i];
         m->registrar = r;
         m->server = i;
-        m->tether_due_us = m->announce_due_us = INT64_MAX;
+        m->tether_due_us = INT64_MAX;
+        m->announce_due_us = INT64_MAX;
         if (!env->cfg.only_downloads)
             load_cookie(m);
         err = net_waker_new(&m->waker);
@@ -175,6 +193,7 @@ const char *registrar_allow_tunnels(struct registrar *r, bool allows)
     return NULL;
 }
 
+/* Passes a request to one server's thread, which merges it with those that are pending. */
 static void request_locked(struct membership *m, enum target target, int64_t deadline_us)
 {
     lock_assert_held(&m->registrar->lock);
@@ -200,13 +219,16 @@ static void request_all_locked(struct registrar *r, enum target target, int64_t 
     }
 }
 
-static struct progress count_answers_locked(struct registrar *r, const uint64_t asked[PEER_RS_MAX])
+/* Counts the answers so far. awaited[i] is the number of the caller's request to server i. */
+static struct progress count_answers_locked(struct registrar *r,
+                                            const uint64_t awaited[PEER_RS_MAX])
 {
     struct progress p = {.first_err = DI_OK};
+
     lock_assert_held(&r->lock);
     for (size_t i = 0; i < r->count; i++) {
         const struct membership *m = &r->memberships[i];
-        if (m->requests_done < asked[i]) {
+        if (m->requests_done < awaited[i]) {
             p.pending++;
             p.likely++;
             p.extra_us = DI_MAX(p.extra_us, timeout_extra_us(&m->rtt));
@@ -225,6 +247,7 @@ bool registrar_wait_more_locked(struct registrar *r, const struct progress *p,
                                 int64_t *first_success_us, int64_t deadline_us)
 {
     int64_t until_us = INT64_MAX;
+
     lock_assert_held(&r->lock);
     if (p->pending == 0 || (p->succeeded > 0 && p->likely == 0))
         return false;
@@ -236,22 +259,29 @@ bool registrar_wait_more_locked(struct registrar *r, const struct progress *p,
     return timeout_wait(&r->changed, &r->lock, DI_MIN(until_us, deadline_us + p->extra_us));
 }
 
+/*
+ * Returns the result of request number `awaited`, if the user has yet to hear of it; else DI_OK.
+ * If that request is still pending, the server's thread will report a failure.
+ */
+static enum di_err take_unreported_locked(struct membership *m, uint64_t awaited)
+{
+    if (m->last_reported >= awaited)
+        return DI_OK;
+    if (m->requests_done < awaited) {
+        m->is_outage_reported = false;
+        return DI_OK;
+    }
+    m->last_reported = m->requests_done;
+    return m->result;
+}
+
 /* Tells the user of each server that has failed, when another server has succeeded. */
-static void report_failed_servers(struct registrar *r, const uint64_t asked[PEER_RS_MAX],
+static void report_failed_servers(struct registrar *r, const uint64_t awaited[PEER_RS_MAX],
                                   const char *what)
 {
     for (size_t i = 0; i < r->count; i++) {
-        struct membership *m = &r->memberships[i];
         lock_acquire(&r->lock);
-        const bool is_told = m->last_reported >= asked[i];
-        enum di_err err = DI_OK;
-        if (!is_told && m->requests_done < asked[i]) {
-            m->is_outage_reported =
-                false; /* still pending: the server's thread will report a failure */
-        } else if (!is_told) {
-            m->last_reported = m->requests_done;
-            err = m->result;
-        }
+        const enum di_err err = take_unreported_locked(&r->memberships[i], awaited[i]);
         lock_release(&r->lock);
         (void)rs_report_one(r->rs, i, what, err);
     }
@@ -260,18 +290,20 @@ static void report_failed_servers(struct registrar *r, const uint64_t asked[PEER
 /* Waits for the pending requests to the servers. One server that succeeds is enough. */
 static enum di_err await_answers(struct registrar *r, int64_t deadline_us, const char *what)
 {
-    uint64_t asked[PEER_RS_MAX] = {0};
-    struct progress p;
+    uint64_t awaited[PEER_RS_MAX] = {0};
     int64_t first_success_us = 0;
+
     lock_acquire(&r->lock);
     for (size_t i = 0; i < r->count; i++)
-        asked[i] = r->memberships[i].requests_made;
-    do
-        p = count_answers_locked(r, asked);
-    while (registrar_wait_more_locked(r, &p, &first_success_us, deadline_us));
+        awaited[i] = r->memberships[i].requests_made;
+
+    struct progress p = count_answers_locked(r, awaited);
+
+    while (registrar_wait_more_locked(r, &p, &first_success_us, deadline_us))
+        p = count_answers_locked(r, awaited);
     lock_release(&r->lock);
     if (p.succeeded > 0 && p.succeeded < r->count)
-        report_failed_servers(r, asked, what);
+        report_failed_servers(r, awaited, what);
     if (p.succeeded > 0)
         return DI_OK;
     return p.pending > 0 ? DI_TIMEOUT : p.first_err;
@@ -283,24 +315,22 @@ static void emit_kept_events(struct registrar *r)
     for (size_t i = 0; i < r->count; i++) {
         struct membership *m = &r->memberships[i];
         lock_acquire(&r->lock);
-        struct peer_event news = m->event;
+        struct peer_event event = m->event;
         bool has_event = m->has_event;
         m->has_event = false;
         m->callers--;
         lock_release(&r->lock);
         if (has_event)
-            emit(r->env, news);
+            emit(r->env, event);
     }
 }
 
-/*
- * Carries out the user's request with all servers. `what` is the message if only some of them
- * fail.
- */
+/* Sends the user's request to all servers. `what` is the message if only some of them fail. */
 static enum di_err request_and_wait(struct registrar *r, bool is_wanted, enum target target,
                                     int64_t timeout_us, const char *what)
 {
     int64_t deadline_us = clock_mono_us() + timeout_us;
+
     lock_acquire(&r->lock);
     set_wanted_locked(r, is_wanted);
     for (size_t i = 0; i < r->count; i++)
@@ -346,6 +376,7 @@ enum di_err registrar_leave(struct registrar *r, int64_t timeout_us)
 enum di_err registrar_keepalive(struct registrar *r, int64_t timeout_us)
 {
     static const char what[] = "the registration was not renewed";
+
     lock_acquire(&r->lock);
     bool is_wanted = r->wanted;
     lock_release(&r->lock);
@@ -360,30 +391,31 @@ enum di_err registrar_keepalive(struct registrar *r, int64_t timeout_us)
 struct registration registrar_status_at(struct registrar *r, size_t server)
 {
     const struct membership *m = &r->memberships[server];
+
     lock_acquire(&r->lock);
-    int64_t gone_s = (clock_mono_us() - m->renewed_us) / CLOCK_US_PER_S;
-    struct registration is = {
+    int64_t elapsed_s = (clock_mono_us() - m->renewed_us) / CLOCK_US_PER_S;
+    struct registration status = {
         .registered = m->registered,
         .peer_id = m->peer_id,
-        .ttl_s = m->registered ? (uint32_t)DI_MAX(m->ttl_s - gone_s, 0) : 0,
+        .ttl_s = m->registered ? (uint32_t)DI_MAX(m->ttl_s - elapsed_s, 0) : 0,
         .reachable = m->reachable,
         .allows_tunnels = r->tunnels,
         .serves_by_tunnel = m->registered && m->serves_by_tunnel && r->tunnels,
     };
-    memcpy(is.rs_version, m->rs_version, sizeof(is.rs_version));
+    memcpy(status.rs_version, m->rs_version, sizeof(status.rs_version));
     lock_release(&r->lock);
-    return is;
+    return status;
 }
 
 struct registration registrar_status(struct registrar *r)
 {
-    struct registration is = registrar_status_at(r, 0);
-    for (size_t i = 1; i < r->count && !is.registered; i++) {
+    struct registration status = registrar_status_at(r, 0);
+    for (size_t i = 1; i < r->count && !status.registered; i++) {
         struct registration other = registrar_status_at(r, i);
         if (other.registered)
-            is = other;
+            status = other;
     }
-    return is;
+    return status;
 }
 
 bool registrar_is_registered(struct registrar *r)
@@ -407,13 +439,14 @@ enum di_err registrar_await_listed(struct membership *m, int64_t deadline_us)
 {
     struct registrar *r = m->registrar;
     enum di_err err = DI_OK;
+
     lock_acquire(&r->lock);
     if (r->wanted && !m->registered) {
         request_locked(m, TARGET_LISTED, deadline_us);
-        uint64_t asked = m->requests_made;
-        while (m->requests_done < asked && cond_wait_until(&r->changed, &r->lock, deadline_us))
+        uint64_t awaited = m->requests_made;
+        while (m->requests_done < awaited && cond_wait_until(&r->changed, &r->lock, deadline_us))
             continue;
-        err = m->requests_done < asked ? DI_TIMEOUT : m->result;
+        err = m->requests_done < awaited ? DI_TIMEOUT : m->result;
     }
     lock_release(&r->lock);
     return err;
@@ -437,9 +470,11 @@ enum di_err registrar_start(struct registrar *r)
     if (err != DI_OK)
         log_write(LOG_DEBUG, "changes of the network are not noticed: %s", di_err_text(err));
     err = DI_OK;
-    for (size_t i = 0; i < r->count && err == DI_OK; i++)
-        err = thread_start(&r->memberships[i].thread, "registrar", membership_run,
-                           &r->memberships[i]);
+    for (size_t i = 0; i < r->count && err == DI_OK; i++) {
+        struct membership *m = &r->memberships[i];
+
+        err = thread_start(&m->thread, "registrar", membership_run, m);
+    }
     return err;
 }
 
@@ -463,29 +498,31 @@ static int64_t leave_deadline_us_locked(struct registrar *r, int64_t *left_us)
 {
     int64_t wait_us = 0;
     bool is_leaving = false;
+
     lock_assert_held(&r->lock);
     for (size_t i = 0; i < r->count; i++) {
         const struct membership *m = &r->memberships[i];
-        const int64_t own_us = timeout_for(&m->rtt, STAKE_HINT);
-        bool is_busy = m->thread.started && !m->is_finished;
-        if (is_busy)
-            is_leaving = true;
-        if (is_busy && rs_client_is_heard(r->rs, i))
-            wait_us = DI_MAX(wait_us, own_us);
+        const bool is_running = m->thread.started && !m->is_finished;
         const bool has_left = m->is_finished && !m->registered && m->backoff_us == 0;
+        const int64_t answer_us = timeout_for(&m->rtt, STAKE_HINT);
+
+        if (is_running)
+            is_leaving = true;
+        if (is_running && rs_client_is_heard(r->rs, i))
+            wait_us = DI_MAX(wait_us, answer_us);
         if (has_left && *left_us == 0)
             *left_us = clock_mono_us();
     }
-    return is_leaving && *left_us == 0 ? INT64_MAX : *left_us + wait_us;
+    if (is_leaving && *left_us == 0)
+        return INT64_MAX; /* no server has answered yet: the requests' own deadlines apply */
+    return *left_us + wait_us;
 }
 
-/*
- * Waits for the answers to LEAVE. Once one server has answered, the others get only a short
- * time.
- */
+/* Waits for the answers to LEAVE. After the first, the other servers get only a short time. */
 static void await_leaves(struct registrar *r)
 {
     int64_t left_us = 0;
+
     lock_acquire(&r->lock);
     while (timeout_wait(&r->changed, &r->lock, leave_deadline_us_locked(r, &left_us)))
         continue;
