@@ -143,9 +143,11 @@ static enum di_err apply_locked(struct service_request *q, bool must_exist, stru
     struct rs *rs = rs_of(q);
     if (q->wire->method == WIRE_REGISTER) {
         const enum di_err err = registry_register_locked(rs->registry, r, must_exist, run_of(q));
-        if (err == DI_OK)
-            rs_note_consent_locked(q, r, rs_tunnel_tag(q));
-        return err;
+        if (err != DI_OK)
+            return err;
+        rs_note_consent_locked(q, r, rs_tunnel_tag(q));
+        peer_index_set_holds(rs->registry->index, &r->cookie, SLICE(""), q->wire->holds_on_request);
+        return DI_OK;
     }
     const enum di_err err = registry_leave_locked(rs->registry, r);
     if (err == DI_OK && !r->active && rs->tunnels != NULL)

@@ -211,6 +211,26 @@ static void choose_port(struct membership *m, bool is_taken)
 }
 
 /*
+ * Sends REGISTER. If p2pdi's server has listed us before, the request tells what we hold. Behind a
+ * NAT router, a peer with our port may displace us again before our next KEEP-ALIVE.
+ */
+static enum di_err call_register(struct membership *m, struct wire_request *q, int64_t deadline_us,
+                                 struct reply *out)
+{
+    const struct join_events *events = &m->registrar->events;
+    struct buf holds;
+    buf_init(&holds, WIRE_HOLDS_MAX);
+    if (m->rs_version[0] != '\0' && events->write_holds != NULL)
+        events->write_holds(events->arg, &holds);
+    if (buf_status(&holds) == DI_OK)
+        q->holds_on_request = buf_slice(&holds);
+    const enum di_err err = call(m, q, deadline_us, out);
+    q->holds_on_request = SLICE("");
+    buf_fini(&holds);
+    return err;
+}
+
+/*
  * Registers, with our cookie if we have one. Tries again without the cookie after a 401, and with
  * another port after a 409.
  */
@@ -220,7 +240,7 @@ enum di_err exchange_register(struct membership *m, int64_t deadline_us)
     for (int i = 0; i < REGISTER_TRIES; i++) {
         struct wire_request q = {.method = WIRE_REGISTER, .nonce = slice_of(m->registrar->run_id)};
         struct reply reply;
-        enum di_err err = call(m, &q, deadline_us, &reply);
+        enum di_err err = call_register(m, &q, deadline_us, &reply);
         if (err != DI_OK)
             return err;
         const bool is_unknown = reply.head.status == 401 && q.has_cookie;
@@ -287,11 +307,17 @@ static void close_tether(struct membership *m)
     m->tether = NULL;
 }
 
+/* p2pdi's server answers "unknown" if too many firewalled peers register at once to probe them all. */
+bool exchange_announces_holds(const struct membership *m)
+{
+    return m->reachable != WIRE_REACHABLE_UNKNOWN || m->rs_version[0] != '\0';
+}
+
 /* Lets the request tell the server what this peer holds. The request then points into `holds`. */
 static void add_holds(const struct membership *m, struct wire_request *q, struct buf *holds)
 {
     const struct join_events *events = &m->registrar->events;
-    if (membership_announces_holds(m) && events->write_holds != NULL)
+    if (exchange_announces_holds(m) && events->write_holds != NULL)
         events->write_holds(events->arg, holds);
     if (buf_status(holds) != DI_OK)
         return;
@@ -301,11 +327,8 @@ static void add_holds(const struct membership *m, struct wire_request *q, struct
         q->holds_on_request = buf_slice(holds);
 }
 
-/*
- * Renews the registration. Registers again after a 401 (unknown cookie) or 404 (inactive record),
- * and sets *was_inactive after a 404.
- */
-static enum di_err renew(struct membership *m, int64_t deadline_us, bool *was_inactive)
+/* Renews the registration. Registers again after a 401 (unknown cookie) or 404 (inactive record). */
+enum di_err exchange_keepalive(struct membership *m, int64_t deadline_us)
 {
     struct wire_request q = {.method = WIRE_KEEP_ALIVE, .nonce = slice_of(m->registrar->run_id)};
     struct reply reply;
@@ -339,7 +362,6 @@ static enum di_err renew(struct membership *m, int64_t deadline_us, bool *was_in
     reply_fini(&reply);
     if (err != DI_OK)
         return err;
-    *was_inactive = status == 404;
     if (status == 404)
         on_lapsed(m);
     if (status == 401 || status == 404)
@@ -356,17 +378,4 @@ static enum di_err renew(struct membership *m, int64_t deadline_us, bool *was_in
     registrar_on_renewed_locked(m, ttl_s);
     lock_release(&m->registrar->lock);
     return DI_OK;
-}
-
-enum di_err exchange_keepalive(struct membership *m, int64_t deadline_us)
-{
-    bool was_inactive = false;
-    const enum di_err err = renew(m, deadline_us, &was_inactive);
-    /*
-     * A peer with our address and port may have displaced us. Until one of us holds a tether, we
-     * would take turns, and p2pdi's server would never know what the listed one holds.
-     */
-    if (err == DI_OK && was_inactive && m->rs_version[0] != '\0')
-        return renew(m, deadline_us, &was_inactive);
-    return err;
 }

@@ -66,19 +66,13 @@ static void on_silence(void *arg, size_t server)
 
 /* ---- announcing what this peer holds --------------------------------------------------------- */
 
-/* p2pdi's server answers "unknown" if too many firewalled peers register at once to probe them all. */
-bool membership_announces_holds(const struct membership *m)
-{
-    return m->reachable != WIRE_REACHABLE_UNKNOWN || m->rs_version[0] != '\0';
-}
-
 void registrar_on_library_changed(struct registrar *r)
 {
     lock_acquire(&r->lock);
     for (size_t i = 0; i < r->count; i++) {
         struct membership *m = &r->memberships[i];
 
-        if (membership_announces_holds(m) && m->announce_due_us == INT64_MAX) {
+        if (exchange_announces_holds(m) && m->announce_due_us == INT64_MAX) {
             m->announce_due_us = clock_mono_us() + ANNOUNCE_DELAY_US;
             membership_wake_locked(m);
         }

@@ -206,7 +206,7 @@ void registrar_on_renewed_locked(struct membership *m, uint32_t ttl_s);
  */
 void registrar_on_lapsed_locked(struct membership *m);
 /* Does this peer tell that server what it holds? */
-bool membership_announces_holds(const struct membership *m);
+bool exchange_announces_holds(const struct membership *m);
 /* Wakes the server's thread and all waiting callers, after the state has changed. */
 void membership_wake_locked(struct membership *m);
 /*

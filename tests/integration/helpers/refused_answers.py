@@ -7,8 +7,7 @@ import subprocess
 from pathlib import Path
 from unittest import mock
 
-from stand_ins import (KIB, MIB, StandIn, ask, command, eventually, library, page, peer, reply, run_steps, same, step,
-                       stopped)
+from stand_ins import KIB, MIB, StandIn, ask, command, eventually, library, page, peer, reply, run_steps, same, step
 from tunnel_wire import running
 
 TEXT = b"A document\n"
@@ -255,14 +254,11 @@ def a_peer_tells_what_it_holds_in_the_field_for_its_reach():
 
 
 @step
-def a_displaced_peer_tells_at_once_what_it_holds_but_only_once():
-    for program, renewals in ("student", 1), ("p2pdi/1.7.0", 2):
+def a_peer_tells_what_it_holds_when_it_registers_again():
+    for program, holds in ("student", None), ("p2pdi/1.7.0", "1"):
         server = server_of(reachable="no", program=program)
-        server.answers["KEEP-ALIVE"] = reply(status=404)
-        with stopped(*peer(library([1]), "--search=no", "--rs", server.address)) as displaced:
-            displaced.stdin.write(b"index\nregister\nkeepalive\npquery\n")
-            eventually(lambda: server.asked("PQUERY"))
-            same([request.fields.get("Holds") for request in server.asked("KEEP-ALIVE")], ["1"] * renewals, program)
+        batch(server, "index; register; leave; register", share=library([1]))
+        same([request.fields.get("Holds-On-Request") for request in server.asked("REGISTER")], [None, holds], program)
 
 
 @step

@@ -109,6 +109,15 @@ def holds_on_request_change_no_list_and_take_no_room_from_firewalled_peers():
 
 
 @step
+def a_registration_replaces_what_a_peer_holds():
+    with running("rs"):
+        client, = register_many(20001, [0])
+        for field, holds in ("|Holds-On-Request: 1-3", "1-3"), ("", ""), ("|Holds-On-Request: 4", "4"):
+            same(client.ask(f"REGISTER|{client.cookie}|Port: 20001{field}").status, 200)
+            same([row.get("Holds", "") for row in ask("PQUERY|Limit: 1024|Holds: all").rows], [holds])
+
+
+@step
 def the_servers_page_asks_256_peers_and_shows_1000():
     peers = StandIn({"GET /metrics": page("")})
     with stopped("rs"):
