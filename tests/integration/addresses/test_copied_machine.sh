@@ -1,40 +1,12 @@
 #!/bin/bash
 # A machine is copied while its peer runs, cookie and all: both peers stay listed, each as itself. A peer whose machine
 # lost its network and came back at another address is the same peer. The list has addresses that work for whoever asks.
-# The machines are network namespaces, joined by a bridge.
-if [[ -z ${MACHINES-} ]]; then
-    unshare -rn true 2>/dev/null || { echo "no network namespaces here"; exit 77; }
-    MACHINES=1 exec unshare -rn "$0"
-fi
-# shellcheck source=tests/integration/helpers/lib.sh
-source "$(dirname "$0")/../helpers/lib.sh"
-
-program=$P2PDI
-ip link set lo up
-ip link add lan address 02:00:00:00:00:01 type bridge 2>/dev/null || { echo "no bridges here"; exit 77; }
-ip addr add 10.9.0.1/24 dev lan
-ip link set lan up
-
-# machine NAME N: another one, at 10.9.0.N. ./NAME runs a command there.
-machine() {
-    unshare -n sleep 300 &
-    pid[$1]=$!
-    eventually is_apart "${pid[$1]}"
-    printf '#!/bin/bash\nexec nsenter -t %s -n "$@"\n' "${pid[$1]}" >"$1"
-    printf '#!/bin/bash\nexec nsenter -t %s -n %q "$@"\n' "${pid[$1]}" "$program" >"$1.p2pdi"
-    chmod +x "$1" "$1.p2pdi"
-    ip link add "v$1" type veth peer name eth0 netns "${pid[$1]}"
-    ip link set "v$1" master lan up
-    "./$1" ip link set lo up
-    "./$1" ip addr add "10.9.0.$2/24" dev eth0
-    "./$1" ip link set eth0 up
-}
+# shellcheck source=tests/integration/helpers/campus.sh
+source "$(dirname "$0")/../helpers/campus.sh"
 
 # peer NAME MACHINE: with the state NAME.state, which counts for the library at that path alone.
 peer() {
-    P2PDI=$work/$2.p2pdi
-    start "$1" peer --batch --json --rs "$rs" --share rfcs --state "$work/$1.state"
-    P2PDI=$program
+    on "$2" start "$1" peer --batch --json --rs "$rs" --share rfcs --state "$work/$1.state"
     event "$1" listening
     say "$1" register
     event "$1" registered
@@ -42,7 +14,7 @@ peer() {
 
 # ask FIRST-LINE: what the server answers the second machine is in answer.log.
 ask() {
-    ./second timeout "$patience" bash -c "exec 3<>/dev/tcp/10.9.0.1/$port
+    at second timeout "$patience" bash -c "exec 3<>/dev/tcp/10.9.0.1/$port
         printf '$1\r\nHost: a\r\nConnection: close\r\n\r\n' >&3; cat <&3" >answer.log
 }
 
@@ -52,8 +24,8 @@ listed() {
     grep -qP "^$1\t$2\t1\t.*\t$3\t" answer.log || fail "no $1 as peer $2, reachable: $3"
 }
 
-machine first 2
-machine second 3
+host first open
+host second open
 start rs rs --listen :0 --state "$work/rs.state" --json
 event rs listening
 port=$(field port)
@@ -93,11 +65,11 @@ rs=10.9.0.1:$port
 
 needs_linux 'TCP_INFO, which the last case needs'
 # The server hears nothing of this end, and still has the connection.
-./first ip link set eth0 down
+at first ip link set eth0 down
 sleep 1.1 # TCP asks nobody from whom it has heard in the last second
 kill -KILL "${pid[original]}"
 wait "${pid[original]}" || true
-machine third 4
+host third open
 cp -a original.state moved.state
 peer moved third
 [[ $(field peer) == "$id" ]] || fail "it is another peer now: $line"

@@ -5,7 +5,7 @@ source "$(dirname "$0")/../helpers/experiment/preload.sh"
 # shellcheck source=tests/integration/helpers/lib.sh
 source "$(dirname "$0")/../helpers/lib.sh"
 
-build_preload peers.c stopped_clock.c
+build_preload peers.c counting_clock.c
 document rfcs 1001 20
 text=$(<rfcs/rfc1001.txt)
 for number in {1002..1063}; do echo "${text//1001/$number}" >"rfcs/rfc$number.txt"; done

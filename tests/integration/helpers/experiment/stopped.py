@@ -1,4 +1,4 @@
-"""Runs `p2pdi experiment` with a clock that only the test moves (stopped_clock.c), and with peer.sh as its peers."""
+"""Runs `p2pdi experiment` with a clock that only the test moves (counting_clock.c), and with peer.sh as its peers."""
 import mmap
 import os
 import select
