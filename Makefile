@@ -4,7 +4,7 @@
 #   make CC=clang CFLAGS=-O3      another compiler, further flags (appended to ours)
 #   make VARIANT=asan             into build/asan/; variants: release asan ubsan tsan cover fuzz
 #   make SYSTEM=posix             without the calls that only Linux has, into build/release-posix/
-#   make check T=unit/common/test_buf    one test, or several in quotes
+#   make check T=test_buf         a test, a folder or a pattern, or several in quotes; CASE=PATTERN: only these functions
 #   make check JITTER=300,20      stall each thread at random: for up to 300 ms at once, and 20% of its time
 #
 # Targets that a user types (check, demo, asan ...) first install what is missing and then call this
@@ -83,7 +83,7 @@ TIDY_C      = $(MAIN_C) $(LIB_C) $(wildcard src/common/system/posix*.c) \
               $(filter-out $(shell grep '^tests/' tests/linters/untidy),$(shell find tests -name '*.c' | sort))
 PUBLIC_H    = $(sort $(wildcard include/p2pdi/*/*.h include/p2pdi/*/*/*.h include/p2pdi/*/*/*/*.h))
 FORMATTED   = $(shell find include src tests -name '*.[ch]' 2>/dev/null | sort)
-SCRIPTS     = $(shell grep -rlE '^\#!.*\b(ba)?sh$$' .ci contrib tests --exclude-dir=corpus 2>/dev/null | sort)
+SCRIPTS     = $(sort $(shell grep -rlE '^\#!.*\b(ba)?sh$$' .ci contrib tests --exclude-dir=corpus; find tests -name '*.sh'))
 
 LIB        := $(BUILD)/libp2pdi.a
 HELPERS    := $(if $(HELPER_C),$(OBJECTS)/libhelpers.a)
@@ -150,7 +150,7 @@ endif
 
 # Hardening belongs to what is installed; sanitizers bring their own checks and dislike ours. -O0
 # from the user turns _FORTIFY_SOURCE off, since glibc warns about the pair.
-HARDEN    := -fPIE
+HARDEN     = -fPIE
 HARDEN_LD := $(if $(filter darwin,$(SYSTEM)),,-pie)
 ifeq ($(VARIANT),release)
 HARDEN    += $(CONF_HARDEN) $(if $(filter -O0,$(CFLAGS)),,$(CONF_FORTIFY))
@@ -185,7 +185,7 @@ demo: ## install what is missing, build, show the whole system on this machine, 
 	TERMINFO=$${TERMINFO:-$$HOME/.terminfo} HOME=/nonexistent P2PDI_SYSTEM_ROOT=/nonexistent P2PDI_DISCOVER=no \
 	    exec ./p2pdi demo --try
 
-check: ## install what is missing, build, and run the tests (T=unit/common/test_buf: one; TESTS=all: the heavy ones, too)
+check: ## install what is missing, build, and run the tests (T=test_buf: a test, folder or pattern; TESTS=all: the heavy ones, too)
 ifeq ($(NATIVE),darwin)
 	$(Q)contrib/deps build
 	@echo "Most tests need Linux. On macOS only the smoke test runs, which tries a user's first ten minutes."
@@ -262,7 +262,7 @@ bench-table:
 	$(Q)$(MAKE) $(AGAIN) all build/release/tests/bench/tool_ring
 	$(Q)P2PDI='$(CURDIR)/p2pdi' tests/bench/swarm_table.sh $(ARGS)
 
-fuzz: ## fuzz every parser for FUZZ_S=60 seconds each (T=fuzz/fuzz_head: one)
+fuzz: ## fuzz every parser for FUZZ_S=60 seconds each (T=fuzz/fuzz_batch: one)
 	$(Q)contrib/deps build fuzz
 	$(Q)$(MAKE) $(AGAIN) CC=clang VARIANT=fuzz run-fuzz
 
@@ -379,22 +379,20 @@ program: $(LIB) $(PROGRAM) $(if $(and $(PROGRAM),$(filter build/release,$(BUILD)
 objects: $(call obj,$(ALL_C)) ## compile everything, link nothing
 tests: $(TEST_BIN) $(TOOL_BIN) $(FUZZ_BIN)
 
-# The programs that tests/run chooses with that option. It needs a recent bash, so a plain build does not ask it.
-chosen = $(if $(filter wanted-tests run-tests,$(MAKECMDGOALS)),$(filter $(addprefix $(BUILD)/tests/,\
-             $(shell tests/run --list $(1) release $(BUILD))),$(TEST_BIN) $(FUZZ_BIN)))
-BIN_all = $(TEST_BIN) $(FUZZ_BIN) $(TOOL_BIN)
-BIN_quick = $(call chosen,--quick)
-BIN_heavy = $(call chosen,--heavy) $(TOOL_BIN)
-BIN_posix = $(call chosen,--posix) $(TOOL_BIN)
-# With T, only what it names is built, so that a half-written test elsewhere is not in the way. The
-# program and the proxy are there for tests that run them.
-WANTED = $(if $(T),$(filter $(addprefix $(BUILD)/tests/,$(T)),$(TEST_BIN) $(FUZZ_BIN)),$(BIN_$(TESTS)))
-WANTED += $(if $(filter torture/%,$(T)),$(TOOL_BIN))
+# The tests that tests/run chooses. It needs a recent bash, so a plain build does not ask it.
+choice = --$(if $(T),all,$(TESTS)) $(1) $(BUILD) $(foreach name,$(T),'$(name)')
+ifneq ($(filter wanted-tests run-tests,$(MAKECMDGOALS)),)
+CHOSEN := $(shell tests/run --list $(call choice,release) 2>/dev/null)
+endif
+# Only these are built, so that a half-written test elsewhere is not in the way. The program and the
+# proxy are there for tests that run them.
+WANTED = $(filter $(addprefix $(BUILD)/tests/,$(CHOSEN)),$(TEST_BIN) $(FUZZ_BIN))
+WANTED += $(if $(filter torture/%,$(CHOSEN)),$(TOOL_BIN))
 WANTED += $(if $(JITTER),$(BUILD)/jitter.so)
-NEEDS_PROGRAM = $(if $(T),$(filter-out unit/% sim/% fuzz/% layers,$(T)),yes)
+NEEDS_PROGRAM = $(filter-out unit/% sim/% fuzz/% layers,$(CHOSEN))
 wanted-tests: $(WANTED) $(if $(NEEDS_PROGRAM),program $(filter %/tool_proxy,$(TOOL_BIN)))
 run-tests: wanted-tests
-	$(Q)V='$(V)' TEST_JOBS='$(TEST_JOBS)' SYSTEM=$(SYSTEM) tests/run --$(if $(T),all,$(TESTS)) $(VARIANT) $(BUILD) $(T)
+	$(Q)V='$(V)' TEST_JOBS='$(TEST_JOBS)' SYSTEM=$(SYSTEM) tests/run $(call choice,$(VARIANT))
 
 # A benchmark that lacks something (77) is left out; it has said what.
 run-bench: all $(BENCH_BIN) $(BUILD)/tests/bench/tool_ring
@@ -502,10 +500,9 @@ $(OBJECTS)/src/common/base/version.o: COMMIT = -DP2PDI_COMMIT=\"$$(cat $(OBJECTS
 
 $(OBJECTS)/src/common/html/site.o: src/common/html/style.css
 
-# A sanitizer doubles the time that a compiler takes, and unit tests need not be fast.
-ifneq ($(filter asan ubsan tsan,$(VARIANT)),)
-$(OBJECTS)/tests/unit/%.o: private OPT += -O0
-endif
+# Optimising triples the time that a compiler takes, and these tests need not be fast. Without it a failure has all its callers.
+$(foreach d,unit tui dialogue support,$(OBJECTS)/tests/$(d)/%.o): private OPT += -O0
+$(foreach d,unit tui dialogue support,$(OBJECTS)/tests/$(d)/%.o): private CONF_FORTIFY := -U_FORTIFY_SOURCE
 
 $(OBJECTS)/%.o: %.c $(OBJECTS)/commands
 	$(call say,CC,$<)
@@ -544,7 +541,7 @@ p2pdi: $(BUILD)/p2pdi
 $(BUILD)/tests/%: $(OBJECTS)/tests/%.o $(HELPERS) $(LIB)
 	$(call say,LINK,$@)
 	$(Q)mkdir -p $(@D)
-	$(Q)$(LINK) -o $@ $(filter %.o,$^) $$(sed -n 's|^/\* ld: \(.*\) \*/$$|\1|p' tests/$*.c) \
+	$(Q)$(LINK) $(CONF_TEST_LD) -o $@ $(filter %.o,$^) $$(sed -n 's|^/\* ld: \(.*\) \*/$$|\1|p' tests/$*.c) \
 	    $(HELPERS) $(LIB) $(CONF_TEST_LIBS) $(CONF_LIBS) $(LDLIBS)
 
 # tests/run preloads it into shells, too, so it has none of the variant's flags.
@@ -562,6 +559,6 @@ endif
 $(FUZZ_BIN): $(BUILD)/tests/fuzz/%: $(OBJECTS)/tests/fuzz/%.o $(filter %.o,$(FUZZ_MAIN)) $(LIB)
 	$(call say,LINK,$@)
 	$(Q)mkdir -p $(@D)
-	$(Q)$(LINK) -o $@ $< $(FUZZ_MAIN) $(LIB) $(CONF_LIBS) $(LDLIBS)
+	$(Q)$(LINK) $(CONF_TEST_LD) -o $@ $< $(FUZZ_MAIN) $(LIB) $(CONF_LIBS) $(LDLIBS)
 
 -include $(patsubst %.c,$(OBJECTS)/%.d,$(ALL_C))

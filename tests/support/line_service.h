@@ -66,16 +66,6 @@ void line_service_answer(struct line_service *ls, unsigned n, const char *text);
 void line_service_answer_shared(struct line_service *ls, unsigned n, const char *head,
                                 const char *shared);
 
-/* Waits until the expression holds; fails the test after a minute. */
-#define WAIT_UNTIL(expression)                                                                     \
-    do {                                                                                           \
-        int64_t wait_until_end_ = clock_mono_us() + 60 * CLOCK_US_PER_S;                           \
-        while (!(expression)) {                                                                    \
-            if (clock_mono_us() > wait_until_end_)                                                 \
-                fail_msg("never became true: %s", #expression);                                    \
-            line_nap();                                                                            \
-        }                                                                                          \
-    } while (0)
 void line_nap(void);
 
 /* ---- client: a blocking socket; every wait ends after a minute and fails the test ---- */

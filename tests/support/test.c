@@ -5,6 +5,8 @@
 #include "p2pdi/common/system/system.h"
 
 #include <errno.h>
+#include <fnmatch.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 static struct test *tests;
@@ -36,18 +38,34 @@ void test_needs_linux(const char *what)
     skip();
 }
 
+static void list_functions(const char *pattern)
+{
+    printf("FAILED: no function matches CASE=%s. There are:\n", pattern);
+    for (const struct test *t = tests; t != NULL; t = t->next)
+        printf("  %s\n", t->unit.name);
+}
+
 int test_run(void)
 {
     if (!timeout_read_factor())
         return 1;
+    test_trace_aborts();
     struct CMUnitTest *units = calloc(count + 1, sizeof(*units));
     size_t n = 0;
     if (units == NULL || setenv("P2PDI_DISCOVER", "no", 1) != 0) /* for programs that tests start */
         return 1;
+    const char *pattern = getenv("CASE");
+    if (pattern == NULL || pattern[0] == '\0')
+        pattern = "*";
     for (const struct test *t = tests; t != NULL; t = t->next)
-        units[n++] = t->unit;
-    int failed = _cmocka_run_group_tests(program_invocation_short_name, units, n, group_setup,
+        if (fnmatch(pattern, t->unit.name, 0) == 0)
+            units[n++] = t->unit;
+    int failed = 1;
+    if (n > 0)
+        failed = _cmocka_run_group_tests(program_invocation_short_name, units, n, group_setup,
                                          group_teardown);
+    else
+        list_functions(pattern);
     free(units);
     return failed;
 }

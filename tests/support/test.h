@@ -12,6 +12,7 @@
 #ifndef P2PDI_TESTS_SUPPORT_TEST_H
 #define P2PDI_TESTS_SUPPORT_TEST_H
 
+#include <semaphore.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdbool.h>
@@ -29,6 +30,26 @@
                           __LINE__)
 #endif
 
+/*
+ * Unlike cmocka's, this prints both expressions, and numbers in decimal. If the expected value is
+ * written as DI_..., it prints the name and the text of the error that came.
+ */
+#undef assert_int_equal
+#define assert_int_equal(got, wanted)                                                              \
+    test_same_number((intmax_t)(got), (intmax_t)(wanted), #got, #wanted, __FILE__, __LINE__)
+void test_same_number(intmax_t got, intmax_t wanted, const char *got_text, const char *wanted_text,
+                      const char *file, int line);
+
+/* Tries the condition each millisecond, and fails the test if it stays false. The test's thread. */
+#define WAIT_UNTIL(condition)                                                                      \
+    for (const int64_t deadline_us_ = test_deadline_us(); !(condition);)                           \
+    test_nap_until(deadline_us_, #condition, __FILE__, __LINE__)
+/* Returns when a wait that begins now counts as a hang, by the real monotonic clock. */
+int64_t test_deadline_us(void);
+void test_nap_until(int64_t deadline_us, const char *condition, const char *file, int line);
+/* Waits for the semaphore, and fails the test if nobody posts it. */
+void test_await_post(sem_t *semaphore);
+
 struct test {
     struct CMUnitTest unit;
     int line;
@@ -36,10 +57,13 @@ struct test {
 };
 
 void test_add(struct test *t);
-/* The number of tests that failed. */
+/* Runs the tests, or those whose names match the pattern in CASE. Returns how many have failed. */
 int test_run(void);
 /* Runs before the first test and after the last one; either may be NULL. */
 void test_group(CMFixtureFunction setup, CMFixtureFunction teardown);
+
+/* Makes an abort print the callers' addresses, which tests/run turns into lines. */
+void test_trace_aborts(void);
 
 /* Skips the test with SYSTEM=posix, and says what it would need. */
 void test_needs_linux(const char *what);

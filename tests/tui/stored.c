@@ -242,5 +242,6 @@ void vt_wait_stored(struct vt *v, const char *name)
         if (strcmp(row, row_of(s, y)) != 0)
             print_message("%3d  is |%s\n  stored |%s\n", y, row, row_of(s, y));
     }
-    fail_msg("the screen is not \"%s\" of %s", name, a->path);
+    fail_msg("the screen is not \"%s\" of %s; if it is right, run the test with UPDATE=1", name,
+             a->path);
 }

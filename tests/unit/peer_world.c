@@ -9,6 +9,7 @@
 #include "p2pdi/common/net/stream.h"
 #include "p2pdi/common/service/service.h"
 #include "p2pdi/common/wire/rows.h"
+#include "p2pdi/front/console/event_format.h"
 
 #include "../support/test.h"
 
@@ -179,8 +180,7 @@ void node_fini(struct node *n)
 uint64_t node_cookie(struct node *n)
 {
     uint64_t cookie = 0;
-    while (state_cookie_load(&n->state, 0, &cookie) != DI_OK)
-        clock_nap();
+    WAIT_UNTIL(state_cookie_load(&n->state, 0, &cookie) == DI_OK);
     return cookie;
 }
 
@@ -236,13 +236,20 @@ void node_join(struct node *n)
     assert_int_equal(peer_register(n->peer, WORLD_WAIT_US), DI_OK);
 }
 
+static const char *const event_names[] = {
+#define X(KIND, name, ...) [PEER_EV_##KIND] = (name),
+    PEER_EVENT_MAP(X)
+#undef X
+};
+
 void node_wait(struct node *n, enum peer_event_kind kind, uint32_t rfc, size_t count)
 {
     int64_t deadline_us = clock_mono_us() + WORLD_WAIT_US;
     lock_acquire(&n->lock);
     while (count_locked(n, kind, rfc, NULL) < count) {
         if (!cond_wait_until(&n->cond, &n->lock, deadline_us))
-            fail_msg("no event of kind %d for %u", (int)kind, rfc);
+            fail_msg("waited in vain for %zu of the event '%s' (RFC %u); %zu came", count,
+                     event_names[kind], rfc, count_locked(n, kind, rfc, NULL));
     }
     lock_release(&n->lock);
 }

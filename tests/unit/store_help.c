@@ -129,8 +129,7 @@ const struct library_events help_ignore_events = {
 
 void help_wait_scanned(void)
 {
-    while (sem_wait(&scanned) != 0)
-        continue;
+    test_await_post(&scanned);
 }
 
 void help_library_open(struct help_library *h, const char *dir, const char *state)
@@ -149,7 +148,7 @@ void help_library_open(struct help_library *h, const char *dir, const char *stat
         fail_msg("library_open: %s", why);
     lock_acquire(&h->lock);
     while (h->count == 0 || h->event[h->count - 1].kind != HELP_SCANNED)
-        cond_wait(&h->cond, &h->lock);
+        assert_true(cond_wait_until(&h->cond, &h->lock, test_deadline_us()));
     lock_release(&h->lock);
 }
 
@@ -239,8 +238,7 @@ void help_on_published(void *waiter, enum di_err err, const char *kept)
 
 enum di_err help_wait_done(struct help_waiter *w)
 {
-    while (sem_wait(&w->done) != 0)
-        continue;
+    test_await_post(&w->done);
     return w->err;
 }
 

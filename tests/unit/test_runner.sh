@@ -15,7 +15,7 @@ printf '#!/bin/bash\nexit 0\n' >"$tree/tests/layers"
 chmod +x "$tree/tests/layers" "$tree/contrib/deps"
 touch "$tree"/tests/lists/{seeds,sanitized,heavy}
 failures=0
-unset ASAN_OPTIONS UBSAN_OPTIONS TSAN_OPTIONS SEED FULL LIBRARY SYSTEM CI JITTER # those that the outer runner set
+unset ASAN_OPTIONS UBSAN_OPTIONS TSAN_OPTIONS SEED FULL LIBRARY SYSTEM CI JITTER CASE # those that the outer runner set
 export ISOLATED=yes # saves the time of tests/isolate, where a step is not about it
 
 program() { # NAME, what it does on standard input
@@ -34,6 +34,10 @@ expect() { # TEST EXIT-CODE CLOSING-LINE [TEXT]; all tests of a variant are "var
         variant=${test#*:} test=''
     fi
     out=$(TEST_TIMEOUT=${limit-100} V='' "$tree/tests/run" "$variant" "$tree/build" ${test:+"$test"} 2>&1) || rc=$?
+    kept=$(sed -n 's/^ *its files are kept in //p' <<<"$out")
+    [[ -z $kept ]] || left=$(cat "$kept/left" 2>&1) || true
+    [[ -z $kept ]] || rm -rf "${kept%/*/tmp}"
+    out=$(sed '/^ *its files are kept in /d' <<<"$out")
     out=$(sed -E 's/after [0-9]+\.[0-9] s/after N.N s/' <<<"$out")
     if [[ $rc != "$2" || ${out##*$'\n'} != "$3" || $out != *"${4-}"* ]]; then
         printf 'expected %s, %s, "%s" of %s; got %s:\n%s\n' "$2" "$3" "${4-}" "$1" "$rc" "$out"
@@ -122,6 +126,24 @@ END
 expect integration/x/test_good 0 '1 passed, 0 failed, 0 skipped'
 script bad <<<'echo why not; exit 1'
 expect integration/x/test_bad 1 '0 passed, 1 failed, 0 skipped' $'why not\n     to repeat it: make check T=integration/x/test_bad\n'
+script writes <<'END'
+echo evidence >"$TMPDIR/left"; exit 1
+END
+expect test_writes 1 '0 passed, 1 failed, 0 skipped'
+if [[ $left != evidence ]]; then
+    echo "a failed test does not keep its files: $left"
+    failures=$((failures + 1))
+fi
+rm "$tree/tests/integration/x/test_writes.sh"
+
+# A name, a path, a folder or a pattern chooses tests. A choice without a match fails.
+expect test_good 0 '3 passed, 0 failed, 0 skipped'
+expect tests/unit/test_good.c 0 '2 passed, 0 failed, 0 skipped'
+expect integration/ 1 '1 passed, 1 failed, 0 skipped'
+expect 'x/*oo?' 0 '1 passed, 0 failed, 0 skipped'
+expect test_goo 2 'integration/x unit' "no test matches 'test_goo'"
+CASE=any expect x/test_good 1 '0 passed, 1 failed, 0 skipped' '(no step matches CASE=any)'
+
 script away <<<'echo first; echo needs a network; exit 77'
 expect integration/x/test_away 0 '0 passed, 0 failed, 1 skipped' '(needs a network)'
 script hangs <<<'sleep 60'

@@ -1,10 +1,10 @@
 #!/bin/bash
 # Shared by the scripts here: runs real processes of $P2PDI, talks to them through pipes, waits by
 # reading their events, never by sleeping. Source it first.
-set -euo pipefail
+set -Eeuo pipefail
 
 export P2PDI_DISCOVER=no # whatever starts these scripts
-: "${P2PDI:?is not set: run this through make check T=integration/...}"
+: "${P2PDI:?is not set: run this through make check T=NAME}"
 # Sanitized programs are slower.
 patience=60
 [[ ${VARIANT-release} == release ]] || patience=240
@@ -15,12 +15,47 @@ work=$(mktemp -d)
 source "$(dirname "${BASH_SOURCE[0]}")/../../support/optional.sh"
 trap_missing_programs "$work/.missing" # for a script that runs without tests/run
 cd "$work"
-declare -A pid in out
+declare -A pid in out shown_files
 daemons=() # the ids of programs that are not our children, and run until the test ends
 
 # Runs a program that as root would change its ids, which the root of a user namespace cannot.
 # shellcheck disable=SC2034 # for who sources this
 not_root=(unshare --map-user=1 --map-group=1)
+
+# Prints the lines that have led here, the test's own first.
+callers() {
+    local i file
+    for ((i = ${#BASH_SOURCE[@]} - 1; i > 0; i--)); do
+        file=${BASH_SOURCE[i]}
+        [[ ${FUNCNAME[i]} != fail ]] || continue
+        echo "${file##*/}:${BASH_LINENO[i - 1]}: $(sed -n "${BASH_LINENO[i - 1]}s/^ *//p" "$file" 2>/dev/null)"
+    done
+}
+
+# show_file FILE: prints its end, unless that was done already.
+show_file() {
+    [[ -f $1 && -z ${shown_files[$1]-} ]] || return 0
+    shown_files[$1]=yes
+    echo "--- $1"
+    tail -n 40 -- "$1"
+}
+
+# failure MESSAGE CALLERS: says where and why the test has failed, and shows the files that the message names.
+failure() {
+    local words word
+    echo "FAILED: ${2%%: *}: $1"
+    printf '  at %s\n' "${2//$'\n'/$'\n  at '}"
+    read -ra words <<<"$1"
+    for word in "${words[@]%:}"; do
+        [[ $word == *.@(log|err) ]] || word+=.err
+        show_file "$word"
+    done
+}
+
+fail() {
+    failure "$*" "$(callers)" >&2
+    exit 1
+}
 
 # Ends what is still running. The id of a program that has ended may be a stranger's by now.
 finish_all() {
@@ -33,22 +68,20 @@ finish_all() {
     done
     wait 2>/dev/null || true
     if ((rc != 0 && rc != 77)); then
-        [[ $last == exit* ]] || echo "FAILED: status $rc at: $last"
+        [[ $last == exit* ]] || failure "status $rc of $last" "${failed_at-${0##*/}: }"
         for name in *.err *.log; do
-            [[ -s $name ]] && { echo "--- $name"; tail -n 40 "$name"; }
+            [[ ! -s $name ]] || show_file "$name"
         done
+        echo "it ran in $work"
+    else
+        cd /
+        rm -rf "$work"
     fi
-    cd /
-    rm -rf "$work"
     exit "$rc"
 }
 trap finish_all EXIT
+trap '[[ $- != *e* ]] || failed_at=$(callers)' ERR
 [[ ! -d .missing ]] || trap 'exit 143' TERM
-
-fail() {
-    echo "FAILED: $*"
-    exit 1
-}
 
 # needs_linux WHAT: skips the test with SYSTEM=posix.
 needs_linux() {
@@ -164,7 +197,7 @@ expect() {
     local want=$1 name=$2 rc=0
     shift 2
     timeout "$patience" "$P2PDI" "$@" >"$name.log" 2>"$name.err" </dev/null || rc=$?
-    ((rc == want)) || fail "p2pdi $*: exit code $rc, not $want"
+    ((rc == want)) || fail "p2pdi $*: exit code $rc, not $want; see $name.err"
 }
 
 # has FILE TEXT...: each of them is in it. A running program gets time, since a thread of its own writes its log.

@@ -1,6 +1,7 @@
 """Clients, servers and a clock that a test controls, for the scripts that source refusals.sh."""
 import contextlib
 import ctypes
+import fnmatch
 import io
 import mmap
 import os
@@ -40,6 +41,8 @@ def add_ipv6(device, *hosts):
 def run_steps():
     status = 0
     for function in STEPS:
+        if not fnmatch.fnmatchcase(function.__name__, os.environ.get("CASE") or "*"):
+            continue
         began = time.monotonic()
         try:
             function()

@@ -107,14 +107,12 @@ TEST(no_thread_waits_for_the_heap_of_a_background_task)
     bg_task_init(&task, fault_in_free, NULL);
     bg_task_hurry(&task);
     assert_int_equal(bg_task_start(&task, "task"), DI_OK);
-    while (!stands_still)
-        clock_nap();
+    WAIT_UNTIL(stands_still);
 
     trims = 0;
     for (size_t i = 0; i < THREADS; i++)
         assert_int_equal(thread_start(&threads[i], "user", use_heap, NULL), DI_OK);
-    while (finished < THREADS || trims == 0)
-        clock_nap();
+    WAIT_UNTIL(finished >= THREADS && trims > 0);
 
     may_go_on = true;
     for (size_t i = 0; i < THREADS; i++)

@@ -195,7 +195,7 @@ static void start_writing(struct thread *t, void (*write)(void *arg), void *arg)
     assert_int_equal(thread_start(t, "writer", write, arg), DI_OK);
     lock_acquire(&from.lock);
     while (!from.is_writing)
-        cond_wait(&from.changed, &from.lock);
+        assert_true(cond_wait_until(&from.changed, &from.lock, test_deadline_us()));
     lock_release(&from.lock);
 }
 

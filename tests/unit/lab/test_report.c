@@ -104,7 +104,7 @@ TEST_HERE(a_small_run_is_reported_as_expected)
     assert_int_equal(fclose(f), 0);
     if (getenv("UPDATE") != NULL)
         run("cp \"$DIR\"/* tests/unit/report/", dir);
-    run("diff -r tests/unit/report \"$DIR\" >&2", dir);
+    run("diff -r tests/unit/report \"$DIR\" || ! echo 'UPDATE=1 accepts this'", dir);
     run("rm -r \"$DIR\"", dir);
 }
 

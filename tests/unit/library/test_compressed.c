@@ -291,8 +291,7 @@ TEST_CACHE(a_second_asker_of_2_mib_waits_for_the_compressed_text)
     start(8 << 20);
     holds_compressing = true; /* until the second asker waits */
     assert_int_equal(thread_start(&first, "first", make_large, NULL), DI_OK);
-    while (compressions == 0)
-        sched_yield();
+    WAIT_UNTIL(compressions > 0);
     is_second_asker = true;
     make_large(NULL);
     is_second_asker = false;

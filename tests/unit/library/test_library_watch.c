@@ -263,7 +263,7 @@ WATCH_TEST(a_file_that_could_not_be_read_is_tried_again)
     log_set_sink(on_log, NULL);
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &none), 0);
     rename_file("x", "rfc1.txt");
-    assert_int_equal(sem_wait(&logged), 0);
+    test_await_post(&logged);
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &before), 0);
     log_set_sink(NULL, NULL);
     (void)wait_content(1, "text", 0);
@@ -402,11 +402,10 @@ WATCH_TEST(a_deleted_directory_takes_its_documents_with_it)
     remove_file("rfc1.txt");
     remove_file("rfc2.pdf");
     assert_int_equal(rmdir(dir), 0);
-    assert_int_equal(sem_wait(&logged), 0);
+    test_await_post(&logged);
     log_set_sink(NULL, NULL);
     (void)help_wait_event(&h, HELP_REMOVED, 1, 0);
-    while (library_count(h.lib) > 0)
-        (void)sched_yield();
+    WAIT_UNTIL(library_count(h.lib) == 0);
     /* Downloads fail with an error. */
     struct library_part *p = NULL;
     struct sha256 digest = {{1}};
@@ -460,7 +459,7 @@ WATCH_TEST(after_an_inotify_overflow_the_directory_is_scanned)
     assert_int_equal(library_open(&cfg, &events, NULL, &lib, why), DI_OK);
     help_wait_scanned();
     help_write_text(dir, "rfc1.txt", "the first blocks the library's thread");
-    assert_int_equal(sem_wait(&in_callback), 0);
+    test_await_post(&in_callback);
     for (size_t i = 0; i <= events_max / 2;
          i++) { /* alternating, because the kernel merges equal events */
         help_write_text(dir, "x", "");
@@ -468,7 +467,7 @@ WATCH_TEST(after_an_inotify_overflow_the_directory_is_scanned)
     }
     help_write_text(dir, "rfc3.txt", "its event is lost");
     assert_int_equal(sem_post(&go_on), 0);
-    assert_int_equal(sem_wait(&in_callback), 0);
+    test_await_post(&in_callback);
     library_close(lib);
     help_library_open(&h, dir, state_dir);
 }

@@ -178,7 +178,7 @@ static void publish_slowly(struct help_waiter *told)
     told->err = DI_CANCELLED;
     disk_is_slow = true;
     library_publish(h.lib, make_part(5, "five"), "", help_on_published, told);
-    assert_int_equal(sem_wait(&disk_reached), 0);
+    test_await_post(&disk_reached);
 }
 
 static void let_disk_go_on(struct help_waiter *told)

@@ -48,8 +48,7 @@ static bool warns(const char *state, const char *library)
     assert_int_equal(indexer_new(state, library, &indexer), DI_OK);
     indexer_hurry(indexer);
     indexer_start(indexer);
-    while (indexer_is_behind(indexer))
-        clock_nap();
+    WAIT_UNTIL(!indexer_is_behind(indexer));
     indexer_free(indexer);
     log_set_sink(NULL, NULL);
     return has_warned;

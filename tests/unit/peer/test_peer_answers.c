@@ -104,8 +104,7 @@ ANSWER_TEST(a_peer_that_the_server_forgot_registers_again)
         /* The query goes on without a cookie, unless it was the one that tried to register. */
         assert_true(err == DI_REMOTE || (err == DI_OK) == (i == 0));
         canned_wait(&rs, WIRE_REGISTER, 2);
-        while (!peer_is_registered(node.peer))
-            clock_nap();
+        WAIT_UNTIL(peer_is_registered(node.peer));
     }
 }
 
@@ -142,8 +141,7 @@ ANSWER_TEST(a_peer_that_left_is_not_registered_again_by_a_late_answer)
     canned_say(&rs, WIRE_KEEP_ALIVE, BUSY "Retry-After: 1" E E, NULL);
     call_aside(&keeper, peer_keepalive, WIRE_KEEP_ALIVE);
     call_aside(&asker, peer_pquery, WIRE_PQUERY);
-    while (peer_is_registered(node.peer))
-        clock_nap();
+    WAIT_UNTIL(!peer_is_registered(node.peer));
     assert_int_equal(peer_leave(node.peer, 1000), DI_TIMEOUT);
     canned_say(&rs, WIRE_KEEP_ALIVE, OK, NULL);
     assert_int_equal(peer_leave(node.peer, WORLD_WAIT_US), DI_OK);

@@ -169,8 +169,7 @@ TEST_WITH(a_get_that_is_interrupted_while_it_asks_says_so, world_setup, world_te
     holder.keeps_index = true;
     node_start(&b, &world);
     assert_int_equal(thread_start(&thread, "get", get_until_cancelled, &b), DI_OK);
-    while (holder.index_requests == 0)
-        (void)poll(NULL, 0, 10);
+    WAIT_UNTIL(holder.index_requests > 0);
     peer_cancel(b.peer);
     thread_join(&thread);
     holder.keeps_index = false;
@@ -227,8 +226,7 @@ TEST_WITH(a_download_of_another_process_is_not_started, world_setup, world_teard
     assert_int_equal(flock(other, LOCK_EX | LOCK_NB), 0);
     node_start(&b, &world);
     assert_int_equal(peer_sync(b.peer), DI_OK);
-    while (honest.index_requests == 0)
-        (void)poll(NULL, 0, 10);
+    WAIT_UNTIL(honest.index_requests > 0);
     (void)poll(NULL, 0, 1500); /* long enough for another try */
     assert_int_equal(node_seen(&b, PEER_EV_START, 91, NULL), 0);
     assert_int_equal(honest.document_requests, 0);

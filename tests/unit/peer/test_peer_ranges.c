@@ -26,11 +26,6 @@ bool __wrap_sched_is_late(struct sched *s, uint32_t link, int64_t now_us, int64_
     return false;
 }
 
-#define WAIT_UNTIL(condition)                                                                      \
-    for (const int64_t until_us = clock_mono_us() + PATIENCE_US; !(condition);                     \
-         (void)poll(NULL, 0, 5))                                                                   \
-    assert_true(clock_mono_us() < until_us)
-
 static bool take_transfer(void *arg, const struct peer_transfer *t)
 {
     *(struct peer_transfer *)arg = *t;

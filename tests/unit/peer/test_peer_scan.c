@@ -31,8 +31,7 @@ enum di_err __wrap_hash_file(int dir_fd, const char *name, bool is_link, enum li
 static void release(void *arg)
 {
     const struct node *n = arg;
-    while (STATS_GET(peer_stats(n->peer), connections_parked) == 0)
-        usleep(1000);
+    WAIT_UNTIL(STATS_GET(peer_stats(n->peer), connections_parked) > 0);
     is_held = false;
 }
 

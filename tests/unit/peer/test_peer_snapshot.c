@@ -77,13 +77,6 @@ static const struct snap_transfer *transfer_row(uint32_t rfc)
     return NULL;
 }
 
-#define UNTIL(condition)                                                                           \
-    for (int64_t end_us = clock_mono_us() + WORLD_WAIT_US; !(condition);) {                        \
-        if (clock_mono_us() > end_us)                                                              \
-            fail_msg("waited in vain: %s", #condition);                                            \
-        clock_nap();                                                                               \
-    }
-
 static void meet(void)
 {
     node_start(&holder, &world);
@@ -130,13 +123,13 @@ SHOWN_TEST(a_screen_shows_peers_and_documents_as_they_come_and_go)
     node_start(&holder, &world);
     assert_int_equal(peer_wait_rfcs(holder.peer, 3, WORLD_WAIT_US), DI_OK);
     assert_int_equal(peer_register(holder.peer, WORLD_WAIT_US), DI_OK);
-    UNTIL(look()->peers.count == 1);
-    UNTIL(look()->rfcs.count == 3);
+    WAIT_UNTIL(look()->peers.count == 1);
+    WAIT_UNTIL(look()->rfcs.count == 3);
     assert_true(news > 0);
     const struct snap_peer *p = rows_at(&shown->content.peers, 0);
     assert_true(addr_equal(&p->addr, peer_addr(holder.peer)));
     uint32_t id = p->peer;
-    UNTIL(((const struct snap_peer *)rows_at(&look()->peers, 0))->documents == 3);
+    WAIT_UNTIL(((const struct snap_peer *)rows_at(&look()->peers, 0))->documents == 3);
     const struct snap_rfc *r = rfc_row(8602);
     assert_int_equal(r->state, SNAP_RFC_KNOWN);
     assert_int_equal(r->holder[0], id);
@@ -145,29 +138,29 @@ SHOWN_TEST(a_screen_shows_peers_and_documents_as_they_come_and_go)
     node_init(&other, "other");
     node_start(&other, &world);
     assert_int_equal(node_get(&other, 8602, NULL).done, 1);
-    UNTIL(look()->peers.count == 2);
-    UNTIL(rfc_row(8602)->holders == 2);
+    WAIT_UNTIL(look()->peers.count == 2);
+    WAIT_UNTIL(rfc_row(8602)->holders == 2);
     assert_int_equal(look()->transfers.count, 0); /* this peer only watches */
 
     assert_int_equal(node_get(&node, 8601, NULL).done, 1);
-    UNTIL(rfc_row(8601)->state == SNAP_RFC_HELD);
-    UNTIL(look()->peer.held == 1);
+    WAIT_UNTIL(rfc_row(8601)->state == SNAP_RFC_HELD);
+    WAIT_UNTIL(look()->peer.held == 1);
     const struct snap_transfer *t = transfer_row(8601);
     assert_int_equal(t->state, SNAP_TRANSFER_DONE);
     assert_int_equal(t->have_bytes, t->size_bytes);
     assert_int_equal(sent_to(peer_addr(other.peer)), 0);
     assert_int_equal(node_get(&other, 8601, peer_addr(node.peer)).done, 1);
-    UNTIL(sent_to(peer_addr(other.peer)) >= 200000);
+    WAIT_UNTIL(sent_to(peer_addr(other.peer)) >= 200000);
     assert_true(sent_to(peer_addr(other.peer)) <=
                 (uint64_t)STATS_GET(peer_stats(node.peer), bytes_sent_total));
     assert_int_equal(sent_to(peer_addr(holder.peer)), 0);
 
     node_fini(&other);
-    UNTIL(look()->peers.count == 1);
-    UNTIL(rfc_row(8602)->holders == 1);
+    WAIT_UNTIL(look()->peers.count == 1);
+    WAIT_UNTIL(rfc_row(8602)->holders == 1);
     node_stop(&holder);
-    UNTIL(look()->peers.count == 0);
-    UNTIL(look()->rfcs.count == 1); /* its own */
+    WAIT_UNTIL(look()->peers.count == 0);
+    WAIT_UNTIL(look()->rfcs.count == 1); /* its own */
 }
 
 static uint64_t bytes_come(void)
@@ -204,10 +197,10 @@ SHOWN_TEST(answers_without_documents_do_not_count_as_sending)
         node_write(&node, rfc, rfc, 20000);
     node_start(&node, &world);
     assert_int_equal(peer_wait_rfcs(node.peer, 20, WORLD_WAIT_US), DI_OK);
-    UNTIL(is_sent_much("RFC-Index"));
+    WAIT_UNTIL(is_sent_much("RFC-Index"));
     assert_false(shown->content.peer.sending);
-    UNTIL(is_sent_much("RFC 8701") && shown->content.peer.sending);
-    UNTIL(!look()->peer.sending);
+    WAIT_UNTIL(is_sent_much("RFC 8701") && shown->content.peer.sending);
+    WAIT_UNTIL(!look()->peer.sending);
     node_stop(&node);
 }
 
@@ -234,22 +227,22 @@ SHOWN_TEST(a_slow_download_is_seen_growing_and_can_be_dropped)
     holder.up_rate = 150000;
     meet();
     assert_int_equal(thread_start(&getter, "get", get_all, NULL), DI_OK);
-    UNTIL(look()->transfers.count > 0);
-    UNTIL(look()->peer.active > 0 && look()->peer.active + look()->peer.queued == 3);
-    UNTIL(rfc_row(8601) != NULL && rfc_row(8601)->state == SNAP_RFC_WANTED &&
-          rfc_row(8603)->state == SNAP_RFC_WANTED);
+    WAIT_UNTIL(look()->transfers.count > 0);
+    WAIT_UNTIL(look()->peer.active > 0 && look()->peer.active + look()->peer.queued == 3);
+    WAIT_UNTIL(rfc_row(8601) != NULL && rfc_row(8601)->state == SNAP_RFC_WANTED &&
+               rfc_row(8603)->state == SNAP_RFC_WANTED);
     uint64_t first = 0;
-    UNTIL((first = bytes_come()) > 0);
-    UNTIL(bytes_come() > first);
-    UNTIL(look()->peer.down.count > 0);
+    WAIT_UNTIL((first = bytes_come()) > 0);
+    WAIT_UNTIL(bytes_come() > first);
+    WAIT_UNTIL(look()->peer.down.count > 0);
     assert_in_range(node_drop(&node, 8601, 8603), 1, 3);
     thread_join(&getter);
     assert_int_equal(got, DI_OK);
     assert_int_equal(result.done, 0);
-    UNTIL(look()->peer.active == 0 && look()->peer.queued == 0);
+    WAIT_UNTIL(look()->peer.active == 0 && look()->peer.queued == 0);
     /* A download that was under way may still succeed; nothing stays wanted. */
     for (uint32_t rfc = 8601; rfc <= 8603; rfc++)
-        UNTIL(is_settled(rfc));
+        WAIT_UNTIL(is_settled(rfc));
 }
 
 static _Atomic(bool) disk_is_busy;
@@ -269,13 +262,13 @@ SHOWN_TEST(a_document_on_its_way_to_the_disk_is_being_saved)
     meet();
     disk_is_busy = true;
     assert_int_equal(thread_start(&getter, "get", get_all, NULL), DI_OK);
-    UNTIL(transfer_row(8601) != NULL && transfer_row(8601)->state == SNAP_TRANSFER_SAVING);
+    WAIT_UNTIL(transfer_row(8601) != NULL && transfer_row(8601)->state == SNAP_TRANSFER_SAVING);
     assert_int_equal(transfer_row(8601)->end_us, 0);
-    UNTIL(look()->peer.left_bytes == 0 && look()->peer.run_total == 3);
+    WAIT_UNTIL(look()->peer.left_bytes == 0 && look()->peer.run_total == 3);
     assert_int_equal(shown->content.peer.run_done, 0);
     disk_is_busy = false;
     thread_join(&getter);
-    UNTIL(look()->peer.run_done == 3);
+    WAIT_UNTIL(look()->peer.run_done == 3);
     assert_int_equal(transfer_row(8601)->state, SNAP_TRANSFER_DONE);
     assert_string_equal(shared_text_str(transfer_row(8601)->title), "Document 8601 <&>");
 }
@@ -304,19 +297,19 @@ SHOWN_TEST(a_download_shows_its_queue_and_how_much_is_left)
     assert_int_equal(peer_wait_rfcs(holder.peer, 63, WORLD_WAIT_US), DI_OK);
     assert_int_equal(peer_register(holder.peer, WORLD_WAIT_US), DI_OK);
     assert_int_equal(thread_start(&getter, "get", get_all, NULL), DI_OK);
-    UNTIL((queued = any_queued()) != NULL);
+    WAIT_UNTIL((queued = any_queued()) != NULL);
     snprintf(title, sizeof(title), "Document %u <&>", queued->rfc);
     assert_string_equal(shared_text_str(queued->title), title);
     assert_int_equal(queued->size_bytes, 20000);
     const struct snap_peer_status *s = &shown->content.peer;
-    UNTIL(look() != NULL && (s = &shown->content.peer)->run_total == 63 && !s->more_left);
+    WAIT_UNTIL(look() != NULL && (s = &shown->content.peer)->run_total == 63 && !s->more_left);
     assert_in_range(s->left_bytes, 1, 60 * 20000 + 3 * 200000);
     uint64_t left = s->left_bytes;
-    UNTIL(look()->peer.left_bytes < left && shown->content.peer.down_bps > 0);
+    WAIT_UNTIL(look()->peer.left_bytes < left && shown->content.peer.down_bps > 0);
     assert_in_range(shown->content.peer.down_bps, 1, 400000); /* less on a busy machine */
     assert_in_range(node_drop(&node, 1, 9999), 1, 63);
     thread_join(&getter);
-    UNTIL(any_queued() == NULL);
+    WAIT_UNTIL(any_queued() == NULL);
     assert_in_range(look()->transfers.count, 0, 62); /* rows that only waited are gone */
     assert_int_equal(look()->peer.left_bytes, 0);
 }
@@ -328,7 +321,7 @@ SHOWN_TEST(a_screen_that_is_opened_late_shows_the_downloads_under_way)
     holder.up_rate = 100000;
     meet();
     assert_int_equal(thread_start(&getter, "get", get_all, NULL), DI_OK);
-    UNTIL(bytes_come() > 0);
+    WAIT_UNTIL(bytes_come() > 0);
     assert_int_equal(peer_view_new(on_news, NULL, &late), DI_OK);
     snapshot_unref(shown);
     shown = peer_view_snapshot(late, node.peer);
@@ -348,13 +341,15 @@ SHOWN_TEST(a_peer_sees_who_takes_its_documents)
     holder.up_rate = 200000;
     assert_int_equal(peer_view_new(on_news, NULL, &holder.view), DI_OK);
     meet();
-    UNTIL((snapshot_unref(shown), shown = peer_view_snapshot(holder.view, holder.peer)) != NULL);
+    WAIT_UNTIL((snapshot_unref(shown), shown = peer_view_snapshot(holder.view, holder.peer)) !=
+               NULL);
     assert_int_equal(shown->content.uploads.count, 0);
     assert_int_equal(thread_start(&getter, "get", get_all, NULL), DI_OK);
     const struct snap_upload *u = NULL;
-    UNTIL((snapshot_unref(shown), shown = peer_view_snapshot(holder.view, holder.peer)) != NULL &&
-          shown->content.uploads.count == 1 &&
-          (u = rows_at(&shown->content.uploads, 0))->bps > 50000);
+    WAIT_UNTIL((snapshot_unref(shown), shown = peer_view_snapshot(holder.view, holder.peer)) !=
+                   NULL &&
+               shown->content.uploads.count == 1 &&
+               (u = rows_at(&shown->content.uploads, 0))->bps > 50000);
     assert_true(addr_equal(&u->addr, peer_addr(node.peer)));
     assert_in_range(u->rfc, 8601, 8603);
     assert_in_range(u->bps, 50000, 400000);
@@ -395,10 +390,10 @@ SHOWN_TEST(a_download_tried_again_goes_on_in_its_row)
     fake_start_at(&dying, &world, FAKE_DIES, 20000, 90002, 1, 50000);
     assert_int_equal(peer_register(node.peer, WORLD_WAIT_US), DI_OK);
     assert_int_equal(node_get(&node, 90002, NULL).failed, 1);
-    UNTIL(transfer_row(90002) != NULL && transfer_row(90002)->state == SNAP_TRANSFER_FAILED);
+    WAIT_UNTIL(transfer_row(90002) != NULL && transfer_row(90002)->state == SNAP_TRANSFER_FAILED);
     dying.bytes = 100000; /* dies no more */
     assert_int_equal(node_get(&node, 90002, NULL).done, 1);
-    UNTIL(transfer_row(90002)->state == SNAP_TRANSFER_DONE);
+    WAIT_UNTIL(transfer_row(90002)->state == SNAP_TRANSFER_DONE);
     assert_null(transfer_row(90002)->why);
     assert_int_equal(look()->transfers.count, 1);
     assert_int_equal(look()->peer.failed, 0);
@@ -553,7 +548,7 @@ TOLD_TEST(rows_of_documents_name_holders_in_order)
     n +=
         (size_t)snprintf(rows + n, sizeof(rows) - n, "8610\t\t192.0.2.1\t4001\t7200\t5\t" SHA "\n");
     ask_holder(rows);
-    UNTIL(rfc_row(8609) != NULL);
+    WAIT_UNTIL(rfc_row(8609) != NULL);
     assert_int_equal(rfc_row(8609)->holders, 12);
     assert_int_equal(rfc_row(8609)->holder[0], 5);
     assert_int_equal(rfc_row(8609)->holder[1], 7);
@@ -563,7 +558,7 @@ TOLD_TEST(rows_of_documents_name_holders_in_order)
     assert_string_equal(shared_text_str(rfc_row(8610)->title), "");
     assert_int_equal(rfc_row(8609)->state, SNAP_RFC_KNOWN);
     assert_string_equal(shared_text_str(rfc_row(8609)->title), "Title");
-    UNTIL(look()->peers.count == 3 && peer_at(2)->documents == 2); /* number 9 */
+    WAIT_UNTIL(look()->peers.count == 3 && peer_at(2)->documents == 2); /* number 9 */
     assert_int_equal(peer_at(0)->documents, 1);
 }
 
@@ -580,10 +575,10 @@ TOLD_TEST(the_chosen_peer_is_named_however_many_hold_it)
     }
     list(peers);
     ask_holder(rows);
-    UNTIL(rfc_row(8609) != NULL && rfc_row(8609)->holder[5] == 6);
+    WAIT_UNTIL(rfc_row(8609) != NULL && rfc_row(8609)->holder[5] == 6);
     peer_view_choose(node.view, 9);
-    UNTIL(rfc_row(8609)->holder[5] == 9);
+    WAIT_UNTIL(rfc_row(8609)->holder[5] == 9);
     assert_int_equal(rfc_row(8609)->holder[4], 5);
     peer_view_choose(node.view, 2);
-    UNTIL(rfc_row(8609)->holder[5] == 6);
+    WAIT_UNTIL(rfc_row(8609)->holder[5] == 6);
 }

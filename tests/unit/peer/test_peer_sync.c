@@ -57,23 +57,21 @@ TEST_WITH(after_sync_new_documents_are_known_but_not_downloaded, world_setup, wo
     node_join(&a);
     assert_int_equal(peer_sync(b.peer), DI_OK);
     node_wait(&b, PEER_EV_DONE, 1, 1);
-    while (t.rfc != 86 || t.have_bytes < 1000)
-        peer_walk_transfers(b.peer, take_transfer, &t);
+    WAIT_UNTIL(
+        (peer_walk_transfers(b.peer, take_transfer, &t), t.rfc == 86 && t.have_bytes >= 1000));
     assert_true(status_of(&b).syncing);
 
     peer_sync_end(b.peer);
     assert_false(status_of(&b).syncing);
     node_write(&a, 2, 2, 2000);
-    while (status_of(&b).documents < 3)
-        (void)poll(NULL, 0, 10);
+    WAIT_UNTIL(status_of(&b).documents >= 3);
     assert_int_equal(status_of(&b).held, 1);
     assert_int_equal(status_of(&b).pending, 1);
     assert_int_equal(node_seen(&b, PEER_EV_START, 2, NULL), 0);
     /* A document that sync had wanted is given up like any other. */
     fake_stop(&stalls);
     node_wait(&b, PEER_EV_FAILED, 86, 1);
-    while (status_of(&b).pending > 0)
-        (void)poll(NULL, 0, 10);
+    WAIT_UNTIL(status_of(&b).pending == 0);
     node_fini(&b);
     node_fini(&a);
 }

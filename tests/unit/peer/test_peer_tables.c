@@ -86,7 +86,7 @@ static void ask_all(struct asker *askers, size_t count, struct peer *p, const st
         assert_int_equal(thread_start(&askers[i].thread, "asker", ask, &askers[i]), DI_OK);
     lock_acquire(&lock);
     while (running > left)
-        cond_wait(&ended, &lock);
+        assert_true(cond_wait_until(&ended, &lock, test_deadline_us()));
     lock_release(&lock);
 }
 

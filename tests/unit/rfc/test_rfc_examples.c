@@ -38,7 +38,8 @@ static void expect(const char *stem, const char *suffix, struct buf *out)
 
         assert_true(file != NULL && fputs(buf_bytes(out), file) >= 0 && fclose(file) == 0);
     } else if (expected == NULL || strcmp(expected, buf_bytes(out)) != 0) {
-        fail_msg("%s differs from this:\n%s", path, buf_bytes(out));
+        fail_msg("%s differs from this; if this is right, run the test with UPDATE=1:\n%s", path,
+                 buf_bytes(out));
     }
     free(expected);
     buf_clear(out);

@@ -70,8 +70,10 @@ static size_t await_dead(size_t least)
     struct wire_peer_row row;
     size_t dead = 0;
     caller_open(&c, rs_addr(rs));
+    const int64_t deadline_us = test_deadline_us();
     do {
         struct wire_rows cursor = {0};
+        assert_true(clock_mono_us() < deadline_us);
         clock_nap();
         assert_int_equal(count_active(&c), 4);
         for (dead = 0;
