@@ -2,6 +2,8 @@
  * Plays the examples in tests/sim/plays with real servers, peers and commands, in virtual time.
  * A play is a line "# title", and then steps (play.h), which ", " or a new line separates. A play with
  * choices such as {stops|dies} runs once with each first choice, once with each second, and so on.
+ * A play with many cases has a line "- steps" for each in place of choices. Indented lines continue
+ * such a case, and all other lines belong to every case.
  * TELL=words plays only those with these words in their titles, and prints their traffic.
  */
 /* ld: @tests/sim/play.ld */
@@ -9,6 +11,7 @@
 
 #include "play.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/sshsig.h"
 #include "p2pdi/front/console/input.h"
 #include "p2pdi/library/companion/trust.h"
@@ -92,6 +95,27 @@ static void run_step(const char *words)
                          must(strdup(words))));
 }
 
+static void run_line(char *line)
+{
+    for (char *at = strstr(line, ", "); at != NULL; at = strstr(at, ", "))
+        at[0] = at[1] = '\n';
+    while (line != NULL) {
+        const char *words = strsep(&line, "\n");
+
+        if (words[0] != '\0')
+            run_step(words);
+    }
+}
+
+static int count_cases(void)
+{
+    int count = steps[0] == '-' ? 1 : 0;
+
+    for (const char *at = strstr(steps, "\n-"); at != NULL; at = strstr(at + 1, "\n-"))
+        count++;
+    return count;
+}
+
 static int count_choices(void)
 {
     int count = 1;
@@ -106,7 +130,7 @@ static int64_t play(int choice)
 {
     char *chosen = must(calloc(1, strlen(steps) + 1));
     size_t len = 0;
-    int current = choice;
+    int current = choice, last_case = -1;
 
     for (const char *at = steps; *at != '\0'; at++) {
         if (*at == '{')
@@ -118,15 +142,16 @@ static int64_t play(int choice)
         else if (current == choice)
             chosen[len++] = *at;
     }
-    for (char *at = strstr(chosen, ", "); at != NULL; at = strstr(at, ", "))
-        at[0] = at[1] = '\n';
     play_begin();
     run_step("S starts");
     for (char *rest = chosen; rest != NULL;) {
-        const char *words = strsep(&rest, "\n");
+        char *line = strsep(&rest, "\n");
+        const size_t indent = strspn(line, "- ");
 
-        if (words[0] != '\0')
-            run_step(words);
+        if (line[0] == '-')
+            last_case++;
+        if (indent == 0 || last_case == choice)
+            run_line(line + indent);
     }
     free(chosen);
     return 0;
@@ -138,9 +163,11 @@ static void play_each_choice(void **state)
 {
     test_needs_linux("the kernel that the world simulates");
     steps = *state;
-    for (int choice = 0; choice < count_choices(); choice++)
+    if (count_cases() > 0 && count_choices() > 1)
+        fail_msg("a play has either cases or choices");
+    for (int choice = 0; choice < DI_MAX(count_cases(), count_choices()); choice++)
         if (scene_play(play, choice, 1) < 0)
-            fail_msg("choice %d fails at \"%s\"", choice + 1, step);
+            fail_msg("case %d fails at \"%s\"", choice + 1, step);
 }
 
 /* Makes a test of each play in the file. The tests keep the file's text. */
