@@ -8,6 +8,7 @@
 
 #include <fcntl.h>
 #include <limits.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/file.h>
@@ -227,6 +228,30 @@ STAGE_TEST(a_download_waits_for_the_limit)
         {TAKER, SEE, "↓ {5-9}/6.0 kB/s"},
         {0},
     });
+}
+
+static bool has_rung(struct vt *v, void *arg)
+{
+    (void)arg;
+    return v->bells > 0;
+}
+
+STAGE_TEST(a_dashboard_with_bell_rings_after_a_long_download)
+{
+    struct vt v;
+
+    start_slow_holder(50000, "--manual");
+    setenv("STEERED_SCREEN", (char[]){'0' + OTHER, '\0'}, 1);
+    program_peer(&v, 30, 120, "other", "--search=no --manual --bell");
+    vt_wait(&v, "q quit");
+    vt_send(&v, "P:get 90001" ENTER);
+    vt_wait(&v, "1 queued");
+    vt_send(&v, "P");
+    vt_wait(&v, "1 active");
+    stage_play((const struct stage_step[]){{AT(12)}, {HOLDER, PRESS, ":limit up off" ENTER}, {0}});
+    vt_wait_for(&v, "the bell", has_rung, NULL);
+    kill(v.child, SIGKILL);
+    vt_stop(&v);
 }
 
 STAGE_TEST(ttls_come_every_18_s_but_not_with_manual)

@@ -291,6 +291,14 @@ def pages_go_only_where_web_says():
 
 
 @step
+def the_server_follows_web_too():
+    for web, statuses in ("all", [200, 200]), ("local", [200, 403]), ("off", [403, 403]):
+        with running("rs", "--web", web):
+            same([ask("/|Host: localhost", source).status for source in ("127.0.0.1", FAR)], statuses, web)
+            check_statuses((204, "PQUERY", FAR))
+
+
+@step
 def a_key_admits_one_kind_of_handshake():
     Path("key").touch(0o600)
     Path("key").write_text("000G-40R4-0M30-E209-185G-R38E-1WNR\n")

@@ -70,10 +70,14 @@ TEST_WITH(only_other_machines_in_the_wireless_subnet_share_the_air, world_setup,
 {
     static const struct {
         uint8_t subnet, host; /* of the asker; the holders are at 127.0.0.1 */
+        enum peer_wifi setting;
         enum sched_wifi wifi;
         size_t wireless;
     } askers[] = {
-        {0, 9, SCHED_WIFI_LIKELY, 1}, {1, 9, SCHED_WIFI_UNKNOWN, 0}, {0, 1, SCHED_WIFI_UNKNOWN, 0}};
+        {0, 9, PEER_WIFI_ASK, SCHED_WIFI_LIKELY, 1},  {1, 9, PEER_WIFI_ASK, SCHED_WIFI_UNKNOWN, 0},
+        {0, 1, PEER_WIFI_ASK, SCHED_WIFI_UNKNOWN, 0}, {1, 9, PEER_WIFI_YES, SCHED_WIFI_STATED, 1},
+        {0, 9, PEER_WIFI_NO, SCHED_WIFI_DENIED, 0},
+    };
     struct node holders[2], asker;
 
     for (uint8_t i = 0; i < 2; i++) {
@@ -84,11 +88,14 @@ TEST_WITH(only_other_machines_in_the_wireless_subnet_share_the_air, world_setup,
     }
     for (size_t i = 0; i < sizeof(askers) / sizeof(askers[0]); i++) {
         node_init(&asker, "asker");
+        asker.wifi = askers[i].setting;
         start(&asker, askers[i].subnet, askers[i].host);
         watched = peer_modules(asker.peer).downloads;
         node_join(&asker);
         (void)node_get_all(&asker);
-        assert_int_equal(told_wifi, askers[i].wifi);
+        if (told_wifi != askers[i].wifi)
+            fail_msg("row %zu: downloads_set_neighbours got the sched_wifi %d in place of %d",
+                     i + 1, (int)told_wifi, (int)askers[i].wifi);
         assert_int_equal(told_wireless, askers[i].wireless);
         node_fini(&asker);
     }
