@@ -21,6 +21,7 @@ static void (*scene_tap)(const struct sock *from, int kind, const void *bytes, s
 static int64_t mark_us, end_us;
 static int running;          /* commands */
 static enum cli_exit status; /* of the command that has ended last */
+static struct peer_event last_done;
 
 /* ---- what the peer prints and sends ---------------------------------------------------------- */
 
@@ -46,6 +47,8 @@ void play_on_event(void *arg, const struct peer_event *ev)
     if (task_proc() != w.host[PEER].proc)
         return;
     events_peer(&events, ev);
+    if (ev->kind == PEER_EV_DONE)
+        last_done = *ev;
     if (ev->kind == PEER_EV_DROPPED) {
         (void)snprintf(line, sizeof(line), "dropped %u of %zu", ev->rfc, ev->count);
         on_log(arg, LOG_INFO, line);
@@ -260,6 +263,18 @@ static void took(struct host *h, const char *text)
     play_expect_number((double)(end_us - mark_us) / SECOND, text);
 }
 
+static void timed(struct host *h, const char *text)
+{
+    (void)h;
+    play_expect_number((double)last_done.own_us / SECOND, text);
+}
+
+static void received(struct host *h, const char *text)
+{
+    (void)h;
+    play_expect_number((double)last_done.wire_bytes, text);
+}
+
 static void commands(struct host *h, const char *text)
 {
     (void)h;
@@ -415,6 +430,9 @@ const struct play_verb play_user_verbs[] = {
     {"commands", commands}, /* so many are running */
     {"holds", holds},       /* just these RFCs are here in the usual edition */
     {"mirror-misses", mirror_misses}, /* a mirror would report so many silent peers */
+    /* These check the event of the download that has ended last. */
+    {"timed", timed},       /* its own_us, in seconds */
+    {"received", received}, /* its wire_bytes */
     /* These count from the mark on. */
     {"mark", mark},
     {"took", took},       /* seconds until the last command has ended, such as 4-5 */

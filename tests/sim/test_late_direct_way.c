@@ -177,6 +177,39 @@ TEST(an_attempt_without_an_answer_is_closed_and_not_repeated)
     play_each_loss(never_connect, 0);
 }
 
+static int64_t connect_to_second_peer(UNUSED)
+{
+    const struct addr server = scene_addr(SERVER);
+    struct wire_peer_row second = {
+        .addr = scene_addr(HOLDER), .peer = 99, .active = true, .tunnel.tag = 99};
+    struct net_stream *s = NULL;
+
+    second.addr.port++;
+    (void)start_team(1);
+    net_route_note(&second, &server, MS);
+    net_stream_close(open_to_holder());
+    const int64_t won_us = w.now_us;
+    scene_sleep(3 * SECOND);
+    /* Nothing listens at that port, and the server knows no such tunnel. */
+    const bool got_pending_attempt_of_other_port =
+        net_stream_open(&second.addr, clock_mono_us() + SECOND, NULL, &s) == DI_OK;
+    EXPECT(!got_pending_attempt_of_other_port);
+
+    const int64_t refused_us = scene_last(PEER, HOLDER, CONNECTS);
+    EXPECT(refused_us > won_us);
+    scene_sleep(MS);
+    EXPECT(!net_stream_is_tunnel(open_to_holder()));
+    const bool pending_attempt_stayed_with_its_port =
+        scene_last(PEER, HOLDER, CONNECTS) == refused_us;
+    EXPECT(pending_attempt_stayed_with_its_port);
+    return 0;
+}
+
+TEST(an_attempt_does_not_serve_a_second_peer_on_the_same_host)
+{
+    play_each_loss(connect_to_second_peer, 0);
+}
+
 /* What runs at the end of a program must not write to the world's disks. */
 int main(void)
 {

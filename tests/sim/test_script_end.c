@@ -15,6 +15,7 @@
 #define HTTP(line) line " HTTP/1.1\r\nHost: 10.0.0.2\r\n\r\n"
 #define PAGE HTTP("GET /rfc/1.txt")
 #define RFC_BYTES 30000
+#define LONG_RFC_BYTES 300000 /* more than a socket takes at once */
 
 static struct batch_session session;
 static int signal_code, notices, warnings;
@@ -94,6 +95,7 @@ static const struct row {
     int closes_s;         /* when the client closes its connection; 0: never */
     bool reconnects;      /* each request has a connection of its own */
     uint64_t up_rate;
+    int64_t line_rate;    /* of the client, which then gets a long document */
     void (*last)(void);   /* the script's last command */
     void (*later)(void);  /* happens in place of the closing */
 } rows[] = {
@@ -112,6 +114,7 @@ static const struct row {
     {"a browser reads on", 32, PAGE, PAGE, .closes_s = 30},
     {"a browser asks for no document", 17, PAGE, .again = HTTP("HEAD /rfc/1.txt")},
     {"a browser's document takes long", 37, PAGE, .closes_s = 20, .up_rate = 1000, .later = lift_limit},
+    {"an upload does not expire while a slow line takes it", 32, PAGE, .closes_s = 30, .line_rate = 10000},
     {"a script without a get", 0, DOCUMENT, .last = get_nothing},
     {"quit", 0, DOCUMENT, .last = quit},
     {"leave", 0, DOCUMENT, .last = leave},
@@ -131,6 +134,9 @@ static void play_client(void *arg)
     scene_send(s, "%s", r->first);
     for (int second = 1; r->closes_s == 0 || second <= r->closes_s; second++) {
         scene_sleep(20 * MS);
+        if (r->line_rate > 0 && s->other != NULL)
+            s->other->wants_room =
+                true; /* unlike Linux, the world omits this after a short write */
         (void)sock_recv(s, answer, sizeof(answer), false);
         if (r->reconnects) {
             sock_close(s);
@@ -147,10 +153,10 @@ static void play_client(void *arg)
         sock_close(s);
 }
 
-static void start_script(uint64_t up_rate)
+static void start_script(uint64_t up_rate, size_t rfc_bytes)
 {
     scene_start_server();
-    scene_put_rfcs(PEER, 1, RFC_BYTES);
+    scene_put_rfcs(PEER, 1, rfc_bytes);
     session.peer = scene_join(PEER, (struct peer_config){.up_rate = up_rate});
     session.got_documents = true;
 }
@@ -159,7 +165,8 @@ static int64_t serve_on(int variant)
 {
     struct row r = rows[variant];
 
-    start_script(r.up_rate);
+    start_script(r.up_rate, r.line_rate > 0 ? LONG_RFC_BYTES : RFC_BYTES);
+    w.host[CLIENT].line.rate = r.line_rate;
     (void)task_start(task_proc(), "client", play_client, &r);
     scene_sleep(50 * MS);
     if (r.last != NULL)
@@ -197,7 +204,7 @@ static int64_t release_holder(int after)
                                   .serial = after == PEER_STAYS_AFTER_SERIAL};
     struct peer_result result;
 
-    start_script(0);
+    start_script(0, RFC_BYTES);
     scene_put_rfcs(HOLDER, 2, RFC_BYTES);
     struct peer *holder = scene_join(HOLDER, (struct peer_config){0});
     EXPECT(peer_get(session.peer, &what, &result) == DI_OK && result.done == 1);
@@ -224,7 +231,7 @@ static int64_t stop_own_work(int work)
 {
     struct peer_status status;
 
-    start_script(0);
+    start_script(0, RFC_BYTES);
     scene_put_rfcs(HOLDER, work == SYNC_IS_IDLE ? 1 : 2, RFC_BYTES);
     struct peer *holder =
         scene_join(HOLDER, (struct peer_config){.up_rate = 2000, .compress = PEER_COMPRESS_NEVER});

@@ -347,16 +347,58 @@ TEST(one_connection_too_many_is_told_busy)
         line_send(fds[i], "echo in\n");
         line_expect(fds[i], "in\n");
     }
-    fd = line_connect(net_server_addr(ls->server));
-    line_expect(fd, "busy\n");
-    line_expect_end(fd, true);
-    close(fd);
-    assert_int_equal(STATS_GET(&ls->stats, connections_refused_total), 1);
-    close(fds[0]);
-    WAIT_UNTIL(is_open(ls) == 2);
-    line_talk(net_server_addr(ls->server), "echo in again\n", "in again\n", false);
-    close(fds[1]);
-    close(fds[2]);
+    for (int i = 0; i < 3; i++) {
+        fd = line_connect(net_server_addr(ls->server));
+        line_expect(fd, "busy\n");
+        line_expect_end(fd, true);
+        close(fd);
+        assert_int_equal(STATS_GET(&ls->stats, connections_refused_total), i + 1);
+        close(fds[i]);
+        WAIT_UNTIL(is_open(ls) == 2);
+        fds[i] = line_connect(net_server_addr(ls->server));
+        line_send(fds[i], "echo in again\n");
+        line_expect(fds[i], "in again\n");
+    }
+    for (int i = 0; i < 3; i++)
+        close(fds[i]);
+    line_service_stop(ls);
+}
+
+/* While the listener is held up, more events and more clients gather than one of its rounds takes. */
+TEST(a_listener_that_has_fallen_behind_serves_every_client)
+{
+    enum { OPEN = 300, ALL = OPEN + 129 };
+    struct net_server_config cfg = line_config();
+    int fds[ALL];
+    char text[32];
+
+    cfg.connections_max = ALL + 1;
+
+    struct line_service *ls = start_with(cfg);
+    const struct addr *to = net_server_addr(ls->server);
+
+    for (int i = 0; i < OPEN; i++)
+        fds[i] = line_connect(to);
+    WAIT_UNTIL(is_open(ls) == OPEN);
+
+    const int stalls = line_connect(to);
+
+    line_send(stalls, "stall\n");
+    line_service_wait(ls, &ls->holding, 1);
+    for (int i = 0; i < ALL; i++) {
+        if (i >= OPEN)
+            fds[i] = line_connect(to);
+        snprintf(text, sizeof(text), "echo %d\n", i);
+        line_send(fds[i], text);
+    }
+    line_service_resume(ls);
+    for (int i = 0; i < ALL; i++) {
+        snprintf(text, sizeof(text), "%d\n", i);
+        line_expect(fds[i], text);
+    }
+    for (int i = 0; i < ALL; i++)
+        close(fds[i]);
+    close(stalls);
     line_service_stop(ls);
 }
 

@@ -63,6 +63,33 @@ TEST(a_registration_ends_even_before_anybody_expires_it)
     peer_index_free(ix);
 }
 
+enum { CROWD = 10100 }; /* more than one call expires */
+
+static void count_expiry(void *times, const struct peer_record *r)
+{
+    assert_in_range(r->peer, 1, CROWD);
+    ((int *)times)[r->peer]++;
+}
+
+TEST(each_of_many_registrations_expires_once_and_again_after_its_return)
+{
+    static int times[CROWD + 1];
+    struct peer_index *ix = make(CROWD);
+
+    for (int round = 1; round <= 2; round++) {
+        const int64_t start_s = round * DAY, end_s = start_s + 7201;
+
+        for (uint32_t n = 1; n <= CROWD; n++)
+            assert_int_equal(enrol(ix, n, start_s * S, WALL + start_s).peer, n);
+        for (int call = 0; call < 10; call++)
+            peer_index_expire(ix, end_s * S, WALL + end_s, count_expiry, times);
+        for (uint32_t n = 1; n <= CROWD; n++)
+            if (times[n] != round)
+                fail_msg("peer %u has expired %d times in place of %d", n, times[n], round);
+    }
+    peer_index_free(ix);
+}
+
 TEST(a_restored_address_belongs_to_the_latest_registration)
 {
     static const int64_t registered_s[] = {WALL, WALL - 1, WALL + 1};

@@ -64,7 +64,7 @@ TEST_RS(a_peer_is_dead_if_it_was_reached_and_its_tether_has_closed_and_its_port_
 }
 
 /* Returns how many are dead, once that is at least so many. */
-static size_t await_dead(size_t least)
+static size_t await_dead(size_t least, size_t listed)
 {
     struct caller c;
     struct wire_peer_row row;
@@ -75,7 +75,7 @@ static size_t await_dead(size_t least)
         struct wire_rows cursor = {0};
         assert_true(clock_mono_us() < deadline_us);
         clock_nap();
-        assert_int_equal(count_active(&c), 4);
+        assert_int_equal(count_active(&c), listed);
         for (dead = 0;
              wire_peer_rows_next(&cursor, (struct slice){buf_bytes(&c.body), c.body.len}, &row);)
             dead += row.dead ? 1 : 0;
@@ -98,9 +98,27 @@ TEST_RS(a_restarted_server_finds_its_dead)
     for (size_t i = 0; i < 3; i++) {
         canned_stop(&peers[i]);
         restart(0);
-        assert_true(await_dead(0) >= i);
-        assert_int_equal(await_dead(i + 1), i + 1);
+        assert_true(await_dead(0, 4) >= i);
+        assert_int_equal(await_dead(i + 1, 4), i + 1);
     }
+}
+
+/* The server checks fewer peers at once, and queues fewer probes. */
+TEST_RS(each_of_many_peers_on_one_host_is_found_dead)
+{
+    enum { PEERS = 70 };
+    static struct canned peers[PEERS];
+    struct caller c;
+    caller_open(&c, rs_addr(rs));
+    for (size_t i = 0; i < PEERS; i++) {
+        canned_start(&peers[i]);
+        (void)enter(&c, peers[i].addr.port);
+    }
+    caller_close(&c);
+    restart(0); /* all checks are due together */
+    for (size_t i = 0; i < PEERS; i++)
+        canned_stop(&peers[i]);
+    assert_int_equal(await_dead(PEERS, PEERS), PEERS);
 }
 
 TEST_RS(holds_is_repeated_only_for_a_peer_that_is_not_reached)

@@ -1,6 +1,7 @@
 /* The server's records and its dashboard, while hours pass and it restarts. */
 /* ld: -Wl,--wrap=clock_mono_us,--wrap=clock_wall_s,--wrap=cond_wait_until */
 #include "../peer_world.h"
+#include "../records_help.h"
 #include "../skipped_time.h"
 #include "rs_fixture.h"
 
@@ -167,6 +168,38 @@ TEST_RS(a_running_server_deletes_records_after_30_days_and_reuses_no_id)
     assert_false(is_known(left));
     (void)join();
     assert_int_equal(only_row().peer, 4);
+}
+
+TEST_RS(more_old_records_than_one_sweep_deletes_all_go)
+{
+    enum { BATCH = 2525, RECORDS = 4 * BATCH };
+    struct stored_record *records = calloc(BATCH, sizeof(*records));
+    struct records_loaded left = {0};
+
+    assert_non_null(records);
+    rs_stop(rs);
+    rs = NULL;
+    snprintf(records_path, sizeof(records_path), "%s/records.db", dir);
+    const int64_t now_s = clock_wall_s();
+    struct record_store *store = records_open();
+
+    for (uint32_t peer = 0; peer < RECORDS; peer += BATCH) {
+        for (uint32_t i = 0; i < BATCH; i++)
+            records_make(&records[i], peer + i + 1);
+        assert_int_equal(record_store_put(store, records, BATCH, now_s, NULL, NULL), DI_OK);
+    }
+    record_store_close(store);
+    free(records);
+    restart(0);
+    for (int day = 0; day < 3; day++) {
+        skipped_s += day == 0 ? 31 * DAY_S : DAY_S;
+        assert_false(is_known(7));
+    }
+    rs_stop(rs);
+    rs = NULL;
+    records_load_at(now_s, &left);   /* at that time, loading deletes nothing */
+    assert_int_equal(left.count, 1); /* the highest id stays */
+    free(left.record);
 }
 
 TEST_RS(the_30_days_count_from_the_last_renewal_also_on_the_dashboard)
