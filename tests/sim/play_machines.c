@@ -15,6 +15,8 @@
 #define SECOND_SERVER 7
 #define SCATTERED_RFCS 300
 #define SCATTERED_FIRST 100000
+#define CROWD_PEERS 70 /* the scheduler keeps fewer offers of an RFC */
+#define CROWD_FIRST_PORT 5000
 
 static const char *options; /* of the program that starts */
 static struct state_dir states[HOSTS_MAX];
@@ -268,6 +270,35 @@ static void offers(struct host *h, const char *text)
     play_peer(h, "200 OK", rows);
 }
 
+static void offer_and_refuse(void *sock)
+{
+    struct sock *s = sock;
+    struct wire_index_row row = {
+        .rfc = 1, .ttl_s = RFC_TTL_S, .holder = s->local, .size_bytes = PLAY_RFC_BYTES};
+    struct buf rows;
+
+    sha256_of(scene_text(PLAY_RFC_BYTES), PLAY_RFC_BYTES, &row.sha256);
+    buf_init(&rows, SIZE_MAX);
+    wire_index_header_format(&rows);
+    wire_index_row_format(&rows, &row);
+    for (const char *request = scene_receive(s); request[0] != '\0'; request = scene_receive(s)) {
+        if (scene_has(request, "RFC-Index"))
+            scene_send(s, OK "Content-Length: %zu\r\n\r\n%.*s", rows.len, (int)rows.len,
+                       buf_bytes(&rows));
+        else
+            scene_send(s, "P2P-DI/1.0 %s\r\nContent-Length: 0\r\n\r\n", answers[s->host->at]);
+    }
+}
+
+static void crowds(struct host *h, const char *text)
+{
+    answers[h->at] = text;
+    for (uint16_t port = CROWD_FIRST_PORT; port < CROWD_FIRST_PORT + CROWD_PEERS; port++) {
+        (void)scene_listen_at((int)h->at, port, offer_and_refuse);
+        EXPECT(scene_has(scene_ask((int)h->at, SERVER, "REGISTER" V1 "Port: %d\r\n", port), OK));
+    }
+}
+
 static void claims(struct host *h, const char *text)
 {
     h->is_firewalled = true;
@@ -311,6 +342,7 @@ const struct play_verb play_machine_verbs[] = {
     {"hangs", hangs},          /* its port accepts connections, and answers nothing */
     {"answers", answers_with}, /* a played peer gives that status to each request */
     {"offers", offers}, /* a played peer lists an unknown edition of that RFC; "huge": of 1 GiB */
+    {"crowds", crowds}, /* 70 played peers list RFC 1, and give that status in place of it */
     {"claims", claims}, /* a played peer behind a firewall sends that value of Holds */
     {"is", is},         /* "open", "firewalled", or "isolated" from the user's peer */
     {"delay", delay},   /* of each packet, in seconds */

@@ -363,15 +363,21 @@ static void accept_all(void *listener)
     }
 }
 
-struct sock *scene_listen(int host, void (*serve)(void *sock))
+struct sock *scene_listen_at(int host, uint16_t port, void (*serve)(void *sock))
 {
-    const struct addr a = scene_addr(host);
+    struct addr a = scene_addr(host);
     struct sock *s = new_socket(host);
 
+    a.port = port;
     EXPECT(sock_bind(s, &a) == 0 && sock_listen(s) == 0);
     stage.serve[host] = serve;
     (void)task_start(s->proc, "accept", accept_all, s);
     return s;
+}
+
+struct sock *scene_listen(int host, void (*serve)(void *sock))
+{
+    return scene_listen_at(host, scene_addr(host).port, serve);
 }
 
 /* ---- playing --------------------------------------------------------------------------------- */

@@ -62,6 +62,8 @@ const char *scene_word_after(const char *message, const char *before);
 const char *scene_register(int host, const char *fields);
 /* Listens, and runs serve in a task of its own for each struct sock. NULL: it never answers. */
 struct sock *scene_listen(int host, void (*serve)(void *sock));
+/* The same at another port. All ports of a host have the same function. */
+struct sock *scene_listen_at(int host, uint16_t port, void (*serve)(void *sock));
 
 /* ---- what goes over the network -------------------------------------------------------------- */
 

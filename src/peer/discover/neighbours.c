@@ -211,3 +211,12 @@ bool neighbours_may_ask(struct neighbours *n, const struct addr *peer)
 {
     return neighbours_filter(n, &(struct holding){.holder = *peer}, 1) == 1;
 }
+
+bool neighbours_is_answering(struct neighbours *n, const struct addr *peer)
+{
+    lock_acquire(&n->lock);
+    const struct neighbour *e = neighbours_find_locked(n, peer);
+    const bool is_answering = e != NULL && e->heard_us != 0 && e->outcome == DI_OK;
+    lock_release(&n->lock);
+    return is_answering;
+}
