@@ -191,8 +191,9 @@ TEST_RS(more_old_records_than_one_sweep_deletes_all_go)
     record_store_close(store);
     free(records);
     restart(0);
-    for (int day = 0; day < 3; day++) {
-        skipped_s += day == 0 ? 31 * DAY_S : DAY_S;
+    /* All records have expired long before the first sweep finds one that is old enough. */
+    for (int week = 0; week < 7; week++) {
+        skipped_s += 7 * DAY_S;
         assert_false(is_known(7));
     }
     rs_stop(rs);
