@@ -389,8 +389,8 @@ endif
 WANTED = $(filter $(addprefix $(BUILD)/tests/,$(CHOSEN)),$(TEST_BIN) $(FUZZ_BIN))
 WANTED += $(if $(filter torture/%,$(CHOSEN)),$(TOOL_BIN))
 WANTED += $(if $(JITTER),$(BUILD)/jitter.so)
-NEEDS_PROGRAM = $(filter-out unit/% sim/% fuzz/% layers,$(CHOSEN))
-wanted-tests: $(WANTED) $(if $(NEEDS_PROGRAM),program $(filter %/tool_proxy,$(TOOL_BIN)))
+NEEDS_PROGRAM = $(filter-out unit/% sim/% fuzz/% layers,$(CHOSEN)) $(filter %.sh,$(CHOSEN))
+wanted-tests: $(WANTED) $(if $(strip $(NEEDS_PROGRAM)),program $(filter %/tool_proxy,$(TOOL_BIN)))
 run-tests: wanted-tests
 	$(Q)V='$(V)' TEST_JOBS='$(TEST_JOBS)' SYSTEM=$(SYSTEM) tests/run $(call choice,$(VARIANT))
 

@@ -104,6 +104,23 @@ expect unit/test_dies 1 '1 passed, 1 failed, 0 skipped' $'\nFAILED unit/test_die
 sed -i 's/^kill.*/exit 0/' "$tree/build/tests/unit/test_dies"
 expect unit/test_dies 1 '1 passed, 1 failed, 0 skipped' $'\nFAILED unit/test_dies: b (1 not run)\n'
 
+# A real program: its failure names the error, the helper's line and the test's own line. CASE chooses its functions.
+cat >"$tree/tests/unit/test_real.c" <<'END'
+#include "p2pdi/common/base/err.h"
+#include "test.h"
+static void helper(enum di_err err) { assert_int_equal(err, DI_OK); }
+TEST(works) { helper(DI_OK); }
+TEST(breaks) { helper(DI_BUSY); }
+END
+cc -g -D_GNU_SOURCE -pthread -I"$tests/../include" -I"$tests/support" -o "$tree/build/tests/unit/test_real" \
+    "$tree/tests/unit/test_real.c" "$tests"/support/{test,test_main,failure}.c "$BUILD/libp2pdi.a" -lcmocka -lm
+expect test_real 1 '1 passed, 1 failed, 0 skipped' 'err is DI_BUSY (too busy to answer now), not DI_OK'
+! getconf GNU_LIBC_VERSION &>/dev/null ||
+    expect test_real 1 '1 passed, 1 failed, 0 skipped' $'test_real.c:3 in helper\n     |   at tests/unit/test_real.c:5 in breaks'
+CASE='wor*' expect test_real 0 '1 passed, 0 failed, 0 skipped'
+CASE=wor expect test_real 1 '0 passed, 1 failed, 0 skipped' 'no function matches CASE=wor'
+rm "$tree/tests/unit/test_real.c"
+
 program nothing <<'END'
 exit 0
 END
