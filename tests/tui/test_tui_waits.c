@@ -29,6 +29,8 @@ static void start_slow_holder(int size_bytes, const char *options_of_taker)
         {TAKER, PRESS, "rKp:rfcquery 1" ENTER},
         {TAKER, SEE, "5 known"},
         {TAKER, SEE, "5 copies"},
+        /* The only worker must be done with the index, or it would make up for the clock's jump. */
+        {HOLDER, METRIC, "p2pdi_workers"},
         {AT(1)},
         {0},
     });
