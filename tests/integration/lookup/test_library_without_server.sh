@@ -18,7 +18,9 @@ echo '<html>RFC 8603</html>' >own.rfcs/rfc8603.html
 # quietly CODE ARGUMENT...: the command says nothing about a network. Its output is in out.log and out.err.
 quietly() {
     expect "$1" out "${@:2}"
-    ! grep -i -e server -e firewall -e 'active peer' out.log out.err || fail "p2pdi ${*:2} speaks of the network"
+    local said
+    said=$(cat out.log out.err) # the path of $work has this script's name
+    ! grep -i -e server -e firewall -e 'active peer' <<<"${said//"$work"/}" || fail "p2pdi ${*:2} speaks of the network"
 }
 works_alone() {
     quietly 0 read 8601 "$@"
