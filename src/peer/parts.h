@@ -64,6 +64,8 @@ struct peer {
 
     _Atomic(peer_queue_fn *) on_queue;
     bool is_finished; /* peer_finish has been called */
+    _Atomic(bool)
+        has_told_unregistered; /* a wait for peers has warned that others cannot see this one */
     /* Counts the two steps that PEER_EV_LIBRARY waits for: scanning and listening. */
     _Atomic(unsigned) library_told;
     /*

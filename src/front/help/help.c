@@ -69,7 +69,7 @@ void help_batch(struct buf *out)
                         "\nA command that fails ends the script, unless it has a - before it.\n\n");
     batch_format_help(out);
     buf_append_str(out, "\nExamples:\n  p2pdi peer -c 'rfcquery; index caching'\n"
-                        "  p2pdi peer -c 'wait peers 1; get 8609 8620-8650; hold'\n");
+                        "  p2pdi peer -c 'register; wait peers 1; get 8609 8620-8650; hold'\n");
 }
 
 #define ON_LOOK_UP (ON_CONSULT | ON(LS) | ON(OPEN) | ON(STATUS))
