@@ -50,7 +50,8 @@ struct rsync {
     /* The state of the current run of rsync. */
     bool is_dry, shows_motd, has_lost_attributes;
     size_t done, total;  /* files reported so far, and files at the source */
-    char complaint[200]; /* the first error line of rsync */
+    char complaint[200]; /* the line that tells best why rsync has failed */
+    bool is_settled;     /* only a refusal by the server replaces the complaint */
 };
 
 /* ---- rsync's output -------------------------------------------------------------------------- */
@@ -82,21 +83,59 @@ static void on_file(struct rsync *r, struct slice name, bool is_skipped)
         u->cfg->progress(u->cfg->arg, ++r->done, r->total);
 }
 
+static bool has(struct slice line, const char *text)
+{
+    return memmem(line.p, line.n, text, strlen(text)) != NULL;
+}
+
 /* Does rsync say that it could not set a file's date or mode? Some disks do not allow that. */
 static bool is_about_attributes(struct slice line)
 {
-    return memmem(line.p, line.n, " failed to set ", strlen(" failed to set ")) != NULL;
+    return has(line, " failed to set ");
 }
 
-static bool is_complaint(const struct rsync *r, struct slice line)
+static bool is_of_rsync(struct slice line)
 {
-    if (slice_starts_with(line, SLICE("@ERROR")))
-        return true;
-    if (r->complaint[0] != '\0' || memchr(line.p, ':', line.n) == NULL)
-        return false;
-    return !r->shows_motd || memmem(line.p, line.n, "rsync: ", 7) != NULL ||
-           slice_starts_with(line, SLICE("rsync(")) ||
+    return has(line, "rsync: ") || slice_starts_with(line, SLICE("rsync(")) ||
            slice_starts_with(line, SLICE("rsync error"));
+}
+
+/* Does rsync only say that it has ended? Then an earlier line may have the cause. */
+static bool is_last_word(struct slice line)
+{
+    return slice_starts_with(line, SLICE("rsync error")) || has(line, "unexpectedly closed") ||
+           has(line, "unexpected end of file");
+}
+
+static bool is_failure_of_ssh(struct slice line)
+{
+    return slice_starts_with(line, SLICE("ssh: ")) || has(line, ": Permission denied (");
+}
+
+/* Is it a warning of ssh or of the remote shell, after which both go on? */
+static bool is_warning(struct slice line)
+{
+    return has(line, "Warning: ") || has(line, ": warning: ") || has(line, "** WARNING: ");
+}
+
+/*
+ * Returns whether the line is a better complaint than the one so far. A failure that rsync or ssh
+ * names is better than other lines, which may be a login's banner.
+ */
+static bool weigh_complaint(struct rsync *r, struct slice line)
+{
+    const bool is_first = r->complaint[0] == '\0';
+    if (slice_starts_with(line, SLICE("@ERROR"))) {
+        r->is_settled = true;
+        return true;
+    }
+    if (r->is_settled || !has(line, ":"))
+        return false;
+    if (is_of_rsync(line) || is_failure_of_ssh(line)) {
+        r->is_settled = true;
+        return is_first || !is_last_word(line);
+    }
+    return is_first && !r->shows_motd && !is_warning(line);
 }
 
 /*
@@ -120,7 +159,7 @@ static void on_line(void *arg, struct slice line)
             item_refuse(r->update, item, "it is a link, or no regular file", HINT_COPY_AGAIN);
     } else if (is_about_attributes(line)) {
         r->has_lost_attributes = true;
-    } else if (is_complaint(r, line)) {
+    } else if (weigh_complaint(r, line)) {
         (void)text_clean(r->complaint, sizeof r->complaint, line);
     }
 }
@@ -257,6 +296,7 @@ static enum di_err run_once(struct rsync *r, enum pass pass, int *status)
     r->done = r->total = 0;
     r->has_lost_attributes = false;
     r->complaint[0] = '\0';
+    r->is_settled = false;
     const enum di_err err = tool_start(u, &t, argv);
     if (err != DI_OK)
         return err;
