@@ -48,7 +48,7 @@ try() {
     if [[ $line != *'"listening"'* ]]; then
         ended rs 6
         # It names the command, and that is one that works.
-        command=$(sed -n "s/.*\(cd '[^']*' && for f in records.db\*; do mv \"\$f\" \"damaged-\$f\"; done\).*/\1/p" rs.err |
+        command=$(sed -n "s/.*\(cd .* && sh -c 'for f in records.db\*; .*; done'\).*/\1/p" rs.err |
             tail -n 1)
         [[ -n $command ]] || { cat rs.err; fail "$what: refused without the command that mends it"; }
         verdict=refused

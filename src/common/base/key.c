@@ -129,6 +129,36 @@ static const char *parse_line(struct slice line, struct key *out, bool *is_empty
     return from_digits(digits, out) ? NULL : "a character of the key is wrong, or two are swapped";
 }
 
+/* Does the text begin with the groups of key_format? */
+static bool begins_like_key(const char *text)
+{
+    for (size_t i = 0; i < KEY_TEXT_SIZE - 1; i++) {
+        const bool wants_dash = i % 5 == 4;
+
+        if (wants_dash ? text[i] != '-' : !isalnum((unsigned char)text[i]))
+            return false;
+    }
+    return true;
+}
+
+bool key_is_in(const char *text)
+{
+    struct key key;
+    bool is_empty = false;
+
+    for (const char *c = text; *c != '\0'; c++)
+        if (begins_like_key(c))
+            return true;
+    return parse_line(slice_of(text), &key, &is_empty) == NULL && !is_empty;
+}
+
+void key_hide(char *text)
+{
+    for (char *c = text; *c != '\0'; c++)
+        if (begins_like_key(c))
+            memset(c, '*', KEY_TEXT_SIZE - 1);
+}
+
 /* ---- lists ----------------------------------------------------------------------------------- */
 
 const struct key *key_list_find(const struct key_list *l, struct slice name)

@@ -104,3 +104,70 @@ bool user_text_is(struct slice word, const char *text)
 {
     return user_text_take(&word, text) && word.n == 0;
 }
+
+/* ---- accents --------------------------------------------------------------------------------- */
+
+/* U+00C0 to U+017F without their accents. */
+static const char latin[] = "aaaaaaaceeeeiiiidnooooo ouuuuytsaaaaaaaceeeeiiiidnooooo ouuuuyty"
+                            "aaaaaaccccccccddddeeeeeeeeeegggggggghhhhiiiiiiiiiiiijjkkklllllll"
+                            "lllnnnnnnnnnoooooooorrrrrrssssssssttttttuuuuuuuuuuuuwwyyyzzzzzzs";
+_Static_assert(sizeof latin == 0x180 - 0xC0 + 1, "a letter for each character");
+
+char user_text_latin_letter(uint32_t cp)
+{
+    if (cp < 0xC0 || cp >= 0x180)
+        return '\0';
+    return latin[cp - 0xC0];
+}
+
+/* Characters that `latin` lacks, or that ASCII spells with two letters. No spelling is longer than its UTF-8. */
+static const struct {
+    uint32_t first, last;
+    const char *ascii;
+} spellings[] = {
+    /* clang-format off */
+    {0xC6, 0xC6, "ae"}, {0xE6, 0xE6, "ae"}, {0xDE, 0xDE, "th"}, {0xFE, 0xFE, "th"},
+    {0xDF, 0xDF, "ss"}, {0x132, 0x133, "ij"}, {0x152, 0x153, "oe"},
+    /* Romanian */
+    {0x218, 0x219, "s"}, {0x21A, 0x21B, "t"},
+    /* Vietnamese */
+    {0x1A0, 0x1A1, "o"}, {0x1AF, 0x1B0, "u"}, {0x1EA0, 0x1EB7, "a"}, {0x1EB8, 0x1EC7, "e"},
+    {0x1EC8, 0x1ECB, "i"}, {0x1ECC, 0x1EE3, "o"}, {0x1EE4, 0x1EF1, "u"}, {0x1EF2, 0x1EF9, "y"},
+    /* An accent that follows its letter as a character of its own */
+    {0x300, 0x36F, ""},
+    /* clang-format on */
+};
+
+/* Writes the character c, whose code point is cp, without its accent. Returns the bytes written. */
+static size_t put_unaccented(struct slice c, uint32_t cp, char *out)
+{
+    const char letter = user_text_latin_letter(cp);
+    struct slice plain = c;
+
+    if (letter != '\0' && letter != ' ')
+        plain = (struct slice){&letter, 1};
+    for (size_t i = 0; cp >= 0x80 && i < sizeof(spellings) / sizeof(spellings[0]); i++)
+        if (cp >= spellings[i].first && cp <= spellings[i].last)
+            plain = slice_of(spellings[i].ascii);
+    memcpy(out, plain.p, plain.n);
+    return plain.n;
+}
+
+struct slice user_text_unaccent(struct slice text, char room[USER_TEXT_PLAIN_SIZE])
+{
+    size_t ascii = 0, len = 0;
+
+    while (ascii < text.n && (unsigned char)text.p[ascii] < 0x80)
+        ascii++;
+    if (ascii == text.n || text.n >= USER_TEXT_PLAIN_SIZE)
+        return text;
+    while (text.n > 0) {
+        uint32_t cp = 0;
+        const size_t taken = text_utf8_next(text, &cp);
+
+        len += put_unaccented((struct slice){text.p, taken}, cp, room + len);
+        text = slice_after(text, taken);
+    }
+    room[len] = '\0';
+    return (struct slice){room, len};
+}

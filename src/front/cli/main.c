@@ -112,6 +112,11 @@ static enum events_level level_of(const struct options *o)
     return options_flag(o, OPT_VERBOSE) ? EVENTS_VERBOSE : EVENTS_NORMAL;
 }
 
+static void append_same_options(const void *options, const char *advice, struct buf *out)
+{
+    options_append_same(options, advice, out);
+}
+
 static enum cli_exit run_command(struct events *e, enum command c, command_fn *run, int argc,
                                  char **argv, struct buf *text)
 {
@@ -124,6 +129,7 @@ static enum cli_exit run_command(struct events *e, enum command c, command_fn *r
     enum di_err err =
         options_load(&o, c, argc, argv, user_file, text_file_of_system(SYSTEM_CONFIG, system_file),
                      batch_is_script, &p);
+    events_keep_options(e, append_same_options, &o);
     if (err != DI_OK) {
         if (*p.why == '\0')
             problem_set(&p, "", di_err_text(err), "%s", command_info(c)->name);
@@ -146,6 +152,7 @@ static enum cli_exit run_command(struct events *e, enum command c, command_fn *r
         events_configure(e, options_flag(&o, OPT_JSON), level_of(&o));
         code = run_loaded(run, &o, user_file, e);
     }
+    events_keep_options(e, NULL, NULL);
     options_fini(&o);
     return code;
 }
@@ -183,7 +190,7 @@ static enum cli_exit fail_unknown(struct events *e, char *const *words)
     const char *word = words[0];
     const bool has_more = words[1] != NULL && words[1][0] != '-';
     const char *names[COMMAND_COUNT + 1] = {[COMMAND_COUNT] = "help"};
-    char get[64], hint[80] = "p2pdi --help";
+    char hint[80] = "p2pdi --help";
     struct problem p;
 
     for (enum option_id i = 0; i < OPTION_COUNT && word[0] == '-'; i++)
@@ -196,18 +203,12 @@ static enum cli_exit fail_unknown(struct events *e, char *const *words)
     for (enum command c = 0; c < COMMAND_COUNT; c++)
         names[c] = command_info(c)->name;
     const char *nearest = nearest_word(slice_of(word), names, COMMAND_COUNT + 1);
-    snprintf(get, sizeof(get), "get %.50s", word);
     problem_set(&p, "", "there is no such command", "%.80s", word);
     /* Do not suggest `mcp` for "tcp keepalive": that command takes no arguments. */
     if (has_more && nearest != NULL && find_command(nearest) != COMMAND_COUNT &&
         command_info(find_command(nearest))->most == 0)
         nearest = NULL;
-    if (!has_more && batch_is_script(slice_of(word)))
-        problem_hint(&p, "p2pdi peer -c %c%.50s%c", quote_of(word), word, quote_of(word));
-    else if (nearest == NULL && batch_is_script(slice_of(get)))
-        problem_hint(&p, "p2pdi %s", get);
-    else
-        option_hint_search(words, nearest, &p);
+    option_hint_command(words, nearest, batch_is_script, &p);
     events_problem(e, &p);
     return CLI_EXIT_USAGE;
 }

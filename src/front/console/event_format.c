@@ -4,6 +4,7 @@
 #include "p2pdi/front/console/problem.h"
 
 #include "p2pdi/common/base/json.h"
+#include "p2pdi/common/base/shell_word.h"
 #include "p2pdi/library/companion/sums.h"
 
 #include <inttypes.h>
@@ -380,17 +381,11 @@ static void text_problem(struct buf *out, const struct peer_event *ev)
 
 static void text_library(struct buf *out, const struct peer_event *ev)
 {
-    char dir[STATE_PATH_SIZE];
-
     buf_printf(out, "%zu %s to offer, %zu %s left out", ev->documents,
                plural(ev->documents, "document", "documents"), ev->files,
                plural(ev->files, "file", "files"));
-    if (ev->files > 0 && ev->what != NULL) {
-        (void)text_clean(dir, sizeof(dir), slice_of(ev->what));
-        buf_append_str(out, ": p2pdi library --share '");
-        cli_append_quoted(out, dir, "");
-        buf_append_str(out, "' lists them");
-    }
+    if (ev->files > 0 && ev->what != NULL)
+        buf_printf(out, ": p2pdi library --share %s lists them", shell_path(ev->what, "DIR").text);
     buf_append_char(out, '\n');
 }
 

@@ -7,6 +7,7 @@
 #include "p2pdi/front/console/event_format.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/key.h"
 #include "p2pdi/front/console/output.h"
 #include "p2pdi/front/console/signals.h"
 
@@ -145,6 +146,50 @@ void events_bar(struct events *e, struct slice lines)
     lock_release(&e->lock);
 }
 
+/* ---- the options of suggested commands ------------------------------------------------------- */
+
+void events_keep_options(struct events *e, events_same_fn *same, const void *arg)
+{
+    lock_acquire(&e->lock);
+    e->same = same;
+    e->same_arg = arg;
+    lock_release(&e->lock);
+}
+
+struct same_options events_same_options(struct events *e, const char *command)
+{
+    struct same_options same;
+    struct buf text;
+
+    buf_init(&text, sizeof(same.text));
+    lock_acquire(&e->lock);
+    if (e->same != NULL)
+        e->same(e->same_arg, command, &text);
+    lock_release(&e->lock);
+    (void)text_clean(same.text, sizeof(same.text), buf_slice(&text));
+    buf_fini(&text);
+    return same;
+}
+
+/* Returns what stands between a hint and the words about its options. */
+static const char *lead_in(const char *hint, const struct same_options *same)
+{
+    const bool has_clauses = strpbrk(hint, ";`") != NULL || strstr(hint, ", ") != NULL;
+
+    if (same->text[0] == '\0')
+        return "";
+    return has_clauses ? "; run p2pdi" : ",";
+}
+
+struct whole_hint events_whole_hint(struct events *e, const char *hint)
+{
+    const struct same_options same = events_same_options(e, hint);
+    struct whole_hint whole;
+
+    (void)snprintf(whole.text, sizeof(whole.text), "%s%s%s", hint, lead_in(hint, &same), same.text);
+    return whole;
+}
+
 /* ---- failures -------------------------------------------------------------------------------- */
 
 /*
@@ -205,7 +250,7 @@ static void on_log(void *arg, enum log_level level, const char *line)
     struct buf text;
 
     buf_init(&text, LINE_MAX_BYTES);
-    buf_printf(&text, "%s\n", line);
+    buf_printf(&text, "%s\n", level == LOG_WARN ? events_whole_hint(e, line).text : line);
     put_err(e, level, prefix[level], &text);
 }
 
@@ -302,10 +347,9 @@ static bool is_printed_locked(struct events *e, const struct peer_event *ev)
     }
 }
 
-void events_peer(void *arg, const struct peer_event *ev)
+static void print_event(struct events *e, const struct peer_event *ev)
 {
     bool failed = ev->kind == PEER_EV_ERROR || ev->kind == PEER_EV_FAILED;
-    struct events *e = arg;
     struct buf text;
 
     buf_init(&text, LINE_MAX_BYTES);
@@ -329,6 +373,22 @@ void events_peer(void *arg, const struct peer_event *ev)
     }
     lock_release(&e->lock);
     buf_fini(&text);
+}
+
+static void print_with_hint(struct events *e, struct peer_event ev)
+{
+    const struct whole_hint hint = events_whole_hint(e, ev.hint);
+
+    ev.hint = hint.text;
+    print_event(e, &ev);
+}
+
+void events_peer(void *arg, const struct peer_event *ev)
+{
+    if (ev->kind == PEER_EV_ERROR && ev->hint != NULL)
+        print_with_hint(arg, *ev);
+    else
+        print_event(arg, ev);
 }
 
 static bool has_text(struct slice s, const char *text)
@@ -416,11 +476,17 @@ void events_listening(struct events *e, const struct addr *addr)
 
 void events_problem(struct events *e, const struct problem *p)
 {
+    struct problem safe = *p;
     struct peer_event ev = {.kind = PEER_EV_ERROR,
                             .at_us = clock_mono_us(),
-                            .what = p->what,
-                            .why = p->why,
-                            .hint = p->hint};
+                            .what = safe.what,
+                            .why = safe.why,
+                            .hint = safe.hint};
+
+    /* The user may have typed a key in place of a file or a command. */
+    key_hide(safe.what);
+    key_hide(safe.why);
+    key_hide(safe.hint);
     events_peer(e, &ev);
 }
 

@@ -108,20 +108,24 @@ void output_wrap(struct buf *out, size_t used, struct slice text)
 }
 
 /*
- * Returns the length in bytes of the first word, or 1 for a blank. Text in single quotes is one
- * word. *cells gets the width on the terminal.
+ * Returns the length in bytes of the first word, or 1 for a blank. A word of shell_word is one
+ * word, also behind "<" or "=". *cells gets the width on the terminal.
  */
 static size_t measure_word(struct slice text, size_t *cells)
 {
-    bool is_style = false, is_quoted = false;
+    bool is_style = false, is_quoted = false, has_quotes = false, is_escaped = false;
     size_t n = 0;
 
     *cells = 0;
     do {
+        const bool may_open = n == 0 || text.p[n - 1] == '<' || text.p[n - 1] == '=';
         const char c = text.p[n++];
 
-        if (c == '\'' && text.p[0] == '\'')
+        if (c == '\'' && !has_quotes)
+            has_quotes = is_quoted = may_open;
+        else if (c == '\'' && (is_quoted || !is_escaped))
             is_quoted = !is_quoted;
+        is_escaped = c == '\\' && !is_quoted && !is_escaped;
         if (is_style || c == '\033')
             is_style = c != 'm';
         else if ((c & 0xc0) != 0x80)

@@ -37,17 +37,6 @@ const char *cli_unreadable(enum di_err err)
     return di_err_text(err);
 }
 
-void cli_append_quoted(struct buf *out, const char *text, const char *special)
-{
-    for (; *text != '\0'; text++) {
-        if (*text == '\'')
-            buf_append_str(out, "'\\'");
-        else if (strchr(special, *text) != NULL)
-            buf_append_char(out, '\\');
-        buf_append_char(out, *text);
-    }
-}
-
 /* ---- the nearest word ------------------------------------------------------------------------ */
 
 #define WORD_MAX 31

@@ -128,10 +128,22 @@ static void complete_bash(struct buf *out)
                         "complete -F _p2pdi p2pdi\n");
 }
 
+/* Appends a field of zsh's completions, inside '...'. Each character in `special` gets a backslash. */
+static void put_zsh_field(struct buf *out, const char *text, const char *special)
+{
+    for (; *text != '\0'; text++) {
+        if (*text == '\'')
+            buf_append_str(out, "'\\'");
+        else if (strchr(special, *text) != NULL)
+            buf_append_char(out, '\\');
+        buf_append_char(out, *text);
+    }
+}
+
 static void put_zsh_value(struct buf *out, const struct option_info *o)
 {
     buf_append_str(out, is_optional(o->kind) ? "::" : ":");
-    cli_append_quoted(out, o->value, "[]:\\");
+    put_zsh_field(out, o->value, "[]:\\");
     buf_append_char(out, ':');
     if (words_of(o->kind) != NULL)
         buf_printf(out, "(%s)", words_of(o->kind));
@@ -150,7 +162,7 @@ static void put_zsh_option(struct buf *out, const struct option_info *o)
     else if (o->value != NULL)
         buf_append_char(out, '=');
     buf_append_char(out, '[');
-    cli_append_quoted(out, o->help, "[]:\\");
+    put_zsh_field(out, o->help, "[]:\\");
     buf_append_char(out, ']');
     if (o->value != NULL)
         put_zsh_value(out, o);
@@ -162,7 +174,7 @@ static void complete_zsh(struct buf *out)
     buf_printf(out, "#compdef p2pdi\n_p2pdi()\n{\n%slocal -a commands\ncommands=(\n", zsh_places);
     for (enum command c = 0; c < COMMAND_COUNT; c++) {
         buf_printf(out, "  '%s:", command_info(c)->name);
-        cli_append_quoted(out, command_info(c)->summary, ":");
+        put_zsh_field(out, command_info(c)->summary, ":");
         buf_append_str(out, "'\n");
     }
     buf_append_str(out, ")\nif ((CURRENT == 2)); then\n  _describe command commands\n  return\nfi\n"
@@ -187,10 +199,8 @@ static void complete_fish(struct buf *out)
 {
     buf_printf(out, "# fish completion for p2pdi\n%s", fish_places);
     for (enum command c = 0; c < COMMAND_COUNT; c++) {
-        buf_printf(out, "complete -c p2pdi -n __fish_use_subcommand -a %s -d '",
-                   command_info(c)->name);
-        cli_append_quoted(out, command_info(c)->summary, "");
-        buf_append_str(out, "'\n");
+        buf_printf(out, "complete -c p2pdi -n __fish_use_subcommand -a %s -d %s\n",
+                   command_info(c)->name, shell_word(command_info(c)->summary, "''").text);
         if (argument_words[c] != NULL)
             buf_printf(out, "complete -c p2pdi -n '__fish_seen_subcommand_from %s' -a '%s'\n",
                        command_info(c)->name, argument_words[c]);
@@ -215,9 +225,7 @@ static void complete_fish(struct buf *out)
             buf_printf(out, " -x -a '%s'", words_of(o->kind));
         else if (o->value != NULL)
             buf_append_str(out, " -x");
-        buf_append_str(out, " -d '");
-        cli_append_quoted(out, o->help, "");
-        buf_append_str(out, "'\n");
+        buf_printf(out, " -d %s\n", shell_word(o->help, "''").text);
     }
 }
 

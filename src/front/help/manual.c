@@ -310,7 +310,7 @@ static const struct section sections[] = {
      "The reader has the keys of less(1). `t` shows the contents, `C` copies a citation, Tab and "
      "Enter follow a link, and "
      "`?` lists all keys. In bash, zsh and fish, Tab completes the numbers and sections of this "
-     "machine's RFCs.",
+     "machine's RFCs. zsh with `extendedglob` needs quotes around `9110#8.3`.",
      NULL, NULL},
     {"COMMANDS",
      "`p2pdi help COMMAND` prints the options of a command, `p2pdi man` this page, and `p2pdi "
@@ -336,7 +336,8 @@ static const struct section sections[] = {
      "`rfc-index.txt` and the missing texts from that site, through the proxy in `https_proxy`. "
      "These addresses were looked up, but not tried: the tests have no way to the Internet. With "
      "`--from` it contacts only that source: a directory, an address for `rsync`, or an "
-     "`https://` site that is laid out like the RFC Editor's.\n"
+     "`https://` site that is laid out like the RFC Editor's. Another port for ssh goes into "
+     "`RSYNC_RSH` or `~/.ssh/config`.\n"
      "If something is lacking at its end, it names that and ends with 1. A file that it replaces "
      "moves to `.p2pdi/replaced` in the library. A peer may run meanwhile.",
      NULL, NULL},

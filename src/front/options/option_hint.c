@@ -1,6 +1,7 @@
 /* Guesses what the user meant by a wrong option or argument, and writes a hint. Main thread. */
 #include "p2pdi/front/options/options.h"
 
+#include "p2pdi/common/base/key.h"
 #include "p2pdi/common/base/user_text.h"
 
 #include <stdio.h>
@@ -20,19 +21,44 @@ static const char *nearest_option(const struct options *o, const char *name, boo
     return nearest_word(slice_of(name), candidates, count);
 }
 
-#define HINT_SIZE 200
+/* Words with a blank before each: as the program has got them, and as the user has to type them. */
+struct line {
+    char plain[SHELL_WORD_SIZE], quoted[SHELL_WORD_SIZE];
+    bool is_cut;
+};
 
-/*
- * Appends up to `count` words, each after a blank, and stops at a NULL. Returns false if they do not
- * fit.
- */
-static bool append_words(char text[HINT_SIZE], char *const *words, int count)
+static bool append_word(char text[SHELL_WORD_SIZE], const char *word)
 {
-    size_t len = strlen(text);
+    const size_t len = strlen(text), room = SHELL_WORD_SIZE - len;
 
-    for (int i = 0; i < count && words[i] != NULL && len < HINT_SIZE; i++)
-        len += (size_t)snprintf(text + len, HINT_SIZE - len, " %s", words[i]);
-    return len < HINT_SIZE;
+    return (size_t)snprintf(text + len, room, " %s", word) < room;
+}
+
+static void add_words(struct line *line, char *const *words, int count)
+{
+    for (int i = 0; i < count; i++)
+        if (!append_word(line->plain, words[i]) ||
+            !append_word(line->quoted, shell_word(words[i], "WORD").text))
+            line->is_cut = true;
+}
+
+/* Counts the words before the first option. `words` ends with NULL. */
+static int count_arguments(char *const *words)
+{
+    int count = 0;
+
+    while (words[count] != NULL && words[count][0] != '-')
+        count++;
+    return count;
+}
+
+/* Would `get` take these words? */
+static bool suits_get(const struct line *line, options_script_fn *is_script)
+{
+    char get[sizeof("get") + sizeof(line->plain)];
+
+    snprintf(get, sizeof(get), "get%s", line->plain);
+    return !line->is_cut && is_script(slice_of(get));
 }
 
 /*
@@ -43,17 +69,20 @@ static bool append_words(char text[HINT_SIZE], char *const *words, int count)
 static bool hint_at_word(const struct options *o, char *name, char *const *behind,
                          struct problem *p)
 {
-    char text[HINT_SIZE] = "get", all[HINT_SIZE];
+    struct line line = {0};
 
-    if (o->command != COMMAND_GET || !append_words(text, o->args, o->arg_count) ||
-        !append_words(text, &name, 1))
+    if (o->command != COMMAND_GET)
         return false;
-    memcpy(all, text, sizeof(all));
-    if (append_words(all, behind, INT_MAX) && o->is_script(slice_of(all)))
-        memcpy(text, all, sizeof(text));
-    else if (!o->is_script(slice_of(text)))
+    add_words(&line, o->args, o->arg_count);
+    add_words(&line, &name, 1);
+    struct line longer = line;
+
+    add_words(&longer, behind, count_arguments(behind));
+    if (suits_get(&longer, o->is_script))
+        line = longer;
+    else if (!suits_get(&line, o->is_script))
         return false;
-    problem_hint(p, "p2pdi %s", text);
+    problem_hint(p, "p2pdi get%s", line.quoted);
     return true;
 }
 
@@ -119,28 +148,33 @@ bool option_hint_flag(const struct options *o, const char *flag, const char *wor
     return true;
 }
 
-void option_hint_search(char *const *words, const char *command, struct problem *p)
+static void hint_at_search(const struct line *line, const char *command, const char *same,
+                           struct problem *p)
 {
-    struct buf line;
+    const char *words = line->is_cut || key_is_in(line->plain) ? " WORDS" : line->quoted;
 
-    buf_init(&line, HINT_SIZE);
-    buf_append_str(&line, "p2pdi search");
-    for (; *words != NULL && **words != '-'; words++) {
-        const char *quote = *quote_for(*words) != '\0' ? "'" : "";
-
-        buf_printf(&line, " %s", quote);
-        cli_append_quoted(&line, *words, "");
-        buf_append_str(&line, quote);
-    }
-    buf_append_char(&line, '\0');
-    const char *search = buf_status(&line) == DI_OK ? buf_bytes(&line) : "p2pdi search WORDS";
     if (command != NULL && strcmp(command, "search") == 0)
-        problem_hint(p, "p2pdi search");
+        problem_hint(p, "p2pdi search%s", same);
     else if (command != NULL)
-        problem_hint(p, "p2pdi %s, or %s", command, search);
+        problem_hint(p, "p2pdi %s, or p2pdi search%s%s", command, words, same);
     else
-        problem_hint(p, "%s, or p2pdi --help", search);
-    buf_fini(&line);
+        problem_hint(p, "p2pdi search%s%s, or p2pdi --help", words, same);
+}
+
+void option_hint_command(char *const *words, const char *command, options_script_fn *is_script,
+                         struct problem *p)
+{
+    const int count = count_arguments(words);
+    const char *same = words[count] != NULL ? ", with the same options" : "";
+    struct line all = {0};
+
+    add_words(&all, words, count);
+    if (count == 1 && is_script(slice_of(words[0])))
+        problem_hint(p, "p2pdi peer -c %s%s", shell_word(words[0], "COMMANDS").text, same);
+    else if (command == NULL && suits_get(&all, is_script))
+        problem_hint(p, "p2pdi get%s%s", all.quoted, same);
+    else
+        hint_at_search(&all, command, same, p);
 }
 
 /* Does c point to a leading zero in a number of an IPv4 address, as in "127.0.0.010"? */
@@ -165,20 +199,20 @@ void option_hint_zeros(const struct options *o, enum option_id id, char *text, s
     if ((kind != KIND_SERVERS && kind != KIND_LISTEN) || !option_value_is_good(kind, text, &need))
         return;
     snprintf(p->why, sizeof(p->why), "a number with a leading zero may be decimal or octal");
-    problem_hint(p, "p2pdi %s --%s %s%.150s%s", command_info(o->command)->name,
-                 option_info(id)->name, quote_for(text), text, quote_for(text));
+    problem_hint(p, "p2pdi %s --%s %s", command_info(o->command)->name, option_info(id)->name,
+                 shell_word(text, "ADDRESS").text);
 }
 
 void option_hint_argument(const struct options *o, const char *word, struct problem *p)
 {
-    char script[HINT_SIZE] = "";
+    struct line script = {0};
     struct stat st;
     bool exists = stat(word, &st) == 0, is_peer = o->command == COMMAND_PEER;
-    const char *quote = quote_for(word);
     enum option_id id = OPT_HELP;
 
-    if (is_peer && append_words(script, o->args, o->arg_count) && o->is_script(slice_of(script))) {
-        problem_hint(p, "p2pdi peer -c %c%s%c", quote_of(script), script + 1, quote_of(script));
+    add_words(&script, o->args, o->arg_count);
+    if (is_peer && !script.is_cut && o->is_script(slice_of(script.plain))) {
+        problem_hint(p, "p2pdi peer -c %s", shell_word(script.plain + 1, "COMMANDS").text);
         return;
     }
     if (exists && S_ISDIR(st.st_mode) && option_applies(OPT_SHARE, o->command))
@@ -189,12 +223,13 @@ void option_hint_argument(const struct options *o, const char *word, struct prob
         id = OPT_RS;
     else if (o->command == COMMAND_RS && strpbrk(word, ":0123456789") != NULL)
         id = OPT_LISTEN;
+    const struct shell_word value = exists ? shell_path(word, "PATH") : shell_word(word, "ADDRESS");
+
     if (id == OPT_HELP)
         problem_hint(p, "p2pdi %s --help", command_info(o->command)->name);
     else
-        problem_hint(p, "p2pdi %s --%s %s%.150s%s%s", command_info(o->command)->name,
-                     option_info(id)->name, quote, word, quote,
-                     is_peer && id == OPT_RS ? ", if that is a server" : "");
+        problem_hint(p, "p2pdi %s --%s %s%s", command_info(o->command)->name, option_info(id)->name,
+                     value.text, is_peer && id == OPT_RS ? ", if that is a server" : "");
 }
 
 void option_hint_key(const struct options *o, const char *line, const char *value,
@@ -211,10 +246,12 @@ void option_hint_key(const struct options *o, const char *line, const char *valu
     if (strncasecmp(name, variable, strlen(variable)) == 0)
         name += strlen(variable);
     const char *nearest = nearest_option(o, name, true);
+    if (*value == '\0' || strlen(value) >= SHELL_WORD_SIZE || key_is_in(value))
+        value = "...";
     if (*line == '[')
         problem_hint(p, "%s.workers = ..., for that command alone", command_info(o->command)->name);
     else if (nearest != NULL)
-        problem_hint(p, "%s = %.150s", nearest, *value == '\0' ? "..." : value);
+        problem_hint(p, "%s = %s", nearest, value);
     else
         problem_hint(p, "p2pdi %s --help: keys are options without --",
                      command_info(o->command)->name);

@@ -228,6 +228,8 @@ static enum di_err load_line(struct options *o, int argc, char **argv, struct pr
             break;
         err = take_word(o, c, argv + at, &last_flag, p);
     }
+    for (int i = optind; err != DI_OK && i < argc; i++)
+        o->has_unread_options |= argv[i][0] == '-';
     while (err == DI_OK && optind < argc) /* all words after "--" are arguments */
         o->args[o->arg_count++] = argv[optind++];
     buf_fini(&shorts);
@@ -344,7 +346,7 @@ static enum di_err load_file(struct options *o, enum setting_source source, cons
         return DI_OK;
     if (err != DI_OK) {
         problem_set(p, "", cli_unreadable(err), "cannot read %.200s", path);
-        problem_hint(p, "ls -ld %c%.200s%c", quote_of(path), path, quote_of(path));
+        problem_hint(p, "ls -ld %s", shell_path(path, "FILE").text);
         return DI_INVALID;
     }
     char **kept = &o->path[source == SOURCE_USER ? 0 : 1];
@@ -366,7 +368,7 @@ static enum di_err load_file(struct options *o, enum setting_source source, cons
             err = DI_INVALID;
         } else if (what == CONFIG_HALF_QUOTED) {
             problem_set(p, "", "text follows the closing quote", "%.200s:%u", path, s.line);
-            problem_hint(p, "%.40s = \"%.200s\"", key, value);
+            problem_hint(p, "%.40s = \"%s\"", key, strlen(value) < SHELL_WORD_SIZE ? value : "...");
             err = DI_INVALID;
         }
     }

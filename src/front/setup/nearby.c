@@ -43,7 +43,7 @@ static bool agrees_to_words(const struct where *w, struct events *e, const char 
         events_say(e,
                    "a registration server answers in this network: --rs %s or --discover sends "
                    "the words to its peers",
-                   rs);
+                   shell_word(rs, "HOST").text);
         return false;
     }
     events_say(e,

@@ -282,8 +282,9 @@ static void tell_one(struct events *e, uint32_t rfc, const struct number_set *cu
     } else {
         for (size_t i = 0; i < current->count; i++)
             buf_printf(&out, " %u", current->at[i]);
-        events_say(e, "RFC %u is obsolete%s. `p2pdi get%.*s` gets what is in force in its place",
-                   rfc, is_unchecked ? " (unchecked)" : "", (int)out.len, buf_bytes(&out));
+        events_say(e, "RFC %u is obsolete%s. `p2pdi get%.*s`%s gets what is in force in its place",
+                   rfc, is_unchecked ? " (unchecked)" : "", (int)out.len, buf_bytes(&out),
+                   events_same_options(e, "p2pdi get").text);
     }
     buf_fini(&out);
 }

@@ -234,9 +234,9 @@ bool state_moved_keep_protection(const struct options *o, struct problem *p)
         snprintf(p->why, sizeof(p->why), "%.160s: %.90s", cause.what, cause.why);
     else
         snprintf(p->why, sizeof(p->why), "%s in %.190s/p2pdi would not be in force", dropped, dir);
-    problem_hint(
-        p, "%s=%c%.140s%c before the command; to give up that place, rm ~/.local/state/p2pdi/" NOTE,
-        variable, quote_of(dir), dir, quote_of(dir));
+    problem_hint(p,
+                 "%s=%s before the command; to give up that place, rm ~/.local/state/p2pdi/" NOTE,
+                 variable, shell_path(dir, "DIR").text);
     return false;
 }
 

@@ -40,15 +40,15 @@ void unusable_tell(struct events *e, const char *dir)
     if (offer.documents > 0)
         events_say(e,
                    "p2pdi: %s has RFCs only as PDF, HTML or XML, but p2pdi needs texts like "
-                   "rfc8609.txt; `p2pdi update` gets them",
-                   dir);
+                   "rfc8609.txt; `p2pdi update`%s gets them",
+                   dir, events_same_options(e, "p2pdi update").text);
     if (r.left_out == 1)
         events_say(e, "p2pdi: %s has the file %s, which cannot be used: %s", dir, r.name, r.why);
     else if (r.left_out > 1)
         events_say(e,
                    "p2pdi: %s has %zu files that cannot be used, such as %s: %s\n"
-                   "  try: p2pdi library --share %c%s%c, which lists them",
-                   dir, r.left_out, r.name, r.why, quote_of(dir), dir, quote_of(dir));
+                   "  try: p2pdi library --share %s, which lists them",
+                   dir, r.left_out, r.name, r.why, shell_path(dir, "DIR").text);
 }
 
 bool unusable_find(const char *library, const char *name, char why[UNUSABLE_WHY_SIZE])

@@ -1,23 +1,20 @@
 /* Splits text into words, and folds them to lower case without accents. Pure. */
 #include "p2pdi/lookup/cards/words.h"
 
+#include "p2pdi/common/base/user_text.h"
+
 #include <string.h>
 
 #define BLOCK 32
-
-/* U+00C0 to U+017F without their accents. */
-static const char latin[] = "aaaaaaaceeeeiiiidnooooo ouuuuytsaaaaaaaceeeeiiiidnooooo ouuuuyty"
-                            "aaaaaaccccccccddddeeeeeeeeeegggggggghhhhiiiiiiiiiiiijjkkklllllll"
-                            "lllnnnnnnnnnoooooooorrrrrrssssssssttttttuuuuuuuuuuuuwwyyyzzzzzzs";
-_Static_assert(sizeof latin == 0x180 - 0xC0 + 1, "a letter for each character");
 
 /* Folds one character that is not ASCII. Returns the bytes written; 0: it is no part of a word. */
 static size_t fold_wide(struct slice s, char *out, size_t *taken)
 {
     uint32_t cp = 0;
     *taken = text_utf8_next(s, &cp);
-    if (cp >= 0xC0 && cp < 0x180) {
-        *out = latin[cp - 0xC0];
+    const char letter = user_text_latin_letter(cp);
+    if (letter != '\0') {
+        *out = letter;
         return *out != ' ' ? 1 : 0;
     }
     bool is_sign = cp < 0xC0 || (cp >= 0x2000 && cp < 0x3040) || (cp >= 0xFE00 && cp < 0x10000);

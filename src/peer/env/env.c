@@ -3,7 +3,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/random.h"
-#include "p2pdi/common/base/user_text.h"
+#include "p2pdi/common/base/shell_word.h"
 #include "p2pdi/common/client/originals.h"
 
 #include <stdio.h>
@@ -101,9 +101,8 @@ void emit_error(struct peer_env *env, const char *what, const char *why, const c
     emit(env, ev);
 }
 
-#define HINT_SIZE 300
-
-static const char *hint_for(const struct peer_env *env, enum di_err err, char room[HINT_SIZE])
+static const char *hint_for(const struct peer_env *env, enum di_err err,
+                            char room[SHELL_ADVICE_SIZE])
 {
     const char *dir = env->cfg.library;
 
@@ -113,23 +112,23 @@ static const char *hint_for(const struct peer_env *env, enum di_err err, char ro
     case DI_LIMIT:
         return "some limit of this process is too low: see ulimit -a";
     case DI_NO_SPACE:
-        snprintf(room, HINT_SIZE, "df -h %c%.200s%c, and make room there", quote_of(dir), dir,
-                 quote_of(dir));
+        snprintf(room, SHELL_ADVICE_SIZE, "df -h %s, and make room there",
+                 shell_path(dir, "DIR").text);
         return room;
     case DI_READ_ONLY:
         return "mount the library's file system for writing, or name another one with --share";
     case DI_ACCESS:
     case DI_NOT_FOUND:
-        snprintf(room, HINT_SIZE, "ls -ld %c%.200s%c", quote_of(dir), dir, quote_of(dir));
+        snprintf(room, SHELL_ADVICE_SIZE, "ls -ld %s", shell_path(dir, "DIR").text);
         return room;
     default:
-        return "check the library: p2pdi doctor, with the same --share";
+        return "check the library: p2pdi doctor";
     }
 }
 
 void emit_trouble(struct peer_env *env, const char *what, enum di_err err)
 {
-    char room[HINT_SIZE];
+    char room[SHELL_ADVICE_SIZE];
     emit_error(env, what, di_err_text(err), hint_for(env, err, room));
 }
 

@@ -81,10 +81,13 @@ static bool selects_numbers(struct slice *pattern, uint32_t rfc, bool *inside)
 
 bool pattern_fits(struct slice pattern, uint32_t rfc, const char *title)
 {
+    char plain_pattern[USER_TEXT_PLAIN_SIZE], plain_title[USER_TEXT_PLAIN_SIZE];
     bool inside = false;
 
     if (selects_numbers(&pattern, rfc, &inside))
         return inside;
+    pattern = user_text_unaccent(pattern, plain_pattern);
+    title = user_text_unaccent(slice_of(title), plain_title).p;
     for (struct slice word = user_text_word(&pattern); word.n > 0; word = user_text_word(&pattern))
         if (!has_word(title, word))
             return false;
@@ -122,10 +125,13 @@ static enum pattern_grade grade_word(const char *title, struct slice word)
 enum pattern_grade pattern_grade(struct slice pattern, uint32_t rfc, const char *title)
 {
     enum pattern_grade worst = PATTERN_WHOLE;
+    char plain_pattern[USER_TEXT_PLAIN_SIZE], plain_title[USER_TEXT_PLAIN_SIZE];
     bool inside = false;
 
     if (selects_numbers(&pattern, rfc, &inside))
         return worst;
+    pattern = user_text_unaccent(pattern, plain_pattern);
+    title = user_text_unaccent(slice_of(title), plain_title).p;
     for (struct slice word = user_text_word(&pattern); word.n > 0;
          word = user_text_word(&pattern)) {
         if (memchr(word.p, '*', word.n) != NULL || memchr(word.p, '\0', word.n) != NULL)
@@ -176,8 +182,12 @@ static bool is_called(struct slice typed, struct slice author)
 
 bool pattern_is_author(struct slice name, const char *authors)
 {
+    char plain_name[USER_TEXT_PLAIN_SIZE], plain_author[USER_TEXT_PLAIN_SIZE];
+
+    name = user_text_unaccent(name, plain_name);
     for (struct slice rest = slice_of(authors); rest.p != NULL;) {
-        const struct slice author = slice_trim(slice_split(rest, ',', &rest));
+        const struct slice author =
+            user_text_unaccent(slice_trim(slice_split(rest, ',', &rest)), plain_author);
 
         if (!slice_equal(author, SLICE("Ed.")) && is_called(name, author))
             return true;
@@ -213,7 +223,8 @@ bool pattern_explain(struct slice pattern, char why[RFC_SET_WHY_SIZE])
         return false;
     if (pattern_is_missing(pattern)) {
         snprintf(why, RFC_SET_WHY_SIZE,
-                 "only a peer knows what it lacks: p2pdi peer -c 'rfcquery; index missing'");
+                 "only a peer knows what it lacks: p2pdi peer -c 'rfcquery; index missing', with "
+                 "the same options");
         return true;
     }
     while ((part = rfc_set_next(&pattern, UINT32_MAX, &r, &word)) != RFC_SET_END) {

@@ -18,8 +18,8 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/hash.h"
 #include "p2pdi/common/base/log.h"
+#include "p2pdi/common/base/shell_word.h"
 #include "p2pdi/common/base/thread.h"
-#include "p2pdi/common/base/user_text.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -280,6 +280,11 @@ static void run(void *arg)
 
 /* ---- opening, loading, closing -------------------------------------------------------------- */
 
+/* fish has another form of loop, so sh runs this one. */
+#define DAMAGED_FORMAT                                                                             \
+    "%.30s is damaged or not ours. To set it aside and begin anew: "                               \
+    "cd %s && sh -c 'for f in %.30s*; do mv $f damaged-$f; done'"
+
 /*
  * Writes to `why` that the file is damaged, with a shell command that sets the file and its log
  * aside.
@@ -288,11 +293,12 @@ static void say_damaged(const char *path, char why[DI_WHY_SIZE])
 {
     const char *slash = strrchr(path, '/');
     const char *name = slash == NULL ? path : slash + 1;
-    int dir_len = slash == NULL ? 1 : (int)(slash - path);
-    (void)snprintf(why, DI_WHY_SIZE,
-                   "%.30s is damaged or not ours. To set it aside and begin an empty registry: "
-                   "cd %c%.*s%c && for f in %.30s*; do mv \"$f\" \"damaged-$f\"; done",
-                   name, quote_of(path), dir_len, slash == NULL ? "." : path, quote_of(path), name);
+    char dir[SHELL_WORD_SIZE + 1] = "."; /* a name that is cut here is too long for shell_path */
+    if (slash != NULL)
+        (void)snprintf(dir, sizeof(dir), "%.*s", (int)(slash - path), path);
+    const struct shell_word quoted = shell_path(dir, "DIR");
+    if (snprintf(why, DI_WHY_SIZE, DAMAGED_FORMAT, name, quoted.text, name) >= DI_WHY_SIZE)
+        (void)snprintf(why, DI_WHY_SIZE, DAMAGED_FORMAT, name, "DIR", name);
 }
 
 /* Runs the statement with the parameters ?1 and ?2. The statement need not use ?2. */

@@ -134,10 +134,10 @@ has locked.err 'another p2pdi' '  try: '
 expect 6 nolibrary library --share none
 has nolibrary.err 'not found' '  try: p2pdi library --share OTHER-DIR'
 expect 6 apostrophe get 1 --rs "$rs" --share "it's/one" --state "$work/a.state"
-has apostrophe.err "  try: mkdir -p \"it's/one\""
+has apostrophe.err "  try: mkdir -p 'it'\\''s/one'"
 touch plain
 expect 6 share get 1 --rs "$rs" --share plain/rfcs --state "$work/a.state"
-has share.err 'plain/rfcs: a part of its path is a file' "  try: ls -ld 'plain'"
+has share.err 'plain/rfcs: a part of its path is a file' "  try: ls -ld plain"
 expect 6 state rs --listen 127.0.0.1:0 --state plain/state
 has state.err plain/state '  try: '
 expect 6 out experiment --out plain/R

@@ -17,19 +17,19 @@ while IFS='|' read -r arguments hint; do
 done <<'END'
 get 91001 -o out|p2pdi get --share DIR
 get 91001 --out out|p2pdi get --share DIR
-get 91001 holder.rfcs|p2pdi get N... --share 'holder.rfcs'
-get list.txt|p2pdi get - <'list.txt'
+get 91001 holder.rfcs|p2pdi get N... --share holder.rfcs
+get list.txt|p2pdi get - <list.txt
 get help|p2pdi get --help
 get -|p2pdi get --help
-peer index user's guide|p2pdi peer -c "index user's guide"
+peer index user's guide|p2pdi peer -c 'index user'\''s guide'
 END
 
 expect 2 miss "index user's guide"
-has miss.err "p2pdi peer -c \"index user's guide\""
+has miss.err "p2pdi peer -c 'index user'\\''s guide'"
 expect 4 miss ls "3GPP's"
-has miss.err "p2pdi ls title \"3GPP's\""
+has miss.err "p2pdi ls title '3GPP'\\''s'"
 expect 0 doctor doctor --share "Ada's"
-has doctor.log "p2pdi update --share \"Ada's\""
+has doctor.log "p2pdi update --share 'Ada'\\''s'"
 
 "$P2PDI" get - --share listed <list.txt 2>get.err
 [[ $(echo listed/*.txt) == "$(echo listed/rfc9100{1,3,4}.txt)" ]] || fail "get - brings other documents"

@@ -83,7 +83,7 @@ has_not either.err 'search serch'
 expect 2 option --josn
 has option.err '  try: p2pdi --help'
 expect 2 verb pquery
-has verb.err "  try: p2pdi peer -c 'pquery'"
+has verb.err "  try: p2pdi peer -c pquery"
 expect 6 no_file peer 'get 8609; status'
 has no_file.err "  try: p2pdi peer -c 'get 8609; status'"
 expect 6 server peer rs.example.org

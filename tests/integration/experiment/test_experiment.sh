@@ -101,7 +101,8 @@ if unshare -rm true 2>/dev/null; then # a file system of our own
     unshare -rm "$BASH" -c 'mount -t tmpfs -o size=64k none full && TMPDIR=$PWD/full exec "$P2PDI" experiment --task 1' \
         >full.log 2>full.err </dev/null || rc=$?
     ((rc == 6)) || fail "on a full disk: exit code $rc"
-    has full.err 'no space left on the device' "  try: df -h '$work/full', or TMPDIR=OTHER-DIR p2pdi experiment"
+    tr -d "'" <full.err >unquoted.log
+    has unquoted.log 'no space left on the device' "  try: df -h $work/full, or TMPDIR=OTHER-DIR p2pdi experiment"
 fi
 touch plain
 expect 6 out experiment --task 1 --peers 2 --files 1 --out plain/plots

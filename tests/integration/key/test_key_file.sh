@@ -68,13 +68,13 @@ missing not found
 empty there is no key in it
 damaged a character of the key is wrong
 page it is a web page
-copy chmod o-rw 'copy'
+copy chmod o-rw copy
 . not a regular file
 END
 # chmod cannot help on a read-only mount.
 if unshare -m mount --bind -o ro copy copy 2>/dev/null; then
     unshare -m sh -c 'mount --bind -o ro copy copy && "$@"' - "$P2PDI" peers --rs 127.0.0.1:1 --key copy 2>bad.err || true
-    has bad.err "install -m 600 'copy'"
+    has bad.err "install -m 600 copy COPY"
 fi
 expect 2 classic peers --classic --rs 127.0.0.1:1
 has classic.err '--key none'

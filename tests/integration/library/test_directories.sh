@@ -28,10 +28,10 @@ check() {
 
 # full
 expect 6 doctor doctor "${rest[@]}" --state ok --share full --json
-check library failed "df -h 'full'"
+check library failed "df -h full,"
 check library failed ' free: too little'
 expect 6 full rs --listen 127.0.0.1:0 --state full
-has full.err 'no space left on the device' "  try: df -h 'full'"
+has full.err 'no space left on the device' "  try: df -h full,"
 
 # also with the records of an earlier run: SQLite needs a little space to open them
 mount -t tmpfs -o size=1m none full
@@ -41,13 +41,13 @@ kill -TERM "${pid[before]}"
 ended before 143
 head -c 2000000 /dev/zero >full/fill 2>/dev/null || true
 expect 6 again rs --listen 127.0.0.1:0 --state full
-has again.err 'no space left on the device' "  try: df -h 'full'"
+has again.err 'no space left on the device' "  try: df -h full,"
 umount full
 
 # little space is left; no file can be added
 mount -t tmpfs -o size=2m none full
 expect 0 doctor doctor "${rest[@]}" --state ok --share full --json
-check library note "df -h 'full'"
+check library note "df -h full,"
 umount full
 mount -t tmpfs -o size=200m,nr_inodes=1 none full
 expect 6 doctor doctor "${rest[@]}" --state ok --share full --json
@@ -81,9 +81,9 @@ check server ok ''
 
 # a file: the message has only names that the user knows, and the hint a path that exists
 expect 6 place peer "${rest[@]}" --share ok --state file -c quit
-has place.err 'cannot use state directory file: there is a file in its place' "  try: ls -ld 'file'"
+has place.err 'cannot use state directory file: there is a file in its place' "  try: ls -ld file"
 has_not place.err peer- 'cannot make'
 expect 6 below peer "${rest[@]}" --share ok --state file/x/y -c quit
-has below.err 'file/x/y: a part of its path is a file' "  try: ls -ld 'file'"
+has below.err 'file/x/y: a part of its path is a file' "  try: ls -ld file"
 
 umount full ro

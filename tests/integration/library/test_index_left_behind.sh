@@ -24,7 +24,9 @@ rm -r young locked foreign released released_young empty/*
 expect 0 status status --share current
 has status.log "unused   $state/library-" 'and 3 more'
 "$P2PDI" doctor --share current --listen 127.0.0.1:0 --rs 127.0.0.1:1 >doctor.log 2>&1 </dev/null || true
-has doctor.log "rm -r '${dir[moved]}'" '/moved, which is not found' "${dir[released]}" 'an unknown library'
+tr -d "'" <doctor.log >unquoted.log
+has unquoted.log "rm -r ${dir[moved]}"
+has doctor.log '/moved, which is not found' "${dir[released]}" 'an unknown library'
 has_not doctor.log "${dir[found]}" "${dir[empty]}" "${dir[current]}"
 
 rm "${dir[current]}/path"

@@ -58,7 +58,9 @@ echo "a second library is announced once, and the line that is named prevents it
 document few 8700
 document few 8609 7
 within second 0 second update --from "$work/few" --search=no
-has second.err 'second library' "$work/config/p2pdi/config" "read --share '$here/second/rfcs'"
+has second.err 'second library' "$work/config/p2pdi/config"
+tr -d "'" <second.err >unquoted.log
+has unquoted.log "read --share $here/second/rfcs"
 within second 0 again update --from "$work/few" --search=no
 has_not again.err 'second library'
 within second 0 status status --json

@@ -60,7 +60,7 @@ while read -r code key says; do
     has sign.err "$says"
     has_not sign.err 'ssh-keygen -t'
 done <<END
-6 open chmod 600 'open'
+6 open chmod 600 open
 6 locked passphrase
 6 mark byte order mark
 6 utf16 UTF-16

@@ -105,3 +105,29 @@ TEST(an_author_is_known_by_surname_and_initial)
     for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++)
         assert_false(pattern_is_author(slice_of(others[i]), authors));
 }
+
+TEST(accents_do_not_matter)
+{
+    static const char *const spellings[][2] = {
+        {"Bj\u00f6rkstr\u00f6m", "Bjorkstrom"},
+        {"Bj\u00f6rkstr\u00f6m", "BJ\u00d6RKSTR\u00d6M"},
+        {"Bj\u00f6rkstr\u00f6m", "Bjo\u0308rkstro\u0308m"},
+        {"Strau\u00df", "Strauss"},
+        {"Nguy\u1ec5n", "Nguyen"},
+        {"\u0218erban", "Serban"},
+    };
+
+    for (size_t i = 0; i < sizeof(spellings) / sizeof(spellings[0]); i++) {
+        for (size_t k = 0; k < 2; k++) {
+            const struct slice typed = slice_of(spellings[i][k]);
+            const char *written = spellings[i][1 - k];
+
+            assert_true(pattern_is_author(typed, written));
+            assert_true(pattern_fits(typed, 1, written));
+            assert_int_equal(pattern_grade(typed, 1, written), PATTERN_WHOLE);
+        }
+    }
+    assert_true(pattern_is_author(slice_of("Eric Example"), "A. Other, \u00c9. Example"));
+    assert_false(pattern_is_author(slice_of("Bj\u00f6rk"), "K. Bjorkstrom"));
+    assert_false(pattern_fits(slice_of("\u4e2d"), 1, "\u6587"));
+}

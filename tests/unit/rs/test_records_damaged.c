@@ -19,7 +19,7 @@ static void assert_refused_and_mended(void)
     char why[256] = "";
     char aside[600];
     assert_int_equal(record_store_open(records_path, &s, why), DI_CORRUPT);
-    const char *command = strstr(why, "cd '");
+    const char *command = strstr(why, "cd ");
     assert_non_null(command);
     assert_int_equal(system(command), 0);
     (void)snprintf(aside, sizeof aside, "%s/damaged-records.db", records_dir);

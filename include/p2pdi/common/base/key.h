@@ -32,6 +32,11 @@ void key_format(const struct key *k, char out[KEY_TEXT_SIZE]);
 /* Computes HMAC-SHA-256 of the text under the key. DI_NOMEM. */
 enum di_err key_derive(const struct key *k, struct slice text, struct sha256 *out) DI_MUST_CHECK;
 
+/* Is the text a key, or does it have a part in the form of key_format, perhaps mistyped? */
+bool key_is_in(const char *text);
+/* Overwrites each part of the text that has the form of key_format. */
+void key_hide(char *text);
+
 /* Returns the key of that name, or NULL. */
 const struct key *key_list_find(const struct key_list *l, struct slice name);
 /* Appends a line for each key, with its name as a comment. */

@@ -37,18 +37,13 @@ bool user_text_take(struct slice *s, const char *text);
 /* Is it that word, in upper or lower case? */
 bool user_text_is(struct slice word, const char *text);
 
-/* Returns the quote character to put around a name in a suggested shell command. */
-static inline char quote_of(const char *name)
-{
-    return strchr(name, '\'') == NULL ? '\'' : '"';
-}
-
-/* Returns the quote that protects the word from a shell, or "" if the word needs none. */
-static inline const char *quote_for(const char *word)
-{
-    if (strpbrk(word, " \t\"'$&;()<>|*?[]#~`\\!{}") == NULL)
-        return "";
-    return strchr(word, '\'') == NULL ? "'" : "\"";
-}
+/* Returns the ASCII letter for U+00C0 to U+017F, in lower case; ' ' for a sign, 0 for all others. */
+char user_text_latin_letter(uint32_t cp);
+/*
+ * Returns the text with ASCII letters in place of Latin ones with accents. The result is in `room` and
+ * ends with NUL. It is the text itself, if that is all ASCII or does not fit.
+ */
+#define USER_TEXT_PLAIN_SIZE 1024
+struct slice user_text_unaccent(struct slice text, char room[USER_TEXT_PLAIN_SIZE]);
 
 #endif

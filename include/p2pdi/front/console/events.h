@@ -22,6 +22,9 @@
 /* Receives each line in place of the standard streams. Runs with the lock of struct events held. */
 typedef void events_line_fn(void *arg, enum log_level level, struct slice line);
 
+/* Appends " with the same options", or the like, if a command in the advice needs typed options. */
+typedef void events_same_fn(const void *arg, const char *advice, struct buf *out);
+
 enum events_level { EVENTS_QUIET, EVENTS_NORMAL, EVENTS_VERBOSE };
 
 /* A burst of failed downloads: when a holder leaves, all downloads from it fail at once. */
@@ -39,6 +42,8 @@ struct events {
     size_t bar_rows;      /* how many lines of the bar are on the terminal */
     events_line_fn *line; /* receives all output; NULL: the standard streams do */
     void *line_arg;
+    events_same_fn *same; /* NULL while no command runs */
+    const void *same_arg;
     size_t peers, rfcs; /* the counts that the peer last reported; SIZE_MAX: none yet */
     struct event_failures failures;
     _Atomic(size_t) polls; /* automatic polls that --trace has hidden since its last message */
@@ -57,6 +62,21 @@ void events_configure(struct events *e, bool json, enum events_level level);
  * reader has closed it.
  */
 bool events_fini(struct events *e) DI_MUST_CHECK;
+
+/* From now on, hints and warnings say which typed options their commands need. NULL ends that. */
+void events_keep_options(struct events *e, events_same_fn *same, const void *arg);
+
+struct same_options {
+    char text[256];
+};
+/* Returns " with the same options" or the like, or "", for a sentence that suggests this command. */
+struct same_options events_same_options(struct events *e, const char *command);
+
+struct whole_hint {
+    char text[2 * SHELL_ADVICE_SIZE];
+};
+/* Returns the hint, followed by the typed options that its commands need. */
+struct whole_hint events_whole_hint(struct events *e, const char *hint);
 
 /* Sends all output to `line`, for a dashboard. NULL restores the standard streams. */
 void events_redirect(struct events *e, events_line_fn *line, void *arg);

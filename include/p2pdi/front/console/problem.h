@@ -4,6 +4,7 @@
 
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/common/base/err.h"
+#include "p2pdi/common/base/shell_word.h"
 #include "p2pdi/common/base/text.h"
 #include "p2pdi/common/base/user_text.h"
 
@@ -35,7 +36,7 @@ enum cli_exit {
 struct problem {
     char what[256];
     char why[DI_LONG_WHY_SIZE];
-    char hint[256];
+    char hint[SHELL_ADVICE_SIZE];
 };
 
 /* Fills p. fmt and its arguments say what failed. */
@@ -57,8 +58,5 @@ const char *cli_unreadable(enum di_err err);
  * differ too much.
  */
 const char *nearest_word(struct slice word, const char *const *candidates, size_t count);
-
-/* Escapes text for use inside '...' in a shell. Each character in `special` gets a backslash. */
-void cli_append_quoted(struct buf *out, const char *text, const char *special);
 
 #endif

@@ -1,4 +1,4 @@
-/* Selects RFCs by their numbers, or by words of their titles. Pure. */
+/* Selects RFCs by their numbers, or by words of their titles. Accents do not matter. Pure. */
 #ifndef P2PDI_RFC_PATTERN_H
 #define P2PDI_RFC_PATTERN_H
 

@@ -271,7 +271,7 @@ static void advise_on_firewall(struct doctor *d, const struct addr *rs)
     if (!net_prefer(&self, 1, clock_mono_us() + timeout_of(WAIT_PROMPT)))
         return;
     addr_format(&self, name);
-    problem_hint(&p, "p2pdi ls --rs %s", name);
+    problem_hint(&p, "p2pdi ls --rs %s, on that machine", shell_word(name, "HOST").text);
     doctor_report(d, NOTE, "firewall", p.hint,
                   "cannot be judged from here; ask from another machine");
     if (d->peer != NULL)
@@ -358,7 +358,7 @@ static void skip_registration(struct doctor *d)
     char name[ADDR_TEXT_SIZE];
 
     addr_format(d->answered, name);
-    problem_hint(&p, "p2pdi doctor --rs %s", name);
+    problem_hint(&p, "p2pdi doctor --rs %s", shell_word(name, "HOST").text);
     doctor_report(d, NOTE, "reachable", p.hint, "not tried: that registers with the server");
 }
 

@@ -30,6 +30,7 @@
 
 struct sheet {
     const struct where *where;
+    struct events *events;
     struct buf text, json;
     char library[PATH_MAX];
     struct consult_stock stock;
@@ -83,16 +84,18 @@ static void add_library(struct sheet *s, const char *state)
             s->library);
     else if (has_team)
         row(s, "library",
-            "%s has no RFCs; they come from the team when you ask, and `p2pdi mirror` gets all",
-            s->library);
+            "%s has no RFCs; they come from the team when you ask, and `p2pdi mirror`%s gets all",
+            s->library, events_same_options(s->events, "p2pdi mirror").text);
     else
-        row(s, "library", "%s has no RFCs; `p2pdi update` fills it", s->library);
+        row(s, "library", "%s has no RFCs; `p2pdi update`%s fills it", s->library,
+            events_same_options(s->events, "p2pdi update").text);
     if (is_away) {
         row(s, "", "%s", p.hint);
         json_text(&s->json, "absent_mount", disk.point);
     }
     if (has_team) {
-        row(s, "server", "%s; `p2pdi doctor` tries it", s->where->servers);
+        row(s, "server", "%s; `p2pdi doctor`%s tries it", s->where->servers,
+            events_same_options(s->events, "p2pdi doctor").text);
         json_text(&s->json, "rs", s->where->servers);
     }
     if (state == NULL || !home_find_remembered(state, home))
@@ -311,7 +314,8 @@ static void add_disk(struct sheet *s, const char *state)
     json_array_begin(&s->json, "unused");
     state_left_behind(state, s->library, add_left, s);
     if (s->unused > UNUSED_SHOWN)
-        row(s, "", "and %zu more; `p2pdi doctor` names all", s->unused - UNUSED_SHOWN);
+        row(s, "", "and %zu more; `p2pdi doctor`%s names all", s->unused - UNUSED_SHOWN,
+            events_same_options(s->events, "p2pdi doctor").text);
     json_array_end(&s->json);
 }
 
@@ -350,7 +354,7 @@ static enum di_err fill(struct inquiry *q, void *arg)
 
 enum cli_exit cmd_status(struct where *w, struct events *e)
 {
-    struct sheet s = {.where = w};
+    struct sheet s = {.where = w, .events = e};
 
     buf_init(&s.text, EVENTS_RESULT_MAX);
     buf_init(&s.json, EVENTS_RESULT_MAX);

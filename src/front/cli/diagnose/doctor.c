@@ -21,6 +21,7 @@ void doctor_report(struct doctor *d, int result, const char *name, const char *h
                    const char *fmt, ...)
 {
     const char *word = result_word(result);
+    const struct whole_hint whole = events_whole_hint(d->events, hint);
     struct buf out;
     char what[1024];
     va_list ap;
@@ -39,7 +40,7 @@ void doctor_report(struct doctor *d, int result, const char *name, const char *h
         json_text(&out, "name", name);
         json_text(&out, "result", word);
         json_text(&out, "what", what);
-        json_text(&out, "hint", hint);
+        json_text(&out, "hint", whole.text);
         event_json_end(&out);
     } else {
         struct buf clean;
@@ -51,7 +52,7 @@ void doctor_report(struct doctor *d, int result, const char *name, const char *h
         buf_fini(&clean);
         if (*hint != '\0')
             buf_printf(&out, "\n%18s try: ", "");
-        event_append_clean(&out, slice_of(hint));
+        event_append_clean(&out, slice_of(whole.text));
         buf_append_char(&out, '\n');
     }
     events_result(d->events, &out);

@@ -86,10 +86,9 @@ static void hint_at_argument(const struct options *o, struct problem *p)
         else if (word[strspn(word, "0123456789-")] == '\0' || stat(word, &st) != 0)
             continue;
         else if (S_ISDIR(st.st_mode))
-            problem_hint(p, "p2pdi get N... --share %c%.200s%c", quote_of(word), word,
-                         quote_of(word));
+            problem_hint(p, "p2pdi get N... --share %s", shell_path(word, "PATH").text);
         else
-            problem_hint(p, "p2pdi get - <%c%.200s%c", quote_of(word), word, quote_of(word));
+            problem_hint(p, "p2pdi get - <%s", shell_path(word, "PATH").text);
     }
 }
 

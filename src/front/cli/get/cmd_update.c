@@ -216,11 +216,12 @@ static void say_next(const struct options *o, const struct update_report *t, boo
 {
     const enum setting_source source = o->set[OPT_SHARE].source;
     const bool is_configured = source == SOURCE_USER || source == SOURCE_SYSTEM;
-    const bool is_anywhere = is_home || (is_configured && !o->set[OPT_SHARE].for_command);
-    char share[PATH_MAX + 16] = "";
+    /* A typed state directory remembers the library only for commands that name it, too. */
+    const bool is_remembered = is_home && o->set[OPT_STATE].source != SOURCE_LINE;
+    const bool is_anywhere = is_remembered || (is_configured && !o->set[OPT_SHARE].for_command);
+    char share[SHELL_ADVICE_SIZE] = "";
     if (!is_anywhere)
-        (void)snprintf(share, sizeof share, " --share %c%s%c", quote_of(t->real), t->real,
-                       quote_of(t->real));
+        (void)snprintf(share, sizeof share, " --share %s", shell_path(t->real, "DIR").text);
     events_say(t->events, "next, in any directory:\n  p2pdi search%s WORDS\n  p2pdi read%s %u",
                share, share, rfc);
 }
@@ -241,6 +242,21 @@ static enum cli_exit hand_over(struct where *w, const struct update_report *t, b
     if (s.count > 0 && code == CLI_EXIT_OK && is_whole && !t->events->json)
         say_next(w->options, t, is_home, s.example);
     return code;
+}
+
+/* Has the user limited the downloads of all commands? `update` does not load that option itself. */
+static bool has_down_limit(const struct options *o)
+{
+    char name[] = "verify"; /* a command that takes --down, and needs no argument */
+    char *argv[] = {name, NULL};
+    struct options other;
+    struct problem p;
+    const enum di_err err =
+        options_load(&other, COMMAND_VERIFY, 1, argv, o->path[0], o->path[1], o->is_script, &p);
+    const bool has_limit =
+        err == DI_OK && options_number(&other, OPT_DOWN) > 0 && !other.set[OPT_DOWN].for_command;
+    options_fini(&other);
+    return has_limit;
 }
 
 enum cli_exit cmd_update(struct where *w, struct events *e)
@@ -264,6 +280,8 @@ enum cli_exit cmd_update(struct where *w, struct events *e)
     buf_init(&t.others, EVENTS_RESULT_MAX);
     if (cfg.from == NULL && !e->json)
         events_say(e, "updating from the RFC Editor, " UPDATE_EDITOR_RSYNC);
+    if (has_down_limit(w->options))
+        events_say(e, "update ignores the setting `down`, and downloads at full speed");
     const enum di_err err = update_run(&cfg, &result);
     events_bar(e, SLICE(""));
     if (realpath(t.library, t.real) == NULL)

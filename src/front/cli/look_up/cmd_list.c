@@ -84,9 +84,9 @@ static bool has_words(struct slice pattern)
 static enum cli_exit fail_among_peers(struct inquiry *in, const struct listing *l)
 {
     const struct slice pattern = l->holders.pattern;
-    char words[101];
-    const int shown = (int)DI_MIN(pattern.n, sizeof(words) - 1);
-    char explained[RFC_SET_WHY_SIZE], hint[RFC_SET_WHY_SIZE] = "p2pdi peers";
+    char words[SHELL_WORD_SIZE + 1]; /* words that are cut here are too long for shell_word */
+    const int shown = (int)DI_MIN(pattern.n, 100);
+    char explained[RFC_SET_WHY_SIZE], hint[SHELL_ADVICE_SIZE] = "p2pdi peers";
     const char *why = "the active peers were asked";
 
     if (pattern_explain(pattern, explained))
@@ -96,11 +96,11 @@ static enum cli_exit fail_among_peers(struct inquiry *in, const struct listing *
     else if (l->holders.silent == in->peers.count)
         why = "no peer told what it has";
 
-    snprintf(words, sizeof(words), "%.*s", shown, pattern.p);
+    snprintf(words, sizeof(words), "%.*s", (int)pattern.n, pattern.p);
     /* The pattern was taken for a number, but the user may have meant a word of a title. */
     if (shown > 0 && isdigit((unsigned char)pattern.p[0]))
-        snprintf(hint, sizeof(hint), "p2pdi peers, or p2pdi ls title %s%s%s", quote_for(words),
-                 words, quote_for(words));
+        snprintf(hint, sizeof(hint), "p2pdi peers, or p2pdi ls title %s",
+                 shell_word(words, "WORDS").text);
     else if (has_words(pattern) && in->peers.count > l->holders.silent)
         snprintf(hint, sizeof(hint),
                  "p2pdi peers, or p2pdi search, which also looks into the texts");
@@ -136,7 +136,8 @@ static enum cli_exit print(struct inquiry *in, struct listing *l)
             e, "%zu more with these letters in a longer word; a `*` in the word lists them, too",
             dropped);
     if (code == CLI_EXIT_OK && documents > 0 && has_words(l->holders.pattern) && !e->json)
-        events_say(e, "ls looks only at titles; `p2pdi search` also looks into the texts");
+        events_say(e, "ls looks only at titles; `p2pdi search`%s also looks into the texts",
+                   events_same_options(e, "p2pdi search").text);
     if (code != CLI_EXIT_OK || documents > 0)
         return code;
     if (inquiry_tell_absent(in, l->holders.pattern))
@@ -197,7 +198,8 @@ enum cli_exit cmd_ls(struct where *w, struct events *e)
     l.holders.since = (unsigned)options_number(o, OPT_SINCE);
     l.table.failed = buf_status(&text) != DI_OK;
     if (o->arg_count == 1 && l.holders.pattern.n == 0 && user_text_is(slice_of(o->args[0]), "all"))
-        events_say(e, "this lists all RFCs; `p2pdi ls title all` looks for the word in titles");
+        events_say(e, "this lists all RFCs; `p2pdi ls title all`%s looks for the word in titles",
+                   events_same_options(e, "p2pdi ls").text);
 
     const enum cli_exit code = inquiry_run(w, e, list_documents, &l);
 

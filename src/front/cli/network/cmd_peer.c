@@ -41,7 +41,7 @@ static enum cli_exit read_file(const struct options *o, struct events *e, const 
         return CLI_EXIT_OK;
     problem_set(&p, "p2pdi peer --batch FILE", cli_unreadable(err), "cannot read %.200s", file);
     if (err != DI_DIRECTORY && err != DI_NOT_FOUND)
-        problem_hint(&p, "ls -l %c%.200s%c", quote_of(file), file, quote_of(file));
+        problem_hint(&p, "ls -l %s", shell_path(file, "FILE").text);
     else if (options_text(o, OPT_BATCH) == NULL)
         option_hint_argument(o, file, &p);
     events_problem(e, &p);
@@ -108,7 +108,8 @@ static enum cli_exit run_script(struct batch_session *s, const struct source *so
 
     peer_status(s->peer, &status);
     if (code == CLI_EXIT_OK && status.syncing && !s->quit && signals_exit_code() == 0)
-        events_say(s->events, "sync ends with the commands; `p2pdi mirror` goes on");
+        events_say(s->events, "sync ends with the commands; `p2pdi mirror`%s goes on",
+                   events_same_options(s->events, "p2pdi mirror").text);
     script_linger(s);
     return code;
 }
@@ -186,7 +187,8 @@ static enum cli_exit run(const struct where *w, struct events *e, const struct s
                                options_flag(o, OPT_MANUAL) ? NULL : "register; pquery; rfcquery");
     else {
         if (!mirrors && has_input())
-            events_say(e, "standard input is not read: `p2pdi peer --batch` runs its commands");
+            events_say(e, "standard input is not read: `p2pdi peer --batch`%s runs its commands",
+                       events_same_options(e, "p2pdi peer").text);
         s.input = NULL;
         code = batch_run(&s, &hold);
     }

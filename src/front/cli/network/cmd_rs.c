@@ -29,7 +29,7 @@ static bool address_for_others(const struct addr *listens, struct addr *out)
 /* Tells what to type on other machines. */
 static void tell_command(struct events *e, struct rs *rs, bool on_screen, bool has_tunnels)
 {
-    char server[ADDR_TEXT_SIZE], line[128];
+    char server[ADDR_TEXT_SIZE], line[SHELL_ADVICE_SIZE];
     struct addr at;
 
     if (!address_for_others(rs_addr(rs), &at))
@@ -38,7 +38,8 @@ static void tell_command(struct events *e, struct rs *rs, bool on_screen, bool h
         addr_format_host(&at, server);
     else
         addr_format(&at, server);
-    int len = snprintf(line, sizeof(line), "on other machines: p2pdi peer --rs %s", server);
+    int len = snprintf(line, sizeof(line), "on other machines: p2pdi peer --rs %s",
+                       shell_word(server, "HOST").text);
     events_say(e, "%s", line);
     if (has_tunnels) {
         events_say(e, "behind NAT or a firewall, add --tunnel");

@@ -54,7 +54,8 @@ static enum cli_exit list(struct events *e, const struct daemons *all)
     enum cli_exit code = events_table(e, &out, true);
     buf_fini(&out);
     if (code == CLI_EXIT_OK && !e->json)
-        events_say(e, "`p2pdi top PORT` shows one of them");
+        events_say(e, "`p2pdi top PORT`%s shows one of them",
+                   events_same_options(e, "p2pdi top").text);
     return code;
 }
 

@@ -33,10 +33,8 @@ static void fail(const struct sign_key *key, const char *why, const char *hint, 
 static void fail_with_fix(const struct sign_key *key, const char *why, const char *command,
                           struct problem *p)
 {
-    const char q = quote_of(key->path);
-
     fail(key, why, "", p);
-    problem_hint(p, "%s %c%.180s%c", command, q, key->path, q);
+    problem_hint(p, "%s %s", command, shell_path(key->path, "FILE").text);
 }
 
 /*

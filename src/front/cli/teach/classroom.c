@@ -72,13 +72,10 @@ static void invite(struct lab *lab, size_t machines, struct events *e)
         json_text(&out, "join", lab_invitation(lab));
         event_json_end(&out);
     } else {
-        /* A shell would take the brackets of an IPv6 address for a pattern. */
-        const char *quote = lab_invitation(lab)[0] == '[' ? "'" : "";
-
         buf_printf(&out,
                    "On each of the other computers, type:\n\n"
-                   "    p2pdi experiment --join %s%s%s\n\n",
-                   quote, lab_invitation(lab), quote);
+                   "    p2pdi experiment --join %s\n\n",
+                   shell_word(lab_invitation(lab), "INVITATION").text);
     }
     events_result(e, &out);
     buf_fini(&out);
@@ -132,12 +129,9 @@ void classroom_word_command(const struct options *o, struct experiment *x)
     for (size_t i = 0; i < sizeof(kept) / sizeof(kept[0]); i++) {
         const struct setting *s = &o->set[kept[i]];
 
-        if (s->source != SOURCE_LINE)
-            continue;
-
-        const char *quote = strchr(s->value, '[') != NULL ? "'" : "";
-
-        buf_printf(&line, " --%s %s%s%s", option_info(kept[i])->name, quote, s->value, quote);
+        if (s->source == SOURCE_LINE)
+            buf_printf(&line, " --%s %s", option_info(kept[i])->name,
+                       shell_word(s->value, "VALUE").text);
     }
     buf_printf(&line, " --up %juk --size %juk --out up-%juk", up_kb,
                (uintmax_t)x->fair.size_bytes / 1000, up_kb);

@@ -105,8 +105,8 @@ static void hint_at_directory(const struct options *o, enum di_err err, const ch
         dir = "/tmp";
     /* A peer that runs out of space reports that only as text, in `why`. */
     if (err == DI_NO_SPACE || strstr(why, LAB_UNSTORED) != NULL)
-        problem_hint(p, "df -h %c%.150s%c, or TMPDIR=OTHER-DIR p2pdi %s", quote_of(dir), dir,
-                     quote_of(dir), command);
+        problem_hint(p, "df -h %s, or TMPDIR=OTHER-DIR p2pdi %s", shell_path(dir, "DIR").text,
+                     command);
     else if (err == DI_READ_ONLY || strncmp(why, unmade, strlen(unmade)) == 0)
         problem_hint(p, "TMPDIR=OTHER-DIR p2pdi %s", command);
     else
@@ -195,7 +195,7 @@ static void print_report(struct events *e, const struct experiment *x, bool is_d
         report_json_members(&out, x);
         event_json_end(&out);
     } else if (is_demo) {
-        report_demo(&out, x, host_program_name());
+        report_demo(&out, x, shell_word(host_program_name(), "p2pdi").text);
     } else {
         report_text(&out, x, e->level == EVENTS_VERBOSE);
     }

@@ -1,0 +1,64 @@
+/* Quotes the words of suggested commands. Pure. */
+#include "p2pdi/common/base/shell_word.h"
+
+#include "p2pdi/common/base/buf.h"
+#include "p2pdi/common/base/key.h"
+#include "p2pdi/common/base/text.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* zsh expands a word that begins with "=", and fish expands "%self". */
+#define BARE "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_./:,@+-"
+/* These stand outside the quotes: fish alone reads a backslash between single quotes as an escape. */
+#define ESCAPED "'\\"
+
+/* Does a message show the whole word as it is, and may it? */
+static bool can_be_shown(const char *word)
+{
+    char clean[SHELL_WORD_SIZE];
+
+    (void)text_clean(clean, sizeof(clean), slice_of(word));
+    return strcmp(clean, word) == 0 && !key_is_in(word);
+}
+
+static void append_quoted(struct buf *out, const char *word)
+{
+    buf_append_char(out, '\'');
+    for (const char *c = word; *c != '\0'; c++) {
+        if (strchr(ESCAPED, *c) != NULL)
+            buf_printf(out, "'\\%c'", *c);
+        else
+            buf_append_char(out, *c);
+    }
+    buf_append_char(out, '\'');
+}
+
+struct shell_word shell_word(const char *word, const char *placeholder)
+{
+    struct shell_word result;
+    struct buf quoted;
+
+    buf_init(&quoted, sizeof(result.text));
+    if (*word != '\0' && word[strspn(word, BARE)] == '\0')
+        buf_append_str(&quoted, word);
+    else
+        append_quoted(&quoted, word);
+    buf_append_char(&quoted, '\0');
+    const bool is_usable = buf_status(&quoted) == DI_OK && can_be_shown(word);
+
+    (void)snprintf(result.text, sizeof(result.text), "%s",
+                   is_usable ? buf_bytes(&quoted) : placeholder);
+    buf_fini(&quoted);
+    return result;
+}
+
+struct shell_word shell_path(const char *path, const char *placeholder)
+{
+    char dotted[SHELL_WORD_SIZE + 1]; /* a path that is cut here is too long for shell_word, too */
+
+    if (*path != '-' && *path != '~')
+        return shell_word(path, placeholder);
+    (void)snprintf(dotted, sizeof(dotted), "./%.*s", SHELL_WORD_SIZE - 2, path);
+    return shell_word(dotted, placeholder);
+}

@@ -1,0 +1,46 @@
+#!/bin/bash
+# `update` names the cause of a failure among all that ssh and rsync print, and says that it ignores `down`.
+# shellcheck source=tests/integration/helpers/lib.sh
+source "$(dirname "$0")/../helpers/lib.sh"
+
+document source 8601
+# This stands in for ssh: it prints $NOISE, and runs rsync on this machine unless $REFUSAL has a line.
+cat >remote <<'END'
+#!/bin/sh
+printf '%s\n' "$NOISE" >&2
+[ -z "$REFUSAL" ] || { printf '%s\n' "$REFUSAL" >&2; exit 255; }
+shift
+exec "$@"
+END
+chmod +x remote
+export RSYNC_RSH=./remote NOISE REFUSAL
+
+warning="Warning: Permanently added 'far' (ED25519) to the list of known hosts."
+while IFS='|' read -r NOISE REFUSAL cause; do
+    expect 1 update update --from far:nosuch --share library
+    has update.err "$cause"
+    has_not update.err "$NOISE"
+done <<END
+$warning||nosuch" failed
+Notice: for members only||nosuch" failed
+$warning|me@far: Permission denied (publickey).|Permission denied
+$warning|zsh:1: command not found: rsync|command not found
+Notice: for members only|ssh: connect to host far port 22: Connection refused|Connection refused
+END
+
+ignores="update ignores the setting \`down\`"
+expect 0 plain update --from source --share library
+has_not plain.err "$ignores"
+P2PDI_DOWN=1m expect 0 variable update --from source --share library
+has variable.err "$ignores"
+mkdir -p "$XDG_CONFIG_HOME/p2pdi"
+while IFS='|' read -r setting check; do
+    echo "$setting" >"$XDG_CONFIG_HOME/p2pdi/config"
+    expect 0 file update --from source --share library
+    "$check" file.err "$ignores"
+done <<'END'
+down = 1m|has
+down = 0|has_not
+down = slow|has_not
+peer.down = 1m|has_not
+END
