@@ -30,7 +30,8 @@ static void start_slow_holder(int size_bytes, const char *options_of_taker)
         {TAKER, SEE, "5 known"},
         {TAKER, SEE, "5 copies"},
         /* The only worker must be done with the index, or it would make up for the clock's jump. */
-        {HOLDER, METRIC, "p2pdi_workers"},
+        {AT(0.02)},
+        {HOLDER, ASK, "GET RFC 1 P2P-DI/1.0\r\nConnection: close\r\n\r\n"},
         {AT(1)},
         {0},
     });
