@@ -129,16 +129,25 @@ static const char *parse_line(struct slice line, struct key *out, bool *is_empty
     return from_digits(digits, out) ? NULL : "a character of the key is wrong, or two are swapped";
 }
 
-/* Does the text begin with the groups of key_format? */
+/*
+ * Does the text begin with the groups of key_format? Numbers alone do not count, nor do words in
+ * lower case.
+ */
 static bool begins_like_key(const char *text)
 {
+    bool has_digit = false, has_lower = false, has_upper = false;
+
     for (size_t i = 0; i < KEY_TEXT_SIZE - 1; i++) {
+        const unsigned char c = (unsigned char)text[i];
         const bool wants_dash = i % 5 == 4;
 
-        if (wants_dash ? text[i] != '-' : !isalnum((unsigned char)text[i]))
+        if (wants_dash ? c != '-' : !isalnum(c))
             return false;
+        has_digit |= isdigit(c) != 0;
+        has_lower |= islower(c) != 0;
+        has_upper |= isupper(c) != 0;
     }
-    return true;
+    return has_upper || (has_lower && has_digit);
 }
 
 bool key_is_in(const char *text)

@@ -69,6 +69,10 @@ for words in "$key" "peers --key $key" "key add $key" "peer index $key" "get 1 -
     "$P2PDI" "${arguments[@]}" </dev/null >key.log 2>&1 && fail "p2pdi $words succeeds"
     has_not key.log "$key"
 done
+for word in notes-from-last-year-with-some-more-text 8601-8602-8603-8604-8605-8606-8607; do
+    expect 2 plain peers --key "$word"
+    has plain.err "$word"
+done
 
 echo 'the typed options'
 mkdir empty 'over there'
