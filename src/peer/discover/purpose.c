@@ -77,6 +77,9 @@ static const struct row rows[] = {
     /* The commands `rfcquery` and `verify` ask all neighbours. */
     [ASK_EVERYONE]          = {WHOLE(CALL), FIRST(PROMPT), WHOM(ALL, ALL), .turn = TURN_ALWAYS},
     [ASK_EVERYONE_AGAIN]    = {WHOLE(CALL), WHOM(FAILED, ALL), .turn = TURN_ALWAYS},
+    /* Those that have answered may know what a silent peer has. */
+    [ASK_ABOUT_SILENT]      = {WHOLE(CALL), FIRST(PROMPT), WHOM(KNOWN, ALL), .is_glance = true,
+                               .turn = TURN_ALWAYS},
     /* Somebody waits for a web page or for the hits of a search. */
     [LIST_FOR_READER]       = {WHOLE(WORK)},
     [ASK_FOR_READER]        = {WHOLE(ROUND), FIRST(WORK), WHOM(ALL, MANY)},

@@ -48,8 +48,23 @@ done <<END
 64 0 --manual
 END
 
+echo "a hall still tells what a silent peer has"
+holder=${at#*:}
+document gone.rfcs 8610
+start_peer gone
+offer gone 1
+gone=${at#*:}
+start_peer witness
+say witness 'pquery; rfcquery'
+event witness index
+kill -KILL "${pid[gone]}"
+wait "${pid[gone]}" || true
+list "${ports[@]:0:64}" "${at#*:}" "$gone"
+expect 0 queried peer -c 'pquery; rfcquery; index 8610' "${own[@]}" </dev/null
+has queried.log 'The Test Document Number 8610'
+
 echo "with 1,025 peers, a get warns"
-list "${at#*:}" "${ports[@]}" 1025
+list "$holder" "${ports[@]}" 1025
 expect 0 warned get all "${own[@]}"
 has warned.err 'too many peers'
 

@@ -37,6 +37,7 @@ enum purpose {
     ASK_NEWS,
     ASK_EVERYONE,
     ASK_EVERYONE_AGAIN,
+    ASK_ABOUT_SILENT,
     ASK_FOR_READER,
 };
 

@@ -78,6 +78,8 @@ void get_end_joining(struct getter *g);
  * Returns false if memory runs out.
  */
 bool get_sum_up_silent(struct getter *g, struct silent_peers *out);
+/* May a peer that has not answered have an RFC that nobody else offers? Asks the servers. */
+bool get_silent_may_have_more(struct getter *g);
 
 /* Loads the queue of the last run, and saves the queue from this call on. */
 void saved_queue_keep(struct getter *g);
