@@ -500,7 +500,7 @@ $(OBJECTS)/src/common/base/version.o: COMMIT = -DP2PDI_COMMIT=\"$$(cat $(OBJECTS
 
 $(OBJECTS)/src/common/html/site.o: src/common/html/style.css
 
-# Optimising triples the time that a compiler takes, and these tests need not be fast. Without it a failure has all its callers.
+# These tests need not be fast. Without optimisation they compile sooner, and a failure names all its callers.
 $(foreach d,unit tui dialogue support,$(OBJECTS)/tests/$(d)/%.o): private OPT += -O0
 $(foreach d,unit tui dialogue support,$(OBJECTS)/tests/$(d)/%.o): private CONF_FORTIFY := -U_FORTIFY_SOURCE
 
