@@ -233,6 +233,11 @@ TEST(a_terminal_named_unknown_gets_plain_text_if_the_command_has_any)
     assert_int_equal(vt_wait_end(&v), 0);
     vt_stop(&v);
 
+    program_shell(&v, 24, 100,
+                  "TERM=unknown exec \"$P2PDI\" read --share $DIR/full --state $DIR/reader-state");
+    vt_wait(&v, "90003");
+    program_quit(&v);
+
     program_shell(&v, 24, 100, "TERM=unknown exec \"$P2PDI\" rs --state $DIR/unknown" LOCAL);
     vt_wait(&v, "Peer index");
     program_quit(&v);

@@ -85,8 +85,11 @@ bool cmd_read_takes(int argc, char *const *argv)
 
 static bool opens_screen(const struct options *o, const struct events *e)
 {
-    return !options_flag(o, OPT_REQUIREMENTS) && options_text(o, OPT_GRAMMAR) == NULL &&
-           cmd_read_has_terminal(e);
+    if (options_flag(o, OPT_REQUIREMENTS) || options_text(o, OPT_GRAMMAR) != NULL ||
+        !cmd_read_has_terminal(e))
+        return false;
+    /* A text can also be printed, but the list of the library needs the screen. */
+    return o->arg_count == 0 || screen_is_preferred(STDIN_FILENO, STDOUT_FILENO);
 }
 
 /* Reads the file that the first argument names. Further arguments name a section of it. */
@@ -308,7 +311,9 @@ static const struct inquiry_screen waits = {screen_tell_wait, screen_ends_wait};
 
 bool cmd_read_has_terminal(const struct events *e)
 {
-    return !e->json && screen_is_preferred(STDIN_FILENO, STDOUT_FILENO);
+    char why[DI_WHY_SIZE];
+
+    return !e->json && screen_is_usable(STDIN_FILENO, STDOUT_FILENO, why);
 }
 
 /* Adds a row to the list on the screen. No other thread runs yet. */
