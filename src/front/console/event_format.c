@@ -363,8 +363,8 @@ static void text_disputes(struct buf *out, const struct peer_event *ev)
     if (ev->replaced > 0)
         buf_printf(out, "; %zu replaced", ev->replaced);
     if (ev->differing > 0)
-        buf_printf(out, "; %zu here %s: see p2pdi verify", ev->differing,
-                   plural(ev->differing, "differs", "differ"));
+        buf_printf(out, "; %zu here %s: %s", ev->differing,
+                   plural(ev->differing, "differs", "differ"), or_empty(ev->hint));
 }
 
 static void text_problem(struct buf *out, const struct peer_event *ev)

@@ -375,18 +375,20 @@ static void print_event(struct events *e, const struct peer_event *ev)
     buf_fini(&text);
 }
 
-static void print_with_hint(struct events *e, struct peer_event ev)
+static void print_with_hint(struct events *e, struct peer_event ev, const char *hint)
 {
-    const struct whole_hint hint = events_whole_hint(e, ev.hint);
+    const struct whole_hint whole = events_whole_hint(e, hint);
 
-    ev.hint = hint.text;
+    ev.hint = whole.text;
     print_event(e, &ev);
 }
 
 void events_peer(void *arg, const struct peer_event *ev)
 {
     if (ev->kind == PEER_EV_ERROR && ev->hint != NULL)
-        print_with_hint(arg, *ev);
+        print_with_hint(arg, *ev, ev->hint);
+    else if (ev->kind == PEER_EV_COMPLETE && ev->differing > 0)
+        print_with_hint(arg, *ev, "see p2pdi verify");
     else
         print_event(arg, ev);
 }

@@ -252,7 +252,8 @@ static void on_command(void *ctx, const char *line)
 {
     (void)line;
     say(ctx, SNAP_ANSWER,
-        SLICE("this peer can only be looked at from here; p2pdi get downloads to here"));
+        SLICE("this peer can only be looked at from here; p2pdi get with the same options "
+              "downloads to here"));
 }
 
 static void on_choose(void *ctx, uint32_t peer)

@@ -260,7 +260,8 @@ static void put_front(struct buf *out, const struct page_source *from, const str
     put_gaps(out, &s->gaps);
     if (s->count == 0) {
         html_put(out, "<p class=\"notice\">This peer has no RFC yet, and knows no other peer that "
-                      "has one. <code>p2pdi update</code> gets them from the RFC Editor.</p>\n");
+                      "has one. <code>p2pdi update</code> gets them from the RFC Editor; give it "
+                      "this peer's <code>--share</code>.</p>\n");
     } else {
         html_put(out, "<h2>The newest</h2>\n<ol class=\"rfcs\">\n");
         for (size_t i = 1; i <= s->count && i <= NEWEST; i++)

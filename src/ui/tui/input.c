@@ -422,7 +422,8 @@ void input_key(struct app *a, int key, uint32_t ch)
         if (a->cfg->find != NULL)
             open_find(a);
         else
-            app_say(a, "the texts cannot be searched from here; p2pdi search does that");
+            app_say(a, "the texts cannot be searched from here; p2pdi search with the same options "
+                       "does that");
         break;
     case KEY_DO_SEARCH_NEXT:
     case KEY_DO_SEARCH_PREV:

@@ -370,7 +370,8 @@ void open_server(struct app *a)
         screen_return();
     }
     if (!was_shown)
-        app_say(a, "the server cannot be shown from here; try p2pdi top HOST:PORT");
+        app_say(a, "the server cannot be shown from here; try p2pdi top HOST:PORT, with the same "
+                   "--key if you gave one");
 }
 
 /* ---- a search of the texts ------------------------------------------------------------------- */

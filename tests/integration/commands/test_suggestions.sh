@@ -89,3 +89,10 @@ advises 2 "p2pdi mirror --share './over there', with the same options" mirror '.
 advises 2 'p2pdi get --help' get --rs "$rs"
 expect 0 status status --share empty
 has status.log "\`p2pdi update\` with the same options fills it"
+expect 0 next update --from source --share second --state second.state --search=no
+has next.err 'next, in any directory with the same --state:'
+has remembered.err 'next, in any directory:'
+expect 0 first key new --key two.keys
+expect 0 other key new --key other.key
+"$P2PDI" key add --key two.keys <other.key 2>added.err
+has added.err 'on each of them with the same options: p2pdi key drop'

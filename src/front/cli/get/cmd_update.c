@@ -222,8 +222,8 @@ static void say_next(const struct options *o, const struct update_report *t, boo
     char share[SHELL_ADVICE_SIZE] = "";
     if (!is_anywhere)
         (void)snprintf(share, sizeof share, " --share %s", shell_path(t->real, "DIR").text);
-    events_say(t->events, "next, in any directory:\n  p2pdi search%s WORDS\n  p2pdi read%s %u",
-               share, share, rfc);
+    events_say(t->events, "next, in any directory%s:\n  p2pdi search%s WORDS\n  p2pdi read%s %u",
+               events_same_options(t->events, "p2pdi search --share").text, share, share, rfc);
 }
 
 /* Remembers the library, prints its path, builds its search index, and suggests the next commands. */

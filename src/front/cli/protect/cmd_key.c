@@ -199,7 +199,8 @@ static enum cli_exit put(struct key_command *k, const struct key_list *more)
     if (had == 0)
         events_say(k->events, "p2pdi uses it from its next start on");
     else if (list->count > had)
-        events_say(k->events, "when all members have it, on each of them: p2pdi key drop %s",
+        events_say(k->events, "when all members have it, on each of them%s: p2pdi key drop %s",
+                   events_same_options(k->events, "p2pdi key").text,
                    list->key[list->count - 1].name);
     return CLI_EXIT_OK;
 }
