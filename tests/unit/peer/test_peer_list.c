@@ -4,8 +4,13 @@
 #include "../canned.h"
 #include "../peer_world.h"
 
+#include "../../../src/peer/join/registrar_impl.h"
+
+#include <netinet/in.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
 static struct canned rs;
 static struct node node;
@@ -216,4 +221,85 @@ LIST_TEST(users_name_a_peer_by_id_or_address)
     assert_int_equal(peer_resolve(node.peer, SLICE("127.0.0.1:0"), &a), DI_NOT_FOUND);
     assert_int_equal(peer_resolve(node.peer, SLICE("nobody"), &a), DI_NOT_FOUND);
     assert_int_equal(peer_resolve(node.peer, SLICE("99"), &a), DI_NOT_FOUND);
+}
+
+/* ---- many peers ------------------------------------------------------------------------------ */
+
+#define FIRST_ID 100
+#define LEAVERS (ROSTER_LEFT_MAX + 10)
+
+/* The server's whole list has these peers. A peer's port is its id plus 2000. */
+static void list_peers(unsigned first, unsigned count)
+{
+    char head[100];
+    struct buf rows;
+
+    buf_init(&rows, 100000);
+    for (unsigned id = first; id < first + count; id++)
+        buf_printf(&rows, ROW("%u", "1", "%u", "1"), id, id + 2000);
+    buf_append(&rows, "", 1);
+    (void)snprintf(head, sizeof(head), "Index-Version: a.1" E "Active-Peers: %u", count);
+    assert_int_equal(ask(head, buf_bytes(&rows)), DI_OK);
+    assert_int_equal(count_peers(), count);
+    buf_fini(&rows);
+}
+
+static bool note_newcomer(void *is_new, const struct wire_peer_row *row)
+{
+    ((bool *)is_new)[row->peer - FIRST_ID] = row->absent_us != 0;
+    return true;
+}
+
+/* A get need not wait for a newcomer, but it must wait for a peer that has only been away. */
+LIST_TEST(the_peers_that_left_last_are_no_newcomers_when_they_return)
+{
+    bool is_new[LEAVERS + 1] = {false};
+
+    list_peers(FIRST_ID, LEAVERS);
+    list_peers(FIRST_ID - 1, 1);
+    list_peers(FIRST_ID, LEAVERS + 1);
+    peer_walk_peers(node.peer, note_newcomer, is_new);
+    for (int i = 0; i < LEAVERS; i++)
+        if (is_new[i] != (i < LEAVERS - ROSTER_LEFT_MAX))
+            fail_msg("leaver %d of %d returns as %s, but newcomers.c should remember the last %d "
+                     "(ROSTER_LEFT_MAX)",
+                     i + 1, LEAVERS, is_new[i] ? "a newcomer" : "a known peer", ROSTER_LEFT_MAX);
+    assert_true(is_new[LEAVERS]);
+}
+
+/* Returns a socket that refuses connections, and appends the row of a peer at its port. */
+static int add_refusing_peer(struct buf *rows, int id)
+{
+    struct sockaddr_in at = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    socklen_t len = sizeof(at);
+    const int fd = socket(AF_INET, SOCK_STREAM, 0);
+
+    assert_int_equal(bind(fd, (struct sockaddr *)&at, len), 0);
+    assert_int_equal(getsockname(fd, (struct sockaddr *)&at, &len), 0);
+    buf_printf(rows, "127.0.0.1\t%d\t1\t7200\t%u\t1\t2026-11-27T12:00:00Z\tyes\n", id,
+               ntohs(at.sin_port));
+    return fd;
+}
+
+LIST_TEST(rfcquery_counts_each_of_many_peers_that_do_not_answer)
+{
+    enum { PEERS = 300 };
+    int fds[PEERS];
+    struct buf rows;
+    struct seen error = {0};
+
+    test_needs_linux("a port that is only bound refuses connections");
+    buf_init(&rows, 100000);
+    for (int i = 0; i < PEERS; i++)
+        fds[i] = add_refusing_peer(&rows, FIRST_ID + i);
+    buf_append(&rows, "", 1);
+    assert_int_equal(ask("Index-Version: a.1" E "Active-Peers: 300", buf_bytes(&rows)), DI_OK);
+    buf_fini(&rows);
+    const enum di_err err = peer_rfcquery(node.peer, NULL, WORLD_WAIT_US);
+    assert_int_equal(node_seen(&node, PEER_EV_ERROR, 0, &error), 1);
+    if (strstr(error.why, "0 of 300 peers answered") == NULL)
+        fail_msg("peer_rfcquery asked 300 peers in vain, but says: %.24s", error.why);
+    assert_int_equal(err, DI_REFUSED);
+    for (int i = 0; i < PEERS; i++)
+        assert_int_equal(close(fds[i]), 0);
 }
