@@ -1,10 +1,11 @@
 /* A peer receives an index once, however many holders have it. In virtual time (scene.h). */
-/* ld: @tests/sim/world.ld -Wl,--wrap=rfc_index_new */
+/* ld: @tests/sim/world.ld -Wl,--wrap=rfc_index_new,--wrap=downloads_on_offers */
 #include "../support/test.h"
 
 #include "times.h"
 
 #include "p2pdi/common/base/timeout.h"
+#include "p2pdi/peer/download/download.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -250,6 +251,41 @@ static int64_t digests_asked_first(int is_manual)
     return asked;
 }
 
+/* ---- what the downloads hear of a packed index ------------------------------------------------ */
+
+static int offers_of[WEEK_HOSTS][RFCS + 1];
+
+__typeof__(downloads_on_offers) real_on_offers __asm__("__real_downloads_on_offers");
+__typeof__(downloads_on_offers) count_offers __asm__("__wrap_downloads_on_offers");
+
+void count_offers(struct downloads *d, struct holding *offers, size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        if (offers[i].rfc <= RFCS)
+            offers_of[host_of(&offers[i].holder)->at][offers[i].rfc]++;
+    real_on_offers(d, offers, count);
+}
+
+/*
+ * One holder sends its rows, and the others only their digest. The asker lacks nothing, since a
+ * search for a missing RFC would make up for a lost offer.
+ */
+static int64_t rows_not_offered_once(UNUSED)
+{
+    int64_t wrong = 0;
+
+    start_holders(0);
+    (void)get_all(start_full_asker(), 0);
+    for (int host = HOLDER; host <= LAST; host++) {
+        for (int rfc = 1; rfc <= RFCS; rfc++) {
+            if (offers_of[host][rfc] != 1 && wrong++ == 0)
+                (void)fprintf(stderr, "offer_packed (ROWS_AT_ONCE) offered row %d of %d %d times\n",
+                              rfc, RFCS, offers_of[host][rfc]);
+        }
+    }
+    return wrong;
+}
+
 static int64_t play(scene_fn *scene, int variant)
 {
     test_needs_linux("the kernel that the world simulates");
@@ -300,6 +336,11 @@ TEST(a_holder_that_has_told_only_its_digest_goes_on_with_deltas)
 TEST(rows_that_do_not_fit_their_digest_are_credited_to_nobody_else)
 {
     assert_int_equal(play(rows_after_false_digest, 0), RFCS);
+}
+
+TEST(each_row_of_a_packed_index_is_offered_to_the_downloads)
+{
+    assert_int_equal(play(rows_not_offered_once, 0), 0);
 }
 
 TEST(whole_libraries_do_not_fill_the_index)

@@ -27,9 +27,10 @@ scene_fn unused_connection, idle_connection, unfinished_head, poll_at_server, po
 
 /* times_client.c */
 scene_fn peer_renews, tether_closes, server_returns_empty, firewalled_peer_tells,
-    firewalled_peer_is_tried, dashboard_asks_for_ttls, index_row_expires, server_says_retry,
-    holder_says_retry, tunnel_is_outdated, tunnel_is_left, pause_after_redirects, client_insists,
-    dictionary_is_given_up, next_dictionary, dictionary_is_awaited, previous_peer_stalls;
+    firewalled_peer_is_tried, dashboard_asks_for_ttls, newcomers_are_asked, index_row_expires,
+    server_says_retry, holder_says_retry, tunnel_is_outdated, tunnel_is_left, pause_after_redirects,
+    client_insists, dictionary_is_given_up, next_dictionary, dictionary_is_awaited,
+    previous_peer_stalls;
 
 /* times_reach.c */
 scene_fn direct_way_is_put_off, later_tunnel_gets_stale, tunnel_fails, server_is_full,

@@ -190,6 +190,53 @@ int64_t dashboard_asks_for_ttls(UNUSED)
     return scene_await(SERVER, PEER, "10.0.0.3\t") - first_us;
 }
 
+#define FIRST_PORT 5000
+static int listed_newcomers, asked_newcomers;
+
+/* The played server answers each long poll at once, and lists a new peer in place of the last. */
+static bool list_newcomer(struct sock *s, const char *request)
+{
+    char rows[200];
+
+    if (!scene_has(request, "PQUERY")) {
+        scene_send(s, OK "Cookie: 76\r\nPeer: 1\r\nTTL: 7200\r\n\r\n");
+        return true;
+    }
+    if (scene_has(request, "Wait: "))
+        (void)scene_listen_at(HOLDER, (uint16_t)(FIRST_PORT + ++listed_newcomers), serve);
+    const int len =
+        snprintf(rows, sizeof(rows),
+                 "Hostname\tPeer\tActive\tTTL\tPort\tRegistrations\tLast-Registered\tReachable\n"
+                 "10.0.0.3\t%d\t1\t7200\t%d\t1\t2026-11-27T12:00:00Z\tyes\n",
+                 2 + listed_newcomers, FIRST_PORT + listed_newcomers);
+    scene_send(s, OK "Index-Version: a.%d\r\nActive-Peers: 1\r\nContent-Length: %d\r\n\r\n%s",
+               listed_newcomers, len, rows);
+    return true;
+}
+
+static bool count_newcomer(struct sock *s, const char *request)
+{
+    (void)request;
+    if (s->local.port == FIRST_PORT + asked_newcomers)
+        asked_newcomers++;
+    return false;
+}
+
+/* Returns the time in which the peer asks so many newcomers, each in its turn. */
+int64_t newcomers_are_asked(int count)
+{
+    holders[SERVER].answer = list_newcomer;
+    holders[HOLDER].answer = count_newcomer;
+    (void)scene_listen(SERVER, serve);
+    (void)scene_listen_at(HOLDER, FIRST_PORT, serve);
+    peer_watch(scene_start_peer(PEER, (struct peer_config){0}));
+    const int64_t start_us = scene_await(PEER, SERVER, "Wait: ");
+
+    while (asked_newcomers < count && w.now_us < start_us + MINUTE)
+        scene_sleep(10 * MS);
+    return w.now_us - start_us;
+}
+
 int64_t index_row_expires(UNUSED)
 {
     struct peer *p = start_team();

@@ -222,6 +222,35 @@ static struct {
 } other_peer;
 static bool are_errata_signed;
 
+/* The peer also has the RFCs from FIRST_UPDATER on, which it sends at once. Each updates RFC 1. */
+#define FIRST_UPDATER 100
+#define UPDATERS 35 /* more than twice TEXTS_AT_ONCE */
+static _Atomic(int) updater_downloads[UPDATERS];
+
+/* The caller frees the text. Its one section has the RFC's number in its title. */
+static char *updater_text(uint32_t rfc)
+{
+    char *text = NULL;
+    if (asprintf(&text,
+                 "Request for Comments: %u\nUpdates: 1\n\n1.  Change %u\n\n"
+                 "   This document updates Section 1 of RFC 1.\n",
+                 rfc, rfc) < 0)
+        abort();
+    return text;
+}
+
+static void offer_updaters(const struct addr *peer, const struct lookup *l)
+{
+    for (size_t i = 0; i < l->count; i++) {
+        char *text = updater_text(l->rfcs[i]);
+        struct wire_index_row row = {
+            .rfc = l->rfcs[i], .holder = *peer, .size_bytes = strlen(text)};
+        sha256_of(text, strlen(text), &row.sha256);
+        l->found(l->arg, &row, SLICE(""));
+        free(text);
+    }
+}
+
 /* ld: -Wl,--wrap=asker_look_up,--wrap=asker_document,--wrap=asker_page,--wrap=cards_are_signed */
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 enum di_err __wrap_asker_look_up(struct asker *a, const struct addr *peer, const struct lookup *l,
@@ -232,6 +261,10 @@ enum di_err __wrap_asker_look_up(struct asker *a, const struct addr *peer, const
     struct wire_index_row row = {
         .rfc = l->rfcs[0], .holder = *peer, .size_bytes = strlen(TEXT_OF_PEER)};
     (void)a, (void)deadline_us;
+    if (l->rfcs[0] >= FIRST_UPDATER) {
+        offer_updaters(peer, l);
+        return DI_OK;
+    }
     if (++other_peer.looks <= 2)
         return DI_BUSY;
     sha256_of(TEXT_OF_PEER, strlen(TEXT_OF_PEER), &row.sha256);
@@ -244,7 +277,13 @@ enum di_err __wrap_asker_document(struct asker *a, const struct addr *peer, uint
 enum di_err __wrap_asker_document(struct asker *a, const struct addr *peer, uint32_t rfc,
                                   int64_t deadline_us, char **bytes, size_t *len)
 {
-    (void)a, (void)peer, (void)rfc, (void)deadline_us;
+    (void)a, (void)peer, (void)deadline_us;
+    if (rfc >= FIRST_UPDATER) {
+        updater_downloads[rfc - FIRST_UPDATER]++;
+        *bytes = updater_text(rfc);
+        *len = strlen(*bytes);
+        return DI_OK;
+    }
     if (++other_peer.downloads <= 2)
         return DI_BUSY;
     *bytes = strdup(TEXT_OF_PEER);
@@ -299,6 +338,44 @@ TEST_WITH(a_holder_that_is_not_ready_is_asked_again, shelf_setup, shelf_teardown
     assert_int_equal(consult_open(c, CONSULT_BYTES, &doc), DI_OK);
     assert_true(
         slice_equal((struct slice){buf_bytes(&doc.bytes), doc.bytes.len}, SLICE(TEXT_OF_PEER)));
+    consult_close(&doc);
+    consult_free(c);
+}
+
+static void write_index_with_updaters(const struct shelf *shelf)
+{
+    struct buf index;
+    buf_init(&index, 10000);
+    buf_append_str(&index, "(CREATED ON: 01/02/2020.)\n\n1 Fish. A. Pike. May 2019. (Format: TXT) "
+                           "(Updated by");
+    for (int i = 0; i < UPDATERS; i++)
+        buf_printf(&index, "%s\n     RFC%d", i > 0 ? "," : "", FIRST_UPDATER + i);
+    buf_append_str(&index, ") (Status: UNKNOWN) (DOI: 10.17487/RFC1)\n\n");
+    buf_append(&index, "", 1);
+    shelf_write(shelf, "rfc-index.txt", buf_bytes(&index));
+    buf_fini(&index);
+}
+
+TEST_WITH(each_of_many_updaters_is_downloaded_once_and_compared, shelf_setup, shelf_teardown)
+{
+    struct consult_rfc doc = {.rfc = 1};
+    char title[32];
+    shelf_rfc(*state, 1, "Fish", "", BODY("Carp."));
+    write_index_with_updaters(*state);
+    struct consult *c =
+        open_door(*state, (struct consult_config){.walk_peers = one_peer, .may_borrow = true});
+    assert_int_equal(consult_open(c, CONSULT_BYTES | CONSULT_TEXT | CONSULT_UPDATES, &doc), DI_OK);
+    assert_int_equal(doc.notes.updated_by.count, UPDATERS);
+    for (int i = 0; i < UPDATERS; i++)
+        if (updater_downloads[i] != 1)
+            fail_msg("consult_fetch_many downloaded text %d of %d %d times (TEXTS_AT_ONCE)", i + 1,
+                     UPDATERS, updater_downloads[i]);
+    assert_int_equal(doc.notes.finding_count, UPDATERS);
+    for (int i = 0; i < UPDATERS; i++) {
+        (void)snprintf(title, sizeof title, "Change %d", FIRST_UPDATER + i);
+        assert_int_equal(doc.notes.findings[i].rfc, FIRST_UPDATER + i);
+        assert_string_equal(doc.notes.findings[i].title, title);
+    }
     consult_close(&doc);
     consult_free(c);
 }

@@ -247,6 +247,68 @@ TEST_WITH(a_record_is_deleted_together_with_other_changes, records_make_dir, NUL
     free(l.record);
 }
 
+#define GROUP 200       /* changes in one put */
+#define GROUPS_MAX 2000 /* far more than PUTS_MAX allows */
+
+static struct help_waiter writer_is_held, writer_may_go;
+static _Atomic(uint32_t) groups_written;
+
+static void hold_writer(void *arg, enum di_err err)
+{
+    (void)arg;
+    help_on_done(&writer_is_held, err);
+    (void)help_wait_done(&writer_may_go);
+}
+
+static void count_written(void *arg, enum di_err err)
+{
+    (void)arg;
+    if (err == DI_OK)
+        groups_written++;
+}
+
+/* Puts the record of that peer. The rest of the group deletes nothing, which is quick. */
+static enum di_err put_group(struct record_store *s, uint32_t peer)
+{
+    static struct stored_record group[GROUP];
+    for (size_t i = 0; i < GROUP - 1; i++)
+        group[i].forgotten = true;
+    records_make(&group[GROUP - 1], peer);
+    return record_store_put(s, group, GROUP, NOW_S, count_written, NULL);
+}
+
+TEST_WITH(a_full_queue_refuses_a_put_loses_none_and_takes_the_next, records_make_dir, NULL)
+{
+    struct stored_record first;
+    struct records_loaded l;
+    struct record_store *s = records_open();
+    help_waiter_init(&writer_is_held);
+    help_waiter_init(&writer_may_go);
+    records_make(&first, 1);
+    assert_int_equal(record_store_put(s, &first, 1, NOW_S, hold_writer, NULL), DI_OK);
+    assert_int_equal(help_wait_done(&writer_is_held), DI_OK);
+
+    uint32_t refused = 2;
+    while (refused < GROUPS_MAX && put_group(s, refused) == DI_OK)
+        refused++;
+    if (put_group(s, refused) != DI_LIMIT)
+        fail_msg("record_store_put does not refuse %u waiting changes (PUTS_MAX)", refused * GROUP);
+    help_on_done(&writer_may_go, DI_OK);
+    WAIT_UNTIL(groups_written >= refused - 2);
+    if (put_group(s, refused + 1) != DI_OK)
+        fail_msg("record_store_put refuses a put after its full queue (PUTS_MAX) was written");
+    record_store_close(s);
+
+    records_load_at(NOW_S, &l);
+    if (l.count != refused)
+        fail_msg("record_store_put took %u records around its limit PUTS_MAX, but %zu are stored",
+                 refused, l.count);
+    for (uint32_t peer = 1; peer <= refused; peer++)
+        assert_int_equal(l.record[peer - 1].record.peer, peer < refused ? peer : refused + 1);
+    assert_int_equal(groups_written, refused - 1);
+    free(l.record);
+}
+
 static void keep_inactive(uint32_t peer, int64_t registered_s, int64_t left_s)
 {
     struct stored_record r;
