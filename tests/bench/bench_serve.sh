@@ -34,18 +34,20 @@ rate() {
     sed -n 's/^Requests\/sec: *//p' "$work/wrk"
 }
 
-printf '\n%-36s %12s %12s %8s\n' 'requests a second, medians' p2pdi nginx ratio
+printf '\n%-36s %12s %12s %8s %12s %8s\n' 'requests a second, medians' p2pdi nginx ratio 'no sendfile' ratio
 compare() { # TITLE PATH WRK-ARG...
     local title=$1 path=$2 i
     shift 2
     : >"$work/ours"
     : >"$work/theirs"
+    : >"$work/copying"
     for ((i = 0; i < rounds; i++)); do
         rate "$@" "http://127.0.0.1:$peer_port$path" >>"$work/ours"
         rate "$@" "http://127.0.0.1:$nginx_port$path" >>"$work/theirs"
+        rate "$@" "http://127.0.0.1:$nginx_copying_port$path" >>"$work/copying"
     done
-    awk -v t="$title" -v a="$(median <"$work/ours")" -v b="$(median <"$work/theirs")" \
-        'BEGIN {printf "%-36s %12.0f %12.0f %8.2f\n", t, a, b, a / b}'
+    awk -v t="$title" -v a="$(median <"$work/ours")" -v b="$(median <"$work/theirs")" -v c="$(median <"$work/copying")" \
+        'BEGIN {printf "%-36s %12.0f %12.0f %8.2f %12.0f %8.2f\n", t, a, b, a / b, c, a / c}'
 }
 compare 'mixed RFCs, 32 connections' / -s "$work/mixed.lua"
 compare 'one 24 KB RFC, 32 connections' "/$one"

@@ -170,8 +170,8 @@ describe() {
     echo "command $0${BENCH_NICE:+ (nice $BENCH_NICE)}; load $(cut -d' ' -f1-3 /proc/loadavg)"
 }
 
-# start_nginx CORES CONFIG-LINE...: on $nginx_port, serving $docs.
-nginx_port=18080
+# start_nginx CORES CONFIG-LINE...: serves $docs on $nginx_port, and without sendfile on $nginx_copying_port.
+nginx_port=18080 nginx_copying_port=18081
 start_nginx() {
     local cores=$1
     shift
@@ -182,7 +182,9 @@ start_nginx() {
         printf 'events { worker_connections 4096; }\n'
         printf 'http { default_type text/plain; access_log off; sendfile on; tcp_nopush on;\n'
         printf 'keepalive_requests 100000000; open_file_cache max=20000 inactive=600s; open_file_cache_valid 600s;\n'
-        printf 'server { listen 127.0.0.1:%s backlog=4096; root %s; } }\n' "$nginx_port" "$docs"
+        printf 'server { listen 127.0.0.1:%s backlog=4096; root %s; }\n' "$nginx_port" "$docs"
+        printf 'server { listen 127.0.0.1:%s backlog=4096; root %s; sendfile off; output_buffers 2 128k; } }\n' \
+            "$nginx_copying_port" "$docs"
     } >"$work/nginx.conf"
     taskset -c "$cores" nginx -c "$work/nginx.conf" &
     nginx_pid=$!
