@@ -13,7 +13,7 @@ cp "$top/tests/run" tests
 cp "$top"/tests/support/{unshared,optional.sh} tests/support
 cp "$top/tests/linters/tidy" tests/linters
 touch tests/lists/{seeds,sanitized,heavy,posix,excused} tests/unit/test_half.c
-unset JITTER FULL V
+unset JITTER FULL V OPTIONAL_PROGRAMS
 export ISOLATED=yes PATH=$tree/bin:$PATH
 
 play() { # PROGRAM, what it does on standard input

@@ -15,7 +15,7 @@ printf '#!/bin/bash\nexit 0\n' >"$tree/tests/layers"
 chmod +x "$tree/tests/layers" "$tree/contrib/deps"
 touch "$tree"/tests/lists/{seeds,sanitized,heavy}
 failures=0
-unset ASAN_OPTIONS UBSAN_OPTIONS TSAN_OPTIONS SEED FULL LIBRARY SYSTEM CI JITTER CASE # those that the outer runner set
+unset ASAN_OPTIONS UBSAN_OPTIONS TSAN_OPTIONS SEED FULL LIBRARY SYSTEM CI JITTER CASE OPTIONAL_PROGRAMS # those that the outer runner set
 export ISOLATED=yes # saves the time of tests/isolate, where a step is not about it
 
 program() { # NAME, what it does on standard input

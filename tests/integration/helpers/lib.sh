@@ -9,10 +9,11 @@ export P2PDI_DISCOVER=no # whatever starts these scripts
 patience=60
 [[ ${VARIANT-release} == release ]] || patience=240
 
-stopped_clock_c=$(realpath "$(dirname "${BASH_SOURCE[0]}")/preload/stopped_clock.c")
+stopped_clock_c=${BASH_SOURCE[0]%/*}/preload/stopped_clock.c
+[[ $stopped_clock_c == /* ]] || stopped_clock_c=$PWD/$stopped_clock_c
 work=$(mktemp -d)
 # shellcheck source=tests/support/optional.sh
-source "$(dirname "${BASH_SOURCE[0]}")/../../support/optional.sh"
+source "${BASH_SOURCE[0]%/*}/../../support/optional.sh"
 trap_missing_programs "$work/.missing" # for a script that runs without tests/run
 cd "$work"
 declare -A pid in out shown_files
@@ -61,7 +62,7 @@ fail() {
 finish_all() {
     local rc=$? last=$BASH_COMMAND name
     trap - EXIT
-    ! cat "$work/.missing/reason" 2>/dev/null || rc=77
+    [[ ! -e $work/.missing/reason ]] || { cat "$work/.missing/reason"; rc=77; }
     ((rc != 77)) || exec 2>/dev/null # the last line says why a test is skipped, not what was killed
     for name in $(jobs -pr) $(jobs -ps) "${daemons[@]}"; do
         kill -KILL "$name" 2>/dev/null || true
@@ -95,7 +96,7 @@ needs_linux() {
 start() {
     local name=$1 fd
     shift
-    rm -f "$name.in" "$name.out"
+    [[ ! -e $name.in && ! -e $name.out ]] || rm -f "$name.in" "$name.out"
     mkfifo "$name.in" "$name.out"
     (
         # Nobody else holds the ends of the others' pipes open.
@@ -109,10 +110,19 @@ start() {
     out[$name]=$fd
 }
 
+# next_line NAME: reads that program's next line into $line. It waits only for the first character, since a time limit
+# costs bash several system calls for each one.
+next_line() {
+    local first
+    line=''
+    IFS= read -r -n 1 -t "$patience" -u "${out[$1]}" first || return
+    [[ -z $first ]] || { IFS= read -r -u "${out[$1]}" line && line=$first$line; }
+}
+
 # event NAME EVENT: reads on until that event comes; it is in $line then.
 event() {
     local name=$1 want=$2
-    while IFS= read -r -t "$patience" -u "${out[$name]}" line; do
+    while next_line "$name"; do
         printf '%s\n' "$line" >>"$name.log"
         [[ $line == *"\"event\":\"$want\""* ]] && return 0
     done
@@ -200,22 +210,28 @@ expect() {
     ((rc == want)) || fail "p2pdi $*: exit code $rc, not $want; see $name.err"
 }
 
+# contains FILE TEXT: is the text in that file? It starts no process, since the tests ask this thousands of times.
+contains() {
+    local pieces
+    [[ -r $1 ]] && mapfile -d '' pieces <"$1" && [[ ${pieces[*]} == *"$2"* ]]
+}
+
 # has FILE TEXT...: each of them is in it. A running program gets time, since a thread of its own writes its log.
 has() {
     local file=$1 text
     shift
     for text; do
         [[ $file != *.err || -z ${pid[${file%.err}]-} ]] || says "$file" "$text"
-        grep -qF -e "$text" "$file" || fail "$file does not say '$text'"
+        contains "$file" "$text" || fail "$file does not say '$text'"
     done
 }
 
 # eventually COMMAND...: tries it until it succeeds.
 eventually() {
-    local end=$((SECONDS + patience))
+    local end=$((SECONDS + patience)) tries=0
     until "$@"; do
         ((SECONDS < end)) || fail "waited in vain for: $*"
-        sleep 0.01
+        if ((++tries <= 5)); then sleep 0.02; else sleep 0.1; fi
     done
 }
 
@@ -259,14 +275,7 @@ is_apart() { [[ $(readlink "/proc/$1/ns/net") != "$(readlink /proc/self/ns/net)"
 can_run_released() { [[ -x $1 && ! -s /etc/p2pdi.conf ]]; }
 
 # says FILE TEXT: waits until it does.
-says() {
-    local tries
-    for ((tries = 0; tries < patience * 20; tries++)); do
-        grep -qsF -e "$2" "$1" && return 0
-        sleep 0.05
-    done
-    fail "$1 does not say '$2'"
-}
+says() { eventually contains "$1" "$2"; }
 
 # in_time TOOK MOST WHAT: a limit for the time on the wall. A busy machine breaks it, so only a run with FULL=1 checks it.
 in_time() { [[ -z ${FULL-} ]] || (($1 < $2)) || fail "$3 takes too long: $1, not below $2"; }
@@ -275,16 +284,17 @@ has_not() {
     local file=$1 text
     shift
     for text; do
-        local matching=(-F -e "$text")
-        [[ $text == *[!0-9]* ]] || matching=(-E "(^|[^0-9])$text([^0-9]|$)") # a port may have these digits by chance
-        ! grep -q "${matching[@]}" "$file" || fail "$file says '$text'"
+        contains "$file" "$text" || continue
+        # A port may have the digits of a number by chance.
+        [[ $text != *[!0-9]* ]] && ! grep -qE "(^|[^0-9])$text([^0-9]|$)" "$file" && continue
+        fail "$file says '$text'"
     done
 }
 
 # document DIR NUMBER [LINES]: something of an RFC's shape.
 document() {
     local dir=$1 number=$2 lines=${3:-200}
-    mkdir -p "$dir"
+    [[ -d $dir ]] || mkdir -p "$dir"
     {
         printf '\n\nInternet Engineering Task Force (IETF)                         A. Author\n'
         printf 'Request for Comments: %s                                 Example\n\n\n' "$number"

@@ -46,7 +46,7 @@ with open(sys.argv[1], "w") as file:
 
 # reply NAME: reads the next line of that server into $line and reply.log.
 reply() {
-    IFS= read -r -t "$patience" -u "${out[$1]}" line || fail "$1 does not answer"
+    next_line "$1" || fail "$1 does not answer"
     printf '%s\n' "$line" >reply.log
 }
 

@@ -84,7 +84,7 @@ start mcp mcp "${here[@]}"
 for call in '"diff","arguments":{"rfc":8610,"section":"1"}' '"search","arguments":{"query":"numbered ring"}' \
     '"info","arguments":{"rfc":8610}'; do
     say mcp '{"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":'"$call"'}}'
-    read -r -t "$patience" line <&"${out[mcp]}" || fail 'mcp does not answer'
+    next_line mcp || fail 'mcp does not answer'
     echo "$line" >>answers.log
 done
 ended mcp 0

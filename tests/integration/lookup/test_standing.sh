@@ -77,7 +77,7 @@ ask() { # WORD...: the answer of that front end about $library is in the file `t
     tool)
         start mcp mcp "${from[@]}"
         say mcp '{"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"'"$2"'","arguments":'"$3"'}}'
-        read -r -t "$patience" line <&"${out[mcp]}" || fail 'mcp does not answer'
+        next_line mcp || fail 'mcp does not answer'
         echo "$line" >told
         ended mcp 0
         ;;
@@ -86,7 +86,7 @@ ask() { # WORD...: the answer of that front end about $library is in the file `t
 }
 only_if() { # IS WANTED TEXT: the answer has the text if these are equal, and only then
     local said=no wanted=no
-    ! grep -qF -- "$3" told || said=yes
+    ! contains told "$3" || said=yes
     [[ $1 != "$2" ]] || wanted=yes
     [[ $said == "$wanted" ]] || fail "$library, ${words[*]}: says '$3'? $said. $(cat told)"
 }
