@@ -135,8 +135,8 @@ WARN := -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wsign-conversion -Wstric
         -Wcast-align -Wcast-qual -Wpointer-arith -Wredundant-decls \
         $(if $(filter 1,$(WERROR)),-Werror)
 
-OPT_release := -O2 -g
-# Reports of a sanitizer need functions and lines. For a debugger: CFLAGS=-g
+# Backtraces and reports of a sanitizer need only functions and lines, which compile sooner. For a debugger: CFLAGS=-g
+OPT_release := -O2 -g1
 OPT_asan    := -O1 -g1 -fno-omit-frame-pointer -fsanitize=address,undefined -fno-sanitize-recover=all
 OPT_ubsan   := -O1 -g1 -fno-omit-frame-pointer -fsanitize=undefined -fno-sanitize-recover=all
 OPT_tsan    := -O1 -g1 -fno-omit-frame-pointer -fsanitize=thread
@@ -501,13 +501,13 @@ $(OBJECTS)/src/common/base/version.o: COMMIT = -DP2PDI_COMMIT=\"$$(cat $(OBJECTS
 $(OBJECTS)/src/common/html/site.o: src/common/html/style.css
 
 # These tests need not be fast. Without optimisation they compile sooner, and a failure names all its callers.
-$(foreach d,unit tui dialogue support,$(OBJECTS)/tests/$(d)/%.o): private OPT += -O0
+$(foreach d,unit tui dialogue support,$(OBJECTS)/tests/$(d)/%.o): private OPT += -O0 -g
 $(foreach d,unit tui dialogue support,$(OBJECTS)/tests/$(d)/%.o): private CONF_FORTIFY := -U_FORTIFY_SOURCE
 
 $(OBJECTS)/%.o: %.c $(OBJECTS)/commands
 	$(call say,CC,$<)
 	$(Q)mkdir -p $(@D)
-	$(Q)$(COMPILE) $(COMMIT) -MMD -MP -c -o $@ $<
+	$(Q)$(COMPILE) $(COMMIT) -pipe -MMD -MP -c -o $@ $<
 
 $(LIB): $(call obj,$(LIB_C)) $(OBJECTS)/commands
 	$(call say,AR,$@)
