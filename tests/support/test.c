@@ -49,6 +49,7 @@ int test_run(void)
 {
     if (!timeout_read_factor())
         return 1;
+    (void)setvbuf(stdout, NULL, _IOLBF, 0); /* a failure aborts, which would lose buffered lines */
     test_trace_aborts();
     struct CMUnitTest *units = calloc(count + 1, sizeof(*units));
     size_t n = 0;
