@@ -243,6 +243,7 @@ KINDS = {
     "switch-2": Net(receivers=2),
     "switch-20": Net(receivers=20, down=2, up=2, holder=2),
     "switch-far": Net(trip_ms=20),
+    "switch-limited": Net(all_up_kb=440),
     "switch-3to1": Net(holder=12),
     "switch-strong": Net(holder=FAST),
     "switch-shares": Net(want="shares"),
