@@ -276,6 +276,7 @@ KINDS = {
     "air-mixed-thin": replace(THIN, wired=3),
     "air-late-thin": replace(THIN, apart_s=3),
     "air-up": replace(AIR, air=40, holder_up_kb=500),
+    "air-up-high": replace(AIR, holder_up_kb=850),
     "air-up-tunnel": replace(AIR, air=40, holder_up_kb=500, wall="isolated", has_tunnels=True),
     "air-limited": LIMITED,
     "air-limited-1": replace(LIMITED, receivers=4, mirrors=3),

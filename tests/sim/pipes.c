@@ -146,7 +146,8 @@ static void peer_init(struct world *w, uint32_t i)
     if (i == w->cfg.peers - 1 && w->cfg.up_last_bps > 0)
         p->up_us = pipes_byte_us(w->cfg.up_last_bps);
     p->link_up_us = p->up_us;
-    if (w->cfg.limit_bps > 0 && pipes_byte_us(w->cfg.limit_bps) > p->up_us)
+    p->has_limit = w->cfg.limit_bps > 0 && (i == 0 || !w->cfg.limits_only_first);
+    if (p->has_limit && pipes_byte_us(w->cfg.limit_bps) > p->up_us)
         p->up_us = pipes_byte_us(w->cfg.limit_bps);
     if (w->cfg.shared.wall == PIPES_TUNNELS)
         cfg.way_to = way_to;

@@ -76,6 +76,7 @@ static void begin(struct world *w, uint32_t holder, uint32_t client, struct pipe
     if (r->q.len != r->q.size_bytes)
         what = SLOTS_RANGE;
     r->begun = true;
+    r->has_limit = h->has_limit;
     r->is_throttled = bucket_delays_prevail(&h->delays, w->now_us);
     r->to_send = r->to_come = 200;
     if (!h->known[rfc]) {
@@ -311,7 +312,7 @@ void pipes_on_came(struct world *w, uint32_t who, struct task *t, uint32_t bytes
         uint64_t part = bytes < r->to_come ? bytes : r->to_come;
 
         if (r->outcome == SERVED && r->to_come == r->size)
-            sched_on_throttled(w->peers[who].sched, t->link, r->is_throttled);
+            sched_on_throttled(w->peers[who].sched, t->link, r->has_limit, r->is_throttled);
         r->to_come -= part;
         bytes -= (uint32_t)part;
         if (r->outcome == SERVED) {

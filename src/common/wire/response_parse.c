@@ -128,6 +128,7 @@ static bool parse_field(struct head_line line, struct wire_response *r)
         return r->has_dictionary;
     case HEAD_THROTTLED:
         r->is_throttled = slice_equal_nocase(line.value, SLICE("yes"));
+        r->has_limit = r->is_throttled || slice_equal_nocase(line.value, SLICE("no"));
         return true;
     case HEAD_TTL:
         r->has_ttl = text_parse_u32(line.value, WIRE_TTL_MAX_S, &r->ttl_s);

@@ -187,10 +187,10 @@ void session_progress(struct session *s, struct transfer *t, size_t bytes)
     lock_release(&s->owner->lock);
 }
 
-void session_on_throttled(struct session *s, bool is_throttled)
+void session_on_throttled(struct session *s, bool has_limit, bool is_throttled)
 {
     lock_acquire(&s->owner->lock);
-    sched_on_throttled(s->pool->sched, s->link, is_throttled);
+    sched_on_throttled(s->pool->sched, s->link, has_limit, is_throttled);
     lock_release(&s->owner->lock);
 }
 

@@ -106,8 +106,8 @@ void session_begin_transfer(struct session *s, struct transfer *t);
 
 /* Reports that the transfer has stored `bytes` more bytes, and updates t->state. */
 void session_progress(struct session *s, struct transfer *t, size_t bytes);
-/* Reports whether the head of a document has `Throttled: yes`. */
-void session_on_throttled(struct session *s, bool is_throttled);
+/* Reports the field `Throttled` of a document's head. */
+void session_on_throttled(struct session *s, bool has_limit, bool is_throttled);
 /* Reports received bytes of an answer, so that the scheduler can measure the holder's rate. */
 void session_on_wire(struct session *s, size_t bytes);
 /* Reports that compressed bytes are arriving, even if none can be decoded and stored yet. */

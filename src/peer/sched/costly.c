@@ -42,12 +42,18 @@ static bool are_most_behind_tunnels(const struct sched *s)
     return 2 * tunnels > others;
 }
 
+bool costly_limits_set_pace(const struct sched *s, const struct holder *lead)
+{
+    const bool only_lead_has_limit = s->limits.one_has_none && !s->limits.several_have;
+
+    return lead->is_throttled && !only_lead_has_limit;
+}
+
 bool costly_beside(const struct sched *s, const struct holder *lead)
 {
     const struct sched_neighbours *n = &s->neighbours;
 
-    /* A lead that its own limit holds back leaves room on the shared link. */
-    if (n->wifi == SCHED_WIFI_DENIED || lead->is_throttled)
+    if (n->wifi == SCHED_WIFI_DENIED || costly_limits_set_pace(s, lead))
         return false;
     if (n->wifi != SCHED_WIFI_UNKNOWN && !is_marked(s, n->is_wireless, lead))
         return true;

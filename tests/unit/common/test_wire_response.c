@@ -57,8 +57,8 @@ static void describe(struct buf *out, const struct wire_response *r)
         buf_printf(out, " retry=%u", r->retry_after_s);
     if (r->nonce.n > 0)
         buf_printf(out, " nonce=%.*s", (int)r->nonce.n, r->nonce.p);
-    if (r->is_throttled)
-        buf_append_str(out, " throttled");
+    if (r->has_limit)
+        buf_append_str(out, r->is_throttled ? " throttled" : " limited");
     if (r->wireless != WIRE_WIRELESS_NO)
         buf_append_str(out, r->wireless == WIRE_WIRELESS_YES ? " wireless" : " stated");
     if (r->close)
@@ -104,6 +104,7 @@ static const struct {
     {"200 OK" E "X-New: 1" E "Port: x" E "Host: y" E "X-New: 2" E E, "200"},
     {"200 OK" E "Throttled: yes" E "Wireless: Yes" E E, "200 throttled wireless"},
     {"200 OK" E "Wireless: stated" E E, "200 stated"},
+    {"200 OK" E "Throttled: no" E E, "200 limited"},
     {"200 OK" E "Throttled: 5" E "Wireless: maybe" E E, "200"},
     {"299 New" E E, "299"},
     {"200 " E E, "200"},

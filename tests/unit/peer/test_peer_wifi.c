@@ -10,7 +10,7 @@
 static struct net_wifi system_tells;
 static _Atomic(struct downloads *) watched;
 static _Atomic(enum sched_wifi) told_wifi;
-static _Atomic(size_t) told_wireless, told_stated, told_throttled;
+static _Atomic(size_t) told_wireless, told_stated, told_limit, told_throttled;
 
 struct net_wifi __wrap_net_wifi_read(void);
 void __real_downloads_set_neighbours(struct downloads *d, const struct sched_neighbours *n);
@@ -18,9 +18,11 @@ void __wrap_downloads_set_neighbours(struct downloads *d, const struct sched_nei
 enum di_err __wrap_net_monitor_watch(net_changed_fn *changed, void *arg, struct net_monitor **out);
 __typeof__(sched_on_throttled) __real_sched_on_throttled, __wrap_sched_on_throttled;
 
-void __wrap_sched_on_throttled(struct sched *s, uint32_t link, bool is_throttled)
+void __wrap_sched_on_throttled(struct sched *s, uint32_t link, bool has_limit, bool is_throttled)
 {
-    __real_sched_on_throttled(s, link, is_throttled);
+    __real_sched_on_throttled(s, link, has_limit, is_throttled);
+    if (has_limit)
+        told_limit++;
     if (is_throttled)
         told_throttled++;
 }
@@ -131,7 +133,8 @@ TEST_WITH(a_laptop_among_cables_shares_no_air_until_a_neighbour_states_it, world
         node_fini(&holders[i]);
 }
 
-TEST_WITH(a_holder_tells_of_its_upload_limit_only_while_that_delays_it, world_setup, world_teardown)
+TEST_WITH(a_holder_tells_of_its_upload_limit_and_whether_that_delays_it, world_setup,
+          world_teardown)
 {
     static const struct {
         uint64_t rate;
@@ -147,12 +150,14 @@ TEST_WITH(a_holder_tells_of_its_upload_limit_only_while_that_delays_it, world_se
     node_join(&holder);
     for (size_t i = 0; i < sizeof(limits) / sizeof(limits[0]); i++) {
         peer_limit(holder.peer, true, limits[i].rate);
+        told_limit = 0;
         told_throttled = 0;
         node_init(&asker, "asker");
         start(&asker, 0, 9);
         node_join(&asker);
         (void)node_get_all(&asker);
         assert_true(node_holds(&asker, 6, 6, 10000));
+        assert_int_equal(told_limit > 0, limits[i].rate > 0);
         assert_int_equal(told_throttled > 0, limits[i].tells);
         node_fini(&asker);
     }

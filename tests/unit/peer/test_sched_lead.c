@@ -22,7 +22,7 @@ struct holder {
     struct sched_request request; /* rfc 0: none */
     uint64_t have;
     int asked, pinned, done;
-    bool is_throttled;
+    bool has_limit, is_throttled;
 };
 
 struct team {
@@ -96,7 +96,7 @@ static void send_bytes(struct team *t, struct holder *h)
     }
     if (h->bytes_a_tick <= 0)
         return;
-    sched_on_throttled(t->sched, h->link, h->is_throttled);
+    sched_on_throttled(t->sched, h->link, h->has_limit, h->is_throttled);
     h->have += (uint64_t)h->bytes_a_tick;
     (void)sched_on_wire(t->sched, h->link, (size_t)h->bytes_a_tick, t->now_us);
     sched_on_progress(t->sched, h->link, h->request.id, h->have, t->now_us);
@@ -263,7 +263,7 @@ TEST(a_costly_neighbour_is_asked_only_if_it_is_clearly_faster)
 {
     static const struct {
         enum sched_wifi wifi;
-        bool is_wireless[2], has_stated[2], is_throttled, has_tunnel, has_far_server, is_complete,
+        bool is_wireless[2], has_stated[2], has_limit[2], has_tunnel, has_far_server, is_complete,
             is_faster, shares;
     } cases[] = {
         {.wifi = SCHED_WIFI_UNKNOWN, .shares = true},
@@ -275,8 +275,10 @@ TEST(a_costly_neighbour_is_asked_only_if_it_is_clearly_faster)
         {.wifi = SCHED_WIFI_STATED, .is_complete = true, .shares = true}, /* a mirror on a cable */
         {.wifi = SCHED_WIFI_STATED, .has_stated = {false, true}, .is_complete = true},
         {.wifi = SCHED_WIFI_STATED, .has_stated = {true, true}, .is_complete = true},
-        {.wifi = SCHED_WIFI_LIKELY, .is_throttled = true, .shares = true},
-        {.wifi = SCHED_WIFI_UNKNOWN, .has_tunnel = true, .is_throttled = true, .shares = true},
+        {.wifi = SCHED_WIFI_LIKELY, .has_limit = {true, true}, .shares = true},
+        {.wifi = SCHED_WIFI_LIKELY, .has_limit = {true, false}},
+        {.wifi = SCHED_WIFI_LIKELY, .has_limit = {false, true}},
+        {.wifi = SCHED_WIFI_UNKNOWN, .has_tunnel = true, .has_limit = {true, true}, .shares = true},
         {.wifi = SCHED_WIFI_UNKNOWN, .has_tunnel = true},
         {.wifi = SCHED_WIFI_UNKNOWN, .has_tunnel = true, .has_far_server = true, .shares = true},
         {.wifi = SCHED_WIFI_DENIED, .has_tunnel = true, .shares = true},
@@ -298,7 +300,8 @@ TEST(a_costly_neighbour_is_asked_only_if_it_is_clearly_faster)
 
         sched_set_neighbours(t.sched, &neighbours);
         t.holder[LEAD].bytes_a_tick = FAST / 5;
-        t.holder[LEAD].is_throttled = cases[i].is_throttled;
+        t.holder[LEAD].is_throttled = t.holder[LEAD].has_limit = cases[i].has_limit[LEAD];
+        t.holder[NEIGHBOUR].has_limit = cases[i].has_limit[NEIGHBOUR];
         run(&t, 4);
         if ((2 * t.holder[NEIGHBOUR].done > t.holder[LEAD].done) != cases[i].shares)
             fail_msg("case %zu: %d from the neighbour, %d from the lead", i,
@@ -313,6 +316,7 @@ TEST(a_costly_neighbour_that_has_lost_is_asked_at_once_when_the_lead_tells_of_it
 
     sched_set_neighbours(t.sched, &(struct sched_neighbours){.wifi = SCHED_WIFI_LIKELY});
     t.holder[LEAD].bytes_a_tick = FAST / 5;
+    t.holder[LEAD].has_limit = t.holder[NEIGHBOUR].has_limit = true;
     run(&t, 5); /* the neighbour's pause has grown to seconds */
 
     const int before = t.holder[NEIGHBOUR].done;

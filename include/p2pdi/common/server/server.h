@@ -143,6 +143,8 @@ enum di_err net_server_start(const struct net_server_config *cfg, const struct n
 const struct addr *net_server_addr(const struct net_server *s);
 /* Changes send_rate_max, also for the answers that are being sent. Any thread. */
 void net_server_limit(struct net_server *s, uint64_t rate);
+/* Is send_rate_max above 0? Any thread. */
+bool net_server_has_limit(const struct net_server *s);
 /* Has send_rate_max lately delayed the answers for most of the time? Any thread. */
 bool net_server_is_throttled(struct net_server *s);
 /*

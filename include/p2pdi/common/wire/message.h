@@ -244,6 +244,7 @@ struct wire_response {
     struct slice companions;
     bool delta;
     bool has_only_numbers; /* Delta: numbers */
+    bool has_limit;        /* Throttled: yes or no */
     bool is_throttled;     /* Throttled: yes */
     enum wire_wireless wireless;
     bool has_sha256;
