@@ -58,11 +58,14 @@ static bool update(void *arg)
     const bool has_unread = err == DI_OK && fulltext_unread(index) > 0;
     fulltext_close(index);
     cards_close(cards);
-    if (err == DI_OK)
+    if (err == DI_OK) {
+        /* A round that is under way may have seen the old index, so it must be repeated. */
+        bg_task_on_change(&x->findings);
         bg_task_hurry(&x->findings);
-    else if (access(x->place.library, R_OK | X_OK) != 0)
+    } else if (access(x->place.library, R_OK | X_OK) != 0) {
         /* The library's directory is inaccessible, and the peer warns of that itself. */
         return false;
+    }
     bool is_new = err != x->told;
     x->told = err;
     x->retries = has_unread ? x->retries + 1 : 0;

@@ -1,11 +1,15 @@
-/* The indexer warns of its state directory only if that directory is at fault. */
+/* The indexer warns of its state directory only if that directory is at fault, and loses no work. */
+/* ld: -Wl,--wrap=fulltext_keep_findings */
 #include "../../support/test.h"
+#include "../search_help.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
+#include "p2pdi/lookup/fulltext/fulltext.h"
 #include "p2pdi/lookup/fulltext/indexer.h"
 
 #include <limits.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -62,4 +66,37 @@ TEST(an_absent_library_is_not_blamed_on_the_state_directory)
 TEST(an_absent_state_directory_is_reported)
 {
     assert_true(warns(missing, directory));
+}
+
+static atomic_uint findings_rounds;
+static sem_t findings_may_end;
+
+__typeof__(fulltext_keep_findings) __wrap_fulltext_keep_findings;
+
+/* The first round lasts until the test ends it. */
+enum di_err __wrap_fulltext_keep_findings(struct fulltext *f, const struct fulltext_work *work)
+{
+    (void)f;
+    (void)work;
+    if (findings_rounds++ == 0)
+        while (sem_wait(&findings_may_end) != 0)
+            continue;
+    return DI_OK;
+}
+
+TEST_WITH(the_findings_are_made_again_after_an_update_of_the_index, shelf_setup, shelf_teardown)
+{
+    const struct shelf *shelf = *state;
+    struct indexer *indexer = NULL;
+
+    assert_int_equal(sem_init(&findings_may_end, 0, 0), 0);
+    assert_int_equal(indexer_new(shelf->state, shelf->library, &indexer), DI_OK);
+    indexer_hurry(indexer);
+    indexer_start(indexer);
+    WAIT_UNTIL(findings_rounds == 1 && !indexer_is_behind(indexer));
+    indexer_hurry(indexer);
+    WAIT_UNTIL(!indexer_is_behind(indexer));
+    assert_int_equal(sem_post(&findings_may_end), 0);
+    WAIT_UNTIL(findings_rounds > 1);
+    indexer_free(indexer);
 }
