@@ -56,8 +56,8 @@ expect 0 asked search --json owls --share copy --rs "$rs"
 has_not asked.err indexing missing
 diff <(sed -E 's/"t":[0-9.]+,//' alone.log) <(sed -E 's/"t":[0-9.]+,//' asked.log) || fail 'the answers differ'
 freeze "${pid[holder]}" # a late holder still answers sooner than a new index would
-(sleep 1.2 && kill -CONT "${pid[holder]}") &
-with_factor 1 expect 0 cited info --json 7 --share copy --rs "$rs"
+(sleep 7 && kill -CONT "${pid[holder]}") & # after WAIT_WORK, and long before WAIT_VERDICT
+with_factor 6 expect 0 cited info --json 7 --share copy --rs "$rs"
 has cited.log '"cited_by":[100,200,300,400]'
 has_not cited.err indexing missing
 say holder quit
