@@ -117,6 +117,10 @@ cc -g -D_GNU_SOURCE -pthread -I"$tests/../include" -I"$tests/support" -o "$tree/
 expect test_real 1 '1 passed, 1 failed, 0 skipped' 'err is DI_BUSY (too busy to answer now), not DI_OK'
 ! getconf GNU_LIBC_VERSION &>/dev/null ||
     expect test_real 1 '1 passed, 1 failed, 0 skipped' $'test_real.c:3 in helper\n     |   at tests/unit/test_real.c:5 in breaks'
+if "$tree/tests/run" --list tsan "$tree/build" 2>/dev/null | grep -x unit/test_real; then
+    echo 'ThreadSanitizer would run a program that uses locks, but starts no thread'
+    failures=$((failures + 1))
+fi
 CASE='wor*' expect test_real 0 '1 passed, 0 failed, 0 skipped'
 CASE=wor expect test_real 1 '0 passed, 1 failed, 0 skipped' 'no function matches CASE=wor'
 rm "$tree/tests/unit/test_real.c"

@@ -1,16 +1,13 @@
 /*
- * Threads, locks and condition variables over pthreads. Errors that only a bug of ours can cause
- * abort; starting a thread may fail and returns the error.
+ * Starts and joins threads. Errors that only a bug of ours can cause abort; starting a thread may
+ * fail and returns the error.
  */
 #include "p2pdi/common/base/thread.h"
 
-#include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/system/system.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <signal.h>
-#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -24,14 +21,6 @@ static void must(int rc)
 {
     if (rc != 0)
         abort();
-}
-
-/* Identifies a thread: this variable has a different address in each thread. */
-static _Thread_local char self_mark;
-
-static uintptr_t self(void)
-{
-    return (uintptr_t)&self_mark;
 }
 
 static void *thread_main(void *arg)
@@ -108,80 +97,4 @@ void thread_detach(struct thread *t)
     if (t->started)
         must(pthread_detach(t->id));
     t->started = false;
-}
-
-void lock_init(struct lock *l)
-{
-    must(pthread_mutex_init(&l->mutex, NULL));
-    atomic_init(&l->owner, 0);
-}
-
-void lock_fini(struct lock *l)
-{
-    assert(atomic_load_explicit(&l->owner, memory_order_relaxed) == 0);
-    must(pthread_mutex_destroy(&l->mutex));
-}
-
-static void set_owner(struct lock *l, uintptr_t owner)
-{
-    atomic_store_explicit(&l->owner, owner, memory_order_relaxed);
-}
-
-void lock_acquire(struct lock *l)
-{
-    assert(atomic_load_explicit(&l->owner, memory_order_relaxed) != self());
-    must(pthread_mutex_lock(&l->mutex));
-    set_owner(l, self());
-}
-
-void lock_release(struct lock *l)
-{
-    lock_assert_held(l);
-    set_owner(l, 0);
-    must(pthread_mutex_unlock(&l->mutex));
-}
-
-void lock_assert_held(struct lock *l)
-{
-    assert(atomic_load_explicit(&l->owner, memory_order_relaxed) == self());
-    (void)l;
-}
-
-void cond_init(struct cond *c)
-{
-    must(host_cond_init(&c->cond));
-}
-
-void cond_fini(struct cond *c)
-{
-    must(pthread_cond_destroy(&c->cond));
-}
-
-void cond_signal(struct cond *c)
-{
-    must(pthread_cond_signal(&c->cond));
-}
-
-void cond_broadcast(struct cond *c)
-{
-    must(pthread_cond_broadcast(&c->cond));
-}
-
-void cond_wait(struct cond *c, struct lock *l)
-{
-    lock_assert_held(l);
-    set_owner(l, 0);
-    must(pthread_cond_wait(&c->cond, &l->mutex));
-    set_owner(l, self());
-}
-
-bool cond_wait_until(struct cond *c, struct lock *l, int64_t deadline_us)
-{
-    lock_assert_held(l);
-    set_owner(l, 0);
-    int rc = host_cond_wait(&c->cond, &l->mutex, deadline_us < 0 ? 0 : deadline_us);
-    set_owner(l, self());
-    if (rc != ETIMEDOUT)
-        must(rc);
-    return rc == 0;
 }
