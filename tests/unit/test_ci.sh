@@ -91,3 +91,17 @@ for changed in x.c x.c .clang-tidy; do
     : >$changed
 done
 expect 0 '^$' tests/linters/tidy x.c
+
+# The analyzer follows fewer paths only in a file that the last release has, too.
+play bin/clang-tidy <<'END'
+[[ $1 == --version ]] || { echo "$*"; exit 1; }
+END
+git init -q
+git add x.c
+play tests/released <<<"echo $(git write-tree)"
+expect 1 'max-nodes' tests/linters/tidy x.c -DLAST
+FULL=1 expect 1 '-DLAST$' tests/linters/tidy x.c -DLAST
+touch new.c
+expect 1 '-DLAST$' tests/linters/tidy new.c -DLAST
+echo more >x.c
+expect 1 '-DLAST$' tests/linters/tidy x.c -DLAST
