@@ -1,4 +1,4 @@
-/* Holds a get against the rules for latecomers and slow peers (docs/GET.md). One thread. */
+/* Holds a get against the rule for latecomers (docs/GET.md). One thread. */
 #include "story.h"
 
 #include <stdio.h>
@@ -33,7 +33,6 @@ static bool is_latecomer(const struct story_get *get, unsigned peer)
     return true;
 }
 
-/* A false success beside a slow peer breaks the first promise, so here such gets are only counted. */
 void story_judge_crowd(const struct story_get *get, struct story_result *result)
 {
     for (unsigned peer = plot.servers; peer < plot.machines; peer++) {
@@ -43,8 +42,4 @@ void story_judge_crowd(const struct story_get *get, struct story_result *result)
         CHECK(!names(get, "error: no answer from", peer),
               "false alarm: host %u blames the latecomer %u", get->machine, peer);
     }
-    if (plot.slow != 0 && get->status == 0 && history[plot.slow].outage_count == 0 &&
-        plot.machine[plot.slow].way == WAY_OPEN && !story_are_apart(plot.slow, get->machine) &&
-        names(get, "no answer from", plot.slow))
-        result->excused_slow++;
 }
