@@ -126,10 +126,13 @@ int64_t policy_pause_us(int64_t last_pause_us, bool is_quiet, bool only_watches)
  * once.
  */
 struct policy_sync {
-    size_t missing; /* documents that others have and this peer does not */
+    int64_t stored; /* how many downloads had been stored at the last call */
     int64_t at_us, pause_us;
 };
-/* Should sync try again to get the missing documents? If so, schedules the try after this one. */
-bool policy_sync_is_due(struct policy_sync *r, size_t missing, int64_t now_us);
+/*
+ * Should sync try again to get the missing documents? If so, schedules the try after this one.
+ * `stored` counts all downloads that were stored; the backoff starts again whenever it grows.
+ */
+bool policy_sync_is_due(struct policy_sync *r, size_t missing, int64_t stored, int64_t now_us);
 
 #endif

@@ -43,10 +43,7 @@ static enum di_err connect(struct session *s, struct client **kept)
     return DI_OK;
 }
 
-/*
- * May this peer still download from the holder? The registration server may have reported that the
- * holder has left, or another session may have got wrong content from it.
- */
+/* May this peer still download from the holder? The server may have reported that it has left. */
 static bool is_holder_usable(const struct session *s)
 {
     struct holding any = {.holder = s->holder};

@@ -62,9 +62,11 @@ static struct downloads *want_document(void)
 {
     struct downloads *d = peer_modules(node.peer).downloads;
     struct numbers rfcs = {0};
+    struct pool *pool = NULL;
     assert_int_equal(downloads_count_idle(d), SIZE_MAX);
     numbers_add(&rfcs, RFC);
-    assert_int_equal(downloads_want(d, &rfcs), DI_OK);
+    assert_int_equal(downloads_pool(d, &pool), DI_OK);
+    assert_int_equal(downloads_plan(d, pool, &rfcs, &rfcs, &(struct sched_terms){0}), DI_OK);
     numbers_fini(&rfcs);
     return d;
 }

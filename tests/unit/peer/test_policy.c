@@ -195,13 +195,14 @@ TEST(pauses_grow_while_nothing_happens)
     assert_int_equal(policy_pause_us(8 * S, false, false), ROUND_EVERY_US);
     assert_true(policy_pause_us(NOW, true, false) < policy_pause_us(NOW, true, true));
 
-    assert_false(policy_sync_is_due(&sync, 0, NOW));
-    assert_true(policy_sync_is_due(&sync, 3, NOW));
+    assert_false(policy_sync_is_due(&sync, 0, 0, NOW));
+    assert_true(policy_sync_is_due(&sync, 3, 0, NOW));
     int64_t first_us = sync.pause_us;
-    assert_false(policy_sync_is_due(&sync, 3, NOW + first_us - 1));
-    assert_true(policy_sync_is_due(&sync, 3, NOW + first_us));
+    assert_false(policy_sync_is_due(&sync, 3, 0, NOW + first_us - 1));
+    assert_true(policy_sync_is_due(&sync, 3, 0, NOW + first_us));
     assert_int_equal(sync.pause_us, 2 * first_us);
-    assert_true(policy_sync_is_due(&sync, 2, NOW + first_us)); /* one has come */
+    assert_false(policy_sync_is_due(&sync, 2, 0, NOW + first_us)); /* one is only listed */
+    assert_true(policy_sync_is_due(&sync, 2, 1, NOW + first_us));  /* one has come */
 }
 
 /* ---- partners -------------------------------------------------------------------------------- */
