@@ -89,6 +89,23 @@ static void loses(struct host *h, const char *text)
     EXPECT(file_unlink(text) == 0);
 }
 
+static void damages(struct host *h, const char *text)
+{
+    const struct number_set rfcs = numbers_in(text);
+    enum damage damage = DAMAGE_NONE;
+
+    if (scene_has(text, "rotten"))
+        damage = DAMAGE_ROTTEN;
+    else if (scene_has(text, "unreadable"))
+        damage = DAMAGE_UNREADABLE;
+    else if (scene_has(text, "unwritable"))
+        damage = DAMAGE_UNWRITABLE;
+    else
+        EXPECT(scene_has(text, "sound"));
+    for (size_t i = 0; i < rfcs.count; i++)
+        disk_damage(h->disk, rfcs.at[i], damage);
+}
+
 static void locks(struct host *h, const char *text)
 {
     EXPECT(inode_lock(must(file_open(text, O_RDONLY, 0)), h));
@@ -326,6 +343,7 @@ const struct play_verb play_machine_verbs[] = {
     {"scatters", scatters},     /* has 300 RFCs from 100000 on, which lie so far apart */
     {"has-index", has_index},   /* rfc-index.txt */
     {"loses", loses},           /* that file */
+    {"makes", damages},         /* these RFCs "rotten", "unreadable", "unwritable" or "sound" */
     {"locks", locks},           /* that file, as another process would */
     {"locks-part", locks_part}, /* as another process would that downloads that RFC */
     /* All peers trust a list of these RFCs, or lack a list. Further words: "index", "unlisted". */

@@ -5,6 +5,8 @@
 
 #include <string.h>
 
+#define LOOK_UPS_US (300 * SECOND) /* a get has asked about its single numbers by then */
+
 #define DEAD_US (40 * SECOND)
 
 struct story_history history[HOSTS_MAX];
@@ -141,7 +143,8 @@ void story_note_segment(const struct sock *from, const char *text)
 
     if (begins(text, "GET "))
         history[sender].asked_us[receiver] = w.now_us;
-    if (begins(text, "P2P-DI/1.0 206 ")) /* hundreds of these take long on a thin line */
+    /* Hundreds of these take long on a thin line. A queue repeats them for an unreadable file. */
+    if (begins(text, "P2P-DI/1.0 206 ") && w.now_us < plot.get_us + LOOK_UPS_US)
         history[receiver].progress_us = w.now_us;
     if (from->local.port == RS_PORT && strstr(text, "\nActive-Peers:") != NULL &&
         history[receiver].at[sender].first_list_us == 0)

@@ -136,6 +136,10 @@ ssize_t inode_read(const struct inode *i, void *bytes, size_t len, uint64_t at)
         errno = EISDIR;
         return -1;
     }
+    if (i->damage == DAMAGE_UNREADABLE) {
+        errno = EIO;
+        return -1;
+    }
     if (at >= i->size)
         return 0;
     if (len > i->size - at)
@@ -147,6 +151,8 @@ ssize_t inode_read(const struct inode *i, void *bytes, size_t len, uint64_t at)
         memcpy((char *)bytes + done, i->pages[(at + done) / PAGE].now + from, n);
         done += n;
     }
+    if (i->damage == DAMAGE_ROTTEN && at <= i->size / 2 && i->size / 2 < at + len)
+        ((char *)bytes)[i->size / 2 - at] ^= 1;
     return (ssize_t)len;
 }
 
@@ -417,6 +423,10 @@ int file_rename_at(struct inode *dir, const char *from, const char *to)
         errno = ENOENT;
         return -1;
     }
+    if (strcmp(to, dir->disk->unwritable) == 0) {
+        errno = EPERM;
+        return -1;
+    }
 
     struct inode *i = inode_ref(e->inode);
     bool lives = survives(dir->disk), before = !lives && chance(500);
@@ -545,6 +555,19 @@ void disk_put(struct disk *d, const char *path, const void *bytes, size_t len)
     disk_set(find(d->root, dir)->inode, slash + 1, i);
     disk_names_set(&find(d->root, dir)->inode->synced, slash + 1, i);
     inode_unref(i);
+}
+
+void disk_damage(struct disk *d, uint32_t rfc, enum damage damage)
+{
+    char name[NAME_SIZE];
+
+    (void)snprintf(name, sizeof(name), "rfc%u.txt", rfc);
+    (void)snprintf(d->unwritable, NAME_SIZE, "%s", damage == DAMAGE_UNWRITABLE ? name : "");
+
+    const struct entry *e = find(find(d->root, "/lib")->inode, name);
+
+    if (e != NULL)
+        e->inode->damage = damage;
 }
 
 void disk_walk(struct disk *d, const char *dir,

@@ -42,6 +42,7 @@ struct inode {
     struct disk *disk;
     uint64_t number;
     bool is_directory;
+    enum damage damage;
     int64_t changed_ns; /* by its host's clock */
     const void *locked_by;
     unsigned visible; /* names by which it is a document */
@@ -62,6 +63,7 @@ struct disk {
     struct host *host;
     struct inode *root; /* its entries have whole paths of directories */
     uint64_t last_number;
+    char unwritable[NAME_SIZE]; /* no file can be renamed to this name */
 };
 
 struct inode *disk_inode_new(struct disk *d, bool is_directory);

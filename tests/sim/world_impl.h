@@ -241,6 +241,10 @@ void disk_free(struct disk *d);
 /* What is found afterwards: without power what was not synced may be lost or torn. */
 struct disk *disk_after(const struct disk *d, bool power);
 void disk_put(struct disk *d, const char *path, const void *bytes, size_t len);
+/* What is wrong with a file. Its size and times do not show it. */
+enum damage { DAMAGE_NONE, DAMAGE_ROTTEN, DAMAGE_UNREADABLE, DAMAGE_UNWRITABLE };
+/* Damages or repairs that RFC of the library. An unwritable one need not exist; a disk has only one. */
+void disk_damage(struct disk *d, uint32_t rfc, enum damage damage);
 void disk_make_directory(struct disk *d, const char *path);
 /* Visits what is visible in the library. */
 void disk_walk(struct disk *d, const char *dir,
