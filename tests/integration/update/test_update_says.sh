@@ -26,6 +26,10 @@ Notice: for members only||nosuch" failed
 $warning|me@far: Permission denied (publickey).|Permission denied
 $warning|zsh:1: command not found: rsync|command not found
 Notice: for members only|ssh: connect to host far port 22: Connection refused|Connection refused
+** Upgrade the server: https://example.org/pq.html|Received disconnect from far: Too many failures|Too many failures
+** Upgrade the server: https://example.org/pq.html|sh: 1: rsync: not found|not found
+** Upgrade the server: https://example.org/pq.html|zsh:1: command not found: rsync|command not found
+Offending ED25519 key in known_hosts:1|Host key verification failed.|Host key verification failed
 END
 
 ignores="update ignores the setting \`down\`"
