@@ -45,6 +45,7 @@ struct item {
     bool is_wanted;         /* the request to the web site is still to be made or retried */
     int64_t unmarked_bytes; /* length of the last reply that had no end marker; 0: none */
     char *theirs;           /* path below source_fd; NULL: the file has not arrived */
+    char *left_out;         /* path of the only copy, if a peer would leave that out; else NULL */
 
     /* What the update does with the source's copy. */
     bool is_judged;
@@ -73,7 +74,7 @@ struct update {
     struct item *items; /* sorted by file */
     size_t count, cap;
     bool is_out_of_memory; /* memory ran out, so items is incomplete */
-    size_t unread_dirs;    /* directories of the source that cannot be read */
+    size_t unread_dirs;    /* directories of the source that are not read */
 
     struct sums *list;    /* the source's signed list, by any signer; NULL: no valid one */
     const char *list_why; /* why --trust refuses the source's list; NULL: it does not */
