@@ -76,6 +76,8 @@ struct update {
     bool is_out_of_memory; /* memory ran out, so items is incomplete */
     size_t unread_dirs;    /* directories of the source that are not read */
 
+    struct update_progress progress;
+
     struct sums *list;    /* the source's signed list, by any signer; NULL: no valid one */
     const char *list_why; /* why --trust refuses the source's list; NULL: it does not */
 };
@@ -83,6 +85,19 @@ struct update {
 static inline bool update_is_cancelled(const struct update *u)
 {
     return poll(&(struct pollfd){.fd = u->cfg->cancel_fd, .events = POLLIN}, 1, 0) == 1;
+}
+
+static inline void update_start_step(struct update *u, size_t total)
+{
+    u->progress = (struct update_progress){.total = total};
+    u->cfg->progress(u->cfg->arg, &u->progress);
+}
+
+/* Counts a file of the current step as done. */
+static inline void update_advance(struct update *u)
+{
+    u->progress.done++;
+    u->cfg->progress(u->cfg->arg, &u->progress);
 }
 
 /* Describes a failure in u->result, and returns err. If why is NULL, the text of err is used. */
