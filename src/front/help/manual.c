@@ -319,7 +319,8 @@ static const struct section sections[] = {
      commands, NULL},
     {"THE LIBRARY",
      "p2pdi remembers the first library that `update` or `mirror` fills, and another one only if "
-     "that is gone. A command that only reads takes the first of these: `--share`, the library of "
+     "that is gone, or was filled only by numbers. A command that only reads takes the first of "
+     "these: `--share`, the library of "
      "your running peer, the configuration, a `./rfcs` with RFCs, the remembered library. What "
      "`./rfcs` lacks, it takes from the remembered one.\n"
      "`update`, `get`, `peer`, `mirror`, `sign` and `verify --repair` write, and their default is "
@@ -331,6 +332,9 @@ static const struct section sections[] = {
      "after 90 days without use. Until then `status` and `doctor` name it.",
      NULL, NULL},
     {"UPDATING",
+     "With numbers or ranges, as in `p2pdi update 9110 8600-8650`, `update` fetches only those "
+     "RFCs, with `rfc-index.txt`, `errata.json` and the signed list. A range means the RFCs in it "
+     "that the source has. A single number that is missing at the end gives status 1.\n"
      "`p2pdi update` runs `rsync` for `rsync.rfc-editor.org::rfcs-text-only`, and `curl` for "
      "`errata.json` at `https://www.rfc-editor.org/`. If rsync cannot connect, `curl` gets "
      "`rfc-index.txt` and the missing texts from that site, through the proxy in `https_proxy`. "

@@ -30,6 +30,7 @@
 struct item {
     uint32_t file; /* the RFC's number, or SUMS_COMPANION */
     char name[SUMS_NAME_SIZE];
+    bool is_named; /* the user has asked for this very number */
 
     /* The library's copy, which a peer would offer. take.c keeps these fields up to date. */
     char *ours;           /* path below the library; NULL: there is no readable copy */
@@ -118,7 +119,7 @@ static inline bool item_is_text(const struct item *item)
     return item->file < SUMS_COMPANION(0);
 }
 
-/* Finds or adds the item; adding moves the others. NULL: there is no memory. */
+/* Finds or adds the item; adding moves the others. NULL: the RFC is not asked for, or there is no memory. */
 struct item *items_get(struct update *u, uint32_t file);
 void items_free(struct update *u);
 /* Notes what the library has. */

@@ -194,9 +194,14 @@ enum di_err update_run(const struct update_config *cfg, struct update_result *re
     if (err == DI_OK)
         err = open_folders(&u);
     if (err == DI_OK) {
+        /* An update of some RFCs keeps the other texts that a killed update has fetched. */
+        const bool keeps_others = cfg->range_count > 0 && may_resume(&u);
         prepare_incoming(&u);
         err = fill(&u);
-        clear_incoming(&u, false);
+        if (keeps_others)
+            prepare_incoming(&u);
+        else
+            clear_incoming(&u, false);
     }
     if (err != DI_OK && result->offered == 0 && strstr(u.from, SERVER_PORT) != NULL)
         (void)snprintf(result->hint, sizeof result->hint, HINT_SERVER);

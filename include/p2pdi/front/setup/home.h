@@ -31,6 +31,8 @@ bool home_find_remembered(const char *state, char out[STATE_PATH_SIZE]);
  * exists. Returns whether w->library is the home library. Any thread.
  */
 bool home_remember(const struct where *w);
+/* As home_remember, for a library that got only chosen RFCs. A later home_remember replaces it. */
+bool home_remember_partial(const struct where *w);
 
 /*
  * Describes an unused state directory in a sentence: its size, its library, and when it will be
