@@ -2,6 +2,7 @@
 #include "p2pdi/front/setup/unusable.h"
 
 #include "p2pdi/library/store/library.h"
+#include "p2pdi/library/store/updating.h"
 
 #include <string.h>
 
@@ -37,7 +38,7 @@ void unusable_tell(struct events *e, const char *dir)
         events_say(e, "p2pdi: cannot read %s: %s", dir, state_why_unusable(dir, err));
     if (err != DI_OK || offer.texts > 0)
         return;
-    if (offer.documents > 0)
+    if (offer.documents > 0 && !library_is_updating(dir))
         events_say(e,
                    "p2pdi: %s has RFCs only as PDF, HTML or XML, but p2pdi needs texts like "
                    "rfc8609.txt; `p2pdi update`%s gets them",

@@ -6,6 +6,7 @@
 #include "p2pdi/common/state/state.h"
 #include "p2pdi/common/system/host.h"
 #include "p2pdi/common/system/system.h"
+#include "p2pdi/library/store/updating.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -126,6 +127,7 @@ static enum di_err open_folders(struct update *u)
         return update_fail(u, err, "cannot write into the directory", library, NULL, "");
     if (flock(u->incoming_fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
         return update_fail(u, DI_IN_USE, "cannot update", library, "another update is running", "");
+    library_mark_updating(u->incoming_fd);
     const char *source = u->kind == FROM_DIRECTORY ? u->from : u->incoming;
     if ((u->source_fd = open(source, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) < 0)
         return update_fail(u, DI_NOT_FOUND, "cannot read", source, strerror(errno),
@@ -194,6 +196,7 @@ enum di_err update_run(const struct update_config *cfg, struct update_result *re
     if (err == DI_OK)
         err = open_folders(&u);
     if (err == DI_OK) {
+        cfg->started(cfg->arg);
         /* An update of some RFCs keeps the other texts that a killed update has fetched. */
         const bool keeps_others = cfg->range_count > 0 && may_resume(&u);
         prepare_incoming(&u);

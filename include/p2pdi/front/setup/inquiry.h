@@ -36,6 +36,7 @@ struct inquiry {
 
     /* The fields below are private to inquiry.c. */
     bool has_failed_server; /* the server refuses or does not answer */
+    bool is_alone;          /* no server is named, and none runs here */
     bool has_texts;         /* a local library has texts of RFCs */
     struct buf gaps;        /* warnings that are still to be printed, each with a NUL */
     char old_index[RFC_INDEX_DATE_SIZE]; /* date of an outdated rfc-index.txt to warn of; or "" */
@@ -81,6 +82,9 @@ void inquiry_tell_updated(struct events *e, struct number_set *rfcs);
  * from the failed look-up.
  */
 enum cli_exit inquiry_nobody(struct inquiry *q, const struct consult_gaps *gaps, const char *what)
+    DI_MUST_CHECK;
+/* As inquiry_nobody, for a look-up of one RFC. The hint says how to get that RFC. */
+enum cli_exit inquiry_nobody_has(struct inquiry *q, const struct consult_rfc *doc, const char *what)
     DI_MUST_CHECK;
 /* Reports that the RFC has no text anywhere, for example because it was never issued. */
 enum cli_exit inquiry_absent(struct inquiry *q, uint32_t rfc, enum rfc_absence absence)

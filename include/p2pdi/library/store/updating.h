@@ -1,0 +1,15 @@
+/* Lets other processes see that an update is filling a library. Any thread. */
+#ifndef P2PDI_STORE_UPDATING_H
+#define P2PDI_STORE_UPDATING_H
+
+#include <stdbool.h>
+
+/*
+ * Marks the library as being updated until incoming_fd is closed. The caller holds the flock of
+ * that folder, HIDDEN_INCOMING.
+ */
+void library_mark_updating(int incoming_fd);
+/* Is an update of the library running? The question takes no lock, so it cannot fail an update. */
+bool library_is_updating(const char *dir);
+
+#endif
