@@ -33,6 +33,8 @@ bool home_find_remembered(const char *state, char out[STATE_PATH_SIZE]);
 bool home_remember(const struct where *w);
 /* As home_remember, for a library that got only chosen RFCs. A later home_remember replaces it. */
 bool home_remember_partial(const struct where *w);
+/* Was the home library remembered by home_remember_partial? */
+bool home_is_partial(const char *state);
 
 /*
  * Describes an unused state directory in a sentence: its size, its library, and when it will be
