@@ -19,7 +19,7 @@ warning="Warning: Permanently added 'far' (ED25519) to the list of known hosts."
 while IFS='|' read -r NOISE REFUSAL cause; do
     expect 1 update update --from far:nosuch --share library
     has update.err "$cause"
-    has_not update.err "$NOISE"
+    [[ $NOISE == *"$cause"* ]] || has_not update.err "$NOISE"
 done <<END
 $warning||nosuch" failed
 Notice: for members only||nosuch" failed
@@ -29,6 +29,7 @@ Notice: for members only|ssh: connect to host far port 22: Connection refused|Co
 ** Upgrade the server: https://example.org/pq.html|Received disconnect from far: Too many failures|Too many failures
 ** Upgrade the server: https://example.org/pq.html|sh: 1: rsync: not found|not found
 ** Upgrade the server: https://example.org/pq.html|zsh:1: command not found: rsync|command not found
+zsh:1: command not found: rsync|rsync: [Receiver] safe_write failed to write 4 bytes to socket: Broken pipe (32)|not found
 Offending ED25519 key in known_hosts:1|Host key verification failed.|Host key verification failed
 END
 
