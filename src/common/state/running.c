@@ -130,10 +130,10 @@ bool state_running_find_site(const char *root, const char *library, struct state
     return find(root, library, true, out);
 }
 
-/* ---- peers that have ended ------------------------------------------------------------------- */
+/* ---- the peers of one library ---------------------------------------------------------------- */
 
-/* Has that peer ended, and did it serve this library? real: the library's real path. */
-static bool has_served(const char *peer, const char *real)
+/* Does or did that peer serve this library? real: the library's real path. */
+static bool has_library(const char *peer, const char *real, bool *is_running)
 {
     char path[STATE_PATH_SIZE + NAME_MAX + sizeof NAME + 1], text[STATE_PATH_SIZE] = "";
     struct flock lock = {.l_type = F_RDLCK};
@@ -141,10 +141,35 @@ static bool has_served(const char *peer, const char *real)
     const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
     if (fd < 0)
         return false;
-    const bool has_ended = fcntl(fd, F_OFD_GETLK, &lock) == 0 && lock.l_type == F_UNLCK &&
-                           read(fd, text, sizeof text - 1) > 0;
+    *is_running = fcntl(fd, F_OFD_GETLK, &lock) != 0 || lock.l_type != F_UNLCK;
+    const bool is_read = read(fd, text, sizeof text - 1) > 0;
     (void)close(fd);
-    return has_ended && strcmp(text, real) == 0;
+    return is_read && strcmp(text, real) == 0;
+}
+
+void state_walk_peers(const char *root, const char *rs, const char *library,
+                      void (*visit)(void *arg, const struct state_peer *peer), void *arg)
+{
+    char real[PATH_MAX], name[40], buffer[STATE_PATH_SIZE];
+    const unsigned last = state_slot_last(root);
+
+    if (realpath(library, real) == NULL || state_peer_name(rs, library, name) != DI_OK)
+        return;
+    for (unsigned slot = 1; slot <= last; slot++) {
+        const char *path = state_slot_path(root, slot, buffer);
+        DIR *dir = opendir(path);
+        if (dir == NULL)
+            continue;
+        for (const struct dirent *entry = readdir(dir); entry != NULL; entry = readdir(dir)) {
+            const char *found = strstr(entry->d_name, name);
+            struct state_peer peer = {.is_beside = found != NULL && found != entry->d_name};
+            (void)snprintf(peer.directory, sizeof peer.directory, "%s/%s", path, entry->d_name);
+            if ((has_library(peer.directory, real, &peer.is_running) || found != NULL) &&
+                !state_occupant_is_elsewhere(peer.directory, slot))
+                visit(arg, &peer);
+        }
+        (void)closedir(dir);
+    }
 }
 
 static void keep_larger(const char *peer, const char *name, const char *to)
@@ -171,7 +196,8 @@ void state_take_over(const char *root, const char *library, const struct state_d
         return;
     for (const struct dirent *entry = readdir(dir); entry != NULL; entry = readdir(dir)) {
         (void)snprintf(peer, sizeof peer, "%s/%s", slot, entry->d_name);
-        if (has_served(peer, real))
+        bool is_running = false;
+        if (has_library(peer, real, &is_running) && !is_running)
             keep_larger(peer, name, to);
     }
     (void)closedir(dir);
