@@ -1,0 +1,71 @@
+/* Reports the texts that have rotted on the disk, for `verify`. Main thread. */
+#include "damage.h"
+
+#include "p2pdi/front/setup/signed_list.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+/* Do more of the other holders have the new bytes than the cached ones? */
+static bool is_confirmed(struct peer *peer, const struct surveyed *f, const struct rot *rot)
+{
+    uint32_t rfc = f->file;
+    struct holding *offers = NULL;
+    size_t count = 0;
+    /* The peers that run on this library are among the holders, but prove nothing. */
+    int for_new = -(int)rot->offers_of_new, for_cached = -(int)rot->offers_of_cached;
+
+    if (peer == NULL ||
+        select_offers(peer_modules(peer).catalog, &(struct numbers){.n = &rfc, .count = 1}, &offers,
+                      &count) != DI_OK)
+        return false;
+    for (size_t i = 0; i < count; i++) {
+        if (sha256_equal(&offers[i].sha256, &f->sha256))
+            for_new++;
+        else if (sha256_equal(&offers[i].sha256, &rot->cached))
+            for_cached++;
+    }
+    free(offers);
+    return for_new > 0 && for_new > for_cached;
+}
+
+void damage_note(struct damage *d, const struct surveyed *f, bool is_signed)
+{
+    struct rot rot;
+
+    if (!rot_check_text(d->check, f, &rot))
+        return;
+    if (is_signed || is_confirmed(d->peer, f, &rot)) {
+        rot_check_accept(d->check, f);
+        return;
+    }
+    d->count++;
+    d->last_rfc = f->file;
+    (void)snprintf(d->last_path, sizeof(d->last_path), "%s/%s", d->library, f->path);
+    signed_list_print_file(d->events, "damaged", f->file,
+                           "its SHA-256 has changed, but its size and times have not");
+}
+
+enum cli_exit damage_conclude(const struct damage *d)
+{
+    struct problem p;
+
+    if (d->count == 0)
+        return CLI_EXIT_OK;
+    if (d->count == 1) {
+        problem_set(&p, "", "the disk may be failing", "the file of RFC %" PRIu32 " is damaged",
+                    d->last_rfc);
+        problem_hint(&p,
+                     "to accept the file as it is, run touch %s; to replace it, move it out of the "
+                     "library and run p2pdi get %" PRIu32 " or p2pdi update",
+                     shell_path(d->last_path, "FILE").text, d->last_rfc);
+    } else {
+        problem_set(&p,
+                    "to accept a file as it is, run touch FILE; to replace it, move it out of the "
+                    "library and run p2pdi get NUMBER or p2pdi update",
+                    "the disk may be failing", "%zu files are damaged", d->count);
+    }
+    events_problem(d->events, &p);
+    return CLI_EXIT_MISMATCH;
+}
