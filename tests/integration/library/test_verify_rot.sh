@@ -29,6 +29,13 @@ offers_right() { "$P2PDI" ls --json --rs "$rs" --share none --state "$work/ls.st
 for number in 8601 8602 8603; do document right $number; done
 cp -r right a.rfcs
 start_rs rs
+
+# A peer's hashes can be read as soon as it has scanned its library, even if no time passes.
+with_stopped_clock start_peer a --manual
+event a library
+is_right 8601
+kill -KILL "${pid[a]}"
+ended a 137
 rot 8601
 
 # Nobody else has the RFC. A second run says the same, and so does a run without a server.
