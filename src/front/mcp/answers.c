@@ -110,7 +110,8 @@ static void write_head(struct answer *a, const char *title)
     if (count_verified(a) > 0 || n->has_errata)
         buf_printf(a->out, "Verified errata in the whole RFC: %zu\n", count_verified(a));
     else
-        buf_append_str(a->out, "Verified errata: not known, since no errata.json could be read.\n");
+        buf_append_str(a->out,
+                       "Verified errata: not known, since errata.json is missing or damaged.\n");
     write_errata(a, "Of these, in no known section (read without a section shows them): ", NULL);
 }
 

@@ -224,7 +224,7 @@ void search_json_notes(struct buf *out, const struct rfc_notes *n)
 bool search_json_read_notes(struct slice json, uint32_t rfc, struct rfc_notes *to)
 {
     json_t *root = load(json), *errata = json_object_get(root, "errata");
-    bool is_good = json_is_array(errata), takes_errata = to->errata_count == 0;
+    bool is_good = json_is_array(errata), takes_errata = to->errata_count == 0 || !to->has_errata;
     if (to->year == 0)
         to->year = READ_NUMBER(root, "year", 9999);
     to->status = briefs_better_status(to->status, rfc_status_parse(text_at(root, "status")));

@@ -329,8 +329,7 @@ static enum di_err ask_notes(struct consult *c, void *arg)
         n->is_unchecked |= cards_is_unchecked(cards, out->current.rfcs[i]);
     out->index_date_s = cards_index_date_s(cards);
     out->has_index = out->year != 0 && out->index_date_s != 0;
-    out->has_errata = cards_errata(cards, n->rfc, rfc_notes_add_erratum, out) &&
-                      cards_trouble(cards, CARDS_ERRATA) == NULL;
+    out->has_errata = cards_errata(cards, n->rfc, rfc_notes_add_erratum, out);
     n->is_unchecked |= c->is_trusting && out->errata_count > 0 && !is_signed(c, CARDS_ERRATA);
     return DI_OK;
 }
@@ -351,7 +350,7 @@ static bool merge_notes(const struct consult *c, struct rfc_notes *own,
         if (heard->updated_by.count > own->updated_by.count)
             own->updated_by = heard->updated_by;
     }
-    if (before.errata_count == 0 && !is_signed(c, CARDS_ERRATA))
+    if ((before.errata_count == 0 || !before.has_errata) && !is_signed(c, CARDS_ERRATA))
         for (size_t i = 0; i < heard->errata_count; i++)
             (void)rfc_notes_add_erratum(own, &heard->errata[i]);
     return own->year != before.year || own->status != before.status ||

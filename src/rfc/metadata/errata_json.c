@@ -47,6 +47,13 @@ static bool read_id(const json_t *object, uint32_t *id)
            text_parse_u32(slice_of(string_of(object, "errata_id")), UINT32_MAX, id);
 }
 
+/* Reads "RFC0791". Returns 0 for anything else. */
+static uint32_t read_rfc(struct slice doc)
+{
+    uint32_t rfc = 0;
+    return slice_take(&doc, SLICE("RFC")) && text_parse_u32(doc, RFC_NUMBER_MAX, &rfc) ? rfc : 0;
+}
+
 static bool read_erratum(const json_t *object, struct rfc_erratum *e)
 {
     *e = (struct rfc_erratum){.state = RFC_ERRATUM_REPORTED,
@@ -61,9 +68,8 @@ static bool read_erratum(const json_t *object, struct rfc_erratum *e)
     for (enum rfc_erratum_state state = 0; state < RFC_ERRATUM_STATE_COUNT; state++)
         if (strcmp(string_of(object, "errata_status_code"), states[state].text) == 0)
             e->state = state;
-    const char *doc = string_of(object, "doc-id");
-    return read_id(object, &e->id) && strncmp(doc, "RFC", 3) == 0 &&
-           text_parse_u32(slice_of(doc + 3), RFC_NUMBER_MAX, &e->rfc) && e->rfc != 0;
+    e->rfc = read_rfc(slice_of(string_of(object, "doc-id")));
+    return read_id(object, &e->id) && e->rfc != 0;
 }
 
 /* Reads "2019-09-10 16:09:03", or a day alone. Returns 0 for anything else. */
@@ -79,9 +85,14 @@ static int64_t read_date(const char *date)
     return text_parse_rfc3339(slice_of(stamp), &date_s) ? date_s : 0;
 }
 
+static bool is_json_space(char c)
+{
+    return c == ' ' || c == '\n' || c == '\r' || c == '\t';
+}
+
 static void skip_space(struct slice *s)
 {
-    while (s->n > 0 && (*s->p == ' ' || *s->p == '\n' || *s->p == '\r' || *s->p == '\t'))
+    while (s->n > 0 && is_json_space(*s->p))
         *s = (struct slice){s->p + 1, s->n - 1};
 }
 
@@ -95,16 +106,72 @@ static bool take(struct slice *s, struct slice token)
     return true;
 }
 
-static json_t *take_value(struct slice *s)
+/* Returns NULL if s does not begin with a value, and then sets *is_cut if s ends within one. */
+static json_t *take_value(struct slice *s, bool *is_cut)
 {
     json_error_t where;
     json_t *value =
         json_loadb(s->p, DI_MIN(s->n, OBJECT_MAX), JSON_DISABLE_EOF_CHECK | JSON_ALLOW_NUL, &where);
+    *is_cut = value == NULL && json_error_code(&where) == json_error_premature_end_of_input;
     if (value != NULL) {
         *s = (struct slice){s->p + where.position, s->n - (size_t)where.position};
         skip_space(s);
     }
     return value;
+}
+
+/*
+ * Returns the offset of the next object after the start of s, or s.n. It cannot count brackets,
+ * because the damage may have hit a quotation mark.
+ */
+static size_t find_next_object(struct slice s)
+{
+    for (size_t at = 1; at < s.n; at++) {
+        struct slice rest = slice_after(s, at);
+        if (s.p[at] == '{' && take(&rest, SLICE("{")) && take(&rest, SLICE("\"")))
+            return at;
+    }
+    return s.n;
+}
+
+/* Returns the RFC that damaged bytes are about, or 0 if they may have held other errata, too. */
+static uint32_t rfc_of_damaged(struct slice bytes)
+{
+    uint32_t rfc = 0;
+    size_t names = 0;
+    while (bytes.n > 0) {
+        if ((unsigned char)bytes.p[0] < ' ' && !is_json_space(bytes.p[0]))
+            return 0; /* an overwritten block of the disk */
+        if (take(&bytes, SLICE("\"doc-id\""))) {
+            names++;
+            if (take(&bytes, SLICE(":")) && take(&bytes, SLICE("\"")))
+                rfc = read_rfc(slice_split(bytes, '"', &(struct slice){0}));
+        } else {
+            bytes = slice_after(bytes, 1);
+        }
+    }
+    return names == 1 ? rfc : 0;
+}
+
+static bool ends_list(struct slice s)
+{
+    while (s.n > 0 && is_json_space(s.p[s.n - 1]))
+        s.n--;
+    return s.n > 0 && s.p[s.n - 1] == ']';
+}
+
+/* Counts the erratum in the edition, and passes it on. Returns whether to continue. */
+static bool add_object(struct rfc_list_edition *edition, const json_t *object, int64_t now_s,
+                       rfc_erratum_fn *each, void *ctx)
+{
+    struct rfc_erratum erratum;
+    if (!read_erratum(object, &erratum))
+        return true;
+    const int64_t date_s = read_date(string_of(object, "update_date"));
+    if (date_s > edition->date_s && date_s <= now_s + RFC_LIST_AHEAD_S)
+        edition->date_s = date_s;
+    edition->count++;
+    return each == NULL || each(ctx, &erratum);
 }
 
 struct rfc_list_edition rfc_errata_read(struct slice json, int64_t now_s, rfc_erratum_fn *each,
@@ -116,22 +183,30 @@ struct rfc_list_edition rfc_errata_read(struct slice json, int64_t now_s, rfc_er
     skip_space(&json);
     if (!take(&json, SLICE("[")))
         return edition;
-    bool sound = true;
-    do {
-        json_t *object = take_value(&json);
-        struct rfc_erratum erratum;
-        sound = json_is_object(object);
-        if (sound && read_erratum(object, &erratum)) {
-            int64_t date_s = read_date(string_of(object, "update_date"));
-            if (date_s > edition.date_s && date_s <= now_s + RFC_LIST_AHEAD_S)
-                edition.date_s = date_s;
-            edition.count++;
-            sound = each == NULL || each(ctx, &erratum);
+    bool is_whole = false;
+    for (bool continues = true; continues && json.n > 0;) {
+        const struct slice from = json;
+        bool is_cut = false;
+        json_t *object = take_value(&json, &is_cut);
+        if (json_is_object(object)) {
+            continues = add_object(&edition, object, now_s, each, ctx);
+            if (continues && !take(&json, SLICE(",")) && take(&json, SLICE("]"))) {
+                is_whole = json.n == 0;
+                continues = false;
+            }
+        } else if (edition.damaged_count < RFC_LIST_DAMAGED_MAX) {
+            const size_t next = find_next_object(from);
+            json = slice_after(from, next);
+            is_whole = json.n == 0 && !is_cut && ends_list(from);
+            if (json.n > 0 || is_whole)
+                edition.damaged[edition.damaged_count++] =
+                    rfc_of_damaged((struct slice){from.p, next});
+        } else {
+            continues = false;
         }
         json_decref(object);
-    } while (sound && take(&json, SLICE(",")));
+    }
     if (edition.count > 0)
-        edition.verdict =
-            sound && take(&json, SLICE("]")) && json.n == 0 ? RFC_LIST_WHOLE : RFC_LIST_CUT_OFF;
+        edition.verdict = is_whole ? RFC_LIST_WHOLE : RFC_LIST_CUT_OFF;
     return edition;
 }

@@ -35,6 +35,9 @@ bool rfc_notes_add_erratum(void *notes, const struct rfc_erratum *e)
 
     if (e->state == RFC_ERRATUM_REJECTED || n->errata_count == ERRATA_MAX)
         return true;
+    for (size_t i = 0; i < n->errata_count; i++)
+        if (n->errata[i].id == e->id)
+            return true;
     for (size_t i = 0; i < count; i++)
         size += strlen(*strings[i]) + 1;
     if (!ARRAY_ROOM(n->errata, n->errata_count, n->errata_cap) ||

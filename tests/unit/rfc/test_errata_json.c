@@ -1,5 +1,6 @@
 #include "../../support/test.h"
 
+#include "p2pdi/common/base/buf.h"
 #include "p2pdi/rfc/metadata/errata_json.h"
 
 #include <stdio.h>
@@ -40,6 +41,52 @@ TEST(no_beginning_of_a_list_is_whole)
         assert_int_equal(rfc_errata_read((struct slice){LIST, n}, NOW_S, NULL, NULL).verdict,
                          n > first_end ? RFC_LIST_CUT_OFF : RFC_LIST_OTHER);
     assert_int_equal(rfc_errata_read(SLICE(LIST "x"), NOW_S, NULL, NULL).verdict, RFC_LIST_CUT_OFF);
+}
+
+#define SOUND(n) "{\"errata_id\":" #n ",\"doc-id\":\"RFC" #n "\",\"notes\":\"a {\"}"
+
+TEST(a_damaged_erratum_costs_only_itself)
+{
+    static const struct {
+        const char *object;
+        uint32_t rfc;
+    } damaged[] = {
+        {"{\"errata_id\":5,\"doc-id\":\"RFC5\",\"notes\":\"Qu\xe9nce\"}", 5},
+        {"{\"errata_id\":5,\"notes\":\"\\ud83d },{\\\"\",\"doc-id\" : \"RFC0005\"}", 5},
+        {"{\"errata_id\":5,\"doc-id\":\"RFC5\",notes\":\"\"}", 5},
+        {"{\"errata_id\":5,\"doc-id\":\"RF\xff\"}", 0},
+        {"{\"errata_id\":5,\"doc-id\":\"RFC5\",\"notes\":\"\1\1\1\"}", 0},
+    };
+    for (size_t i = 0; i < sizeof damaged / sizeof damaged[0]; i++) {
+        for (size_t place = 0; place < 3; place++) {
+            const char *objects[3] = {SOUND(1), SOUND(2), SOUND(3)};
+            char list[300];
+            objects[place] = damaged[i].object;
+            (void)snprintf(list, sizeof list, "[%s, %s,\n%s]\n", objects[0], objects[1],
+                           objects[2]);
+            const struct rfc_list_edition e = rfc_errata_read(slice_of(list), NOW_S, NULL, NULL);
+            assert_int_equal(e.verdict, RFC_LIST_WHOLE);
+            assert_int_equal(e.count, 2);
+            assert_int_equal(e.damaged_count, 1);
+            assert_int_equal(e.damaged[0], damaged[i].rfc);
+            for (struct slice cut = {list, strlen(list) - 2}; cut.n > 0; cut.n--)
+                assert_int_not_equal(rfc_errata_read(cut, NOW_S, NULL, NULL).verdict,
+                                     RFC_LIST_WHOLE);
+        }
+    }
+}
+
+TEST(a_list_that_is_damaged_throughout_is_refused)
+{
+    struct buf list;
+    buf_init(&list, 10000);
+    buf_append_str(&list, "[" SOUND(1));
+    for (size_t i = 0; i <= RFC_LIST_DAMAGED_MAX; i++)
+        buf_append_str(&list, ",{\"notes\":\"\xe9\"}");
+    buf_append_str(&list, "]");
+    assert_int_equal(rfc_errata_read(buf_slice(&list), NOW_S, NULL, NULL).verdict,
+                     RFC_LIST_CUT_OFF);
+    buf_fini(&list);
 }
 
 TEST(other_files_are_no_list_of_errata)

@@ -65,7 +65,7 @@ struct rfc_info {
     struct rfc_card card; /* the related RFCs are complete only in `lists` */
     struct number_set lists[INFO_LIST_COUNT];
     bool has_text;     /* false: sections and references are not known */
-    bool has_errata;   /* false: neither a library nor a peer has errata.json */
+    bool has_errata;   /* false: errata may be missing, as errata.json is absent or damaged */
     bool is_cut;       /* the text is too long: later sections and references are missing */
     bool is_unchecked; /* with --trust: the signed list does not vouch for all of this */
     enum rfc_absence absence;

@@ -41,9 +41,10 @@ struct rfc_erratum {
 typedef bool rfc_erratum_fn(void *ctx, const struct rfc_erratum *erratum);
 
 /*
- * Calls each (may be NULL) for every erratum up to the end or the first damage. Objects without an
- * id or an RFC are skipped. The edition's date is the latest update_date that is not in the future.
- * Lack of memory looks like damage.
+ * Calls each (may be NULL) for every erratum. Objects without an id or an RFC are skipped. So are
+ * damaged ones, which the edition lists; with more than RFC_LIST_DAMAGED_MAX it counts as cut off.
+ * The edition's date is the latest update_date that is not in the future. Lack of memory looks like
+ * damage.
  */
 struct rfc_list_edition rfc_errata_read(struct slice json, int64_t now_s, rfc_erratum_fn *each,
                                         void *ctx);

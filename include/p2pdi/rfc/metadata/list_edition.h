@@ -7,6 +7,7 @@
 
 /* A date up to this far ahead is accepted, since the RFC Editor may be in another time zone. */
 #define RFC_LIST_AHEAD_S (INT64_C(24) * 3600)
+#define RFC_LIST_DAMAGED_MAX 100
 
 struct rfc_list_edition {
     enum rfc_list_verdict {
@@ -18,6 +19,9 @@ struct rfc_list_edition {
     } verdict;
     int64_t date_s; /* since 1970, UTC; 0: it has no date */
     size_t count;   /* the number of complete entries */
+    /* The RFC of each damaged entry that was skipped; 0: unknown. The list may still be whole. */
+    uint32_t damaged[RFC_LIST_DAMAGED_MAX];
+    size_t damaged_count;
 };
 
 #endif
