@@ -66,6 +66,14 @@ static void say_rfcs(struct consult_gaps *g, const char *before, const struct co
     buf_fini(&names);
 }
 
+static struct consult_named name_all(const struct number_set *rfcs)
+{
+    struct consult_named named = {0};
+    for (size_t i = 0; i < rfcs->count; i++)
+        consult_name(&named, rfcs->at[i]);
+    return named;
+}
+
 static void say_silent_peers(const struct others *o, struct consult_gaps *g)
 {
     size_t silent = 0;
@@ -117,25 +125,46 @@ static void say_peers(const struct consult *c, struct consult_gaps *g)
         consult_say(g, MISSING "only %d of %zu peers were asked", CROWD_PEERS_MAX, c->peer_count);
 }
 
+static void say_unread(void *gaps, const struct number_set *rfcs, const char *why)
+{
+    const struct consult_named named = name_all(rfcs);
+    char predicate[CONSULT_SENTENCE_SIZE];
+    (void)snprintf(predicate, sizeof predicate, "could not be read: %s", why);
+    say_rfcs(gaps, MISSING, &named, predicate, predicate);
+}
+
 static void say_index(const struct consult_library *l, struct consult_gaps *g)
 {
     struct fulltext *f = l->from.fulltext;
     const size_t cut = g->lacks.has_searched ? fulltext_cut(f) : 0;
-    say_count(g, fulltext_unread(f), "text could not be read", "texts could not be read");
+    if (!fulltext_each_unread(f, say_unread, g))
+        say_count(g, fulltext_unread(f), "text could not be read", "texts could not be read");
     if (cut > 0)
         consult_say(g, MISSING "of %zu long text%s only the first %zu MiB are searched", cut,
                     cut == 1 ? "" : "s", FULLTEXT_TEXT_MAX >> 20);
+}
+
+static void say_list(struct cards *cards, enum cards_part part, struct consult_gaps *g)
+{
+    const char *trouble = cards_trouble(cards, part);
+    const char *before = part == CARDS_INDEX ? "in rfc-index.txt, " : "in errata.json, ";
+    struct number_set damaged = {0};
+    if (trouble != NULL)
+        consult_say(g, "%s", trouble);
+    cards_damaged(cards, part, &damaged);
+    const struct consult_named named = name_all(&damaged);
+    say_rfcs(g, before, &named, "has a damaged entry, which is skipped",
+             "have damaged entries, which are skipped");
+    number_set_fini(&damaged);
 }
 
 static void say_cards(const struct consult_library *l, struct consult_gaps *g)
 {
     if (cards_are_stale(l->from.cards))
         consult_say(g, MISSING "new titles or errata are still being read");
-    for (enum cards_part part = CARDS_INDEX; part <= CARDS_ERRATA; part++) {
-        const char *trouble = (l->parts & part) ? cards_trouble(l->from.cards, part) : NULL;
-        if (trouble != NULL)
-            consult_say(g, "%s", trouble);
-    }
+    for (enum cards_part part = CARDS_INDEX; part <= CARDS_ERRATA; part++)
+        if (l->parts & part)
+            say_list(l->from.cards, part, g);
 }
 
 static const char *why_not_kept(const struct consult_library *l, enum di_err err)

@@ -29,6 +29,14 @@ failing 8601 0 borrowed read 8601
 has borrowed.log 'Line 200 of document 8601'
 has borrowed.err 'RFC 8601 here cannot be read'
 
+document a.rfcs 8604
+failing 8604 0 search search document
+has search.log 'RFC 8603'
+has search.err 'RFC 8604 could not be read: input/output error'
+expect 0 again search document --rs "$rs" --share a.rfcs --state a.state
+has again.log 'RFC 8604'
+has_not again.err 'could not be read'
+
 failing 8601 1 verify verify
 has verify.err 'rfc8601.txt cannot be read: input/output error'
 has_not verify.log differs missing

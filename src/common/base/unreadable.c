@@ -1,0 +1,26 @@
+/* Warns once about each document that the disk cannot deliver. Any thread. */
+#include "p2pdi/common/base/unreadable.h"
+
+#include "p2pdi/common/base/log.h"
+
+#include <stdatomic.h>
+#include <stddef.h>
+
+#define WARNINGS_MAX 100 /* a disk that fails as a whole must not flood the log */
+
+void unreadable_warn(uint32_t rfc, const char *why)
+{
+    /* No lock, because background tasks call this as well as workers. 0 is a free slot. */
+    static _Atomic(uint32_t) warned[WARNINGS_MAX];
+
+    for (size_t i = 0; i < WARNINGS_MAX; i++) {
+        uint32_t found = 0;
+
+        if (atomic_compare_exchange_strong(&warned[i], &found, rfc)) {
+            log_write(LOG_WARN, "RFC %u in the library cannot be read: %s", rfc, why);
+            return;
+        }
+        if (found == rfc)
+            return;
+    }
+}
