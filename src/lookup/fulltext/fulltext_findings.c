@@ -62,10 +62,17 @@ static bool find_sources(struct cards *cards, uint32_t rfc, struct sources *out)
     return out->notes.current.count + out->notes.updated_by.count > 0;
 }
 
+struct text_reader {
+    struct cards *cards;
+    bool has_failed; /* some text is here, but could not be read */
+};
+
 /* A page does not mark its findings as unchecked, so they come only from signed texts. */
-static enum di_err read_text(void *cards, uint32_t rfc, struct buf *out)
+static enum di_err read_text(void *arg, uint32_t rfc, struct buf *out)
 {
-    const enum di_err err = cards_read_text(cards, rfc, out);
+    struct text_reader *r = arg;
+    const enum di_err err = cards_read_text(r->cards, rfc, out);
+    r->has_failed |= err != DI_OK && err != DI_NOT_FOUND;
     return err == DI_OK && cards_judge_bytes(rfc, out) != TRUST_RIGHT ? DI_NOT_FOUND : err;
 }
 
@@ -85,16 +92,20 @@ static void keep(struct db *db, const struct rfc_text *t, const struct sources *
     db_end(db);
 }
 
-/* A text that cannot be read is tried again after the library's next change. */
+/*
+ * Stores nothing if one of the texts cannot be read, since a page would take the findings for
+ * complete. They are tried again after the library's next change.
+ */
 static void compare(struct fulltext *f, uint32_t rfc, struct sources *s)
 {
     const struct rfc_cancel cancel = {f->db.place.is_cancelled, f->db.place.arg};
+    struct text_reader reader = {.cards = f->cards};
     struct rfc_text *t = NULL;
-    db_fail(&f->db, rfc_findings_read(rfc, read_text, f->cards, cancel, &t));
-    if (t != NULL) {
-        db_fail(&f->db, rfc_findings_add(&s->notes, t, RFC_FINDINGS_ALL, read_text, f->cards));
+    db_fail(&f->db, rfc_findings_read(rfc, read_text, &reader, cancel, &t));
+    if (t != NULL)
+        db_fail(&f->db, rfc_findings_add(&s->notes, t, RFC_FINDINGS_ALL, read_text, &reader));
+    if (t != NULL && !reader.has_failed)
         keep(&f->db, t, s);
-    }
     rfc_text_free(t);
     rfc_notes_fini(&s->notes);
 }
@@ -205,11 +216,12 @@ static void add_updates_by(struct fulltext *f, uint32_t rfc, struct search_hit *
 {
     const struct rfc_cancel cancel = {f->db.place.is_cancelled, f->db.place.arg};
     struct hit_update kept[HIT_SECTIONS_MAX] = {0};
+    struct text_reader reader = {.cards = f->cards};
     struct rfc_text *later = NULL;
     if (cards_judge_text(f->cards, rfc) != TRUST_RIGHT)
         return;
     if (!mentions_find(f, rfc, hit, kept))
-        db_fail(&f->db, rfc_findings_read(rfc, read_text, f->cards, cancel, &later));
+        db_fail(&f->db, rfc_findings_read(rfc, read_text, &reader, cancel, &later));
     for (size_t i = 0; i < hit->section_count; i++) {
         struct hit_section *s = &hit->sections[i];
         add_update(s, later != NULL ? mentions_read(later, hit->rfc, s->number) : kept[i]);

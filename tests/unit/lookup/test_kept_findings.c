@@ -1,8 +1,15 @@
 /* The findings that a peer keeps for its pages. */
+/* ld: -Wl,--wrap=pread */
 #include "../../support/test.h"
 #include "../search_help.h"
 
 #include "p2pdi/lookup/fulltext/fulltext.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #define FOOD "\n\n   Give each bird millet, barley and clean water at dawn.\n\n"
 #define OLD "1.  Feeding" FOOD
@@ -62,6 +69,39 @@ TEST_WITH(findings_are_kept_until_a_later_text_changes, shelf_setup, shelf_teard
     assert_false(look(*state, false).is_whole);
     assert_true(look(*state, true).is_whole);
     assert_int_equal(look(*state, false).successor.rfc, 0);
+}
+
+static size_t bad_size; /* a read of exactly so many bytes fails */
+
+ssize_t __real_pread(int fd, void *p, size_t n, off_t at);
+ssize_t __wrap_pread(int fd, void *p, size_t n, off_t at);
+ssize_t __wrap_pread(int fd, void *p, size_t n, off_t at)
+{
+    if (n != bad_size)
+        return __real_pread(fd, p, n, at);
+    errno = EIO;
+    return -1;
+}
+
+TEST_WITH(findings_are_not_kept_without_a_later_text_that_is_unreadable, shelf_setup,
+          shelf_teardown)
+{
+    const struct shelf *shelf = *state;
+    char path[PATH_MAX];
+    struct stat st;
+
+    shelf_rfc(*state, 1, "Pigeons", "", OLD);
+    shelf_rfc(*state, 2, "Pigeons", "Obsoletes: 1", "1.  Diet" FOOD);
+    assert_false(look(shelf, false).is_whole);
+    (void)snprintf(path, sizeof path, "%s/rfc2.txt", shelf->library);
+    assert_int_equal(stat(path, &st), 0);
+    bad_size = (size_t)st.st_size;
+    const bool is_whole = look(shelf, true).is_whole;
+    bad_size = 0;
+    assert_false(is_whole);
+
+    shelf_rfc(*state, 3, "Doves", "", OLD);
+    assert_string_equal(look(shelf, true).successor.title, "Diet");
 }
 
 TEST_WITH(the_parts_of_a_split_section_are_kept_in_their_order, shelf_setup, shelf_teardown)
