@@ -89,6 +89,15 @@ static enum di_err list_offers(void *arg, uint32_t rfc, struct wire_index_row **
 
 /* ---- the text -------------------------------------------------------------------------------- */
 
+/* Does the disk fail to deliver the document? library_file_text cannot tell that from a change. */
+static bool is_unreadable(struct library *library, const struct library_doc *doc)
+{
+    char *bytes = NULL;
+    const enum di_err err = library_read(library, doc, &bytes);
+    free(bytes);
+    return err == DI_IO;
+}
+
 /* Parses the text of the peer's own library. It leaves *text NULL if there is none. */
 static enum di_err read_own(const struct page_source *from, uint32_t rfc, struct rfc_text **text,
                             struct written *out)
@@ -107,6 +116,8 @@ static enum di_err read_own(const struct page_source *from, uint32_t rfc, struct
     if (err == DI_OK)
         err = rfc_text_new_cancellable(rfc, (struct slice){bytes, (size_t)doc->size_bytes},
                                        from->cancel, text);
+    if (err == DI_IN_USE && is_unreadable(from->library, doc))
+        err = DI_IO;
     out->is_of_own_text = true;
     out->text = doc->sha256;
     library_file_release(file);
