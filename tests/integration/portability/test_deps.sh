@@ -52,6 +52,24 @@ has calls --no-remove
 ! refusing apt-get uthash-dev || fail 'it goes on without a library'
 has deps.log 'cannot install uthash-dev'
 
+# The benchmarks' services are announced. On a terminal, they are installed only after a yes.
+python=$(type -P python3)
+benches() { rm -f calls && "$@" env PATH="$work/bin" CC=cc "$deps" bench >deps.log 2>&1; }
+on_terminal() { "$python" -c 'import pty, sys; pty.spawn(sys.argv[2:])' "$@" <<<"$1"; }
+benches </dev/null
+has deps.log 'start services' redis-server
+has calls redis-server
+benches on_terminal y
+has calls redis-server
+benches on_terminal ''
+has calls ripgrep
+has_not calls redis-server nginx transmission-daemon opentracker
+
+play apt-get :
+play clang-format :
+env -i PATH="$work/bin" make -s -C "${deps%/contrib/*}" format FORMATTED= >make.log 2>&1 || fail 'make format fails: see make.log'
+has_not make.log installing
+
 play cc :
 play pkg-config :
 rm bin/sudo
