@@ -229,6 +229,8 @@ TEST(an_address_is_split_however_people_write_it)
         {"HTTP://rs.example:1/", "rs.example", 1},
         {"http://[::1]:2/", "::1", 2},
         {"rs.example/", "rs.example", -1},
+        {"http://[::1]:2/library", "::1", 2},
+        {"http://library/library/", "library", -1},
         {"\xc3\xbc.example", "\xc3\xbc.example", -1},
     };
     static const char *const bad[] = {

@@ -51,7 +51,7 @@ bool addr_parse_host(struct slice s, struct addr *a);
 bool addr_parse_host_zone(struct slice s, struct addr *a);
 /* Parses "host:port", "[v6]:port" or "localhost:port", as addr_split does. Requires the port. */
 bool addr_parse(struct slice s, struct addr *a);
-/* Strips blanks, a leading "http://" and a trailing "/" from an address. */
+/* Strips spaces, a leading "http://", and a trailing "/" or "/library" (a server's bookmark). */
 struct slice addr_trim(struct slice s);
 /*
  * Splits an address as people write it: "HOST", "HOST:PORT", "[V6]", "[V6]:PORT", a bare IPv6
