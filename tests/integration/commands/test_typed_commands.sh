@@ -76,7 +76,7 @@ has help.err '  try: p2pdi help'
 expect 2 words tcp keepalive
 has words.err '  try: p2pdi search tcp keepalive,'
 expect 2 quoted "what's" 'a;b' -q
-has quoted.err "p2pdi search 'what'\\''s' 'a;b',"
+has quoted.err "p2pdi search 'what'\\''s' 'a;b' ("
 expect 2 either serch cache
 has either.err '  try: p2pdi search'
 has_not either.err 'search serch'
