@@ -291,6 +291,12 @@ void put_original(struct page *p, const struct experiment *e)
                      seconds_digits(run_totals(e, t).sums.own_us).s);
     }
     page_table(p, 1);
-    page_say(p, "Both are in seconds.");
+    page_say(p, "Both are in seconds. In matrix.csv, a peer's Sum is own_total. The sums for each "
+                "holder and their total also count the time that a document waited behind "
+                "others, so they can be larger.");
     page_legend(p);
+    page_say(p, "The original also printed the peer index and the messages. To see them, start "
+                "p2pdi rs and some peers, and then run:");
+    page_paragraph(p);
+    page_command(p, "p2pdi peer --trace -c 'register; pquery; peers; rfcquery; index'");
 }

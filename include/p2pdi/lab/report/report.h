@@ -1,12 +1,14 @@
 /*
  * Formats the results of `p2pdi experiment`. The functions append to a buffer, and buf_status tells of
- * errors. They are pure and run on any thread. Only report_prepare and report_write touch the disk.
+ * errors. They are pure and run on any thread. Only the three that take a directory touch the disk.
  */
 #ifndef P2PDI_REPORT_REPORT_H
 #define P2PDI_REPORT_REPORT_H
 
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/common/stats/experiment.h"
+
+#include <limits.h>
 
 /* ---- text ------------------------------------------------------------------------------------ */
 
@@ -53,6 +55,12 @@ void report_svg_totals(struct buf *out, const struct experiment *e);
  * failure.
  */
 enum di_err report_prepare(const char *dir, bool *made, char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
+/*
+ * Moves the files of an earlier report in dir to a new subdirectory. Sets `kept` to its path, or to ""
+ * if there is no earlier report. Sets `why` on failure.
+ */
+enum di_err report_keep_earlier(const char *dir, char kept[PATH_MAX], char why[DI_LONG_WHY_SIZE])
+    DI_MUST_CHECK;
 /*
  * Writes report.txt, report.html, report.json, files.csv, matrix.csv, runs.csv, TASK.svg for each
  * task and totals.svg into dir, which is made if it is missing. Replaces an earlier report, and
