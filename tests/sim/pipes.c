@@ -147,6 +147,8 @@ static void peer_init(struct world *w, uint32_t i)
         p->up_us = pipes_byte_us(w->cfg.up_last_bps);
     p->link_up_us = p->up_us;
     p->has_limit = w->cfg.limit_bps > 0 && (i == 0 || !w->cfg.limits_only_first);
+    if ((i == 0 && w->cfg.is_first_unlimited) || i + w->cfg.last_unlimited >= w->cfg.peers)
+        p->has_limit = false;
     if (p->has_limit && pipes_byte_us(w->cfg.limit_bps) > p->up_us)
         p->up_us = pipes_byte_us(w->cfg.limit_bps);
     if (w->cfg.shared.wall == PIPES_TUNNELS)
