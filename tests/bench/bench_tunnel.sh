@@ -1,6 +1,6 @@
 #!/bin/bash
 # What tunnels cost, among hosts on one switch. Task 1 at a distance is in bench_swarm.sh --nat.
-# Usage: bench_tunnel.sh [ROUNDS [PART...]]; the parts are one, memory, sixty, experiment and twenty.
+# Usage: bench_tunnel.sh [ROUNDS [PART...]]; the parts are one, memory, scarce, experiment and twenty.
 set -eu
 if [[ -z ${CAMPUS-} ]]; then
     . "$(dirname "$0")/lib.sh"
@@ -13,7 +13,7 @@ tests=$(cd "$(dirname "$0")/.." && pwd)
 # shellcheck source=tests/integration/helpers/campus.sh
 . "$tests/integration/helpers/campus.sh"
 rounds=${1:-3}
-(($# > 1)) || set -- "$rounds" one memory sixty experiment twenty
+(($# > 1)) || set -- "$rounds" one memory scarce experiment twenty
 middle() { sort -n "$1" | awk '{ v[NR] = $1 } END { print v[int((NR + 1) / 2)] }'; }
 compare() { awk -v a="$2" -v b="$3" -v what="$1" 'BEGIN { printf "%-34s %6.2f s, direct %6.2f s: %.2f\n", what, a / 1e6, b / 1e6, a / b }'; }
 stop() { kill "${pid[$1]}" && ended "$1" 143; }
@@ -61,25 +61,37 @@ with running("rs", files=8192) as server:
 END
 }
 
-sixty() {
-    local files=("$SETS"/600/*)
+# Have all peers of `scarce` finished? Fails the benchmark if one has ended.
+all_complete() {
+    local name
+    for name; do kill -0 "${pid[$name]}" 2>/dev/null || fail "$name has ended: $(tail -n 3 "$name.said")"; done
+    for name; do contains "$name.events" '"complete"' || return 1; done
+}
+
+# Peers behind one router want more tunnels than the server has. More peers would measure the processors.
+scarce() {
+    local files=("$SETS"/600/*) names=(s{0..23})
+    local each=$((600 / ${#names[@]}))
     host room nat
     shape 1gbit hub
-    server rs
-    for ((n = 0; n < 60; n++)); do
-        host s$n beside room
-        mkdir s$n.rfcs && cp "${files[@]:n*10:10}" s$n.rfcs
+    printf '#!/bin/bash\nulimit -n 3130 && exec %q "$@"\n' "$P2PDI" >p2pdi.limited
+    chmod +x p2pdi.limited
+    P2PDI=$work/p2pdi.limited server rs
+    for n in "${!names[@]}"; do
+        host "s$n" beside room
+        mkdir "s$n.rfcs" && cp "${files[@]:n*each:each}" "s$n.rfcs"
     done
     SECONDS=0
-    for ((n = 0; n < 60; n++)); do
-        ./p2pdi@s$n peer --json --rs "$rs" --share s$n.rfcs --listen :40001 --tunnel --search=no --precompress=no \
-            -c 'wait rfcs 10; register; wait peers 59; get all; hold' </dev/null >s$n.events 2>s$n.said &
+    # With one port for all, the server would need two probes for each peer.
+    for n in "${!names[@]}"; do
+        "./p2pdi@s$n" peer --json --rs "$rs" --share "s$n.rfcs" --listen :$((40001 + n)) --tunnel --search=no --precompress=no \
+            -c "wait rfcs $each; register; wait peers $((${#names[@]} - 1)); get all; hold" </dev/null >"s$n.events" 2>"s$n.said" &
         pid[s$n]=$!
     done
-    for ((n = 0; n < 60; n++)); do patience=600 says s$n.events '"complete"'; done
-    echo "sixty behind one router: $(grep -l '"complete".*"ok":true' s*.events | wc -l) finish in $SECONDS s;" \
+    patience=600 eventually all_complete "${names[@]}"
+    echo "${#names[@]} behind one router: $(grep -l '"complete".*"ok":true' s*.events | wc -l) finish in $SECONDS s;" \
         "$(metric tunnels_total) tunnels, $(metric tunnels_refused_total) refusals"
-    for ((n = 0; n < 60; n++)); do diff -rq -x '.*' "$SETS/600" s$n.rfcs && kill "${pid[s$n]}"; done
+    for name in "${names[@]}"; do diff -rq -x '.*' "$SETS/600" "$name.rfcs" && kill "${pid[$name]}"; done
     stop rs
 }
 
@@ -106,7 +118,7 @@ twenty() {
 }
 
 for part in "${@:2}"; do
-    [[ $part =~ ^(one|memory|sixty|experiment|twenty)$ ]] || fail "there is no part $part"
+    [[ $part =~ ^(one|memory|scarce|experiment|twenty)$ ]] || fail "there is no part $part"
     "$part"
 done
 exec 2>/dev/null # the shell would report each host that it ends
