@@ -376,7 +376,8 @@ static const struct section sections[] = {
      "If the holders of an RFC differ, a copy that is cut off or has CRLF line ends loses. Among "
      "the rest the one with the most holders wins, with a warning. MIRROR.md has the limits.\n"
      "`get` and `mirror` replace a copy in the library that is cut off or has CRLF. If it merely "
-     "differs, they say so. `p2pdi verify` reads all files again and lists what differs or is "
+     "differs, they say so. `p2pdi verify` reads all files again and lists what differs, is "
+     "damaged or is "
      "missing. `--repair` takes the others' edition. Replaced files are kept in `.p2pdi/replaced`.",
      NULL, NULL},
     {"A NETWORK WITH A KEY",

@@ -46,7 +46,7 @@ for what in all '8001 8002 8004'; do
     is_right 8001 8002
     cmp a.rfcs/rfc8001.txt "$(kept get.err 8001)"
     cmp a.rfcs/rfc8002.txt "$(kept get.err 8002)"
-    has get.err 'RFC 8004 here differs' '2 replaced; 1 here differs: see p2pdi verify, with the same '
+    has get.err 'RFC 8004 here differs' '2 replaced; 1 here differs: see p2pdi verify (with the same '
     has mine/rfc8004.txt 'My notes.'
 done
 
