@@ -2,5 +2,5 @@
 -Wl,--wrap=select_wanted -Wl,--wrap=numbers_sort -Wl,--wrap=numbers_sorted -Wl,--wrap=downloads_pool
 -Wl,--wrap=downloads_serial_pool -Wl,--wrap=waits_extend -Wl,--wrap=neighbours_list_missed
 -Wl,--wrap=copies_check -Wl,--wrap=queue_file_save -Wl,--wrap=library_is_away -Wl,--wrap=seeker_start_round
--Wl,--wrap=library_part_append -Wl,--wrap=library_part_open -Wl,--wrap=disk_flush
+-Wl,--wrap=library_part_append -Wl,--wrap=library_part_open -Wl,--wrap=disk_flush -Wl,--wrap=hash_file
 -Wl,--wrap=sock_connect -Wl,--wrap=select_offers -Wl,--wrap=companion_sync_get
