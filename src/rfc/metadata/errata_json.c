@@ -206,6 +206,9 @@ struct rfc_list_edition rfc_errata_read(struct slice json, int64_t now_s, rfc_er
         }
         json_decref(object);
     }
+    for (size_t i = 0; i < edition.damaged_count; i++)
+        if (edition.damaged[i] == 0) /* the gap may have held any number of errata */
+            is_whole = false;
     if (edition.count > 0)
         edition.verdict = is_whole ? RFC_LIST_WHOLE : RFC_LIST_CUT_OFF;
     return edition;

@@ -65,7 +65,7 @@ TEST(a_damaged_erratum_costs_only_itself)
             (void)snprintf(list, sizeof list, "[%s, %s,\n%s]\n", objects[0], objects[1],
                            objects[2]);
             const struct rfc_list_edition e = rfc_errata_read(slice_of(list), NOW_S, NULL, NULL);
-            assert_int_equal(e.verdict, RFC_LIST_WHOLE);
+            assert_int_equal(e.verdict, damaged[i].rfc != 0 ? RFC_LIST_WHOLE : RFC_LIST_CUT_OFF);
             assert_int_equal(e.count, 2);
             assert_int_equal(e.damaged_count, 1);
             assert_int_equal(e.damaged[0], damaged[i].rfc);
@@ -82,7 +82,7 @@ TEST(a_list_that_is_damaged_throughout_is_refused)
     buf_init(&list, 10000);
     buf_append_str(&list, "[" SOUND(1));
     for (size_t i = 0; i <= RFC_LIST_DAMAGED_MAX; i++)
-        buf_append_str(&list, ",{\"notes\":\"\xe9\"}");
+        buf_append_str(&list, ",{\"doc-id\":\"RFC5\",\"notes\":\"\xe9\"}");
     buf_append_str(&list, "]");
     assert_int_equal(rfc_errata_read(buf_slice(&list), NOW_S, NULL, NULL).verdict,
                      RFC_LIST_CUT_OFF);

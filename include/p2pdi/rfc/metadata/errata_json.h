@@ -42,7 +42,8 @@ typedef bool rfc_erratum_fn(void *ctx, const struct rfc_erratum *erratum);
 
 /*
  * Calls each (may be NULL) for every erratum. Objects without an id or an RFC are skipped. So are
- * damaged ones, which the edition lists; with more than RFC_LIST_DAMAGED_MAX it counts as cut off.
+ * damaged ones, which the edition lists. It counts as cut off if there are more than
+ * RFC_LIST_DAMAGED_MAX of them, or if the damage hides which RFC is meant.
  * The edition's date is the latest update_date that is not in the future. Lack of memory looks like
  * damage.
  */
