@@ -31,8 +31,11 @@ bool home_find_remembered(const char *state, char out[STATE_PATH_SIZE]);
  * exists. Returns whether w->library is the home library. Any thread.
  */
 bool home_remember(const struct where *w);
-/* As home_remember, for a library that got only chosen RFCs. A later home_remember replaces it. */
-bool home_remember_partial(const struct where *w);
+/*
+ * As home_remember, for a library that got only chosen RFCs. If it was empty before, a later
+ * home_remember replaces it.
+ */
+bool home_remember_partial(const struct where *w, bool was_empty);
 /* Was the home library remembered by home_remember_partial? */
 bool home_is_partial(const char *state);
 
