@@ -137,6 +137,7 @@ TEST(wrong_commands_are_explained)
         {"GTE 1", "no batch command 'GTE'", "get"},
         {"8609", "no batch command '8609'", "get N..."},
         {"fetch 8609", "no batch command 'fetch'", "get"},
+        {"save", "no batch command 'save'", "get"},
         {"xyzzy", "no batch command", BATCH_HINT},
         {"register now", "'now' is one word too many: write register", NULL},
         {"sleep 0,1", "'1' is one word too many: write sleep SECONDS", NULL},
