@@ -27,6 +27,7 @@ enum di_err env_init(struct peer_env *env, const struct peer_config *cfg)
         random_secret(&env->cfg.seed, sizeof(env->cfg.seed));
     env->sink.on_slow_list = on_slow_list;
     env->sink.arg = env;
+    env->sink.downloaded = &env->stats.downloaded;
     env->sink.tracer.trace = cfg->trace;
     env->sink.tracer.arg = cfg->arg;
     lock_init(&env->sink.tracer.lock);

@@ -45,19 +45,25 @@ void clients_on_document(struct service_request *q, uint32_t rfc, uint64_t answe
     client.port = q->wire->has_port ? q->wire->port : 0;
     lock_acquire(&c->lock);
     struct client_place *p = find_place_locked(c, &client, is_unnamed ? from_port : 0);
-    p->rfc = rfc;
     if (p->documents == 0 || p->port != from_port)
         memset(p->answers, 0, sizeof(p->answers));
+    if (p->documents == 0 || p->rfc != rfc) /* a further range is not a further document */
+        p->documents++;
+    p->rfc = rfc;
     p->port = from_port;
     memmove(p->answers + 1, p->answers, sizeof(p->answers) - sizeof(p->answers[0]));
     p->answers[0].rfc = rfc;
     p->answers[0].end = DI_MAX(p->answers[1].end, atomic_load(&p->sent)) + answer_bytes;
-    p->documents++;
     p->asked = ++c->asked;
     lock_release(&c->lock);
     net_conn_count(q->conn, &p->sent);
     net_conn_begin_upload(q->conn,
                           q->wire->form == WIRE_HTTP ? UPLOAD_EXPIRES : UPLOAD_UNTIL_CLOSE);
+}
+
+uint64_t serve_files_asked(struct serve *s)
+{
+    return (uint64_t)STATS_GET(&s->env->stats, getrfc_total) + s->clients.companions;
 }
 
 struct net_uploads serve_uploads(struct serve *s)
@@ -78,8 +84,12 @@ void serve_list_clients(struct serve *s, struct serve_client out[SERVE_CLIENTS_M
                                        .documents = p->documents,
                                        .sent_bytes =
                                            atomic_load_explicit(&p->sent, memory_order_relaxed)};
-        for (size_t k = 0; k < CLIENT_ANSWERS && p->answers[k].end > out[i].sent_bytes; k++)
+        for (size_t k = 0; k < CLIENT_ANSWERS && p->answers[k].end > out[i].sent_bytes; k++) {
+            if (out[i].rfc != p->answers[k].rfc) /* the later document is still waiting */
+                out[i].documents--;
             out[i].rfc = p->answers[k].rfc;
+            out[i].is_under_way = true;
+        }
     }
     lock_release(&c->lock);
 }

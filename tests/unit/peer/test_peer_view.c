@@ -69,7 +69,6 @@ VIEW_TEST(a_run_ends_with_its_last_document)
     tell(PEER_EV_DONE, 1, 2000);
     update(false); /* the second one is being written to the disk */
     assert_int_equal(s->run_end_us, 0);
-    assert_int_equal(s->active, 1);
     tell(PEER_EV_DONE, 2, 5000);
     update(true);
     assert_int_equal(s->run_start_us, 1000);

@@ -3,6 +3,7 @@
 #define P2PDI_CLIENT_SINK_H
 
 #include "p2pdi/common/base/addr.h"
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/service/service.h"
 
@@ -14,6 +15,7 @@ struct answer_watch;
 struct net_limit;
 struct net_waker;
 struct originals;
+struct stats_window;
 struct wire_peer_row;
 
 /*
@@ -57,7 +59,11 @@ struct sink {
     size_t accepted_count;
     /* The total size of the lists that are being received, and how many of these bytes have arrived. */
     _Atomic(uint64_t) list_bytes, list_here;
+    struct stats_window *downloaded; /* sums up the bodies of files and indexes; may be NULL */
 };
+
+/* Any thread. Counts received bytes of a file or an index. */
+void sink_count(struct sink *s, size_t bytes);
 
 /* Any thread. Traces a message: its head, and its body (may be NULL). */
 static inline void sink_trace(struct sink *s, bool received, const struct addr *remote,
@@ -66,6 +72,7 @@ static inline void sink_trace(struct sink *s, bool received, const struct addr *
     service_trace(&s->tracer, received, remote, head, head_len, body, body_len);
 }
 
+#define SINK_TELL_FIRST_US (2 * CLOCK_US_PER_S) /* a list that takes this long is slow */
 /*
  * Calls on_slow_list if a list has been arriving for long and a report is due. *next_us is 0 for a
  * new list.
