@@ -98,7 +98,7 @@ static const struct stage_step the_end[] = {
     {AT(4)},
     {TAKER, SEE, "downloaders 0/7 ↓ " REST " kB/s"},
     {TAKER, SEE, " 1:59:56 * 2 " REST " kB/s │"},
-    {HOLDER, SEE, "↑90001 Sample to peer 2 * {248-250} kB " REST " kB/s {1-2}s│"},
+    {HOLDER, SEE, "↑90001 Sample to peer 2 * {248-250} kB " REST " kB/s {1-2}s │"},
     {AT(5)},
     {TAKER, SEE, "downloaders 0/7 ↓ 0 B/s"},
     {TAKER, SEE, " 1:59:55 * 2 │"},

@@ -73,7 +73,7 @@ TEST(the_screen_scrolls_sorts_and_filters)
 
     vt_open(&v, SCENE_RS_MANY, 40, 120, NULL);
     vt_play(&v, (const struct vt_step[]){{0, "G", SHOWS, "00000/"},
-                                         {0, "g>>>>>>>", SHOWS, "name↑"},
+                                         {0, "g>>>>>", SHOWS, "name↑"},
                                          {0, NULL, SHOWS, "host-00000"},
                                          {0}});
     vt_play(&v, (const struct vt_step[]){{0, "\\host-777\r", SHOWS, "\\host-777: 1"}, {0}});

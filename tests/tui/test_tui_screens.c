@@ -65,7 +65,10 @@ static const struct vt_step without_other_peers_it_says_what_to_do[] = {
     {0, "\014", DRAWS, "alone"}, {0, "3", SHOWS, "no downloads yet"}, {0}};
 
 static const struct vt_step it_looks_as_it_was_left[] = {
-    {0, NULL, SHOWS, "\\session: 7"}, {0, "\014", DRAWS, "as it was left"}, {0}};
+    {0, "\014", DRAWS, "as it was left"},
+    {0, NULL, HIDES, "\\session"}, /* the filter is only offered at the prompt */
+    {0, "\\" UP ENTER, SHOWS, "\\session: 7"},
+    {0}};
 
 static const struct vt_step a_peer_that_only_downloads_says_so[] = {
     {0, NULL, SHOWS, "peer   RS "},

@@ -71,9 +71,10 @@ STAGE_TEST(a_timer_leaves_out_pauses_and_the_wait_behind_other_files)
     stage_play((const struct stage_step[]){
         {TAKER, PRESS, ":get 90001 90002" ENTER},
         {TAKER, SEE, "{97-99} kB left"},
-        {TAKER, SEE, "2 active"},
+        {TAKER, SEE, "Sample requested *\n*Sample requested "},
         {AT(1.1)},
         {TAKER, SEE, "{82-84} kB left"},
+        {TAKER, SEE, "1 active 0 done 0 failed 1 queued"},
         {TAKER, SEE, "Sample asked, after 9000{1-2}"},
         {AT(1.4)},
         {TAKER, SEE, "{37-39} kB left"},
@@ -84,6 +85,7 @@ STAGE_TEST(a_timer_leaves_out_pauses_and_the_wait_behind_other_files)
         {TAKER, SEE, "paused at {52-56}% "},
         {AT(1.51)}, /* the next bytes end the request */
         {TAKER, SEE, "0 failed 1 queued"},
+        {TAKER, SEE, "% peer 1 * 50 kB {100-110}ms"}, /* without a ratio */
         {AT(5)},
         {TAKER, PRESS, "P"},
         {TAKER, SEE, "requested peer 1 * {100-110}ms 4.00s│"},
@@ -150,6 +152,7 @@ STAGE_TEST(a_download_waits_for_a_downloader)
         {TAKER, SEE, "{47-49} kB left"},
         {TAKER, PRESS, "1Gd"},
         {TAKER, SEE, "90009 Sample no free downloader peer 3 "},
+        {AT(1.1)}, /* a timer runs only if the clock does */
         {TAKER, SEE, "1 active 0 done 0 failed 1 queued"},
         {0},
     });
@@ -250,7 +253,7 @@ STAGE_TEST(a_dashboard_with_bell_rings_after_a_long_download)
     vt_send(&v, "P:get 90001" ENTER);
     vt_wait(&v, "1 queued");
     vt_send(&v, "P");
-    vt_wait(&v, "1 active");
+    vt_wait(&v, "requested");
     stage_play((const struct stage_step[]){{AT(12)}, {HOLDER, PRESS, ":limit up off" ENTER}, {0}});
     vt_wait_for(&v, "the bell", has_rung, NULL);
     kill(v.child, SIGKILL);

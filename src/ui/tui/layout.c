@@ -19,6 +19,10 @@
 #define LOG_ROWS 7
 #define RECORD_ROWS 8
 #define TABLES 3
+#define INDEX_LINES 4  /* the transfers leave the RFC index at least its titles and three rows */
+#define TIMER_LINES 12 /* the titles, ten timers and a line of uploads */
+#define RATES_ROWS 6
+#define REQUEST_ROWS 5 /* the frame, the titles and two requests */
 
 /* Sets header and footer, and returns the body between them. */
 static struct rect begin(struct layout *l, int rows, int cols)
@@ -90,9 +94,10 @@ static int lines_for(size_t rows, int most)
 static void put_tables(struct layout *l, struct rect area, const struct layout_needs *n)
 {
     const int lines = area.h - TABLES - 1;
-    /* At 80 by 24 these shares show five peers, five downloads and a line of uploads. */
-    const int peers = clamp(lines * 3 / 8, 2, 6 + lines / 8);
-    const int transfers = (lines - peers) * 3 / 5;
+    /* These shares show five peers with their downloads at 80 by 24, and ten at 160 by 48. */
+    const int peers = clamp((lines - INDEX_LINES) / 2, 2, 6 + lines / 5);
+    const int wanted = DI_MAX((lines - peers) * 3 / 5, TIMER_LINES);
+    const int transfers = DI_MIN(wanted, lines - peers - INDEX_LINES);
     const int share[TABLES] = {peers, lines - peers - transfers, transfers};
     const size_t rows[TABLES] = {n->peers > 0 ? n->peers : 2, n->rfcs + 2,
                                  n->downloads + n->uploads};
@@ -169,9 +174,15 @@ void layout_rs(struct layout *l, int rows, int cols, const struct layout_needs *
     }
     if (log || n->focus == PANE_LOG)
         l->pane[PANE_LOG] = cut_bottom(&body, log ? LOG_ROWS : clamp(body.h / 3, 5, 16));
+
+    const int usual = clamp(body.h / 3, REQUEST_ROWS, 16);
+    const int spare = body.h - RATES_ROWS - lines_for(DI_MAX(n->peers, (size_t)1), body.h) - 2;
+
     if (log || n->focus == PANE_REQUESTS)
-        l->pane[PANE_REQUESTS] = cut_bottom(&body, clamp(body.h / 3, 5, 16));
-    l->pane[PANE_RATES] = cut_bottom(&body, 6);
+        l->pane[PANE_REQUESTS] = cut_bottom(&body, usual);
+    else if (spare >= REQUEST_ROWS) /* the peers do not need these lines */
+        l->pane[PANE_REQUESTS] = cut_bottom(&body, DI_MIN(spare, usual));
+    l->pane[PANE_RATES] = cut_bottom(&body, RATES_ROWS);
     l->pane[PANE_PEERS] = body;
 }
 

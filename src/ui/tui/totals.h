@@ -4,8 +4,11 @@
 
 #include "p2pdi/ui/widget/column.h"
 
-/* Draws the uploads at the end of r. Returns what is left for the downloads. */
-struct rect totals_draw_uploads(struct rect r, bool focused, const struct moment *m);
+/*
+ * Draws the uploads at the end of r. Returns what is left for the downloads. `shift` columns of their
+ * table are scrolled away.
+ */
+struct rect totals_draw_uploads(struct rect r, bool focused, int shift, const struct moment *m);
 
 /* Draws the line about all downloads. It may lie on the edge of a frame. */
 void totals_draw_line(struct rect line, const struct moment *m);

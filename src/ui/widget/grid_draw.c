@@ -147,21 +147,24 @@ static void scroll(struct grid *t)
 static void draw_empty(const struct grid *t, struct rect r, const struct moment *m)
 {
     char silent[ADDR_TEXT_SIZE + 100];
+    const struct snap_peer_status *peer = &m->content->peer;
     const char *hint = t->type->hint;
 
     if (t->by.filter[0] != '\0') {
         hint = "nothing matches the filter";
     } else if (t->by.argument != 0) {
         hint = "none yet";
-    } else if (t->type->needs_rs && m->content->peer.rs_silent) {
+    } else if (t->type->needs_rs && peer->rs_silent) {
         char rs[ADDR_TEXT_SIZE];
 
-        addr_format(&m->content->peer.rs, rs);
+        addr_format(&peer->rs, rs);
         snprintf(silent, sizeof(silent),
                  "the RS %s does not answer: start one there with `p2pdi rs`, or name another "
                  "one with --rs",
                  rs);
         hint = silent;
+    } else if (t->type->hint_joined != NULL && (peer->registered || peer->only_downloads)) {
+        hint = t->type->hint_joined;
     }
     draw_wrapped(r, STYLE_DIM, hint, 0);
 }

@@ -90,7 +90,6 @@ enum key_context {
       "open the row: an RFC, what a peer holds, or a whole line of log. On a server it shows the " \
       "last requests of that peer")                                                                \
     X(REGISTER, PEER, PEER, 'r', 0, 0, "r", "register with the RS")                                \
-    X(LEAVE, PEER, PEER, 'L', 0, 0, "L", "leave the RS")                                           \
     X(PQUERY, PEER, PEER, 'p', 0, 0, "p", "ask the RS for the peers")                              \
     X(RFCQUERY, PEER, PEER, 'i', 0, 0, "i", "get the indexes of the marked peers, or of all")      \
     X(GET, PEER, PEER_OR_HITS, 'd', 0, 0, "d",                                                     \
@@ -102,6 +101,7 @@ enum key_context {
     X(CANCEL, PEER, PEER_OR_READER, 'x', 0, 0, "x", "cancel the marked downloads, or this one")    \
     X(CANCEL_ALL, PEER, PEER, 'X', 0, 0, "X", "cancel all downloads, waiting ones too")            \
     X(PAUSE, PEER, PEER, 'P', 0, 0, "P", "pause all downloads, or resume them")                    \
+    X(LEAVE, PEER, PEER, 'L', 0, 0, "L", "leave the RS")                                           \
     X(KEEPALIVE, PEER, PEER, 'K', 0, 0, "K", "send a keep-alive now")                              \
     X(TUNNEL, PEER, PEER, 'T', 0, 0, "T",                                                          \
       "allow or forbid that others reach this peer through the RS. That lasts for this run")       \

@@ -48,6 +48,8 @@ struct prompt {
 void prompt_init(struct prompt *p, prompt_words_fn *words, void *arg);
 void prompt_fini(struct prompt *p);
 void prompt_open(struct prompt *p, enum prompt_kind kind, const char *label);
+/* Copies the text into the history of that kind of prompt, where Up finds it. */
+void prompt_remember(struct prompt *p, enum prompt_kind kind, const char *text);
 /* Is the prompt open for typing? A yes/no question does not count. */
 bool prompt_takes_text(const struct prompt *p);
 /* Carries out a key as screen_key or screen_line_key returns it. */
