@@ -6,7 +6,7 @@
 
 #include "../leaks.h"
 
-#include "p2pdi/common/base/random.h"
+#include "../../support/seeded.h"
 
 #include <stdlib.h>
 
@@ -61,38 +61,69 @@ static void put_plain(struct rfc_index *ix, struct library_rows l, int64_t now_u
 /* ---- against an index without packs ---------------------------------------------------------- */
 
 struct picture {
-    struct {
+    struct cell {
         uint32_t ttl_s; /* 0: no row */
         uint8_t edition;
     } of[DOCS + 1][HOLDERS + 1];
 };
 
-static void draw(struct rfc_index *ix, int64_t now_us, struct picture *out)
+/* Returns whether the walk has shown each row once, and in order. */
+static bool draw(struct rfc_index *ix, int64_t now_us, struct picture *out)
 {
-    memset(out, 0, sizeof(*out));
-    assert_int_equal(walk(ix, RFC_SCOPE_ALL, now_us), rfc_index_entries(ix));
-    for (size_t i = 0; i < seen.count; i++) {
-        const struct rfc_entry *e = &seen.at[i];
-        const unsigned holder = e->own ? 0 : e->holder.ip[15];
+    const size_t count = walk(ix, RFC_SCOPE_ALL, now_us);
 
-        assert_true(i == 0 || e->rfc > e[-1].rfc || (e->rfc == e[-1].rfc && !e->own));
-        assert_true(e->own || rfc_index_knows(ix, e));
-        assert_int_equal(out->of[e->rfc][holder].ttl_s, 0);
-        out->of[e->rfc][holder].ttl_s = e->ttl_s;
-        out->of[e->rfc][holder].edition = e->sha256.byte[0];
+    memset(out, 0, sizeof(*out));
+    for (size_t i = 0; i < count; i++) {
+        const struct rfc_entry *e = &seen.at[i];
+        struct cell *cell = &out->of[e->rfc][e->own ? 0 : e->holder.ip[15]];
+        const bool is_in_order = i == 0 || e->rfc > e[-1].rfc || (e->rfc == e[-1].rfc && !e->own);
+
+        if (!is_in_order || cell->ttl_s != 0 || !(e->own || rfc_index_knows(ix, e)))
+            return seeded_same_number("the RFC of a misplaced, repeated or unknown row", e->rfc, 0);
+        *cell = (struct cell){e->ttl_s, e->sha256.byte[0]};
     }
+    return seeded_same_number("the number of entries", (int64_t)rfc_index_entries(ix),
+                              (int64_t)count);
+}
+
+/* Are the pictures equal? With only_rows, TTLs and editions do not count. */
+static bool look_alike(const char *what, const struct picture *a, const struct picture *b,
+                       bool only_rows)
+{
+    const struct picture *const both[2] = {a, b};
+    struct buf lines[2];
+
+    for (size_t i = 0; i < 2; i++) {
+        buf_init(&lines[i], SIZE_MAX);
+        for (unsigned rfc = 1; rfc <= DOCS; rfc++) {
+            for (unsigned h = 0; h <= HOLDERS; h++) {
+                const struct cell x = a->of[rfc][h], y = b->of[rfc][h], cell = both[i]->of[rfc][h];
+                const bool is_same = only_rows ? (x.ttl_s > 0) == (y.ttl_s > 0)
+                                               : x.ttl_s == y.ttl_s && x.edition == y.edition;
+
+                if (!is_same)
+                    buf_printf(&lines[i], "holder %u, RFC %u: TTL %u, edition %u\n", h, rfc,
+                               cell.ttl_s, cell.edition);
+            }
+        }
+    }
+    return seeded_same_lines(what, &lines[0], &lines[1]);
 }
 
 /* Does the same to both indexes, but lets only the first one pack. */
-static void operate(struct rfc_index *const both[2], struct prng *prng, int64_t now_us)
+static void operate(struct rfc_index *const both[2], int64_t now_us)
 {
-    const unsigned holder = 1 + (unsigned)prng_below(prng, HOLDERS);
-    const uint32_t rfc = 1 + (uint32_t)prng_below(prng, DOCS);
-    const uint8_t edition = (uint8_t)prng_below(prng, STATES);
+    static const char *const names[] = {"a packed index", "a packed index", "a plain index",
+                                        "a withdrawal",   "a delta",        "a delta",
+                                        "hearsay",        "an own row",     "a departure"};
+    const unsigned holder = (unsigned)seeded_between(1, HOLDERS);
+    const uint32_t rfc = (uint32_t)seeded_between(1, DOCS);
+    const uint8_t edition = (uint8_t)seeded_between(0, STATES - 1);
     const struct library_rows library = {edition, holder, 1, DOCS, 0};
     const struct addr at = addr_of(holder);
-    const uint64_t what = prng_below(prng, 9);
+    const int what = seeded_between(0, 8);
 
+    seeded_step("%s: holder %u, RFC %u, edition %u", names[what], holder, rfc, edition);
     for (size_t i = 0; i < 2; i++) {
         struct rfc_index *ix = both[i];
 
@@ -114,47 +145,47 @@ static void operate(struct rfc_index *const both[2], struct prng *prng, int64_t 
 }
 
 /* A client that has `version` and the picture `old` takes the delta, if there is one. */
-static void check_delta(struct rfc_index *ix, const char *version, int64_t now_us,
-                        struct picture *old, const struct picture *current)
+static bool is_delta_right(struct rfc_index *ix, const char *version, int64_t now_us,
+                           struct picture *old, const struct picture *current)
 {
     if (!walk_since(ix, RFC_SCOPE_ALL, version, now_us))
-        return;
+        return true;
     for (const struct rfc_entry *e = seen.at; e < seen.at + seen.count; e++)
         old->of[e->rfc][e->own ? 0 : e->holder.ip[15]].ttl_s = e->ttl_s;
-    for (size_t rfc = 1; rfc <= DOCS; rfc++)
-        for (size_t h = 0; h <= HOLDERS; h++)
-            assert_int_equal(old->of[rfc][h].ttl_s > 0, current->of[rfc][h].ttl_s > 0);
+    return look_alike("the rows after a delta", old, current, true);
+}
+
+static bool play_history(void)
+{
+    static struct picture before, packed, plain;
+    const long blocks = leaks_blocks;
+    struct rfc_index *const both[2] = {make(2000), make(2000)};
+    char version[CHANGES_VERSION_SIZE];
+    int64_t now_us = 0;
+    bool is_same = true;
+
+    memset(&packed, 0, sizeof(packed));
+    for (int step = 0; step < 150 && is_same; step++) {
+        before = packed;
+        rfc_index_version(both[0], RFC_SCOPE_ALL, version);
+        now_us += S / 1000 * seeded_between(0, step % 5 == 0 ? 5000000 : 1000);
+        operate(both, now_us);
+        rfc_index_expire(both[0], now_us);
+        rfc_index_expire(both[1], now_us);
+        is_same = draw(both[0], now_us, &packed) && draw(both[1], now_us, &plain) &&
+                  look_alike("the rows", &packed, &plain, false) &&
+                  seeded_same_number("the number of RFCs", (int64_t)rfc_index_documents(both[0]),
+                                     (int64_t)rfc_index_documents(both[1])) &&
+                  is_delta_right(both[0], version, now_us, &before, &packed);
+    }
+    rfc_index_free(both[0]);
+    rfc_index_free(both[1]);
+    return is_same && seeded_same_number("the number of heap blocks", leaks_blocks, blocks);
 }
 
 TEST(random_histories_look_the_same_with_and_without_packs)
 {
-    static struct picture before, packed, plain;
-    const long blocks = leaks_blocks;
-
-    for (uint64_t seed = 1; seed <= 20; seed++) {
-        struct rfc_index *const both[2] = {make(2000), make(2000)};
-        char version[CHANGES_VERSION_SIZE];
-        struct prng prng;
-        int64_t now_us = 0;
-
-        prng_seed(&prng, seed);
-        for (int step = 0; step < 150; step++) {
-            draw(both[0], now_us, &before);
-            rfc_index_version(both[0], RFC_SCOPE_ALL, version);
-            now_us += (int64_t)prng_below(&prng, step % 5 == 0 ? 5000 * S : S);
-            operate(both, &prng, now_us);
-            rfc_index_expire(both[0], now_us);
-            rfc_index_expire(both[1], now_us);
-            draw(both[0], now_us, &packed);
-            draw(both[1], now_us, &plain);
-            assert_memory_equal(&packed, &plain, sizeof(plain));
-            assert_int_equal(rfc_index_documents(both[0]), rfc_index_documents(both[1]));
-            check_delta(both[0], version, now_us, &before, &packed);
-        }
-        rfc_index_free(both[0]);
-        rfc_index_free(both[1]);
-        assert_int_equal(leaks_blocks, blocks);
-    }
+    SEEDED_ROUNDS(20, play_history);
 }
 
 /* ---- room ------------------------------------------------------------------------------------ */
