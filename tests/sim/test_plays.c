@@ -12,6 +12,7 @@
 #include "play.h"
 
 #include "p2pdi/common/base/minmax.h"
+#include "p2pdi/common/base/shell_word.h"
 #include "p2pdi/common/base/sshsig.h"
 #include "p2pdi/front/console/input.h"
 #include "p2pdi/library/companion/trust.h"
@@ -24,6 +25,10 @@
 #include <unistd.h>
 
 #define STEP_SIZE 200
+
+struct play {
+    const char *file, *title, *steps;
+};
 
 static const char *steps; /* of the current play */
 static char *step;        /* the current one, in memory that the scene's process shares */
@@ -159,15 +164,28 @@ static int64_t play(int choice)
 
 /* ---- all of them ----------------------------------------------------------------------------- */
 
+static void fail_play(const struct play *p, int choice)
+{
+    const char *seed = getenv("SEED") != NULL ? getenv("SEED") : "1";
+
+    printf("ERROR: %s, \"%s\": with seed %s, case %d fails at \"%s\"\n", p->file, p->title, seed,
+           choice + 1, step);
+    printf("repeat it: make check T=test_plays SEED=%s TELL=%s\n", seed,
+           shell_word(p->title, "WORDS").text);
+    fail();
+}
+
 static void play_each_choice(void **state)
 {
+    const struct play *p = *state;
+
     test_needs_linux("the kernel that the world simulates");
-    steps = *state;
+    steps = p->steps;
     if (count_cases() > 0 && count_choices() > 1)
-        fail_msg("a play has either cases or choices");
+        fail_msg("%s: a play has either cases or choices", p->file);
     for (int choice = 0; choice < DI_MAX(count_cases(), count_choices()); choice++)
         if (scene_play(play, choice, 1) < 0)
-            fail_msg("case %d fails at \"%s\"", choice + 1, step);
+            fail_play(p, choice);
 }
 
 /* Makes a test of each play in the file. The tests keep the file's text. */
@@ -189,8 +207,10 @@ static void add_plays(const char *path)
         if (words != NULL && !scene_has(title, words))
             continue;
         struct test *t = must(malloc(sizeof(*t)));
+        struct play *p = must(malloc(sizeof(*p)));
 
-        *t = (struct test){{title, play_each_choice, NULL, NULL, text}, count++, NULL};
+        *p = (struct play){path, title, text};
+        *t = (struct test){{title, play_each_choice, NULL, NULL, p}, count++, NULL};
         test_add(t);
     }
 }
