@@ -2,8 +2,8 @@
 # The index of a library that is not found is named, and removed after 90 days. Nothing else is.
 # shellcheck source=tests/integration/helpers/lib.sh
 source "$(dirname "$0")/../helpers/lib.sh"
-export XDG_STATE_HOME=$work/xdg
-state=$work/xdg/p2pdi
+export XDG_STATE_HOME="$work/my state"
+state=$XDG_STATE_HOME/p2pdi
 declare -A dir
 
 age() { find "${dir[$1]}" -exec touch -d "$2 days ago" {} +; }
@@ -24,8 +24,7 @@ rm -r young locked foreign released released_young empty/*
 expect 0 status status --share current
 has status.log "unused   $state/library-" 'and 3 more'
 "$P2PDI" doctor --share current --listen 127.0.0.1:0 --rs 127.0.0.1:1 >doctor.log 2>&1 </dev/null || true
-tr -d "'" <doctor.log >unquoted.log
-has unquoted.log "rm -r ${dir[moved]}"
+has doctor.log "rm -r '${dir[moved]}'"
 has doctor.log '/moved, which is not found' "${dir[released]}" 'an unknown library'
 has_not doctor.log "${dir[found]}" "${dir[empty]}" "${dir[current]}"
 
