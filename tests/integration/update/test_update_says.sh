@@ -40,7 +40,7 @@ P2PDI_DOWN=1m expect 0 variable update --from source --share library
 has variable.err "$ignores"
 mkdir -p "$XDG_CONFIG_HOME/p2pdi"
 while IFS='|' read -r setting check; do
-    echo "$setting" >"$XDG_CONFIG_HOME/p2pdi/config"
+    echo -e "$setting" >"$XDG_CONFIG_HOME/p2pdi/config"
     expect 0 file update --from source --share library
     "$check" file.err "$ignores"
 done <<'END'
@@ -48,4 +48,7 @@ down = 1m|has
 down = 0|has_not
 down = slow|has_not
 peer.down = 1m|has_not
+down = 1m\nverify.down = 2m|has
 END
+P2PDI_DOWN=0 expect 0 lifted update --from source --share library
+has_not lifted.err "$ignores"
