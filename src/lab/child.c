@@ -1,6 +1,7 @@
 /* Starts child processes and serves their pipes without blocking. The lab's thread. */
 #include "child.h"
 
+#include "p2pdi/common/base/program.h"
 #include "p2pdi/common/base/text.h"
 #include "p2pdi/common/system/system.h"
 
@@ -99,8 +100,7 @@ void child_fini(struct child *c)
     close_fd(&c->out);
     if (c->pid > 0) {
         kill(c->pid, SIGKILL);
-        while (waitpid(c->pid, &c->status, 0) < 0 && errno == EINTR)
-            ;
+        program_reap(c->pid, &c->status);
         c->pid = 0;
     }
     buf_fini(&c->to);

@@ -1,7 +1,6 @@
 /* See vt.h. One thread. */
 #include "../support/test.h"
 
-#include "p2pdi/ui/widget/cells.h"
 #include "vt.h"
 
 #include <fcntl.h>
@@ -19,6 +18,7 @@
 #include <unistd.h>
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/text_file.h"
 
 #define PATIENCE_US (60 * CLOCK_US_PER_S)
 
@@ -292,6 +292,14 @@ void vt_print(struct vt *v)
         vt_row(v, y, row);
         print_message("|%s\n", row);
     }
+}
+
+void vt_check(struct vt *v, bool is_true, const char *condition)
+{
+    if (is_true)
+        return;
+    vt_print(v);
+    fail_msg("not true of this screen: %s", condition);
 }
 
 bool vt_comes(struct vt *v, bool (*condition)(struct vt *v, void *arg), void *arg)

@@ -76,6 +76,9 @@ bool vt_read(struct vt *v, int ms);
 void vt_row(struct vt *v, int row, char out[VT_LINE]);
 /* Finds the row with a text; -1: there is none. */
 int vt_find(struct vt *v, const char *text);
+/* Checks something about the screen as it is. If that is false, prints the screen and fails the test. */
+#define vt_assert(v, condition) vt_check(v, condition, #condition)
+void vt_check(struct vt *v, bool is_true, const char *condition);
 /* Wait until the text is (not) on the screen. After a minute they print it and fail the test. */
 void vt_wait(struct vt *v, const char *text);
 void vt_wait_gone(struct vt *v, const char *text);

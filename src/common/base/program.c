@@ -4,6 +4,7 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/system/system.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <spawn.h>
@@ -54,6 +55,12 @@ int program_start(const char *const argv[], const struct program_setup *setup, p
     posix_spawn_file_actions_destroy(&files);
     posix_spawnattr_destroy(&attr);
     return errnum;
+}
+
+void program_reap(pid_t pid, int *status)
+{
+    while (waitpid(pid, status, 0) < 0 && errno == EINTR)
+        continue;
 }
 
 int program_wait(pid_t pid, bool (*should_stop)(void *arg), void *arg)

@@ -45,8 +45,7 @@ static void reap(struct tool *t)
 {
     int status = -1;
     (void)close(t->fd);
-    while (waitpid(t->pid, &status, 0) < 0 && errno == EINTR)
-        continue;
+    program_reap(t->pid, &status);
     t->status = WIFEXITED(status) ? WEXITSTATUS(status) : -1;
     t->pid = 0;
 }

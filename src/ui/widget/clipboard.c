@@ -7,9 +7,7 @@
 #include "p2pdi/common/base/program.h"
 #include "p2pdi/ui/widget/terminal.h"
 
-#include <errno.h>
 #include <string.h>
-#include <sys/wait.h>
 
 /* Pipes $1 to the clipboard programs. They run in the background, since a display may not answer. */
 static const char script[] =
@@ -42,6 +40,5 @@ void clipboard_copy(const char *text)
     send_base64(text);
     screen_send("\033\\");
     if (program_start(argv, &(struct program_setup){.own_session = true}, &pid) == 0)
-        while (waitpid(pid, NULL, 0) < 0 && errno == EINTR)
-            ;
+        program_reap(pid, NULL);
 }

@@ -18,6 +18,8 @@ struct program_setup {
  * signals nor that we ignore SIGPIPE. The caller waits for it. Returns 0, or an errno.
  */
 int program_start(const char *const argv[], const struct program_setup *setup, pid_t *pid);
+/* Blocks until a child has ended. Sets *status as waitpid does, unless that fails or status is NULL. */
+void program_reap(pid_t pid, int *status);
 /*
  * Waits for a program, and ends it once should_stop says so, which is asked many times a second.
  * Returns its exit code; -1 after a signal.

@@ -62,8 +62,6 @@ bool cells_set_theme(enum theme t);
 enum theme cells_theme(void);
 const char *cells_theme_name(enum theme t);
 
-/* Writes a character as UTF-8, without a NUL. Returns the number of bytes: 4 at most. */
-size_t text_put(char *out, uint32_t character);
 /* How many cells does the string take? */
 int text_cells(const char *utf8);
 /*

@@ -18,7 +18,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define LIST_MAX ((size_t)256 << 20)
@@ -96,8 +95,8 @@ static enum di_err list(const char *folder, const char *const what[3], struct so
     if (errnum == 0 && !read_all(ends[0], &names))
         (void)kill(pid, SIGKILL);
     close(ends[0]);
-    while (errnum == 0 && waitpid(pid, &status, 0) < 0 && errno == EINTR)
-        continue;
+    if (errnum == 0)
+        program_reap(pid, &status);
     buf_append_char(&names, '\0');
     if (status == 0 && buf_status(&names) == DI_OK) {
         char *block = buf_detach(&names, &text, &len);

@@ -132,8 +132,7 @@ static bool run_ssh_keygen(const struct sign_key *key, const char *file, struct 
         problem_set(p, "ssh-keygen -l, by hand", strerror(errnum), "cannot run ssh-keygen");
         return false;
     }
-    while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
-        continue;
+    program_reap(pid, &status);
     if (!WIFEXITED(status))
         fail(key, "a signal has ended ssh-keygen", "the same command again", p);
     else if (WEXITSTATUS(status) != 0)
