@@ -87,8 +87,10 @@ static void on_abort(int number)
     void *frames[FRAMES_MAX];
 
     /* NOLINTBEGIN(bugprone-signal-handler,cert-sig30-c): safe once backtrace has been called */
-    if (getpid() == test_pid)
+    if (getpid() == test_pid) {
+        (void)!write(STDERR_FILENO, "\n", 1); /* cmocka does not end its last line */
         backtrace_symbols_fd(frames, backtrace(frames, FRAMES_MAX), STDERR_FILENO);
+    }
     /* NOLINTEND(bugprone-signal-handler,cert-sig30-c) */
     (void)raise(number);
 }

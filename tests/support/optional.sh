@@ -1,6 +1,6 @@
 #!/bin/bash
 # Programs that only some tests need may be missing (contrib/deps --optional). A test that runs one is skipped, whether a
-# script, a C program or p2pdi runs it. tests/run and tests/integration/helpers/lib.sh source this.
+# script, a C program or p2pdi runs it. The runner and tests/integration/helpers/lib.sh source this.
 
 [[ -n ${OPTIONAL_PROGRAMS-} ]] || OPTIONAL_PROGRAMS=$("${BASH_SOURCE[0]%/*}/../../contrib/deps" --optional)
 export OPTIONAL_PROGRAMS

@@ -10,7 +10,7 @@ cd "$tree"
 mkdir -p .ci bin contrib tests/{unit,browser,mcp,linters,lists,packaging,support} build/release/tests/unit
 cp "$top"/.ci/{run,unrun} .ci
 cp "$top/tests/run" tests
-cp "$top"/tests/support/{unshared,optional.sh} tests/support
+cp "$top"/tests/support/{run_one,unshared,optional.sh} tests/support
 cp "$top/tests/linters/tidy" tests/linters
 touch tests/lists/{seeds,sanitized,heavy,posix,excused} tests/unit/test_half.c
 unset JITTER FULL V OPTIONAL_PROGRAMS

@@ -8,7 +8,7 @@ tree=$(mktemp -d)
 trap 'rm -rf "$tree"' EXIT
 mkdir -p "$tree"/tests/{unit,integration/x,sim,torture,lists,support} "$tree/build/tests/unit"
 cp "$tests"/{run,isolate} "$tree/tests"
-cp "$tests"/support/{unshared,optional.sh} "$tree/tests/support"
+cp "$tests"/support/{run_one,unshared,optional.sh} "$tree/tests/support"
 mkdir "$tree/contrib"
 printf '#!/bin/sh\necho cat rare-tool\n' >"$tree/contrib/deps"
 printf '#!/bin/bash\nexit 0\n' >"$tree/tests/layers"
@@ -111,6 +111,7 @@ cat >"$tree/tests/unit/test_real.c" <<'END'
 static void helper(enum di_err err) { assert_int_equal(err, DI_OK); }
 TEST(works) { helper(DI_OK); }
 TEST(breaks) { helper(DI_BUSY); }
+TEST(asserts) { assert_true(1 + 1 == 3); }
 END
 cc -g -D_GNU_SOURCE -pthread -I"$tests/../include" -I"$tests/support" -o "$tree/build/tests/unit/test_real" \
     "$tree/tests/unit/test_real.c" "$tests"/support/{test,test_main,failure}.c "$BUILD/libp2pdi.a" -lcmocka -lm
@@ -123,6 +124,7 @@ if "$tree/tests/run" --list tsan "$tree/build" 2>/dev/null | grep -x unit/test_r
 fi
 CASE='wor*' expect test_real 0 '1 passed, 0 failed, 0 skipped'
 CASE=wor expect test_real 1 '0 passed, 1 failed, 0 skipped' 'no function matches CASE=wor'
+CASE=asserts expect test_real 1 '0 passed, 1 failed, 0 skipped' $'\nFAILED unit/test_real: asserts (1 + 1 == 3 '
 rm "$tree/tests/unit/test_real.c"
 
 program nothing <<'END'
