@@ -15,7 +15,7 @@ ip link set br0 up
 
 # machine NAME [ADDRESS]: one that runs p2pdi as ./NAME, and other commands by `at NAME`.
 machine() {
-    unshare -n sleep 300 &
+    unshare -n sleep infinity &
     pid[$1]=$!
     eventually is_apart "${pid[$1]}"
     ip link add "$1" type veth peer name eth0 netns "${pid[$1]}"

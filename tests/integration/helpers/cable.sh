@@ -9,7 +9,7 @@ fi
 # shellcheck source=tests/integration/helpers/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
-unshare -n sleep 300 &
+unshare -n sleep infinity &
 pid[cable]=$!
 other=(nsenter -t "${pid[cable]}" -n)
 eventually is_apart "${pid[cable]}"

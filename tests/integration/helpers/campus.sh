@@ -27,7 +27,7 @@ install_on() {
     chmod +x "p2pdi@$1"
 }
 machine() {
-    unshare -n sleep 3600 &
+    unshare -n sleep infinity &
     pid[@$1]=$!
     eventually is_apart $!
     at "$1" ip link set lo up

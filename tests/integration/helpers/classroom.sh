@@ -19,7 +19,7 @@ ip link set switch up
 on() { nsenter -t "${pid[host$1]}" -n -u "${@:2}"; }
 # Host N has the address 10.9.0.N, and its temporary files in tmpN. Host 1 leads.
 for n in 1 2 3 4 5 6; do
-    unshare -n -u sleep 900 &
+    unshare -n -u sleep infinity &
     pid[host$n]=$!
     eventually grep -qx sleep "/proc/$!/comm"
     ip link add "port$n" type veth peer name eth0 netns "$!"
