@@ -120,8 +120,11 @@ int steered_main(int argc, char **argv)
     char path[PATH_MAX], self[PATH_MAX];
 
     is_program = file != NULL;
-    if (is_program)
+    if (is_program) {
+        /* The demo prints this name. With the checkout's path, its lines would wrap and scroll. */
+        program_invocation_name = (char[]){"p2pdi"};
         return map_steering(open(file, O_RDWR | O_CLOEXEC)) ? program_main(argc, argv) : 1;
+    }
     snprintf(path, sizeof(path), "%s/steering-XXXXXX", tmp != NULL ? tmp : "/tmp");
     if (!map_steering(mkstemp(path)) || realpath(argv[0], self) == NULL)
         return 1;
