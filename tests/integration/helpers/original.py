@@ -146,11 +146,23 @@ def register(rs, port):
     return connection, words[4]
 
 
+def query_peers(connection, cookie, port):
+    """The server waits 150 ms for the request's end, and pauses for 100 ms between the status and the peers.
+
+    A reader that was held up for longer gets both at once.
+    """
+    start = time.monotonic()
+    connection.send(f"PQUERY {VERSION} Host: 127.0.0.1 Cookie: {cookie} {port} ".encode())
+    status, mark, rest = connection.recv(1024 + 4096).partition(b"\x80")
+    assert status.decode().split(" ")[1:3] == ["400", "OK"], status
+    pickled = mark + rest if mark else connection.recv(4096)
+    assert time.monotonic() - start >= 0.24, "the peers follow the status without a pause"
+    return pickle.loads(pickled)
+
+
 def get_all(rs, port, directory):
     connection, cookie = register(rs, port)
-    words = ask(connection, f"PQUERY {VERSION} Host: 127.0.0.1 Cookie: {cookie} {port} ").split(" ")
-    assert words[1:3] == ["400", "OK"], words
-    for peer in pickle.loads(connection.recv(4096)).values():
+    for peer in query_peers(connection, cookie, port).values():
         assert peer["TTL"] <= 7200 and len(peer["Recently_active"]) == 24, peer
         socket.inet_aton(peer["hostname"])
         if peer["port"] == port or not peer["Active_flag"]:
