@@ -153,9 +153,9 @@ def query_peers(connection, cookie, port):
     """
     start = time.monotonic()
     connection.send(f"PQUERY {VERSION} Host: 127.0.0.1 Cookie: {cookie} {port} ".encode())
-    status, mark, rest = connection.recv(1024 + 4096).partition(b"\x80")
-    assert status.decode().split(" ")[1:3] == ["400", "OK"], status
-    pickled = mark + rest if mark else connection.recv(4096)
+    status, answer = f"{VERSION} 400 OK Host:127.0.0.1".encode(), connection.recv(1024 + 4096)
+    assert answer.startswith(status), answer
+    pickled = answer[len(status):] or connection.recv(4096)
     assert time.monotonic() - start >= 0.24, "the peers follow the status without a pause"
     return pickle.loads(pickled)
 
