@@ -121,8 +121,10 @@ int steered_main(int argc, char **argv)
 
     is_program = file != NULL;
     if (is_program) {
+        static char name[] = "p2pdi";
+
         /* The demo prints this name. With the checkout's path, its lines would wrap and scroll. */
-        program_invocation_name = (char[]){"p2pdi"};
+        program_invocation_name = name;
         return map_steering(open(file, O_RDWR | O_CLOEXEC)) ? program_main(argc, argv) : 1;
     }
     snprintf(path, sizeof(path), "%s/steering-XXXXXX", tmp != NULL ? tmp : "/tmp");
