@@ -123,6 +123,7 @@ TEST(a_mark_accepts_its_line_and_the_next)
         {"p2pdi: ignore\np2pdi: ignore\nRFC 11\np2pdi: ignore\n\nRFC 12", "3:11! 6:12 "},
         {"// RFC 10,\n// section 2 (p2pdi: ignore)", "1:10#2! "},
         {"p2pdi: cannot read RFC 10", "1:10 "},
+        {"puts(\"p2pdi: no RFC 10\"); // p2pdi: ignore", "1:10! "},
     };
 
     expect_all(cases, COUNT(cases));
