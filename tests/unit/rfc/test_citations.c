@@ -40,6 +40,7 @@ TEST(a_section_stands_before_or_behind_its_rfc)
         {"RFC 7231 (appendix B.1)", "1:7231#B.1 "},
         {"RFC 3220 (Mobility) ch. 4.6", "1:3220#4.6 "},
         {"Section 4 (Framing) of [RFC9112]", "1:9112#4 "},
+        {"see section 4 of RFC 9112", "1:9112#4 "},
         {"Sections 4, 5.1 and 6 of RFC 9112", "1:9112#4 1:9112#5.1 1:9112#6 "},
         {"RFC 9112 section 4 and 20 others", "1:9112#4 "},
         {"RFC 793, section 4 of RFC 1122", "1:793 1:1122#4 "},
@@ -85,6 +86,7 @@ TEST(a_name_is_no_citation)
 {
     static const char *const cases[][2] = {
         {"rfc822Name time.RFC822 USE_RFC822 rfc822_parse rfc822(x) RFC822.SIZE RFC1213-MIB", ""},
+        {"parse_rfc822 _rfc793_", "1:793 "},
         {"message/rfc822 draft-ietf-x-rfc6265bis-1 RFC 0 RFC 12345678 RFC", ""},
         {"// Date::RFC850 $rfc822 x->rfc822 --rfc-2822 --date=rfc2822 `Rfc2822`", ""},
         {"/* a */ pub struct Rfc2822 of ours", ""},
