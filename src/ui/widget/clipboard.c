@@ -7,6 +7,7 @@
 #include "p2pdi/common/base/program.h"
 #include "p2pdi/ui/widget/terminal.h"
 
+#include <openssl/evp.h>
 #include <string.h>
 
 /* Pipes $1 to the clipboard programs. They run in the background, since a display may not answer. */
@@ -17,16 +18,10 @@ static const char script[] =
 
 static void send_base64(const char *text)
 {
-    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-
     for (size_t n = 0; (n = strnlen(text, 3)) > 0; text += n) {
-        char group[] = "====";
-        uint32_t bits = 0;
+        char group[5];
 
-        for (size_t i = 0; i < n; i++)
-            bits |= (uint32_t)(unsigned char)text[i] << (16 - 8 * i);
-        for (size_t i = 0; i <= n; i++)
-            group[i] = digits[bits >> (18 - 6 * i) & 63];
+        (void)EVP_EncodeBlock((unsigned char *)group, (const unsigned char *)text, (int)n);
         screen_send(group);
     }
 }
