@@ -56,7 +56,7 @@ TEST(hits_and_errata_come_from_another_peer)
     vt_wait(&peer, "(4 known, 0 here)");
 
     repeat(&peer, find, HIT, "RFC index");
-    assert_true(vt_find(&peer, "90010  Birds") >= 0);
+    vt_assert(&peer, vt_find(&peer, "90010  Birds") >= 0);
     /* Words that are still being typed stay on this machine. */
     vt_play(&peer, (const struct vt_step[]){
                        {0, "fswifts", SHOWS, "Nothing was found."}, {0, ESC, SHOWS, HIT}, {0}});

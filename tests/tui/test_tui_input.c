@@ -21,7 +21,7 @@ static void open_index(struct vt *v, const char *term)
     vt_wait(v, "RFC index");
     vt_send(v, "2zm");
     vt_wait(v, "mouse on");
-    assert_int_equal(vt_find(v, " 8586 ") + 1, 5);
+    vt_assert(v, vt_find(v, " 8586 ") + 1 == 5);
     vt_send(v, "jjjjjjjjjj");
     vt_wait_reversed(v, "8596");
 }

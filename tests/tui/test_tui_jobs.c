@@ -83,7 +83,7 @@ TEST(a_server_answers_in_the_background_and_comes_back_in_the_new_size)
         vt_resize(&v, 30, 120);
         vt_send(&v, "echo still $((40 + 2))\n");
         vt_wait(&v, "still 42");
-        assert_int_equal(vt_find(&v, "Peer index"), -1);
+        vt_assert(&v, vt_find(&v, "Peer index") == -1);
         vt_send(&v, "fg; exit\n");
         vt_wait_for(&v, "the screen in its new size", fills_window, NULL);
         vt_send(&v, "q");

@@ -153,8 +153,8 @@ TEST(no_line_breaks_inside_a_word)
 
     run(&v, 41, "full", "info 90020; \"$P2PDI\" 90020#77");
     vt_wait(&v, "try: ");
-    assert_int_equal(vt_find(&v, "Long That No Table"), 1);
-    assert_true(vt_find(&v, "section 77") > 0);
+    vt_assert(&v, vt_find(&v, "Long That No Table") == 1);
+    vt_assert(&v, vt_find(&v, "section 77") > 0);
     vt_stop(&v);
 }
 
@@ -208,13 +208,13 @@ TEST(the_answer_of_a_search_fits_the_screen)
 
         const int last = vt_find(&v, "To read: p2pdi 900");
 
-        assert_int_equal(vt_find(&v, "RFC 900"), 0);
+        vt_assert(&v, vt_find(&v, "RFC 900") == 0);
         assert_in_range(last, 16, 21); /* it leaves rows for the command and the prompt */
         vt_stop(&v);
     }
     run(&v, 80, "full", "search -n 10 more to say");
     vt_wait(&v, "To read: ");
-    assert_int_equal(vt_find(&v, "shows more"), -1);
+    vt_assert(&v, vt_find(&v, "shows more") == -1);
     vt_stop(&v);
 }
 
@@ -252,9 +252,9 @@ TEST(tables_fit_the_terminal)
     run(&v, 80, "none", "peers --rs $RS; \"$P2PDI\" ls 90020 --rs $RS");
     vt_wait(&v, "A Title That Goes On");
     wait_for_exit(&v, 0);
-    assert_int_equal(vt_find(&v, "127.0.0.1"), 1); /* no line took two rows */
-    assert_int_equal(vt_find(&v, "Held by"), 2);
-    assert_int_equal(vt_find(&v, "..."), 3);
+    vt_assert(&v, vt_find(&v, "127.0.0.1") == 1); /* no line took two rows */
+    vt_assert(&v, vt_find(&v, "Held by") == 2);
+    vt_assert(&v, vt_find(&v, "...") == 3);
     vt_stop(&v);
     program_quit(&peer);
     program_quit(&rs);

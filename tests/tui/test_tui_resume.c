@@ -84,7 +84,7 @@ TEST_WITH(scripts_and_other_settings_leave_it_and_manual_waits, programs_prepare
     program_peer(&v, 40, 100, "mine", "--manual");
     vt_wait(&v, "paused the queue of the last run, 2 RFCs");
     vt_wait(&v, "2 queued");
-    assert_int_equal(vt_find(&v, "PQUERY"), -1);
+    vt_assert(&v, vt_find(&v, "PQUERY") == -1);
     resume();
     vt_wait(&v, "3 here");
     end_all();

@@ -135,9 +135,9 @@ TEST(the_size_decides_which_panes_are_shown)
         vt_open(&v, SCENE_IDLE, sizes[i].rows, sizes[i].cols, NULL);
         vt_send(&v, ":drawn");
         vt_wait(&v, ":drawn");
-        assert_int_equal(vt_find(&v, "1 Peer index") >= 0, sizes[i].has_peers);
-        assert_int_equal(vt_find(&v, "3 Transfers") >= 0, sizes[i].has_peers);
-        assert_int_equal(vt_find(&v, "4 Log") >= 0, sizes[i].has_log);
+        vt_assert(&v, (vt_find(&v, "1 Peer index") >= 0) == sizes[i].has_peers);
+        vt_assert(&v, (vt_find(&v, "3 Transfers") >= 0) == sizes[i].has_peers);
+        vt_assert(&v, (vt_find(&v, "4 Log") >= 0) == sizes[i].has_log);
         vt_send(&v, ESC "4");
         vt_wait(&v, "4 Log");
         vt_stop(&v);

@@ -174,7 +174,7 @@ TEST(a_second_server_is_sent_to_top_even_if_the_first_has_a_dashboard)
     program_run(&peer, 24, 200, RS_COMMAND LOCAL "2>&1");
     vt_wait(&peer, "OTHER-DIR");
     vt_wait_end(&peer);
-    assert_int_not_equal(vt_find(&peer, "p2pdi top"), -1);
+    vt_assert(&peer, vt_find(&peer, "p2pdi top") >= 0);
     vt_stop(&peer);
     program_quit(&rs);
 }
@@ -202,7 +202,7 @@ TEST(each_command_is_answered_even_if_nothing_changes)
         press("p", "1 peer is active");
     for (int i = 0; i < 2; i++)
         press("i", " copies");
-    assert_int_equal(vt_find(&peer, "sync  "), -1);
+    vt_assert(&peer, vt_find(&peer, "sync  ") == -1);
     press(":sync" ENTER, "sync is on");
     vt_wait(&peer, "sync  ");
     press("s", "sync is off");
@@ -257,7 +257,7 @@ TEST(a_peer_notices_that_the_server_is_gone_and_comes_back)
     program_rs(&rs);
     program_peer(&peer, 30, 100, "empty", "");
     vt_wait(&peer, "registered  TTL");
-    assert_int_equal(vt_find(&peer, "RS does not answer"), -1);
+    vt_assert(&peer, vt_find(&peer, "RS does not answer") == -1);
     program_quit(&rs);
     vt_send(&peer, "p");
     /* Other threads report the outage too, and the screen's last line has room for only one. */
