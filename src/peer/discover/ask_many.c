@@ -87,6 +87,7 @@ enum di_err query_many(struct queries *q, const struct query *query)
     free(a.peers);
     if (stop_is_requested(&q->env->stop))
         return DI_CANCELLED;
+    query_save_grown_base(q);
     const bool have_all_failed = a.count > 0 && a.failed == a.count;
     return have_all_failed ? (enum di_err)a.first_error : DI_OK;
 }
