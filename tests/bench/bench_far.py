@@ -1,6 +1,6 @@
 """bench_far.py ROUNDS [CASE...]: times whole processes of `p2pdi get` and `rsync -az` in turns, on a far line.
 
-The server, a warm holder and an rsync daemon are at the far end. The folders 60 and 600 have the documents.
+The server, the warm holders and an rsync daemon are at the far end. The folders 60 and 600 have the documents.
 """
 import filecmp
 import os
@@ -26,13 +26,15 @@ class Case:
     loss: float = 0
     gets: int = 1
     idle_peers: int = 0
+    holders: int = 1
     has_key: bool = False
     is_single: bool = False
 
 
 CASES = {"30ms": Case(trip_ms=30), "100ms": Case(), "300ms": Case(trip_ms=300), "crowd": Case(idle_peers=9),
          "one": Case(is_single=True), "key": Case(has_key=True), "600": Case(mbit=100, folder="600"),
-         "loss": Case(loss=0.03), "four": Case(gets=4), "slow": Case(mbit=2)}
+         "loss": Case(loss=0.03), "four": Case(gets=4), "slow": Case(mbit=2),
+         "three": Case(holders=3), "600ms": Case(trip_ms=600), "three600": Case(trip_ms=600, holders=3)}
 
 
 def await_rest(process):
@@ -48,10 +50,12 @@ def serve(network, case, far, folder):
                       f"[rfcs]\npath = {folder}\nuid = 0\n")
     network.start(far, ["rsync", "--daemon", "--no-detach", f"--config={config}"]).await_text("listening")
     network.start(far, [P2PDI, "rs", "--json"]).await_event("listening")
-    for share in ["empty"] * case.idle_peers + [folder]:
-        holder = network.start(far, [P2PDI, "peer", "--json", "--rs", far.ip, "--share", share])
-        holder.await_event("registered")
-    await_rest(holder.process)
+    peers = []
+    for share in ["empty"] * case.idle_peers + [folder] * case.holders:
+        peers.append(network.start(far, [P2PDI, "peer", "--json", "--rs", far.ip, "--share", share]))
+        peers[-1].await_event("registered")
+    for holder in peers[case.idle_peers:]:
+        await_rest(holder.process)
 
 
 def fetch(network, case, near, command, files):
@@ -94,5 +98,5 @@ def compare(case, rounds):
 
 for name in sys.argv[2:] or CASES:
     ours, theirs = compare(CASES[name], 2 * int(sys.argv[1]) + 1 if CASES[name].loss else int(sys.argv[1]))
-    print(f"{name:6} p2pdi {ours[0]:.2f} s, {ours[1] / 1e6:.2f} MB; rsync {theirs[0]:.2f} s, {theirs[1] / 1e6:.2f} MB; "
+    print(f"{name:8} p2pdi {ours[0]:.2f} s, {ours[1] / 1e6:.2f} MB; rsync {theirs[0]:.2f} s, {theirs[1] / 1e6:.2f} MB; "
           f"ratio {ours[0] / theirs[0]:.2f}", flush=True)
