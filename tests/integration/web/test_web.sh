@@ -146,6 +146,16 @@ curl -s --noproxy '*' -o waited "$a/read/40" &
 answers 200 "$a/read/20"
 wait $!
 has waited 'no other peer has sent it'
+
+# A byte of Latin-1 is noticed at each position in a long run of ASCII.
+for number in {100..131}; do
+    memo a.rfcs "$number" Latin '' < <(printf '%*s\xe4%64s\n' "$number" F lt)
+done
+for number in {100..131}; do
+    shows "$a/rfc/$number.txt" Latin
+    has head 'charset=windows-1252'
+done
+
 curl -s --noproxy '*' -o /dev/null "$a/read/40" &
 for name in a closed far; do
     say $name quit
