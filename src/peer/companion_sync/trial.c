@@ -8,6 +8,7 @@
 
 #define SPEEDUP 3 /* a trial must finish in this fraction of the download's remaining time */
 #define LEFT_MIN_US (2 * CLOCK_US_PER_S) /* a download that ends sooner is left alone */
+#define SLACK 0.02 /* the share of its allowance that a trial may lag, as on a busy machine */
 #define WARM_UP_MIN_US (100 * CLOCK_US_PER_MS)
 #define MEASURED_WARM_UPS 8 /* after this many, the average rate is close to the real one */
 /*
@@ -39,10 +40,11 @@ void trial_on_bytes(struct trial_meter *m, uint64_t count, int64_t now_us)
 
 void trial_on_head(struct trial_meter *m, uint64_t size_bytes, int64_t now_us)
 {
+    if (m->head_us != 0) /* the download starts again */
+        m->here_bytes = 0;
     m->head_us = now_us;
     m->size_bytes = size_bytes;
     m->body_us = 0;
-    m->here_bytes = 0;
 }
 
 int64_t trial_allowance_us(const struct trial_meter *m, uint64_t down_rate, int64_t now_us)
@@ -63,7 +65,7 @@ bool trial_keeps_up(const struct trial_meter *trial, int64_t allowance_us, int64
 {
     if (trial->head_us == 0 || trial->here_bytes >= trial->size_bytes)
         return true;
-    const double share = (double)trial->here_bytes / (double)trial->size_bytes;
+    const double share = SLACK + (double)trial->here_bytes / (double)trial->size_bytes;
 
     return now_us < trial->head_us + warm_up_us(trial) + (int64_t)(share * (double)allowance_us);
 }
