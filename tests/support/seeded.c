@@ -127,12 +127,13 @@ static int by_text(const void *a, const void *b)
 
 void seeded_sort_lines(struct buf *text)
 {
-    char *copy = strndup(buf_bytes(text), text->len), *rest = NULL;
+    char *copy = calloc(text->len + 1, 1), *rest = NULL;
     char **lines = calloc(text->len + 1, sizeof(*lines));
     size_t count = 0;
 
     if (copy == NULL || lines == NULL)
         abort();
+    memcpy(copy, buf_bytes(text), text->len);
     for (char *line = strtok_r(copy, "\n", &rest); line != NULL; line = strtok_r(NULL, "\n", &rest))
         lines[count++] = line;
     qsort(lines, count, sizeof(*lines), by_text);
