@@ -94,14 +94,21 @@ expect 0 '^$' tests/linters/tidy x.c
 
 # The analyzer follows fewer paths only in a file that the last release has, too.
 play bin/clang-tidy <<'END'
-[[ $1 == --version ]] || { echo "$*"; exit 1; }
+[[ $1 == --version ]] || { echo "$*" >>calls; cat calls; exit 1; }
 END
 git init -q
 git add x.c
 play tests/released <<<"echo $(git write-tree)"
-expect 1 'max-nodes' tests/linters/tidy x.c -DLAST
+expect 1 'max-nodes.*-DLAST$' tests/linters/tidy x.c -DLAST # a finding is checked again at full depth
+rm calls
 FULL=1 expect 1 '-DLAST$' tests/linters/tidy x.c -DLAST
 touch new.c
 expect 1 '-DLAST$' tests/linters/tidy new.c -DLAST
 echo more >x.c
 expect 1 '-DLAST$' tests/linters/tidy x.c -DLAST
+expect 1 '^$' grep max-nodes calls
+
+# A finding that only the shallow run makes does not count.
+play bin/clang-tidy <<<'[[ $* != *max-nodes* ]]'
+: >x.c
+expect 0 '^$' tests/linters/tidy x.c -DLAST
