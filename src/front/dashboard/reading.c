@@ -136,16 +136,19 @@ static void explain_locked(struct fetch *t, const struct peer_result *r, const s
     if (r->failed == 0) {
         snprintf(why, size, "%s", r->cancelled ? "The download was cancelled." : "");
     } else if (r->local > 0) {
-        snprintf(why, size, "It could not be stored here%s%s.", t->local_why[0] != '\0' ? ": " : "",
+        snprintf(why, size, "This RFC could not be saved%s%s.", t->local_why[0] != '\0' ? ": " : "",
                  t->local_why);
         t->told.asked_count = 0; /* the peers are not at fault, so they are not listed */
     } else if (r->nobody == 0) {
-        snprintf(why, size, "It could not be downloaded.");
+        snprintf(why, size, "This RFC could not be downloaded.");
     } else {
-        const char *no_peers = t->told.asked_count == 0 ? " No other peer is active." : "";
-        const char *heading = c->n > 0 ? "\n\nA browser or viewer can open:" : "";
+        const char *no_peers = t->told.asked_count == 0 ? " No other peers are active." : "";
+        const char *heading = c->n > 0 ? "\n\n"
+                                         "You can open these formats in a browser or viewer:"
+                                       : "";
 
-        snprintf(why, size, "Nobody has it as text.%s%s%s", no_peers, heading, c->list);
+        snprintf(why, size, "No peer has this RFC as plain text.%s%s%s", no_peers, heading,
+                 c->list);
     }
 }
 
@@ -157,8 +160,8 @@ static void explain_silence_locked(struct fetch *t, const struct addr *rs, enum 
     lock_assert_held(&t->all->lock);
     addr_format(rs, name);
     snprintf(t->told.why, sizeof(t->told.why),
-             "No other peer is known, and the registration server %s cannot be asked: %s.", name,
-             di_err_text(err));
+             "No other peers are known, and the registration server %s cannot be queried: %s.",
+             name, di_err_text(err));
 }
 
 static void on_planned(void *arg)
@@ -237,7 +240,7 @@ void fetches_begin(struct fetches *f, uint32_t rfc)
     while (err == DI_OK && !t->is_planned)
         cond_wait(&f->planned, &f->lock);
     if (err != DI_OK) {
-        snprintf(t->told.why, sizeof(t->told.why), "It cannot be downloaded: %s.",
+        snprintf(t->told.why, sizeof(t->told.why), "Cannot download this RFC: %s.",
                  di_err_text(err));
         t->told.over = true;
     }
@@ -261,19 +264,21 @@ static bool see_transfer(void *arg, const struct peer_transfer *t)
 static const char *find_obstacle(struct peer *peer, uint32_t rfc, bool comes)
 {
     static const char *const sentences[] = {
-        [SCHED_WAIT_TURN] = "Its holder sends another RFC first.",
-        [SCHED_WAIT_LINK] = "It waits for a connection to its holder.",
-        [SCHED_WAIT_BUSY] = "Its holder serves others first.",
-        [SCHED_WAIT_SILENT] = "Its holder does not answer, and is tried again.",
+        [SCHED_WAIT_TURN] = "The peer that has this RFC is sending another one first.",
+        [SCHED_WAIT_LINK] = "Waiting for a connection to the peer that has this RFC.",
+        [SCHED_WAIT_BUSY] = "The peer that has this RFC is busy serving other peers.",
+        [SCHED_WAIT_SILENT] = "The peer that has this RFC is not responding. Retrying.",
         [SCHED_WAIT_HOLDER] = "",
-        [SCHED_WAIT_RETURN] = "Its holder has gone. It waits for that one, or for any other.",
-        [SCHED_WAIT_LOCK] = "Another process is downloading it into this library.",
-        [SCHED_WAIT_LIBRARY] = "The library is away. The download waits for it."};
+        [SCHED_WAIT_RETURN] = "The peer that had this RFC has gone offline. Waiting for it to "
+                              "return, or for another holder.",
+        [SCHED_WAIT_LOCK] = "Another process is downloading this RFC into the same library.",
+        [SCHED_WAIT_LIBRARY] =
+            "The library directory is unavailable. The download will resume when it is back."};
     const char *found = "";
     size_t count = 0;
 
     if (peer_paused(peer))
-        return "The downloads are paused. P resumes them.";
+        return "Downloads are paused. Press P to resume them.";
     struct sched_queued *queue = downloads_queue(peer_modules(peer).downloads, &count);
     for (size_t i = 0; i < count; i++)
         if (queue[i].rfc == rfc && (!comes || queue[i].wait == SCHED_WAIT_SILENT))
@@ -291,7 +296,8 @@ void fetches_look(struct fetches *f, uint32_t rfc, struct tui_fetch *out)
         *out = t->told;
     else
         snprintf(out->why, sizeof(out->why),
-                 "%d other documents are on their way to be read. Cancel some of them first.",
+                 "%d other documents are already being downloaded for reading. Cancel some of them "
+                 "first.",
                  FETCHES_MAX);
     lock_release(&f->lock);
     if (out->over)

@@ -25,8 +25,7 @@ static void on_keep(void *ctx, const char *name, const char *value)
 
     if (err == DI_OK)
         return;
-    log_write(LOG_WARN, "how the dashboard looks cannot be kept in %s: %s", k->root,
-              di_err_text(err));
+    log_write(LOG_WARN, "cannot save the dashboard settings in %s: %s", k->root, di_err_text(err));
     k->root = NULL; /* stops saving, so that the warning appears only once */
 }
 
@@ -37,8 +36,8 @@ void saved_settings_open(struct saved_settings *k, const char *root, struct tui_
     enum di_err err = root == NULL ? DI_NOT_FOUND : screen_file_read(root, &k->text);
 
     if (err != DI_OK && err != DI_NOT_FOUND)
-        log_write(LOG_WARN, "%s/screen is ignored, so the dashboard looks as at first: %s", root,
-                  di_err_text(err));
+        log_write(LOG_WARN, "cannot read %s/screen, so the default dashboard settings are used: %s",
+                  root, di_err_text(err));
     cfg->kept = on_kept;
     cfg->keep = on_keep;
     cfg->keeper = k;

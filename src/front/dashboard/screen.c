@@ -29,7 +29,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-static const char unshown[] = "the dashboard cannot be shown";
+static const char unshown[] = "cannot show the dashboard";
 
 struct screen {
     const char *key; /* the --key of the command line, passed on to `p2pdi top`; may be NULL */
@@ -274,9 +274,9 @@ static void take_lines(struct screen *s, const char *dir)
 
     events_redirect(s->events, on_line, s);
     if (err == DI_OK)
-        events_say(s->events, "this log is kept in %s", s->log.path);
+        events_say(s->events, "this log is saved in %s", s->log.path);
     else
-        log_write(LOG_WARN, "no log file in %s: %s", dir, di_err_text(err));
+        log_write(LOG_WARN, "cannot open a log file in %s: %s", dir, di_err_text(err));
     if (screen_is_usable(STDIN_FILENO, STDOUT_FILENO, note) && note[0] != '\0')
         events_say(s->events, "%s", note);
 }
@@ -413,7 +413,8 @@ static void serve(struct screen *s, const struct tui_config *callbacks, const st
         log_set_listener(on_log, s);
     enum di_err err = viewers_start(&cfg, &s->viewers);
     if (err != DI_OK)
-        log_write(LOG_INFO, "p2pdi top cannot show this: no socket in %s: %s", state,
+        log_write(LOG_INFO,
+                  "p2pdi top will not be able to attach: cannot create a socket in %s: %s", state,
                   di_err_text(err));
 }
 
@@ -453,7 +454,8 @@ static enum cli_exit check_terminal(const struct options *o, struct events *e)
     if (screen_is_usable(STDIN_FILENO, STDOUT_FILENO, why))
         return CLI_EXIT_OK;
     problem_set(&p, "", why, "%s", unshown);
-    problem_hint(&p, "p2pdi %s </dev/null, which needs no screen", command_info(o->command)->name);
+    problem_hint(&p, "run without the dashboard: p2pdi %s </dev/null",
+                 command_info(o->command)->name);
     events_problem(e, &p);
     return CLI_EXIT_USAGE;
 }

@@ -139,7 +139,7 @@ static void tell_progress(void *arg, size_t done, size_t total, uint64_t bytes)
 {
     struct tui_found f = {0};
     (void)bytes;
-    (void)snprintf(f.note, sizeof f.note, "indexing the texts first: %zu of %zu", done, total);
+    (void)snprintf(f.note, sizeof f.note, "building the search index: %zu of %zu", done, total);
     if (done % 64 == 63)
         tell(arg, &f);
 }
@@ -153,11 +153,11 @@ static void tell_waiting(void *arg, const char *sentence)
 
 static void write_note(const struct consult_gaps *gaps, struct tui_found *f)
 {
-    const char *note = gaps->has_asked_peers ? "" : "only this library";
+    const char *note = gaps->has_asked_peers ? "" : "local library only";
     if (gaps->count > 0)
         note = gaps->sentences[0];
     else if (!f->results.has_searched)
-        note = "no texts are indexed";
+        note = "no RFCs are indexed";
     (void)snprintf(f->note, sizeof f->note, "%s", note);
     if (gaps->count == 1 && gaps->old_index[0] != '\0')
         (void)snprintf(f->note, sizeof f->note, "status as of %s", gaps->old_index);
@@ -251,7 +251,7 @@ static void on_find(void *arg, const struct search_query *q, bool asks_peers)
     l->has_query = true;
     l->has_found = !wake_locked(l);
     if (l->has_found)
-        l->found = (struct tui_found){.is_over = true, .note = "no thread could be started"};
+        l->found = (struct tui_found){.is_over = true, .note = "cannot start a thread"};
     lock_release(&l->lock);
 }
 

@@ -94,8 +94,8 @@ enum cli_exit top_screen_run(struct top_screen *s, struct events *e, struct tui_
     bool shows = s->filled && !s->over;
     lock_release(&s->lock);
     if (!waits)
-        code = events_fail(e, CLI_EXIT_USAGE, "", "it does not answer",
-                           "the dashboard cannot be shown");
+        code = events_fail(e, CLI_EXIT_USAGE, "", "the peer or server is not responding",
+                           "cannot show the dashboard");
     else if (!shows || signals_exit_code() != 0)
         code = signals_exit_or(code);
     else {

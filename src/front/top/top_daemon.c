@@ -252,10 +252,10 @@ static enum cli_exit explain(struct events *e, const struct daemon *what, enum d
     const char *name = what->is_rs ? "registration server" : "peer";
 
     if (end == DI_CLOSED) {
-        events_say(e, "the %s has ended", name);
+        events_say(e, "the %s has exited", name);
         return CLI_EXIT_OK;
     }
-    return events_fail(e, CLI_EXIT_OPEN, "p2pdi top", di_err_text(end), "the %s cannot be shown",
+    return events_fail(e, CLI_EXIT_OPEN, "p2pdi top", di_err_text(end), "cannot monitor the %s",
                        name);
 }
 

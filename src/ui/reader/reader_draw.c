@@ -196,8 +196,8 @@ static void draw_header(const struct reader *r, struct rect header)
     draw_blank(header.y, header.x, header.w, style);
     if (d->rfc == 0) {
         draw_text(header.y, header.x, header.w, style,
-                  header.w < WIDE ? " P2P-DI: help  (q closes)"
-                                  : " P2P-DI: help        (Esc or q closes, / searches)");
+                  header.w < WIDE ? " P2P-DI: help  (q to close)"
+                                  : " P2P-DI: help    (Esc or q to close, / to search)");
         return;
     }
     format_facts(r, header.w, text);

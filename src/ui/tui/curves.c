@@ -173,8 +173,8 @@ void curves_draw_peer(struct rect r, const struct curves *c, const struct moment
     r.h--;
     if (c->count == 0 && r.h > 0)
         draw_wrapped(r, STYLE_DIM,
-                     "Downloads draw a curve here for each peer that they come from: "
-                     "how many documents had come after which time.",
+                     "During downloads, this pane plots elapsed time against documents received, "
+                     "with one curve per source peer.",
                      0);
     plot_draw(r, c->curves, c->count, curves_total_us(m));
 }

@@ -276,13 +276,13 @@ void hits_draw(struct hits *h, struct rect all, const struct moment *m, const st
                   "Type words, a question, a \"phrase\", a name like Retry-After, or 9110#8.3.");
     } else if (f->results.count == 0) {
         draw_text(h->body.y, all.x + 2, all.w - 2, STYLE_TEXT,
-                  f->is_over ? "Nothing was found." : "Searching ...");
+                  f->is_over ? "No results found." : "Searching ...");
         draw_text(h->body.y + 1, all.x + 2, all.w - 2, STYLE_DIM, f->note);
     }
     if (h->is_typed)
         draw_text(all.y + all.h - 1, all.x, all.w, STYLE_TEXT,
-                  has_peer ? "[Enter]ask the peers, too [Esc]back"
-                           : "[Enter]choose a result [Esc]back");
+                  has_peer ? "[Enter]also search peers [Esc]back"
+                           : "[Enter]select a result [Esc]back");
     else
         hints_draw((struct rect){all.y + all.h - 1, all.x, 1, all.w},
                    HINTS_HITS | (has_peer ? (unsigned)HINTS_DOWNLOAD : 0U), NULL);

@@ -16,7 +16,7 @@ void mouse_switch(struct app *a)
     if (a->mouse)
         app_say(a, "mouse on");
     else if (wanted)
-        app_say(a, "this terminal reports no mouse");
+        app_say(a, "this terminal does not support the mouse");
     else
         app_say(a, "mouse off");
 }

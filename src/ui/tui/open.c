@@ -123,7 +123,7 @@ static struct document *fetch_document(struct app *a, uint32_t rfc, const struct
     if (tell_if_absent(a, rfc))
         return NULL;
     if (a->cfg->fetch == NULL) {
-        app_say(a, "RFC %u is not here", rfc);
+        app_say(a, "RFC %u is not in the library", rfc);
         return NULL;
     }
     a->wanted.title[0] = '\0';
@@ -151,7 +151,7 @@ static struct document *get_document(struct app *a, uint32_t rfc, const struct r
     if (err == DI_NOT_FOUND || err == DI_IN_USE)
         return fetch_document(a, rfc, at);
     if (err != DI_OK)
-        app_say(a, "RFC %u could not be read: %s", rfc, di_err_text(err));
+        app_say(a, "cannot read RFC %u: %s", rfc, di_err_text(err));
     return d;
 }
 
@@ -192,16 +192,16 @@ void open_errata(struct app *a)
     struct document *d = NULL;
 
     if (count == 0) {
-        app_say(a, "no errata are known that are not verified");
+        app_say(a, "this RFC has no known unverified errata");
     } else if (read_document(a, old->rfc, &at, &d) != DI_OK) {
-        app_say(a, "RFC %u could not be read again", old->rfc);
+        app_say(a, "cannot reload RFC %u", old->rfc);
     } else {
         while (at.top + 1 < d->text->count && shown->count > 0 &&
                d->text->lines[at.top].source < shown->lines[a->reader.at.top].source)
             at.top++;
         show(a, d, &at);
-        app_say(a, "errata that are not verified: %zu %s", count,
-                at.all_errata ? "shown; E goes to the next erratum" : "hidden");
+        app_say(a, "unverified errata: %zu %s", count,
+                at.all_errata ? "shown; press E to go to the next erratum" : "hidden");
     }
 }
 
@@ -233,7 +233,7 @@ static void tell_left(struct app *a)
     if (!f.over)
         return;
     if (f.why[0] == '\0')
-        app_say(a, "RFC %u is here", a->wanted.left);
+        app_say(a, "RFC %u has been downloaded", a->wanted.left);
     a->wanted.left = 0;
 }
 
@@ -248,7 +248,7 @@ static enum di_err renew_page(struct app *a, struct tui_fetch *f, enum di_err wh
     if (f->over && a->wanted.offered && !was_offered)
         a->cfg->fetch(a->cfg->ctx, f->rfc);
     else if (f->over && f->why[0] == '\0')
-        snprintf(f->why, sizeof(f->why), "It cannot be read: %s.", di_err_text(why));
+        snprintf(f->why, sizeof(f->why), "Cannot read this RFC: %s.", di_err_text(why));
     return waiting_new(f, a->wanted.title, clock_mono_us() - a->wanted.since_us,
                        &a->moment.content->peers, screen_width(), out);
 }
@@ -357,7 +357,7 @@ void open_pager(struct app *a)
 
     screen_return();
     if (err != DI_OK)
-        app_say(a, "$PAGER could not be run");
+        app_say(a, "cannot run $PAGER");
 }
 
 void open_server(struct app *a)
@@ -370,8 +370,8 @@ void open_server(struct app *a)
         screen_return();
     }
     if (!was_shown)
-        app_say(a, "the server cannot be shown from here; try p2pdi top HOST:PORT, with the same "
-                   "--key if you gave one");
+        app_say(a, "cannot open the server's dashboard from this screen; run p2pdi top HOST:PORT, "
+                   "with the same --key if you use one");
 }
 
 /* ---- a search of the texts ------------------------------------------------------------------- */
@@ -382,7 +382,7 @@ void open_find(struct app *a)
 {
     a->hits_before = a->hits;
     a->hits = no_hits;
-    prompt_open(&a->prompt, PROMPT_FIND, "find in the texts: ");
+    prompt_open(&a->prompt, PROMPT_FIND, "full-text search: ");
 }
 
 void open_hits(struct app *a, enum prompt_outcome outcome)
@@ -393,9 +393,9 @@ void open_hits(struct app *a, enum prompt_outcome outcome)
     const bool has_words = outcome != PROMPT_DROPPED && fits && !query_is_empty(&q);
 
     if (outcome == PROMPT_DONE && !fits)
-        app_say(a, "the words have more than %d bytes", QUERY_BYTES_MAX);
+        app_say(a, "the query is longer than %d bytes", QUERY_BYTES_MAX);
     else if (outcome == PROMPT_DONE && !has_words && a->prompt.text[0] != '\0')
-        app_say(a, "only letters and digits are searched");
+        app_say(a, "only letters and digits can be searched for");
     /* Hits of the shorter query stay visible during typing, but go before the user can choose one. */
     if (!has_words || (outcome == PROMPT_DONE && !h->found.is_over)) {
         hits_close(h);
@@ -438,7 +438,7 @@ static void open_peer(struct app *a, uint32_t peer)
 
     snprintf(line, sizeof(line), "rfcquery %u", peer);
     if (!a->moment.content->peer.from_outside)
-        command_send(a, line, "asking it for its index");
+        command_send(a, line, "requesting the peer's index");
     a->cfg->choose(a->cfg->ctx, peer);
     a->dash.focus = PANE_INDEX;
     grid_set_filter(dash_table(&a->dash), "");

@@ -310,7 +310,7 @@ enum di_err tui_run(const struct tui_config *cfg, char why[DI_WHY_SIZE])
     if (why[0] != '\0' && (cfg->elsewhere || cfg->kind == TUI_DEMO))
         app_say(a, "%s", why);
     if (cfg->read_rfc != 0 && cfg->kind == TUI_LIBRARY)
-        app_say(a, "%s has several RFCs: q lists them", cfg->title);
+        app_say(a, "%s consists of several RFCs: press q to list them", cfg->title);
     if (cfg->read_rfc != 0)
         open_rfc(a, cfg->read_rfc, cfg->read_section);
     err = loop(a);

@@ -30,17 +30,17 @@ static const struct column columns[] = {
 };
 
 static const struct legend signs[] = {
-    {"E", 0, "an error"},
-    {"W", 0, "a warning"},
-    {"I", 0, "what happened"},
-    {"M", 0, "a request that was sent (->) or received (<-), and its answer"},
-    {"D", 0, "details, with --verbose"},
+    {"E", 0, "error"},
+    {"W", 0, "warning"},
+    {"I", 0, "informational message"},
+    {"M", 0, "request sent (->) or received (<-), and its response"},
+    {"D", 0, "debug message (shown with --verbose)"},
     {0}};
 
 const struct table_type view_log = {
     .columns = TABLE_COLUMNS(columns),
     .sort = COLUMN_NONE,
-    .hint = "nothing has happened yet",
+    .hint = "no log messages yet",
     .headless = true,
     .at_bottom = true,
     .describe = describe,

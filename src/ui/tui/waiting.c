@@ -60,7 +60,7 @@ static void add_asked(struct page *p, const struct tui_fetch *f)
 
     if (f->asked_count > 0) {
         add(p, STYLE_TEXT, "");
-        add(p, STYLE_TEXT, "These peers were asked for it:");
+        add(p, STYLE_TEXT, "Peers queried for this RFC:");
     }
     for (size_t i = 0; i < f->asked_count && i < TUI_ASKED_MAX; i++) {
         format_peer(p, &f->asked[i].addr, host);
@@ -96,10 +96,11 @@ static void add_progress(struct page *p, const struct tui_fetch *f)
 
 static void add_search(struct page *p, int64_t s)
 {
-    char line[80] = "Looking for a peer that has it ...";
+    char line[80] = "Looking for a peer that has this RFC ...";
 
     if (s > 1)
-        snprintf(line, sizeof(line), "Looking for a peer that has it for %lld s ...", (long long)s);
+        snprintf(line, sizeof(line), "Looking for a peer that has this RFC (%lld s) ...",
+                 (long long)s);
     add(p, STYLE_TEXT, line);
 }
 
@@ -110,13 +111,13 @@ enum di_err waiting_new(const struct tui_fetch *f, const char *title, int64_t us
 
     buf_init(&p.text, 1 << 16);
     buf_init(&p.styles, 1 << 12);
-    add(&p, STYLE_TITLE, title[0] != '\0' ? title : "(its title is not known here)");
+    add(&p, STYLE_TITLE, title[0] != '\0' ? title : "(title unknown)");
     add(&p, STYLE_TEXT, "");
     if (f->over) {
         add(&p, STYLE_TEXT, f->why);
         add(&p, STYLE_TEXT, "");
         /* The keys stand before the list of peers, which may be long. */
-        add(&p, STYLE_DIM, "Enter tries again. Esc goes back.");
+        add(&p, STYLE_DIM, "Press Enter to retry, or Esc to go back.");
         add_asked(&p, f);
     } else if (f->why[0] != '\0') {
         add(&p, STYLE_TEXT, f->why);
@@ -128,7 +129,8 @@ enum di_err waiting_new(const struct tui_fetch *f, const char *title, int64_t us
     if (!f->over) {
         add(&p, STYLE_TEXT, "");
         add(&p, STYLE_DIM,
-            "It opens when it is here. Esc goes back, and the download goes on. x cancels it.");
+            "The RFC will open when it arrives. Press Esc to go back while the download continues, "
+            "or x to cancel it.");
     }
 
     enum di_err err = document_new_styled(f->rfc, &p.text, &p.styles, out);

@@ -159,8 +159,8 @@ static void draw_empty(const struct grid *t, struct rect r, const struct moment 
 
         addr_format(&peer->rs, rs);
         snprintf(silent, sizeof(silent),
-                 "the RS %s does not answer: start one there with `p2pdi rs`, or name another "
-                 "one with --rs",
+                 "the server %s is not responding: run `p2pdi rs` on that host, or choose another "
+                 "server with --rs",
                  rs);
         hint = silent;
     } else if (t->type->hint_joined != NULL && (peer->registered || peer->only_downloads)) {

@@ -349,7 +349,7 @@ fail_files:
         fclose(self.out);
     if (self.null_fd >= 0)
         close(self.null_fd);
-    snprintf(why, DI_WHY_SIZE, "the terminal could not be set up");
+    snprintf(why, DI_WHY_SIZE, "cannot initialise the terminal");
     return DI_INVALID;
 }
 
@@ -472,7 +472,7 @@ void screen_tell_wait(const char *sentence)
 
     if (!screen_is_shown())
         return;
-    snprintf(text, sizeof(text), "%s; Esc stops", sentence);
+    snprintf(text, sizeof(text), "%s; press Esc to stop", sentence);
     draw_at_bottom(LINES, COLS, STYLE_BUSY, text);
     screen_show();
 }

@@ -46,7 +46,7 @@ bool screen_is_usable(int in_fd, int out_fd, char why[DI_WHY_SIZE])
     const char *term = variable("TERM");
 
     if (!isatty(in_fd) || !isatty(out_fd)) {
-        snprintf(why, DI_WHY_SIZE, "this is not a terminal");
+        snprintf(why, DI_WHY_SIZE, "standard input or output is not a terminal");
         return false;
     }
     if (term[0] == '\0') {
@@ -56,8 +56,7 @@ bool screen_is_usable(int in_fd, int out_fd, char why[DI_WHY_SIZE])
     const char *name = terminal_type_load(out_fd);
 
     if (name == NULL) {
-        snprintf(why, DI_WHY_SIZE, "the terminal '%.60s' (TERM) is not known here; try TERM=xterm",
-                 term);
+        snprintf(why, DI_WHY_SIZE, "unknown terminal type '%.60s' in TERM; try TERM=xterm", term);
         return false;
     }
     const bool can = terminal_type_has(cursor_address);
@@ -66,9 +65,11 @@ bool screen_is_usable(int in_fd, int out_fd, char why[DI_WHY_SIZE])
     why[0] = '\0';
     if (!can)
         snprintf(why, DI_WHY_SIZE,
-                 "the terminal '%.60s' (TERM) cannot move its cursor; try TERM=xterm", term);
+                 "terminal type '%.60s' in TERM does not support cursor movement; try TERM=xterm",
+                 term);
     else if (strcmp(name, term) != 0)
-        snprintf(why, DI_WHY_SIZE, "TERM=%.60s is unknown here, and counts as %s", term, name);
+        snprintf(why, DI_WHY_SIZE, "unknown terminal type TERM=%.60s; using %s instead", term,
+                 name);
     return can;
 }
 

@@ -36,113 +36,118 @@ enum key_context {
 #define KEY_ESC 27
 
 /* The sections of the help. Their keys follow each other in the table. */
-#define KEYS_MOVE "Moving"
+#define KEYS_MOVE "Navigation"
 #define KEYS_SEARCH "Searching"
 #define KEYS_TABLE "Tables"
-#define KEYS_PEER "What a peer does"
-#define KEYS_READER "The reader"
-#define KEYS_LESS "Moving in a text, as in less"
-#define KEYS_ALL "Everywhere"
+#define KEYS_PEER "Peer actions"
+#define KEYS_READER "Reader"
+#define KEYS_LESS "Scrolling a document, as in less"
+#define KEYS_ALL "General"
 
 /*
  * X(ACTION, section, where it works (KEY_IN_), three codes (0: none), as shown, what it does)
  * The help screen shows only the first sentence of what it does.
  */
 #define KEYS_MAP(X)                                                                                \
-    X(UP, MOVE, EVERYWHERE, 'k', KEY_UP, 0, "Up k", "move a row up")                               \
-    X(DOWN, MOVE, EVERYWHERE, 'j', KEY_DOWN, 0, "Down j", "move a row down")                       \
+    X(UP, MOVE, EVERYWHERE, 'k', KEY_UP, 0, "Up k", "move up one row")                             \
+    X(DOWN, MOVE, EVERYWHERE, 'j', KEY_DOWN, 0, "Down j", "move down one row")                     \
     X(LEFT, MOVE, ANY_OR_HITS, 'h', KEY_LEFT, 0, "Left h",                                         \
-      "scroll left, or go to the pane before. In what f has found, choose the section "            \
-      "before")                                                                                    \
-    X(RIGHT, MOVE, ANY_OR_HITS, 'l', KEY_RIGHT, 0, "Right l",                                      \
-      "scroll right, or go to the next pane. In what f has found, choose the next "                \
+      "scroll left, or go to the previous pane. In full-text search results, select the previous " \
       "section")                                                                                   \
-    X(PAGE_UP, MOVE, EVERYWHERE, KEY_PPAGE, KEY_CTRL('b'), 0, "PgUp ^B", "move a page up")         \
-    X(PAGE_DOWN, MOVE, EVERYWHERE, KEY_NPAGE, KEY_CTRL('f'), 0, "PgDn ^F", "move a page down")     \
+    X(RIGHT, MOVE, ANY_OR_HITS, 'l', KEY_RIGHT, 0, "Right l",                                      \
+      "scroll right, or go to the next pane. In full-text search results, select the next "        \
+      "section")                                                                                   \
+    X(PAGE_UP, MOVE, EVERYWHERE, KEY_PPAGE, KEY_CTRL('b'), 0, "PgUp ^B", "move up one page")       \
+    X(PAGE_DOWN, MOVE, EVERYWHERE, KEY_NPAGE, KEY_CTRL('f'), 0, "PgDn ^F", "move down one page")   \
     X(TOP, MOVE, EVERYWHERE, 'g', KEY_HOME, 0, "Home g", "go to the first row")                    \
     X(BOTTOM, MOVE, EVERYWHERE, 'G', KEY_END, 0, "End G", "go to the last row")                    \
     X(PANE_NEXT, MOVE, DASH, '\t', 0, 0, "Tab", "go to the next pane")                             \
-    X(PANE_PREV, MOVE, DASH, KEY_BTAB, 0, 0, "Shift-Tab", "go to the pane before")                 \
-    X(PANE_1, MOVE, DASH, '1', 0, 0, "1", "go to the peers")                                       \
-    X(PANE_2, MOVE, DASH, '2', 0, 0, "2", "go to the index, or to a server's rates")               \
-    X(PANE_3, MOVE, DASH, '3', 0, 0, "3", "go to the transfers, or to a server's last requests")   \
+    X(PANE_PREV, MOVE, DASH, KEY_BTAB, 0, 0, "Shift-Tab", "go to the previous pane")               \
+    X(PANE_1, MOVE, DASH, '1', 0, 0, "1", "go to the peer list")                                   \
+    X(PANE_2, MOVE, DASH, '2', 0, 0, "2", "go to the RFC index (on a server: the request rates)")  \
+    X(PANE_3, MOVE, DASH, '3', 0, 0, "3",                                                          \
+      "go to the transfers (on a server: the recent requests)")                                    \
     X(PANE_4, MOVE, DASH, '4', 0, 0, "4", "go to the log")                                         \
-    X(ZOOM, MOVE, DASH, 'z', 0, 0, "z", "show this pane alone, or all again")                      \
+    X(ZOOM, MOVE, DASH, 'z', 0, 0, "z", "maximise the current pane, or restore all panes")         \
     X(SEARCH, SEARCH, ANY, '/', 0, 0, "/", "search as you type")                                   \
     X(SEARCH_NEXT, SEARCH, ANY, 'n', 0, 0, "n", "go to the next match")                            \
-    X(SEARCH_PREV, SEARCH, ANY, 'N', 0, 0, "N", "go to the match before")                          \
+    X(SEARCH_PREV, SEARCH, ANY, 'N', 0, 0, "N", "go to the previous match")                        \
     X(FIND, SEARCH, RFCS, 'f', 0, 0, "f",                                                          \
-      "find words in the texts as you type. When you leave the line, a peer also asks the others") \
-    X(NUMBER, SEARCH, LIBRARY, 0, 0, 0, "0-9",                                                     \
-      "type the number of an RFC in the list of a library")                                        \
+      "search the full text of RFCs as you type. When you finish typing, a peer also sends the "   \
+      "query to the other peers")                                                                  \
+    X(NUMBER, SEARCH, LIBRARY, 0, 0, 0, "0-9", "enter an RFC number in the library list")          \
     X(FILTER, TABLE, TABLE, '\\', 0, 0, "\\",                                                      \
-      "show only the rows with a text; lists of RFCs take A-B or words")                           \
+      "filter rows by text; RFC lists accept a range (A-B) or words")                              \
     X(SORT_LEFT, TABLE, TABLE, '<', 0, 0, "<", "sort by the column to the left")                   \
     X(SORT_RIGHT, TABLE, TABLE, '>', 0, 0, ">", "sort by the column to the right")                 \
-    X(SORT_REVERSE, TABLE, TABLE, '!', 0, 0, "!", "reverse the order")                             \
-    X(MARK, TABLE, DASH, ' ', 0, 0, "Space", "mark the row, or unmark it")                         \
+    X(SORT_REVERSE, TABLE, TABLE, '!', 0, 0, "!", "reverse the sort order")                        \
+    X(MARK, TABLE, DASH, ' ', 0, 0, "Space", "mark or unmark the current row")                     \
     X(MARK_RANGE, TABLE, DASH, 'v', 0, 0, "v",                                                     \
-      "mark what the cursor passes, until you press v again")                                      \
+      "mark rows as the cursor moves, until you press v again")                                    \
     X(MARK_UP, TABLE, DASH, KEY_SR, 0, 0, "Shift-Up", "mark this row and the one above")           \
     X(MARK_DOWN, TABLE, DASH, KEY_SF, 0, 0, "Shift-Down", "mark this row and the one below")       \
-    X(MARK_SHOWN, TABLE, DASH, '*', 0, 0, "*", "mark all rows that are shown, or unmark them")     \
+    X(MARK_SHOWN, TABLE, DASH, '*', 0, 0, "*", "mark or unmark all rows shown")                    \
     X(OPEN, TABLE, NO_TEXT, '\r', '\n', KEY_ENTER, "Enter",                                        \
-      "open the row: an RFC, what a peer holds, or a whole line of log. On a server it shows the " \
-      "last requests of that peer")                                                                \
-    X(REGISTER, PEER, PEER, 'r', 0, 0, "r", "register with the RS")                                \
-    X(PQUERY, PEER, PEER, 'p', 0, 0, "p", "ask the RS for the peers")                              \
-    X(RFCQUERY, PEER, PEER, 'i', 0, 0, "i", "get the indexes of the marked peers, or of all")      \
+      "open the selected RFC, peer's RFC list or full log line. On a server, show the selected "   \
+      "peer's recent requests")                                                                    \
+    X(REGISTER, PEER, PEER, 'r', 0, 0, "r", "register with the registration server (RS)")          \
+    X(PQUERY, PEER, PEER, 'p', 0, 0, "p", "request the peer list from the server")                 \
+    X(RFCQUERY, PEER, PEER, 'i', 0, 0, "i",                                                        \
+      "fetch the indexes of the marked peers, or of all peers")                                    \
     X(GET, PEER, PEER_OR_HITS, 'd', 0, 0, "d",                                                     \
-      "download the marked RFCs or this one; on a peer, all that it has. Directly after `x` or "   \
-      "`X` it undoes that. An RFC that waits moves to the front. It asks before it gets more "     \
-      "than 100 RFCs or 100 MB")                                                                   \
+      "download the marked or selected RFCs, or all of a peer's RFCs. Immediately after `x` or "   \
+      "`X`, undo the cancellation. An RFC that is already queued moves to the front of the "       \
+      "queue. Downloads of more than 100 RFCs or 100 MB require confirmation")                     \
     X(GET_ALL, PEER, PEER_OR_HITS, 'D', 0, 0, "D",                                                 \
-      "download every RFC that pane 2 shows, or that f has found")                                 \
-    X(CANCEL, PEER, PEER_OR_READER, 'x', 0, 0, "x", "cancel the marked downloads, or this one")    \
-    X(CANCEL_ALL, PEER, PEER, 'X', 0, 0, "X", "cancel all downloads, waiting ones too")            \
-    X(PAUSE, PEER, PEER, 'P', 0, 0, "P", "pause all downloads, or resume them")                    \
-    X(LEAVE, PEER, PEER, 'L', 0, 0, "L", "leave the RS")                                           \
+      "download every RFC shown in pane 2 or in the search results")                               \
+    X(CANCEL, PEER, PEER_OR_READER, 'x', 0, 0, "x",                                                \
+      "cancel the marked downloads, or the selected one")                                          \
+    X(CANCEL_ALL, PEER, PEER, 'X', 0, 0, "X", "cancel all downloads, including queued ones")       \
+    X(PAUSE, PEER, PEER, 'P', 0, 0, "P", "pause or resume all downloads")                          \
+    X(LEAVE, PEER, PEER, 'L', 0, 0, "L", "leave the registration server")                          \
     X(KEEPALIVE, PEER, PEER, 'K', 0, 0, "K", "send a keep-alive now")                              \
     X(TUNNEL, PEER, PEER, 'T', 0, 0, "T",                                                          \
-      "allow or forbid that others reach this peer through the RS. That lasts for this run")       \
+      "allow or deny connections to this peer through the server. The setting lasts until the "    \
+      "peer exits")                                                                                \
     X(SYNC, PEER, PEER, 's', 0, 0, "s",                                                            \
-      "turn sync on or off; it downloads each RFC as soon as it is known")                         \
-    X(SERVER, PEER, PEER, 'S', 0, 0, "S", "look at the server's dashboard; q comes back")          \
-    X(LINK_NEXT, READER, READER, '\t', 0, 0, "Tab", "choose the next link to an RFC or a section") \
-    X(LINK_PREV, READER, READER, KEY_BTAB, 0, 0, "Shift-Tab", "choose the link before")            \
+      "toggle sync, which downloads each RFC as soon as it is available")                          \
+    X(SERVER, PEER, PEER, 'S', 0, 0, "S", "view the server's dashboard; press q to return")        \
+    X(LINK_NEXT, READER, READER, '\t', 0, 0, "Tab", "select the next link to an RFC or section")   \
+    X(LINK_PREV, READER, READER, KEY_BTAB, 0, 0, "Shift-Tab", "select the previous link")          \
     X(FOLLOW, READER, READER, '\r', '\n', KEY_ENTER, "Enter",                                      \
-      "follow this link. A peer downloads an RFC that is not here")                                \
-    X(RETURN, READER, READER, KEY_BACKSPACE, 127, 8, "Backspace", "go back to the place before")   \
-    X(CONTENTS, READER, READER, 't', 0, 0, "t", "choose a section from the table of contents")     \
-    X(ERRATA, READER, READER, 'e', 0, 0, "e", "show or hide the errata that are not verified")     \
+      "follow the selected link. A peer downloads the linked RFC if it is not in the library")     \
+    X(RETURN, READER, READER, KEY_BACKSPACE, 127, 8, "Backspace",                                  \
+      "go back to the previous position")                                                          \
+    X(CONTENTS, READER, READER, 't', 0, 0, "t", "select a section from the table of contents")     \
+    X(ERRATA, READER, READER, 'e', 0, 0, "e", "show or hide unverified errata")                    \
     X(ERRATUM_NEXT, READER, READER, 'E', 0, 0, "E", "go to the next erratum")                      \
     X(CITE, READER, READER, 'C', 0, 0, "C",                                                        \
       "copy a citation of this section, with its public link")                                     \
-    X(PAGER, READER, READER, 'P', 0, 0, "P", "read on in $PAGER")                                  \
+    X(PAGER, READER, READER, 'P', 0, 0, "P", "continue reading in $PAGER")                         \
     X(CLOSE, READER, TEXT_OR_HITS, 'q', 'Q', 0, "q Q",                                             \
-      "close the reader, the help, or what f has found")                                           \
-    X(PAGE_SPACE, LESS, TEXT, ' ', 'f', 'z', "Space f z", "move a page down")                      \
-    X(PAGE_BACK, LESS, TEXT, 'b', 'w', 0, "b w", "move a page up")                                 \
-    X(HALF_DOWN, LESS, TEXT, 'd', KEY_CTRL('d'), 0, "d ^D", "move half a page down")               \
-    X(HALF_UP, LESS, TEXT, 'u', KEY_CTRL('u'), 0, "u ^U", "move half a page up")                   \
-    X(LINE_DOWN, LESS, TEXT, KEY_CTRL('e'), KEY_CTRL('n'), 0, "^E ^N", "move a line down")         \
-    X(LINE_UP, LESS, TEXT, 'y', KEY_CTRL('y'), KEY_CTRL('p'), "y ^Y ^P", "move a line up")         \
+      "close the reader, the help or the search results")                                          \
+    X(PAGE_SPACE, LESS, TEXT, ' ', 'f', 'z', "Space f z", "move down one page")                    \
+    X(PAGE_BACK, LESS, TEXT, 'b', 'w', 0, "b w", "move up one page")                               \
+    X(HALF_DOWN, LESS, TEXT, 'd', KEY_CTRL('d'), 0, "d ^D", "move down half a page")               \
+    X(HALF_UP, LESS, TEXT, 'u', KEY_CTRL('u'), 0, "u ^U", "move up half a page")                   \
+    X(LINE_DOWN, LESS, TEXT, KEY_CTRL('e'), KEY_CTRL('n'), 0, "^E ^N", "move down one line")       \
+    X(LINE_UP, LESS, TEXT, 'y', KEY_CTRL('y'), KEY_CTRL('p'), "y ^Y ^P", "move up one line")       \
     X(FIRST, LESS, TEXT, '<', 'p', 0, "< p", "go to the first line")                               \
     X(LAST, LESS, TEXT, '>', 0, 0, ">", "go to the last line")                                     \
-    X(COMMAND, ALL, DASH, ':', 0, 0, ":", "type a command of the batch language (Tab completes)")  \
+    X(COMMAND, ALL, DASH, ':', 0, 0, ":", "enter a batch command (press Tab to complete it)")      \
     X(BACK, ALL, ANY_OR_HITS, KEY_ESC, 0, 0, "Esc",                                                \
-      "clear the search, the filter or the marks, or close what is open")                          \
+      "clear the search, filter or marks, or close the current view")                              \
     X(MOUSE, ALL, ANY_OR_HITS, 'm', 0, 0, "m", "turn the mouse on or off")                         \
     X(THEME, ALL, ANY_OR_HITS, 'c', 0, 0, "c",                                                     \
-      "choose colours for a dark background, for a light one, or none")                            \
+      "switch colour theme: dark background, light background or none")                            \
     X(HELP, ALL, ANY_OR_HITS, '?', KEY_F(1), 'H', "? F1 H", "show the list of keys")               \
     X(REPAINT, ALL, EVERYWHERE, KEY_CTRL('l'), 0, 0, "^L", "redraw the screen")                    \
     X(SUSPEND, ALL, EVERYWHERE, KEY_CTRL('z'), KEY_SUSPEND, 0, "^Z",                               \
-      "suspend the program; fg in the shell brings it back")                                       \
+      "suspend the program; run fg in the shell to resume it")                                     \
     X(QUIT, ALL, TABLE_OR_DEMO, 'q', 0, 0, "q",                                                    \
-      "quit. The program asks first if downloads would stop, or if peers are registered with "     \
-      "this server")                                                                               \
-    X(QUIT_TOO, ALL, EVERYWHERE, KEY_F(10), KEY_CTRL('c'), 0, "F10 ^C", "quit, from anywhere")
+      "quit. Confirmation is required if downloads would be interrupted, or if peers are "         \
+      "registered with this server")                                                               \
+    X(QUIT_TOO, ALL, EVERYWHERE, KEY_F(10), KEY_CTRL('c'), 0, "F10 ^C", "quit from any screen")
 
 enum key_action {
     KEY_NONE,
