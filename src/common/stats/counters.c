@@ -68,7 +68,7 @@ void stats_format_prometheus(struct buf *out, const struct stats_counters *s, co
 #define X(name, kind, help) PUT(name, kind, help, STATS_GET(s, name))
     STATS_MAP(X)
 #undef X
-    PUT(workers_busy, gauge, "Most workers busy at one time in the last second", load.workers_busy)
+    PUT(workers_busy, gauge, "Peak number of busy workers in the last second", load.workers_busy)
     PUT(down_rate_bytes, gauge, "Bytes downloaded in the last second", load.down_bps)
     PUT(up_rate_bytes, gauge, "Bytes sent in the last second", load.up_bps)
 #undef PUT

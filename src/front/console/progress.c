@@ -85,7 +85,7 @@ static void format_stalled(char out[PROGRESS_LINE_SIZE], size_t columns,
 
     text_human_bytes(s->here.bytes, size);
     format_eta(silent, s->silent_us);
-    snprintf(out, PROGRESS_LINE_SIZE, "%zu/%zu files  %s  waiting for %s: silent for %s",
+    snprintf(out, PROGRESS_LINE_SIZE, "%zu/%zu files  %s  waiting for %s: no data for %s",
              s->finished, s->total, size, s->awaited, silent);
     out[line_limit(columns)] = '\0';
 }
@@ -182,7 +182,7 @@ static void look_for_silence(struct progress *p, const struct running *running,
         return;
     addr_format(&silent.holder, s->awaited);
     if (!p->has_bar && is_coming && !p->is_told)
-        events_say(p->events, "waiting for %s: nothing has come for %d s", s->awaited,
+        events_say(p->events, "waiting for %s: no data received for %d s", s->awaited,
                    (int)(s->silent_us / CLOCK_US_PER_S));
     p->is_told = true;
 }

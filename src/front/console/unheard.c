@@ -27,7 +27,7 @@ void unheard_tell_server(struct events *e, const char *name, enum di_err why)
     char sentence[512];
 
     (void)snprintf(sentence, sizeof sentence,
-                   "something may be missing: no answer from the server %.300s: %.100s", name,
+                   "results may be incomplete: no response from the server %.300s: %.100s", name,
                    di_err_text(why));
     events_gap(e, sentence);
     unheard_print_event(e, "server", name);

@@ -12,18 +12,20 @@
 /* X(name, kind, help): kind is counter or gauge. Prometheus name: p2pdi_<name>. */
 #define STATS_MAP(X)                                                                               \
     X(connections_accepted_total, counter, "Connections accepted")                                 \
-    X(connections_refused_total, counter, "Connections refused at the connection cap")             \
-    X(connections_open, gauge, "Connections open now")                                             \
-    X(connections_parked, gauge, "Of these, waiting for news")                                     \
+    X(connections_refused_total, counter,                                                          \
+      "Connections refused because the connection limit was reached")                              \
+    X(connections_open, gauge, "Connections currently open")                                       \
+    X(connections_parked, gauge, "Open connections waiting for an update (long polls)")            \
     X(connections_timed_out_total, counter,                                                        \
-      "Connections closed for idleness, slow heads, slow reading")                                 \
-    X(connections_limited_total, counter, "Connections refused at the limit for their address")    \
-    X(registrations_limited_total, counter,                                                        \
-      "REGISTER requests refused at the limit for their address")                                  \
-    X(handshakes_failed_total, counter, "TLS handshakes that failed, mostly for an unknown key")   \
-    X(outsiders_refused_total, counter, "Requests without a key that got 403")                     \
-    X(accept_paused_total, counter, "Times accepting paused for lack of descriptors")              \
-    X(workers, gauge, "Threads that answer requests")                                              \
+      "Connections closed because the client was idle, sent headers too slowly or read too "       \
+      "slowly")                                                                                    \
+    X(connections_limited_total, counter, "Connections refused by the per-address limit")          \
+    X(registrations_limited_total, counter, "REGISTER requests refused by the per-address limit")  \
+    X(handshakes_failed_total, counter, "Failed TLS handshakes, usually caused by an unknown key") \
+    X(outsiders_refused_total, counter, "Requests refused with 403 because the client had no key") \
+    X(accept_paused_total, counter,                                                                \
+      "Times the server stopped accepting connections because it ran out of file descriptors")     \
+    X(workers, gauge, "Threads that handle requests")                                              \
     X(requests_total, counter, "Requests served")                                                  \
     X(request_errors_total, counter, "Requests answered with 4xx or 5xx")                          \
     X(bytes_received_total, counter, "Bytes received by the server")                               \
@@ -33,33 +35,34 @@
     X(keepalive_total, counter, "KEEP-ALIVE requests accepted")                                    \
     X(pquery_total, counter, "PQUERY requests answered")                                           \
     X(rfcquery_total, counter, "RFC-Index requests answered")                                      \
-    X(getrfc_total, counter, "GET RFC requests answered with the document or a part")              \
+    X(getrfc_total, counter, "GET RFC requests answered with all or part of a document")           \
     X(http_total, counter, "HTTP requests served")                                                 \
-    X(encoded_total, counter, "Answers sent compressed")                                           \
-    X(peers_active, gauge, "Peers active now")                                                     \
-    X(peers_known, gauge, "Peer records kept")                                                     \
-    X(tethers_held, gauge, "Connections that peers hold to notice the end of this server")         \
-    X(tethers_possible, gauge, "How many of them the limit of descriptors allows")                 \
-    X(tunnels_open, gauge, "Tunnels that pass through this server, or wait for their peer")        \
-    X(tunnels_possible, gauge, "How many of them it allows")                                       \
-    X(tunnels_total, counter, "Tunnels made")                                                      \
-    X(tunnels_refused_total, counter, "Tunnels refused at a limit")                                \
-    X(tunnel_bytes_total, counter, "Bytes passed on through tunnels")                              \
-    X(registered, gauge, "1 if this peer is registered with a server that answers")                \
-    X(mirror_lacking, gauge, "RFCs that this mirror knows of and does not have")                   \
+    X(encoded_total, counter, "Compressed responses sent")                                         \
+    X(peers_active, gauge, "Peers currently active")                                               \
+    X(peers_known, gauge, "Peer records stored")                                                   \
+    X(tethers_held, gauge, "Connections that peers hold open to detect when this server stops")    \
+    X(tethers_possible, gauge,                                                                     \
+      "Maximum number of connections that peers can hold open, given the file descriptor limit")   \
+    X(tunnels_open, gauge, "Tunnels through this server that are open or waiting for their peer")  \
+    X(tunnels_possible, gauge, "Maximum number of tunnels through this server")                    \
+    X(tunnels_total, counter, "Tunnels created")                                                   \
+    X(tunnels_refused_total, counter, "Tunnels refused because a limit was reached")               \
+    X(tunnel_bytes_total, counter, "Bytes relayed through tunnels")                                \
+    X(registered, gauge, "1 if this peer is registered with a server that is responding")          \
+    X(mirror_lacking, gauge, "Known RFCs that are missing from this mirror")                       \
     X(index_age_seconds, gauge,                                                                    \
-      "Age of this peer's rfc-index.txt by its own date; -1 without one")                          \
+      "Age of this peer's rfc-index.txt, based on the date in the file; -1 if it is missing")      \
     X(documents_held, gauge, "RFCs in the library")                                                \
-    X(downloaders, gauge, "Threads that may download")                                             \
-    X(downloaders_busy, gauge, "Of these, connected to a holder")                                  \
-    X(downloads_wanted, gauge, "RFCs that are being downloaded, or wait for that")                 \
+    X(downloaders, gauge, "Maximum number of download threads")                                    \
+    X(downloaders_busy, gauge, "Download threads connected to a holder")                           \
+    X(downloads_wanted, gauge, "RFCs that are being downloaded or are queued")                     \
     X(downloads_paused, gauge, "1 while downloads are paused")                                     \
-    X(down_limit_bytes, gauge, "Bytes a second that may be downloaded; 0: no limit")               \
-    X(up_limit_bytes, gauge, "Bytes a second that may be sent; 0: no limit")                       \
+    X(down_limit_bytes, gauge, "Download limit in bytes per second; 0 means unlimited")            \
+    X(up_limit_bytes, gauge, "Upload limit in bytes per second; 0 means unlimited")                \
     X(downloads_done_total, counter, "Documents downloaded, verified and published")               \
     X(downloads_failed_total, counter, "Documents that no holder could deliver")                   \
     X(download_bytes_total, counter, "Document bytes downloaded")                                  \
-    X(download_unused_bytes_total, counter, "Document bytes that came twice, from two holders")    \
+    X(download_unused_bytes_total, counter, "Duplicate document bytes received from two holders")  \
     X(mismatches_total, counter, "Documents received that did not match their SHA-256")
 
 /* A sum or a maximum for each second of the clock. At the turn of a second it may be a little off. */

@@ -12,19 +12,22 @@
 
 /* X(name, code, meaning) */
 #define CLI_EXIT_MAP(X)                                                                            \
-    X(OK, 0, "The command has succeeded.")                                                         \
+    X(OK, 0, "The command succeeded.")                                                             \
     X(INCOMPLETE, 1,                                                                               \
-      "The command did not finish its work. For example, a download failed, a peer did not "       \
-      "answer, or a `wait` timed out.")                                                            \
-    X(USAGE, 2, "The command line, a batch command or the configuration is wrong.")                \
-    X(RS, 3, "The registration server cannot be reached.")                                         \
+      "The command did not complete. For example, a download failed, a peer did not respond, or "  \
+      "a `wait` timed out.")                                                                       \
+    X(USAGE, 2, "The command line, a batch command or the configuration is invalid.")              \
+    X(RS, 3, "The registration server could not be reached.")                                      \
     X(NOBODY, 4, "Nothing was found. For example, no peer has the documents.")                     \
     X(MISMATCH, 5, "A document did not match its SHA-256, or `verify` found a difference.")        \
     X(OPEN, 6, "A port, file or directory could not be opened.")                                   \
-    X(FINDINGS, 7, "`check` has found citations that need attention.")                             \
+    X(FINDINGS, 7, "`check` found citations that need attention.")                                 \
     X(INTERRUPTED, 130,                                                                            \
-      "SIGINT has ended the program, which left its server and closed its files first.")           \
-    X(TERMINATED, 143, "SIGTERM or SIGHUP has ended the program in the same way.")
+      "The program was interrupted by SIGINT. It unregistered from its server and closed its "     \
+      "files before exiting.")                                                                     \
+    X(TERMINATED, 143,                                                                             \
+      "The program was terminated by SIGTERM or SIGHUP, and shut down cleanly as it does for "     \
+      "SIGINT.")
 
 enum cli_exit {
 #define X(name, code, meaning) CLI_EXIT_##name = (code),

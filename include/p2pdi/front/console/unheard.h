@@ -4,7 +4,7 @@
 
 #include "p2pdi/front/console/events.h"
 
-#define UNHEARD_SERVER_HANGS "a registration server accepts connections, but does not answer"
+#define UNHEARD_SERVER_HANGS "a registration server accepts connections but does not respond"
 
 /*
  * Prints the JSON event `unheard` for a machine that did not answer, if --json is set. role is
