@@ -155,8 +155,8 @@ static enum di_err take_from_directory(struct documents *d, const struct lab_con
         return t.err;
     if (t.count < d->count) {
         snprintf(why, DI_LONG_WHY_SIZE,
-                 "%.300s holds %zu documents that a peer would offer as text, %zu are needed; use "
-                 "fewer --peers or --files, or leave out --rfcs to have documents generated",
+                 "%.300s contains %zu shareable text documents, but %zu are needed; reduce --peers "
+                 "or --files, or omit --rfcs to use generated documents",
                  cfg->rfcs, t.count, d->count);
         return DI_NOT_FOUND;
     }
@@ -354,10 +354,11 @@ enum di_err documents_check(const struct lab_document *doc, const char *dir,
     path_of(path, dir, doc->number);
     err = hash_document(path, &there);
     if (err != DI_OK)
-        snprintf(why, DI_LONG_WHY_SIZE, "%.300s was reported done, but: %s", path,
-                 di_err_text(err));
+        snprintf(why, DI_LONG_WHY_SIZE, "%.300s was reported as downloaded but cannot be read: %s",
+                 path, di_err_text(err));
     else if (there.bytes != doc->bytes || !sha256_equal(&there.sha256, &doc->sha256))
-        snprintf(why, DI_LONG_WHY_SIZE, "%.300s is not what the source holds: %llu bytes of %llu",
+        snprintf(why, DI_LONG_WHY_SIZE,
+                 "%.300s differs from the original (it has %llu bytes, the original has %llu)",
                  path, (unsigned long long)there.bytes, (unsigned long long)doc->bytes);
     else
         return DI_OK;

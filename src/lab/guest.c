@@ -77,7 +77,7 @@ static enum di_err look_at_event(struct visit *v, size_t peer, const char *line)
 
     if (doc == NULL || doc->bytes != ev.bytes) {
         snprintf(v->why, DI_LONG_WHY_SIZE,
-                 "RFC %u is offered with another size than the leader announced", ev.rfc);
+                 "the size of RFC %u differs from the size that the leader announced", ev.rfc);
         return DI_MISMATCH;
     }
     if (ev.kind == LAB_EV_DONE) {
@@ -329,13 +329,13 @@ static const char *why_of(enum di_err err)
 {
     switch (err) {
     case DI_CANCELLED:
-        return "its user interrupted it";
+        return "interrupted by the user";
     case DI_CLOSED:
-        return "the leader is gone";
+        return "lost the connection to the leader";
     case DI_TIMEOUT:
-        return "the leader is silent: it sleeps, or the network is gone";
+        return "the leader is not responding: it may be asleep, or the network may be down";
     case DI_PROTOCOL:
-        return "the leader asked for what is no part of the experiment";
+        return "the leader sent a request that is not part of the experiment";
     default:
         return di_err_text(err);
     }

@@ -167,7 +167,7 @@ static enum di_err ask_to_join(struct leader_conn *t, struct slice code, struct 
     }
     if (err == DI_OK && answer->kind != LAB_WELCOME) {
         text_clean(why, DI_LONG_WHY_SIZE,
-                   answer->kind == LAB_WAIT ? SLICE("too many wrong codes were tried")
+                   answer->kind == LAB_WAIT ? SLICE("too many attempts with an incorrect code")
                                             : slice_of(answer->text));
         err = DI_ACCESS;
     }
@@ -199,7 +199,8 @@ enum di_err leader_conn_open(struct leader_conn *t, const char *invitation,
     if (err == DI_OK)
         err = send_message(t->stay, &(struct lab_message){LAB_STAY, .n = {welcome->n[0]}});
     if (err != DI_OK && why[0] == '\0')
-        snprintf(why, DI_LONG_WHY_SIZE, "no leader answers there: %s", di_err_text(err));
+        snprintf(why, DI_LONG_WHY_SIZE, "no response from a leader at that address: %s",
+                 di_err_text(err));
     if (err != DI_OK)
         return err;
     t->token = welcome->n[0];

@@ -29,12 +29,12 @@ static bool are_all_silent_locked(const struct leader_server *r, int64_t us)
 static void lose_silent_locked(struct leader_server *r)
 {
     const int64_t silence_us = timeout_of(WAIT_LAB_SILENCE);
-    const char *cause = "it sleeps, or its network is gone";
+    const char *cause = "it may be asleep or offline";
     char how[120];
 
     if (are_all_silent_locked(r, silence_us / 2))
-        cause = "so have all guests, so the leader's own network may be gone";
-    snprintf(how, sizeof(how), "has been silent for %d s: %s", (int)(silence_us / CLOCK_US_PER_S),
+        cause = "no other guest is responding either, so the leader's own network may be down";
+    snprintf(how, sizeof(how), "has not responded for %d s: %s", (int)(silence_us / CLOCK_US_PER_S),
              cause);
     for (struct guest *g = r->guest; g < r->guest + GUESTS_MAX; g++) {
         if (is_there(g) && clock_mono_us() - g->heard_us > silence_us)
@@ -243,7 +243,7 @@ void leader_server_end(struct leader_server *r, size_t culprit, const char *why)
 
         if (i == culprit) {
             order_locked(g, &(struct lab_message){LAB_BYE, .text = why});
-            leader_lose_guest_locked(r, g, "was dismissed");
+            leader_lose_guest_locked(r, g, "was removed from the experiment");
         } else if (!is_there(g)) {
             g->token = 0; /* if the guest wakes up, its next request ends the connection */
         }

@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define WHY_WAIT "The experiment is running. This computer waits, and takes part in a repeat."
+#define WHY_WAIT "The experiment is already running. This computer will join if it is repeated."
 
 void leader_lose_guest_locked(struct leader_server *r, struct guest *g, const char *how)
 {
@@ -113,7 +113,8 @@ static struct lab_message join_locked(struct leader_server *r, struct net_conn *
     struct guest *g = find_place_locked(r);
 
     if (m->n[0] != LAB_VERSION)
-        return (struct lab_message){LAB_REFUSED, .text = "the leader runs another version"};
+        return (struct lab_message){
+            LAB_REFUSED, .text = "the leader is running an incompatible version of p2pdi"};
     if (clock_mono_us() < *barred_us)
         return (struct lab_message){.kind = LAB_WAIT};
     if (about.p == NULL || !slice_equal_nocase(code, slice_of(r->code))) {
@@ -121,8 +122,9 @@ static struct lab_message join_locked(struct leader_server *r, struct net_conn *
         return (struct lab_message){LAB_REFUSED, .text = LAB_WRONG_CODE};
     }
     if (g == NULL)
-        return (struct lab_message){LAB_REFUSED,
-                                    .text = "all places are taken (the leader's --machines)"};
+        return (struct lab_message){
+            LAB_REFUSED,
+            .text = "the experiment is full (the leader's --machines limit has been reached)"};
     admit_locked(r, g, c, about);
     return (struct lab_message){LAB_WELCOME,
                                 .n = {g->token, r->cfg->peers, r->cfg->files, r->most_bytes}};
@@ -286,8 +288,8 @@ static void dropped(void *ctx, struct net_token token)
     lock_acquire(&r->lock);
     for (struct guest *g = r->guest; g < r->guest + GUESTS_MAX; g++) {
         if (g->is_staying && memcmp(&g->stay, &token, sizeof(token)) == 0)
-            leader_lose_guest_locked(r, g,
-                                     "has left: its program was killed, or lost the connection");
+            leader_lose_guest_locked(
+                r, g, "has left: its p2pdi process was killed or lost the connection");
     }
     lock_release(&r->lock);
 }

@@ -97,7 +97,7 @@ static enum di_err list_peers(struct run *r)
 {
     for (size_t i = 0; i < run_peers(r); i++)
         r->told[i].said[LAB_EV_PEERS] = 0;
-    return step(r, LAB_PQUERY, LAB_EV_PEERS, run_peers(r) - 1, "asking for the peers");
+    return step(r, LAB_PQUERY, LAB_EV_PEERS, run_peers(r) - 1, "requesting the peer list");
 }
 
 /* Waits until every peer has registered, and knows all peers and all their documents. */
@@ -110,7 +110,7 @@ static enum di_err meet(struct run *r)
     if (err == DI_OK)
         err = check_reachability(r);
     if (err == DI_OK)
-        err = step(r, LAB_RFCQUERY, LAB_EV_INDEX, r->lab->docs.count, "asking for the indexes");
+        err = step(r, LAB_RFCQUERY, LAB_EV_INDEX, r->lab->docs.count, "requesting the indexes");
     /* A second peer list shows which peers each peer has reached through a tunnel. */
     return err == DI_OK && r->lab->station.is_spread ? list_peers(r) : err;
 }
@@ -197,12 +197,12 @@ static enum di_err check_reports(struct run *r, size_t i)
     size_t want = plan_downloads(r->task, i) ? r->lab->cfg.files : 0;
 
     if (peer->count != want)
-        return lab_fail(r->why, DI_PROTOCOL, "%s reported %zu files done, not %zu", r->told[i].name,
-                        peer->count, want);
+        return lab_fail(r->why, DI_PROTOCOL, "%s reported %zu completed downloads instead of %zu",
+                        r->told[i].name, peer->count, want);
     for (size_t k = 0; k < peer->count; k++) {
         for (size_t other = 0; other < k; other++) {
             if (peer->files[other].rfc == peer->files[k].rfc)
-                return lab_fail(r->why, DI_PROTOCOL, "%s reported RFC %u done twice",
+                return lab_fail(r->why, DI_PROTOCOL, "%s reported downloading RFC %u twice",
                                 r->told[i].name, peer->files[k].rfc);
         }
     }
@@ -225,13 +225,13 @@ static enum di_err end(struct run *r)
     for (size_t i = 0; i < run_peers(r); i++)
         r->told[i].may_end = true;
 
-    const enum di_err err = step(r, LAB_END, LAB_EV_END, 1, "ending");
+    const enum di_err err = step(r, LAB_END, LAB_EV_END, 1, "shutting down");
 
     if (err != DI_OK || r->lab->station.is_spread)
         return err;
     r->told[RS].may_end = true;
     station_end_rs(&r->lab->station);
-    return run_wait_rs(r, LAB_EV_END, "ending");
+    return run_wait_rs(r, LAB_EV_END, "shutting down");
 }
 
 static enum di_err go(struct run *r)
@@ -273,7 +273,7 @@ static void name_child(struct run *r, size_t i)
 
     t->computer = i == RS ? 0 : experiment_computer_of(e, i);
     if (i == RS)
-        snprintf(t->name, sizeof(t->name), "the RS");
+        snprintf(t->name, sizeof(t->name), "the registration server");
     else if (e->computers == 0)
         snprintf(t->name, sizeof(t->name), "P%zu", i);
     else

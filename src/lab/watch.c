@@ -166,15 +166,17 @@ static bool is_meeting(const struct run *r)
 static enum di_err fail_step(struct run *r, size_t late, const char *what)
 {
     if ((is_meeting(r) || r->awaited == LAB_EV_COMPLETE) && is_leader_cut_off(r))
-        return lab_fail(r->why, DI_REMOTE,
-                        "%s took too long: the leader, %s, has no new connection with any guest",
-                        what, r->lab->out->computer[0].name);
+        return lab_fail(
+            r->why, DI_REMOTE,
+            "%s took too long: the leader, %s, cannot establish new connections with any guest",
+            what, r->lab->out->computer[0].name);
 
     const struct told *t = &r->told[is_meeting(r) ? find_suspect(r, late) : late];
 
     r->lab->culprit = t->computer;
     if (t != &r->told[late])
-        return lab_fail(r->why, DI_TIMEOUT, "%s took too long: %s does not answer", what, t->name);
+        return lab_fail(r->why, DI_TIMEOUT, "%s took too long: %s is not responding", what,
+                        t->name);
     return lab_fail(r->why, DI_TIMEOUT, "%s took too long for %s", what, t->name);
 }
 
@@ -260,12 +262,11 @@ static enum di_err on_failed(struct run *r, size_t i, const struct lab_event *ev
     if (outlasts_failure(r, i) && clock_mono_us() - t->failed_us < timeout_of(WAIT_LAB_RETRY))
         return DI_OK;
     if (is_leader_cut_off(r))
-        return lab_blame(r->lab, 0, "is the leader, and its transfers with the guests fail",
-                         r->why);
+        return lab_blame(r->lab, 0, "(the leader) cannot exchange files with the guests", r->why);
     holder = find_suspect(r, i);
     if (holder == i)
-        return lab_fail(r->why, DI_PROTOCOL, "%s could not get %s", t->name, ev->text);
-    snprintf(what, sizeof(what), "failed to serve %s with %s", r->told[i].name, ev->text);
+        return lab_fail(r->why, DI_PROTOCOL, "%s could not download %s", t->name, ev->text);
+    snprintf(what, sizeof(what), "failed to supply %s with %s", r->told[i].name, ev->text);
     return lab_blame(r->lab, r->told[holder].computer, what, r->why);
 }
 
@@ -290,11 +291,12 @@ static enum di_err on_done(struct run *r, size_t i, const struct lab_event *ev)
     size_t holder = peer_at(r, i, &ev->addr);
 
     if (doc == NULL || holder == run_peers(r) || peer->count == r->lab->cfg.files)
-        return lab_fail(r->why, DI_PROTOCOL,
-                        "%s says it has RFC %u, which it was not asked to get%s", r->told[i].name,
-                        ev->rfc, holder == run_peers(r) ? " or not from there" : "");
+        return lab_fail(r->why, DI_PROTOCOL, "%s reported an unexpected download of RFC %u%s",
+                        r->told[i].name, ev->rfc,
+                        holder == run_peers(r) ? " from an unknown peer" : "");
     if (!sha256_equal(&ev->sha256, &doc->sha256))
-        return lab_fail(r->why, DI_MISMATCH, "%s took RFC %u from P%zu with a wrong SHA-256",
+        return lab_fail(r->why, DI_MISMATCH,
+                        "%s downloaded RFC %u from P%zu, but its SHA-256 does not match",
                         r->told[i].name, ev->rfc, holder);
     int64_t start_t_us = r->told[i].start_t_us[doc - r->lab->docs.list];
     const bool is_carried = ev->tunnel && r->told[i].computer != 0 && r->told[holder].computer != 0;
@@ -369,7 +371,7 @@ static enum di_err on_event(struct run *r, size_t i, const struct lab_event *ev,
          * The peer's own disk has failed. End here, since the next event `failed` would blame a
          * holder.
          */
-        return lab_fail(r->why, DI_PROTOCOL, "%s has failed: %s", t->name, ev->text);
+        return lab_fail(r->why, DI_PROTOCOL, "%s failed: %s", t->name, ev->text);
     default:
         break;
     }
@@ -387,7 +389,8 @@ static enum di_err on_line(struct run *r, size_t i, const char *line, int64_t cl
     if (lab_event_parse(line, &ev) == DI_OK)
         return on_event(r, i, &ev, clock_us);
     text_clean(clean, sizeof(clean), slice_of(line));
-    return lab_fail(r->why, DI_PROTOCOL, "%s wrote what is no event: %s", r->told[i].name, clean);
+    return lab_fail(r->why, DI_PROTOCOL, "%s printed a line that is not a valid event: %s",
+                    r->told[i].name, clean);
 }
 
 /* Fails unless the child was told to end and ended well; r->why says how it ended. */
@@ -404,16 +407,16 @@ static enum di_err on_end(struct run *r, size_t i, int status, const char *last_
     }
     text_clean(words, sizeof(words), slice_of(last_words));
     if (code >= 0)
-        snprintf(how, sizeof(how), "exit code %d", code);
+        snprintf(how, sizeof(how), "exit status %d", code);
     else
         snprintf(how, sizeof(how), "signal %d", WTERMSIG(status));
 
-    const char *when = t->may_end ? "" : "too early ";
+    const char *when = t->may_end ? "" : "prematurely ";
     const char *cause = t->complaint[0] != '\0' ? t->complaint : words;
 
     if (cause[0] == '\0')
-        return lab_fail(r->why, DI_PROTOCOL, "%s ended %s(%s)", t->name, when, how);
-    return lab_fail(r->why, DI_PROTOCOL, "%s ended %s(%s): %.250s", t->name, when, how, cause);
+        return lab_fail(r->why, DI_PROTOCOL, "%s terminated %s(%s)", t->name, when, how);
+    return lab_fail(r->why, DI_PROTOCOL, "%s terminated %s(%s): %.250s", t->name, when, how, cause);
 }
 
 static enum di_err on_child_report(struct run *r, size_t i, const struct lab_message *m)
@@ -442,8 +445,8 @@ static enum di_err on_unreached(struct run *r, size_t computer, size_t peer, con
 
     text_clean(clean, sizeof(clean), slice_of(text));
     snprintf(what, sizeof(what),
-             "%s %s: %s; a firewall or the access point may be in the way, and p2pdi before 1.5 "
-             "has no tunnels",
+             "%s %s: %s; a firewall or the access point may be blocking the connection, and p2pdi "
+             "versions before 1.5 do not support tunnels",
              blames_asker ? "cannot reach" : "cannot be reached from",
              r->lab->out->computer[other].name, clean);
     return lab_blame(r->lab, culprit, what, r->why);
@@ -467,7 +470,8 @@ enum di_err run_on_report(void *arg, size_t computer, const struct lab_message *
     if (m->kind == LAB_UNREACHED && is_peer)
         return on_unreached(r, computer, i, m->text);
     if (computer != 0 && (!is_peer || r->told[i].computer != computer))
-        return lab_blame(r->lab, computer, "reported on a peer that it does not run", r->why);
+        return lab_blame(r->lab, computer, "sent a report about a peer that it is not running",
+                         r->why);
 
     enum di_err err = on_child_report(r, i, m);
 

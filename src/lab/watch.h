@@ -41,7 +41,7 @@ enum di_err lab_blame(struct lab *lab, size_t computer, const char *what,
 
 /* What the leader knows about one child process, mostly from the child's events. */
 struct told {
-    char name[160]; /* for messages: "P3", "P3 on anna (192.0.2.7)" or "the RS" */
+    char name[160]; /* for messages: "P3", "P3 on anna (192.0.2.7)" or "the registration server" */
     size_t computer;
     struct addr addr; /* where the child listens */
     uint32_t id;      /* the peer's id at the registration server */

@@ -44,7 +44,8 @@ enum di_err workplace_make(char path[512], char why[DI_LONG_WHY_SIZE])
 
     enum di_err err = n < 512 ? di_err_from_errno(errno) : DI_INVALID;
 
-    snprintf(why, DI_LONG_WHY_SIZE, "cannot make a temporary directory: %s; set TMPDIR",
+    snprintf(why, DI_LONG_WHY_SIZE,
+             "cannot create a temporary directory: %s; set TMPDIR to a writable directory",
              di_err_text(err));
     path[0] = '\0';
     return err;

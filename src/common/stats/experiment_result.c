@@ -146,13 +146,13 @@ const char *experiment_task_line(enum experiment_task task)
 {
     switch (task) {
     case EXPERIMENT_CENTRALISED:
-        return "P0 holds everything. All others ask P0 at once, for one document after another.";
+        return "P0 has all files. The others download from it in parallel, one file at a time.";
     case EXPERIMENT_BEST:
-        return "Each peer holds a share. In each round, every peer serves exactly one other.";
+        return "The files are split among the peers. In each round, each peer serves one other.";
     case EXPERIMENT_WORST:
-        return "Each peer holds a share. In each round, all ask the same peer.";
+        return "The files are split among the peers. In each round, one peer serves all others.";
     case EXPERIMENT_SWARM:
-        return "P0 holds everything. The others pass on to each other what they have got.";
+        return "P0 has all files. The other peers share what they download with each other.";
     case EXPERIMENT_TASKS:
         break;
     }

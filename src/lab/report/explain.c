@@ -36,18 +36,21 @@ static void say_verdict(struct page *p, const struct experiment *e, enum experim
     const char *name = system_name(task);
 
     if (is_faster(e, task, EXPERIMENT_CENTRALISED))
-        page_say(p, "%s was faster than centralised: it took %s s against %s s, %s times as long.",
+        page_say(p,
+                 "%s was faster than the centralised case: it took %s s compared with %s s, or %s "
+                 "times as long.",
                  name, it.s, central.s, ratio.s);
     else if (is_faster(e, EXPERIMENT_CENTRALISED, task))
-        page_say(
-            p, "Centralised was faster than %c%s, which took %s s against %s s, %s times as long.",
-            text_lower(name[0]), name + 1, it.s, central.s, ratio.s);
+        page_say(p,
+                 "The centralised case was faster than %c%s, which took %s s compared with %s s, "
+                 "or %s times as long.",
+                 text_lower(name[0]), name + 1, it.s, central.s, ratio.s);
     else if (strcmp(it.s, central.s) == 0)
-        page_say(p, "%s and centralised were equally fast: %s s.", name, it.s);
+        page_say(p, "%s and the centralised case were equally fast: both took %s s.", name, it.s);
     else
         page_say(p,
-                 "%s and centralised showed no difference: %s s against %s s, but their ranges "
-                 "overlap.",
+                 "%s and the centralised case showed no clear difference: they took %s s and %s s, "
+                 "but their ranges overlap.",
                  name, it.s, central.s);
 }
 
@@ -64,13 +67,17 @@ static void say_senders(struct page *p, const struct experiment *e, enum experim
     if (task == EXPERIMENT_CENTRALISED)
         page_say(p, "With one server, P0 sent all %s, and the other peers sent nothing. ", all.s);
     else if (task == EXPERIMENT_BEST)
-        page_say(p, "In the best case all peers sent at once: the busiest, P%zu, sent %s of %s. ",
-                 busiest, bytes_text(it.sent[busiest]).s, all.s);
+        page_say(
+            p,
+            "In the best case, all peers uploaded concurrently; the busiest, P%zu, sent %s of %s. ",
+            busiest, bytes_text(it.sent[busiest]).s, all.s);
     else if (task == EXPERIMENT_WORST)
-        page_say(p, "In the worst case one peer sent at a time, as a server does, %s in all. ",
+        page_say(p,
+                 "In the worst case, only one peer uploaded at a time, like a single server; "
+                 "together they sent %s. ",
                  all.s);
     else
-        page_say(p, "In the swarm P0 sent about %s of %s, and the other peers passed on the rest. ",
+        page_say(p, "In the swarm, P0 sent about %s of %s, and the other peers sent the rest. ",
                  bytes_text(it.sent[0]).s, all.s);
 }
 
@@ -81,25 +88,23 @@ static void say_bound(struct page *p, const struct experiment_run *run)
 
     if (run->bound_us == 0)
         return;
-    page_say(p,
-             "The links allowed %s s at best, and it took %s s: ", seconds_digits(run->bound_us).s,
-             seconds_digits(us).s);
+    page_say(p, "The minimum time for these links was %s s, and the run took %s s: ",
+             seconds_digits(run->bound_us).s, seconds_digits(us).s);
     if (us * 100 < run->bound_us * BELOW_BOUND)
-        page_say(p, "they were faster than this bound assumes. ");
+        page_say(p, "the links were faster than this bound assumes. ");
     else if (us * 100 <= run->bound_us * NEAR_BOUND)
-        page_say(p, "the links set the pace. ");
+        page_say(p, "the links were the bottleneck. ");
     else
-        page_say(p, "much of the time went to waiting for answers, to processors and disks, or to "
-                    "links that were shared. ");
+        page_say(p, "much of the time was spent waiting for responses, processors, disks or shared "
+                    "links. ");
 }
 
 void put_question(struct page *p, const struct experiment *e)
 {
     page_say(p,
              "A peer is a program that can both download and serve documents. There are %zu peers, "
-             "and each downloader needs %zu documents. Do they get them sooner from one server, "
-             "or from each "
-             "other? In this experiment %s.",
+             "and each downloading peer needs %zu documents. Is it faster for them to download "
+             "from one server or from each other? In this experiment, %s.",
              e->peers, e->files, links_text(e).s);
     page_paragraph(p);
     if (e->failure[0] != '\0') {
@@ -124,13 +129,14 @@ static void put_tunnels(struct page *p, const struct experiment *e)
     if (carried == 0)
         return;
     page_say(p,
-             "%zu of the %zu computers could not be reached directly by all others. So %s of %s "
-             "passed through the leader on the way between peers of other computers. ",
+             "%zu of the %zu computers could not be reached directly by all the others, so the "
+             "leader relayed %s of %s between peers on other computers. ",
              carried, e->computers, bytes_text(bytes).s, bytes_text(all_bytes).s);
     if (experiment_is_unfair(e))
-        page_say(p, "The leader's link then limited the peers, as it limits one server.");
+        page_say(p, "As a result, the leader's link was a bottleneck for the peers, just as it is "
+                    "for a single server.");
     else
-        page_say(p, "The leader's link had room for that.");
+        page_say(p, "The leader's link had enough capacity for this traffic.");
     page_paragraph(p);
 }
 
@@ -144,7 +150,7 @@ static void put_proposal(struct page *p, const struct experiment *e)
         page_say(p, " and documents of %ju kB", (uintmax_t)e->fair.size_bytes / 1000);
     page_say(p, ". ");
     if (e->fair.least_us != 0)
-        page_say(p, "That takes at least %s.", experiment_time_text(e->fair.least_us, time));
+        page_say(p, "This will take at least %s.", experiment_time_text(e->fair.least_us, time));
     page_paragraph(p);
     if (e->fair.command[0] != '\0')
         page_command(p, e->fair.command);
@@ -155,10 +161,10 @@ static void put_network(struct page *p, const struct experiment *e)
 {
     put_tunnels(p, e);
     if (e->shares_channel) {
-        page_say(
-            p, "The peers were much slower than their links. The likely cause is a shared channel, "
-               "as on Wi-Fi, where only one computer sends at a time. What peers send each other "
-               "crosses that channel twice. What a server on a cable sends crosses it once.");
+        page_say(p, "The peers were much slower than their links. The likely cause is a shared "
+                    "channel, such as Wi-Fi, where only one computer can transmit at a time. "
+                    "Traffic between peers crosses that channel twice, whereas traffic from a "
+                    "wired server crosses it only once.");
         page_paragraph(p);
     }
     if (experiment_fair_up_bps(e) != 0)
@@ -179,24 +185,25 @@ void put_answer(struct page *p, const struct experiment *e)
             losses++;
     }
     if (compared == 0)
-        page_say(p, "An answer needs the times of centralised and of another arrangement.");
+        page_say(p, "Answering this requires results for the centralised case and at least one "
+                    "other arrangement.");
     else if (experiment_is_unfair(e))
-        page_say(p, "Answer: none, since this network did not allow a fair comparison.");
+        page_say(p, "Answer: inconclusive, because this network did not allow a fair comparison.");
     else if (wins > 0)
-        page_say(p, "Answer: from each other%s.",
+        page_say(p, "Answer: peer-to-peer was faster%s.",
                  wins < compared ? ", but not in every arrangement" : "");
     else if (losses == compared)
-        page_say(p, "Answer: from one server.");
+        page_say(p, "Answer: a single server was faster.");
     else
-        page_say(p, "Answer: neither way was clearly faster.");
+        page_say(p, "Answer: neither approach was clearly faster.");
     page_paragraph(p);
     /* The text report has its verdicts, which also describe the network, only at its end. */
     if (p->format == PAGE_TEXT)
         put_network(p, e);
     if (compared > 0 && e->up_bps == 0 && e->computers == 0) {
-        page_say(p, "No link was limited: on one machine this compares processors, disk and "
-                    "waiting, not networks. --up 1m gives each peer an uplink, and --machines 6 "
-                    "uses real ones.");
+        page_say(p, "No link was rate-limited, so on a single machine this measures processor "
+                    "speed, disk speed and waiting time rather than the network. Use --up 1m to "
+                    "simulate an uplink for each peer, or --machines 6 to use real links.");
         page_paragraph(p);
     }
 }
@@ -219,14 +226,14 @@ void put_explanation(struct page *p, const struct experiment *e)
             continue;
         say_senders(p, e, t);
         if (experiment_carried_bytes(e->runs[t]) > 0)
-            page_say(p, "%s passed through the leader. ",
+            page_say(p, "The leader relayed %s. ",
                      bytes_text(experiment_carried_bytes(e->runs[t])).s);
         say_bound(p, e->runs[t]);
         page_paragraph(p);
     }
     if (experiment_runs(e) > 1 && e->repeats[EXPERIMENT_CENTRALISED] == 1) {
-        page_say(
-            p, "Each arrangement ran once. --repeat 5 shows whether a small difference is chance.");
+        page_say(p, "Each arrangement ran only once. Use --repeat 5 to see whether a small "
+                    "difference is due to chance.");
         page_paragraph(p);
     }
 }

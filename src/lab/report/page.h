@@ -47,7 +47,7 @@ void put_bounds(struct page *p, const struct experiment *e);
 void put_original(struct page *p, const struct experiment *e);
 
 /* The rest is in explain.c. */
-#define PAGE_TITLE "From one server, or from each other?"
+#define PAGE_TITLE "Which is faster: one server or peer-to-peer?"
 /* Says what the experiment asks, and whether it is incomplete. */
 void put_question(struct page *p, const struct experiment *e);
 /* Answers the experiment's question in one sentence, and warns if no link was limited. */

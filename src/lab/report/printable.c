@@ -44,7 +44,7 @@ static void embed(struct buf *out, struct buf *svg)
 
 static void put_why(struct page *p, const struct experiment *e)
 {
-    page_heading(p, "Why");
+    page_heading(p, "Explanation");
     put_summary(p, e);
     put_explanation(p, e);
 }

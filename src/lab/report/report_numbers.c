@@ -72,15 +72,14 @@ struct value_text bytes_text(uint64_t bytes)
 
 struct value_text links_text(const struct experiment *e)
 {
-    struct value_text out = {"no link was limited"};
+    struct value_text out = {"no link is rate-limited"};
     char rate[TEXT_HUMAN_SIZE];
 
     text_human_bytes(e->up_bps, rate);
     if (e->up_bps != 0)
         snprintf(out.s, sizeof(out.s), "each peer sends at most %s/s", rate);
     else if (e->computers > 0)
-        snprintf(out.s, sizeof(out.s), "documents travel among %u computers",
-                 (unsigned)e->computers);
+        snprintf(out.s, sizeof(out.s), "the peers run on %u computers", (unsigned)e->computers);
     return out;
 }
 

@@ -67,10 +67,10 @@ static void put_peers(struct buf *out, enum experiment_task task, size_t peers)
 void svg_arrangements(struct buf *out, const struct experiment *e)
 {
     static const char *const captions[EXPERIMENT_TASKS][2] = {
-        [EXPERIMENT_CENTRALISED] = {"P0 has everything,", "and serves all others."},
-        [EXPERIMENT_BEST] = {"Each has a share.", "All serve at once."},
-        [EXPERIMENT_WORST] = {"Each has a share.", "One serves at a time."},
-        [EXPERIMENT_SWARM] = {"P0 has everything,", "and the others pass it on."},
+        [EXPERIMENT_CENTRALISED] = {"P0 has all the files", "and serves all other peers."},
+        [EXPERIMENT_BEST] = {"Each peer has some files.", "All serve concurrently."},
+        [EXPERIMENT_WORST] = {"Each peer has some files.", "One serves at a time."},
+        [EXPERIMENT_SWARM] = {"P0 has all the files", "and the others relay them."},
     };
 
     svg_begin(out, PX * PANEL * EXPERIMENT_TASKS, 194 * PX, "The four arrangements",

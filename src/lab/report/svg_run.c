@@ -242,9 +242,9 @@ void report_svg_run(struct buf *out, const struct experiment *e, enum experiment
     svg_begin(out, WIDTH, TOP + p.height + BOTTOM, experiment_task_title(task),
               "Seconds since the start against number of RFCs, one curve for each peer");
     svg_text(out, 24 * PX, 36 * PX, SVG_START, "title", experiment_task_title(task));
-    svg_text(
-        out, 24 * PX, 58 * PX, SVG_START, "sub",
-        "Seconds until a peer had so many documents. In the last rise it saves them to its disk.");
+    svg_text(out, 24 * PX, 58 * PX, SVG_START, "sub",
+             "Time each peer took to receive a given number of documents. The final rise is the "
+             "time to save them to disk.");
     snprintf(sub, sizeof(sub), "%zu peers; %s; %s", e->peers, links_text(e).s, e->documents);
     svg_text(out, 24 * PX, 77 * PX, SVG_START, "sub", sub);
     put_axes(out, &p);

@@ -49,7 +49,7 @@ void report_svg_totals(struct buf *out, const struct experiment *e)
             bound_us = run->bound_us;
     }
     snprintf(sub, sizeof(sub), "%zu peers; %s.%s", e->peers, links_text(e).s,
-             bound_us > 0 ? " The marks show the least time that the links allowed." : "");
+             bound_us > 0 ? " The marks show the minimum time for these links." : "");
     svg_begin(out, WIDTH, TOP + (int64_t)experiment_runs(e) * ROW, TITLE, sub);
     svg_text(out, 4 * PX, 24 * PX, SVG_START, "head", TITLE);
     svg_text(out, 4 * PX, 43 * PX, SVG_START, "tick", sub);

@@ -64,7 +64,7 @@ void put_computers(struct page *p, const struct experiment *e)
         if (c == 0)
             page_say(p, "%s, leader\t", it->name);
         else
-            page_say(p, "%s%s\t", it->name, it->is_carried ? ", by tunnel" : "");
+            page_say(p, "%s%s\t", it->name, it->is_carried ? ", via tunnel" : "");
         if (is_wide)
             page_say(p, "%s\t", it->machine);
         for (size_t i = c; i < e->peers; i += e->computers)
@@ -72,13 +72,12 @@ void put_computers(struct page *p, const struct experiment *e)
         page_say(p, "\t%s\t%s\n", mega_text(it->up_bps).s, mega_text(it->down_bps).s);
     }
     page_table(p, is_wide ? 3 : 2);
-    page_say(p,
-             "Up, Down: MB a second (1 MB/s is 8 Mbit/s), measured to and from the leader before "
-             "the start. No link can seem faster than the leader's. ");
+    page_say(p, "Up, Down: MB per second (1 MB/s is 8 Mbit/s), measured to and from the leader "
+                "before the experiment. No link can be measured as faster than the leader's. ");
     if (largest_skew_us(e) > 0)
         page_say(p,
-                 "Each computer measures by its own clock, from its start signal. These signals "
-                 "arrived at most %s apart.",
+                 "Each computer measures time with its own clock, starting when it receives the "
+                 "start signal. These signals arrived at most %s apart.",
                  seconds_text_short(largest_skew_us(e)).s);
     page_legend(p);
 }
@@ -101,14 +100,16 @@ static void files_table(struct page *p, const struct experiment *e,
         }
     }
     page_table(p, 1);
-    page_say(p, "On wire: bytes after any compression. Own time: the seconds that the document "
-                "took by itself. Cumulative: the sum of these. Clock: seconds since the start.");
+    page_say(
+        p,
+        "On wire: bytes after any compression. Own time: seconds spent transferring this document "
+        "alone. Cumulative: running total of Own time. Clock: seconds since the start.");
     page_legend(p);
 }
 
 #define PEER_LEGEND                                                                                \
-    "Sum: the seconds that each document took by itself, added up. Time: seconds from the "        \
-    "start until it had everything."
+    "Sum: total of the documents' individual transfer times, in seconds. Time: seconds from the "  \
+    "start until the peer had every document."
 
 /* Writes each peer's times by holder, like the 2019 experiment's table of the distributed system. */
 static void matrix_table(struct page *p, const struct experiment *e,
@@ -130,7 +131,7 @@ static void matrix_table(struct page *p, const struct experiment *e,
                  seconds_digits(peer->elapsed_us).s);
     }
     page_table(p, 1);
-    page_say(p, PEER_LEGEND " The columns P0 to P%zu split the Sum by the peer that sent.",
+    page_say(p, PEER_LEGEND " Columns P0 to P%zu break down the Sum by sending peer.",
              e->peers - 1);
     page_legend(p);
 }
@@ -182,7 +183,8 @@ void put_interrupted(struct page *p, const struct experiment *e)
              seconds_text_short(run->interrupted_us).s);
     page_heading(p, title);
     page_say(p, "%s %s", experiment_task_line(run->task),
-             experiment_run_us(run) == 0 ? "No document had come." : "This had come:");
+             experiment_run_us(run) == 0 ? "No documents had arrived."
+                                         : "Downloads completed before the interruption:");
     page_paragraph(p);
     if (experiment_run_us(run) > 0)
         peers_table(p, e, run);
@@ -225,16 +227,15 @@ void put_summary(struct page *p, const struct experiment *e)
         page_say(p, "\t%s\n", bytes_text(it.wire_bytes).s);
     }
     page_table(p, 1);
-    page_say(p, "Time: seconds from the start until the slowest peer had everything%s%s. ",
+    page_say(p, "Time: seconds from the start until the slowest peer had every document%s%s. ",
              has_range ? ", the median of the runs" : "",
-             has_two_medians ? " (the faster of the two in the middle)" : "");
+             has_two_medians ? " (the faster of the two middle runs)" : "");
     if (has_range)
         page_say(p, "Range: the fastest and the slowest run. ");
     if (has_bound)
-        page_say(p, "Bound: the least time that the links allowed. Ratio: Time "
-                    "divided by Bound. ");
-    page_say(p, "Moved: bytes that all peers received. The distributed cases move more, because "
-                "there P0 downloads too.");
+        page_say(p, "Bound: the minimum time for these links. Ratio: Time divided by Bound. ");
+    page_say(p, "Moved: total bytes received by all peers. The distributed cases transfer more "
+                "data because P0 also downloads in them.");
     page_legend(p);
 }
 
@@ -242,10 +243,9 @@ void put_bounds(struct page *p, const struct experiment *e)
 {
     if (!has_bounds(e))
         return;
-    page_heading(p, "Check the bounds");
-    page_say(p,
-             "A round lasts at least as long as its busiest link needs. Divide that link's MB by "
-             "its MB/s, and add up the rounds.");
+    page_heading(p, "How the bounds are calculated");
+    page_say(p, "A round cannot finish until its busiest link has transferred its data. Divide "
+                "that link's MB by its MB/s, then add up the results for all rounds.");
     page_paragraph(p);
     page_say(p, "Arrangement\tRound\tBusiest link\tMB\tMB/s\tBound\n");
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
@@ -262,13 +262,13 @@ void put_bounds(struct page *p, const struct experiment *e)
             page_say(p, "\tall\t\t\t\t%s\n", seconds_digits(run->bound_us).s);
     }
     page_table(p, 3);
-    page_say(p, "MB: what has to cross that link. ");
+    page_say(p, "MB: the amount of data that must cross the link. ");
     if (e->computers > 0 && e->computers < e->peers)
-        page_say(p, "A computer's link carries the bytes of all its peers, but not what they send "
-                    "to each other. ");
+        page_say(p, "A computer's link carries the traffic of all its peers, except for traffic "
+                    "between those peers. ");
     if (e->runs[EXPERIMENT_SWARM] != NULL)
         page_say(p, "In the swarm, P0 has to send each document only once. ");
-    page_say(p, "Bound is in seconds. All numbers are rounded to three digits.");
+    page_say(p, "Bound is in seconds. All numbers are rounded to three significant digits.");
     page_legend(p);
 }
 
@@ -277,11 +277,11 @@ void put_original(struct page *p, const struct experiment *e)
     if (experiment_runs(e) == 0)
         return;
     page_heading(p, "The original experiment");
-    page_say(p, "Students made this experiment with laptops in 2019. Their task 1 was centralised, "
-                "and their task 2 the two distributed cases; the swarm is new. They added up how "
-                "long each document took by itself. Downloads that run at once all count in "
-                "that Sum. So it can be largest where the Time is shortest. The numbers below "
-                "are from this run, not from 2019.");
+    page_say(p, "Students ran this experiment on laptops in 2019. Their task 1 was the centralised "
+                "case, and their task 2 covered the two distributed cases; the swarm is new. They "
+                "added up the transfer times of the individual documents. Concurrent downloads all "
+                "count towards this Sum, so the arrangement with the shortest Time can have the "
+                "largest Sum. The numbers below are from this run, not from 2019.");
     page_paragraph(p);
     page_say(p, "Arrangement\tTime\tSum\n");
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
@@ -291,12 +291,12 @@ void put_original(struct page *p, const struct experiment *e)
                      seconds_digits(run_totals(e, t).sums.own_us).s);
     }
     page_table(p, 1);
-    page_say(p, "Both are in seconds. In matrix.csv, a peer's Sum is own_total. The sums for each "
-                "holder and their total also count the time that a document waited behind "
-                "others, so they can be larger.");
+    page_say(p, "Both columns are in seconds. In matrix.csv, a peer's Sum is in the own_total "
+                "column. The per-holder sums and their total in that file also include the time "
+                "that a document spent queued behind others, so they can be larger.");
     page_legend(p);
-    page_say(p, "The original also printed the peer index and the messages. To see them, start "
-                "p2pdi rs and some peers, and then run:");
+    page_say(p, "The original experiment also printed the peer index and the protocol messages. To "
+                "see them, start p2pdi rs and some peers, then run:");
     page_paragraph(p);
     page_command(p, "p2pdi peer --trace -c 'register; pquery; peers; rfcquery; index'");
 }

@@ -49,7 +49,9 @@ static void put_tasks(struct buf *out, const struct experiment *e)
 {
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
         if (e->runs[t] != NULL)
-            buf_printf(out, "\n%s: %s until the last peer had everything\n%s\n",
+            buf_printf(out,
+                       "\n%s: %s until the last peer finished\n"
+                       "%s\n",
                        experiment_task_title(t), seconds_text_short(run_totals(e, t).slowest_us).s,
                        experiment_task_line(t));
     }
@@ -60,17 +62,17 @@ void report_demo(struct buf *out, const struct experiment *e, const char *progra
     static const struct {
         const char *arguments, *what;
     } next[] = {
-        {"experiment --up 1m --out R", "all experiments, with tables and plots"},
-        {"rs", "a registration server for your network"},
-        {"peer --share rfcs", "shares ./rfcs; f searches, Enter reads"},
-        {"get 90001 --share mine", "a document from any holder, into ./mine"},
+        {"experiment --up 1m --out R", "run all tasks, with tables and plots"},
+        {"rs", "start a registration server"},
+        {"peer --share rfcs", "share ./rfcs (f: search, Enter: read)"},
+        {"get 90001 --share mine", "download a document into ./mine"},
     };
     struct page p;
 
     page_init(&p, out, PAGE_TEXT);
     buf_printf(out,
-               "What you saw: a registration server and %zu peers, as processes on this machine.\n"
-               "Peers fetched %zu documents each (of %s):\n",
+               "What you saw: a registration server and %zu peers, all running on this machine.\n"
+               "Peers fetched %zu documents each (out of %s):\n",
                e->peers, e->files, e->documents);
     put_tasks(out, e);
     put_interrupted(&p, e);
@@ -78,13 +80,13 @@ void report_demo(struct buf *out, const struct experiment *e, const char *progra
         char rate[TEXT_HUMAN_SIZE];
 
         text_human_bytes(e->up_bps, rate);
-        buf_printf(
-            out, "\nEach peer was limited to %s a second, so that there was something to watch.\n",
-            rate);
+        buf_printf(out, "\nEach peer was limited to %s per second to make the transfers visible.\n",
+                   rate);
     }
     put_verdicts(&p, e);
     page_fini(&p);
-    buf_append_str(out, "\nWhat to try next, the last three each in a terminal of its own:\n");
+    buf_append_str(out,
+                   "\nWhat to try next (run each of the last three in a separate terminal):\n");
     for (size_t i = 0; i < sizeof(next) / sizeof(next[0]); i++)
         buf_printf(out, "  %s %-26s  %s\n", program, next[i].arguments, next[i].what);
 }

@@ -40,11 +40,13 @@ static void tell_changes(struct events *e, const struct roll *before, const stru
 
     for (size_t i = 0; i < before->count; i++) {
         if (is_missing(before, i, now))
-            events_say(e, "%s has left: %zu of %zu", before->guest[i].name, --here, machines);
+            events_say(e, "%s has left (%zu of %zu computers present)", before->guest[i].name,
+                       --here, machines);
     }
     for (size_t i = 0; i < now->count; i++) {
         if (is_missing(now, i, before))
-            events_say(e, "%s has joined: %zu of %zu", now->guest[i].name, ++here, machines);
+            events_say(e, "%s has joined (%zu of %zu computers present)", now->guest[i].name,
+                       ++here, machines);
     }
 }
 
@@ -73,13 +75,13 @@ static void invite(struct lab *lab, size_t machines, struct events *e)
         event_json_end(&out);
     } else {
         buf_printf(&out,
-                   "On each of the other computers, type:\n\n"
+                   "On each of the other computers, run:\n\n"
                    "    p2pdi experiment --join %s\n\n",
                    shell_word(lab_invitation(lab), "INVITATION").text);
     }
     events_result(e, &out);
     buf_fini(&out);
-    events_say(e, "Waiting until %zu computers are there, this one included. Enter starts earlier.",
+    events_say(e, "Waiting for %zu computers, including this one. Press Enter to start early.",
                machines);
 }
 
@@ -110,7 +112,7 @@ void classroom_tell_carried(const struct experiment_progress *p, struct events *
             if (p->peer[k].is_carried && p->peer[k].computer == p->peer[i].computer)
                 is_new = false;
         if (is_new)
-            events_say(e, "%s is reached through the leader, which carries its documents",
+            events_say(e, "%s is reached through the leader, which relays its documents",
                        p->peer[i].computer);
     }
 }
@@ -147,7 +149,8 @@ static void offer_repeat(const struct experiment *x, struct events *e)
     char time[EXPERIMENT_TIME_SIZE];
 
     if (least_us > 0)
-        events_say(e, "A repeat takes at least %s.", experiment_time_text(least_us, time));
+        events_say(e, "Repeating the experiment will take at least %s.",
+                   experiment_time_text(least_us, time));
     if (x->lost != 0)
         events_say(e, "Repeat the experiment without %s? [Y/n]", x->computer[x->lost].name);
     else if (x->fair.size_bytes != 0)
