@@ -61,7 +61,7 @@ static void tell_difference(struct inquiry *in, const struct consult_rfc *doc)
     struct buf b;
 
     buf_init(&b, EVENTS_RESULT_MAX);
-    buf_printf(&b, "the file %s RFC %u, whose standing is %s",
+    buf_printf(&b, "the file %s RFC %u, whose status is '%s'",
                doc->text_err == DI_OK ? "differs from" : "could not be compared with", doc->rfc,
                rfc_standing_word(standing));
     if (standing >= RFC_STANDING_UPDATED)
@@ -72,15 +72,15 @@ static void tell_difference(struct inquiry *in, const struct consult_rfc *doc)
     if (doc->gaps.is_unchecked)
         buf_append_str(&b, " (unchecked)");
     buf_append_char(&b, '\0');
-    events_gap(in->events, buf_status(&b) == DI_OK ? buf_bytes(&b) : "the file is no RFC");
+    events_gap(in->events, buf_status(&b) == DI_OK ? buf_bytes(&b) : "the file is not an RFC");
     buf_fini(&b);
 }
 
 static const char *why_unread(enum di_err err)
 {
     if (err == DI_INVALID)
-        return "it is no text file";
-    return err == DI_LIMIT ? "it has more than 16 MiB" : di_err_text(err);
+        return "not a text file";
+    return err == DI_LIMIT ? "file is larger than 16 MiB" : di_err_text(err);
 }
 
 /*
@@ -101,7 +101,8 @@ static enum di_err compare_file(struct inquiry *in, void *argument)
     if (err != DI_OK) {
         char sentence[160];
         (void)snprintf(sentence, sizeof sentence,
-                       "the file cannot be read (%s), so the RFC is taken", why_unread(err));
+                       "cannot read the file (%s); using the RFC it is named after instead",
+                       why_unread(err));
         events_gap(in->events, sentence);
         return DI_OK;
     }
@@ -147,9 +148,9 @@ enum cli_exit drafts_read(struct events *e, const char *argument, struct rfc_pla
     }
     free(path);
     free(text);
-    const char *hint =
-        err == DI_ACCESS ? "ls -l, for its owner and mode" : "p2pdi read ./draft-x-04.txt";
-    const char *why = err == DI_OK ? "it is empty" : why_unread(err);
+    const char *hint = err == DI_ACCESS ? "check the file's owner and permissions with `ls -l`"
+                                        : "p2pdi read ./draft-x-04.txt";
+    const char *why = err == DI_OK ? "file is empty" : why_unread(err);
     return events_fail(e, CLI_EXIT_USAGE, hint, why, "cannot read %.*s", (int)n, argument);
 }
 
@@ -157,6 +158,5 @@ const char *drafts_missing(struct slice argument)
 {
     struct slice anchor;
 
-    return looks_like_file(slice_split(argument, '#', &anchor)) ? ", and there is no such file"
-                                                                : "";
+    return looks_like_file(slice_split(argument, '#', &anchor)) ? ", and no such file exists" : "";
 }

@@ -41,14 +41,14 @@ static bool agrees_to_words(const struct where *w, struct events *e, const char 
 {
     if (!w->facts->can_ask) {
         events_say(e,
-                   "a registration server answers in this network: --rs %s or --discover sends "
-                   "the words to its peers",
+                   "found a registration server on the local network; use --rs %s or --discover to "
+                   "send the search terms to its peers",
                    shell_word(rs, "HOST").text);
         return false;
     }
     events_say(e,
-               "A registration server answers in this network: %s\n"
-               "Send your words to its peers? --discover does so without asking. [y/N]",
+               "Found a registration server on the local network: %s\n"
+               "Send your search terms to its peers (--discover skips this question)? [y/N]",
                rs);
     return input_agrees(false);
 }
@@ -65,7 +65,7 @@ static void name_others(struct events *e, const struct found *f)
     }
     buf_append_char(&text, '\0');
     if (f->count > 1 && buf_status(&text) == DI_OK)
-        events_say(e, "others answer, too; --rs chooses one: %s", buf_bytes(&text));
+        events_say(e, "other servers also responded (select one with --rs): %s", buf_bytes(&text));
     buf_fini(&text);
 }
 
@@ -90,14 +90,14 @@ static bool agrees_to_offer(const struct where *w, struct events *e, const char 
     const char *user_file = w->options->path[0];
 
     events_say(e,
-               "A registration server answers in this network: %s\n"
-               "Offer the documents in %s to everybody who uses it? [y/N]",
+               "Found a registration server on the local network: %s\n"
+               "Share the documents in %s with everyone who uses this server? [y/N]",
                rs, w->library);
     if (!input_agrees(false)) {
-        events_say(e, "using it only to download");
+        events_say(e, "using the server for downloads only");
         return false;
     }
-    events_say(e, "to make that permanent, put the line `rs = %s` into %s", rs,
+    events_say(e, "to make this permanent, add the line `rs = %s` to %s", rs,
                user_file != NULL ? user_file : "~/.config/p2pdi/config");
     return true;
 }
@@ -111,7 +111,7 @@ static void tell_found(const struct where *w, struct events *e)
     else if (!w->wants_found && w->needs->sends_words)
         f->has_agreed = agrees_to_words(w, e, f->found);
     else
-        events_say(e, "using the registration server %s, which answers in this network", f->found);
+        events_say(e, "using the registration server %s, found on the local network", f->found);
 }
 
 void nearby_server(struct where *w, struct events *e)
@@ -122,7 +122,8 @@ void nearby_server(struct where *w, struct events *e)
     if (!w->may_look || one_runs_here(w))
         return;
     if (w->needs->peer.is_own && !w->wants_found && !f->can_ask) {
-        events_say(e, "no registration server runs here: --discover uses one of this network");
+        events_say(e, "no registration server is running on this machine; use --discover to find "
+                      "one on the local network");
         return;
     }
     ask_network(&found);
@@ -131,9 +132,10 @@ void nearby_server(struct where *w, struct events *e)
         addr_format(&found.at[0], f->found);
         tell_found(w, e);
     } else if (signals_exit_code() == 0 && w->needs->needs_server) {
-        events_say(e, "no registration server runs here, and none in this network answers: "
-                      "`p2pdi rs` starts one, --rs names one elsewhere.\n"
-                      "If one runs, a firewall here or there may drop the search: use --rs then");
+        events_say(e, "no registration server found on this machine or the local network; start "
+                      "one with `p2pdi rs`, or specify one with --rs.\n"
+                      "If a server is running, a firewall at either end may be blocking discovery; "
+                      "in that case, use --rs.");
     }
     /* The peer keeps searching, since a server may start later or change its address. */
     if (w->needs->peer.is_own && w->wants_found)

@@ -164,8 +164,8 @@ static void tell_cited(struct events *e, size_t count, enum references which, bo
     const char *hint = "";
 
     if (is_undivided)
-        hint = "; --with-references=all also gets the references that a text "
-               "calls neither normative nor informative";
+        hint = "; use --with-references=all to also download references not marked as normative or "
+               "informative";
     events_say(e, "%zu more %s cited%s%s", count, count == 1 ? "RFC is" : "RFCs are", kind, hint);
 }
 
@@ -282,7 +282,7 @@ static void tell_one(struct events *e, uint32_t rfc, const struct number_set *cu
     } else {
         for (size_t i = 0; i < current->count; i++)
             buf_printf(&out, " %u", current->at[i]);
-        events_say(e, "RFC %u is obsolete%s. `p2pdi get%.*s`%s gets what is in force in its place",
+        events_say(e, "RFC %u is obsolete%s; run `p2pdi get%.*s`%s to download its replacement",
                    rfc, is_unchecked ? " (unchecked)" : "", (int)out.len, buf_bytes(&out),
                    events_same_options(e, "p2pdi get").text);
     }

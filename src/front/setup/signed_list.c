@@ -55,7 +55,8 @@ enum cli_exit signed_list_begin(const struct where *w, struct events *e)
     trust_begin(&cfg);
     signed_list_look(w);
     if (trust_is_on() && trust_serial() == 0 && w->needs->peer.is_own)
-        events_say(e, "no signed list is here yet: nothing is downloaded until a peer has one");
+        events_say(e, "there is no local signed list yet; nothing will be downloaded until a peer "
+                      "provides one");
     return CLI_EXIT_OK;
 }
 
@@ -135,7 +136,7 @@ bool signed_list_has_unsigned(const char *dir, char what[SIGNED_LIST_WHAT_SIZE])
     const char *subject = u.count == 1 ? "file is" : "files are";
     const char *object = u.count == 1 ? "it" : "them";
     snprintf(what, SIGNED_LIST_WHAT_SIZE,
-             "%zu %s not signed yet, so peers with --trust refuse %s: %s%s", u.count, subject,
+             "%zu %s not signed yet, so peers using --trust will reject %s: %s%s", u.count, subject,
              object, u.names, u.count > NAMED_MAX ? ", ..." : "");
     sums_unref(u.list);
     (void)close(dir_fd);

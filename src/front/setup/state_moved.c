@@ -202,7 +202,7 @@ static bool is_unsaid(const struct options *o, enum option_id id)
            o->set[id].source != SOURCE_ENVIRONMENT;
 }
 
-/* Returns "the key" or "`trust`" if `noted` has that and the options lack it; else NULL. */
+/* Returns "the key" or "the `trust` setting" if `noted` has that and the options lack it; else NULL. */
 static const char *find_dropped(const struct options *o, struct protection noted)
 {
     const struct protection none = {0}, kept = noted.is_unreadable ? none : protection_of(o);
@@ -210,7 +210,7 @@ static const char *find_dropped(const struct options *o, struct protection noted
     if (noted.has_key && !kept.has_key && is_unsaid(o, OPT_KEY) && !needs_of(o->command)->edits_key)
         return "the key";
     if (noted.has_trust && !kept.has_trust && is_unsaid(o, OPT_TRUST))
-        return "`trust`";
+        return "the `trust` setting";
     return NULL;
 }
 
@@ -233,9 +233,10 @@ bool state_moved_keep_protection(const struct options *o, struct problem *p)
     if (noted.is_unreadable)
         snprintf(p->why, sizeof(p->why), "%.160s: %.90s", cause.what, cause.why);
     else
-        snprintf(p->why, sizeof(p->why), "%s in %.190s/p2pdi would not be in force", dropped, dir);
+        snprintf(p->why, sizeof(p->why), "%s in %.190s/p2pdi would be ignored", dropped, dir);
     problem_hint(p,
-                 "%s=%s before the command; to give up that place, rm ~/.local/state/p2pdi/" NOTE,
+                 "put %s=%s before the command; to stop using that directory, run rm "
+                 "~/.local/state/p2pdi/" NOTE,
                  variable, shell_path(dir, "DIR").text);
     return false;
 }

@@ -40,14 +40,15 @@ void unusable_tell(struct events *e, const char *dir)
         return;
     if (offer.documents > 0 && !library_is_updating(dir))
         events_say(e,
-                   "p2pdi: %s has RFCs only as PDF, HTML or XML, but p2pdi needs texts like "
-                   "rfc8609.txt; `p2pdi update`%s gets them",
+                   "p2pdi: %s contains RFCs only as PDF, HTML or XML, but p2pdi needs text files "
+                   "such as rfc8609.txt; run `p2pdi update`%s to download them",
                    dir, events_same_options(e, "p2pdi update").text);
     if (r.left_out == 1)
-        events_say(e, "p2pdi: %s has the file %s, which cannot be used: %s", dir, r.name, r.why);
+        events_say(e, "p2pdi: %s contains the file %s, which cannot be used: %s", dir, r.name,
+                   r.why);
     else if (r.left_out > 1)
         events_say(e,
-                   "p2pdi: %s has %zu files that cannot be used, such as %s: %s\n"
+                   "p2pdi: %s contains %zu files that cannot be used, such as %s: %s\n"
                    "  try: p2pdi library --share %s, which lists them",
                    dir, r.left_out, r.name, r.why, shell_path(dir, "DIR").text);
 }

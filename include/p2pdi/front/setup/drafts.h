@@ -19,7 +19,7 @@ bool drafts_is_file(const char *argument);
 enum cli_exit drafts_read(struct events *e, const char *argument, struct rfc_place *out)
     DI_MUST_CHECK;
 /*
- * Returns ", and there is no such file" for an error message if the argument looks like a path;
+ * Returns ", and no such file exists" for an error message if the argument looks like a path;
  * else "".
  */
 const char *drafts_missing(struct slice argument);

@@ -7,7 +7,7 @@
 #include "p2pdi/common/state/state.h"
 
 /* The usual `otherwise` of update_hint_for_rfc, for a command that has found no server. */
-#define UPDATE_HINT_NAME_SERVER "in a team, name its server with --rs"
+#define UPDATE_HINT_NAME_SERVER "if your team has a server, specify it with --rs"
 
 struct update_hint {
     char text[SHELL_ADVICE_SIZE];
