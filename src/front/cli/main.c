@@ -141,7 +141,7 @@ static enum cli_exit run_command(struct events *e, enum command c, command_fn *r
         print_version(text);
     } else if (!timeout_read_factor()) {
         code = events_fail(e, CLI_EXIT_USAGE, TIMEOUT_FACTOR_VARIABLE "=5",
-                           "it must be a whole number from 1 to 100", "%s=%.40s",
+                           "the value must be an integer from 1 to 100", "%s=%.40s",
                            TIMEOUT_FACTOR_VARIABLE, getenv(TIMEOUT_FACTOR_VARIABLE));
     } else if (options_flag(&o, OPT_PRINT_CONFIG)) {
         print_settings(text, &o);
@@ -198,12 +198,12 @@ static enum cli_exit fail_unknown(struct events *e, char *const *words)
             snprintf(hint, sizeof(hint), "p2pdi COMMAND %.60s", word);
     if (word[0] == '-')
         return events_fail(e, CLI_EXIT_USAGE, hint,
-                           "there is no such option; the options of a command stand after it",
-                           "%.80s", word);
+                           "unknown option; a command's options must come after its name", "%.80s",
+                           word);
     for (enum command c = 0; c < COMMAND_COUNT; c++)
         names[c] = command_info(c)->name;
     const char *nearest = nearest_word(slice_of(word), names, COMMAND_COUNT + 1);
-    problem_set(&p, "", "there is no such command", "%.80s", word);
+    problem_set(&p, "", "unknown command", "%.80s", word);
     /* Do not suggest `mcp` for "tcp keepalive": that command takes no arguments. */
     if (has_more && nearest != NULL && find_command(nearest) != COMMAND_COUNT &&
         command_info(find_command(nearest))->most == 0)
@@ -228,7 +228,7 @@ static enum cli_exit run_word(struct events *e, int argc, char **argv, struct bu
     if (argc < 2 ? cmd_read_has_terminal(e) : cmd_read_takes(argc - 1, argv + 1))
         return run_command(e, COMMAND_READ, cmd_read, argc, argv, text);
     if (argc < 2)
-        return events_fail(e, CLI_EXIT_USAGE, "p2pdi --help", "", "a command is missing");
+        return events_fail(e, CLI_EXIT_USAGE, "p2pdi --help", "", "no command specified");
     if (strcasecmp(name, "help") == 0 || strcmp(word, "-h") == 0)
         help_program(text);
     else if (strcasecmp(name, "version") == 0 || strcmp(word, "-V") == 0)
@@ -245,7 +245,7 @@ static enum cli_exit run_word(struct events *e, int argc, char **argv, struct bu
         return fail_unknown(e, argv + 1);
     else if (argc != 3 || !help_completion(text, next))
         return events_fail(e, CLI_EXIT_USAGE, "p2pdi completion bash",
-                           "it needs one of bash, zsh, fish", "completion");
+                           "specify a shell: bash, zsh or fish", "completion");
     return CLI_EXIT_OK;
 }
 
@@ -294,7 +294,7 @@ int main(int argc, char **argv)
         events_result(&e, &text);
     buf_fini(&text);
     if (!events_fini(&e)) {
-        (void)!write(STDERR_FILENO, "p2pdi: standard output cannot be written\n", 41);
+        (void)!write(STDERR_FILENO, "p2pdi: cannot write to standard output\n", 39);
         if (code == CLI_EXIT_OK)
             code = CLI_EXIT_INCOMPLETE;
     }

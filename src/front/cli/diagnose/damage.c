@@ -44,7 +44,7 @@ void damage_note(struct damage *d, const struct surveyed *f, bool is_signed)
     d->last_rfc = f->file;
     (void)snprintf(d->last_path, sizeof(d->last_path), "%s/%s", d->library, f->path);
     signed_list_print_file(d->events, "damaged", f->file,
-                           "its SHA-256 has changed, but its size and times have not");
+                           "its SHA-256 has changed, but its size and timestamps have not");
 }
 
 enum cli_exit damage_conclude(const struct damage *d)
@@ -54,7 +54,7 @@ enum cli_exit damage_conclude(const struct damage *d)
     if (d->count == 0)
         return CLI_EXIT_OK;
     if (d->count == 1) {
-        problem_set(&p, "", "the disk may be failing", "the file of RFC %" PRIu32 " is damaged",
+        problem_set(&p, "", "the disk may be failing", "the file for RFC %" PRIu32 " is damaged",
                     d->last_rfc);
         problem_hint(&p,
                      "to accept the file as it is, run touch %s; to replace it, move it out of the "

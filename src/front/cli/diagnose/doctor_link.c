@@ -9,14 +9,13 @@ void doctor_check_link(struct doctor *d)
     char own[ADDR_HOST_SIZE];
 
     if (options_flag(d->options, OPT_WIFI)) {
-        doctor_report(d, CLI_EXIT_OK, "link", "", "Wi-Fi, by the setting wifi");
+        doctor_report(d, CLI_EXIT_OK, "link", "", "Wi-Fi, according to the `wifi` setting");
     } else if (options_text(d->options, OPT_WIFI) != NULL) {
-        doctor_report(d, CLI_EXIT_OK, "link", "", "no Wi-Fi, by the setting wifi");
+        doctor_report(d, CLI_EXIT_OK, "link", "", "not Wi-Fi, according to the `wifi` setting");
     } else if (wifi.count == 0) {
-        doctor_report(d, CLI_EXIT_OK, "link", "",
-                      "no Wi-Fi, as far as the system tells (see --wifi)");
+        doctor_report(d, CLI_EXIT_OK, "link", "", "no Wi-Fi detected (see --wifi)");
     } else {
         addr_format_host(&wifi.subnets[0].own, own);
-        doctor_report(d, CLI_EXIT_OK, "link", "", "Wi-Fi at %s, as the system tells", own);
+        doctor_report(d, CLI_EXIT_OK, "link", "", "Wi-Fi detected on %s", own);
     }
 }

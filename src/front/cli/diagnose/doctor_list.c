@@ -30,18 +30,20 @@ static void check_library(struct doctor *d, const char *dir, int dir_fd)
 
     if (why != NULL) {
         doctor_report(d, NOTE, "signed",
-                      "a new copy of it and of its signature; or " SIGNED_LIST_SIGN_HINT,
-                      SUMS_FILE " does not hold: %s", why);
+                      "copy the list and its signature again; or run " SIGNED_LIST_SIGN_HINT,
+                      SUMS_FILE " is not valid: %s", why);
         return;
     }
     if (list->serial != serial)
-        doctor_report(d, NOTE, "signed", SIGNED_LIST_SIGN_HINT,
-                      "a program was stopped while it wrote " SUMS_FILE
-                      ": the list holds, but not for ssh-keygen or an earlier p2pdi");
+        doctor_report(
+            d, NOTE, "signed", SIGNED_LIST_SIGN_HINT,
+            "a process was interrupted while writing " SUMS_FILE
+            ": the list is still valid, but ssh-keygen and older versions of p2pdi will reject it");
     sums_unref(list);
     if (signed_list_has_unsigned(dir, what))
-        doctor_report(d, NOTE, "signed", SIGNED_LIST_SIGN_HINT "; else p2pdi verify --trust SIGNER",
-                      "%s", what);
+        doctor_report(d, NOTE, "signed",
+                      SIGNED_LIST_SIGN_HINT "; otherwise run p2pdi verify --trust SIGNER", "%s",
+                      what);
 }
 
 void doctor_check_list(struct doctor *d)
@@ -52,10 +54,10 @@ void doctor_check_list(struct doctor *d)
 
     sums_format_date(trust_serial(), date);
     if (trust_is_on() && trust_serial() > 0)
-        doctor_report(d, CLI_EXIT_OK, "trust", "", "the signed list of %s is in force", date);
+        doctor_report(d, CLI_EXIT_OK, "trust", "", "the signed list dated %s is in effect", date);
     else if (trust_is_on())
-        doctor_report(d, CLI_EXIT_OK, "trust", "p2pdi get N, with the same --trust",
-                      "no signed list is here yet");
+        doctor_report(d, CLI_EXIT_OK, "trust", "run `p2pdi get N` with the same --trust option",
+                      "there is no local signed list yet");
     if (dir_fd < 0)
         return;
     check_library(d, dir, dir_fd);

@@ -18,14 +18,14 @@
 static const struct {
     const char *text, *hint;
 } causes[UNREACHED_CAUSES] = {
-    [UNREACHED_ENDED] = {"its port refuses, so that peer has probably ended", ""},
-    [UNREACHED_ISOLATED] =
-        {"probably a Wi-Fi that isolates its clients, a container on the "
-         "server's machine, or a laptop that sleeps",
-         "p2pdi peer --tunnel there; for a container, also --network host helps"},
-    [UNREACHED_AT_SERVER] = {"that peer runs beside the server; unless it has just ended, only the "
-                             "server's port is open or forwarded",
-                             "p2pdi peer --tunnel there"},
+    [UNREACHED_ENDED] = {"the connection was refused, so the peer has probably exited", ""},
+    [UNREACHED_ISOLATED] = {"the peer is probably on a Wi-Fi network with client isolation, in a "
+                            "container on the server's machine, or on a sleeping laptop",
+                            "run `p2pdi peer --tunnel` on that peer's machine; for a container, "
+                            "--network host also works"},
+    [UNREACHED_AT_SERVER] = {"the peer runs on the server's machine; either it has just exited, or "
+                             "only the server's port is open or forwarded",
+                             "run `p2pdi peer --tunnel` on that peer's machine"},
 };
 
 struct trial {
@@ -92,13 +92,14 @@ static size_t report_cause(struct doctor *d, const struct trial *t, enum unreach
     addr_format(&named->addr, name);
     if (cause == UNREACHED_ENDED)
         doctor_report(d, NOTE, "peers", "",
-                      "the server lists %s, which does not answer (%zu of %zu tried)", name, failed,
-                      t->count);
+                      "the server lists %s, but it is not responding (%zu of %zu peers tested)",
+                      name, failed, t->count);
     else
-        doctor_report(d, NOTE, "peers", "",
-                      "the server reaches %s, but this machine does not (%zu of %zu tried)%s", name,
-                      failed, t->count,
-                      named->tunnel.tag != 0 ? "; it gives through the server" : "");
+        doctor_report(
+            d, NOTE, "peers", "",
+            "the server can reach %s, but this machine cannot (%zu of %zu peers tested)%s", name,
+            failed, t->count,
+            named->tunnel.tag != 0 ? "; the peer serves files through the server instead" : "");
     if (causes[cause].text != NULL)
         doctor_report(d, NOTE, "cause", hint, "%s", causes[cause].text);
     return failed;
@@ -122,6 +123,6 @@ void doctor_check_peers(struct doctor *d)
     for (enum unreached_cause cause = 0; cause < UNREACHED_CAUSES; cause++)
         failed += report_cause(d, &t, cause);
     if (failed == 0)
-        doctor_report(d, CLI_EXIT_OK, "peers", "", "this machine reaches the %zu that it tried",
-                      t.count);
+        doctor_report(d, CLI_EXIT_OK, "peers", "",
+                      "this machine can reach every peer it tested (%zu)", t.count);
 }

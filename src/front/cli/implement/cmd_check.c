@@ -397,8 +397,8 @@ static void tell_unused(struct check *c, const struct options *o)
     for (int i = 0; i < o->arg_count && c->baseline.lines.count > 0; i++)
         count += baseline_count_unused(&c->baseline, name_of(o->args[i], whole));
     if (count > 0)
-        events_say(c->events, "%zu %s nothing; --format baseline makes a new one", count,
-                   count == 1 ? "entry of the baseline matches" : "entries of the baseline match");
+        events_say(c->events, "%zu %s no findings; use --format baseline to create a new baseline",
+                   count, count == 1 ? "baseline entry matches" : "baseline entries match");
 }
 
 static enum cli_exit print(struct check *c, const struct options *o)
@@ -412,12 +412,14 @@ static enum cli_exit print(struct check *c, const struct options *o)
     const bool fails = found > 0 && c->format != FORMAT_BASELINE;
 
     if (c->lacks_index)
-        events_gap(
-            e, "something may be missing: without a whole rfc-index.txt an obsolete RFC may pass");
+        events_gap(e, "results may be incomplete: rfc-index.txt is missing or damaged, so obsolete "
+                      "RFCs may go undetected");
     if (c->lacks_errata)
-        events_gap(e, "something may be missing: without a whole errata.json an erratum may pass");
+        events_gap(e, "results may be incomplete: errata.json is missing or damaged, so errata may "
+                      "go undetected");
     if (c->is_unchecked)
-        events_gap(e, "some RFCs were judged by facts that the signed list does not vouch for");
+        events_gap(
+            e, "some RFCs were checked against information that is not covered by the signed list");
     if (code != CLI_EXIT_OK)
         return code;
     if (c->code == CLI_EXIT_RS)
@@ -439,7 +441,7 @@ static enum cli_exit print(struct check *c, const struct options *o)
 
 static enum cli_exit load_baseline(struct check *c, const char *path)
 {
-    const char *hint = "p2pdi check . --format baseline >FILE, which makes one";
+    const char *hint = "p2pdi check . --format baseline >FILE, which creates a baseline";
     char *text = NULL;
     size_t line = 0;
     enum di_err err = text_file_read(path, BASELINE_MAX, &text);
@@ -447,8 +449,8 @@ static enum cli_exit load_baseline(struct check *c, const char *path)
     if (err == DI_OK)
         err = baseline_init(&c->baseline, text, &line);
     if (err == DI_INVALID && line > 0)
-        return events_fail(c->events, CLI_EXIT_USAGE, hint, "this is no line of a baseline",
-                           "%.200s:%zu", path, line);
+        return events_fail(c->events, CLI_EXIT_USAGE, hint, "invalid baseline line", "%.200s:%zu",
+                           path, line);
     if (err != DI_OK)
         return events_fail(c->events, CLI_EXIT_OPEN, hint, cli_unreadable(err),
                            "cannot read %.200s", path);

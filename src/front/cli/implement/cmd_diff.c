@@ -126,9 +126,8 @@ static enum cli_exit read_with_files(const struct options *o, struct events *e, 
             code = drafts_read(e, o->args[i], place);
         else if (o->arg_count != 2 || !is_place(slice_of(o->args[i]), RFC_PLACE_SURE, place))
             code = events_fail(e, CLI_EXIT_USAGE, "p2pdi diff 7234 ./draft-x-04.txt",
-                               "name two places, the older one first, each in an RFC or in a file "
-                               "that exists",
-                               "cannot compare a file");
+                               "specify two RFCs, sections or existing files, the older one first",
+                               "cannot compare the file");
     }
     return code;
 }
@@ -148,7 +147,7 @@ enum cli_exit cmd_diff(struct where *w, struct events *e)
         code = read_with_files(w->options, e, &p);
     else if (!read_places(words, &p))
         code = events_fail(e, CLI_EXIT_USAGE, "p2pdi diff 7231#6.5.1, or p2pdi diff 2616 7231",
-                           "diff takes one or two places in RFCs, or in files that exist",
+                           "expected one or two RFCs, sections or existing files",
                            "cannot compare `%.*s`", (int)DI_MIN(words.n, SHOWN_MAX), words.p);
     /* If both arguments mean the same RFC and one is a file, compare the RFC with that file. */
     for (int i = 1; i >= 0 && code == CLI_EXIT_OK && w->options->arg_count == 2; i--)

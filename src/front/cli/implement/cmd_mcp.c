@@ -129,7 +129,8 @@ enum cli_exit cmd_mcp(struct where *w, struct events *e)
 {
     struct server s = {.events = e};
     if (isatty(STDIN_FILENO) == 1)
-        events_say(e, "p2pdi mcp waits for an assistant's messages in JSON-RPC; Ctrl-D ends it");
+        events_say(e, "p2pdi mcp is waiting for JSON-RPC messages from a coding assistant; press "
+                      "Ctrl-D to exit");
     events_configure(e, false, e->level); /* standard output is reserved for JSON-RPC */
     mcp_session_init(&s.session);
     while (!s.is_gone) {

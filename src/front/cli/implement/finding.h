@@ -9,7 +9,7 @@
 
 #define FINDING_HELP                                                                               \
     ("To accept a citation, write \"" RFC_CITATION_MARK                                            \
-     "\" in or above its line, or use --baseline.")
+     "\" on its line or the line above, or use --baseline.")
 
 /* X(KIND, name, level in SARIF, meaning) */
 #define FINDING_MAP(X)                                                                             \

@@ -92,7 +92,7 @@ static void read_open_file(struct walk *w, const char *path, int fd)
 
         n = room != NULL ? read_piece(fd, room) : 0;
         if (n < 0) {
-            fail(w, path, errno == EPIPE ? "nothing writes to this pipe" : strerror(errno));
+            fail(w, path, errno == EPIPE ? "the pipe has no writer" : strerror(errno));
             return;
         }
         if (n > 0)
@@ -111,7 +111,8 @@ static void read_open_file(struct walk *w, const char *path, int fd)
 
     if (buf_status(text) != DI_OK) {
         fail(w, path,
-             buf_status(text) == DI_LIMIT ? "it has 256 MiB or more" : di_err_text(DI_NOMEM));
+             buf_status(text) == DI_LIMIT ? "the file is 256 MiB or larger"
+                                          : di_err_text(DI_NOMEM));
         return;
     }
     w->counts.read++;
@@ -139,7 +140,7 @@ static void read_input(struct walk *w, const char *path)
     struct stat st;
 
     if (fstat(STDIN_FILENO, &st) == 0 && S_ISCHR(st.st_mode) && isatty(STDIN_FILENO) == 0)
-        fail(w, path, "standard input is closed, or a device such as /dev/null");
+        fail(w, path, "standard input is closed or is a device such as /dev/null");
     else
         read_open_file(w, path, STDIN_FILENO);
 }
@@ -191,18 +192,18 @@ static const char *why_skipped(const struct walk *w, const struct checkout *git,
     snprintf(below, sizeof(below), "%s%s", path + git->top, S_ISDIR(st->st_mode) ? "/" : "");
     for (struct slice rest = w->excluded; rest.p != NULL;)
         if (matches(w, slice_trim(slice_split(rest, ',', &rest)), path))
-            return "--exclude names it";
+            return "it matches --exclude";
     if (git_ignores(&git->files, below))
         return "git ignores it";
     if (S_ISREG(st->st_mode))
         return NULL;
     if (!S_ISDIR(st->st_mode))
-        return S_ISLNK(st->st_mode) ? "it is a link" : "it is no regular file";
+        return S_ISLNK(st->st_mode) ? "it is a symbolic link" : "it is not a regular file";
     if (is_hidden(git, name, below))
         return "it is hidden";
     for (size_t i = 0; i < 2; i++)
         if (st->st_dev == w->libraries[i].st_dev && st->st_ino == w->libraries[i].st_ino)
-            return "it is the library";
+            return "it is the RFC library";
     return NULL;
 }
 
@@ -216,7 +217,8 @@ static void ask_git(struct walk *w, const char *folder, struct checkout *out)
         return;
     (void)text_clean(clean, sizeof(clean), slice_of(folder));
     snprintf(sentence, sizeof(sentence),
-             "`git ls-files` fails in %s%s, so hidden folders and what git ignores are read, too",
+             "`git ls-files` failed in %s%s, so hidden directories and files ignored by git are "
+             "also checked",
              clean, err == DI_NOT_FOUND ? " (git is not installed)" : "");
     events_gap(w->events, sentence);
 }

@@ -51,12 +51,13 @@ enum cli_exit checklist_print(struct inquiry *in, const struct consult_rfc *doc,
     const enum cli_exit code = events_table(in->events, &c.out, err == DI_OK);
 
     snprintf(none, sizeof(none),
-             "%s%s has no key word of BCP 14 in capitals; it may state its rules in other words",
+             "%s%s contains no uppercase BCP 14 keywords (such as MUST); it may word its "
+             "requirements differently",
              s != NULL ? "this section of " : "", rfc_name(t->rfc).text);
     if (code == CLI_EXIT_OK && c.out.len == 0)
         events_gap(in->events, none);
     else if (!notes->has_errata)
-        events_gap(in->events, "something may be missing: there is no whole errata.json");
+        events_gap(in->events, "results may be incomplete: errata.json is missing or damaged");
     buf_fini(&c.out);
     return code;
 }

@@ -191,10 +191,10 @@ enum cli_exit cmd_search(struct where *w, struct events *e)
         err = query_parse(buf_slice(&typed), &s.request.query);
     buf_fini(&typed);
     if (err != DI_OK)
-        return events_fail(e, CLI_EXIT_USAGE, "leave out some words", "",
-                           "the words have more than %d bytes", QUERY_BYTES_MAX);
+        return events_fail(e, CLI_EXIT_USAGE, "use fewer search terms", "",
+                           "the query is longer than %d bytes", QUERY_BYTES_MAX);
     if (query_is_empty(&s.request.query))
-        return events_fail(e, CLI_EXIT_NOBODY, "", "only letters and digits are searched",
+        return events_fail(e, CLI_EXIT_NOBODY, "", "only letters and digits are searchable",
                            "nothing found");
     enum cli_exit code = inquiry_run(w, e, find, &s);
     return code != CLI_EXIT_OK ? code : s.code;

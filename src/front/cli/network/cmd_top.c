@@ -35,7 +35,8 @@ static void format_text(struct buf *out, const struct daemon *d)
         buf_printf(out, "%-6u  %-6s  %s\n", (unsigned)d->addr.port, d->is_rs ? "server" : "peer",
                    d->place);
     else
-        buf_printf(out, "?       ?       (it runs p2pdi %s: restart it)\n", d->version);
+        buf_printf(out, "?       ?       (running p2pdi %s; restart it to monitor it)\n",
+                   d->version);
 }
 
 /* Lists the running peers and servers, so that the user can name one by its port. */
@@ -54,7 +55,7 @@ static enum cli_exit list(struct events *e, const struct daemons *all)
     enum cli_exit code = events_table(e, &out, true);
     buf_fini(&out);
     if (code == CLI_EXIT_OK && !e->json)
-        events_say(e, "`p2pdi top PORT`%s shows one of them",
+        events_say(e, "run `p2pdi top PORT`%s to monitor one of them",
                    events_same_options(e, "p2pdi top").text);
     return code;
 }
@@ -62,17 +63,18 @@ static enum cli_exit list(struct events *e, const struct daemons *all)
 /* Reports that no peer or server runs here that could be shown. */
 static enum cli_exit fail_none(const struct options *o, struct events *e, const struct daemons *all)
 {
-    const char *why = "nothing runs that this user may see", *hint = "p2pdi peer </dev/null &";
+    const char *why = "none is running that this user can access",
+               *hint = "p2pdi peer </dev/null &";
 
     if (all->silent > 0)
-        why = "the one that runs does not answer";
+        why = "one is running but not responding";
     else if (all->foreign > 0) {
-        why = "permission denied for a state directory, which may be another user's";
+        why = "permission denied for a state directory, which may belong to another user";
         hint = "sudo p2pdi top";
     } else if (o->set[OPT_STATE].source < SOURCE_DEFAULT)
-        why = "none has its state in the directory of --state";
+        why = "none is using the directory specified by --state";
     return events_fail(e, CLI_EXIT_OPEN, hint, why,
-                       "there is no server, and no peer without a terminal");
+                       "cannot find a server or background peer to monitor");
 }
 
 static bool has_terminal(struct events *e)
@@ -81,7 +83,7 @@ static bool has_terminal(struct events *e)
 
     if (screen_is_usable(STDIN_FILENO, STDOUT_FILENO, why))
         return true;
-    (void)events_fail(e, CLI_EXIT_USAGE, "p2pdi peers", why, "the dashboard cannot be shown");
+    (void)events_fail(e, CLI_EXIT_USAGE, "p2pdi peers", why, "cannot display the dashboard");
     return false;
 }
 
@@ -96,9 +98,10 @@ static enum cli_exit show(const struct options *o, struct events *e, const struc
     }
     if (d->understood)
         return has_terminal(e) ? top_daemon_show(e, d, options_text(o, OPT_STATE)) : CLI_EXIT_USAGE;
-    return events_fail(e, CLI_EXIT_OPEN, "restart it, or use the program that it was started with",
-                       "only the same version can show it", "it runs p2pdi %s, and this is %s",
-                       d->version, p2pdi_version());
+    return events_fail(
+        e, CLI_EXIT_OPEN, "restart the process, or use the p2pdi binary that it was started with",
+        "monitoring requires matching versions",
+        "the process is running p2pdi %s, but this is version %s", d->version, p2pdi_version());
 }
 
 /* Shows the only running peer or server. If there are several, or with --json, lists them. */
@@ -147,8 +150,8 @@ enum cli_exit cmd_top(struct where *w, struct events *e)
     enum cli_exit code = CLI_EXIT_OK;
 
     if (o->arg_count > 0 && (!addr_split(slice_of(o->args[0]), &host, &port) || port == 0))
-        return events_fail(e, CLI_EXIT_USAGE, "p2pdi top HOST:PORT", "it is no address", "%.200s",
-                           o->args[0]);
+        return events_fail(e, CLI_EXIT_USAGE, "p2pdi top HOST:PORT", "not a valid address",
+                           "%.200s", o->args[0]);
     struct addr at = {0};
     if (host.n == 0 || names_this_machine(host, port, &at))
         err = daemons_find(o, &all);

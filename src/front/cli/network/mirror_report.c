@@ -64,41 +64,41 @@ static enum phase describe(const struct mirror_status *s, bool takes_unlisted, s
     char date[SUMS_DATE_SIZE];
 
     if (s->is_library_away) {
-        buf_append_str(out, "waits for its library, which is away");
+        buf_append_str(out, "is waiting for its library, which is unavailable");
         return PHASE_LACKING;
     }
     if (s->is_paused && s->pending > 0) {
-        buf_printf(out, "still has %zu RFC%s to get, and is paused", s->pending,
+        buf_printf(out, "still has %zu RFC%s to download, but is paused", s->pending,
                    plural(s->pending));
         return PHASE_LACKING;
     }
     if (s->is_busy || (s->has_unasked && (needs_peers || s->serial == 0))) {
         if (s->pending > 0)
-            buf_printf(out, "still has %zu RFC%s to get", s->pending, plural(s->pending));
+            buf_printf(out, "still has %zu RFC%s to download", s->pending, plural(s->pending));
         else
-            buf_append_str(out, "is finding out what there is to get");
+            buf_append_str(out, "is checking which RFCs are available");
         return PHASE_WORKING;
     }
     sums_format_date(s->serial, date);
     if (s->is_trusting && s->serial == 0) {
-        buf_append_str(out, "waits for a signed list: no peer that answers has one");
+        buf_append_str(out, "is waiting for a signed list: no reachable peer has one");
     } else if (s->lacking > 0 || s->companions != 0) {
-        buf_append_str(out, "still lacks");
+        buf_append_str(out, "is still missing");
         append_lacking(out, s);
         if (!needs_peers)
-            buf_printf(out, " of the signed list of %s", date);
+            buf_printf(out, " from the signed list dated %s", date);
     } else if (needs_peers && s->silent > 0) {
-        buf_printf(out, "may lack RFCs: no answer from %zu peer%s%s", s->silent, plural(s->silent),
-                   s->needs_tunnel ? "; " DI_TUNNEL_HINT : "");
+        buf_printf(out, "may be missing RFCs: no response from %zu peer%s%s", s->silent,
+                   plural(s->silent), s->needs_tunnel ? "; " DI_TUNNEL_HINT : "");
     } else if (needs_peers && (!s->has_heard || s->held == 0)) {
-        buf_printf(out, "has %zu RFC%s, and waits for a peer that offers some as text", s->held,
-                   plural(s->held));
+        buf_printf(out, "has %zu RFC%s and is waiting for a peer that offers RFCs as text files",
+                   s->held, plural(s->held));
         append_skipped(out, s);
     } else {
         if (needs_peers)
             buf_append_str(out, "has everything that the peers offer");
         else
-            buf_printf(out, "has everything in the signed list of %s", date);
+            buf_printf(out, "has everything in the signed list dated %s", date);
         buf_printf(out, ": %zu RFC%s", s->held, plural(s->held));
         append_skipped(out, s);
         return PHASE_COMPLETE;
@@ -165,11 +165,11 @@ static void follow_queue(void *arg)
 
         peer_status(r->own->peer, &s);
         if (s.is_library_away)
-            (void)snprintf(sentence, sizeof(sentence), "waiting for the library, which is away");
+            (void)snprintf(sentence, sizeof(sentence),
+                           "waiting for the library, which is unavailable");
         else if (s.pending > 0)
-            (void)snprintf(sentence, sizeof(sentence), "%zu RFC%s still to get%s", s.pending,
-                           plural(s.pending),
-                           s.load.paused != 0 ? "; the downloads are paused" : "");
+            (void)snprintf(sentence, sizeof(sentence), "%zu RFC%s left to download%s", s.pending,
+                           plural(s.pending), s.load.paused != 0 ? "; downloads are paused" : "");
         note(r, sentence, noted);
     }
 }
@@ -225,7 +225,7 @@ void mirror_report_start(struct mirror_report *r, const struct setup_peer *own, 
     r->mirrors = mirrors;
     r->own = own;
     if (thread_start(&r->thread, "report", mirrors ? run : follow_queue, r) != DI_OK)
-        log_write(LOG_WARN, "the peer cannot say how far it is: no thread could be started");
+        log_write(LOG_WARN, "cannot report progress: failed to start a thread");
 }
 
 void mirror_report_on_news(struct mirror_report *r)

@@ -154,9 +154,10 @@ static void print(struct events *e, const struct key_list *list, enum shown what
 
 static enum cli_exit fail_none(const struct key_command *k)
 {
-    return events_fail(k->events, CLI_EXIT_OPEN,
-                       "p2pdi key new to begin a network, or p2pdi key add to join one", "",
-                       "there is no key in %.200s", k->path);
+    return events_fail(
+        k->events, CLI_EXIT_OPEN,
+        "run `p2pdi key new` to create a private network, or `p2pdi key add` to join one", "",
+        "there is no key in %.200s", k->path);
 }
 
 static enum cli_exit run_names(struct key_command *k)
@@ -184,7 +185,7 @@ static enum cli_exit put(struct key_command *k, const struct key_list *more)
             continue;
         if (list->count == KEYS_MAX)
             return events_fail(k->events, CLI_EXIT_USAGE, "p2pdi key drop NAME",
-                               "a file holds at most 4 keys", "%.200s is full", k->path);
+                               "a key file can hold at most 4 keys", "%.200s is full", k->path);
         memmove(list->key + 1, list->key, list->count * sizeof(list->key[0]));
         list->count++;
         list->key[0] = more->key[i];
@@ -197,11 +198,12 @@ static enum cli_exit put(struct key_command *k, const struct key_list *more)
     events_say(k->events, "key %s is in %s%s", more->key[0].name, k->path,
                list->count == had ? " already" : "");
     if (had == 0)
-        events_say(k->events, "p2pdi uses it from its next start on");
+        events_say(k->events, "p2pdi will use this key the next time it starts");
     else if (list->count > had)
-        events_say(k->events, "when all members have it, on each of them%s: p2pdi key drop %s",
-                   events_same_options(k->events, "p2pdi key").text,
-                   list->key[list->count - 1].name);
+        events_say(
+            k->events,
+            "once all members have the new key, run this on each machine%s: p2pdi key drop %s",
+            events_same_options(k->events, "p2pdi key").text, list->key[list->count - 1].name);
     return CLI_EXIT_OK;
 }
 
@@ -211,12 +213,12 @@ static enum cli_exit run_new(struct key_command *k)
     enum di_err err = key_make(&made.key[0]);
 
     if (err != DI_OK)
-        return events_fail(k->events, CLI_EXIT_OPEN, "", di_err_text(err), "cannot make a key");
+        return events_fail(k->events, CLI_EXIT_OPEN, "", di_err_text(err), "cannot generate a key");
 
     enum cli_exit code = put(k, &made);
 
     if (code == CLI_EXIT_OK) {
-        events_say(k->events, "on the other machines, run `p2pdi key add` and type:");
+        events_say(k->events, "on the other machines, run `p2pdi key add` and enter this key:");
         print(k->events, &made, SECRETS);
     }
     return code;
@@ -230,7 +232,7 @@ static void read_input(struct events *e, struct buf *out)
     struct slice line;
 
     if (is_typed)
-        events_say(e, "type the key that `p2pdi key show` prints on a member's machine:");
+        events_say(e, "enter the key that `p2pdi key show` prints on a member's machine:");
     input_init(&in, true);
     while (buf_status(out) == DI_OK && !(is_typed && out->len > 0) &&
            input_line(&in, &line) == INPUT_LINE) {
@@ -244,7 +246,7 @@ static enum cli_exit run_add(struct key_command *k)
 {
     struct key_list given;
     struct buf text;
-    char why[KEY_WHY_SIZE] = "it is too long";
+    char why[KEY_WHY_SIZE] = "the input is too long";
 
     buf_init(&text, KEY_FILE_MAX);
     read_input(k->events, &text);
@@ -257,8 +259,9 @@ static enum cli_exit run_add(struct key_command *k)
     if (signals_exit_code() != 0)
         return signals_exit_or(CLI_EXIT_OK);
     if (err != DI_OK)
-        return events_fail(k->events, CLI_EXIT_USAGE, "compare it with p2pdi key show there", why,
-                           "that is not a key");
+        return events_fail(k->events, CLI_EXIT_USAGE,
+                           "compare it with the output of `p2pdi key show` on a member's machine",
+                           why, "invalid key");
 
     enum cli_exit code = put(k, &given);
 
@@ -289,7 +292,8 @@ static void tell_of_copies(const struct key_command *k)
     for (size_t i = 0; i < found.gl_pathc; i++)
         if (key_list_load(found.gl_pathv[i], &copy, why) == DI_OK &&
             key_list_find(&copy, slice_of(k->name)) != NULL)
-            log_write(LOG_WARN, "%.200s still has that key: delete it unless you need it",
+            log_write(LOG_WARN,
+                      "%.200s still contains the removed key; delete the file unless you need it",
                       found.gl_pathv[i]);
     globfree(&found);
 }
@@ -299,7 +303,7 @@ static enum cli_exit run_drop(struct key_command *k)
     const struct key *found = key_list_find(&k->list, slice_of(k->name));
 
     if (found == NULL)
-        return events_fail(k->events, CLI_EXIT_USAGE, "p2pdi key, which lists the names", "",
+        return events_fail(k->events, CLI_EXIT_USAGE, "run `p2pdi key` to list the key names", "",
                            "no key in %.200s has that name", k->path);
 
     size_t at = (size_t)(found - k->list.key);
@@ -310,10 +314,11 @@ static enum cli_exit run_drop(struct key_command *k)
     enum cli_exit code = save(k);
 
     if (code == CLI_EXIT_OK)
-        events_say(k->events, "key %s is dropped: %s", k->name,
-                   k->list.count > 0
-                       ? "running programs end its connections"
-                       : "it was the last one, so p2pdi is open to anybody from its next start on");
+        events_say(
+            k->events, "removed key %s: %s", k->name,
+            k->list.count > 0
+                ? "running p2pdi processes will close connections that use it"
+                : "it was the last key, so p2pdi will be open to anyone the next time it starts");
     if (code == CLI_EXIT_OK)
         tell_of_copies(k);
     return code;
@@ -327,11 +332,12 @@ static const struct action {
     enum cli_exit (*run)(struct key_command *k);
     const char *misused; /* the message for a wrong number of arguments */
 } actions[] = {
-    {"", 0, run_names, "the word behind `key` is empty"},
-    {"new", 1, run_new, "a key is always random: `key new` takes nothing more"},
-    {"add", 1, run_add, "it asks for the key: other users could read it on the command line"},
-    {"show", 1, run_show, "`key show` takes nothing more"},
-    {"drop", 2, run_drop, "it takes the name of one key, which `p2pdi key` lists"},
+    {"", 0, run_names, "the subcommand is empty"},
+    {"new", 1, run_new, "`key new` takes no arguments; keys are always generated randomly"},
+    {"add", 1, run_add,
+     "enter the key at the prompt; other users could see it on the command line"},
+    {"show", 1, run_show, "`key show` takes no arguments"},
+    {"drop", 2, run_drop, "specify exactly one key name; `p2pdi key` lists the names"},
 };
 
 /* No message repeats an argument: it may be a key. */
@@ -347,13 +353,13 @@ enum cli_exit cmd_key(struct where *w, struct events *e)
             a = &actions[i];
     if (a == NULL)
         return events_fail(e, CLI_EXIT_USAGE, "p2pdi key --help",
-                           "it knows new, add, show and drop", "key");
+                           "unknown subcommand; expected new, add, show or drop", "key");
     if (o->arg_count != a->arg_count)
         return events_fail(e, CLI_EXIT_USAGE, "p2pdi key --help", a->misused, "key %s", a->word);
     if (k.path == NULL || strcmp(k.path, OPTION_NO_KEY) == 0)
         return events_fail(e, CLI_EXIT_USAGE, "p2pdi key --key FILE",
-                           k.path == NULL ? "HOME is not set" : "the setting `key` is none",
-                           "no place to keep keys");
+                           k.path == NULL ? "HOME is not set" : "`key` is set to none",
+                           "no key file to store keys in");
     if (realpath(k.path, k.target) == NULL)
         snprintf(k.target, sizeof(k.target), "%s", k.path);
     k.name = o->arg_count > 1 ? o->args[1] : NULL;

@@ -49,7 +49,9 @@ static void fail_other_key(const struct sign_key *key, const char *why, struct p
     if (key->usual == NULL)
         return;
     sshsig_format_signer(key->usual, signer);
-    problem_hint(p, "--with the key of the last list: for that one ssh-keygen -lf FILE prints %s",
+    problem_hint(p,
+                 "pass the key that signed the previous list to --with; `ssh-keygen -lf FILE` "
+                 "should print %s",
                  signer);
 }
 
@@ -86,31 +88,31 @@ static void find_cause(const struct sign_key *key, struct problem *p)
     const struct slice head = {seen.head, seen.head_len}; /* readable also if the file is UTF-16 */
 
     if (S_ISDIR(st.st_mode))
-        fail_with_fix(key, "it is a directory, and --with needs the key's file", "ls", p);
+        fail_with_fix(key, "it is a directory, but --with requires a key file", "ls", p);
     else if (has(head, "PuTTY-User-Key-File"))
         fail_with_fix(key, "it is in PuTTY's format", "puttygen -O private-openssh-new -o FILE", p);
     else if (has(head, "ssh-ed25519 "))
-        fail(key, "it is the public key, and no agent has signed for it",
-             "--with the secret key, whose name lacks .pub; or ssh-add that one", p);
+        fail(key, "it is a public key, and no SSH agent could sign with it",
+             "pass the private key (the file without .pub) to --with, or load it with ssh-add", p);
     else if (strncmp(seen.head, SECRET_KEY, strlen(SECRET_KEY)) != 0)
         fail_other_key(key,
                        no_text_why(&seen) != NULL ? no_text_why(&seen)
-                                                  : "it is no secret key in OpenSSH's format",
+                                                  : "it is not a private key in OpenSSH format",
                        p);
     else if (st.st_uid == getuid() && (st.st_mode & (S_IRWXG | S_IRWXO)) != 0)
-        fail_with_fix(key, "other users may read or change it", "chmod 600", p);
+        fail_with_fix(key, "other users can read or modify it", "chmod 600", p);
     else if (memchr(raw.p, '\0', raw.n) != NULL)
         fail_with_fix(key, "it was saved as UTF-16", "dos2unix", p);
     else if (has(raw, "\r"))
-        fail_with_fix(key, "it has CRLF line ends", "dos2unix", p);
+        fail_with_fix(key, "it has CRLF line endings", "dos2unix", p);
     else if (has(raw, "\xef\xbb\xbf"))
         fail_with_fix(key, "it has a byte order mark", "dos2unix", p);
     else if (has(head, NO_CIPHER))
-        fail(key, "ssh-keygen refuses it; it may be cut off, or lack its last line end",
-             "a new copy of that file", p);
+        fail(key, "ssh-keygen rejected it; the file may be truncated or missing its final newline",
+             "copy the key file again from its source", p);
     else
-        fail(key, "the passphrase was wrong or not given, or the file is damaged",
-             "the same command again, on a terminal; or ssh-add the key first", p);
+        fail(key, "the passphrase was wrong or not entered, or the file is damaged",
+             "run the same command in a terminal, or load the key with ssh-add first", p);
 }
 
 /* ---- ssh-keygen ------------------------------------------------------------------------------ */
@@ -125,16 +127,18 @@ static bool run_ssh_keygen(const struct sign_key *key, const char *file, struct 
 
     const int errnum = program_start(words, &(struct program_setup){0}, &pid);
     if (errnum == ENOENT) {
-        problem_set(p, "install OpenSSH's client", "it is not installed", "cannot run ssh-keygen");
+        problem_set(p, "install the OpenSSH client", "it is not installed",
+                    "cannot run ssh-keygen");
         return false;
     }
     if (errnum != 0) {
-        problem_set(p, "ssh-keygen -l, by hand", strerror(errnum), "cannot run ssh-keygen");
+        problem_set(p, "run `ssh-keygen -l` manually to check that it starts", strerror(errnum),
+                    "cannot run ssh-keygen");
         return false;
     }
     program_reap(pid, &status);
     if (!WIFEXITED(status))
-        fail(key, "a signal has ended ssh-keygen", "the same command again", p);
+        fail(key, "ssh-keygen was killed by a signal", "run the same command again", p);
     else if (WEXITSTATUS(status) != 0)
         find_cause(key, p);
     return WIFEXITED(status) && WEXITSTATUS(status) == 0;
@@ -142,8 +146,8 @@ static bool run_ssh_keygen(const struct sign_key *key, const char *file, struct 
 
 static void fail_temporary(const char *tmp, enum di_err err, struct problem *p)
 {
-    problem_set(p, "TMPDIR=OTHER-DIR before the same command", di_err_text(err),
-                "cannot write into %.150s", tmp);
+    problem_set(p, "run the same command with TMPDIR=OTHER-DIR", di_err_text(err),
+                "cannot write to %.150s", tmp);
 }
 
 static enum di_err write_file(const char *path, struct slice text)
