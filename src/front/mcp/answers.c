@@ -97,7 +97,7 @@ static void write_head(struct answer *a, const char *title)
     if (n->year != 0)
         buf_printf(a->out, ", %u", n->year);
     if (rfc_notes_standing(n) == RFC_STANDING_OBSOLETE)
-        write_rfcs(a, ". OBSOLETE. In force in its place: RFC ", n->current.rfcs, n->current.count);
+        write_rfcs(a, ". OBSOLETE. Current replacement: RFC ", n->current.rfcs, n->current.count);
     else if (!n->has_index) /* a note after the answer says why rfc-index.txt is missing */
         buf_append_str(a->out, ". It may be obsolete.\n");
     else if (a->doc.gaps.old_index[0] != '\0')
@@ -106,13 +106,16 @@ static void write_head(struct answer *a, const char *title)
         buf_append_str(a->out, ". Not obsolete.\n");
     write_rfcs(a, "Updated by: RFC ", n->updated_by.rfcs, n->updated_by.count);
     if (a->doc.gaps.is_unchecked || a->doc.info.is_unchecked)
-        buf_append_str(a->out, "UNCHECKED: the signed list does not vouch for all of this.\n");
+        buf_append_str(a->out,
+                       "UNCHECKED: some of this information is not covered by the signed list.\n");
     if (count_verified(a) > 0 || n->has_errata)
         buf_printf(a->out, "Verified errata in the whole RFC: %zu\n", count_verified(a));
     else
         buf_append_str(a->out,
-                       "Verified errata: not known, since errata.json is missing or damaged.\n");
-    write_errata(a, "Of these, in no known section (read without a section shows them): ", NULL);
+                       "Verified errata: unknown, because errata.json is missing or damaged.\n");
+    write_errata(
+        a, "Verified errata not assigned to a section (call read without a section to see them): ",
+        NULL);
 }
 
 /* Writes a section's heading in the form that the tool `read` takes: "9110#8.3". */
@@ -131,7 +134,8 @@ static void write_section(struct answer *a, const struct rfc_section *s)
     rfc_notes_describe(a->out, &a->doc.notes, a->doc.text, s);
     if (a->doc.notes.current.count > 0 &&
         rfc_notes_successor(&a->doc.notes, (size_t)(s - a->doc.text->sections)) == NULL)
-        buf_append_str(a->out, "No section in force was found for it; search with current=true.\n");
+        buf_append_str(a->out, "No replacement for this section was found in a current RFC; search "
+                               "with current=true.\n");
     write_errata(a, "Verified errata in this section: ", s);
 }
 
@@ -156,12 +160,12 @@ static void end_pages(struct answer *a)
     const uint32_t page = a->call->page;
     if (page > a->page)
         a->code = events_fail(a->in->events, CLI_EXIT_USAGE, "", "",
-                              "there is no page %u; the last is %u", page, a->page);
+                              "there is no page %u; the last page is %u", page, a->page);
     else if (page < a->page)
-        buf_printf(a->out, "\n[Page %u of %u. To go on, repeat the call with page=%u.]\n", page,
+        buf_printf(a->out, "\n[Page %u of %u. To continue, repeat the call with page=%u.]\n", page,
                    a->page, page + 1);
     else if (page > 1)
-        buf_printf(a->out, "\n[Page %u of %u, the last.]\n", page, page);
+        buf_printf(a->out, "\n[Page %u of %u. This is the last page.]\n", page, page);
 }
 
 static void write_paged(struct answer *a, const struct buf *text)
@@ -210,8 +214,9 @@ static enum di_err write_requirements(struct answer *a, const struct rfc_section
     const enum di_err err =
         rfc_requirements_find(a->doc.text, within, &a->doc.notes, write_requirement, a);
     if (a->page_bytes == 0)
-        buf_append_str(a->out, "No sentence here has a key word of BCP 14 in capitals. The text "
-                               "may state its rules in other words: call read.\n");
+        buf_append_str(a->out,
+                       "No sentences with uppercase BCP 14 keywords (such as MUST) were found. The "
+                       "RFC may word its requirements differently; call read to see the text.\n");
     return err;
 }
 
@@ -219,9 +224,10 @@ static void write_grammar(struct answer *a)
 {
     const char *rule = a->call->rule;
     if (a->doc.grammar.abnf.len == 0)
-        a->code = events_fail(a->in->events, CLI_EXIT_NOBODY, "the tool search",
-                              buf_bytes(&a->doc.grammar.left_out), "RFC %u has no rule %s",
-                              a->doc.rfc, rule[0] != '\0' ? rule : "in ABNF at that place");
+        a->code =
+            events_fail(a->in->events, CLI_EXIT_NOBODY, "call the search tool",
+                        buf_bytes(&a->doc.grammar.left_out), "RFC %u has no rule %s", a->doc.rfc,
+                        rule[0] != '\0' ? rule : "written in ABNF at that location");
     write_paged(a, &a->doc.grammar.abnf);
 }
 
@@ -241,9 +247,13 @@ static void write_info(struct answer *a, const struct rfc_info *info)
     if (info->absence != RFC_NOT_ABSENT)
         buf_printf(a->out, " RFC %u %s\n", a->doc.rfc, rfc_absence_text(info->absence));
     else
-        buf_append_str(a->out, a->doc.text == NULL ? " not known without the text\n" : "\n");
+        buf_append_str(a->out, a->doc.text == NULL
+                                   ? " unknown, because the RFC's text is not available\n"
+                                   : "\n");
     if (a->doc.notes.current.count > 0)
-        buf_append_str(a->out, "(-> leads to the section in force, " RFC_COMPARED ")\n");
+        buf_append_str(
+            a->out,
+            "(-> points to the section's current replacement, as determined " RFC_COMPARED ")\n");
     for (size_t i = 0; a->doc.text != NULL && i < a->doc.text->section_count; i++) {
         const struct rfc_section *s = &a->doc.text->sections[i];
         if (!is_on_page(a, strlen(s->number) + strlen(s->title), true))
@@ -286,7 +296,7 @@ static enum di_err answer_section(struct answer *a)
     const struct rfc_section *s = rfc_anchor_find(a->doc.text, anchor);
     if (s == NULL && anchor[0] != '\0') {
         a->code =
-            events_fail(a->in->events, CLI_EXIT_USAGE, "the tool info, which lists the sections",
+            events_fail(a->in->events, CLI_EXIT_USAGE, "call the info tool to list the sections",
                         "", "RFC %u has no section %s", a->doc.rfc, anchor);
         return DI_OK;
     }
@@ -333,8 +343,9 @@ static enum di_err answer_diff(struct answer *a)
     if (a->call->against[0] != '\0' &&
         (rfc_place_parse(slice_of(a->call->against), &against) == RFC_PLACE_NONE ||
          against.rfc == 0)) {
-        a->code = events_fail(a->in->events, CLI_EXIT_USAGE, "", "",
-                              "against needs a place, such as 9110 or 9110#8.3");
+        a->code = events_fail(
+            a->in->events, CLI_EXIT_USAGE, "", "",
+            "the 'against' argument must be an RFC or section, such as 9110 or 9110#8.3");
         return DI_OK;
     }
     a->doc.question = (struct rfc_diff_question){a->call->anchor, against.rfc, against.anchor};
@@ -347,12 +358,12 @@ static enum di_err answer_diff(struct answer *a)
         a->code = inquiry_nobody(a->in, &a->doc.gaps, diff->failure);
     else if (diff->failure[0] != '\0')
         a->code = events_fail(a->in->events, CLI_EXIT_USAGE,
-                              "the tool info, which lists the sections", "", "%s", diff->failure);
+                              "call the info tool to list the sections", "", "%s", diff->failure);
     if (diff->count == 0)
         return DI_OK;
     (void)consult_title(a->in->consult, a->doc.rfc, true, title);
     write_head(a, title);
-    buf_append_str(a->out, "[-These words-] went, and {+these+} came.\n\n");
+    buf_append_str(a->out, "Changes are marked as [-removed-] and {+added+}.\n\n");
     return write_diff(a);
 }
 
@@ -389,7 +400,7 @@ static enum di_err write_hit(struct answer *a, const struct search_hit *hit, boo
         if (is_best || h == hit->sections)
             buf_printf(a->out, "> %s\n", h->text);
         if (hit_updates_describe(h, true, updates))
-            buf_printf(a->out, "%s. Read that before you rely on this.\n", updates);
+            buf_printf(a->out, "%s. Read the update before relying on this section.\n", updates);
         if (hit_updates_describe(h, false, updates))
             buf_printf(a->out, "%s.\n", updates);
     }

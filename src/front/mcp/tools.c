@@ -22,27 +22,28 @@ static const struct {
         {"search", "Search the RFCs",
          "Finds the RFCs and sections that answer a question. Start here unless you know "
          "the section. The results are excerpts: call read before you quote one."},
-    [MCP_READ] =
-        {"read", "Read a section of an RFC",
-         "Gives the exact text of a section and its subsections, with verified errata in "
-         "lines that begin with \"!!\". Use it to quote a rule or to check a citation. For "
-         "an obsolete RFC it names the section in force."},
-    [MCP_INFO] = {"info", "Status and contents of an RFC",
-                  "Tells an RFC's status, what replaces or updates it, its errata and its table of "
-                  "contents. Use it to learn whether an RFC still holds, or to choose a section."},
+    [MCP_READ] = {"read", "Read a section of an RFC",
+                  "Returns the exact text of a section and its subsections, with verified errata "
+                  "on lines that begin with \"!!\". Use it to quote a rule or to check a citation. "
+                  "For an obsolete RFC, it also identifies the current replacement section."},
+    [MCP_INFO] =
+        {"info", "Status and contents of an RFC",
+         "Returns an RFC's status, the RFCs that replace or update it, its errata and its table of "
+         "contents. Use it to check whether an RFC is still current, or to choose a section."},
     [MCP_REQUIREMENTS] =
         {"requirements", "Requirements of an RFC",
-         "Lists the sentences with MUST, SHOULD, MAY and the like as a checklist. "
-         "Use it to implement, review or test a section. Grammars, tables and rules "
-         "without these words are left out, and an erratum is only named: read gives those."},
+         "Lists the sentences that contain MUST, SHOULD, MAY and similar keywords as a checklist. "
+         "Use it to implement, review or test a section. Grammars, tables and rules without these "
+         "keywords are omitted, and errata are listed by ID only; call read to see them in full."},
     [MCP_DIFF] = {"diff", "What changed since an RFC",
-                  "Compares a section of an obsolete RFC with the section in force: the words and "
-                  "requirements that changed. Without a section it tells which sections changed. "
-                  "Use it to move code or a citation to the RFC in force."},
-    [MCP_GRAMMAR] = {"grammar", "A rule of ABNF with all that it needs",
-                     "Gives a rule of an RFC's grammar and every rule that it refers to, also from "
-                     "other RFCs, as valid ABNF. Use it to write or check a parser. Comments name "
-                     "each rule's section and verified errata: read gives those."},
+                  "Compares a section of an obsolete RFC with its current replacement, showing the "
+                  "words and requirements that changed. If no section is specified, it lists the "
+                  "sections that changed. Use it to update code or a citation to the current RFC."},
+    [MCP_GRAMMAR] =
+        {"grammar", "An ABNF rule and its dependencies",
+         "Returns a rule from an RFC's grammar and every rule it refers to, including rules from "
+         "other RFCs, as valid ABNF. Use it to write or check a parser. Comments identify each "
+         "rule's section and verified errata; call read to see their text."},
 };
 
 enum argument { QUERY, LIMIT, CURRENT, RFC, SECTION, AGAINST, RULE, PAGE, ARGUMENT_COUNT };
@@ -53,22 +54,23 @@ static const struct {
     bool is_required;
     const char *name, *type, *description;
 } arguments[] = {
-    [QUERY] =
-        {OF(SEARCH), true, "query", "string",
-         "A few key words or a short question in English, at most 256 bytes. Quotes ask for a "
-         "phrase. \"rfc 9110 range\" searches only that RFC."},
-    [LIMIT] = {OF(SEARCH), false, "limit", "integer", "How many RFCs, from 1 to 20. Default: 5."},
-    [CURRENT] = {OF(SEARCH), false, "current", "boolean", "true leaves out obsolete RFCs."},
-    [RFC] = {~OF(SEARCH), true, "rfc", "integer", "The number of one RFC, such as 9110."},
-    [SECTION] =
-        {OF(READ) | OF(REQUIREMENTS) | OF(DIFF) | OF(GRAMMAR), false, "section", "string",
-         "A number such as \"8.3\" or \"A.1\", or a title such as \"Abstract\". Default: the "
-         "whole RFC."},
+    [QUERY] = {OF(SEARCH), true, "query", "string",
+               "A few keywords or a short question in English, at most 256 bytes. Use quotes to "
+               "search for a phrase. \"rfc 9110 range\" searches only that RFC."},
+    [LIMIT] = {OF(SEARCH), false, "limit", "integer",
+               "The maximum number of RFCs to return, from 1 to 20. Default: 5."},
+    [CURRENT] = {OF(SEARCH), false, "current", "boolean", "If true, obsolete RFCs are omitted."},
+    [RFC] = {~OF(SEARCH), true, "rfc", "integer", "A single RFC number, such as 9110."},
+    [SECTION] = {OF(READ) | OF(REQUIREMENTS) | OF(DIFF) | OF(GRAMMAR), false, "section", "string",
+                 "A section number such as \"8.3\" or \"A.1\", or a title such as \"Abstract\". "
+                 "Default: the whole RFC."},
     [AGAINST] = {OF(DIFF), false, "against", "string",
-                 "The place to compare with, such as \"9110#8.3\". Default: the one in force."},
+                 "The RFC or section to compare with, such as \"9110#8.3\". Default: the current "
+                 "replacement."},
     [RULE] = {OF(GRAMMAR), false, "rule", "string",
-              "The name of a rule, such as \"addr-spec\". Default: all rules of the section."},
-    [PAGE] = {~OF(SEARCH), false, "page", "integer", "The page of a long answer, from 1."},
+              "The name of a rule, such as \"addr-spec\". Default: all rules in the section."},
+    [PAGE] = {~OF(SEARCH), false, "page", "integer",
+              "The page of a long result to return, starting at 1."},
 };
 
 static bool takes(enum mcp_tool tool, enum argument a)
@@ -103,7 +105,7 @@ void mcp_tools_list(struct buf *out)
     json_array_begin(out, "tools");
     for (enum mcp_tool tool = 0; tool < MCP_TOOL_COUNT; tool++) {
         char description[512];
-        (void)snprintf(description, sizeof description, "%s It only reads.",
+        (void)snprintf(description, sizeof description, "%s This tool is read-only.",
                        tools[tool].description);
         json_object_begin(out, NULL);
         json_text(out, "name", tools[tool].name);
@@ -180,7 +182,7 @@ static bool take(enum argument a, struct slice text, struct mcp_call *call, stru
         if (!text_parse_u64(text, UINT64_MAX, &limit) || limit == 0)
             return false;
         if (limit > HITS_MAX)
-            buf_printf(notes, "The limit was lowered to %d, which is the most.\n", HITS_MAX);
+            buf_printf(notes, "The limit was reduced to the maximum of %d.\n", HITS_MAX);
         call->search.limit = limit > HITS_MAX ? HITS_MAX : (uint32_t)limit;
         return true;
     case CURRENT:
@@ -212,13 +214,15 @@ static void read_argument(enum argument a, const json_t *value, struct mcp_call 
     const bool is_missing = value == NULL || json_is_null(value);
     if (!arguments[a].is_required && is_filler(a, value, text)) {
         if (!is_missing && a != CURRENT)
-            buf_printf(notes, "The argument %s is empty or 0, and was ignored.\n", name);
+            buf_printf(notes, "The argument %s was ignored because it is empty or 0.\n", name);
     } else if (text.p == NULL || !take(a, text, call, notes)) {
-        buf_printf(why, "The argument %s is %s. %s\n", name, is_missing ? "missing" : "wrong",
+        buf_printf(why, "The argument %s is %s. %s\n", name, is_missing ? "missing" : "invalid",
                    arguments[a].description);
     } else if (a == SECTION && json_is_real(value) && strchr(digits, '.') != NULL) {
-        buf_printf(notes, "The section came as the number %s. If you mean %s0, send a string.\n",
-                   digits, digits);
+        buf_printf(
+            notes,
+            "The section was passed as the number %s. If you meant %s0, pass it as a string.\n",
+            digits, digits);
     }
 }
 
@@ -243,11 +247,11 @@ static void note_unknown(enum mcp_tool tool, json_t *given, struct buf *notes)
         if (unknown > NAMED_MAX)
             continue;
         (void)text_clean(name, sizeof name, slice_of(key));
-        buf_printf(notes, "The argument \"%s\" is unknown, and was ignored.\n", name);
+        buf_printf(notes, "The unknown argument \"%s\" was ignored.\n", name);
     }
     if (unknown == 0)
         return;
-    buf_printf(notes, "The tool %s takes only these arguments:", tools[tool].name);
+    buf_printf(notes, "The %s tool accepts only these arguments:", tools[tool].name);
     for (enum argument a = 0; a < ARGUMENT_COUNT; a++)
         if (takes(tool, a))
             buf_printf(notes, " %s", arguments[a].name);
