@@ -89,7 +89,7 @@ const char *sums_parse(struct slice text, struct sums *out)
 {
     size_t cap = 0;
     if (!take_serial(&text, &out->serial))
-        return "it is no list of p2pdi sign, or one of a later version";
+        return "it was not created by 'p2pdi sign', or it needs a newer version of p2pdi";
     while (text.n > 0) {
         const struct slice line = slice_split(text, '\n', &text);
         struct sums_entry e;
@@ -100,7 +100,7 @@ const char *sums_parse(struct slice text, struct sums *out)
         if (line.n < HEX_DIGITS + 2 ||
             !slice_starts_with(slice_after(line, HEX_DIGITS), SLICE("  ")) ||
             !sha256_parse((struct slice){line.p, HEX_DIGITS}, &e.sha256))
-            return "one of its lines is no SHA-256 with a name";
+            return "it contains a line that is not a SHA-256 hash followed by a file name";
         if (!find_file(slice_after(line, HEX_DIGITS + 2), &e.file))
             continue; /* a later version may list more */
         if (!ARRAY_ROOM(out->entries, out->count, cap))
@@ -108,7 +108,7 @@ const char *sums_parse(struct slice text, struct sums *out)
         out->entries[out->count++] = e;
     }
     if (out->count == 0)
-        return "it lists nothing";
+        return "it lists no files";
     qsort(out->entries, out->count, sizeof *out->entries, by_file);
     for (size_t i = 1; i < out->count; i++)
         if (out->entries[i].file == out->entries[i - 1].file)
@@ -228,7 +228,7 @@ static const char *how_saved(struct slice s)
     if (memchr(s.p, '\0', s.n) != NULL)
         return "as UTF-16";
     if (memchr(s.p, '\r', s.n) != NULL)
-        return "with CRLF line ends";
+        return "with CRLF line endings";
     return slice_starts_with(s, TEXT_BOM) ? "with a byte order mark" : NULL;
 }
 
@@ -240,7 +240,7 @@ static const char *check_pair(struct slice signature, struct slice text, struct 
     const char *why = join(signature, text, true, &restored);
     if (restored != NULL) {
         const char *how = how_saved(text) != NULL ? how_saved(text) : how_saved(signature);
-        restored->resaved = how != NULL ? how : "with other white space";
+        restored->resaved = how != NULL ? how : "with altered whitespace";
         *out = restored;
         return NULL;
     }
@@ -249,19 +249,20 @@ static const char *check_pair(struct slice signature, struct slice text, struct 
     if (signature.n == 0)
         return SUMS_SIGNATURE_FILE " is empty";
     if (no_text_of(signature) != NULL)
-        return SUMS_SIGNATURE_FILE " is a web page, or another file that is no signature";
-    return text.p[text.n - 1] != '\n' && how_saved(text) == NULL ? "it is cut off" : why;
+        return SUMS_SIGNATURE_FILE " is not a signature (it may be a web page)";
+    return text.p[text.n - 1] != '\n' && how_saved(text) == NULL ? "it is truncated" : why;
 }
 
 static const char *why_no_signature(int dir_fd, enum di_err err)
 {
     struct file_id id;
     if (err != DI_NOT_FOUND)
-        return err == DI_INVALID ? SUMS_SIGNATURE_FILE " is a link, or no regular file"
+        return err == DI_INVALID ? SUMS_SIGNATURE_FILE " is a symbolic link or not a regular file"
                                  : SUMS_SIGNATURE_FILE " cannot be read";
     if (beneath_stat(dir_fd, SUMS_SIGNATURE_FILE ".txt", &id) == DI_OK)
-        return "its signature was saved as " SUMS_SIGNATURE_FILE ".txt: take .txt off that name";
-    return "there is no " SUMS_SIGNATURE_FILE " beside it";
+        return "its signature was saved as " SUMS_SIGNATURE_FILE
+               ".txt; remove .txt from the file name";
+    return "its signature file, " SUMS_SIGNATURE_FILE ", is missing";
 }
 
 /* Reads the list at path, and checks it with the library's signature file. */
@@ -274,7 +275,7 @@ static const char *read_pair(int dir_fd, const char *path, struct sums **out)
         beneath_read(dir_fd, SUMS_SIGNATURE_FILE, SUMS_MAX, &signature, &signature_id);
     const enum di_err err = beneath_read(dir_fd, path, SUMS_MAX, &text, &text_id);
     if (err != DI_OK)
-        why = err == DI_INVALID ? "it is a link, or no regular file" : di_err_text(err);
+        why = err == DI_INVALID ? "it is a symbolic link or not a regular file" : di_err_text(err);
     else if (signature_err != DI_OK)
         why = why_no_signature(dir_fd, signature_err);
     else

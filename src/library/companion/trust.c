@@ -73,7 +73,7 @@ static void recall_locked(void)
                               ? sums_new((struct slice){body, (size_t)id.size_bytes}, &list)
                               : di_err_text(err);
         if (why != NULL && err != DI_NOT_FOUND)
-            log_write(LOG_WARN, "the remembered list trust/%s is not used: %s", name, why);
+            log_write(LOG_WARN, "ignoring the saved signed list trust/%s: %s", name, why);
         if (list != NULL && trust_has_signer(&list->signer) && list->serial > trust.serial)
             set_list_locked(list);
         else
@@ -92,8 +92,8 @@ static void remember(const struct sums *list)
         err = beneath_store(trust.memory_fd, trust.memory_fd, name, list->body, &id);
     if (err != DI_OK && err != DI_IN_USE)
         log_write(LOG_WARN,
-                  "the signed list cannot be kept in the state directory (%s), so the next run "
-                  "would not notice an older one",
+                  "cannot save the signed list in the state directory (%s), so the next run will "
+                  "not detect a rollback to an older list",
                   di_err_text(err));
 }
 
@@ -108,7 +108,7 @@ static const char *adopt_locked(struct sums *list)
     const char *why = NULL;
     if (!trust_has_signer(&list->signer)) {
         sums_unref(list);
-        return "its signer is not one of --trust";
+        return "its signer is not listed in --trust";
     }
     if (!is_in_force_locked(list))
         recall_locked();
@@ -119,8 +119,8 @@ static const char *adopt_locked(struct sums *list)
     }
     if (!is_in_force_locked(list))
         why = list->serial < trust.serial
-                  ? "it is older than a list that this machine has seen"
-                  : "this machine has seen another list with the same serial";
+                  ? "it is older than a list that this machine has already seen"
+                  : "this machine has already seen a different list with the same serial number";
     sums_unref(list);
     return why;
 }
@@ -164,8 +164,8 @@ bool trust_is_other_newer(struct slice field, struct sha256 *signer, char what[T
         return false;
     sshsig_format_signer(signer, name);
     sums_format_date(serial, date);
-    (void)snprintf(what, TRUST_WHAT_SIZE, "a list of %s whose signer is not one of --trust: %s",
-                   date, name);
+    (void)snprintf(what, TRUST_WHAT_SIZE,
+                   "a list dated %s whose signer is not listed in --trust: %s", date, name);
     return true;
 }
 
@@ -180,15 +180,15 @@ static void read_library_locked(int dir_fd)
     const char *why = reads ? sums_read(dir_fd, &list) : NULL;
     if (list != NULL && list->resaved != NULL)
         log_write(LOG_WARN,
-                  SUMS_FILE " or its signature was saved %s: the list holds, but not for "
-                            "ssh-keygen or an earlier p2pdi",
+                  SUMS_FILE " or its signature was saved %s; the list is still accepted, but "
+                            "ssh-keygen and older versions of p2pdi will reject it",
                   list->resaved);
     if (!trust_is_on())
         set_list_locked(list);
     else if (list != NULL)
         why = adopt_locked(list);
     if (why != NULL)
-        log_write(LOG_WARN, "the file " SUMS_FILE " is refused: %s", why);
+        log_write(LOG_WARN, "rejected " SUMS_FILE ": %s", why);
 }
 
 void trust_look(int dir_fd)
@@ -225,7 +225,7 @@ bool trust_keep(int dir_fd)
     if (err == DI_NOT_FOUND || is_older || (is_same && is_damaged(dir_fd)))
         err = sums_write(dir_fd, list);
     if (err != DI_OK && err != DI_INVALID && err != DI_IN_USE)
-        log_write(LOG_WARN, SUMS_FILE " cannot be written into the library: %s", di_err_text(err));
+        log_write(LOG_WARN, SUMS_FILE " cannot be written to the library: %s", di_err_text(err));
     sums_unref(list);
     return err != DI_INVALID;
 }

@@ -65,7 +65,7 @@ static void tell(struct library *lib, const struct doc *d)
         lib->events.added(lib->arg, &d->shown);
         return;
     }
-    log_write(LOG_WARN, "%s is not offered: it differs from the signed list", d->name);
+    log_write(LOG_WARN, "not sharing %s: it differs from the signed list", d->name);
     lib->events.removed(lib->arg, d->shown.rfc);
 }
 
@@ -129,7 +129,7 @@ void doc_table_put(struct library *lib, struct doc *d)
         atomic_store(&file->changed, true);
     library_file_release(file);
     if (!d->listed)
-        log_write(LOG_ERROR, "out of memory: %s is not offered", d->name);
+        log_write(LOG_ERROR, "cannot share %s: out of memory", d->name);
     if (d->listed)
         tell_put(lib, old, d);
     else if (old != NULL)

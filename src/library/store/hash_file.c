@@ -34,8 +34,8 @@ static void tell_if_odd(const char *name, struct slice head)
     uint32_t number = 0;
     if (head_is_of_rfc(head, &number) && number != 0 && name_parse_document(name, &parsed) &&
         number != parsed.rfc && !(parsed.rfc == 6312 && number == 6212))
-        log_write(LOG_WARN, "%s is offered as RFC %u, but its heading says RFC %u", name,
-                  parsed.rfc, number);
+        log_write(LOG_WARN, "%s is shared as RFC %u, but its header says RFC %u", name, parsed.rfc,
+                  number);
 }
 
 static enum di_err read_all(const char *name, int fd, enum library_format format, char *block,

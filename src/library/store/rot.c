@@ -43,8 +43,8 @@ static void add_cache(void *arg, const struct state_peer *peer)
     if (err == DI_NOMEM)
         r->err = err;
     else if (err != DI_OK && err != DI_NOT_FOUND)
-        log_write(LOG_WARN, "cannot compare with the hashes in %s: %s", peer->directory,
-                  di_err_text(err));
+        log_write(LOG_WARN, "cannot compare the library with the hashes stored in %s: %s",
+                  peer->directory, di_err_text(err));
 }
 
 enum di_err rot_check_open(const char *state_root, const char *servers, const char *library,
@@ -135,7 +135,8 @@ static void touch_corrected(const struct rot_check *r, const struct hash_rows *r
             {.tv_nsec = UTIME_NOW},
             {row->id.mtime_ns / NS_PER_S, (long)(row->id.mtime_ns % NS_PER_S)}};
         if (row->is_corrected && utimensat(r->dir_fd, row->name, times, 0) != 0)
-            log_write(LOG_WARN, "the running peer has a wrong hash of %s; restart it", row->name);
+            log_write(LOG_WARN, "the running peer has an incorrect hash for %s; restart the peer",
+                      row->name);
     }
 }
 

@@ -46,7 +46,7 @@ static void on_beyond_limit(void *arg, const char *path, const char *why)
 static void leave_out_linked(const struct visitor *s, const char *link)
 {
     static const char why[] =
-        "links to directories are not followed; give that directory to --from";
+        "symbolic links to directories are not followed; pass the target directory to --from";
     char path[2 * PATH_MAX];
     struct stat st;
     struct listing l;

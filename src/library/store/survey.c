@@ -24,7 +24,7 @@ static const char *why_from_windows(struct slice head)
     const char *end = memchr(head.p, '\n', head.n);
     if (no_text_is_utf16(head))
         return "it was saved as UTF-16";
-    return end != NULL && end > head.p && end[-1] == '\r' ? "it has CRLF line ends" : NULL;
+    return end != NULL && end > head.p && end[-1] == '\r' ? "it has CRLF line endings" : NULL;
 }
 
 /* Hashes and checks the file from the offset `start` on. */

@@ -86,11 +86,11 @@ void watch_directory(struct library *lib, const char *path)
         return;
     if ((wd >= 0 && note_watched(lib, wd, path)) || lib->scans_often)
         return;
-    log_write(LOG_WARN,
-              "%s%s%s cannot be watched (%s): the library is looked through every 5 seconds "
-              "instead%s",
-              lib->path, path[0] == '\0' ? "" : "/", path, strerror(errno),
-              errno == ENOSPC ? "; see fs.inotify.max_user_watches" : "");
+    log_write(
+        LOG_WARN,
+        "cannot watch %s%s%s for changes (%s); scanning the library every 5 seconds instead%s",
+        lib->path, path[0] == '\0' ? "" : "/", path, strerror(errno),
+        errno == ENOSPC ? "; see fs.inotify.max_user_watches" : "");
     lib->scans_often = true;
 }
 
@@ -103,7 +103,7 @@ void watch_start(struct library *lib)
         return;
     }
     log_write(LOG_WARN,
-              "%s cannot be watched (%s): it is looked through every 5 seconds instead; see "
+              "cannot watch %s for changes (%s); scanning it every 5 seconds instead; see "
               "fs.inotify.max_user_instances",
               lib->path, strerror(errno));
     lib->scans_often = true;
@@ -149,9 +149,10 @@ bool library_disk_is_away(const char *state_root, const char *dir, struct absent
 
 void library_tell_disk_is_away(const char *dir, const struct absent_mount *disk)
 {
-    log_write(LOG_ERROR, "waiting for the disk of the library %s: nothing is mounted at %s", dir,
-              disk->point);
-    log_write(LOG_ERROR, "if that disk is gone for good, delete the file %s", disk->note);
+    log_write(LOG_ERROR, "waiting for the disk that holds the library %s: nothing is mounted at %s",
+              dir, disk->point);
+    log_write(LOG_ERROR, "if that disk has been removed permanently, delete the file %s",
+              disk->note);
 }
 
 static void set_gone(struct library *lib)
@@ -165,8 +166,8 @@ static void set_gone(struct library *lib)
         lib->events.away(lib->arg, true);
     if (!lib->is_disk_missed)
         log_write(LOG_ERROR,
-                  "the library %s was deleted or moved away: nothing is offered or downloaded "
-                  "until a folder is there again",
+                  "the library %s was deleted or moved; sharing and downloading are paused until "
+                  "the directory exists again",
                   lib->path);
 }
 
@@ -210,8 +211,8 @@ static void follow_path(struct library *lib)
     const int fd = lib->is_disk_missed ? -1 : open(lib->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     /* dir_fd keeps its number, so other threads can go on using it. Their open downloads fail. */
     if (fd >= 0 && system_replace_fd(fd, lib->dir_fd) >= 0) {
-        log_write(LOG_WARN, "%s %s: its documents are offered", lib->path,
-                  lib->gone ? "is there again" : "is another folder than before");
+        log_write(LOG_WARN, "%s %s; sharing its documents", lib->path,
+                  lib->gone ? "is available again" : "was replaced by another directory");
         lib->gone = false;
         lib->list_serial = 0; /* so that this folder gets the signed list, too */
         watch_anew(lib);
@@ -311,7 +312,7 @@ static void on_event(void *arg, const struct file_event *ev)
 {
     struct library *lib = arg;
     if (ev->kind == FILE_EVENTS_LOST) {
-        log_write(LOG_INFO, "%s: too many changes at once, looking through it again", lib->path);
+        log_write(LOG_INFO, "%s: too many changes at once; rescanning the library", lib->path);
         lib->rescan = true;
         return;
     }

@@ -13,19 +13,24 @@
 #define STATUS_MAX 999
 
 #define HINT_PROXY                                                                                 \
-    HINT_OFFLINE "if the web is open only through a proxy: https_proxy=http://HOST:PORT before "   \
-                 "it; else p2pdi update --from DIRECTORY"
+    HINT_OFFLINE "if you need a proxy to reach the web, set https_proxy=http://HOST:PORT; "        \
+                 "otherwise, run p2pdi update --from DIRECTORY"
 #define HINT_PROXY_LOGIN                                                                           \
-    "https_proxy=http://USER:PASSWORD@HOST:PORT before the same command, or the line "             \
-    "proxy-user = USER:PASSWORD in ~/.curlrc"
+    "set https_proxy=http://USER:PASSWORD@HOST:PORT, or add 'proxy-user = USER:PASSWORD' to "      \
+    "~/.curlrc, then run the same command again"
 #define HINT_LOGIN                                                                                 \
-    "the same command, with your login for that site in ~/.netrc and the line netrc in ~/.curlrc"
+    "add your login for the site to ~/.netrc and the line 'netrc' to ~/.curlrc, then run the "     \
+    "same command again"
 #define HINT_CERTIFICATE                                                                           \
-    "date, to check the clock; a browser, if this network wants you to log in; if your company's " \
-    "proxy has certificates of its own: CURL_CA_BUNDLE=FILE before the same command"
+    "check the clock with 'date'; open a browser to see whether this network requires a login; "   \
+    "if your company's proxy uses its own certificates, set CURL_CA_BUNDLE=FILE and run the same " \
+    "command again"
 #define HINT_LAYOUT                                                                                \
-    "--from a site that has SITE/rfc-index.txt and each text like SITE/rfc/rfc8609.txt"
-#define HINT_CURLRC "the same command without the lines of ~/.curlrc that change requests or output"
+    "use --from with a site that serves SITE/rfc-index.txt and has its RFCs at paths like "        \
+    "SITE/rfc/rfc8609.txt"
+#define HINT_CURLRC                                                                                \
+    "remove any lines that change requests or output from ~/.curlrc, then run the same command "   \
+    "again"
 
 /*
  * What a range of HTTP statuses or curl errors means. The first matching row of a table applies;
@@ -39,24 +44,24 @@ struct cause {
 };
 
 static const struct cause statuses[] = {
-    {401, 401, REPLY_REFUSED, "wants a login", HINT_LOGIN},
-    {403, 403, REPLY_REFUSED, "denies access", HINT_BROWSER "; else " HINT_OTHER_SOURCE},
-    {404, 404, REPLY_GONE, "has no such file", HINT_LAYOUT},
-    {410, 410, REPLY_GONE, "has no such file", HINT_LAYOUT},
-    {407, 407, REPLY_REFUSED, "wants a login", HINT_PROXY_LOGIN},
-    {408, 408, REPLY_BROKEN, "has given up the request", HINT_LATER},
+    {401, 401, REPLY_REFUSED, "requires a login", HINT_LOGIN},
+    {403, 403, REPLY_REFUSED, "denied access", HINT_BROWSER "; otherwise, run " HINT_OTHER_SOURCE},
+    {404, 404, REPLY_GONE, "does not have this file", HINT_LAYOUT},
+    {410, 410, REPLY_GONE, "does not have this file", HINT_LAYOUT},
+    {407, 407, REPLY_REFUSED, "requires a login", HINT_PROXY_LOGIN},
+    {408, 408, REPLY_BROKEN, "timed out waiting for the request", HINT_LATER},
     {429, 429, REPLY_BUSY, "is busy", HINT_LATER},
     {503, 503, REPLY_BUSY, "is busy", HINT_LATER},
-    {511, 511, REPLY_REFUSED, "wants a login", HINT_BROWSER},
-    {500, 599, REPLY_BROKEN, "has a fault", HINT_LATER},
-    {400, 499, REPLY_REFUSED, "refuses the request", HINT_OTHER_SOURCE},
-    {0, STATUS_MAX, REPLY_REFUSED, "does not send the whole file", HINT_CURLRC},
+    {511, 511, REPLY_REFUSED, "requires a login", HINT_BROWSER},
+    {500, 599, REPLY_BROKEN, "reported a server error", HINT_LATER},
+    {400, 499, REPLY_REFUSED, "rejected the request", HINT_OTHER_SOURCE},
+    {0, STATUS_MAX, REPLY_REFUSED, "did not send the whole file", HINT_CURLRC},
 };
 
 /* curl(1), "EXIT CODES". */
 static const struct cause errors[] = {
-    {1, 1, REPLY_REFUSED, "the site redirects to an address without HTTPS",
-     HINT_BROWSER "; else " HINT_OTHER_SOURCE},
+    {1, 1, REPLY_REFUSED, "the site redirects to a non-HTTPS address",
+     HINT_BROWSER "; otherwise, run " HINT_OTHER_SOURCE},
     {3, 3, REPLY_REFUSED, NULL, HINT_OTHER_SOURCE}, /* malformed URL */
     {5, 7, REPLY_UNREACHED, NULL, HINT_PROXY},      /* cannot resolve or reach proxy or site */
     {23, 23, REPLY_UNSTORED, NULL, ""},
@@ -163,14 +168,15 @@ struct reply_verdict reply_judge(const struct reply *r, int64_t size_bytes)
     if (r->status != 200)
         return by_status(r, "site", r->status);
     if (size_bytes < 0)
-        return (struct reply_verdict){REPLY_REFUSED, "curl has written no file", HINT_CURLRC};
+        return (struct reply_verdict){REPLY_REFUSED, "curl did not write a file", HINT_CURLRC};
     if (h->has_length && h->length_bytes != (uint64_t)size_bytes)
-        return (struct reply_verdict){REPLY_BROKEN, "it has not come whole", HINT_LATER};
+        return (struct reply_verdict){REPLY_BROKEN, "the download is incomplete", HINT_LATER};
     if (h->coding == REPLY_OTHER_CODING)
-        return (struct reply_verdict){REPLY_REFUSED, "it is not packed by gzip, as was asked for",
+        return (struct reply_verdict){REPLY_REFUSED,
+                                      "the response uses an encoding other than the requested gzip",
                                       HINT_CURLRC};
     if (!h->has_length && !h->is_framed && h->coding == REPLY_PLAIN)
-        return (struct reply_verdict){REPLY_UNMARKED, "nothing shows that it has come whole",
+        return (struct reply_verdict){REPLY_UNMARKED, "cannot verify that the download is complete",
                                       HINT_LATER};
     return (struct reply_verdict){REPLY_WHOLE, "", ""};
 }

@@ -24,8 +24,9 @@
  */
 #define ANY_TIME_S INT64_C(32503680000)
 
-#define HINT_COPY_AGAIN "the same command, once the source has right copies of what is named above"
-#define HINT_UNREAD "the same command, once what is named above can be read"
+#define HINT_COPY_AGAIN                                                                            \
+    "run the same command again once the source has intact copies of the files listed above"
+#define HINT_UNREAD "make the paths listed above readable, then run the same command again"
 
 struct item {
     uint32_t file; /* the RFC's number, or SUMS_COMPANION */

@@ -58,7 +58,7 @@ static enum di_err classify(struct update *u)
     u->is_editor = is_editor(from);
     if (u->kind == FROM_RSYNC && strstr(from, "://") != NULL && strncmp(from, "rsync://", 8) != 0)
         return update_fail(u, DI_INVALID, "cannot update from", from,
-                           "it is neither a directory nor an address for rsync or HTTPS",
+                           "it is not a directory, an rsync address or an HTTPS URL",
                            HINT_OTHER_SOURCE);
     return DI_OK;
 }
@@ -116,7 +116,7 @@ static enum di_err open_folders(struct update *u)
     const char *library = u->cfg->library;
     enum di_err err = state_make_directory(library, 0777);
     if (err != DI_OK && err != DI_EXISTS)
-        return update_fail(u, err, "cannot make the directory", library, strerror(errno), "");
+        return update_fail(u, err, "cannot create the directory", library, strerror(errno), "");
     if (realpath(library, u->library) == NULL ||
         (u->library_fd = open(library, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) < 0)
         return update_fail(u, di_err_from_errno(errno), "cannot open the directory", library,
@@ -124,7 +124,7 @@ static enum di_err open_folders(struct update *u)
     (void)snprintf(u->incoming, sizeof u->incoming, "%s/" HIDDEN_INCOMING, u->library);
     err = hidden_open_incoming(u->library_fd, &u->incoming_fd);
     if (err != DI_OK)
-        return update_fail(u, err, "cannot write into the directory", library, NULL, "");
+        return update_fail(u, err, "cannot write to the directory", library, NULL, "");
     if (flock(u->incoming_fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
         return update_fail(u, DI_IN_USE, "cannot update", library, "another update is running", "");
     library_mark_updating(u->incoming_fd);
