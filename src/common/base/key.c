@@ -118,15 +118,17 @@ static const char *parse_line(struct slice line, struct key *out, bool *is_empty
         if (c == '-' || isspace((unsigned char)c))
             continue;
         if (digit == NULL)
-            return "it has a character that no key has";
+            return "it contains a character that is not valid in a key";
         if (count == CHARACTERS)
-            return "it has more than the 28 characters of a key";
+            return "it is too long (a key has 28 characters)";
         digits[count++] = (uint8_t)(digit - alphabet);
     }
     *is_empty = count == 0;
     if (count < CHARACTERS)
-        return count == 0 ? NULL : "it has fewer than the 28 characters of a key";
-    return from_digits(digits, out) ? NULL : "a character of the key is wrong, or two are swapped";
+        return count == 0 ? NULL : "it is too short (a key has 28 characters)";
+    return from_digits(digits, out)
+               ? NULL
+               : "the key has a typo: a character is wrong, or two are swapped";
 }
 
 /*
@@ -215,10 +217,10 @@ enum di_err key_list_parse(struct slice text, struct key_list *out, char why[KEY
         if (is_empty || key_list_find(out, slice_of(k.name)) != NULL)
             continue;
         if (out->count == KEYS_MAX)
-            return fail(DI_INVALID, "there are more than 4 keys in it", why);
+            return fail(DI_INVALID, "it contains more than 4 keys", why);
         out->key[out->count++] = k;
     }
-    return out->count > 0 ? DI_OK : fail(DI_INVALID, "there is no key in it", why);
+    return out->count > 0 ? DI_OK : fail(DI_INVALID, "it contains no key", why);
 }
 
 enum di_err key_list_load(const char *path, struct key_list *out, char why[KEY_WHY_SIZE])
@@ -231,14 +233,14 @@ enum di_err key_list_load(const char *path, struct key_list *out, char why[KEY_W
     if (!S_ISREG(st.st_mode)) /* a pipe could not be read again */
         return fail(DI_INVALID, "it is not a regular file", why);
     if (st.st_mode & (S_IROTH | S_IWOTH))
-        return fail(DI_IN_USE, "every user of this machine may read or change it", why);
+        return fail(DI_IN_USE, "it is readable or writable by all users of this machine", why);
 
     enum di_err err = text_file_read(path, KEY_FILE_MAX, &text);
 
     if (err == DI_LIMIT && st.st_size > KEY_FILE_MAX)
         err = DI_INVALID;
     if (err != DI_OK)
-        return fail(err, err == DI_INVALID ? "it is not a file of keys" : NULL, why);
+        return fail(err, err == DI_INVALID ? "it is not a key file" : NULL, why);
     err = key_list_parse(slice_of(text), out, why);
     free(text);
     return err;

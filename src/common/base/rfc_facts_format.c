@@ -20,9 +20,9 @@ const char *rfc_facts_parse(struct slice columns, struct rfc_facts *out)
 
     out->format = 0;
     if (!text_parse_u64(size, INT64_MAX, &out->size_bytes))
-        return "Size is not a number of bytes";
+        return "Size must be a number of bytes";
     if (!sha256_parse(sha256, &out->sha256))
-        return "SHA-256 is not 64 hexadecimal digits";
+        return "SHA-256 must be 64 hexadecimal digits";
     return NULL;
 }
 

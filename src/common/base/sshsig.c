@@ -112,18 +112,18 @@ const char *sshsig_check(struct slice signature, const char *namespace, struct s
     if (!unarmour(signature, blob, &s) || !slice_take(&s, SLICE(MAGIC VERSION)) ||
         !take_string(&s, &public_key) || !take_string(&s, &space) || !take_string(&s, &reserved) ||
         !take_string(&s, &hash) || !take_string(&s, &sealed) || s.n > 0)
-        return "the signature is damaged, or none of ssh-keygen";
+        return "the signature is damaged or was not created by ssh-keygen";
     if (!take_ed25519(public_key, &key) || !take_ed25519(sealed, &seal))
-        return "the signer's key is no Ed25519 key";
+        return "the signer's key is not an Ed25519 key";
     if (!slice_equal(space, slice_of(namespace)))
-        return "the signature was made for another purpose";
+        return "the signature was created for a different purpose (wrong namespace)";
     buf_init(&data, SSHSIG_MAX);
     const bool is_right = OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, NULL) == 1 &&
                           put_signed_data(&data, space, hash, message) &&
                           is_signed(key, seal, &data);
     buf_fini(&data);
     sha256_of(public_key.p, public_key.n, signer);
-    return is_right ? NULL : "it was changed after it was signed";
+    return is_right ? NULL : "it was modified after it was signed";
 }
 
 /* ---- signers --------------------------------------------------------------------------------- */

@@ -17,7 +17,7 @@ void unreadable_warn(uint32_t rfc, const char *why)
         uint32_t found = 0;
 
         if (atomic_compare_exchange_strong(&warned[i], &found, rfc)) {
-            log_write(LOG_WARN, "RFC %u in the library cannot be read: %s", rfc, why);
+            log_write(LOG_WARN, "cannot read RFC %u from the library: %s", rfc, why);
             return;
         }
         if (found == rfc)

@@ -23,5 +23,6 @@ enum di_err holds_query_read(const struct reply *reply, const struct addr *serve
         net_route_place(&row, server);
         visit(arg, &row, cursor.holds.n <= WIRE_HOLDS_MAX ? cursor.holds : SLICE(""));
     }
-    return cursor.fault[0] != '\0' ? explain_answer(server, "table, %s", cursor.fault) : DI_OK;
+    return cursor.fault[0] != '\0' ? explain_answer(server, "invalid table: %s", cursor.fault)
+                                   : DI_OK;
 }

@@ -293,7 +293,7 @@ static enum di_err ask_rs(struct original_link *l, const struct wire_request *q)
         err = call_rs(l, *q, q->method, &a);
     if (err == DI_ACCESS) {
         begin(l, 401);
-        end(l, SLICE("no record has this peer's cookie, address and port"), true);
+        end(l, SLICE("no record matches this peer's cookie, address and port"), true);
         err = DI_OK;
     } else if (err == DI_OK && q->method == WIRE_PQUERY) {
         begin(l, 200);
@@ -337,8 +337,8 @@ static enum di_err give_up(struct original_link *l, uint32_t rfc)
     char name[ADDR_TEXT_SIZE];
     addr_format(&l->to, name);
     log_write(LOG_WARN,
-              "%s lists RFC %u but does not send it. The original's peers cannot send a file that "
-              "is not UTF-8",
+              "%s lists RFC %u but does not send it; peers from the original experiment can send "
+              "only UTF-8 files",
               name, rfc);
     originals_set_facts(l->all, &l->to, rfc, &(struct rfc_facts){.size_bytes = UNSENT});
     return DI_NOT_FOUND;

@@ -80,20 +80,23 @@ enum di_err explain_answer(const struct addr *from, const char *fmt, ...)
 
     if (is_new) {
         addr_format(from, name);
-        log_write(LOG_WARN, "answer of %s: %s%s", name, reason,
-                  is_last ? "; restart p2pdi to see further mistakes of this address" : "");
+        log_write(
+            LOG_WARN, "bad response from %s: %s%s", name, reason,
+            is_last
+                ? "; further errors from this address will not be logged until p2pdi is restarted"
+                : "");
     }
     return DI_PROTOCOL;
 }
 
 void explain_short_body(const struct addr *from, uint64_t came_bytes, uint64_t content_length)
 {
-    explain_answer(from, "Content-Length is %ju, but only %ju bytes of the body came",
+    explain_answer(from, "Content-Length is %ju, but only %ju bytes of the body were received",
                    (uintmax_t)content_length, (uintmax_t)came_bytes);
 }
 
 void explain_sha256(const struct addr *from, uint32_t rfc, bool has_field)
 {
-    explain_answer(from, "RFC %u: the field SHA-256 is %s", rfc,
+    explain_answer(from, "RFC %u: the SHA-256 field is %s", rfc,
                    has_field ? "not the hash of the body" : "missing");
 }

@@ -33,7 +33,7 @@ void site_search_box(struct buf *out, const struct site_page *page)
 {
     const char *action = page->is_of_rs ? "library" : "search";
     const char *words = page->words != NULL ? page->words : "";
-    const char *placeholder = page->is_front ? "Words, or a number" : "Words or 9110";
+    const char *placeholder = page->is_front ? "Keywords or RFC number" : "Text or number";
 
     html_put(out,
              "<form class=\"search\" role=\"search\" action=\"%s%s\">"
@@ -61,7 +61,7 @@ void site_begin(struct buf *out, const struct site_page *page)
         html_put(out, "<meta name=\"robots\" content=\"noindex, nofollow\">\n");
     html_page_body(out);
     html_put(out,
-             "<header class=\"bar\"><a class=\"skip\" href=\"#main\">Skip to the text</a>"
+             "<header class=\"bar\"><a class=\"skip\" href=\"#main\">Skip to content</a>"
              "<a class=\"brand\" href=\"%s\">%s</a>\n",
              page->root, page->is_of_rs ? "RFC network" : "RFC library");
     if (!page->is_front)
@@ -99,11 +99,11 @@ void site_root(struct buf *out, struct slice path)
 void site_unknown(struct buf *out, const char *root, bool is_of_rs)
 {
     const struct site_page page = {
-        .title = "No such page", .root = root, .is_front = true, .is_of_rs = is_of_rs};
+        .title = "Page not found", .root = root, .is_front = true, .is_of_rs = is_of_rs};
 
     site_begin(out, &page);
-    html_put(out, "<main id=\"main\"><h1>No such page</h1>\n<p>This library has RFCs, and nothing "
-                  "at this address. Search for words, or type the number of an RFC.</p>\n");
+    html_put(out, "<main id=\"main\"><h1>Page not found</h1>\n<p>There is no page at this address. "
+                  "To find an RFC, search by keyword or enter its number.</p>\n");
     site_search_box(out, &page);
     html_put(out, "</main>\n");
     site_end(out, &page);

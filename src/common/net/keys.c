@@ -130,7 +130,7 @@ static void follow(void *arg)
         if (err == DI_OK)
             take(&list);
         else if (err != before)
-            log_write(LOG_WARN, "the keys in use stay: cannot use %s: %s", keys.path, why);
+            log_write(LOG_WARN, "cannot use %s: %s; keeping the current keys", keys.path, why);
         before = err;
     }
 }
@@ -151,7 +151,7 @@ enum di_err net_keys_open(const char *path, char why[KEY_WHY_SIZE])
     if (err == DI_OK)
         err = thread_start(&keys.thread, "keys", follow, NULL);
     if (err != DI_OK) {
-        snprintf(why, KEY_WHY_SIZE, "TLS cannot be set up: %s", di_err_text(err));
+        snprintf(why, KEY_WHY_SIZE, "cannot set up TLS: %s", di_err_text(err));
         net_keys_close();
     }
     return err;
@@ -287,12 +287,14 @@ const char *net_keys_hint(enum di_err err)
     char name[KEY_NAME_SIZE];
 
     if (err == DI_KEY_NEEDED)
-        return "p2pdi key add, with the key that a member of this network gives you";
+        return "get the key from a member of this network, then run p2pdi key add";
     if (err == DI_KEY_NONE)
-        return "--key none to use an open network, or give it your key and start it again";
+        return "pass --key none to join an open network, or add your key on the remote side and "
+               "restart it";
     if (err != DI_KEY_UNKNOWN)
         return NULL;
     net_keys_newest(name);
-    snprintf(hint, sizeof(hint), "p2pdi key there, to compare: your key is %s", name);
+    snprintf(hint, sizeof(hint),
+             "run `p2pdi key` on that machine and compare the output with your key, %s", name);
     return hint;
 }

@@ -41,17 +41,18 @@ const char *gate_refusal(const struct net_conn *c, const struct wire_request *r)
     if (has_keys && net_conn_has_key(c))
         return NULL;
     if (net_conn_is_tunnel(c) && r->form == WIRE_LINE)
-        return "a tunnel does not take this form";
+        return "tunnels do not accept one-line requests";
     if (r->form != WIRE_HTTP || (has_keys && net_conn_is_tunnel(c)))
-        return has_keys ? "this network needs a key" : NULL;
+        return has_keys ? "this network requires a key" : NULL;
     if (who_browses == GATE_WEB_ALL || (who_browses == GATE_WEB_LOCAL && gate_is_local(c, r)))
         return NULL;
     if (who_browses == GATE_WEB_OFF)
-        return has_keys ? "this network needs a key, and shows no pages"
-                        : "no pages are shown here";
-    return has_keys ? "this network needs a key: its pages open only on a member's own machine, as "
-                      "localhost"
-                    : "these pages open only on their own machine, as localhost";
+        return has_keys ? "this network requires a key, and web access is disabled"
+                        : "web access is disabled";
+    return has_keys ? "this network requires a key; its web pages are available only on a member's "
+                      "own machine, via localhost"
+                    : "these web pages are available only on the machine that serves them, via "
+                      "localhost";
 }
 
 void gate_format_prometheus(struct buf *out, const char *role, const struct addr *listens)
@@ -59,7 +60,8 @@ void gate_format_prometheus(struct buf *out, const char *role, const struct addr
     bool is_hidden = who_browses == GATE_WEB_ALL && addr_is_loopback(listens);
 
     buf_printf(out,
-               "# HELP p2pdi_pages_for Who gets pages: 0 anybody, 1 this machine, 2 nobody\n"
+               "# HELP p2pdi_pages_for Who may view the web pages: "
+               "0 anyone, 1 this machine only, 2 nobody\n"
                "# TYPE p2pdi_pages_for gauge\np2pdi_pages_for{role=\"%s\"} %d\n",
                role, (int)(is_hidden ? GATE_WEB_LOCAL : who_browses));
 }

@@ -232,7 +232,7 @@ void service_send_error(struct service_request *q, int status, const char *text)
 static void find_fault(const struct service *s, enum di_err err, struct wire_fault *fault)
 {
     if (err == DI_BUSY || err == DI_LIMIT)
-        wire_fault_set(fault, 503, "too much to do: try again in a second");
+        wire_fault_set(fault, 503, "the server is busy; try again in a second");
     else
         wire_fault_set(fault, 500, "%s", di_err_text(err));
     if (s->role->fault != NULL)
@@ -315,7 +315,8 @@ static struct service_body page_answer(const struct service *s, const struct wir
     buf_init(head, HEAD_MAX);
     if (status == 412) {
         struct wire_fault fault;
-        wire_fault_set(&fault, status, "the page is another edition than the request names");
+        wire_fault_set(&fault, status,
+                       "the page does not match the edition specified in the request");
         service_error_format(head, r, &fault);
         return body;
     }
@@ -384,7 +385,7 @@ void service_send_path(struct service_request *q, const struct service_path *pat
         err = write_unknown(q, &page);
     }
     if (type == NULL)
-        service_send_error(q, 404, "no such page here: see /");
+        service_send_error(q, 404, "page not found; see / for the home page");
     else if (err != DI_OK)
         service_send_failure(q, err);
     else

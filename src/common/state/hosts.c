@@ -152,7 +152,7 @@ const char *state_unfit_disk(void)
 const char *state_why_not_kept(enum di_err err)
 {
     if (unfit_disk != NULL && (err == DI_READ_ONLY || err == DI_IN_USE))
-        return "it needs a local disk";
+        return "a local disk is required";
     return di_err_text(err);
 }
 

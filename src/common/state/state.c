@@ -89,9 +89,9 @@ const char *state_why_unusable(const char *dir, enum di_err err)
     struct stat st;
 
     if (stat(dir, &st) == 0)
-        return S_ISDIR(st.st_mode) ? di_err_text(err) : "there is a file in its place";
+        return S_ISDIR(st.st_mode) ? di_err_text(err) : "it exists but is not a directory";
     if (errno == ENOTDIR)
-        return "a part of its path is a file";
+        return "a component of its path is not a directory";
     return errno == ENOENT || errno == EACCES ? di_err_text(err) : strerror(errno);
 }
 
@@ -104,17 +104,17 @@ static enum di_err lock_directory(const char *path, int *out_fd, char why[DI_WHY
     int fd = state_open_file(name, O_RDWR | O_CREAT);
     if (fd < 0) {
         err = di_err_from_errno(errno);
-        (void)snprintf(why, DI_WHY_SIZE, "its lock cannot be opened: %s", strerror(errno));
+        (void)snprintf(why, DI_WHY_SIZE, "cannot open its lock file: %s", strerror(errno));
         return err;
     }
     if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
         /* SMB answers EACCES for a lock that is taken. */
         err = errno == EWOULDBLOCK || errno == EACCES ? DI_IN_USE : di_err_from_errno(errno);
         if (err == DI_IN_USE)
-            (void)snprintf(why, DI_WHY_SIZE, "another p2pdi is using it");
+            (void)snprintf(why, DI_WHY_SIZE, "another p2pdi process is using it");
         else
             (void)snprintf(why, DI_WHY_SIZE,
-                           "it cannot be locked there (%s): it needs another disk",
+                           "it cannot be locked (%s); use a different file system",
                            strerror(errno));
         (void)close(fd);
         return err;

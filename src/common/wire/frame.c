@@ -30,11 +30,13 @@ static bool check_byte(struct wire_frame *f, const char *data, size_t at)
     bool after_cr = at > 0 && data[at - 1] == '\r';
 
     if (c == '\n' && !after_cr)
-        wire_fault_set(&f->fault, 400, "byte %zu of the head is an LF without a CR", at);
+        wire_fault_set(&f->fault, 400, "byte %zu of the header is an LF without a preceding CR",
+                       at);
     else if (c != '\n' && after_cr)
-        wire_fault_set(&f->fault, 400, "byte %zu of the head is a CR without an LF", at - 1);
+        wire_fault_set(&f->fault, 400,
+                       "byte %zu of the header is a CR that is not followed by an LF", at - 1);
     else if (!is_text(c) && c != '\r' && c != '\n')
-        wire_fault_set(&f->fault, 400, "byte %zu of the head is a control character", at);
+        wire_fault_set(&f->fault, 400, "byte %zu of the header is a control character", at);
     return f->fault.status == 0;
 }
 
@@ -95,7 +97,7 @@ static enum wire_verdict scan(struct wire_frame *f, const char *data, size_t len
     }
     if (end < max)
         return WIRE_MORE;
-    wire_fault_set(&f->fault, 431, "the head is longer than %zu bytes", max);
+    wire_fault_set(&f->fault, 431, "the header is longer than %zu bytes", max);
     return WIRE_BAD;
 }
 
@@ -108,7 +110,7 @@ static const uint64_t body_fields =
 static bool read_length(struct wire_frame *f, struct slice value, uint64_t max)
 {
     if (!text_parse_u64(value, UINT64_MAX, &f->body_len))
-        wire_fault_set(&f->fault, 400, "Content-Length is not a number of bytes");
+        wire_fault_set(&f->fault, 400, "Content-Length is not a valid number");
     else if (f->body_len > max)
         wire_fault_set(&f->fault, 413, "the body is longer than %llu bytes",
                        (unsigned long long)max);
@@ -128,11 +130,12 @@ static bool read_coding(struct wire_frame *f, struct slice value, const struct h
     if (comma != NULL)
         last = slice_trim((struct slice){comma + 1, value.n - (size_t)(comma + 1 - value.p)});
     if (first->form != WIRE_HTTP || first->http_minor == 0)
-        wire_fault_set(&f->fault, 400, "Transfer-Encoding is not known here");
+        wire_fault_set(&f->fault, 400,
+                       "Transfer-Encoding is not supported in this protocol version");
     else if (!slice_equal_nocase(last, SLICE("chunked")))
-        wire_fault_set(&f->fault, 400, "Transfer-Encoding does not end in chunked");
+        wire_fault_set(&f->fault, 400, "the last Transfer-Encoding must be chunked");
     else if (comma != NULL)
-        wire_fault_set(&f->fault, 501, "the only Transfer-Encoding here is chunked");
+        wire_fault_set(&f->fault, 501, "only the chunked Transfer-Encoding is supported");
     f->body_len = WIRE_REQUEST_BODY_MAX;
     return f->fault.status == 0;
 }
@@ -153,7 +156,8 @@ static bool measure_request(struct wire_frame *f, const char *data, const struct
             return false;
     }
     if ((walk.seen & body_fields) == body_fields && f->fault.status == 0)
-        wire_fault_set(&f->fault, 400, "Transfer-Encoding and Content-Length exclude each other");
+        wire_fault_set(&f->fault, 400,
+                       "Transfer-Encoding and Content-Length cannot be used together");
     return f->fault.status == 0;
 }
 
@@ -169,13 +173,14 @@ static bool measure_response(struct wire_frame *f, const char *data)
         if (field.id == HEAD_CONTENT_LENGTH && !read_length(f, field.value, INT64_MAX))
             return false;
         if (field.id == HEAD_TRANSFER_ENCODING) {
-            wire_fault_set(&f->fault, 400, "Transfer-Encoding is not known here");
+            wire_fault_set(&f->fault, 400,
+                           "Transfer-Encoding is not supported in this protocol version");
             return false;
         }
     }
     if (f->fault.status == 0 && f->body_len > 0 && (status == 204 || status == 304))
-        wire_fault_set(&f->fault, 400, "an answer %d has no body, but Content-Length is not 0",
-                       status);
+        wire_fault_set(&f->fault, 400,
+                       "a %d response must not have a body, but Content-Length is not 0", status);
     return f->fault.status == 0;
 }
 

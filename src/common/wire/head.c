@@ -83,19 +83,20 @@ int head_parse_first(struct slice line, struct head_first *first, struct wire_fa
     if (slice_starts_with(version, SLICE("P2P-DI/")) &&
         parse_version((struct slice){version.p + 7, version.n - 7}, &major, &minor)) {
         if (major != 1 || minor != 0)
-            return wire_fault_set(fault, 505, "this server speaks P2P-DI/1.0");
+            return wire_fault_set(fault, 505,
+                                  "unsupported version; this server supports P2P-DI/1.0");
         return 0;
     }
     if (slice_starts_with(version, SLICE("HTTP/")) &&
         parse_version((struct slice){version.p + 5, version.n - 5}, &major, &minor)) {
         first->form = WIRE_HTTP;
         if (major != 1)
-            return wire_fault_set(fault, 505, "this server speaks HTTP/1.1");
+            return wire_fault_set(fault, 505, "unsupported version; this server supports HTTP/1.1");
         /* A later minor version is treated as HTTP/1.1 (RFC 9110, 2.5). */
         first->http_minor = DI_MIN(minor, 1U);
         return 0;
     }
-    return wire_fault_set(fault, 400, "the first line ends in neither P2P-DI/1.0 nor HTTP/1.1");
+    return wire_fault_set(fault, 400, "the request line must end with P2P-DI/1.0 or HTTP/1.1");
 }
 
 bool head_parse_status(struct slice line, int *status, struct wire_fault *fault)
@@ -107,7 +108,9 @@ bool head_parse_status(struct slice line, int *status, struct wire_fault *fault)
         line.p[sizeof(version) + 2] != ' ' ||
         !text_parse_u64((struct slice){line.p + sizeof(version) - 1, 3}, 599, &code) ||
         code < 100) {
-        wire_fault_set(fault, 400, "the first line is not P2P-DI/1.0, a status and a phrase");
+        wire_fault_set(
+            fault, 400,
+            "the status line must consist of P2P-DI/1.0, a status code and a reason phrase");
         return false;
     }
     *status = (int)code;
@@ -133,16 +136,16 @@ bool head_parse_field(struct slice line, uint64_t known, struct head_line *out,
     struct slice name;
 
     if (line.p[0] == ' ' || line.p[0] == '\t') {
-        wire_fault_set(fault, 400, "a line of the head begins with a blank");
+        wire_fault_set(fault, 400, "a header line begins with whitespace");
         return false;
     }
     if (colon == NULL) {
-        wire_fault_set(fault, 400, "a field has no colon");
+        wire_fault_set(fault, 400, "a header field is missing its colon");
         return false;
     }
     name = (struct slice){line.p, (size_t)(colon - line.p)};
     if (!head_is_token(name)) {
-        wire_fault_set(fault, 400, "a field's name is empty or has a character it may not have");
+        wire_fault_set(fault, 400, "a header field name is empty or contains an invalid character");
         return false;
     }
     out->id = find_field(name, known);
@@ -166,7 +169,7 @@ bool head_walk_next(struct head_walk *w, uint64_t known, struct head_line *out,
     if (line.n == 0)
         return false;
     if (++w->count > max) {
-        wire_fault_set(fault, 431, "the head has more than %u fields", max);
+        wire_fault_set(fault, 431, "the header has more than %u fields", max);
         return false;
     }
     if (!head_parse_field(line, known, out, fault))
@@ -175,7 +178,7 @@ bool head_walk_next(struct head_walk *w, uint64_t known, struct head_line *out,
         return true;
     const uint64_t repeatable = is_http ? lists | http_lists : lists;
     if (w->seen & ~repeatable & HEAD_BIT(out->id)) {
-        wire_fault_set(fault, 400, "%s stands twice", head_field_name(out->id));
+        wire_fault_set(fault, 400, "duplicate %s field", head_field_name(out->id));
         return false;
     }
     w->seen |= HEAD_BIT(out->id);

@@ -128,7 +128,7 @@ static bool take_line(struct wire_rows *c, struct slice body, struct slice *line
     lf = memchr(start, '\n', body.n - c->offset);
     c->line++;
     if (lf == NULL)
-        return fail(c, "it does not end in LF, or Content-Length is too small");
+        return fail(c, "the line does not end with LF, or Content-Length is too small");
     *line = (struct slice){start, (size_t)(lf - start)};
     c->offset += line->n + 1;
     return true;
@@ -142,8 +142,8 @@ static bool take_columns(struct wire_rows *c, struct slice line, struct slice *c
 
     for (size_t i = 0; i < count; i++) {
         if (rest.p == NULL)
-            return fail(c, line.n == 0 ? "it is empty"
-                                       : "columns are missing, or not separated by tabs");
+            return fail(c, line.n == 0 ? "the line is empty"
+                                       : "columns are missing or are not separated by tabs");
         columns[i] = slice_split(rest, '\t', &rest);
     }
     *more = rest;
@@ -162,9 +162,9 @@ static bool check_header(struct wire_rows *c, struct slice line, struct slice na
         if (line.p != NULL && slice_equal(slice_split(line, '\t', &line), name))
             continue;
         (void)snprintf(what, sizeof(what),
-                       "column %u of the header row is not %.*s; tabs separate columns", column,
-                       (int)name.n, name.p);
-        return fail(c, has_cr ? "it ends in CRLF, not in LF alone" : what);
+                       "column %u of the header row must be %.*s (columns are tab-separated)",
+                       column, (int)name.n, name.p);
+        return fail(c, has_cr ? "the line ends with CRLF instead of LF" : what);
     }
     return true;
 }
@@ -177,7 +177,7 @@ static bool take_row(struct wire_rows *c, struct slice body, const char *header,
     if (c->line == 0) {
         if (body.n == 0) {
             c->line = 1;
-            return fail(c, "there is no header row, or no Content-Length");
+            return fail(c, "the header row or Content-Length is missing");
         }
         if (!take_line(c, body, &line) || !check_header(c, line, slice_of(header)))
             return false;
@@ -255,20 +255,21 @@ bool wire_peer_rows_next(struct wire_rows *c, struct slice body, struct wire_pee
         return false;
     *row = (struct wire_peer_row){0};
     if (!parse_holder(col[0], col[4], &row->addr))
-        return fail(c, "Hostname is not a peer's numeric address, or Port is not 1 to 65535");
+        return fail(c,
+                    "Hostname must be a peer's IP address, and Port must be between 1 and 65535");
     if (!text_parse_u32(col[1], UINT32_MAX, &row->peer))
-        return fail(c, "Peer is not a decimal number of at most 32 bits");
+        return fail(c, "Peer must be a decimal number of at most 32 bits");
     if (!text_parse_u32(col[2], 1, &active))
-        return fail(c, "Active is neither 1 nor 0");
+        return fail(c, "Active must be 0 or 1");
     row->active = active == 1;
     if (!text_parse_u32(col[3], WIRE_TTL_MAX_S, &row->ttl_s))
-        return fail(c, "TTL is not a number up to 7200");
+        return fail(c, "TTL must be a number no greater than 7200");
     if (!text_parse_u32(col[5], UINT32_MAX, &row->registrations))
-        return fail(c, "Registrations is not a number");
+        return fail(c, "Registrations must be a number");
     if (!text_parse_rfc3339(col[6], &row->last_registered_s))
-        return fail(c, "Last-Registered is not a time in UTC, such as 2026-01-02T03:04:05Z");
+        return fail(c, "Last-Registered must be a UTC timestamp, such as 2026-01-02T03:04:05Z");
     if (!parse_reachable(col[7], &row->reachable))
-        return fail(c, "Reachable is not yes, no or unknown");
+        return fail(c, "Reachable must be 'yes', 'no' or 'unknown'");
     parse_optional_columns(c, more, row);
     return true;
 }
@@ -281,11 +282,12 @@ bool wire_index_rows_next(struct wire_rows *c, struct slice body, struct wire_in
     if (!take_row(c, body, INDEX_HEADER, col, INDEX_COLUMNS, &facts))
         return false;
     if (!text_parse_u32(col[0], WIRE_RFC_MAX, &row->rfc) || row->rfc == 0)
-        return fail(c, "RFC is not the number of an RFC, in digits alone");
+        return fail(c, "the RFC column must contain a valid RFC number (digits only)");
     if (!parse_holder(col[2], col[3], &row->holder))
-        return fail(c, "Hostname is not a peer's numeric address, or Port is not 1 to 65535");
+        return fail(c,
+                    "Hostname must be a peer's IP address, and Port must be between 1 and 65535");
     if (!text_parse_u32(col[4], WIRE_TTL_MAX_S, &row->ttl_s))
-        return fail(c, "TTL is not a number up to 7200");
+        return fail(c, "TTL must be a number no greater than 7200");
     wrong = rfc_facts_parse(facts, &row->facts);
     if (wrong != NULL)
         return fail(c, wrong);

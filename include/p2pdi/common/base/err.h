@@ -14,7 +14,7 @@
     X(NOMEM, "out of memory")                                                                      \
     X(INVALID, "invalid value")                                                                    \
     X(NOT_FOUND, "not found")                                                                      \
-    X(EXISTS, "already there")                                                                     \
+    X(EXISTS, "already exists")                                                                    \
     X(DIRECTORY, "it is a directory")                                                              \
     X(IO, "input/output error")                                                                    \
     X(NO_SPACE, "no space left on the device")                                                     \
@@ -23,23 +23,23 @@
     X(IN_USE, "already in use")                                                                    \
     X(LIMIT, "limit reached")                                                                      \
     X(TIMEOUT, "timed out")                                                                        \
-    X(CLOSED, "closed by the other side")                                                          \
+    X(CLOSED, "connection closed by the remote side")                                              \
     X(REFUSED, "connection refused")                                                               \
     X(UNREACHABLE, "host unreachable")                                                             \
     X(PROTOCOL, "protocol violation")                                                              \
-    X(BUSY, "too busy to answer now")                                                              \
-    X(REMOTE, "error at the other side")                                                           \
+    X(BUSY, "too busy to respond")                                                                 \
+    X(REMOTE, "error on the remote side")                                                          \
     X(MISMATCH, "content did not match its SHA-256")                                               \
     X(CORRUPT, "stored state is damaged")                                                          \
     X(CANCELLED, "cancelled")                                                                      \
-    X(FULL_LIST, "its list is full: the original's peers would crash at one more record")          \
-    X(KEY_NEEDED, "it needs a key")                                                                \
-    X(KEY_NONE, "it has no key")                                                                   \
-    X(KEY_UNKNOWN, "it does not know your key")                                                    \
-    X(NO_TUNNEL, "the server has no tunnel left")                                                  \
-    X(LONG_INDEX,                                                                                  \
-      "its index is over the limit (100,000 RFCs or 32 MiB of its own, 64 MiB in all, "            \
-      "4 MiB from an original peer)")
+    X(FULL_LIST,                                                                                   \
+      "its peer list is full (one more record would crash the original experiment's peers)")       \
+    X(KEY_NEEDED, "it requires a network key")                                                     \
+    X(KEY_NONE, "it does not use a network key")                                                   \
+    X(KEY_UNKNOWN, "it does not recognise your key")                                               \
+    X(NO_TUNNEL, "the server has no free tunnels")                                                 \
+    X(LONG_INDEX, "its index is too large (limits: 100,000 RFCs or 32 MiB for its own entries, "   \
+                  "64 MiB in total, 4 MiB for the original experiment's peers)")
 
 enum di_err {
 #define X(name, text) DI_##name,

@@ -25,7 +25,7 @@ enum di_err disk_sync(int fd, int (*how)(int fd), bool *is_unsure) DI_MUST_CHECK
 enum di_err disk_hand_over(int fd, int (*how)(int fd), bool *is_unsure) DI_MUST_CHECK;
 enum di_err disk_flush(int fd, bool *is_unsure) DI_MUST_CHECK;
 #define DISK_UNSURE_TEXT                                                                           \
-    "this disk refuses to sync: it cannot promise that documents survive a power cut"
+    "this disk does not support syncing, so documents may be lost in a power failure"
 
 /* Adds up the space of the files below a directory. prefix, unless NULL: how their names begin. */
 uint64_t disk_bytes(const char *dir, const char *prefix);

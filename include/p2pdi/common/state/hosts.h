@@ -55,9 +55,9 @@ bool state_slot_is_vacant(const char *name);
 const char *state_unfit_disk(void);
 /* Says why a database of the state has failed with err. Any thread. */
 const char *state_why_not_kept(enum di_err err);
-#define STATE_UNFIT_FORMAT "the state directory is on %s, whose locks do not work for databases"
+#define STATE_UNFIT_FORMAT "the state directory is on %s, where database locking does not work"
 #define STATE_UNFIT_HINT                                                                           \
-    "a local directory, by --state DIR or the line `state = DIR` in the configuration"
+    "choose a local directory with --state DIR, or with `state = DIR` in the configuration file"
 
 /* Returns the offset of the byte that this computer locks in a file, to identify itself. */
 off_t state_host_byte(void);

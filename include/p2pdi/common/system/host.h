@@ -20,7 +20,7 @@
 #define HOST_OPENER "open"
 #define HOST_INSTALLER "brew install"
 #define HOST_PORT_LISTER "lsof -nP -iTCP -sTCP:LISTEN"
-#define HOST_UNREACHABLE_HINT "; this terminal also needs the permission \"Local Network\""
+#define HOST_UNREACHABLE_HINT "; this terminal also needs the \"Local Network\" permission"
 #define TCP_KEEPIDLE TCP_KEEPALIVE
 #define ENONET EHOSTDOWN
 #define fdatasync fsync
