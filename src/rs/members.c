@@ -62,11 +62,11 @@ static void answer_end(struct buf *answer, bool close)
 static void answer_failure(struct pending_answer *o)
 {
     struct wire_fault fault;
-    wire_fault_set(&fault, 500, "the record could not be stored: %s", di_err_text(o->stored));
+    wire_fault_set(&fault, 500, "cannot store the registration record: %s", di_err_text(o->stored));
     buf_clear(&o->answer);
     wire_error_format(&o->answer, o->form, &fault);
     STATS_ADD(&o->rs->stats, request_errors_total, 1);
-    log_write(LOG_ERROR, "rs: a record could not be stored: %s", di_err_text(o->stored));
+    log_write(LOG_ERROR, "rs: cannot store a registration record: %s", di_err_text(o->stored));
 }
 
 /* Counts one step as finished. After the last step, sends the answer and frees `o`. */
@@ -232,14 +232,14 @@ void rs_on_register(struct service_request *q)
 {
     const struct wire_request *w = q->wire;
     if (w->port < PORT_MIN) {
-        service_send_error(q, 400, "Port is below 1024: listen on an unprivileged one");
+        service_send_error(q, 400, "Port must be at least 1024; listen on an unprivileged port");
         return;
     }
     struct peer_record r = {.addr = *net_conn_remote(q->conn)};
     if (!quota_take(&rs_of(q)->registrations, registration_rate, &r.addr, q->now_us)) {
         STATS_ADD(q->service->stats, registrations_limited_total, 1);
         service_send_error(q, 429,
-                           "too many registrations from your address: try again in a second");
+                           "too many registrations from your address; try again in a second");
         return;
     }
     r.addr.port = w->port;
@@ -277,7 +277,10 @@ void rs_on_leave(struct service_request *q)
         err = change(q, 0, true, &r);
     if (err == DI_OK) {
         STATS_ADD(q->service->stats, leave_total, 1);
-        log_peer(r.active ? "stays: an earlier one at another port left" : "left", &r);
+        log_peer(r.active
+                     ? "remains registered: the LEAVE came from an earlier instance on another port"
+                     : "left",
+                 &r);
     } else {
         service_send_failure(q, err);
     }

@@ -39,7 +39,8 @@ static bool is_taken(const struct service_request *q, const struct addr *at)
 
 static void on_probed(void *arg, enum wire_reachable reachable)
 {
-    static const struct wire_fault taken = {409, "another peer has this address and Port"};
+    static const struct wire_fault taken = {
+        409, "another peer is already registered at this address and port"};
     struct conflict *c = arg;
     struct buf answer;
 

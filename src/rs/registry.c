@@ -64,7 +64,7 @@ static enum di_err open_store(struct registry *g, const char *dir, size_t record
     char path[4096];
     int n = snprintf(path, sizeof(path), "%s/records.db", dir);
     if (n < 0 || (size_t)n >= sizeof(path)) {
-        snprintf(why, DI_WHY_SIZE, "the name of the state directory is too long");
+        snprintf(why, DI_WHY_SIZE, "the path of the state directory is too long");
         return DI_INVALID;
     }
     enum di_err err = record_store_open(path, &g->store, why);
@@ -72,9 +72,9 @@ static enum di_err open_store(struct registry *g, const char *dir, size_t record
         return err;
     err = record_store_load(g->store, clock_wall_s(), records_max, restore_record, &restoring);
     if (err != DI_OK)
-        snprintf(why, DI_WHY_SIZE, "the records could not be read: %s", di_err_text(err));
+        snprintf(why, DI_WHY_SIZE, "cannot read the registration records: %s", di_err_text(err));
     else if (restoring.left_out > 0)
-        log_write(LOG_WARN, "rs: the registry is full: %zu stored records were left out",
+        log_write(LOG_WARN, "rs: the registry is full; %zu stored records were not loaded",
                   restoring.left_out);
     return err;
 }
@@ -492,6 +492,8 @@ enum di_err registry_renew(struct registry *g, const struct wire_request *w,
         err = store_renewal_locked(g, &cookie, t.wall_s);
     lock_release(&g->lock);
     if (err != DI_OK)
-        log_write(LOG_WARN, "rs: the store is behind: a renewal was not written");
+        log_write(
+            LOG_WARN,
+            "rs: a registration renewal was not saved because database writes are falling behind");
     return DI_OK;
 }

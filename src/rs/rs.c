@@ -41,13 +41,15 @@ static void add_fault(struct wire_fault *fault, enum di_err err)
 {
     if (err == DI_NOT_FOUND)
         wire_fault_set(fault, 401,
-                       "Cookie is missing or not known here: register again without one");
+                       "the Cookie field is missing or not recognised; register again without it");
     else if (err == DI_EXISTS)
         wire_fault_set(fault, 401,
-                       "another peer runs with this cookie, as if one machine were a copy of the "
-                       "other: register without it");
+                       "another running peer is using this cookie (was the machine cloned?); "
+                       "register again without it");
     else if (err == DI_CLOSED)
-        wire_fault_set(fault, 404, "the record is inactive, or at another address: register again");
+        wire_fault_set(
+            fault, 404,
+            "the registration is inactive or belongs to another address; register again");
     else if (err == DI_LIMIT)
         wire_fault_set(fault, 503, "the registry is full");
 }
@@ -70,7 +72,7 @@ static const struct service_role role = {
                 [WIRE_TUNNEL] = rs_on_tunnel,
                 [WIRE_HTTP_GET] = on_http,
                 [WIRE_HTTP_HEAD] = on_http},
-    .elsewhere = "a registration server does not answer this: ask a peer",
+    .elsewhere = "this is a registration server; send this request to a peer",
     .fault = add_fault,
     .served = rs_view_note,
     .tick = on_tick,

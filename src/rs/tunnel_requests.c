@@ -58,7 +58,8 @@ static int ask(const struct service_request *q, int fd, struct wire_fault *fault
         lives && r.addr.port == q->wire->port && may_pick_up_locked(g, &r);
     lock_release(&g->lock);
     if (!serves_by_tunnel)
-        return wire_fault_set(fault, 404, "no peer with this id and Port gives through tunnels");
+        return wire_fault_set(fault, 404,
+                              "no peer with this ID and port accepts tunnel connections");
     if (tunnels_add(rs_of(q)->tunnels, r.peer, fd, net_conn_remote(q->conn), fault) != 0)
         return fault->status;
     lock_acquire(&g->lock);
@@ -80,10 +81,10 @@ static int pick_up(struct service_request *q, int fd, struct wire_fault *fault)
         peer_index_find(g->index, &cookie, q->now_us, clock_wall_s(), &r) == DI_OK;
     lock_release(&g->lock);
     if (!is_known)
-        return wire_fault_set(fault, 401, "Cookie is not known here");
+        return wire_fault_set(fault, 401, "unknown cookie");
     q->peer = r.peer;
     if (r.tunnel_tag == 0 || !tunnels_join(rs_of(q)->tunnels, &r, fd))
-        return wire_fault_set(fault, 404, "nobody waits for this peer");
+        return wire_fault_set(fault, 404, "no client is waiting for a tunnel to this peer");
     return 0;
 }
 

@@ -124,7 +124,7 @@ static void dequeue(struct tunnels *all, struct tunnel *t)
 
 static void end_locked(struct tunnels *all, struct tunnel *t)
 {
-    static const struct wire_fault unanswered = {404, "the peer has not picked up"};
+    static const struct wire_fault unanswered = {404, "the peer did not accept the tunnel"};
 
     if (t->fd[PEER] < 0) {
         tunnel_refuse(all->rs, t->fd[ASKER], &t->asker, &unanswered);
@@ -269,7 +269,8 @@ static int check_limit(size_t taken, size_t own, size_t max, const char *whose,
     const size_t own_max = max - (max + 7) / 8;
 
     if (taken >= max)
-        return wire_fault_set(fault, 503, "the limit of %zu tunnels %s is reached", max, whose);
+        return wire_fault_set(fault, 503, "the limit of %zu tunnels %s has been reached", max,
+                              whose);
     if (own >= own_max)
         return wire_fault_set(fault, 503, "your address has reached its limit of %zu tunnels %s",
                               own_max, whose);
@@ -303,7 +304,7 @@ int tunnels_add(struct tunnels *all, uint32_t peer, int fd, const struct addr *a
     lock_acquire(&all->lock);
     int status = check_limits_locked(all, peer, asker, fault);
     if (!all->thread.started && thread_start(&all->thread, "tunnels", run, all) != DI_OK)
-        status = wire_fault_set(fault, 503, "the server's limit of threads is reached");
+        status = wire_fault_set(fault, 503, "the server has reached its thread limit");
     if (status == 0) {
         while (t->peer != 0)
             t++;

@@ -120,7 +120,7 @@ void catalog_own_put(struct catalog *c, const struct rfc_entry *e)
     lock_release(&c->lock);
     if (err != DI_OK) {
         char what[40];
-        snprintf(what, sizeof(what), "RFC %" PRIu32 " is not offered", e->rfc);
+        snprintf(what, sizeof(what), "cannot share RFC %" PRIu32, e->rfc);
         emit_trouble(c->env, what, err);
     }
     c->events.changed(c->events.arg);
@@ -192,9 +192,9 @@ void catalog_merge_begin(struct catalog *c, const struct addr *holder, bool full
 static void tell_full(struct catalog *c)
 {
     if (!atomic_exchange(&c->told_full, true))
-        log_write(LOG_WARN,
-                  "entries of other peers are left out: the limit is 100,000 for each holder and "
-                  "1,000,000 different ones in all, at most half of them told by a third peer");
+        log_write(LOG_WARN, "ignoring some index entries from other peers: the limits are 100,000 "
+                            "per holder and 1,000,000 distinct entries in total, of which at most "
+                            "half may be learned indirectly from other peers");
 }
 
 enum di_err catalog_merge_add(struct catalog *c, const struct rfc_entry *rows, size_t count,

@@ -109,21 +109,22 @@ static const char *hint_for(const struct peer_env *env, enum di_err err,
 
     switch (err) {
     case DI_NOMEM:
-        return "memory is short: end other programs, or raise its limit (ulimit -v)";
+        return "free some memory by closing other programs, or raise the memory limit (ulimit -v)";
     case DI_LIMIT:
-        return "some limit of this process is too low: see ulimit -a";
+        return "check this process's resource limits with ulimit -a; one of them is too low";
     case DI_NO_SPACE:
-        snprintf(room, SHELL_ADVICE_SIZE, "df -h %s, and make room there",
+        snprintf(room, SHELL_ADVICE_SIZE, "df -h %s, then free some space there",
                  shell_path(dir, "DIR").text);
         return room;
     case DI_READ_ONLY:
-        return "mount the library's file system for writing, or name another one with --share";
+        return "remount the library's file system read-write, or choose another library with "
+               "--share";
     case DI_ACCESS:
     case DI_NOT_FOUND:
         snprintf(room, SHELL_ADVICE_SIZE, "ls -ld %s", shell_path(dir, "DIR").text);
         return room;
     default:
-        return "check the library: p2pdi doctor";
+        return "check the library with p2pdi doctor";
     }
 }
 

@@ -25,7 +25,8 @@ static enum di_err run_phases(struct get_job *job)
     if (err == DI_OK)
         err = job_join(job);
     if (err == DI_OK && is_hopeless(job))
-        return job_report(job, "the result was not checked", job_take_last_look(job));
+        return job_report(job, "cannot check whether the download is complete",
+                          job_take_last_look(job));
     if (err == DI_OK)
         err = job_search(job);
     if (err == DI_OK)
@@ -98,7 +99,8 @@ enum di_err job_run(struct get_job *job)
     wait_tell_missing(&job->wait);
     struct get_snapshot end = {.result = job->wait.result, .gaps = job->gaps};
     if (err == DI_OK)
-        err = job_report(job, "the result was not checked", job_take_snapshot(job, &end));
+        err = job_report(job, "cannot check whether the download is complete",
+                         job_take_snapshot(job, &end));
     end.owed = planned_settle(g, &job->what, err == DI_OK);
     job_fini(job);
 

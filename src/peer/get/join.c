@@ -41,7 +41,7 @@ static enum di_err find_peers(struct getter *g, bool joining, bool once)
     while ((err == DI_TIMEOUT || err == DI_UNREACHABLE) && !once &&
            rs_client_survey(g->rs).has_address && clock_mono_us() < until_us) {
         if (!is_told)
-            log_write(LOG_WARN, "the registration server does not answer: %s; trying for %d s",
+            log_write(LOG_WARN, "the registration server is not responding: %s; retrying for %d s",
                       di_err_text(err), (int)(SCHED_OUTAGE_US / CLOCK_US_PER_S));
         is_told = true;
         if (stop_sleep(&g->env->stop, clock_mono_us() + CLOCK_US_PER_S) != DI_OK)
@@ -58,7 +58,7 @@ enum di_err get_begin_joining(struct getter *g, bool once, bool *joining)
         enum di_err err = find_peers(g, *joining, once);
         if (err != DI_OK) {
             *joining = false;
-            (void)rs_report(g->rs, "joining failed", err);
+            (void)rs_report(g->rs, "cannot join the network", err);
         }
         if (err != DI_OK && neighbours_active(g->neighbours) == 0)
             return err;
@@ -71,7 +71,7 @@ enum di_err get_begin_joining(struct getter *g, bool once, bool *joining)
 void get_end_joining(struct getter *g)
 {
     enum di_err err = registrar_await(g->registrar, clock_mono_us() + timeout_of(WAIT_CALL));
-    (void)rs_report(g->rs, "registering failed", err);
+    (void)rs_report(g->rs, "registration failed", err);
 }
 
 /* ---- the signed list ------------------------------------------------------------------------- */

@@ -51,7 +51,7 @@ static bool open_plans(struct getter *g, bool makes, struct plans *out)
         clock_nap();
     }
     if (queue_file_load(out->dir, out->name, &out->queue) != DI_OK)
-        log_write(LOG_INFO, "%s/%s cannot be read, and is ignored", out->dir, out->name);
+        log_write(LOG_INFO, "ignoring %s/%s, which cannot be read", out->dir, out->name);
     return true;
 }
 
@@ -60,7 +60,8 @@ static void close_plans(struct plans *plans)
     const enum di_err err = queue_file_save(plans->dir, plans->name, &plans->queue);
 
     if (err != DI_OK)
-        log_write(LOG_INFO, "nothing can be noted in %s: %s", plans->dir, di_err_text(err));
+        log_write(LOG_INFO, "cannot record the planned downloads in %s: %s", plans->dir,
+                  di_err_text(err));
     queue_file_fini(&plans->queue);
     (void)close(plans->lock_fd);
 }

@@ -44,7 +44,7 @@ size_t get_cancel(struct getter *g, const struct rfc_range *ranges, size_t range
     numbers_fini(&planned);
     numbers_fini(&wanted);
     if (err != DI_OK)
-        emit_trouble(g->env, "not all downloads could be cancelled", err);
+        emit_trouble(g->env, "some downloads could not be cancelled", err);
     return count;
 }
 
@@ -65,7 +65,7 @@ static size_t plan_line_locked(struct get_job *job, struct numbers *rfcs,
         neighbours_add_named(g->neighbours, &terms.only);
     if (err == DI_OK)
         err = job_plan_locked(job, rfcs, rfcs, &terms);
-    if (job_report(job, "the downloads were not resumed", err) != DI_OK)
+    if (job_report(job, "cannot resume the downloads", err) != DI_OK)
         return 0;
     for (size_t i = 0; i < rfcs->count; i++) {
         if (catalog_has(g->catalog, rfcs->n[i]))

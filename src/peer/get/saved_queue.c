@@ -24,7 +24,7 @@ static void save_locked(struct getter *g)
     net_keys_newest(c->queue.key);
     const enum di_err err = queue_file_save(dir, FILE_NAME, &c->queue);
     if (err != DI_OK && err != c->told)
-        log_write(LOG_WARN, "the queue cannot be saved in %s: %s", dir, di_err_text(err));
+        log_write(LOG_WARN, "cannot save the download queue in %s: %s", dir, di_err_text(err));
     c->told = err;
     c->saved_us = clock_mono_us();
 }
@@ -244,7 +244,8 @@ void saved_queue_keep(struct getter *g)
     const enum di_err err = queue_file_load(dir, FILE_NAME, &q);
 
     if (err != DI_OK)
-        log_write(LOG_WARN, "the queue of the last run is lost: %s/" FILE_NAME ": %s", dir,
+        log_write(LOG_WARN,
+                  "cannot restore the previous run's download queue: %s/" FILE_NAME ": %s", dir,
                   di_err_text(err));
     else if (!is_of_this_network(&q))
         queue_file_fini(&q); /* the file stays until the user asks for another download */

@@ -50,7 +50,7 @@ void registrar_on_lapsed_locked(struct membership *m)
 void registrar_forget_cookie(struct membership *m, uint64_t cookie, const struct buf *why)
 {
     struct registrar *r = m->registrar;
-    char text[160] = "it does not know this peer";
+    char text[160] = "unknown peer";
     lock_acquire(&r->lock);
     bool ours = m->has_cookie && m->cookie == cookie;
     bool is_cookie_shared = m->is_cookie_shared; /* the cookie may belong to another server */
@@ -63,9 +63,9 @@ void registrar_forget_cookie(struct membership *m, uint64_t cookie, const struct
         return;
     if (why->len > 0)
         (void)text_clean(text, sizeof(text), buf_slice(why));
-    log_write(LOG_WARN, "this peer registers as a new one. The registration server says: %s", text);
+    log_write(LOG_WARN, "registering as a new peer; the registration server reported: %s", text);
     if (state_cookie_forget(r->env->cfg.state, rs_client_place(r->rs, m->server)) != DI_OK)
-        log_write(LOG_WARN, "the old cookie could not be removed");
+        log_write(LOG_WARN, "cannot remove the old registration cookie");
 }
 
 static enum di_err call(struct membership *m, struct wire_request *q, int64_t deadline_us,
@@ -96,8 +96,8 @@ static void tell_unreachable(const struct registrar *r, bool has_asked, bool ser
     addr_format(at, text);
     if (addr_is_loopback(at)) {
         log_write(LOG_WARN,
-                  "other machines cannot connect to this peer: it listens on %s alone. Start it "
-                  "with --listen :%u",
+                  "other machines cannot connect to this peer because it listens only on %s; "
+                  "restart it with --listen :%u",
                   text, at->port);
         return;
     }
@@ -105,13 +105,15 @@ static void tell_unreachable(const struct registrar *r, bool has_asked, bool ser
         log_write(LOG_INFO, "other machines reach this peer through the server");
         return;
     }
-    const char *remedy = r->env->cfg.may_tunnel
-                             ? "With --tunnel they reach it through the server"
-                             : "`p2pdi peer --rs HOST --tunnel` gives through the server";
+    const char *remedy =
+        r->env->cfg.may_tunnel
+            ? "Pass --tunnel to accept connections through the server"
+            : "Run `p2pdi peer --rs HOST --tunnel` to accept connections through the server";
     log_write(LOG_WARN,
-              "other machines cannot connect to port %u here: a firewall or a NAT router is in the "
-              "way. Downloads work. %s. `p2pdi doctor` says how to be reached directly",
-              env_port(r->env), has_asked ? "This server makes no tunnels" : remedy);
+              "other machines cannot connect to port %u on this machine because a firewall or NAT "
+              "router is blocking it. Downloads still work. %s. Run `p2pdi doctor` to see how to "
+              "allow direct connections",
+              env_port(r->env), has_asked ? "This server does not provide tunnels" : remedy);
 }
 
 /* Writes the cookie to the disk before anyone relies on it. */
@@ -127,7 +129,7 @@ static void keep_cookie(struct membership *m, uint64_t cookie)
     if (err == DI_OK && is_cookie_shared)
         err = state_cookie_forget(state, 0);
     if (err != DI_OK)
-        log_write(LOG_WARN, "the cookie could not be kept: %s", di_err_text(err));
+        log_write(LOG_WARN, "cannot save the registration cookie: %s", di_err_text(err));
 }
 
 /*
@@ -156,11 +158,11 @@ static enum di_err accept_registration(struct membership *m, const struct wire_r
     if (head->status != 200)
         return reply_unexpected(reply, from, "REGISTER");
     if (!head->has_cookie || !head->has_peer)
-        return explain_answer(from, "REGISTER: the field %s is missing",
+        return explain_answer(from, "REGISTER: the %s field is missing",
                               head->has_cookie ? "Peer" : "Cookie");
     /* A registration that runs out at once would be renewed without a pause. */
     if (!head->has_ttl || head->ttl_s == 0)
-        return explain_answer(from, "REGISTER: the field TTL is missing or 0");
+        return explain_answer(from, "REGISTER: the TTL field is missing or 0");
     keep_cookie(m, head->cookie);
     enum wire_reachable reachable = reachable_of(head->reachable);
     const bool serves_by_tunnel = q->tunnel && head->tunnel_tag != 0;
@@ -353,7 +355,8 @@ enum di_err exchange_keepalive(struct membership *m, int64_t deadline_us)
     uint32_t ttl_s = reply.head.has_ttl ? reply.head.ttl_s : WIRE_TTL_MAX_S;
     bool is_reached = reachable_of(reply.head.reachable) == WIRE_REACHABLE_YES;
     if (status == 200 && ttl_s == 0)
-        err = explain_answer(client_remote(reply.client), "KEEP-ALIVE: TTL is 0, not 1 to 7200");
+        err = explain_answer(client_remote(reply.client),
+                             "KEEP-ALIVE: TTL is 0, but must be between 1 and 7200");
     else if (status != 200 && status != 401 && status != 404)
         err = reply_unexpected(&reply, client_remote(reply.client), "KEEP-ALIVE");
     if (status == 401)

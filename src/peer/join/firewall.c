@@ -86,8 +86,9 @@ struct firewall_command firewall_command(const struct firewall_port *ports, size
         [TOOL_FIREWALLD] = "; sudo firewall-cmd --reload",
         [TOOL_UFW] = "",
         [TOOL_PERSISTENT] = "; sudo netfilter-persistent save",
-        [TOOL_NFT] = "; # for the next boot, add each \"insert rule ...\" to /etc/nftables.conf",
-        [TOOL_IPTABLES] = "; # for the next boot, save the rules with iptables-save",
+        [TOOL_NFT] = "; # to keep the rules after a reboot, add each \"insert rule ...\" to "
+                     "/etc/nftables.conf",
+        [TOOL_IPTABLES] = "; # to keep the rules after a reboot, save them with iptables-save",
         [TOOL_UNKNOWN] = "",
     };
     const enum tool tool = find_tool();

@@ -173,8 +173,8 @@ static void act_locked(struct membership *m, const struct addr *source)
     }
     if (is_wanted && err != DI_OK && err != DI_CANCELLED)
         fail_locked(m, asked,
-                    renews ? "the registration was not renewed; trying again"
-                           : "registering failed; trying again",
+                    renews ? "cannot renew the registration (will retry)"
+                           : "registration failed (will retry)",
                     err);
     answer_locked(m, asked, is_done ? DI_OK : err);
 }
@@ -247,7 +247,7 @@ static void end_locked(struct membership *m)
         lock_release(&r->lock);
         enum di_err err = exchange_leave(m, r->env->stop.done_by_us - LEAVE_BEFORE_US +
                                                 timeout_extra_us(&m->rtt));
-        (void)rs_report_one(r->rs, m->server, "leaving failed", err);
+        (void)rs_report_one(r->rs, m->server, "cannot leave the network", err);
         lock_acquire(&r->lock);
     }
     m->is_finished = true;

@@ -98,7 +98,8 @@ static void load_cookie(struct membership *m)
     }
     m->has_cookie = err == DI_OK;
     if (err != DI_OK && err != DI_NOT_FOUND)
-        log_write(LOG_WARN, "the kept cookie cannot be used, registering as new: %s",
+        log_write(LOG_WARN,
+                  "cannot use the saved registration cookie: %s; registering as a new peer",
                   di_err_text(err));
 }
 
@@ -172,10 +173,10 @@ static void set_wanted_locked(struct registrar *r, bool is_wanted)
 const char *registrar_allow_tunnels(struct registrar *r, bool allows)
 {
     if (allows && addr_is_loopback(&r->env->addr))
-        return "it listens only on loopback";
+        return "this peer listens only on a loopback address";
     if (allows && !r->env->cfg.may_tunnel)
-        return r->env->cfg.classic ? "the original's server makes none"
-                                   : "its server was not named with --rs";
+        return r->env->cfg.classic ? "the original experiment's server does not provide tunnels"
+                                   : "the server was not specified with --rs";
     lock_acquire(&r->lock);
     for (size_t i = 0; i < r->count && r->tunnels != allows; i++) {
         r->memberships[i].announce_due_us = r->wanted ? 0 : INT64_MAX;
@@ -339,13 +340,13 @@ static enum di_err request_and_wait(struct registrar *r, bool is_wanted, enum ta
 enum di_err registrar_register(struct registrar *r, int64_t timeout_us)
 {
     if (r->env->cfg.only_downloads) {
-        log_write(LOG_WARN, "this peer does not register: it only downloads from the server that "
-                            "was found. With --rs it would offer its documents there");
+        log_write(LOG_WARN, "not registering: with an automatically discovered server, this peer "
+                            "only downloads; specify the server with --rs to share your documents");
         return DI_ACCESS;
     }
     enum di_err err =
-        request_and_wait(r, true, TARGET_ANEW, timeout_us, "registering failed; trying again");
-    return rs_report(r->rs, "registering failed", err);
+        request_and_wait(r, true, TARGET_ANEW, timeout_us, "registration failed (will retry)");
+    return rs_report(r->rs, "registration failed", err);
 }
 
 void registrar_begin(struct registrar *r)
@@ -358,18 +359,18 @@ void registrar_begin(struct registrar *r)
 
 enum di_err registrar_await(struct registrar *r, int64_t deadline_us)
 {
-    return await_answers(r, deadline_us, "registering failed; trying again");
+    return await_answers(r, deadline_us, "registration failed (will retry)");
 }
 
 enum di_err registrar_leave(struct registrar *r, int64_t timeout_us)
 {
-    static const char what[] = "leaving failed";
+    static const char what[] = "cannot leave the network";
     return rs_report(r->rs, what, request_and_wait(r, false, TARGET_LISTED, timeout_us, what));
 }
 
 enum di_err registrar_keepalive(struct registrar *r, int64_t timeout_us)
 {
-    static const char what[] = "the registration was not renewed";
+    static const char what[] = "cannot renew the registration";
 
     lock_acquire(&r->lock);
     bool is_wanted = r->wanted;
@@ -462,7 +463,7 @@ enum di_err registrar_start(struct registrar *r)
     (void)registrar_allow_tunnels(r, r->env->cfg.tunnels);
     enum di_err err = net_monitor_watch(on_network_changed, r, &r->monitor);
     if (err != DI_OK)
-        log_write(LOG_DEBUG, "changes of the network are not noticed: %s", di_err_text(err));
+        log_write(LOG_DEBUG, "cannot monitor network changes: %s", di_err_text(err));
     err = DI_OK;
     for (size_t i = 0; i < r->count && err == DI_OK; i++) {
         struct membership *m = &r->memberships[i];

@@ -296,7 +296,7 @@ static enum di_err try_all(struct rs_client *c, size_t server, const struct wire
         if (was_kept)
             l->kept = reply_detach(out);
         if (is_back)
-            log_write(LOG_WARN, "the registration server answers again");
+            log_write(LOG_WARN, "the registration server is responding again");
         if (err == DI_OK)
             net_limit_spend(env->down, out->head.content_length);
         if (!is_transport(err))
@@ -339,9 +339,9 @@ enum di_err rs_call(struct rs_client *c, size_t server, struct wire_request *req
 static const char *words_for(enum di_err err)
 {
     if (err == DI_NOT_FOUND)
-        return "not registered there";
+        return "this peer is not registered with that server";
     if (err == DI_PROTOCOL)
-        return "what answers there is not a registration server";
+        return "the service at that address is not a registration server";
     return di_err_text(err);
 }
 
@@ -349,14 +349,14 @@ static const char *hint_for(enum di_err err)
 {
     switch (err) {
     case DI_REFUSED:
-        return "start one there with `p2pdi rs`, or check --rs";
+        return "start a server on that host with `p2pdi rs`, or check --rs";
     case DI_PROTOCOL:
     case DI_CLOSED:
         return RS_STRANGE_HINT;
     case DI_TIMEOUT:
         return RS_SILENT_HINT;
     case DI_FULL_LIST:
-        return "start that server again: it never removes a record";
+        return "restart that server, since it never removes records";
     case DI_NOT_FOUND:
         return "register first";
     case DI_KEY_NEEDED:
@@ -364,12 +364,13 @@ static const char *hint_for(enum di_err err)
     case DI_KEY_UNKNOWN:
         return net_keys_hint(err);
     case DI_BUSY:
-        return "it has too many requests to answer: try again in a while";
+        return "wait a while and retry; the server is overloaded";
     case DI_REMOTE:
-        return "its log says why: it may be out of memory or disk space";
+        return "check the server's log; it may be out of memory or disk space";
     default:
-        return is_transport(err) ? "check --rs and the network: `p2pdi peers` asks it alone"
-                                 : "check --rs: `p2pdi peers` asks it alone";
+        return is_transport(err)
+                   ? "check --rs and the network, and test the server with `p2pdi peers`"
+                   : "check --rs, and test the server with `p2pdi peers`";
     }
 }
 
@@ -416,15 +417,17 @@ static enum di_err report(struct rs_client *c, size_t first, size_t last, const 
     name_servers_locked(c, first, last, names, sizeof(names));
     lock_release(&c->lock);
     if (!is_found && strcmp(c->links[first].is.host, FIND_ANY) == 0) {
-        emit_error(c->env, what, "none answers in this network",
-                   "p2pdi rs to start one; --rs if this machine's firewall drops the answers");
+        emit_error(c->env, what, "no registration server responded on the local network",
+                   "start one with `p2pdi rs`; if this machine's firewall blocks discovery "
+                   "replies, specify the server with --rs");
         return err;
     }
     if (is_found)
         snprintf(why, sizeof(why), "%s: %s", names, words_for(err));
     else
         snprintf(why, sizeof(why), "%s %s not resolve", names, last > first ? "do" : "does");
-    emit_error(c->env, what, why, is_found ? hint_for(err) : "check --rs with getent hosts");
+    emit_error(c->env, what, why,
+               is_found ? hint_for(err) : "check the host name in --rs with `getent hosts`");
     return err;
 }
 

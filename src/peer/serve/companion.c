@@ -55,7 +55,7 @@ static struct sending *open_file(struct service_request *q, const struct compani
     }
     free(s);
     library_look_at_companions(lib);
-    service_send_error(q, 503, "the file cannot be read just now: try again in a second");
+    service_send_error(q, 503, "the file is temporarily unreadable; try again in a second");
     return NULL;
 }
 
@@ -161,7 +161,7 @@ static void send_companion_file(struct service_request *q)
     struct buf coded;
     if (lib == NULL || !companion_find(q->wire->target, &c) ||
         !companions_newest(library_companions(lib), c, &f)) {
-        service_send_error(q, 404, "that companion is not held here");
+        service_send_error(q, 404, "this peer does not have that companion file");
         return;
     }
     struct sending *s = open_file(q, &f);
@@ -230,17 +230,18 @@ void serve_public_companion(struct service_request *q, const char *name)
     struct buf head;
     if (lib == NULL || !companion_find(slice_of(name), &c) || !serve_find_public(lib, c, &f)) {
         if (catalog_is_scanned(serve_of(q)->catalog))
-            service_send_error(q, 404,
-                               "this library has no such file of its own, nor a signed one");
+            service_send_error(
+                q, 404, "this library has neither its own copy of that file nor a signed one");
         else
-            service_send_error(q, 503, "the library is being read: try again in a second");
+            service_send_error(q, 503, "the library is still being scanned; try again in a second");
         return;
     }
     const int64_t now_s = clock_wall_s(), mtime_s = f.id.mtime_ns / 1000000000;
     const struct wire_validators now = {&f.sha256, DI_MIN(mtime_s, now_s), now_s};
     const int status = wire_check_conditions(q->wire, &now);
     if (status == 412) {
-        service_send_error(q, status, "the file is another edition than the request names");
+        service_send_error(q, status,
+                           "the file does not match the edition specified in the request");
         return;
     }
     struct sending *s = open_file(q, &f);

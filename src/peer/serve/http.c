@@ -123,7 +123,7 @@ void serve_http(struct service_request *q)
     STATS_ADD(q->service->stats, http_total, 1);
     if (net_conn_is_tunnel(q->conn)) {
         if (!serve_page(q))
-            service_send_error(q, 404, "this is not served through a tunnel");
+            service_send_error(q, 404, "this path is not available through a tunnel");
         return;
     }
     const bool is_document =

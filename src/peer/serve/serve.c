@@ -51,7 +51,7 @@ static const struct service_role role = {
                 [WIRE_PROBE] = serve_probe,
                 [WIRE_HTTP_GET] = serve_http,
                 [WIRE_HTTP_HEAD] = serve_http},
-    .elsewhere = "this is a peer: ask a registration server for that",
+    .elsewhere = "this is a peer; send this request to a registration server",
     .answer_poll = answer_waiting,
     .list_level = LEVEL_LISTS,
 };

@@ -290,8 +290,8 @@ static const char *fold_of(const struct rfc_text *t, const struct rfc_block *b)
     if (b->kind != RFC_BLOCK_SHAPE || part != t->lines[b->end - 1].part)
         return NULL;
     if (part == RFC_PART_HEAD && b->end <= FOLDED_HEAD_MAX)
-        return "The head, as printed";
-    return part == RFC_PART_CONTENTS && t->section_count > 1 ? "The contents, as printed" : NULL;
+        return "Original header";
+    return part == RFC_PART_CONTENTS && t->section_count > 1 ? "Original table of contents" : NULL;
 }
 
 static void put_block(struct article *a, const struct rfc_block *b)
@@ -346,7 +346,7 @@ static void put_contents(const struct article *a)
     html_put(a->out,
              "<nav class=\"contents\" id=\"contents\" aria-label=\"Contents\"><h2>Contents</h2>"
              "<a class=\"close\" href=\"#stay\">Close</a>"
-             "<a href=\"#main\">RFC %u: to the top</a><ol>\n",
+             "<a href=\"#main\">Top of RFC %u</a><ol>\n",
              t->rfc);
     for (const struct rfc_section *s = t->sections; s != NULL && s < t->sections + t->section_count;
          s++) {

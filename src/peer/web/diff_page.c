@@ -118,9 +118,9 @@ enum di_err diff_page(const struct visit *v, const struct page_source *from, str
              v->rfc, v->rfc);
     put_gaps(out, &doc->gaps);
     if (doc->text == NULL)
-        html_put(out, "<p class=\"notice\">The text of this RFC is not at hand.</p>\n");
+        html_put(out, "<p class=\"notice\">The text of this RFC is not available.</p>\n");
     if (doc->diff.failure[0] != '\0')
-        html_put(out, "<p class=\"notice\">Nothing was compared: %s.</p>\n", doc->diff.failure);
+        html_put(out, "<p class=\"notice\">Cannot compare: %s.</p>\n", doc->diff.failure);
     for (size_t i = 0; i < doc->diff.count; i++)
         put_item(out, v, &doc->diff.items[i]);
     if (v->section[0] != '\0')

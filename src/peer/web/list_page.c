@@ -140,12 +140,12 @@ static void put_book(struct buf *out, const struct page_source *from, const stru
                  library_format_suffix(format), b->rfc, library_format_suffix(format));
     else
         html_put(out, "<a href=\"read/%u\"%s>%s</a>", b->rfc, b->is_here ? "" : " rel=nofollow",
-                 title[0] != '\0' ? title : "Without a title");
+                 title[0] != '\0' ? title : "Untitled");
     html_put(out, " <span class=\"about\">");
     if (!b->is_here)
-        html_put(out, "at another peer ");
+        html_put(out, "on another peer ");
     else if (lacks_text)
-        html_put(out, "not here as text ");
+        html_put(out, "no local plain-text copy ");
     put_tags(out, b->status, b->standing, b->year);
     html_put(out, "</span></li>\n");
 }
@@ -175,14 +175,14 @@ static void put_filter(struct buf *out, const struct visit *v)
 {
     char since[16];
     (void)snprintf(since, sizeof since, "%.0u", v->since);
-    html_put(
-        out,
-        "<form class=\"search\" action=\"list\" aria-label=\"Filter the list\">"
-        "<input name=\"title\" value=\"%s\" aria-label=\"Title\" placeholder=\"Title\">"
-        "<input name=\"author\" value=\"%s\" aria-label=\"Author\" placeholder=\"Author\">"
-        "<input name=\"since\" value=\"%s\" aria-label=\"Since the year\" placeholder=\"Since\" "
-        "pattern=\"[0-9]{4}\" inputmode=\"numeric\">",
-        v->title, v->author, since);
+    html_put(out,
+             "<form class=\"search\" action=\"list\" aria-label=\"Filter the list\">"
+             "<input name=\"title\" value=\"%s\" aria-label=\"Title\" placeholder=\"Title\">"
+             "<input name=\"author\" value=\"%s\" aria-label=\"Author\" placeholder=\"Author\">"
+             "<input name=\"since\" value=\"%s\" aria-label=\"Published since (year)\" "
+             "placeholder=\"Since\" "
+             "pattern=\"[0-9]{4}\" inputmode=\"numeric\">",
+             v->title, v->author, since);
     if (v->year != 0)
         html_put(out, "<input type=\"hidden\" name=\"year\" value=\"%u\">", v->year);
     if (v->has_status)
@@ -249,21 +249,21 @@ static void put_front(struct buf *out, const struct page_source *from, const str
     site_count(out, s->count, "RFC");
     html_put(out, "</h1>\n");
     site_search_box(out, &page);
-    html_put(out, "<p class=\"faint\">Type a number, some words, a <code>\"whole phrase\"</code> "
-                  "or a <code>prefix*</code>.");
+    html_put(out, "<p class=\"faint\">Enter an RFC number, keywords, a <code>\"whole "
+                  "phrase\"</code> or a <code>prefix*</code>.");
     if (s->here < s->count) {
-        html_put(out, " This peer shows ");
+        html_put(out, " The total includes ");
         site_count(out, s->count - s->here, "RFC");
-        html_put(out, " from other peers.");
+        html_put(out, " held by other peers.");
     }
     html_put(out, "</p>\n");
     put_gaps(out, &s->gaps);
     if (s->count == 0) {
-        html_put(out, "<p class=\"notice\">This peer has no RFC yet, and knows no other peer that "
-                      "has one. <code>p2pdi update</code> gets them from the RFC Editor; give it "
-                      "this peer's <code>--share</code>.</p>\n");
+        html_put(out, "<p class=\"notice\">This peer has no RFCs yet and has not found any on "
+                      "other peers. To download them from the RFC Editor, run <code>p2pdi "
+                      "update</code> with the same <code>--share</code> as this peer.</p>\n");
     } else {
-        html_put(out, "<h2>The newest</h2>\n<ol class=\"rfcs\">\n");
+        html_put(out, "<h2>Latest RFCs</h2>\n<ol class=\"rfcs\">\n");
         for (size_t i = 1; i <= s->count && i <= NEWEST; i++)
             put_book(out, from, &s->books[s->count - i]);
         html_put(out, "</ol>\n");
@@ -307,7 +307,7 @@ static void put_list(struct buf *out, const struct visit *v, const struct page_s
         first++;
     size_t end = s->count - first > PAGE_ROWS ? first + PAGE_ROWS : s->count;
     if (v->year != 0)
-        (void)snprintf(year, sizeof year, " of %u", v->year);
+        (void)snprintf(year, sizeof year, " from %u", v->year);
     if (v->has_status)
         (void)snprintf(title, sizeof title, "RFCs%s: %s", year, rfc_status_text(v->status));
     else
@@ -320,17 +320,17 @@ static void put_list(struct buf *out, const struct visit *v, const struct page_s
     if (first < end) {
         html_put(out, "%zu to %zu of ", first + 1, end);
         site_count(out, s->count, "RFC");
-        html_put(out, ", by number.</p>\n<ol class=\"rfcs\">\n");
+        html_put(out, ", sorted by number.</p>\n<ol class=\"rfcs\">\n");
         for (size_t i = first; i < end; i++)
             put_book(out, from, &s->books[i]);
         html_put(out, "</ol>\n");
     } else {
-        html_put(out, "There is none.</p>\n");
+        html_put(out, "No matching RFCs.</p>\n");
     }
     if (s->dropped > 0)
         html_put(out,
-                 "<p class=\"faint\">%zu more with these letters in a longer word; a "
-                 "<code>*</code> in the word lists them, too.</p>\n",
+                 "<p class=\"faint\">Partial matches inside longer words are hidden (%zu). Add a "
+                 "<code>*</code> to the word to include them.</p>\n",
                  s->dropped);
     put_gaps(out, &s->gaps);
     html_put(out, "<nav class=\"pages\" aria-label=\"Pages\">\n");
@@ -406,7 +406,8 @@ static void put_series(struct buf *out, const struct visit *v, const struct page
     (void)snprintf(name, sizeof name, "%s %u", rfc_series_text(q->series), q->series_number);
     const struct site_page page = {.title = name, .root = "./"};
     site_begin(out, &page);
-    html_put(out, "<main id=\"main\"><h1>%s</h1>\n<p class=\"faint\">It consists of ", name);
+    html_put(out, "<main id=\"main\"><h1>%s</h1>\n<p class=\"faint\">This document consists of ",
+             name);
     site_count(out, parts->count, "RFC");
     html_put(out, ".</p>\n<ol class=\"rfcs\">\n");
     for (const struct brief *b = parts->at;
@@ -418,7 +419,7 @@ static void put_series(struct buf *out, const struct visit *v, const struct page
                  "<li><span class=\"number\">RFC %u</span> <a href=\"read/%u\">%s</a> "
                  "<span class=\"about\">",
                  b->rfc, b->rfc,
-                 consult_title(from->consult, b->rfc, true, title) ? title : "Without a title");
+                 consult_title(from->consult, b->rfc, true, title) ? title : "Untitled");
         put_tags(out, b->status, standing, b->year);
         html_put(out, "</span></li>\n");
     }

@@ -110,12 +110,12 @@ static void put_lack(struct buf *out, uint32_t rfc, const char *section, enum ar
     if (lack == ARTICLE_NOT_COMPARED) {
         html_put(out, "<p class=\"finding successor\"><a href=\"%u-compared", rfc);
         markup_fragment(out, section);
-        html_put(out, "\">Look for the section in force</a></p>\n");
+        html_put(out, "\">Find the section that replaces this one</a></p>\n");
     } else if (lack != ARTICLE_SILENT) {
         html_put(out, "<p class=\"finding faint\">%s</p>\n",
-                 lack == ARTICLE_NOT_FOUND
-                     ? "p2pdi has found no section in force for this one."
-                     : "The section in force is not known: a later RFC is not at hand.");
+                 lack == ARTICLE_NOT_FOUND ? "p2pdi found no section that replaces this one."
+                                           : "The replacement for this section is unknown because "
+                                             "a later RFC is not available.");
     }
 }
 
@@ -127,11 +127,11 @@ void remarks_put_findings(struct buf *out, const struct rfc_notes *notes, const 
     const struct rfc_finding *all = rfc_notes_findings(notes, (size_t)(s - t->sections), &count);
 
     for (; i < count && all[i].kind == RFC_FINDING_SUCCESSOR; i++) {
-        html_put(out, i > 0 ? "; " : "<p class=\"finding successor\">In force: ");
+        html_put(out, i > 0 ? "; " : "<p class=\"finding successor\">Replaced by: ");
         put_place(out, &all[i], cited);
     }
     if (i > 0) {
-        html_put(out, " <small>by p2pdi’s comparison of the texts</small> ");
+        html_put(out, " <small>based on p2pdi’s comparison of the texts</small> ");
         html_put(out, "<a href=\"%u-diff?section=", t->rfc);
         html_url_part(out, slice_of(s->number[0] != '\0' ? s->number : s->title));
         html_put(out, "\">What changed?</a></p>\n");
@@ -139,8 +139,8 @@ void remarks_put_findings(struct buf *out, const struct rfc_notes *notes, const 
         put_lack(out, t->rfc, s->number, extras->lack);
     }
     for (const size_t first = i; i < count; i++) {
-        html_put(out,
-                 i > first ? "; " : "<p class=\"finding\">Named by RFCs that update this one: ");
+        html_put(out, i > first ? "; "
+                                : "<p class=\"finding\">Mentioned in RFCs that update this one: ");
         put_place(out, &all[i], cited);
         if (i + 1 == count)
             html_put(out, " <small>found by p2pdi; there may be more</small></p>\n");

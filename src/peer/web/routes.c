@@ -138,7 +138,7 @@ static enum di_err write_read_hint(const struct visit *v, const struct page_sour
 {
     (void)v;
     (void)from;
-    buf_append_str(out, "Add the number of an RFC to this address, as in read/9110.\n");
+    buf_append_str(out, "Append an RFC number to this URL, as in read/9110.\n");
     return DI_OK;
 }
 
@@ -190,16 +190,16 @@ static bool matches(const struct route *r, struct slice path, uint32_t *rfc)
 static const char *read_list_parameter(struct slice name, struct slice value, struct visit *v)
 {
     if (slice_equal(name, SLICE("from")) && !text_parse_u32(value, RFC_NUMBER_MAX, &v->first))
-        return "from needs the number of an RFC";
+        return "'from' must be an RFC number";
     if (slice_equal(name, SLICE("to")) && !text_parse_u32(value, RFC_NUMBER_MAX, &v->last))
-        return "to needs the number of an RFC";
+        return "'to' must be an RFC number";
     if (slice_equal(name, SLICE("series")) &&
         (v->series = rfc_series_parse(value, &v->series_number)) == RFC_SERIES_NONE)
-        return "series needs a name, such as BCP14";
+        return "'series' must be a name such as BCP14";
     if (slice_equal(name, SLICE("year")) && !text_parse_u32(value, 9999, &v->year))
-        return "year needs a year, such as 1999";
+        return "'year' must be a year, such as 1999";
     if (slice_equal(name, SLICE("since")) && value.n > 0 && !text_parse_u32(value, 9999, &v->since))
-        return "since needs a year, such as 1999";
+        return "'since' must be a year, such as 1999";
     if (slice_equal(name, SLICE("title")))
         (void)text_clean(v->title, sizeof v->title, slice_trim(value));
     if (slice_equal(name, SLICE("author")))
@@ -210,7 +210,7 @@ static const char *read_list_parameter(struct slice name, struct slice value, st
     v->status = rfc_status_parse(value);
     return slice_equal_nocase(value, slice_of(rfc_status_text(v->status)))
                ? NULL
-               : "status needs a status, such as Internet+Standard";
+               : "'status' must be an RFC status, such as Internet+Standard";
 }
 
 /* Returns what is wrong; NULL: nothing. Unknown parameters are ignored. */
@@ -218,30 +218,30 @@ static const char *read_parameter(struct slice name, struct slice value, struct 
 {
     uint32_t limit = 0;
     if (slice_equal(name, SLICE("q")) && query_parse(value, &v->request.query) != DI_OK)
-        return "q has more than 256 bytes";
+        return "'q' must not be longer than 256 bytes";
     if (slice_equal(name, SLICE("current")))
         v->request.only_current = !slice_equal(value, SLICE("0"));
     if (slice_equal(name, SLICE("rfcs")) &&
         (v->rfcs.count > 0 || !number_set_parse(&v->rfcs, value) ||
          v->rfcs.count > SEARCH_LIMIT_MAX))
-        return "rfcs needs at most 100 numbers in ascending order";
+        return "'rfcs' must list at most 100 numbers, in ascending order";
     if (slice_equal(name, SLICE("rfcs")) || slice_equal(name, SLICE("own")))
         v->is_of_peer = true;
     if (slice_equal(name, SLICE("propose")))
         v->takes_proposals = true;
     if (slice_equal(name, SLICE("in")) && !text_parse_u32(value, RFC_NUMBER_MAX, &v->within))
-        return "in needs the number of an RFC";
+        return "'in' must be an RFC number";
     if (slice_equal(name, SLICE("section")))
         (void)text_clean(v->section, sizeof v->section, value);
     if (slice_equal(name, SLICE("hit")))
         (void)text_clean(v->hit, sizeof v->hit, value);
     if (slice_equal(name, SLICE("against")) &&
         (rfc_place_parse(value, &v->against) == RFC_PLACE_NONE || v->against.rfc == 0))
-        return "against needs a place, such as 9110%238.3";
+        return "'against' must be an RFC or a section, such as 9110%238.3";
     if (!slice_equal(name, SLICE("limit")))
         return read_list_parameter(name, value, v);
     if (!text_parse_u32(value, SEARCH_LIMIT_MAX, &limit) || limit == 0)
-        return "limit needs a number from 1 to 100";
+        return "'limit' must be a number between 1 and 100";
     v->request.limit = limit;
     return NULL;
 }
@@ -296,13 +296,13 @@ bool route_find(struct slice path, struct slice query, struct visit *v, struct w
     if (fault->status != 0 || !(v->route->needs & NEEDS_WORDS))
         return true;
     if (v->within != 0 && !search_within(v->within, &v->request.query))
-        wire_fault_set(fault, 414, "q is too long");
+        wire_fault_set(fault, 414, "'q' is too long");
     else if (v->route->write == write_results && q->typed[0] == '\0')
         wire_fault_set(fault, 302, "./");
     else if (v->route->write == write_results && query_is_place(q) && q->rfc_count == 1)
         lead_to_place(q, fault);
     else if (q->typed[0] == '\0')
-        wire_fault_set(fault, 400, "the words are missing: add ?q=WORDS");
+        wire_fault_set(fault, 400, "missing search terms; add ?q=WORDS to the URL");
     return true;
 }
 

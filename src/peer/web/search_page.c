@@ -104,12 +104,10 @@ static void put_doubts(struct buf *out, const struct consult_gaps *gaps,
 {
     put_gaps(out, gaps);
     if (!gaps->has_index)
-        html_put(
-            out,
-            "<p class=\"notice\">This peer keeps no search index of its own texts. They are in "
-            "the <a href=\"rfc/\">list of all files</a>.</p>\n");
+        html_put(out, "<p class=\"notice\">This peer has no search index for its own RFCs. You can "
+                      "browse them in the <a href=\"rfc/\">list of all files</a>.</p>\n");
     if (r->count == 0)
-        html_put(out, "<p>No RFC was found. Try other words.</p>\n");
+        html_put(out, "<p>No RFCs found. Try different keywords.</p>\n");
     const char capital[] = {(char)toupper((unsigned char)r->remark[0]), '\0'};
     if (r->remark[0] != '\0')
         html_put(out, "<p class=\"faint\">%s%s</p>\n", capital, r->remark + 1);
@@ -132,7 +130,7 @@ enum di_err search_page(const struct visit *v, const struct page_source *from, s
     html_put(out, "<p class=\"about\">");
     other.only_current = !other.only_current;
     put_search_link(out, &other,
-                    other.only_current ? "Leave out obsolete RFCs" : "Include obsolete RFCs");
+                    other.only_current ? "Exclude obsolete RFCs" : "Include obsolete RFCs");
     html_put(out, "</p>\n");
     put_doubts(out, &gaps, &results);
     html_put(out, "<ol class=\"hits\">\n");

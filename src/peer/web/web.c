@@ -96,15 +96,15 @@ static void answer_failure(const struct job *job, enum di_err err)
     struct wire_fault fault;
     struct buf answer;
     if (err == DI_NOT_FOUND)
-        wire_fault_set(&fault, 404, "nothing is known here about that RFC");
+        wire_fault_set(&fault, 404, "this peer has no information about that RFC");
     else if (err == DI_CANCELLED)
-        wire_fault_set(&fault, 503, "the answer would take too long");
+        wire_fault_set(&fault, 503, "the request would take too long to process");
     else if (err == DI_BUSY || err == DI_CORRUPT)
-        wire_fault_set(&fault, 503, "the library is being read: try again in a second");
+        wire_fault_set(&fault, 503, "the library is still being scanned; try again in a second");
     else if (err == DI_LIMIT)
         wire_fault_set(&fault, 500, "the page would be too long");
     else
-        wire_fault_set(&fault, 500, "the library or its search index cannot be read: %s",
+        wire_fault_set(&fault, 500, "cannot read the library or its search index: %s",
                        di_err_text(err));
     buf_init(&answer, WIRE_HEAD_MAX);
     service_error_format(&answer, &job->wire, &fault);
@@ -207,10 +207,10 @@ static void queue_job(struct lane *l, struct service_request *q, struct visit *v
     lock_acquire(&w->lock);
     int64_t *full_us = allowance_locked(w, net_conn_remote(q->conn), q->now_us);
     if (l->count == QUEUE_MAX || *full_us - q->now_us > ALLOWANCE_US) {
-        wire_fault_set(fault, 429, "too many questions: ask again in a second");
+        wire_fault_set(fault, 429, "too many requests; try again in a second");
     } else if (job == NULL || w->stop || atomic_load(&w->unsent_bytes) > UNSENT_MAX ||
                (!l->thread.started && thread_start(&l->thread, name, run, l) != DI_OK)) {
-        wire_fault_set(fault, 503, "no page can be written now: try again in a second");
+        wire_fault_set(fault, 503, "cannot generate the page right now; try again in a second");
     } else {
         *full_us += COST_US;
         service_close_if_asked(q->conn, q->wire);

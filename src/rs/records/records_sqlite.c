@@ -258,10 +258,11 @@ static void finish_batch(struct batch *b, enum di_err err)
 static void report(struct record_store *s, enum di_err err)
 {
     if (err != DI_OK && !s->failing)
-        log_write(LOG_ERROR, "records cannot be written to %s: %s (%s); trying on", s->path,
+        log_write(LOG_ERROR,
+                  "cannot write the registration records to %s: %s (%s); will keep trying", s->path,
                   di_err_text(err), sqlite3_errmsg(s->db));
     else if (err == DI_OK && s->failing)
-        log_write(LOG_WARN, "records are written to %s again", s->path);
+        log_write(LOG_WARN, "resumed writing the registration records to %s", s->path);
     s->failing = err != DI_OK;
 }
 
@@ -282,8 +283,8 @@ static void run(void *arg)
 
 /* fish has another form of loop, so sh runs this one. */
 #define DAMAGED_FORMAT                                                                             \
-    "%.30s is damaged or not ours. To set it aside and begin anew: "                               \
-    "cd %s && sh -c 'for f in %.30s*; do mv $f damaged-$f; done'"
+    "%.30s is damaged or not a p2pdi file. To set it aside, run: cd %s && sh -c 'for f in "        \
+    "%.30s*; do mv $f damaged-$f; done'"
 
 /*
  * Writes to `why` that the file is damaged, with a shell command that sets the file and its log
@@ -331,7 +332,7 @@ static enum di_err tidy(struct record_store *s, int64_t wall_s, size_t keep_max)
         err = run_once(s->db, RECORDS_DELETE_MORE, wall_s, (int64_t)keep_max);
     int gone = sqlite3_total_changes(s->db) - before;
     if (err == DI_OK && gone > 0)
-        log_write(LOG_INFO, "records: %d of peers that are gone were deleted", gone);
+        log_write(LOG_INFO, "deleted old records of inactive peers: %d", gone);
     return err;
 }
 
@@ -459,8 +460,8 @@ enum di_err record_store_open(const char *path, struct record_store **out, char 
         if (err == DI_CORRUPT)
             say_damaged(path, why);
         else
-            (void)snprintf(why, DI_WHY_SIZE, "cannot open the records %.160s: %s", path,
-                           di_err_text(err));
+            (void)snprintf(why, DI_WHY_SIZE, "cannot open the registration database %.160s: %s",
+                           path, di_err_text(err));
         store_free(s);
         return err;
     }

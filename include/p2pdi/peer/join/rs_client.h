@@ -13,11 +13,11 @@
 
 /* The hint for the user if a server answers in another protocol, or closes without an answer. */
 #define RS_STRANGE_HINT                                                                            \
-    "check --rs, and the server behind a forward or proxy; a server of the original experiment "   \
-    "needs --classic"
+    "check --rs and, if you use port forwarding or a proxy, the server behind it; for the "        \
+    "original experiment's server, pass --classic"
 /* The hint for the user if a server does not answer in time. */
 #define RS_SILENT_HINT                                                                             \
-    "check --rs and the network; a server of the original experiment needs --classic"
+    "check --rs and the network; for the original experiment's server, pass --classic"
 
 struct rs_client;
 
