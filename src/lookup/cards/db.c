@@ -90,7 +90,7 @@ static ino_t inode_of(const char *path)
 
 static void delete_locked(const struct db *db)
 {
-    log_write(LOG_WARN, "%s is made anew: another version of p2pdi wrote it, or it is damaged",
+    log_write(LOG_WARN, "rebuilding %s: it is damaged or was written by another version of p2pdi",
               db->path);
     sqlite_delete(db->path);
 }

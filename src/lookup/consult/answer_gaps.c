@@ -90,9 +90,9 @@ static void say_silent_peers(const struct others *o, struct consult_gaps *g)
     }
     if (silent > 0) {
         const char *plural = silent == 1 ? "" : "s";
-        const char *more = silent > SILENT_NAMED_MAX ? " and more" : "";
+        const char *more = silent > SILENT_NAMED_MAX ? " and others" : "";
         const char *hint = needs_tunnel ? "; " DI_TUNNEL_HINT : "";
-        consult_say(g, MISSING "%zu peer%s did not answer in time: %.*s%s%s", silent, plural,
+        consult_say(g, MISSING "%zu peer%s did not respond in time: %.*s%s%s", silent, plural,
                     (int)names.len, buf_bytes(&names), more, hint);
     }
     buf_fini(&names);
@@ -115,14 +115,14 @@ static void say_peers(const struct consult *c, struct consult_gaps *g)
     if (indexing > 0 || g->lacks.starting > 0)
         g->is_early = true;
     say_silent_peers(o, g);
-    say_count(g, unasked, "peer was not asked: the server has no tunnel left",
-              "peers were not asked: the server has no tunnel left");
-    say_count(g, busy, "peer has too many questions", "peers have too many questions");
+    say_count(g, unasked, "peer was not queried because the server has no free tunnels",
+              "peers were not queried because the server has no free tunnels");
+    say_count(g, busy, "peer is too busy", "peers are too busy");
     say_count(g, indexing, "peer is still indexing", "peers are still indexing");
-    say_count(g, g->lacks.starting, "peer is still reading its library",
-              "peers are still reading their libraries");
+    say_count(g, g->lacks.starting, "peer is still scanning its library",
+              "peers are still scanning their libraries");
     if (g->lacks.has_asked_few)
-        consult_say(g, MISSING "only %d of %zu peers were asked", CROWD_PEERS_MAX, c->peer_count);
+        consult_say(g, MISSING "only %d of %zu peers were queried", CROWD_PEERS_MAX, c->peer_count);
 }
 
 static void say_unread(void *gaps, const struct number_set *rfcs, const char *why)
@@ -138,9 +138,9 @@ static void say_index(const struct consult_library *l, struct consult_gaps *g)
     struct fulltext *f = l->from.fulltext;
     const size_t cut = g->lacks.has_searched ? fulltext_cut(f) : 0;
     if (!fulltext_each_unread(f, say_unread, g))
-        say_count(g, fulltext_unread(f), "text could not be read", "texts could not be read");
+        say_count(g, fulltext_unread(f), "RFC could not be read", "RFCs could not be read");
     if (cut > 0)
-        consult_say(g, MISSING "of %zu long text%s only the first %zu MiB are searched", cut,
+        consult_say(g, MISSING "in %zu very long RFC%s, only the first %zu MiB are searched", cut,
                     cut == 1 ? "" : "s", FULLTEXT_TEXT_MAX >> 20);
 }
 
@@ -153,15 +153,15 @@ static void say_list(struct cards *cards, enum cards_part part, struct consult_g
         consult_say(g, "%s", trouble);
     cards_damaged(cards, part, &damaged);
     const struct consult_named named = name_all(&damaged);
-    say_rfcs(g, before, &named, "has a damaged entry, which is skipped",
-             "have damaged entries, which are skipped");
+    say_rfcs(g, before, &named, "has a damaged entry, which was skipped",
+             "have damaged entries, which were skipped");
     number_set_fini(&damaged);
 }
 
 static void say_cards(const struct consult_library *l, struct consult_gaps *g)
 {
     if (cards_are_stale(l->from.cards))
-        consult_say(g, MISSING "new titles or errata are still being read");
+        consult_say(g, MISSING "new titles or errata are still being loaded");
     for (enum cards_part part = CARDS_INDEX; part <= CARDS_ERRATA; part++)
         if (l->parts & part)
             say_list(l->from.cards, part, g);
@@ -169,7 +169,7 @@ static void say_cards(const struct consult_library *l, struct consult_gaps *g)
 
 static const char *why_not_kept(const struct consult_library *l, enum di_err err)
 {
-    return l->place.state == NULL ? "there is none" : state_why_not_kept(err);
+    return l->place.state == NULL ? "no such directory is available" : state_why_not_kept(err);
 }
 
 static void say_library(const struct consult_library *l, struct consult_gaps *g)
@@ -181,10 +181,10 @@ static void say_library(const struct consult_library *l, struct consult_gaps *g)
     if (l->from.cards != NULL)
         say_cards(l, g);
     if (l->index_err != DI_OK)
-        consult_say(g, MISSING "the search index cannot be kept in the state directory: %s",
+        consult_say(g, MISSING "cannot store the search index in the state directory: %s",
                     why_not_kept(l, l->index_err));
     else if (l->cards_err != DI_OK)
-        consult_say(g, "titles and errata cannot be kept in the state directory: %s",
+        consult_say(g, "cannot store titles and errata in the state directory: %s",
                     why_not_kept(l, l->cards_err));
 }
 
@@ -226,33 +226,38 @@ enum di_err consult_end(struct consult *c, struct consult_gaps *g, enum di_err e
                                .is_early = lacks.lacks_index && !is_stuck(c),
                                .lacks = lacks};
     if (lacks.unlisted != 0)
-        consult_say(g, "the text of RFC %u is unchecked: the signed list does not name it",
+        consult_say(g, "the text of RFC %u is unchecked because it is not in the signed list",
                     lacks.unlisted);
     if (lacks.has_loose_facts)
-        consult_say(g,
-                    "titles, status, successors or errata are unchecked: the signed list does not "
-                    "vouch for them");
-    say_rfcs(g, "", &lacks.differing, "here differs from the signed list, and is not shown",
-             "here differ from the signed list, and are not shown");
-    say_rfcs(g, "", &lacks.unread, "here cannot be read", "here cannot be read");
-    say_rfcs(g, MISSING, &lacks.uncompared, "is not at hand, so no section was compared with it",
-             "are not at hand, so no section was compared with them");
+        consult_say(g, "some titles, statuses, successors or errata are unchecked because the "
+                       "signed list does not cover them");
+    say_rfcs(g, "", &lacks.differing,
+             "in this library differs from the signed list and is not shown",
+             "in this library differ from the signed list and are not shown");
+    say_rfcs(g, "", &lacks.unread, "in this library cannot be read",
+             "in this library cannot be read");
+    say_rfcs(g, MISSING, &lacks.uncompared,
+             "is not available, so no sections were compared with it",
+             "are not available, so no sections were compared with them");
     if (lacks.lacks_authors)
-        consult_say(g, "without an rfc-index.txt, only the texts here tell their authors");
-    if (lacks.undated > 0)
-        consult_say(g, "RFCs that are left out since their year is not known: %zu", lacks.undated);
-    if (lacks.lacks_index && is_stuck(c))
         consult_say(g,
-                    MISSING "some texts are not in the search index, which cannot be written here");
+                    "without rfc-index.txt, authors are known only for the RFCs in this library");
+    if (lacks.undated > 0)
+        consult_say(g, "RFCs omitted because their publication year is unknown: %zu",
+                    lacks.undated);
+    if (lacks.lacks_index && is_stuck(c))
+        consult_say(g, MISSING
+                    "some RFCs are missing from the search index, which cannot be updated here");
     else if (lacks.lacks_index)
-        consult_say(g, MISSING "the texts are still being indexed");
+        consult_say(g, MISSING "the RFCs are still being indexed");
     if (lacks.has_kept_words)
-        consult_say(g, MISSING "some peers were not asked: the registration server does not "
-                               "answer, or this machine has moved");
+        consult_say(g, MISSING "some peers were not queried because the registration server is not "
+                               "responding or this machine has changed networks");
     if (c->others != NULL)
         say_peers(c, g);
-    (void)snprintf(limit, sizeof limit, "only the first %zu MiB are read", INFO_TEXT_MAX >> 20);
-    say_rfcs(g, MISSING "of ", &lacks.cut, limit, limit);
+    (void)snprintf(limit, sizeof limit, "had to be truncated to the first %zu MiB",
+                   INFO_TEXT_MAX >> 20);
+    say_rfcs(g, MISSING, &lacks.cut, limit, limit);
     for (size_t i = 0; i < CONSULT_LIBRARIES; i++)
         say_library(&c->libraries[i], g);
     if (lacks.tells_standing &&

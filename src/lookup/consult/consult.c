@@ -87,7 +87,7 @@ enum di_err consult_open_cards(struct consult *c, struct consult_library *l, uns
         return DI_OK;
     parts |= l->parts;
     consult_close_files(l);
-    consult_step(c, "reading the titles and errata of the library");
+    consult_step(c, "loading the library's titles and errata");
     const unsigned of_file = skips_listing ? parts & ~(unsigned)CARDS_TEXTS : parts;
     const enum di_err file_err =
         c->cfg.state == NULL ? DI_INVALID : cards_open(&l->place, of_file | how, &l->from.cards);

@@ -30,14 +30,14 @@ static void on_progress(void *arg, size_t done, size_t total, uint64_t bytes)
     struct consult *c = arg;
     /* The wait for another writer is over. With many texts, cfg.progress informs the user. */
     if (done == 0)
-        consult_step(c, total < FEW_TEXTS ? "indexing new texts" : NULL);
+        consult_step(c, total < FEW_TEXTS ? "indexing new RFCs" : NULL);
     if (c->cfg.progress != NULL)
         c->cfg.progress(c->cfg.arg, done, total, bytes);
 }
 
 enum di_err consult_build_index(struct consult *c, struct consult_library *l)
 {
-    consult_step(c, "waiting for another process or thread, which is indexing this library");
+    consult_step(c, "waiting for another process or thread to finish indexing this library");
     const enum di_err err = fulltext_update(
         l->from.fulltext, &(struct fulltext_work){.progress = on_progress, .arg = c});
     l->from.is_partial = false;

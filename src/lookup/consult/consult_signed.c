@@ -140,7 +140,7 @@ static void fetch_file(struct consult *c, enum cards_part part, enum companion f
     struct signed_request r = {.others = c->others, .file = file, .dir = c->signed_dir};
     if (c->others == NULL || !is_lacking(c, part, file))
         return;
-    consult_step(c, "getting the signed titles and errata, for this and all later answers");
+    consult_step(c, "downloading the signed titles and errata (they will be cached)");
     r.round.asking = (struct at_once){.count = 1, .ask = ask_for_file};
     (void)!consult_run_round(c, &r.round);
     consult_close_files(&c->libraries[CONSULT_SIGNED]);

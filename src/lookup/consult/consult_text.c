@@ -124,7 +124,7 @@ static enum di_err find_offers(struct text_request *l)
     l->errs = calloc(c->peer_count, sizeof *l->errs);
     if (l->rows == NULL || l->errs == NULL)
         return DI_NOMEM;
-    consult_step(c, "waiting for peers that are slow, or still reading their libraries");
+    consult_step(c, "waiting for peers that are slow or are still scanning their libraries");
     const enum di_err err = run_step(l, c->peer_count, ask_for_offer);
     c->lacks->starting = 0;
     for (size_t i = 0; i < c->peer_count; i++) {
@@ -176,7 +176,7 @@ static enum di_err fetch_from_peers(struct text_request *l)
     /* No holder of the text has sent a signed list. Another peer may have one. */
     if (consult_listing_of(l->rfcs[0]) == CONSULT_NO_LIST)
         consult_fetch_list(l->consult, CONSULT_NEEDED);
-    consult_step(l->consult, "waiting for a holder to send the text");
+    consult_step(l->consult, "waiting for a peer to send the RFC");
     err = run_step(l, 1, download);
     return err == DI_OK ? l->text_errs[0] : err;
 }

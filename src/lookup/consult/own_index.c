@@ -37,7 +37,7 @@ static void on_scanned(void *arg, size_t documents, size_t left_out)
 
 static bool await_scan(struct consult *c, const struct search_place *place, const struct scan *s)
 {
-    consult_step(c, "reading the files of the library for this and all later lists");
+    consult_step(c, "scanning the library's files (the results will be cached)");
     while (!s->is_over && !place->is_cancelled(place->arg))
         clock_nap();
     consult_step(c, NULL);

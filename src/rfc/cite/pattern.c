@@ -223,8 +223,8 @@ bool pattern_explain(struct slice pattern, char why[RFC_SET_WHY_SIZE])
         return false;
     if (pattern_is_missing(pattern)) {
         snprintf(why, RFC_SET_WHY_SIZE,
-                 "only a peer knows what it lacks: p2pdi peer -c 'rfcquery; index missing', with "
-                 "the same options");
+                 "only a peer knows which RFCs it is missing; run p2pdi peer -c 'rfcquery; index "
+                 "missing' with the same options");
         return true;
     }
     while ((part = rfc_set_next(&pattern, UINT32_MAX, &r, &word)) != RFC_SET_END) {
@@ -235,6 +235,7 @@ bool pattern_explain(struct slice pattern, char why[RFC_SET_WHY_SIZE])
     }
     if (numbers && words)
         snprintf(why, RFC_SET_WHY_SIZE,
-                 "with a word among them, numbers are searched for in titles: give them alone");
+                 "numbers that are mixed with words are searched for in titles; to select RFCs by "
+                 "number, specify only numbers");
     return numbers && words;
 }

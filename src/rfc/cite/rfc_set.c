@@ -219,16 +219,16 @@ bool rfc_set_explain(struct slice word, char why[RFC_SET_WHY_SIZE])
     char more[64];
 
     if (user_text_take(&s, "bcp") || user_text_take(&s, "std") || user_text_take(&s, "fyi"))
-        snprintf(more, sizeof(more), "the number of a series: give the RFC's own number");
+        snprintf(more, sizeof(more), "a series number; specify the RFC number instead");
     else if (take_range(&s, UINT32_MAX, &r) && r.last > 0 && long_end(&r) > 0)
-        snprintf(more, sizeof(more), "not clear: write %u-%ju or %u-%u", r.first,
+        snprintf(more, sizeof(more), "ambiguous; write %u-%ju or %u-%u", r.first,
                  (uintmax_t)long_end(&r), r.last, r.first);
     else if (is_good_alone(word))
-        snprintf(more, sizeof(more), "followed by a dash: list what you want, as in 1-4,6-9");
+        snprintf(more, sizeof(more), "followed by a dash; list the RFCs you want, as in 1-4,6-9");
     else if (name.n > 0 && take_number(&name, UINT32_MAX, &number) && peek(name) == '.')
-        snprintf(more, sizeof(more), "no RFC number: write %u", number);
+        snprintf(more, sizeof(more), "not an RFC number; write %u", number);
     else if (user_text_skip(&rest, "0123456789-~.:?*") > 0 && rest.n == 0)
-        snprintf(more, sizeof(more), "no RFC number or range: write 8609 or 8600-8610");
+        snprintf(more, sizeof(more), "not an RFC number or range, such as 8609 or 8600-8610");
     else
         return false;
     snprintf(why, RFC_SET_WHY_SIZE, "'%.*s' is %s", (int)DI_MIN(word.n, WORD_SHOWN), word.p, more);

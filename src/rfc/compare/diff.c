@@ -146,16 +146,17 @@ static bool judge(struct pair *p, struct diff_words w)
     } else if (w.is_too_long) {
         SAY(head, "too long to compare: the limit is %d words on each side", DIFF_WORDS_MAX);
     } else if (has_same_words && p->drawings[0] != p->drawings[1]) {
-        SAY(head, "in the columns of a drawing");
+        SAY(head, "in the alignment of a diagram");
         return false;
     } else if (has_same_words && p->headings[0] != p->headings[1]) {
         SAY(head, "in its heading");
     } else if (has_same_words) {
         head->change = "same";
     } else if (is_alike) {
-        SAY(head, "%zu of %zu words went, %zu came", w.before - w.kept, w.before, w.after - w.kept);
+        SAY(head, "%zu of %zu words removed, %zu added", w.before - w.kept, w.before,
+            w.after - w.kept);
     } else {
-        SAY(head, "written anew");
+        SAY(head, "rewritten");
     }
     return is_alike && head->later_count > 0;
 }
@@ -289,7 +290,8 @@ static void add_new_sections(struct diff *d)
 {
     const size_t note = d->out->count;
 
-    add_note(d, "No section leads to these. They may have words of other sections or RFCs.");
+    add_note(d, "The following sections have no known predecessor. They may contain text from "
+                "other sections or RFCs.");
     for (struct diff_text *t = d->texts + 1; t < d->texts + d->text_count; t++)
         for (struct diff_part *at = t->parts; at < t->end && goes_on(d); at++)
             if (at->predecessors == 0 && !is_contents(at)) {
@@ -324,7 +326,7 @@ static bool add_change_list(struct diff *d, const struct diff_text *t, enum rfc_
     struct rfc_diff_item *item = diff_add(d, RFC_DIFF_CHANGES, &text);
 
     item->later[item->later_count++] = rfc_finding_of(later, &later->sections[best.section], 0, 0);
-    SAY(item, "the authors' own list, which is the authority");
+    SAY(item, "the authors' own list of changes, which is authoritative");
     return true;
 }
 
@@ -344,7 +346,7 @@ static void add_change_lists(struct diff *d, const struct rfc_relatives *replace
                 add_change_list(d, &d->texts[d->text_count - 1], RFC_CHANGES_FROM_VERSION, true)) {
                 struct rfc_diff_item *note = diff_add(d, RFC_DIFF_NOTE, NULL);
 
-                SAY(note, "RFC %u is obsolete, too. Its own diff has the changes since then.",
+                SAY(note, "RFC %u is also obsolete. See its own diff for later changes.",
                     replacers->rfcs[i]);
                 has_any = true;
             }
@@ -357,7 +359,7 @@ static void add_change_lists(struct diff *d, const struct rfc_relatives *replace
             d, &d->texts[i], is_direct ? RFC_CHANGES_FROM_VERSION : RFC_CHANGES_PERHAPS, has_text);
     }
     if (!has_any && has_text)
-        add_note(d, "p2pdi has found no section in which the authors list their changes.");
+        add_note(d, "p2pdi found no section in which the authors list their changes.");
 }
 
 static void add_legend(struct diff *d)
@@ -365,13 +367,12 @@ static void add_legend(struct diff *d)
     struct rfc_diff_item *note = diff_add(d, RFC_DIFF_NOTE, NULL);
 
     SAY(note,
-        "%s are paired " RFC_COMPARED
-        ", which can be wrong. A requirement that went may live on in "
-        "other words.",
+        "%s are matched " RFC_COMPARED ", which can be wrong. A requirement shown as removed may "
+        "still exist with different wording.",
         d->is_named ? "Requirements" : "Sections and requirements");
     if (d->old_rule_count == 0 && d->rule_count > 0)
-        add_note(d, "The older text has no key words such as MUST in capitals. So each requirement "
-                    "counts as one that came, though the rule may be old.");
+        add_note(d, "The older RFC has no uppercase key words such as MUST, so every requirement "
+                    "is counted as added, even if the rule is not new.");
 }
 
 /* Returns false if the text lacks the anchor. *out is NULL for the top, and for no anchor. */
@@ -406,15 +407,16 @@ static bool check_question(struct diff *d, const struct rfc_diff_question *q,
                            const struct rfc_text *old, const struct rfc_notes *notes)
 {
     if (q->anchor[0] == '\0' && q->against_anchor[0] != '\0') {
-        FAIL(d, "name a section of %s, too", rfc_name(old->rfc).text);
+        FAIL(d, "specify a section of %s as well", rfc_name(old->rfc).text);
     } else if (q->against == old->rfc && q->against_anchor[0] == '\0') {
-        FAIL(d, "name another RFC than %u, or two of its sections", old->rfc);
+        FAIL(d, "specify an RFC other than %u, or two of its sections", old->rfc);
     } else if (q->against == 0 && notes->current.count == 0) {
         struct rfc_diff_item *note = diff_add(d, RFC_DIFF_NOTE, NULL);
         const char *hint = "";
 
         if (notes->updated_by.count > 0)
-            hint = " But other RFCs update it. Read the section to find them, and name two places.";
+            hint = " However, other RFCs update it. Read the section to find them, then specify "
+                   "two sections to compare.";
         SAY(note, "RFC %u is not %sobsolete, so there is nothing to compare it with.%s", old->rfc,
             notes->has_index ? "" : "known to be ", hint);
     }
@@ -440,7 +442,7 @@ enum di_err rfc_diff_make(const struct rfc_diff_question *q, const struct rfc_te
     diff_read_rules(&d);
     out->lacks_text = d.text_count == 1;
     if (out->lacks_text) {
-        FAIL(&d, "the text of RFC %u is not at hand", later->rfcs[0]);
+        FAIL(&d, "the text of RFC %u is not available", later->rfcs[0]);
     } else if (d.err == DI_OK && d.is_named) {
         compare_named(&d, diff_part_of(d.texts, section), q->against_anchor);
     } else if (d.err == DI_OK) {
@@ -455,8 +457,8 @@ enum di_err rfc_diff_make(const struct rfc_diff_question *q, const struct rfc_te
             add_new_sections(&d);
     }
     if (d.work <= 0)
-        add_note(&d, "The texts are too large: p2pdi has given up here, at its limit of 16 MB of "
-                     "sections, 8000 requirements or a thousand million pairs of words.");
+        add_note(&d, "The RFCs are too large to compare in full. p2pdi stopped here, at its limit "
+                     "of 16 MB of sections, 8000 requirements or one billion word pairs.");
     diff_free_rules(&d);
     while (d.text_count > 0)
         drop_last_text(&d);

@@ -37,12 +37,12 @@ enum change { CAME, WENT, LEVEL, REWORDED, MOVED, SAME, FROM_ELSEWHERE, CHANGE_C
 
 static const struct {
     const char *key, *counted;
-} changes[] = {[CAME] = {"came", "came"},
-               [WENT] = {"went", "went"},
+} changes[] = {[CAME] = {"came", "added"},
+               [WENT] = {"went", "removed"},
                [LEVEL] = {"level", "changed level"},
                [REWORDED] = {"reworded", "reworded"},
                [MOVED] = {"moved", "moved"},
-               [SAME] = {NULL, "same"},
+               [SAME] = {NULL, "unchanged"},
                [FROM_ELSEWHERE] = {NULL, "from other sections"}};
 
 struct diff_rule {
@@ -314,7 +314,7 @@ static void add_item(struct diff *d, enum change change, const struct diff_rule 
     if (later != NULL)
         item->later[item->later_count++] = place_of(later);
     if (is_opposed) {
-        SAY(item, "other key words; these may be two different rules");
+        SAY(item, "the key words differ; these may be two different rules");
     } else if (change == LEVEL && both != 0) {
         name_levels(item->summary, sizeof(item->summary), "", old->levels);
         name_levels(item->summary, sizeof(item->summary), " became ", later->levels);

@@ -53,10 +53,11 @@ static void write_rule(struct collection *c, const struct item *it, const struct
         if (p->erratum->state == RFC_ERRATUM_VERIFIED &&
             grammar_may_work(c, s->rules.count + strlen(p->erratum->corrected)) &&
             corrects(s, p, r->name))
-            buf_printf(c->out, "; verified erratum %u concerns the next rule, and is not applied\n",
+            buf_printf(c->out,
+                       "; verified erratum %u affects the next rule but has not been applied\n",
                        p->erratum->id);
     if (r->has_list)
-        buf_append_str(c->out, "; the next rule has a list with \"#\", which is written out\n");
+        buf_append_str(c->out, "; the \"#\" list notation in the next rule has been expanded\n");
     write_name(c->out, it);
     if (!r->adds && it->import != NULL) {
         buf_append_str(c->out, " = ");
@@ -69,7 +70,7 @@ static void write_rule(struct collection *c, const struct item *it, const struct
         write_name(c->out, name.n > 0 ? grammar_resolve(c, s, name, r) : NULL);
     }
     if (r->rest != NULL) {
-        buf_append_str(c->out, "\n; this line follows in the text, and is left out: ");
+        buf_append_str(c->out, "\n; omitted the line that follows in the RFC: ");
         grammar_append_ascii(c->out, r->rest);
     }
     buf_append_char(c->out, '\n');
@@ -92,7 +93,8 @@ static void write_namesakes(struct collection *c, const struct item *it)
         } else if ((r->is_broken || it->rule == NULL || r->sum != it->rule->sum) &&
                    (told == NULL || told->section != r->section)) {
             buf_printf(c->out, "; %.*s has %s in ", (int)r->name.n, r->name.p,
-                       r->is_broken ? "a rule that does not parse" : "another rule");
+                       r->is_broken ? "a definition that cannot be parsed"
+                                    : "a different definition");
             write_place(c->out, s, r);
             told = r;
         }
@@ -130,7 +132,7 @@ static void list_left_out(struct collection *c, struct rfc_grammar *g)
             c->items[count++] = (struct item){c->sources, .name = r->name};
         if (is_new)
             buf_printf(&g->left_out, "%s%.*s",
-                       g->left_out.len > 0 ? ", " : "left out, as perhaps no ABNF: ",
+                       g->left_out.len > 0 ? ", " : "omitted as possibly not ABNF: ",
                        (int)r->name.n, r->name.p);
     }
     buf_append_char(&g->left_out, '\0');

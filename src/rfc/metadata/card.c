@@ -53,7 +53,8 @@ const char *rfc_absence_text(enum rfc_absence absence)
     static const char *const words[] = {
         [RFC_NOT_ABSENT] = "",
         [RFC_NOT_ISSUED] = "was never issued",
-        [RFC_WITHOUT_TEXT] = "has no text: it is published only in another format, such as PDF"};
+        [RFC_WITHOUT_TEXT] =
+            "has no plain-text version; it was published only in another format, such as PDF"};
     return words[absence];
 }
 

@@ -8,7 +8,7 @@
 
 #define ZEROS_MAX 1023 /* the most NUL bytes in a row; RFC 734 is padded with 611 */
 
-#define PACKED "it is packed: unpack it"
+#define PACKED "it is compressed or archived; unpack it first"
 #define SIGN(bytes, why)                                                                           \
     {                                                                                              \
         {bytes, sizeof(bytes) - 1}, why                                                            \
@@ -19,29 +19,30 @@ static const struct {
     struct slice start;
     const char *why;
 } signs[] = {
-    SIGN("\x1f\x8b\x08", "it is packed with gzip: unpack it"),
-    SIGN("\x1f\x9d\x90", "it is packed with compress: unpack it"),
-    SIGN("BZh9", "it is packed with bzip2: unpack it"),
-    SIGN("\xfd\x37zXZ", "it is packed with xz: unpack it"),
-    SIGN("\x28\xb5\x2f\xfd", "it is packed with zstd: unpack it"),
-    SIGN("PK\x03\x04", "it is packed with zip: unpack it"),
+    SIGN("\x1f\x8b\x08", "it is compressed with gzip; decompress it first"),
+    SIGN("\x1f\x9d\x90", "it is compressed with compress(1); decompress it first"),
+    SIGN("BZh9", "it is compressed with bzip2; decompress it first"),
+    SIGN("\xfd\x37zXZ", "it is compressed with xz; decompress it first"),
+    SIGN("\x28\xb5\x2f\xfd", "it is compressed with zstd; decompress it first"),
+    SIGN("PK\x03\x04", "it is a zip archive; extract it first"),
     SIGN("7z\xbc\xaf", PACKED),
     SIGN("Rar!\x1a", PACKED),
     SIGN("LZIP\x01", PACKED),
     SIGN("\x04\x22\x4d\x18", PACKED),
-    SIGN("%PDF-", "it is a PDF: name it .pdf"),
-    SIGN("%!PS", "it is PostScript"),
-    SIGN("{\\rtf", "it is rich text (RTF)"),
-    SIGN("\xd0\xcf\x11\xe0", "it is a document of Microsoft Office"),
-    SIGN("bplist00", "it is a web page, saved as an archive"),
-    SIGN("[InternetShortcut]", "it is a link to a web page"),
-    SIGN("StatusCode  ", "it is what PowerShell prints of a download: save that with -OutFile"),
-    SIGN("\x89PNG", "it is a picture"),
-    SIGN("\xff\xd8\xff", "it is a picture"),
-    SIGN("version https://git-lfs", "it is a placeholder of Git LFS: run git lfs pull"),
-    SIGN("HTTP/1.0 ", "it begins with the head of an HTTP answer"),
-    SIGN("HTTP/1.1 ", "it begins with the head of an HTTP answer"),
-    SIGN("HTTP/2 ", "it begins with the head of an HTTP answer"),
+    SIGN("%PDF-", "it is a PDF; change its extension to .pdf"),
+    SIGN("%!PS", "it is a PostScript file"),
+    SIGN("{\\rtf", "it is a rich text (RTF) file"),
+    SIGN("\xd0\xcf\x11\xe0", "it is a Microsoft Office document"),
+    SIGN("bplist00", "it is a web page saved as a web archive"),
+    SIGN("[InternetShortcut]", "it is a shortcut to a web page"),
+    SIGN("StatusCode  ",
+         "it is PowerShell's summary of a download; download the file again with -OutFile"),
+    SIGN("\x89PNG", "it is an image"),
+    SIGN("\xff\xd8\xff", "it is an image"),
+    SIGN("version https://git-lfs", "it is a Git LFS pointer; run git lfs pull"),
+    SIGN("HTTP/1.0 ", "it begins with an HTTP response header"),
+    SIGN("HTTP/1.1 ", "it begins with an HTTP response header"),
+    SIGN("HTTP/2 ", "it begins with an HTTP response header"),
 };
 
 /* What web pages begin with. Not every "<" will do: RFC 674 begins with "<GJOURNAL>". */
@@ -129,17 +130,18 @@ const char *no_text_why(const struct no_text *t)
         if (slice_starts_with(head, signs[i].start))
             return signs[i].why;
     if (t->zeros_max > ZEROS_MAX || t->zeros_max == t->size_bytes)
-        return "it has zeros in place of text, as after a crash or an unfinished download";
+        return "it contains NUL bytes instead of text, probably from a crash or an unfinished "
+               "download";
     if (head.n == 0)
-        return "it has only white space";
+        return "it contains only whitespace";
     if (scan_word(text, tags) > 0)
         return "it is a web page";
     if (is_mhtml(text))
-        return "it is a web page, saved as MHTML";
+        return "it is a web page saved as MHTML";
     if (is_json(head))
-        return "it is JSON, such as the error message of a server";
+        return "it is JSON, possibly an error message from a server";
     if (head.n < sizeof t->head && count_lines(head) <= 2 && contains_word(text, refusals))
-        return "it is the error message of a server";
+        return "it is an error message from a server";
     return NULL;
 }
 

@@ -193,10 +193,11 @@ void rfc_notes_describe(struct buf *out, const struct rfc_notes *n, const struct
         const bool is_successor = f->kind == RFC_FINDING_SUCCESSOR;
 
         if (is_successor)
-            buf_append_str(out, i == 0 ? "In force, " RFC_COMPARED ": " : "and a part of it in ");
+            buf_append_str(out, i == 0 ? "In force, " RFC_COMPARED ": " : "and partly in ");
         else if (i == 0 || f[-1].kind != f->kind)
             buf_append_str(
-                out, "Named by RFCs that update this one (found by p2pdi; there may be more): ");
+                out,
+                "Mentioned in RFCs that update this one (found by p2pdi; there may be more): ");
         buf_printf(out, "RFC %u%s%s", f->rfc, f->section[0] != '\0' ? "#" : "", f->section);
         if (is_successor && f->title[0] != '\0')
             buf_printf(out, " (%s)", f->title);
@@ -370,7 +371,7 @@ static enum di_err write_notes(struct writer *w, const struct rfc_text *t,
     size_t section = (shown & RFC_NOTES_SUCCESSORS) != 0 ? 0 : t->section_count;
 
     if ((shown & RFC_NOTES_SUCCESSORS) != 0) {
-        add_list(w, "Obsolete. In force in its place: ", &n->current);
+        add_list(w, "Obsolete. Replaced by: ", &n->current);
         add_list(w, "Updated by: ", &n->updated_by);
         if (w->count > 0)
             add_line(w, "", SLICE(""));

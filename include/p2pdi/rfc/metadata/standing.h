@@ -10,7 +10,8 @@
  */
 #define RFC_UNKNOWN_BRIEF "standing unknown"
 #define RFC_UNKNOWN_SENTENCE                                                                       \
-    RFC_UNKNOWN_BRIEF ": no rfc-index.txt tells what later RFCs replace or update"
+    RFC_UNKNOWN_BRIEF                                                                              \
+    ": rfc-index.txt is needed to tell whether an RFC has been replaced or updated"
 
 /* If two libraries disagree about an RFC, the higher value is the better informed one. */
 enum rfc_standing {
