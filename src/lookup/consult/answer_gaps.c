@@ -8,7 +8,7 @@
 
 #include <stdio.h>
 
-#define MISSING "something may be missing: "
+#define MISSING "results may be incomplete: "
 #define SILENT_NAMED_MAX 3
 
 void consult_begin(struct consult *c, struct consult_gaps *gaps)
