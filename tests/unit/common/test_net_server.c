@@ -130,8 +130,7 @@ ON_A_SERVER(a_pause_ends_a_message_that_allows_it)
     line_send(fd, "echo the next\n");
     expect_recv(fd, "the next\n");
     /* Nothing more can come, so there is no reason to wait. */
-    line_send(fd, "pause");
-    line_send(fd, " last");
+    line_send(fd, "pause last");
     assert_int_equal(shutdown(fd, SHUT_WR), 0);
     expect_recv(fd, "last");
     expect_recv(fd, "later");
