@@ -1,6 +1,6 @@
 /*
- * What the manual says about each option and example, in whole sentences. Literal text stands in
- * backquotes, and a newline begins a paragraph. Main thread.
+ * The text of the manual: its sections, and what it says about each option and example. Literal text
+ * is in backquotes, and a newline begins a paragraph. Main thread.
  */
 #ifndef P2PDI_HELP_MANUAL_TEXT_H
 #define P2PDI_HELP_MANUAL_TEXT_H
@@ -11,5 +11,33 @@
 extern const char *const manual_options[OPTION_COUNT];
 /* The explanations of each command's two examples, in the order of COMMAND_MAP. */
 extern const char *const manual_examples[COMMAND_COUNT][2];
+
+/* The generated list that follows the text of a section. */
+enum manual_list {
+    MANUAL_NO_LIST,
+    MANUAL_KEYS,
+    MANUAL_COMMANDS,
+    MANUAL_OPTIONS,
+    MANUAL_EXITS,
+    MANUAL_BATCH,
+    MANUAL_EVENTS,
+    MANUAL_LAB
+};
+
+struct manual_section {
+    const char *name, *text;
+    enum manual_list list;
+};
+/* The sections of p2pdi(1) (manual_pages.c). */
+extern const struct manual_section manual_sections[];
+extern const size_t manual_section_count;
+
+/* A page p2pdi-NAME(7). */
+struct manual_topic {
+    const char *name, *summary;
+    struct manual_section section;
+};
+extern const struct manual_topic manual_topics[];
+extern const size_t manual_topic_count;
 
 #endif
