@@ -7,6 +7,7 @@
 #include "p2pdi/front/console/output.h"
 #include "p2pdi/front/options/config.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -18,17 +19,9 @@
 static const struct task {
     enum command first;
     const char *name;
-    /* One line for the whole group, so that the help fits a screen; may be NULL. */
-    const char *summary;
 } tasks[] = {
-    {COMMAND_DEMO, "Share RFCs", NULL},
-    {COMMAND_SEARCH, "Look up", NULL},
-    {COMMAND_CHECK, "Implement", NULL},
-    {COMMAND_UPDATE, "Get RFCs", NULL},
-    {COMMAND_PEERS, "Watch", "List the peers, or show one that is running."},
-    {COMMAND_STATUS, "Diagnose", "Find out how things stand."},
-    {COMMAND_KEY, "Protect it", "Restrict who may join, and sign documents."},
-    {COMMAND_EXPERIMENT, "Teach", NULL},
+    {COMMAND_DEMO, "Share"},      {COMMAND_SEARCH, "Read"},  {COMMAND_CHECK, "Develop"},
+    {COMMAND_UPDATE, "Download"}, {COMMAND_PEERS, "Manage"}, {COMMAND_EXPERIMENT, "Teach"},
 };
 #define TASK_COUNT (sizeof(tasks) / sizeof(tasks[0]))
 
@@ -36,37 +29,30 @@ static void explain_task(struct buf *out, const struct task *t)
 {
     const enum command end = t + 1 < tasks + TASK_COUNT ? t[1].first : COMMAND_COUNT;
 
-    buf_printf(out, "%-15s", t->name);
-    for (enum command c = t->first; c < end; c++) {
-        const struct command_info *info = command_info(c);
-
-        if (t->summary != NULL)
-            buf_printf(out, "%s%s", info->name, c + 1 < end ? ", " : "   ");
-        else
-            buf_printf(out, "%*s%-12s%s\n", c > t->first ? 15 : 0, "", info->name, info->summary);
-    }
-    if (t->summary != NULL)
-        buf_printf(out, "%s\n", t->summary);
+    for (enum command c = t->first; c < end; c++)
+        buf_printf(out, "%-10s%-12s%s\n", c == t->first ? t->name : "", command_info(c)->name,
+                   command_info(c)->summary);
 }
 
 void help_program(struct buf *out)
 {
-    buf_append_str(out,
-                   "Usage: p2pdi COMMAND [OPTION]... [ARGUMENT]...\n"
-                   "With p2pdi, computers get RFCs from each other. You can read them offline.\n");
+    buf_append_str(out, "Usage: p2pdi COMMAND [OPTION]... [ARGUMENT]...\n"
+                        "Share RFCs between computers and read them offline.\n\n");
     for (size_t i = 0; i < TASK_COUNT; i++)
         explain_task(out, &tasks[i]);
-    buf_append_str(
-        out, "Examples:\n"
-             "  p2pdi 9110#8.3           Reads that section. `p2pdi` alone opens the library.\n"
-             "  p2pdi help peer          Lists its options. `man p2pdi` tells more.\n");
+    buf_append_str(out, "\nExamples:\n"
+                        "  p2pdi               Browse the library\n"
+                        "  p2pdi 9110#8.3      Read section 8.3 of RFC 9110\n"
+                        "  p2pdi help peer     List a command's options\n"
+                        "\nSee `man p2pdi` for the full manual.\n");
 }
 
 void help_batch(struct buf *out)
 {
-    buf_append_str(out, "Usage: p2pdi peer -c 'CMD; CMD' | p2pdi peer --batch [FILE]\n"
-                        "Commands stand one a line or with ; between them. # starts a comment."
-                        "\nA command that fails ends the script, unless it has a - before it.\n\n");
+    buf_append_str(
+        out, "Usage: p2pdi peer -c 'CMD; CMD' | p2pdi peer --batch [FILE]\n"
+             "Separate commands with newlines or semicolons. '#' starts a comment.\n"
+             "A failed command stops the script, unless you prefix the command with '-'.\n\n");
     batch_format_help(out);
     buf_append_str(out, "\nExamples:\n  p2pdi peer -c 'rfcquery; index caching'\n"
                         "  p2pdi peer -c 'register; wait peers 1; get 8609 8620-8650; hold'\n");
@@ -74,50 +60,113 @@ void help_batch(struct buf *out)
 
 #define ON_LOOK_UP (ON_CONSULT | ON(LS) | ON(OPEN) | ON(STATUS))
 
-/* How the help describes the defaults that are more than a fixed value. The first matching row counts. */
-static const struct {
+/* A text about an option that applies to some commands. The first matching row of a table counts. */
+struct variant {
     enum option_id id;
     unsigned commands;
-    const char *text;
-} defaults[] = {
-    {OPT_SHARE, ON_LOOK_UP, "the one that `p2pdi status` names"},
-    {OPT_SHARE, ON(DOCTOR) | ON(LIBRARY) | ON(VERIFY), "./rfcs, else the remembered one"},
-    {OPT_RS, ON(STATUS), "your peer's"},
-    {OPT_RS, ON_LOOK_UP, "your peer's, else one here or nearby"},
-    {OPT_RS, ON_ALL, "127.0.0.1:65423, else one nearby"},
-    {OPT_LISTEN, ON(RS), ":65423"},
-    {OPT_LISTEN, ON(PEER) | ON(MIRROR), "its last port, else a free one"},
-    {OPT_LISTEN, ON_ALL, "a free port"},
-    {OPT_LIMIT, ON_ALL, "a screenful; in a pipe 10"},
-    {OPT_PRECOMPRESS, ON(PEER), "yes"},
-    {OPT_UP, ON(RS), "in all tunnels; no limit"},
-    {OPT_TUNNEL, ON(RS), "yes"},
-    {OPT_TUNNEL, ON_ALL, "no; with a key yes"},
-    {OPT_FILES, ON(DEMO), "100"},
-    {OPT_FILES, ON_ALL, "10 from each other"},
+    const char *text; /* NULL ends the table */
 };
+
+/* The descriptions of options that mean something else for one command. */
+static const struct variant effects[] = {
+    {OPT_UP, ON(RS), "limit total tunnel traffic to RATE bytes per second"},
+    {OPT_UP, ON(EXPERIMENT), "limit each peer's uploads to RATE bytes per second"},
+    {OPT_TUNNEL, ON(RS), "provide tunnels to peers behind NAT or a firewall"},
+    {OPT_LISTEN, ON(EXPERIMENT), "listen on this address when leading an experiment"},
+    {0},
+};
+
+/* How the help describes the defaults that are more than a fixed value. */
+static const struct variant defaults[] = {
+    {OPT_SHARE, ON_LOOK_UP, "the library shown by `p2pdi status`"},
+    {OPT_SHARE, ON(DOCTOR) | ON(LIBRARY) | ON(VERIFY),
+     "./rfcs if it exists, otherwise the library remembered from `update` or `mirror`"},
+    {OPT_RS, ON(STATUS), "your running peer's server"},
+    {OPT_RS, ON_LOOK_UP, "your running peer's server, or one on this machine or the local network"},
+    {OPT_RS, ON_ALL, "127.0.0.1:65423, or a server found on the local network"},
+    {OPT_LISTEN, ON(RS), ":65423"},
+    {OPT_LISTEN, ON(PEER) | ON(MIRROR), "the previous port, or any free port"},
+    {OPT_LISTEN, ON_ALL, "any free port"},
+    {OPT_FROM, ON_ALL, "the RFC Editor"},
+    {OPT_STATE, ON_ALL, "~/.local/state/p2pdi"},
+    {OPT_WORKERS, ON_ALL, "2 per core, minimum 4"},
+    {OPT_LIMIT, ON_ALL, "10, or fewer to fit the screen"},
+    {OPT_PRECOMPRESS, ON(PEER), "yes"},
+    {OPT_PRECOMPRESS, ON(MIRROR), "no"},
+    {OPT_UP, ON_ALL, "no limit"},
+    {OPT_DOWN, ON_ALL, "no limit"},
+    {OPT_WIFI, ON_ALL, "detect automatically"},
+    {OPT_TUNNEL, ON(RS), "yes"},
+    {OPT_TUNNEL, ON_ALL, "only with a network key"},
+    {OPT_KEY, ON_ALL, "~/.config/p2pdi/key"},
+    {OPT_WEB, ON_ALL, "all, or local with a network key"},
+    {OPT_SEARCH, ON_ALL, "yes"},
+    {OPT_REPEAT, ON_ALL, "1"},
+    {OPT_RFCS, ON_ALL, "generate sample documents"},
+    {OPT_PEERS, ON_ALL, "6"},
+    {OPT_FILES, ON(DEMO), "100"},
+    {OPT_FILES, ON_ALL, "50 with six peers"},
+    {OPT_SIZE, ON_ALL, "sizes vary like those of real RFCs"},
+    {0},
+};
+
+static const char *variant_of(const struct variant *v, enum option_id id, enum command c)
+{
+    while (v->text != NULL && (v->id != id || (v->commands >> c & 1U) == 0))
+        v++;
+    return v->text;
+}
+
+static const char *effect_of(enum option_id id, enum command c)
+{
+    const char *text = variant_of(effects, id, c);
+
+    return text != NULL ? text : option_info(id)->help;
+}
 
 static const char *default_of(enum option_id id, enum command c)
 {
-    for (size_t i = 0; i < sizeof(defaults) / sizeof(defaults[0]); i++)
-        if (defaults[i].id == id && (defaults[i].commands >> c & 1U) != 0)
-            return defaults[i].text;
-    return option_info(id)->value != NULL ? option_info(id)->deflt : NULL;
+    const char *text = variant_of(defaults, id, c);
+
+    return text == NULL && option_info(id)->value != NULL ? option_info(id)->deflt : text;
 }
 
-/* Writes an option's line of help: "-q, --quiet", its effect, and its default unless deflt is NULL. */
-static void explain_option(struct buf *out, const struct option_info *o, const char *deflt)
+/* Writes a text that starts at COLUMN, in as many lines as it needs. Returns the last line's length. */
+static size_t wrap_explanation(struct buf *out, struct slice text)
 {
-    char letter[8] = "", left[LINE_MOST];
+    for (;;) {
+        const size_t n = output_fit(text, LINE_MOST - COLUMN);
+
+        buf_append(out, text.p, n);
+        text = slice_trim((struct slice){text.p + n, text.n - n});
+        if (text.n == 0)
+            return COLUMN + n;
+        buf_printf(out, "\n%*s", COLUMN, "");
+    }
+}
+
+/* Writes an option's help: "-q, --quiet", its effect, and its default unless deflt is NULL. */
+static void explain_option(struct buf *out, const struct option_info *o, const char *effect,
+                           const char *deflt)
+{
+    char letter[8] = "", left[LINE_MOST], label[2 * LINE_MOST];
     const char *value = o->value != NULL ? o->value : "";
     const bool needs_blank = o->value != NULL && strncmp(o->value, "[=", 2) != 0;
 
     if (o->letter != 0)
         snprintf(letter, sizeof(letter), "-%c, ", o->letter);
     snprintf(left, sizeof(left), "%s--%s%s%s", letter, o->name, needs_blank ? " " : "", value);
-    buf_printf(out, "  %-*s%s", COLUMN - 2, left, o->help);
-    if (deflt != NULL)
-        buf_printf(out, " (%s)", deflt);
+    buf_printf(out, "  %-*s", COLUMN - 2, left);
+    const size_t used = wrap_explanation(out, slice_of(effect));
+
+    if (deflt != NULL) {
+        snprintf(label, sizeof(label), "(default: %s)", deflt);
+        if (used + 1 + strlen(label) <= LINE_MOST)
+            buf_append_char(out, ' ');
+        else
+            buf_printf(out, "\n%*s", COLUMN, "");
+        (void)wrap_explanation(out, slice_of(label));
+    }
     buf_append_char(out, '\n');
 }
 
@@ -131,8 +180,6 @@ static enum option_group group_of(enum option_id id)
 
     if (id == OPT_SHARE || id == OPT_RS)
         return GROUP_WHERE;
-    if (id == OPT_BELL || id == OPT_WIFI) /* `p2pdi peer --help` has to fit a screen */
-        return GROUP_SHARED;
     for (enum command c = 0; c < COMMAND_COUNT; c++)
         if (option_applies(id, c))
             commands++;
@@ -143,15 +190,17 @@ static enum option_group group_of(enum option_id id)
 
 static void name_shared_options(struct buf *out, enum command c)
 {
-    size_t line = out->len;
+    buf_append_str(out, "\nShared options (see `p2pdi help options`):\n ");
+    size_t line = out->len - 1;
 
-    buf_append_str(out, "Also (`p2pdi help options`):");
     for (enum option_id i = 0; i < OPTION_COUNT; i++) {
         const struct option_info *o = option_info(i);
 
         if (!option_applies(i, c) || group_of(i) != GROUP_SHARED)
             continue;
-        if (out->len - line + strlen(" --") + strlen(o->name) > LINE_MOST) {
+        const size_t width = o->letter != 0 ? strlen(" -q") : strlen(" --") + strlen(o->name);
+
+        if (out->len - line + width > LINE_MOST) {
             line = out->len + 1;
             buf_append_str(out, "\n ");
         }
@@ -165,10 +214,11 @@ static void name_shared_options(struct buf *out, enum command c)
 
 void help_shared_options(struct buf *out)
 {
-    buf_append_str(out, "Many commands share these options. =no undoes one that takes no value.\n");
+    buf_append_str(out, "These options are shared by many commands.\n"
+                        "To turn off a flag, append =no, as in --quiet=no.\n\n");
     for (enum option_id i = 0; i < OPTION_COUNT; i++)
         if (group_of(i) == GROUP_SHARED)
-            explain_option(out, option_info(i), NULL);
+            explain_option(out, option_info(i), option_info(i)->help, default_of(i, COMMAND_PEER));
 }
 
 /* Is the word that name, or its plural? */
@@ -186,12 +236,15 @@ static bool explain_batch_word(struct buf *out, const char *word)
 {
     for (enum batch_verb i = 0; i < BATCH_VERBS; i++) {
         const struct batch_info *b = batch_info(i);
+        char text[HELP_SENTENCES_MAX];
 
         if (strcasecmp(word, b->word) != 0)
             continue;
         buf_printf(out, "  %s%s%s\n", b->word, *b->arguments == '\0' ? "" : " ", b->arguments);
-        output_wrap(out, 0, slice_of(b->help));
-        buf_append_str(out, "\nThis is a command for a peer. `p2pdi help batch` lists them all.\n");
+        snprintf(text, sizeof(text), "%c%s.", toupper((unsigned char)*b->help), b->help + 1);
+        output_wrap(out, 0, slice_of(text));
+        buf_append_str(out,
+                       "\nThis is a batch command. See `p2pdi help batch` for the full list.\n");
         return true;
     }
     return false;
@@ -204,14 +257,14 @@ bool help_option(struct buf *out, const char *word)
     for (enum option_id i = 0; i < OPTION_COUNT; i++) {
         if (!is_name(word, option_info(i)->name))
             continue;
-        explain_option(out, option_info(i), NULL);
+        explain_option(out, option_info(i), option_info(i)->help, NULL);
         output_wrap(out, 0, slice_of(manual_options[i]));
         buf_append_char(out, '\n');
         is_known = true;
     }
     if (!is_known)
         return explain_batch_word(out, word);
-    buf_append_str(out, "`man p2pdi` tells more.\n");
+    buf_append_str(out, "See `man p2pdi` for more information.\n");
     return true;
 }
 
@@ -219,17 +272,31 @@ void help_command(struct buf *out, enum command c)
 {
     const struct command_info *info = command_info(c);
 
-    buf_printf(out, "Usage: p2pdi %s [OPTION]...%s%s\n%s\n", info->name,
+    buf_printf(out, "Usage: p2pdi %s [OPTION]...%s%s\n%s.\n", info->name,
                *info->arguments == '\0' ? "" : " ", info->arguments, info->summary);
     if (c == COMMAND_CHECK)
         buf_append_str(
-            out, "To accept one, write \"p2pdi: ignore\" in its line or in the line above.\n");
-    for (enum option_group group = 0; group < GROUP_SHARED; group++)
-        for (enum option_id i = 0; i < OPTION_COUNT; i++)
-            if (option_applies(i, c) && group_of(i) == group)
-                explain_option(out, option_info(i), default_of(i, c));
+            out, "To suppress a finding, write \"p2pdi: ignore\" on its line or the line above.\n");
+    if (c == COMMAND_KEY)
+        buf_append_str(
+            out, "\n  new                        create a key\n"
+                 "  add                        add a key that was created on another machine\n"
+                 "  show                       print the keys\n"
+                 "  drop NAME                  remove the key with this name\n"
+                 "\nWithout an argument, the command lists the names of the keys.\n");
+    const size_t before_options = out->len;
+
+    for (enum option_group group = 0; group < GROUP_SHARED; group++) {
+        for (enum option_id i = 0; i < OPTION_COUNT; i++) {
+            if (!option_applies(i, c) || group_of(i) != group)
+                continue;
+            if (out->len == before_options)
+                buf_append_char(out, '\n');
+            explain_option(out, option_info(i), effect_of(i, c), default_of(i, c));
+        }
+    }
     name_shared_options(out, c);
-    buf_printf(out, "Examples:\n  %s\n  %s\n", info->examples[0], info->examples[1]);
+    buf_printf(out, "\nExamples:\n  %s\n  %s\n", info->examples[0], info->examples[1]);
 }
 
 void help_settings(struct buf *out, const struct options *o)

@@ -11,7 +11,6 @@
 #include <string.h>
 
 #define LINE_MOST 72
-#define SENTENCES_MAX 1024
 
 /* Appends a character. Escapes it if mdoc would interpret it or print another glyph. */
 static void put_char(struct buf *out, char c)
@@ -110,7 +109,7 @@ static void prose(struct buf *out, const char *c)
 /* Appends a help text from a table as sentences: adds the first capital and the last full stop. */
 static void sentences(struct buf *out, const char *help)
 {
-    char text[SENTENCES_MAX];
+    char text[HELP_SENTENCES_MAX];
 
     snprintf(text, sizeof(text), "%c%s.", toupper((unsigned char)*help), help + 1);
     prose(out, text);
@@ -138,7 +137,7 @@ static void commands_of(struct buf *out, bool of_lab)
         if (is_of_lab != of_lab)
             continue;
         item(out, "Cm p2pdi", command_info(i)->name, command_info(i)->arguments);
-        prose(out, command_info(i)->summary);
+        sentences(out, command_info(i)->summary);
         buf_append_str(out, ".Pp\n");
         for (size_t j = 0; j < 2; j++) {
             prose(out, manual_examples[i][j]);
@@ -153,13 +152,13 @@ static void takers(struct buf *text, enum option_id id)
     size_t count = 0, named = 0;
 
     if (option_info(id)->commands == ON_ALL) {
-        buf_append_str(text, "All commands take this option.");
+        buf_append_str(text, "All commands accept this option.");
         return;
     }
     for (enum command c = 0; c < COMMAND_COUNT; c++)
         if (option_applies(id, c))
             count++;
-    buf_append_str(text, "This option is for");
+    buf_append_str(text, "This option applies to");
     for (enum command c = 0; c < COMMAND_COUNT; c++) {
         if (!option_applies(id, c))
             continue;
@@ -189,7 +188,7 @@ static void options_of(struct buf *out, bool of_lab)
         snprintf(name, sizeof(name), "-%s", o->name);
         item(out, macro, name, o->value == NULL ? "" : o->value);
         prose(out, manual_options[i]);
-        buf_init(&text, SENTENCES_MAX);
+        buf_init(&text, HELP_SENTENCES_MAX);
         takers(&text, i);
         buf_append_char(&text, '\0');
         if (buf_status(&text) == DI_OK)
@@ -243,7 +242,7 @@ static void event(struct buf *out, const char *name, const char *more, const cha
     prose(out, more);
     if (**members == '\0')
         return;
-    buf_append_str(out, ".br\nThe object has\n.Va \"");
+    buf_append_str(out, ".br\nFields:\n.Va \"");
     for (size_t i = 0; members[i] != NULL; i++)
         buf_printf(out, "%s%s", i > 0 ? ", " : "", members[i]);
     buf_append_str(out, "\" .\n");
@@ -307,10 +306,11 @@ void help_man(struct buf *out, const char *topic)
         buf_append_str(out, ".Sh SEE ALSO\n.Xr p2pdi 1\n");
         return;
     }
-    buf_append_str(out, " 1\n.Os\n.Sh NAME\n.Nm p2pdi\n.Nd share RFCs peer to peer, for an offline "
-                        "library\n.Sh SYNOPSIS\n"
-                        ".Nm\n.Op Ar rfc Ns Op # Ns Ar section\n"
-                        ".Nm\n.Ar command\n.Op Ar option ...\n.Op Ar argument ...\n");
+    buf_append_str(out,
+                   " 1\n.Os\n.Sh NAME\n.Nm p2pdi\n.Nd share RFCs between computers and read them "
+                   "offline\n.Sh SYNOPSIS\n"
+                   ".Nm\n.Op Ar rfc Ns Op # Ns Ar section\n"
+                   ".Nm\n.Ar command\n.Op Ar option ...\n.Op Ar argument ...\n");
     for (size_t i = 0; i < manual_section_count; i++)
         put_section(out, &manual_sections[i]);
 }

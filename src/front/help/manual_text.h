@@ -7,6 +7,8 @@
 
 #include "p2pdi/front/options/options.h"
 
+#define HELP_SENTENCES_MAX 1024 /* room for the longest help text of a table */
+
 /* The text for each option. The manual adds a sentence that names the commands which take the option. */
 extern const char *const manual_options[OPTION_COUNT];
 /* The explanations of each command's two examples, in the order of COMMAND_MAP. */

@@ -11,7 +11,7 @@
 
 /* Writes `p2pdi --help`, which lists the commands. */
 void help_program(struct buf *out);
-/* Writes `p2pdi COMMAND --help`, which fits a screen of 80 x 24 and ends with two examples. */
+/* Writes `p2pdi COMMAND --help`, which fits 80 columns and ends with two examples. */
 void help_command(struct buf *out, enum command c);
 /* Writes `p2pdi help options`, which explains the options that many commands share. */
 void help_shared_options(struct buf *out);
