@@ -20,52 +20,61 @@
  */
 #define BATCH_MAP(X)                                                                               \
     X(REGISTER, "register", "", "register with the registration server")                           \
-    X(LEAVE, "leave", "", "leave the registration server. `unregister` does the same")             \
-    X(KEEPALIVE, "keepalive", "", "renew the registration. `keep-alive` does the same")            \
-    X(PQUERY, "pquery", "", "get the list of active peers")                                        \
+    X(LEAVE, "leave", "", "unregister from the registration server. `unregister` is an alias")     \
+    X(KEEPALIVE, "keepalive", "", "renew the registration. `keep-alive` is an alias")              \
+    X(PQUERY, "pquery", "", "fetch the list of active peers")                                      \
     X(RFCQUERY, "rfcquery", "[PEER | all]",                                                        \
-      "ask peers what they have and add it to the index. PEER is the id of a peer or its "         \
-      "`HOST:PORT`. Without one, all known peers are asked. `query` does the same")                \
+      "ask peers which RFCs they have. Their answers are added to this peer's index. PEER is a "   \
+      "peer ID or `HOST:PORT`. If it is omitted, all known peers are queried. `query` is an "      \
+      "alias")                                                                                     \
     X(GET, "get", "N... | A-B | all | missing [from PEER] [serial]",                               \
-      "download RFCs. The peer asks who has them, and again every second until it is done. With "  \
-      "`serial` it gets one RFC at a time. The command ends when all are here, or when every "     \
-      "holder has failed and no new one is found. A range, `all` and `missing` mean the RFCs "     \
-      "that peers offer, or those of the signed list. If some of these are still lacking, or a "   \
-      "peer did not answer, the commands go on, but the program ends with 1. `download` and "      \
-      "`getrfc` do the same")                                                                      \
+      "download RFCs. The peer asks which other peers have them, and repeats the query every "     \
+      "second until the download is finished. With `serial`, it downloads one RFC at a time. "     \
+      "The command finishes when all the RFCs have arrived, or when every peer that has them "     \
+      "has failed and no other can be found. A range, `all` and `missing` refer to the RFCs "      \
+      "that peers offer, or to those on the signed list. If some of these are still missing, or "  \
+      "a peer did not respond, the script continues, but the program exits with status 1. "        \
+      "`download` and `getrfc` are aliases")                                                       \
     X(CANCEL, "cancel", "[N... | A-B | all]",                                                      \
-      "cancel downloads, also those that wait. Without numbers all are cancelled")                 \
-    X(UNDO, "undo", "", "on a dashboard, restore what was last cancelled")                         \
+      "cancel running and queued downloads. If no numbers are given, all downloads are "           \
+      "cancelled")                                                                                 \
+    X(UNDO, "undo", "", "undo the last cancellation (only on a dashboard)")                        \
     X(PAUSE, "pause", "",                                                                          \
-      "pause all downloads. They keep their bytes and their places in the queue. Meanwhile a "     \
-      "`get` in a script fails at once")                                                           \
-    X(RESUME, "resume", "", "go on with the downloads")                                            \
+      "pause all downloads. They keep the data received so far and their position in the queue. "  \
+      "While downloads are paused, a `get` in a script fails immediately")                         \
+    X(RESUME, "resume", "", "resume paused downloads")                                             \
     X(LIMIT, "limit", "up | down RATE | off",                                                      \
-      "limit what is sent or received. RATE is as for `--up` and `--down`")                        \
+      "limit the upload or download rate. RATE has the same syntax as for `--up` and `--down`")    \
     X(SYNC, "sync", "[off]",                                                                       \
-      "keep downloading whatever others have. The next command runs meanwhile. `sync off` stops "  \
-      "that, but the downloads that were begun or queued still finish")                            \
+      "keep downloading whatever other peers have. This runs in the background while the script "  \
+      "continues. `sync off` stops it, but downloads that are already running or queued still "    \
+      "finish")                                                                                    \
     X(TUNNEL, "tunnel", "[off]",                                                                   \
-      "let others reach this peer through the server. That is as with `--tunnel`. "                \
-      "`tunnel off` forbids it, and closes the open tunnels")                                      \
-    X(PEERS, "peers", "", "print the active peers")                                                \
+      "accept connections tunnelled through the server. This is equivalent to `--tunnel`. "        \
+      "`tunnel off` disables tunnels and closes any that are open")                                \
+    X(PEERS, "peers", "", "list the active peers")                                                 \
     X(INDEX, "index", "[PATTERN]",                                                                 \
-      "print who has what. PATTERN is numbers and ranges, `missing`, or words of titles. Behind "  \
-      "`title` a number is a word, too: `index title 802`. `ls` does the same")                    \
-    X(TRANSFERS, "transfers", "", "print the running and the finished downloads")                  \
-    X(STATUS, "status", "", "print the state of this peer")                                        \
+      "list RFCs and the peers that have them. PATTERN can be numbers and ranges, `missing`, or "  \
+      "words to find in titles. After the keyword `title`, numbers are treated as words too, as "  \
+      "in `index title 802`. `ls` is an alias")                                                    \
+    X(TRANSFERS, "transfers", "", "list running and finished downloads")                           \
+    X(STATUS, "status", "", "show this peer's status")                                             \
     X(WAIT, "wait", "peers N | rfcs N [timeout SECONDS]",                                          \
-      "wait until N others are known or N RFCs are here. Without `timeout` there is no limit")     \
+      "wait for N other peers, or for N local RFCs. The command finishes when this peer knows "    \
+      "of N other peers, or when its library contains N RFCs. Without `timeout`, it waits "        \
+      "indefinitely")                                                                              \
     X(SLEEP, "sleep", "SECONDS",                                                                   \
-      "wait so many seconds. A time may also have a unit, as in `500ms` or `2m`")                  \
+      "wait for the given number of seconds. The time may also have a unit, as in `500ms` or "     \
+      "`2m`")                                                                                      \
     X(HOLD, "hold", "",                                                                            \
-      "serve until standard input ends or a signal comes. To serve until a signal, give the "      \
+      "serve files until end of input or a signal. To serve until a signal arrives, pass the "     \
       "commands with `-c` or in a file, and add `</dev/null`. The peer registers first, unless "   \
-      "the commands said `leave` or `--manual` was given")                                         \
-    X(HELP, "help", "", "list these commands. `?` does the same")                                  \
+      "the script has run `leave` or `--manual` is set")                                           \
+    X(HELP, "help", "", "list these commands. `?` is an alias")                                    \
     X(QUIT, "quit", "",                                                                            \
-      "leave the server and end. `exit` does the same. Without `quit` or `leave`, a script that "  \
-      "has downloaded serves on while others download from it, for two minutes at most")
+      "unregister and exit. `exit` is an alias. Without `quit` or `leave`, a script that has "     \
+      "downloaded RFCs keeps serving for up to two minutes while other peers are downloading "     \
+      "from it")
 
 enum batch_verb {
 #define X(ID, ...) BATCH_##ID,
