@@ -174,7 +174,7 @@ static enum di_err parse_end(struct parse *p)
     const struct batch_info *info = &verbs[p->out->verb];
 
     if (word.n > 0)
-        return wrong(p, "'%.*s' is one word too many: write %s%s%s", shown(word), word.p,
+        return wrong(p, "unexpected argument '%.*s'; usage: %s%s%s", shown(word), word.p,
                      info->word, *info->arguments == '\0' ? "" : " ", info->arguments);
     return DI_OK;
 }
@@ -231,10 +231,10 @@ static enum di_err parse_option(struct parse *p, struct slice word)
     }
     if (gets && user_text_is(word, "from")) {
         c->from = next_peer(p);
-        return c->from.n > 0 ? DI_OK : wrong(p, "'from' needs a peer: its id or HOST:PORT");
+        return c->from.n > 0 ? DI_OK : wrong(p, "'from' requires a peer ID or HOST:PORT");
     }
     if ((c->count > 0 || c->all) && find_verb(word, &next))
-        return wrong(p, "before '%.*s' belongs a ';' or a new line", shown(word), word.p);
+        return wrong(p, "missing ';' or newline before '%.*s'", shown(word), word.p);
     const char *nearest = nearest_word(word, words, gets ? 4 : 1);
     for (size_t i = 0; i < 4 && nearest != NULL; i++)
         if (words[i] == nearest)
@@ -243,7 +243,7 @@ static enum di_err parse_option(struct parse *p, struct slice word)
         return DI_INVALID;
     if (nearest == NULL && gets && isalpha((unsigned char)word.p[0]))
         *p->hint = "ls WORD..."; /* `ls` finds RFCs by words of their titles */
-    return wrong(p, "'%.*s' is no RFC number, range such as 8600-8610%s", shown(word), word.p,
+    return wrong(p, "'%.*s' is not an RFC number, a range such as 8600-8610%s", shown(word), word.p,
                  gets ? ", 'all' or 'missing'" : " or 'all'");
 }
 
@@ -270,9 +270,10 @@ static enum di_err parse_documents(struct parse *p)
     if (err != DI_OK)
         return err;
     if (c->all && c->count > 0)
-        return wrong(p, "numbers do not go with 'all' or 'missing': give one or the other");
+        return wrong(p, "RFC numbers cannot be combined with 'all' or 'missing'");
     if (c->count == 0 && !c->all && c->verb == BATCH_GET)
-        return wrong(p, "which RFCs? give numbers, ranges A-B, 'all' or 'missing'");
+        return wrong(
+            p, "no RFCs specified; use numbers, ranges such as 8600-8650, 'all' or 'missing'");
     c->all = c->count == 0;
     return DI_OK;
 }
@@ -290,16 +291,16 @@ static enum di_err parse_wait(struct parse *p)
     }
     c->rfcs = user_text_is(what, "rfcs") || user_text_is(what, "rfc");
     if (!c->rfcs && !user_text_is(what, "peers") && !user_text_is(what, "peer"))
-        return wrong(p, "'wait' needs 'peers N' or 'rfcs N'; 'sleep N' waits N seconds");
+        return wrong(p, "'wait' requires 'peers N' or 'rfcs N'; to wait N seconds, use 'sleep N'");
     if (!text_parse_u64(number, UINT32_MAX, &c->number))
-        return wrong(p, "'wait %.*s' needs a number", shown(what), what.p);
+        return wrong(p, "'wait %.*s' requires a number", shown(what), what.p);
     struct slice word = user_text_word(&p->rest);
     if (word.n == 0)
         return DI_OK;
     if (!user_text_is(word, "timeout"))
-        return wrong(p, "'%.*s' is not 'timeout'", shown(word), word.p);
+        return wrong(p, "expected 'timeout', but found '%.*s'", shown(word), word.p);
     if (!parse_time(&p->rest, &c->time_us))
-        return wrong(p, "'timeout' needs seconds, such as 2 or 0.5");
+        return wrong(p, "'timeout' requires a number of seconds, such as 2 or 0.5");
     return parse_end(p);
 }
 
@@ -309,7 +310,7 @@ static enum di_err parse_switch(struct parse *p)
     bool on = true;
 
     if (word.n > 0 && !options_parse_typed_flag(word, &on))
-        return wrong(p, "'%.*s' is neither 'on' nor 'off'", shown(word), word.p);
+        return wrong(p, "expected 'on' or 'off', but found '%.*s'", shown(word), word.p);
     p->out->off = !on;
     return parse_end(p);
 }
@@ -320,11 +321,14 @@ static enum di_err parse_limit(struct parse *p)
 
     p->out->up = user_text_is(way, "up");
     if ((!p->out->up && !user_text_is(way, "down")) || rate.n == 0)
-        return wrong(p, "'limit' needs 'up' or 'down', and a rate or 'off': limit down 500k");
-    if (!user_text_is(rate, "off") && !options_parse_rate(rate, &p->out->number))
         return wrong(
-            p, "'%.*s' is not a rate: write 2MB for bytes, 16Mbit for bits; at least 1k, or off",
-            shown(rate), rate.p);
+            p,
+            "'limit' requires 'up' or 'down' followed by a rate or 'off', as in 'limit down 500k'");
+    if (!user_text_is(rate, "off") && !options_parse_rate(rate, &p->out->number))
+        return wrong(p,
+                     "'%.*s' is not a valid rate; write 2MB for bytes or 16Mbit for bits (at least "
+                     "1k, or 'off' for no limit)",
+                     shown(rate), rate.p);
     return DI_OK;
 }
 
@@ -340,7 +344,7 @@ static enum di_err parse_arguments(struct parse *p)
         return parse_wait(p);
     case BATCH_SLEEP:
         if (!parse_time(&p->rest, &c->time_us))
-            return wrong(p, "'sleep' needs seconds, such as 2 or 0.5");
+            return wrong(p, "'sleep' requires a number of seconds, such as 2 or 0.5");
         break;
     case BATCH_RFCQUERY:
         c->from = next_peer(p);
@@ -395,7 +399,7 @@ enum di_err batch_command_parse(struct slice text, struct batch_command *out,
         *hint = nearest;
     else if (rfc_set_next(&all, WIRE_RFC_MAX, &range, &part) == RFC_SET_RANGE)
         *hint = "get N...";
-    return wrong(&p, "there is no batch command '%.*s'", shown(word), word.p);
+    return wrong(&p, "unknown batch command '%.*s'", shown(word), word.p);
 }
 
 void batch_command_fini(struct batch_command *c)

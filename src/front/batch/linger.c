@@ -65,8 +65,8 @@ void script_linger(const struct batch_session *s)
         return;
     signals_keep_exit_code();
     stop_downloads(s->peer);
-    events_say(s->events, "serving on while others download from here, for %d minutes at most",
-               LIMIT_S / 60);
+    events_say(s->events, "still serving other peers, for up to %d minutes", LIMIT_S / 60);
     if (!await_quiet(s->peer))
-        events_say(s->events, "the time is up, so uploads may be cut off; `hold` serves longer");
+        events_say(s->events,
+                   "time limit reached, so uploads may be interrupted; use `hold` to keep serving");
 }

@@ -42,7 +42,8 @@ static void report_left(const struct batch_session *s, struct batch_text *t)
 
     if (s->peer != NULL && !s->at_prompt && signals_exit_code() == 0 && find_next(s, t, &next))
         events_say(s->events,
-                   "the commands from '%.*s' on were not run; a - before a command lets it fail",
+                   "skipped '%.*s' and any later commands; prefix a command with '-' to ignore its "
+                   "failure",
                    shown(next), next.p);
 }
 
@@ -65,7 +66,8 @@ enum cli_exit script_run_text(struct batch_session *s, const char *name, unsigne
                                 hint);
         /* The remark comes after the command, since a dashboard shows only the last message. */
         if (t.doubt.n > 0 && s->peer != NULL && code == CLI_EXIT_OK)
-            events_say(s->events, "'%.*s' is a comment: if these are RFCs, write them without #",
+            events_say(s->events,
+                       "'%.*s' was treated as a comment; to specify RFC numbers, omit the '#'",
                        shown(t.doubt), t.doubt.p);
         batch_command_fini(&c);
     }

@@ -220,34 +220,37 @@ static bool is_peer(const char *text)
 bool option_value_is_good(enum option_kind kind, const char *text, const char **need)
 {
     static const char *const needs[] = {
-        [KIND_FLAG] = "yes or no",
+        [KIND_FLAG] = "'yes' or 'no'",
         [KIND_THREADS] = "a number from 1 to 256",
         [KIND_COUNTED] = "a number from 1 to 100000",
         [KIND_RESULTS] = "a number from 1 to 100",
         [KIND_SEED] = "a number",
-        [KIND_RATE] = "a rate: write 2MB for bytes, 16Mbit for bits; at least 1k, 0 for no limit",
+        [KIND_RATE] =
+            "a valid rate; write 2MB for bytes or 16Mbit for bits (at least 1k, or 0 for no limit)",
         [KIND_SIZE] = "a size from 2k to 10m",
-        [KIND_SERVERS] = "HOST or HOST:PORT with a port from 1 to 65535, at most 8 between commas",
-        [KIND_LISTEN] = "ADDR, PORT or ADDR:PORT with a port up to 65535",
-        [KIND_PORT] = "a port from 1024 to 65535, or 0 for the one it listens on",
-        [KIND_PEER] = "a peer: its id, or HOST:PORT, as p2pdi peers lists them",
-        [KIND_DIR] = "the name of a directory",
-        [KIND_FILE] = "the name of a file",
-        [KIND_KEY] = "the name of a file, or none",
-        [KIND_SSH_KEY] = "the name of a file",
-        [KIND_SIGNERS] =
-            "a fingerprint, SHA256:..., as p2pdi sign prints it; at most 8 between commas",
-        [KIND_WEB] = "local, all or off",
-        [KIND_REFERENCES] = "normative or all",
-        [KIND_RULE] = "the name of a rule",
+        [KIND_SERVERS] = "a valid server address; use HOST or HOST:PORT with a port from 1 to "
+                         "65535, and separate up to 8 servers with commas",
+        [KIND_LISTEN] = "a valid address; use ADDR, PORT or ADDR:PORT with a port up to 65535",
+        [KIND_PORT] = "a valid port; use 1024 to 65535, or 0 for the listening port",
+        [KIND_PEER] = "a peer ID or HOST:PORT, as listed by `p2pdi peers`",
+        [KIND_DIR] = "a directory name",
+        [KIND_FILE] = "a file name",
+        [KIND_KEY] = "a file name or 'none'",
+        [KIND_SSH_KEY] = "a file name",
+        [KIND_SIGNERS] = "a valid fingerprint; use the SHA256:... value printed by `p2pdi sign`, "
+                         "and separate up to 8 fingerprints with commas",
+        [KIND_WEB] = "'local', 'all' or 'off'",
+        [KIND_REFERENCES] = "'normative' or 'all'",
+        [KIND_RULE] = "a rule name",
         [KIND_NAME] = "a name such as Postel",
         [KIND_YEAR] = "a year such as 2020",
-        [KIND_TASK] = "centralised, best, worst, swarm or all; or 1, 2, 2worst, 3",
-        [KIND_INVITATION] = "HOST:PORT/CODE",
-        [KIND_COMPRESS] = "auto, always or never",
+        [KIND_TASK] =
+            "a valid task; use centralised (1), best (2), worst (2worst), swarm (3) or all",
+        [KIND_INVITATION] = "of the form HOST:PORT/CODE",
+        [KIND_COMPRESS] = "'auto', 'always' or 'never'",
         [KIND_GLOBS] = "a pattern such as vendor or *.min.js",
-        [KIND_BASELINE] = "the name of a file",
-        [KIND_FORMAT] = "text, json, sarif or baseline",
+        [KIND_BASELINE] = "a file name",
+        [KIND_FORMAT] = "'text', 'json', 'sarif' or 'baseline'",
         [KIND_SCRIPT] = "", /* a script's commands are checked later, before any of them runs */
     };
 
