@@ -12,7 +12,7 @@
 #ifdef __GLIBC__
 #include <nss.h>
 #if !__GLIBC_PREREQ(2, 34)
-#error "make bundle needs glibc 2.34 or later (Debian 12), or musl: only these can look up names"
+#error "make bundle needs musl or glibc 2.34 or later (Debian 12) for static host name lookups"
 #endif
 #endif
 
