@@ -3,7 +3,8 @@
 #
 #   bench_library.sh [-v]
 #
-# LIBRARY names the directory with the RFCs, TRUTH the one with the answers (docs/PERFORMANCE.md, "How to measure again").
+# LIBRARY names the directory with the RFCs, TRUTH the one with the answers
+# (docs/PERFORMANCE.md, "Reproducing the measurements").
 # EARLIER may name an earlier p2pdi, whose times for the index and the queries are then measured, too.
 # -v prints each query that fails, and each fault in the texts.
 set -eu

@@ -141,7 +141,7 @@ END
     awk '{printf "| %d | %.0f K | %d | %d | %.0f K | %.0f%% | %.0f K |\n", $1, $13 / 1e3, $15, $19, $17 / 1e3, 100 * $13 / $17, $31 / 1e3}' "$work/growth"
     cat <<'END'
 
-What bounds the neighbours (SCHEDULING.md, "Who asks whom for what"): a peer listens to 8, asks 48 others once when it begins and 4 in a round of two
+What bounds the neighbours (SCHEDULING.md, "Finding holders"): a peer listens to 8, asks 48 others once when it begins and 4 in a round of two
 seconds, whatever the number of peers; a document that none of these offers makes it ask further. So a swarm of N peers exchanges
 a number of messages that grows with N, not with its square.
 END

@@ -121,7 +121,7 @@ static const struct promise {
     {"the budget for quick searches", 3 * S, 25 * MS, FIXED, search_budget, 0},
     {"the budget for slow searches", 3 * S, 25 * MS, FIXED, search_budget, 10},
     {"the budget refills for 100 searches", 2 * S - 20 * MS, 40 * MS, FIXED, searches_after_burst, 100},
-    /* "Finding a server", "A network with a key" and "Limits for each address" */
+    /* "Finding a server", "A network with a key" and "Per-address limits" */
     {"the time for each DISCOVER", 300 * MS, MS, FIXED, no_server_answers, 0},
     {"further servers are named", 50 * MS, MS, FIXED, further_servers_answer, 0},
     {"the RS answers 200 DISCOVERs", S, 20 * MS, FIXED, discoveries_after_burst, 200},

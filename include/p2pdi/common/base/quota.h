@@ -1,5 +1,5 @@
 /*
- * How often each address may do something (PROTOCOL.md "Limits for each address"). An IPv6 network
+ * How often each address may do something (PROTOCOL.md "Per-address limits"). An IPv6 network
  * of 64 bits counts as one address, and loopback has no limit. Any thread.
  *
  * The table has a fixed size and holds no addresses. Two addresses that hash to the same place

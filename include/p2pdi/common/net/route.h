@@ -12,7 +12,7 @@ struct wire_peer_row;
 /*
  * Sets row->place, which tells on which machine the listed peer runs. If the server is on another
  * machine, a loopback address in the row is replaced by the server's address (PROTOCOL.md, "Older
- * programs"). Call this before net_route_note.
+ * versions"). Call this before net_route_note.
  */
 void net_route_place(struct wire_peer_row *row, const struct addr *server);
 /* Notes that a server has listed the row. rtt_us is the round trip to that server. */

@@ -91,7 +91,7 @@ bool wire_index_is_long(size_t rows);
  * documents have the same digest (PROTOCOL.md, "Equal indexes").
  */
 void wire_index_digest(struct slice table, struct sha256 *out);
-/* These read a delta that has only numbers (PROTOCOL.md, "News as numbers"). false: it is wrong. */
+/* These read a delta that has only numbers (PROTOCOL.md, "Compact deltas"). false: it is wrong. */
 bool wire_numbers_next(struct slice *body, uint32_t *rfc);
 bool wire_numbers_end(struct slice rest, struct sha256 *editions);
 /* Adds an RFC's size and SHA-256 to the digest that ends a delta of numbers. */

@@ -1,6 +1,6 @@
 /*
  * Finds the user's configuration and state when the XDG variables are not set, as in cron or an
- * assistant's sandbox (docs/FILES.md, "Without variables"). Main thread.
+ * assistant's sandbox (docs/FILES.md, "Running without environment variables"). Main thread.
  */
 #ifndef P2PDI_SETUP_STATE_MOVED_H
 #define P2PDI_SETUP_STATE_MOVED_H
