@@ -35,21 +35,21 @@ def the_only_holder_is_found_at_the_end_of_a_full_list():
     with real_holder():
         for words in "ls", "read 7", "info 7", "search pigeon":
             printed, said = asked(server, words)
-            assert "Pigeon Post" in printed and "missing" not in said, (words, printed, said)
+            assert "Pigeon Post" in printed and "incomplete" not in said, (words, printed, said)
     same([r.first for r in crowd.requests if "pigeon" in r.first], [], "peers without texts got the words")
 
 
 @step
 def beyond_the_limit_a_search_warns():
     _, said = asked(server_of(seats(empty_peers().port, LIMIT + 1)), "search pigeon")
-    assert "only 1024 of 1025 peers were asked" in said, said
+    assert "only 1024 of 1025 peers were queried" in said, said
 
 
 @step
 def silent_peers_do_not_hide_the_holder():
     with socket.create_server(("0.0.0.0", 0), backlog=LIMIT) as silent, real_holder(), with_factor(2):
         printed, said = asked(server_of([*seats(silent.getsockname()[1], 200), HOLDER]), "search pigeon")
-    assert "Pigeon Post" in printed and "200 peers did not answer in time" in said, (printed, said)
+    assert "Pigeon Post" in printed and "200 peers did not respond in time" in said, (printed, said)
 
 
 @step
@@ -60,7 +60,7 @@ def a_full_list_is_remembered_for_the_time_without_a_server():
             server.answers["PQUERY"] = answer
             printed, said = asked(server, "read 7", state)
             assert "Pigeon Post" in printed, said
-    assert "asking the peers that it last named" in said, said
+    assert "trying the peers it last listed" in said, said
 
 
 run_steps()

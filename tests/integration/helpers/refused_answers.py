@@ -302,7 +302,7 @@ def doctor_tries_eight_peers_that_the_server_reaches_on_other_machines():
                           (server_of("127.0.0.1:2000", "10.9.0.1:2000", far[0]), ["1"]),
                           (server_of(*far, unreached=far), [])):
         report = command("doctor", "--rs", server.address, "--share", library()).stdout
-        same(re.findall(r"of (\d+) tried", report), tried, report)
+        same(re.findall(r"of (\d+) peers tested", report), tried, report)
 
 
 @step
@@ -335,7 +335,7 @@ def one_info_stands_in_for_what_the_notes_of_version_1_0_lack():
         old = StandIn({"GET /notes/": page(notes % more), "GET /info/": page('{"rfc":1,"errata_known":%s}' % known)})
         command("check", "cited.txt", "--rs", server_of(old.address).address, "--share", library())
         said = Path("command.err").read_text()
-        same((len(old.asked("GET /notes/")), len(old.asked("GET /info/")), "an obsolete RFC may pass" in said),
+        same((len(old.asked("GET /notes/")), len(old.asked("GET /info/")), "RFCs may go undetected" in said),
              (2, infos, has_gap), (more, known, [r.first for r in old.requests], said))
 
 

@@ -117,7 +117,7 @@ def a_program_asks_three_times_and_ignores_wrong_answers():
                 nonces.append(int(question.split()[1], 16))
                 link.sendto(f"RS {nonces[-1] + offset:016x} {port} P2P-DI/1.0\r\n".encode(), asker)
             same(ended.result().returncode, 3)
-            assert "none in this network answers" in Path("command.err").read_text()
+            assert "found on this machine or the local network" in Path("command.err").read_text()
             same([nonce - nonces[0] for nonce in nonces], [0, 1, 2])
             same(select.select([group], [], [], 0)[0], [])
 
@@ -136,14 +136,14 @@ def a_program_asks_both_ipv6_groups_and_ignores_a_sender_that_is_not_link_local(
             same(int.from_bytes(hops, sys.byteorder), 1, "hop limit")
             link.sendto(b"RS %s 7000 P2P-DI/1.0\r\n" % question.split()[1], asker)
         same(ended.result().returncode, 3)
-        assert "none in this network answers" in Path("command.err").read_text()
+        assert "found on this machine or the local network" in Path("command.err").read_text()
 
 
 @step
 def a_server_on_loopback_is_not_found():
     with stopped("rs", "--listen", "127.0.0.1:7000"):
         same(command("peers").returncode, 3)
-        assert "none in this network answers" in Path("command.err").read_text()
+        assert "found on this machine or the local network" in Path("command.err").read_text()
 
 
 run_steps()

@@ -94,8 +94,8 @@ def socket_bytes():
 def only_the_right_two_are_joined():
     with running("rs"):
         anna, ben, unwilling = Giver(20001), Giver(20002), Giver(20003, "no")
-        assert "no peer with this id" in rest_of(unwilling.call())
-        assert "no peer with this id" in rest_of(ask("TUNNEL", Peer=anna.id, Port=ben.port))
+        assert "no peer with this ID" in rest_of(unwilling.call())
+        assert "no peer with this ID" in rest_of(ask("TUNNEL", Peer=anna.id, Port=ben.port))
         assert " 400 " in rest_of(ask("TUNNEL", Host="127.0.0.1", Port=anna.port))
         asker = anna.call()
         assert anna.tether.recv(1) == b"\n"
@@ -112,7 +112,7 @@ def only_the_right_two_are_joined():
         asker, own = anna.join(anna.call())
         anna.renew("no")
         assert rest_of(asker) == "" and " 404 " in rest_of(anna.call())
-        assert "has not picked up" in rest_of(ben.call())
+        assert "did not accept the tunnel" in rest_of(ben.call())
 
 
 def each_limit_is_named_and_the_server_goes_on():
@@ -196,9 +196,9 @@ def served(*options):
 def a_peer_serves_only_its_own_library():
     with served("--tunnel") as (_, server):
         for path in "/", "/metrics", "/read/8601", "/search?q=a", "/rfc/", "/index.json", "/rfc8601.txt":
-            assert "not served through a tunnel" in server.page(path), path
+            assert "not available through a tunnel" in server.page(path), path
         for path in "/search.json?q=nowhere", "/info/9110.json", "/holdings.json":
-            assert "not served" not in server.page(path), path
+            assert "not available" not in server.page(path), path
         trace = Path("program.err").read_text()
         assert "192.0.2.77" in trace and "PQUERY" not in trace
     with served("--tunnel", "--web", "local") as (_, server):

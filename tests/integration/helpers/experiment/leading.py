@@ -24,7 +24,8 @@ def test_a_wrong_code_bars_its_address_for_two_seconds():
     with Leader("--machines", 6) as leader:
         same(len(leader.code), 6)
         for version in 0, 2:
-            same(leader.join(2, version=version).line(), "refused the leader runs another version")
+            same(leader.join(2, version=version).line(),
+                 "refused the leader is running an incompatible version of p2pdi")
         for host, code in enumerate((leader.code[:-1], leader.code + "2", leader.code[:-1] + "0"), 2):
             leader.move(2)
             same(leader.join(host, code).line(), "refused the code is wrong")
@@ -48,7 +49,7 @@ def test_a_line_beyond_the_protocol_ends_its_connection():
         closed = [longest + "x", f"probed {token} 0 {2**53 + 1}", f"push {token} {2**26 + 1}", f"fetch {token} 3",
                   f"alive  {token}", f"fetch {token}", f"fetch {token} -1", f"hello {token}", f"register {token}",
                   *(f"{word} {token ^ 1} 1 1" for word in ("alive", "next", "stay", "fetch", "pull", "leave", "event"))]
-        for lines, answer in (served, "refused the leader runs another version"), (closed, None):
+        for lines, answer in (served, "refused the leader is running an incompatible version of p2pdi"), (closed, None):
             for line in lines:
                 same((line[:40], leader.ask(line + "\njoin 0").line()), (line[:40], answer))
         same(leader.ask("pull", token, 2**26).take(1), b"\0")
@@ -62,12 +63,12 @@ def test_a_poll_lasts_three_seconds_and_a_sleeper_is_forgotten_after_fifteen():
         assert sleeper.polls.is_quiet()
         leader.skip(1)
         same(sleeper.next_order(), "over")
-        leader.says("pc3 (127.0.0.3) has joined: 3 of 4")
+        leader.says("pc3 (127.0.0.3) has joined (3 of 4")
         awake.tell("alive")
         leader.skip(11)
         assert "has left" not in leader.output()
         leader.skip(0.2)
-        leader.says("pc2 (127.0.0.2) has left: 2 of 4")
+        leader.says("pc2 (127.0.0.2) has left (2 of 4")
         sleeper.obey()
         same(sleeper.next_order(), None)
         assert Guest(leader, 1).token != sleeper.token
@@ -114,7 +115,7 @@ def test_only_the_class_reaches_the_server_and_it_repeats_without_a_guest_that_l
         leader.play("start")
         same([serves(leader, host) for host in (1, 2, 3)], [True, True, False])
         leader.process.send_signal(signal.SIGINT)
-        leader.play("bye the leader has interrupted it")
+        leader.play("bye the leader interrupted the experiment")
         leader.ends(130)
 
 
@@ -128,20 +129,21 @@ def test_each_fault_is_blamed_on_its_computer():
         for guest in first, second:
             guest.tell("alive")
         leader.skip(seconds - 0.1)
-        assert "silent" not in leader.output()
+        assert "not responded" not in leader.output()
         first.tell("alive")
         leader.settle()
         leader.move(0.2)
 
     faults = [
-        ("has left: its program was killed", "1", is_killed),
-        ("has been silent for 15 s", "1", lambda: is_silent(15)),
-        ("has been silent for 45 s", "3", lambda: is_silent(45)),
-        ("has failed", "1", lambda: second.event("error", what="a download cannot be stored", why="no space")),
-        ("failed to serve P1", "1", lambda: first.event("failed", rfc=1, tried=[{"from": f"127.0.0.1:{second.port}"}])),
+        ("has left: its p2pdi process was killed", "1", is_killed),
+        ("has not responded for 15 s", "1", lambda: is_silent(15)),
+        ("has not responded for 45 s", "3", lambda: is_silent(45)),
+        ("failed: ", "1", lambda: second.event("error", what="a download cannot be stored", why="no space")),
+        ("failed to supply P1", "1",
+         lambda: first.event("failed", rfc=1, tried=[{"from": f"127.0.0.1:{second.port}"}])),
         ("cannot reach pc2", "1", lambda: second.tell("unreached", 1, 0, "timed out")),
         ("cannot be reached from pc2", "1", lambda: first.tell("unreached", 2, 0, "timed out")),
-        ("reported on a peer that it does not run", "1", lambda: second.tell("checked", 1, 0)),
+        ("sent a report about a peer that it is not running", "1", lambda: second.tell("checked", 1, 0)),
     ]
     for words, factor, happen in faults:
         with Leader(*THREE, "-q", P2PDI_TIMEOUT_FACTOR=factor) as leader:
@@ -205,7 +207,7 @@ def test_a_fair_repeat_fills_half_of_the_leaders_link():
         leader.finish(3)
         leader.says("Repeat the experiment with --up 95k?")
         leader.says("pc2 (127.0.0.2) is reached through the leader")
-        leader.says("Answer: none")
+        leader.says("Answer: inconclusive")
         unfair = leader.report()
         same(unfair["fair_up_bytes_per_s"], 95000)
         leader.type("")
@@ -224,7 +226,7 @@ def test_only_a_terminal_is_offered_the_fair_repeat():
             leader.play("bye")
             leader.ends(0)
             assert "fair_up_bytes_per_s" in leader.report()
-            assert not any("may repeat" in order for order in first.orders)
+            assert not any("the leader repeats" in order for order in first.orders)
 
 
 def test_the_screen_marks_the_computers_that_the_leader_carries():
@@ -233,7 +235,7 @@ def test_the_screen_marks_the_computers_that_the_leader_carries():
         leader.play("get")
         eventually(lambda: leader.move(0.02) or "~pc3" in leader.output())
         assert "~pc2" not in leader.output()
-        leader.says("All runs take at least")
+        leader.says("The runs will take at least")
 
 
 for name, test in list(globals().items()):

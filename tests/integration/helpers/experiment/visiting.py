@@ -94,18 +94,18 @@ def test_each_end_leaves_no_peer_and_no_file():
         next(guest.temp.glob("*/*/p1")).joinpath("rfc1.txt").write_bytes(TEXTS[0].upper())
         guest.polls.send("check 1")
 
-    no_part = "the leader asked for what is no part"
+    no_part = "the leader sent a request that is not part"
     ends = [
-        (lambda: guest.process.send_signal(signal.SIGINT), 130, "its user interrupted it"),
-        (lambda: guest.process.send_signal(signal.SIGTERM), 143, "its user interrupted it"),
-        (lambda: guest.polls.sock.close(), 1, "the leader is gone"),
+        (lambda: guest.process.send_signal(signal.SIGINT), 130, "interrupted by the user"),
+        (lambda: guest.process.send_signal(signal.SIGTERM), 143, "interrupted by the user"),
+        (lambda: guest.polls.sock.close(), 1, "lost the connection to the leader"),
         (lambda: guest.polls.send("bye it rains"), 1, None),
         (lambda: guest.polls.send("probe", 2**26 + 1, 0), 1, no_part),
         (lambda: guest.polls.send("probe", 0, 2**26 + 1), 1, no_part),
         (lambda: guest.polls.send("get 1 2 127.0.0.1:9"), 1, no_part),
         (lambda: guest.polls.send("result ".ljust(65536, "x")), 1, no_part),
-        (lambda: guest.polls.send("get 1 0 127.0.0.1:11"), 5, "another size than the leader announced"),
-        (spoil, 5, "is not what the source holds"),
+        (lambda: guest.polls.send("get 1 0 127.0.0.1:11"), 5, "differs from the size that the leader announced"),
+        (spoil, 5, "differs from the original"),
     ]
     for happen, status, reason in ends:
         with Guest() as guest:
@@ -139,7 +139,7 @@ def test_a_repeat_may_have_other_documents_but_not_more_bytes():
         guest.requests.sock.sendall(b"text")
         same(guest.event(guest.requests.line())["event"], "listening")
         same(guest.order("reset"), "clean 7")
-        assert "no part" in guest.order(LIST[0], LIST[1].replace(" 10 ", " 11 "))
+        assert "not part of" in guest.order(LIST[0], LIST[1].replace(" 10 ", " 11 "))
         guest.ends(1)
 
 
@@ -187,7 +187,7 @@ def test_it_gives_up_a_peer_after_four_seconds_and_the_leader_after_fifteen():
             assert guest.stay.is_quiet()
             guest.move(0.2)
             same(guest.stay.line(), None)
-            guest.says("the leader is silent")
+            guest.says("the leader is not responding")
             guest.ends(1)
 
 
@@ -204,7 +204,7 @@ def test_before_the_start_it_joins_again_or_is_out():
             if is_leader_there:
                 guest.hear_join()
                 guest.polls.send("refused the experiment has begun")
-            guest.says("this computer is out")
+            guest.says("cannot rejoin the experiment")
             guest.ends(1)
 
 
