@@ -115,7 +115,7 @@ TEST(asserts) { assert_true(1 + 1 == 3); }
 END
 cc -g -D_GNU_SOURCE -pthread -I"$tests/../include" -I"$tests/support" -o "$tree/build/tests/unit/test_real" \
     "$tree/tests/unit/test_real.c" "$tests"/support/{test,test_main,failure}.c "$BUILD/libp2pdi.a" -lcmocka -lm
-expect test_real 1 '1 passed, 1 failed, 0 skipped' 'err is DI_BUSY (too busy to answer now), not DI_OK'
+expect test_real 1 '1 passed, 1 failed, 0 skipped' 'err is DI_BUSY (too busy to respond), not DI_OK'
 ! getconf GNU_LIBC_VERSION &>/dev/null ||
     expect test_real 1 '1 passed, 1 failed, 0 skipped' $'test_real.c:3 in helper\n     |   at tests/unit/test_real.c:5 in breaks'
 if "$tree/tests/run" --list tsan "$tree/build" 2>/dev/null | grep -x unit/test_real; then

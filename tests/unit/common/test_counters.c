@@ -75,7 +75,7 @@ TEST(text_has_help_type_and_value_of_each)
 
     const char *text = buf_bytes(&out);
 
-    assert_non_null(strstr(text, "# HELP p2pdi_peers_active Peers active now\n"
+    assert_non_null(strstr(text, "# HELP p2pdi_peers_active Peers currently active\n"
                                  "# TYPE p2pdi_peers_active gauge\n"
                                  "p2pdi_peers_active{role=\"rs\"} 5\n"));
     assert_non_null(strstr(text, "\np2pdi_bytes_sent_total{role=\"rs\"} 9223372036854775807\n"));

@@ -67,9 +67,9 @@ TEST(what_is_wrong_is_said)
     static const char *const cases[][2] = {
         {"", "no key"},
         {"# only this\n", "no key"},
-        {"ABCD-EFGH", "fewer"},
-        {EXAMPLE "0", "more than the 28"},
-        {EXAMPLE "\nkey = 1\n", "line 2: it has a character"},
+        {"ABCD-EFGH", "too short"},
+        {EXAMPLE "0", "too long (a key has 28"},
+        {EXAMPLE "\nkey = 1\n", "line 2: it contains a character"},
     };
     struct key_list list;
 

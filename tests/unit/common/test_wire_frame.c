@@ -317,11 +317,11 @@ TEST(a_refusal_names_the_first_thing_that_is_wrong)
         int status;
         const char *says;
     } cases[] = {
-        {"LEAVE P2P-DI/1.0\rX", 400, "byte 16 of the head is a CR without an LF"},
-        {"hello\r\n", 400, "the first line ends in neither P2P-DI/1.0 nor HTTP/1.1"},
-        {"LEAVE " F "\tHost: h\r\n", 400, "a line of the head begins with a blank"},
+        {"LEAVE P2P-DI/1.0\rX", 400, "byte 16 of the header is a CR that is not followed by an LF"},
+        {"hello\r\n", 400, "the request line must end with P2P-DI/1.0 or HTTP/1.1"},
+        {"LEAVE " F "\tHost: h\r\n", 400, "a header line begins with whitespace"},
         {"LEAVE " F "Content-Length: x\r\nTransfer-Encoding: chunked\r\n\r\n", 400,
-         "Content-Length is not a number of bytes"},
+         "Content-Length is not a valid number"},
         {"LEAVE " F "Content-Length: 1048577\r\nTransfer-Encoding: chunked\r\n\r\n", 413,
          "the body is longer than 1048576 bytes"},
     };

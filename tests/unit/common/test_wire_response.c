@@ -264,7 +264,7 @@ TEST(the_first_wrong_field_of_an_answer_is_named)
     struct wire_fault fault;
 
     assert_int_equal(wire_response_parse(head, sizeof(head) - 1, &r, &fault), DI_PROTOCOL);
-    assert_string_equal(fault.text, "the field TTL is not a number up to 7200");
+    assert_string_equal(fault.text, "the TTL field must be a number no greater than 7200");
 }
 
 TEST(long_faults_are_cut_to_their_room)

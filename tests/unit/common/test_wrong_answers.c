@@ -14,7 +14,7 @@ static void count_line(void *arg, enum log_level level, const char *line)
     (void)arg;
     (void)level;
     lines++;
-    has_told_of_limit = strstr(line, "further mistakes") != NULL;
+    has_told_of_limit = strstr(line, "further errors") != NULL;
 }
 
 static bool warns(uint16_t port, const char *reason)

@@ -65,7 +65,7 @@ TEST(events_have_their_fields_and_a_sentence)
     assert_event((struct peer_event){.kind = PEER_EV_LEFT, .addr = here}, "left",
                  ",\"rs\":\"127.0.0.1:40000\"", "left 127.0.0.1:40000\n");
     assert_event((struct peer_event){.kind = PEER_EV_PEERS}, "peers", ",\"count\":0,\"peers\":[]",
-                 "no peer is active\n");
+                 "no active peers\n");
     assert_event((struct peer_event){.kind = PEER_EV_PEERS, .rows = &row, .count = 1}, "peers",
                  ",\"count\":1,\"peers\":[{\"host\":\"10.0.0.1\",\"port\":40001,\"peer\":7,"
                  "\"active\":true,\"ttl\":7100,\"registrations\":2,"
@@ -223,7 +223,7 @@ TEST(an_unchanged_number_of_peers_is_printed_once)
     for (size_t i = 0; i < 4; i++)
         events_peer(&e, &(struct peer_event){.kind = PEER_EV_PEERS, .count = counts[i]});
     finish();
-    assert_string_equal(err, "no peer is active\n2 peers are active\nno peer is active\n");
+    assert_string_equal(err, "no active peers\n2 peers are active\nno active peers\n");
 }
 
 /* Lets the RFCs from 1 to count fail, one each step_us. */
@@ -257,10 +257,10 @@ TEST(failures_beyond_the_first_are_counted)
     fail_many(6, SCHED_REFUSED, 3000, 0); /* another row, which ends with the program */
     finish();
     snprintf(want, sizeof(want),
-             "%sno peer is active\np2pdi: RFC 1 failed: 10.0.0.1:1 does not have it\n"
-             "p2pdi: 87 more RFCs failed in the same way; -v tells each\n"
-             "0 files, 0 B, in 0us; not complete\n%sp2pdi: 1 more RFC failed in the same way; -v "
-             "tells each\n",
+             "%sno active peers\np2pdi: RFC 1 failed: 10.0.0.1:1 does not have it\n"
+             "p2pdi: 87 more RFCs failed in the same way; use -v to list every failure\n"
+             "0 files, 0 B, in 0us; not complete\n%sp2pdi: 1 more RFC failed in the same way; "
+             "use -v to list every failure\n",
              five, five);
     assert_string_equal(err, want);
 }

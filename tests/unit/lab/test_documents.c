@@ -50,7 +50,7 @@ TEST_WITH(documents_are_the_texts_that_a_peer_would_offer, make_dir, NULL)
 
     help_make_dir(tempdir, "documents-again");
     assert_int_equal(open_from(&d, dir, 2, why), DI_NOT_FOUND);
-    assert_non_null(strstr(why, "holds 2 documents that a peer would offer"));
+    assert_non_null(strstr(why, "contains 2 shareable text documents"));
 }
 
 TEST_WITH(a_directory_of_many_documents_is_taken_and_its_end_shown, make_dir, NULL)
@@ -98,7 +98,7 @@ TEST_WITH(a_library_is_laid_out_and_checked, make_dir, NULL)
 
     const struct lab_document *seven = documents_find(&d, 7);
     assert_int_not_equal(documents_check(seven, library, why), DI_OK);
-    assert_non_null(strstr(why, "was reported done, but"));
+    assert_non_null(strstr(why, "was reported as downloaded but"));
     assert_int_equal(documents_lay_out(&d, 0, 2, library, why), DI_OK);
     assert_int_equal(documents_check(seven, library, why), DI_OK);
     /* They are there: not written over. */
@@ -113,6 +113,6 @@ TEST_WITH(a_library_is_laid_out_and_checked, make_dir, NULL)
     assert_int_equal(documents_check(seven, library, why), DI_MISMATCH);
     help_write_text(library, "rfc7.txt", "seven, and more");
     assert_int_equal(documents_check(seven, library, why), DI_MISMATCH);
-    assert_non_null(strstr(why, "15 bytes of 5"));
+    assert_non_null(strstr(why, "it has 15 bytes, the original has 5"));
     documents_close(&d);
 }

@@ -140,12 +140,12 @@ TEST_HERE(faults_are_found_and_named)
 {
     cfg.tasks = EXPERIMENT_BIT(EXPERIMENT_BEST);
     assert_fails("wrong bytes", DI_MISMATCH, "p1/rfc");
-    assert_fails("wrong hash", DI_MISMATCH, "P1 took RFC 9000");
-    assert_fails("garbage", DI_PROTOCOL, "P1 wrote what is no event:  [2J oops");
+    assert_fails("wrong hash", DI_MISMATCH, "P1 downloaded RFC 9000");
+    assert_fails("garbage", DI_PROTOCOL, "P1 printed a line that is not a valid event:  [2J oops");
     assert_fails("dies", DI_PROTOCOL,
-                 "P1 ended too early (exit code 6): p2pdi: error: disk on fire");
-    assert_fails("forgets", DI_PROTOCOL, "P1 reported 3 files done, not 6");
-    assert_fails("bad end", DI_PROTOCOL, "P1 ended (exit code 1)");
+                 "P1 terminated prematurely (exit status 6): p2pdi: error: disk on fire");
+    assert_fails("forgets", DI_PROTOCOL, "P1 reported 3 completed downloads instead of 6");
+    assert_fails("bad end", DI_PROTOCOL, "P1 terminated (exit status 1)");
 }
 
 TEST_HERE(a_peer_that_hangs_is_given_up)
@@ -252,7 +252,8 @@ TEST_HERE(impossible_settings_are_refused_with_advice)
     cfg.rfcs = NULL;
     cfg.program = "/nowhere/p2pdi";
     assert_int_equal(experiment(), DI_PROTOCOL);
-    assert_non_null(strstr(why, "the RS ended too early (exit code 127)"));
+    assert_non_null(
+        strstr(why, "the registration server terminated prematurely (exit status 127)"));
     experiment_fini(&result);
     setenv("TMPDIR", "/nowhere", 1);
     assert_int_equal(experiment(), DI_NOT_FOUND);

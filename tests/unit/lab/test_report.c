@@ -145,7 +145,7 @@ TEST_HERE(a_report_that_cannot_be_written_says_where)
     assert_int_equal(report_write(&sample, "/nowhere/R", why), DI_NOT_FOUND);
     assert_non_null(strstr(why, "/nowhere/R"));
     assert_int_equal(report_write(&sample, "/dev/null", why), DI_NOT_FOUND);
-    assert_string_equal(why, "/dev/null is no directory");
+    assert_string_equal(why, "/dev/null is not a directory");
 }
 
 TEST_HERE(reports_name_the_limit_of_the_links)
@@ -168,7 +168,7 @@ TEST_HERE(reports_name_the_limit_of_the_links)
     buf_clear(&out);
     sample.up_bps = 0;
     report_svg_totals(&out, &sample);
-    assert_non_null(strstr(text(), "; no link was limited."));
+    assert_non_null(strstr(text(), "; no link is rate-limited."));
     buf_clear(&out);
     report_json(&out, &sample);
     assert_non_null(strstr(text(), "\"up_bytes_per_s\":0,"));
@@ -221,10 +221,11 @@ TEST_HERE(the_ratio_is_to_centralised_also_if_that_wins)
     make_small();
     sample.repeats[EXPERIMENT_CENTRALISED] = 0;
     sample.runs[EXPERIMENT_CENTRALISED]->peer[1].elapsed_us = 4000;
-    assert_result_says("Centralised was faster than distributed (best case), which took 0.00420 s "
-                       "against 0.00400 s, 1.05 times as long.");
+    assert_result_says("The centralised case was faster than distributed (best case), which took "
+                       "0.00420 s compared with 0.00400 s, or 1.05 times as long.");
     sample.runs[EXPERIMENT_CENTRALISED]->peer[1].elapsed_us = 4201;
-    assert_result_says("Distributed (best case) and centralised were equally fast: 0.00420 s.");
+    assert_result_says(
+        "Distributed (best case) and the centralised case were equally fast: both took 0.00420 s.");
 }
 
 TEST_HERE(a_difference_within_the_range_is_none)
@@ -234,16 +235,16 @@ TEST_HERE(a_difference_within_the_range_is_none)
     memcpy(sample.repeat_us[EXPERIMENT_CENTRALISED], (int64_t[]){10000, 7000, 11000}, 24);
     memcpy(sample.repeat_us[EXPERIMENT_BEST], (int64_t[]){4000, 6900, 4200}, 24);
     assert_result_says("0.00420  0.00400-0.00690");
-    assert_result_says("(best case) was faster than centralised");
+    assert_result_says("(best case) was faster than the centralised case");
     sample.repeat_us[EXPERIMENT_BEST][1] = 7100;
-    assert_result_says("(best case) and centralised showed no difference");
+    assert_result_says("(best case) and the centralised case showed no clear difference");
 }
 
 TEST_HERE(the_page_opens_with_question_picture_answer_and_chart)
 {
-    static const char *const parts[] = {"or from each other?",
+    static const char *const parts[] = {"one server or peer-to-peer?",
                                         "The four arrangements",
-                                        "Answer: from each other.",
+                                        "Answer: peer-to-peer was faster.",
                                         "0.420 times as long",
                                         "Time until the slowest peer",
                                         "0.420 times as long",
@@ -270,11 +271,11 @@ TEST_HERE(the_answer_follows_the_times)
         int64_t central_us, best_us, worst_us; /* 0: it did not run */
         const char *words;
     } cases[] = {
-        {5000, 2000, 4000, "Answer: from each other."},
-        {5000, 2000, 6000, "Answer: from each other, but not in every arrangement."},
-        {5000, 7000, 6000, "Answer: from one server."},
-        {5000, 5001, 6000, "Answer: neither way was clearly faster."},
-        {0, 2000, 4000, "An answer needs the times of centralised"},
+        {5000, 2000, 4000, "Answer: peer-to-peer was faster."},
+        {5000, 2000, 6000, "Answer: peer-to-peer was faster, but not in every arrangement."},
+        {5000, 7000, 6000, "Answer: a single server was faster."},
+        {5000, 5001, 6000, "Answer: neither approach was clearly faster."},
+        {0, 2000, 4000, "Answering this requires results for the centralised case"},
     };
 
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
@@ -301,7 +302,7 @@ TEST_HERE(the_legend_says_what_the_median_of_an_even_number_is)
 {
     make_small();
     sample.repeats[EXPERIMENT_CENTRALISED] = 2;
-    assert_result_says("middle).");
+    assert_result_says("middle runs).");
 }
 
 TEST_HERE(a_link_that_was_not_measured_has_no_speed)
@@ -319,9 +320,9 @@ TEST_HERE(the_links_explain_only_a_time_near_their_bound)
         int64_t bound_us;
         const char *words;
     } cases[] = {
-        {9000, "allowed 0.00900 s at best, and it took 0.0100 s: the links set the pace"},
-        {2000, "0.0100 s: much of the time went to waiting"},
-        {20000, "0.0100 s: they were faster than this bound assumes"},
+        {9000, "was 0.00900 s, and the run took 0.0100 s: the links were the bottleneck"},
+        {2000, "0.0100 s: much of the time was spent waiting"},
+        {20000, "0.0100 s: the links were faster than this bound assumes"},
     };
 
     make_small();
@@ -337,8 +338,9 @@ TEST_HERE(times_have_three_significant_digits)
         int64_t us;
         const char *words;
     } cases[] = {
-        {7, "against 0.00000700 s"}, {99949, "against 0.0999 s"},  {99951, "against 0.100 s"},
-        {9996000, "against 10.0 s"}, {15249999, "against 15.2 s"}, {1234000000, "against 1230 s"},
+        {7, "compared with 0.00000700 s"},  {99949, "compared with 0.0999 s"},
+        {99951, "compared with 0.100 s"},   {9996000, "compared with 10.0 s"},
+        {15249999, "compared with 15.2 s"}, {1234000000, "compared with 1230 s"},
     };
 
     make_small();

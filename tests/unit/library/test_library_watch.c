@@ -258,7 +258,7 @@ WATCH_TEST(a_file_that_could_not_be_read_is_tried_again)
     none = before;
     none.rlim_cur = 3;
     assert_int_equal(sem_init(&logged, 0, 0), 0);
-    awaited_log = system_watches_files ? "rfc1.txt is not offered" : "cannot be looked through";
+    awaited_log = system_watches_files ? "not sharing rfc1.txt" : "cannot scan";
     log_set_level(LOG_WARN);
     log_set_sink(on_log, NULL);
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &none), 0);
@@ -397,7 +397,7 @@ WATCH_TEST(a_deleted_directory_takes_its_documents_with_it)
     help_write_text(dir, "rfc2.pdf", "text");
     (void)wait_content(1, "text", 0);
     assert_int_equal(sem_init(&logged, 0, 0), 0);
-    awaited_log = "was deleted or moved away";
+    awaited_log = "was deleted or moved";
     log_set_sink(on_log, NULL);
     remove_file("rfc1.txt");
     remove_file("rfc2.pdf");

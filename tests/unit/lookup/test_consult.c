@@ -68,7 +68,7 @@ TEST_WITH(a_reader_does_not_wait_while_another_reads_new_errata, shelf_setup, sh
     shelf_write(*state, "errata.json", ERRATA(88));
     const int writer = begin_writing(*state, "cards.db");
     assert_int_equal(first_erratum(*state, reader), 7);
-    assert_one_gap("still being read");
+    assert_one_gap("still being loaded");
     assert_int_equal(first_erratum(*state, (struct consult_config){0}), 88);
     assert_int_equal(gaps.count, 0);
     assert_int_equal(close(writer), 0);
@@ -394,7 +394,7 @@ TEST_WITH(words_go_only_to_the_peers_that_may_hear_them, shelf_setup, shelf_tear
         free(search_in(c, i % 2 == 0 ? "secret" : "bcp14 secret").hits);
         assert_int_equal(other_peer.has_heard_words, hearers[i / 2] == one_peer);
         if (hearers[i / 2] == silent_server)
-            assert_one_gap("server does not answer");
+            assert_one_gap("server is not responding");
         consult_free(c);
     }
 }

@@ -38,7 +38,7 @@ TEST_GROUP(make_directory, remove_directory)
 
 static void note_warning(void *has_warned, enum log_level level, const char *line)
 {
-    if (level == LOG_WARN && strstr(line, "cannot be indexed") != NULL)
+    if (level == LOG_WARN && strstr(line, "cannot build the search index in") != NULL)
         *(bool *)has_warned = true;
 }
 

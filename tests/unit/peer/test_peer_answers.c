@@ -210,7 +210,7 @@ ANSWER_TEST(an_incomplete_answer_is_no_registration)
             fail_msg("believed: %s", answers[i]);
         assert_false(peer_is_registered(node.peer));
         assert_int_equal(node_seen(&node, PEER_EV_ERROR, 0, &ev), i + 1);
-        assert_non_null(strstr(ev.what, "registering failed"));
+        assert_non_null(strstr(ev.what, "registration failed"));
     }
     canned_say(&rs, WIRE_REGISTER, NULL, NULL);
     assert_int_equal(enrol(), DI_CLOSED);

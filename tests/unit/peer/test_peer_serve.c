@@ -102,7 +102,7 @@ TEST(pages_show_what_is_held)
         {"/rfc8609.txt", {" 200 OK\r\n"}},
         {"/rfc/rfc8609.txt", {" 200 OK\r\n"}},
         {"/RFC-8609.TXT", {" 200 OK\r\n"}},
-        {"/rfc/8609.pdf", {" 404 ", "RFC 8609 is here as /rfc/8609.txt\n"}},
+        {"/rfc/8609.pdf", {" 404 ", "RFC 8609 is available as /rfc/8609.txt\n"}},
         {"/x", {" 404 "}},
         {"/rfc/7-8609.txt", {" 404 "}},
         {"/rfc/all.txt", {" 404 "}},

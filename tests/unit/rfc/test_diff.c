@@ -87,11 +87,13 @@ TEST(words_and_requirements_are_marked)
         {WASH, "Keepers SHOULD wash every perch weekly.", "MUST became SHOULD\n"},
         {WASH, "Keepers MUST NOT wash every perch weekly.",
          "rules\n         [-" WASH "-]\n         {+Keepers MUST NOT wash every perch weekly.+}\n"},
-        {WASH, WASH " Keepers MAY wash every perch weekly.", "Requirements: 1 came, 1 same.\n"},
-        {WASH " Keepers MAY wash every perch weekly.", WASH, "Requirements: 1 went, 1 same.\n"},
-        {"| ring   | leg |", "| ring | leg   |", "changed: in the columns of a drawing\n"},
+        {WASH, WASH " Keepers MAY wash every perch weekly.",
+         "Requirements: 1 added, 1 unchanged.\n"},
+        {WASH " Keepers MAY wash every perch weekly.", WASH,
+         "Requirements: 1 removed, 1 unchanged.\n"},
+        {"| ring   | leg |", "| ring | leg   |", "changed: in the alignment of a diagram\n"},
         {WASH, "Keepers SHALL wash every perch weekly.", "Requirements: 1 reworded.\n"},
-        {WASH " Owners MAY sing. ", "Owners MAY sing. " WASH, "Requirements: 2 same.\n"},
+        {WASH " Owners MAY sing. ", "Owners MAY sing. " WASH, "Requirements: 2 unchanged.\n"},
     };
 
     for (size_t i = 0; i < COUNT(cases); i++)
@@ -130,11 +132,12 @@ TEST(the_overview_has_the_list_of_changes_and_then_each_section)
 
     assert_ptr_equal(strstr(text, "== 7002#4 Changes from RFC 7001\n"), text);
     assert_has(text, "Hawks are extinct.");
-    assert_has(text, "changed  7001#2 Post -> 7002#1\n         only in its subsections\n"
-                     "same     7001#2.1 Rings -> 7002#1.1\n"
-                     "changed  7001#2.2 Letters -> 7002#1.2\n         0 of 12 words went, 2 came\n"
-                     "unknown  7001#3 Hawks\n         no known successor; requirements: 1 went\n");
-    assert_has(text, "new      7002#3 Lofts\n         requirements: 1 came\n");
+    assert_has(text,
+               "changed  7001#2 Post -> 7002#1\n         only in its subsections\n"
+               "same     7001#2.1 Rings -> 7002#1.1\n"
+               "changed  7001#2.2 Letters -> 7002#1.2\n         0 of 12 words removed, 2 added\n"
+               "unknown  7001#3 Hawks\n         no known successor; requirements: 1 removed\n");
+    assert_has(text, "new      7002#3 Lofts\n         requirements: 1 added\n");
 }
 
 TEST(a_requirement_in_another_section_has_moved_and_is_not_lost)
@@ -155,7 +158,7 @@ TEST(what_is_new_or_still_stands_is_named)
         {"Top two\n\n" SECTION("1.  Feeding", FOOD), "top", "Top {+two+}"},
         {"Top\n\n" SECTION("1.  Feeding", FOOD " Keepers MAY wash every perch weekly.")
              SECTION("2.  Rings", RING "\n   " CAPSULE "\n   " WASH),
-         "1", "Requirements: 1 came, 1 "},
+         "1", "Requirements: 1 added, 1 "},
     };
 
     for (size_t i = 0; i < COUNT(cases); i++)
@@ -170,8 +173,8 @@ TEST(a_question_that_has_no_answer_gets_the_reason)
         const char *later, *failure;
     } cases[] = {{{"9", 0, ""}, later_rfc, "RFC 7001 has no section 9"},
                  {{"1", 7002, "9"}, later_rfc, "RFC 7002 has no section 9"},
-                 {{"", 7002, "1"}, later_rfc, "name a section of RFC 7001, too"},
-                 {{"1", 0, ""}, NULL, "the text of RFC 7002 is not at hand"}};
+                 {{"", 7002, "1"}, later_rfc, "specify a section of RFC 7001 as well"},
+                 {{"1", 0, ""}, NULL, "the text of RFC 7002 is not available"}};
 
     for (size_t i = 0; i < COUNT(cases); i++)
         assert_string_equal(diff(old_rfc, cases[i].later, cases[i].question, WIDE),
@@ -215,6 +218,6 @@ TEST(too_many_requirements_end_the_comparison_with_a_note)
     buf_append_char(&text, '\0');
     assert_has(
         diff(buf_bytes(&text), buf_bytes(&text), (struct rfc_diff_question){"", 0, ""}, WIDE),
-        "p2pdi has given up here");
+        "p2pdi stopped here");
     buf_fini(&text);
 }

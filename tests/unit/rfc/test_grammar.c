@@ -68,7 +68,7 @@ TEST(case_counts_only_where_both_spellings_have_a_meaning)
     static const struct example examples[] = {
         {"   oil is from RFC 200.\n\n   Oil = \"Oil:\" oil\n", "Oil", "Oil = \"Oil:\" oil-rfc200\n",
          NULL},
-        {"   a = \"x\"\n   A = \"y\" a\n", "A", "A = \"y\" a-case2\n", "another rule"},
+        {"   a = \"x\"\n   A = \"y\" a\n", "A", "A = \"y\" a-case2\n", "a different definition"},
         {"   a = \"x\"\n   A = \"y\" a\n", "a", "a = \"x\"\n", "\"y\""},
         {"   Note = \"(\" *note \")\"\n", "NOTE", "Note = \"(\" *Note \")\"\n", NULL},
     };
@@ -125,12 +125,14 @@ TEST(a_grammar_is_whole_or_says_what_it_left_out)
     static const struct example examples[] = {
         {"   wick = \"x\"\n" PAGE "     \"y\"\n", "wick", "\"x\"\n  \"y\"\n", NULL},
         {"   wick = \"x\"\n" PAGE "     So it is\n     written.\n", "wick", "\"x\"\n", "So"},
-        {"   a = \"x\"\n   \"y\"\n", "a", "left out: \"y\"\n", NULL},
-        {RIVALS, "a", "b = \"near\"\n; b has another rule in #2 Oil\n", "far"},
-        {RIVALS, "", "b = \"near\"\n; b has another rule in #2 Oil\n", "far"},
-        {RIVALS, "c", "b = \"far\"\n; b has another rule in #1 Wicks\n", "near"},
-        {"   a = \"x\"\n   a =/ 'y'\n", "a", "; a has a rule that does not parse in #1", NULL},
-        {"   a=1*b\n   c = (\n   d_e = a\n   f = g\n", "", "no ABNF: c, d_e, f\n", NULL},
+        {"   a = \"x\"\n   \"y\"\n", "a", "omitted the line that follows in the RFC: \"y\"\n",
+         NULL},
+        {RIVALS, "a", "b = \"near\"\n; b has a different definition in #2 Oil\n", "far"},
+        {RIVALS, "", "b = \"near\"\n; b has a different definition in #2 Oil\n", "far"},
+        {RIVALS, "c", "b = \"far\"\n; b has a different definition in #1 Wicks\n", "near"},
+        {"   a = \"x\"\n   a =/ 'y'\n", "a", "; a has a definition that cannot be parsed in #1",
+         NULL},
+        {"   a=1*b\n   c = (\n   d_e = a\n   f = g\n", "", "not ABNF: c, d_e, f\n", NULL},
     };
     expect(examples, COUNT(examples), &(struct rfc_notes){0});
 }
@@ -141,8 +143,9 @@ TEST(a_section_gives_its_own_rules_and_what_they_need)
     assert_int_equal(collect("   a = \"a\"\n   b = \"b\"\n   c = \"x\"\n\n2.  Oil\n\n   c = b\n",
                              NULL, "2", &(struct rfc_notes){0}, &seen),
                      DI_OK);
-    assert_string_equal(buf_bytes(&seen), "; #1 Wicks\nb = \"b\"\n\n; #2 Oil\nc = b\n; c has "
-                                          "another rule in #1 Wicks\n\n; End of the grammar\n");
+    assert_string_equal(buf_bytes(&seen),
+                        "; #1 Wicks\nb = \"b\"\n\n; #2 Oil\nc = b\n; c has "
+                        "a different definition in #1 Wicks\n\n; End of the grammar\n");
     buf_fini(&seen);
 }
 

@@ -35,10 +35,10 @@ TEST(what_went_wrong_is_named)
         {"{ \"message\": \"slow down\" }", 0, "", "JSON"},
         {"\x1f\x8b\x08", 5, "x", "gzip"},
         {"%PDF-1.7\n", 0, "", "PDF"},
-        {" \n\n", 0, "", "white space"},
-        {"", 10, "", "zeros"},
-        {"Network Working Group\n", 4096, "", "zeros"},
-        {"Network Working Group\n", 4096, "[Page 9]\n", "zeros"},
+        {" \n\n", 0, "", "whitespace"},
+        {"", 10, "", "NUL bytes"},
+        {"Network Working Group\n", 4096, "", "NUL bytes"},
+        {"Network Working Group\n", 4096, "[Page 9]\n", "NUL bytes"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         const char *reason = why(cases[i].start, cases[i].zeros, cases[i].end);

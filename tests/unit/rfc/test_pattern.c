@@ -63,8 +63,8 @@ TEST(all_is_no_word_in_a_command)
 TEST(a_pattern_that_looks_like_numbers_is_explained)
 {
     static const char *const cases[][2] = {
-        {"BCP 14", "give the RFC's own number"},
-        {"8609 caching", "give them alone"},
+        {"BCP 14", "specify the RFC number instead"},
+        {"8609 caching", "specify only numbers"},
         {"8600-10", "write 8600-8610"},
         {"missing", "index missing"},
     };

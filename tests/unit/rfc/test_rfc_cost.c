@@ -347,13 +347,13 @@ TEST(a_text_says_at_its_end_what_did_not_fit)
     static const char *const cases[][2] = {
         {TOP "`\n'The end.\n", "The end."},
         {TOP "`" SENTENCE "'The end.\n", "The end."},
-        {TOP "`a\n'", "!! The rest is left out"},
-        {TOP "`\t\t\t\t\t\t\t\ta'", "!! The rest is left out"},
-        {"`\f\n'", "!! The rest is left out"},
+        {TOP "`a\n'", "!! The rest is omitted"},
+        {TOP "`\t\t\t\t\t\t\t\ta'", "!! The rest is omitted"},
+        {"`\f\n'", "!! The rest is omitted"},
         {"Top\n\n`@.  A title of some words\n\n   Some more words.\n\n'",
-         "!! This text has too many"},
-        {TOP "`RFC 2, RFC 3, RFC 4, RFC 5\n'", "!! This text has too many"},
-        {REFERENCES "`[A] Some words, and no number.\n'", "!! This text has too many"},
+         "!! This file has too many"},
+        {TOP "`RFC 2, RFC 3, RFC 4, RFC 5\n'", "!! This file has too many"},
+        {REFERENCES "`[A] Some words, and no number.\n'", "!! This file has too many"},
     };
 
     for (size_t i = 0; i < COUNT(cases); i++) {

@@ -236,7 +236,7 @@ TEST(a_finding_is_a_link_behind_its_heading)
                         "!! In force, by p2pdi's comparison of the texts: RFC 3#2 (Identity)");
     assert_string_equal(
         t->lines[line + 1].text,
-        "!! Named by RFCs that update this one (found by p2pdi; there may be more):");
+        "!! Mentioned in RFCs that update this one (found by p2pdi; there may be more):");
     assert_int_equal(count, 1);
     assert_int_equal(link->rfc, 3);
     assert_string_equal(link->section, "2");

@@ -191,20 +191,20 @@ TEST(other_words_are_handed_back)
 TEST(what_was_probably_meant_is_explained)
 {
     static const char *const cases[][2] = {
-        {"BCP", "give the RFC's own number"},
-        {"std13", "give the RFC's own number"},
+        {"BCP", "specify the RFC number instead"},
+        {"std13", "specify the RFC number instead"},
         {"8600-10", "write 8600-8610 or 10-8600"},
         {"8600\u201310", "write 8600-8610 or 10-8600"},
         {"8586-600", "write 8586-8600 or 600-8586"},
         {"791-3", "write 791-793 or 3-791"},
         {"8698-2", "write 8698-8702 or 2-8698"},
-        {"8610-00", "write 8609 or 8600-8610"},
+        {"8610-00", "such as 8609 or 8600-8610"},
         {"8600-8610", "followed by a dash"}, /* else it would not have come back as a word */
         {"all", "followed by a dash"},
         {"rfc8650.pdf", "write 8650"},
         {"https://example.org/rfc8650.pdf", "write 8650"},
-        {"8600:8610", "write 8609 or 8600-8610"},
-        {"1-9999999999", "write 8609 or 8600-8610"},
+        {"8600:8610", "such as 8609 or 8600-8610"},
+        {"1-9999999999", "such as 8609 or 8600-8610"},
     };
     char why[RFC_SET_WHY_SIZE];
 

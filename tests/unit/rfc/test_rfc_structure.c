@@ -375,10 +375,9 @@ TEXT_TEST(notes_stand_between_the_lines_and_links_still_land)
     rfc_notes_fini(&notes);
     for (size_t i = 0; i < t->count; i++)
         buf_printf(&seen, "%s|", t->lines[i].text);
-    assert_seen(
-        "!! Obsolete. In force in its place: RFC 7, RFC 8||Top||1.  One||   See Section 2.||"
-        "!! Erratum 3: Verified, technical|!! The RFC says:|!!  See Section|"
-        "!! It should say:|!!  Read [2J|!!|!!  RFC 5||2.  Two|");
+    assert_seen("!! Obsolete. Replaced by: RFC 7, RFC 8||Top||1.  One||   See Section 2.||"
+                "!! Erratum 3: Verified, technical|!! The RFC says:|!!  See Section|"
+                "!! It should say:|!!  Read [2J|!!|!!  RFC 5||2.  Two|");
     assert_int_equal(t->link_count, 4);
     assert_int_equal(t->links[2].target_line, t->count - 1);
     assert_int_equal(t->links[3].rfc, 5);
