@@ -59,7 +59,7 @@ has list 'fe80::99 '
 "$P2PDI" get 8609 --rs "[fe80::99%v0]:$port" --share one --state state >/dev/null 2>&1 || fail "get by a link-local address"
 "$P2PDI" get 8609 --rs "[fe80::99]:$port" --share two --state state >/dev/null 2>&1 || fail "get without an interface"
 ! "$P2PDI" peers --rs "[fe80::99%nowhere]:$port" 2>no || fail "an interface that is not there"
-has no 'there is no such interface'
+has no 'no such network interface'
 
 # a dead address costs 200 ms, a dead server a second; each in its turn, they would cost 10 s
 start all rs --listen :0 --state all --json
@@ -77,7 +77,7 @@ done
 "$P2PDI" get 8609 from "rs.test:$at" --rs "10.9.0.1:$port" --share four --state state >got 2>&1 || fail "$(cat got)"
 has got "from 10.9.0.1:$at"
 ! "$P2PDI" get 8609 from "no-such.test:$at" --rs "10.9.0.1:$port" --share four --state state 2>no || fail "no such peer"
-has no 'there is no peer'
+has no 'unknown peer'
 
 # an address without its interface is looked for on each
 start local rs --listen '[fe80::99]:0' --state local --json

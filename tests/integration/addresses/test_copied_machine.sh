@@ -39,7 +39,7 @@ kill -CONT "${pid[original]}"
 peer copy second
 copied=$(field peer)
 [[ $copied != "$id" ]] || fail "the copy has taken the record of the original"
-has copy.err 'registers as a new one'
+has copy.err 'registering as a new peer'
 for name in original copy original copy; do
     say "$name" keepalive pquery
     event "$name" peers

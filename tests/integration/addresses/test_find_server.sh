@@ -48,7 +48,7 @@ document own.rfcs 8601
 
 # Nobody answers. A peer that may use any server goes on looking for one.
 on beta expect 3 nobody peers
-has nobody.err 'none in this network answers' 'p2pdi rs'
+has nobody.err 'found on this machine or the local network' 'p2pdi rs'
 on gamma start willing peer --json --discover --share own.rfcs --state "$work/willing.state"
 event willing error
 
@@ -117,7 +117,7 @@ at beta python3 ask.py 'DISCOVER 5e1f00c0ffee0001 P2P-DI/9.9' 'PQUERY P2P-DI/1.0
 on gamma start second rs --state "$work/second.state" --json
 event second listening
 says second.err 'on other machines: p2pdi peer --rs 10.9.0.3'
-hears_both() { on beta expect 0 two peers && grep -q 'others answer, too' two.err; }
+hears_both() { on beta expect 0 two peers && grep -q 'other servers also responded' two.err; }
 eventually hears_both
 on gamma expect 0 here peers
 has_not here.err 'network'
@@ -128,7 +128,7 @@ ended second 143
 on gamma start hidden rs --discover=no --state "$work/second.state" --json
 event hidden listening
 on beta expect 0 only peers
-has_not only.err 'others answer'
+has_not only.err 'also responded'
 
 # IPv6 does where there is no IPv4.
 machine delta
@@ -164,7 +164,7 @@ has yes.screen 'permanent' 'rs = '
 # The server for assistants asks nobody, even on a terminal, and sends no words there.
 call='{"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"search","arguments":{"query":"document"}}}'
 printf '%s\n\4' "$call" | timeout "$patience" script -qec "./beta mcp --state '$work/mcp.state'" /dev/null >mcp.screen
-has mcp.screen '--discover sends the words' '"isError":true'
+has mcp.screen '--discover to send the search terms' '"isError":true'
 has_not mcp.screen '[y/N]'
 
 # The server moves to another machine. A peer that may use any finds it there.
@@ -174,4 +174,4 @@ kill -TERM "${pid[hidden]}"
 ended hidden 143
 on beta start moved rs --listen :7001 --state "$work/moved.state" --json
 event willing registered
-has willing.err 'answers again'
+has willing.err 'is responding again'

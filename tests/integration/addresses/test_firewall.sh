@@ -51,7 +51,7 @@ has search.err firewall --rs
 # 2. The server is behind it: that cannot be seen from its machine.
 nft -f closed.nft
 expect 0 doctor doctor --rs "$rs"
-has doctor.log 'cannot be judged from here' "p2pdi ls --rs $rs"
+has doctor.log 'cannot be tested locally' "p2pdi ls --rs $rs"
 bash -c "$(advice ports)"
 P2PDI=./p2pdi.there expect 0 search peers
 has search.err "$rs"

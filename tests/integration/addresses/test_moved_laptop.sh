@@ -23,7 +23,7 @@ freeze "${pid[b]}"
 ip address del 10.9.0.1/24 dev "$cable"
 ip address add 10.9.0.77/24 dev "$cable"
 answers 200 "http://$at/search?q=document+alpha"
-has page read/10 'this machine has moved'
+has page read/10 'this machine has changed networks'
 
 kill -CONT "${pid[b]}"
 until=$((SECONDS + patience))

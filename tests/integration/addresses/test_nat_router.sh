@@ -14,7 +14,7 @@ on home start in peer --batch --json --rs "$rs" --listen :20001 --share in.rfcs 
 event in listening
 offer in 1
 [[ $(field reachable) == no ]] || fail "the router lets others in: $line"
-says in.err 'a NAT router'
+says in.err 'or NAT router'
 say in 'get 8601'
 event in complete
 [[ $(field files) == 1 ]] || fail "it cannot download: $line"

@@ -26,7 +26,7 @@ echo 'the peer beside the server needs a tunnel'
 gets 1 anna all
 has get.log --tunnel
 on anna expect 0 doctor doctor --rs "$rs" --tunnel
-has doctor.log 127.0.0.1:20001 "only the server's port" 'peer --tunnel there' 'only through tunnels'
+has doctor.log 127.0.0.1:20001 "only the server's port" "peer --tunnel\` on that peer's machine" 'only through tunnels'
 
 echo 'a local peer with its port does not hide that'
 holder anna --listen :20001 --tunnel

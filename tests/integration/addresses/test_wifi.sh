@@ -30,16 +30,16 @@ start laptop peer --json --rs "$rs" --share rfcs --state laptop.state --listen :
 event laptop registered
 start asker peer --json --rs "$rs" --share rfcs --state asker.state --listen :4003
 event asker registered
-believes "no Wi-Fi, as far as the system tells"
-believes "Wi-Fi, by the setting" --wifi
+believes "no Wi-Fi detected"
+believes "Wi-Fi, according to the \`wifi\` setting" --wifi
 
 ip addr add 10.8.0.1/24 dev air0 metric 600
 eventually answers 10.8.0.1 4001 yes
 eventually answers 10.8.0.1 4003 yes
 answers "$hub" 4001 stated || fail "--wifi is not told"
 answers "$hub" 4003 '' || fail "the cable counts as Wi-Fi"
-believes "Wi-Fi at 10.8.0.1"
-P2PDI_WIFI=no believes "no Wi-Fi, by the setting"
+believes "Wi-Fi detected on 10.8.0.1"
+P2PDI_WIFI=no believes "not Wi-Fi, according to the \`wifi\` setting"
 
 start denier peer --json --rs "$rs" --share rfcs --state denier.state --listen :4002 --wifi=no
 event denier registered

@@ -3,7 +3,7 @@
 # shellcheck source=tests/integration/helpers/lib.sh
 source "$(dirname "$0")/../helpers/lib.sh"
 
-notice='serving on while others download'
+notice='still serving other peers'
 offering holder 8601
 
 # downloader NAME RATE LINES: a script that has got RFC 8601, and offers RFC 8602 with so many lines.
@@ -93,4 +93,4 @@ close_input limited
 says limited.err "$notice"
 eventually later has_exited
 ended limited 0
-has limited.err 'uploads may be cut off'
+has limited.err 'uploads may be interrupted'

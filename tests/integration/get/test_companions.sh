@@ -59,7 +59,7 @@ for bad in 'cp cut_off' 'cp cut_between' 'cp future' 'ln -sf ../linked'; do
     $bad c.rfcs/rfc-index.txt
     echo '{"password": "secret"}' >c.rfcs/errata.json
     expect 0 review library --share c.rfcs
-    has review.log 'rfc-index.txt: it is ' 'errata.json: it is not'
+    has review.log 'rfc-index.txt: it is ' 'errata.json: it does not look like'
     start_peer c
     shows 8601
     has_not own.log Companions

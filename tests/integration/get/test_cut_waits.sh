@@ -13,7 +13,7 @@ offer cut 1
 freeze "${pid[whole]}"
 
 with_factor 1 expect 0 silent get 8609 "${asked[@]}" --share b.rfcs
-has silent.err 'RFC 8609 here looks cut' "$late"
+has silent.err 'local copy of RFC 8609 looks truncated' "$late"
 
 with_factor 5 start get get 8609 "${asked[@]}" --json
 event get 'done'

@@ -16,7 +16,7 @@ diff -r a.rfcs b.rfcs
 
 # Why there is nothing to get is said.
 expect 0 again "${get_all[@]}"
-has again.err 'here already'
+has again.err 'already has everything'
 say b leave quit # `leave` gives a busy server more time than the end does
 ended b 0
 expect 0 alone "${get_all[@]}"

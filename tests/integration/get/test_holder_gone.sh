@@ -55,5 +55,5 @@ rc=0
 wait "${pid[g]}" || rc=$?
 ((rc == 1)) || fail "get ended with $rc"
 unset 'pid[g]' 'pid[d]'
-has g.err 'more RFCs failed in the same way; -v tells each' 'of 40 RFCs failed'
+has g.err 'more RFCs failed in the same way; use -v to list every failure' 'of 40 RFCs failed'
 (($(grep -c '^p2pdi: RFC 91.. failed' g.err) < 20)) || fail "each failure is told: $(<g.err)"

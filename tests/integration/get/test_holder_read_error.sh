@@ -34,11 +34,11 @@ printf '#!/bin/bash\nASAN_OPTIONS=%q exec setsid strace -D -f -o /dev/null -P %q
 chmod +x failing
 P2PDI=$work/failing start_peer holder -v --search=no
 offer holder 450
-says holder.err 'not all of the library can be compressed'
+says holder.err 'cannot compress the whole library'
 file=$(echo holder.state/library-*/precompressed)
 (($(stat -c %s "$file") > 450 * 72)) || fail 'the other texts are not compressed'
 curl -sS --noproxy '*' -w '%{http_code}' "http://$at/read/1" "http://$at/read/2" >pages.log
-has pages.log 'cannot be read: input/output error' 'A Document to Compress, Number 2'
+has pages.log 'cannot read the library or its search index: input/output error' 'A Document to Compress, Number 2'
 say holder quit
 ended holder 0
-[[ $(grep -c 'RFC 1 in the library cannot be read: input/output error' holder.err) == 1 ]] || fail 'see holder.err'
+[[ $(grep -c 'cannot read RFC 1 from the library: input/output error' holder.err) == 1 ]] || fail 'see holder.err'

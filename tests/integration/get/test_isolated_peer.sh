@@ -28,7 +28,7 @@ holder mate
 eventually server_knows 8601
 gets 0 student all --trace
 has get.log '"ok":true'
-has get.err "no answer from ${outer[mate]}" 'nothing is missing because of that'
+has get.err "no answer from ${outer[mate]}" 'nothing is missing as a result'
 # The search asks once, and so does the last look. A get that waits for the classmate would ask each second.
 (($(grep -c 'Holds: all' get.err) <= 2)) || fail 'the search does not end at the first excuse'
 

@@ -35,7 +35,7 @@ end_get() {
 }
 has_all_of_ben() {
     cmp {ben.rfcs,got}/rfc8602.txt
-    has_not get.err 'may be missing' 'may have more'
+    has_not get.err 'may be incomplete' 'may be missing' 'may be missed' 'may have more'
     rm got/rfc8602.txt
 }
 # ben_returns_during WORDS OPTION...: ben is down as that get begins, and comes back with these options.
@@ -75,7 +75,7 @@ expect 0 remember get 8601 --rs "$main" --listen 127.0.0.1:0 --share got --state
 kill -TERM "${pid[main]}"
 ended main 143
 begin_get "$main" all
-has get.err 'the peers that it last named'
+has get.err 'the peers it last listed'
 start_rs main --listen "$main"
 cp -r ben.rfcs carl.rfcs
 start_peer carl

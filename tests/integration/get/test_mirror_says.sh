@@ -14,12 +14,12 @@ stop() {
 
 start_rs rs
 mirror plain
-says plain.err 'the mirror has 0 RFCs, and waits for a peer'
+says plain.err 'the mirror has 0 RFCs and is waiting for a peer'
 
 document samples.rfcs 90002
 start_peer samples
 offer samples 1
-says plain.err 'waits for a peer that offers some as text; it skips 1 generated sample'
+says plain.err 'is waiting for a peer that offers RFCs as text files; it skips 1 generated sample'
 say samples quit
 ended samples 0
 
@@ -37,15 +37,15 @@ has status.log 'plain.rfcs, with 2 RFCs' 'the mirror has everything' 'http://127
 echo "with --trust the goal is the list"
 mirror signed --trust "$signer" -v
 mirror json --trust "$signer" --json
-says signed.err 'the mirror still lacks 2 RFCs (8611-8612) of the signed list of'
+says signed.err 'the mirror is still missing 2 RFCs (8611-8612) from the signed list dated'
 has signed.err 'RFC 8609 from'
 has_not signed.err 'has everything'
-until event json mirror && [[ $line == *'still lacks'* ]]; do :; done
+until event json mirror && [[ $line == *'is still missing'* ]]; do :; done
 [[ $(field has_all) == false && $(field lacking) == 2 ]] || fail "$line"
 has json.log '"event":"done"'
 
 mv rfc861[12].txt a.rfcs
-says signed.err 'the mirror has everything in the signed list of'
+says signed.err 'the mirror has everything in the signed list dated'
 cmp a.rfcs/rfc8612.txt signed.rfcs/rfc8612.txt
 until event json mirror && [[ $(field has_all) == true ]]; do :; done
 [[ $(field held) == 4 ]] || fail "$line"
@@ -54,12 +54,12 @@ says plain.err 'the mirror has everything that the peers offer: 4 RFCs'
 echo "without a list, and with a peer that does not answer, it does not have everything"
 signer stranger
 mirror listless --trust "$signer"
-says listless.err 'the mirror waits for a signed list'
+says listless.err 'the mirror is waiting for a signed list'
 for name in listless signed json; do stop "$name"; done
 kill -KILL "${pid[a]}"
 ended a 137
 mirror late
-says late.err 'the mirror may lack RFCs: no answer from 1 peer'
+says late.err 'the mirror may be missing RFCs: no response from 1 peer'
 has_not late.err 'has everything'
 stop late
 
@@ -67,7 +67,7 @@ echo "its library is remembered"
 stop plain
 expect 0 read read 8612 --state plain.state
 expect 0 status status --state plain.state
-has status.log 'none is running'
+has status.log 'not running'
 
 echo "nor has it everything when the holder leaves in the middle"
 start_rs rs2
@@ -82,5 +82,5 @@ becomes cut.rfcs/rfc8609.txt little.rfcs/rfc8609.txt
 says cut.err 'RFC 8613'
 say slow quit
 ended slow 0
-says cut.err 'the mirror still lacks 1 RFC (8613)'
+says cut.err 'the mirror is still missing 1 RFC (8613)'
 has_not cut.err 'has everything'

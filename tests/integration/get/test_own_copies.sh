@@ -33,8 +33,9 @@ sed -i 's/Line 30 /Mine 30 /' mine/rfc8004.txt
 restart folder 4
 folder=$at
 expect 5 tie verify "${own[@]}"
-has tie.log 'RFC 8003 here differs from what others have, but it is one copy against one' 'RFC 8004 here differs'
-has tie.err 'cannot tell which copy is right for 2 RFCs' 'p2pdi update' 'third peer'
+has tie.log "RFC 8003: the local copy differs from other peers' copies, but the vote is tied at one copy each" \
+    'RFC 8004: the local copy differs'
+has tie.err 'cannot determine which copy is correct for 2 RFCs' 'p2pdi update' 'third peer'
 has_not tie.err --repair
 expect 5 repair verify --repair --json "${own[@]}"
 has repair.log '"tie":true' "p2pdi get 8003 --from $folder"
@@ -65,4 +66,4 @@ is_right 8001 8002
 sed -i 's/Line 30 /Mine 30 /' mine/rfc8004.txt
 freeze "${pid[whole]}"
 with_factor 1 expect 5 silent verify "${own[@]}"
-has silent.err "nothing was compared with $at" 'try: p2pdi verify --repair'
+has silent.err "cannot compare with peer $at" 'try: run `p2pdi verify --repair'

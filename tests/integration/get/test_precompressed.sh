@@ -17,7 +17,7 @@ awk 'BEGIN {
         close(file)
     }
 }'
-said='the library is compressed for slow links'
+said='compressed the library to'
 
 # The work has the lowest priority. In a session of its own, Linux does not weigh that against other tests.
 printf '#!/bin/sh\nexec setsid "%s" "$@"\n' "$P2PDI" >apart

@@ -18,7 +18,8 @@ for way in TERM:143 KILL:137; do
     kill -USR1 "${pid[b]}" # must change nothing
     kill "-$name" "${pid[b]}"
     ended b "${way#*:}"
-    says "$name.err" 'has gone; waiting 10 s'
+    says "$name.err" 'lost contact with the holder'
+    has "$name.err" '; waiting 10 s for it to return'
     start_peer b
     offer b 40
     ended "$name" 0
@@ -47,7 +48,7 @@ eventually status_says 'has everything'
 say m pause status
 event m status
 document b.rfcs 8641
-eventually status_says 'still has 1 RFC to get, and is paused'
+eventually status_says 'still has 1 RFC to download, but is paused'
 curl -fsS "http://$at/metrics" >metrics.log
 has metrics.log 'mirror_lacking{role="peer"} 1' 'downloads_wanted{role="peer"} 1'
 say m resume
@@ -55,7 +56,7 @@ eventually status_says 'offer: 41 RFCs'
 
 echo 'a library that goes away gets nothing, and any folder at its path is used'
 mv m.rfcs moved
-until [[ $line == *'waits for its library'* ]]; do event m mirror; done
+until [[ $line == *'is waiting for its library'* ]]; do event m mirror; done
 document b.rfcs 8642
 offer b 42
 [[ ! -e m.rfcs ]] || fail 'the library was made anew'
@@ -71,4 +72,4 @@ get gone
 event gone 'done'
 mv gone.rfcs elsewhere
 ended gone 1
-has gone.err 'deleted or moved away'
+has gone.err 'was deleted or moved'

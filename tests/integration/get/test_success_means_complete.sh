@@ -26,7 +26,7 @@ truncate -s 1000 all.rfcs/rfc8602.txt
 mkdir -p all.rfcs/.p2pdi/replaced
 chmod a-w all.rfcs/.p2pdi/replaced
 P2PDI=$(respecting_modes) on all 1 get all -q
-has said.err 'still has a flaw'
+has said.err 'is still damaged'
 chmod u+w all.rfcs/.p2pdi/replaced
 : >all.rfcs/rfc8602.txt
 on all 5 verify --trust "$signer"
@@ -38,7 +38,7 @@ on all 0 verify --repair --trust "$signer"
 cmp {whole,all}.rfcs/rfc8602.txt
 chmod 0 all.rfcs/rfc8602.txt
 P2PDI=$(respecting_modes) on all 1 verify -q
-has said.err 'rfc8602.txt cannot be read'
+has said.err 'cannot read all.rfcs/rfc8602.txt'
 
 # A peer that was killed can add nothing to the signed list, except with --unlisted. The event `complete` tells which.
 start_peer killed
@@ -46,7 +46,7 @@ offer killed 0
 kill -KILL "${pid[killed]}"
 ended killed 137
 on late 0 get all --trust "$signer" --json
-has said.err "no answer from $at" 'the signed list of 20'
+has said.err "no answer from $at" 'the signed list dated 20'
 has said.log '"ok":true'
 on late 1 get all --trust "$signer" --unlisted --json
 has said.log '"ok":false'
@@ -62,7 +62,7 @@ mkdir short.rfcs
 cp whole.rfcs/SHA256SUMS* short.rfcs
 for _ in first repeat; do
     on short 1 get all -q --trust "$signer"
-    has said.err '8 RFCs are lacking (8602-8609)'
+    has said.err '8 RFCs are missing (8602-8609)'
 done
 ln -s nowhere short.rfcs/rfc8602.txt
 mkdir short.rfcs/rfc8603.txt

@@ -30,26 +30,26 @@ get_all() {
 }
 fails_with() { ! get_all && grep -qF "$1" all.err; }
 echo 'get all says what only that peer has'
-eventually fails_with 'nobody else has its RFC 8602'
-has all.err 10.9.0.2:20001 'p2pdi doctor on that machine'
+eventually fails_with 'no other peer has RFC 8602'
+has all.err 10.9.0.2:20001 'p2pdi doctor` on that machine'
 
 echo 'it succeeds once another peer offers that'
 cp walled.rfcs/rfc8602.txt here.rfcs
 eventually get_all
 has all.err 10.9.0.2:20001 'nothing is missing'
-has_not all.err 'looks cut'
+has_not all.err 'looks truncated'
 forget_peers
 with_factor 2 expect 4 range get 8700-8710 --rs "$rs" --share got --state "$work/got.state"
 
 echo 'it warns of a text that looks cut'
 document walled.rfcs 8603
-eventually fails_with 'nobody else has its RFC 8603'
+eventually fails_with 'no other peer has RFC 8603'
 head -c 1500 walled.rfcs/rfc8603.txt >here.rfcs/rfc8603.txt
 touch -d 2020-01-01 here.rfcs/rfc8603.txt # without leases a new, cut file waits
 eventually get_all
-has all.err 'RFC 8603 here looks cut'
+has all.err 'local copy of RFC 8603 looks truncated'
 get_all
-has_not all.err 'looks cut' # it was here before, and a holder has the same
+has_not all.err 'looks truncated' # it was here before, and a holder has the same
 
 echo 'a newer index counts as more'
 printf '(CREATED ON: 01/02/2020.)\n\n8601 A Title. A. Author. May 2019. (Status: UNKNOWN)\n\n' >walled.rfcs/rfc-index.txt
@@ -57,12 +57,12 @@ eventually fails_with 'a newer rfc-index.txt'
 
 echo 'a library with more gaps than ranges can name is told exactly'
 for n in {10000..11000..2}; do document walled.rfcs "$n" 5; done
-eventually fails_with 'its RFC 10000, 10002, 10004'
+eventually fails_with 'no other peer has RFCs 10000, 10002, 10004'
 echo 'beyond the bitmap no number is left out'
 document walled.rfcs 90000 5
 lacks_far_rfc() {
     forget_peers
     ! with_factor 2 "$P2PDI" get 80000-99000 --rs "$rs" --share got --state "$work/got.state" 2>far.err &&
-        grep -qF 'its RFC 90000' far.err
+        grep -qF 'no other peer has RFC 90000' far.err
 }
 eventually lacks_far_rfc

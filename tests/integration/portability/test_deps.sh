@@ -46,7 +46,7 @@ refusing() {
 for manager in apk dnf apt-get; do
     refusing $manager mandoc || fail "$manager: one refused program stops it: $(<deps.log)"
     has calls uthash jq fish
-    has deps.log 'going on without mandoc;'
+    has deps.log 'continuing without mandoc;'
 done
 has calls --no-remove
 ! refusing apt-get uthash-dev || fail 'it goes on without a library'
@@ -74,7 +74,7 @@ play cc :
 play pkg-config :
 rm bin/sudo
 refusing apt-get nothing || fail "without sudo, missing programs stop it: $(<deps.log)"
-has deps.log 'as root' 'going on without'
+has deps.log 'as root' 'continuing without'
 
 # On macOS, `make check` is the smoke test. A script plays the second make.
 rm bin/uname

@@ -14,9 +14,9 @@ printf '%s\n\n' '(CREATED ON: 01/01/2020.)' '2024 An RFC of That Number. A. Auth
 
 expect 0 review library --share b.rfcs
 for name in "${private[@]:0:6}"; do has review.log "$name: "; done
-has review.log 'nothing confirms that it is RFC 2024; if it is, name it rfc2024.txt'
+has review.log 'cannot confirm that it is RFC 2024; if it is, rename it to rfc2024.txt'
 has_not review.log $'\e' 'RFC 8610' 8611 8612 rfc-index
-has review.err '4 documents to offer, 7 files left out'
+has review.err '4 documents to share, 7 files skipped'
 expect 0 json library --share b.rfcs --json
 has json.log '"event":"left_out"' '"file":"1040.txt"' '"documents":4,"left_out":7'
 # The reason names another file, whose name is odd.
@@ -26,7 +26,7 @@ for name in $'9 \e\nrfc1.txt: fine.txt' '9 other.txt'; do
 done
 expect 0 odd library --share odd
 [[ $(wc -l <odd.log) == 1 ]] || fail "not one line: $(cat odd.log)"
-has odd.log '9 other.txt: ' 'is offered as RFC 9'
+has odd.log '9 other.txt: ' 'is already shared as RFC 9'
 has_not odd.log $'\e'
 expect 6 none library --share nosuch
 

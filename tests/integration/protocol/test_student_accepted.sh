@@ -16,7 +16,7 @@ mkdir none
 expect 0 read read 8001 --rs "$at" --share none
 has read.log 'Number 8001'
 expect 0 ls ls --rs "$at" --share none
-has_not ls.err 'did not answer'
+has_not ls.err 'did not respond'
 for time in T23:59:59.250Z T23:59:59.123456789+00:00 T23:59:59-00:00 t23:59:59z ' 23:59:59Z' T23:59:60Z; do
     accepted T23:59:59Z "$time"
 done

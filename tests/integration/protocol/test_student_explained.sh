@@ -7,40 +7,40 @@ source "$(dirname "$0")/../helpers/student.sh"
 explained() {
     student "${@:2}"
     start a peer --search=no "${asked[@]}" -c 'register; keepalive; pquery; rfcquery; get all'
-    says a.err "answer of $at: "
+    says a.err "bad response from $at: "
     kill -KILL "${pid[a]}" 2>/dev/null || true # it may try again for long
     wait "${pid[a]}" 2>/dev/null || true
     has a.err "$1"
 }
 
-explained 'line 1: byte 17 of the head is an LF without a CR' '\r' ''
-explained 'line 1: the first line is not P2P-DI/1.0' P2P-DI HTTP
-explained 'line 3: a field has no colon' Peer: Peer
-explained 'does not end in an empty line' 'LENGTH\r\n' '0\r\nConnection: close'
-explained 'Content-Length is not a number' LENGTH many
-explained 'TTL is not a number up to 7200' 7200 2h
-explained 'Cookie is missing' Cookie Biscuit
-explained 'REGISTER got the status 201' '200 OK' '201 Created'
-explained 'KEEP-ALIVE got the status 400' '200 Done' '400 What'
-explained 'line 2: Last-Registered is not a time in UTC' 59Z 59+01:00
-explained 'column 2 of the header row is not Peer' 'Peer\tActive' 'Active\tPeer'
-explained 'line 1: it ends in CRLF' 'SHA-256\n' 'SHA-256\r\n'
-explained "line 2: Hostname is not a peer's numeric address" 'Title\t127.0.0.1' 'Title\tthinkpad'
-explained 'line 3: it does not end in LF' '(\t\w{64})\n\Z' '\1'
-explained 'or no Content-Length' Content-Length Length
-explained 'bytes of the body came' 'LENGTH(\s+RFC)' 'MORE\r\nConnection: close\1'
-explained 'Delta that was not asked for' 'LENGTH(\s+RFC)' 'LENGTH\r\nDelta: yes\1'
-explained 'not one zstd frame' SHA-256: 'Content-Encoding: zstd\r\nSHA-256:'
-explained 'GET RFC got the status 400' '200 OK(\s+SHA)' '400 What\1'
-explained 'SHA-256 is missing' SHA-256: Hash:
-explained 'SHA-256 differs from that in the index' 'SHA-256: ....' 'SHA-256: 0000'
-explained 'SHA-256 is not the hash of the body' Author Editor
+explained 'line 1: byte 17 of the header is an LF without a preceding CR' '\r' ''
+explained 'line 1: the status line must consist of P2P-DI/1.0' P2P-DI HTTP
+explained 'line 3: a header field is missing its colon' Peer: Peer
+explained 'does not end with an empty line' 'LENGTH\r\n' '0\r\nConnection: close'
+explained 'Content-Length is not a valid number' LENGTH many
+explained 'TTL field must be a number no greater than 7200' 7200 2h
+explained 'Cookie field is missing' Cookie Biscuit
+explained 'REGISTER returned status 201' '200 OK' '201 Created'
+explained 'KEEP-ALIVE returned status 400' '200 Done' '400 What'
+explained 'line 2: Last-Registered must be a UTC timestamp' 59Z 59+01:00
+explained 'column 2 of the header row must be Peer' 'Peer\tActive' 'Active\tPeer'
+explained 'line 1: the line ends with CRLF' 'SHA-256\n' 'SHA-256\r\n'
+explained "line 2: Hostname must be a peer's IP address" 'Title\t127.0.0.1' 'Title\tthinkpad'
+explained 'line 3: the line does not end with LF' '(\t\w{64})\n\Z' '\1'
+explained 'or Content-Length is missing' Content-Length Length
+explained 'bytes of the body were received' 'LENGTH(\s+RFC)' 'MORE\r\nConnection: close\1'
+explained 'Delta that was not requested' 'LENGTH(\s+RFC)' 'LENGTH\r\nDelta: yes\1'
+explained 'not a single zstd frame' SHA-256: 'Content-Encoding: zstd\r\nSHA-256:'
+explained 'GET RFC returned status 400' '200 OK(\s+SHA)' '400 What\1'
+explained 'SHA-256 field is missing' SHA-256: Hash:
+explained 'SHA-256 field does not match the hash in the index' 'SHA-256: ....' 'SHA-256: 0000'
+explained 'SHA-256 field is not the hash of the body' Author Editor
 explained 'but Size in the index is' Author Authors
-explained 'bytes of the body came' 'LENGTH(\s+Internet.*)\n' 'MORE\r\nConnection: close\1'
+explained 'bytes of the body were received' 'LENGTH(\s+Internet.*)\n' 'MORE\r\nConnection: close\1'
 
 student '(404 Not Found\r\n).*' '\1'
 with_factor 2 start b get 8009 "${asked[@]}"
-says b.err 'does not end in an empty line'
+says b.err 'does not end with an empty line'
 
 # Each command says it, and only once.
 for mistake in 'Title\t127.0.0.1' '\n127.0.0.1'; do

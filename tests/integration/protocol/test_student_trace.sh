@@ -12,6 +12,6 @@ start_rs rs --trace
 exec {link}<>"/dev/tcp/${rs/://}"
 printf 'LEAVE P2P-DI/1.0\nCookie: 4711\nHost: a\e[2Jb\n\nthe body' >request
 cat request >&"$link" # in one piece
-says rs.err 'an LF without a CR'
+says rs.err 'an LF without a preceding CR'
 has rs.err '   LEAVE P2P-DI/1.0' 'Cookie: ****' 'Host: a [2Jb'
 has_not rs.err 'the body'

@@ -20,13 +20,13 @@ row() {
 echo "get all fails if the only holder is dead"
 row 1 1 >rows
 expect 1 alone "${get[@]}"
-has alone.err "1 dead peer is left out ($at)" 'no living peer offers anything'
+has alone.err "skipped 1 dead peer ($at)" 'no live peer offers any RFCs'
 
 echo "with a living one it succeeds, and counts also the dead that its sample lacks"
 { row 1 '' && for number in {2..1101}; do row "$number" 1; done; } >rows
 expect 0 quiet "${get[@]}" -q
 cmp a.rfcs/rfc8609.txt b.rfcs/rfc8609.txt
-has quiet.err '1100 dead peers are left out'
+has quiet.err 'skipped 1100 dead peers'
 expect 0 json "${get[@]}" --json
 has json.log '"dead":1100,"ok":true'
 has_not json.err 'too many peers'
@@ -46,7 +46,7 @@ kill -INT "${pid[cut]}"
 ended cut 130
 list 1 >rows
 expect 1 owed "${get[@]}"
-has owed.err '1 RFC is lacking that only a dead peer has offered (8700)'
+has owed.err '1 RFC is missing (8700), offered only by a dead peer'
 expect 0 other_library "${get[@]}" --share d.rfcs
 expect 0 cancel peer -c 'cancel all' "${get[@]:2}"
 has cancel.err '1 download cancelled'

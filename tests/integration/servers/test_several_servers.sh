@@ -66,7 +66,7 @@ kill -TERM "${pid[e]}"
 ended e 143
 with_factor 2 expect 0 ls ls --rs "$both"
 has ls.log 8601 8602
-has ls.err "no answer from the server $first"
+has ls.err "no response from the server $first"
 in_time "$SECONDS" 10 'all this beside a server that hangs'
 listed 2 "$second"
 # all_clear STATUS: of the commands that need every server.
@@ -75,7 +75,7 @@ all_clear() {
     expect "$1" "all$1" get all --listen 127.0.0.1:0 "${options[@]}"
     expect "$1" "verify$1" verify "${options[@]}"
     for name in "all$1" "verify$1"; do
-        has "$name.err" "no answer from the server $first"
+        has "$name.err" "no response from the server $first"
         has "$name.log" "\"role\":\"server\",\"address\":\"$first\""
     done
 }
@@ -89,10 +89,10 @@ start_held_get() {
     start "$1" get 8602 --rs "$both" --listen 127.0.0.1:0 --share "$1.rfcs" --state "$work/$1.state"
 }
 tells_failure_once() {
-    has "$1.err" 'registering failed'
+    has "$1.err" 'registration failed'
     kill -CONT "${pid[a]}" "${pid[b]}"
     ended "$1" 0
-    [[ $(grep -c 'registering failed' "$1.err") == 1 ]] || fail "the failure is not told once: $(<"$1.err")"
+    [[ $(grep -c 'registration failed' "$1.err") == 1 ]] || fail "the failure is not told once: $(<"$1.err")"
 }
 
 # It dies while a get has gone on without it. Later another one takes its place, which has no records.

@@ -34,9 +34,9 @@ for command in ls 'search document' 'read 8601' 'get all' 'get 8601' 'verify --s
     has said.log "${outer[anna]}:20001"
     has_not said.log --tunnel
 done
-has said.log 'probably ended'
+has said.log 'probably exited'
 on ben start mirror mirror --rs "$rs" --share mirrored
-says mirror.err 'no answer from 1 peer'
+says mirror.err 'no response from 1 peer'
 has_not mirror.err --tunnel
 kill "${pid[mirror]}"
 ended mirror 143
@@ -46,7 +46,7 @@ echo "only the server's port is open"
 rs=127.0.0.1 holder hub --listen :20002
 firewall hub 65423
 with_factor 2 on ben expect 0 doctor doctor --rs "$rs"
-has doctor.log "$hub:20002" "only the server's port" 'peer --tunnel there'
+has doctor.log "$hub:20002" "only the server's port" "peer --tunnel\` on that peer's machine"
 
 echo "beside the server, a peer with tunnels needs no open port, but the server does"
 on hub expect 0 doctor doctor --rs "$rs" --listen :20003 --tunnel

@@ -32,7 +32,7 @@ has doctor.log 'through the server'
 echo 'doctor finds the isolation'
 with_factor 2 holder ben
 with_factor 1 on carl expect 0 doctor doctor --rs "$rs"
-has doctor.log "the server reaches ${outer[ben]}" Wi-Fi container sleeps --tunnel
+has doctor.log "the server can reach ${outer[ben]}" Wi-Fi container sleeping --tunnel
 
 echo 'with consent all commands work'
 settle anna tunnel keepalive
@@ -85,7 +85,7 @@ echo 'a get never gives, nor does a peer on loopback'
 P2PDI_TUNNEL=yes gets 0 carl all --trace
 has_not get.err Tunnel:
 on carl expect 2 loop peer --rs "$rs" --listen 127.0.0.1:0 --tunnel --trace -c 'register; tunnel'
-has loop.err 'only on loopback'
+has loop.err 'only on a loopback address'
 has_not loop.err Tunnel:
 
 echo 'the consent does not hold for a server that was only found'
@@ -93,7 +93,7 @@ kill "${pid[rs]}"
 ended rs 143
 server rs --discover
 on carl expect 2 found peer --discover --tunnel --trace -c 'register; tunnel'
-has found.err REGISTER 'not named'
+has found.err REGISTER 'not specified with --rs'
 has_not found.err Tunnel:
 
 echo 'with a key giving is the default'

@@ -71,7 +71,7 @@ for sleeper in anna:8601 ben:8602; do
     freeze "${pid[${sleeper%:*}]}"
     with_factor 1 gets 1 carl all
     kill -CONT "${pid[${sleeper%:*}]}"
-    has get.log "nobody else has its RFC ${sleeper#*:}"
+    has get.log "no other peer has RFC ${sleeper#*:}"
 done
 
 echo 'the first server answers late, and the other peer keeps the address'
@@ -107,13 +107,13 @@ holder emil --tunnel --listen :20003
 kill -CONT "${pid[carl]}"
 say carl register pquery "rfcquery ${outer[ben]}:20003"
 ended carl 1
-has carl.log 'no index could be had'
+has carl.log 'cannot fetch an index'
 
 echo 'a willing peer that sleeps is not told to type --tunnel'
 freeze "${pid[emil]}"
 with_factor 1 ./p2pdi@carl ls --rs "$rs" >ls.log 2>&1 || true
 kill -CONT "${pid[emil]}"
-has ls.log "${outer[emil]}:20003 does not tell"
+has ls.log "cannot fetch the list of RFCs from ${outer[emil]}:20003"
 ! grep -e --tunnel ls.log || fail 'it has typed that'
 
 ip addr add fd00::1/64 dev eth0 nodad 2>/dev/null || exit 0

@@ -14,8 +14,8 @@ daemons+=("$(screen display -p '#{pid}')")
 eventually shows rs '0/300 kB/s'
 holder anna --tunnel
 screen new -d -s ben -x 80 -y 24 ./p2pdi@ben peer --rs "$rs" --share ben.rfcs
-eventually shows ben 'reachable no: T allows tunnels'
-eventually shows ben '~: by tunnel'
+eventually shows ben 'unreachable: press T to tunnel'
+eventually shows ben '~: via tunnel'
 eventually shows ben "~1 ${outer[anna]}"
 eventually shows rs 'tunnels 1/'
 eventually shows rs '~: allows tunnels'
@@ -23,13 +23,13 @@ eventually shows rs "~1 ${outer[anna]}"
 eventually shows rs " 2 ${outer[ben]}"
 
 screen send -t ben T
-eventually shows ben 'past your firewall? (y/n)'
+eventually shows ben 'bypassing your firewall? (y/n)'
 with_factor 1 gets 4 hub 8602
 screen send -t ben y
-eventually shows ben 'reachable by tunnel'
+eventually shows ben 'reachable via tunnel'
 gets 0 hub 8602
 screen send -t ben T
-eventually shows ben 'reachable no: T'
+eventually shows ben 'unreachable: press T'
 with_factor 1 gets 4 hub 8602
 
 echo 'an isolating Wi-Fi'
@@ -37,6 +37,6 @@ host carl isolated
 host dora isolated
 holder carl
 screen new -d -s dora -x 80 -y 24 ./p2pdi@dora peer --rs "$rs" --share dora.rfcs
-eventually shows dora 'isolated? T allows tunnels'
+eventually shows dora 'isolated? press T to tunnel'
 # Dashboards that end in order would still write while their folders are being deleted.
 mapfile -t daemons < <(screen list-panes -aF '#{pane_pid}')

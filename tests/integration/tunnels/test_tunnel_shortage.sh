@@ -33,9 +33,9 @@ for n in {1..14}; do
     while printf 'GET RFC-Index P2P-DI/1.0\r\n\r\n'; do sleep 2; done 1>&"$fd" 2>/dev/null &
 done
 ./p2pdi@hub read 1 --rs "$rs" >read.log 2>&1 || true
-has read.log '1 peer was not asked: the server has no tunnel left'
+has read.log '1 peer was not queried because the server has no free tunnels'
 patience=$((2 * patience)) on hub expect 1 get get 1 --rs "$rs" --share got
-has get.err 'failed (1): the server has no tunnel left' 'try: the same command again, later'
+has get.err 'failed (1): the server has no free tunnels' 'try: run the same command again later'
 
 echo 'nor when another peer answers first'
 host dora open
@@ -43,5 +43,5 @@ document dora.rfcs 9
 holder dora
 for number in 1 9; do
     ./p2pdi@hub read "$number" --rs "$rs" >read.log 2>&1 || true
-    has read.log '1 peer was not asked: the server has no tunnel left'
+    has read.log '1 peer was not queried because the server has no free tunnels'
 done
