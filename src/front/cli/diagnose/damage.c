@@ -44,7 +44,7 @@ void damage_note(struct damage *d, const struct surveyed *f, bool is_signed)
     d->last_rfc = f->file;
     (void)snprintf(d->last_path, sizeof(d->last_path), "%s/%s", d->library, f->path);
     signed_list_print_file(d->events, "damaged", f->file,
-                           "its SHA-256 has changed, but its size and timestamps have not");
+                           "its SHA-256 has changed, but its size and times have not");
 }
 
 enum cli_exit damage_conclude(const struct damage *d)
