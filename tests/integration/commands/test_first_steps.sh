@@ -86,10 +86,10 @@ eventually has_all home/rfcs second/rfcs
 [[ -s second/rfcs/rfc8601.txt ]] || fail "the mirror is empty"
 ln -s "$P2PDI" laptop/p2pdi
 open laptop "cd laptop; export HOME=$work/laptop XDG_STATE_HOME=; ${commands[3]}"
-eventually shows laptop 'registered +TTL.*by tunnel'
+eventually shows laptop 'registered +TTL.*via tunnel'
 quit laptop second first rs
 
-section docs/DASHBOARD.md 'two tasks by hand' 1
+section docs/DASHBOARD.md 'two tasks manually' 1
 open rs "${commands[0]}"
 section docs/DASHBOARD.md 'Task 1' 3
 begin_task

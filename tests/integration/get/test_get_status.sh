@@ -37,7 +37,7 @@ sign master
 with_list() { cp master/SHA256SUMS* got; }
 
 document got 8601
-rs='' row 'No server is named' 'here already' 8601
+rs='' row 'No server is specified' 'already in the library' 8601
 rs=127.0.0.1:1 row 'Neither a server nor' refused all
 
 # Only a running peer has a last list, so this row takes a script.
@@ -53,15 +53,15 @@ say running 'get all'
 event running complete
 [[ $(field old_list) == true && $(field ok) == true ]] || fail "the event hides the old list: $line"
 event running unheard
-has running.err "no answer from the server $rs" 'went by an older list'
+has running.err "no response from the server $rs" 'an older peer list was used'
 close_input running
 ended running 0
-grep -F 'an older list' table | grep '| 0 |$' >>tried
+grep -F 'an older peer list' table | grep '| 0 |$' >>tried
 
 start_rs spare
 spare=$rs
 row 'finds no other peer' 'no other peer is active' all
-row 'is here or offered' 'nothing to download' 8601-8609
+row 'None of the requested RFCs' 'nothing to download' 8601-8609
 
 document anna.rfcs 8603 5
 printf '\n1.  Normative References\n\n   [RFC8609]  Author, A., "Gone", RFC 8609, May 2019.\n' >>anna.rfcs/rfc8603.txt
@@ -69,24 +69,24 @@ offering anna 8601
 say anna 'wait rfcs 2' status
 event anna status
 anna=$at
-row 'Everything that you asked for' '"files":2' all
-row 'Some of the numbers' '1 of 2 RFCs failed (8602)' 8601 8602
-row 'is here or offered' 'nothing to download' 8602
+row 'Everything that you requested' '"files":2' all
+row 'Some of the RFCs' '1 of 2 RFCs failed (8602)' 8601 8602
+row 'None of the requested RFCs' 'nothing to download' 8602
 row 'A reference' 8609 8603 --with-references
-row 'no peer has a signed list' 'a list by a signer' all "${trust[@]}"
+row 'no peer has a signed list' 'a list signed by a key given with --trust' all "${trust[@]}"
 with_list
-row 'the list lacks a number' 'cannot get RFC 8603' 8603 "${trust[@]}"
+row 'is not in the signed list' 'cannot download RFC 8603' 8603 "${trust[@]}"
 with_list
-row 'A file of the signed list' 'lists it, but no reachable peer has it' all "${trust[@]}"
+row 'A file in the signed list' 'includes it, but no reachable peer has it' all "${trust[@]}"
 head -c 3000 master/rfc8601.txt >got/rfc8601.txt
 touch -d '1 hour ago' got/rfc8601.txt
 mkdir -p got/.p2pdi/replaced
 chmod a-w got/.p2pdi/replaced
-P2PDI=$(respecting_modes) row 'A flawed copy' 'still has a flaw' all
+P2PDI=$(respecting_modes) row 'A flawed copy' 'is still damaged' all
 
-rs=$rs,127.0.0.1:1 row 'servers cannot be reached' 'no answer from the server 127.0.0.1:1' all
+rs=$rs,127.0.0.1:1 row 'servers cannot be reached' 'no response from the server 127.0.0.1:1' all
 freeze "${pid[spare]}"
-rs=$rs,$spare with_factor 1 row 'accepts connections' "no answer from the server $spare" all
+rs=$rs,$spare with_factor 1 row 'accepts connections' "no response from the server $spare" all
 
 # A peer that listens only on loopback does not tell its server what it holds.
 document ben.rfcs 8601
@@ -94,7 +94,7 @@ document ben.rfcs 8602 199
 start_peer ben --listen :0
 offer ben 2
 with_list
-row 'only wrong editions' 'cannot get RFC 8602' all "${trust[@]}"
+row 'Every available copy' 'cannot download RFC 8602' all "${trust[@]}"
 sed 's/Line 7 /Lime 7 /' master/rfc8601.txt >got/rfc8601.txt
 row 'loses the vote' '"differing":1' all
 say ben keepalive status # ben has sent its index, so it has scanned its library
@@ -102,22 +102,22 @@ event ben status
 crash ben
 row 'silent peer that has more' "no answer from $at" all
 document got 8602
-row 'A silent peer has nothing' 'nothing is missing because of that' all
+row 'has no new RFCs' 'nothing is missing as a result' all
 cp master/* got
-row 'the whole signed list is here' 'there may be a newer one' all "${trust[@]}"
+row 'every file in the signed list' 'a newer list may exist' all "${trust[@]}"
 cp master/* got
-row 'has any silent peer' "no answer from $at" all "${trust[@]}" --unlisted
+row 'at least one peer is silent' "no answer from $at" all "${trust[@]}" --unlisted
 start_peer ben
 offer ben 2
 crash ben
 document got 8602
-row 'does not know what it has' "no answer from $at" all
+row 'does not know which RFCs' "no answer from $at" all
 
 document slow.rfcs 8700 20000
 start_peer slow --up 4k --compress never
 expect 0 remember get 8601 --rs "$rs" "${own[@]}"
 crash rs
-row 'could ask only' 'only the peers of an earlier list' all
+row 'could query only' 'only previously known peers were queried' all
 
 # A stand-in lists the dead, for which a real server takes 40 s.
 python3 "$here/../helpers/listing_server.py" >server.log &
@@ -126,13 +126,13 @@ rs=$(<server.log)
 # listed ID ADDRESS DEAD
 listed() { printf '127.0.0.1\t%d\t1\t7000\t%d\t1\t2026-01-01T00:00:00Z\tyes\tunknown\t\t%s\n' "$1" "${2#*:}" "$3"; }
 listed 1 "$at" 1 >rows
-row 'no living peer' '"dead":1' all
+row 'no live peer' '"dead":1' all
 listed 1 "$at" '' >rows
 start cut get all --json --rs "$rs" "${own[@]}"
 event cut start
 kill -INT "${pid[cut]}"
 ended cut 130
 { listed 1 "$at" 1 && listed 2 "$anna" ''; } >rows
-row 'had planned' 'only a dead peer has offered (8700)' all
+row 'had planned' '(8700), offered only by a dead peer' all
 
 ! grep -vxFf tried table || fail 'these rows were not tried'
