@@ -121,11 +121,11 @@ TEST(a_failure_names_the_peers_with_each_reason)
                  "10.0.0.2:2 connection refused\n");
     tried[0].why = SCHED_LOCAL;
     ev.count = 1;
-    assert_event(ev, "failed", NULL, "RFC 5 could not be stored here\n");
+    assert_event(ev, "failed", NULL, "RFC 5 could not be saved\n");
     ev.count = 2;
     ev.why = "no space left on the device";
     assert_event(ev, "failed", NULL,
-                 "RFC 5 could not be stored here: no space left on the device; "
+                 "RFC 5 could not be saved: no space left on the device; "
                  "10.0.0.2:2 connection refused\n");
 }
 

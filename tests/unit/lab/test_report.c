@@ -198,7 +198,8 @@ TEST_HERE(an_interrupted_task_is_reported_as_far_as_it_came)
     report_text(&out, &sample, false);
     assert_non_null(strstr(text(), "best case: interrupted after 5.00 ms\n"));
     assert_non_null(strstr(buf_bytes(&out), "P1    0.00400  0.00420          2  100 kB\n"));
-    assert_null(strstr(buf_bytes(&out), "faster"));
+    assert_null(strstr(buf_bytes(&out), "faster than"));
+    assert_null(strstr(buf_bytes(&out), "Answer:"));
     buf_clear(&out);
     report_demo(&out, &sample, "./p2pdi");
     assert_non_null(strstr(text(), "best case: interrupted after 5.00 ms\n"));

@@ -55,7 +55,7 @@ TEST_WITH(texts_tell_what_the_index_lacks_as_long_as_they_are_there, shelf_setup
     shelf_write(*state, "rfc-index.txt", INDEX "40 Perch");
     shelf_rfc(*state, 40, "Perches", "Obsoletes: 30", "1.  Introduction\n\n   Birds sit.\n");
     struct cards *c = open_all(*state);
-    assert_non_null(strstr(cards_trouble(c, CARDS_INDEX), "cut off"));
+    assert_non_null(strstr(cards_trouble(c, CARDS_INDEX), "truncated"));
     assert_true(cards_get(c, 40, &card));
     assert_string_equal(card.title, "Perches");
     assert_true(card.year == 2001 && card.status == RFC_STATUS_INFORMATIONAL);

@@ -297,7 +297,7 @@ LIST_TEST(rfcquery_counts_each_of_many_peers_that_do_not_answer)
     buf_fini(&rows);
     const enum di_err err = peer_rfcquery(node.peer, NULL, WORLD_WAIT_US);
     assert_int_equal(node_seen(&node, PEER_EV_ERROR, 0, &error), 1);
-    if (strstr(error.why, "0 of 300 peers answered") == NULL)
+    if (strstr(error.why, "0 of 300 peers responded") == NULL)
         fail_msg("peer_rfcquery asked 300 peers in vain, but says: %.24s", error.why);
     assert_int_equal(err, DI_REFUSED);
     for (int i = 0; i < PEERS; i++)

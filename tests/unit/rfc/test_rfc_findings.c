@@ -234,9 +234,9 @@ TEST(a_finding_is_a_link_behind_its_heading)
 
     assert_string_equal(t->lines[line].text,
                         "!! In force, by p2pdi's comparison of the texts: RFC 3#2 (Identity)");
-    assert_string_equal(
-        t->lines[line + 1].text,
-        "!! Mentioned in RFCs that update this one (found by p2pdi; there may be more):");
+    assert_string_equal(t->lines[line + 1].text,
+                        "!! Mentioned in RFCs that update this one (found by p2pdi; there may be");
+    assert_non_null(strstr(t->lines[line + 2].text, "more): RFC "));
     assert_int_equal(count, 1);
     assert_int_equal(link->rfc, 3);
     assert_string_equal(link->section, "2");
