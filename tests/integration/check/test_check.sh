@@ -101,7 +101,7 @@ EOF
 expect 0 event read '8602#2' --requirements --json "${own[@]}"
 has event.log '"event":"requirement"' '"rfc":8602,"section":"2","level":"SHOULD","text":"A tank SHOULD hold <two> litres."'
 expect 0 none read '8601#1' --requirements "${own[@]}"
-has none.err 'no key word of BCP 14' 'RFC 8601 is obsolete'
+has none.err 'no uppercase BCP 14 keywords' 'RFC 8601 is obsolete'
 expect 2 bare read --requirements "${own[@]}"
 
 # What could not be read or looked up is never a success, and the other findings are still printed.
@@ -117,11 +117,11 @@ mkdir listed.rfcs
 cp b.rfcs/rfc{8602,-index}.txt listed.rfcs
 echo 'RFC 8602 section 2' >corrected
 expect 1 no_errata check corrected --share listed.rfcs --rs "$rs"
-has no_errata.err 'an erratum may pass'
+has no_errata.err 'errata may go undetected'
 mkdir forged.rfcs
 sed 's/(Obsoleted by RFC8602)//; s/(Obsoletes RFC8601)//' b.rfcs/rfc-index.txt >forged.rfcs/rfc-index.txt
 expect 1 forged check outside --share forged.rfcs --state "$work/forged.state" --classic --trust "$signer" --json
-has forged.err 'the signed list does not vouch for'
+has forged.err 'not covered by the signed list'
 cp -r b.rfcs hiding.rfcs
 sed -i 's/RFC8602/RFC8601/g' hiding.rfcs/errata.json
 expect 1 hiding check corrected --share hiding.rfcs --classic --trust "$signer"
@@ -137,11 +137,11 @@ sed '/^Request for Comments/a\                                                  
     b.rfcs/rfc8602.txt >texts.rfcs/rfc8602.txt
 echo 'RFC 8602' >plain
 expect 1 no_index check plain --share texts.rfcs --rs "$rs"
-has no_index.err 'an obsolete RFC may pass'
+has no_index.err 'obsolete RFCs may go undetected'
 start_peer texts
 ready texts 1
 expect 1 far_no_index check plain --rs "$rs"
-has far_no_index.err 'an obsolete RFC may pass'
+has far_no_index.err 'obsolete RFCs may go undetected'
 say texts quit
 ended texts 0
 released=$(dirname "$0")/../../../build/released/p2pdi # tests/released builds it

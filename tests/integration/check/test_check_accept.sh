@@ -31,11 +31,11 @@ expect 4 nothing check src --format baseline --share empty --classic
 # Blanks do no harm. Entries that match nothing are counted, but only those of the named paths.
 { echo && sed 's/ / \t/g; s/.*/ & \n /' base.log && printf '%s obsolete 10 00000000\n' src/gone src/gone src2/a; } >loose
 expect 0 unused check src ./src/marked --baseline loose "${own[@]}"
-has unused.err 'accepted: 10, findings: 0' '2 entries of the baseline match nothing'
+has unused.err 'accepted: 10, findings: 0' '2 baseline entries match no findings'
 expect 0 unused check . --exclude '*.log,*.err,home' --baseline loose "${own[@]}"
-has unused.err '3 entries'
+has unused.err '3 baseline entries'
 expect 0 unused check src/a --baseline loose "${own[@]}"
-has_not unused.err 'of the baseline'
+has_not unused.err 'baseline entr'
 
 # It survives moved and edited lines, line ends of Windows, and another successor. Of like citations the new one is named.
 sed -i -e '1i above' -e 's/^first/    first/' -e 's/^second/2nd/' src/a

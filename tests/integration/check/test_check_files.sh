@@ -35,7 +35,7 @@ GIT_DIR=$work/p/.git GIT_INDEX_FILE=.git/index reads "$kept" p # as in a hook
 GIT_LITERAL_PATHSPECS=1 reads "$kept" p
 reads p/new/a p/new/
 reads 'p/a.gen p/modules/left/deep/a p/modules/left/deep/a p/.venv/a' p/a.gen p/modules p/modules/left/deep p/.venv
-has_not found.err fails
+has_not found.err failed
 reads "$all" p --no-ignore
 mkdir bin
 ln -s "$(command -v env)" bin
@@ -78,7 +78,7 @@ reads foreign/a foreign
 echo broken >foreign/.git/index
 stale foreign/{.github,.git}/a
 reads 'foreign/.github/a foreign/a' foreign -q
-has found.err 'fails in foreign'
+has found.err 'failed in foreign'
 
 # What is named is read.
 stale real/a

@@ -28,14 +28,14 @@ check tethers ok
 has doctor.log '"name":"disk"'
 [[ -z $(ls -A a.rfcs) ]] || fail "the doctor leaves files in the library: $(ls -A a.rfcs)"
 has_not doctor.err warning
-check reachable note 'only for peers on this machine'
+check reachable note 'reachable only by peers on this machine'
 has_not doctor.log '"event":"error"'
 # It has left, and it is the same peer when it comes again.
 expect 0 peers peers --rs "$rs" --json
 has peers.log '"count":0'
 expect 0 text doctor --rs "$rs" "${here[@]}"
 has text.log "ok      server     $rs, 0 peers are active" 'ok      clock'
-has text.err 'found nothing that stands in the way'
+has text.err 'no problems found'
 printf 'GET /metrics HTTP/1.0\r\n\r\n' >request
 exec {fd}<>"/dev/tcp/${rs%:*}/${rs#*:}"
 cat request >&"$fd"

@@ -23,26 +23,26 @@ expect 1 get1 get 8610 9999 "${asked[@]}"
 cmp a.rfcs/rfc8610.txt b.rfcs/rfc8610.txt
 has get1.err 'RFC 9999 failed' "$b" '1 of 2 RFCs failed (9999)' '  try: '
 expect 1 wait1 peer -c 'register; wait peers 1; wait peers 5 timeout 0.2' "${asked[@]}"
-has wait1.err 'wait: 1 of 5 peers' 'timed out'
+has wait1.err 'wait: only 1 of 5 peers' 'timed out'
 
 # 2: options, configuration, batch commands
 expect 2 bare
-has bare.err 'a command is missing' '  try: p2pdi --help'
+has bare.err 'no command specified' '  try: p2pdi --help'
 expect 2 command gte 8609
-has command.err 'no such command' '  try: p2pdi get'
+has command.err 'unknown command' '  try: p2pdi get'
 expect 2 script peer -c 'register; gte 1' "${asked[@]}"
-has script.err "-c: there is no batch command 'gte'" '  try: get'
+has script.err "-c: unknown batch command 'gte'" '  try: get'
 has_not script.err listening
-has_not script.err 'not run'
+has_not script.err 'any later commands'
 # A failed script names the first command that it has left.
 failing='wait rfcs 999 timeout 0'
 expect 1 left peer -c "$failing; status; peers" "${asked[@]}"
-has left.err "from 'status' on were not run"
+has left.err "skipped 'status' and any later commands"
 printf '%s\n' "$failing" '' '# a comment' peers >left.txt
 "$P2PDI" peer --batch "${asked[@]}" <left.txt &>piped.err && fail "the script succeeds"
-has piped.err "from 'peers' on were not run"
+has piped.err "skipped 'peers' and any later commands"
 expect 1 none_left peer -c "-$failing; $failing; # a comment" "${asked[@]}"
-has_not none_left.err 'not run'
+has_not none_left.err 'any later commands'
 expect 0 language help batch
 has language.log '  get N...' '  quit'
 expect 0 helps peer -c 'help; ?' "${asked[@]}"
@@ -51,7 +51,7 @@ expect 0 helpjson peer --json -c help "${asked[@]}"
 has_not helpjson.log quit
 has helpjson.err '  quit'
 expect 2 both peer --batch=one two "${asked[@]}"
-has both.err '--batch=FILE and a file together'
+has both.err '--batch=FILE together with a file argument'
 expect 2 renew peer -c keepalive "${asked[@]}"
 has renew.err 'not registered' '  try: register first'
 mkdir -p "$XDG_CONFIG_HOME/p2pdi"
@@ -61,7 +61,7 @@ has config.err "$XDG_CONFIG_HOME/p2pdi/config:3: worker" '  try: workers = '
 rm "$XDG_CONFIG_HOME/p2pdi/config"
 for factor in 0 101 -1 2.5 5x ' 5' 4294967297; do
     P2PDI_TIMEOUT_FACTOR=$factor expect 2 factor peers --rs "$rs"
-    has factor.err "P2PDI_TIMEOUT_FACTOR=$factor" 'a whole number from 1 to 100'
+    has factor.err "P2PDI_TIMEOUT_FACTOR=$factor" 'an integer from 1 to 100'
 done
 expect 2 json get --json
 has json.log '"event":"error"' '"hint":"p2pdi get --help"'
@@ -69,7 +69,7 @@ has json.log '"event":"error"' '"hint":"p2pdi get --help"'
 # an empty list is not a failure
 start_rs empty
 expect 0 ls0 ls --rs "$rs"
-has ls0.err 'no peer is active'
+has ls0.err 'there are no active peers'
 expect 0 peers0 peers --json --rs "$rs"
 has peers0.log '"count":0'
 
@@ -91,21 +91,21 @@ expect 3 no-rs get 8611 --rs "$nowhere" --share none --state "$work/a.state"
 [[ ! -e none ]] || fail "an empty library was left behind"
 # a mistyped library is reported, after the address
 expect 0 typo peer -c quit --share none --listen 127.0.0.1:0 --state "$work/a.state"
-[[ $(sed 1d typo.err) == *'made the library none'* ]] || fail "nothing about the library: $(<typo.err)"
+[[ $(sed 1d typo.err) == *'created an empty library in none'* ]] || fail "nothing about the library: $(<typo.err)"
 [[ ! -e none ]] || fail "an empty library was left behind"
 expect 3 no-name peers --rs no-such-host.invalid
 has no-name.err 'no-such-host.invalid' '  try: getent hosts no-such-host.invalid'
 
 # another program there, such as a peer
 expect 3 other peers --rs "$b"
-has other.err "$b" 'not a registration server' '  try: check --rs'
+has other.err "$b" 'not from a registration server' '  try: check --rs'
 
 # 4: nobody has it; the holders that were asked are named
 rs=127.0.0.1:${asked[1]#*:}
 expect 4 get4 get 9999 "${asked[@]}"
 has get4.err 'RFC 9999 failed' "$b" '  try: '
 expect 4 ls4 ls 9999 --rs "$rs"
-has ls4.err 'nobody has 9999' '  try: p2pdi ls title 9999'
+has ls4.err 'no peer has 9999' '  try: p2pdi ls title 9999'
 
 # 5: a holder announces a wrong SHA-256, because its cache of hashes is damaged
 document liar.rfcs 8700
@@ -137,7 +137,7 @@ expect 6 apostrophe get 1 --rs "$rs" --share "it's/one" --state "$work/a.state"
 has apostrophe.err "  try: mkdir -p 'it'\\''s/one'"
 touch plain
 expect 6 share get 1 --rs "$rs" --share plain/rfcs --state "$work/a.state"
-has share.err 'plain/rfcs: a part of its path is a file' "  try: ls -ld plain"
+has share.err 'plain/rfcs: a component of its path is not a directory' "  try: ls -ld plain"
 expect 6 state rs --listen 127.0.0.1:0 --state plain/state
 has state.err plain/state '  try: '
 expect 6 out experiment --out plain/R

@@ -15,9 +15,9 @@ for page in '' batch events experiment; do
     groff -ww -mdoc -Tutf8 -P-cbou -rLL=2000n "page$page" >"page$page.log" 2>groff.log
     [[ ! -s groff.log ]] || fail "groff: $(<groff.log)"
 done
-has page.log --downloads 'EXIT STATUS' 'The program asks first if' 'p2pdi-batch(7)'
-has_not page.log rfcquery 'The object has' --machines
-has pageevents.log 'The object has rfc, tried.'
+has page.log --downloads 'EXIT STATUS' 'Confirmation is required if' 'p2pdi-batch(7)'
+has_not page.log rfcquery 'Fields:' --machines
+has pageevents.log 'Fields: rfc, tried.'
 # The manual also has each event that a command writes by itself.
 events=$(grep -rhoE 'event_json_begin\([^,]+, "[a-z_]+' "$sources" | cut -d '"' -f 2)
 [[ -n $events ]] || fail "the sources have no event"
@@ -26,8 +26,8 @@ for event in $events; do
 done
 # shellcheck disable=SC1111 # the pages have these quotes
 {
-    has pagebatch.log 'P2PDI-BATCH(7)' rfcquery "with ‘;’ between them" 'Renew the registration.'
-    has pageexperiment.log --machines "is for ‘demo’ and ‘experiment’."
+    has pagebatch.log 'P2PDI-BATCH(7)' rfcquery 'Separate commands with newlines or semicolons' 'Renew the registration.'
+    has pageexperiment.log --machines "applies to ‘demo’ and ‘experiment’."
 }
 mandoc -T utf8 page | sed -n '1,46{s/.\x08//g;p}' >two_screens.log
 has two_screens.log SEARCHING 'p2pdi search how' READING 'p2pdi 9110#8.3'
@@ -37,10 +37,10 @@ expect 0 search help search
 has search.log --limit --trust 'p2pdi help options'
 has_not search.log SIGNER ./rfcs
 expect 0 get help get
-has get.log '(./rfcs)'
-has_not get.log 'in tunnels' 'in all tunnels'
+has get.log '(default: ./rfcs)'
+has_not get.log 'in tunnels' 'tunnel traffic'
 expect 0 peer help peer
-has peer.log '(no; with a key yes)'
+has peer.log '(default: only with a network key)'
 expect 0 tunnels help tunnels
 has tunnels.log --tunnel NAT
 expect 0 dashes help --tunnel
@@ -82,4 +82,4 @@ zsh -n zsh.completion
 "$P2PDI" completion fish >fish.completion
 fish --no-execute fish.completion
 expect 2 shell completion tcsh
-has shell.err 'bash, zsh, fish'
+has shell.err 'bash, zsh or fish'

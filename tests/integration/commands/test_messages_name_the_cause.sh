@@ -20,7 +20,7 @@ echo 'so is that of a named file, and every other error of the system'
 document closed 8609
 chmod 0 closed
 P2PDI=$modest expect 0 file read closed/rfc8609.txt --share first.rfcs
-has file.err '(permission denied), so the RFC is taken'
+has file.err '(permission denied); using the RFC it is named after'
 P2PDI=$modest expect 6 top top --state closed/state
 has top.err 'permission denied'
 chmod 755 closed
@@ -33,7 +33,7 @@ for command in status library verify 'get 8609' 'sign --with librarian'; do
     has circle.err 'ymbolic link'
     # shellcheck disable=SC2086 # words
     expect 6 plain $command --share plain/rfcs
-    has plain.err 'a part of its path is a file'
+    has plain.err 'a component of its path is not a directory'
 done
 
 echo 'a command that finds no RFCs tells of the files that it cannot use'
@@ -57,7 +57,7 @@ while read -r folder cause; do
     has unusable.err "$cause"
 done <<'END'
 pdf only as PDF
-packed such as rfc8609.txt.gz: it is packed
+packed such as rfc8609.txt.gz: it is compressed
 empty rfc8609.txt, which cannot be used: it is empty
 secret permission denied
 END

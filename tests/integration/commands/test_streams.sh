@@ -42,7 +42,7 @@ expect 1 events peer --json -c 'register; pquery; rfcquery; get all; peers; inde
     "${asked[@]}"
 expect 0 ls-events ls --json --rs "$rs"
 expect 0 peers-events peers --json --rs "$rs"
-has events.err "there is no peer '99'"
+has events.err "unknown peer '99'"
 [[ $(head -n 1 events.log) == '{"v":1,"event":"listening",'* ]] || fail "not listening first"
 for name in registered peers index start 'done' complete entry transfer status left error; do
     has events.log "{\"v\":1,\"event\":\"$name\",\"t\":"
@@ -70,13 +70,13 @@ for closed in "ls --rs $rs" '--help'; do
     # shellcheck disable=SC2086 # words
     "$P2PDI" $closed >&- 2>closed.err || rc=$?
     ((rc == 1)) || fail "$closed with standard output closed: exit code $rc"
-    has closed.err 'standard output cannot be written'
+    has closed.err 'cannot write to standard output'
 done
 if [[ -w /dev/full ]]; then
     rc=0
     "$P2PDI" ls --rs "$rs" >/dev/full 2>full.err || rc=$?
     ((rc == 1)) || fail "a full disk: exit code $rc"
-    has full.err 'standard output cannot be written'
+    has full.err 'cannot write to standard output'
 fi
 
 # Commands from a file and from standard input do what -c does.

@@ -31,13 +31,13 @@ expect 0 every ls --rs "$rs" ALL
 has every.log 'The Test Document Number 8609'
 has every.err 'p2pdi ls title all'
 expect 4 series ls --rs "$rs" BCP 14
-has series.err "give the RFC's own number"
+has series.err "specify the RFC number instead"
 expect 0 range GET RFC 8610 - RFC 8609 "${asked[@]}"
 diff -r a.rfcs b.rfcs
 expect 0 dash ls --rs "$rs" 8610 -8611
 has dash.log 'The Test Document Number 8610'
 expect 2 words get test document "${asked[@]}"
-has words.err "'test' is no RFC number" '  try: p2pdi ls WORD...'
+has words.err "'test' is not an RFC number" '  try: p2pdi ls WORD...'
 expect 2 near get mising "${asked[@]}"
 has near.err '  try: p2pdi get missing'
 
@@ -48,7 +48,7 @@ has then.log 'The Test Document Number 8610'
 # A comment that may be meant as numbers is named. The file of commands may be below the home.
 printf '%s\n' 'get RFC #8609' 'get 8609 #2 of the list' 'get 8609 #8610 #8611' >signs.txt
 HOME=$PWD expect 0 signs peer --batch \~/signs.txt "${asked[@]}"
-has signs.err "'#8610 #8611' is a comment"
+has signs.err "'#8610 #8611' was treated as a comment"
 has_not signs.err 'of the list'
 
 # A peer that the server still lists does not answer.
@@ -59,9 +59,9 @@ kill -KILL "${pid[c]}"
 wait "${pid[c]}" || true # until then its port still accepts connections
 unset 'pid[c]'
 expect 1 silent get all "${asked[@]}"
-has silent.err "no answer from $c (connection refused)" 'what nobody else has may be missing here'
+has silent.err "no answer from $c (connection refused)" 'RFCs that no other peer has may be missing'
 expect 1 told get all -v "${asked[@]}"
-has told.err "no index from $c: connection refused"
+has told.err "cannot fetch the index from $c: connection refused"
 expect 1 script peer -c 'get all; status' "${asked[@]}"
 has script.log 'registered: yes'
 expect 1 named get all from "$c" "${asked[@]}"

@@ -18,7 +18,7 @@ lead --machines 3 --peers 3 --up 10k
 come 6
 kill -INT "${pid[guest6]}"
 gone 130 6
-says leader.err 'pc6 (10.9.0.6) has left: 1 of 3'
+says leader.err 'pc6 (10.9.0.6) has left (1 of 3'
 come 3 2
 says guest3.err downloading
 kill -INT "${pid[guest3]}"
@@ -26,7 +26,7 @@ gone 130 3
 ended leader 1
 gone 1 2
 clean 1 2 3 6
-has leader.err 'pc3 (10.9.0.3) has left: its user interrupted it'
+has leader.err 'pc3 (10.9.0.3) has left: interrupted by the user'
 
 echo 'the disk of a guest is full, and its holder is not blamed'
 cat >p2pdi5 <<END
@@ -37,7 +37,7 @@ END
 lead --machines 3 --peers 3 --task best --files 40
 come 4 5
 says leader.err 'Repeat the experiment without pc5'
-has leader.err 'pc5 (10.9.0.5) has failed: a download cannot be stored: no space left'
+has leader.err 'pc5 (10.9.0.5) failed: a download cannot be stored: no space left'
 say leader n
 ended leader 1
 gone 1 4 5
@@ -49,7 +49,7 @@ says guest4.err downloading
 kill -KILL "${pid[guest4]}"
 ended leader 1
 clean 1
-has leader.err 'pc4 (10.9.0.4) has left: its program was killed'
+has leader.err 'pc4 (10.9.0.4) has left: its p2pdi process was killed'
 
 echo 'the leader is killed'
 lead --machines 2 --up 10k
@@ -58,4 +58,4 @@ says guest6.err downloading
 kill -KILL "${pid[leader]}"
 gone 1 6
 clean 6
-has guest6.err 'the leader is gone'
+has guest6.err 'lost the connection to the leader'

@@ -18,7 +18,7 @@ P2PDI_LISTEN=:1234 lead hub --machines 3 --peers 3 --files 2 --out open
 [[ $join != *:1234/* ]] || fail "$join"
 take_part dora emil
 has_not open/report.json tunnel fair
-has_not open/report.txt tunnel 'through the leader'
+has_not open/report.txt tunnel 'through the leader' 'leader relayed'
 
 if can_run_released "$released"; then
     echo 'a guest and a leader of 1.4.0'
@@ -30,7 +30,7 @@ if can_run_released "$released"; then
     lead hub --machines 3 --peers 3 --files 2 -q
     for name in anna emil; do on $name start $name experiment --join "$join"; done
     for name in leader anna emil; do ended $name 1; done
-    has emil.err "(${outer[emil]}) cannot reach" 'no tunnels'
+    has emil.err "(${outer[emil]}) cannot reach" 'do not support tunnels'
     install_on emil "$program"
 fi
 
@@ -40,7 +40,7 @@ lead hub "${small[@]}" --listen :20001 --out R
 take_part anna ben carl
 has anna.err 'through the leader'
 for report in R/report.txt R/report.html; do
-    said $report 'Answer: none' 'passed through the leader' "--up $(($(field fair_up_bytes_per_s) / 1000))k"
+    said $report 'Answer: inconclusive' 'leader relayed' "--up $(($(field fair_up_bytes_per_s) / 1000))k"
     has_not $report 'was faster'
 done
 python3 - <<'END'
@@ -74,7 +74,7 @@ on dora expect 3 peers peers --rs $hub:20001
 kill -CONT "${pid[carl]}"
 for name in anna ben carl leader; do ended $name 0; done
 cmp first.json T/report.json
-said T/up-*k/report.txt 'had room for that' 'was faster'
+said T/up-*k/report.txt 'had enough capacity' 'was faster'
 
 echo 'the leader is in a virtual machine, which shows all guests under one address'
 host vm nat

@@ -10,7 +10,7 @@ say leader ''
 says guest4.err '[2/2] Task 3, swarm: downloading'
 ip link set port4 down
 says leader.err 'Repeat the experiment without pc4 (10.9.0.4)?'
-has leader.err 'pc4 (10.9.0.4) has been silent'
+has leader.err 'pc4 (10.9.0.4) has not responded for'
 said unplugged/incomplete-1/report.txt 'incomplete: pc4' 'pc4 (10.9.0.4) P2 P5' 'Distributed (best case)' \
     'swarm: interrupted after'
 say leader y
@@ -18,6 +18,6 @@ ended leader 0
 gone 0 3
 gone 1 4
 clean 1 3 4
-has guest4.err 'the leader is silent'
+has guest4.err 'the leader is not responding'
 said unplugged/report.txt 'pc1, leader P0 P2 P4' 'pc3 (10.9.0.3) P1 P3 P5' 'The swarm'
 has_not unplugged/report.txt pc4

@@ -11,7 +11,7 @@ for wrong in 127.0.0.1 127.0.0.1:9 127.0.0.1/code :9/code; do
     has form.err 'HOST:PORT/CODE'
 done
 expect 2 many experiment --machines 62
-has many.err 'at most 60 computers'
+has many.err 'at most 60 other computers'
 expect 2 few experiment --machines 4 --peers 3
 
 start leader experiment --machines 2 --peers 2 --files 1 --task 1 --json
@@ -68,6 +68,6 @@ invitation=$(field join)
 for file in tmp/*/source/*; do echo 'One more line.' >>"$file"; done
 close_input third
 expect 5 cheated experiment --join "127.0.0.1:${invitation##*:}"
-has cheated.err 'another size than the leader announced'
+has cheated.err 'differs from the size that the leader announced'
 ended third 1
-has third.log 'has left: RFC 9000'
+has third.log 'has left: the size of RFC 9000'

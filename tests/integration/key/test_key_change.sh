@@ -35,7 +35,7 @@ get 0 old.key
 
 # A damaged file changes nothing.
 echo nonsense >>rs.key
-says rs.err 'the keys in use stay'
+says rs.err 'keeping the current keys'
 get 0 old.key
 cp both.key rs.key
 [[ $(tethers) == "$tether" ]] || fail "the tether has not held: $tether, $(tethers)"
@@ -44,7 +44,7 @@ cp both.key rs.key
 expect 0 drop key drop "$old" --key rs.key
 eventually has_new_tether
 get 3 old.key
-has get.err 'it does not know your key'
+has get.err 'it does not recognise your key'
 expect 0 drop key drop "$old" --key b.key
 eventually grep -q "keys in use: $new$" b.err
 get 0 both.key

@@ -25,7 +25,7 @@ has_not names.log "$key"
 # Another machine gets it as people type it, and not with a typo or on the command line.
 [[ ${key:0:1} == 7 ]] && typo=8${key:1} || typo=7${key:1}
 add 2 "$typo" --key other
-has add.err 'a character of the key is wrong'
+has add.err 'the key has a typo'
 expect 2 argument key add "$key" --key other
 has_not argument.err "$key"
 [[ ! -e other ]] || fail 'a key that was refused is stored'
@@ -47,12 +47,12 @@ expect 2 unknown key drop 00000000 --key other
 cp other other.backup
 expect 0 drop key drop "$name" --key other
 has_not other "$key"
-has drop.err 'other.backup still has that key'
+has drop.err 'other.backup still contains the removed key'
 odd='keys [old]\1'
 cp other.backup "$odd"
 cp other.backup "$odd.backup"
 expect 0 drop key drop "$name" --key "$odd"
-has drop.err "$odd.backup still has that key"
+has drop.err "$odd.backup still contains the removed key"
 
 # What cannot be trusted stops the start.
 : >empty
@@ -65,8 +65,8 @@ while read -r which says; do
     has bad.err "$says"
 done <<END
 missing not found
-empty there is no key in it
-damaged a character of the key is wrong
+empty it contains no key
+damaged the key has a typo
 page it is a web page
 copy chmod o-rw copy
 . not a regular file

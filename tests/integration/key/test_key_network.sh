@@ -46,7 +46,7 @@ offering_both b 8601
 session open
 has open.cable "${secrets[@]}"
 there 3 keyless peers --rs "$rs" --key ours
-has keyless.err 'it has no key' '--key none'
+has keyless.err 'it does not use a network key' '--key none'
 for program in b rs; do
     kill -TERM "${pid[$program]}"
     ended $program 143
@@ -54,7 +54,7 @@ done
 
 export P2PDI_KEY=$work/ours
 P2PDI_DISCOVER=yes offering_both b 8601
-has rs.err "key $name: only members can join; pages open only on this machine"
+has rs.err "key $name: only members can join; web pages are accessible only from this machine"
 session closed
 (($(stat -c %s closed.cable) > $(stat -c %s b.rfcs/rfc8601.txt))) || fail 'the capture lacks the document'
 has_not closed.cable "${secrets[@]:0:3}"
@@ -68,10 +68,10 @@ has needs.err 'try: p2pdi key add'
 for command in peers 'get 8601 --share out.rfcs --state out.state' ls; do
     # shellcheck disable=SC2086 # words
     P2PDI_RS=$rs there 3 needs $command --key none
-    has needs.err 'it needs a key' 'p2pdi key add'
+    has needs.err 'it requires a network key' 'p2pdi key add'
     # shellcheck disable=SC2086
     P2PDI_RS=$rs there 3 wrong $command --key theirs
-    has wrong.err 'it does not know your key' "$(sed 's/.* //' theirs)"
+    has wrong.err 'it does not recognise your key' "$(sed 's/.* //' theirs)"
 done
 exec {fd}<>"/dev/tcp/${rs%:*}/${rs#*:}"
 printf 'REGISTER P2P-DI/1.0 Host: 10.9.0.1 Port: 20001\n' >&"$fd"
@@ -83,7 +83,7 @@ P2PDI_DISCOVER='' start_there found peer --json --share found.rfcs --state "$wor
 event found registered
 for key in none theirs; do
     P2PDI_DISCOVER='' there 3 lost peers --key $key
-    has lost.err 'none in this network answers'
+    has lost.err 'no registration server found on this machine or the local network'
 done
 
 # status WHERE URL [ARGUMENT...]: what curl gets on this machine, or there.
@@ -94,7 +94,7 @@ status() {
 }
 port=${rs#*:}
 [[ $(status there "http://$rs/") == 403 ]] || fail 'an outsider gets a page'
-has page 'this network needs a key'
+has page 'this network requires a key'
 [[ $(status here "http://127.0.0.1:$port/" -H 'Host: rebound.example') == 403 ]] || fail 'a foreign site gets a page'
 [[ $(status here "http://localhost:$port/metrics") == 200 ]] || fail 'there are no metrics on this machine'
 grep -q "^p2pdi_key_connections_total{role=\"rs\",key=\"$name\"} [1-9]" page || fail "$(<page)"
@@ -108,7 +108,7 @@ while read -r web here there; do
     got="$(status here "http://127.0.0.1:$port/metrics") $(status there "http://10.9.0.1:$port/metrics")"
     [[ $got == "$here $there" ]] || fail "--web $web: $got"
     there 3 join peers --rs "10.9.0.1:$port" --key none
-    has join.err 'it needs a key'
+    has join.err 'it requires a network key'
 done <<END
 all 200 200
 off 403 403

@@ -42,7 +42,7 @@ openssl s_server -accept 127.0.0.1:0 -cert certificate.pem -key server.pem <>ser
 pid[server]=$!
 says server.log ACCEPT
 expect 3 certified peers --rs "$(sed -n 's/^ACCEPT //p' server.log)"
-has certified.err 'it has no key'
+has certified.err 'it does not use a network key'
 has_not server.log PQUERY
 
 # A program refuses its own requests if they are sent back to it. The relay itself works for others.
@@ -68,4 +68,4 @@ start_peer self --manual
 echo "${at#*:}" >target
 say self pquery
 event self error
-[[ $line == *'it does not know your key'* ]] || fail "it answers itself: $line"
+[[ $line == *'it does not recognise your key'* ]] || fail "it answers itself: $line"

@@ -15,7 +15,7 @@ say a '-get all' status
 event a complete
 [[ $(field files) == 0 ]] || fail "stored in spite of the limit: $line"
 event a status
-has a.log '20 of 20 RFCs failed' 'they could not be stored here' 'p2pdi doctor' '"why":"could not be stored here"'
+has a.log '20 of 20 RFCs failed' 'they could not be saved locally' 'p2pdi doctor' '"why":"could not be stored here"'
 [[ $(grep -c 'a download cannot be stored' a.log) == 1 ]] || fail "not told once: $(<a.err)"
 
 # For people: what failed and why, and no holder's name in front of it.
@@ -23,7 +23,7 @@ rc=0
 prlimit --fsize=4000: "$P2PDI" get 8600 --rs "$rs" --listen 127.0.0.1:0 --share c.rfcs --state "$work/c.state" \
     >c.log 2>c.err </dev/null || rc=$?
 ((rc == 1)) || fail "without room: exit code $rc"
-grep -q '^p2pdi: RFC 8600 could not be stored here: [a-z]' c.err || fail "no reason: $(<c.err)"
+grep -q '^p2pdi: RFC 8600 could not be saved: [a-z]' c.err || fail "no reason: $(<c.err)"
 has_not c.err "$b could not"
 
 prlimit --pid "${pid[a]}" --fsize=unlimited:
@@ -40,6 +40,6 @@ rc=0
 prlimit --fsize=4000: "$P2PDI" get 8600 8620-8629 --down 20k --rs "$rs" --listen 127.0.0.1:0 --share d.rfcs \
     --state "$work/d.state" >d.log 2>d.err </dev/null || rc=$?
 ((rc == 1)) || fail "with room for some: exit code $rc"
-has d.err '1 of 11 RFCs failed' 'RFC 8600 could not be stored here: '
+has d.err '1 of 11 RFCs failed' 'RFC 8600 could not be saved: '
 say b quit
 ended b 0

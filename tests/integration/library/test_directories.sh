@@ -29,7 +29,7 @@ check() {
 # full
 expect 6 doctor doctor "${rest[@]}" --state ok --share full --json
 check library failed "df -h full,"
-check library failed ' free: too little'
+check library failed ' free, which is not enough'
 expect 6 full rs --listen 127.0.0.1:0 --state full
 has full.err 'no space left on the device' "  try: df -h full,"
 
@@ -51,7 +51,7 @@ check library note "df -h full,"
 umount full
 mount -t tmpfs -o size=200m,nr_inodes=1 none full
 expect 6 doctor doctor "${rest[@]}" --state ok --share full --json
-check library failed 'not for one more file'
+check library failed 'no free inodes'
 expect 6 doctor doctor "${rest[@]}" --state full --share ok --json
 check state failed 'df -h'
 umount full
@@ -65,25 +65,25 @@ expect 6 doctor doctor "${rest[@]}" --state ok --share ro/none --json
 check library failed 'read-only file system'
 # that a library can only be read is no fault
 expect 0 doctor doctor "${rest[@]}" --state ok --share ro/lib --json
-check library ok 'can only be read (read-only file system)'
-check disk note 'tmpfs: it is in memory'
+check library ok 'is read-only (read-only file system)'
+check disk note 'tmpfs: this is an in-memory file system'
 # a read-only library is served, without its empty files
 expect 0 serve peer "${rest[@]}" --state ok --share ro/lib -c 'index'
-has serve.err 'ro/lib: read-only file system: it is served, but nothing can be downloaded into it'
+has serve.err 'ro/lib: read-only file system; the library will be served, but nothing can be downloaded into it'
 has serve.log 8609
 has_not serve.log 8610
 expect 6 state rs --listen 127.0.0.1:0 --state ro/rs
 has state.err 'cannot use state directory ro/rs: read-only file system' '  try: p2pdi rs --state OTHER-DIR'
 expect 6 doctor doctor "${rest[@]}" --state ro/state --share ok --json
 check state failed 'read-only file system'
-check listen note 'not tried'
+check listen note 'skipped'
 check server ok ''
 
 # a file: the message has only names that the user knows, and the hint a path that exists
 expect 6 place peer "${rest[@]}" --share ok --state file -c quit
-has place.err 'cannot use state directory file: there is a file in its place' "  try: ls -ld file"
-has_not place.err peer- 'cannot make'
+has place.err 'cannot use state directory file: it exists but is not a directory' "  try: ls -ld file"
+has_not place.err peer- 'cannot create'
 expect 6 below peer "${rest[@]}" --share ok --state file/x/y -c quit
-has below.err 'file/x/y: a part of its path is a file' "  try: ls -ld file"
+has below.err 'file/x/y: a component of its path is not a directory' "  try: ls -ld file"
 
 umount full ro

@@ -37,7 +37,7 @@ expect 1 update update --from b.rfcs --share 'my usb/rfcs'
 umount 'my usb'
 
 echo 'a note without an id protects, too'
-rm "$(sed -n 's/.*gone for good, rm //p' update.err | tr -d "' ").id"
+rm "$(sed -n 's/.*gone for good, run rm //p' update.err | tr -d "' ").id"
 expect 1 update update --from b.rfcs --share 'my usb/rfcs'
 is_bare
 
@@ -66,14 +66,14 @@ expect 1 outside update --from b.rfcs --share host/rfcs
 
 echo 'a mirror waits, at its start and later'
 start m mirror --json "${peers[@]}" --share 'my usb/rfcs'
-says m.err 'gone for good'
+says m.err 'removed permanently'
 is_bare
 document b.rfcs 8610
 mount --bind disk 'my usb'
 eventually test -e disk/rfcs/rfc8610.txt
 : >m.err
 umount -l 'my usb'
-says m.err 'gone for good'
+says m.err 'removed permanently'
 is_bare
 
 echo 'its advice works'

@@ -25,7 +25,7 @@ expect 0 status status --share current
 has status.log "unused   $state/library-" 'and 3 more'
 "$P2PDI" doctor --share current --listen 127.0.0.1:0 --rs 127.0.0.1:1 >doctor.log 2>&1 </dev/null || true
 has doctor.log "rm -r '${dir[moved]}'"
-has doctor.log '/moved, which is not found' "${dir[released]}" 'an unknown library'
+has doctor.log '/moved, which is missing' "${dir[released]}" 'an unknown library'
 has_not doctor.log "${dir[found]}" "${dir[empty]}" "${dir[current]}"
 
 rm "${dir[current]}/path"

@@ -31,7 +31,7 @@ for type in ext4 9p; do
     DISK_MOUNTS=mounts ask 0 state few doctor --listen 127.0.0.1:0
     has asked.log " $type: a peer"
 done
-has asked.log 'looks again every few seconds'
+has asked.log 'rescans every few seconds'
 
 echo 'SMB keeps databases if its locks work'
 DISK_TYPE=0xfe534d42
@@ -46,7 +46,7 @@ has asked.log 8601
 has asked.err 'is on SMB' 'state = DIR'
 ask 0 indexed many search line
 ask 6 smb many search line
-has asked.err 'is on SMB' 'it needs a local disk'
+has asked.err 'is on SMB' 'a local disk is required'
 ask 0 smb few doctor --listen 127.0.0.1:0
 has asked.log 'is on SMB' 'state = DIR'
 

@@ -21,13 +21,13 @@ for error in ENOSYS EINVAL; do
     rm -rf a.rfcs
     on_disk "$error" 0 get get all
     diff -r a.rfcs b.rfcs
-    [[ $(grep -c 'power cut' get.err) == 1 ]] || fail "not told once with $error"
+    [[ $(grep -c 'power failure' get.err) == 1 ]] || fail "not told once with $error"
     on_disk "$error" 0 doctor doctor
-    has doctor.log 'power cut'
+    has doctor.log 'power failure'
 done
 on_disk EIO 6 doctor doctor
-has doctor.log 'a.rfcs does not take downloads'
+has doctor.log 'a.rfcs cannot store downloads'
 expect 0 doctor doctor "${asked[@]}"
-has_not doctor.log 'power cut'
+has_not doctor.log 'power failure'
 say b quit
 ended b 0

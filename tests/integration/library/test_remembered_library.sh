@@ -34,7 +34,7 @@ has info.log OBSOLETE
 within project 0 library library
 has library.err "$home"
 within project 3 get get 8610
-has get.err "p2pdi read, which finds your library $home"
+has get.err "p2pdi read, which uses your library $home"
 [[ -z $(ls -A project) ]] || fail "reading has made $(ls -A project)"
 
 echo "an option or the configuration names another, and then only that counts"
@@ -113,13 +113,13 @@ for dir in project second; do
 done
 rm "$home/rfc8609.txt"
 within project 0 status status --trust "$signer"
-has status.log "$signer" 'whom --trust names' '1 missing'
+has status.log "$signer" 'its signer is included in --trust' '1 listed but missing'
 
 echo "a library that is away stays remembered until another is filled"
 mv "$home" away
 mkdir "$home" # as the mount point of its disk
 within project 0 status status
-has status.log "$home is remembered, but"
+has status.log "the remembered library $home is missing"
 rmdir "$home"
 mv away "$home"
 within project 0 back read 8610

@@ -31,12 +31,13 @@ start_rs rs
 start_peer b
 event b library
 [[ $(field documents) == 8 && $(field left_out) == 6 ]] || fail "not 8 and 6: $line"
-has b.err 'rfc8611.txt.gz is not offered: it is packed: what is in it is offered after gunzip' \
-    'rfc8612.txt is not offered: it is a link' 'more is not offered: it is a link' 'rfc8613.json is not offered' \
-    'rfc8614.txt is not offered: it is larger than 256 MiB' 'rfc-index.txt: it is not read: it is larger than 32 MiB'
+has b.err 'not sharing rfc8611.txt.gz: it is compressed or archived; unpack it with gunzip' \
+    'not sharing rfc8612.txt: it is a symbolic link' 'not sharing more: it is a symbolic link' \
+    'not sharing rfc8613.json:' \
+    'not sharing rfc8614.txt: it is larger than 256 MiB' 'rfc-index.txt: it is ignored because it is larger than 32 MiB'
 has_not b.err rfc8601
 expect 0 review library --share b.rfcs
-has review.log 'rfc-index.txt: it is not read: it is larger than 32 MiB' 'rfc8601.json: '
+has review.log 'rfc-index.txt: it is ignored because it is larger than 32 MiB' 'rfc8601.json: '
 say b register
 event b registered
 
@@ -61,14 +62,14 @@ say b 'wait rfcs 10 timeout 60' quit
 ended b 0
 # A scan names such files only at the start.
 [[ ${SYSTEM-} == posix ]] ||
-    has b.err 'rfc8622.txt is not offered: it is packed' 'rfc8623.txt is not offered: it is a web page'
-has b.err 'rfc8624.txt is offered as RFC 8624, but its heading says RFC 8601'
-has_not b.err 'rfc8621.txt is offered'
+    has b.err 'not sharing rfc8622.txt: it is compressed' 'not sharing rfc8623.txt: it is a web page'
+has b.err 'rfc8624.txt is shared as RFC 8624, but its header says RFC 8601'
+has_not b.err 'rfc8621.txt is shared'
 
 ln -sf ../elsewhere/private b.rfcs/rfc-index.txt
 touch b.rfcs/mirror/rfc-index.txt
 expect 0 review library --share b.rfcs
-has review.log 'rfc-index.txt: it is not read: it is a link' 'mirror/rfc-index.txt: it is read only'
+has review.log 'rfc-index.txt: it cannot be read: it is not a regular file' 'mirror/rfc-index.txt: it is used only'
 
 # The real RFC 6312 has a misprinted heading, which no user can mend.
 document d.rfcs 6212
@@ -76,4 +77,4 @@ mv d.rfcs/rfc{6212,6312}.txt
 start_peer d
 offer d 1
 ended d 0
-has_not d.err 'heading says'
+has_not d.err 'header says'

@@ -46,11 +46,11 @@ on lab1 expect 0 update update --from source --share library
 echo "another computer's peer does not count, but the remembered library does"
 log_in lab1
 on lab2 expect 0 status status
-has status.log 'none is running' "$work/library, with 1 RFC"
+has status.log 'not running' "$work/library, with 1 RFC"
 BROWSER=true on lab2 start open open --json
 event open page
 [[ $(field url) != *":${port[lab1]}/" ]] || fail "open shows the other computer's peer"
-has open.err "until Ctrl-C"
+has open.err "press Ctrl-C to stop"
 kill "${pid[open]}"
 ended open 143
 
@@ -63,24 +63,24 @@ sees_own_peer lab2
 on lab2 expect 0 top top --json
 has top.log "${port[lab2]}"
 on lab2 expect 6 twice peer --rs "$rs" --share library -c status
-has twice.err 'another p2pdi shares it' "(process ${pid[lab2]}"
+has twice.err 'another p2pdi process is sharing it' "(process ${pid[lab2]}"
 
 echo 'a computer with the same name is told apart by its boot id'
 mkdir -p clone/proc/sys/kernel/random
 echo 1234 >clone/proc/sys/kernel/random/boot_id
 P2PDI_SYSTEM_ROOT=$work/clone on lab1 expect 0 status status
-has status.log 'none is running'
+has status.log 'not running'
 
 echo 'the computer that exports the home takes a slot, too'
 LAB_NFS=no on exporter expect 0 status status
-has status.log 'none is running'
+has status.log 'not running'
 
 echo 'a named state directory is refused, unless the shared configuration names it'
 on lab1 expect 0 named search document --state "$state"
 on lab2 expect 6 named search document --state "$state"
-has named.err 'is using it on lab1'
+has named.err 'is in use by p2pdi on lab1'
 on lab2 expect 6 named top --state "$state" "${port[lab2]}"
-has named.err 'is using it on lab1'
+has named.err 'is in use by p2pdi on lab1'
 mkdir -p home/.config/p2pdi
 echo "state = $state" >home/.config/p2pdi/config
 sees_own_peer lab2
@@ -92,7 +92,7 @@ chmod a-w "$state" "$state/hosts"
 sees_own_peer lab1
 sees_own_peer lab2
 on lab3 expect 0 status status
-has status.log 'none is running'
+has status.log 'not running'
 on lab3 expect 0 search search document
 has search.log 8601
 chmod u+w "$state" "$state/hosts"
@@ -165,7 +165,7 @@ sees_own_peer seat
 
 echo "look-ups take the library of another computer's peer, if it exists here"
 on desk expect 0 status status
-has status.log 'none is running' "$work/library, with 1 RFC"
+has status.log 'not running' "$work/library, with 1 RFC"
 mv library unseen
 on desk expect 0 status status
 has status.log 'rfcs has no RFCs'

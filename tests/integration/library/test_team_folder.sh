@@ -15,12 +15,12 @@ cp good/rfc8602.txt b.rfcs/z
 cp good/rfc8603.txt b.rfcs
 touch -d '2019-07-01 12:00 UTC' b.rfcs/rfc8603.txt
 expect 0 review library --share b.rfcs
-has review.log '#recycle: it is a recycle bin' 'in-notes/authors: the RFC Editor keeps unpublished proofs' \
-    'a/b/rfc8601.txt: z/rfc8601.txt is offered' 'rfc8602.txt: it is a web page' 'rfc8604.txt: it is a web page'
+has review.log '#recycle: it is a recycle bin' 'in-notes/authors: the RFC Editor uses this directory name for unpublished proofs' \
+    'a/b/rfc8601.txt: z/rfc8601.txt is already shared' 'rfc8602.txt: it is a web page' 'rfc8604.txt: it is a web page'
 start_rs rs
 start_peer b
 offer b 3
-has b.err 'rfc8604.txt is not offered: it is a web page'
+has b.err 'not sharing rfc8604.txt: it is a web page'
 
 # ---- downloads have the folder's mode and the holder's date, and a page that was in their way is kept
 mkdir -m 2775 team

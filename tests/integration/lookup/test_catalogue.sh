@@ -33,7 +33,7 @@ asks() { # ARGUMENT...: where the answers come from
     lists '8603 8604' --since 2010 "$@"
     lists 8603 jars --author 'Mary Finch' --since 2000 "$@"
     expect 4 none ls --author Nobody "$@"
-    has none.err 'no RFC fits'
+    has none.err 'no RFCs match'
 }
 asks --share full.rfcs
 expect 2 year ls --since 99 --share full.rfcs
@@ -47,9 +47,9 @@ fi
 mkdir bare.rfcs
 sed 's/June 1999//' full.rfcs/rfc8601.txt >bare.rfcs/rfc8601.txt
 expect 4 nobody ls --author Nobody --share bare.rfcs
-has nobody.err 'only the texts here tell their authors'
+has nobody.err 'authors are known only for the RFCs in this library'
 expect 4 undated ls --since 1990 --share bare.rfcs
-has undated.err 'their year is not known: 1'
+has undated.err 'their publication year is unknown: 1'
 # The filters read the first pages, also of texts that have just arrived.
 cp full.rfcs/rfc8602.txt bare.rfcs
 lists 8602 --since 2000 --share bare.rfcs
@@ -66,11 +66,11 @@ asks --share empty --rs "$rs" --trust "$signer"
 has_not list.err unchecked
 
 shows "http://$at/list?title=NAT&author=&since=" 'NAT for Jars'
-has page '2 more'
+has page 'are hidden (2)'
 has_not page Native
 shows "http://$at/list?title=*nat*&author=Finch&since=1999&from=8603" '2 to 2 of 2 RFCs'
 has page 'href="list?from=8601&amp;since=1999&amp;title=%2Anat%2A&amp;author=Finch"'
 shows "http://$at/list?since=2011" '1 to 1 of 1 RFC'
-shows "http://$at/list?author=%22%3E%3Cscript%3E" 'There is none'
+shows "http://$at/list?author=%22%3E%3Cscript%3E" 'No matching RFCs'
 has_not page '<script>'
 answers 400 "http://$at/list?since=soon"

@@ -98,10 +98,12 @@ for command in status doctor 'info 8640'; do
     read -ra words <<<"$command"
     expect 0 stale "${words[@]}" "${here[@]}"
     said='may have been replaced'
+    [[ $command != status ]] || said='may have become obsolete'
     [[ $command != info* ]] || said=$old
     grep -q "$said" stale.log stale.err || fail "$command does not tell"
     expect 0 fresh "${words[@]}" --share fresh
-    ! grep -qE 'may have been replaced|as of' fresh.log fresh.err || fail "$command warns of a fresh index"
+    ! grep -qE 'may have been replaced|may have become obsolete|as of' fresh.log fresh.err ||
+        fail "$command warns of a fresh index"
 done
 expect 0 quiet info -q 8640 "${here[@]}"
 has_not quiet.err 2020

@@ -32,7 +32,7 @@ has list.log '- [ ] draft-04.txt#1: Keepers SHOULD wash the bowl.'
 expect 0 json read draft-04.txt#1 --json
 has json.log '"rfc":0,"file":"draft-04.txt","section":"1"'
 expect 0 info info draft-04.txt
-has info.log 'draft-04.txt  Quagga Post' 'This is no RFC' 'Obsoletes     8610' 'Normative     8610' 'May 2024'
+has info.log 'draft-04.txt  Quagga Post' 'This is not an RFC' 'Obsoletes     8610' 'Normative     8610' 'May 2024'
 has_not info.log draft-bird Errata Status
 expect 0 two diff draft-03.txt#1 draft-04.txt
 has two.log 'draft-03.txt#1 Feeding -> draft-04.txt#1' 'MUST became SHOULD'
@@ -47,7 +47,7 @@ echo "a file stands for an RFC only if it has its text, and a bare word is no fi
 for name in rfc8610.txt 04.txt notes; do cp draft-04.txt "$name"; done
 expect 0 edited read rfc8610.txt
 has edited.log quagga
-has edited.err 'differs from RFC 8610, whose standing is unknown'
+has edited.err 'differs from RFC 8610, whose status is '"'unknown'"
 expect 0 version info ./04.txt
 has version.log Quagga
 has_not version.err 'RFC 4'
@@ -84,13 +84,13 @@ while IFS='|' read -r arguments why; do
     expect 2 refused "${words[@]}"
     has refused.err "$why"
 done <<'END'
-read ./lost.txt|there is no such file
-read picture.txt|it is no text file
-info empty.txt|it is empty
+read ./lost.txt|no such file exists
+read picture.txt|not a text file
+info empty.txt|file is empty
 read ./holder.rfcs|it is a directory
 read draft-04.txt#7|it has no section 7
-diff draft-04.txt|name two places
-info draft-04.txt --bibtex|without --bibtex
+diff draft-04.txt|specify two RFCs, sections or existing files
+info draft-04.txt --bibtex|cannot be used with --bibtex
 END
 
 echo "an assistant cannot name a file"

@@ -64,7 +64,7 @@ has text.log '1.  Birds' '   They are dry.'
 has_not text.log $'\033' 'Normative'
 has text.err 'In force in its place: RFC 20'
 expect 4 nobody read 99 "${far[@]}"
-has nobody.err 'no active peer'
+has nobody.err 'no reachable peer'
 [[ ! -e rfcs ]] || fail 'a library was made'
 
 tells 'RFC 10 is obsolete' old "${get[@]}" 10 --share one
@@ -78,7 +78,7 @@ expect 0 series "${get[@]}" 20 bcp7 --share two
 held two 'rfc20.txt rfc30.txt rfc40.txt'
 has series.err 'BCP 7 is RFC 30, 40'
 expect 4 no_series "${get[@]}" STD 7 --share three
-has no_series.err 'nothing is known about STD 7'
+has no_series.err 'no information found for STD 7'
 expect 0 normative "${get[@]}" 10 --with-references --share four
 held four 'rfc10.txt rfc30.txt' # one step deep
 expect 0 all "${get[@]}" 10 --with-references=all --share four
@@ -92,7 +92,7 @@ start slow read 10 --json --trace "${far[@]}"
 says slow.err ' 404 '
 with_factor 4 expect 0 silent read 30 "${far[@]}"
 has silent.log 'Memo 30'
-has silent.err 'did not answer in time'
+has silent.err 'did not respond in time'
 kill -CONT "${pid[a]}"
 event slow text
 ended slow 0

@@ -12,18 +12,18 @@ touch no_directory
 stateless=(--share docs --rs "$rs" --state no_directory/state)
 expect 0 stateless read 8601 "${stateless[@]}"
 has stateless.log 'Line 200 of document 8601' 'Erratum 7'
-has stateless.err 'cannot be kept in the state directory'
+has stateless.err 'cannot store titles and errata in the state directory'
 expect 0 stateless_info info 8601 "${stateless[@]}"
 has stateless_info.log '1 verified: 7'
 expect 6 stateless_search search line "${stateless[@]}"
-has stateless_search.err 'cannot keep the search index'
+has stateless_search.err 'cannot store the search index'
 
 # A limit that cuts an answer is said, and read has none.
 document long 8602
 awk 'BEGIN { for (i = 0; i < 70000; i++) print "   A line of ordinary words, which is here again and again and again."
     print "   The zebra." }' >>long/rfc8602.txt
 expect 4 long search -q zebra --share long --rs "$rs"
-has long.err 'of 1 long text only the first 4 MiB are searched'
+has long.err 'in 1 very long RFC, only the first 4 MiB are searched'
 "$P2PDI" read 8602 --share long --rs "$rs" | tail -n 1 >long_read.log
 has long_read.log 'The zebra.'
 mkdir longer
@@ -32,12 +32,12 @@ for n in 8603 8604; do
     { yes "   $(printf '%0900d' 0)" || :; } | head -n 19000 >>longer/rfc$n.txt
 done
 expect 0 longer info 8603 8604 --share longer --rs "$rs" --search=no
-has longer.err 'of RFC 8603 only the first 16 MiB are read' 'of RFC 8604 only'
+has longer.err 'RFC 8603 had to be truncated to the first 16 MiB' 'RFC 8604 had to be truncated'
 
 # A file that is here, and of no use, is not called absent.
 echo '<!DOCTYPE html><p>Please log in.' >docs/rfc8605.txt
 expect 4 page read 8605 --share docs --rs "$rs"
-has page.err 'leaves out the file of that name'
+has page.err 'its file in the library is unusable'
 
 # A new copy of a library gets its answers from a holder that has an index, and builds its own only without one.
 mkdir holder.rfcs
@@ -50,18 +50,18 @@ cp -r holder.rfcs copy
 start_peer holder
 offer holder 400
 expect 0 alone search --json owls --share copy --state other --rs "$rs" --classic
-has alone.err 'indexing 400 texts'
+has alone.err 'indexing 400 RFCs'
 indexed "$at"
 expect 0 asked search --json owls --share copy --rs "$rs"
-has_not asked.err indexing missing
+has_not asked.err indexing missing incomplete
 diff <(sed -E 's/"t":[0-9.]+,//' alone.log) <(sed -E 's/"t":[0-9.]+,//' asked.log) || fail 'the answers differ'
 freeze "${pid[holder]}" # a late holder still answers sooner than a new index would
 (sleep 7 && kill -CONT "${pid[holder]}") & # after WAIT_WORK, and long before WAIT_VERDICT
 with_factor 6 expect 0 cited info --json 7 --share copy --rs "$rs"
 has cited.log '"cited_by":[100,200,300,400]'
-has_not cited.err indexing missing
+has_not cited.err indexing missing incomplete
 say holder quit
 ended holder 0
 expect 0 built search owls --share copy --rs "$rs"
-has built.err 'indexing 400 texts'
+has built.err 'indexing 400 RFCs'
 has built.log 'RFC 300'

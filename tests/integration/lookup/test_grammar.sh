@@ -34,7 +34,7 @@ has section.log '"section":"2"' 'shade ='
 has_not section.log 'lamp ='
 expect 4 none read 10#3 --grammar "${here[@]}"
 expect 4 typo read 10 --grammar=$'lump\e[2J' "${here[@]}"
-has typo.err 'no rule lump'
+has typo.err 'no rule named lump'
 has_not typo.err $'\e'
 expect 2 both read 10 --grammar --requirements "${here[@]}"
 expect 2 blank read 10 --grammar lamp "${here[@]}"
@@ -47,7 +47,7 @@ start m mcp "${here[@]}"
 call m grammar '{"rfc":10,"rule":"lamp"}' '"isError":false' '# RFC 10' 'lamp = wick oil' '; 20#1 Oil'
 call m grammar '{"rfc":10,"section":"2"}' 'shade ='
 has_not reply.log 'lamp ='
-call m grammar '{"rfc":10,"rule":"lump"}' '"isError":true' 'no rule lump'
+call m grammar '{"rfc":10,"rule":"lump"}' '"isError":true' 'no rule named lump'
 ended m 0
 
 signer librarian

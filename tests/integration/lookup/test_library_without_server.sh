@@ -20,7 +20,8 @@ quietly() {
     expect "$1" out "${@:2}"
     local said
     said=$(cat out.log out.err) # the path of $work has this script's name
-    ! grep -i -e server -e firewall -e 'active peer' <<<"${said//"$work"/}" || fail "p2pdi ${*:2} speaks of the network"
+    ! grep -i -e server -e firewall -e 'active peer' -e 'reachable peer' <<<"${said//"$work"/}" ||
+        fail "p2pdi ${*:2} speaks of the network"
 }
 works_alone() {
     quietly 0 read 8601 "$@"
@@ -29,7 +30,7 @@ works_alone() {
     quietly 0 doctor "$@"
     has_not out.log failed
     quietly 0 get 8601 8601-8602 "$@"
-    has out.err 'here already'
+    has out.err 'already in the library'
     quietly 0 ls "$@"
     has out.log 'The Test Document Number 8601' 8602
 }
@@ -51,13 +52,13 @@ has out.err 8700
 for what in 8700 8601-8700 '8601 8700' all; do
     # shellcheck disable=SC2086
     expect 3 lacking get $what
-    has lacking.err 'cannot get' 'p2pdi update' '--rs'
-    has_not lacking.err firewall 'here already'
+    has lacking.err 'cannot download' 'p2pdi update' '--rs'
+    has_not lacking.err firewall 'already in the library'
 done
 for command in 'read 8601' 'info 8601' 'search document' ls; do
     # shellcheck disable=SC2086
     P2PDI_SHARE=$work/nowhere expect 3 empty $command
-    has empty.err 'has no RFCs' 'p2pdi update'
+    has empty.err 'contains no RFCs' 'p2pdi update'
     (($(wc -l <empty.err) <= 4)) || fail "$command says too much: $(<empty.err)"
 done
 [[ ! -e nowhere ]] || fail 'a command that only reads has made a library'

@@ -23,11 +23,11 @@ expect 0 sound info 8601 --rs "$rs" --share a.rfcs --state a.state
 failing 8603 6 alone read 8603
 has alone.err 'cannot read RFC 8603: input/output error'
 failing 8603 0 alone info -q 8603
-has alone.err 'RFC 8603 here cannot be read'
+has alone.err 'RFC 8603 in this library cannot be read'
 
 failing 8601 0 borrowed read 8601
 has borrowed.log 'Line 200 of document 8601'
-has borrowed.err 'RFC 8601 here cannot be read'
+has borrowed.err 'RFC 8601 in this library cannot be read'
 
 document a.rfcs 8604
 failing 8604 0 search search document
@@ -38,7 +38,7 @@ has again.log 'RFC 8604'
 has_not again.err 'could not be read'
 
 failing 8601 1 verify verify
-has verify.err 'rfc8601.txt cannot be read: input/output error'
+has verify.err 'cannot read rfc8601.txt: input/output error'
 has_not verify.log differs missing
 say b quit
 ended b 0

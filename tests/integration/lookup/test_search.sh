@@ -55,14 +55,14 @@ for limit in 0 101; do
     grep -q 'from 1 to 100\b' limit.err || fail "-n $limit: the wrong limit is named"
 done
 expect 2 no_words search "${own[@]}"
-has no_words.err 'which words?'
+has no_words.err 'no search terms specified'
 expect 6 missing search pigeon --share nowhere --rs "$rs"
 expect 0 told info rfc10 "${own[@]}"
 has told.log 'This RFC is OBSOLETE' 'RFC 20  Pigeon Post, Revised' 'June 2001' 'Normative     40' '1 verified: 7'
 expect 4 unknown info 99 "${own[@]}"
 expect 2 word info pigeon "${own[@]}"
 expect 2 mixed info bcp14 10 "${own[@]}"
-has mixed.err 'a name such as bcp14 only by itself'
+has mixed.err 'a series name such as bcp14 must be the only argument'
 expect 0 alone search --json avian mail "${own[@]}"
 has alone.log '"rfc":20' # only RFC 30 calls it so
 expect 0 alone_info info --json 10 40 "${own[@]}"
@@ -150,7 +150,7 @@ done
 freeze "${pid[b]}"
 with_factor 4 expect 0 silent search lofts --share a.rfcs --rs "$rs"
 has silent.log 'RFC 30'
-grep -qE "peers? did not answer in time: (.*, )?$b\b" silent.err || fail 'the silent peer is not named' # others may be late
+grep -qE "peers? did not respond in time: (.*, )?$b\b" silent.err || fail 'the silent peer is not named' # others may be late
 kill -CONT "${pid[b]}"
 
 # A crowd is refused, and documents are served all the same.

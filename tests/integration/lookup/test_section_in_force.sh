@@ -80,5 +80,5 @@ has_not doubted.err Forged
 } >changed/rfc-index.txt
 rm changed/rfc8631.txt
 expect 0 lacking read 8610#2 --share changed
-has lacking.err 'RFC 8631 is not at hand'
+has lacking.err 'RFC 8631 is not available'
 has_not lacking.err "$in_force"

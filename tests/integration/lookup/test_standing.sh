@@ -36,8 +36,8 @@ read N --json
 read N --requirements --json
 search birdN -n 1 --json
 ls N --json
-tool requirements {"rfc":N}|OBSOLETE. In force|Updated by: RFC 60
-tool search {"query":"birdN","limit":1}|OBSOLETE. In force|Updated by: RFC 60
+tool requirements {"rfc":N}|OBSOLETE. Current replacement|Updated by: RFC 60
+tool search {"query":"birdN","limit":1}|OBSOLETE. Current replacement|Updated by: RFC 60
 page read/N|"tag obsolete"|"tag updated"
 page search?q=birdN&limit=1|"tag obsolete"|"tag updated"'
 

@@ -54,7 +54,7 @@ done
 echo "a number without a text is called that, here and through a peer"
 for library in none b.rfcs; do
     mkdir -p $library
-    for absent in '8602:RFC 8602 was never issued' '8603:RFC 8603 has no text'; do
+    for absent in '8602:RFC 8602 was never issued' '8603:RFC 8603 has no plain-text version'; do
         for command in read search ls get; do
             expect 4 absent $command "${absent%%:*}" --share $library
             has absent.err "${absent#*:}"
@@ -62,10 +62,10 @@ for library in none b.rfcs; do
         done
     done
     expect 0 absent info 8603 --share $library
-    has absent.log 'has no text'
+    has absent.log 'has no plain-text version'
 done
 answers 404 "http://$at/read/8603"
-has page 'RFC 8603 has no text'
+has page 'RFC 8603 has no plain-text version'
 
 echo "with --trust it gets the signed files, also a newer edition"
 expect 0 checked read 8601#2 --json --trust "$signer"

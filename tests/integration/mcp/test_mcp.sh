@@ -76,12 +76,12 @@ while IFS='|' read -r tool arguments want note; do
     [[ -n $note ]] || has_not reply.log 'Notes on this call'
 done <<'END'
 read|{"rfc":20.0,"section":2.0,"page":"1.0"}|They are dry|
-read|{"rfc":"20#2","section":"","page":""}|20#2 Lofts|page is empty or 0, and was ignored
-read|{"rfc":10,"section":0,"page":0}|Birds fly home|section is empty or 0
-read|{"rfc":10,"section":[],"page":false}|Birds fly home|section is empty or 0
-read|{"rfc":10,"share":".","\u001bid":1}|\" id\" is unknown|only these arguments: rfc section page
-search|{"query":"capsule","limit":0,"current":""}|# RFC 10|limit is empty or 0
-search|{"query":"capsule","limit":5e1,"current":1}|# RFC 20|lowered to 20
+read|{"rfc":"20#2","section":"","page":""}|20#2 Lofts|page was ignored because it is empty or 0
+read|{"rfc":10,"section":0,"page":0}|Birds fly home|section was ignored because it is empty or 0
+read|{"rfc":10,"section":[],"page":false}|Birds fly home|section was ignored because it is empty or 0
+read|{"rfc":10,"share":".","\u001bid":1}|unknown argument \" id\"|only these arguments: rfc section page
+search|{"query":"capsule","limit":0,"current":""}|# RFC 10|limit was ignored because it is empty or 0
+search|{"query":"capsule","limit":5e1,"current":1}|# RFC 20|reduced to the maximum of 20
 search|{"query":"capsule","current":false}|# RFC 10|
 END
 
@@ -90,32 +90,32 @@ while IFS='|' read -r tool arguments want; do
     call m "$tool" "$arguments" '"isError":true' "$want"
 done <<END
 search|{}|query is missing
-search|{"query":"?!"}|query is wrong
+search|{"query":"?!"}|query is invalid
 search|{"query":"$(printf 'bird %.0s' {1..60})"}|at most 256 bytes
-search|{"query":"bird","limit":-1}|limit is wrong
-read|{"rfc":"lib/rfc-index.txt"}|rfc is wrong
-read|{"rfc":"10-20"}|rfc is wrong
-read|{"rfc":-20}|rfc is wrong
-read|{"rfc":20.5}|rfc is wrong
+search|{"query":"bird","limit":-1}|limit is invalid
+read|{"rfc":"lib/rfc-index.txt"}|rfc is invalid
+read|{"rfc":"10-20"}|rfc is invalid
+read|{"rfc":-20}|rfc is invalid
+read|{"rfc":20.5}|rfc is invalid
 read|{"number":20}|only these arguments: rfc section page
-read|{"rfc":20,"section":3.10}|If you mean 3.10, send a string
-read|{"rfc":20,"section":["3"]}|section is wrong
+read|{"rfc":20,"section":3.10}|If you meant 3.10, pass it as a string
+read|{"rfc":20,"section":["3"]}|section is invalid
 read|{"rfc":20,"section":"0"}|has no section 0
 read|{"rfc":20,"section":"../\u001b"}|RFC 20 has no section ../;
-read|{"rfc":20,"page":1.5}|page is wrong
-read|{"rfc":20,"section":"3","page":2}|the last is 1
+read|{"rfc":20,"page":1.5}|page is invalid
+read|{"rfc":20,"section":"3","page":2}|the last page is 1
 requirements|{"rfc":30}|cannot read RFC 30
 END
 call m read '{"rfc":"RFC 20#3","page":null}' '"isError":false' 'Not obsolete' '20#3 Capsules' 'Erratum 7'
 has_not reply.log '\u001b' 'Routes'
 call m search '{"query":"albatross"}' '"isError":false' 'nothing found'
-call m requirements '{"rfc":20,"section":"Lofts"}' '20#2 Lofts' 'No sentence here has a key word'
+call m requirements '{"rfc":20,"section":"Lofts"}' '20#2 Lofts' 'No sentences with uppercase BCP 14 keywords'
 
 # It notices new texts, and errata that go.
 memo 30 'Seeds' '1.  Food' '' '   An albatross MUST NOT eat them.' >lib/rfc30.txt
 call m search '{"query":"albatross"}' '30#1 Food' 'It may be obsolete'
 rm lib/errata.json
-call m read '{"rfc":20,"section":"3"}' 'Verified errata: not known'
+call m read '{"rfc":20,"section":"3"}' 'Verified errata: unknown'
 has_not reply.log 'Erratum'
 ended m 0
 [[ ! -s m.log ]] || fail 'the server has said more than its answers'

@@ -59,7 +59,7 @@ start shy mcp --rs "$rs" --state "$work/shy.state" --trace
 call shy read '{"rfc":10}' 'Birds fly home'
 kill -KILL "${pid[open]}"
 ended open 137
-call shy read '{"rfc":20,"section":"2"}' 'They are dry' 'server does not answer'
+call shy read '{"rfc":20,"section":"2"}' 'They are dry' 'server is not responding'
 call shy search '{"query":"albatross"}' '"isError":true'
 ended shy 0
 has shy.err "$at"

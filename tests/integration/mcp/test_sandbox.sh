@@ -17,7 +17,7 @@ sign stick
 expect 0 update update --from stick --share home/shelf
 echo "trust = $signer" >"$XDG_CONFIG_HOME/p2pdi/config" # no command has seen this file
 boxed 0 early status
-has early.log 'whom --trust names'
+has early.log 'its signer is included in --trust'
 expect 0 key key new
 start_rs rs
 printf 'rs = %s\ntrust = %s\n' "$rs" "$signer" >"$XDG_CONFIG_HOME/p2pdi/config"
@@ -101,13 +101,13 @@ has few.log 'RFC 8611'
 for number in {100..150}; do document home/shelf "$number" 1; done
 boxed 0 partial search marmalade --unlisted
 has partial.log 'RFC 8610'
-has partial.err 'not in the search index, which cannot be written'
+has partial.err 'missing from the search index, which cannot be updated'
 chmod -R u+w home
 
 echo "if the configuration is out of reach, the variable is named and no peer is asked"
 mv "$XDG_CONFIG_HOME" hidden
 boxed 4 hidden read 8700 --rs "$rs" --trace
-has hidden.err 'XDG_CONFIG_HOME is not set' 'no peer is asked'
+has hidden.err 'XDG_CONFIG_HOME is not set' 'no peers will be queried'
 has_not hidden.err PQUERY
 boxed 0 own update -q --from stick --share home/shelf
 has own.err 'XDG_CONFIG_HOME is not set'

@@ -57,14 +57,14 @@ unset 'pid[silent]'
 
 # Without a terminal there is no dashboard, but a reason.
 expect 2 port top --state "$long" "${rs#*:}"
-has port.err 'this is not a terminal'
+has port.err 'standard input or output is not a terminal'
 close_input one
 ended one 0
 [[ ! -e $(echo "$long"/peer-*/top) ]] || fail "the socket is left over"
 expect 6 none top --state "$work/nothing"
-has none.err 'no server, and no peer without a terminal' '--state'
+has none.err 'cannot find a server or background peer' '--state'
 expect 2 word top 127.0.0.1:70000
-has word.err 'it is no address'
+has word.err 'not a valid address'
 
 # A program of another version says something else.
 mkdir -p other/rs
@@ -84,4 +84,4 @@ for ((i = 0; i < patience * 20; i++)); do
     sleep 0.05
 done
 expect 6 other top --state other
-has other.err 'it runs p2pdi 99.9' 'only the same version' 'restart it'
+has other.err 'is running p2pdi 99.9' 'requires matching versions' 'restart the process'

@@ -53,7 +53,7 @@ sign with_index
 rm with_index/rfc-index.txt
 "$P2PDI" get all --share with_index --rs "$rs" --state "$work/doctor.state" --trust "$signer" 2>get.err &&
     fail "get all says that it is done"
-once get.err 'no peer that answers offers the rfc-index.txt'
+once get.err 'no responding peer offers the edition of rfc-index.txt'
 
 # To a machine whose clock is behind, an index looks as this one does.
 start_rs future
@@ -62,4 +62,4 @@ python3 "$here/../helpers/false_list.py" "$rs" "$signer" body ', rfc-index.txt 3
 pid[false]=$!
 says false.log 200
 "$P2PDI" get all --rs "$rs" --share late.rfcs --state "$work/late.state" 2>get.err && fail "get all says that it is done"
-once get.err "it is dated 2999-01-01, and this machine's clock says"
+once get.err "it is dated 2999-01-01, but this machine's clock says"

@@ -22,7 +22,7 @@ has_not library.log SHA256SUMS
 # verify CODE DIR [STATE [SIGNER]]: no server runs.
 verify() { expect "$1" verify verify --share "$2" --state "$work/${3:-state}" --trust "${4:-$signer}" --rs 127.0.0.1:1; }
 verify 0 lib
-has verify.err '4 right, 0 different, 0 missing, 0 unlisted'
+has verify.err '4 matching, 0 different, 0 missing, 0 unlisted'
 cp -r lib old
 echo more >>lib/rfc8601.txt
 rm lib/rfc8602.txt
@@ -47,29 +47,29 @@ chmod 0 lib/rfc8603.txt
 P2PDI=$(respecting_modes) expect 6 sign sign --with librarian --share lib --yes
 has sign.err 'cannot read rfc8603.txt'
 P2PDI=$(respecting_modes) verify 1 lib
-has verify.err 'rfc8603.txt cannot be read' '0 missing'
+has verify.err 'cannot read rfc8603.txt' '0 missing'
 chmod u+rw lib/rfc8603.txt
 
 # The older list is good for a machine that has seen no other, and refused on this one.
 verify 0 old fresh
 verify 5 old
-has verify.err 'older than a list that this machine has seen'
+has verify.err 'older than a list that this machine has already seen'
 
 # An update takes the list from a stick, and only the files that it names.
 update() { expect "$1" update update --from "$2" --share home --state "$work/at_home" --trust "$signer" "${@:3}"; }
 document unsigned 8607
 update 6 unsigned
-has update.err 'no list by a signer of --trust'
+has update.err 'no list signed by a key in --trust'
 update 0 old
 verify 0 home at_home
 update 0 lib
 cmp lib/SHA256SUMS home/SHA256SUMS
 update 0 old
-has update.err 'older than a list' 'rfc8601.txt is not taken: it differs from the signed list'
+has update.err 'older than a list' 'rfc8601.txt was rejected: it differs from the signed list'
 cmp lib/SHA256SUMS home/SHA256SUMS
 cmp lib/rfc8601.txt home/rfc8601.txt
 update 0 unsigned
-has update.err 'rfc8607.txt is not taken: it is not in the signed list'
+has update.err 'rfc8607.txt was rejected: it is not in the signed list'
 update 0 unsigned --unlisted
 cmp unsigned/rfc8607.txt home/rfc8607.txt
 
@@ -78,15 +78,15 @@ resign() { ssh-keygen -q -Y sign -f librarian -n "$@" <bad/SHA256SUMS >bad/SHA25
 cp -r lib bad
 sed -i /rfc8603/d bad/SHA256SUMS
 verify 5 bad none
-has verify.err 'changed after it was signed' 'nothing was compared'
+has verify.err 'modified after it was signed' 'no list signed by a --trust key'
 resign file
 verify 5 bad none
-has verify.err 'another purpose'
+has verify.err 'a different purpose'
 resign p2pdi-library
 verify 0 bad
-has verify.err 'another list with the same serial' '4 right'
+has verify.err 'a different list with the same serial' '4 matching'
 verify 5 lib none "$stranger"
-has verify.err 'not one of --trust'
+has verify.err 'not listed in --trust'
 verify 0 lib none "$stranger,$signer"
 verify 2 lib none "${signer%?}"
 
@@ -94,7 +94,7 @@ verify 2 lib none "${signer%?}"
 cp lib/SHA256SUMS before
 ssh-keygen -q -t ecdsa -N '' -f other_type
 expect 6 sign sign --with other_type --share lib
-has sign.err 'no Ed25519 key'
+has sign.err 'not an Ed25519 key'
 expect 2 sign sign --with missing --share lib
 expect 6 sign sign --with allowed --share lib
 cmp before lib/SHA256SUMS

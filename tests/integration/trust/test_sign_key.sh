@@ -16,19 +16,19 @@ sign lib
 cp -r lib before
 
 expect 1 sign sign --with other --share lib
-has sign.err "$signer" "$other" 'the usual key'
+has sign.err "$signer" "$other" 'pass the previous key'
 rm lib/rfc860[1-3].txt
 expect 1 sign sign --with librarian --share lib
-has sign.err '3 of the 5 texts'
+has sign.err '3 of the 5 RFCs'
 cmp before/SHA256SUMS.sig lib/SHA256SUMS.sig
 cp before/rfc8601.txt lib
 expect 0 sign sign --with librarian --share lib
 sign lib other
-has sign.err 'another signer'
+has sign.err 'signed by a different key'
 sign lib
 : >lib/SHA256SUMS
 expect 1 sign sign --with librarian --share lib
-has sign.err 'the last list is damaged'
+has sign.err 'the previous list is damaged'
 sign lib
 
 # saved HOW: standard input as some program saves it.
@@ -64,7 +64,7 @@ done <<END
 6 locked passphrase
 6 mark byte order mark
 6 utf16 UTF-16
-6 cut cut off
+6 cut truncated
 6 page web page
 6 public public key
 6 putty puttygen
@@ -87,8 +87,8 @@ done <<END
 0 SHA256SUMS crlf CRLF
 0 SHA256SUMS mark byte order mark
 0 SHA256SUMS utf16 UTF-16
-0 SHA256SUMS blanks white space
-5 SHA256SUMS cut cut off
+0 SHA256SUMS blanks whitespace
+5 SHA256SUMS cut truncated
 5 SHA256SUMS page web page
 0 SHA256SUMS.sig crlf CRLF
 0 SHA256SUMS.sig utf16 UTF-16
@@ -100,7 +100,7 @@ END
 cp lib/SHA256SUMS.sig copy
 sed /rfc8604/d lib/SHA256SUMS | saved crlf >copy/SHA256SUMS
 expect 5 verify verify --share copy --state "$work/state" --trust "$signer"
-has verify.err 'changed after it was signed'
+has verify.err 'modified after it was signed'
 saved utf16 <lib/SHA256SUMS >copy/SHA256SUMS
 expect 0 sign sign --with librarian --share copy
 (cd copy && sha256sum --quiet --strict -c SHA256SUMS)

@@ -22,7 +22,7 @@ killed() {
 holds() {
     rm -rf state
     expect 0 verify verify --share "$1" --state "$work/state" --trust "$signer"
-    has_not verify.err refused
+    has_not verify.err rejected
 }
 
 export TMPDIR=$work
@@ -43,7 +43,7 @@ for ((first = 1; ; first++)); do
         holds twice
     done
     holds twice
-    has verify.err '3 right'
+    has verify.err '3 matching'
     (cd twice && sha256sum --quiet --strict -c SHA256SUMS)
     [[ -z $(ls -A twice/.p2pdi) ]] || fail "left behind: $(ls -A twice/.p2pdi)"
 done

@@ -28,7 +28,7 @@ for i in {1..9}; do
     offer "wrong$i" 4
 done
 get 4 a all
-has get.err 'no peer that answers has a list'
+has get.err 'no reachable peer has a list'
 ! compgen -G 'a.rfcs/rfc*' || fail "something came without a list"
 
 start_peer right
@@ -36,11 +36,11 @@ offer right 3
 expect 0 get get 8601 --rs "$rs" --share voted.rfcs --state "$work/voted.state"
 cmp wrong/rfc8601.txt voted.rfcs/rfc8601.txt
 get 0 a 8601
-has get.err 'signed list of 20'
+has get.err 'signed list dated 20'
 "$P2PDI" doctor --rs "$rs" --listen 127.0.0.1:0 --share a.rfcs --state "$work/a.state" --trust "$signer" >doctor.log || true
-has doctor.log 'the signed list of 20'
+has doctor.log 'the signed list dated 20'
 get 0 a all
-has get.err '1 left out'
+has get.err 'skipped 1 RFC not in'
 diff -r -x .p2pdi -x rfc-index.txt right.rfcs a.rfcs
 cmp right.rfcs/rfc-index.txt a.rfcs/.p2pdi/rfc-index.txt
 get 4 a 8604
@@ -50,13 +50,13 @@ cmp wrong/rfc8604.txt a.rfcs/rfc8604.txt
 
 # A wrong copy here is named, replaced and kept, by `get` and by `verify --repair`.
 get 0 voted 8601
-has get.err 'rfc8601.txt is not offered: it differs from the signed list'
+has get.err 'not sharing rfc8601.txt: it differs from the signed list'
 cmp right.rfcs/rfc8601.txt voted.rfcs/rfc8601.txt
 cmp wrong/rfc8601.txt voted.rfcs/.p2pdi/replaced/rfc8601.txt.1
 mkdir b.rfcs
 cp wrong/rfc* b.rfcs
 expect 0 verify verify --repair --rs "$rs" --share b.rfcs --state "$work/b.state" --trust "$signer"
-has verify.err '4 right, 0 different, 0 missing, 1 unlisted'
+has verify.err '4 matching, 0 different, 0 missing, 1 unlisted'
 
 # `read` shows the listed text, whatever the library and the nine have. Lines that peers have found are marked.
 mkdir r.rfcs
@@ -73,7 +73,7 @@ expect 0 first read 8601 --rs "$rs" --state "$work/first.state" --trust "$signer
 has first.log 'Line 200 of document 8601'
 expect 4 stranger read 8601 --rs "$rs" --state "$work/stranger.state" \
     --trust SHA256:0ho+W9H8XZIOxwDzztrOneSp49y4pOMxe/LjgGLp/90
-has stranger.err 'no list by a signer of --trust'
+has stranger.err 'no list signed by a --trust key'
 for ((tries = 0; tries < patience; tries++)); do # until the holder has indexed it
     "$P2PDI" search document 8603 "${consult[@]}" >search.log 2>search.err || true
     ! grep -q unchecked search.log || break
@@ -98,12 +98,12 @@ cmp right.rfcs/rfc8602.txt a.rfcs/rfc8602.txt
 
 # A copy that goes wrong is not served, no page shows a wrong text, and the nine do not replace it.
 cp wrong/rfc8603.txt m.rfcs
-says mirror.err 'rfc8603.txt is not offered'
+says mirror.err 'not sharing rfc8603.txt'
 [[ $(curl -s -o /dev/null -w '%{http_code}' "http://$mirror/rfc8603.txt") == 404 ]] || fail "the wrong copy is served"
 curl -s "http://$mirror/read/8603" >page.log
 has_not page.log 'of document 8603'
 get 5 c 8603
-has get.err 'only editions that differ'
+has get.err 'no reachable peer has an edition that matches'
 [[ ! -e c.rfcs/rfc8603.txt ]] || fail "a wrong text came"
 
 # A peer names a newer list, and sends an older or a changed one.
@@ -112,8 +112,8 @@ python3 "$here/../helpers/false_list.py" "$rs" "$signer" body >false.log &
 pid[false]=$!
 says false.log 200
 get 0 a 8601
-has get.err 'older than a list that this machine has seen'
+has get.err 'older than a list that this machine has already seen'
 sed 's/^# serial .*/# serial 99999999999/' older >body
 get 0 a 8601
-has get.err 'changed after it was signed'
+has get.err 'modified after it was signed'
 cmp a.rfcs/SHA256SUMS right.rfcs/SHA256SUMS

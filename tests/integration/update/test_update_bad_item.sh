@@ -36,7 +36,7 @@ try() {
     "$2" "$3" "$source" "$name"
 
     expect 1 "$name" update --from "$from" --share "$name" --search=no
-    has "$name.err" "rfc$3.txt is not taken: $4" '1 not taken' '1 file is lacking'
+    has "$name.err" "rfc$3.txt was rejected: $4" '1 rejected' '1 file is missing'
     diff -x .p2pdi -x "rfc$3.txt" -x rfc-index.txt -x errata.json site/rfc "$name"
     mend "$3" "$source" "$name"
     expect 0 "$name" update --from "$from" --share "$name" --search=no
@@ -85,7 +85,7 @@ chmod 555 closed
 for library in small closed; do
     expect 6 whole update --from site/rfc --share $library --search=no
     has whole.err "cannot store files in $library"
-    has_not whole.err 'is not taken'
+    has_not whole.err 'was rejected'
 done
 umount small
 chmod 755 closed

@@ -17,7 +17,7 @@ rm a/rfc8602.txt
 echo '<html>Not Found</html>' >a/rfc8603.txt
 update 0 a "${mirror[@]}"
 [[ $(texts_asked) == 'rfc8602.txt rfc8603.txt' ]] || fail "it asked for $(texts_asked)"
-has update.err '28 texts were here already, and not compared'
+has update.err '28 RFCs were already present and not compared'
 mv a/below/rfc8601.txt a && rmdir a/below
 is_whole a
 
@@ -40,7 +40,7 @@ is_whole c
 # A page in place of the index or the errata is no success. Another site need not have errata.
 echo '<html>Please log in</html>' | tee page >site/api/v1/errata.json
 update 1 c "${mirror[@]}"
-has update.err 'errata.json is not taken: it is a web page'
+has update.err 'errata.json was rejected: it is a web page'
 rm site/api/v1/errata.json
 update 0 c "${mirror[@]}"
 errata 2020-01-02 >site/errata.json # as a peer of version 1.1.0 has them
@@ -57,7 +57,7 @@ index 01/01/2020 >site/rfc-index.txt
 errata 2020-01-01 >site/api/v1/errata.json
 errata 2020-01-03 >c/.p2pdi/errata.json
 update 0 c "${mirror[@]}"
-has update.err 'errata.json is not taken: the library has a newer edition'
+has update.err 'errata.json was rejected: the library has a newer edition'
 update 0 c
 is_whole c
 cmp site/rfc-index.txt c/rfc-index.txt
@@ -95,4 +95,4 @@ mv rfc8601.txt site/rfc
 nft 'add rule inet t c tcp dport 873 drop'
 update 0 e
 is_whole e
-has update.err 'the server does not answer; trying https'
+has update.err 'the server is not responding; trying https'

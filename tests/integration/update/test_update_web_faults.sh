@@ -38,7 +38,8 @@ how 8603 cut cut cut cut cut
 how 8610 http
 mv site/rfc/rfc8630.txt .
 update 1 b "${mirror[@]}" -q
-has update.err 'rfc8603.txt is not taken' 'rfc8610.txt is not taken: the site redirects' 'rfc8630.txt is not taken' '3 files are lacking'
+has update.err 'rfc8603.txt was rejected' 'rfc8610.txt was rejected: the site redirects' 'rfc8630.txt was rejected' \
+    '3 files are missing'
 [[ -e b/rfc8629.txt && ! -e b/rfc8603.txt ]] || fail "$(ls b)"
 ! grep '^80 ' requests.log || fail "a redirect to http was followed"
 mv rfc8630.txt site/rfc
@@ -72,7 +73,7 @@ for pause in 3600 date; do
     how 8601 503+$pause 503+$pause
     rm -f c/rfc8601.txt
     update 1 c "${mirror[@]}"
-    has update.err 'wants a pause of 60 minutes' 'the same command later'
+    has update.err 'asks clients to wait 60 minutes' 'the same command again later'
     (($(times_asked 8601) <= 1 + more)) || fail "it asked for $(texts_asked)"
 done
 rm site/rfc/*.how
@@ -94,15 +95,15 @@ done
 
 # "Not yet", "log in" and "wrong source" get different advice. A login in .curlrc counts.
 update 1 e --from https://mirror.example:1
-has update.err 'no network yet'
+has update.err 'if you are offline'
 update 1 e --from https://mirror.example/nothing
-has update.err 'has no such file' '--from a site'
+has update.err 'does not have this file' '--from with a site'
 echo 401 >site/rfc-index.txt.how
 update 1 e "${mirror[@]}"
-has update.err 'the site wants a login' netrc
+has update.err 'the site requires a login' netrc
 touch proxy.login
 https_proxy=http://127.0.0.1:3128 update 1 e --from https://behind.example
-has update.err 'the proxy wants a login' USER:PASSWORD
+has update.err 'the proxy requires a login' USER:PASSWORD
 printf '%s\n' 'proxy = 127.0.0.1:3128' 'proxy-user = ada:secret' "cacert = $work/cert.pem" >.curlrc
 (
     unset CURL_CA_BUNDLE

@@ -62,7 +62,7 @@ for place in "$a search" "$rs library"; do
     has page "action=\"../../${place#* }\"" 'href="../../style.css"'
     has head 'Vary: Accept,' 'Content-Security-Policy'
     answers 404 "${place% *}/doc/html/draft-bird-seeds-01"
-    has page 'no such page here'
+    has page 'page not found; see /'
 done
 
 # A number that was never issued is called that, also on a machine without a library.

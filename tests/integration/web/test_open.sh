@@ -19,7 +19,7 @@ expect 4 open open --share none --state "$work/a.state"
 # Without a peer it serves the pages itself: only on loopback, and without a word to the server.
 document a.rfcs 8609
 start_rs rs
-says rs.err "in a browser: http://$rs/library"
+says rs.err "web interface: http://$rs/library"
 mine=(--share a.rfcs --state "$work/a.state")
 P2PDI_RS=$rs P2PDI_LISTEN=:0 P2PDI_WEB=all start open open 8609 "${mine[@]}"
 says xdg-open.log /read/8609
@@ -31,7 +31,7 @@ has_not rs.err registered
 
 # It does not keep a peer from starting. That peer's pages come first, and then the command ends by itself.
 start_peer a
-says a.err "in a browser: http://$at/"
+says a.err "web interface: http://$at/"
 while IFS='|' read -r typed page; do
     BROWSER='no-such-browser:browser --new-tab' expect 0 shown open "${mine[@]}" -- "$typed"
     [[ $(cat browser.log) == --new-tab$'\n'"http://$at$page" ]] || fail "'$typed' opens $(cat browser.log)"
@@ -49,6 +49,6 @@ BROWSER='browser --app=%s' expect 0 shown open "${mine[@]}"
 [[ $(cat browser.log) == "--app=http://$at/" ]] || fail "%s is not replaced"
 echo 'exit 3' >>bin/xdg-open
 expect 0 shown open "${mine[@]}"
-has shown.err 'open this address yourself'
+has shown.err 'open the address manually'
 kill -TERM "${pid[open]}"
 ended open 143

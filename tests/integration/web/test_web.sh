@@ -67,7 +67,7 @@ xmllint --noout page
 # Lists and results.
 shows "$a/list?year=2001&status=informational&from=20" '2 to 3 of 3 RFCs'
 has page 'href="list?from=10&amp;year=2001&amp;status=Informational" rel="prev"'
-shows "$a/list?year=1999" 'There is none'
+shows "$a/list?year=1999" 'No matching RFCs'
 answers 400 "$a/list?status=good"
 shows "$a/search?q=pigeon" '<mark>pigeon</mark>'
 has page 'replaced by <a href="read/20">'
@@ -125,7 +125,7 @@ leads "http://rs.example:${far#*:}/" "$rs/library" -H 'Host: rs.example' # the o
 
 # An RFC without text and title is listed with a link to its file.
 echo '%PDF-1.4' >far.rfcs/rfc70.pdf
-shows "$far/list" '<a href="rfc/rfc70.pdf">rfc70.pdf</a> <span class="about">not here as text'
+shows "$far/list" '<a href="rfc/rfc70.pdf">rfc70.pdf</a> <span class="about">no local plain-text copy'
 has page 'href="read/1"'
 answers 200 "$far/rfc/rfc70.pdf"
 
@@ -145,7 +145,7 @@ freeze "${pid[b]}"
 curl -s --noproxy '*' -o waited "$a/read/40" &
 answers 200 "$a/read/20"
 wait $!
-has waited 'no other peer has sent it'
+has waited 'could not fetch it from another peer'
 
 # A byte of Latin-1 is noticed at each position in a long run of ASCII.
 for number in {100..131}; do

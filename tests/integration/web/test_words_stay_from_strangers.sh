@@ -29,7 +29,7 @@ has_not b.err alpha
 echo "without any server the page says why it has only its own texts"
 kill -KILL "${pid[second]}"
 answers 200 "http://$at/search?q=document+beta"
-has page read/10 'the registration server does not answer'
+has page read/10 'the registration server is not responding'
 has_not b.err beta
 has_not c.err beta
 
