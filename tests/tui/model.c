@@ -260,7 +260,7 @@ static void child_fetched(void *ctx, uint32_t rfc, struct tui_fetch *out)
                               .size_bytes = 110000,
                               .have_bytes = 47000};
     if (fetch == FETCH_FAILS) {
-        snprintf(out->why, sizeof(out->why), "Nobody has it as text.");
+        snprintf(out->why, sizeof(out->why), "No peer has this RFC as plain text.");
         out->asked[0] = (struct tui_asked){out->from, "does not have it"};
         out->asked[1] = (struct tui_asked){addr_ipv4(192, 168, 1, 49, 40009), "no answer in time"};
         out->asked_count = 2;

@@ -12,7 +12,7 @@ TEST(the_last_peer_can_be_scrolled_to)
 
     steered_hold_after(1);
     program_run(&demo, 6, 100, "demo --peers 3 --files 8");
-    vt_wait(&demo, "knows 3 peers");
+    vt_wait(&demo, "tracks 3 peers");
     vt_send(&demo, "G");
     vt_wait(&demo, "P2 ");
     program_quit(&demo);

@@ -114,7 +114,7 @@ STAGE_TEST(a_direct_transfer)
         {SERVER, START, ""},
         {HOLDER, START, HOLDS " --tunnel --listen 0.0.0.0:0"},
         {HOLDER, PRESS, "rK"},
-        {HOLDER, SEE, "reachable yes, also by tunnel"},
+        {HOLDER, SEE, "reachable, also via tunnel"},
         {0},
     });
     stage_play(first_second);
@@ -134,7 +134,7 @@ static const struct stage_step behind_a_firewall[] = {
     {HOLDER, START, HOLDS " --tunnel --listen 0.0.0.0:0"},
     {HOLDER, WALL, ""},
     {HOLDER, PRESS, "rK"},
-    {HOLDER, SEE, "reachable by tunnel"},
+    {HOLDER, SEE, "reachable via tunnel"},
     {HOLDER, SEE, "registration renewed"},
     {0},
 };
@@ -145,7 +145,7 @@ STAGE_TEST(a_transfer_through_a_tunnel)
     stage_play(behind_a_firewall);
     stage_play(first_second);
     stage_play((const struct stage_step[]){
-        {TAKER, SEE, "Peer index (1) ~: by tunnel"},
+        {TAKER, SEE, "Peer index (1) ~: via tunnel"},
         {TAKER, SEE, "│ ~1 127.0.0.1:* 1:59:57 tunnel 2 "},
         {HOLDER, MISS, "~2 127"},
         {SERVER, SEE, "│ ~1 127.0.0.1:* active 1:59:57 tunnel 1 "},
@@ -209,7 +209,7 @@ STAGE_TEST(rates_count_compressed_bytes)
         {HOLDER, START, "--manual --compress always"},
         {HOLDER, PRESS, "r"},
         {HOLDER, SEE, "2 here"},
-        {HOLDER, SEE, "reachable yes"},
+        {HOLDER, SEE, "TTL * reachable "},
         {TAKER, START, "--manual --compress always"},
         {TAKER, PRESS, "p:rfcquery 1" ENTER},
         {TAKER, SEE, "3 known"},

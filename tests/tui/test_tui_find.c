@@ -15,7 +15,7 @@ static bool search_is_over(struct vt *v, void *arg)
 {
     (void)arg;
     return vt_find(v, "find: ") >= 0 &&
-           (vt_find(v, HIT) >= 0 || vt_find(v, "Nothing was found.") >= 0);
+           (vt_find(v, HIT) >= 0 || vt_find(v, "No results found.") >= 0);
 }
 
 static void find(struct vt *v)
@@ -59,7 +59,7 @@ TEST(hits_and_errata_come_from_another_peer)
     vt_assert(&peer, vt_find(&peer, "90010  Birds") >= 0);
     /* Words that are still being typed stay on this machine. */
     vt_play(&peer, (const struct vt_step[]){
-                       {0, "fswifts", SHOWS, "Nothing was found."}, {0, ESC, SHOWS, HIT}, {0}});
+                       {0, "fswifts", SHOWS, "No results found."}, {0, ESC, SHOWS, HIT}, {0}});
     repeat(&peer, read_hit, "!! Erratum 7: Verified", "find: swift");
     program_quit(&holder);
 

@@ -174,7 +174,7 @@ TEST(a_peer_on_a_stalled_terminal_ends_in_good_order)
     program_library("full", 3);
     program_rs(&rs);
     program_peer(&holder, 24, 100, "full", "");
-    vt_wait(&holder, "reachable yes");
+    vt_wait(&holder, "  reachable  ");
     program_peer(&v, 40, 100, "mine", "");
     vt_wait(&v, "3 known");
     vt_send(&v, "P:get 90001 90003" ENTER);
@@ -248,12 +248,12 @@ TEST(an_unknown_terminal_counts_as_xterm)
     program_shell(&v, 24, 100, "TERM=newcomer exec \"$P2PDI\" rs --state $DIR/new" LOCAL);
     vt_wait(&v, "Peer index");
     program_quit(&v);
-    succeeds("test $(cat $DIR/new/*/log | grep -c 'newcomer.*counts as xterm') = 1");
+    succeeds("test $(cat $DIR/new/*/log | grep -c 'newcomer.*using xterm instead') = 1");
 
     program_library("full", 3);
     program_shell(&v, 24, 100,
                   "TERM=newcomer PAGER='echo on $TERM; read x </dev/tty' exec \"$P2PDI\" " READ);
-    vt_wait(&v, "counts as xterm");
+    vt_wait(&v, "using xterm instead");
     vt_send(&v, "P");
     vt_wait(&v, "on xterm");
     vt_send(&v, "\n");

@@ -33,17 +33,18 @@ TEST(the_program_alone_lists_searches_and_reads)
     struct vt v;
 
     run(&v, 80, "full", "");
-    vt_play(&v, (const struct vt_step[]){{0, NULL, SHOWS, "RFCs (13 here)"},
-                                         {0, "90003" ENTER, SELECTS, "The Title of Number 3"},
-                                         {0, ENTER, SHOWS, "Request for Comments: 90003"},
-                                         {0, "\t\t" ENTER, SHOWS, "RFC 77777 is not here"},
-                                         {0, "qfswifts" ENTER, SELECTS, "90020  A Title"},
-                                         {0, NULL, HIDES, "ownload"},
-                                         {0, "dD" ENTER, SHOWS, " RFC 90020"},
-                                         {0, "qq?", SHOWS, "find words in the texts"},
-                                         {0, "/RS" ENTER "/register" ENTER, SHOWS, "not found"},
-                                         {0, "q", SHOWS, "RFCs (13 here)"},
-                                         {0}});
+    vt_play(&v,
+            (const struct vt_step[]){{0, NULL, SHOWS, "RFCs (13 here)"},
+                                     {0, "90003" ENTER, SELECTS, "The Title of Number 3"},
+                                     {0, ENTER, SHOWS, "Request for Comments: 90003"},
+                                     {0, "\t\t" ENTER, SHOWS, "RFC 77777 is not in the library"},
+                                     {0, "qfswifts" ENTER, SELECTS, "90020  A Title"},
+                                     {0, NULL, HIDES, "ownload"},
+                                     {0, "dD" ENTER, SHOWS, " RFC 90020"},
+                                     {0, "qq?", SHOWS, "search the full text of RFCs"},
+                                     {0, "/RS" ENTER "/register" ENTER, SHOWS, "not found"},
+                                     {0, "q", SHOWS, "RFCs (13 here)"},
+                                     {0}});
     program_quit(&v);
 }
 
@@ -57,7 +58,7 @@ TEST(the_newest_comes_first_and_hits_come_while_one_types)
                                          {0, "fswi", SHOWS, "Swifts are said"},
                                          {0, ESC, SHOWS, "RFCs (13 here)"},
                                          {0, "fswifts" DOWN, SELECTS, "90020  A Title"},
-                                         {0, "fzebra", SHOWS, "Nothing was found"},
+                                         {0, "fzebra", SHOWS, "No results found"},
                                          {0, ESC, SHOWS, "Swifts are said"},
                                          {0, "q", SHOWS, "RFCs (13 here)"},
                                          {0}});
@@ -164,7 +165,7 @@ TEST(a_series_opens_at_its_first_part_and_lists_the_others)
 
     run(&v, 80, "full", "bcp7");
     vt_play(&v, (const struct vt_step[]){{0, NULL, SHOWS, "Request for Comments: 90001"},
-                                         {0, NULL, SHOWS, "BCP 7 has several RFCs"},
+                                         {0, NULL, SHOWS, "BCP 7 consists of several RFCs"},
                                          {0, NULL, SHOWS, "status as of 2020-01-02"},
                                          {0, "qj" ENTER, SHOWS, "Request for Comments: 90002"},
                                          {0, "q", SHOWS, "RFCs (2 here), as of 2020-01-02"},
@@ -178,11 +179,12 @@ TEST(the_list_the_hits_and_the_reader_say_that_there_is_no_index)
     struct vt v;
 
     run(&v, 80, "long", "");
-    vt_play(&v, (const struct vt_step[]){{0, NULL, SHOWS, "(1 here), standing unknown"},
-                                         {0, "fowls" ENTER, SHOWS, "library; standing unknown"},
-                                         {0, ENTER, SHOWS, "  standing unknown"},
-                                         {0, "qq", SHOWS, "RFCs (1 here)"},
-                                         {0}});
+    vt_play(&v,
+            (const struct vt_step[]){{0, NULL, SHOWS, "(1 here), standing unknown"},
+                                     {0, "fowls" ENTER, SHOWS, "library only; standing unknown"},
+                                     {0, ENTER, SHOWS, "  standing unknown"},
+                                     {0, "qq", SHOWS, "RFCs (1 here)"},
+                                     {0}});
     program_quit(&v);
 }
 
@@ -231,8 +233,8 @@ TEST(a_wait_for_a_holder_is_named_and_can_be_ended)
     run(&v, 80, "full", "90001 --rs $RS");
     vt_wait(&v, "Comments: 90001");
     vt_freeze(&peer);
-    vt_play(&v, (const struct vt_step[]){{0, "\t\t" ENTER, SHOWS, "Esc stops"},
-                                         {0, ESC, SHOWS, "RFC 77777 could not be read: cancelled"},
+    vt_play(&v, (const struct vt_step[]){{0, "\t\t" ENTER, SHOWS, "press Esc to stop"},
+                                         {0, ESC, SHOWS, "cannot read RFC 77777: cancelled"},
                                          {0}});
     assert_int_equal(kill(peer.child, SIGCONT), 0);
     vt_play(&v, (const struct vt_step[]){{0, ENTER, SHOWS, "Comments: 77777"}, {0}});

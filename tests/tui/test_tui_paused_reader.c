@@ -15,11 +15,11 @@ TEST(p_resumes_the_downloads_in_a_reader_that_a_search_has_opened)
     vt_wait(&holder, "registered  TTL");
     program_peer(&peer, 30, 100, "own", "");
     vt_play(&peer, (const struct vt_step[]){{0, NULL, SHOWS, "(2 known, 1 here)"},
-                                            {0, "P", SHOWS, "downloads paused"},
+                                            {0, "P", SHOWS, "downloads paused  ↓"},
                                             {0, "fswifts" ENTER, SHOWS, "find: swifts"},
                                             {0, NULL, SHOWS, "Swifts sleep in flight."},
                                             {0, ENTER, SHOWS, "[RFC90077]"},
-                                            {0, "\t" ENTER, SHOWS, "P resumes them."},
+                                            {0, "\t" ENTER, SHOWS, "Press P to resume them."},
                                             {0, "P", SHOWS, "Eels cross the ocean."},
                                             {0, "qq", SHOWS, "RFC index"},
                                             {0}});

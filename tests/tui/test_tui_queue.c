@@ -200,7 +200,7 @@ static void toggle_pause(void)
 {
     is_paused = !is_paused;
     press("P");
-    (is_paused ? vt_wait : vt_wait_gone)(&v, "downloads paused");
+    (is_paused ? vt_wait : vt_wait_gone)(&v, "downloads paused  ↓");
 }
 
 static void take_step(int step, char kind)

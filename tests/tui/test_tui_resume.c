@@ -21,7 +21,7 @@ static void start_holder(const char *name, const char *options)
 {
     program_peer(&holder, 24, 100, name, options);
     vt_wait(&holder, " TTL ");
-    vt_wait(&holder, "reachable yes");
+    vt_wait(&holder, "  reachable  ");
 }
 
 /* Leaves a queue with what that line asks for. */
@@ -48,7 +48,7 @@ static void choose(const char *line)
 /* The key goes by the status line, which can be a frame behind the log. */
 static void resume(void)
 {
-    vt_wait(&v, "downloads paused");
+    vt_wait(&v, "downloads paused  ↓");
     vt_send(&v, "P");
 }
 
@@ -82,7 +82,7 @@ TEST_WITH(scripts_and_other_settings_leave_it_and_manual_waits, programs_prepare
     start_without_queue("--rs $RS --share $DIR/another");
 
     program_peer(&v, 40, 100, "mine", "--manual");
-    vt_wait(&v, "paused the queue of the last run, 2 RFCs");
+    vt_wait(&v, "paused the queue from the last run, 2 RFCs");
     vt_wait(&v, "2 queued");
     vt_assert(&v, vt_find(&v, "PQUERY") == -1);
     resume();
@@ -106,7 +106,7 @@ TEST_WITH(a_queue_goes_on_only_with_its_key, programs_prepare, NULL)
     start_without_queue("--rs $RS --share $DIR/mine");
     /* While a team changes its key, a member has both. */
     program_peer(&v, 40, 100, "mine", "--manual --key $DIR/new.key --key $DIR/old.key");
-    vt_wait(&v, "paused the queue of the last run, 2 RFCs");
+    vt_wait(&v, "paused the queue from the last run, 2 RFCs");
     end_all();
 }
 
@@ -140,7 +140,7 @@ static void resume_with_another_holder(void)
     start_holder("other", "--listen $HOLDER");
     program_peer(&v, 40, 100, "mine", "");
     vt_wait(&v, "3 known, 0 here");
-    vt_wait(&v, "waits for a holder");
+    vt_wait(&v, "awaiting a holder");
 }
 
 TEST_WITH(from_does_not_pass_to_another_peer_at_the_same_address, programs_prepare, NULL)
@@ -174,7 +174,7 @@ TEST_WITH(a_damaged_file_costs_only_the_queue, programs_prepare, NULL)
     choose(":get 90001 90003" ENTER);
     shell("truncate -s -3 $DIR/mine-state/*/queue");
     program_peer(&v, 80, 100, "mine", "");
-    vt_wait(&v, "the queue of the last run is lost");
+    vt_wait(&v, "cannot restore the previous run's download queue");
     vt_send(&v, ":get 90002" ENTER);
     vt_wait(&v, "1 done 0 failed ─");
     end_all();
@@ -219,7 +219,7 @@ TEST_WITH(the_last_steps_are_resumed_if_nothing_else_is_left, prepare_cut_copy, 
     choose("D");
     shell("cp -p $DIR/full/rfc9000[13].txt $DIR/mine");
     program_peer(&v, 40, 100, "mine", "--manual");
-    vt_wait(&v, "paused the queue of the last run:");
+    vt_wait(&v, "paused the queue from the last run:");
     resume();
     wait_for_last_steps();
     end_all();

@@ -72,7 +72,7 @@ static const struct vt_step it_looks_as_it_was_left[] = {
 
 static const struct vt_step a_peer_that_only_downloads_says_so[] = {
     {0, NULL, SHOWS, "peer   RS "},
-    {0, NULL, SHOWS, "only downloads"},
+    {0, NULL, SHOWS, "download only"},
     {0, NULL, HIDES, "not registered"},
     {0}};
 

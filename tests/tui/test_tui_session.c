@@ -93,8 +93,8 @@ TEST(the_key_s_shows_the_requests_of_the_own_server)
 TEST(the_key_s_shows_only_the_peers_of_another_server)
 {
     static const struct vt_step steps[] = {
-        {0, NULL, SHOWS, "registered  TTL"}, {0, "S", SHOWS, "1 active  as others see it"},
-        {0, NULL, SHOWS, "[q]uit"},          {0, NULL, HIDES, "Requests a second"},
+        {0, NULL, SHOWS, "registered  TTL"}, {0, "S", SHOWS, "1 active  public view"},
+        {0, NULL, SHOWS, "[q]uit"},          {0, NULL, HIDES, "Requests per second"},
         {0, "q", SHOWS, "RFC index"},        {0}};
 
     program_rs(&rs);
@@ -113,15 +113,15 @@ TEST(downloads_are_read_and_mistakes_explained)
         {0, "g\r", SHOWS, "See RFC 90002"},
         {0, "\t\r", SHOWS, "The Title of Number 2"},
         {0, "\177", SHOWS, "The Title of Number 1"},
-        {0, "qx:bogus\r4", SHOWS, "there is no batch command 'bogus'"},
-        {0, ":xyzzy\r", SHOWS, "there is no batch command 'xyzzy'; try: help"},
+        {0, "qx:bogus\r4", SHOWS, "unknown batch command 'bogus'"},
+        {0, ":xyzzy\r", SHOWS, "unknown batch command 'xyzzy'; try: help"},
         {0, ":help\r", SHOWS, "the commands are listed in the log"},
         {0},
     };
 
     start_all();
     vt_play(&peer, steps);
-    wait_logged("there is no batch command 'bogus'; try: ");
+    wait_logged("unknown batch command 'bogus'; try: ");
     assert_false(is_logged("that command"));
     wait_logged("hold ");
     wait_logged("wait peers N");
@@ -141,7 +141,7 @@ TEST(both_ends_show_a_download_and_why_it_waits)
         {0, NULL, SHOWS, "(250 known"},
         {0, "Dy", SHOWS, "% peer 1"},
         {0, NULL, SHOWS, "downloaders 1/16"},
-        {0, "P", SHOWS, "downloads paused"},
+        {0, "P", SHOWS, "downloads paused  ↓"},
         {0, ":limit down 50k" ENTER, SHOWS, "/50 kB/s"},
         {0, "3\\90250" ENTER, SHOWS, "\\90250: 1"}, /* the whole queue has rows */
         {0, ESC "4\\GET" ENTER, SHOWS, "-> peer 1  GET RFC 90"},
@@ -194,7 +194,7 @@ TEST(each_command_is_answered_even_if_nothing_changes)
     vt_resize(&peer, 24, 80); /* no room for the log */
     vt_wait(&peer, "registered  TTL");
     for (int i = 0; i < 2; i++)
-        press("p", "no peer is active");
+        press("p", "no active peers");
     press("K", "registration renewed, TTL ");
     program_peer(&holder, 30, 100, "full", "");
     vt_wait(&rs, "2 active");
@@ -208,7 +208,7 @@ TEST(each_command_is_answered_even_if_nothing_changes)
     press("s", "sync is off");
     vt_wait_gone(&peer, "sync  ");
     press("L", "left");
-    press("L", "not registered: nothing to leave");
+    press("L", "cannot leave the server: this peer is not registered");
     program_quit(&peer);
     program_quit(&holder);
     program_quit(&rs);
@@ -257,16 +257,16 @@ TEST(a_peer_notices_that_the_server_is_gone_and_comes_back)
     program_rs(&rs);
     program_peer(&peer, 30, 100, "empty", "");
     vt_wait(&peer, "registered  TTL");
-    vt_assert(&peer, vt_find(&peer, "RS does not answer") == -1);
+    vt_assert(&peer, vt_find(&peer, "RS not responding") == -1);
     program_quit(&rs);
     vt_send(&peer, "p");
     /* Other threads report the outage too, and the screen's last line has room for only one. */
-    wait_logged("the peer list could not be had");
-    vt_wait(&peer, "RS does not answer");
+    wait_logged("cannot fetch the peer list");
+    vt_wait(&peer, "RS not responding");
     program_rs_again(&rs); /* the keep-alives that have begun find it again */
     vt_wait(&peer, "registered  TTL");
-    vt_wait_gone(&peer, "RS does not answer");
-    wait_logged("the registration server answers again");
+    vt_wait_gone(&peer, "RS not responding");
+    wait_logged("the registration server is responding again");
     program_quit(&peer);
     program_quit(&rs);
 }
@@ -293,7 +293,7 @@ TEST(a_damaged_file_about_the_dashboard_is_ignored)
     assert_int_equal(system("printf 'theme = \\0\\377' >\"$DIR\"/empty-state/screen"), 0);
     program_peer(&peer, 24, 80, "empty", "");
     vt_wait(&peer, "2 RFC index");
-    wait_logged("/screen is ignored");
+    wait_logged("/screen, so the default dashboard settings are used");
     program_quit(&peer);
     program_quit(&rs);
 }
@@ -310,7 +310,7 @@ TEST(a_newcomer_finds_reads_follows_and_downloads)
         {0, "\t" ENTER, SHOWS, "Nothing refers to this"},
         {0, NULL, DRAWS, "what it refers to"},
         {0, BACKSPACE, DRAWS, "back at the reference"},
-        {0, "\t" ENTER, SHOWS, "Nobody has it"},
+        {0, "\t" ENTER, SHOWS, "No peer has this RFC"},
         {0, NULL, DRAWS, "a reference to what nobody has"},
         {0, ESC, DRAWS, "back at the next reference"},
         {0, "q\\caching" ENTER, HIDES, "Other Matters"},
@@ -346,7 +346,7 @@ TEST(a_missing_document_is_explained_and_opens_when_it_comes)
         {0, "/two ref" ENTER ENTER, SHOWS, "See RFC 90050"},
         {0, "\t" ENTER, SHOWS, "/rfc/90050.pdf"},
         {0, ESC, SHOWS, "See RFC 90050"},
-        {0, "\t" ENTER, SHOWS, "Nobody has it as text"},
+        {0, "\t" ENTER, SHOWS, "No peer has this RFC as plain text"},
         {0},
     };
     struct vt other;

@@ -55,5 +55,5 @@ TEST(s_asks_for_each_doubt)
     };
 
     for (size_t i = 0; i < sizeof(doubts) / sizeof(doubts[0]); i++)
-        press_s(&doubts[i], SHOWS, "the amount is not known");
+        press_s(&doubts[i], SHOWS, "the total size is not known");
 }

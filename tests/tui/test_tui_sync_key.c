@@ -8,7 +8,7 @@ TEST(s_asks_while_the_amount_is_not_known)
     /* No peer is known; one peer has not sent its index. */
     static const enum model_scene scenes[] = {SCENE_EMPTY, SCENE_IDLE};
     static const struct vt_step steps[] = {
-        {0, "s", SHOWS, "the amount is not known"},
+        {0, "s", SHOWS, "the total size is not known"},
         {0, "ter" ENTER "np", RUNS, "pquery"},
         {0, ":sync" ENTER, RUNS, "sync"},
         {0},
@@ -41,7 +41,7 @@ TEST_WITH(s_asks_above_100_rfcs_whatever_the_filter_shows, programs_prepare, NUL
     program_rs(&rs);
     program_peer(&holder, 24, 100, "full", "--search=no");
     vt_wait(&holder, "101 here");
-    vt_wait(&holder, "reachable yes");
+    vt_wait(&holder, "  reachable  ");
     program_peer(&v, 40, 100, "mine", "");
     vt_wait(&v, "101 known");
     vt_play(&v, steps);

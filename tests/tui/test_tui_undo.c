@@ -18,7 +18,7 @@ static void start_holder(void)
     program_companions("full");
     program_cut_copy("full", "mine", 90002);
     program_peer(&holder, 24, 100, "full", "");
-    vt_wait(&holder, "reachable yes");
+    vt_wait(&holder, "  reachable  ");
 }
 
 static void start_network(void)
@@ -117,13 +117,13 @@ TEST_WITH(undo_keeps_the_chosen_holder, programs_prepare, NULL)
     start_network();
     program_library("other", 5);
     program_peer(&other, 24, 100, "other", "");
-    vt_wait(&other, "reachable yes");
+    vt_wait(&other, "  reachable  ");
     program_peer(&v, 40, 100, "mine", "");
     queue_rfcs(":get all from 2 serial" ENTER);
     cancel_and_undo();
     program_quit(&other);
     vt_send(&v, ":resume" ENTER);
-    vt_wait(&v, "waits for a holder");
+    vt_wait(&v, "awaiting a holder");
     assert_false(program_same_file("full", "mine", "rfc90001.txt"));
     end_all();
 }
@@ -143,7 +143,7 @@ TEST_WITH(undo_gets_the_rfcs_of_a_peer_that_had_not_answered_yet, programs_prepa
     program_rs(&rs);
     program_document("late", 90009, "Late", "Text.", 5);
     program_peer(&late, 24, 100, "late", "");
-    vt_wait(&late, "reachable yes");
+    vt_wait(&late, "  reachable  ");
     vt_freeze(&late);
     start_holder(); /* an earlier holder could learn the late peer's index, and pass it on */
     program_peer(&v, 40, 100, "mine", "");
@@ -190,7 +190,7 @@ static void undo_before_the_first_index(struct vt *silent, const char *message)
 TEST_WITH(undo_restores_a_get_that_knew_no_peer_yet, programs_prepare, NULL)
 {
     start_network();
-    undo_before_the_first_index(&rs, "get all is cancelled (d: undo)");
+    undo_before_the_first_index(&rs, "'get all' cancelled (press d to undo)");
 }
 
 TEST_WITH(undo_restores_a_get_beside_the_plans_of_an_earlier_one, programs_prepare, NULL)
@@ -200,5 +200,5 @@ TEST_WITH(undo_restores_a_get_beside_the_plans_of_an_earlier_one, programs_prepa
     queue_rfcs("D");
     program_quit(&v);
     assert_true(remove_queue(NULL, NULL));
-    undo_before_the_first_index(&holder, "cancelled (d: undo)");
+    undo_before_the_first_index(&holder, "cancelled (press d to undo)");
 }

@@ -49,7 +49,7 @@ static void press(struct wishes *w, char key, int row)
     if (key == 'P') {
         w->is_paused = !w->is_paused;
         /* This is in the header. The log may still show the answer to an earlier P. */
-        (w->is_paused ? vt_wait : vt_wait_gone)(&v, "downloads paused");
+        (w->is_paused ? vt_wait : vt_wait_gone)(&v, "downloads paused  ↓");
     }
     for (int i = 0; i < row / 2; i++) /* some keys come at once, and others during a transfer */
         (void)vt_read(&v, 10);
