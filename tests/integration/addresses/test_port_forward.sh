@@ -18,7 +18,7 @@ says in.log listening
 
 echo 'the server behind the forward is down'
 gets 3 anna all
-has get.log 'behind a forward'
+has get.log 'port forwarding or a proxy, the server behind it'
 server rs
 holder hub --listen :20001
 

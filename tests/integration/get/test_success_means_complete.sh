@@ -38,7 +38,7 @@ on all 0 verify --repair --trust "$signer"
 cmp {whole,all}.rfcs/rfc8602.txt
 chmod 0 all.rfcs/rfc8602.txt
 P2PDI=$(respecting_modes) on all 1 verify -q
-has said.err 'cannot read all.rfcs/rfc8602.txt'
+has said.err 'cannot read rfc8602.txt'
 
 # A peer that was killed can add nothing to the signed list, except with --unlisted. The event `complete` tells which.
 start_peer killed
@@ -46,7 +46,7 @@ offer killed 0
 kill -KILL "${pid[killed]}"
 ended killed 137
 on late 0 get all --trust "$signer" --json
-has said.err "no answer from $at" 'the signed list dated 20'
+has said.err "no answer from $at" 'the signed list of 20'
 has said.log '"ok":true'
 on late 1 get all --trust "$signer" --unlisted --json
 has said.log '"ok":false'

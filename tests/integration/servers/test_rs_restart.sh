@@ -51,7 +51,7 @@ event d error
 start rs rs --listen "$rs" --state "$work/rs.state" --json
 event rs listening
 event d registered
-has d.err 'connection refused' '(will retry)'
+has d.err 'connection refused' 'retrying in the background'
 kill -TERM "${pid[d]}"
 event d left
 ended d 143
