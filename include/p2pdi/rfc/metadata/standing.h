@@ -11,7 +11,7 @@
 #define RFC_UNKNOWN_BRIEF "standing unknown"
 #define RFC_UNKNOWN_SENTENCE                                                                       \
     RFC_UNKNOWN_BRIEF                                                                              \
-    ": rfc-index.txt is needed to tell whether an RFC has been replaced or updated"
+    ": rfc-index.txt is needed to detect replaced or updated RFCs"
 
 /* If two libraries disagree about an RFC, the higher value is the better informed one. */
 enum rfc_standing {
