@@ -64,7 +64,7 @@ has doctor.log "ok      key        key $name" 'the server reaches port'
 # Each kind of outsider is told what it lacks.
 document few.rfcs 8699
 P2PDI_RS=$rs there 4 needs read 8601 --share few.rfcs --state few.state --key none
-has needs.err 'try: p2pdi key add'
+has needs.err 'then run p2pdi key add'
 for command in peers 'get 8601 --share out.rfcs --state out.state' ls; do
     # shellcheck disable=SC2086 # words
     P2PDI_RS=$rs there 3 needs $command --key none

@@ -69,7 +69,7 @@ offer b 3
 cp right/rfc8601.txt a.rfcs
 rot 8602
 expect 5 team verify --rs "$rs" "${own[@]}"
-has team.err 'try: p2pdi verify --repair'
+has team.err "try: run \`p2pdi verify --repair\`"
 has_not team.err 'cannot determine'
 expect 0 repair verify --repair --rs "$rs" "${own[@]}"
 diff -r -x .p2pdi right a.rfcs

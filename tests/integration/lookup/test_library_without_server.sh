@@ -30,7 +30,7 @@ works_alone() {
     quietly 0 doctor "$@"
     has_not out.log failed
     quietly 0 get 8601 8601-8602 "$@"
-    has out.err 'already in the library'
+    contains out.err 'the library already has' || has out.err 'already in the library'
     quietly 0 ls "$@"
     has out.log 'The Test Document Number 8601' 8602
 }
@@ -53,7 +53,7 @@ for what in 8700 8601-8700 '8601 8700' all; do
     # shellcheck disable=SC2086
     expect 3 lacking get $what
     has lacking.err 'cannot download' 'p2pdi update' '--rs'
-    has_not lacking.err firewall 'already in the library'
+    has_not lacking.err firewall 'already in the library' 'the library already has'
 done
 for command in 'read 8601' 'info 8601' 'search document' ls; do
     # shellcheck disable=SC2086
