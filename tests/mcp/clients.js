@@ -72,12 +72,12 @@ async function list({ client }) {
     );
     for (const tool of tools) {
         assert.equal(tool.annotations.readOnlyHint, true);
-        has(tool.description, 'only reads');
+        has(tool.description, 'is read-only');
     }
 }
 
 async function eachTool({ text }) {
-    const obsolete = ['# RFC 10: Pigeon Post', 'Proposed Standard, 2001. OBSOLETE', 'in its place: RFC 20'];
+    const obsolete = ['# RFC 10: Pigeon Post', 'Proposed Standard, 2001. OBSOLETE', 'Current replacement: RFC 20'];
     const moved = ['## 10#2 Capsules\nIn force', 'RFC 20#3'];
     const corrected = '## 20#3 Capsules\nVerified errata in this section: 7 (technical)';
     // An assistant may send several calls at once.

@@ -438,7 +438,7 @@ const struct play_verb play_user_verbs[] = {
     {"took", took},       /* seconds until the last command has ended, such as 4-5 */
     {"said", said},       /* one printed line has that text; * stands for any text */
     {"unsaid", unsaid},   /* none has */
-    {"lines", lines},     /* so many have, such as "4 looks cut" */
+    {"lines", lines},     /* so many have, such as "4 looks truncated" */
     {"until", until},     /* waits for such a line */
     {"asked", asked},     /* the user's peer has sent that text to the machine */
     {"unasked", unasked}, /* it has not */

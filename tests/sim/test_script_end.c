@@ -35,7 +35,7 @@ enum input_event played_sleep(int64_t us)
 void played_say(struct events *e, const char *fmt, ...)
 {
     (void)e;
-    if (scene_has(fmt, "cut off"))
+    if (scene_has(fmt, "may be interrupted"))
         warnings++;
     else
         notices++;

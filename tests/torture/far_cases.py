@@ -97,7 +97,7 @@ def last_of_many_updates_is_named(lab):
 def remembered_peers_do_not_replace_a_far_server(lab):
     run = begin(lab, [FAR], [(0, machine({A: RIGHT}))])
     for _ in range(2):
-        require("does not answer" not in run("read", str(A)).stderr, "the server counts as gone")
+        require("is not responding" not in run("read", str(A)).stderr, "the server counts as gone")
 
 
 def willing_holder(lab, asker_ms, router, library=None):

@@ -82,7 +82,7 @@ def drop_by_chance(seed, gets):
         for _ in range(gets):
             answer, said, _ = office.run("get 8601", lambda _: chance.random() < 0.03)
             is_whole = answer["texts"].get("rfc8601.txt") == len(model.content(8601, model.RIGHT))
-            assert is_whole or answer["status"] != 0 or "looks cut" in said, (answer, said)
+            assert is_whole or answer["status"] != 0 or "looks truncated" in said, (answer, said)
             whole += is_whole
     return whole
 

@@ -215,7 +215,8 @@ class Lab:
         require(self.has_library(name, outcome), f"the library is {self.library(name)}, not {outcome.library}")
         require(set(outcome.named) <= numbers_in(done.stdout + done.stderr), f"it does not name {outcome.named}")
         require(done.returncode == 0 or done.stderr, "it fails without a word")
-        require(done.returncode == 0 or not re.search("up to date|here already", done.stderr), "it says it is done")
+        require(done.returncode == 0 or not re.search("up to date|already in the library|already has", done.stderr),
+                "it says it is done")
 
 
 # ---- what a newcomer does ----
@@ -251,7 +252,7 @@ def batch(lab, name, new):
     """What the peer has heard before does not cut a get short."""
     before = lab.team.random.choice(["pquery", "-rfcquery", f"-get {model.FIRST}", f"-get {model.FIRST}-8602"])
     done = lab.run("peer", "-c", f"{before}; get all", "--listen", LISTEN, *lab.options(name, new))
-    done.stderr = done.stderr.replace("it is here already", "").replace("of these is here already", "")
+    done.stderr = done.stderr.replace("already in the library", "").replace("already has all requested", "")
     lab.check(name, done, model.after_get(lab.team, new, lab.team.rfcs, "all"))
     check_index(lab, name, done)
 
@@ -358,7 +359,7 @@ def search(lab, name, new):
         if new.trusts and new.library.get(rfc) not in (None, model.RIGHT) and "differs from the signed" in done.stderr:
             return True  # it leaves that RFC out, and says so
         if must and not found:
-            require(re.search("indexing|late|busy|not answer|silent", done.stdout + done.stderr), "it is not found")
+            require(re.search("indexing|late|busy|not respond|silent", done.stdout + done.stderr), "it is not found")
         return bool(found) or not must
 
     require(wait_for(is_final), "it is never found")

@@ -163,9 +163,9 @@ serve() {
 }
 
 length=$(stat -c %s "b.master/$cookie")
-for ((cut = 0; cut < length; cut += $(full 7 1))); do serve 'registering as new' cut_at "$cookie" "$cut"; done
+for ((cut = 0; cut < length; cut += $(full 7 1))); do serve 'registering as a new peer' cut_at "$cookie" "$cut"; done
 size=$(stat -c %s "b.master/$hashes")
-for cut in 0 100 4096 $((size - 1)); do serve 'made anew' cut_at "$hashes" "$cut"; done
+for cut in 0 100 4096 $((size - 1)); do serve 'rebuilding the hash cache' cut_at "$hashes" "$cut"; done
 for ((i = 0; i < $(full 2 100); i++)); do serve '' zero_at "$hashes" 512 $((any % (size / 512))); done
 for ((i = 0; i < $(full 1 50); i++)); do serve '' noise_at "$hashes" $((any % (size / 4096))); done
 

@@ -30,7 +30,7 @@ for k in $(seq 0 "$(full $((size / 11)) 1)" $((size - 1))) "$size" $((size + 1))
     if ((k < size)); then
         ((rc == 1)) || fail "at byte $k: exit code $rc"
         [[ $(ls -A a.rfcs) == rfc91002.txt || -z $(find a.rfcs -name 'rfc91001*') ]] || fail "at byte $k: $(ls -A a.rfcs)"
-        has a.err 'a download cannot be stored' 'limit reached' 'see ulimit -a'
+        has a.err 'a download cannot be stored' 'limit reached' 'limits with ulimit -a'
         ((failures += 1))
     else
         ((rc == 0)) || fail "at byte $k: exit code $rc"
@@ -89,7 +89,7 @@ for ((k = 0; k < 12400; k += $(full 1100 25))); do
     ((commits % 50 != 0)) || check
 done
 ((refused > 0)) || fail "no commit failed: the limit was not felt"
-has rs.err 'records cannot be written to' 'records are written to'
+has rs.err 'cannot write the registration records to' 'resumed writing the registration records to'
 check
 row "$downloads downloads, $failures of them into a full disk: none visible; $commits commits, $refused refused:" \
     "$acknowledged acknowledged, all there after a kill"

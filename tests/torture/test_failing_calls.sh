@@ -251,7 +251,7 @@ scene_trust() {
     check_documents a.rfcs birds.rfcs
     cp birds.rfcs/{rfc*,errata.json} a.rfcs
     each sign --with librarian --share a.rfcs --yes
-    ((code != 0)) || grep -q 'is not listed' once.err || diff -I '^#' {a,birds}.rfcs/SHA256SUMS ||
+    ((code != 0)) || grep -q 'omitting .* from the list' once.err || diff -I '^#' {a,birds}.rfcs/SHA256SUMS ||
         fail "a wrong list is signed"
     code=$worst
 }
@@ -276,7 +276,7 @@ fill_big() {
 
 scene_dictionary() {
     network big
-    says big.err 'the library is compressed'
+    says big.err 'compressed the library'
     once get all --downloads 1 --compress always --rs "$rs" --listen 127.0.0.1:0 "${own[@]}"
     check_documents a.rfcs big.rfcs
 }
@@ -288,7 +288,7 @@ scene_precompress() {
         --state "$work/f.state" || return 0
     say f '-wait rfcs 300 timeout 5' '-register' 'hold'
     # After some failures it never says how that ended.
-    timeout 10 tail -s 0.05 --pid "${pid[f]}" -n +1 -f f.err | grep -q ' compressed' || true
+    timeout 10 tail -s 0.05 --pid "${pid[f]}" -n +1 -f f.err | grep -qE 'compress(ed)? the' || true
     get_from_it big.rfcs --downloads 1 --compress always
     stop_serving
 }
