@@ -326,8 +326,8 @@ static enum di_err parse_limit(struct parse *p)
             "'limit' requires 'up' or 'down' followed by a rate or 'off', as in 'limit down 500k'");
     if (!user_text_is(rate, "off") && !options_parse_rate(rate, &p->out->number))
         return wrong(p,
-                     "'%.*s' is not a valid rate; write 2MB for bytes or 16Mbit for bits (at least "
-                     "1k, or 'off' for no limit)",
+                     "'%.*s' is not a valid rate; use a value such as 2MB (bytes) or 16Mbit "
+                     "(bits), or 'off' for no limit; the minimum is 1k",
                      shown(rate), rate.p);
     return DI_OK;
 }

@@ -65,7 +65,7 @@ void script_linger(const struct batch_session *s)
         return;
     signals_keep_exit_code();
     stop_downloads(s->peer);
-    events_say(s->events, "still serving other peers, for up to %d minutes", LIMIT_S / 60);
+    events_say(s->events, "still serving other peers; exiting in at most %d minutes", LIMIT_S / 60);
     if (!await_quiet(s->peer))
         events_say(s->events,
                    "time limit reached, so uploads may be interrupted; use `hold` to keep serving");

@@ -71,42 +71,46 @@ struct variant {
 static const struct variant effects[] = {
     {OPT_UP, ON(RS), "limit total tunnel traffic to RATE bytes per second"},
     {OPT_UP, ON(EXPERIMENT), "limit each peer's uploads to RATE bytes per second"},
-    {OPT_TUNNEL, ON(RS), "provide tunnels to peers behind NAT or a firewall"},
+    {OPT_TUNNEL, ON(RS), "relay connections for peers behind NAT or a firewall"},
     {OPT_LISTEN, ON(EXPERIMENT), "listen on this address when leading an experiment"},
     {0},
 };
 
 /* How the help describes the defaults that are more than a fixed value. */
 static const struct variant defaults[] = {
-    {OPT_SHARE, ON_LOOK_UP, "the library shown by `p2pdi status`"},
+    {OPT_SHARE, ON_LOOK_UP,
+     "your running peer's library; otherwise ./rfcs if it contains RFCs; otherwise the library set "
+     "up by `update` or `mirror`"},
     {OPT_SHARE, ON(DOCTOR) | ON(LIBRARY) | ON(VERIFY),
-     "./rfcs if it exists, otherwise the library remembered from `update` or `mirror`"},
-    {OPT_RS, ON(STATUS), "your running peer's server"},
-    {OPT_RS, ON_LOOK_UP, "your running peer's server, or one on this machine or the local network"},
+     "./rfcs if it exists; otherwise the library set up by `update` or `mirror`"},
+    {OPT_RS, ON(STATUS), "the server that your running peer uses"},
+    {OPT_RS, ON_LOOK_UP,
+     "the server that your running peer uses; otherwise a server on this machine or the local "
+     "network"},
     {OPT_RS, ON_ALL, "127.0.0.1:65423, or a server found on the local network"},
     {OPT_LISTEN, ON(RS), ":65423"},
-    {OPT_LISTEN, ON(PEER) | ON(MIRROR), "the previous port, or any free port"},
+    {OPT_LISTEN, ON(PEER) | ON(MIRROR), "the port used last time, or any free port"},
     {OPT_LISTEN, ON_ALL, "any free port"},
     {OPT_FROM, ON_ALL, "the RFC Editor"},
     {OPT_STATE, ON_ALL, "~/.local/state/p2pdi"},
     {OPT_WORKERS, ON_ALL, "2 per core, minimum 4"},
-    {OPT_LIMIT, ON_ALL, "10, or fewer to fit the screen"},
+    {OPT_LIMIT, ON_ALL, "10, or fewer if the screen is too small"},
     {OPT_PRECOMPRESS, ON(PEER), "yes"},
     {OPT_PRECOMPRESS, ON(MIRROR), "no"},
     {OPT_UP, ON_ALL, "no limit"},
     {OPT_DOWN, ON_ALL, "no limit"},
     {OPT_WIFI, ON_ALL, "detect automatically"},
     {OPT_TUNNEL, ON(RS), "yes"},
-    {OPT_TUNNEL, ON_ALL, "only with a network key"},
+    {OPT_TUNNEL, ON_ALL, "yes if a network key is set, otherwise no"},
     {OPT_KEY, ON_ALL, "~/.config/p2pdi/key"},
-    {OPT_WEB, ON_ALL, "all, or local with a network key"},
+    {OPT_WEB, ON_ALL, "local if a network key is set, otherwise all"},
     {OPT_SEARCH, ON_ALL, "yes"},
     {OPT_REPEAT, ON_ALL, "1"},
     {OPT_RFCS, ON_ALL, "generate sample documents"},
     {OPT_PEERS, ON_ALL, "6"},
     {OPT_FILES, ON(DEMO), "100"},
-    {OPT_FILES, ON_ALL, "50 with six peers"},
-    {OPT_SIZE, ON_ALL, "sizes vary like those of real RFCs"},
+    {OPT_FILES, ON_ALL, "depends on --peers; 50 for six peers"},
+    {OPT_SIZE, ON_ALL, "a realistic mix of sizes"},
     {0},
 };
 
@@ -276,14 +280,15 @@ void help_command(struct buf *out, enum command c)
                *info->arguments == '\0' ? "" : " ", info->arguments, info->summary);
     if (c == COMMAND_CHECK)
         buf_append_str(
-            out, "To suppress a finding, write \"p2pdi: ignore\" on its line or the line above.\n");
+            out,
+            "To skip a citation, write \"p2pdi: ignore\" on the same line or the line above.\n");
     if (c == COMMAND_KEY)
         buf_append_str(
             out, "\n  new                        create a key\n"
                  "  add                        add a key that was created on another machine\n"
                  "  show                       print the keys\n"
                  "  drop NAME                  remove the key with this name\n"
-                 "\nWithout an argument, the command lists the names of the keys.\n");
+                 "\nWith no arguments, `p2pdi key` lists the key names.\n");
     const size_t before_options = out->len;
 
     for (enum option_group group = 0; group < GROUP_SHARED; group++) {

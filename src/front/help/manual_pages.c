@@ -13,8 +13,9 @@ const struct manual_section manual_sections[] = {
      "\tp2pdi 5322#2.1.1",
      MANUAL_NO_LIST},
     {"SEARCHING",
-     "`p2pdi search` prints the best-matching sections. Only words in double quotes are required "
-     "to match, and no query causes a syntax error. Obsolete RFCs are marked and ranked lower.\n"
+     "`p2pdi search` prints the best-matching sections. Words in double quotes must match; all "
+     "other words are optional. Any query is valid, so you never get a syntax error. Obsolete RFCs "
+     "are marked and ranked lower.\n"
      "\tp2pdi search '\"must not\" cach*'   # a phrase and a word prefix"
      "\tp2pdi search rfc 5280 key usage   # search within one RFC"
      "\tp2pdi search 550 5.7.1            # find a code's definition"
@@ -28,7 +29,7 @@ const struct manual_section manual_sections[] = {
      "\tp2pdi diff 7231#6.5.1   # compare a section with its replacement\n"
      "The reader uses the same keys as less(1). In addition, `t` shows the table of contents, `C` "
      "copies a citation, Tab and Enter select and follow a link, and `?` lists all keys. In bash, "
-     "zsh and fish, Tab completes the numbers and sections of the RFCs on this machine. If "
+     "zsh and fish, Tab completes RFC and section numbers from your local library. If "
      "`extendedglob` is set in zsh, you must quote arguments such as `9110#8.3`.",
      MANUAL_NO_LIST},
     {"COMMANDS",
@@ -38,31 +39,32 @@ const struct manual_section manual_sections[] = {
      MANUAL_COMMANDS},
     {"THE LIBRARY",
      "A library is a directory of RFCs. p2pdi remembers the first library that `update` or "
-     "`mirror` downloads into. It switches to another one only if that library no longer exists, "
-     "or was populated only by requesting specific RFC numbers.\n"
+     "`mirror` downloads into. It switches to another library only if the remembered one no longer "
+     "exists, or was created by downloading only specific RFCs.\n"
      "Read-only commands use the first of the following that applies: the `--share` option, the "
      "library of your running peer, the `share` setting in the configuration, `./rfcs` if it "
      "contains RFCs, and the remembered library. RFCs that are missing from `./rfcs` are read from "
      "the remembered library.\n"
-     "Commands that write to the library default to `./rfcs`. These are `update`, `get`, "
-     "`peer`, `mirror`, `sign` and `verify --repair`. To make all commands use the same library, "
+     "The commands that write to the library are `update`, `get`, `peer`, `mirror`, `sign` and "
+     "`verify --repair`. They use `./rfcs` by default. To make all commands use the same library, "
      "add `share = DIR` to the configuration. `p2pdi status` shows which library is in use.\n"
-     "The search index is stored in the state directory, and is about a third of the size of the "
-     "RFCs. A running peer keeps it up to date. If no peer is running, it is refreshed by `update` "
-     "and by the commands that look up RFCs. If a library can no longer be found, its search index "
-     "is deleted after 90 days without use. Until then, `status` and `doctor` report the index as "
-     "unused.",
+     "The search index is stored in the state directory, and takes up about a third as much space "
+     "as the RFCs. A running peer keeps the index up to date. If no peer is running, the index is "
+     "refreshed by `update` and by the commands that look up RFCs. If a library can no longer be "
+     "found, its search index is deleted after 90 days without use. Until then, `status` and "
+     "`doctor` report the index as unused.",
      MANUAL_NO_LIST},
     {"UPDATING",
      "If you specify numbers or ranges, as in `p2pdi update 9110 8600-8650`, only those RFCs are "
-     "fetched, along with `rfc-index.txt`, `errata.json` and the signed list. A range selects the "
-     "RFCs in that range that the source has. If an individually requested RFC is still missing "
-     "afterwards, the exit status is 1.\n"
+     "fetched, along with `rfc-index.txt`, `errata.json` and the signed list. RFCs within a range "
+     "are skipped if the source does not have them. If an individually requested RFC is still "
+     "missing afterwards, the exit status is 1.\n"
      "By default, `p2pdi update` uses `rsync` to download from "
      "`rsync.rfc-editor.org::rfcs-text-only`, and `curl` to download `errata.json` from "
-     "`https://www.rfc-editor.org/`. If rsync cannot connect, `curl` downloads `rfc-index.txt` and "
-     "the missing RFCs from that site, using the proxy in `https_proxy` if it is set. p2pdi has "
-     "not been tested against these servers, because its tests have no Internet access.\n"
+     "`https://www.rfc-editor.org/`. If rsync cannot connect, `curl` also downloads "
+     "`rfc-index.txt` and any missing RFCs from the website, using the proxy in `https_proxy` if "
+     "it is set. p2pdi has not been tested against these servers, because its tests have no "
+     "Internet access.\n"
      "With `--from`, p2pdi contacts only the given source, which can be a directory, an rsync "
      "address, or an `https://` site with the same layout as the RFC Editor's. To use a different "
      "SSH port, set it in `RSYNC_RSH` or `~/.ssh/config`.\n"
@@ -74,42 +76,43 @@ const struct manual_section manual_sections[] = {
      "A registration server tracks which peers are active. Each peer serves its library, and "
      "downloads from all the others in parallel. With `--tunnel`, a peer behind NAT or a firewall "
      "can serve files through the registration server.\n"
-     "Commands that look up RFCs query the peers for any RFC that this machine does not have. They "
-     "verify the files that they receive, but do not save them; use `get` for that. Your search "
-     "terms are sent to a server's peers only if that server runs on this machine, has your "
-     "network key, or was specified or approved by you.",
+     "Commands that look up RFCs query the peers for any RFC that this machine does not have. The "
+     "files are verified but not saved; use `get` to save them. Your search terms are sent to "
+     "other peers only if their server runs on this machine, has your network key, or is one that "
+     "you specified or approved.",
      MANUAL_NO_LIST},
     {"WEB PAGES",
      "Every peer also serves a website at its address: `/` has a search box and lists of RFCs, "
      "`/read/9110` shows RFC 9110 with its status, errata and links, and `/rfc/` lists the files. "
      "A peer can also display RFCs that only other peers have, without saving them.\n"
-     "The registration server's website lists the peers. Its `/library` page redirects to the peer "
-     "with the most documents, which makes it the best address to bookmark. Use `--web` to control "
-     "who may view the pages.",
+     "The registration server's website lists the peers. Its `/library` page is the best address "
+     "to bookmark, because it redirects to the peer with the most documents. Use `--web` to "
+     "control who may view the pages.",
      MANUAL_NO_LIST},
     {"SHARED FILES",
-     "A peer shares only the RFCs in its library and its subdirectories, such as `rfc8609.txt` or "
-     "`RFC 8609.pdf`. A file with a name like `8609.txt` is shared only if its heading or your "
-     "`rfc-index.txt` confirms the number. `p2pdi library` lists the other files and explains why "
-     "each one is not shared. See LIBRARY.md for the full rules.\n"
+     "A peer shares only RFC files, such as `rfc8609.txt` or `RFC 8609.pdf`, from the library "
+     "directory and its subdirectories. A file with a name like `8609.txt` is shared only if its "
+     "heading or your `rfc-index.txt` confirms the number. `p2pdi library` lists the other files "
+     "and explains why each one is not shared. See LIBRARY.md for the full rules.\n"
      "Both `mirror` and `get all` also download the newest `rfc-index.txt` and `errata.json`. "
-     "Without `--trust`, any peer can forge these two files, and therefore the titles and errata "
+     "Without `--trust`, any peer can forge these two files, and so falsify the titles and errata "
      "that you see.",
      MANUAL_NO_LIST},
     {"MIRRORS AND EDITIONS",
      "`p2pdi mirror`, also available as `p2pdi sync`, downloads every RFC that other peers have, "
      "and continues to download new ones as they appear. It waits for its server to become "
-     "available, and skips the generated samples, which are numbered from 90001. Setting `mirror = "
-     "yes` in a configuration file makes a peer run as a mirror, unless it is given batch "
-     "commands. A peer reuses its previous port if that port is free.\n"
+     "available, and skips generated sample documents, which are numbered from 90001. Setting "
+     "`mirror = yes` in a configuration file makes a peer run as a mirror, unless it is given "
+     "batch commands. After a restart, a peer reuses its previous port if it is still free.\n"
      "An edition is one exact, byte-for-byte version of a file. If peers have different editions "
      "of an RFC, editions that are truncated or have CRLF line endings are rejected. Of the "
-     "remaining editions, p2pdi chooses the one that the most peers have, and prints a warning. "
-     "See MIRROR.md for the limitations.\n"
+     "remaining editions, p2pdi chooses the one held by the most peers, and prints a warning. See "
+     "MIRROR.md for the limitations.\n"
      "Both `get` and `mirror` replace a local copy that is truncated or has CRLF line endings. If "
      "the copy differs in any other way, they only report it. `p2pdi verify` rereads all files and "
-     "lists those that differ, are damaged or are missing. With `--repair`, it replaces differing "
-     "copies with the edition that other peers have. Replaced files are kept in `.p2pdi/replaced`.",
+     "lists those that are damaged, missing or different from other peers' copies. With "
+     "`--repair`, it replaces mismatched files with the edition that other peers have. Replaced "
+     "files are kept in `.p2pdi/replaced`.",
      MANUAL_NO_LIST},
     {"NETWORK KEYS",
      "Without a key, anyone can join the network, and nothing is encrypted. Run `p2pdi key new` to "
@@ -134,22 +137,23 @@ const struct manual_section manual_sections[] = {
      "it is run with `--tunnel=no`.",
      MANUAL_NO_LIST},
     {"SIGNED LISTS",
-     "Without a signed list, the peers that have an RFC determine which edition is considered "
-     "correct. `p2pdi sign --with KEY` writes the SHA-256 hashes of all RFCs, `rfc-index.txt` and "
+     "Without a signed list, the correct edition of an RFC is determined by comparing the peers' "
+     "copies. `p2pdi sign --with KEY` writes the SHA-256 hashes of all RFCs, `rfc-index.txt` and "
      "`errata.json` to `SHA256SUMS`, and signs that list with an Ed25519 key using ssh-keygen(1). "
      "It asks for confirmation if files have changed or look suspicious, if many files would be "
      "dropped from the list, or if the previous list was signed with a different key. It also "
      "prints the key's fingerprint. Use one signing key per library.\n"
-     "With `--trust FINGERPRINT`, p2pdi fetches that signer's newest list from its peers, and "
-     "accepts only files that match the list. Separate multiple fingerprints with commas, or use "
-     "`none` to trust no signer. If no list is available, nothing is downloaded. RFCs that are not "
-     "on the list are refused, unless you use `--unlisted`. A local file that does not match the "
-     "list is not shared; `get`, `mirror` and `verify --repair` replace it and keep the old file "
-     "as a backup. A list is rejected if a newer one has already been seen.\n"
+     "With `--trust FINGERPRINT`, p2pdi fetches that signer's newest list from other peers, and "
+     "accepts only files whose hashes match the list. Separate multiple fingerprints with commas, "
+     "or use `none` to turn off signature checking. If no list is available, nothing is "
+     "downloaded. RFCs that are not on the list are refused, unless you use `--unlisted`. A local "
+     "file whose hash does not match the list is not shared; `get`, `mirror` and `verify --repair` "
+     "replace it and keep the old file as a backup. A list is rejected if a newer one has already "
+     "been seen.\n"
      "`p2pdi verify --trust FINGERPRINT` does not need a network connection. With `--trust`, the "
      "`update` command also accepts only listed files, and fetches the source's list if it is "
-     "newer. The signer must therefore update with `--trust none`. The `experiment` and `demo` "
-     "commands never use a signed list.",
+     "newer. To fetch new RFCs that have not been signed yet, the signer must therefore run "
+     "`update` with `--trust none`. The `experiment` and `demo` commands never use a signed list.",
      MANUAL_NO_LIST},
     {"OPTIONS", "", MANUAL_OPTIONS},
     {"VALUES",
@@ -174,34 +178,33 @@ const struct manual_section manual_sections[] = {
      "When run in a terminal without batch commands, `p2pdi rs` and `p2pdi peer` show a "
      "full-screen dashboard. Use `p2pdi top` to open the dashboard of a server or peer that is "
      "running without a terminal, such as a system service. The same keys work there, but `q` only "
-     "closes the dashboard. Access is limited to the user who started the process, and to root, "
-     "who can run `sudo p2pdi top`. If several processes are running, `p2pdi top` lists them, and "
-     "`p2pdi top PORT` "
-     "selects one.\n"
+     "closes the dashboard. Only the user who started the process and root (using `sudo p2pdi "
+     "top`) can open its dashboard. If several processes are running, `p2pdi top` lists them, and "
+     "`p2pdi top PORT` selects one.\n"
      "`p2pdi top HOST:PORT` shows only public information: a server's active peers, or a peer's "
      "index. You can read documents in this view, but you cannot change anything.\n"
      "Pasted text is inserted into the open prompt, with line breaks replaced by spaces. It is "
      "ignored if no prompt is open. This requires a terminal that supports bracketed paste.\n"
-     "In the following lists of keys, RS is the registration server, and `^B` means Ctrl-B.",
+     "In the key bindings below, RS stands for the registration server, and `^B` means Ctrl-B.",
      MANUAL_KEYS},
     {"ENVIRONMENT",
-     "Options can also be set with environment variables of the form `P2PDI_NAME`, such as "
-     "`P2PDI_RS`, except for those that are accepted only on the command line. A server ignores "
+     "Most options can also be set with an environment variable of the form `P2PDI_NAME`, such as "
+     "`P2PDI_RS`. The remaining options are accepted only on the command line. A server ignores "
      "`P2PDI_TUNNEL` and `P2PDI_UP`.\n"
      "`XDG_CONFIG_HOME`, `XDG_STATE_HOME` and `HOME` determine where the configuration and state "
-     "are stored. If the XDG variables are not set, as in a cron job, p2pdi uses the locations "
-     "that earlier commands used, unless the default locations are in use. If `HOME` is not set or "
-     "belongs to another user, which can happen with sudo, the current user's home directory is "
-     "used instead.\n"
+     "are stored. If the XDG variables are not set, as in a cron job, p2pdi falls back on the "
+     "locations recorded by earlier commands, unless the default locations are already in use. If "
+     "`HOME` is not set or belongs to another user, which can happen with sudo, the current user's "
+     "home directory is used instead.\n"
      "With `P2PDI_REMEMBERED=yes`, commands that write to the library default to the remembered "
      "library instead of `./rfcs`.\n"
      "`P2PDI_SYSTEM_ROOT` sets the root directory under which p2pdi looks for `/etc/p2pdi.conf`, "
      "running processes and the battery status. `P2PDI_DEFAULT_RS` replaces the default server "
      "address, `127.0.0.1:65423`. These two variables are used to isolate tests from a real "
      "installation.\n"
-     "`P2PDI_TIMEOUT_FACTOR` is an integer from 1 to 100 by which p2pdi multiplies its response "
-     "timeouts. This helps on slow or emulated machines. It does not affect TTLs, pauses, or the "
-     "limits that protect a server.",
+     "`P2PDI_TIMEOUT_FACTOR` multiplies p2pdi's response timeouts by an integer from 1 to 100. "
+     "This helps on slow or emulated machines. It does not affect TTLs, pauses, or the limits that "
+     "protect a server.",
      MANUAL_NO_LIST},
     {"FILES",
      "Settings are taken from the following sources, in order of precedence: the command line, the "
@@ -212,9 +215,9 @@ const struct manual_section manual_sections[] = {
      "Enclose a value in single or double quotes if part of it would otherwise be read as a "
      "comment.\n"
      "`$XDG_STATE_HOME/p2pdi` contains registration cookies, hashes and the server's registry of "
-     "peers. Each peer and server has its own subdirectory, in which the file `log` stores the "
-     "messages from its dashboard's log. The file `screen` stores the dashboard settings between "
-     "runs.",
+     "peers. Each peer and server has its own subdirectory, where the messages from the "
+     "dashboard's log pane are saved in the file `log`. The file `screen` stores the dashboard "
+     "settings between runs.",
      MANUAL_NO_LIST},
     {"EXIT STATUS",
      "If more than one status applies, the order of precedence is 130 or 143, then 2, 6, 3, 5, 4 "
@@ -239,20 +242,20 @@ const struct manual_topic manual_topics[] = {
       "the script stops and exits with that command's status, unless the command is prefixed with "
       "`-`. A `wait` that times out fails with status 1.\n"
       "A `#` before a number does not start a comment if it follows the word RFC, as in `get RFC "
-      "#8609`. The `get` and `cancel` commands also accept numbers with a `#` if their first "
-      "number has one, as in `get #8609 #8610`. In `get 8609 #8610`, however, it starts a comment, "
-      "and the peer points this out. The `sync` and `tunnel` commands accept the same yes and no "
-      "values as options do.\n"
+      "#8609`. The `get` and `cancel` commands also accept numbers prefixed with `#` if the first "
+      "number has that prefix, as in `get #8609 #8610`. In `get 8609 #8610`, however, the `#` "
+      "starts a comment, and p2pdi prints a notice to that effect. The `sync` and `tunnel` "
+      "commands accept the same yes and no values as options do.\n"
       "Pass the commands with `-c`, or put them in a file and run `p2pdi peer FILE` or `p2pdi peer "
       "--batch FILE`. Without a file, `--batch` reads standard input and runs each line as soon as "
       "it arrives. When you type commands at a terminal, a failure does not end the session. "
       "Script files may use the text encoding and line endings of any operating system.\n"
-      "A peer that is given no commands runs as a daemon if it has no terminal or is in the "
-      "background. In that case it does not read standard input. It registers, unless `--manual` "
-      "is set, and serves files until it receives a signal.",
+      "If no commands are given, and the peer has no terminal or is in the background, it runs as "
+      "a daemon. In that case it does not read standard input. It registers, unless `--manual` is "
+      "set, and serves files until it receives a signal.",
       MANUAL_BATCH}},
     {"events",
-     "JSON output of p2pdi",
+     "JSON output format",
      {"DESCRIPTION",
       "With `--json`, each line of standard output is a JSON object. Every object has the fields "
       "`v` (always 1), `event` (the event's name) and `t` (seconds since the program started). The "
@@ -271,10 +274,10 @@ const struct manual_topic manual_topics[] = {
       "computer that joins works in a temporary directory, shares none of its own files, and "
       "ignores all other experiment options. If a computer leaves or becomes unreachable, the "
       "leader keeps the results measured so far and offers to repeat the experiment without it.\n"
-      "Only the leader needs an open port, which you can set with `--listen`. By joining, a "
-      "computer allows the other computers to reach its experiment peers through the leader. If "
-      "the leader's link then becomes the bottleneck, the report does not declare a winner, and "
-      "suggests an `--up` limit that would make the comparison fair.",
+      "Only the leader needs an open port, which you can set with `--listen`. When a computer "
+      "joins, the other computers are allowed to connect through the leader to the peers that it "
+      "runs for the experiment. If the leader's link then becomes the bottleneck, the report does "
+      "not declare a winner, and suggests an `--up` limit that would make the comparison fair.",
       MANUAL_LAB}},
 };
 const size_t manual_topic_count = sizeof(manual_topics) / sizeof(manual_topics[0]);

@@ -225,20 +225,20 @@ bool option_value_is_good(enum option_kind kind, const char *text, const char **
         [KIND_COUNTED] = "a number from 1 to 100000",
         [KIND_RESULTS] = "a number from 1 to 100",
         [KIND_SEED] = "a number",
-        [KIND_RATE] =
-            "a valid rate; write 2MB for bytes or 16Mbit for bits (at least 1k, or 0 for no limit)",
+        [KIND_RATE] = "a valid rate; use a value such as 2MB (bytes) or 16Mbit (bits), or 0 for no "
+                      "limit; the minimum is 1k",
         [KIND_SIZE] = "a size from 2k to 10m",
-        [KIND_SERVERS] = "a valid server address; use HOST or HOST:PORT with a port from 1 to "
-                         "65535, and separate up to 8 servers with commas",
-        [KIND_LISTEN] = "a valid address; use ADDR, PORT or ADDR:PORT with a port up to 65535",
-        [KIND_PORT] = "a valid port; use 1024 to 65535, or 0 for the listening port",
+        [KIND_SERVERS] = "a valid server address; use HOST or HOST:PORT (port 1 to 65535), or a "
+                         "comma-separated list of up to 8 servers",
+        [KIND_LISTEN] = "a valid address; use ADDR, PORT or ADDR:PORT (port 0 to 65535)",
+        [KIND_PORT] = "a valid port; use a number from 1024 to 65535, or 0 for the listening port",
         [KIND_PEER] = "a peer ID or HOST:PORT, as listed by `p2pdi peers`",
         [KIND_DIR] = "a directory name",
         [KIND_FILE] = "a file name",
         [KIND_KEY] = "a file name or 'none'",
         [KIND_SSH_KEY] = "a file name",
         [KIND_SIGNERS] = "a valid fingerprint; use the SHA256:... value printed by `p2pdi sign`, "
-                         "and separate up to 8 fingerprints with commas",
+                         "or a comma-separated list of up to 8 fingerprints",
         [KIND_WEB] = "'local', 'all' or 'off'",
         [KIND_REFERENCES] = "'normative' or 'all'",
         [KIND_RULE] = "a rule name",

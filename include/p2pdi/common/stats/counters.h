@@ -19,13 +19,15 @@
     X(connections_timed_out_total, counter,                                                        \
       "Connections closed because the client was idle, sent headers too slowly or read too "       \
       "slowly")                                                                                    \
-    X(connections_limited_total, counter, "Connections refused by the per-address limit")          \
-    X(registrations_limited_total, counter, "REGISTER requests refused by the per-address limit")  \
+    X(connections_limited_total, counter, "Connections refused because of the per-address limit")  \
+    X(registrations_limited_total, counter,                                                        \
+      "REGISTER requests refused because of the per-address limit")                                \
     X(handshakes_failed_total, counter, "Failed TLS handshakes, usually caused by an unknown key") \
     X(outsiders_refused_total, counter, "Requests refused with 403 because the client had no key") \
     X(accept_paused_total, counter,                                                                \
-      "Times the server stopped accepting connections because it ran out of file descriptors")     \
-    X(workers, gauge, "Threads that handle requests")                                              \
+      "Number of times the server stopped accepting connections because it ran out of file "       \
+      "descriptors")                                                                               \
+    X(workers, gauge, "Number of threads that handle requests")                                    \
     X(requests_total, counter, "Requests served")                                                  \
     X(request_errors_total, counter, "Requests answered with 4xx or 5xx")                          \
     X(bytes_received_total, counter, "Bytes received by the server")                               \
@@ -43,7 +45,8 @@
     X(tethers_held, gauge, "Connections that peers hold open to detect when this server stops")    \
     X(tethers_possible, gauge,                                                                     \
       "Maximum number of connections that peers can hold open, given the file descriptor limit")   \
-    X(tunnels_open, gauge, "Tunnels through this server that are open or waiting for their peer")  \
+    X(tunnels_open, gauge,                                                                         \
+      "Tunnels through this server that are open or waiting for a peer to connect")                \
     X(tunnels_possible, gauge, "Maximum number of tunnels through this server")                    \
     X(tunnels_total, counter, "Tunnels created")                                                   \
     X(tunnels_refused_total, counter, "Tunnels refused because a limit was reached")               \
@@ -51,7 +54,8 @@
     X(registered, gauge, "1 if this peer is registered with a server that is responding")          \
     X(mirror_lacking, gauge, "Known RFCs that are missing from this mirror")                       \
     X(index_age_seconds, gauge,                                                                    \
-      "Age of this peer's rfc-index.txt, based on the date in the file; -1 if it is missing")      \
+      "Age of this peer's rfc-index.txt, based on the date in the file; -1 if the file is "        \
+      "missing")                                                                                   \
     X(documents_held, gauge, "RFCs in the library")                                                \
     X(downloaders, gauge, "Maximum number of download threads")                                    \
     X(downloaders_busy, gauge, "Download threads connected to a holder")                           \
@@ -59,11 +63,12 @@
     X(downloads_paused, gauge, "1 while downloads are paused")                                     \
     X(down_limit_bytes, gauge, "Download limit in bytes per second; 0 means unlimited")            \
     X(up_limit_bytes, gauge, "Upload limit in bytes per second; 0 means unlimited")                \
-    X(downloads_done_total, counter, "Documents downloaded, verified and published")               \
-    X(downloads_failed_total, counter, "Documents that no holder could deliver")                   \
+    X(downloads_done_total, counter, "Documents downloaded, verified and added to the library")    \
+    X(downloads_failed_total, counter, "Documents that could not be downloaded from any holder")   \
     X(download_bytes_total, counter, "Document bytes downloaded")                                  \
-    X(download_unused_bytes_total, counter, "Duplicate document bytes received from two holders")  \
-    X(mismatches_total, counter, "Documents received that did not match their SHA-256")
+    X(download_unused_bytes_total, counter,                                                        \
+      "Bytes wasted because the same data was received from two holders")                          \
+    X(mismatches_total, counter, "Documents received that did not match their SHA-256 hash")
 
 /* A sum or a maximum for each second of the clock. At the turn of a second it may be a little off. */
 struct stats_window {

@@ -25,56 +25,56 @@
     X(PQUERY, "pquery", "", "fetch the list of active peers")                                      \
     X(RFCQUERY, "rfcquery", "[PEER | all]",                                                        \
       "ask peers which RFCs they have. Their answers are added to this peer's index. PEER is a "   \
-      "peer ID or `HOST:PORT`. If it is omitted, all known peers are queried. `query` is an "      \
+      "peer ID or `HOST:PORT`. If PEER is omitted, all known peers are queried. `query` is an "    \
       "alias")                                                                                     \
     X(GET, "get", "N... | A-B | all | missing [from PEER] [serial]",                               \
-      "download RFCs. The peer asks which other peers have them, and repeats the query every "     \
-      "second until the download is finished. With `serial`, it downloads one RFC at a time. "     \
-      "The command finishes when all the RFCs have arrived, or when every peer that has them "     \
-      "has failed and no other can be found. A range, `all` and `missing` refer to the RFCs "      \
-      "that peers offer, or to those on the signed list. If some of these are still missing, or "  \
-      "a peer did not respond, the script continues, but the program exits with status 1. "        \
-      "`download` and `getrfc` are aliases")                                                       \
+      "download RFCs. The peer looks for other peers that have the RFCs, and checks again every "  \
+      "second until the download finishes. With `serial`, it downloads one RFC at a time. The "    \
+      "command finishes when all the RFCs have arrived, or when every peer that has them has "     \
+      "failed and no other can be found. A range, `all` and `missing` refer to the RFCs that "     \
+      "peers offer, or to those on the signed list. If some of these RFCs are still missing "      \
+      "afterwards, or if a peer did not respond, the script continues but eventually exits with "  \
+      "status 1. `download` and `getrfc` are aliases")                                             \
     X(CANCEL, "cancel", "[N... | A-B | all]",                                                      \
       "cancel running and queued downloads. If no numbers are given, all downloads are "           \
       "cancelled")                                                                                 \
-    X(UNDO, "undo", "", "undo the last cancellation (only on a dashboard)")                        \
+    X(UNDO, "undo", "", "undo the last cancellation (dashboard only)")                             \
     X(PAUSE, "pause", "",                                                                          \
-      "pause all downloads. They keep the data received so far and their position in the queue. "  \
-      "While downloads are paused, a `get` in a script fails immediately")                         \
+      "pause all downloads. Paused downloads keep their place in the queue and any data already "  \
+      "received. While downloads are paused, a `get` in a script fails immediately")               \
     X(RESUME, "resume", "", "resume paused downloads")                                             \
-    X(LIMIT, "limit", "up | down RATE | off",                                                      \
-      "limit the upload or download rate. RATE has the same syntax as for `--up` and `--down`")    \
+    X(LIMIT, "limit", "(up | down) (RATE | off)",                                                  \
+      "limit the upload or download rate. RATE uses the same syntax as `--up` and `--down`")       \
     X(SYNC, "sync", "[off]",                                                                       \
       "keep downloading whatever other peers have. This runs in the background while the script "  \
-      "continues. `sync off` stops it, but downloads that are already running or queued still "    \
-      "finish")                                                                                    \
+      "continues. `sync off` stops it, but downloads that are already running or queued are "      \
+      "allowed to finish")                                                                         \
     X(TUNNEL, "tunnel", "[off]",                                                                   \
       "accept connections tunnelled through the server. This is equivalent to `--tunnel`. "        \
       "`tunnel off` disables tunnels and closes any that are open")                                \
     X(PEERS, "peers", "", "list the active peers")                                                 \
     X(INDEX, "index", "[PATTERN]",                                                                 \
       "list RFCs and the peers that have them. PATTERN can be numbers and ranges, `missing`, or "  \
-      "words to find in titles. After the keyword `title`, numbers are treated as words too, as "  \
-      "in `index title 802`. `ls` is an alias")                                                    \
+      "words to search for in titles. After the keyword `title`, numbers are treated as words "    \
+      "too, as in `index title 802`. `ls` is an alias")                                            \
     X(TRANSFERS, "transfers", "", "list running and finished downloads")                           \
     X(STATUS, "status", "", "show this peer's status")                                             \
-    X(WAIT, "wait", "peers N | rfcs N [timeout SECONDS]",                                          \
-      "wait for N other peers, or for N local RFCs. The command finishes when this peer knows "    \
-      "of N other peers, or when its library contains N RFCs. Without `timeout`, it waits "        \
-      "indefinitely")                                                                              \
+    X(WAIT, "wait", "(peers N | rfcs N) [timeout SECONDS]",                                        \
+      "wait until there are N other peers or N local RFCs. `wait peers` finishes when this peer "  \
+      "knows of N other peers, and `wait rfcs` finishes when the library contains N RFCs. "        \
+      "Without `timeout`, the command waits indefinitely")                                         \
     X(SLEEP, "sleep", "SECONDS",                                                                   \
       "wait for the given number of seconds. The time may also have a unit, as in `500ms` or "     \
       "`2m`")                                                                                      \
     X(HOLD, "hold", "",                                                                            \
-      "serve files until end of input or a signal. To serve until a signal arrives, pass the "     \
+      "serve files until input ends or a signal arrives. To stop only on a signal, pass the "      \
       "commands with `-c` or in a file, and add `</dev/null`. The peer registers first, unless "   \
-      "the script has run `leave` or `--manual` is set")                                           \
+      "`--manual` is set or the script has run `leave`")                                           \
     X(HELP, "help", "", "list these commands. `?` is an alias")                                    \
     X(QUIT, "quit", "",                                                                            \
-      "unregister and exit. `exit` is an alias. Without `quit` or `leave`, a script that has "     \
-      "downloaded RFCs keeps serving for up to two minutes while other peers are downloading "     \
-      "from it")
+      "unregister and exit. `exit` is an alias. If a script downloads RFCs and ends without "      \
+      "`quit` or `leave`, the peer keeps serving for up to two minutes while other peers are "     \
+      "still downloading from it")
 
 enum batch_verb {
 #define X(ID, ...) BATCH_##ID,

@@ -18,8 +18,8 @@
       "a `wait` timed out.")                                                                       \
     X(USAGE, 2, "The command line, a batch command or the configuration is invalid.")              \
     X(RS, 3, "The registration server could not be reached.")                                      \
-    X(NOBODY, 4, "Nothing was found. For example, no peer has the documents.")                     \
-    X(MISMATCH, 5, "A document did not match its SHA-256, or `verify` found a difference.")        \
+    X(NOBODY, 4, "Nothing was found, for example because no peer has the requested documents.")    \
+    X(MISMATCH, 5, "A document did not match its SHA-256 hash, or `verify` found a difference.")   \
     X(OPEN, 6, "A port, file or directory could not be opened.")                                   \
     X(FINDINGS, 7, "`check` found citations that need attention.")                                 \
     X(INTERRUPTED, 130,                                                                            \
