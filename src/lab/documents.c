@@ -358,8 +358,8 @@ enum di_err documents_check(const struct lab_document *doc, const char *dir,
                  path, di_err_text(err));
     else if (there.bytes != doc->bytes || !sha256_equal(&there.sha256, &doc->sha256))
         snprintf(why, DI_LONG_WHY_SIZE,
-                 "%.300s differs from the original (it has %llu bytes, the original has %llu)",
-                 path, (unsigned long long)there.bytes, (unsigned long long)doc->bytes);
+                 "%.300s differs from the original (copy: %llu bytes, original: %llu bytes)", path,
+                 (unsigned long long)there.bytes, (unsigned long long)doc->bytes);
     else
         return DI_OK;
     return DI_MISMATCH;

@@ -45,7 +45,7 @@ static void describe_failure(json_t *tried, struct lab_event *ev)
         buf_printf(&b, "%s %s %s", i == 0 ? "" : ";", from, why);
     }
     if (i == 0)
-        buf_append_str(&b, " nobody has it");
+        buf_append_str(&b, " no peer has it");
     text_clean(ev->text, sizeof(ev->text), buf_slice(&b));
     buf_fini(&b);
 }

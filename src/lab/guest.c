@@ -76,8 +76,8 @@ static enum di_err look_at_event(struct visit *v, size_t peer, const char *line)
     const struct lab_document *doc = documents_find(&v->docs, ev.rfc);
 
     if (doc == NULL || doc->bytes != ev.bytes) {
-        snprintf(v->why, DI_LONG_WHY_SIZE,
-                 "the size of RFC %u differs from the size that the leader announced", ev.rfc);
+        snprintf(v->why, DI_LONG_WHY_SIZE, "RFC %u is not the size that the leader announced",
+                 ev.rfc);
         return DI_MISMATCH;
     }
     if (ev.kind == LAB_EV_DONE) {

@@ -199,8 +199,7 @@ enum di_err leader_conn_open(struct leader_conn *t, const char *invitation,
     if (err == DI_OK)
         err = send_message(t->stay, &(struct lab_message){LAB_STAY, .n = {welcome->n[0]}});
     if (err != DI_OK && why[0] == '\0')
-        snprintf(why, DI_LONG_WHY_SIZE, "no response from a leader at that address: %s",
-                 di_err_text(err));
+        snprintf(why, DI_LONG_WHY_SIZE, "no response from the leader: %s", di_err_text(err));
     if (err != DI_OK)
         return err;
     t->token = welcome->n[0];

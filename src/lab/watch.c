@@ -177,7 +177,7 @@ static enum di_err fail_step(struct run *r, size_t late, const char *what)
     if (t != &r->told[late])
         return lab_fail(r->why, DI_TIMEOUT, "%s took too long: %s is not responding", what,
                         t->name);
-    return lab_fail(r->why, DI_TIMEOUT, "%s took too long for %s", what, t->name);
+    return lab_fail(r->why, DI_TIMEOUT, "%s took too long on %s", what, t->name);
 }
 
 /* ---- what children say ----------------------------------------------------------------------- */
@@ -470,7 +470,7 @@ enum di_err run_on_report(void *arg, size_t computer, const struct lab_message *
     if (m->kind == LAB_UNREACHED && is_peer)
         return on_unreached(r, computer, i, m->text);
     if (computer != 0 && (!is_peer || r->told[i].computer != computer))
-        return lab_blame(r->lab, computer, "sent a report about a peer that it is not running",
+        return lab_blame(r->lab, computer, "sent a report about a peer that does not belong to it",
                          r->why);
 
     enum di_err err = on_child_report(r, i, m);

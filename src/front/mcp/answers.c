@@ -227,7 +227,7 @@ static void write_grammar(struct answer *a)
         a->code =
             events_fail(a->in->events, CLI_EXIT_NOBODY, "call the search tool",
                         buf_bytes(&a->doc.grammar.left_out), "RFC %u has no rule %s", a->doc.rfc,
-                        rule[0] != '\0' ? rule : "written in ABNF at that location");
+                        rule[0] != '\0' ? rule : "written in ABNF in the requested text");
     write_paged(a, &a->doc.grammar.abnf);
 }
 

@@ -20,8 +20,8 @@ static const struct {
 } tools[] = {
     [MCP_SEARCH] =
         {"search", "Search the RFCs",
-         "Finds the RFCs and sections that answer a question. Start here unless you know "
-         "the section. The results are excerpts: call read before you quote one."},
+         "Finds the RFCs and sections that answer a question. Start here unless you already know "
+         "which section you need. The results are excerpts: call read before you quote one."},
     [MCP_READ] = {"read", "Read a section of an RFC",
                   "Returns the exact text of a section and its subsections, with verified errata "
                   "on lines that begin with \"!!\". Use it to quote a rule or to check a citation. "
@@ -31,19 +31,20 @@ static const struct {
          "Returns an RFC's status, the RFCs that replace or update it, its errata and its table of "
          "contents. Use it to check whether an RFC is still current, or to choose a section."},
     [MCP_REQUIREMENTS] =
-        {"requirements", "Requirements of an RFC",
-         "Lists the sentences that contain MUST, SHOULD, MAY and similar keywords as a checklist. "
+        {"requirements", "Requirements in an RFC",
+         "Returns a checklist of the sentences that contain MUST, SHOULD, MAY or similar keywords. "
          "Use it to implement, review or test a section. Grammars, tables and rules without these "
          "keywords are omitted, and errata are listed by ID only; call read to see them in full."},
-    [MCP_DIFF] = {"diff", "What changed since an RFC",
-                  "Compares a section of an obsolete RFC with its current replacement, showing the "
-                  "words and requirements that changed. If no section is specified, it lists the "
-                  "sections that changed. Use it to update code or a citation to the current RFC."},
+    [MCP_DIFF] =
+        {"diff", "Compare an RFC with its replacement",
+         "Compares a section of an obsolete RFC with its current replacement, showing the words "
+         "and requirements that changed. If no section is specified, it lists the sections that "
+         "changed. Use it to bring code or a citation in line with the current RFC."},
     [MCP_GRAMMAR] =
         {"grammar", "An ABNF rule and its dependencies",
          "Returns a rule from an RFC's grammar and every rule it refers to, including rules from "
          "other RFCs, as valid ABNF. Use it to write or check a parser. Comments identify each "
-         "rule's section and verified errata; call read to see their text."},
+         "rule's section and any verified errata; call read to see the errata in full."},
 };
 
 enum argument { QUERY, LIMIT, CURRENT, RFC, SECTION, AGAINST, RULE, PAGE, ARGUMENT_COUNT };
@@ -70,7 +71,7 @@ static const struct {
     [RULE] = {OF(GRAMMAR), false, "rule", "string",
               "The name of a rule, such as \"addr-spec\". Default: all rules in the section."},
     [PAGE] = {~OF(SEARCH), false, "page", "integer",
-              "The page of a long result to return, starting at 1."},
+              "Which page of a long result to return. Pages are numbered from 1."},
 };
 
 static bool takes(enum mcp_tool tool, enum argument a)

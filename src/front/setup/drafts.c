@@ -68,7 +68,7 @@ static void tell_difference(struct inquiry *in, const struct consult_rfc *doc)
         buf_append_str(&b, "; see ");
     rfc_notes_list(&b, standing == RFC_STANDING_OBSOLETE ? &n->current : &n->updated_by);
     if (doc->gaps.old_index[0] != '\0')
-        buf_printf(&b, "; as of %s", doc->gaps.old_index);
+        buf_printf(&b, " (status as of %s)", doc->gaps.old_index);
     if (doc->gaps.is_unchecked)
         buf_append_str(&b, " (unchecked)");
     buf_append_char(&b, '\0');
@@ -101,7 +101,7 @@ static enum di_err compare_file(struct inquiry *in, void *argument)
     if (err != DI_OK) {
         char sentence[160];
         (void)snprintf(sentence, sizeof sentence,
-                       "cannot read the file (%s); using the RFC it is named after instead",
+                       "cannot read the file (%s); using the RFC with the same number instead",
                        why_unread(err));
         events_gap(in->events, sentence);
         return DI_OK;

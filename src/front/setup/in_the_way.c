@@ -128,7 +128,7 @@ struct in_the_way in_the_way_describe(const char *dir)
     if (facts.is_background_job)
         advise(&other, "fg on %s; or ", facts.terminal);
     if (!facts.is_suspended && has_viewers(dir))
-        advise(&other, "p2pdi top, which shows the other process; or ");
+        advise(&other, "p2pdi top to monitor the other process; or ");
     if (id == 0)
         return other;
     const char *sudo = kill(id, 0) != 0 && errno == EPERM ? "sudo " : "";
@@ -136,7 +136,7 @@ struct in_the_way in_the_way_describe(const char *dir)
     advise(&other, "%skill %d", sudo, (int)id);
     if (facts.is_suspended) /* a stopped process handles SIGTERM only after SIGCONT */
         advise(&other, " && %skill -CONT %d", sudo, (int)id);
-    advise(&other, ", which stops the process; or ");
+    advise(&other, " to stop the process; or ");
     (void)snprintf(other.name, sizeof other.name, " (process %d%s%s%s)", (int)id,
                    facts.terminal[0] != '\0' ? " on " : "", facts.terminal,
                    facts.is_suspended ? ", suspended" : "");

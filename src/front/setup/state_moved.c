@@ -208,7 +208,7 @@ static const char *find_dropped(const struct options *o, struct protection noted
     const struct protection none = {0}, kept = noted.is_unreadable ? none : protection_of(o);
 
     if (noted.has_key && !kept.has_key && is_unsaid(o, OPT_KEY) && !needs_of(o->command)->edits_key)
-        return "the key";
+        return "the network key";
     if (noted.has_trust && !kept.has_trust && is_unsaid(o, OPT_TRUST))
         return "the `trust` setting";
     return NULL;

@@ -44,8 +44,7 @@ void unusable_tell(struct events *e, const char *dir)
                    "such as rfc8609.txt; run `p2pdi update`%s to download them",
                    dir, events_same_options(e, "p2pdi update").text);
     if (r.left_out == 1)
-        events_say(e, "p2pdi: %s contains the file %s, which cannot be used: %s", dir, r.name,
-                   r.why);
+        events_say(e, "p2pdi: %s contains an unusable file, %s: %s", dir, r.name, r.why);
     else if (r.left_out > 1)
         events_say(e,
                    "p2pdi: %s contains %zu files that cannot be used, such as %s: %s\n"

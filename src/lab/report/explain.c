@@ -37,14 +37,14 @@ static void say_verdict(struct page *p, const struct experiment *e, enum experim
 
     if (is_faster(e, task, EXPERIMENT_CENTRALISED))
         page_say(p,
-                 "%s was faster than the centralised case: it took %s s compared with %s s, or %s "
-                 "times as long.",
+                 "%s was faster than the centralised case: it took %s s compared with %s s, a "
+                 "ratio of %s.",
                  name, it.s, central.s, ratio.s);
     else if (is_faster(e, EXPERIMENT_CENTRALISED, task))
         page_say(p,
-                 "The centralised case was faster than %c%s, which took %s s compared with %s s, "
-                 "or %s times as long.",
-                 text_lower(name[0]), name + 1, it.s, central.s, ratio.s);
+                 "%s was slower than the centralised case: it took %s s compared with %s s, a "
+                 "ratio of %s.",
+                 name, it.s, central.s, ratio.s);
     else if (strcmp(it.s, central.s) == 0)
         page_say(p, "%s and the centralised case were equally fast: both took %s s.", name, it.s);
     else
@@ -65,19 +65,22 @@ static void say_senders(struct page *p, const struct experiment *e, enum experim
         if (it.sent[i] > it.sent[busiest])
             busiest = i;
     if (task == EXPERIMENT_CENTRALISED)
-        page_say(p, "With one server, P0 sent all %s, and the other peers sent nothing. ", all.s);
+        page_say(p, "In the centralised case, P0 sent all %s, and the other peers sent nothing. ",
+                 all.s);
     else if (task == EXPERIMENT_BEST)
-        page_say(
-            p,
-            "In the best case, all peers uploaded concurrently; the busiest, P%zu, sent %s of %s. ",
-            busiest, bytes_text(it.sent[busiest]).s, all.s);
+        page_say(p,
+                 "In the best case, all peers uploaded concurrently; the busiest, P%zu, sent %s "
+                 "out of a total of %s. ",
+                 busiest, bytes_text(it.sent[busiest]).s, all.s);
     else if (task == EXPERIMENT_WORST)
         page_say(p,
-                 "In the worst case, only one peer uploaded at a time, like a single server; "
-                 "together they sent %s. ",
+                 "In the worst case, only one peer uploaded at a time, like a single server; the "
+                 "peers sent %s in total. ",
                  all.s);
     else
-        page_say(p, "In the swarm, P0 sent about %s of %s, and the other peers sent the rest. ",
+        page_say(p,
+                 "In the swarm, P0 sent about %s out of a total of %s, and the other peers sent "
+                 "the rest. ",
                  bytes_text(it.sent[0]).s, all.s);
 }
 
@@ -88,15 +91,15 @@ static void say_bound(struct page *p, const struct experiment_run *run)
 
     if (run->bound_us == 0)
         return;
-    page_say(p, "The minimum time for these links was %s s, and the run took %s s: ",
-             seconds_digits(run->bound_us).s, seconds_digits(us).s);
+    page_say(p, "The run took %s s, against a theoretical minimum of %s s, so ",
+             seconds_digits(us).s, seconds_digits(run->bound_us).s);
     if (us * 100 < run->bound_us * BELOW_BOUND)
-        page_say(p, "the links were faster than this bound assumes. ");
+        page_say(p, "the links were faster than assumed. ");
     else if (us * 100 <= run->bound_us * NEAR_BOUND)
         page_say(p, "the links were the bottleneck. ");
     else
-        page_say(p, "much of the time was spent waiting for responses, processors, disks or shared "
-                    "links. ");
+        page_say(p, "a large part of the time was spent waiting for responses, processors, disks "
+                    "or shared links. ");
 }
 
 void put_question(struct page *p, const struct experiment *e)
@@ -130,7 +133,7 @@ static void put_tunnels(struct page *p, const struct experiment *e)
         return;
     page_say(p,
              "%zu of the %zu computers could not be reached directly by all the others, so the "
-             "leader relayed %s of %s between peers on other computers. ",
+             "leader relayed %s of the total %s between peers on other computers. ",
              carried, e->computers, bytes_text(bytes).s, bytes_text(all_bytes).s);
     if (experiment_is_unfair(e))
         page_say(p, "As a result, the leader's link was a bottleneck for the peers, just as it is "
@@ -185,8 +188,8 @@ void put_answer(struct page *p, const struct experiment *e)
             losses++;
     }
     if (compared == 0)
-        page_say(p, "Answering this requires results for the centralised case and at least one "
-                    "other arrangement.");
+        page_say(p, "Answering this question requires results for the centralised case and at "
+                    "least one other arrangement.");
     else if (experiment_is_unfair(e))
         page_say(p, "Answer: inconclusive, because this network did not allow a fair comparison.");
     else if (wins > 0)
@@ -201,9 +204,10 @@ void put_answer(struct page *p, const struct experiment *e)
     if (p->format == PAGE_TEXT)
         put_network(p, e);
     if (compared > 0 && e->up_bps == 0 && e->computers == 0) {
-        page_say(p, "No link was rate-limited, so on a single machine this measures processor "
-                    "speed, disk speed and waiting time rather than the network. Use --up 1m to "
-                    "simulate an uplink for each peer, or --machines 6 to use real links.");
+        page_say(p,
+                 "No link was rate-limited, so this single-machine experiment measures processor "
+                 "speed, disk speed and waiting time rather than the network. Use --up 1m to "
+                 "simulate an uplink for each peer, or --machines 6 to use real links.");
         page_paragraph(p);
     }
 }

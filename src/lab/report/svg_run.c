@@ -240,11 +240,11 @@ void report_svg_run(struct buf *out, const struct experiment *e, enum experiment
         make_room(&p, ref);
 
     svg_begin(out, WIDTH, TOP + p.height + BOTTOM, experiment_task_title(task),
-              "Seconds since the start against number of RFCs, one curve for each peer");
+              "Elapsed time in seconds against number of RFCs received, with one curve per peer");
     svg_text(out, 24 * PX, 36 * PX, SVG_START, "title", experiment_task_title(task));
     svg_text(out, 24 * PX, 58 * PX, SVG_START, "sub",
-             "Time each peer took to receive a given number of documents. The final rise is the "
-             "time to save them to disk.");
+             "Time each peer took to receive a given number of documents. The final rise is time "
+             "spent saving them to disk.");
     snprintf(sub, sizeof(sub), "%zu peers; %s; %s", e->peers, links_text(e).s, e->documents);
     svg_text(out, 24 * PX, 77 * PX, SVG_START, "sub", sub);
     put_axes(out, &p);

@@ -12,7 +12,7 @@
 #define BAR (20 * PX)
 #define LEFT (180 * PX)
 #define LONGEST (380 * PX)
-#define TITLE "Time until the slowest peer had everything"
+#define TITLE "Time taken by the slowest peer"
 
 static void put_bar(struct buf *out, const struct experiment *e, enum experiment_task task,
                     int64_t y, int64_t max_us)
@@ -30,7 +30,7 @@ static void put_bar(struct buf *out, const struct experiment *e, enum experiment
     if (central == NULL || run == central)
         snprintf(text, sizeof(text), "%s s", seconds_digits(us).s);
     else
-        snprintf(text, sizeof(text), "%s s, %s times as long", seconds_digits(us).s,
+        snprintf(text, sizeof(text), "%s s (%sx centralised)", seconds_digits(us).s,
                  digits_text(us, experiment_run_us(central)).s);
     svg_text(out, x, y + 15 * PX, SVG_START, "", text);
 }
@@ -49,7 +49,7 @@ void report_svg_totals(struct buf *out, const struct experiment *e)
             bound_us = run->bound_us;
     }
     snprintf(sub, sizeof(sub), "%zu peers; %s.%s", e->peers, links_text(e).s,
-             bound_us > 0 ? " The marks show the minimum time for these links." : "");
+             bound_us > 0 ? " The marks show the theoretical minimum time." : "");
     svg_begin(out, WIDTH, TOP + (int64_t)experiment_runs(e) * ROW, TITLE, sub);
     svg_text(out, 4 * PX, 24 * PX, SVG_START, "head", TITLE);
     svg_text(out, 4 * PX, 43 * PX, SVG_START, "tick", sub);

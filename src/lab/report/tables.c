@@ -72,8 +72,9 @@ void put_computers(struct page *p, const struct experiment *e)
         page_say(p, "\t%s\t%s\n", mega_text(it->up_bps).s, mega_text(it->down_bps).s);
     }
     page_table(p, is_wide ? 3 : 2);
-    page_say(p, "Up, Down: MB per second (1 MB/s is 8 Mbit/s), measured to and from the leader "
-                "before the experiment. No link can be measured as faster than the leader's. ");
+    page_say(
+        p, "Up, Down: MB per second (1 MB/s is 8 Mbit/s), measured to and from the leader before "
+           "the experiment. The measured speeds are therefore limited by the leader's own link. ");
     if (largest_skew_us(e) > 0)
         page_say(p,
                  "Each computer measures time with its own clock, starting when it receives the "
@@ -162,7 +163,7 @@ void put_task(struct page *p, const struct experiment *e, enum experiment_task t
     page_heading(p, experiment_task_title(task));
     page_say(p, "%s", experiment_task_line(task));
     if (e->repeats[task] > 1)
-        page_say(p, " Of %zu runs, this is the one with the median time.", e->repeats[task]);
+        page_say(p, " These results are from the median of %zu runs.", e->repeats[task]);
     page_paragraph(p);
     if (files)
         files_table(p, e, e->runs[task]);
@@ -228,12 +229,13 @@ void put_summary(struct page *p, const struct experiment *e)
     }
     page_table(p, 1);
     page_say(p, "Time: seconds from the start until the slowest peer had every document%s%s. ",
-             has_range ? ", the median of the runs" : "",
+             has_range ? "; the median run is shown" : "",
              has_two_medians ? " (the faster of the two middle runs)" : "");
     if (has_range)
         page_say(p, "Range: the fastest and the slowest run. ");
     if (has_bound)
-        page_say(p, "Bound: the minimum time for these links. Ratio: Time divided by Bound. ");
+        page_say(p, "Bound: the theoretical minimum time, given the link speeds. Ratio: Time "
+                    "divided by Bound. ");
     page_say(p, "Moved: total bytes received by all peers. The distributed cases transfer more "
                 "data because P0 also downloads in them.");
     page_legend(p);
@@ -244,8 +246,10 @@ void put_bounds(struct page *p, const struct experiment *e)
     if (!has_bounds(e))
         return;
     page_heading(p, "How the bounds are calculated");
-    page_say(p, "A round cannot finish until its busiest link has transferred its data. Divide "
-                "that link's MB by its MB/s, then add up the results for all rounds.");
+    page_say(
+        p,
+        "A round cannot finish until its busiest link has transferred its data. Divide the amount "
+        "of data (MB) by the speed of that link (MB/s), then add up the results for all rounds.");
     page_paragraph(p);
     page_say(p, "Arrangement\tRound\tBusiest link\tMB\tMB/s\tBound\n");
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
@@ -277,11 +281,12 @@ void put_original(struct page *p, const struct experiment *e)
     if (experiment_runs(e) == 0)
         return;
     page_heading(p, "The original experiment");
-    page_say(p, "Students ran this experiment on laptops in 2019. Their task 1 was the centralised "
-                "case, and their task 2 covered the two distributed cases; the swarm is new. They "
-                "added up the transfer times of the individual documents. Concurrent downloads all "
-                "count towards this Sum, so the arrangement with the shortest Time can have the "
-                "largest Sum. The numbers below are from this run, not from 2019.");
+    page_say(
+        p, "Students ran this experiment on laptops in 2019. Their task 1 was the centralised "
+           "case, and their task 2 covered the two distributed cases; the swarm is new. The "
+           "students added up the transfer times of the individual documents. This total is shown "
+           "as Sum. Concurrent downloads each count in full, so the arrangement with the shortest "
+           "Time can have the largest Sum. The numbers below are from this run, not from 2019.");
     page_paragraph(p);
     page_say(p, "Arrangement\tTime\tSum\n");
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {

@@ -72,7 +72,7 @@ void report_demo(struct buf *out, const struct experiment *e, const char *progra
     page_init(&p, out, PAGE_TEXT);
     buf_printf(out,
                "What you saw: a registration server and %zu peers, all running on this machine.\n"
-               "Peers fetched %zu documents each (out of %s):\n",
+               "Peers downloaded %zu documents each (out of %s):\n",
                e->peers, e->files, e->documents);
     put_tasks(out, e);
     put_interrupted(&p, e);

@@ -23,7 +23,7 @@ static const struct {
                             "container on the server's machine, or on a sleeping laptop",
                             "run `p2pdi peer --tunnel` on that peer's machine; for a container, "
                             "--network host also works"},
-    [UNREACHED_AT_SERVER] = {"the peer runs on the server's machine; either it has just exited, or "
+    [UNREACHED_AT_SERVER] = {"the peer is on the server's machine; either it has just exited, or "
                              "only the server's port is open or forwarded",
                              "run `p2pdi peer --tunnel` on that peer's machine"},
 };

@@ -419,7 +419,8 @@ static enum cli_exit print(struct check *c, const struct options *o)
                       "go undetected");
     if (c->is_unchecked)
         events_gap(
-            e, "some RFCs were checked against information that is not covered by the signed list");
+            e,
+            "some citations were checked against metadata that is not covered by the signed list");
     if (code != CLI_EXIT_OK)
         return code;
     if (c->code == CLI_EXIT_RS)

@@ -194,7 +194,7 @@ static const char *why_skipped(const struct walk *w, const struct checkout *git,
         if (matches(w, slice_trim(slice_split(rest, ',', &rest)), path))
             return "it matches --exclude";
     if (git_ignores(&git->files, below))
-        return "git ignores it";
+        return "it is ignored by git";
     if (S_ISREG(st->st_mode))
         return NULL;
     if (!S_ISDIR(st->st_mode))
@@ -217,8 +217,8 @@ static void ask_git(struct walk *w, const char *folder, struct checkout *out)
         return;
     (void)text_clean(clean, sizeof(clean), slice_of(folder));
     snprintf(sentence, sizeof(sentence),
-             "`git ls-files` failed in %s%s, so hidden directories and files ignored by git are "
-             "also checked",
+             "`git ls-files` failed in %s%s, so hidden directories and git-ignored files will also "
+             "be checked",
              clean, err == DI_NOT_FOUND ? " (git is not installed)" : "");
     events_gap(w->events, sentence);
 }

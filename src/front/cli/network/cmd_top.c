@@ -63,7 +63,7 @@ static enum cli_exit list(struct events *e, const struct daemons *all)
 /* Reports that no peer or server runs here that could be shown. */
 static enum cli_exit fail_none(const struct options *o, struct events *e, const struct daemons *all)
 {
-    const char *why = "none is running that this user can access",
+    const char *why = "none is running, or you do not have access to it",
                *hint = "p2pdi peer </dev/null &";
 
     if (all->silent > 0)

@@ -51,7 +51,8 @@ static void append_lacking(struct buf *out, const struct mirror_status *s)
 static void append_skipped(struct buf *out, const struct mirror_status *s)
 {
     if (s->skipped > 0)
-        buf_printf(out, "; it skips %zu generated sample%s", s->skipped, plural(s->skipped));
+        buf_printf(out, "; skipped %zu generated sample document%s", s->skipped,
+                   plural(s->skipped));
 }
 
 /*
@@ -64,7 +65,7 @@ static enum phase describe(const struct mirror_status *s, bool takes_unlisted, s
     char date[SUMS_DATE_SIZE];
 
     if (s->is_library_away) {
-        buf_append_str(out, "is waiting for its library, which is unavailable");
+        buf_append_str(out, "is waiting for its library to become available");
         return PHASE_LACKING;
     }
     if (s->is_paused && s->pending > 0) {
@@ -166,7 +167,7 @@ static void follow_queue(void *arg)
         peer_status(r->own->peer, &s);
         if (s.is_library_away)
             (void)snprintf(sentence, sizeof(sentence),
-                           "waiting for the library, which is unavailable");
+                           "waiting for the library to become available");
         else if (s.pending > 0)
             (void)snprintf(sentence, sizeof(sentence), "%zu RFC%s left to download%s", s.pending,
                            plural(s.pending), s.load.paused != 0 ? "; downloads are paused" : "");

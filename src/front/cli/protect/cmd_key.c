@@ -232,7 +232,8 @@ static void read_input(struct events *e, struct buf *out)
     struct slice line;
 
     if (is_typed)
-        events_say(e, "enter the key that `p2pdi key show` prints on a member's machine:");
+        events_say(e,
+                   "enter the network key (run `p2pdi key show` on a member's machine to see it):");
     input_init(&in, true);
     while (buf_status(out) == DI_OK && !(is_typed && out->len > 0) &&
            input_line(&in, &line) == INPUT_LINE) {
@@ -259,9 +260,10 @@ static enum cli_exit run_add(struct key_command *k)
     if (signals_exit_code() != 0)
         return signals_exit_or(CLI_EXIT_OK);
     if (err != DI_OK)
-        return events_fail(k->events, CLI_EXIT_USAGE,
-                           "compare it with the output of `p2pdi key show` on a member's machine",
-                           why, "invalid key");
+        return events_fail(
+            k->events, CLI_EXIT_USAGE,
+            "compare what you entered with the output of `p2pdi key show` on a member's machine",
+            why, "invalid key");
 
     enum cli_exit code = put(k, &given);
 
@@ -314,11 +316,10 @@ static enum cli_exit run_drop(struct key_command *k)
     enum cli_exit code = save(k);
 
     if (code == CLI_EXIT_OK)
-        events_say(
-            k->events, "removed key %s: %s", k->name,
-            k->list.count > 0
-                ? "running p2pdi processes will close connections that use it"
-                : "it was the last key, so p2pdi will be open to anyone the next time it starts");
+        events_say(k->events, "removed key %s: %s", k->name,
+                   k->list.count > 0 ? "running p2pdi processes will close connections that use it"
+                                     : "no keys remain, so p2pdi will accept connections from "
+                                       "anyone the next time it starts");
     if (code == CLI_EXIT_OK)
         tell_of_copies(k);
     return code;
@@ -335,7 +336,7 @@ static const struct action {
     {"", 0, run_names, "the subcommand is empty"},
     {"new", 1, run_new, "`key new` takes no arguments; keys are always generated randomly"},
     {"add", 1, run_add,
-     "enter the key at the prompt; other users could see it on the command line"},
+     "enter the key at the prompt, not on the command line, where other users could see it"},
     {"show", 1, run_show, "`key show` takes no arguments"},
     {"drop", 2, run_drop, "specify exactly one key name; `p2pdi key` lists the names"},
 };
@@ -359,7 +360,7 @@ enum cli_exit cmd_key(struct where *w, struct events *e)
     if (k.path == NULL || strcmp(k.path, OPTION_NO_KEY) == 0)
         return events_fail(e, CLI_EXIT_USAGE, "p2pdi key --key FILE",
                            k.path == NULL ? "HOME is not set" : "`key` is set to none",
-                           "no key file to store keys in");
+                           "no key file is configured");
     if (realpath(k.path, k.target) == NULL)
         snprintf(k.target, sizeof(k.target), "%s", k.path);
     k.name = o->arg_count > 1 ? o->args[1] : NULL;

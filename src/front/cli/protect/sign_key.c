@@ -132,8 +132,8 @@ static bool run_ssh_keygen(const struct sign_key *key, const char *file, struct 
         return false;
     }
     if (errnum != 0) {
-        problem_set(p, "run `ssh-keygen -l` manually to check that it starts", strerror(errnum),
-                    "cannot run ssh-keygen");
+        problem_set(p, "run `ssh-keygen -l` manually to check that ssh-keygen works",
+                    strerror(errnum), "cannot run ssh-keygen");
         return false;
     }
     program_reap(pid, &status);

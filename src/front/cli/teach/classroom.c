@@ -112,7 +112,7 @@ void classroom_tell_carried(const struct experiment_progress *p, struct events *
             if (p->peer[k].is_carried && p->peer[k].computer == p->peer[i].computer)
                 is_new = false;
         if (is_new)
-            events_say(e, "%s is reached through the leader, which relays its documents",
+            events_say(e, "%s cannot be reached directly, so the leader will relay its documents",
                        p->peer[i].computer);
     }
 }
