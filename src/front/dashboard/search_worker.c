@@ -1,6 +1,6 @@
 /*
  * Runs searches and looks up years and statuses for a dashboard. The screen leaves its requests
- * under the lock, and takes the results from there. The thread "librarian" starts with the first
+ * under the lock, and takes the results from there. The thread "search" starts with the first
  * request.
  */
 #include "p2pdi/front/dashboard/search_worker.h"
@@ -162,7 +162,7 @@ static void write_note(const struct consult_gaps *gaps, struct tui_found *f)
     if (gaps->count == 1 && gaps->old_index[0] != '\0')
         (void)snprintf(f->note, sizeof f->note, "status as of %s", gaps->old_index);
     else if (gaps->count == 0 && gaps->lacks_standing)
-        (void)snprintf(f->note, sizeof f->note, "%.64s%s" RFC_UNKNOWN_BRIEF, note,
+        (void)snprintf(f->note, sizeof f->note, "%.64s%sresults " RFC_UNKNOWN_BRIEF, note,
                        *note != '\0' ? "; " : "");
 }
 
@@ -239,7 +239,7 @@ static void run(void *arg)
 static bool wake_locked(struct search_worker *l)
 {
     cond_signal(&l->changed);
-    return l->stop || l->thread.started || thread_start(&l->thread, "librarian", run, l) == DI_OK;
+    return l->stop || l->thread.started || thread_start(&l->thread, "search", run, l) == DI_OK;
 }
 
 static void on_find(void *arg, const struct search_query *q, bool asks_peers)
