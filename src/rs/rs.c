@@ -40,12 +40,13 @@ static void on_http(struct service_request *q)
 static void add_fault(struct wire_fault *fault, enum di_err err)
 {
     if (err == DI_NOT_FOUND)
-        wire_fault_set(fault, 401,
-                       "the Cookie field is missing or not recognised; register again without it");
+        wire_fault_set(
+            fault, 401,
+            "the Cookie field is missing or not recognised; register again without a cookie");
     else if (err == DI_EXISTS)
         wire_fault_set(fault, 401,
                        "another running peer is using this cookie (was the machine cloned?); "
-                       "register again without it");
+                       "register again without a cookie");
     else if (err == DI_CLOSED)
         wire_fault_set(
             fault, 404,

@@ -97,6 +97,6 @@ void explain_short_body(const struct addr *from, uint64_t came_bytes, uint64_t c
 
 void explain_sha256(const struct addr *from, uint32_t rfc, bool has_field)
 {
-    explain_answer(from, "RFC %u: the SHA-256 field is %s", rfc,
-                   has_field ? "not the hash of the body" : "missing");
+    explain_answer(from, "RFC %u: the SHA-256 field %s", rfc,
+                   has_field ? "does not match the body" : "is missing");
 }

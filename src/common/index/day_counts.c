@@ -7,7 +7,7 @@
 #define DAY_S ((uint32_t)(PEER_WINDOW_S / STAMPS_DAYS))
 #define BEFORE (STAMPS_DAYS - 1) /* days in s->before */
 
-_Static_assert(STAMPS_DAYS < PEER_STAMPS_MAX, "stamps_copy has no room");
+_Static_assert(STAMPS_DAYS < PEER_STAMPS_MAX, "STAMPS_DAYS must be less than PEER_STAMPS_MAX");
 
 void day_counts_fini(struct day_counts *s)
 {

@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 #define SIZE_MAX_BYTES ((size_t)64 << 10)
-#define FIRST_LINE "# How the dashboards of p2pdi look. They write this file.\n"
+#define FIRST_LINE "# p2pdi dashboard settings. This file is written automatically.\n"
 
 static bool parse_line(struct slice line, struct slice *name, struct slice *value)
 {

@@ -114,7 +114,7 @@ static enum di_err lock_directory(const char *path, int *out_fd, char why[DI_WHY
             (void)snprintf(why, DI_WHY_SIZE, "another p2pdi process is using it");
         else
             (void)snprintf(why, DI_WHY_SIZE,
-                           "it cannot be locked (%s); use a different file system",
+                           "it cannot be locked (%s); use a directory on a different file system",
                            strerror(errno));
         (void)close(fd);
         return err;

@@ -179,8 +179,10 @@ static bool measure_response(struct wire_frame *f, const char *data)
         }
     }
     if (f->fault.status == 0 && f->body_len > 0 && (status == 204 || status == 304))
-        wire_fault_set(&f->fault, 400,
-                       "a %d response must not have a body, but Content-Length is not 0", status);
+        wire_fault_set(
+            &f->fault, 400,
+            "a %d response must not have a body, but this one has a non-zero Content-Length",
+            status);
     return f->fault.status == 0;
 }
 

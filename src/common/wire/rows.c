@@ -177,7 +177,7 @@ static bool take_row(struct wire_rows *c, struct slice body, const char *header,
     if (c->line == 0) {
         if (body.n == 0) {
             c->line = 1;
-            return fail(c, "the header row or Content-Length is missing");
+            return fail(c, "the header row is missing, or the response has no Content-Length");
         }
         if (!take_line(c, body, &line) || !check_header(c, line, slice_of(header)))
             return false;

@@ -272,8 +272,8 @@ static const char *find_obstacle(struct peer *peer, uint32_t rfc, bool comes)
         [SCHED_WAIT_RETURN] = "The peer that had this RFC has gone offline. Waiting for it to "
                               "return, or for another holder.",
         [SCHED_WAIT_LOCK] = "Another process is downloading this RFC into the same library.",
-        [SCHED_WAIT_LIBRARY] =
-            "The library directory is unavailable. The download will resume when it is back."};
+        [SCHED_WAIT_LIBRARY] = "The library directory is unavailable. The download will resume "
+                               "when the directory is back."};
     const char *found = "";
     size_t count = 0;
 
@@ -296,7 +296,7 @@ void fetches_look(struct fetches *f, uint32_t rfc, struct tui_fetch *out)
         *out = t->told;
     else
         snprintf(out->why, sizeof(out->why),
-                 "%d other documents are already being downloaded for reading. Cancel some of them "
+                 "You are already waiting for %d other documents to download. Cancel some of them "
                  "first.",
                  FETCHES_MAX);
     lock_release(&f->lock);

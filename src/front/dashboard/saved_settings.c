@@ -36,8 +36,8 @@ void saved_settings_open(struct saved_settings *k, const char *root, struct tui_
     enum di_err err = root == NULL ? DI_NOT_FOUND : screen_file_read(root, &k->text);
 
     if (err != DI_OK && err != DI_NOT_FOUND)
-        log_write(LOG_WARN, "cannot read %s/screen, so the default dashboard settings are used: %s",
-                  root, di_err_text(err));
+        log_write(LOG_WARN, "cannot read %s/screen: %s; using the default dashboard settings", root,
+                  di_err_text(err));
     cfg->kept = on_kept;
     cfg->keep = on_keep;
     cfg->keeper = k;

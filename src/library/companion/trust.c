@@ -165,7 +165,7 @@ bool trust_is_other_newer(struct slice field, struct sha256 *signer, char what[T
     sshsig_format_signer(signer, name);
     sums_format_date(serial, date);
     (void)snprintf(what, TRUST_WHAT_SIZE,
-                   "a list dated %s whose signer is not listed in --trust: %s", date, name);
+                   "a list dated %s signed by %s, which is not listed in --trust", date, name);
     return true;
 }
 

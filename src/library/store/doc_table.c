@@ -65,7 +65,7 @@ static void tell(struct library *lib, const struct doc *d)
         lib->events.added(lib->arg, &d->shown);
         return;
     }
-    log_write(LOG_WARN, "not sharing %s: it differs from the signed list", d->name);
+    log_write(LOG_WARN, "not sharing %s: its hash does not match the signed list", d->name);
     lib->events.removed(lib->arg, d->shown.rfc);
 }
 

@@ -135,7 +135,8 @@ static void touch_corrected(const struct rot_check *r, const struct hash_rows *r
             {.tv_nsec = UTIME_NOW},
             {row->id.mtime_ns / NS_PER_S, (long)(row->id.mtime_ns % NS_PER_S)}};
         if (row->is_corrected && utimensat(r->dir_fd, row->name, times, 0) != 0)
-            log_write(LOG_WARN, "the running peer has an incorrect hash for %s; restart the peer",
+            log_write(LOG_WARN,
+                      "the running peer is still using an incorrect hash for %s; restart the peer",
                       row->name);
     }
 }

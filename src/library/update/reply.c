@@ -29,7 +29,8 @@
     "use --from with a site that serves SITE/rfc-index.txt and has its RFCs at paths like "        \
     "SITE/rfc/rfc8609.txt"
 #define HINT_CURLRC                                                                                \
-    "remove any lines that change requests or output from ~/.curlrc, then run the same command "   \
+    "edit ~/.curlrc to remove any lines that change curl's requests or output, then run the same " \
+    "command "                                                                                     \
     "again"
 
 /*

@@ -7,11 +7,11 @@
 /* For --write-out. The lines before it are those of --dump-header and --show-error. */
 #define REPLY_END "\n=%{http_code} %{http_connect}\n"
 
-#define HINT_SERVER "p2pdi get all --rs HOST, to download from peers"
+#define HINT_SERVER "p2pdi get all --rs HOST (to download from peers)"
 #define HINT_OTHER_SOURCE                                                                          \
     "p2pdi update --from DIRECTORY (or rsync://HOST/MODULE, or https://HOST); or " HINT_SERVER
 #define HINT_LATER "run the same command again later; it will resume where it stopped"
-#define HINT_BROWSER "open a browser to see whether a proxy or this network requires a login"
+#define HINT_BROWSER "open a browser to see whether your network or proxy requires a login"
 #define HINT_OFFLINE "if you are offline, run the same command again later; "
 
 /* What curl has printed about one request. Starts as all zero. */

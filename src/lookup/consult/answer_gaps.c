@@ -140,8 +140,8 @@ static void say_index(const struct consult_library *l, struct consult_gaps *g)
     if (!fulltext_each_unread(f, say_unread, g))
         say_count(g, fulltext_unread(f), "RFC could not be read", "RFCs could not be read");
     if (cut > 0)
-        consult_say(g, MISSING "in %zu very long RFC%s, only the first %zu MiB are searched", cut,
-                    cut == 1 ? "" : "s", FULLTEXT_TEXT_MAX >> 20);
+        consult_say(g, MISSING "%zu very long RFC%s truncated to %zu MiB for searching", cut,
+                    cut == 1 ? " was" : "s were", FULLTEXT_TEXT_MAX >> 20);
 }
 
 static void say_list(struct cards *cards, enum cards_part part, struct consult_gaps *g)
@@ -169,7 +169,7 @@ static void say_cards(const struct consult_library *l, struct consult_gaps *g)
 
 static const char *why_not_kept(const struct consult_library *l, enum di_err err)
 {
-    return l->place.state == NULL ? "no such directory is available" : state_why_not_kept(err);
+    return l->place.state == NULL ? "the directory is not available" : state_why_not_kept(err);
 }
 
 static void say_library(const struct consult_library *l, struct consult_gaps *g)
@@ -226,14 +226,16 @@ enum di_err consult_end(struct consult *c, struct consult_gaps *g, enum di_err e
                                .is_early = lacks.lacks_index && !is_stuck(c),
                                .lacks = lacks};
     if (lacks.unlisted != 0)
-        consult_say(g, "the text of RFC %u is unchecked because it is not in the signed list",
+        consult_say(g,
+                    "the text of RFC %u could not be verified because it is not in the signed list",
                     lacks.unlisted);
     if (lacks.has_loose_facts)
-        consult_say(g, "some titles, statuses, successors or errata are unchecked because the "
-                       "signed list does not cover them");
+        consult_say(g,
+                    "some titles, statuses, successors or errata could not be verified because the "
+                    "signed list does not cover them");
     say_rfcs(g, "", &lacks.differing,
-             "in this library differs from the signed list and is not shown",
-             "in this library differ from the signed list and are not shown");
+             "in this library is not shown because its hash does not match the signed list",
+             "in this library are not shown because their hashes do not match the signed list");
     say_rfcs(g, "", &lacks.unread, "in this library cannot be read",
              "in this library cannot be read");
     say_rfcs(g, MISSING, &lacks.uncompared,
@@ -246,8 +248,7 @@ enum di_err consult_end(struct consult *c, struct consult_gaps *g, enum di_err e
         consult_say(g, "RFCs omitted because their publication year is unknown: %zu",
                     lacks.undated);
     if (lacks.lacks_index && is_stuck(c))
-        consult_say(g, MISSING
-                    "some RFCs are missing from the search index, which cannot be updated here");
+        consult_say(g, MISSING "some RFCs are missing from the search index, which is read-only");
     else if (lacks.lacks_index)
         consult_say(g, MISSING "the RFCs are still being indexed");
     if (lacks.has_kept_words)

@@ -141,8 +141,9 @@ enum di_err consult_holders(struct consult *c, struct consult_holders *h)
     consult_judge_list(c, &rfcs, &h->briefs);
     err = consult_end(c, &h->gaps, s.lacks_memory ? DI_NOMEM : err);
     if (has_loose_title && !h->briefs.is_unchecked)
-        consult_say(&h->gaps,
-                    "some titles are unchecked because the signed list does not cover them");
+        consult_say(
+            &h->gaps,
+            "some titles could not be verified because the signed list does not cover them");
     h->briefs.is_unchecked |= has_loose_title;
     h->has_own = own.has_any;
     survey_name_silent(&s, h);

@@ -281,7 +281,7 @@ static void write_remark(const struct search_state *s, struct search_results *r)
                        QUERY_TERMS_MAX, QUERY_PREFIXES_MAX);
     else if (r->count > 0 && !r->has_all_words && !query_is_place(q))
         (void)snprintf(out, size, "%s exactly these words; showing the closest matches",
-                       q->is_within ? "no RFC that you specified contains" : "no RFC contains");
+                       q->is_within ? "none of the specified RFCs contains" : "no RFC contains");
 }
 
 static bool names_standard(const struct search *s, const struct search_query *q)

@@ -192,9 +192,9 @@ void catalog_merge_begin(struct catalog *c, const struct addr *holder, bool full
 static void tell_full(struct catalog *c)
 {
     if (!atomic_exchange(&c->told_full, true))
-        log_write(LOG_WARN, "ignoring some index entries from other peers: the limits are 100,000 "
-                            "per holder and 1,000,000 distinct entries in total, of which at most "
-                            "half may be learned indirectly from other peers");
+        log_write(LOG_WARN, "ignoring some index entries from other peers: the index is limited to "
+                            "100,000 entries per holder and 1,000,000 distinct entries in total, "
+                            "at most half of which may come from peers other than the holder");
 }
 
 enum di_err catalog_merge_add(struct catalog *c, const struct rfc_entry *rows, size_t count,

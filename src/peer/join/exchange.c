@@ -110,8 +110,8 @@ static void tell_unreachable(const struct registrar *r, bool has_asked, bool ser
             ? "Pass --tunnel to accept connections through the server"
             : "Run `p2pdi peer --rs HOST --tunnel` to accept connections through the server";
     log_write(LOG_WARN,
-              "other machines cannot connect to port %u on this machine because a firewall or NAT "
-              "router is blocking it. Downloads still work. %s. Run `p2pdi doctor` to see how to "
+              "other machines cannot connect to this peer because a firewall or NAT router is "
+              "blocking port %u. Downloads still work. %s. Run `p2pdi doctor` to see how to "
               "allow direct connections",
               env_port(r->env), has_asked ? "This server does not provide tunnels" : remedy);
 }

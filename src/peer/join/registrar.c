@@ -340,8 +340,9 @@ static enum di_err request_and_wait(struct registrar *r, bool is_wanted, enum ta
 enum di_err registrar_register(struct registrar *r, int64_t timeout_us)
 {
     if (r->env->cfg.only_downloads) {
-        log_write(LOG_WARN, "not registering: with an automatically discovered server, this peer "
-                            "only downloads; specify the server with --rs to share your documents");
+        log_write(LOG_WARN,
+                  "not registering, because the server was discovered automatically; this peer "
+                  "will only download; to share your documents, specify the server with --rs");
         return DI_ACCESS;
     }
     enum di_err err =

@@ -356,7 +356,7 @@ static const char *hint_for(enum di_err err)
     case DI_TIMEOUT:
         return RS_SILENT_HINT;
     case DI_FULL_LIST:
-        return "restart that server, since it never removes records";
+        return "restart the server to clear its peer list; it never removes old records";
     case DI_NOT_FOUND:
         return "register first";
     case DI_KEY_NEEDED:

@@ -231,7 +231,8 @@ void serve_public_companion(struct service_request *q, const char *name)
     if (lib == NULL || !companion_find(slice_of(name), &c) || !serve_find_public(lib, c, &f)) {
         if (catalog_is_scanned(serve_of(q)->catalog))
             service_send_error(
-                q, 404, "this library has neither its own copy of that file nor a signed one");
+                q, 404,
+                "the requested file is not in this library, and no signed copy is available");
         else
             service_send_error(q, 503, "the library is still being scanned; try again in a second");
         return;

@@ -114,8 +114,8 @@ static void put_lack(struct buf *out, uint32_t rfc, const char *section, enum ar
     } else if (lack != ARTICLE_SILENT) {
         html_put(out, "<p class=\"finding faint\">%s</p>\n",
                  lack == ARTICLE_NOT_FOUND ? "p2pdi found no section that replaces this one."
-                                           : "The replacement for this section is unknown because "
-                                             "a later RFC is not available.");
+                                           : "p2pdi cannot tell what replaces this section because "
+                                             "one of the newer RFCs is not available.");
     }
 }
 

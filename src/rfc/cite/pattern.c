@@ -235,7 +235,7 @@ bool pattern_explain(struct slice pattern, char why[RFC_SET_WHY_SIZE])
     }
     if (numbers && words)
         snprintf(why, RFC_SET_WHY_SIZE,
-                 "numbers that are mixed with words are searched for in titles; to select RFCs by "
-                 "number, specify only numbers");
+                 "when numbers are combined with words, they are matched against titles; to select "
+                 "RFCs by number, omit the words");
     return numbers && words;
 }

@@ -146,10 +146,10 @@ static bool judge(struct pair *p, struct diff_words w)
     } else if (w.is_too_long) {
         SAY(head, "too long to compare: the limit is %d words on each side", DIFF_WORDS_MAX);
     } else if (has_same_words && p->drawings[0] != p->drawings[1]) {
-        SAY(head, "in the alignment of a diagram");
+        SAY(head, "diagram alignment only");
         return false;
     } else if (has_same_words && p->headings[0] != p->headings[1]) {
-        SAY(head, "in its heading");
+        SAY(head, "heading only");
     } else if (has_same_words) {
         head->change = "same";
     } else if (is_alike) {
@@ -280,7 +280,7 @@ static void compare_sections(struct diff *d, struct diff_part *first, const stru
             differing = old->section->line;
         } else if (differing < old->section->end) {
             head->change = "changed";
-            SAY(head, "only in its subsections");
+            SAY(head, "subsections only");
         }
     }
 }
@@ -346,7 +346,7 @@ static void add_change_lists(struct diff *d, const struct rfc_relatives *replace
                 add_change_list(d, &d->texts[d->text_count - 1], RFC_CHANGES_FROM_VERSION, true)) {
                 struct rfc_diff_item *note = diff_add(d, RFC_DIFF_NOTE, NULL);
 
-                SAY(note, "RFC %u is also obsolete. See its own diff for later changes.",
+                SAY(note, "RFC %u is also obsolete. Run a diff on that RFC to see later changes.",
                     replacers->rfcs[i]);
                 has_any = true;
             }
@@ -359,7 +359,7 @@ static void add_change_lists(struct diff *d, const struct rfc_relatives *replace
             d, &d->texts[i], is_direct ? RFC_CHANGES_FROM_VERSION : RFC_CHANGES_PERHAPS, has_text);
     }
     if (!has_any && has_text)
-        add_note(d, "p2pdi found no section in which the authors list their changes.");
+        add_note(d, "p2pdi did not find a list of changes written by the authors.");
 }
 
 static void add_legend(struct diff *d)
@@ -367,7 +367,8 @@ static void add_legend(struct diff *d)
     struct rfc_diff_item *note = diff_add(d, RFC_DIFF_NOTE, NULL);
 
     SAY(note,
-        "%s are matched " RFC_COMPARED ", which can be wrong. A requirement shown as removed may "
+        "%s are matched " RFC_COMPARED
+        ", so some matches may be wrong. A requirement shown as removed may "
         "still exist with different wording.",
         d->is_named ? "Requirements" : "Sections and requirements");
     if (d->old_rule_count == 0 && d->rule_count > 0)
@@ -415,8 +416,8 @@ static bool check_question(struct diff *d, const struct rfc_diff_question *q,
         const char *hint = "";
 
         if (notes->updated_by.count > 0)
-            hint = " However, other RFCs update it. Read the section to find them, then specify "
-                   "two sections to compare.";
+            hint = " However, other RFCs update it. Read a section to see which RFCs update it, "
+                   "then specify the two sections to compare.";
         SAY(note, "RFC %u is not %sobsolete, so there is nothing to compare it with.%s", old->rfc,
             notes->has_index ? "" : "known to be ", hint);
     }
@@ -457,8 +458,9 @@ enum di_err rfc_diff_make(const struct rfc_diff_question *q, const struct rfc_te
             add_new_sections(&d);
     }
     if (d.work <= 0)
-        add_note(&d, "The RFCs are too large to compare in full. p2pdi stopped here, at its limit "
-                     "of 16 MB of sections, 8000 requirements or one billion word pairs.");
+        add_note(&d, "The RFCs are too large to compare in full. The comparison stops here because "
+                     "it reached one of its limits (16 MB of text, 8000 requirements or one "
+                     "billion word pairs).");
     diff_free_rules(&d);
     while (d.text_count > 0)
         drop_last_text(&d);

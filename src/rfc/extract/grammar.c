@@ -70,7 +70,7 @@ static void write_rule(struct collection *c, const struct item *it, const struct
         write_name(c->out, name.n > 0 ? grammar_resolve(c, s, name, r) : NULL);
     }
     if (r->rest != NULL) {
-        buf_append_str(c->out, "\n; omitted the line that follows in the RFC: ");
+        buf_append_str(c->out, "\n; the next line in the RFC was omitted: ");
         grammar_append_ascii(c->out, r->rest);
     }
     buf_append_char(c->out, '\n');
@@ -132,7 +132,7 @@ static void list_left_out(struct collection *c, struct rfc_grammar *g)
             c->items[count++] = (struct item){c->sources, .name = r->name};
         if (is_new)
             buf_printf(&g->left_out, "%s%.*s",
-                       g->left_out.len > 0 ? ", " : "omitted as possibly not ABNF: ",
+                       g->left_out.len > 0 ? ", " : "omitted because they may not be ABNF: ",
                        (int)r->name.n, r->name.p);
     }
     buf_append_char(&g->left_out, '\0');
@@ -150,7 +150,7 @@ static void write_remarks(struct collection *c, const struct rfc_grammar *g)
             is_used |= it->source == s;
             if (it->source == s && it->rule == NULL && it->import != NULL &&
                 it->import->source->rfc != CORE_RFC)
-                buf_printf(c->out, "; %.*s is from RFC %u, judging by a citation\n",
+                buf_printf(c->out, "; %.*s is assumed to come from RFC %u, based on a citation\n",
                            (int)it->name.n, it->name.p, it->import->source->rfc);
         }
         if (s->text == NULL)

@@ -35,8 +35,8 @@ static const struct {
     SIGN("\xd0\xcf\x11\xe0", "it is a Microsoft Office document"),
     SIGN("bplist00", "it is a web page saved as a web archive"),
     SIGN("[InternetShortcut]", "it is a shortcut to a web page"),
-    SIGN("StatusCode  ",
-         "it is PowerShell's summary of a download; download the file again with -OutFile"),
+    SIGN("StatusCode  ", "it contains PowerShell's summary of the response instead of the "
+                         "document; download the file again with -OutFile"),
     SIGN("\x89PNG", "it is an image"),
     SIGN("\xff\xd8\xff", "it is an image"),
     SIGN("version https://git-lfs", "it is a Git LFS pointer; run git lfs pull"),

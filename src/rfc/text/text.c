@@ -4,8 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LINES_CUT RFC_NOTE_MARK "The rest is omitted: this file has too many lines for its size."
-#define MARKS_CUT RFC_NOTE_MARK "This file has too many headings or links, so some are not marked."
+#define LINES_CUT RFC_NOTE_MARK "The rest is not shown: this file has too many lines for its size."
+#define MARKS_CUT                                                                                  \
+    RFC_NOTE_MARK                                                                                  \
+    "This file has too many headings or links; some appear as plain text."
 
 /* Appends an empty line and a note. They belong to the sections that reach the end. */
 static enum di_err add_note(struct rfc_text *t, const char *words)

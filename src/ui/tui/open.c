@@ -395,7 +395,7 @@ void open_hits(struct app *a, enum prompt_outcome outcome)
     if (outcome == PROMPT_DONE && !fits)
         app_say(a, "the query is longer than %d bytes", QUERY_BYTES_MAX);
     else if (outcome == PROMPT_DONE && !has_words && a->prompt.text[0] != '\0')
-        app_say(a, "only letters and digits can be searched for");
+        app_say(a, "the query must contain letters or digits");
     /* Hits of the shorter query stay visible during typing, but go before the user can choose one. */
     if (!has_words || (outcome == PROMPT_DONE && !h->found.is_over)) {
         hits_close(h);

@@ -33,13 +33,14 @@
     X(CORRUPT, "stored state is damaged")                                                          \
     X(CANCELLED, "cancelled")                                                                      \
     X(FULL_LIST,                                                                                   \
-      "its peer list is full (one more record would crash the original experiment's peers)")       \
+      "its peer list is full (one more record would crash peers from the original experiment)")    \
     X(KEY_NEEDED, "it requires a network key")                                                     \
     X(KEY_NONE, "it does not use a network key")                                                   \
     X(KEY_UNKNOWN, "it does not recognise your key")                                               \
     X(NO_TUNNEL, "the server has no free tunnels")                                                 \
-    X(LONG_INDEX, "its index is too large (limits: 100,000 RFCs or 32 MiB for its own entries, "   \
-                  "64 MiB in total, 4 MiB for the original experiment's peers)")
+    X(LONG_INDEX,                                                                                  \
+      "its index is too large (the limit is 100,000 RFCs or 32 MiB for a peer's own entries, 64 "  \
+      "MiB for the whole index, and 4 MiB for peers from the original experiment)")
 
 enum di_err {
 #define X(name, text) DI_##name,

@@ -13,8 +13,8 @@
 
 /* The hint for the user if a server answers in another protocol, or closes without an answer. */
 #define RS_STRANGE_HINT                                                                            \
-    "check --rs and, if you use port forwarding or a proxy, the server behind it; for the "        \
-    "original experiment's server, pass --classic"
+    "check --rs; if you use port forwarding or a proxy, check that it leads to a running server; " \
+    "for the original experiment's server, pass --classic"
 /* The hint for the user if a server does not answer in time. */
 #define RS_SILENT_HINT                                                                             \
     "check --rs and the network; for the original experiment's server, pass --classic"

@@ -8,10 +8,9 @@
  * Output includes one of these warnings, once, if there is no rfc-index.txt to tell an RFC's
  * standing.
  */
-#define RFC_UNKNOWN_BRIEF "standing unknown"
+#define RFC_UNKNOWN_BRIEF "may be obsolete"
 #define RFC_UNKNOWN_SENTENCE                                                                       \
-    RFC_UNKNOWN_BRIEF                                                                              \
-    ": rfc-index.txt is needed to detect replaced or updated RFCs"
+    "RFCs shown " RFC_UNKNOWN_BRIEF ": rfc-index.txt is needed to check their status"
 
 /* If two libraries disagree about an RFC, the higher value is the better informed one. */
 enum rfc_standing {
