@@ -24,7 +24,7 @@ struct value_text seconds_digits(int64_t us);
 struct value_text seconds_text_short(int64_t us);
 struct value_text bytes_text(uint64_t bytes);
 
-/* Describes the links, as in "each peer sends at most 4.1M/s" or "no link was limited". */
+/* Describes the links, as in "each peer sends at most 4.1M/s" or "no link is rate-limited". */
 struct value_text links_text(const struct experiment *e);
 
 /* The summed download times of a peer's files, from one holder or from ALL_HOLDERS. */

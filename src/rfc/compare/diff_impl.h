@@ -91,7 +91,7 @@ struct diff_words diff_words(struct diff *d, struct slice before, struct slice a
 void diff_read_rules(struct diff *d);
 void diff_free_rules(struct diff *d);
 /*
- * Compares the requirements of the current pair of sections, and appends "1 came, 2 went" to
+ * Compares the requirements of the current pair of sections, and appends "1 added, 2 removed" to
  * counts. With adds_items, adds an item for each change. Returns whether any came, went or changed
  * its level.
  */
