@@ -67,6 +67,6 @@ void script_linger(const struct batch_session *s)
     stop_downloads(s->peer);
     events_say(s->events, "still serving other peers; exiting in at most %d minutes", LIMIT_S / 60);
     if (!await_quiet(s->peer))
-        events_say(s->events,
-                   "time limit reached, so uploads may be interrupted; use `hold` to keep serving");
+        events_say(s->events, "time limit reached; any remaining uploads may be interrupted (use "
+                              "`hold` to keep serving)");
 }

@@ -50,7 +50,8 @@ void help_program(struct buf *out)
 void help_batch(struct buf *out)
 {
     buf_append_str(
-        out, "Usage: p2pdi peer -c 'CMD; CMD' | p2pdi peer --batch [FILE]\n"
+        out, "Usage: p2pdi peer -c 'CMD; CMD'\n"
+             "   or: p2pdi peer --batch [FILE]\n"
              "Separate commands with newlines or semicolons. '#' starts a comment.\n"
              "A failed command stops the script, unless you prefix the command with '-'.\n\n");
     batch_format_help(out);

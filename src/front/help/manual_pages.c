@@ -5,7 +5,7 @@ const struct manual_section manual_sections[] = {
     {"DESCRIPTION",
      "p2pdi shares RFCs between computers and lets you read them offline. A registration server "
      "tracks the active peers, and each peer downloads from all the others in parallel. Run `p2pdi "
-     "demo --try` to see this on one machine.\n"
+     "demo --try` for a demonstration on a single machine.\n"
      "p2pdi also finds the section that answers your question, and shows which RFCs are current. "
      "Download the RFCs once, then search from any directory:\n"
      "\tp2pdi update --share ~/rfcs"
@@ -14,8 +14,8 @@ const struct manual_section manual_sections[] = {
      MANUAL_NO_LIST},
     {"SEARCHING",
      "`p2pdi search` prints the best-matching sections. Words in double quotes must match; all "
-     "other words are optional. Any query is valid, so you never get a syntax error. Obsolete RFCs "
-     "are marked and ranked lower.\n"
+     "other words are optional. No query ever causes a syntax error. Obsolete RFCs are marked and "
+     "ranked lower.\n"
      "\tp2pdi search '\"must not\" cach*'   # a phrase and a word prefix"
      "\tp2pdi search rfc 5280 key usage   # search within one RFC"
      "\tp2pdi search 550 5.7.1            # find a code's definition"
@@ -39,8 +39,9 @@ const struct manual_section manual_sections[] = {
      MANUAL_COMMANDS},
     {"THE LIBRARY",
      "A library is a directory of RFCs. p2pdi remembers the first library that `update` or "
-     "`mirror` downloads into. It switches to another library only if the remembered one no longer "
-     "exists, or was created by downloading only specific RFCs.\n"
+     "`mirror` downloads into. This is called the remembered library. Another library takes its "
+     "place only if it no longer exists, or if it was created by downloading a selection of RFCs "
+     "rather than all of them.\n"
      "Read-only commands use the first of the following that applies: the `--share` option, the "
      "library of your running peer, the `share` setting in the configuration, `./rfcs` if it "
      "contains RFCs, and the remembered library. RFCs that are missing from `./rfcs` are read from "
@@ -51,8 +52,8 @@ const struct manual_section manual_sections[] = {
      "The search index is stored in the state directory, and takes up about a third as much space "
      "as the RFCs. A running peer keeps the index up to date. If no peer is running, the index is "
      "refreshed by `update` and by the commands that look up RFCs. If a library can no longer be "
-     "found, its search index is deleted after 90 days without use. Until then, `status` and "
-     "`doctor` report the index as unused.",
+     "found, its search index is deleted once it has been unused for 90 days. Until then, `status` "
+     "and `doctor` report the index as unused.",
      MANUAL_NO_LIST},
     {"UPDATING",
      "If you specify numbers or ranges, as in `p2pdi update 9110 8600-8650`, only those RFCs are "
@@ -65,9 +66,9 @@ const struct manual_section manual_sections[] = {
      "`rfc-index.txt` and any missing RFCs from the website, using the proxy in `https_proxy` if "
      "it is set. p2pdi has not been tested against these servers, because its tests have no "
      "Internet access.\n"
-     "With `--from`, p2pdi contacts only the given source, which can be a directory, an rsync "
-     "address, or an `https://` site with the same layout as the RFC Editor's. To use a different "
-     "SSH port, set it in `RSYNC_RSH` or `~/.ssh/config`.\n"
+     "With `--from`, p2pdi contacts only the given source, which can be a directory, an rsync URL, "
+     "or an `https://` site with the same layout as the RFC Editor's. To use a different SSH port, "
+     "set it in `RSYNC_RSH` or `~/.ssh/config`.\n"
      "If any files are still missing at the end, `update` lists them and exits with status 1. "
      "Replaced files are moved to `.p2pdi/replaced` in the library. It is safe to run a peer "
      "during an update.",
@@ -78,36 +79,36 @@ const struct manual_section manual_sections[] = {
      "can serve files through the registration server.\n"
      "Commands that look up RFCs query the peers for any RFC that this machine does not have. The "
      "files are verified but not saved; use `get` to save them. Your search terms are sent to "
-     "other peers only if their server runs on this machine, has your network key, or is one that "
-     "you specified or approved.",
+     "other peers only if their registration server runs on this machine, has your network key, or "
+     "has been specified or approved by you.",
      MANUAL_NO_LIST},
     {"WEB PAGES",
      "Every peer also serves a website at its address: `/` has a search box and lists of RFCs, "
      "`/read/9110` shows RFC 9110 with its status, errata and links, and `/rfc/` lists the files. "
      "A peer can also display RFCs that only other peers have, without saving them.\n"
-     "The registration server's website lists the peers. Its `/library` page is the best address "
-     "to bookmark, because it redirects to the peer with the most documents. Use `--web` to "
-     "control who may view the pages.",
+     "The registration server's website lists the peers. Its `/library` page is the best one to "
+     "bookmark, because it redirects to the peer with the most documents. Use `--web` to control "
+     "who may view the pages.",
      MANUAL_NO_LIST},
     {"SHARED FILES",
      "A peer shares only RFC files, such as `rfc8609.txt` or `RFC 8609.pdf`, from the library "
-     "directory and its subdirectories. A file with a name like `8609.txt` is shared only if its "
-     "heading or your `rfc-index.txt` confirms the number. `p2pdi library` lists the other files "
-     "and explains why each one is not shared. See LIBRARY.md for the full rules.\n"
+     "directory and its subdirectories. A file with a name like `8609.txt` is shared only if the "
+     "number is confirmed by the document's header or by your `rfc-index.txt`. `p2pdi library` "
+     "lists the other files and explains why each one is not shared. See LIBRARY.md for the full "
+     "rules.\n"
      "Both `mirror` and `get all` also download the newest `rfc-index.txt` and `errata.json`. "
-     "Without `--trust`, any peer can forge these two files, and so falsify the titles and errata "
-     "that you see.",
+     "Without `--trust`, any peer can forge these two files and show you false titles and errata.",
      MANUAL_NO_LIST},
     {"MIRRORS AND EDITIONS",
      "`p2pdi mirror`, also available as `p2pdi sync`, downloads every RFC that other peers have, "
-     "and continues to download new ones as they appear. It waits for its server to become "
-     "available, and skips generated sample documents, which are numbered from 90001. Setting "
-     "`mirror = yes` in a configuration file makes a peer run as a mirror, unless it is given "
-     "batch commands. After a restart, a peer reuses its previous port if it is still free.\n"
+     "and continues to download new ones as they appear. If the server is unavailable, the mirror "
+     "waits for it. Generated sample documents, which are numbered 90001 and above, are skipped. "
+     "Setting `mirror = yes` in a configuration file makes a peer run as a mirror, unless batch "
+     "commands are given. After a restart, a peer reuses its previous port if it is still free.\n"
      "An edition is one exact, byte-for-byte version of a file. If peers have different editions "
-     "of an RFC, editions that are truncated or have CRLF line endings are rejected. Of the "
-     "remaining editions, p2pdi chooses the one held by the most peers, and prints a warning. See "
-     "MIRROR.md for the limitations.\n"
+     "of an RFC, p2pdi first rejects any that are truncated or have CRLF line endings. It then "
+     "chooses the one held by the most peers, and prints a warning. See MIRROR.md for the "
+     "limitations.\n"
      "Both `get` and `mirror` replace a local copy that is truncated or has CRLF line endings. If "
      "the copy differs in any other way, they only report it. `p2pdi verify` rereads all files and "
      "lists those that are damaged, missing or different from other peers' copies. With "
@@ -116,9 +117,9 @@ const struct manual_section manual_sections[] = {
      MANUAL_NO_LIST},
     {"NETWORK KEYS",
      "Without a key, anyone can join the network, and nothing is encrypted. Run `p2pdi key new` to "
-     "create a key. Then run `p2pdi key add` on every other machine, including the server, and "
-     "enter the key. From then on, all connections use TLS 1.3 with that key, and clients that do "
-     "not have it are refused. `p2pdi key` prints the names of the keys, which are not secret. "
+     "create a key. Then run `p2pdi key add` on each of the other machines, including the server, "
+     "and enter the key. From then on, all connections use TLS 1.3 with that key, and clients that "
+     "do not have it are refused. `p2pdi key` prints the names of the keys, which are not secret. "
      "`p2pdi key show` prints the keys themselves.\n"
      "Keys are stored in `$XDG_CONFIG_HOME/p2pdi/key`, or in the systemd credential `p2pdi.key`. "
      "Use `--key` to specify another file, or `--key none` to run without a key. p2pdi refuses to "
@@ -129,20 +130,21 @@ const struct manual_section manual_sections[] = {
      "changes to the key file within a second. The file can hold up to four keys.\n"
      "Browsers cannot use a network key. When a key is in use, the web pages and `/metrics` are "
      "therefore available only on the machine that serves them, through `localhost` or a loopback "
-     "address. This is the same as `--web local`. Note that a proxy on that machine makes all of "
-     "its visitors appear local. With `--web all`, which is the default without a key, anyone can "
-     "read the pages, lists and documents. With `--web off`, nobody can.\n"
-     "When a key is in use, p2pdi does not ask for confirmation before using a server on the local "
-     "network that has the same key. A peer with a key also serves files through tunnels, unless "
-     "it is run with `--tunnel=no`.",
+     "address. This is the same as `--web local`. Note that if a proxy runs on that machine, "
+     "everyone who connects through it appears to be local. With `--web all`, which is the default "
+     "without a key, anyone can read the pages, lists and documents. With `--web off`, nobody "
+     "can.\n"
+     "If a server on the local network has the same key as you, p2pdi uses that server without "
+     "asking for confirmation. A peer with a key also serves files through tunnels, unless it is "
+     "run with `--tunnel=no`.",
      MANUAL_NO_LIST},
     {"SIGNED LISTS",
      "Without a signed list, the correct edition of an RFC is determined by comparing the peers' "
      "copies. `p2pdi sign --with KEY` writes the SHA-256 hashes of all RFCs, `rfc-index.txt` and "
      "`errata.json` to `SHA256SUMS`, and signs that list with an Ed25519 key using ssh-keygen(1). "
-     "It asks for confirmation if files have changed or look suspicious, if many files would be "
-     "dropped from the list, or if the previous list was signed with a different key. It also "
-     "prints the key's fingerprint. Use one signing key per library.\n"
+     "The command asks for confirmation if files have changed or look suspicious, if many files "
+     "would be dropped from the list, or if the previous list was signed with a different key. It "
+     "also prints the key's fingerprint. Use one signing key per library.\n"
      "With `--trust FINGERPRINT`, p2pdi fetches that signer's newest list from other peers, and "
      "accepts only files whose hashes match the list. Separate multiple fingerprints with commas, "
      "or use `none` to turn off signature checking. If no list is available, nothing is "
@@ -178,13 +180,13 @@ const struct manual_section manual_sections[] = {
      "When run in a terminal without batch commands, `p2pdi rs` and `p2pdi peer` show a "
      "full-screen dashboard. Use `p2pdi top` to open the dashboard of a server or peer that is "
      "running without a terminal, such as a system service. The same keys work there, but `q` only "
-     "closes the dashboard. Only the user who started the process and root (using `sudo p2pdi "
-     "top`) can open its dashboard. If several processes are running, `p2pdi top` lists them, and "
-     "`p2pdi top PORT` selects one.\n"
+     "closes the dashboard. A dashboard can be opened only by the user who started the process, or "
+     "by root (with `sudo p2pdi top`). If several processes are running, `p2pdi top` lists them, "
+     "and `p2pdi top PORT` selects one.\n"
      "`p2pdi top HOST:PORT` shows only public information: a server's active peers, or a peer's "
      "index. You can read documents in this view, but you cannot change anything.\n"
-     "Pasted text is inserted into the open prompt, with line breaks replaced by spaces. It is "
-     "ignored if no prompt is open. This requires a terminal that supports bracketed paste.\n"
+     "If a prompt is open, pasted text is inserted there, with line breaks replaced by spaces. "
+     "Otherwise, pasted text is ignored. This requires a terminal that supports bracketed paste.\n"
      "In the key bindings below, RS stands for the registration server, and `^B` means Ctrl-B.",
      MANUAL_KEYS},
     {"ENVIRONMENT",
@@ -198,22 +200,22 @@ const struct manual_section manual_sections[] = {
      "home directory is used instead.\n"
      "With `P2PDI_REMEMBERED=yes`, commands that write to the library default to the remembered "
      "library instead of `./rfcs`.\n"
-     "`P2PDI_SYSTEM_ROOT` sets the root directory under which p2pdi looks for `/etc/p2pdi.conf`, "
-     "running processes and the battery status. `P2PDI_DEFAULT_RS` replaces the default server "
-     "address, `127.0.0.1:65423`. These two variables are used to isolate tests from a real "
+     "`P2PDI_SYSTEM_ROOT` sets the root directory that p2pdi uses to read `/etc/p2pdi.conf`, find "
+     "running processes and check the battery status. `P2PDI_DEFAULT_RS` replaces the default "
+     "server address, `127.0.0.1:65423`. These two variables are used to isolate tests from a real "
      "installation.\n"
      "`P2PDI_TIMEOUT_FACTOR` multiplies p2pdi's response timeouts by an integer from 1 to 100. "
-     "This helps on slow or emulated machines. It does not affect TTLs, pauses, or the limits that "
-     "protect a server.",
+     "This helps on slow or emulated machines. It does not affect TTLs, deliberate delays, or the "
+     "limits that a server enforces to protect itself.",
      MANUAL_NO_LIST},
     {"FILES",
      "Settings are taken from the following sources, in order of precedence: the command line, the "
      "environment, the user's configuration file `$XDG_CONFIG_HOME/p2pdi/config`, and the "
      "system-wide file `/etc/p2pdi.conf`. Each line of a configuration file has the form `key = "
-     "value`. The key is the name of an option, or `COMMAND.name` to set the option for a single "
-     "command. A comment starts with `#` or `;` at the beginning of a line or after whitespace. "
-     "Enclose a value in single or double quotes if part of it would otherwise be read as a "
-     "comment.\n"
+     "value`. The key is the name of an option. To set an option for a single command, use a key "
+     "of the form `COMMAND.name`. A comment starts with `#` or `;` at the beginning of a line or "
+     "after whitespace. Enclose a value in single or double quotes if part of it would otherwise "
+     "be read as a comment.\n"
      "`$XDG_STATE_HOME/p2pdi` contains registration cookies, hashes and the server's registry of "
      "peers. Each peer and server has its own subdirectory, where the messages from the "
      "dashboard's log pane are saved in the file `log`. The file `screen` stores the dashboard "
@@ -250,8 +252,8 @@ const struct manual_topic manual_topics[] = {
       "--batch FILE`. Without a file, `--batch` reads standard input and runs each line as soon as "
       "it arrives. When you type commands at a terminal, a failure does not end the session. "
       "Script files may use the text encoding and line endings of any operating system.\n"
-      "If no commands are given, and the peer has no terminal or is in the background, it runs as "
-      "a daemon. In that case it does not read standard input. It registers, unless `--manual` is "
+      "If no commands are given, a peer that has no terminal or is in the background runs as a "
+      "daemon. In that case it does not read standard input. It registers, unless `--manual` is "
       "set, and serves files until it receives a signal.",
       MANUAL_BATCH}},
     {"events",
@@ -270,14 +272,14 @@ const struct manual_topic manual_topics[] = {
       "the shortest time that the links would allow. Use `--repeat` to report medians and ranges, "
       "and `--up` to limit each peer's upload rate.\n"
       "With `--machines`, this computer leads the experiment. It prints a `--join` command for the "
-      "other computers to run, and starts when they have all joined or when you press Enter. A "
-      "computer that joins works in a temporary directory, shares none of its own files, and "
-      "ignores all other experiment options. If a computer leaves or becomes unreachable, the "
+      "other computers to run. The experiment starts when they have all joined or when you press "
+      "Enter. A computer that joins works in a temporary directory, shares none of its own files, "
+      "and ignores all other experiment options. If a computer leaves or becomes unreachable, the "
       "leader keeps the results measured so far and offers to repeat the experiment without it.\n"
-      "Only the leader needs an open port, which you can set with `--listen`. When a computer "
-      "joins, the other computers are allowed to connect through the leader to the peers that it "
-      "runs for the experiment. If the leader's link then becomes the bottleneck, the report does "
-      "not declare a winner, and suggests an `--up` limit that would make the comparison fair.",
+      "Only the leader needs an open port, which you can set with `--listen`. By joining, a "
+      "computer allows the other participants to reach its experiment peers through the leader. If "
+      "the leader's link then becomes the bottleneck, the report does not declare a winner, but "
+      "instead suggests an `--up` limit that would make the comparison fair.",
       MANUAL_LAB}},
 };
 const size_t manual_topic_count = sizeof(manual_topics) / sizeof(manual_topics[0]);

@@ -231,7 +231,8 @@ bool option_value_is_good(enum option_kind kind, const char *text, const char **
         [KIND_SERVERS] = "a valid server address; use HOST or HOST:PORT (port 1 to 65535), or a "
                          "comma-separated list of up to 8 servers",
         [KIND_LISTEN] = "a valid address; use ADDR, PORT or ADDR:PORT (port 0 to 65535)",
-        [KIND_PORT] = "a valid port; use a number from 1024 to 65535, or 0 for the listening port",
+        [KIND_PORT] =
+            "a valid port; use a number from 1024 to 65535, or 0 to advertise the listening port",
         [KIND_PEER] = "a peer ID or HOST:PORT, as listed by `p2pdi peers`",
         [KIND_DIR] = "a directory name",
         [KIND_FILE] = "a file name",

@@ -28,13 +28,13 @@
       "peer ID or `HOST:PORT`. If PEER is omitted, all known peers are queried. `query` is an "    \
       "alias")                                                                                     \
     X(GET, "get", "N... | A-B | all | missing [from PEER] [serial]",                               \
-      "download RFCs. The peer looks for other peers that have the RFCs, and checks again every "  \
+      "download RFCs. The peer searches for holders of the RFCs, and repeats the search every "    \
       "second until the download finishes. With `serial`, it downloads one RFC at a time. The "    \
-      "command finishes when all the RFCs have arrived, or when every peer that has them has "     \
-      "failed and no other can be found. A range, `all` and `missing` refer to the RFCs that "     \
-      "peers offer, or to those on the signed list. If some of these RFCs are still missing "      \
-      "afterwards, or if a peer did not respond, the script continues but eventually exits with "  \
-      "status 1. `download` and `getrfc` are aliases")                                             \
+      "command finishes when all the RFCs have arrived, or when every holder has been tried "      \
+      "without success and no new holders can be found. Ranges and the keywords `all` and "        \
+      "`missing` cover the RFCs that peers offer, or those on the signed list. If some of these "  \
+      "RFCs are still missing afterwards, or if a peer did not respond, the script continues but " \
+      "eventually exits with status 1. `download` and `getrfc` are aliases")                       \
     X(CANCEL, "cancel", "[N... | A-B | all]",                                                      \
       "cancel running and queued downloads. If no numbers are given, all downloads are "           \
       "cancelled")                                                                                 \
@@ -46,17 +46,17 @@
     X(LIMIT, "limit", "(up | down) (RATE | off)",                                                  \
       "limit the upload or download rate. RATE uses the same syntax as `--up` and `--down`")       \
     X(SYNC, "sync", "[off]",                                                                       \
-      "keep downloading whatever other peers have. This runs in the background while the script "  \
-      "continues. `sync off` stops it, but downloads that are already running or queued are "      \
-      "allowed to finish")                                                                         \
+      "continuously download all RFCs from other peers. This runs in the background while the "    \
+      "script continues. `sync off` stops it, but downloads that are already running or queued "   \
+      "are allowed to finish")                                                                     \
     X(TUNNEL, "tunnel", "[off]",                                                                   \
       "accept connections tunnelled through the server. This is equivalent to `--tunnel`. "        \
       "`tunnel off` disables tunnels and closes any that are open")                                \
     X(PEERS, "peers", "", "list the active peers")                                                 \
     X(INDEX, "index", "[PATTERN]",                                                                 \
-      "list RFCs and the peers that have them. PATTERN can be numbers and ranges, `missing`, or "  \
-      "words to search for in titles. After the keyword `title`, numbers are treated as words "    \
-      "too, as in `index title 802`. `ls` is an alias")                                            \
+      "list RFCs and the peers that have them. PATTERN can be a list of numbers and ranges, the "  \
+      "keyword `missing`, or words to search for in titles. To search titles for a number, put "   \
+      "the keyword `title` first, as in `index title 802`. `ls` is an alias")                      \
     X(TRANSFERS, "transfers", "", "list running and finished downloads")                           \
     X(STATUS, "status", "", "show this peer's status")                                             \
     X(WAIT, "wait", "(peers N | rfcs N) [timeout SECONDS]",                                        \
@@ -67,9 +67,10 @@
       "wait for the given number of seconds. The time may also have a unit, as in `500ms` or "     \
       "`2m`")                                                                                      \
     X(HOLD, "hold", "",                                                                            \
-      "serve files until input ends or a signal arrives. To stop only on a signal, pass the "      \
-      "commands with `-c` or in a file, and add `</dev/null`. The peer registers first, unless "   \
-      "`--manual` is set or the script has run `leave`")                                           \
+      "serve files until interrupted or until input ends. To keep serving until a signal is "      \
+      "received, pass the commands with `-c` or in a file, and redirect standard input from "      \
+      "`/dev/null`. The peer registers first, unless `--manual` is set or the script has run "     \
+      "`leave`")                                                                                   \
     X(HELP, "help", "", "list these commands. `?` is an alias")                                    \
     X(QUIT, "quit", "",                                                                            \
       "unregister and exit. `exit` is an alias. If a script downloads RFCs and ends without "      \

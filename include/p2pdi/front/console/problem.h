@@ -26,8 +26,7 @@
       "The program was interrupted by SIGINT. It unregistered from its server and closed its "     \
       "files before exiting.")                                                                     \
     X(TERMINATED, 143,                                                                             \
-      "The program was terminated by SIGTERM or SIGHUP, and shut down cleanly as it does for "     \
-      "SIGINT.")
+      "The program was terminated by SIGTERM or SIGHUP. It shut down cleanly, as with SIGINT.")
 
 enum cli_exit {
 #define X(name, code, meaning) CLI_EXIT_##name = (code),

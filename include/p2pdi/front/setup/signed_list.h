@@ -29,7 +29,7 @@ void signed_list_print_file(struct events *e, const char *state, uint32_t file, 
  * list.
  */
 #define SIGNED_LIST_WHAT_SIZE 256
-#define SIGNED_LIST_SIGN_HINT "p2pdi sign, if you are the library's signer"
+#define SIGNED_LIST_SIGN_HINT "p2pdi sign (if you are the library's signer)"
 bool signed_list_has_unsigned(const char *dir, char what[SIGNED_LIST_WHAT_SIZE]);
 /*
  * Warns of unsigned files after an update. Does nothing with --trust but without --unlisted, since
