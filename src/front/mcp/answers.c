@@ -134,8 +134,8 @@ static void write_section(struct answer *a, const struct rfc_section *s)
     rfc_notes_describe(a->out, &a->doc.notes, a->doc.text, s);
     if (a->doc.notes.current.count > 0 &&
         rfc_notes_successor(&a->doc.notes, (size_t)(s - a->doc.text->sections)) == NULL)
-        buf_append_str(a->out, "No replacement for this section was found in a current RFC; search "
-                               "with current=true.\n");
+        buf_append_str(a->out, "No replacement for this section was found in the current RFCs. Try "
+                               "searching with current=true.\n");
     write_errata(a, "Verified errata in this section: ", s);
 }
 
@@ -226,8 +226,8 @@ static void write_grammar(struct answer *a)
     if (a->doc.grammar.abnf.len == 0)
         a->code =
             events_fail(a->in->events, CLI_EXIT_NOBODY, "call the search tool",
-                        buf_bytes(&a->doc.grammar.left_out), "RFC %u has no rule %s", a->doc.rfc,
-                        rule[0] != '\0' ? rule : "written in ABNF in the requested text");
+                        buf_bytes(&a->doc.grammar.left_out), "RFC %u has no %s%s", a->doc.rfc,
+                        rule[0] != '\0' ? "rule named " : "ABNF rules in the requested text", rule);
     write_paged(a, &a->doc.grammar.abnf);
 }
 

@@ -28,13 +28,13 @@ static const struct {
                   "For an obsolete RFC, it also identifies the current replacement section."},
     [MCP_INFO] =
         {"info", "Status and contents of an RFC",
-         "Returns an RFC's status, the RFCs that replace or update it, its errata and its table of "
-         "contents. Use it to check whether an RFC is still current, or to choose a section."},
+         "Returns an RFC's status, errata and table of contents, and lists the RFCs that replace "
+         "or update it. Use it to check whether an RFC is still current, or to choose a section."},
     [MCP_REQUIREMENTS] =
         {"requirements", "Requirements in an RFC",
          "Returns a checklist of the sentences that contain MUST, SHOULD, MAY or similar keywords. "
-         "Use it to implement, review or test a section. Grammars, tables and rules without these "
-         "keywords are omitted, and errata are listed by ID only; call read to see them in full."},
+         "Use it to implement, review or test a section. It omits grammars, tables and any rules "
+         "that lack these keywords, and lists errata by ID only. Call read for the full text."},
     [MCP_DIFF] =
         {"diff", "Compare an RFC with its replacement",
          "Compares a section of an obsolete RFC with its current replacement, showing the words "

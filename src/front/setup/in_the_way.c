@@ -126,7 +126,7 @@ struct in_the_way in_the_way_describe(const char *dir)
     struct in_the_way other = {0};
 
     if (facts.is_background_job)
-        advise(&other, "fg on %s; or ", facts.terminal);
+        advise(&other, "fg in terminal %s; or ", facts.terminal);
     if (!facts.is_suspended && has_viewers(dir))
         advise(&other, "p2pdi top to monitor the other process; or ");
     if (id == 0)

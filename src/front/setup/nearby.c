@@ -42,7 +42,7 @@ static bool agrees_to_words(const struct where *w, struct events *e, const char 
     if (!w->facts->can_ask) {
         events_say(e,
                    "found a registration server on the local network; use --rs %s or --discover to "
-                   "send your search terms to its peers",
+                   "search its peers (they will see your search terms)",
                    shell_word(rs, "HOST").text);
         return false;
     }

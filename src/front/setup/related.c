@@ -164,8 +164,8 @@ static void tell_cited(struct events *e, size_t count, enum references which, bo
     const char *hint = "";
 
     if (is_undivided)
-        hint = "; use --with-references=all to also download references not marked as normative or "
-               "informative";
+        hint = "; some references are not classified as normative or informative: use "
+               "--with-references=all to include them";
     events_say(e, "%zu more %s cited%s%s", count, count == 1 ? "RFC is" : "RFCs are", kind, hint);
 }
 

@@ -235,8 +235,8 @@ bool state_moved_keep_protection(const struct options *o, struct problem *p)
     else
         snprintf(p->why, sizeof(p->why), "%s in %.190s/p2pdi would be ignored", dropped, dir);
     problem_hint(p,
-                 "put %s=%s before the command; to stop using that directory, run rm "
-                 "~/.local/state/p2pdi/" NOTE,
+                 "prefix the command with %s=%s, or run `rm ~/.local/state/p2pdi/" NOTE
+                 "` to stop using that directory",
                  variable, shell_path(dir, "DIR").text);
     return false;
 }

@@ -48,7 +48,7 @@ void unusable_tell(struct events *e, const char *dir)
     else if (r.left_out > 1)
         events_say(e,
                    "p2pdi: %s contains %zu files that cannot be used, such as %s: %s\n"
-                   "  try: p2pdi library --share %s, which lists them",
+                   "  try: p2pdi library --share %s to list them",
                    dir, r.left_out, r.name, r.why, shell_path(dir, "DIR").text);
 }
 

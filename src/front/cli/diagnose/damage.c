@@ -56,15 +56,17 @@ enum cli_exit damage_conclude(const struct damage *d)
     if (d->count == 1) {
         problem_set(&p, "", "the disk may be failing", "the file for RFC %" PRIu32 " is damaged",
                     d->last_rfc);
-        problem_hint(&p,
-                     "to accept the file as it is, run touch %s; to replace it, move it out of the "
-                     "library and run p2pdi get %" PRIu32 " or p2pdi update",
-                     shell_path(d->last_path, "FILE").text, d->last_rfc);
+        problem_hint(
+            &p,
+            "to accept the file as it is, run `touch %s`; to replace it, move it out of the "
+            "library and run `p2pdi get %" PRIu32 "` or `p2pdi update`",
+            shell_path(d->last_path, "FILE").text, d->last_rfc);
     } else {
-        problem_set(&p,
-                    "to accept a file as it is, run touch FILE; to replace it, move it out of the "
-                    "library and run p2pdi get NUMBER or p2pdi update",
-                    "the disk may be failing", "%zu files are damaged", d->count);
+        problem_set(
+            &p,
+            "to accept a file as it is, run `touch FILE`; to replace it, move it out of the "
+            "library and run `p2pdi get NUMBER` or `p2pdi update`",
+            "the disk may be failing", "%zu files are damaged", d->count);
     }
     events_problem(d->events, &p);
     return CLI_EXIT_MISMATCH;

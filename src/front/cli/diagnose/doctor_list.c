@@ -30,7 +30,7 @@ static void check_library(struct doctor *d, const char *dir, int dir_fd)
 
     if (why != NULL) {
         doctor_report(d, NOTE, "signed",
-                      "copy the list and its signature again; or run " SIGNED_LIST_SIGN_HINT,
+                      "copy the list and its signature again, or run " SIGNED_LIST_SIGN_HINT,
                       SUMS_FILE " is not valid: %s", why);
         return;
     }
@@ -42,7 +42,7 @@ static void check_library(struct doctor *d, const char *dir, int dir_fd)
     sums_unref(list);
     if (signed_list_has_unsigned(dir, what))
         doctor_report(d, NOTE, "signed",
-                      SIGNED_LIST_SIGN_HINT "; otherwise run p2pdi verify --trust SIGNER", "%s",
+                      SIGNED_LIST_SIGN_HINT "; otherwise, run `p2pdi verify --trust SIGNER`", "%s",
                       what);
 }
 

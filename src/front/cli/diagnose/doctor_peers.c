@@ -23,8 +23,8 @@ static const struct {
                             "container on the server's machine, or on a sleeping laptop",
                             "run `p2pdi peer --tunnel` on that peer's machine; for a container, "
                             "--network host also works"},
-    [UNREACHED_AT_SERVER] = {"the peer is on the server's machine; either it has just exited, or "
-                             "only the server's port is open or forwarded",
+    [UNREACHED_AT_SERVER] = {"the peer is on the same machine as the server; either the peer has "
+                             "just exited, or only the server's port is open or forwarded",
                              "run `p2pdi peer --tunnel` on that peer's machine"},
 };
 
@@ -91,15 +91,17 @@ static size_t report_cause(struct doctor *d, const struct trial *t, enum unreach
         return 0;
     addr_format(&named->addr, name);
     if (cause == UNREACHED_ENDED)
-        doctor_report(d, NOTE, "peers", "",
-                      "the server lists %s, but it is not responding (%zu of %zu peers tested)",
-                      name, failed, t->count);
-    else
         doctor_report(
             d, NOTE, "peers", "",
-            "the server can reach %s, but this machine cannot (%zu of %zu peers tested)%s", name,
-            failed, t->count,
-            named->tunnel.tag != 0 ? "; the peer serves files through the server instead" : "");
+            "peer %s is registered but not responding (affects %zu of the %zu peers tested)", name,
+            failed, t->count);
+    else
+        doctor_report(d, NOTE, "peers", "",
+                      "the server can reach %s, but this machine cannot (affects %zu of the %zu "
+                      "peers tested)%s",
+                      name, failed, t->count,
+                      named->tunnel.tag != 0 ? "; the peer serves files through the server instead"
+                                             : "");
     if (causes[cause].text != NULL)
         doctor_report(d, NOTE, "cause", hint, "%s", causes[cause].text);
     return failed;
@@ -123,6 +125,6 @@ void doctor_check_peers(struct doctor *d)
     for (enum unreached_cause cause = 0; cause < UNREACHED_CAUSES; cause++)
         failed += report_cause(d, &t, cause);
     if (failed == 0)
-        doctor_report(d, CLI_EXIT_OK, "peers", "",
-                      "this machine can reach every peer it tested (%zu)", t.count);
+        doctor_report(d, CLI_EXIT_OK, "peers", "", "this machine can reach all tested peers (%zu)",
+                      t.count);
 }

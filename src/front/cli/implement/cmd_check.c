@@ -397,8 +397,9 @@ static void tell_unused(struct check *c, const struct options *o)
     for (int i = 0; i < o->arg_count && c->baseline.lines.count > 0; i++)
         count += baseline_count_unused(&c->baseline, name_of(o->args[i], whole));
     if (count > 0)
-        events_say(c->events, "%zu %s no findings; use --format baseline to create a new baseline",
-                   count, count == 1 ? "baseline entry matches" : "baseline entries match");
+        events_say(c->events, "%zu %s any finding; use --format baseline to create a new baseline",
+                   count,
+                   count == 1 ? "baseline entry does not match" : "baseline entries do not match");
 }
 
 static enum cli_exit print(struct check *c, const struct options *o)
@@ -442,7 +443,7 @@ static enum cli_exit print(struct check *c, const struct options *o)
 
 static enum cli_exit load_baseline(struct check *c, const char *path)
 {
-    const char *hint = "p2pdi check . --format baseline >FILE, which creates a baseline";
+    const char *hint = "p2pdi check . --format baseline >FILE to create a baseline";
     char *text = NULL;
     size_t line = 0;
     enum di_err err = text_file_read(path, BASELINE_MAX, &text);

@@ -127,7 +127,7 @@ static enum cli_exit read_with_files(const struct options *o, struct events *e, 
         else if (o->arg_count != 2 || !is_place(slice_of(o->args[i]), RFC_PLACE_SURE, place))
             code = events_fail(
                 e, CLI_EXIT_USAGE, "p2pdi diff 7234 ./draft-x-04.txt",
-                "diff needs two RFCs, sections or existing files; specify the older one first",
+                "expected two RFCs, sections or existing files, with the older one first",
                 "invalid arguments");
     }
     return code;

@@ -63,13 +63,13 @@ static enum cli_exit list(struct events *e, const struct daemons *all)
 /* Reports that no peer or server runs here that could be shown. */
 static enum cli_exit fail_none(const struct options *o, struct events *e, const struct daemons *all)
 {
-    const char *why = "none is running, or you do not have access to it",
+    const char *why = "either none is running or you do not have permission to access it",
                *hint = "p2pdi peer </dev/null &";
 
     if (all->silent > 0)
         why = "one is running but not responding";
     else if (all->foreign > 0) {
-        why = "permission denied for a state directory, which may belong to another user";
+        why = "cannot access a state directory; it may belong to another user";
         hint = "sudo p2pdi top";
     } else if (o->set[OPT_STATE].source < SOURCE_DEFAULT)
         why = "none is using the directory specified by --state";
@@ -100,8 +100,8 @@ static enum cli_exit show(const struct options *o, struct events *e, const struc
         return has_terminal(e) ? top_daemon_show(e, d, options_text(o, OPT_STATE)) : CLI_EXIT_USAGE;
     return events_fail(
         e, CLI_EXIT_OPEN, "restart the process, or use the p2pdi binary that it was started with",
-        "monitoring requires matching versions",
-        "the process is running p2pdi %s, but this is version %s", d->version, p2pdi_version());
+        "the versions must match", "the process is running p2pdi %s, but this is version %s",
+        d->version, p2pdi_version());
 }
 
 /* Shows the only running peer or server. If there are several, or with --json, lists them. */

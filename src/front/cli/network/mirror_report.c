@@ -82,7 +82,7 @@ static enum phase describe(const struct mirror_status *s, bool takes_unlisted, s
     }
     sums_format_date(s->serial, date);
     if (s->is_trusting && s->serial == 0) {
-        buf_append_str(out, "is waiting for a signed list: no reachable peer has one");
+        buf_append_str(out, "is waiting for a signed list, but no reachable peer has one");
     } else if (s->lacking > 0 || s->companions != 0) {
         buf_append_str(out, "is still missing");
         append_lacking(out, s);

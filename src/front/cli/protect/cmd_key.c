@@ -195,8 +195,8 @@ static enum cli_exit put(struct key_command *k, const struct key_list *more)
 
     if (code != CLI_EXIT_OK)
         return code;
-    events_say(k->events, "key %s is in %s%s", more->key[0].name, k->path,
-               list->count == had ? " already" : "");
+    events_say(k->events, "key %s is %s in %s", more->key[0].name,
+               list->count == had ? "already" : "now", k->path);
     if (had == 0)
         events_say(k->events, "p2pdi will use this key the next time it starts");
     else if (list->count > had)

@@ -109,9 +109,9 @@ static void find_cause(const struct sign_key *key, struct problem *p)
         fail_with_fix(key, "it has a byte order mark", "dos2unix", p);
     else if (has(head, NO_CIPHER))
         fail(key, "ssh-keygen rejected it; the file may be truncated or missing its final newline",
-             "copy the key file again from its source", p);
+             "make a fresh copy of the original key file", p);
     else
-        fail(key, "the passphrase was wrong or not entered, or the file is damaged",
+        fail(key, "the passphrase is incorrect or missing, or the file is damaged",
              "run the same command in a terminal, or load the key with ssh-add first", p);
 }
 
@@ -132,8 +132,8 @@ static bool run_ssh_keygen(const struct sign_key *key, const char *file, struct 
         return false;
     }
     if (errnum != 0) {
-        problem_set(p, "run `ssh-keygen -l` manually to check that ssh-keygen works",
-                    strerror(errnum), "cannot run ssh-keygen");
+        problem_set(p, "run `ssh-keygen -l` manually to check that it works", strerror(errnum),
+                    "cannot run ssh-keygen");
         return false;
     }
     program_reap(pid, &status);
