@@ -113,13 +113,10 @@ static size_t rows_for_hits(struct inquiry *in, const struct search_results *r,
     if (in->where->options->set[OPT_LIMIT].source != SOURCE_DEFAULT)
         return SIZE_MAX;
     const size_t same = strlen(events_same_options(in->events, "p2pdi read").text);
+    const char *last_line =
+        "To read the top result, run `p2pdi 9111#4.2.1`. Use -n 10 to list more.";
     if (same > 0) /* these words may push the last line into another row */
-        taken +=
-            rows_of(
-                strlen(
-                    "To read the top result, run `p2pdi 9111#4.2.1`. Use -n 10 for more results.") +
-                same) -
-            1;
+        taken += rows_of(strlen(last_line) + same) - 1;
     if (gaps->lacks_standing)
         taken += rows_of(strlen("(" RFC_UNKNOWN_SENTENCE ")"));
     for (size_t i = 0; i < gaps->count; i++)
@@ -138,7 +135,7 @@ static enum cli_exit show_hits(struct inquiry *in, const struct search_results *
     const enum cli_exit code = events_table(in->events, &out, true);
     buf_fini(&out);
     if (shown < r->count)
-        (void)snprintf(more, sizeof more, " Use -n %zu for more results.", r->count);
+        (void)snprintf(more, sizeof more, " Use -n %zu to list more.", r->count);
     const struct same_options same = events_same_options(in->events, "p2pdi read");
     events_say(in->events, "To read the top result, run `p2pdi %u%s%s`%s.%s", r->hits[0].rfc,
                section[0] != '\0' ? "#" : "", section, same.text, more);
