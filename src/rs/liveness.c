@@ -37,8 +37,8 @@ static void check_suspect(void *arg, size_t i)
         !registry_mark_dead(l->rs->registry, r))
         return;
     addr_format(&r->addr, at);
-    log_write(LOG_INFO, "peer %" PRIu32 " at %s is dead: it stopped without unregistering", r->peer,
-              at);
+    log_write(LOG_INFO, "peer %" PRIu32 " at %s stopped without unregistering; marking it as dead",
+              r->peer, at);
 }
 
 /* Fills l->suspects with peers whose check is due, and returns how many they are. */

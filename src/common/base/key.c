@@ -128,7 +128,7 @@ static const char *parse_line(struct slice line, struct key *out, bool *is_empty
         return count == 0 ? NULL : "it is too short (a key has 28 characters)";
     return from_digits(digits, out)
                ? NULL
-               : "the key has a typo: a character is wrong, or two are swapped";
+               : "the key contains a typo (a wrong character or two swapped characters)";
 }
 
 /*

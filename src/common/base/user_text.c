@@ -111,7 +111,7 @@ bool user_text_is(struct slice word, const char *text)
 static const char latin[] = "aaaaaaaceeeeiiiidnooooo ouuuuytsaaaaaaaceeeeiiiidnooooo ouuuuyty"
                             "aaaaaaccccccccddddeeeeeeeeeegggggggghhhhiiiiiiiiiiiijjkkklllllll"
                             "lllnnnnnnnnnoooooooorrrrrrssssssssttttttuuuuuuuuuuuuwwyyyzzzzzzs";
-_Static_assert(sizeof latin == 0x180 - 0xC0 + 1, "a letter for each character");
+_Static_assert(sizeof latin == 0x180 - 0xC0 + 1, "the table must have one letter per character");
 
 char user_text_latin_letter(uint32_t cp)
 {

@@ -337,9 +337,8 @@ static enum di_err give_up(struct original_link *l, uint32_t rfc)
     char name[ADDR_TEXT_SIZE];
     addr_format(&l->to, name);
     log_write(LOG_WARN,
-              "%s lists RFC %u but does not send it; peers from the original experiment can send "
-              "only UTF-8 files",
-              name, rfc);
+              "%s lists RFC %u but did not send it; legacy peers can only send UTF-8 files", name,
+              rfc);
     originals_set_facts(l->all, &l->to, rfc, &(struct rfc_facts){.size_bytes = UNSENT});
     return DI_NOT_FOUND;
 }

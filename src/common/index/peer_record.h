@@ -42,7 +42,7 @@ struct record {
     char *names; /* Host, NUL, OS, NUL; and Holds, NUL unless HOLDS_NONE */
     struct day_counts stamps;
 };
-_Static_assert(sizeof(struct record) <= 136, "a record has grown");
+_Static_assert(sizeof(struct record) <= 136, "struct record is larger than expected");
 
 /* An active peer that serves through tunnels. */
 struct giver {

@@ -290,7 +290,7 @@ const char *net_keys_hint(enum di_err err)
         return "get the key from a member of this network, then run p2pdi key add";
     if (err == DI_KEY_NONE)
         return "pass --key none to join an open network, or add your key on the remote machine and "
-               "restart p2pdi on it";
+               "restart p2pdi there";
     if (err != DI_KEY_UNKNOWN)
         return NULL;
     net_keys_newest(name);

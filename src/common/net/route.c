@@ -26,7 +26,8 @@
  */
 #define DIRECT_PAUSE_US (40 * CLOCK_US_PER_S)
 
-_Static_assert(ROUTE_SERVERS_MAX <= RACE_BESIDE_MAX, "a race waits for all servers");
+_Static_assert(ROUTE_SERVERS_MAX <= RACE_BESIDE_MAX,
+               "a connection race must be able to poll every server");
 
 /* ---- the pause after a server had no tunnel left --------------------------------------------- */
 

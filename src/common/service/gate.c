@@ -49,10 +49,9 @@ const char *gate_refusal(const struct net_conn *c, const struct wire_request *r)
     if (who_browses == GATE_WEB_OFF)
         return has_keys ? "this network requires a key, and web access is disabled"
                         : "web access is disabled";
-    return has_keys ? "this network requires a key; members can view its web pages only on their "
-                      "own machines, via localhost"
-                    : "these web pages are available only on the machine that serves them, via "
-                      "localhost";
+    return has_keys
+               ? "this network requires a key; members can access its web pages only via localhost"
+               : "these web pages are only accessible via localhost";
 }
 
 void gate_format_prometheus(struct buf *out, const char *role, const struct addr *listens)

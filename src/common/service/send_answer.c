@@ -315,8 +315,7 @@ static struct service_body page_answer(const struct service *s, const struct wir
     buf_init(head, HEAD_MAX);
     if (status == 412) {
         struct wire_fault fault;
-        wire_fault_set(&fault, status,
-                       "the page does not match the edition specified in the request");
+        wire_fault_set(&fault, status, "the page does not match the requested edition");
         service_error_format(head, r, &fault);
         return body;
     }

@@ -32,8 +32,8 @@ void service_refuse(void *ctx, enum net_refusal why, const char *data, size_t le
 {
     static const struct wire_fault faults[] = {
         [NET_REFUSE_BAD] = {400, "the request could not be understood"},
-        [NET_REFUSE_TIMEOUT] = {408, "the request did not arrive in time"},
-        [NET_REFUSE_BUSY] = {503, "too many requests are waiting; try again in a second"},
+        [NET_REFUSE_TIMEOUT] = {408, "timed out waiting for the request"},
+        [NET_REFUSE_BUSY] = {503, "too many pending requests; try again in a second"},
         [NET_REFUSE_LIMIT] = {429, "too many connections from your address; try again in a second"},
     };
     (void)ctx;

@@ -135,7 +135,7 @@ static bool read_coding(struct wire_frame *f, struct slice value, const struct h
     else if (!slice_equal_nocase(last, SLICE("chunked")))
         wire_fault_set(&f->fault, 400, "the last Transfer-Encoding must be chunked");
     else if (comma != NULL)
-        wire_fault_set(&f->fault, 501, "only the chunked Transfer-Encoding is supported");
+        wire_fault_set(&f->fault, 501, "only chunked Transfer-Encoding is supported");
     f->body_len = WIRE_REQUEST_BODY_MAX;
     return f->fault.status == 0;
 }

@@ -258,7 +258,7 @@ bool wire_peer_rows_next(struct wire_rows *c, struct slice body, struct wire_pee
         return fail(c,
                     "Hostname must be a peer's IP address, and Port must be between 1 and 65535");
     if (!text_parse_u32(col[1], UINT32_MAX, &row->peer))
-        return fail(c, "Peer must be a decimal number of at most 32 bits");
+        return fail(c, "Peer must be a decimal number that fits in 32 bits");
     if (!text_parse_u32(col[2], 1, &active))
         return fail(c, "Active must be 0 or 1");
     row->active = active == 1;

@@ -100,7 +100,7 @@ const char *sums_parse(struct slice text, struct sums *out)
         if (line.n < HEX_DIGITS + 2 ||
             !slice_starts_with(slice_after(line, HEX_DIGITS), SLICE("  ")) ||
             !sha256_parse((struct slice){line.p, HEX_DIGITS}, &e.sha256))
-            return "it contains a line that is not a SHA-256 hash followed by a file name";
+            return "it contains a malformed line (expected a SHA-256 hash and a file name)";
         if (!find_file(slice_after(line, HEX_DIGITS + 2), &e.file))
             continue; /* a later version may list more */
         if (!ARRAY_ROOM(out->entries, out->count, cap))
@@ -257,7 +257,8 @@ static const char *why_no_signature(int dir_fd, enum di_err err)
 {
     struct file_id id;
     if (err != DI_NOT_FOUND)
-        return err == DI_INVALID ? SUMS_SIGNATURE_FILE " is a symbolic link or not a regular file"
+        return err == DI_INVALID ? SUMS_SIGNATURE_FILE
+                   " is a symbolic link or other non-regular file"
                                  : SUMS_SIGNATURE_FILE " cannot be read";
     if (beneath_stat(dir_fd, SUMS_SIGNATURE_FILE ".txt", &id) == DI_OK)
         return "its signature was saved as " SUMS_SIGNATURE_FILE
@@ -275,7 +276,8 @@ static const char *read_pair(int dir_fd, const char *path, struct sums **out)
         beneath_read(dir_fd, SUMS_SIGNATURE_FILE, SUMS_MAX, &signature, &signature_id);
     const enum di_err err = beneath_read(dir_fd, path, SUMS_MAX, &text, &text_id);
     if (err != DI_OK)
-        why = err == DI_INVALID ? "it is a symbolic link or not a regular file" : di_err_text(err);
+        why = err == DI_INVALID ? "it is a symbolic link or other non-regular file"
+                                : di_err_text(err);
     else if (signature_err != DI_OK)
         why = why_no_signature(dir_fd, signature_err);
     else

@@ -73,7 +73,7 @@ static void recall_locked(void)
                               ? sums_new((struct slice){body, (size_t)id.size_bytes}, &list)
                               : di_err_text(err);
         if (why != NULL && err != DI_NOT_FOUND)
-            log_write(LOG_WARN, "ignoring the saved signed list trust/%s: %s", name, why);
+            log_write(LOG_WARN, "ignoring the signed list stored in trust/%s: %s", name, why);
         if (list != NULL && trust_has_signer(&list->signer) && list->serial > trust.serial)
             set_list_locked(list);
         else
@@ -165,7 +165,7 @@ bool trust_is_other_newer(struct slice field, struct sha256 *signer, char what[T
     sshsig_format_signer(signer, name);
     sums_format_date(serial, date);
     (void)snprintf(what, TRUST_WHAT_SIZE,
-                   "a list dated %s signed by %s, which is not listed in --trust", date, name);
+                   "a list dated %s and signed by %s, a key that is not in --trust", date, name);
     return true;
 }
 

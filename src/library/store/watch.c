@@ -167,7 +167,7 @@ static void set_gone(struct library *lib)
     if (!lib->is_disk_missed)
         log_write(LOG_ERROR,
                   "the library %s was deleted or moved; sharing and downloading are paused until "
-                  "the directory exists again",
+                  "the directory is restored",
                   lib->path);
 }
 

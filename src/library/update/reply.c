@@ -19,14 +19,16 @@
     "set https_proxy=http://USER:PASSWORD@HOST:PORT, or add 'proxy-user = USER:PASSWORD' to "      \
     "~/.curlrc, then run the same command again"
 #define HINT_LOGIN                                                                                 \
-    "add your login for the site to ~/.netrc and the line 'netrc' to ~/.curlrc, then run the "     \
+    "put your credentials for the site in ~/.netrc, add the line 'netrc' to ~/.curlrc, then run "  \
+    "the "                                                                                         \
     "same command again"
 #define HINT_CERTIFICATE                                                                           \
-    "check the clock with 'date'; open a browser to see whether this network requires a login; "   \
-    "if your company's proxy uses its own certificates, set CURL_CA_BUNDLE=FILE and run the same " \
+    "check the system clock with 'date', and open a browser to see whether this network requires " \
+    "a login; if your company's proxy uses its own certificates, set CURL_CA_BUNDLE=FILE and run " \
+    "the same "                                                                                    \
     "command again"
 #define HINT_LAYOUT                                                                                \
-    "use --from with a site that serves SITE/rfc-index.txt and has its RFCs at paths like "        \
+    "point --from at a site that serves the index at SITE/rfc-index.txt and RFCs at paths like "   \
     "SITE/rfc/rfc8609.txt"
 #define HINT_CURLRC                                                                                \
     "edit ~/.curlrc to remove any lines that change curl's requests or output, then run the same " \

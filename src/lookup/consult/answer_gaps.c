@@ -230,20 +230,20 @@ enum di_err consult_end(struct consult *c, struct consult_gaps *g, enum di_err e
                     "the text of RFC %u could not be verified because it is not in the signed list",
                     lacks.unlisted);
     if (lacks.has_loose_facts)
-        consult_say(g,
-                    "some titles, statuses, successors or errata could not be verified because the "
-                    "signed list does not cover them");
+        consult_say(g, "some metadata (titles, statuses, successors or errata) could not be "
+                       "verified because it is not covered by the signed list");
     say_rfcs(g, "", &lacks.differing,
              "in this library is not shown because its hash does not match the signed list",
              "in this library are not shown because their hashes do not match the signed list");
     say_rfcs(g, "", &lacks.unread, "in this library cannot be read",
              "in this library cannot be read");
     say_rfcs(g, MISSING, &lacks.uncompared,
-             "is not available, so no sections were compared with it",
-             "are not available, so no sections were compared with them");
+             "is not available, so its sections could not be compared",
+             "are not available, so their sections could not be compared");
     if (lacks.lacks_authors)
-        consult_say(g,
-                    "without rfc-index.txt, authors are known only for the RFCs in this library");
+        consult_say(
+            g,
+            "without rfc-index.txt, author information is available only for RFCs in this library");
     if (lacks.undated > 0)
         consult_say(g, "RFCs omitted because their publication year is unknown: %zu",
                     lacks.undated);

@@ -270,14 +270,13 @@ static void write_remark(const struct search_state *s, struct search_results *r)
         (void)snprintf(out, size, "searched for: %s", q->typed);
     else if (r->count == 0 && q->rfc_count == 1 &&
              lineage_is_obsolete(s->ranking.lineage, q->rfcs[0]))
-        (void)snprintf(out, size, "RFC %u is obsolete, and no other RFCs were searched",
-                       q->rfcs[0]);
+        (void)snprintf(out, size, "only RFC %u was searched, and it is obsolete", q->rfcs[0]);
     else if (r->count == 0 && q->is_within && q->count > 0)
         (void)snprintf(out, size, "only the specified RFC was searched");
     else if (r->count > 0 && !has_named_section(r))
         (void)snprintf(out, size, "section %s was not found in RFC %u", q->anchor, q->rfcs[0]);
     else if (q->is_cut)
-        (void)snprintf(out, size, "only the first %d words are used, and at most %d may end with *",
+        (void)snprintf(out, size, "only the first %d words are used, with at most %d wildcards (*)",
                        QUERY_TERMS_MAX, QUERY_PREFIXES_MAX);
     else if (r->count > 0 && !r->has_all_words && !query_is_place(q))
         (void)snprintf(out, size, "%s exactly these words; showing the closest matches",

@@ -223,7 +223,7 @@ bool pattern_explain(struct slice pattern, char why[RFC_SET_WHY_SIZE])
         return false;
     if (pattern_is_missing(pattern)) {
         snprintf(why, RFC_SET_WHY_SIZE,
-                 "only a peer knows which RFCs it is missing; run p2pdi peer -c 'rfcquery; index "
+                 "listing missing RFCs requires a peer; run p2pdi peer -c 'rfcquery; index "
                  "missing' with the same options");
         return true;
     }
@@ -235,7 +235,7 @@ bool pattern_explain(struct slice pattern, char why[RFC_SET_WHY_SIZE])
     }
     if (numbers && words)
         snprintf(why, RFC_SET_WHY_SIZE,
-                 "when numbers are combined with words, they are matched against titles; to select "
-                 "RFCs by number, omit the words");
+                 "a mix of numbers and words is treated as a title search; to select RFCs by "
+                 "number, omit the words");
     return numbers && words;
 }

@@ -410,14 +410,15 @@ static bool check_question(struct diff *d, const struct rfc_diff_question *q,
     if (q->anchor[0] == '\0' && q->against_anchor[0] != '\0') {
         FAIL(d, "specify a section of %s as well", rfc_name(old->rfc).text);
     } else if (q->against == old->rfc && q->against_anchor[0] == '\0') {
-        FAIL(d, "specify an RFC other than %u, or two of its sections", old->rfc);
+        FAIL(d, "cannot compare RFC %u with itself; specify a different RFC or two sections",
+             old->rfc);
     } else if (q->against == 0 && notes->current.count == 0) {
         struct rfc_diff_item *note = diff_add(d, RFC_DIFF_NOTE, NULL);
         const char *hint = "";
 
         if (notes->updated_by.count > 0)
-            hint = " However, other RFCs update it. Read a section to see which RFCs update it, "
-                   "then specify the two sections to compare.";
+            hint = " It has been updated by other RFCs, though. View a section to find its "
+                   "updates, then specify the two sections to compare.";
         SAY(note, "RFC %u is not %sobsolete, so there is nothing to compare it with.%s", old->rfc,
             notes->has_index ? "" : "known to be ", hint);
     }
@@ -458,9 +459,8 @@ enum di_err rfc_diff_make(const struct rfc_diff_question *q, const struct rfc_te
             add_new_sections(&d);
     }
     if (d.work <= 0)
-        add_note(&d, "The RFCs are too large to compare in full. The comparison stops here because "
-                     "it reached one of its limits (16 MB of text, 8000 requirements or one "
-                     "billion word pairs).");
+        add_note(&d, "The comparison stops here because the RFCs are too large to compare in full. "
+                     "The limits are 16 MB of text, 8000 requirements and one billion word pairs.");
     diff_free_rules(&d);
     while (d.text_count > 0)
         drop_last_text(&d);

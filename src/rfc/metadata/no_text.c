@@ -20,7 +20,7 @@ static const struct {
     const char *why;
 } signs[] = {
     SIGN("\x1f\x8b\x08", "it is compressed with gzip; decompress it first"),
-    SIGN("\x1f\x9d\x90", "it is compressed with compress(1); decompress it first"),
+    SIGN("\x1f\x9d\x90", "it is in Unix compress (.Z) format; decompress it first"),
     SIGN("BZh9", "it is compressed with bzip2; decompress it first"),
     SIGN("\xfd\x37zXZ", "it is compressed with xz; decompress it first"),
     SIGN("\x28\xb5\x2f\xfd", "it is compressed with zstd; decompress it first"),
@@ -130,8 +130,8 @@ const char *no_text_why(const struct no_text *t)
         if (slice_starts_with(head, signs[i].start))
             return signs[i].why;
     if (t->zeros_max > ZEROS_MAX || t->zeros_max == t->size_bytes)
-        return "it contains NUL bytes instead of text, probably from a crash or an unfinished "
-               "download";
+        return "it contains NUL bytes instead of text, probably because of a crash or an "
+               "interrupted download";
     if (head.n == 0)
         return "it contains only whitespace";
     if (scan_word(text, tags) > 0)

@@ -4,7 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LINES_CUT RFC_NOTE_MARK "The rest is not shown: this file has too many lines for its size."
+#define LINES_CUT                                                                                  \
+    RFC_NOTE_MARK "The rest of this file is not shown because it has too many short lines."
 #define MARKS_CUT                                                                                  \
     RFC_NOTE_MARK                                                                                  \
     "This file has too many headings or links; some appear as plain text."

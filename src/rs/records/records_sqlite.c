@@ -283,7 +283,7 @@ static void run(void *arg)
 
 /* fish has another form of loop, so sh runs this one. */
 #define DAMAGED_FORMAT                                                                             \
-    "%.30s is damaged or not a p2pdi file. To set it aside, run: cd %s && sh -c 'for f in "        \
+    "%.30s is damaged or not a p2pdi file. To rename it, run: cd %s && sh -c 'for f in "           \
     "%.30s*; do mv $f damaged-$f; done'"
 
 /*

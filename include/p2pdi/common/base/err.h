@@ -17,7 +17,7 @@
     X(EXISTS, "already exists")                                                                    \
     X(DIRECTORY, "it is a directory")                                                              \
     X(IO, "input/output error")                                                                    \
-    X(NO_SPACE, "no space left on the device")                                                     \
+    X(NO_SPACE, "no space left on device")                                                         \
     X(ACCESS, "permission denied")                                                                 \
     X(READ_ONLY, "read-only file system")                                                          \
     X(IN_USE, "already in use")                                                                    \
@@ -32,15 +32,13 @@
     X(MISMATCH, "content did not match its SHA-256")                                               \
     X(CORRUPT, "stored state is damaged")                                                          \
     X(CANCELLED, "cancelled")                                                                      \
-    X(FULL_LIST,                                                                                   \
-      "its peer list is full (one more record would crash peers from the original experiment)")    \
+    X(FULL_LIST, "its peer list is full (adding another entry would crash legacy peers)")          \
     X(KEY_NEEDED, "it requires a network key")                                                     \
     X(KEY_NONE, "it does not use a network key")                                                   \
     X(KEY_UNKNOWN, "it does not recognise your key")                                               \
     X(NO_TUNNEL, "the server has no free tunnels")                                                 \
-    X(LONG_INDEX,                                                                                  \
-      "its index is too large (the limit is 100,000 RFCs or 32 MiB for a peer's own entries, 64 "  \
-      "MiB for the whole index, and 4 MiB for peers from the original experiment)")
+    X(LONG_INDEX, "its index is too large (limits: 100,000 RFCs or 32 MiB for a peer's own "       \
+                  "entries, 64 MiB in total, 4 MiB for legacy peers)")
 
 enum di_err {
 #define X(name, text) DI_##name,

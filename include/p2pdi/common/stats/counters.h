@@ -51,7 +51,7 @@
     X(tunnels_total, counter, "Tunnels created")                                                   \
     X(tunnels_refused_total, counter, "Tunnels refused because a limit was reached")               \
     X(tunnel_bytes_total, counter, "Bytes relayed through tunnels")                                \
-    X(registered, gauge, "1 if this peer is registered with a server that is responding")          \
+    X(registered, gauge, "1 if this peer is registered and its server is responding")              \
     X(mirror_lacking, gauge, "Known RFCs that are missing from this mirror")                       \
     X(index_age_seconds, gauge,                                                                    \
       "Age of this peer's rfc-index.txt, based on the date in the file; -1 if the file is "        \

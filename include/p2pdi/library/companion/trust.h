@@ -32,7 +32,7 @@ const char *trust_receive(struct slice body);
  */
 #define TRUST_WHAT_SIZE 160
 #define TRUST_OTHER_HINT                                                                           \
-    "ask the librarian whether the signing key has changed before you add it to --trust"
+    "confirm the new signing key with the library's maintainer before adding it to --trust"
 bool trust_is_other_newer(struct slice field, struct sha256 *signer, char what[TRUST_WHAT_SIZE]);
 /*
  * Writes the trusted list into a library that has none, an older one, or a damaged copy. Returns false
