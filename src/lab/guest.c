@@ -76,8 +76,8 @@ static enum di_err look_at_event(struct visit *v, size_t peer, const char *line)
     const struct lab_document *doc = documents_find(&v->docs, ev.rfc);
 
     if (doc == NULL || doc->bytes != ev.bytes) {
-        snprintf(v->why, DI_LONG_WHY_SIZE, "RFC %u is not the size that the leader announced",
-                 ev.rfc);
+        snprintf(v->why, DI_LONG_WHY_SIZE,
+                 "the size of RFC %u does not match the size announced by the leader", ev.rfc);
         return DI_MISMATCH;
     }
     if (ev.kind == LAB_EV_DONE) {
@@ -335,7 +335,7 @@ static const char *why_of(enum di_err err)
     case DI_TIMEOUT:
         return "the leader is not responding: it may be asleep, or the network may be down";
     case DI_PROTOCOL:
-        return "the leader sent a request that is not part of the experiment";
+        return "received an unexpected request from the leader";
     default:
         return di_err_text(err);
     }

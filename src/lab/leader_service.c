@@ -11,7 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define WHY_WAIT "The experiment is already running. This computer will join if it is repeated."
+#define WHY_WAIT                                                                                   \
+    "The experiment is already running. If it is repeated, this computer will take part."
 
 void leader_lose_guest_locked(struct leader_server *r, struct guest *g, const char *how)
 {
@@ -289,7 +290,7 @@ static void dropped(void *ctx, struct net_token token)
     for (struct guest *g = r->guest; g < r->guest + GUESTS_MAX; g++) {
         if (g->is_staying && memcmp(&g->stay, &token, sizeof(token)) == 0)
             leader_lose_guest_locked(
-                r, g, "has left: its p2pdi process was killed or lost the connection");
+                r, g, "has left: its p2pdi process was killed or the connection was lost");
     }
     lock_release(&r->lock);
 }

@@ -389,8 +389,8 @@ static enum di_err on_line(struct run *r, size_t i, const char *line, int64_t cl
     if (lab_event_parse(line, &ev) == DI_OK)
         return on_event(r, i, &ev, clock_us);
     text_clean(clean, sizeof(clean), slice_of(line));
-    return lab_fail(r->why, DI_PROTOCOL, "%s printed a line that is not a valid event: %s",
-                    r->told[i].name, clean);
+    return lab_fail(r->why, DI_PROTOCOL, "%s printed an invalid event line: %s", r->told[i].name,
+                    clean);
 }
 
 /* Fails unless the child was told to end and ended well; r->why says how it ended. */
@@ -445,8 +445,8 @@ static enum di_err on_unreached(struct run *r, size_t computer, size_t peer, con
 
     text_clean(clean, sizeof(clean), slice_of(text));
     snprintf(what, sizeof(what),
-             "%s %s: %s; a firewall or the access point may be blocking the connection, and p2pdi "
-             "versions before 1.5 do not support tunnels",
+             "%s %s: %s; a firewall or access point may be blocking the connection (tunnelling "
+             "requires p2pdi 1.5 or later)",
              blames_asker ? "cannot reach" : "cannot be reached from",
              r->lab->out->computer[other].name, clean);
     return lab_blame(r->lab, culprit, what, r->why);
@@ -470,7 +470,7 @@ enum di_err run_on_report(void *arg, size_t computer, const struct lab_message *
     if (m->kind == LAB_UNREACHED && is_peer)
         return on_unreached(r, computer, i, m->text);
     if (computer != 0 && (!is_peer || r->told[i].computer != computer))
-        return lab_blame(r->lab, computer, "sent a report about a peer that does not belong to it",
+        return lab_blame(r->lab, computer, "sent a report about a peer that it is not running",
                          r->why);
 
     enum di_err err = on_child_report(r, i, m);

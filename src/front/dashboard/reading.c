@@ -264,16 +264,16 @@ static bool see_transfer(void *arg, const struct peer_transfer *t)
 static const char *find_obstacle(struct peer *peer, uint32_t rfc, bool comes)
 {
     static const char *const sentences[] = {
-        [SCHED_WAIT_TURN] = "The peer that has this RFC is sending another one first.",
+        [SCHED_WAIT_TURN] = "Waiting for the peer to finish sending another RFC.",
         [SCHED_WAIT_LINK] = "Waiting for a connection to the peer that has this RFC.",
         [SCHED_WAIT_BUSY] = "The peer that has this RFC is busy serving other peers.",
         [SCHED_WAIT_SILENT] = "The peer that has this RFC is not responding. Retrying.",
         [SCHED_WAIT_HOLDER] = "",
         [SCHED_WAIT_RETURN] = "The peer that had this RFC has gone offline. Waiting for it to "
-                              "return, or for another holder.",
+                              "reconnect or for another holder to appear.",
         [SCHED_WAIT_LOCK] = "Another process is downloading this RFC into the same library.",
         [SCHED_WAIT_LIBRARY] = "The library directory is unavailable. The download will resume "
-                               "when the directory is back."};
+                               "once the directory is accessible again."};
     const char *found = "";
     size_t count = 0;
 

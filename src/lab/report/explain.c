@@ -49,8 +49,8 @@ static void say_verdict(struct page *p, const struct experiment *e, enum experim
         page_say(p, "%s and the centralised case were equally fast: both took %s s.", name, it.s);
     else
         page_say(p,
-                 "%s and the centralised case showed no clear difference: they took %s s and %s s, "
-                 "but their ranges overlap.",
+                 "%s was not clearly faster or slower than the centralised case: it took %s s "
+                 "compared with %s s, but the ranges of the repeated runs overlap.",
                  name, it.s, central.s);
 }
 
@@ -98,8 +98,8 @@ static void say_bound(struct page *p, const struct experiment_run *run)
     else if (us * 100 <= run->bound_us * NEAR_BOUND)
         page_say(p, "the links were the bottleneck. ");
     else
-        page_say(p, "a large part of the time was spent waiting for responses, processors, disks "
-                    "or shared links. ");
+        page_say(p, "much of the time was lost to latency, processing, disk access or contention "
+                    "for shared links. ");
 }
 
 void put_question(struct page *p, const struct experiment *e)
@@ -132,12 +132,12 @@ static void put_tunnels(struct page *p, const struct experiment *e)
     if (carried == 0)
         return;
     page_say(p,
-             "%zu of the %zu computers could not be reached directly by all the others, so the "
-             "leader relayed %s of the total %s between peers on other computers. ",
+             "%zu of the %zu computers could not accept direct connections from at least one other "
+             "computer, so the leader relayed %s of the %s transferred. ",
              carried, e->computers, bytes_text(bytes).s, bytes_text(all_bytes).s);
     if (experiment_is_unfair(e))
-        page_say(p, "As a result, the leader's link was a bottleneck for the peers, just as it is "
-                    "for a single server.");
+        page_say(p, "As a result, the leader's link was a bottleneck for the peers, just as a "
+                    "single server's link would be.");
     else
         page_say(p, "The leader's link had enough capacity for this traffic.");
     page_paragraph(p);
@@ -164,7 +164,8 @@ static void put_network(struct page *p, const struct experiment *e)
 {
     put_tunnels(p, e);
     if (e->shares_channel) {
-        page_say(p, "The peers were much slower than their links. The likely cause is a shared "
+        page_say(p, "The peers transferred data far more slowly than their link speeds allow. The "
+                    "likely cause is a shared "
                     "channel, such as Wi-Fi, where only one computer can transmit at a time. "
                     "Traffic between peers crosses that channel twice, whereas traffic from a "
                     "wired server crosses it only once.");
@@ -236,7 +237,7 @@ void put_explanation(struct page *p, const struct experiment *e)
         page_paragraph(p);
     }
     if (experiment_runs(e) > 1 && e->repeats[EXPERIMENT_CENTRALISED] == 1) {
-        page_say(p, "Each arrangement ran only once. Use --repeat 5 to see whether a small "
+        page_say(p, "Each arrangement was run only once. Use --repeat 5 to see whether a small "
                     "difference is due to chance.");
         page_paragraph(p);
     }

@@ -12,7 +12,7 @@
 const char *report_phase_text(enum experiment_phase phase)
 {
     static const char *const texts[] = {
-        [EXPERIMENT_PREPARING] = "peers are starting",
+        [EXPERIMENT_PREPARING] = "starting the peers",
         [EXPERIMENT_RUNNING] = "downloading",
         [EXPERIMENT_CHECKING] = "checking every file",
         [EXPERIMENT_MEASURING] = "measuring the links",

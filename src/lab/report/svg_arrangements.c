@@ -74,7 +74,7 @@ void svg_arrangements(struct buf *out, const struct experiment *e)
     };
 
     svg_begin(out, PX * PANEL * EXPERIMENT_TASKS, 194 * PX, "The four arrangements",
-              "Circles are peers, and arrows show who sends to whom");
+              "Circles represent peers, and arrows show the direction of transfers");
     buf_append_str(out,
                    "<marker id=\"tip\" orient=\"auto\" refX=\"3\" refY=\"2\" markerWidth=\"4\" "
                    "markerHeight=\"4\"><path d=\"M0 0L4 2L0 4z\" fill=\"#888\"/></marker>\n");

@@ -240,7 +240,8 @@ void report_svg_run(struct buf *out, const struct experiment *e, enum experiment
         make_room(&p, ref);
 
     svg_begin(out, WIDTH, TOP + p.height + BOTTOM, experiment_task_title(task),
-              "Elapsed time in seconds against number of RFCs received, with one curve per peer");
+              "Plot of elapsed time in seconds against the number of RFCs received, with one curve "
+              "per peer");
     svg_text(out, 24 * PX, 36 * PX, SVG_START, "title", experiment_task_title(task));
     svg_text(out, 24 * PX, 58 * PX, SVG_START, "sub",
              "Time each peer took to receive a given number of documents. The final rise is time "

@@ -77,8 +77,8 @@ void put_computers(struct page *p, const struct experiment *e)
            "the experiment. The measured speeds are therefore limited by the leader's own link. ");
     if (largest_skew_us(e) > 0)
         page_say(p,
-                 "Each computer measures time with its own clock, starting when it receives the "
-                 "start signal. These signals arrived at most %s apart.",
+                 "Each computer starts its own timer when it receives the start signal. All "
+                 "computers received the signal within %s of each other.",
                  seconds_text_short(largest_skew_us(e)).s);
     page_legend(p);
 }
@@ -232,12 +232,12 @@ void put_summary(struct page *p, const struct experiment *e)
              has_range ? "; the median run is shown" : "",
              has_two_medians ? " (the faster of the two middle runs)" : "");
     if (has_range)
-        page_say(p, "Range: the fastest and the slowest run. ");
+        page_say(p, "Range: the times of the fastest and slowest runs. ");
     if (has_bound)
         page_say(p, "Bound: the theoretical minimum time, given the link speeds. Ratio: Time "
                     "divided by Bound. ");
-    page_say(p, "Moved: total bytes received by all peers. The distributed cases transfer more "
-                "data because P0 also downloads in them.");
+    page_say(p, "Moved: total bytes received by all peers. The total is higher in the distributed "
+                "cases, where P0 also downloads files.");
     page_legend(p);
 }
 
@@ -246,10 +246,9 @@ void put_bounds(struct page *p, const struct experiment *e)
     if (!has_bounds(e))
         return;
     page_heading(p, "How the bounds are calculated");
-    page_say(
-        p,
-        "A round cannot finish until its busiest link has transferred its data. Divide the amount "
-        "of data (MB) by the speed of that link (MB/s), then add up the results for all rounds.");
+    page_say(p, "A round cannot finish until its busiest link has transferred its data. The "
+                "minimum time for a round is therefore the amount of data (MB) divided by the "
+                "speed of that link (MB/s). The bound is the sum of these times over all rounds.");
     page_paragraph(p);
     page_say(p, "Arrangement\tRound\tBusiest link\tMB\tMB/s\tBound\n");
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
@@ -268,11 +267,12 @@ void put_bounds(struct page *p, const struct experiment *e)
     page_table(p, 3);
     page_say(p, "MB: the amount of data that must cross the link. ");
     if (e->computers > 0 && e->computers < e->peers)
-        page_say(p, "A computer's link carries the traffic of all its peers, except for traffic "
-                    "between those peers. ");
+        page_say(p, "Peers on the same computer share its link, but traffic between them does not "
+                    "cross that link. ");
     if (e->runs[EXPERIMENT_SWARM] != NULL)
         page_say(p, "In the swarm, P0 has to send each document only once. ");
-    page_say(p, "Bound is in seconds. All numbers are rounded to three significant digits.");
+    page_say(p,
+             "Bounds are given in seconds. All numbers are rounded to three significant digits.");
     page_legend(p);
 }
 
@@ -285,7 +285,8 @@ void put_original(struct page *p, const struct experiment *e)
         p, "Students ran this experiment on laptops in 2019. Their task 1 was the centralised "
            "case, and their task 2 covered the two distributed cases; the swarm is new. The "
            "students added up the transfer times of the individual documents. This total is shown "
-           "as Sum. Concurrent downloads each count in full, so the arrangement with the shortest "
+           "as Sum. Overlapping downloads are each counted in full, so the arrangement with the "
+           "shortest "
            "Time can have the largest Sum. The numbers below are from this run, not from 2019.");
     page_paragraph(p);
     page_say(p, "Arrangement\tTime\tSum\n");
@@ -297,8 +298,8 @@ void put_original(struct page *p, const struct experiment *e)
     }
     page_table(p, 1);
     page_say(p, "Both columns are in seconds. In matrix.csv, a peer's Sum is in the own_total "
-                "column. The per-holder sums and their total in that file also include the time "
-                "that a document spent queued behind others, so they can be larger.");
+                "column. The per-holder and total columns in that file can show larger values "
+                "because they include time spent waiting in the queue.");
     page_legend(p);
     page_say(p, "The original experiment also printed the peer index and the protocol messages. To "
                 "see them, start p2pdi rs and some peers, then run:");

@@ -192,9 +192,9 @@ void catalog_merge_begin(struct catalog *c, const struct addr *holder, bool full
 static void tell_full(struct catalog *c)
 {
     if (!atomic_exchange(&c->told_full, true))
-        log_write(LOG_WARN, "ignoring some index entries from other peers: the index is limited to "
-                            "100,000 entries per holder and 1,000,000 distinct entries in total, "
-                            "at most half of which may come from peers other than the holder");
+        log_write(LOG_WARN, "RFC index limit reached; ignoring some entries from other peers "
+                            "(limits: 100,000 entries per holder, 500,000 entries reported by "
+                            "third parties, 1,000,000 distinct entries in total)");
 }
 
 enum di_err catalog_merge_add(struct catalog *c, const struct rfc_entry *rows, size_t count,

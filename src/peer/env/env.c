@@ -113,7 +113,7 @@ static const char *hint_for(const struct peer_env *env, enum di_err err,
     case DI_LIMIT:
         return "check this process's resource limits with ulimit -a; one of them is too low";
     case DI_NO_SPACE:
-        snprintf(room, SHELL_ADVICE_SIZE, "df -h %s, then free some space there",
+        snprintf(room, SHELL_ADVICE_SIZE, "df -h %s, then free up some disk space",
                  shell_path(dir, "DIR").text);
         return room;
     case DI_READ_ONLY:

@@ -51,7 +51,7 @@ static bool open_plans(struct getter *g, bool makes, struct plans *out)
         clock_nap();
     }
     if (queue_file_load(out->dir, out->name, &out->queue) != DI_OK)
-        log_write(LOG_INFO, "ignoring %s/%s, which cannot be read", out->dir, out->name);
+        log_write(LOG_INFO, "ignoring unreadable file %s/%s", out->dir, out->name);
     return true;
 }
 

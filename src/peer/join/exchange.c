@@ -102,7 +102,7 @@ static void tell_unreachable(const struct registrar *r, bool has_asked, bool ser
         return;
     }
     if (serves_by_tunnel) {
-        log_write(LOG_INFO, "other machines reach this peer through the server");
+        log_write(LOG_INFO, "other machines can reach this peer through the registration server");
         return;
     }
     const char *remedy =

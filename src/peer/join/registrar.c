@@ -175,7 +175,7 @@ const char *registrar_allow_tunnels(struct registrar *r, bool allows)
     if (allows && addr_is_loopback(&r->env->addr))
         return "this peer listens only on a loopback address";
     if (allows && !r->env->cfg.may_tunnel)
-        return r->env->cfg.classic ? "the original experiment's server does not provide tunnels"
+        return r->env->cfg.classic ? "legacy servers do not support tunnels"
                                    : "the server was not specified with --rs";
     lock_acquire(&r->lock);
     for (size_t i = 0; i < r->count && r->tunnels != allows; i++) {
@@ -341,8 +341,8 @@ enum di_err registrar_register(struct registrar *r, int64_t timeout_us)
 {
     if (r->env->cfg.only_downloads) {
         log_write(LOG_WARN,
-                  "not registering, because the server was discovered automatically; this peer "
-                  "will only download; to share your documents, specify the server with --rs");
+                  "running in download-only mode because the server was discovered automatically; "
+                  "to register and share your documents, specify the server with --rs");
         return DI_ACCESS;
     }
     enum di_err err =

@@ -356,7 +356,8 @@ static const char *hint_for(enum di_err err)
     case DI_TIMEOUT:
         return RS_SILENT_HINT;
     case DI_FULL_LIST:
-        return "restart the server to clear its peer list; it never removes old records";
+        return "restart the server to clear its peer list; old records are never removed "
+               "automatically";
     case DI_NOT_FOUND:
         return "register first";
     case DI_KEY_NEEDED:
@@ -364,13 +365,13 @@ static const char *hint_for(enum di_err err)
     case DI_KEY_UNKNOWN:
         return net_keys_hint(err);
     case DI_BUSY:
-        return "wait a while and retry; the server is overloaded";
+        return "the server is overloaded; try again later";
     case DI_REMOTE:
-        return "check the server's log; it may be out of memory or disk space";
+        return "check the server's log; the server may have run out of memory or disk space";
     default:
-        return is_transport(err)
-                   ? "check --rs and the network, and test the server with `p2pdi peers`"
-                   : "check --rs, and test the server with `p2pdi peers`";
+        return is_transport(err) ? "check --rs and your network connection, then test the server "
+                                   "with `p2pdi peers`"
+                                 : "check --rs, and test the server with `p2pdi peers`";
     }
 }
 
@@ -427,7 +428,8 @@ static enum di_err report(struct rs_client *c, size_t first, size_t last, const 
     else
         snprintf(why, sizeof(why), "%s %s not resolve", names, last > first ? "do" : "does");
     emit_error(c->env, what, why,
-               is_found ? hint_for(err) : "check the host name in --rs with `getent hosts`");
+               is_found ? hint_for(err)
+                        : "use `getent hosts` to check the host name passed to --rs");
     return err;
 }
 

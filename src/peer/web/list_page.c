@@ -259,9 +259,10 @@ static void put_front(struct buf *out, const struct page_source *from, const str
     html_put(out, "</p>\n");
     put_gaps(out, &s->gaps);
     if (s->count == 0) {
-        html_put(out, "<p class=\"notice\">This peer has no RFCs yet and has not found any on "
-                      "other peers. To download them from the RFC Editor, run <code>p2pdi "
-                      "update</code> with the same <code>--share</code> as this peer.</p>\n");
+        html_put(out,
+                 "<p class=\"notice\">This peer has no RFCs yet and has not found any on "
+                 "other peers. To download them from the RFC Editor, run <code>p2pdi "
+                 "update</code> with the same <code>--share</code> directory as this peer.</p>\n");
     } else {
         html_put(out, "<h2>Latest RFCs</h2>\n<ol class=\"rfcs\">\n");
         for (size_t i = 1; i <= s->count && i <= NEWEST; i++)
@@ -329,8 +330,8 @@ static void put_list(struct buf *out, const struct visit *v, const struct page_s
     }
     if (s->dropped > 0)
         html_put(out,
-                 "<p class=\"faint\">Partial matches inside longer words are hidden (%zu). Add a "
-                 "<code>*</code> to the word to include them.</p>\n",
+                 "<p class=\"faint\">Results that match only part of a word are hidden (%zu). To "
+                 "include them, add <code>*</code> to your search term.</p>\n",
                  s->dropped);
     put_gaps(out, &s->gaps);
     html_put(out, "<nav class=\"pages\" aria-label=\"Pages\">\n");

@@ -113,9 +113,10 @@ static void put_lack(struct buf *out, uint32_t rfc, const char *section, enum ar
         html_put(out, "\">Find the section that replaces this one</a></p>\n");
     } else if (lack != ARTICLE_SILENT) {
         html_put(out, "<p class=\"finding faint\">%s</p>\n",
-                 lack == ARTICLE_NOT_FOUND ? "p2pdi found no section that replaces this one."
-                                           : "p2pdi cannot tell what replaces this section because "
-                                             "one of the newer RFCs is not available.");
+                 lack == ARTICLE_NOT_FOUND
+                     ? "No replacement for this section was found."
+                     : "The replacement for this section cannot be determined because "
+                       "one of the newer RFCs is not available.");
     }
 }
 
@@ -131,7 +132,7 @@ void remarks_put_findings(struct buf *out, const struct rfc_notes *notes, const 
         put_place(out, &all[i], cited);
     }
     if (i > 0) {
-        html_put(out, " <small>based on p2pdi’s comparison of the texts</small> ");
+        html_put(out, " <small>based on an automatic text comparison</small> ");
         html_put(out, "<a href=\"%u-diff?section=", t->rfc);
         html_url_part(out, slice_of(s->number[0] != '\0' ? s->number : s->title));
         html_put(out, "\">What changed?</a></p>\n");
@@ -143,6 +144,6 @@ void remarks_put_findings(struct buf *out, const struct rfc_notes *notes, const 
                                 : "<p class=\"finding\">Mentioned in RFCs that update this one: ");
         put_place(out, &all[i], cited);
         if (i + 1 == count)
-            html_put(out, " <small>found by p2pdi; there may be more</small></p>\n");
+            html_put(out, " <small>detected automatically; there may be more</small></p>\n");
     }
 }

@@ -28,7 +28,7 @@ static void put_updates(struct buf *out, const struct hit_section *s, bool is_ch
         if (count++ > 0)
             html_put(out, "; ");
         else
-            html_put(out, is_change ? "<p class=\"finding\">This section may be updated by "
+            html_put(out, is_change ? "<p class=\"finding\">This section may have been updated by "
                                     : "<p class=\"faint\">See also ");
         html_put(out, "<a href=\"read/%u", u->rfc);
         if (u->section[0] == '\0') {
@@ -39,7 +39,7 @@ static void put_updates(struct buf *out, const struct hit_section *s, bool is_ch
         html_put(out, "\">RFC %u, %s %s</a>", u->rfc, markup_section_word(u->section), u->section);
     }
     if (count > 0 && is_change)
-        html_put(out, " <small>found by p2pdi</small></p>\n");
+        html_put(out, " <small>detected automatically</small></p>\n");
     else if (count > 0)
         html_put(out, ", which %s this RFC</p>\n", count == 1 ? "updates" : "update");
 }
@@ -104,8 +104,8 @@ static void put_doubts(struct buf *out, const struct consult_gaps *gaps,
 {
     put_gaps(out, gaps);
     if (!gaps->has_index)
-        html_put(out, "<p class=\"notice\">This peer has no search index for its own RFCs. You can "
-                      "browse them in the <a href=\"rfc/\">list of all files</a>.</p>\n");
+        html_put(out, "<p class=\"notice\">This peer has no search index for its library. You can "
+                      "still browse its RFCs in the <a href=\"rfc/\">list of all files</a>.</p>\n");
     if (r->count == 0)
         html_put(out, "<p>No RFCs found. Try different keywords.</p>\n");
     const char capital[] = {(char)toupper((unsigned char)r->remark[0]), '\0'};

@@ -371,7 +371,7 @@ void open_server(struct app *a)
     }
     if (!was_shown)
         app_say(a, "cannot open the server's dashboard from this screen; run p2pdi top HOST:PORT, "
-                   "with the same --key if you use one");
+                   "adding your --key option if you use one");
 }
 
 /* ---- a search of the texts ------------------------------------------------------------------- */

@@ -129,8 +129,8 @@ enum di_err waiting_new(const struct tui_fetch *f, const char *title, int64_t us
     if (!f->over) {
         add(&p, STYLE_TEXT, "");
         add(&p, STYLE_DIM,
-            "The RFC will open when it arrives. Press Esc to go back while the download continues, "
-            "or x to cancel it.");
+            "The RFC will open when it arrives. Press Esc to continue the download in the "
+            "background, or x to cancel it.");
     }
 
     enum di_err err = document_new_styled(f->rfc, &p.text, &p.styles, out);

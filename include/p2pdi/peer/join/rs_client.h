@@ -13,11 +13,13 @@
 
 /* The hint for the user if a server answers in another protocol, or closes without an answer. */
 #define RS_STRANGE_HINT                                                                            \
-    "check --rs; if you use port forwarding or a proxy, check that it leads to a running server; " \
-    "for the original experiment's server, pass --classic"
+    "check --rs, and make sure that any forwarded port or proxy points to a running server; if "   \
+    "the server uses the legacy "                                                                  \
+    "protocol, pass --classic"
 /* The hint for the user if a server does not answer in time. */
 #define RS_SILENT_HINT                                                                             \
-    "check --rs and the network; for the original experiment's server, pass --classic"
+    "check --rs and your network connection; if the server uses the legacy protocol, pass "        \
+    "--classic"
 
 struct rs_client;
 

@@ -73,8 +73,8 @@ enum key_context {
     X(SEARCH_NEXT, SEARCH, ANY, 'n', 0, 0, "n", "go to the next match")                            \
     X(SEARCH_PREV, SEARCH, ANY, 'N', 0, 0, "N", "go to the previous match")                        \
     X(FIND, SEARCH, RFCS, 'f', 0, 0, "f",                                                          \
-      "search the full text of RFCs as you type. When you finish typing, a peer also sends the "   \
-      "query to the other peers")                                                                  \
+      "search the full text of RFCs as you type. On a peer, the finished query is also sent to "   \
+      "other peers")                                                                               \
     X(NUMBER, SEARCH, LIBRARY, 0, 0, 0, "0-9", "enter an RFC number in the library list")          \
     X(FILTER, TABLE, TABLE, '\\', 0, 0, "\\",                                                      \
       "filter rows by text; RFC lists accept a range (A-B) or words")                              \
@@ -96,9 +96,9 @@ enum key_context {
     X(RFCQUERY, PEER, PEER, 'i', 0, 0, "i",                                                        \
       "fetch the indexes of the marked peers, or of all peers")                                    \
     X(GET, PEER, PEER_OR_HITS, 'd', 0, 0, "d",                                                     \
-      "download the marked or selected RFCs, or all of a peer's RFCs. Immediately after `x` or "   \
-      "`X`, undo the cancellation. An RFC that is already queued moves to the front of the "       \
-      "queue. Downloads of more than 100 RFCs or 100 MB require confirmation")                     \
+      "download the marked or selected RFCs, or all of a peer's RFCs. If pressed right after `x` " \
+      "or `X`, this key undoes the cancellation. An RFC that is already queued moves to the "      \
+      "front of the queue. Downloads of more than 100 RFCs or 100 MB require confirmation")        \
     X(GET_ALL, PEER, PEER_OR_HITS, 'D', 0, 0, "D",                                                 \
       "download every RFC shown in pane 2 or in the search results")                               \
     X(CANCEL, PEER, PEER_OR_READER, 'x', 0, 0, "x",                                                \
@@ -108,7 +108,7 @@ enum key_context {
     X(LEAVE, PEER, PEER, 'L', 0, 0, "L", "leave the registration server")                          \
     X(KEEPALIVE, PEER, PEER, 'K', 0, 0, "K", "send a keep-alive now")                              \
     X(TUNNEL, PEER, PEER, 'T', 0, 0, "T",                                                          \
-      "allow or deny connections to this peer through the server. The setting lasts until the "    \
+      "allow or deny incoming connections relayed by the server. The setting lasts until the "     \
       "peer exits")                                                                                \
     X(SYNC, PEER, PEER, 's', 0, 0, "s",                                                            \
       "toggle sync, which downloads each RFC as soon as it is available")                          \
@@ -116,7 +116,8 @@ enum key_context {
     X(LINK_NEXT, READER, READER, '\t', 0, 0, "Tab", "select the next link to an RFC or section")   \
     X(LINK_PREV, READER, READER, KEY_BTAB, 0, 0, "Shift-Tab", "select the previous link")          \
     X(FOLLOW, READER, READER, '\r', '\n', KEY_ENTER, "Enter",                                      \
-      "follow the selected link. A peer downloads the linked RFC if it is not in the library")     \
+      "follow the selected link. On a peer, the linked RFC is downloaded if it is not in the "     \
+      "library")                                                                                   \
     X(RETURN, READER, READER, KEY_BACKSPACE, 127, 8, "Backspace",                                  \
       "go back to the previous position")                                                          \
     X(CONTENTS, READER, READER, 't', 0, 0, "t", "select a section from the table of contents")     \
