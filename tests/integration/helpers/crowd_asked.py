@@ -60,7 +60,7 @@ def a_full_list_is_remembered_for_the_time_without_a_server():
             server.answers["PQUERY"] = answer
             printed, said = asked(server, "read 7", state)
             assert "Pigeon Post" in printed, said
-    assert "trying the peers it last listed" in said, said
+    assert "trying the last known peers" in said, said
 
 
 run_steps()

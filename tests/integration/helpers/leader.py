@@ -10,7 +10,7 @@ import tempfile
 TEXT = b"0123456789"
 LIST = [f"document {n} 10 {hashlib.sha256(TEXT).hexdigest()}" for n in (1, 2)]
 TASK = LIST + ["task 1 0 1 1"]
-NO_PART = "not part of the experiment"
+NO_PART = "unexpected request from the leader"
 
 # Two peers and two documents of ten bytes are announced.
 CASES = {

@@ -40,7 +40,8 @@ leads() { # LOCATION URL ARGUMENT...; LOCATION is the field's value, or the whol
 # shows URL TEXT: waits until that page has the text, and nothing is being indexed.
 shows() {
     local until=$((SECONDS + patience))
-    until [[ $(get "$1") == 200 ]] && grep -qF -e "$2" page && ! grep -q 'Results may\|being indexed' page; do
+    local incomplete='results may be incomplete: .*(did not respond in time|too busy)|being indexed'
+    until [[ $(get "$1") == 200 ]] && grep -qF -e "$2" page && ! grep -qE "$incomplete" page; do
         ((SECONDS < until)) || fail "$1 does not show '$2': $(cat page)"
         sleep 0.2
     done

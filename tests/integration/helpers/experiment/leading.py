@@ -107,7 +107,7 @@ def test_only_the_class_reaches_the_server_and_it_repeats_without_a_guest_that_l
         same([serves(leader, host) for host in (1, 2, 3, 4)], [True, True, True, False])
         second.tell("leave", "it is late")
         leader.says("Repeat the experiment without pc3 (127.0.0.3)?")
-        leader.says("With one server, P0 sent")
+        leader.says("In the centralised case, P0 sent")
         report = leader.report("R/incomplete-1")
         same((report["incomplete"], len(report["runs"])), ("pc3 (127.0.0.3) has left: it is late", 1))
         leader.guests = [first]

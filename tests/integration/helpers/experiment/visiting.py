@@ -94,7 +94,7 @@ def test_each_end_leaves_no_peer_and_no_file():
         next(guest.temp.glob("*/*/p1")).joinpath("rfc1.txt").write_bytes(TEXTS[0].upper())
         guest.polls.send("check 1")
 
-    no_part = "the leader sent a request that is not part"
+    no_part = "received an unexpected request from the leader"
     ends = [
         (lambda: guest.process.send_signal(signal.SIGINT), 130, "interrupted by the user"),
         (lambda: guest.process.send_signal(signal.SIGTERM), 143, "interrupted by the user"),
@@ -104,7 +104,7 @@ def test_each_end_leaves_no_peer_and_no_file():
         (lambda: guest.polls.send("probe", 0, 2**26 + 1), 1, no_part),
         (lambda: guest.polls.send("get 1 2 127.0.0.1:9"), 1, no_part),
         (lambda: guest.polls.send("result ".ljust(65536, "x")), 1, no_part),
-        (lambda: guest.polls.send("get 1 0 127.0.0.1:11"), 5, "differs from the size that the leader announced"),
+        (lambda: guest.polls.send("get 1 0 127.0.0.1:11"), 5, "does not match the size announced by the leader"),
         (spoil, 5, "differs from the original"),
     ]
     for happen, status, reason in ends:
@@ -139,7 +139,7 @@ def test_a_repeat_may_have_other_documents_but_not_more_bytes():
         guest.requests.sock.sendall(b"text")
         same(guest.event(guest.requests.line())["event"], "listening")
         same(guest.order("reset"), "clean 7")
-        assert "not part of" in guest.order(LIST[0], LIST[1].replace(" 10 ", " 11 "))
+        assert "unexpected request" in guest.order(LIST[0], LIST[1].replace(" 10 ", " 11 "))
         guest.ends(1)
 
 
