@@ -113,10 +113,10 @@ static size_t rows_for_hits(struct inquiry *in, const struct search_results *r,
     if (in->where->options->set[OPT_LIMIT].source != SOURCE_DEFAULT)
         return SIZE_MAX;
     const size_t same = strlen(events_same_options(in->events, "p2pdi read").text);
-    const char *last_line =
-        "To read the top result, run `p2pdi 9111#4.2.1`. Use -n 10 to list more.";
+    const size_t last_line = strlen("To read the top result, run `p2pdi 9111#4.2.1`.") +
+                             (r->count > 1 ? strlen(" Use -n 10 to list more.") : 0);
     if (same > 0) /* these words may push the last line into another row */
-        taken += rows_of(strlen(last_line) + same) - 1;
+        taken += rows_of(last_line + same) - 1;
     if (gaps->lacks_standing)
         taken += rows_of(strlen("(" RFC_UNKNOWN_SENTENCE ")"));
     for (size_t i = 0; i < gaps->count; i++)
