@@ -31,7 +31,7 @@ expect 4 nothing check src --format baseline --share empty --classic
 # Blanks do no harm. Entries that match nothing are counted, but only those of the named paths.
 { echo && sed 's/ / \t/g; s/.*/ & \n /' base.log && printf '%s obsolete 10 00000000\n' src/gone src/gone src2/a; } >loose
 expect 0 unused check src ./src/marked --baseline loose "${own[@]}"
-has unused.err 'accepted: 10, findings: 0' '2 baseline entries match no findings'
+has unused.err 'accepted: 10, findings: 0' '2 baseline entries do not match any finding'
 expect 0 unused check . --exclude '*.log,*.err,home' --baseline loose "${own[@]}"
 has unused.err '3 baseline entries'
 expect 0 unused check src/a --baseline loose "${own[@]}"

@@ -30,7 +30,7 @@ git init -q p/sub
 all='p/a.gen p/forced.gen p/modules/left/deep/a p/new/a p/new/b.gen p/src/a p/src/data/a p/sub/a.gen p/sub/b'
 kept='p/.ci/job p/forced.gen p/new/a p/src/a p/src/data/a p/sub/a.gen'
 reads "$kept" p -v
-has found.err 'skipped p/modules: git ignores it' 'skipped p/.venv: it is hidden' 'skipped: 7,'
+has found.err 'skipped p/modules: it is ignored by git' 'skipped p/.venv: it is hidden' 'skipped: 7,'
 GIT_DIR=$work/p/.git GIT_INDEX_FILE=.git/index reads "$kept" p # as in a hook
 GIT_LITERAL_PATHSPECS=1 reads "$kept" p
 reads p/new/a p/new/

@@ -24,7 +24,7 @@ for name in state library listen server clock; do
     check "$name" ok
 done
 check tethers ok
-[[ $line =~ [01]\ of\ [1-9][0-9]*\ possible ]] || fail "no numbers: $line"
+[[ $line =~ [01]\ persistent\ .*\ maximum\ of\ [1-9][0-9]* ]] || fail "no numbers: $line"
 has doctor.log '"name":"disk"'
 [[ -z $(ls -A a.rfcs) ]] || fail "the doctor leaves files in the library: $(ls -A a.rfcs)"
 has_not doctor.err warning

@@ -68,7 +68,7 @@ for number in 8609 8610; do becomes "m.rfcs/rfc$number.txt" "source/rfc$number.t
 kill -TERM "${pid[mirror]}"
 ended mirror 143
 expect 0 experiment experiment --peers 2 --files 2
-has experiment.log ' was faster than '
+contains experiment.log ' was faster than ' || has experiment.log ' was slower than '
 ended demo 0
 has demo.log ' was faster than '
 

@@ -105,7 +105,7 @@ rs=127.0.0.1:${asked[1]#*:}
 expect 4 get4 get 9999 "${asked[@]}"
 has get4.err 'RFC 9999 failed' "$b" '  try: '
 expect 4 ls4 ls 9999 --rs "$rs"
-has ls4.err 'no peer has 9999' '  try: p2pdi ls title 9999'
+has ls4.err "no peer has an RFC matching '9999'" '  try: p2pdi ls title 9999'
 
 # 5: a holder announces a wrong SHA-256, because its cache of hashes is damaged
 document liar.rfcs 8700

@@ -35,18 +35,18 @@ has two_screens.log SEARCHING 'p2pdi search how' READING 'p2pdi 9110#8.3'
 # A command's help only names the shared options, and has the defaults of that command.
 expect 0 search help search
 has search.log --limit --trust 'p2pdi help options'
-has_not search.log SIGNER ./rfcs
+has_not search.log SIGNER 'default: ./rfcs'
 expect 0 get help get
 has get.log '(default: ./rfcs)'
 has_not get.log 'in tunnels' 'tunnel traffic'
 expect 0 peer help peer
-has peer.log '(default: only with a network key)'
+has peer.log '(default: yes if a network key is set, otherwise no)'
 expect 0 tunnels help tunnels
 has tunnels.log --tunnel NAT
 expect 0 dashes help --tunnel
 has dashes.log --tunnel NAT
 expect 0 undo help undo
-has undo.log 'on a dashboard'
+has undo.log 'dashboard only'
 expect 2 bare_undo undo
 has_not bare_undo.err "peer -c"
 expect 0 options help options

@@ -11,7 +11,7 @@ mkdir -m 555 a.rfcs
 mkdir -m 0 closed
 P2PDI=$modest expect 1 denied peer -c 'get all' "${asked[@]}"
 has denied.err 'permission denied'
-has_not denied.err read-only
+has_not denied.err 'read-only file system'
 P2PDI=$modest expect 6 closed search walrus --share closed/rfcs
 has closed.err 'permission denied'
 chmod 755 a.rfcs closed
@@ -20,9 +20,9 @@ echo 'so is that of a named file, and every other error of the system'
 document closed 8609
 chmod 0 closed
 P2PDI=$modest expect 0 file read closed/rfc8609.txt --share first.rfcs
-has file.err '(permission denied); using the RFC it is named after'
+has file.err '(permission denied); using the RFC with the same number'
 P2PDI=$modest expect 6 top top --state closed/state
-has top.err 'permission denied'
+has top.err 'cannot access a state directory'
 chmod 755 closed
 ln -s circle circle
 touch plain
@@ -58,7 +58,7 @@ while read -r folder cause; do
 done <<'END'
 pdf only as PDF
 packed such as rfc8609.txt.gz: it is compressed
-empty rfc8609.txt, which cannot be used: it is empty
+empty an unusable file, rfc8609.txt: it is empty
 secret permission denied
 END
 P2PDI=$modest expect 4 unusable read 8609 --share secret
@@ -67,7 +67,7 @@ mkdir mixed
 cp pdf/rfc8609.pdf mixed
 echo '<!DOCTYPE html><html><body>Not found</body></html>' >mixed/rfc8610.txt
 expect 2 unusable experiment --rfcs mixed
-has unusable.err 'rfc8610.txt, which cannot be used' 'web page'
+has unusable.err 'an unusable file, rfc8610.txt' 'web page'
 expect 6 unusable sign --with librarian --share packed
 has unusable.err gunzip
 expect 6 unusable update --from packed --share f.rfcs

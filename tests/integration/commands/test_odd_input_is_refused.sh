@@ -71,7 +71,7 @@ expect 6 state rs --listen 127.0.0.1:0 --state "$work/$(printf 'd%.0s' {1..250})
 expect 0 dash ls --rs "$rs" -- 8609
 expect 4 nothing ls --rs "$rs" 99999
 expect 4 wrongwords ls --rs "$rs" no such title
-has wrongwords.err 'no peer has no such title: the active peers were queried'
+has wrongwords.err "no peer has an RFC matching 'no such title': the active peers reported no matches"
 for words in 'document number' 'DOCUMENT 8609' RFC8609.txt '1, 8600-8609'; do
     # shellcheck disable=SC2086 # words, as a shell passes them
     expect 0 words ls --rs "$rs" $words
@@ -113,13 +113,13 @@ expect 1 unknown peer -c 'rfcquery 999' "${asked[@]}"
 expect 1 refused peer -c 'rfcquery 127.0.0.1:1' "${asked[@]}"
 expect 0 anyway peer -c "-rfcquery 127.0.0.1:1; rfcquery $b; index 'no such'; index 86??; get 8609 from $b; transfers" "${asked[@]}"
 cmp a.rfcs/rfc8609.txt b.rfcs/rfc8609.txt
-has anyway.err "no RFCs match 'no such': the active peers were queried"
+has anyway.err "no RFCs match 'no such': nothing was found on any active peer"
 expect 1 wait peer -c 'wait rfcs 5 timeout 0' "${asked[@]}"
 
 # rfcquery gets the list of peers by itself.
 fresh=(--rs "$rs" --listen 127.0.0.1:0 --share c.rfcs --state "$work/c.state")
 expect 0 atonce peer -c 'rfcquery; index document number; index no such' "${fresh[@]}"
-has atonce.err '1 peer is active' '1 RFCs known, 1 copies' 'no RFCs match no such: the active peers were queried'
+has atonce.err '1 peer is active' '1 RFCs known, 1 copies' 'no RFCs match no such: nothing was found on any active peer'
 has atonce.log 'The Test Document Number 8609'
 (($(wc -l <atonce.log) == 2)) || fail "an empty table was printed: $(<atonce.log)"
 expect 0 unasked peer -c 'index; pquery; index' "${fresh[@]}"

@@ -12,7 +12,7 @@ start_rs rs
 id=${pid[rs]}
 eventually test -S rs.state/rs/top
 second_rs
-has second.err "(process $id" 'p2pdi top' "kill $id,"
+has second.err "(process $id" 'p2pdi top' "kill $id to stop"
 has_not second.err suspended
 freeze "$id"
 second_rs
@@ -55,5 +55,5 @@ P2PDI=python3 start job -c "$as_job" \
 read -r -t "$patience" -u "${out[job]}" terminal
 event job listening
 second_peer
-has second.err " on $terminal)" "fg on $terminal;"
+has second.err " on $terminal)" "fg in terminal $terminal;"
 ended job 0

@@ -64,7 +64,7 @@ done
 
 # A reader that goes away is no error; a disk that is full is one.
 "$P2PDI" ls --rs "$rs" 2>closed.err | head -n 0
-! grep -qv 'standing unknown' closed.err || fail "a closed pipe: $(<closed.err)"
+! grep -qv 'RFCs shown may be obsolete' closed.err || fail "a closed pipe: $(<closed.err)"
 for closed in "ls --rs $rs" '--help'; do
     rc=0
     # shellcheck disable=SC2086 # words

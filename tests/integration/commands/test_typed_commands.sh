@@ -59,13 +59,13 @@ kill -KILL "${pid[c]}"
 wait "${pid[c]}" || true # until then its port still accepts connections
 unset 'pid[c]'
 expect 1 silent get all "${asked[@]}"
-has silent.err "no answer from $c (connection refused)" 'RFCs that no other peer has may be missing'
+has silent.err "no response from $c (connection refused)" 'some RFCs may be missing as a result'
 expect 1 told get all -v "${asked[@]}"
 has told.err "cannot fetch the index from $c: connection refused"
 expect 1 script peer -c 'get all; status' "${asked[@]}"
 has script.log 'registered: yes'
 expect 1 named get all from "$c" "${asked[@]}"
-has named.err "no answer from $c"
+has named.err "no response from $c"
 expect 0 known get 8609 "${asked[@]}"
 
 # A word at a wrong place leads to the line that works.

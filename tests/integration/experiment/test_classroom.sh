@@ -16,9 +16,9 @@ ended leader 0
 gone 0 2 3 4 5 6
 clean 1 2 3 4 5 6
 has leader.err 'pc6 (10.9.0.6) has joined (6 of 6' 'measuring the links' '[4/4] Task 3, swarm: downloading'
-said leader.log 'pc1, leader P0' 'pc6 (10.9.0.6) P5' 'signals arrived at most' 'The minimum time for these links was'
+said leader.log 'pc1, leader P0' 'pc6 (10.9.0.6) P5' 'received the signal within' 'against a theoretical minimum of'
 has guest3.err 'uses at most' '[4/4] Task 3, swarm: downloading'
-said guest3.log 'pc3 (10.9.0.3) P2' 'The swarm' 'The minimum time for these links was'
+said guest3.log 'pc3 (10.9.0.3) P2' 'The swarm' 'against a theoretical minimum of'
 (($(wc -l <all/files.csv) == 1 + 10 * (5 + 6 + 6 + 5))) || fail "$(<all/files.csv)"
 has all/report.html '&lt;b&gt;x&lt;/b&gt;&amp; [2J (10.9.0.2)'
 has_not all/report.html '<b>x'

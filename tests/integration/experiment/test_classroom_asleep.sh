@@ -19,7 +19,7 @@ say leader ''
 says guest3.err downloading
 
 kill -CONT "${pid[guest4]}"
-timeout "$patience" grep -q 'This computer will join if' <&"${out[guest4]}" || fail 'the latecomer is not told why it waits'
+timeout "$patience" grep -q 'If it is repeated, this computer' <&"${out[guest4]}" || fail 'the latecomer is not told why it waits'
 kill -INT "${pid[leader]}"
 ended leader 130
 gone 1 3 4

@@ -11,7 +11,7 @@ come 3 5
 ended leader 0
 gone 0 3 5
 clean 1 3 5
-has leader.err 'pc5 (10.9.0.5) is reached through the leader'
+has leader.err 'pc5 (10.9.0.5) cannot be reached directly, so the leader will relay'
 
 echo 'a user leaves before the start and during a run'
 lead --machines 3 --peers 3 --up 10k

@@ -30,7 +30,7 @@ if can_run_released "$released"; then
     lead hub --machines 3 --peers 3 --files 2 -q
     for name in anna emil; do on $name start $name experiment --join "$join"; done
     for name in leader anna emil; do ended $name 1; done
-    has emil.err "(${outer[emil]}) cannot reach" 'do not support tunnels'
+    has emil.err "(${outer[emil]}) cannot reach" 'tunnelling requires p2pdi 1.5'
     install_on emil "$program"
 fi
 
@@ -41,7 +41,7 @@ take_part anna ben carl
 has anna.err 'through the leader'
 for report in R/report.txt R/report.html; do
     said $report 'Answer: inconclusive' 'leader relayed' "--up $(($(field fair_up_bytes_per_s) / 1000))k"
-    has_not $report 'was faster'
+    has_not $report 'was faster' 'was slower'
 done
 python3 - <<'END'
 import json
@@ -63,7 +63,7 @@ says terminal.log --join
 join=$(grep -o "$hub:20001/[a-z0-9]*" terminal.log)
 for name in anna ben carl; do on $name start $name experiment --join "$join"; done
 says terminal.log 'Repeat the experiment with --up'
-has terminal.log "(${outer[carl]}) is reached through the leader"
+has terminal.log "(${outer[carl]}) cannot be reached directly, so the leader will relay"
 cp T/report.json first.json
 : >carl.err
 say leader y

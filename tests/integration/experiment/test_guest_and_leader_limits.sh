@@ -68,6 +68,6 @@ invitation=$(field join)
 for file in tmp/*/source/*; do echo 'One more line.' >>"$file"; done
 close_input third
 expect 5 cheated experiment --join "127.0.0.1:${invitation##*:}"
-has cheated.err 'differs from the size that the leader announced'
+has cheated.err 'does not match the size announced by the leader'
 ended third 1
 has third.log 'has left: the size of RFC 9000'

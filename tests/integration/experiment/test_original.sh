@@ -66,7 +66,7 @@ with_factor 2 expect 0 ls2 ls --classic --rs "$rs"
 has ls2.log 'Title of 91002' 91005
 with_factor 2 expect 0 get2 get all --classic --rs "$rs" --share got2.rfcs --state got2.state
 same got2.rfcs 91001 91006
-has get2.err 'RFC 91000 but does not send it' 'only UTF-8'
+has get2.err 'RFC 91000 but did not send it' 'only send UTF-8'
 rm theirs/91000_*
 say ours2 keepalive
 say ours2 leave

@@ -25,7 +25,7 @@ has_not names.log "$key"
 # Another machine gets it as people type it, and not with a typo or on the command line.
 [[ ${key:0:1} == 7 ]] && typo=8${key:1} || typo=7${key:1}
 add 2 "$typo" --key other
-has add.err 'the key has a typo'
+has add.err 'the key contains a typo'
 expect 2 argument key add "$key" --key other
 has_not argument.err "$key"
 [[ ! -e other ]] || fail 'a key that was refused is stored'
@@ -66,7 +66,7 @@ while read -r which says; do
 done <<END
 missing not found
 empty it contains no key
-damaged the key has a typo
+damaged the key contains a typo
 page it is a web page
 copy chmod o-rw copy
 . not a regular file

@@ -31,7 +31,7 @@ expect 6 doctor doctor "${rest[@]}" --state ok --share full --json
 check library failed "df -h full,"
 check library failed ' free, which is not enough'
 expect 6 full rs --listen 127.0.0.1:0 --state full
-has full.err 'no space left on the device' "  try: df -h full,"
+has full.err 'no space left on device' "  try: df -h full,"
 
 # also with the records of an earlier run: SQLite needs a little space to open them
 mount -t tmpfs -o size=1m none full
@@ -41,7 +41,7 @@ kill -TERM "${pid[before]}"
 ended before 143
 head -c 2000000 /dev/zero >full/fill 2>/dev/null || true
 expect 6 again rs --listen 127.0.0.1:0 --state full
-has again.err 'no space left on the device' "  try: df -h full,"
+has again.err 'no space left on device' "  try: df -h full,"
 umount full
 
 # little space is left; no file can be added
@@ -69,7 +69,7 @@ check library ok 'is read-only (read-only file system)'
 check disk note 'tmpfs: this is an in-memory file system'
 # a read-only library is served, without its empty files
 expect 0 serve peer "${rest[@]}" --state ok --share ro/lib -c 'index'
-has serve.err 'ro/lib: read-only file system; the library will be served, but nothing can be downloaded into it'
+has serve.err 'ro/lib: read-only file system; serving the library read-only, with downloads disabled'
 has serve.log 8609
 has_not serve.log 8610
 expect 6 state rs --listen 127.0.0.1:0 --state ro/rs

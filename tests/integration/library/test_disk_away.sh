@@ -19,7 +19,7 @@ umount 'my usb'
 for path in 'my usb/rfcs' "$work/my usb/./rfcs/" link; do
     expect 1 get get all "${peers[@]}" --share "$path"
     expect 1 update update --from b.rfcs --share "$path"
-    has update.err "nothing is mounted at $work/my usb" 'gone for good'
+    has update.err "nothing is mounted at $work/my usb" 'permanently removed'
 done
 
 echo 'doctor and status name the disk'
@@ -37,7 +37,7 @@ expect 1 update update --from b.rfcs --share 'my usb/rfcs'
 umount 'my usb'
 
 echo 'a note without an id protects, too'
-rm "$(sed -n 's/.*gone for good, run rm //p' update.err | tr -d "' ").id"
+rm "$(sed -n 's/.*permanently removed, run .rm //p' update.err | tr -d "'\` ").id"
 expect 1 update update --from b.rfcs --share 'my usb/rfcs'
 is_bare
 

@@ -29,9 +29,9 @@ device=$(python3 -c 'import os; d = os.stat("few").st_dev; print(os.major(d), os
 for type in ext4 9p; do
     printf '30 1 %s / /mnt rw shared:1 - %s tag rw\n' "${device}0" 9p "$device" $type >mounts
     DISK_MOUNTS=mounts ask 0 state few doctor --listen 127.0.0.1:0
-    has asked.log " $type: a peer"
+    grep -qE " $type: (file changes are detected|the library is rescanned)" asked.log || fail "$(<asked.log)"
 done
-has asked.log 'rescans every few seconds'
+has asked.log 'rescanned every few seconds'
 
 echo 'SMB keeps databases if its locks work'
 DISK_TYPE=0xfe534d42

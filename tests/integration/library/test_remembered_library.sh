@@ -20,7 +20,7 @@ sed -i 's/^Request for Comments: 8611.*/&\nObsoletes: 8609/' stick/rfc8611.txt
 echo "update says where it wrote, indexes, and names what to type"
 within 'first place' 0 update update --from "$work/stick"
 home="$here/first place/rfcs"
-has update.err "the library is $home, with 3 RFCs" 'p2pdi search WORDS' 'p2pdi read 8609'
+has update.err "library $home contains 3 RFCs" 'p2pdi search WORDS' 'p2pdi read 8609'
 within project 0 status status --json
 has status.log "\"library\":\"$home\"" '"rfcs":3' '"indexed":3' '"signed":false'
 
@@ -34,7 +34,7 @@ has info.log OBSOLETE
 within project 0 library library
 has library.err "$home"
 within project 3 get get 8610
-has get.err "p2pdi read, which uses your library $home"
+has get.err "p2pdi read, which works from any directory and uses your library in $home"
 [[ -z $(ls -A project) ]] || fail "reading has made $(ls -A project)"
 
 echo "an option or the configuration names another, and then only that counts"
@@ -76,7 +76,7 @@ answer() { # DIR WORD ARGUMENT...
     (cd "$1" && echo "$2" | script -qec "$(printf '%q ' "$P2PDI" update --from "$work/stick" "${@:3}")" /dev/null) >asked.log
 }
 answer agrees ''
-has asked.log "Your library is $home" "the library is $home,"
+has asked.log "Your library is $home" "library $home contains"
 [[ ! -e agrees/rfcs ]] || fail "a second library was begun"
 answer refuses n
 [[ -e refuses/rfcs/rfc8610.txt ]] || fail "no second library was begun"
@@ -85,7 +85,7 @@ has_not asked.log 'Y/n'
 
 echo "the variable that a user's systemd units set takes the remembered one, unless a library is named"
 P2PDI_REMEMBERED=yes within third 0 unit update --from "$work/stick"
-has unit.err "the library is $home,"
+has unit.err "library $home contains"
 P2PDI_REMEMBERED=yes within third 0 unit update --from "$work/few" --share named --search=no
 [[ $(ls third) == named ]] || fail "update has made $(ls third)"
 
@@ -119,7 +119,7 @@ echo "a library that is away stays remembered until another is filled"
 mv "$home" away
 mkdir "$home" # as the mount point of its disk
 within project 0 status status
-has status.log "the remembered library $home is missing"
+has status.log "the library last used by \`update\` or \`mirror\` ($home) is missing"
 rmdir "$home"
 mv away "$home"
 within project 0 back read 8610

@@ -69,7 +69,7 @@ has_not b.err 'rfc8621.txt is shared'
 ln -sf ../elsewhere/private b.rfcs/rfc-index.txt
 touch b.rfcs/mirror/rfc-index.txt
 expect 0 review library --share b.rfcs
-has review.log 'rfc-index.txt: it cannot be read: it is a symbolic link' 'mirror/rfc-index.txt: it is used only'
+has review.log 'rfc-index.txt: cannot read the file: it is a link' 'mirror/rfc-index.txt: it belongs in'
 
 # The real RFC 6312 has a misprinted heading, which no user can mend.
 document d.rfcs 6212

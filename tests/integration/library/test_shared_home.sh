@@ -63,7 +63,7 @@ sees_own_peer lab2
 on lab2 expect 0 top top --json
 has top.log "${port[lab2]}"
 on lab2 expect 6 twice peer --rs "$rs" --share library -c status
-has twice.err 'another p2pdi process is sharing it' "(process ${pid[lab2]}"
+has twice.err 'another p2pdi process is already sharing it' "(process ${pid[lab2]}"
 
 echo 'a computer with the same name is told apart by its boot id'
 mkdir -p clone/proc/sys/kernel/random

@@ -39,7 +39,7 @@ asks --share full.rfcs
 expect 2 year ls --since 99 --share full.rfcs
 if script -qec true /dev/null </dev/null >/dev/null 2>&1; then # there is a pseudo-terminal
     script -qec "stty cols 80; '$P2PDI' ls NAT --share full.rfcs" /dev/null </dev/null >screen.log
-    has screen.log 'NAT for Jars' '2 more'
+    has screen.log 'NAT for Jars' 'partial-word matches (2)'
     has_not screen.log Native
 fi
 
@@ -47,7 +47,7 @@ fi
 mkdir bare.rfcs
 sed 's/June 1999//' full.rfcs/rfc8601.txt >bare.rfcs/rfc8601.txt
 expect 4 nobody ls --author Nobody --share bare.rfcs
-has nobody.err 'authors are known only for the RFCs in this library'
+has nobody.err 'author information is available only for RFCs in this library'
 expect 4 undated ls --since 1990 --share bare.rfcs
 has undated.err 'their publication year is unknown: 1'
 # The filters read the first pages, also of texts that have just arrived.
@@ -63,7 +63,7 @@ start_peer full
 offer full 4
 asks --share empty --rs "$rs"
 asks --share empty --rs "$rs" --trust "$signer"
-has_not list.err unchecked
+has_not list.err unchecked 'could not be verified'
 
 shows "http://$at/list?title=NAT&author=&since=" 'NAT for Jars'
 has page 'are hidden (2)'

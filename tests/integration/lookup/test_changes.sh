@@ -115,7 +115,7 @@ signer librarian
 sign full.rfcs
 start_peer full
 offer full 6
-shows "http://$at/search?q=numbered+ring" 'This section may be updated by <a href="read/8630#section-2">'
+shows "http://$at/search?q=numbered+ring" 'This section may have been updated by <a href="read/8630#section-2">'
 shows "http://$at/search?q=nine+grams+ribbon" 'See also <a href="read/8631">'
 shows "http://$at/read/8620" '<a class="tag updated"'
 shows "http://$at/read/8610" 'href="8610-diff?section=1"'

@@ -89,7 +89,7 @@ read picture.txt|not a text file
 info empty.txt|file is empty
 read ./holder.rfcs|it is a directory
 read draft-04.txt#7|it has no section 7
-diff draft-04.txt|specify two RFCs, sections or existing files
+diff draft-04.txt|expected two RFCs, sections or existing files
 info draft-04.txt --bibtex|cannot be used with --bibtex
 END
 

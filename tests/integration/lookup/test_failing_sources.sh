@@ -23,7 +23,7 @@ document long 8602
 awk 'BEGIN { for (i = 0; i < 70000; i++) print "   A line of ordinary words, which is here again and again and again."
     print "   The zebra." }' >>long/rfc8602.txt
 expect 4 long search -q zebra --share long --rs "$rs"
-has long.err 'in 1 very long RFC, only the first 4 MiB are searched'
+has long.err '1 very long RFC was truncated to 4 MiB for searching'
 "$P2PDI" read 8602 --share long --rs "$rs" | tail -n 1 >long_read.log
 has long_read.log 'The zebra.'
 mkdir longer

@@ -47,7 +47,7 @@ start m mcp "${here[@]}"
 call m grammar '{"rfc":10,"rule":"lamp"}' '"isError":false' '# RFC 10' 'lamp = wick oil' '; 20#1 Oil'
 call m grammar '{"rfc":10,"section":"2"}' 'shade ='
 has_not reply.log 'lamp ='
-call m grammar '{"rfc":10,"rule":"lump"}' '"isError":true' 'no rule lump'
+call m grammar '{"rfc":10,"rule":"lump"}' '"isError":true' 'no rule named lump'
 ended m 0
 
 signer librarian

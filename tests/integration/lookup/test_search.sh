@@ -18,7 +18,7 @@ results() { sed -E 's/"t":[0-9.]+,//' "$1.log"; }
 # whole NAME ARGUMENT...: runs p2pdi, whose answer lacks nothing.
 whole() {
     expect 0 "$@"
-    ! grep -qvE 'searched for:|standing unknown' "$1.err" || fail "p2pdi ${*:2}: no whole answer"
+    ! grep -qvE 'searched for:|RFCs shown may be obsolete' "$1.err" || fail "p2pdi ${*:2}: no whole answer"
 }
 get() { curl -sS --noproxy '*' -o page -w '%{http_code}' "$@"; }
 

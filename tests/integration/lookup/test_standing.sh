@@ -102,7 +102,7 @@ while read -r -u 3 library rfc standing caveat; do
             only_if "$standing" updated "$updated"
         fi
         only_if "$caveat" date 2020-01-02
-        only_if "$caveat" unknown 'standing unknown'
+        only_if "$caveat" unknown 'RFCs shown may be obsolete'
     done 4<<<"${fronts:1}"
 done 3<<<"${facts:1}"
 
@@ -111,7 +111,7 @@ library=bare
 for front in 'info 10 20 30' 'search ring' ls 'tool search {"query":"ring"}' 'page ?'; do
     read -ra words <<<"$front"
     ask "${words[@]}"
-    [[ $(grep -o 'standing unknown' told | wc -l) == 1 ]] || fail "$front: $(cat told)"
+    [[ $(grep -o 'RFCs shown may be obsolete' told | wc -l) == 1 ]] || fail "$front: $(cat told)"
 done
 has told '"tag updated"'
 

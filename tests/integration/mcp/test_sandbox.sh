@@ -50,8 +50,8 @@ echo "a configuration in the default place wins, unless that drops the key or tr
 refuses() { boxed 2 refused "${@:2}" && has refused.err 'XDG_CONFIG_HOME is not set' "$1"; }
 mkdir -p home/.config/p2pdi
 echo 'workers = 5' >home/.config/p2pdi/config
-refuses 'the key in' rs -q --listen 127.0.0.1:0
-refuses 'the key in' read 8610
+refuses 'the network key in' rs -q --listen 127.0.0.1:0
+refuses 'the network key in' read 8610
 refuses 'trust' "${nightly[@]}" --key none
 P2PDI_KEY=none boxed 0 explicit read 8610 --trust none
 cp -p "$XDG_CONFIG_HOME/p2pdi/key" home/.config/p2pdi
@@ -73,9 +73,9 @@ chmod -R a-w home/moved home/.local # not the texts, which would then count as c
 chmod a-w home home/shelf
 boxed 0 found search marmalade
 has found.log 'RFC 8610' Marmalade
-! grep -qv 'standing unknown' found.err || fail "search says: $(<found.err)"
+! grep -qv 'RFCs shown may be obsolete' found.err || fail "search says: $(<found.err)"
 boxed 0 status status
-has status.log 'all texts are indexed'
+has status.log 'all RFCs are indexed'
 boxed 0 listed ls 8609
 (unset XDG_STATE_HOME XDG_CONFIG_HOME && start page open --json && event page page &&
     curl -fsS --noproxy '*' "$(field url)search?q=marmalade" >page.html; kill -TERM "${pid[page]}" && ended page 143)
@@ -101,7 +101,7 @@ has few.log 'RFC 8611'
 for number in {100..150}; do document home/shelf "$number" 1; done
 boxed 0 partial search marmalade --unlisted
 has partial.log 'RFC 8610'
-has partial.err 'missing from the search index, which cannot be updated'
+has partial.err 'missing from the search index, which is read-only'
 chmod -R u+w home
 
 echo "if the configuration is out of reach, the variable is named and no peer is asked"
@@ -115,4 +115,4 @@ has own.err 'XDG_CONFIG_HOME is not set'
 echo "naming the default place ends that"
 XDG_CONFIG_HOME=$HOME/.config expect 0 status status
 boxed 0 own read 8610
-! grep -qv 'standing unknown' own.err || fail "read says: $(<own.err)"
+! grep -qv 'RFCs shown may be obsolete' own.err || fail "read says: $(<own.err)"

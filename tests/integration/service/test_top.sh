@@ -84,4 +84,4 @@ for ((i = 0; i < patience * 20; i++)); do
     sleep 0.05
 done
 expect 6 other top --state other
-has other.err 'is running p2pdi 99.9' 'requires matching versions' 'restart the process'
+has other.err 'is running p2pdi 99.9' 'the versions must match' 'restart the process'

@@ -53,7 +53,7 @@ sign with_index
 rm with_index/rfc-index.txt
 "$P2PDI" get all --share with_index --rs "$rs" --state "$work/doctor.state" --trust "$signer" 2>get.err &&
     fail "get all says that it is done"
-once get.err 'no responding peer offers the edition of rfc-index.txt'
+once get.err 'none of the peers that responded has a copy of rfc-index.txt'
 
 # To a machine whose clock is behind, an index looks as this one does.
 start_rs future

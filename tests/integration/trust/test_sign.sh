@@ -59,13 +59,13 @@ has verify.err 'older than a list that this machine has already seen'
 update() { expect "$1" update update --from "$2" --share home --state "$work/at_home" --trust "$signer" "${@:3}"; }
 document unsigned 8607
 update 6 unsigned
-has update.err 'no list signed by a key in --trust'
+has update.err 'no list signed by a trusted key (--trust) was found'
 update 0 old
 verify 0 home at_home
 update 0 lib
 cmp lib/SHA256SUMS home/SHA256SUMS
 update 0 old
-has update.err 'older than a list' 'rfc8601.txt was rejected: it differs from the signed list'
+has update.err 'older than a list' 'rfc8601.txt was rejected: its hash does not match the signed list'
 cmp lib/SHA256SUMS home/SHA256SUMS
 cmp lib/rfc8601.txt home/rfc8601.txt
 update 0 unsigned
@@ -78,7 +78,7 @@ resign() { ssh-keygen -q -Y sign -f librarian -n "$@" <bad/SHA256SUMS >bad/SHA25
 cp -r lib bad
 sed -i /rfc8603/d bad/SHA256SUMS
 verify 5 bad none
-has verify.err 'modified after it was signed' 'no list signed by a --trust key'
+has verify.err 'modified after it was signed' 'no local list signed by a trusted key (--trust)'
 resign file
 verify 5 bad none
 has verify.err 'a different purpose'

@@ -24,7 +24,7 @@ cmp before/SHA256SUMS.sig lib/SHA256SUMS.sig
 cp before/rfc8601.txt lib
 expect 0 sign sign --with librarian --share lib
 sign lib other
-has sign.err 'signed by a different key'
+has sign.err 'but you are signing with'
 sign lib
 : >lib/SHA256SUMS
 expect 1 sign sign --with librarian --share lib

@@ -35,11 +35,11 @@ sed -i 's/^Request for Comments: 8602.*/&\nObsoletes: 8601/; $a\   The pigeon wa
 expect 0 believed info 8601 "${plain[@]}"
 has believed.log OBSOLETE
 expect 4 changed search pigeon "${trusting[@]}"
-has changed.err 'RFC 8602 in this library differs from the signed list'
+has changed.err 'RFC 8602 in this library is not shown because its hash does not match the signed list'
 expect 0 in_force info 8601 "${trusting[@]}"
 has_not in_force.log OBSOLETE
 expect 0 changed_info info -q 8602 "${trusting[@]}"
-has changed_info.err 'RFC 8602 in this library differs from the signed list'
+has changed_info.err 'RFC 8602 in this library is not shown because its hash does not match the signed list'
 
 # A text that the list does not name has a mark, although the signed index knows its RFC.
 document unlisted 8602
@@ -48,7 +48,7 @@ sign unlisted
 document unlisted 8601
 expect 0 unlisted read -q --json 8601 --share unlisted --state unlisted.state --rs "$rs" --trust "$signer"
 has unlisted.log '"unchecked":true'
-has unlisted.err 'the text of RFC 8601 is unchecked'
+has unlisted.err 'the text of RFC 8601 could not be verified'
 
 # A peer's index and errata do not count against the signed ones.
 document other.rfcs 8601
@@ -67,7 +67,7 @@ done
 expect 4 false_title ls false "${trusting[@]}"
 printf '%s\n' pquery rfcquery ls |
     "$P2PDI" peer --batch --listen 127.0.0.1:0 --state batch.state "${trusting[@]}" >batch.log 2>batch.err
-has batch.err 'titles of RFCs that are not in the library come from peers and are unverified'
+has batch.err 'titles of missing RFCs come from peers and are unverified'
 
 # A machine that has only the list shows what the peer says, with a mark.
 mkdir bare
@@ -75,7 +75,7 @@ cp mine/SHA256SUMS{,.sig} bare
 for command in 'info 8601' 'search document' 'read 8601'; do
     # shellcheck disable=SC2086
     expect 0 bare $command --share bare --rs "$rs" --trust "$signer"
-    grep -qi unchecked bare.log bare.err || fail "$command has no mark"
+    grep -qi -e unchecked -e 'could not be verified' bare.log bare.err || fail "$command has no mark"
 done
 expect 0 marked ls --json --share bare --rs "$rs" --trust "$signer"
 has marked.log '"unchecked":true'
@@ -90,8 +90,8 @@ say other quit
 ended other 0
 expect 0 edited info 8601 "${trusting[@]}"
 has edited.log 'The Test Document Number 8601'
-has edited.err 'rfc-index.txt is ignored because it differs from the signed list'
+has edited.err 'ignoring rfc-index.txt: its hash does not match the signed list'
 echo ls | "$P2PDI" peer --batch --listen 127.0.0.1:0 --state batch.state "${trusting[@]}" >edited_list.log 2>edited_list.err
 has edited_list.log 'The Test Document Number 8601'
 expect 0 edited_status status --share mine --trust "$signer"
-has edited_status.log 'no usable rfc-index.txt: it differs from the signed list'
+has edited_status.log 'no usable rfc-index.txt: its hash does not match the signed list'

@@ -40,17 +40,17 @@ has get.err 'signed list dated 20'
 "$P2PDI" doctor --rs "$rs" --listen 127.0.0.1:0 --share a.rfcs --state "$work/a.state" --trust "$signer" >doctor.log || true
 has doctor.log 'the signed list dated 20'
 get 0 a all
-has get.err 'skipped 1 RFC not in'
+has get.err 'skipped 1 RFC not on'
 diff -r -x .p2pdi -x rfc-index.txt right.rfcs a.rfcs
 cmp right.rfcs/rfc-index.txt a.rfcs/.p2pdi/rfc-index.txt
 get 4 a 8604
-has get.err 'not in the signed list of 20' --unlisted
+has get.err 'not on the signed list dated 20' --unlisted
 get 0 a 8604 --unlisted
 cmp wrong/rfc8604.txt a.rfcs/rfc8604.txt
 
 # A wrong copy here is named, replaced and kept, by `get` and by `verify --repair`.
 get 0 voted 8601
-has get.err 'not sharing rfc8601.txt: it differs from the signed list'
+has get.err 'not sharing rfc8601.txt: its hash does not match the signed list'
 cmp right.rfcs/rfc8601.txt voted.rfcs/rfc8601.txt
 cmp wrong/rfc8601.txt voted.rfcs/.p2pdi/replaced/rfc8601.txt.1
 mkdir b.rfcs
@@ -73,7 +73,7 @@ expect 0 first read 8601 --rs "$rs" --state "$work/first.state" --trust "$signer
 has first.log 'Line 200 of document 8601'
 expect 4 stranger read 8601 --rs "$rs" --state "$work/stranger.state" \
     --trust SHA256:0ho+W9H8XZIOxwDzztrOneSp49y4pOMxe/LjgGLp/90
-has stranger.err 'no list signed by a --trust key'
+has stranger.err 'cannot find a list signed by a trusted key (--trust)'
 for ((tries = 0; tries < patience; tries++)); do # until the holder has indexed it
     "$P2PDI" search document 8603 "${consult[@]}" >search.log 2>search.err || true
     ! grep -q unchecked search.log || break

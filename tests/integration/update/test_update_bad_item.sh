@@ -70,7 +70,7 @@ while read -r kind fault cause; do
 done <<'END'
 directory unreadable permission denied
 directory irreplaceable it cannot be stored in the library
-rsync unreadable the source cannot read it: Permission denied
+rsync unreadable it cannot be read at the source: Permission denied
 rsync irreplaceable it cannot be stored in the library
 web busy the site is busy
 web irreplaceable it cannot be stored in the library

@@ -33,7 +33,7 @@ zsh:1: command not found: rsync|rsync: [Receiver] safe_write failed to write 4 b
 Offending ED25519 key in known_hosts:1|Host key verification failed.|Host key verification failed
 END
 
-ignores="update ignores the \`down\` setting"
+ignores="update\` ignores the \`down\` setting"
 expect 0 plain update --from source --share library
 has_not plain.err "$ignores"
 P2PDI_DOWN=1m expect 0 variable update --from source --share library

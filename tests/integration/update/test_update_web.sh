@@ -17,7 +17,7 @@ rm a/rfc8602.txt
 echo '<html>Not Found</html>' >a/rfc8603.txt
 update 0 a "${mirror[@]}"
 [[ $(texts_asked) == 'rfc8602.txt rfc8603.txt' ]] || fail "it asked for $(texts_asked)"
-has update.err '28 RFCs were already present and not compared'
+has update.err '28 existing RFCs were not compared'
 mv a/below/rfc8601.txt a && rmdir a/below
 is_whole a
 

@@ -97,7 +97,7 @@ done
 update 1 e --from https://mirror.example:1
 has update.err 'if you are offline'
 update 1 e --from https://mirror.example/nothing
-has update.err 'does not have this file' '--from with a site'
+has update.err 'does not have this file' '--from at a site'
 echo 401 >site/rfc-index.txt.how
 update 1 e "${mirror[@]}"
 has update.err 'the site requires a login' netrc

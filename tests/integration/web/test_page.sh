@@ -36,14 +36,14 @@ page=http://$at/read
 
 # The successor is here, so the indexer finds the section in force.
 shows "$page/50" 'Replaced by: <a href="60#section-3" title="RFC 60: New Lofts'
-has page 'comparison of the texts' 'class="standing"><a class="top" href="#main">RFC 50</a> <span class="tag obsolete">'
+has page 'automatic text comparison' 'class="standing"><a class="top" href="#main">RFC 50</a> <span class="tag obsolete">'
 has_not page '50-compared'
 
 # The successor is at another peer. The page does not wait for it, but has a link to one that does.
 shows "$page/10" 'href="10-compared#section-2"'
 has_not page 'href="20#section-3"'
 shows "$page/10-compared" 'Replaced by: <a href="20#section-3"'
-[[ $(<page) == *'id="section-3"'*'found no section that replaces'* ]] || fail 'a section that is gone is not told'
+[[ $(<page) == *'id="section-3"'*'No replacement for this section was found'* ]] || fail 'a section that is gone is not told'
 
 shows "$page/30" 'Mentioned in RFCs that update this one: <a href="40#section-2"'
 has page 'there may be more' 'title="RFC 10: Pigeon Post · Experimental · Obsolete">RFC 10</a>' '<summary>BibTeX</summary><pre>@'
@@ -59,5 +59,5 @@ shows "http://$at/read/50-compared" 'Replaced by: <a href="60#section-3"'
 cp -r a.rfcs alone.rfcs
 start_rs other
 start_peer alone
-shows "http://$at/read/10-compared" 'a later RFC is not available'
-has_not page 'found no section'
+shows "http://$at/read/10-compared" 'one of the newer RFCs is not available'
+has_not page 'No replacement for this section'
