@@ -39,7 +39,7 @@ void story_judge_crowd(const struct story_get *get, struct story_result *result)
         if (!is_latecomer(get, peer))
             continue;
         result->latecomers++;
-        CHECK(!names(get, "error: no answer from", peer),
+        CHECK(!names(get, "error: no response from", peer),
               "false alarm: host %u blames the latecomer %u", get->machine, peer);
     }
 }

@@ -215,7 +215,7 @@ class Lab:
         require(self.has_library(name, outcome), f"the library is {self.library(name)}, not {outcome.library}")
         require(set(outcome.named) <= numbers_in(done.stdout + done.stderr), f"it does not name {outcome.named}")
         require(done.returncode == 0 or done.stderr, "it fails without a word")
-        require(done.returncode == 0 or not re.search("up to date|already in the library|already has", done.stderr),
+        require(done.returncode == 0 or not re.search("up to date|already has", done.stderr),
                 "it says it is done")
 
 
@@ -252,7 +252,7 @@ def batch(lab, name, new):
     """What the peer has heard before does not cut a get short."""
     before = lab.team.random.choice(["pquery", "-rfcquery", f"-get {model.FIRST}", f"-get {model.FIRST}-8602"])
     done = lab.run("peer", "-c", f"{before}; get all", "--listen", LISTEN, *lab.options(name, new))
-    done.stderr = done.stderr.replace("already in the library", "").replace("already has all requested", "")
+    done.stderr = re.sub("already has (everything that you|all) requested", "", done.stderr)
     lab.check(name, done, model.after_get(lab.team, new, lab.team.rfcs, "all"))
     check_index(lab, name, done)
 
@@ -341,7 +341,7 @@ def read(lab, name, new):
     versions = model.readable(lab.team, new, rfc)
     done = lab.run("read", str(rfc), *lab.options(name, new))
     if new.trusts and done.returncode == 0 and not (lab.team.gets_list(new) and rfc in lab.team.listed):
-        require("unchecked" in done.stderr, "a copy that no list has checked is not marked")
+        require("could not be verified" in done.stderr, "a copy that no list has checked is not marked")
     require((done.returncode == 0) == bool(versions) == bool(done.stdout), f"it should show one of {versions}")
     require(not versions or model.CUT in versions or f"End of {rfc}." in done.stdout, "the text is cut off")
 
@@ -356,7 +356,7 @@ def search(lab, name, new):
         done = lab.run("search", "--json", model.subject(rfc), *lab.options(name, new))
         found = [e["rfc"] for e in map(json.loads, done.stdout.splitlines()) if e["event"] == "hit"]
         require(found in ([], [rfc] * may) and (done.returncode == 0) == bool(found), "the answer is wrong")
-        if new.trusts and new.library.get(rfc) not in (None, model.RIGHT) and "differs from the signed" in done.stderr:
+        if new.trusts and new.library.get(rfc) not in (None, model.RIGHT) and "its hash does not match the" in done.stderr:
             return True  # it leaves that RFC out, and says so
         if must and not found:
             require(re.search("indexing|late|busy|not respond|silent", done.stdout + done.stderr), "it is not found")

@@ -87,7 +87,7 @@ get() {
 finished() {
     local code=0
     timeout "$patience" cat <&"${out[a]}" >>a.log # until it has ended
-    ! grep -q 'no answer from' a.err || code=1
+    ! grep -q 'no response from [0-9]' a.err || code=1
     ended a "$code"
 }
 

@@ -155,7 +155,7 @@ event holder registered
 answers no n 'get 8602'
 cmp away.rfcs/rfc8602.txt own.rfcs/rfc8602.txt
 answers none '' register # Enter alone
-says none.screen 'only downloads'
+says none.screen 'download-only mode'
 has_not rs.err 'peer 4'
 answers yes y register
 has rs.err 'peer 4 at 10.9.0.2:'
@@ -164,7 +164,7 @@ has yes.screen 'permanent' 'rs = '
 # The server for assistants asks nobody, even on a terminal, and sends no words there.
 call='{"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"search","arguments":{"query":"document"}}}'
 printf '%s\n\4' "$call" | timeout "$patience" script -qec "./beta mcp --state '$work/mcp.state'" /dev/null >mcp.screen
-has mcp.screen '--discover to send the search terms' '"isError":true'
+has mcp.screen '--discover to search its peers (they will see your search terms)' '"isError":true'
 has_not mcp.screen '[y/N]'
 
 # The server moves to another machine. A peer that may use any finds it there.

@@ -18,7 +18,7 @@ says in.log listening
 
 echo 'the server behind the forward is down'
 gets 3 anna all
-has get.log 'port forwarding or a proxy, the server behind it'
+has get.log 'any forwarded port or proxy points to a running server'
 server rs
 holder hub --listen :20001
 

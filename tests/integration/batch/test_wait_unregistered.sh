@@ -9,7 +9,7 @@ say member register 'wait peers 2'
 event member registered
 start_peer watcher
 say watcher 'wait peers 3' status
-says watcher.err 'not registered, so other peers cannot see it'
+says watcher.err 'not registered, so other peers cannot find it'
 for name in second third; do
     start_peer "$name"
     say "$name" register

@@ -21,11 +21,11 @@ while read -r status what from cause; do
     expect "$status" from peer "${asked[@]}" -c "rfcquery; get $what from $from"
     cat from.log >>from.err
     has from.err "$cause"
-    has_not from.err "$at" 'no reachable peer' 'already in the library' 'already has all' 'already has everything'
+    has_not from.err "$at" 'no reachable peer' 'already has every signed file' 'already has all' 'already has everything'
 done <<END
 1 8601 127.0.0.1:20009 refused
 1 8601 127.0.0.1:1 unreachable
-4 8601 $empty that peer does not have it
-4 8600-8602 $empty that peer does not have it
+4 8601 $empty the specified peer does not have the requested RFCs
+4 8600-8602 $empty the specified peer does not have the requested RFCs
 0 all $empty already has every RFC that the specified peer offers
 END

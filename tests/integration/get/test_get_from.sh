@@ -25,7 +25,7 @@ for peer in 1 "$holder"; do
     [[ -e only/rfc8608.txt && ! -e only/rfc8609.txt ]] || fail "--from $peer has got: $(ls only)"
 done
 expect 2 twice get all from 1 --from 2 --rs "$rs" --share only
-has twice.err "'from' and --from cannot be used together"
+has twice.err "'from' and the --from option cannot be used together"
 
 echo 'the named peer is asked for a range, although another peer is known to have all of it'
 mkdir twin.rfcs

@@ -37,7 +37,7 @@ sign master
 with_list() { cp master/SHA256SUMS* got; }
 
 document got 8601
-rs='' row 'No server is specified' 'already in the library' 8601
+rs='' row 'No server is specified' 'already has everything that you requested' 8601
 rs=127.0.0.1:1 row 'Neither a server nor' refused all
 
 # Only a running peer has a last list, so this row takes a script.
@@ -73,7 +73,7 @@ row 'Everything that you requested' '"files":2' all
 row 'Some of the RFCs' '1 of 2 RFCs failed (8602)' 8601 8602
 row 'None of the requested RFCs' 'nothing to download' 8602
 row 'A reference' 8609 8603 --with-references
-row 'no peer has a signed list' 'a list signed by a key given with --trust' all "${trust[@]}"
+row 'no peer has a signed list' 'a list signed by a trusted key (--trust)' all "${trust[@]}"
 with_list
 row 'is not in the signed list' 'cannot download RFC 8603' 8603 "${trust[@]}"
 with_list
@@ -100,18 +100,18 @@ row 'loses the vote' '"differing":1' all
 say ben keepalive status # ben has sent its index, so it has scanned its library
 event ben status
 crash ben
-row 'silent peer that has more' "no answer from $at" all
+row 'silent peer that has more' "no response from $at" all
 document got 8602
 row 'has no new RFCs' 'nothing is missing as a result' all
 cp master/* got
 row 'every file in the signed list' 'a newer list may exist' all "${trust[@]}"
 cp master/* got
-row 'at least one peer is silent' "no answer from $at" all "${trust[@]}" --unlisted
+row 'at least one peer is silent' "no response from $at" all "${trust[@]}" --unlisted
 start_peer ben
 offer ben 2
 crash ben
 document got 8602
-row 'does not know which RFCs' "no answer from $at" all
+row 'does not know which RFCs' "no response from $at" all
 
 document slow.rfcs 8700 20000
 start_peer slow --up 4k --compress never
@@ -133,6 +133,6 @@ event cut start
 kill -INT "${pid[cut]}"
 ended cut 130
 { listed 1 "$at" 1 && listed 2 "$anna" ''; } >rows
-row 'had planned' '(8700), offered only by a dead peer' all
+row 'had planned' '(8700) because all known holders are dead' all
 
 ! grep -vxFf tried table || fail 'these rows were not tried'

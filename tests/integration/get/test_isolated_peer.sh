@@ -28,7 +28,7 @@ holder mate
 eventually server_knows 8601
 gets 0 student all --trace
 has get.log '"ok":true'
-has get.err "no answer from ${outer[mate]}" 'nothing is missing as a result'
+has get.err "no response from ${outer[mate]}" 'nothing is missing as a result'
 # The search asks once, and so does the last look. A get that waits for the classmate would ask each second.
 (($(grep -c 'Holds: all' get.err) <= 2)) || fail 'the search does not end at the first excuse'
 
@@ -37,4 +37,4 @@ document mate.rfcs 8700
 eventually server_knows 8601,8700
 gets 0 student 8600-8650
 gets 1 student all
-has get.log '"ok":false' "no answer from ${outer[mate]}"
+has get.log '"ok":false' "no response from ${outer[mate]}"

@@ -75,7 +75,7 @@ expect 0 remember get 8601 --rs "$main" --listen 127.0.0.1:0 --share got --state
 kill -TERM "${pid[main]}"
 ended main 143
 begin_get "$main" all
-has get.err 'the peers it last listed'
+has get.err 'the last known peers'
 start_rs main --listen "$main"
 cp -r ben.rfcs carl.rfcs
 start_peer carl

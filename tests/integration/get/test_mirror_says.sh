@@ -19,7 +19,7 @@ says plain.err 'the mirror has 0 RFCs and is waiting for a peer'
 document samples.rfcs 90002
 start_peer samples
 offer samples 1
-says plain.err 'is waiting for a peer that offers RFCs as text files; it skips 1 generated sample'
+says plain.err 'is waiting for a peer that offers RFCs as text files; skipped 1 generated sample'
 say samples quit
 ended samples 0
 
@@ -29,7 +29,7 @@ sign a.rfcs
 mv a.rfcs/rfc861[12].txt .
 start_peer a
 offer a 3
-says plain.err 'the mirror has everything that the peers offer: 2 RFCs; it skips 1 generated sample'
+says plain.err 'the mirror has everything that the peers offer: 2 RFCs; skipped 1 generated sample'
 has_not plain.err 'RFC 8609 from'
 expect 0 status status --state plain.state
 has status.log 'plain.rfcs, with 2 RFCs' 'the mirror has everything' 'http://127.0.0.1:'

@@ -19,7 +19,7 @@ oversized() {
 names() {
     expect "$2" told "${@:3}"
     has told.err "$1"
-    has_not told.err 'protocol violation' 'not a peer' 'wrongly' 'later' 'has anything'
+    has_not told.err 'protocol violation' 'not a peer' 'wrongly' 'later' 'no other peer has any'
 }
 
 oversized head 0 100000000

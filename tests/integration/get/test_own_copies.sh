@@ -33,8 +33,8 @@ sed -i 's/Line 30 /Mine 30 /' mine/rfc8004.txt
 restart folder 4
 folder=$at
 expect 5 tie verify "${own[@]}"
-has tie.log "RFC 8003: the local copy differs from other peers' copies, but the vote is tied at one copy each" \
-    'RFC 8004: the local copy differs'
+has tie.log "RFC 8003 here differs from what others have, but the vote is tied at one copy each" \
+    'RFC 8004 here differs'
 has tie.err 'cannot determine which copy is correct for 2 RFCs' 'p2pdi update' 'third peer'
 has_not tie.err --repair
 expect 5 repair verify --repair --json "${own[@]}"

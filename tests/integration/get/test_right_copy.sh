@@ -46,7 +46,7 @@ for what in all '8001 8002 8004'; do
     is_right 8001 8002
     cmp a.rfcs/rfc8001.txt "$(kept get.err 8001)"
     cmp a.rfcs/rfc8002.txt "$(kept get.err 8002)"
-    has get.err 'RFC 8004: the local copy differs' '2 replaced; 1 local copy differs: see p2pdi verify (with the same '
+    has get.err 'RFC 8004 here differs' '2 replaced; 1 local copy differs: see p2pdi verify (with the same '
     has mine/rfc8004.txt 'My notes.'
 done
 
@@ -55,8 +55,8 @@ echo '<!DOCTYPE html><html><body>Not Found</body></html>' >mine/rfc8005.txt
 cp -p a.rfcs/rfc8001.txt mine
 cp -r mine before
 expect 5 verify verify "${own[@]}"
-has verify.log "RFC 8001: the local copy differs from other peers' copies, and is cut off" \
-    'RFC 8004: the local copy differs' 'RFC 8005: the local copy differs'
+has verify.log "RFC 8001 here differs from what others have, and is cut off" \
+    'RFC 8004 here differs' 'RFC 8005 here differs'
 diff -r before mine
 expect 0 repair verify --repair "${own[@]}"
 is_right 8001 8002 8003 8004 8005
@@ -72,7 +72,7 @@ for _ in 1 2; do
     event m replaced
     is_right 8001 8004
 done
-(($(grep -c 'RFC 8004: the local copy differs' m.err) == 1)) || fail "it was not said once"
+(($(grep -c 'RFC 8004 here differs' m.err) == 1)) || fail "it was not said once"
 
 # Beside the mirror, whose copy is ours and so has no vote.
 for name in a b; do

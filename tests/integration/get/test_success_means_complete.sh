@@ -46,7 +46,7 @@ offer killed 0
 kill -KILL "${pid[killed]}"
 ended killed 137
 on late 0 get all --trust "$signer" --json
-has said.err "no answer from $at" 'the signed list of 20'
+has said.err "no response from $at" 'the signed list dated 20'
 has said.log '"ok":true'
 on late 1 get all --trust "$signer" --unlisted --json
 has said.log '"ok":false'

@@ -239,7 +239,7 @@ def without_a_list_read_shows_only_a_local_copy_and_marks_it():
     for rfc, status in ("1", 4), ("2", 0):
         shown = command("read", rfc, "--rs", server.address, "--share", share, "--trust", "SHA256:" + "A" * 43)
         same((shown.returncode, "ocument" in shown.stdout), (status, status == 0), rfc)
-    assert "unchecked" in Path("command.err").read_text()
+    assert "could not be verified" in Path("command.err").read_text()
 
 
 @step
@@ -302,7 +302,7 @@ def doctor_tries_eight_peers_that_the_server_reaches_on_other_machines():
                           (server_of("127.0.0.1:2000", "10.9.0.1:2000", far[0]), ["1"]),
                           (server_of(*far, unreached=far), [])):
         report = command("doctor", "--rs", server.address, "--share", library()).stdout
-        same(re.findall(r"of (\d+) peers tested", report), tried, report)
+        same(re.findall(r"of the (\d+) peers tested", report), tried, report)
 
 
 @step

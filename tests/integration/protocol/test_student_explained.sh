@@ -27,15 +27,15 @@ explained 'column 2 of the header row must be Peer' 'Peer\tActive' 'Active\tPeer
 explained 'line 1: the line ends with CRLF' 'SHA-256\n' 'SHA-256\r\n'
 explained "line 2: Hostname must be a peer's IP address" 'Title\t127.0.0.1' 'Title\tthinkpad'
 explained 'line 3: the line does not end with LF' '(\t\w{64})\n\Z' '\1'
-explained 'or Content-Length is missing' Content-Length Length
+explained 'or the response has no Content-Length' Content-Length Length
 explained 'bytes of the body were received' 'LENGTH(\s+RFC)' 'MORE\r\nConnection: close\1'
-explained 'Delta that was not requested' 'LENGTH(\s+RFC)' 'LENGTH\r\nDelta: yes\1'
-explained 'not a single zstd frame' SHA-256: 'Content-Encoding: zstd\r\nSHA-256:'
+explained 'Delta response that was not requested' 'LENGTH(\s+RFC)' 'LENGTH\r\nDelta: yes\1'
+explained 'expected a single zstd frame' SHA-256: 'Content-Encoding: zstd\r\nSHA-256:'
 explained 'GET RFC returned status 400' '200 OK(\s+SHA)' '400 What\1'
 explained 'SHA-256 field is missing' SHA-256: Hash:
 explained 'SHA-256 field does not match the hash in the index' 'SHA-256: ....' 'SHA-256: 0000'
-explained 'SHA-256 field is not the hash of the body' Author Editor
-explained 'but Size in the index is' Author Authors
+explained 'SHA-256 field does not match the body' Author Editor
+explained 'but the index gives the size as' Author Authors
 explained 'bytes of the body were received' 'LENGTH(\s+Internet.*)\n' 'MORE\r\nConnection: close\1'
 
 student '(404 Not Found\r\n).*' '\1'

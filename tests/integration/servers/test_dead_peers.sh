@@ -46,7 +46,7 @@ kill -INT "${pid[cut]}"
 ended cut 130
 list 1 >rows
 expect 1 owed "${get[@]}"
-has owed.err '1 RFC is missing (8700), offered only by a dead peer'
+has owed.err '1 RFC is missing (8700) because all known holders are dead'
 expect 0 other_library "${get[@]}" --share d.rfcs
 expect 0 cancel peer -c 'cancel all' "${get[@]:2}"
 has cancel.err '1 download cancelled'

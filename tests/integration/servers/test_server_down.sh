@@ -3,7 +3,7 @@
 # shellcheck source=tests/integration/helpers/lib.sh
 source "$(dirname "$0")/../helpers/lib.sh"
 export P2PDI_STATE=$work/state P2PDI_SHARE=$work/own.rfcs
-REMEMBERED='the peers it last listed'
+REMEMBERED='the last known peers'
 
 # team NAME NUMBER [OPTION...]: a server NAME.rs, and a peer NAME with that RFC and the next two. Sets $rs.
 team() {

@@ -21,14 +21,14 @@ offer a 1
 there 0 named read 8601 --rs server.test:7000
 : >hosts
 there 0 named get 8601 --rs server.test:7000 --share named.rfcs
-has named.err 'the peers it last listed'
+has named.err 'the last known peers'
 cmp a.rfcs/rfc8601.txt named.rfcs/rfc8601.txt
 
 P2PDI_DISCOVER='' there 0 found read 8601
 kill -TERM "${pid[rs]}"
 ended rs 143
 P2PDI_DISCOVER='' there 0 found read 8601
-has found.err 'the peers it last listed'
+has found.err 'the last known peers'
 there 3 off read 8601 --discover=no
 
 # No server is named, so the machine is alone once these peers are gone.

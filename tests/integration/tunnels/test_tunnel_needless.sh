@@ -30,7 +30,7 @@ at anna nft delete table ip own
 
 echo 'doctor tries both addresses'
 ./p2pdi@carl doctor --rs "$rs" --share carl.rfcs >doctor.log 2>&1 || true
-has doctor.log 'this machine can reach every peer it tested (1)'
+has doctor.log 'this machine can reach all tested peers (1)'
 
 echo 'a stranger without the key has the second address here'
 at carl ip addr add 10.9.1.2/32 dev lo
