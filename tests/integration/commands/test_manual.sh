@@ -40,7 +40,7 @@ expect 0 get help get
 has get.log '(default: ./rfcs)'
 has_not get.log 'in tunnels' 'tunnel traffic'
 expect 0 peer help peer
-has peer.log '(default: yes if a network key is set, otherwise no)'
+has peer.log '(default: yes if a network key is set, otherwise'
 expect 0 tunnels help tunnels
 has tunnels.log --tunnel NAT
 expect 0 dashes help --tunnel
