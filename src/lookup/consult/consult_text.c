@@ -124,7 +124,7 @@ static enum di_err find_offers(struct text_request *l)
     l->errs = calloc(c->peer_count, sizeof *l->errs);
     if (l->rows == NULL || l->errs == NULL)
         return DI_NOMEM;
-    consult_step(c, "waiting for peers that are slow or still scanning their libraries");
+    consult_step(c, "waiting for peers that are slow or still scanning libraries");
     const enum di_err err = run_step(l, c->peer_count, ask_for_offer);
     c->lacks->starting = 0;
     for (size_t i = 0; i < c->peer_count; i++) {
