@@ -179,12 +179,12 @@ TEST(the_list_the_hits_and_the_reader_say_that_there_is_no_index)
     struct vt v;
 
     run(&v, 80, "long", "");
-    vt_play(&v,
-            (const struct vt_step[]){{0, NULL, SHOWS, "(1 here), standing unknown"},
-                                     {0, "fowls" ENTER, SHOWS, "library only; standing unknown"},
-                                     {0, ENTER, SHOWS, "  standing unknown"},
-                                     {0, "qq", SHOWS, "RFCs (1 here)"},
-                                     {0}});
+    vt_play(&v, (const struct vt_step[]){
+                    {0, NULL, SHOWS, "(1 here), may be obsolete"},
+                    {0, "fowls" ENTER, SHOWS, "library only; results may be obsolete"},
+                    {0, ENTER, SHOWS, "  may be obsolete"},
+                    {0, "qq", SHOWS, "RFCs (1 here)"},
+                    {0}});
     program_quit(&v);
 }
 
@@ -206,17 +206,17 @@ TEST(the_answer_of_a_search_fits_the_screen)
 
     for (size_t i = 0; i < sizeof(widths) / sizeof(widths[0]); i++) {
         run(&v, widths[i], "full", "search more to say");
-        vt_wait(&v, "shows more");
+        vt_wait(&v, "to list more");
 
-        const int last = vt_find(&v, "To read: p2pdi 900");
+        const int last = vt_find(&v, "To read the top result, run `p2pdi 900");
 
         vt_assert(&v, vt_find(&v, "RFC 900") == 0);
         assert_in_range(last, 16, 21); /* it leaves rows for the command and the prompt */
         vt_stop(&v);
     }
     run(&v, 80, "full", "search -n 10 more to say");
-    vt_wait(&v, "To read: ");
-    vt_assert(&v, vt_find(&v, "shows more") == -1);
+    vt_wait(&v, "To read the top result");
+    vt_assert(&v, vt_find(&v, "to list more") == -1);
     vt_stop(&v);
 }
 

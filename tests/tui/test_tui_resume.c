@@ -82,7 +82,7 @@ TEST_WITH(scripts_and_other_settings_leave_it_and_manual_waits, programs_prepare
     start_without_queue("--rs $RS --share $DIR/another");
 
     program_peer(&v, 40, 100, "mine", "--manual");
-    vt_wait(&v, "paused the queue from the last run, 2 RFCs");
+    vt_wait(&v, "the queue from the last run (2 RFCs) is paused");
     vt_wait(&v, "2 queued");
     vt_assert(&v, vt_find(&v, "PQUERY") == -1);
     resume();
@@ -106,7 +106,7 @@ TEST_WITH(a_queue_goes_on_only_with_its_key, programs_prepare, NULL)
     start_without_queue("--rs $RS --share $DIR/mine");
     /* While a team changes its key, a member has both. */
     program_peer(&v, 40, 100, "mine", "--manual --key $DIR/new.key --key $DIR/old.key");
-    vt_wait(&v, "paused the queue from the last run, 2 RFCs");
+    vt_wait(&v, "the queue from the last run (2 RFCs) is paused");
     end_all();
 }
 
@@ -219,7 +219,7 @@ TEST_WITH(the_last_steps_are_resumed_if_nothing_else_is_left, prepare_cut_copy, 
     choose("D");
     shell("cp -p $DIR/full/rfc9000[13].txt $DIR/mine");
     program_peer(&v, 40, 100, "mine", "--manual");
-    vt_wait(&v, "paused the queue from the last run:");
+    vt_wait(&v, "the queue from the last run is paused:");
     resume();
     wait_for_last_steps();
     end_all();

@@ -115,16 +115,15 @@ TEST(downloads_are_read_and_mistakes_explained)
         {0, "\177", SHOWS, "The Title of Number 1"},
         {0, "qx:bogus\r4", SHOWS, "unknown batch command 'bogus'"},
         {0, ":xyzzy\r", SHOWS, "unknown batch command 'xyzzy'; try: help"},
-        {0, ":help\r", SHOWS, "the commands are listed in the log"},
+        {0, ":help\r", SHOWS, "the list of commands in the log"},
         {0},
     };
 
     start_all();
     vt_play(&peer, steps);
     wait_logged("unknown batch command 'bogus'; try: ");
-    assert_false(is_logged("that command"));
     wait_logged("hold ");
-    wait_logged("wait peers N");
+    wait_logged("wait (peers N");
     kill(peer.child, SIGTERM);
     vt_wait_end(&peer);
     assert_int_equal(WEXITSTATUS(peer.status), 143);
@@ -208,7 +207,7 @@ TEST(each_command_is_answered_even_if_nothing_changes)
     press("s", "sync is off");
     vt_wait_gone(&peer, "sync  ");
     press("L", "left");
-    press("L", "cannot leave the server: this peer is not registered");
+    press("L", "cannot unregister: this peer is not registered");
     program_quit(&peer);
     program_quit(&holder);
     program_quit(&rs);
@@ -293,7 +292,7 @@ TEST(a_damaged_file_about_the_dashboard_is_ignored)
     assert_int_equal(system("printf 'theme = \\0\\377' >\"$DIR\"/empty-state/screen"), 0);
     program_peer(&peer, 24, 80, "empty", "");
     vt_wait(&peer, "2 RFC index");
-    wait_logged("/screen, so the default dashboard settings are used");
+    wait_logged("/screen: stored state is damaged; using the default dashboard settings");
     program_quit(&peer);
     program_quit(&rs);
 }

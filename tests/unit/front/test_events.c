@@ -110,7 +110,7 @@ TEST(a_failure_names_the_peers_with_each_reason)
                                    {addr_ipv4(10, 0, 0, 3, 3), SCHED_NOT_FOUND}};
     struct peer_event ev = {.kind = PEER_EV_FAILED, .rfc = 5, .tried = tried};
 
-    assert_event(ev, "failed", ",\"rfc\":5,\"tried\":[]", "RFC 5 failed: nobody has it\n");
+    assert_event(ev, "failed", ",\"rfc\":5,\"tried\":[]", "RFC 5 failed: no peer has it\n");
     ev.count = 1;
     assert_event(ev, "failed",
                  ",\"rfc\":5,\"tried\":[{\"from\":\"10.0.0.1:1\",\"why\":\"does not have it\"}]",

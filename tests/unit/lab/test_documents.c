@@ -113,6 +113,6 @@ TEST_WITH(a_library_is_laid_out_and_checked, make_dir, NULL)
     assert_int_equal(documents_check(seven, library, why), DI_MISMATCH);
     help_write_text(library, "rfc7.txt", "seven, and more");
     assert_int_equal(documents_check(seven, library, why), DI_MISMATCH);
-    assert_non_null(strstr(why, "it has 15 bytes, the original has 5"));
+    assert_non_null(strstr(why, "copy: 15 bytes, original: 5 bytes"));
     documents_close(&d);
 }

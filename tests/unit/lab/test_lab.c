@@ -141,7 +141,7 @@ TEST_HERE(faults_are_found_and_named)
     cfg.tasks = EXPERIMENT_BIT(EXPERIMENT_BEST);
     assert_fails("wrong bytes", DI_MISMATCH, "p1/rfc");
     assert_fails("wrong hash", DI_MISMATCH, "P1 downloaded RFC 9000");
-    assert_fails("garbage", DI_PROTOCOL, "P1 printed a line that is not a valid event:  [2J oops");
+    assert_fails("garbage", DI_PROTOCOL, "P1 printed an invalid event line:  [2J oops");
     assert_fails("dies", DI_PROTOCOL,
                  "P1 terminated prematurely (exit status 6): p2pdi: error: disk on fire");
     assert_fails("forgets", DI_PROTOCOL, "P1 reported 3 completed downloads instead of 6");

@@ -59,7 +59,7 @@ TEST(fields_are_read)
     assert_string_equal(ev.text, "RFC 7: 10.0.0.1:5 b [2Jusy; ? ?; ? ?");
     assert_int_equal(lab_event_parse("{" T "\"event\":\"failed\",\"rfc\":7,\"tried\":[]}", &ev),
                      DI_OK);
-    assert_string_equal(ev.text, "RFC 7: nobody has it");
+    assert_string_equal(ev.text, "RFC 7: no peer has it");
     assert_int_equal(
         lab_event_parse("{" T "\"event\":\"error\",\"what\":\"a\",\"why\":\"b\"}", &ev), DI_OK);
     assert_string_equal(ev.text, "a: b");

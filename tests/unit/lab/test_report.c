@@ -184,6 +184,7 @@ TEST_HERE(a_demo_that_is_left_early_reports_the_tasks_that_ended)
     assert_non_null(strstr(text(), "\nTask 1, centralised: 10.0 ms until"));
     assert_null(strstr(buf_bytes(&out), "Task 2"));
     assert_null(strstr(buf_bytes(&out), "faster"));
+    assert_null(strstr(buf_bytes(&out), "slower"));
     assert_null(strstr(buf_bytes(&out), "\n\n\n"));
     assert_non_null(strstr(buf_bytes(&out), "What to try next"));
 }
@@ -199,6 +200,7 @@ TEST_HERE(an_interrupted_task_is_reported_as_far_as_it_came)
     assert_non_null(strstr(text(), "best case: interrupted after 5.00 ms\n"));
     assert_non_null(strstr(buf_bytes(&out), "P1    0.00400  0.00420          2  100 kB\n"));
     assert_null(strstr(buf_bytes(&out), "faster than"));
+    assert_null(strstr(buf_bytes(&out), "slower than"));
     assert_null(strstr(buf_bytes(&out), "Answer:"));
     buf_clear(&out);
     report_demo(&out, &sample, "./p2pdi");
@@ -222,8 +224,8 @@ TEST_HERE(the_ratio_is_to_centralised_also_if_that_wins)
     make_small();
     sample.repeats[EXPERIMENT_CENTRALISED] = 0;
     sample.runs[EXPERIMENT_CENTRALISED]->peer[1].elapsed_us = 4000;
-    assert_result_says("The centralised case was faster than distributed (best case), which took "
-                       "0.00420 s compared with 0.00400 s, or 1.05 times as long.");
+    assert_result_says("Distributed (best case) was slower than the centralised case: it took "
+                       "0.00420 s compared with 0.00400 s, a ratio of 1.05.");
     sample.runs[EXPERIMENT_CENTRALISED]->peer[1].elapsed_us = 4201;
     assert_result_says(
         "Distributed (best case) and the centralised case were equally fast: both took 0.00420 s.");
@@ -238,7 +240,7 @@ TEST_HERE(a_difference_within_the_range_is_none)
     assert_result_says("0.00420  0.00400-0.00690");
     assert_result_says("(best case) was faster than the centralised case");
     sample.repeat_us[EXPERIMENT_BEST][1] = 7100;
-    assert_result_says("(best case) and the centralised case showed no clear difference");
+    assert_result_says("(best case) was not clearly faster or slower than the centralised case");
 }
 
 TEST_HERE(the_page_opens_with_question_picture_answer_and_chart)
@@ -246,9 +248,9 @@ TEST_HERE(the_page_opens_with_question_picture_answer_and_chart)
     static const char *const parts[] = {"one server or peer-to-peer?",
                                         "The four arrangements",
                                         "Answer: peer-to-peer was faster.",
-                                        "0.420 times as long",
-                                        "Time until the slowest peer",
-                                        "0.420 times as long",
+                                        "a ratio of 0.420",
+                                        "Time taken by the slowest peer",
+                                        "0.420x centralised",
                                         "<table>",
                                         "in 2019",
                                         ">Sum<"};
@@ -276,7 +278,7 @@ TEST_HERE(the_answer_follows_the_times)
         {5000, 2000, 6000, "Answer: peer-to-peer was faster, but not in every arrangement."},
         {5000, 7000, 6000, "Answer: a single server was faster."},
         {5000, 5001, 6000, "Answer: neither approach was clearly faster."},
-        {0, 2000, 4000, "Answering this requires results for the centralised case"},
+        {0, 2000, 4000, "Answering this question requires results for the centralised case"},
     };
 
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
@@ -321,9 +323,12 @@ TEST_HERE(the_links_explain_only_a_time_near_their_bound)
         int64_t bound_us;
         const char *words;
     } cases[] = {
-        {9000, "was 0.00900 s, and the run took 0.0100 s: the links were the bottleneck"},
-        {2000, "0.0100 s: much of the time was spent waiting"},
-        {20000, "0.0100 s: the links were faster than this bound assumes"},
+        {9000,
+         "0.0100 s, against a theoretical minimum of 0.00900 s, so the links were the bottleneck"},
+        {2000,
+         "0.0100 s, against a theoretical minimum of 0.00200 s, so much of the time was lost"},
+        {20000, "0.0100 s, against a theoretical minimum of 0.0200 s, so the links were faster "
+                "than assumed"},
     };
 
     make_small();

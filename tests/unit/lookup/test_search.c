@@ -230,8 +230,7 @@ TEST_WITH(an_rfc_that_is_named_is_searched_alone, shelf_setup, shelf_teardown)
     assert_string_equal(last_results.remark, "section 9 was not found in RFC 8601");
     shelf_rfc(*state, 8700, "Bulbs", "Obsoletes: 8601", BODY("No soot.", ""));
     assert_finds(*state, "rfc 8601 soot", "");
-    assert_string_equal(last_results.remark,
-                        "RFC 8601 is obsolete, and no other RFCs were searched");
+    assert_string_equal(last_results.remark, "only RFC 8601 was searched, and it is obsolete");
     assert_finds(*state, "rfc 8603 wicks", "");
     assert_string_equal(last_results.remark, "the text of RFC 8603 could not be searched");
 }

@@ -91,7 +91,7 @@ TEST(words_and_requirements_are_marked)
          "Requirements: 1 added, 1 unchanged.\n"},
         {WASH " Keepers MAY wash every perch weekly.", WASH,
          "Requirements: 1 removed, 1 unchanged.\n"},
-        {"| ring   | leg |", "| ring | leg   |", "changed: in the alignment of a diagram\n"},
+        {"| ring   | leg |", "| ring | leg   |", "changed: diagram alignment only\n"},
         {WASH, "Keepers SHALL wash every perch weekly.", "Requirements: 1 reworded.\n"},
         {WASH " Owners MAY sing. ", "Owners MAY sing. " WASH, "Requirements: 2 unchanged.\n"},
     };
@@ -133,7 +133,7 @@ TEST(the_overview_has_the_list_of_changes_and_then_each_section)
     assert_ptr_equal(strstr(text, "== 7002#4 Changes from RFC 7001\n"), text);
     assert_has(text, "Hawks are extinct.");
     assert_has(text,
-               "changed  7001#2 Post -> 7002#1\n         only in its subsections\n"
+               "changed  7001#2 Post -> 7002#1\n         subsections only\n"
                "same     7001#2.1 Rings -> 7002#1.1\n"
                "changed  7001#2.2 Letters -> 7002#1.2\n         0 of 12 words removed, 2 added\n"
                "unknown  7001#3 Hawks\n         no known successor; requirements: 1 removed\n");
@@ -154,7 +154,7 @@ TEST(what_is_new_or_still_stands_is_named)
     static const char *const cases[][3] = {
         {"Top\n\n" SECTION("1.  Feeding", FOOD " " WASH) SECTION("1.1.  Rings", RING), "",
          "new      7002#1.1 Rings\n"},
-        {"Top\n\n" SECTION("1.  Diet", FOOD " " WASH), "", "Diet\n         in its heading\n"},
+        {"Top\n\n" SECTION("1.  Diet", FOOD " " WASH), "", "Diet\n         heading only\n"},
         {"Top two\n\n" SECTION("1.  Feeding", FOOD), "top", "Top {+two+}"},
         {"Top\n\n" SECTION("1.  Feeding", FOOD " Keepers MAY wash every perch weekly.")
              SECTION("2.  Rings", RING "\n   " CAPSULE "\n   " WASH),
@@ -218,6 +218,6 @@ TEST(too_many_requirements_end_the_comparison_with_a_note)
     buf_append_char(&text, '\0');
     assert_has(
         diff(buf_bytes(&text), buf_bytes(&text), (struct rfc_diff_question){"", 0, ""}, WIDE),
-        "p2pdi stopped here");
+        "The comparison stops here");
     buf_fini(&text);
 }

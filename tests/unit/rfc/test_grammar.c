@@ -106,7 +106,7 @@ TEST(names_lead_to_their_rules)
         {"   drop = <oil, see RFC 200>\n", "drop", "oil = 1*drop-rfc200\ndrop-rfc200 = ", NULL},
         {"   oil = <oil except x, see RFC 200>\n", "oil", "oil = <oil except", "drop"},
         {"   a = oil\n\n   RFC 300 is old.\n   Take oil from RFC 200.\n", "a",
-         "; oil is from RFC 200", "wrong"},
+         "; oil is assumed to come from RFC 200", "wrong"},
         {"   oil =/ \"x\" ; RFC 200\n", "oil", "oil = 1*drop\n\n; #1 Wicks\noil =/ \"x\"", NULL},
         {"   a = loop ; RFC 200\n", "a", "loop = <loop, see RFC 200>\n", NULL},
         {"   a = b ; RFC 400\n", "a", "; RFC 400 could not be read\n; Not found: b\n", NULL},
@@ -125,14 +125,13 @@ TEST(a_grammar_is_whole_or_says_what_it_left_out)
     static const struct example examples[] = {
         {"   wick = \"x\"\n" PAGE "     \"y\"\n", "wick", "\"x\"\n  \"y\"\n", NULL},
         {"   wick = \"x\"\n" PAGE "     So it is\n     written.\n", "wick", "\"x\"\n", "So"},
-        {"   a = \"x\"\n   \"y\"\n", "a", "omitted the line that follows in the RFC: \"y\"\n",
-         NULL},
+        {"   a = \"x\"\n   \"y\"\n", "a", "the next line in the RFC was omitted: \"y\"\n", NULL},
         {RIVALS, "a", "b = \"near\"\n; b has a different definition in #2 Oil\n", "far"},
         {RIVALS, "", "b = \"near\"\n; b has a different definition in #2 Oil\n", "far"},
         {RIVALS, "c", "b = \"far\"\n; b has a different definition in #1 Wicks\n", "near"},
         {"   a = \"x\"\n   a =/ 'y'\n", "a", "; a has a definition that cannot be parsed in #1",
          NULL},
-        {"   a=1*b\n   c = (\n   d_e = a\n   f = g\n", "", "not ABNF: c, d_e, f\n", NULL},
+        {"   a=1*b\n   c = (\n   d_e = a\n   f = g\n", "", "may not be ABNF: c, d_e, f\n", NULL},
     };
     expect(examples, COUNT(examples), &(struct rfc_notes){0});
 }

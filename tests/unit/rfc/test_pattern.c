@@ -64,7 +64,7 @@ TEST(a_pattern_that_looks_like_numbers_is_explained)
 {
     static const char *const cases[][2] = {
         {"BCP 14", "specify the RFC number instead"},
-        {"8609 caching", "specify only numbers"},
+        {"8609 caching", "omit the words"},
         {"8600-10", "write 8600-8610"},
         {"missing", "index missing"},
     };

@@ -347,9 +347,9 @@ TEST(a_text_says_at_its_end_what_did_not_fit)
     static const char *const cases[][2] = {
         {TOP "`\n'The end.\n", "The end."},
         {TOP "`" SENTENCE "'The end.\n", "The end."},
-        {TOP "`a\n'", "!! The rest is omitted"},
-        {TOP "`\t\t\t\t\t\t\t\ta'", "!! The rest is omitted"},
-        {"`\f\n'", "!! The rest is omitted"},
+        {TOP "`a\n'", "!! The rest of this file is not shown"},
+        {TOP "`\t\t\t\t\t\t\t\ta'", "!! The rest of this file is not shown"},
+        {"`\f\n'", "!! The rest of this file is not shown"},
         {"Top\n\n`@.  A title of some words\n\n   Some more words.\n\n'",
          "!! This file has too many"},
         {TOP "`RFC 2, RFC 3, RFC 4, RFC 5\n'", "!! This file has too many"},
