@@ -59,7 +59,7 @@ for bad in 'cp cut_off' 'cp cut_between' 'cp future' 'ln -sf ../linked'; do
     $bad c.rfcs/rfc-index.txt
     echo '{"password": "secret"}' >c.rfcs/errata.json
     expect 0 review library --share c.rfcs
-    grep -qE 'rfc-index.txt: it (is |cannot be read: )' review.log || fail 'review.log does not name rfc-index.txt'
+    grep -qE 'rfc-index.txt: (it is |cannot read the file: )' review.log || fail 'review.log does not name rfc-index.txt'
     has review.log 'errata.json: it does not appear to be'
     start_peer c
     shows 8601

@@ -206,7 +206,7 @@ def test_a_fair_repeat_fills_half_of_the_leaders_link():
         first, _ = leader.gather(is_walled=True)
         leader.finish(3)
         leader.says("Repeat the experiment with --up 95k?")
-        leader.says("pc2 (127.0.0.2) is reached through the leader")
+        leader.says("pc2 (127.0.0.2) cannot be reached directly, so the leader will relay")
         leader.says("Answer: inconclusive")
         unfair = leader.report()
         same(unfair["fair_up_bytes_per_s"], 95000)
