@@ -356,7 +356,7 @@ def search(lab, name, new):
         done = lab.run("search", "--json", model.subject(rfc), *lab.options(name, new))
         found = [e["rfc"] for e in map(json.loads, done.stdout.splitlines()) if e["event"] == "hit"]
         require(found in ([], [rfc] * may) and (done.returncode == 0) == bool(found), "the answer is wrong")
-        if new.trusts and new.library.get(rfc) not in (None, model.RIGHT) and "its hash does not match the" in done.stderr:
+        if new.trusts and new.library.get(rfc) not in (None, model.RIGHT) and "hash does not match the" in done.stderr:
             return True  # it leaves that RFC out, and says so
         if must and not found:
             require(re.search("indexing|late|busy|not respond|silent", done.stdout + done.stderr), "it is not found")
