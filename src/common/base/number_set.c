@@ -50,6 +50,15 @@ bool number_set_add(struct number_set *s, uint32_t rfc)
     return true;
 }
 
+void number_set_remove(struct number_set *s, uint32_t rfc)
+{
+    const size_t i = number_set_place(s, rfc);
+    if (i == s->count || s->at[i] != rfc)
+        return;
+    s->count--;
+    memmove(s->at + i, s->at + i + 1, (s->count - i) * sizeof *s->at);
+}
+
 void number_set_add_all(struct number_set *s, const struct number_set *others)
 {
     for (size_t i = 0; i < others->count; i++)

@@ -17,6 +17,7 @@ struct number_set {
 void number_set_fini(struct number_set *s);
 /* Returns whether the number is new. Adding in ascending order is quickest. */
 bool number_set_add(struct number_set *s, uint32_t rfc);
+void number_set_remove(struct number_set *s, uint32_t rfc);
 void number_set_add_all(struct number_set *s, const struct number_set *others);
 /* Returns the index of the first number that is at least rfc. */
 size_t number_set_place(const struct number_set *s, uint32_t rfc);
