@@ -76,11 +76,20 @@ static enum di_err read_text(void *arg, uint32_t rfc, struct buf *out)
     return err == DI_OK && cards_judge_bytes(rfc, out) != TRUST_RIGHT ? DI_NOT_FOUND : err;
 }
 
-static void keep(struct db *db, const struct rfc_text *t, const struct sources *s)
+/*
+ * Returns the stamp for findings that lack an unreadable text. A page shows them as incomplete, and
+ * they are made again after the library's next change.
+ */
+static int64_t partial_stamp(const struct sources *s)
+{
+    return ~s->stamp;
+}
+
+static void keep(struct db *db, const struct rfc_text *t, const struct sources *s, int64_t stamp)
 {
     db_begin(db);
     db_set_note(db, NOTE_COMPARED, 0);
-    (void)db_run(db, "REPLACE INTO compared VALUES (?, ?, ?)", "uii", t->rfc, s->stamp,
+    (void)db_run(db, "REPLACE INTO compared VALUES (?, ?, ?)", "uii", t->rfc, stamp,
                  (int64_t)t->size_bytes);
     (void)db_run(db, "DELETE FROM finding WHERE rfc = ?", "u", t->rfc);
     for (size_t i = 0; i < s->notes.finding_count; i++) {
@@ -92,20 +101,17 @@ static void keep(struct db *db, const struct rfc_text *t, const struct sources *
     db_end(db);
 }
 
-/*
- * Stores nothing if one of the texts cannot be read, since a page would take the findings for
- * complete. They are tried again after the library's next change.
- */
+/* A text that cannot be read is tried again after the library's next change. */
 static void compare(struct fulltext *f, uint32_t rfc, struct sources *s)
 {
     const struct rfc_cancel cancel = {f->db.place.is_cancelled, f->db.place.arg};
     struct text_reader reader = {.cards = f->cards};
     struct rfc_text *t = NULL;
     db_fail(&f->db, rfc_findings_read(rfc, read_text, &reader, cancel, &t));
-    if (t != NULL)
+    if (t != NULL) {
         db_fail(&f->db, rfc_findings_add(&s->notes, t, RFC_FINDINGS_ALL, read_text, &reader));
-    if (t != NULL && !reader.has_failed)
-        keep(&f->db, t, s);
+        keep(&f->db, t, s, reader.has_failed ? partial_stamp(s) : s->stamp);
+    }
     rfc_text_free(t);
     rfc_notes_fini(&s->notes);
 }
@@ -143,11 +149,12 @@ bool fulltext_findings(struct fulltext *f, const struct rfc_text *t, struct rfc_
     if (!find_sources(f->cards, t->rfc, &s))
         return false;
     sqlite3_stmt *rows = db_ask(&f->db,
-                                "SELECT own, kind, later, section, title FROM compared"
+                                "SELECT own, kind, later, section, title, stamp FROM compared"
                                 " LEFT JOIN finding USING (rfc)"
-                                " WHERE rfc = ? AND stamp = ? AND size = ? "
+                                " WHERE rfc = ? AND stamp IN (?, ?) AND size = ? "
                                 " ORDER BY own, kind % ?, kind, later",
-                                "uiiu", t->rfc, s.stamp, (int64_t)t->size_bytes, 1U << RANK_SHIFT);
+                                "uiiiu", t->rfc, s.stamp, partial_stamp(&s), (int64_t)t->size_bytes,
+                                1U << RANK_SHIFT);
     for (; db_next(&f->db, rows); is_kept = true) {
         struct rfc_finding found = {.from = db_u32(rows, 0),
                                     .kind = db_u32(rows, 1) % (1U << RANK_SHIFT),
@@ -157,6 +164,7 @@ bool fulltext_findings(struct fulltext *f, const struct rfc_text *t, struct rfc_
         (void)text_clean(found.title, sizeof found.title, slice_of(db_text(rows, 4)));
         if (found.rfc != 0 && found.from < t->section_count)
             s.is_whole &= rfc_notes_add_finding(notes, &found);
+        s.is_whole &= sqlite3_column_int64(rows, 5) == s.stamp;
     }
     return is_kept && s.is_whole;
 }

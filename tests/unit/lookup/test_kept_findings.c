@@ -83,8 +83,7 @@ ssize_t __wrap_pread(int fd, void *p, size_t n, off_t at)
     return -1;
 }
 
-TEST_WITH(findings_are_not_kept_without_a_later_text_that_is_unreadable, shelf_setup,
-          shelf_teardown)
+TEST_WITH(an_unreadable_later_text_costs_only_its_own_findings, shelf_setup, shelf_teardown)
 {
     const struct shelf *shelf = *state;
     char path[PATH_MAX];
@@ -92,16 +91,18 @@ TEST_WITH(findings_are_not_kept_without_a_later_text_that_is_unreadable, shelf_s
 
     shelf_rfc(*state, 1, "Pigeons", "", OLD);
     shelf_rfc(*state, 2, "Pigeons", "Obsoletes: 1", "1.  Diet" FOOD);
+    shelf_rfc(*state, 4, "Pigeon Lofts", "Updates: 1", "1.  Lofts\n\n   Keep them dry.\n");
     assert_false(look(shelf, false).is_whole);
-    (void)snprintf(path, sizeof path, "%s/rfc2.txt", shelf->library);
+    (void)snprintf(path, sizeof path, "%s/rfc4.txt", shelf->library);
     assert_int_equal(stat(path, &st), 0);
     bad_size = (size_t)st.st_size;
-    const bool is_whole = look(shelf, true).is_whole;
+    const struct kept partial = look(shelf, true);
     bad_size = 0;
-    assert_false(is_whole);
+    assert_false(partial.is_whole);
+    assert_string_equal(partial.successor.title, "Diet");
 
     shelf_rfc(*state, 3, "Doves", "", OLD);
-    assert_string_equal(look(shelf, true).successor.title, "Diet");
+    assert_true(look(shelf, true).is_whole);
 }
 
 TEST_WITH(the_parts_of_a_split_section_are_kept_in_their_order, shelf_setup, shelf_teardown)
