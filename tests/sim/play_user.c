@@ -131,6 +131,17 @@ static void run_typed(void *text)
     end_command(batch_end(&s, code));
 }
 
+static void run_start(void *text)
+{
+    struct batch_session s = {
+        .peer = task_proc()->peer, .events = &events, .at_prompt = true, .is_automatic = true};
+
+    peer_watch(s.peer);
+    const enum cli_exit code = script_run_text(&s, SCRIPT_OPTION, 1, slice_of(text));
+
+    end_command(batch_end(&s, code));
+}
+
 static void on_resumed(void *arg, bool has_work, size_t count)
 {
     char line[40];
@@ -195,6 +206,12 @@ static void run(struct host *h, const char *text)
 static void type(struct host *h, const char *text)
 {
     begin_command(h, run_typed, text);
+}
+
+static void opens(struct host *h, const char *text)
+{
+    (void)text;
+    begin_command(h, run_start, "register; pquery; rfcquery");
 }
 
 static void dashboard(struct host *h, const char *text)
@@ -420,6 +437,7 @@ const struct play_verb play_user_verbs[] = {
     /* Each of these four sets the mark, and gives its command a tenth of a second to begin. */
     {"run", run},             /* a script, with its end */
     {"type", type},           /* a line at a dashboard */
+    {"opens", opens},         /* the commands that a dashboard runs at its start */
     {"dashboard", dashboard}, /* keeps and resumes the queue; "paused": as with --manual */
     {"repairs", repairs},     /* gets all, as `verify --repair` does, and prints the result */
     {"verbose", verbose},     /* prints the log from the level "info" on */
