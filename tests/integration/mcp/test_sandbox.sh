@@ -75,7 +75,7 @@ boxed 0 found search marmalade
 has found.log 'RFC 8610' Marmalade
 ! grep -qv 'RFCs shown may be obsolete' found.err || fail "search says: $(<found.err)"
 boxed 0 status status
-has status.log 'all RFCs are indexed'
+has status.log 'all texts are indexed'
 boxed 0 listed ls 8609
 (unset XDG_STATE_HOME XDG_CONFIG_HOME && start page open --json && event page page &&
     curl -fsS --noproxy '*' "$(field url)search?q=marmalade" >page.html; kill -TERM "${pid[page]}" && ended page 143)
