@@ -164,8 +164,8 @@ bool trust_is_other_newer(struct slice field, struct sha256 *signer, char what[T
         return false;
     sshsig_format_signer(signer, name);
     sums_format_date(serial, date);
-    (void)snprintf(what, TRUST_WHAT_SIZE,
-                   "a list dated %s and signed by %s, a key that is not in --trust", date, name);
+    (void)snprintf(what, TRUST_WHAT_SIZE, "a list dated %s and signed by the untrusted key %s",
+                   date, name);
     return true;
 }
 

@@ -279,7 +279,7 @@ static void write_remark(const struct search_state *s, struct search_results *r)
         (void)snprintf(out, size, "only the first %d words are used, with at most %d wildcards (*)",
                        QUERY_TERMS_MAX, QUERY_PREFIXES_MAX);
     else if (r->count > 0 && !r->has_all_words && !query_is_place(q))
-        (void)snprintf(out, size, "%s exactly these words; showing the closest matches",
+        (void)snprintf(out, size, "%s all of these words as typed; showing the closest matches",
                        q->is_within ? "none of the specified RFCs contains" : "no RFC contains");
 }
 

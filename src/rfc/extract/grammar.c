@@ -93,8 +93,7 @@ static void write_namesakes(struct collection *c, const struct item *it)
         } else if ((r->is_broken || it->rule == NULL || r->sum != it->rule->sum) &&
                    (told == NULL || told->section != r->section)) {
             buf_printf(c->out, "; %.*s has %s in ", (int)r->name.n, r->name.p,
-                       r->is_broken ? "a definition that cannot be parsed"
-                                    : "a different definition");
+                       r->is_broken ? "an invalid definition" : "a different definition");
             write_place(c->out, s, r);
             told = r;
         }

@@ -129,8 +129,7 @@ TEST(a_grammar_is_whole_or_says_what_it_left_out)
         {RIVALS, "a", "b = \"near\"\n; b has a different definition in #2 Oil\n", "far"},
         {RIVALS, "", "b = \"near\"\n; b has a different definition in #2 Oil\n", "far"},
         {RIVALS, "c", "b = \"far\"\n; b has a different definition in #1 Wicks\n", "near"},
-        {"   a = \"x\"\n   a =/ 'y'\n", "a", "; a has a definition that cannot be parsed in #1",
-         NULL},
+        {"   a = \"x\"\n   a =/ 'y'\n", "a", "; a has an invalid definition in #1", NULL},
         {"   a=1*b\n   c = (\n   d_e = a\n   f = g\n", "", "may not be ABNF: c, d_e, f\n", NULL},
     };
     expect(examples, COUNT(examples), &(struct rfc_notes){0});

@@ -75,7 +75,7 @@ enum key_context {
     X(FIND, SEARCH, RFCS, 'f', 0, 0, "f",                                                          \
       "search the full text of RFCs as you type. On a peer, the finished query is also sent to "   \
       "other peers")                                                                               \
-    X(NUMBER, SEARCH, LIBRARY, 0, 0, 0, "0-9", "enter an RFC number in the library list")          \
+    X(NUMBER, SEARCH, LIBRARY, 0, 0, 0, "0-9", "in the library list, go to an RFC by number")      \
     X(FILTER, TABLE, TABLE, '\\', 0, 0, "\\",                                                      \
       "filter rows by text; RFC lists accept a range (A-B) or words")                              \
     X(SORT_LEFT, TABLE, TABLE, '<', 0, 0, "<", "sort by the column to the left")                   \

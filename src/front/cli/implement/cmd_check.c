@@ -443,7 +443,7 @@ static enum cli_exit print(struct check *c, const struct options *o)
 
 static enum cli_exit load_baseline(struct check *c, const char *path)
 {
-    const char *hint = "p2pdi check . --format baseline >FILE to create a baseline";
+    const char *hint = "create a baseline with `p2pdi check . --format baseline >FILE`";
     char *text = NULL;
     size_t line = 0;
     enum di_err err = text_file_read(path, BASELINE_MAX, &text);
