@@ -187,6 +187,25 @@ static void append_words(struct buf *out, const char *word, size_t count)
         buf_printf(out, "%s%zu%s", word, i, i % 8 == 7 ? "\n   " : " ");
 }
 
+/* Reading past the last word has an effect only at some lengths, unless a sanitizer is in use. */
+TEST(a_changed_word_is_marked_in_a_section_of_any_length)
+{
+    for (size_t count = 8; count < 100; count++) {
+        struct buf texts[2];
+
+        for (size_t i = 0; i < COUNT(texts); i++) {
+            buf_init(&texts[i], 4096);
+            buf_append_str(&texts[i], i == 0 ? "Old " : "New ");
+            append_words(&texts[i], "a", count);
+            buf_append_char(&texts[i], '\0');
+        }
+        assert_has(diff_of_bodies(buf_bytes(&texts[0]), buf_bytes(&texts[1]), WIDE),
+                   "[-Old-] {+New+} a0");
+        for (size_t i = 0; i < COUNT(texts); i++)
+            buf_fini(&texts[i]);
+    }
+}
+
 TEST(a_long_change_is_given_up_but_a_long_section_is_not)
 {
     struct buf texts[3];

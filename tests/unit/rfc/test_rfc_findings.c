@@ -209,6 +209,7 @@ TEST(the_list_of_changes_is_known_by_its_title)
         {{"Key Exchange", "Major Differences from TLS 1.2", "Routing Changes"}, 2},
         {{"Changes in RFC 7231 Relative to RFC 2616", "Differences from RFCs 7230 and 7231", ""},
          2},
+        {{"Lofts", "Changes since the 1999 Version", ""}, 2},
         {{"Differences from OSPF", "Changes from RFC 72310", "Updates to Registries"}, 0},
     };
 

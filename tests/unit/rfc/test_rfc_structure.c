@@ -80,6 +80,12 @@ TEXT_TEST(headings_of_every_age_are_found)
         {"1.  Old" WORDS "1.1.  Change" WORDS "   1.6.  Quoted" WORDS "2.  New" WORDS,
          "1=Old;1.1=Change;2=New;"},
         {"1. One\n\n2. Two\n\n1. One" WORDS "2. Two" WORDS, "1=One;2=Two;"},
+        /* An initial is not the letter of an appendix. */
+        {"   1.  Author" WORDS "   Q. Doe" WORDS, "1=Author;"},
+        /* The title below "CHAPTER 1" is not another heading. */
+        {"                               CHAPTER 1\n\n                                A  LOFT" WORDS
+         "                               CHAPTER 2\n\n                                 BIRDS" WORDS,
+         "1=A LOFT;2=BIRDS;"},
         /* No number is given twice. */
         {"1.  One" WORDS "2.  Two" WORDS "3.  End" WORDS "2.  Again" WORDS,
          "1=One;2=Two;3=End;=2. Again;"},
@@ -250,6 +256,10 @@ TEXT_TEST(paragraphs_flow_and_all_else_keeps_its_shape)
         {"   Name     Value that the sender has to put into each of its messages\n   Type     "
          "Any.\n",
          "S2"},
+        {"   sender  waits for an answer and then sends the next message to the\n"
+         "   keeper  looks at each of the messages and keeps a copy of it all too\n"
+         "   pigeon  flies home.\n",
+         "S3"},
         {"   rule = first second third fourth fifth sixth seventh eighth ninth\n          tenth\n",
          "S2"},
         {"   To: loft\n   Subject: seeds\n", "S2"},
@@ -266,6 +276,7 @@ TEXT_TEST(paragraphs_flow_and_all_else_keeps_its_shape)
         {"   |  a bird is not |\n   |  in the loft   |\n", "S2"},
         /* Definitions and labels, unless they belong to a table or a drawing. */
         {"   Jane Doe\n   Example Inc.\n", "P1P1"},
+        {"   The loft is kept by\n\n     Jane Doe\n", "P1P1"},
         {"   <perch>\n      The place of a bird.\n", "P1P1"},
         {"   Perch      The place in the loft on which a bird sits when it has\n"
          "              come back.\n",

@@ -71,6 +71,27 @@ TEST(the_title_of_a_short_chapter_goes_with_the_header)
     rfc_text_free(d);
 }
 
+TEST(the_second_line_of_a_header_needs_only_two_pages)
+{
+    struct rfc_text *d = read_text(1, "Title\n\f\nMay 1999\nLofts\n\n   One.\n"
+                                      "\f\nMay 1999\nLofts\n\n   Two.\n"
+                                      "\f\nMay 1999\n\n   Three.\n");
+
+    assert_string_equal(d->lines[2].text, "   One.");
+    rfc_text_free(d);
+}
+
+TEST(a_sentence_that_starts_with_an_rfc_number_is_not_a_header)
+{
+    struct rfc_text *d = read_text(1, "Title\n\f\nRFC 1   May 1999   Lofts\n\nOne.\n"
+                                      "\f\nRFC 2 has more.\n");
+
+    assert_int_equal(d->count, 5);
+    assert_string_equal(d->lines[2].text, "One.");
+    assert_string_equal(d->lines[4].text, "RFC 2 has more.");
+    rfc_text_free(d);
+}
+
 TEST(a_telephone_number_is_no_page_number)
 {
     struct rfc_text *d =
