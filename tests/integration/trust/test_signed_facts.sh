@@ -50,6 +50,17 @@ expect 0 unlisted read -q --json 8601 --share unlisted --state unlisted.state --
 has unlisted.log '"unchecked":true'
 has unlisted.err 'the text of RFC 8601 could not be verified'
 
+# Without an index, such a text does not make a signed RFC obsolete in a list.
+document no_index 8602
+sign no_index
+document no_index 8603
+sed -i 's/^Request for Comments: 8603.*/&\nObsoletes: 8602/' no_index/rfc8603.txt
+listing=(ls 8602 --json --share no_index --state no_index.state --rs "$rs")
+expect 0 replaced "${listing[@]}"
+has replaced.log '"obsolete":true'
+expect 0 not_replaced "${listing[@]}" --trust "$signer"
+has_not not_replaced.log '"obsolete":true'
+
 # A peer's index and errata do not count against the signed ones.
 document other.rfcs 8601
 document other.rfcs 8603

@@ -236,6 +236,23 @@ TEST(a_renewal_is_no_change)
     peer_index_free(ix);
 }
 
+TEST(replaced_lists_of_rfcs_do_not_use_up_the_room_for_them)
+{
+    struct peer_index *ix = make(10);
+    const struct sha256 cookie = cookie_of(1);
+    char list[2000] = "";
+
+    enrol(ix, 1, 0, WALL);
+    for (int i = 0; i < 10000; i++) {
+        memset(list, '1' + i % 2, sizeof(list) - 1);
+        peer_index_set_holds(ix, &cookie, SLICE(""), slice_of(list));
+    }
+    const char *kept = look(ix, 1, 0, WALL).holds_on_request;
+    assert_non_null(kept);
+    assert_string_equal(kept, list);
+    peer_index_free(ix);
+}
+
 TEST(a_visitor_may_end_a_walk)
 {
     struct peer_index *ix = make(20);

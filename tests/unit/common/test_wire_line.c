@@ -115,6 +115,15 @@ TEST(a_line_is_whole_at_its_end_or_after_a_pause)
     assert_int_equal(f.form, WIRE_LINE);
 }
 
+TEST(an_empty_line_before_it_counts_towards_its_length)
+{
+    static const char line[] = "\r\nGET RFC 8609" HOST "\r\n";
+    struct wire_frame f;
+
+    assert_int_equal(frame(line, strlen(line), &f), WIRE_WHOLE);
+    assert_int_equal(f.head_len, strlen(line));
+}
+
 /* Cut anywhere, a request of another form is never taken for this one. */
 TEST(other_forms_are_not_taken_for_it)
 {

@@ -45,6 +45,10 @@ static void describe(struct buf *out, const struct wire_response *r)
         sha256_format(&r->dictionary, hex);
         buf_printf(out, " offers=%s", hex);
     }
+    if (r->relayed_len > 0) {
+        sha256_format(&r->relayed, hex);
+        buf_printf(out, " relay=%s/%zu", hex, r->relayed_len);
+    }
     if (r->modified_s != 0)
         buf_printf(out, " modified=%lld", (long long)r->modified_s);
     if (r->companions.n > 0)
@@ -95,6 +99,7 @@ static const struct {
     {"200 OK" E "Content-Encoding: identity" E E, "200"},
     {"200 OK" E "Content-Encoding: zstd-dictionary" E E, "200 dictionary"},
     {"200 OK" E "Shared-Dictionary: " HEX E E, "200 offers=" LOW},
+    {"200 OK" E "Relay: " HEX " 5" E E, "200 relay=" LOW "/5"},
     {"200 OK" E "Last-Modified: Sun, 06 Nov 1994 08:49:37 GMT" E E, "200 modified=784111777"},
     {"200 OK" E "Last-Modified: Sun, 31 Feb 2010 08:49:37 GMT" E E, "200"},
     {"200 OK" E "Companions: c" E "Server: p2pdi/1.0" E E, "200 companions=c server=p2pdi/1.0"},
@@ -125,6 +130,7 @@ static const struct {
     {"200 OK" E "Delta: no" E E, NULL},
     {"200 OK" E "SHA-256: 00" E E, NULL},
     {"200 OK" E "Shared-Dictionary: 00" E E, NULL},
+    {"200 OK" E "Relay: 00 5" E E, NULL},
     {"200 OK" E "Content-Encoding: br" E E, NULL},
     {"200 OK" E "Content-Encoding: dcz" E E, NULL},
     {"200 OK" E "Retry-After: Sun, 01 Aug 2026 00:00:00 GMT" E E, NULL},

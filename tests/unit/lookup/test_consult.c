@@ -7,6 +7,7 @@
 #include "p2pdi/common/client/lookup.h"
 #include "p2pdi/common/state/state.h"
 #include "p2pdi/lookup/consult/consult.h"
+#include "p2pdi/lookup/fulltext/indexer.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -118,6 +119,23 @@ TEST_WITH(a_search_answers_from_what_another_has_indexed_so_far, shelf_setup, sh
     assert_int_equal(count, 2);
     assert_int_equal(gaps.count, 0);
     assert_true(timeout_read_factor());
+}
+
+TEST_WITH(a_search_for_changes_works_while_the_indexer_is_behind, shelf_setup, shelf_teardown)
+{
+    const struct shelf *shelf = *state;
+    struct indexer *idle = NULL;
+    struct search_request request = {.limit = SEARCH_LIMIT_DEFAULT};
+    struct search_results results;
+    shelf_rfc(*state, 1, "Fish", "", BODY("Carp."));
+    assert_int_equal(indexer_new(shelf->state, shelf->library, &idle), DI_OK);
+    struct consult *c = open_door(shelf, (struct consult_config){.indexer = idle});
+    assert_int_equal(query_parse(SLICE("changes from RFC 8610"), &request.query), DI_OK);
+    assert_int_equal(consult_search(c, &request, &results, &gaps), DI_OK);
+    assert_true(gaps.is_early);
+    free(results.hits);
+    consult_free(c);
+    indexer_free(idle);
 }
 
 TEST_WITH(a_search_that_has_to_wait_says_so_and_can_be_cancelled, shelf_setup, shelf_teardown)

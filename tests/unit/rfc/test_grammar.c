@@ -131,6 +131,8 @@ TEST(a_grammar_is_whole_or_says_what_it_left_out)
         {RIVALS, "c", "b = \"far\"\n; b has a different definition in #1 Wicks\n", "near"},
         {"   a = \"x\"\n   a =/ 'y'\n", "a", "; a has an invalid definition in #1", NULL},
         {"   a=1*b\n   c = (\n   d_e = a\n   f = g\n", "", "may not be ABNF: c, d_e, f\n", NULL},
+        {"   a = \"x\"\n   c = (\n   d = (\n   c = [\n", "", "may not be ABNF: c, d\n",
+         "<not found>"},
     };
     expect(examples, COUNT(examples), &(struct rfc_notes){0});
 }
@@ -157,6 +159,20 @@ TEST(only_verified_errata_of_a_rule_are_named)
     static const struct example examples[] = {{body, "a", "erratum 7 ", "erratum 8"},
                                               {body, "b", "erratum 9 ", "erratum 7"}};
     expect(examples, COUNT(examples), &(struct rfc_notes){.errata = errata, .errata_count = 3});
+}
+
+TEST(a_grammar_may_cite_more_rfcs_than_are_opened)
+{
+    struct buf body, seen;
+    buf_init(&body, 1 << 24);
+    for (int i = 1000; i < 1200; i++)
+        buf_printf(&body, "   r%d = <see RFC %d>\n", i, i);
+    buf_append_char(&body, '\0');
+    assert_int_equal(collect(buf_bytes(&body), "", "1", &(struct rfc_notes){0}, &seen), DI_OK);
+    assert_non_null(strstr(buf_bytes(&seen), "r1000 = <see RFC 1000>\n"));
+    assert_non_null(strstr(buf_bytes(&seen), "r1199 = <see RFC 1199>\n"));
+    buf_fini(&seen);
+    buf_fini(&body);
 }
 
 TEST(a_huge_grammar_or_a_failing_source_ends_the_work)
