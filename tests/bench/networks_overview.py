@@ -5,13 +5,13 @@ from collections import namedtuple
 OVERVIEW = {
     "switch": ("one switch", "{up:g} each"),
     "switch-far": ("equal links, far apart", "{up:g} each; round trip {trip_ms:g} ms"),
-    "offices": ("two offices", "{up:g} each; {office_line:g} to the office with {away} of the receivers"),
-    "tunnel-apart": ("behind NAT, with tunnels", "{up:g} each, also for a separate server; round trip {trip_ms:g} ms"),
-    "home-weak": ("home lines, slow holder", "{down:g} down, {up:g} up; holder {holder:g}; round trip {trip_ms:g} ms"),
+    "offices": ("two offices", "{up:g} each; {away} receivers share a link of {office_line:g}"),
+    "tunnel-apart": ("behind NAT, with tunnels", "{up:g} each, including the server; round trip {trip_ms:g} ms"),
+    "home-weak": ("home links, slow holder", "{down:g} down, {up:g} up; holder {holder:g}; round trip {trip_ms:g} ms"),
     "nat": ("behind NAT, no tunnels", "{up:g} each; round trip {trip_ms:g} ms"),
     "switch-strong": ("one switch, fast holder", "{up:g} each; holder {holder:g}"),
-    "home": ("home lines, fast holder", "{down:g} down, {up:g} up; holder {holder:g}; round trip {trip_ms:g} ms"),
-    "air-cable": ("one Wi-Fi, holder on a cable", "one channel of {air:g} for all receivers; holder {holder:g}"),
+    "home": ("home links, fast holder", "{down:g} down, {up:g} up; holder {holder:g}; round trip {trip_ms:g} ms"),
+    "air-cable": ("Wi-Fi, wired holder", "all receivers share a channel of {air:g}; holder {holder:g}"),
 }
 OURS, CENTRAL, BOUND, GRID = "#1b7837", "#757575", "#b2182b", "#dddddd"
 WIDTH, LEFT, RIGHT, TOP, ROW_HEIGHT, BAR_HEIGHT = 580, 195, 540, 56, 36, 13
@@ -29,7 +29,7 @@ def table(rows, caption):
             name += " (the processors were too busy)"
         lines.append(f"| {name} | {links.format(**vars(row.net))} | {row.ours:.1f} | {row.central:.1f} "
                      f"| {row.bound:.1f} | {row.ours / row.central:.2f} |")
-    return "\n".join([*lines, "", "![Seconds on each network, for p2pdi and one server](networks.svg)", ""])
+    return "\n".join([*lines, "", "![Download time in seconds on each network, for p2pdi and for one server](networks.svg)", ""])
 
 
 def text(x, y, words, anchor="start", colour="black"):
@@ -52,7 +52,7 @@ def plot(rows, title):
     height = bottom + 44
     parts = [f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {WIDTH} {height}" font-family="sans-serif" '
              'font-size="12">',
-             "<title>Seconds on each network</title>",
+             "<title>Download time on each network</title>",
              f'<rect width="{WIDTH}" height="{height}" fill="white"/>',
              f'<text x="10" y="20" font-size="14">{title}</text>',
              bar(LEFT, 33, 14, OURS), text(LEFT + 20, 44, "p2pdi", colour=OURS),
