@@ -16,6 +16,7 @@
  * this keeps the wasted bytes near a tenth, including those that were in flight.
  */
 #define REST_TIMES 16
+#define REST_FAILED_US CLOCK_US_PER_S /* added after a trial without a response */
 
 /*
  * Returns the time in which TCP speeds up. Connecting shows the round trip, whereas the wait for
@@ -75,4 +76,6 @@ void trial_on_end(struct trial_meter *m, const struct trial_meter *trial, int64_
     m->next_trial_us = now_us + (now_us - trial->begun_us);
     if (trial->head_us != 0)
         m->next_trial_us += REST_TIMES * (now_us - trial->head_us);
+    else
+        m->next_trial_us += REST_FAILED_US;
 }

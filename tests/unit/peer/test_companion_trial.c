@@ -79,3 +79,19 @@ TEST(a_quick_download_and_one_at_its_limit_have_no_trials)
     assert_int_equal(download((struct line){2000000, 20000000, 0, MS}).wasted_bytes, 0);
     assert_int_equal(download((struct line){60000, 60000, 60000, MS}).wasted_bytes, 0);
 }
+
+TEST(a_holder_that_refuses_the_connection_is_not_tried_again_immediately)
+{
+    int64_t now_us = 1000 * MS;
+    struct trial_meter m = request(&(struct line){.trip_us = MS}, &now_us);
+    const int64_t begun_us = now_us;
+    int64_t trials = 0;
+
+    while (receive(&m, 60000, &now_us)) {
+        if (trial_allowance_us(&m, 0, now_us) > 0) {
+            trials++;
+            trial_on_end(&m, &(struct trial_meter){.begun_us = now_us}, now_us);
+        }
+    }
+    assert_in_range(trials, 1, (now_us - begun_us) / (1000 * MS));
+}
