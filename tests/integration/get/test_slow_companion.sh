@@ -4,6 +4,7 @@
 source "$(dirname "$0")/../helpers/lib.sh"
 
 document slow.rfcs 8601 5
+cp -r slow.rfcs get.rfcs
 cp -r slow.rfcs mirror.rfcs
 head -c 900000 /dev/urandom | base64 -w 1000 | awk '
     { printf "%s{\"errata_id\":\"%d\",\"doc-id\":\"RFC8601\",", NR == 1 ? "[" : ",", NR }
@@ -14,10 +15,14 @@ start_rs rs
 start_peer slow --up 2k # needs over seven minutes
 offer slow 1
 
+start get get all --json --trace --rs "$rs" --listen 127.0.0.1:0 --share get.rfcs --state "$work/get.state"
 start_peer mirror --trace
 say mirror register sync
+says get.err 'GET Companion errata.json'
 says mirror.err 'GET Companion errata.json'
 start_peer fast
 offer fast 1
 
+ended get 0
+cmp slow.rfcs/errata.json get.rfcs/.p2pdi/errata.json
 eventually cmp -s slow.rfcs/errata.json mirror.rfcs/.p2pdi/errata.json
