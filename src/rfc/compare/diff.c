@@ -367,8 +367,8 @@ static void add_legend(struct diff *d)
     struct rfc_diff_item *note = diff_add(d, RFC_DIFF_NOTE, NULL);
 
     SAY(note,
-        "%s are matched " RFC_COMPARED
-        ", so some matches may be wrong. A requirement shown as removed may "
+        "%s are matched by comparing their text, so some matches may be wrong. A requirement shown "
+        "as removed may "
         "still exist with different wording.",
         d->is_named ? "Requirements" : "Sections and requirements");
     if (d->old_rule_count == 0 && d->rule_count > 0)

@@ -26,7 +26,7 @@ for error in ENOSYS EINVAL; do
     has doctor.log 'power failure'
 done
 on_disk EIO 6 doctor doctor
-has doctor.log 'a.rfcs cannot store downloads'
+has doctor.log 'a.rfcs cannot be written to'
 expect 0 doctor doctor "${asked[@]}"
 has_not doctor.log 'power failure'
 say b quit

@@ -145,7 +145,7 @@ TEST(a_requirement_in_another_section_has_moved_and_is_not_lost)
     const char *text = diff(old_rfc, later_rfc, (struct rfc_diff_question){"1", 0, ""}, WIDE);
 
     assert_has(text, "Requirements: 1 moved.\n\nmoved    7001#1 -> 7002#3\n");
-    assert_has(text, "by p2pdi's comparison");
+    assert_has(text, "by comparing their text");
 }
 
 TEST(what_is_new_or_still_stands_is_named)

@@ -46,8 +46,9 @@
     X(LIMIT, "limit", "(up | down) (RATE | off)",                                                  \
       "limit the upload or download rate. RATE uses the same syntax as `--up` and `--down`")       \
     X(SYNC, "sync", "[off]",                                                                       \
-      "continuously download all RFCs from other peers. This runs in the background while the "    \
-      "script continues. `sync off` stops it, but downloads that are already running or queued "   \
+      "download all RFCs and keep fetching new ones. This runs in the "                            \
+      "background while the script continues. `sync off` stops it, but downloads that are "        \
+      "already running or queued "                                                                 \
       "are allowed to finish")                                                                     \
     X(TUNNEL, "tunnel", "[off]",                                                                   \
       "accept connections tunnelled through the server. This is equivalent to `--tunnel`. "        \
