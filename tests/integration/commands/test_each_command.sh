@@ -42,7 +42,7 @@ has search.log 'RFC 8610'
 expect 0 info info 8610 "${mine[@]}"
 has info.log 'The Test Document Number 8610'
 expect 0 diff diff 8610 8609 "${mine[@]}"
-has diff.log "p2pdi's comparison"
+has diff.log "by comparing their text"
 start mcp mcp "${mine[@]}"
 say mcp '{"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"read","arguments":{"rfc":8610}}}'
 ended mcp 0

@@ -62,7 +62,7 @@ asks() { # ARGUMENT...: where the answers come from
     has info.log 'Changes       8620#4 Changes from RFC 8610'
     expect 0 section diff 8610#1 "$@"
     has section.log '8610#1 Feeding -> 8620#2 Diet' "[-barley-] {+$hostile+}" 'MUST became SHOULD' \
-        "p2pdi's comparison" 'RFC 8620 is itself updated by RFC 8630'
+        "by comparing their text" 'RFC 8620 is itself updated by RFC 8630'
     has section.err "$old"
     expect 0 overview diff 8610 "$@"
     has overview.log 'Hawks are extinct.' 'changed  8610#1 Feeding' 'unknown  8610#2 Hawks'
