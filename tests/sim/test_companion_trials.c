@@ -1,12 +1,15 @@
-/* A slow download of a companion survives a failed trial of another holder. In virtual time. */
-/* ld: @tests/sim/world.ld */
+/* Other holders that come and go do not harm a slow download of a companion. In virtual time. */
+/* ld: @tests/sim/world.ld -Wl,--wrap=hidden_open */
 #include "../support/test.h"
 
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/common/base/log.h"
+#include "p2pdi/common/base/thread.h"
+#include "p2pdi/library/folder/hidden.h"
 
 #include "scene.h"
 
+#include <fcntl.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -17,6 +20,15 @@
 
 static int warnings;
 
+__typeof__(hidden_open) __wrap_hidden_open;
+
+/* A library of the world has no inner folders, so a companion is stored beside the RFCs. */
+enum di_err __wrap_hidden_open(int dir_fd, int *out_fd)
+{
+    *out_fd = openat(dir_fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    return *out_fd >= 0 ? DI_OK : DI_IO;
+}
+
 static void on_log(void *arg, enum log_level level, const char *line)
 {
     (void)arg;
@@ -24,7 +36,8 @@ static void on_log(void *arg, enum log_level level, const char *line)
         warnings++;
 }
 
-static void start_holder(int host, uint64_t rate)
+/* Starts a holder whose errata.json is dated on that day of a month. */
+static void start_holder(int host, uint64_t rate, int day)
 {
     struct buf errata;
 
@@ -32,13 +45,27 @@ static void start_holder(int host, uint64_t rate)
     for (int id = 1; id <= ERRATA; id++)
         buf_printf(&errata,
                    "%c{\"errata_id\":\"%d\",\"doc-id\":\"RFC1\","
-                   "\"update_date\":\"2020-01-02 10:00:00\",\"notes\":\"%0*d\"}",
-                   id == 1 ? '[' : ',', id, ERRATUM_BYTES, 0);
+                   "\"update_date\":\"2020-01-%02d 10:00:00\",\"notes\":\"%0*d\"}",
+                   id == 1 ? '[' : ',', id, day, ERRATUM_BYTES, 0);
     buf_printf(&errata, "]");
     disk_put(w.host[host].disk, "/lib/errata.json", buf_bytes(&errata), errata.len);
     buf_fini(&errata);
     scene_put_rfcs(host, 1, 1000);
     (void)scene_join(host, (struct peer_config){.up_rate = rate, .compress = PEER_COMPRESS_NEVER});
+}
+
+/* Gives a host an rfc-index.txt that takes about two minutes at SLOW_RATE. */
+static void put_index(int host)
+{
+    struct buf index;
+
+    buf_init(&index, (size_t)ERRATA * ERRATUM_BYTES);
+    buf_printf(&index, "(CREATED ON: 01/02/2020.)\n\n");
+    for (int rfc = 1; rfc <= 1000; rfc++)
+        buf_printf(&index, "%d Fish %0*d. A. Pike. May 2019. (Format: TXT) (Status: UNKNOWN)\n\n",
+                   rfc, 150, 0);
+    disk_put(w.host[host].disk, "/lib/rfc-index.txt", buf_bytes(&index), index.len);
+    buf_fini(&index);
 }
 
 /* The trial lasts until the slow holder has closed the paused connection. Then it fails. */
@@ -48,10 +75,10 @@ static int64_t trial_fails_late(int variant)
     log_set_level(LOG_WARN);
     log_set_sink(on_log, NULL);
     scene_start_server();
-    start_holder(HOLDER, SLOW_RATE);
+    start_holder(HOLDER, SLOW_RATE, 2);
     EXPECT(peer_sync(scene_join(PEER, (struct peer_config){0})) == DI_OK);
     (void)scene_await(PEER, HOLDER, REQUEST);
-    start_holder(OTHER, 4 * SLOW_RATE);
+    start_holder(OTHER, 4 * SLOW_RATE, 2);
     const int64_t trial_us = scene_await(PEER, OTHER, REQUEST);
 
     scene_sleep(trial_us + 70 * SECOND - clock_mono_us());
@@ -68,6 +95,74 @@ TEST(a_holder_is_not_blamed_for_closing_a_paused_download)
 {
     test_needs_linux("the kernel that the world simulates");
     assert_int_equal(scene_play(trial_fails_late, 0, 1), 0);
+}
+
+struct get {
+    struct peer *peer;
+    struct peer_get what;
+    struct peer_result result;
+    struct thread thread;
+};
+
+static void run_get(void *arg)
+{
+    struct get *g = arg;
+
+    EXPECT(peer_get(g->peer, &g->what, &g->result) == DI_OK);
+}
+
+enum latecomer { NONE, FAST, NEWER_AND_SLOW, NEWER_AND_GONE, FAST_BUT_FROM, FAST_BUT_MANUAL };
+
+/* Returns how long a get of everything takes if another holder starts after the download. */
+static int64_t get_beside(int latecomer)
+{
+    scene_start_server();
+    if (latecomer == NEWER_AND_GONE)
+        put_index(HOLDER); /* the latecomer leaves before it is the turn of errata.json */
+    start_holder(HOLDER, SLOW_RATE, 2);
+    struct get g = {
+        .peer = scene_join(PEER, (struct peer_config){.is_manual = latecomer == FAST_BUT_MANUAL}),
+        .what = {.all = true, .has_from = latecomer == FAST_BUT_FROM, .from = scene_addr(HOLDER)},
+    };
+    EXPECT(thread_start(&g.thread, "get", run_get, &g) == DI_OK);
+    const int64_t begun_us = scene_await(PEER, HOLDER, "GET Companion");
+
+    scene_sleep(5 * SECOND);
+    if (latecomer == NEWER_AND_SLOW || latecomer == NEWER_AND_GONE)
+        start_holder(OTHER, SLOW_RATE / 2, 3);
+    else if (latecomer != NONE)
+        start_holder(OTHER, 100 * SLOW_RATE, 2);
+    if (latecomer == NEWER_AND_GONE) {
+        scene_sleep(MINUTE);
+        scene_stop_peer(OTHER);
+    }
+    thread_join(&g.thread);
+    EXPECT(g.result.companions == 0);
+    return clock_mono_us() - begun_us;
+}
+
+TEST(a_get_changes_to_a_fast_latecomer)
+{
+    test_needs_linux("the kernel that the world simulates");
+    assert_in_range(scene_play(get_beside, FAST, 1), 0, 30 * SECOND);
+}
+
+TEST(a_get_does_not_depend_on_a_latecomers_newer_edition)
+{
+    test_needs_linux("the kernel that the world simulates");
+    const int64_t alone_us = scene_play(get_beside, NONE, 1);
+
+    assert_in_range(alone_us, 4 * MINUTE, 7 * MINUTE);
+    assert_in_range(scene_play(get_beside, NEWER_AND_SLOW, 1), 0, alone_us * 11 / 10);
+    assert_in_range(scene_play(get_beside, NEWER_AND_GONE, 1), alone_us + MINUTE,
+                    alone_us + 3 * MINUTE);
+}
+
+TEST(a_get_with_from_or_manual_looks_for_no_latecomer)
+{
+    test_needs_linux("the kernel that the world simulates");
+    assert_in_range(scene_play(get_beside, FAST_BUT_FROM, 1), 4 * MINUTE, 7 * MINUTE);
+    assert_in_range(scene_play(get_beside, FAST_BUT_MANUAL, 1), 4 * MINUTE, 7 * MINUTE);
 }
 
 /* What runs at the end of a program must not write to the world's disks. */
