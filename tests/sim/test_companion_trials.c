@@ -117,8 +117,7 @@ enum latecomer { NONE, FAST, NEWER_AND_SLOW, NEWER_AND_GONE, FAST_BUT_FROM, FAST
 static int64_t get_beside(int latecomer)
 {
     scene_start_server();
-    if (latecomer == NEWER_AND_GONE)
-        put_index(HOLDER); /* the latecomer leaves before it is the turn of errata.json */
+    put_index(HOLDER); /* errata.json is downloaded second, when the latecomer is known */
     start_holder(HOLDER, SLOW_RATE, 2);
     struct get g = {
         .peer = scene_join(PEER, (struct peer_config){.is_manual = latecomer == FAST_BUT_MANUAL}),
@@ -128,6 +127,7 @@ static int64_t get_beside(int latecomer)
     const int64_t begun_us = scene_await(PEER, HOLDER, "GET Companion");
 
     scene_sleep(5 * SECOND);
+    put_index(OTHER);
     if (latecomer == NEWER_AND_SLOW || latecomer == NEWER_AND_GONE)
         start_holder(OTHER, SLOW_RATE / 2, 3);
     else if (latecomer != NONE)
@@ -152,17 +152,16 @@ TEST(a_get_does_not_depend_on_a_latecomers_newer_edition)
     test_needs_linux("the kernel that the world simulates");
     const int64_t alone_us = scene_play(get_beside, NONE, 1);
 
-    assert_in_range(alone_us, 4 * MINUTE, 7 * MINUTE);
+    assert_in_range(alone_us, 6 * MINUTE, 9 * MINUTE);
     assert_in_range(scene_play(get_beside, NEWER_AND_SLOW, 1), 0, alone_us * 11 / 10);
-    assert_in_range(scene_play(get_beside, NEWER_AND_GONE, 1), alone_us + MINUTE,
-                    alone_us + 3 * MINUTE);
+    assert_in_range(scene_play(get_beside, NEWER_AND_GONE, 1), 0, alone_us * 11 / 10);
 }
 
 TEST(a_get_with_from_or_manual_looks_for_no_latecomer)
 {
     test_needs_linux("the kernel that the world simulates");
-    assert_in_range(scene_play(get_beside, FAST_BUT_FROM, 1), 4 * MINUTE, 7 * MINUTE);
-    assert_in_range(scene_play(get_beside, FAST_BUT_MANUAL, 1), 4 * MINUTE, 7 * MINUTE);
+    assert_in_range(scene_play(get_beside, FAST_BUT_FROM, 1), 6 * MINUTE, 9 * MINUTE);
+    assert_in_range(scene_play(get_beside, FAST_BUT_MANUAL, 1), 6 * MINUTE, 9 * MINUTE);
 }
 
 /* What runs at the end of a program must not write to the world's disks. */
