@@ -208,11 +208,12 @@ void compressed_put(struct compressed_cache *c, const struct sha256 *document,
 /* ---- relayed bodies -------------------------------------------------------------------------- */
 
 struct compressed *compressed_begin(struct compressed_cache *c, const struct sha256 *name,
-                                    size_t len)
+                                    size_t len, struct slice first)
 {
     struct compressed *d = compressed_new(&(struct compressed_key){.document = *name}, NULL, len);
     if (d == NULL)
         return NULL;
+    compressed_fill(d, first);
     d->refs++;
     lock_acquire(&c->lock);
     add_locked(c, d);

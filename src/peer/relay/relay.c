@@ -130,8 +130,9 @@ static void receive_from_previous(struct receipt *r)
 static enum di_err receive(const struct relay *with, const struct relayed *body, bool uses_previous,
                            struct buf *out)
 {
-    struct receipt r = {
-        .with = with, .body = body, .bytes = compressed_begin(with->cache, &body->name, body->len)};
+    struct receipt r = {.with = with,
+                        .body = body,
+                        .bytes = compressed_begin(with->cache, &body->name, body->len, SLICE(""))};
     struct sha256 digest;
     if (r.bytes == NULL)
         return DI_NOMEM;

@@ -1,5 +1,5 @@
 /* What saves a class bytes besides the documents: relayed bodies, and news as numbers. */
-/* ld: -Wl,--wrap=system_poll,--wrap=clock_mono_us,--wrap=relay_get */
+/* ld: -Wl,--wrap=system_poll,--wrap=clock_mono_us,--wrap=relay_get,--wrap=compressed_begin */
 #include "../../../src/peer/download/pools.h"
 #include "../../../src/peer/parts.h"
 #include "../../support/test.h"
@@ -27,6 +27,7 @@ static struct sink sink;
 static _Thread_local int64_t skipped_us;
 static _Atomic(bool) is_body_dropped;
 static _Atomic(unsigned) bodies_missed;
+static _Atomic(bool) stalls_after_caching, has_cached;
 
 int64_t __real_clock_mono_us(void);
 int64_t __wrap_clock_mono_us(void);
@@ -45,6 +46,17 @@ enum di_err __wrap_relay_get(void *relay, const struct relayed *body, struct buf
         bodies_missed++;
     }
     return __real_relay_get(relay, &other, out);
+}
+
+__typeof__(compressed_begin) __real_compressed_begin, __wrap_compressed_begin;
+struct compressed *__wrap_compressed_begin(struct compressed_cache *c, const struct sha256 *name,
+                                           size_t len, struct slice first)
+{
+    struct compressed *body = __real_compressed_begin(c, name, len, first);
+    has_cached = true;
+    while (stalls_after_caching)
+        (void)poll(NULL, 0, 10);
+    return body;
 }
 
 static void start_holder(struct node *n, uint32_t documents)
@@ -109,13 +121,18 @@ static struct wire_response take_head(struct client *c)
 }
 
 /* Asks for the index as a peer that listens at that port; 0: one that takes no relayed body. */
+static struct client *request_index(const struct node *holder, uint16_t port)
+{
+    return send_request(holder, (struct wire_request){.method = WIRE_GET_INDEX,
+                                                      .scope_own = true,
+                                                      .accept = WIRE_ZSTD,
+                                                      .has_port = port != 0,
+                                                      .port = port});
+}
+
 static struct wire_response ask_for_index(const struct node *holder, uint16_t port)
 {
-    return take_head(send_request(holder, (struct wire_request){.method = WIRE_GET_INDEX,
-                                                                .scope_own = true,
-                                                                .accept = WIRE_ZSTD,
-                                                                .has_port = port != 0,
-                                                                .port = port}));
+    return take_head(request_index(holder, port));
 }
 
 static struct client *ask_for_range(const struct node *n, const struct sha256 *name, uint64_t first,
@@ -187,12 +204,30 @@ TEST_WITH(a_holder_does_not_relay_what_another_peer_has_put_under_that_name, wor
     compressed_drop(cache, body);
     compressed_unref(body);
 
-    body = compressed_begin(cache, &first.relayed, first.relayed_len);
+    body = compressed_begin(cache, &first.relayed, first.relayed_len, SLICE(""));
     assert_int_equal(ask_for_index(&holder, 4001).content_length, first.relayed_len);
     while (compressed_filled(body) < first.relayed_len)
         compressed_fill(body, SLICE("x"));
     assert_int_equal(ask_for_index(&holder, 4002).content_length, first.relayed_len);
     compressed_unref(body);
+    node_fini(&holder);
+}
+
+TEST_WITH(peers_that_ask_at_the_same_moment_all_join_the_chain, world_setup, world_teardown)
+{
+    struct node holder;
+    start_holder(&holder, DOCUMENTS);
+    has_cached = false;
+    stalls_after_caching = true;
+    struct client *first = request_index(&holder, 4000);
+    const int64_t until_us = clock_mono_us() + WORLD_WAIT_US;
+    while (!has_cached && clock_mono_us() < until_us)
+        (void)poll(NULL, 0, 10);
+
+    const struct wire_response second = ask_for_index(&holder, 4001);
+    stalls_after_caching = false;
+    assert_int_not_equal(take_head(first).relayed_len, 0);
+    assert_int_not_equal(second.relayed_len, 0);
     node_fini(&holder);
 }
 

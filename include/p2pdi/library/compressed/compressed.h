@@ -75,11 +75,11 @@ struct compressed *compressed_copy(const struct sha256 *name, struct slice bytes
  * threads may read its beginning while one thread fills it.
  */
 /*
- * Makes an unfilled body of len bytes, and caches it unless the cache has that name already.
- * Returns a reference; NULL: no memory.
+ * Makes a body of len bytes that begins with `first`, and then caches it unless the cache has that
+ * name already. Returns a reference; NULL: no memory.
  */
 struct compressed *compressed_begin(struct compressed_cache *c, const struct sha256 *name,
-                                    size_t len);
+                                    size_t len, struct slice first);
 /* Appends the next bytes, which must fit. */
 void compressed_fill(struct compressed *d, struct slice bytes);
 /* Returns how many bytes compressed_fill has appended so far. */
