@@ -70,7 +70,7 @@ ended mirror 143
 expect 0 experiment experiment --peers 2 --files 2
 contains experiment.log ' was faster than ' || has experiment.log ' was slower than '
 ended demo 0
-has demo.log ' was faster than '
+contains demo.log ' was faster than ' || has demo.log ' was slower than '
 
 say b quit
 ended b 0

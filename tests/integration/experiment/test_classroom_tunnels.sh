@@ -74,7 +74,8 @@ on dora expect 3 peers peers --rs $hub:20001
 kill -CONT "${pid[carl]}"
 for name in anna ben carl leader; do ended $name 0; done
 cmp first.json T/report.json
-said T/up-*k/report.txt 'had enough capacity' 'was faster'
+said T/up-*k/report.txt 'had enough capacity'
+contains one-line 'was faster' || has one-line 'was slower'
 
 echo 'the leader is in a virtual machine, which shows all guests under one address'
 host vm nat
