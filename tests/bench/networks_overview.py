@@ -29,7 +29,8 @@ def table(rows, caption):
             name += " (the processors were too busy)"
         lines.append(f"| {name} | {links.format(**vars(row.net))} | {row.ours:.1f} | {row.central:.1f} "
                      f"| {row.bound:.1f} | {row.ours / row.central:.2f} |")
-    return "\n".join([*lines, "", "![Download time in seconds on each network, for p2pdi and for one server](networks.svg)", ""])
+    picture = "![Download time in seconds on each network, for p2pdi and for one server](networks.svg)"
+    return "\n".join([*lines, "", picture, ""])
 
 
 def text(x, y, words, anchor="start", colour="black"):
