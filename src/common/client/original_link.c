@@ -87,7 +87,7 @@ static enum di_err hear_pickle(struct original_link *l, struct net_stream *s, st
     enum di_err err = DI_OK;
     size_t read = 0;
     while (err == DI_OK && verdict == WIRE_MORE && read <= PICKLE_READ_MAX) {
-        /* A pickle ends with a dot, and the server sends nothing after it. */
+        /* A pickle ends with a dot. So does a second answer to a repeated request. */
         if (in->len > 0 && buf_bytes(in)[in->len - 1] == '.') {
             read += in->len;
             verdict = wire_pickle_read(buf_slice(in), NULL, NULL);
@@ -264,7 +264,8 @@ static enum di_err call_rs(struct original_link *l, struct wire_request q, enum 
 static enum di_err check_by_list(struct peer_rows *rows, const struct rs_answer *a)
 {
     const struct wire_request *q = rows->request;
-    const size_t len = a->rest.len;
+    /* A second answer may follow, if the request was repeated. */
+    const size_t len = wire_pickle_len(buf_slice(&a->rest));
     wire_peer_header_format(&rows->text);
     (void)wire_pickle_read(buf_slice(&a->rest), add_peer_value, rows);
     end_peer(rows);

@@ -296,7 +296,9 @@ static enum wire_verdict run(struct reader *r, const struct instruction *i)
     return v;
 }
 
-enum wire_verdict wire_pickle_read(struct slice data, wire_pickle_fn *visit, void *arg)
+/* Sets *len to the number of bytes that were read. */
+static enum wire_verdict read_pickle(struct slice data, wire_pickle_fn *visit, void *arg,
+                                     size_t *len)
 {
     const struct instruction *end = instructions + sizeof(instructions) / sizeof(instructions[0]);
     struct reader r = {.rest = data, .visit = visit, .arg = arg};
@@ -320,5 +322,21 @@ enum wire_verdict wire_pickle_read(struct slice data, wire_pickle_fn *visit, voi
     }
     buf_fini(&r.decoded);
     free(r.memo);
+    *len = data.n - r.rest.n;
     return v;
+}
+
+enum wire_verdict wire_pickle_read(struct slice data, wire_pickle_fn *visit, void *arg)
+{
+    size_t len = 0;
+
+    return read_pickle(data, visit, arg, &len);
+}
+
+size_t wire_pickle_len(struct slice data)
+{
+    size_t len = 0;
+
+    (void)read_pickle(data, NULL, NULL, &len);
+    return len;
 }

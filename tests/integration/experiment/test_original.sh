@@ -102,6 +102,10 @@ original rs3 rs full
 expect 3 full peer --classic --rs "127.0.0.1:$port" --share got3.rfcs --state full.state \
     --batch=register.batch
 has full.err 'list is full'
+original rs4 rs full twice
+expect 3 twice peer --classic --rs "127.0.0.1:$port" --share got3.rfcs --state twice.state \
+    --batch=register.batch
+has twice.err 'list is full'
 
 # A document over the limit is named as too large, and not as one that nobody has.
 start_rs large_rs

@@ -2,6 +2,7 @@
 """Stand-ins for the programs of the original experiment (docs/ORIGINAL.md).
 
     original.py rs [full]               a registration server; prints its port. full: of old records
+    original.py rs full twice           the same, but it answers twice, as it does if PQUERY is repeated
     original.py records RS              prints the port and the Active_flag of each record
     original.py peer RS DIR             a peer that registers and serves DIR/N_title.txt
     original.py get RS PORT DIR         registers that port, downloads all documents of all others
@@ -75,7 +76,8 @@ def answer_peer(connection):
             connection.send(f"{VERSION} {status} OK Host:{host}".encode())
         if words[0] != "PQUERY":
             break
-        connection.send(pickle.dumps(peers))
+        again = f"{VERSION} {status} OK Host:{host}".encode() + pickle.dumps(peers) if "twice" in sys.argv else b""
+        connection.send(pickle.dumps(peers) + again)
     connection.close()
 
 
@@ -185,7 +187,7 @@ def send_slowly(rs):
 
 
 if sys.argv[1] == "rs":
-    while sys.argv[2:] == ["full"] and len(pickle.dumps(peers)) < 4000:
+    while "full" in sys.argv and len(pickle.dumps(peers)) < 4000:
         add_record(f"10.0.0.{len(peers)}", str(40000 + len(peers)), 0)
     listen(answer_peer)
 elif sys.argv[1] == "records":

@@ -75,5 +75,7 @@ typedef void wire_pickle_fn(void *arg, uint64_t key, struct slice name, struct s
  * without visit.
  */
 enum wire_verdict wire_pickle_read(struct slice data, wire_pickle_fn *visit, void *arg);
+/* Returns the length of the whole pickle with which `data` begins. */
+size_t wire_pickle_len(struct slice data);
 
 #endif
