@@ -15,7 +15,7 @@
 
 #define ERRATA 600
 #define ERRATUM_BYTES 1000
-#define SLOW_RATE 2000 /* the file takes five minutes */
+#define SLOW_RATE UINT64_C(2000) /* the file takes five minutes */
 #define REQUEST "GET Companion errata.json"
 
 static int warnings;
@@ -86,7 +86,7 @@ static int64_t trial_fails_late(int variant)
     const int64_t again_us = scene_await(PEER, HOLDER, REQUEST);
 
     scene_sleep(MINUTE);
-    EXPECT(scene_bytes(PEER, again_us) > (int64_t)30 * SLOW_RATE);
+    EXPECT(scene_bytes(PEER, again_us) > 30 * (int64_t)SLOW_RATE);
     EXPECT(warnings == 0);
     return 0;
 }

@@ -225,11 +225,12 @@ bool option_value_is_good(enum option_kind kind, const char *text, const char **
         [KIND_COUNTED] = "a number from 1 to 100000",
         [KIND_RESULTS] = "a number from 1 to 100",
         [KIND_SEED] = "a number",
-        [KIND_RATE] = "a valid rate; use a value such as 2MB (bytes) or 16Mbit (bits), or 0 for no "
-                      "limit; the minimum is 1k",
+        [KIND_RATE] =
+            ("a valid rate; use a value such as 2MB (bytes) or 16Mbit (bits), or 0 for no "
+             "limit; the minimum is 1k"),
         [KIND_SIZE] = "a size from 2k to 10m",
-        [KIND_SERVERS] = "a valid server address; use HOST or HOST:PORT (port 1 to 65535), or a "
-                         "comma-separated list of up to 8 servers",
+        [KIND_SERVERS] = ("a valid server address; use HOST or HOST:PORT (port 1 to 65535), or a "
+                          "comma-separated list of up to 8 servers"),
         [KIND_LISTEN] = "a valid address; use ADDR, PORT or ADDR:PORT (port 0 to 65535)",
         [KIND_PORT] =
             "a valid port; use a number from 1024 to 65535, or 0 to advertise the listening port",
@@ -238,15 +239,15 @@ bool option_value_is_good(enum option_kind kind, const char *text, const char **
         [KIND_FILE] = "a file name",
         [KIND_KEY] = "a file name or 'none'",
         [KIND_SSH_KEY] = "a file name",
-        [KIND_SIGNERS] = "a valid fingerprint; use the SHA256:... value printed by `p2pdi sign`, "
-                         "or a comma-separated list of up to 8 fingerprints",
+        [KIND_SIGNERS] = ("a valid fingerprint; use the SHA256:... value printed by `p2pdi sign`, "
+                          "or a comma-separated list of up to 8 fingerprints"),
         [KIND_WEB] = "'local', 'all' or 'off'",
         [KIND_REFERENCES] = "'normative' or 'all'",
         [KIND_RULE] = "a rule name",
         [KIND_NAME] = "a name such as Postel",
         [KIND_YEAR] = "a year such as 2020",
-        [KIND_TASK] = "a valid task; use centralised (or 1), best (or 2), worst (or 2worst), "
-                      "swarm (or 3), or all",
+        [KIND_TASK] = ("a valid task; use centralised (or 1), best (or 2), worst (or 2worst), "
+                       "swarm (or 3), or all"),
         [KIND_INVITATION] = "of the form HOST:PORT/CODE",
         [KIND_COMPRESS] = "'auto', 'always' or 'never'",
         [KIND_GLOBS] = "a pattern such as vendor or *.min.js",
