@@ -86,8 +86,8 @@ struct firewall_command firewall_command(const struct firewall_port *ports, size
         [TOOL_FIREWALLD] = "; sudo firewall-cmd --reload",
         [TOOL_UFW] = "",
         [TOOL_PERSISTENT] = "; sudo netfilter-persistent save",
-        [TOOL_NFT] = "; # to keep the rules after a reboot, add each \"insert rule ...\" to "
-                     "/etc/nftables.conf",
+        [TOOL_NFT] = ("; # to keep the rules after a reboot, add each \"insert rule ...\" to "
+                      "/etc/nftables.conf"),
         [TOOL_IPTABLES] = "; # to keep the rules after a reboot, save them with iptables-save",
         [TOOL_UNKNOWN] = "",
     };
