@@ -217,12 +217,12 @@ TEST_WITH(peers_that_ask_at_the_same_moment_all_join_the_chain, world_setup, wor
 {
     struct node holder;
     start_holder(&holder, DOCUMENTS);
+    /* The listener itself answers a request that has waited for the scan, and it must not stall. */
+    assert_int_equal(peer_wait_scanned(holder.peer), DI_OK);
     has_cached = false;
     stalls_after_caching = true;
     struct client *first = request_index(&holder, 4000);
-    const int64_t until_us = clock_mono_us() + WORLD_WAIT_US;
-    while (!has_cached && clock_mono_us() < until_us)
-        (void)poll(NULL, 0, 10);
+    WAIT_UNTIL(has_cached);
 
     const struct wire_response second = ask_for_index(&holder, 4001);
     stalls_after_caching = false;
