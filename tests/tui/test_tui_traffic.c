@@ -59,7 +59,7 @@ static const struct stage_step before_the_start[] = {
     {TAKER, PRESS, "D"},
     {TAKER, SEE, "(5 known, 0 here)"},
     {TAKER, SEE, "0 active 0 done 0 failed 5 queued"},
-    {TAKER, SOON, " 0 of 5 · 400 kB left "}, /* "at least", until the search has ended */
+    {TAKER, SEE, " 0 of 5 · 400 kB left "}, /* "at least", until the search has ended */
     {HOLDER, PRESS, "p:limit up 150k" ENTER},
     {HOLDER, SEE, "Peer index (2)"},
     {HOLDER, SEE, "/150 kB/s"},
