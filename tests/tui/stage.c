@@ -117,10 +117,13 @@ static bool have_all_looked(struct vt *v, void *arg)
     return true;
 }
 
-static void set_clock(double seconds)
+static int64_t parse_time_us(const char *seconds)
 {
-    const int64_t at_us = (int64_t)((START_S + seconds) * 1e6 + 0.25);
+    return (int64_t)((START_S + strtod(seconds, NULL)) * 1e6 + 0.25);
+}
 
+static void set_clock(int64_t at_us)
+{
     if (at_us > steering->now_us)
         steering->now_us = at_us;
     for (size_t i = 0; i < STEERED_SCREENS; i++)
@@ -206,8 +209,11 @@ static void take_step(struct stage_step s)
     case SHELL:
         assert_int_equal(system(s.text), 0); /* NOLINT(cert-env33-c) */
         break;
+    case DISK:
+        steering->disk_busy_us = parse_time_us(s.text);
+        break;
     case CLOCK_AT:
-        set_clock(strtod(s.text, NULL));
+        set_clock(parse_time_us(s.text));
         break;
     }
 }
@@ -236,6 +242,7 @@ int stage_setup(void **state)
     /* Tomorrow no file is so new that a peer waits for the rest of it. */
     steering->wall_ahead_s = (clock_wall_s() / DAY_S + 1) * DAY_S + DAY_S / 2 - START_S;
     steering->closed_port = 0;
+    steering->disk_busy_us = 0;
     setenv("P2PDI_TIMEOUT_FACTOR", "20", 1); /* a request in flight outlasts a jump of the clock */
     return programs_prepare(state);
 }

@@ -22,6 +22,7 @@ enum stage_verb {
     ASK,     /* text: a request, after which the actor closes the connection */
     FREEZE,  /* stops the actor's process */
     SHELL,   /* text: a command that must succeed */
+    DISK,    /* text: a time as for AT, until which no download is saved */
     CLOCK_AT /* see AT */
 };
 

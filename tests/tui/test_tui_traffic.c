@@ -82,6 +82,7 @@ static const struct stage_step first_second[] = {
     {AT(12.4)},
     {TAKER, SEE, "{305-313} kB left"},
     {TAKER, SEE, "Transfers 2 active 0 done 0 failed 3 queued"},
+    {TAKER, DISK, "13.4"}, /* else RFCs are saved at once if no next download has begun yet */
     {AT(12.8)},
     {TAKER, SEE, "saving peer 1"},
     {TAKER, SEE, "saving peer 2"},
@@ -117,6 +118,7 @@ static const struct stage_step second_second[] = {
     {TAKER, SEE, " 2 of 5 · 1.40s · {112-121} kB left "},
     {TAKER, SEE, "Transfers 2 active 2 done 0 failed 1 queued"},
     {TAKER, SEE, "(5 known, 2 here)"},
+    {TAKER, DISK, "14.2"},
     {AT(13.8)},
     {TAKER, SEE, "saving peer 1"},
     {TAKER, SEE, "saving peer 2"},
