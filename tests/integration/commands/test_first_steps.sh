@@ -27,7 +27,8 @@ daemons=("$(terminal new-session -d -s idle -P -F '#{pid}' cat)")
 
 shows() { terminal capture-pane -p -t "$1:" >screen.log && grep -qE -e "$2" screen.log; }
 has_ended() { ! terminal has-session -t "=$1" 2>/dev/null; }
-has_all() { diff -qr -x .p2pdi "$1" "$2" >/dev/null; }
+# A peer keeps the companions that it receives in .p2pdi.
+has_all() { diff -qr -x .p2pdi -x rfc-index.txt -x errata.json "$1" "$2" >/dev/null; }
 quit() { for name; do terminal send-keys -t "$name:" q y && eventually has_ended "$name"; done; }
 
 # section FILE HEADING COUNT: sets $text, and $commands to its COUNT indented lines.
@@ -84,6 +85,9 @@ open first "${commands[2]}"
 open second "export HOME=$work/second XDG_STATE_HOME=; ${commands[2]}"
 eventually has_all home/rfcs second/rfcs
 [[ -s second/rfcs/rfc8601.txt ]] || fail "the mirror is empty"
+for name in rfc-index.txt errata.json; do
+    [[ ! -e home/rfcs/$name ]] || eventually cmp -s {home/rfcs,second/rfcs/.p2pdi}/"$name"
+done
 ln -s "$P2PDI" laptop/p2pdi
 open laptop "cd laptop; export HOME=$work/laptop XDG_STATE_HOME=; ${commands[3]}"
 eventually shows laptop 'registered +TTL.*via tunnel'
