@@ -80,21 +80,26 @@ static enum di_err hear(struct original_link *l, struct net_stream *s, struct bu
     return err;
 }
 
-/* Receives a whole pickle. `in` may hold its beginning already. */
+/*
+ * Receives a whole pickle. `in` may hold its beginning already. Discards what follows it: a server
+ * answers twice if the request was repeated.
+ */
 static enum di_err hear_pickle(struct original_link *l, struct net_stream *s, struct buf *in)
 {
     enum wire_verdict verdict = WIRE_MORE;
     enum di_err err = DI_OK;
-    size_t read = 0;
+    size_t read = 0, len = 0;
     while (err == DI_OK && verdict == WIRE_MORE && read <= PICKLE_READ_MAX) {
         /* A pickle ends with a dot. So does a second answer to a repeated request. */
         if (in->len > 0 && buf_bytes(in)[in->len - 1] == '.') {
             read += in->len;
-            verdict = wire_pickle_read(buf_slice(in), NULL, NULL);
+            verdict = wire_pickle_check(buf_slice(in), &len);
         }
         if (verdict == WIRE_MORE)
             err = hear(l, s, in, timeout_of(WAIT_CALL));
     }
+    if (verdict == WIRE_WHOLE)
+        in->len = len;
     return err == DI_OK && verdict != WIRE_WHOLE ? DI_PROTOCOL : err;
 }
 
@@ -264,8 +269,7 @@ static enum di_err call_rs(struct original_link *l, struct wire_request q, enum 
 static enum di_err check_by_list(struct peer_rows *rows, const struct rs_answer *a)
 {
     const struct wire_request *q = rows->request;
-    /* A second answer may follow, if the request was repeated. */
-    const size_t len = wire_pickle_len(buf_slice(&a->rest));
+    const size_t len = a->rest.len;
     wire_peer_header_format(&rows->text);
     (void)wire_pickle_read(buf_slice(&a->rest), add_peer_value, rows);
     end_peer(rows);

@@ -333,10 +333,7 @@ enum wire_verdict wire_pickle_read(struct slice data, wire_pickle_fn *visit, voi
     return read_pickle(data, visit, arg, &len);
 }
 
-size_t wire_pickle_len(struct slice data)
+enum wire_verdict wire_pickle_check(struct slice data, size_t *len)
 {
-    size_t len = 0;
-
-    (void)read_pickle(data, NULL, NULL, &len);
-    return len;
+    return read_pickle(data, NULL, NULL, len);
 }

@@ -71,11 +71,11 @@ bool wire_pickle_is_ours(struct slice data);
 typedef void wire_pickle_fn(void *arg, uint64_t key, struct slice name, struct slice value);
 /*
  * Reads a pickle as data: dicts, lists, texts and numbers. Anything else in it is WIRE_BAD. Calls
- * visit (may be NULL) for each value, even if a later part is bad. So check the pickle first,
- * without visit.
+ * visit (may be NULL) for each value, even if a later part is bad. So call wire_pickle_check
+ * first.
  */
 enum wire_verdict wire_pickle_read(struct slice data, wire_pickle_fn *visit, void *arg);
-/* Returns the length of the whole pickle with which `data` begins. */
-size_t wire_pickle_len(struct slice data);
+/* Checks the pickle at the start of `data`. If it is whole, *len is its length. */
+enum wire_verdict wire_pickle_check(struct slice data, size_t *len);
 
 #endif
