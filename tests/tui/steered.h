@@ -1,6 +1,6 @@
 /*
  * The whole of p2pdi inside a test program, so that the test can hold it in a state. The test may
- * stop its clock, close a port as a firewall does, or hold back the end of downloads.
+ * stop its clock, close a port as a firewall does, or delay the end or the saving of downloads.
  * Such a test is linked with the flags in steered.ld, and its main calls steered_main.
  */
 #ifndef TESTS_TUI_STEERED_H

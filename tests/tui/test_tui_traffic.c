@@ -82,7 +82,7 @@ static const struct stage_step first_second[] = {
     {AT(12.4)},
     {TAKER, SEE, "{305-313} kB left"},
     {TAKER, SEE, "Transfers 2 active 0 done 0 failed 3 queued"},
-    {TAKER, DISK, "13.4"}, /* else RFCs are saved at once if no next download has begun yet */
+    {TAKER, DISK, "13.4"}, /* without this, an RFC may be saved between two downloads */
     {AT(12.8)},
     {TAKER, SEE, "saving peer 1"},
     {TAKER, SEE, "saving peer 2"},

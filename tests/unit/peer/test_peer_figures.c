@@ -1,4 +1,5 @@
 /* The timers, amounts and rates of a peer's dashboard agree with what real downloads do. */
+#include "../../../src/peer/parts.h"
 #include "../../support/line_service.h"
 #include "../../support/test.h"
 
@@ -222,4 +223,22 @@ TEST_WITH(the_ttl_of_another_peer_follows_its_renewals, start, stop)
     WAIT_UNTIL(look(&taker)->peer.down.count >= seconds + 6);
     assert_int_equal(peer_keepalive(holder.peer, WORLD_WAIT_US), DI_OK);
     WAIT_UNTIL(other_peer(&taker).expires_us > first_us + 2 * CLOCK_US_PER_S);
+}
+
+/* A screen ignores a snapshot that has the version of the previous one. */
+TEST_WITH(a_snapshot_has_a_new_version_when_only_a_total_has_changed, start, stop)
+{
+    struct get_wait search = {0};
+    meet(1, 100);
+    (void)look(&taker);
+    waits_add(taker.peer->waits, &search);
+    /* Repeat, because a log line or a sample may also change the version. */
+    for (unsigned i = 0; i < 20; i++) {
+        const uint64_t before = shown->version;
+        const bool grows = i % 2 == 0;
+        waits_set_growing(taker.peer->waits, &search, grows);
+        assert_int_equal(look(&taker)->peer.grows, grows);
+        assert_int_not_equal(shown->version, before);
+    }
+    waits_remove(taker.peer->waits, &search);
 }

@@ -55,7 +55,7 @@ struct compressed *__wrap_compressed_begin(struct compressed_cache *c, const str
     struct compressed *body = __real_compressed_begin(c, name, len, first);
     has_cached = true;
     while (stalls_after_caching)
-        (void)poll(NULL, 0, 10);
+        clock_nap();
     return body;
 }
 
@@ -84,14 +84,6 @@ static bool has_traced(struct node *n, const char *text)
         n->trace.len > 0 && memmem(buf_bytes(&n->trace), n->trace.len, text, strlen(text)) != NULL;
     lock_release(&n->lock);
     return has;
-}
-
-static void await_trace(struct node *n, const char *text)
-{
-    const int64_t until_us = clock_mono_us() + WORLD_WAIT_US;
-    while (!has_traced(n, text) && clock_mono_us() < until_us)
-        (void)poll(NULL, 0, 10);
-    assert_true(has_traced(n, text));
 }
 
 static void forget_trace(struct node *n)
@@ -167,7 +159,7 @@ TEST_WITH(a_peer_passes_on_the_index_that_it_gets, world_setup, world_teardown)
 
     assert_int_equal(take_head(ask_for_range(&a, &first.relayed, 0, 0)).status, 404);
     struct client *early = ask_for_range(&a, &first.relayed, 0, WIRE_WAIT_MAX_S);
-    await_trace(&a, "Wait: 60");
+    WAIT_UNTIL(has_traced(&a, "Wait: 60"));
     get_index(&a);
     assert_int_equal(take_head(early).range_total, first.relayed_len);
     assert_int_equal(take_head(ask_for_range(&a, &first.relayed, first.relayed_len, 0)).status,

@@ -1,6 +1,5 @@
 /* A peer's screen follows other peers, the index and downloads as they come and go. */
 /* ld: -Wl,--wrap=disk_hand_over */
-#include "../../../src/peer/parts.h"
 #include "../../support/test.h"
 
 #include "../canned.h"
@@ -96,22 +95,6 @@ SHOWN_TEST(a_screen_knows_that_its_peer_only_downloads)
     node.only_downloads = true;
     node_start(&node, &world);
     assert_true(look()->peer.only_downloads);
-}
-
-/* A screen ignores a snapshot that has the version of the previous one. */
-SHOWN_TEST(a_snapshot_has_a_new_version_when_only_a_total_has_changed)
-{
-    struct get_wait search = {0};
-    node_start(&node, &world);
-    waits_add(node.peer->waits, &search);
-    for (unsigned i = 0; i < 20; i++) { /* a log line or a sample may also change the version */
-        const uint64_t before = shown != NULL ? shown->version : 0;
-        const bool grows = i % 2 == 0;
-        waits_set_growing(node.peer->waits, &search, grows);
-        assert_int_equal(look()->peer.grows, grows);
-        assert_int_not_equal(shown->version, before);
-    }
-    waits_remove(node.peer->waits, &search);
 }
 
 static uint64_t sent_to(const struct addr *a)
