@@ -22,7 +22,7 @@ enum stage_verb {
     ASK,     /* text: a request, after which the actor closes the connection */
     FREEZE,  /* stops the actor's process */
     SHELL,   /* text: a command that must succeed */
-    DISK,    /* text: a time as for AT, until which no download is saved */
+    DISK,    /* text: a time as for AT, until which test_tui_traffic.c saves no download */
     CLOCK_AT /* see AT */
 };
 

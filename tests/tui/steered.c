@@ -6,7 +6,6 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/system/host.h"
 #include "p2pdi/common/system/sockets.h"
-#include "p2pdi/library/folder/hidden.h"
 #include "p2pdi/library/store/library.h"
 
 #include <errno.h>
@@ -26,7 +25,6 @@ WRAP(host_cond_wait);
 WRAP(system_poll);
 WRAP(poller_wait);
 WRAP(library_part_verify);
-WRAP(hidden_replace);
 int real_connect(int fd, const struct sockaddr *to, socklen_t len) __asm__("__real_connect");
 int steered_connect(int fd, const struct sockaddr *to, socklen_t len) __asm__("__wrap_connect");
 
@@ -97,14 +95,6 @@ enum di_err steered_library_part_verify(struct library_part *p)
     while (number > steering->downloads_max)
         clock_nap();
     return real_library_part_verify(p);
-}
-
-enum di_err steered_hidden_replace(int dir_fd, const char *from, const char *name,
-                                   char kept[HIDDEN_PATH_SIZE])
-{
-    while (is_stopped() && steering->now_us < steering->disk_busy_us)
-        clock_nap();
-    return real_hidden_replace(dir_fd, from, name, kept);
 }
 
 void steered_hold_after(int downloads)

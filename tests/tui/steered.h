@@ -1,6 +1,6 @@
 /*
  * The whole of p2pdi inside a test program, so that the test can hold it in a state. The test may
- * stop its clock, close a port as a firewall does, or delay the end or the saving of downloads.
+ * stop its clock, close a port as a firewall does, or hold back the end of downloads.
  * Such a test is linked with the flags in steered.ld, and its main calls steered_main.
  */
 #ifndef TESTS_TUI_STEERED_H
@@ -23,7 +23,7 @@ struct steering {
     _Atomic(int64_t) now_us;       /* of the stopped clock; 0: the real clock runs */
     _Atomic(int64_t) wall_ahead_s; /* so far the time of day is ahead of now_us */
     _Atomic(int) closed_port;      /* connections to it are refused */
-    _Atomic(int64_t) disk_busy_us; /* no download is saved until now_us has reached this */
+    _Atomic(int64_t) disk_busy_us; /* see DISK in stage.h */
     _Atomic(int) downloads;        /* how many have got their last byte */
     _Atomic(int) downloads_max;    /* later ones do not end until this rises */
     /* Counts the snapshots of the dashboard that has this index in $STEERED_SCREEN. */

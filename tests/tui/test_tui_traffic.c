@@ -7,9 +7,37 @@
 
 #include "stage.h"
 
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/library/folder/hidden.h"
+
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
+
+/*
+ * The library collects downloads for a moment before it saves them, and that wait would not end on
+ * the stopped clock. So it gets a clock that races, and the DISK steps decide when an RFC is saved.
+ */
+static int64_t racing_clock_us(void)
+{
+    static _Atomic(int64_t) calls;
+
+    return clock_mono_us() + ++calls * CLOCK_US_PER_S;
+}
+
+static enum di_err replace_when_disk_is_free(int dir_fd, const char *from, const char *name,
+                                             char kept[HIDDEN_PATH_SIZE])
+{
+    while (steering->now_us < steering->disk_busy_us)
+        clock_nap();
+    return hidden_replace(dir_fd, from, name, kept);
+}
+
+#define clock_mono_us racing_clock_us
+#define hidden_replace replace_when_disk_is_free
+#include "../../src/library/store/publish.c" /* NOLINT(bugprone-suspicious-include) */
+#undef clock_mono_us
+#undef hidden_replace
 
 #define HOLDS "--manual --compress never --workers 1"
 /* A row has its ratio as soon as the first bytes have arrived. */
@@ -82,7 +110,7 @@ static const struct stage_step first_second[] = {
     {AT(12.4)},
     {TAKER, SEE, "{305-313} kB left"},
     {TAKER, SEE, "Transfers 2 active 0 done 0 failed 3 queued"},
-    {TAKER, DISK, "13.4"}, /* without this, an RFC may be saved between two downloads */
+    {TAKER, DISK, "13.4"},
     {AT(12.8)},
     {TAKER, SEE, "saving peer 1"},
     {TAKER, SEE, "saving peer 2"},
