@@ -48,6 +48,8 @@ union any_row {
     X(snap_transfer_type, snap_transfer, wait, SNAP_WAIT_LIBRARY)                                  \
     X(snap_line_type, snap_line, level, SNAP_DEBUG)                                                \
     X(snap_peer_status_type, snap_peer_status, registered, 1)                                      \
+    X(snap_peer_status_type, snap_peer_status, has_expired, 1)                                     \
+    X(snap_peer_status_type, snap_peer_status, rs_wrong_key, 1)                                    \
     X(snap_peer_status_type, snap_peer_status, only_downloads, 1)                                  \
     X(snap_peer_status_type, snap_peer_status, rs_silent, 1)                                       \
     X(snap_peer_status_type, snap_peer_status, allows_tunnels, 1)                                  \
