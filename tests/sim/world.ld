@@ -12,7 +12,8 @@
 -Wl,--wrap=write -Wl,--wrap=pread -Wl,--wrap=__pread_chk -Wl,--wrap=pwrite
 -Wl,--wrap=open -Wl,--wrap=openat -Wl,--wrap=syscall -Wl,--wrap=fstat -Wl,--wrap=fstatat
 -Wl,--wrap=stat -Wl,--wrap=faccessat -Wl,--wrap=fsync -Wl,--wrap=fdatasync
--Wl,--wrap=syncfs -Wl,--wrap=fstatfs -Wl,--wrap=sync_file_range -Wl,--wrap=ftruncate -Wl,--wrap=flock
+-Wl,--wrap=syncfs -Wl,--wrap=fstatfs -Wl,--wrap=fstatvfs
+-Wl,--wrap=sync_file_range -Wl,--wrap=ftruncate -Wl,--wrap=flock
 -Wl,--wrap=rename -Wl,--wrap=renameat -Wl,--wrap=unlink -Wl,--wrap=unlinkat
 -Wl,--wrap=mkdir -Wl,--wrap=fdopendir -Wl,--wrap=readdir -Wl,--wrap=closedir
 -Wl,--wrap=inotify_init1 -Wl,--wrap=inotify_add_watch

@@ -367,6 +367,8 @@ struct inode *file_open_at(struct inode *dir, const char *name, int flags, mode_
     struct inode *i = strcmp(name, ".") == 0 ? dir : e == NULL ? NULL : e->inode;
 
     (void)mode;
+    if ((flags & O_TMPFILE) == O_TMPFILE)
+        return disk_inode_new(dir->disk, false);
     if (i == NULL && (flags & O_CREAT) == 0) {
         errno = ENOENT;
         return NULL;

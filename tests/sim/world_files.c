@@ -12,6 +12,7 @@
 #include <sys/eventfd.h>
 #include <sys/file.h>
 #include <sys/inotify.h>
+#include <sys/statvfs.h>
 #include <sys/syscall.h>
 #include <sys/vfs.h>
 #include <unistd.h>
@@ -35,6 +36,7 @@ int __wrap_fsync(int fd);
 int __wrap_fdatasync(int fd);
 int __wrap_syncfs(int fd);
 int __wrap_fstatfs(int fd, struct statfs *fs);
+int __wrap_fstatvfs(int fd, struct statvfs *fs);
 int __wrap_sync_file_range(int fd, off_t at, off_t len, unsigned flags);
 int __wrap_ftruncate(int fd, off_t size);
 int __wrap_flock(int fd, int how);
@@ -240,6 +242,14 @@ int __wrap_fstatfs(int fd, struct statfs *fs)
 {
     (void)fd_must(fd, FD_FILE);
     *fs = (struct statfs){.f_type = 0xef53}; /* ext4 */
+    return 0;
+}
+
+/* Each disk has 4 GiB of free space. */
+int __wrap_fstatvfs(int fd, struct statvfs *fs)
+{
+    (void)fd_must(fd, FD_FILE);
+    *fs = (struct statvfs){.f_frsize = 4096, .f_bavail = 1 << 20};
     return 0;
 }
 
