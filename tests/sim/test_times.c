@@ -92,7 +92,7 @@ static const struct promise {
     {"a poll hears of a new companion", S, TICK, FIXED, poll_hears_of_companion, 0},
     /* "Busy holders" */
     {"a peer keeps its place", 2 * S, 100 * MS, FIXED, place_is_kept, 0},
-    {"302 for six round trips", 600 * MS, 20 * MS, FIXED, first_copies_end, 100},
+    {"302 after the last first copy", 30 * MS, 3 * MS, FIXED, first_copies_end, 0},
     {"302 after a document has left", 10 * S, 150 * MS, FIXED, first_copies_go_on, 0},
     {"the pause after the first 302", 0, 3 * MS, FIXED, pause_after_redirects, 1},
     {"the pause after the second 302", 31 * MS, 3 * MS, FIXED, pause_after_redirects, 2},

@@ -395,14 +395,13 @@ static int64_t take_first_copies(void)
     return scene_await(PEER, OTHER, OK);
 }
 
-int64_t first_copies_end(int round_trip_ms)
+int64_t first_copies_end(UNUSED)
 {
-    w.delay_us = round_trip_ms * MS / 2;
     const int64_t start_us = take_first_copies();
     struct sock *s = scene_connect(CLIENT, PEER);
     for (int i = 0; i < 100; i++) {
         scene_send(s, "GET RFC 1" V1 "Port: 4000\r\nRedirect: yes\r\n\r\n");
-        scene_sleep(10 * MS);
+        scene_sleep(MS);
     }
     return scene_await(PEER, CLIENT, OK) - start_us;
 }
