@@ -15,8 +15,8 @@ struct library_part {
     struct library *lib;
     uint32_t rfc;
     /*
-     * text.sha256 is the expected digest. text.title comes from the first bytes, else from the
-     * index; "": not looked for yet. text.id is the state of the complete file.
+     * text.sha256 is the expected digest. text.title comes from the holder, else from the first
+     * bytes; "": not looked for yet. text.id is the state of the complete file.
      */
     struct hashed text;
     uint64_t size_bytes; /* size of the whole document */
@@ -31,7 +31,6 @@ struct library_part {
 
     /* set once the part is handed to library_publish */
     struct library_part *prev, *next;
-    char title[RFC_TITLE_SIZE];  /* the title in the index */
     bool replaces;               /* the library listed a text of this RFC before */
     char kept[HIDDEN_PATH_SIZE]; /* where the replaced file was saved; "": none was replaced */
     library_done_fn *done;

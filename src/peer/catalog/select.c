@@ -10,7 +10,10 @@
 #include "p2pdi/library/companion/trust.h"
 #include "p2pdi/peer/catalog/catalog.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #define BATCH ((size_t)256)
 
@@ -239,6 +242,32 @@ void select_untrusted(struct catalog *c, const struct peer_get *what, struct num
 bool select_believes_holds(void)
 {
     return !trust_is_on();
+}
+
+struct title_search {
+    const struct sha256 *edition;
+    char *title;
+};
+
+static bool copy_title(void *arg, const struct rfc_entry *e)
+{
+    const struct title_search *s = arg;
+    /* A row without a size is from another program, whose titles may be arbitrary. */
+    if (e->size_bytes == 0 || !sha256_equal(&e->sha256, s->edition))
+        return true;
+    return text_clean(s->title, RFC_TITLE_SIZE, slice_of(e->title)) == 0;
+}
+
+void select_title(struct catalog *c, uint32_t rfc, const struct sha256 *edition,
+                  char out[RFC_TITLE_SIZE])
+{
+    char placeholder[sizeof "RFC 4294967295"];
+    (void)snprintf(placeholder, sizeof placeholder, "RFC %" PRIu32, rfc);
+    out[0] = '\0';
+    if (!trust_is_on())
+        catalog_find(c, rfc, copy_title, &(struct title_search){edition, out});
+    if (strcmp(out, placeholder) == 0)
+        out[0] = '\0';
 }
 
 bool select_takes_unlisted(void)

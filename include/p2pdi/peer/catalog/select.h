@@ -124,6 +124,12 @@ enum di_err select_offers(struct catalog *c, const struct numbers *of, struct ho
  * value) has nothing new? Not under --trust, since nobody has signed that summary.
  */
 bool select_believes_holds(void);
+/*
+ * Copies the title to store with a download: the one that peers list for that edition. The result is
+ * empty if they list only "RFC N", and under --trust, since nobody has signed a peer's title.
+ */
+void select_title(struct catalog *c, uint32_t rfc, const struct sha256 *edition,
+                  char out[RFC_TITLE_SIZE]);
 /* Does this peer go by a signed list, but also take the RFCs that the list lacks? */
 bool select_takes_unlisted(void);
 
