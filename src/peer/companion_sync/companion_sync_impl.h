@@ -1,0 +1,73 @@
+/* Defines the state that the files of this module share. */
+#ifndef P2PDI_COMPANION_SYNC_IMPL_H
+#define P2PDI_COMPANION_SYNC_IMPL_H
+
+#include "p2pdi/library/companion/companions.h"
+#include "p2pdi/peer/companion_sync/companion_sync.h"
+
+#define OFFERS_MAX 16 /* offers that are kept for each companion file; newer editions win */
+#define DOUBLINGS_MAX 10
+#define TOLD_MAX 64 /* the most refused offers that are logged while one signed list is in force */
+
+struct offer {
+    struct addr holder;
+    /* The offered edition. All zero if this slot is free, or after its download has begun. */
+    struct companion_edition edition;
+    unsigned failures, lost_hedges;
+    int64_t again_us;               /* the holder's offers are ignored until this time */
+    int64_t hedge_us;               /* the holder gets no hedged request before this time */
+    enum di_err err;                /* the result of the last download from the holder */
+    struct companion_edition tried; /* the edition that the last download was meant to bring */
+};
+
+/* One of the two download threads, and its current download. */
+struct lane {
+    struct companion_sync *sync;
+    struct lane *other;
+    struct thread thread;
+    bool is_needed; /* a download is in progress, and its edition has not arrived */
+    bool is_hedge;  /* it must outrun the other thread's download, which began earlier */
+    enum companion companion;
+    struct companion_edition edition;
+    struct addr holder;
+    struct addr sender; /* the holder, or the peer that relays its file */
+    uint64_t size_bytes, received_bytes;
+    uint64_t total_bytes;      /* of all downloads of this thread */
+    int64_t begun_us, warm_us; /* the rate is measured from warm_us */
+};
+
+struct companion_sync {
+    struct peer_env *env;
+    struct lock store_lock; /* serialises the storing of files; never held together with `lock` */
+
+    struct lock lock;
+    /* guarded by lock */
+    struct cond changed;
+    struct lane lanes[COMPANION_LANES];
+    int64_t next_hedge_us;
+    struct offer offers[COMPANION_COUNT][OFFERS_MAX];
+    struct companion_edition newest[COMPANION_COUNT]; /* of all offers so far */
+    bool syncs;
+    size_t gets;          /* calls of companion_sync_get that wait */
+    size_t seeking_gets;  /* those of them that look for faster holders */
+    unsigned lists;       /* downloads of signed lists that are under way */
+    int64_t next_list_us; /* when a further download of the signed list may begin */
+    bool heard_of_future[COMPANION_COUNT];
+    struct addr winner; /* delivered the last file, and is preferred among equal offers */
+    struct sha256 told[TOLD_MAX];
+    size_t told_count;
+    uint64_t told_serial; /* serial number of the signed list under which told[] was filled */
+};
+
+/* Is a download in progress or due? */
+bool lanes_are_busy_locked(struct companion_sync *t);
+/* Wakes or starts the threads if a download is due. Returns whether one is running or will begin. */
+bool lanes_start_locked(struct companion_sync *t);
+
+/* Has the holder declined the request immediately, as it does while it restarts or rereads a file? */
+static inline bool is_refusal(enum di_err err)
+{
+    return err == DI_REFUSED || err == DI_REMOTE;
+}
+
+#endif

@@ -1,0 +1,283 @@
+/*
+ * Downloads the offered companions on the two threads "companions", with exponential backoff for
+ * holders that fail. While one thread downloads slowly, the other requests the file from further
+ * holders, one at a time (a hedged request). The first download continues until the file is here.
+ */
+#include "companion_sync_impl.h"
+
+#include "p2pdi/common/base/log.h"
+#include "p2pdi/common/base/minmax.h"
+#include "p2pdi/library/store/library.h"
+
+#include "fetch.h"
+
+#include <math.h>
+
+/* The pause before a failed holder is asked again. The pause doubles with each failure. */
+#define AGAIN_US (15 * CLOCK_US_PER_S)
+/* TCP gets this time to speed up after a response's head, plus the time that the head took. */
+#define WARM_UP_US (100 * CLOCK_US_PER_MS)
+/* A download is hedged once it has been measured for this time, if it needs twice as long again. */
+#define MEASURE_US CLOCK_US_PER_S
+#define SPEEDUP 3 /* a hedge must be on course to finish this many times as soon */
+/* The pause after a lost hedge, as a multiple of its duration. It limits the wasted bytes. */
+#define REST_TIMES 12
+/*
+ * A peer makes no hedge for this long after it has joined a relay chain or served the next peer.
+ * Leaving the chain would send all later peers to the holder.
+ */
+#define CHAINED_US (5 * CLOCK_US_PER_S)
+
+/* ---- choosing an offer ----------------------------------------------------------------------- */
+
+/*
+ * Returns the newest offer of the first companion that is outdated here, and sets *c to that
+ * companion. Returns NULL if there is no such offer, or if no downloads are wanted.
+ */
+static struct offer *find_due_locked(struct companion_sync *t, enum companion *c)
+{
+    lock_assert_held(&t->lock);
+    const bool is_wanted = t->syncs || t->gets > 0;
+    if (!is_wanted || stop_is_requested(&t->env->stop) || library_is_away(t->env->library))
+        return NULL;
+    for (*c = 0; *c < COMPANION_COUNT; ++*c) {
+        struct companion_file here;
+        struct offer *best = t->offers[*c];
+        for (struct offer *o = best; o < t->offers[*c] + OFFERS_MAX; o++)
+            if (companion_is_newer(o->edition, best->edition) ||
+                (addr_equal(&o->holder, &t->winner) &&
+                 !companion_is_newer(best->edition, o->edition)))
+                best = o;
+        (void)companions_newest(library_companions(t->env->library), *c, &here);
+        if (companion_is_newer(best->edition, here.edition))
+            return best;
+    }
+    return NULL;
+}
+
+/* Returns the fraction of the file that has arrived. */
+static double share_of(const struct lane *l)
+{
+    if (l->size_bytes == 0)
+        return 0;
+    return (double)DI_MIN(l->received_bytes, l->size_bytes) / (double)l->size_bytes;
+}
+
+/* Returns the time that the download still needs at its average rate. */
+static double remaining_us(const struct lane *l, int64_t now_us)
+{
+    const double share = share_of(l);
+    return share > 0 ? (double)(now_us - l->warm_us) * (1 - share) / share : HUGE_VAL;
+}
+
+static bool is_measured(const struct lane *l, int64_t now_us)
+{
+    return now_us >= l->warm_us + MEASURE_US;
+}
+
+/* Returns the offer with which to hedge the download `first`, or NULL if no hedge is due. */
+static struct offer *find_hedge_locked(struct companion_sync *t, const struct lane *first)
+{
+    const int64_t now_us = clock_mono_us(), relayed_us = t->env->relay_asked_us;
+    const double down_rate = (double)STATS_GET(&t->env->stats, down_limit_bytes) / CLOCK_US_PER_S;
+    const double fastest_us = down_rate > 0 ? (double)first->size_bytes / down_rate : 0;
+    struct offer *offers = t->offers[first->companion], *best = NULL;
+    if (now_us < t->next_hedge_us || (relayed_us != 0 && now_us < relayed_us + CHAINED_US))
+        return NULL;
+    if (!is_measured(first, now_us) ||
+        remaining_us(first, now_us) < DI_MAX(SPEEDUP * fastest_us, 2.0 * MEASURE_US))
+        return NULL;
+    for (struct offer *o = offers; o < offers + OFFERS_MAX; o++)
+        if (!companion_is_newer(first->edition, o->edition) && o->hedge_us <= now_us &&
+            (best == NULL || o->hedge_us < best->hedge_us))
+            best = o;
+    return best;
+}
+
+/* ---- one download ---------------------------------------------------------------------------- */
+
+static void on_head(void *arg, const struct wire_response *head)
+{
+    struct lane *l = arg;
+    struct companion_sync *t = l->sync;
+    const int64_t now_us = clock_mono_us();
+    const bool joins_chain = head->relayed_len > 0 && head->location.p != NULL;
+    lock_acquire(&t->lock);
+    l->warm_us = now_us + WARM_UP_US + (now_us - l->begun_us);
+    if (l->size_bytes > 0) { /* the download starts again */
+        l->warm_us = now_us + WARM_UP_US;
+        l->received_bytes = 0;
+    }
+    l->size_bytes = head->content_length + head->relayed_len;
+    if (joins_chain)
+        t->next_hedge_us = DI_MAX(t->next_hedge_us, now_us + CHAINED_US);
+    if (!joins_chain || !addr_parse(head->location, &l->sender))
+        l->sender = l->holder;
+    lock_release(&t->lock);
+}
+
+static bool has_lost_locked(const struct lane *l, int64_t now_us)
+{
+    return l->is_hedge && l->size_bytes > 0 && now_us > l->warm_us &&
+           is_measured(l->other, now_us) &&
+           SPEEDUP * remaining_us(l, now_us) > remaining_us(l->other, now_us);
+}
+
+/* Counts the bytes, and returns whether the download should continue. */
+static bool on_bytes(void *arg, size_t count)
+{
+    struct lane *l = arg;
+    lock_acquire(&l->sync->lock);
+    l->received_bytes += count;
+    l->total_bytes += count;
+    const bool continues = l->is_needed && !has_lost_locked(l, clock_mono_us());
+    lock_release(&l->sync->lock);
+    return continues;
+}
+
+/* Downloads and stores the file, and logs the result. last_err is the holder's previous result. */
+static enum di_err download(struct lane *l, bool is_hedge, enum di_err last_err)
+{
+    struct companion_sync *t = l->sync;
+    struct companions *all = library_companions(t->env->library);
+    const struct answer_watch watch = {.on_head = on_head, .goes_on = on_bytes, .arg = l};
+    const char *name = companion_name(l->companion), *why = NULL;
+    const struct fetch request = {t->env, &l->holder, name, is_hedge, t->env->stop.waker, &watch};
+    char from[ADDR_TEXT_SIZE], date[TEXT_RFC3339_SIZE];
+    struct companion_file f;
+    struct buf bytes;
+    addr_format(&l->holder, from);
+    buf_init(&bytes, (size_t)companion_max_bytes(l->companion));
+    enum di_err err = fetch_file(&request, &bytes);
+    if (err == DI_OK) {
+        lock_acquire(&t->store_lock);
+        err = companions_receive(all, l->companion, buf_slice(&bytes), &why);
+        lock_release(&t->store_lock);
+    }
+    buf_fini(&bytes);
+    if (err == DI_OK && companions_newest(all, l->companion, &f)) {
+        library_look_at_companions(t->env->library);
+        text_format_rfc3339(f.edition.date_s, date);
+        log_write(LOG_INFO, "downloaded %s (dated %.10s) from %s", name, date, from);
+    } else if (err != DI_CANCELLED && err != DI_EXISTS && err != DI_IN_USE) {
+        lock_acquire(&t->lock);
+        const bool is_minor = l->is_hedge || !l->is_needed || (is_refusal(err) && err == last_err);
+        lock_release(&t->lock);
+        log_write(is_minor ? LOG_DEBUG : LOG_WARN, "cannot update %s from %s: %s", name, from,
+                  why != NULL ? why : di_err_text(err));
+    }
+    return err;
+}
+
+/* Downloads the offer's edition, and records the result in the offer. Releases the lock meanwhile. */
+static void take_offer_locked(struct lane *l, struct offer *o, enum companion c)
+{
+    struct companion_sync *t = l->sync;
+    const struct offer taken = *o;
+    const bool is_hedge = l->other->is_needed;
+    struct companion_file here;
+    /* The offer counts as failed until its edition has arrived. */
+    o->edition = (struct companion_edition){0};
+    o->again_us = INT64_MAX;
+    l->is_needed = true;
+    l->is_hedge = is_hedge;
+    l->companion = c;
+    l->edition = taken.edition;
+    l->holder = l->sender = taken.holder;
+    l->size_bytes = l->received_bytes = 0;
+    l->begun_us = clock_mono_us();
+    l->warm_us = l->begun_us + MEASURE_US; /* until the head arrives */
+    if (!is_hedge)
+        t->next_hedge_us = 0;
+    cond_broadcast(&t->changed);
+    lock_release(&t->lock);
+    const enum di_err err = download(l, is_hedge, taken.err);
+    lock_acquire(&t->lock);
+
+    const int64_t now_us = clock_mono_us();
+    (void)companions_newest(library_companions(t->env->library), c, &here);
+    o->err = err;
+    o->tried = taken.edition;
+    if (!companion_is_newer(taken.edition, here.edition)) {
+        o->again_us = o->hedge_us = 0;
+        o->failures = o->lost_hedges = 0;
+    } else if (is_hedge && (err == DI_CANCELLED || err == DI_TIMEOUT)) {
+        /* The holder was only slow, and may still be needed. Its pause quadruples with each loss. */
+        *o = taken;
+        o->hedge_us = now_us + (MEASURE_US << 2 * taken.lost_hedges);
+        o->lost_hedges = DI_MIN(taken.lost_hedges + 1, DOUBLINGS_MAX);
+        if (err == DI_CANCELLED)
+            t->next_hedge_us = now_us + REST_TIMES * (now_us - l->begun_us);
+    } else {
+        o->again_us = now_us + (AGAIN_US << taken.failures);
+        /* The quick retries of companion_sync_retry_lost must not add up to a pause of hours. */
+        if (!is_refusal(err) || l->begun_us >= taken.again_us)
+            o->failures = DI_MIN(taken.failures + 1, DOUBLINGS_MAX);
+    }
+    if (err == DI_OK)
+        t->winner = taken.holder;
+    if (l->other->companion == c && !companion_is_newer(l->other->edition, here.edition))
+        l->other->is_needed = false;
+    l->is_needed = l->other->is_hedge = false;
+    cond_broadcast(&t->changed);
+}
+
+/* ---- the threads ----------------------------------------------------------------------------- */
+
+static void run(void *arg)
+{
+    struct lane *l = arg;
+    struct companion_sync *t = l->sync;
+    lock_acquire(&t->lock);
+    while (!stop_is_requested(&t->env->stop)) {
+        enum companion c = l->other->companion;
+        struct offer *o =
+            l->other->is_needed ? find_hedge_locked(t, l->other) : find_due_locked(t, &c);
+        if (o != NULL)
+            take_offer_locked(l, o, c);
+        else if (l->other->is_needed)
+            (void)cond_wait_until(&t->changed, &t->lock, clock_mono_us() + WARM_UP_US);
+        else
+            cond_wait(&t->changed, &t->lock);
+    }
+    lock_release(&t->lock);
+}
+
+bool lanes_are_busy_locked(struct companion_sync *t)
+{
+    enum companion c = COMPANION_INDEX;
+    return t->lanes[0].is_needed || t->lanes[1].is_needed || find_due_locked(t, &c) != NULL;
+}
+
+bool lanes_start_locked(struct companion_sync *t)
+{
+    if (t->lanes[0].is_needed || t->lanes[1].is_needed)
+        return true;
+    if (!lanes_are_busy_locked(t))
+        return false;
+    cond_broadcast(&t->changed);
+    for (struct lane *l = t->lanes; l < t->lanes + COMPANION_LANES; l++)
+        if (!l->thread.started && thread_start(&l->thread, "companions", run, l) != DI_OK)
+            break;
+    return t->lanes[0].thread.started;
+}
+
+struct companion_progress companion_sync_progress(struct companion_sync *t)
+{
+    struct companion_progress p = {0};
+    const struct lane *ahead = NULL;
+    lock_acquire(&t->lock);
+    for (size_t i = 0; i < COMPANION_LANES; i++) {
+        const struct lane *l = &t->lanes[i];
+        p.senders[i] = (struct companion_sender){l->sender, l->total_bytes};
+        if (l->is_needed && (ahead == NULL || share_of(l) > share_of(ahead)))
+            ahead = l;
+    }
+    if (ahead != NULL) {
+        p.name = companion_name(ahead->companion);
+        p.size_bytes = ahead->size_bytes;
+        p.here_bytes = DI_MIN(ahead->received_bytes, p.size_bytes); /* the heads count, too */
+    }
+    lock_release(&t->lock);
+    return p;
+}
