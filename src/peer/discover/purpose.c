@@ -72,7 +72,7 @@ static const struct row rows[] = {
 
     /* The regular rounds of the thread "seeker". */
     [LIST_FOR_NEWS]         = {WHOLE(CALL)},
-    [LIST_AFTER_FAILURE]    = {WHOLE(CALL), FIRST(PROMPT)},
+    [LIST_AFTER_FAILURE]    = {WHOLE(CALL), FIRST(PROMPT), .stake = STAKE_MORE},
     [ASK_NEWS]              = {WHOLE(CALL), WHOM(NOT_POLLED, SOME)},
     /* The commands `rfcquery` and `verify` ask all neighbours. */
     [ASK_EVERYONE]          = {WHOLE(CALL), FIRST(PROMPT), WHOM(ALL, ALL), .turn = TURN_ALWAYS},
