@@ -44,7 +44,7 @@ static const struct row rows[] = {
     [ASK_FEW]               = {WHOLE(CALL), WHOM(UNHEARD, MANY)},
     [LIST_FOR_SEARCH]       = {WHOLE(CALL), FIRST(PROMPT), .stake = STAKE_VERDICT},
     /* One peer alone is asked, such as the holder that the user has named. */
-    [ASK_NAMED]             = {WHOLE(CALL), WHOM(ALL, 1)},
+    [ASK_NAMED]             = {WHOLE(CALL), WHOM(ALL, 1), .turn = TURN_IF_MISSED},
     [LIST_FOR_NAMED]        = {WHOLE(CALL), FIRST(PROMPT)},
 
     /*
