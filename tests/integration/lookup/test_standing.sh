@@ -115,6 +115,11 @@ for front in 'info 10 20 30' 'search ring' ls 'tool search {"query":"ring"}' 'pa
 done
 has told '"tag updated"'
 
+# A piped list names the RFCs that have been updated, not their updates.
+library=fresh
+ask search bird20 -n 1
+has command.err '(RFC 20 has been updated by later RFCs)'
+
 # A checklist names its updates, and the sections that these name. Scripts get only the list.
 library=fresh
 ask read 20 --requirements
