@@ -130,7 +130,8 @@ void hit_updates_weigh(struct search_results *r, const struct ranking *ranking)
         return;
     for (size_t i = 0; i < r->count; i++)
         name_found(r, ranking, i);
-    if (r->query.count >= RULE_TERMS_MIN && !ranking->best[0].is_definition)
+    const bool is_name = ranking->best[0].is_definition || ranking->best[0].is_usual_name;
+    if (r->query.count >= RULE_TERMS_MIN && !is_name)
         lift(r, ranking->best);
 }
 

@@ -391,7 +391,8 @@ enum di_err search_describe(const struct search *s, const struct search_query *q
         hits[out->count]->rfc = rfcs->at[out->count];
         add_card(s, cards_lineage(s->cards), hits[out->count]);
     }
-    fulltext_scores(s->fulltext, q, 0, &known);
+    /* The candidates' citations show whether the query is the usual name of an RFC. */
+    fulltext_scores(s->fulltext, q, query_may_be_subject(q) ? SCORES_CANDIDATES : 0, &known);
     fulltext_locate(s->fulltext, q, &known, hits, count);
     fulltext_find_updates(s->fulltext, hits, count);
     scores_fini(&known);

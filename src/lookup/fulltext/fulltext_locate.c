@@ -6,6 +6,7 @@
 #include "fulltext_impl.h"
 
 #include "p2pdi/common/base/coding.h"
+#include "p2pdi/rfc/extract/definitions.h"
 #include "p2pdi/rfc/metadata/head.h"
 
 #include <stdlib.h>
@@ -155,10 +156,16 @@ static void rank_last(struct search_hit *hit, double passage_score, size_t top)
     hit->sections[at] = last;
 }
 
-/* Returns the first passage with text under a heading, else the first with text at all, or NULL. */
-static const struct passage *first_with_text(const struct passages *passages)
+/*
+ * Returns the abstract, else the first passage with text under a heading, else the first with text
+ * at all, or NULL.
+ */
+static const struct passage *opening_passage(const struct passages *passages)
 {
     const struct passage *first = NULL;
+    for (size_t i = 0; i < passages->count; i++)
+        if (passages->at[i].words[TEXT_ABSTRACT] > 0)
+            return &passages->at[i];
     for (size_t i = 0; i < passages->count; i++) {
         const struct passage *p = &passages->at[i];
         if (!has_text(p))
@@ -171,6 +178,28 @@ static const struct passage *first_with_text(const struct passages *passages)
     return first;
 }
 
+/* Is the passage in the acknowledgements, addresses, references or an IANA section? */
+static bool is_boilerplate(const struct locator *l, const struct passage *p)
+{
+    static const char headings[] =
+        "acknowledgements|acknowledgments|contributors|author's|authors'|editor's|editors'|iana";
+    char title[RFC_TITLE_SIZE];
+    struct slice number;
+    if (!has_text(p) && p->words[TEXT_HEADINGS] == 0)
+        return true;
+    while (p > l->passages.at && p->level != 1)
+        p--;
+    (void)text_clean(title, sizeof title, heading_of(l, p->section, &number));
+    return rfc_kind_phrase(headings, title) > 0;
+}
+
+/* Should the hit open at the RFC's beginning? A section that clearly defines the name is better. */
+static bool opens_at_start(const struct score *score, const struct defined *defined)
+{
+    return score->is_subject &&
+           (defined == NULL || (!defined->is_sure && defined->strength < RFC_MARK_HEADING));
+}
+
 static void describe(struct locator *l, const struct score *score, const struct defined *defined,
                      struct search_hit *hit)
 {
@@ -179,7 +208,10 @@ static void describe(struct locator *l, const struct score *score, const struct 
     read_headings(l);
     if (cards_open_text(l->f->cards, l->rfc, l->passages.text_bytes, &l->fd, &l->start) != DI_OK)
         l->fd = -1;
-    const struct passage *named = named_passage(l);
+    const struct passage *first = opening_passage(&l->passages), *named = named_passage(l);
+    const bool is_subject = named == NULL && first != NULL && opens_at_start(score, defined);
+    if (is_subject)
+        named = first;
     if (named != NULL) {
         add_section(l, named, 0, hit);
     } else if (defined != NULL) {
@@ -191,14 +223,13 @@ static void describe(struct locator *l, const struct score *score, const struct 
         if (score->passages[i] >= l->passages.count)
             continue;
         const struct passage *p = &l->passages.at[score->passages[i]];
-        if (named != NULL && p->section == named->section)
+        if ((named != NULL && p->section == named->section) || (is_subject && is_boilerplate(l, p)))
             continue;
         add_section(l, p, 0, hit);
         if (l->query->is_question)
             rank_last(hit, score->passage_scores[i], named != NULL ? 1 : 0);
     }
-    /* If no word matches, show the first section that has text. */
-    const struct passage *first = first_with_text(&l->passages);
+    /* If no word matches, show the beginning. */
     if (hit->section_count == 0 && first != NULL)
         add_section(l, first, 0, hit);
     if (l->fd >= 0)
@@ -232,19 +263,24 @@ static void find_passages(struct fulltext *f, const struct search_query *q, cons
             scores[i] = wanted[k++];
 }
 
-/* Copies the RFC's score from `known`. Returns whether its passages have yet to be scored. */
+/*
+ * Copies the RFC's score from `known`. Returns whether its passages have yet to be scored. The RFC
+ * may be missing from `known` if it owes its rank to citations in other libraries.
+ */
 static bool take_known(const struct search_query *q, const struct scores *known, uint32_t rfc,
                        struct score *out)
 {
+    /* A heavy query gets only one pass over the passages. */
+    const bool may_score = !known->has_passages || !match_is_heavy(q);
     *out = (struct score){.rfc = rfc};
     if (is_shown_whole(q, rfc))
         return false;
     for (size_t i = 0; i < known->count; i++)
         if (known->at[i].rfc == rfc) {
             *out = known->at[i];
-            return out->text > 0 && out->passage_count == 0 && !match_is_heavy(q);
+            return out->text > 0 && out->passage_count == 0 && may_score;
         }
-    return known->count == 0;
+    return may_score;
 }
 
 void fulltext_locate(struct fulltext *f, const struct search_query *q, const struct scores *known,
@@ -272,6 +308,7 @@ void fulltext_locate(struct fulltext *f, const struct search_query *q, const str
     for (size_t i = 0; i < count && db_goes_on(&f->db); i++) {
         l.query = lacks[i] ? &loose : q;
         l.weights = lacks[i] ? equal : known->weights;
+        scores[i].is_subject &= query_may_be_subject(q);
         const bool is_whole = is_shown_whole(q, hits[i]->rfc);
         describe(&l, &scores[i], is_whole ? NULL : scores_definition(known, hits[i]->rfc), hits[i]);
     }

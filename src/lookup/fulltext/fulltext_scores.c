@@ -362,7 +362,7 @@ static void add_scores(struct survey *s, const struct best *b, struct number_set
     db_fail(&s->f->db, told->failed ? DI_NOMEM : DI_OK);
 }
 
-static void choose(struct survey *s)
+static void choose(struct survey *s, unsigned parts)
 {
     struct best by_total = {0}, by_others = {0}, by_definition = {0};
     struct number_set told = {0};
@@ -390,14 +390,20 @@ static void choose(struct survey *s)
     /* In ascending order, each database page is read once. */
     for (size_t i = 0; i < told.count; i++)
         cited[i] = count_cited(s->f, told.at[i]);
-    for (size_t i = 0; i < s->out->count; i++)
-        s->out->at[i].cited = cited[number_set_place(&told, s->out->at[i].rfc)];
-    sections_score(s->f, s->q, s->is_found, s->out->weights, s->out->at,
-                   match_is_heavy(s->q) ? s->out->count : scored);
+    for (size_t i = 0; i < s->out->count; i++) {
+        struct score *score = &s->out->at[i];
+        const struct called called = inherited(s, find_candidate(s, score->rfc));
+        score->cited = cited[number_set_place(&told, score->rfc)];
+        score->is_subject = rank_is_usual_name(&called, score->cited);
+    }
+    s->out->has_passages = (parts & SCORES_SECTIONS) != 0;
+    if (s->out->has_passages)
+        sections_score(s->f, s->q, s->is_found, s->out->weights, s->out->at,
+                       match_is_heavy(s->q) ? s->out->count : scored);
     number_set_fini(&told);
 }
 
-static void score(struct survey *s)
+static void score(struct survey *s, unsigned parts)
 {
     const size_t count = s->q->count;
     for (size_t i = 0; i < count && !s->q->is_within; i++)
@@ -405,7 +411,7 @@ static void score(struct survey *s)
     if (count > 1 && !s->q->is_within)
         count_called(s, (1U << count) - 1);
     score_roughly(s);
-    choose(s);
+    choose(s, parts);
 }
 
 void fulltext_scores(struct fulltext *f, const struct search_query *q, unsigned parts,
@@ -427,8 +433,8 @@ void fulltext_scores(struct fulltext *f, const struct search_query *q, unsigned 
         for (size_t i = 0; i < q->count && (parts & SCORES_SPELLINGS) != 0; i++)
             spelling_check(f, q, i, s.uses[i], out);
         find_definitions(&s);
-        if ((parts & SCORES_RFCS) != 0)
-            score(&s);
+        if ((parts & SCORES_CANDIDATES) != 0)
+            score(&s, parts);
     }
     cards_hold(f->cards, false);
     db_end(&f->db);

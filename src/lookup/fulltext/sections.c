@@ -380,6 +380,15 @@ static void offer(struct podium *best, const struct passages *passages, size_t p
     best->at[i].passage = (uint16_t)passage;
 }
 
+/* Does the heading of passage i's section consist of the query and nothing else? */
+static bool is_headed_by_query(const struct passage_scorer *ps, size_t i)
+{
+    while (i > 0 && ps->passages.at[i].level == 0)
+        i--;
+    return covered(&ps->found[i], ps->passages.at[i].words[TEXT_TITLE]) > WHOLE &&
+           share_of(ps->weights, ps->found[i].in_heading) > WHOLE;
+}
+
 static void score_passages(const struct passage_scorer *ps, double signals[SIGNAL_COUNT],
                            struct score *out)
 {
@@ -409,6 +418,10 @@ static void score_passages(const struct passage_scorer *ps, double signals[SIGNA
         }
     }
     const double text = best.count > 0 ? best.at[0].worth : of_text;
+    if (best.count > 0 && is_headed_by_query(ps, best.at[0].passage))
+        out->is_subject = false;
+    else if (signals[SIGNAL_TITLE] > WHOLE)
+        out->is_subject = true;
     if (best.count == 0 && ps->title.in_heading == 0)
         best = of_rest;
     out->text = (uint32_t)fmin(1 + 1000 * fmax(text, 0), SCORE_TEXT_MAX);

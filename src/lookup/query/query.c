@@ -169,6 +169,12 @@ bool query_is_empty(const struct search_query *q)
     return q->count == 0 && q->rfc_count == 0;
 }
 
+bool query_may_be_subject(const struct search_query *q)
+{
+    return q->count > 0 && !q->is_question && q->quoted == 0 && !q->is_within &&
+           !text_is_digit(*query_words(q, 0)) && strchr(q->typed, '_') == NULL;
+}
+
 bool query_is_place(const struct search_query *q)
 {
     return q->rfc_count > 0 && (q->count == 0 || !q->is_within);

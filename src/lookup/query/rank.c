@@ -17,6 +17,15 @@
  * all terms.
  */
 #define CALLED_TEXT 15.0
+/* The query is an RFC's usual name if this share and this number of the citing texts use it. */
+#define NAME_SHARE 0.1
+#define NAME_TEXTS_MIN 2
+/*
+ * If the usual name is a single word, the text score is raised towards NAME_TEXT, which is about the
+ * highest score that one word can reach. NAME_TEXTS_HALF citing texts raise it halfway.
+ */
+#define NAME_TEXT 22.0
+#define NAME_TEXTS_HALF 5
 
 /*
  * A sure definition in an RFC in force gets this base score, and so ranks first. The weights order
@@ -122,6 +131,11 @@ double rank_called(const struct search_query *q, const double weights[QUERY_TERM
         if (called->by_term[i] > 0)
             score += CALLED_BY_TERM_WEIGHT * weights[i] * log1p(called->by_term[i]);
     return score;
+}
+
+bool rank_is_usual_name(const struct called *called, double cited)
+{
+    return called->by_all >= NAME_TEXTS_MIN && called->by_all >= NAME_SHARE * cited;
 }
 
 /* The parts of one RFC's score, over all libraries. */
@@ -233,13 +247,24 @@ static bool matches(const struct search_query *q, uint32_t rfc, const struct sum
            (sum->text > 0 || sum->defined.is_sure || (sum->called.by_all > 0 && q->quoted == 0));
 }
 
+/* Returns how much the text score is raised because other texts cite the RFC with the query. */
+static double citation_bonus(const struct search_query *q, const struct sum *sum)
+{
+    const double by_all = sum->called.by_all;
+    const double bonus = fmax(CALLED_TEXT - sum->text, 0) * by_all / (by_all + 1);
+    /* Citations match words in any order, so they are reliable only for a single word. */
+    const bool is_word = q->count == 1 && q->forms[0].length == 1;
+    if (!is_word || !query_may_be_subject(q) || !rank_is_usual_name(&sum->called, sum->cited))
+        return bonus;
+    return fmax(bonus, (NAME_TEXT - sum->text) * by_all / (by_all + NAME_TEXTS_HALF));
+}
+
 static double score_of(const struct tally *t, const struct ranking *r, size_t i)
 {
     const struct sum *sum = &t->sums[i];
     if (query_is_place(r->query) && query_names(r->query, t->rfcs.at[i]))
         return NAMED_SCORE - log(t->rfcs.at[i]); /* the lowest number comes first */
-    const double by_all = sum->called.by_all;
-    const double lift = fmax(CALLED_TEXT - sum->text, 0) * by_all / (by_all + 1);
+    const double lift = citation_bonus(r->query, sum);
     const bool is_obsolete = lineage_is_obsolete(r->lineage, t->rfcs.at[i]);
     const double score = sum->text + lift + rank_called(r->query, t->weights, &sum->called) +
                          CITED_WEIGHT * log1p(sum->cited) - (is_obsolete ? RANK_OBSOLETE_COST : 0);
@@ -266,11 +291,18 @@ static void choose(const struct tally *t, struct ranking *r)
 {
     for (size_t i = 0; i < t->rfcs.count; i++) {
         uint32_t rfc = t->rfcs.at[i];
+        const struct sum *sum = &t->sums[i];
         size_t holder = holder_of(t->libraries, t->count, rfc);
-        if (holder < t->count && matches(r->query, rfc, &t->sums[i]) &&
+        if (holder < t->count && matches(r->query, rfc, sum) &&
             !(r->only_current && lineage_is_obsolete(r->lineage, rfc)))
-            r->best[r->count++] = (struct ranked){rfc, score_of(t, r, i), t->sums[i].text, holder,
-                                                  t->sums[i].defined.is_sure};
+            r->best[r->count++] = (struct ranked){
+                .rfc = rfc,
+                .score = score_of(t, r, i),
+                .text = sum->text,
+                .library = holder,
+                .is_definition = sum->defined.is_sure,
+                .is_usual_name = rank_is_usual_name(&sum->called, sum->cited),
+            };
     }
     for (size_t i = 0; i < r->count; i++)
         lift_heirs(r, &r->best[i]);

@@ -34,11 +34,11 @@ own=(--share all --rs "$rs")
 
 expect 0 found search pigeon "${own[@]}"
 [[ $(grep ^RFC found.log) == $'RFC 20  Pigeon Post, Revised\nRFC 10  Pigeon Post' ]] || fail 'the obsolete one is not last'
-has found.log 'Informational, 2001; 20#2 Details' 'A pigeon carries one message.' 'OBSOLETE, see RFC 20'
+has found.log 'Informational, 2001; 20#1 Introduction' '20#2 Details' 'A pigeon carries one message.' 'OBSOLETE, see RFC 20'
 has_not found.log $'\033'
 expect 0 current search pigeon --current --json "${own[@]}"
 has current.log '"event":"hit"' '"rfc":20,"title":"Pigeon Post, Revised","status":"Informational"' '"section":"2"'
-has current.log '"sections":[{"section":"2","title":"Details","text":"A pigeon carries'
+has current.log '"sections":[{"section":"1","title":"Introduction"' '{"section":"2","title":"Details","text":"A pigeon carries'
 has_not current.log '"rfc":10'
 expect 0 sections search rfc 10 birds and messages "${own[@]}"
 has sections.log 'OBSOLETE, see RFC 20' '10#1 Introduction' '10#2 Details'

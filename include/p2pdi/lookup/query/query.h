@@ -80,6 +80,11 @@ bool query_names(const struct search_query *q, uint32_t rfc);
 /* Does the query name RFCs or a section, and no words to look for in them? */
 bool query_is_place(const struct search_query *q);
 /*
+ * Could the query name the subject of an RFC? A question, a quotation, a search within an RFC, a
+ * number and an identifier such as "use_srtp" cannot.
+ */
+bool query_may_be_subject(const struct search_query *q);
+/*
  * Does the query only ask what has changed since an RFC? *later is 0 unless the query names two
  * RFCs.
  */

@@ -28,6 +28,11 @@ struct score {
     /* The best passages, each from another section. They are not sent to other peers. */
     uint16_t passages[HIT_SECTIONS_MAX], passage_count;
     float passage_scores[HIT_SECTIONS_MAX];
+    /*
+     * The query is the RFC's usual name, or the title has all its words, and the best section is not
+     * headed by exactly the query. It is not sent to other peers.
+     */
+    bool is_subject;
 };
 
 /*
@@ -57,6 +62,7 @@ struct scores {
     struct score *at; /* includes RFCs that the library does not hold, but that its texts cite */
     size_t count, cap;
     bool has_all_words; /* some text has every term as it was typed */
+    bool has_passages;  /* the passages of the best RFCs were scored; not sent to other peers */
     /* For each term; a rare term weighs more. The sum is 1, or 0 if a peer has sent no weights. */
     double weights[QUERY_TERMS_MAX];
     struct spelling spellings[QUERY_TERMS_MAX];
@@ -91,6 +97,8 @@ enum respelt rank_respell(const struct scores *libraries, size_t count, struct s
 /* Returns the part of a score that comes from the words with which other texts cite the RFC. */
 double rank_called(const struct search_query *q, const double weights[QUERY_TERMS_MAX],
                    const struct called *called);
+/* Do enough of the `cited` texts that cite an RFC use the whole query next to the citation? */
+bool rank_is_usual_name(const struct called *called, double cited);
 void rank_add_called(struct called *to, const struct called *more);
 #define RANK_OBSOLETE_COST 4.0
 
@@ -100,6 +108,7 @@ struct ranked {
     double text;    /* the part of the score that comes from the RFC's best section */
     size_t library; /* the index of the first library that holds the RFC */
     bool is_definition;
+    bool is_usual_name; /* see rank_is_usual_name */
 };
 
 struct ranking {
