@@ -191,6 +191,7 @@ static void take_step(struct stage_step s)
     case SEE:
     case MISS:
     case SOON:
+        v->has_stopped_clock = s.verb != SOON;
         vt_wait_for(v, s.text, is_as_expected, &s);
         break;
     case METRIC:

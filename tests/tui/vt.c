@@ -21,6 +21,7 @@
 #include "p2pdi/common/base/text_file.h"
 
 #define PATIENCE_US (60 * CLOCK_US_PER_S)
+#define STANDSTILL_US (10 * CLOCK_US_PER_S)
 
 static int on_property(VTermProp prop, VTermValue *value, void *user)
 {
@@ -98,6 +99,7 @@ void vt_start(struct vt *v, enum model_scene scene, int rows, int cols, const ch
     char why[256] = "";
 
     open_terminal(v, rows, cols);
+    v->has_stopped_clock = true;
     atomic_store(&v->shared->now_us, MODEL_NOW_US);
     atomic_store(&v->shared->scene, (int)scene);
     fflush(NULL); /* otherwise the child's exit writes it again */
@@ -302,14 +304,40 @@ void vt_check(struct vt *v, bool is_true, const char *condition)
     fail_msg("not true of this screen: %s", condition);
 }
 
+/* Does a thread of the child run, or wait for a processor? */
+static bool is_at_work(const struct vt *v)
+{
+    char pattern[64], text[128];
+    glob_t threads = {0};
+    bool works = false;
+
+    snprintf(pattern, sizeof(pattern), "/proc/%d/task/*/stat", (int)v->child);
+    (void)glob(pattern, 0, NULL, &threads);
+    for (size_t i = 0; i < threads.gl_pathc && !works; i++) {
+        FILE *f = fopen(threads.gl_pathv[i], "r");
+
+        if (f == NULL)
+            continue;
+        works = fgets(text, sizeof(text), f) != NULL && strstr(text, ") R ") != NULL;
+        fclose(f);
+    }
+    globfree(&threads);
+    return works;
+}
+
 bool vt_comes(struct vt *v, bool (*condition)(struct vt *v, void *arg), void *arg)
 {
     int64_t until = clock_mono_us() + PATIENCE_US;
+    int64_t drawn_us = clock_mono_us();
 
     while (!condition(v, arg)) {
         if (clock_mono_us() > until)
             return false;
-        vt_read(v, 20);
+        if (vt_read(v, 20))
+            drawn_us = clock_mono_us();
+        else if (v->has_stopped_clock && clock_mono_us() - drawn_us > STANDSTILL_US &&
+                 !is_at_work(v))
+            return condition(v, arg);
     }
     return true;
 }
@@ -377,6 +405,7 @@ void vt_freeze(const struct vt *v)
 
 int vt_wait_end(struct vt *v)
 {
+    v->has_stopped_clock = false; /* the child may end after a timeout on the real clock */
     vt_wait_for(v, "the end of the child", has_ended, NULL);
     while (vt_read(v, 0))
         ;
@@ -402,27 +431,6 @@ static bool has_reversed(struct vt *v, void *arg)
 void vt_wait_reversed(struct vt *v, const char *text)
 {
     vt_wait_for(v, text, has_reversed, (void *)(uintptr_t)text);
-}
-
-/* Does a thread of the child run, or wait for a processor? */
-static bool is_at_work(const struct vt *v)
-{
-    char pattern[64], text[128];
-    glob_t threads = {0};
-    bool works = false;
-
-    snprintf(pattern, sizeof(pattern), "/proc/%d/task/*/stat", (int)v->child);
-    (void)glob(pattern, 0, NULL, &threads);
-    for (size_t i = 0; i < threads.gl_pathc && !works; i++) {
-        FILE *f = fopen(threads.gl_pathv[i], "r");
-
-        if (f == NULL)
-            continue;
-        works = fgets(text, sizeof(text), f) != NULL && strstr(text, ") R ") != NULL;
-        fclose(f);
-    }
-    globfree(&threads);
-    return works;
 }
 
 void vt_settle(struct vt *v, int ms)

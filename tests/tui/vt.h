@@ -18,7 +18,8 @@ struct vt {
     pid_t child;
     int status; /* of the child, once it ended */
     bool ended;
-    bool real; /* the program, not the model */
+    bool real;              /* the program, not the model */
+    bool has_stopped_clock; /* the screen cannot change merely because time passes */
     int rows, cols;
     VTerm *term;
     VTermScreen *screen;
@@ -76,13 +77,23 @@ bool vt_read(struct vt *v, int ms);
 void vt_row(struct vt *v, int row, char out[VT_LINE]);
 /* Finds the row with a text; -1: there is none. */
 int vt_find(struct vt *v, const char *text);
+/*
+ * Writes the cell of a table's row, without the spaces around it, from the column with this
+ * heading. false: the pane shows no such heading above that row.
+ */
+bool vt_table_cell(struct vt *v, int row, const char *heading, char out[VT_LINE]);
+/* Waits until a row that contains `in_row` has exactly this text in the column with this heading. */
+void vt_wait_cell(struct vt *v, const char *in_row, const char *heading, const char *text);
 /* Checks something about the screen as it is. If that is false, prints the screen and fails the test. */
 #define vt_assert(v, condition) vt_check(v, condition, #condition)
 void vt_check(struct vt *v, bool is_true, const char *condition);
 /* Wait until the text is (not) on the screen. After a minute they print it and fail the test. */
 void vt_wait(struct vt *v, const char *text);
 void vt_wait_gone(struct vt *v, const char *text);
-/* Reads for up to a minute, until condition(arg) holds. false: it never did. */
+/*
+ * Reads for up to a minute, until condition(arg) holds. false: it never did. Gives up sooner if the
+ * child's clock is stopped, and the child has neither drawn nor worked for ten seconds.
+ */
 bool vt_comes(struct vt *v, bool (*condition)(struct vt *v, void *arg), void *arg);
 /* Waits for it, or prints the screen and fails the test. */
 void vt_wait_for(struct vt *v, const char *what, bool (*condition)(struct vt *v, void *arg),
