@@ -319,6 +319,7 @@ enum di_err model_run(struct model_shared *shared, enum model_scene scene, int w
         .in_fd = STDIN_FILENO,
         .out_fd = STDOUT_FILENO,
         .wake_fd = wake_fd,
+        .is_nested = getenv("MODEL_NESTED") != NULL,
         .bell = true,
         .ctx = &child,
         .snapshot = child_snapshot,
@@ -342,6 +343,10 @@ enum di_err model_run(struct model_shared *shared, enum model_scene scene, int w
         .mono_us = child_clock,
         .wall_s = child_wall_s,
     };
+
+    if (scene == SCENE_OUTSIDE)
+        cfg.find = NULL;
+
     enum di_err err = tui_run(&cfg, why);
 
     if (child.scene >= 0)

@@ -55,6 +55,8 @@ static void add_peer(struct snap_board *b, uint32_t id, int64_t now_us)
         .documents = id == 7    ? 60
                      : id == 21 ? 0
                                 : 12,
+        .registrations = id % 5 + 1,
+        .last_registered_s = WALL_S - 31 * (int64_t)id,
         .asked = id != 21,
         .failed = id == 12,
         .addr = addr_ipv4(192, 168, 1, (uint8_t)(40 + id), (uint16_t)(40000 + id)),
@@ -155,7 +157,8 @@ static void fill_peer(struct snap_board *b, enum model_scene scene, int64_t now_
     static const uint32_t ids[] = {7, 9, 12, 15, 21, 33, 34, 35};
     struct snap_peer_status *s = &b->content.peer;
     bool moved = scene == SCENE_MOVED, only_downloads = scene == SCENE_ONLY_DOWNLOADS;
-    bool done = scene == SCENE_IDLE || scene == SCENE_SENDING || only_downloads;
+    bool done = scene == SCENE_IDLE || scene == SCENE_SENDING || only_downloads ||
+                scene == SCENE_CANCELLED || scene == SCENE_OUTSIDE;
 
     *s = (struct snap_peer_status){
         .peer = scene == SCENE_EMPTY || only_downloads ? 0 : 12,
@@ -212,6 +215,38 @@ static void fill_peer(struct snap_board *b, enum model_scene scene, int64_t now_
         snap_board_log(b, SNAP_WARN, WALL_S + 3, SLICE("three more peers"));
         snap_board_log(b, SNAP_INFO, WALL_S + 3,
                        SLICE("RFC 8630 from 192.168.1.47: 95 kB in 1.0s"));
+    }
+}
+
+static void pause_downloads(struct snap_content *c)
+{
+    for (size_t i = 0; i < c->transfers.count; i++) {
+        struct snap_transfer *t = rows_edit(&c->transfers, i);
+
+        if (t->state < SNAP_TRANSFER_FAILED) {
+            t->state = SNAP_TRANSFER_QUEUED;
+            t->place = (uint32_t)(c->transfers.count - i); /* those with bytes are the last ones */
+        }
+    }
+    c->peer.load.paused = 1;
+}
+
+/* Makes the changes by which a scene differs from the one that it is based on. */
+static void vary_peer(struct snap_content *c, enum model_scene scene)
+{
+    struct snap_peer_status *s = &c->peer;
+
+    s->from_outside = scene == SCENE_OUTSIDE;
+    if (scene == SCENE_PAUSED) {
+        pause_downloads(c);
+    } else if (scene == SCENE_CANCELLED) {
+        s->run_cancelled = 27;
+        s->run_start_us = s->run_end_us - 63 * CLOCK_US_PER_S;
+    } else if (scene == SCENE_EXPIRED) {
+        s->registered = false;
+        s->has_expired = s->rs_silent = true;
+        s->rs_error = text("192.168.1.20:65423: connection refused");
+        s->rs_hint = text("run `p2pdi rs` on that host, or choose another server with --rs");
     }
 }
 
@@ -333,4 +368,5 @@ void model_fill(struct snap_board *b, enum model_scene scene, int64_t now_us)
                                      : 100000);
     else
         fill_peer(b, scene, now_us);
+    vary_peer(&b->content, scene);
 }

@@ -10,14 +10,17 @@
 
 #include "programs.h"
 
-#define ROWS 30
-#define COLS 100
+#define ROWS 42
+#define COLS 124
 
 #define CELL_W 8.4
 #define CELL_H 17.0
 #define MARGIN 12.0
 #define BASELINE 12.8
 #define FONT_SIZE 14
+
+#define METER 0x25a0
+#define BRAILLE 0x2800
 
 static const char background[] = "#16191f", foreground[] = "#d3d7de", faint[] = "#7d8590";
 static const char *const palette[16] = {
@@ -70,8 +73,22 @@ static void put_letter(uint32_t c)
         printf("&#%u;", c);
 }
 
-/* Draws a line or a block as a shape, since fonts leave gaps between them. */
-static void put_shape(uint32_t c, int row, int col, int run, const char *fill)
+static void put_dots(uint32_t dots, double x, double y, const char *fill)
+{
+    static const uint8_t bits[4][2] = {{0x01, 0x08}, {0x02, 0x10}, {0x04, 0x20}, {0x40, 0x80}};
+
+    for (int row = 0; row < 4; row++)
+        for (int col = 0; col < 2; col++)
+            if ((dots & bits[row][col]) != 0)
+                printf("<circle cx=\"%.1f\" cy=\"%.1f\" r=\"1.3\" fill=\"%s\"/>\n",
+                       x + (col + 0.5) * CELL_W / 2, y + (row + 0.5) * CELL_H / 4, fill);
+}
+
+/*
+ * Draws lines, blocks and dots as shapes, since fonts leave gaps between them. A full block fills
+ * its cell in a graph, but leaves a gap between the rows of a table.
+ */
+static void put_shape(uint32_t c, int row, int col, int run, const char *fill, bool is_graph)
 {
     static const struct {
         uint32_t c;
@@ -81,8 +98,14 @@ static void put_shape(uint32_t c, int row, int col, int run, const char *fill)
                  {0x251c, 0.5, 1, 0, 1},   {0x2524, 0, 0.5, 0, 1}};
     const double x = MARGIN + col * CELL_W, y = MARGIN + row * CELL_H;
 
-    if (c >= 0x2588 && c <= 0x258f)
+    if (c > 0x2580 && c <= 0x2588 && is_graph)
+        put_rect(x, y + CELL_H * (0x2588 - c) / 8, run * CELL_W, CELL_H * (c - 0x2580) / 8, fill);
+    else if (c >= 0x2588 && c <= 0x258f)
         put_rect(x, y + 3, run * CELL_W * (0x2590 - c) / 8, CELL_H - 6, fill);
+    for (int i = 0; i < run && c == METER; i++)
+        put_rect(x + i * CELL_W + 1, y + 3, CELL_W - 2, CELL_H - 6, fill);
+    for (int i = 0; i < run && c >= BRAILLE; i++)
+        put_dots(c - BRAILLE, x + i * CELL_W, y, fill);
     for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++) {
         if (lines[i].c == c && lines[i].right > 0)
             put_rect(x + lines[i].left * CELL_W, y + CELL_H / 2,
@@ -95,7 +118,7 @@ static void put_shape(uint32_t c, int row, int col, int run, const char *fill)
 
 static bool is_shape(uint32_t c)
 {
-    return c >= 0x2500 && c <= 0x258f;
+    return (c >= 0x2500 && c <= 0x258f) || c == METER || (c >= BRAILLE && c <= BRAILLE + 0xff);
 }
 
 /* Letters of one look, from col on: returns how many cells they take. */
@@ -155,7 +178,7 @@ static void put_row(struct vt *v, int row)
                vt_cell(v, row, col + run).chars[0] == cell.chars[0])
             run++;
         if (is_shape(cell.chars[0]))
-            put_shape(cell.chars[0], row, col, run, l.fg);
+            put_shape(cell.chars[0], row, col, run, l.fg, row > vt_find(v, "Cumulative time"));
         else if (cell.chars[0] != 0 && cell.chars[0] != ' ')
             run = put_letters(v, row, col, &l);
     }
@@ -197,7 +220,7 @@ static bool is_midway(struct vt *v, void *arg)
         if (strstr(line, "% peer") != NULL && strstr(line, "█") != NULL)
             bars++;
     }
-    return bars == HOLDERS && vt_find(v, "known, 1") < 0 && vt_find(v, "200 OK") >= 0;
+    return bars == HOLDERS && vt_find(v, "known, 4") >= 0 && vt_find(v, "200 OK") >= 0;
 }
 
 int main(void)

@@ -51,7 +51,7 @@ TEST(a_whole_session)
     static const struct vt_step steps[] = {
         {0, "r", SHOWS, "registered  TTL"},
         {0, "p", SHOWS, "1 Peer index (1)"},
-        {0, "1\r", SHOWS, ": 12 (12 known"},
+        {0, "1\r", SHOWS, ": 12 shown (12 known"},
         {0, "\0332i", SHOWS, "(12 known, 0 here)"},
         {0, "\\Number 7\r", SHOWS, "\\Number 7: 1"},
         {0, "d", SHOWS, "1 here"},

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #define LABEL_CELLS 21
+#define ROWS_PER_GRAPH_ROW 6 /* each rate graph gets one row for this many rows of the pane */
 
 struct arrival {
     const struct snap_transfer *row;
@@ -70,7 +71,7 @@ static void add_curve_of_all(struct curves *c, const struct arrival *arrivals, s
     for (size_t i = 0; i < n; i++)
         values[i] = arrivals[i].us;
     qsort(values, n, sizeof(*values), compare_times);
-    /* This curve comes first, so that no other label takes the place of its label. */
+    /* This curve comes first, so that a short legend includes it. */
     memmove(c->curves + 1, c->curves, c->count * sizeof(c->curves[0]));
     c->count++;
     c->curves[0] = (struct plot_curve){"all", values, n};
@@ -134,21 +135,21 @@ static int64_t latest(const struct snap_history *h)
     return h->count > 0 ? DI_MAX(h->sample[h->count - 1], 0) : 0;
 }
 
-/* Draws the text, and the samples in the rest of the line. */
+/* Draws the text, and the samples in the rest of r. */
 static void draw_history(struct rect r, unsigned text_style, const char *text, unsigned style,
                          const struct snap_history *h)
 {
-    int n = draw_text(r.y, r.x, r.w, text_style, text);
+    int n = draw_text(r.y + r.h - 1, r.x, r.w, text_style, text);
 
-    draw_sparkline(r.y, r.x + n, r.w - n, style, h);
+    draw_sparkline((struct rect){r.y, r.x + n, r.h, r.w - n}, style, h);
 }
 
-static void draw_throughput(struct rect r, const char *sign, const struct snap_history *h,
-                            unsigned style)
+static void draw_throughput(struct rect r, const char *sign, uint64_t bps,
+                            const struct snap_history *h, unsigned style)
 {
     char rate[TEXT_HUMAN_SIZE], text[64];
 
-    text_human_bytes((uint64_t)latest(h), rate);
+    text_human_bytes(bps, rate);
     snprintf(text, sizeof(text), "%s %6s/s ", sign, rate);
     draw_history(r, STYLE_TEXT, text, style, h);
 }
@@ -163,14 +164,21 @@ int64_t curves_total_us(const struct moment *m)
 void curves_draw_peer(struct rect r, const struct curves *c, const struct moment *m)
 {
     const struct glyphs *g = cells_glyphs();
-    struct rect line = {r.y + r.h - 1, r.x, 1, (r.w - 1) / 2};
+    const struct snap_peer_status *s = &m->content->peer;
+    const int rows = r.h / ROWS_PER_GRAPH_ROW;
+    struct rect down = {r.y + r.h - 2 * rows, r.x, rows, r.w};
+    struct rect up = {r.y + r.h - rows, r.x, rows, r.w};
 
     if (r.h < 1)
         return;
-    draw_throughput(line, g->utf8 ? g->down : "in", &m->content->peer.down, STYLE_CURVE_2);
-    line.x += line.w + 1;
-    draw_throughput(line, g->utf8 ? g->up : "out", &m->content->peer.up, STYLE_CURVE_1);
-    r.h--;
+    if (rows == 0) { /* the graphs share a line */
+        down = up = (struct rect){r.y + r.h - 1, r.x, 1, (r.w - 1) / 2};
+        up.x += down.w + 1;
+    }
+    draw_throughput(down, g->utf8 ? g->down : "in ", s->load.down_bps, &s->down, STYLE_CURVE_2);
+    draw_throughput(up, g->utf8 ? g->up : "out", s->load.up_bps, &s->up, STYLE_CURVE_1);
+    plot_draw_legend((struct rect){r.y + r.h, r.x + 1, 1, r.w - 2}, c->curves, c->count);
+    r.h = down.y - r.y;
     if (c->count == 0 && r.h > 0)
         draw_wrapped(r, STYLE_DIM,
                      "During downloads, this pane plots elapsed time against documents received, "
@@ -186,7 +194,7 @@ static void draw_rate(struct rect r, const char *name, const struct snap_history
     char text[80];
 
     if (r.w >= 60)
-        snprintf(text, sizeof(text), "%-11s%7lld/s %10lld  ", name, now, (long long)total);
+        snprintf(text, sizeof(text), "%-11s%6lld/s %8lld total ", name, now, (long long)total);
     else
         snprintf(text, sizeof(text), "%-11s%6lld/s ", name, now);
     draw_history(r, now > 0 ? STYLE_TEXT : STYLE_DIM, text, style, h);

@@ -35,7 +35,14 @@ struct grid *dash_table(struct dash *d);
 void dash_focus_sideways(struct dash *d, int by);
 /* Moves the focus on if its pane does not exist. A remote peer or RS has fewer panes. */
 void dash_settle_focus(struct dash *d, const struct moment *m);
-void dash_draw(struct dash *d, struct rect all, const struct moment *m);
+/* Does the dashboard have this pane? For a remote peer or RS, panes without rows are left out. */
+bool dash_has_pane(const struct dash *d, enum pane p, const struct moment *m);
+/*
+ * Draws the dashboard, and `message` at the bottom unless that is NULL. Without a message, an error
+ * of the server is shown there for as long as it lasts.
+ */
+void dash_draw(struct dash *d, struct rect all, const struct moment *m, const char *message,
+               unsigned style);
 /* The pane at a cell of the screen; PANES: there is none. */
 enum pane dash_pane_at(const struct dash *d, int y, int x);
 

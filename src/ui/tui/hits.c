@@ -257,6 +257,7 @@ void hits_draw(struct hits *h, struct rect all, const struct moment *m, const st
                bool has_peer)
 {
     const struct tui_found *f = &h->found;
+    const struct rect footer = {all.y + all.h - 1, all.x, 1, all.w};
     int y = all.y + 2;
 
     h->body = (struct rect){y, all.x, all.h - 3, all.w};
@@ -280,10 +281,7 @@ void hits_draw(struct hits *h, struct rect all, const struct moment *m, const st
         draw_text(h->body.y + 1, all.x + 2, all.w - 2, STYLE_DIM, f->note);
     }
     if (h->is_typed)
-        draw_text(all.y + all.h - 1, all.x, all.w, STYLE_TEXT,
-                  has_peer ? "[Enter]also search peers [Esc]back"
-                           : "[Enter]select a result [Esc]back");
+        hints_draw(footer, has_peer ? HINTS_TYPING_PEER : HINTS_TYPING, NULL);
     else
-        hints_draw((struct rect){all.y + all.h - 1, all.x, 1, all.w},
-                   HINTS_HITS | (has_peer ? (unsigned)HINTS_DOWNLOAD : 0U), NULL);
+        hints_draw(footer, HINTS_HITS | (has_peer ? (unsigned)HINTS_DOWNLOAD : 0U), NULL);
 }

@@ -15,6 +15,7 @@
 #define COLS_FOR_BESIDE 180
 #define COLS_FOR_BESIDE_LOW 130 /* replaces COLS_FOR_BESIDE if there is no room below the tables */
 #define TABLES_COLS 80
+#define PLOT_COLS 60    /* the least width of the plot beside the log */
 #define ROWS_FOR_LOG 40 /* from this height on, an RS or a remote peer always shows its log */
 #define LOG_ROWS 7
 #define RECORD_ROWS 8
@@ -24,8 +25,16 @@
 #define RATES_ROWS 6
 #define REQUEST_ROWS 5 /* the frame, the titles and two requests */
 
-/* Sets header and footer, and returns the body between them. */
-static struct rect begin(struct layout *l, int rows, int cols)
+static struct rect cut_bottom(struct rect *from, int h)
+{
+    struct rect cut = {from->y + from->h - h, from->x, h, from->w};
+
+    from->h -= h;
+    return cut;
+}
+
+/* Sets header, footer and message, and returns the body between them. */
+static struct rect begin(struct layout *l, int rows, int cols, const struct layout_needs *n)
 {
     struct rect body = {0, 0, rows, cols};
 
@@ -39,6 +48,7 @@ static struct rect begin(struct layout *l, int rows, int cols)
         l->footer = (struct rect){rows - 1, 0, 1, cols};
         body.h--;
     }
+    l->message = cut_bottom(&body, DI_MIN(n->message_rows, body.h / 5));
     l->framed = cols >= 24 && body.h >= 6;
     return body;
 }
@@ -48,14 +58,6 @@ static int clamp(int value, int low, int high)
     if (value < low)
         return low;
     return DI_MIN(value, high);
-}
-
-static struct rect cut_bottom(struct rect *from, int h)
-{
-    struct rect cut = {from->y + from->h - h, from->x, h, from->w};
-
-    from->h -= h;
-    return cut;
 }
 
 struct rect cut_top(struct rect *from, int h)
@@ -136,7 +138,7 @@ static void put_alone(struct layout *l, struct rect body, const struct layout_ne
 
 void layout_peer(struct layout *l, int rows, int cols, const struct layout_needs *n)
 {
-    struct rect body = begin(l, rows, cols);
+    struct rect body = begin(l, rows, cols, n);
     const bool below = rows >= ROWS_FOR_BELOW;
     const bool beside = cols >= (below ? COLS_FOR_BESIDE : COLS_FOR_BESIDE_LOW);
     const bool is_small = cols < COLS_FOR_MANY || rows < ROWS_FOR_MANY;
@@ -155,14 +157,14 @@ void layout_peer(struct layout *l, int rows, int cols, const struct layout_needs
     } else if (below) {
         l->pane[PANE_LOG] = cut_bottom(&body, n->focus == PANE_LOG ? body.h / 2 : body.h * 3 / 10);
         if (cols >= COLS_FOR_BOTH)
-            l->pane[PANE_PLOT] = cut_right(&l->pane[PANE_LOG], cols * 2 / 5);
+            l->pane[PANE_PLOT] = cut_right(&l->pane[PANE_LOG], DI_MAX(cols * 2 / 5, PLOT_COLS));
     }
     put_tables(l, body, n);
 }
 
 void layout_rs(struct layout *l, int rows, int cols, const struct layout_needs *n)
 {
-    struct rect body = begin(l, rows, cols);
+    struct rect body = begin(l, rows, cols, n);
     bool log = rows >= ROWS_FOR_LOG;
 
     if (rows >= ROWS_FOR_LOAD)
@@ -188,7 +190,7 @@ void layout_rs(struct layout *l, int rows, int cols, const struct layout_needs *
 
 void layout_outside(struct layout *l, int rows, int cols, const struct layout_needs *n, bool index)
 {
-    struct rect body = begin(l, rows, cols);
+    struct rect body = begin(l, rows, cols, n);
 
     if (n->alone || body.h < 14) {
         l->pane[n->focus] = body;

@@ -31,6 +31,7 @@ struct layout {
     struct rect last_line;   /* the line for a message or the last request; h == 0: none */
     struct rect summary;     /* sums up the downloads while their pane is hidden; h == 0: none */
     struct rect pane[PANES]; /* with their frames; h == 0: hidden */
+    struct rect message;     /* the rows that layout_needs.message_rows has asked for */
     bool framed;             /* is there room for frames and titles? */
     bool joined;             /* panes 2 and 3 share their upper edge with the pane above */
     bool alone;              /* only the pane in focus is shown */
@@ -42,7 +43,8 @@ struct layout_needs {
     bool alone;                             /* the user wants to see only the pane in focus */
     bool working;                           /* downloads are under way */
     size_t peers, rfcs, downloads, uploads; /* the number of rows in each table */
-    bool has_log; /* the log pane exists; only layout_outside reads this */
+    int message_rows; /* rows above the footer that the panes leave free for a message */
+    bool has_log;     /* the log pane exists; only layout_outside reads this */
 };
 
 /* Cuts h rows off the top, or as many as there are, and returns them. */

@@ -10,6 +10,7 @@
 #include "p2pdi/ui/reader/key_help.h"
 #include "p2pdi/ui/widget/pager.h"
 #include "p2pdi/ui/widget/terminal.h"
+#include "view_keys.h"
 #include "views.h"
 #include "waiting.h"
 
@@ -336,8 +337,8 @@ static const struct table_type *table_for_help(struct app *a)
 void open_help(struct app *a)
 {
     const struct help_request request = {.context = app_context(a),
-                                         .has_dashboard =
-                                             a->cfg->kind != TUI_LIBRARY && a->cfg->read_rfc == 0,
+                                         .describe = view_keys_describe,
+                                         .arg = a,
                                          .pane = dash_pane_name(&a->dash, a->dash.focus),
                                          .table = table_for_help(a),
                                          .cells = screen_width()};
@@ -459,9 +460,9 @@ void open_row(struct app *a)
     struct grid *t = dash_table(&a->dash);
     const void *row = t == NULL ? NULL : grid_selected(t);
 
-    if (row == NULL)
-        return;
-    if (a->dash.focus == PANE_LOG) {
+    if (row == NULL) {
+        app_say(a, "nothing to open: this pane has no rows");
+    } else if (a->dash.focus == PANE_LOG) {
         open_log_line(a, row);
     } else if (a->cfg->kind == TUI_RS && a->dash.focus == PANE_PEERS) {
         /* Shows the last requests of that peer. */

@@ -18,7 +18,7 @@ void title_format(enum tui_kind kind, enum pane p, const struct grid *t, const s
 /* Draws the first line. */
 void header_draw_peer(struct rect r, const struct moment *m);
 void header_draw_library(struct rect r, const char *title);
-void header_draw_rs(struct rect r, const struct moment *m);
+void header_draw_rs(struct rect r, const struct moment *m, bool is_nested);
 /* Draws the second line: connections, threads, rates and their limits. */
 void header_draw_load(struct rect r, const struct stats_load *load);
 

@@ -127,21 +127,11 @@ static void tell_log(struct app *a)
         a->message_us = 2 * MESSAGE_US;
 }
 
-static void draw_message(struct app *a, struct rect all)
+static unsigned message_style(enum snap_level level)
 {
-    unsigned style = STYLE_TEXT | STYLE_BOLD;
-
-    if (a->message_drawn_us == 0)
-        a->message_drawn_us = a->moment.now_us;
-    if (a->message_level == SNAP_ERROR)
-        style = STYLE_BAD;
-    else if (a->message_level == SNAP_WARN)
-        style = STYLE_BUSY;
-
-    /* The message goes above the bottom line, so that the list of keys stays visible. */
-    if (app_context(a) == KEY_IN_PEER && a->dash.layout.last_line.h > 0)
-        all.h--;
-    draw_at_bottom(all.h, all.w, style, a->message);
+    if (level == SNAP_ERROR)
+        return STYLE_BAD;
+    return level == SNAP_WARN ? STYLE_BUSY : STYLE_TEXT | STYLE_BOLD;
 }
 
 /* Returns the reader's row for the cursor: the chosen section, link or match, or else row 0. */
@@ -163,6 +153,12 @@ void app_draw(struct app *a)
 
     dash_update(&a->dash, &a->moment);
     tell_log(a);
+
+    const char *message = a->prompt.kind == PROMPT_CLOSED && has_message(a) ? a->message : NULL;
+    const unsigned style = message_style(a->message_level);
+
+    if (message != NULL && a->message_drawn_us == 0)
+        a->message_drawn_us = a->moment.now_us;
     if (document != NULL) {
         reader_draw(document, all);
         size_t line = chosen_line(document);
@@ -172,11 +168,11 @@ void app_draw(struct app *a)
     else if (a->cfg->kind == TUI_DEMO)
         demo_draw(&a->demo, all, &a->dash.curves, &a->moment);
     else
-        dash_draw(&a->dash, all, &a->moment);
+        dash_draw(&a->dash, all, &a->moment, message, style);
     if (a->prompt.kind != PROMPT_CLOSED)
         prompt_draw(&a->prompt, a->hits.is_typed ? 0 : all.h - 1, all.w);
-    else if (has_message(a))
-        draw_message(a, all);
+    else if (message != NULL && (app_context(a) & KEY_IN_TABLE) == 0)
+        draw_at_bottom(all.h, all.w, style, message);
     screen_show();
     a->dirty = false;
 }

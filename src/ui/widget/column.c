@@ -1,6 +1,7 @@
 /* Formats the cells of a table, and fits its columns to the width. In the thread of tui_run. */
 #include "p2pdi/ui/widget/column.h"
 
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/minmax.h"
 
 #include <stdio.h>
@@ -17,6 +18,24 @@ void format_left(char out[FORMAT_SIZE], int64_t left_us)
     long long s = left_us <= 0 ? 0 : (left_us + 999999) / 1000000;
 
     snprintf(out, FORMAT_SIZE, "%lld:%02d:%02d", s / 3600, (int)(s / 60 % 60), (int)(s % 60));
+}
+
+void format_duration(char out[TEXT_HUMAN_SIZE], int64_t us)
+{
+    const unsigned s = (unsigned)DI_MIN(DI_MAX(us, 0) / CLOCK_US_PER_S, INT32_MAX);
+
+    if (s >= 3600)
+        snprintf(out, TEXT_HUMAN_SIZE, "%uh%02um", s / 3600, s / 60 % 60);
+    else if (s >= 60)
+        snprintf(out, TEXT_HUMAN_SIZE, "%um%02us", s / 60, s % 60);
+    else /* anything above 59.99 s would be rounded up to "1:00" */
+        text_human_duration_us(DI_MIN(us, 59990 * CLOCK_US_PER_MS), out);
+}
+
+void format_server_error(char out[ROW_TEXT_SIZE], const struct snap_peer_status *s)
+{
+    snprintf(out, ROW_TEXT_SIZE, "%s%s%s", shared_text_str(s->rs_error),
+             s->rs_hint != NULL ? "; try: " : "", shared_text_str(s->rs_hint));
 }
 
 void format_rate(char out[FORMAT_SIZE], uint64_t bytes_per_s)

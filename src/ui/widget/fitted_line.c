@@ -23,6 +23,27 @@ void fitted_line_add(struct fitted_line *p, int rank, unsigned style, const char
     va_end(ap);
 }
 
+void fitted_line_highlight(struct fitted_line *p, struct highlight h)
+{
+    p->part[p->count - 1].highlight = h;
+}
+
+/* Draws a part in at most w cells, and returns how many it took. */
+static int draw_part(int y, int x, int w, const struct part *part)
+{
+    const struct highlight *h = &part->highlight;
+    const int cells = draw_text(y, x, w, part->style, part->text);
+    char text[sizeof(part->text)];
+
+    if (h->len == 0 || cells < text_cells(part->text))
+        return cells;
+    snprintf(text, sizeof(text), "%.*s", (int)h->from, part->text);
+    x += text_cells(text);
+    snprintf(text, sizeof(text), "%.*s", (int)h->len, part->text + h->from);
+    draw_text(y, x, w, h->style, text);
+    return cells;
+}
+
 /* Returns the part of the highest rank whose bit in `seen` is clear; NULL if there is none. */
 static struct part *next_part(struct fitted_line *p, uint32_t seen)
 {
@@ -68,13 +89,26 @@ void fitted_line_draw(struct fitted_line *p, struct rect r, int gap)
         if (part->rank <= PART_RIGHT || part->text[0] == '\0')
             continue;
         end -= text_cells(part->text);
-        draw_text(r.y, DI_MAX(end, r.x), r.w, part->style, part->text);
+        draw_part(r.y, DI_MAX(end, r.x), r.w, part);
         end -= gap;
     }
     for (size_t i = 0; i < p->count; i++) {
         const struct part *part = &p->part[i];
 
         if (part->rank <= PART_RIGHT && part->text[0] != '\0')
-            x += draw_text(r.y, x, r.x + r.w - x, part->style, part->text) + gap;
+            x += draw_part(r.y, x, r.x + r.w - x, part) + gap;
     }
+}
+
+void fitted_line_draw_on_edge(struct fitted_line *p, struct rect r)
+{
+    int cells = 0;
+
+    fit(p, r.w, 1);
+    for (size_t i = 0; i < p->count; i++)
+        if (p->part[i].text[0] != '\0')
+            cells += text_cells(p->part[i].text) + 1;
+    if (cells > 0)
+        draw_blank(r.y, r.x - 1, 1 + DI_MIN(cells, r.w + 1), STYLE_TEXT);
+    fitted_line_draw(p, r, 1);
 }

@@ -56,7 +56,7 @@ static size_t whole_column(const struct grid *t)
 }
 
 /*
- * Draws what the selected row has below its first line, from y on: the rest of a long text, and the
+ * Draws what the selected row has below its first line, from y on: a text that its column cuts, and the
  * detail. Returns how many lines that takes; y < 0: only counts them. At most half of the page.
  */
 static int draw_rest(const struct grid *t, int y, const struct moment *m)
@@ -75,17 +75,17 @@ static int draw_rest(const struct grid *t, int y, const struct moment *m)
     if (t->type->detail != NULL)
         t->type->detail(m, row, detail);
 
-    const char *rest = text + text_fit(text, t->widths[whole]);
+    const char *uncut = text_cells(text) > t->widths[whole] ? text : "";
     struct rect r = {y, x, 0, t->drawn.x + t->drawn.w - x};
     const int detail_lines = detail[0] != '\0' ? 1 : 0;
-    const int lines = DI_MIN(draw_lines(r, 0, rest, NULL) + detail_lines, t->page / 2);
+    const int lines = DI_MIN(draw_lines(r, 0, uncut, NULL) + detail_lines, t->page / 2);
 
     if (y < 0 || lines == 0)
         return lines;
     for (int i = 0; i < lines; i++)
         draw_blank(y + i, t->drawn.x, t->drawn.w, STYLE_REVERSE);
     r.h = lines - detail_lines;
-    draw_lines(r, STYLE_REVERSE, rest, t->search);
+    draw_lines(r, STYLE_REVERSE, uncut, t->search);
     draw_text(y + lines - 1, x, r.w, STYLE_REVERSE, detail);
     return lines;
 }
@@ -95,7 +95,6 @@ static void draw_row(const struct grid *t, int y, size_t position, bool selected
 {
     struct rect r = t->drawn;
     const size_t index = grid_row_at(t, position);
-    const size_t whole = selected ? whole_column(t) : COLUMN_NONE;
     const void *row = rows_at(t->rows, index);
     unsigned style = t->type->style != NULL ? t->type->style(row) : STYLE_TEXT;
     unsigned reverse = selected ? STYLE_REVERSE : 0;
@@ -120,10 +119,7 @@ static void draw_row(const struct grid *t, int y, size_t position, bool selected
             column->draw(m, row, (struct rect){y, x, 1, w}, as);
         } else {
             column_format(column, m, row, text);
-            if (c == whole && t->extra > 0)
-                draw_lines((struct rect){y, x, 1, w}, as, text, t->search);
-            else
-                draw_field(y, x, w, as, text, column->right, t->search);
+            draw_field(y, x, w, as, text, column->right, t->search);
         }
         x += w + 1;
     }
@@ -146,7 +142,7 @@ static void scroll(struct grid *t)
 /* Draws why the table has no rows. */
 static void draw_empty(const struct grid *t, struct rect r, const struct moment *m)
 {
-    char silent[ADDR_TEXT_SIZE + 100];
+    char error[ROW_TEXT_SIZE];
     const struct snap_peer_status *peer = &m->content->peer;
     const char *hint = t->type->hint;
 
@@ -154,15 +150,11 @@ static void draw_empty(const struct grid *t, struct rect r, const struct moment 
         hint = "nothing matches the filter";
     } else if (t->by.argument != 0) {
         hint = "none yet";
-    } else if (t->type->needs_rs && peer->rs_silent) {
-        char rs[ADDR_TEXT_SIZE];
-
-        addr_format(&peer->rs, rs);
-        snprintf(silent, sizeof(silent),
-                 "the server %s is not responding: run `p2pdi rs` on that host, or choose another "
-                 "server with --rs",
-                 rs);
-        hint = silent;
+    } else if (t->type->hint_outside != NULL && peer->from_outside) {
+        hint = t->type->hint_outside;
+    } else if (t->type->needs_rs && peer->rs_error != NULL) {
+        format_server_error(error, peer);
+        hint = error;
     } else if (t->type->hint_joined != NULL && (peer->registered || peer->only_downloads)) {
         hint = t->type->hint_joined;
     }

@@ -39,15 +39,19 @@ static const struct hint {
     {KEY_DO_CANCEL, 0, HINTS_TRANSFERS, 84, "cancel"},
     {KEY_DO_CANCEL_ALL, 0, HINTS_TRANSFERS, 70, "cancel all"},
     {KEY_DO_GET_ALL, 0, HINTS_DOWNLOAD, 76, "Download all"},
-    {KEY_DO_FIND, 0, HINTS_INDEX | HINTS_HITS, 80, "find"},
+    {KEY_DO_FIND, 0, HINTS_INDEX_FIND | HINTS_HITS, 80, "find"},
     {KEY_DO_FIND, 0, HINTS_FIND, 87, "full-text search"},
     {KEY_DO_FILTER, 0, PEER_PANES | RS_TABLES | HINTS_LIBRARY, 78, "filter"},
     {KEY_DO_SEARCH, 0, PEER_PANES | RS_TABLES | HINTS_LIBRARY, 74, "search"},
     {KEY_DO_MARK, 0, HINTS_INDEX, 60, "mark"},
     {KEY_DO_SORT_LEFT, KEY_DO_SORT_RIGHT, PEER_TABLES | RS_TABLES | HINTS_LIBRARY, 50, "sort"},
+    {KEY_DO_SERVER, 0, HINTS_SERVER, 79, "Server"},
     {KEY_DO_ZOOM, 0, PEER_PANES, 79, "zoom"},
     {KEY_DO_ZOOM, 0, RS_PANES, 40, "zoom"},
     {KEY_DO_COMMAND, 0, PEER_PANES, 30, "command"},
+    {KEY_DO_OPEN, 0, HINTS_TYPING, 88, "select a result"},
+    {KEY_DO_OPEN, 0, HINTS_TYPING_PEER, 88, "also search peers"},
+    {KEY_DO_BACK, 0, HINTS_TYPING | HINTS_TYPING_PEER, 85, "back"},
     {KEY_DO_CLOSE, 0, HINTS_READER | HINTS_HITS, 85, "close"},
     {KEY_DO_RIGHT, 0, HINTS_HITS, 78, "next section"},
     {KEY_DO_FOLLOW, 0, HINTS_CONTENTS, 80, "go to section"},
@@ -92,6 +96,8 @@ static void add_hint(struct fitted_line *p, const struct hint *h, int rank, cons
     if (key_len == 1 && also_len == 0 && key[0] == word[0])
         word++;
     fitted_line_add(p, rank, STYLE_TEXT, "[%.*s%s%.*s]%s", key_len, key, gap, also_len, also, word);
+    fitted_line_highlight(
+        p, (struct highlight){1, (size_t)(key_len + also_len) + strlen(gap), STYLE_TITLE});
 }
 
 void hints_draw(struct rect r, unsigned place, const char *next)
@@ -101,9 +107,11 @@ void hints_draw(struct rect r, unsigned place, const char *next)
     for (size_t i = 0; i < HINT_COUNT; i++) {
         const struct hint *h = &hints[i];
 
-        if ((h->places & place) == 0)
+        if ((h->places & place) == 0 || (h->action == KEY_DO_ZOOM && (place & HINTS_ZOOM) == 0))
             continue;
-        if (h->action != KEY_DO_PANE_NEXT || next == NULL)
+        if (h->action == KEY_DO_QUIT && (place & HINTS_NESTED) != 0)
+            add_hint(&p, h, h->rank, "back");
+        else if (h->action != KEY_DO_PANE_NEXT || next == NULL)
             add_hint(&p, h, h->rank, h->word);
         else if (next[0] != '\0')
             add_hint(&p, h, RANK_PANE_HIDDEN, next);

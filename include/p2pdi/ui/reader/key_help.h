@@ -7,16 +7,18 @@
 #include "p2pdi/ui/widget/keys.h"
 
 struct help_request {
-    enum key_context context;       /* the view in which the user has asked for help */
-    bool has_dashboard;             /* false: only the keys that work in `context` are listed */
+    enum key_context context; /* the view in which the user has asked for help */
+    /* Returns what a key does in that view; NULL if it does nothing there. */
+    const char *(*describe)(const void *arg, const struct key_row *key);
+    const void *arg;
     const char *pane;               /* the name of the pane in focus */
     const struct table_type *table; /* the table that the help explains; NULL: none */
     int cells;                      /* the width of the screen */
 };
 
 /*
- * Explains the states and columns of a pane, and lists the keys. In the reader its own keys come
- * first. Those that do not work here are dim. DI_NOMEM.
+ * Explains the states and columns of a pane, and lists the keys that work in the view, the main
+ * ones first. DI_NOMEM.
  */
 enum di_err help_new(const struct help_request *request, struct document **out) DI_MUST_CHECK;
 

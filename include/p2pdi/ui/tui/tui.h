@@ -65,6 +65,7 @@ struct tui_config {
     enum tui_kind kind;
     int in_fd, out_fd; /* the terminal */
     bool elsewhere;    /* the screen shows another process, which goes on when the user quits */
+    bool is_nested;    /* a peer's dashboard has opened this screen, and returns when it ends */
     /*
      * Becomes readable when there is a new snapshot, or when the screen is to stop. The screen
      * drains it, so it must not block. -1: there is none, and the screen looks once a second.

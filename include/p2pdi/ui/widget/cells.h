@@ -50,8 +50,9 @@ struct glyphs {
     /* Does the terminal's font also have blocks, braille, circles and combining accents? */
     bool fine;
     const char *ellipsis, *held, *wanted, *known, *mark;
-    const char *bar[9];   /* eighths of a cell, empty to full */
-    const char *spark[8]; /* the bars of a sparkline, from low to high */
+    const char *busy, *idle; /* the cells of a meter */
+    const char *bar[9];      /* eighths of a cell, empty to full */
+    const char *spark[8];    /* the bars of a sparkline, from low to high */
 };
 
 /* Sets up styles and glyphs. The caller has started curses. */
@@ -84,6 +85,8 @@ size_t text_fit(const char *utf8, int w);
 int draw_wrapped(struct rect r, unsigned style, const char *utf8, int skip);
 /* Draws a wrapped text at the bottom of a screen of `rows` rows. It takes at most half of them. */
 void draw_at_bottom(int rows, int w, unsigned style, const char *utf8);
+/* Returns how many lines of w cells a wrapped text needs. */
+int text_lines(const char *utf8, int w);
 void draw_blank(int y, int x, int w, unsigned style);
 /* Draws a frame with a title in its upper edge. */
 void draw_frame(struct rect r, const char *title, bool focused);

@@ -25,7 +25,13 @@ enum hints_place {
     HINTS_HITS = 1 << 15,
     HINTS_DOWNLOAD = 1 << 16, /* the search results can be downloaded */
     HINTS_LIBRARY = 1 << 17,
-    HINTS_FIND = 1 << 18,    /* the texts of the library can be searched */
+    HINTS_FIND = 1 << 18,       /* the texts of the library can be searched */
+    HINTS_INDEX_FIND = 1 << 21, /* the same, in a peer's RFC index */
+    HINTS_SERVER = 1 << 22,     /* the server's dashboard can be opened */
+    HINTS_ZOOM = 1 << 23,       /* zooming changes the layout */
+    HINTS_NESTED = 1 << 25,     /* quitting returns to a peer's dashboard */
+    HINTS_TYPING = 1 << 26,     /* a full-text query is being typed, on a peer or in a library */
+    HINTS_TYPING_PEER = 1 << 27,
     HINTS_WORKING = 1 << 19, /* downloads are active or queued */
     HINTS_PAUSED = 1 << 20
 };

@@ -7,7 +7,7 @@
 
 #define PLOT_LABEL_SIZE 96
 struct plot_curve {
-    char label[PLOT_LABEL_SIZE]; /* drawn at the end of the curve */
+    char label[PLOT_LABEL_SIZE]; /* shown in the legend */
     const int64_t *values_us;    /* the arrival time of each document, ascending */
     size_t count;
 };
@@ -17,8 +17,10 @@ struct plot_curve {
  * time reaches at least least_us.
  */
 void plot_draw(struct rect r, const struct plot_curve *curves, size_t count, int64_t least_us);
-/* Draws the last samples of h in w cells, scaled to the largest of them. */
-void draw_sparkline(int y, int x, int w, unsigned style, const struct snap_history *h);
+/* Draws the letter and the label of as many curves as fit. The line may be the edge of a frame. */
+void plot_draw_legend(struct rect line, const struct plot_curve *curves, size_t count);
+/* Draws the last samples of h as the columns of r, scaled to the largest of them. */
+void draw_sparkline(struct rect r, unsigned style, const struct snap_history *h);
 /* Draws part of whole as a bar, in eighths of a cell. */
 void draw_bar(int y, int x, int w, unsigned style, uint64_t part, uint64_t whole);
 

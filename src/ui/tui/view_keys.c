@@ -1,0 +1,71 @@
+/*
+ * Describes what each key does in the current view, where that differs from the table of keys. In
+ * the thread of tui_run.
+ */
+#include "view_keys.h"
+
+#include "app.h"
+
+#include <string.h>
+
+static bool is_in(const struct key_row *key, const char *section)
+{
+    return strcmp(key->section, section) == 0;
+}
+
+/* Describes a key on the page about a download, which has no text yet. */
+static const char *describe_while_waiting(const struct app *a, const struct key_row *key)
+{
+    switch (key->action) {
+    case KEY_DO_CANCEL:
+        return "cancel this download";
+    case KEY_DO_FOLLOW:
+        return "retry this download if it has failed";
+    case KEY_DO_PAGER:
+        return a->moment.content->peer.from_outside ? NULL : keys[KEY_DO_PAUSE - 1].what;
+    case KEY_DO_RETURN:
+    case KEY_DO_CLOSE:
+        return key->what;
+    default:
+        return is_in(key, KEYS_READER) ? NULL : key->what;
+    }
+}
+
+static const char *describe_on_server(const struct app *a, const struct key_row *key)
+{
+    const bool needs_rows = is_in(key, KEYS_TABLE) || is_in(key, KEYS_SEARCH);
+
+    if (needs_rows && a->dash.focus == PANE_RATES)
+        return NULL;
+    if (key->action == KEY_DO_OPEN && a->dash.focus == PANE_REQUESTS)
+        return NULL;
+    if (key->action == KEY_DO_OPEN)
+        return "show the details of the selected peer, or the selected log line in full";
+    if (a->cfg->is_nested && (key->action == KEY_DO_QUIT || key->action == KEY_DO_QUIT_TOO))
+        return "go back to the peer's dashboard";
+    return key->what;
+}
+
+const char *view_keys_describe(const void *arg, const struct key_row *key)
+{
+    const struct app *a = arg;
+    const enum key_context context = app_context(a);
+    const enum key_action action = key->action;
+    const bool runs_commands = a->cfg->kind == TUI_PEER && !a->moment.content->peer.from_outside;
+
+    if ((key->contexts & context) == 0)
+        return NULL;
+    if (context == KEY_IN_READER && a->reader.document->waiting)
+        return describe_while_waiting(a, key);
+    if (is_in(key, KEYS_PEER) && (!runs_commands || context == KEY_IN_READER))
+        return NULL;
+    if ((action == KEY_DO_FIND && a->cfg->find == NULL) ||
+        (action == KEY_DO_SERVER && a->cfg->show_server == NULL))
+        return NULL;
+    if (action >= KEY_DO_PANE_1 && action <= KEY_DO_PANE_4 &&
+        !dash_has_pane(&a->dash, (enum pane)(action - KEY_DO_PANE_1), &a->moment))
+        return NULL;
+    if (action == KEY_DO_COMMAND && !runs_commands)
+        return "enter the command 'peers [PATTERN]' or 'quit'";
+    return a->cfg->kind == TUI_RS ? describe_on_server(a, key) : key->what;
+}

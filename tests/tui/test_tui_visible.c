@@ -1,0 +1,147 @@
+/* What must stay visible on a dashboard, and that its help and key bar fit the view. */
+#include "../support/test.h"
+
+#include "p2pdi/ui/widget/column.h"
+#include "vt.h"
+
+#include <string.h>
+
+#define SERVER_ERROR "192.168.1.20:65423: connection refused"
+
+static const struct vt_step the_summary_counts_cancelled_downloads[] = {
+    {0, NULL, SHOWS, "└ 54 done, 27 cancelled · 2.7 MB in 1m03s "}, {0}};
+
+/* The echo of this command is too long for one line of this screen. */
+static const struct vt_step a_long_message_leaves_the_summary_visible[] = {
+    {0, ":get 8601 8602 8603 8604 8605 8606 8607 8608 8609 8610 8611 8612 8613" ENTER, SHOWS,
+     " ..."},
+    {0, NULL, SHOWS, "└ 41 of 54 · 2 failed"},
+    {0, NULL, SHOWS, "[d]ownload"},
+    {0}};
+
+static const struct vt_step the_error_of_the_server_stays_in_every_pane[] = {
+    {0, "1", SHOWS, SERVER_ERROR},
+    {0, NULL, SHOWS, "registration expired"},
+    {0, NULL, SHOWS, "choose another server with --rs"},
+    {0, NULL, SHOWS, "└ 41 of 54"},
+    {0, "4", SHOWS, "4 Log"},
+    {0, NULL, SHOWS, SERVER_ERROR},
+    {0, NULL, SHOWS, "[Enter]full line"},
+    {SCENE_IS(SCENE_PEER), NULL, HIDES, SERVER_ERROR},
+    {0}};
+
+static const struct vt_step paused_downloads_with_bytes_come_first[] = {
+    {0, "3", SELECTS, "paused at 69%"}, {0}};
+
+static const struct vt_step a_cut_title_is_repeated_in_one_piece[] = {
+    {0, "3zj", SHOWS, " Session Initiation Protocol (SIP) Digest Access Authentication Scheme"},
+    {0}};
+
+static const struct vt_step the_server_opened_from_a_peer_calls_q_back[] = {
+    {0, NULL, SHOWS, "q back"},
+    {0, NULL, SHOWS, "[q]back"},
+    {0, "?G", SHOWS, "q          go back to the peer's dashboard"},
+    {0, NULL, HIDES, "quit from"},
+    {0}};
+
+/* The screen is high enough for the whole help. */
+static const struct vt_step the_help_of_a_server_has_no_keys_of_a_peer[] = {
+    {0, "?", SHOWS, "quit from any screen"},
+    {0, NULL, HIDES, "Peer actions"},
+    {0, NULL, HIDES, "$PAGER"},
+    {0, NULL, SHOWS, "filter rows"},
+    {0, "?2?", SHOWS, "Legend: rates"},
+    {0, NULL, HIDES, "filter rows"},
+    {0}};
+
+static const struct vt_step the_help_of_a_public_view_has_no_commands[] = {
+    {0, "?", SHOWS, "quit from any screen"},
+    {0, NULL, HIDES, "Peer actions"},
+    {0, NULL, HIDES, "full text"},
+    {0, NULL, HIDES, "go to the transfers"},
+    {0}};
+
+static const struct vt_step the_help_of_a_download_page_says_what_its_keys_do[] = {
+    {0, "G" ENTER "?", SHOWS, "P          pause or resume"},
+    {0, NULL, SHOWS, "x          cancel this download"},
+    {0, NULL, HIDES, "$PAGER"},
+    {0}};
+
+static const struct vt_step zoom_is_not_offered_without_room_for_two_panes[] = {
+    {0, "\014", SHOWS, "[/]search"}, {0, NULL, HIDES, "[z]oom"}, {0}};
+
+static const struct vt_step the_pools_have_meters[] = {
+    {0, NULL, SHOWS, "workers 2/4 [■■··]  downloaders 2/16 [■■··············]"}, {0}};
+
+static const struct vt_step meters_and_curves_need_no_utf8[] = {
+    {0, NULL, SHOWS, "workers 2/4 [##..]  downloaders 2/16 [##..............]"},
+    {0, NULL, SHOWS, "+ a:all b:peer 7 c:peer 9 -"},
+    {0}};
+
+static const struct vt_step the_demo_explains_the_server_in_full[] = {
+    {0, NULL, SHOWS, "RS  tracks 30 peers; no files "}, {0}};
+
+static const struct vt_play plays[] = {
+    PLAY(the_summary_counts_cancelled_downloads, SCENE_CANCELLED, 24, 80),
+    PLAY(a_long_message_leaves_the_summary_visible, SCENE_PEER, 24, 60),
+    PLAY(the_error_of_the_server_stays_in_every_pane, SCENE_EXPIRED, 24, 80),
+    PLAY(paused_downloads_with_bytes_come_first, SCENE_PAUSED, 24, 80),
+    PLAY(a_cut_title_is_repeated_in_one_piece, SCENE_PEER, 24, 80),
+    {"the_server_opened_from_a_peer_calls_q_back", the_server_opened_from_a_peer_calls_q_back,
+     SCENE_RS, 24, 80, "MODEL_NESTED=1"},
+    PLAY(the_help_of_a_server_has_no_keys_of_a_peer, SCENE_RS, 100, 100),
+    PLAY(the_help_of_a_public_view_has_no_commands, SCENE_OUTSIDE, 100, 100),
+    PLAY(the_help_of_a_download_page_says_what_its_keys_do, SCENE_PEER, 100, 100),
+    PLAY(zoom_is_not_offered_without_room_for_two_panes, SCENE_PEER, 16, 200),
+    PLAY(the_pools_have_meters, SCENE_PEER, 35, 120),
+    {"meters_and_curves_need_no_utf8", meters_and_curves_need_no_utf8, SCENE_PEER, 35, 120,
+     "LC_ALL=C"},
+    PLAY(the_demo_explains_the_server_in_full, SCENE_DEMO, 24, 80),
+};
+
+__attribute__((constructor)) static void add_plays(void)
+{
+    vt_add_plays(plays, sizeof(plays) / sizeof(plays[0]));
+}
+
+TEST(a_wide_screen_shows_each_field_of_the_peer_index)
+{
+    struct vt v;
+
+    vt_open(&v, SCENE_IDLE, 50, 160, NULL);
+    vt_wait_cell(&v, "192.168.1.47", "regs", "3");
+    vt_wait_cell(&v, "192.168.1.47", "last registration", "2026-09-21 14:09:43");
+    vt_wait_cell(&v, "8586", "held by", "peer 7");
+    vt_wait_cell(&v, "8587", "held by", "7 9");
+    vt_stop(&v);
+}
+
+TEST(the_keys_in_the_key_bar_are_bold_without_colours)
+{
+    struct vt v;
+
+    vt_open(&v, SCENE_IDLE, 24, 80, "NO_COLOR=1");
+    vt_send(&v, "\014");
+    vt_wait(&v, "[r]egister");
+    for (int x = 0; x < (int)strlen("[r]egister"); x++)
+        assert_int_equal(vt_cell(&v, 23, x).attrs.bold, x == 1);
+    vt_stop(&v);
+}
+
+TEST(every_duration_has_a_unit)
+{
+    static const struct {
+        int64_t us;
+        const char *text;
+    } cases[] = {{51100, "51.1ms"},
+                 {59999999, "59.99s"},
+                 {60000000, "1m00s"},
+                 {3599000000, "59m59s"},
+                 {7500000000, "2h05m"}};
+    char text[TEXT_HUMAN_SIZE];
+
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        format_duration(text, cases[i].us);
+        assert_string_equal(text, cases[i].text);
+    }
+}
