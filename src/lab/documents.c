@@ -165,6 +165,22 @@ static enum di_err take_from_directory(struct documents *d, const struct lab_con
     return err != DI_OK ? err : t.err;
 }
 
+static void count_text(void *arg, uint32_t rfc, const char *name)
+{
+    size_t *count = arg;
+
+    (void)rfc;
+    (void)name;
+    ++*count;
+}
+
+size_t documents_count(const char *dir)
+{
+    size_t count = 0;
+
+    return library_texts(dir, count_text, NULL, &count) == DI_OK ? count : 0;
+}
+
 /* ---- all documents --------------------------------------------------------------------------- */
 
 static enum di_err list_generated(struct documents *d, uint64_t seed)

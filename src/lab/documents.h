@@ -31,6 +31,8 @@ struct documents {
  */
 enum di_err documents_open(struct documents *d, const struct lab_config *cfg, const char *tempdir,
                            char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
+/* Returns how many documents a user's directory offers; 0 if it cannot be read. */
+size_t documents_count(const char *dir);
 /* Only sets the counts, and makes the empty directory. The caller makes the list. */
 enum di_err documents_init(struct documents *d, size_t peers, size_t files, const char *tempdir)
     DI_MUST_CHECK;

@@ -28,8 +28,9 @@ struct lab_config {
     size_t repeat;      /* runs of each task; 0 means one run */
     /* How many files each peer downloads: a multiple of peers - 1; 0: ten from each other peer. */
     size_t files;
-    uint64_t seed;       /* chooses the documents and their distribution over the peers */
-    uint64_t size_bytes; /* size of each generated document; 0: sizes like those of real RFCs */
+    bool may_reduce_files; /* use fewer files if `peers` or the directory `rfcs` requires it */
+    uint64_t seed;         /* chooses the documents and their distribution over the peers */
+    uint64_t size_bytes;   /* size of each generated document; 0: sizes like those of real RFCs */
     /* Time limit of a run, to which the time for slow links is added; 0: WAIT_LAB_RUN. */
     int64_t timeout_s;
     uint64_t up_bps; /* each peer's upload limit in bytes a second; 0: centralised_s decides */
