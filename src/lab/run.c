@@ -5,6 +5,7 @@
  */
 #include "run.h"
 
+#include "record.h"
 #include "tasks.h"
 
 #include "p2pdi/common/base/minmax.h"
@@ -251,6 +252,9 @@ static enum di_err go(struct run *r)
         return err;
     run_enter_phase(r, EXPERIMENT_CHECKING);
     err = check(r);
+    r->lab->is_run_checked = err == DI_OK;
+    if (err == DI_OK && r->lab->cfg.records && r->lab->out->recording == NULL)
+        err = record_messages(r);
     return err == DI_OK ? end(r) : err;
 }
 

@@ -13,7 +13,8 @@
 #include "p2pdi/common/base/addr.h"
 
 #define RS EXPERIMENT_PEERS_MAX /* the registration server's index among the children */
-#define CHILDREN (EXPERIMENT_PEERS_MAX + 1)
+#define EXTRA_PEER (RS + 1)     /* the index of the peer that records the messages */
+#define CHILDREN (EXTRA_PEER + 1)
 #define STATION_FDS ((size_t)2 * CHILDREN)
 
 struct station {
@@ -50,6 +51,12 @@ enum di_err station_obey(struct station *s, const struct lab_message *order,
  */
 enum di_err station_start_rs(struct station *s, char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 void station_end_rs(const struct station *s);
+/*
+ * Starts the extra peer, which sends one request of each kind and then exits. It downloads `rfc`
+ * from P0, which has the ID `p0_id` and loses its upload limit. Only for the leader.
+ */
+enum di_err station_start_extra_peer(struct station *s, uint16_t rs_port, uint32_t p0_id,
+                                     uint32_t rfc, char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 
 /*
  * Waits a moment for the children, and reports what they said. Also waits for the two descriptors

@@ -21,8 +21,9 @@ struct lab {
     struct experiment *out;
     int64_t timeout_s; /* time limit of one run */
     size_t run, runs;
-    int64_t least_us; /* the least time that all runs together need; 0: not known */
-    size_t culprit;   /* number of the guest that caused the failure; 0 if no guest did */
+    bool is_run_checked; /* the current run's results are final, even if a later step fails */
+    int64_t least_us;    /* the least time that all runs together need; 0: not known */
+    size_t culprit;      /* number of the guest that caused the failure; 0 if no guest did */
 };
 
 /*

@@ -36,6 +36,7 @@ struct lab_config {
     uint64_t up_bps; /* each peer's upload limit in bytes a second; 0: centralised_s decides */
     /* Without up_bps, limits uploads so that a centralised run takes this long; 0: no limit. */
     int64_t centralised_s;
+    bool records; /* record the indexes and protocol messages after the first run's timed part */
     const char *program; /* what to run as `PROGRAM rs ...`; NULL: this program */
     /* When this becomes readable, the lab stops and cleans up. It is never read; -1: none. */
     int interrupt_fd;

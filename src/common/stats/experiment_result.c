@@ -7,6 +7,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#define RECORDED_BYTES_MAX ((size_t)1 << 20)
+
 static const struct {
     const char *option, *name, *title;
 } tasks[] = {
@@ -134,11 +136,41 @@ size_t experiment_runs(const struct experiment *e)
     return n;
 }
 
+struct experiment_recording *experiment_recording_new(enum experiment_task task)
+{
+    struct experiment_recording *rec = calloc(1, sizeof(*rec));
+
+    if (rec == NULL)
+        return NULL;
+    rec->task = task;
+    buf_init(&rec->peer_index, RECORDED_BYTES_MAX);
+    buf_init(&rec->rfc_index, RECORDED_BYTES_MAX);
+    for (size_t i = 0; i < EXPERIMENT_EXCHANGES; i++) {
+        buf_init(&rec->exchange[i].request, RECORDED_BYTES_MAX);
+        buf_init(&rec->exchange[i].response, RECORDED_BYTES_MAX);
+    }
+    return rec;
+}
+
+static void recording_free(struct experiment_recording *rec)
+{
+    if (rec == NULL)
+        return;
+    buf_fini(&rec->peer_index);
+    buf_fini(&rec->rfc_index);
+    for (size_t i = 0; i < EXPERIMENT_EXCHANGES; i++) {
+        buf_fini(&rec->exchange[i].request);
+        buf_fini(&rec->exchange[i].response);
+    }
+    free(rec);
+}
+
 void experiment_fini(struct experiment *e)
 {
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++)
         experiment_run_free(e->runs[t]);
     experiment_run_free(e->interrupted);
+    recording_free(e->recording);
     *e = (struct experiment){0};
 }
 

@@ -5,7 +5,7 @@
 
 /* A run that takes longer than this, in percent of its bound, was held up by more than the links. */
 #define NEAR_BOUND 150
-/* A run that takes less than this percentage of its bound shows that the links were measured too slow. */
+/* The links do not explain a run that takes less than this percentage of its bound. */
 #define BELOW_BOUND 90
 
 static bool is_compared(const struct experiment *e, enum experiment_task task)
@@ -23,28 +23,24 @@ static bool is_faster(const struct experiment *e, enum experiment_task a, enum e
            strcmp(seconds_digits(fast.slowest_us).s, seconds_digits(slow.slowest_us).s) != 0;
 }
 
-/*
- * Compares a task with the centralised one. The ratio is always the task's time over the centralised
- * time.
- */
+/* Compares a task with the centralised one. */
 static void say_verdict(struct page *p, const struct experiment *e, enum experiment_task task)
 {
     int64_t us = run_totals(e, task).slowest_us;
     int64_t central_us = run_totals(e, EXPERIMENT_CENTRALISED).slowest_us;
     struct value_text it = seconds_digits(us), central = seconds_digits(central_us);
-    struct value_text ratio = digits_text(us, central_us);
     const char *name = system_name(task);
 
     if (is_faster(e, task, EXPERIMENT_CENTRALISED))
         page_say(p,
-                 "%s was faster than the centralised case: it took %s s compared with %s s, a "
-                 "ratio of %s.",
-                 name, it.s, central.s, ratio.s);
+                 "%s was faster than the centralised case: it took %s s compared with %s s, so it "
+                 "was %s times as fast.",
+                 name, it.s, central.s, digits_text(central_us, us).s);
     else if (is_faster(e, EXPERIMENT_CENTRALISED, task))
         page_say(p,
-                 "%s was slower than the centralised case: it took %s s compared with %s s, a "
-                 "ratio of %s.",
-                 name, it.s, central.s, ratio.s);
+                 "%s was slower than the centralised case: it took %s s compared with %s s, or %s "
+                 "times as long.",
+                 name, it.s, central.s, digits_text(us, central_us).s);
     else if (strcmp(it.s, central.s) == 0)
         page_say(p, "%s and the centralised case were equally fast: both took %s s.", name, it.s);
     else
@@ -65,7 +61,7 @@ static void say_senders(struct page *p, const struct experiment *e, enum experim
         if (it.sent[i] > it.sent[busiest])
             busiest = i;
     if (task == EXPERIMENT_CENTRALISED)
-        page_say(p, "In the centralised case, P0 sent all %s, and the other peers sent nothing. ",
+        page_say(p, "In the centralised case, P0 sent all %s, and no other peer sent anything. ",
                  all.s);
     else if (task == EXPERIMENT_BEST)
         page_say(p,
@@ -77,6 +73,8 @@ static void say_senders(struct page *p, const struct experiment *e, enum experim
                  "In the worst case, only one peer uploaded at a time, like a single server; the "
                  "peers sent %s in total. ",
                  all.s);
+    else if (it.sent[0] == it.wire_bytes)
+        page_say(p, "In the swarm, every document came from P0, %s in total. ", all.s);
     else
         page_say(p,
                  "In the swarm, P0 sent about %s out of a total of %s, and the other peers sent "
@@ -85,30 +83,38 @@ static void say_senders(struct page *p, const struct experiment *e, enum experim
 }
 
 /* Says whether the links explain the time. */
-static void say_bound(struct page *p, const struct experiment_run *run)
+static void say_bound(struct page *p, const struct experiment *e, const struct experiment_run *run)
 {
     int64_t us = experiment_run_us(run);
 
     if (run->bound_us == 0)
         return;
-    page_say(p, "The run took %s s, against a theoretical minimum of %s s, so ",
-             seconds_digits(us).s, seconds_digits(run->bound_us).s);
+    page_say(p, "The run took %s s, against a theoretical minimum of %s s", seconds_digits(us).s,
+             seconds_digits(run->bound_us).s);
     if (us * 100 < run->bound_us * BELOW_BOUND)
-        page_say(p, "the links were faster than assumed. ");
+        page_say(p, ". ");
     else if (us * 100 <= run->bound_us * NEAR_BOUND)
-        page_say(p, "the links were the bottleneck. ");
+        page_say(p, ", so the links were the bottleneck. ");
     else
-        page_say(p, "much of the time was lost to latency, processing, disk access or contention "
-                    "for shared links. ");
+        page_say(p, ", so much of the time was lost to latency, processing, disk access or "
+                    "contention for shared links. ");
+    if (us >= run->bound_us)
+        return;
+    page_say(p, "A run can beat this minimum because ");
+    if (e->up_bps != 0)
+        page_say(p, "the rate limit lets a peer send a short burst after each pause%s",
+                 e->computers > 0 ? ", and because " : ". ");
+    if (e->computers > 0)
+        page_say(p, "a link can be faster than its measured speed. ");
 }
 
 void put_question(struct page *p, const struct experiment *e)
 {
     page_say(p,
              "A peer is a program that can both download and serve documents. There are %zu peers, "
-             "and each downloading peer needs %zu documents. Is it faster for them to download "
+             "and each downloading peer needs %zu document%s. Is it faster for them to download "
              "from one server or from each other? In this experiment, %s.",
-             e->peers, e->files, links_text(e).s);
+             e->peers, e->files, e->files == 1 ? "" : "s", links_text(e).s);
     page_paragraph(p);
     if (e->failure[0] != '\0') {
         page_say(p, "The experiment is incomplete: %s.", e->failure);
@@ -207,8 +213,10 @@ void put_answer(struct page *p, const struct experiment *e)
     if (compared > 0 && e->up_bps == 0 && e->computers == 0) {
         page_say(p,
                  "No link was rate-limited, so this single-machine experiment measures processor "
-                 "speed, disk speed and waiting time rather than the network. Use --up 1m to "
-                 "simulate an uplink for each peer, or --machines 6 to use real links.");
+                 "speed, disk speed and waiting time rather than the network. ");
+        if (!p->is_file)
+            page_say(p, "Use --up 1m to simulate an uplink for each peer, or --machines 6 to use "
+                        "real links.");
         page_paragraph(p);
     }
 }
@@ -233,12 +241,14 @@ void put_explanation(struct page *p, const struct experiment *e)
         if (experiment_carried_bytes(e->runs[t]) > 0)
             page_say(p, "The leader relayed %s. ",
                      bytes_text(experiment_carried_bytes(e->runs[t])).s);
-        say_bound(p, e->runs[t]);
+        say_bound(p, e, e->runs[t]);
         page_paragraph(p);
     }
     if (experiment_runs(e) > 1 && e->repeats[EXPERIMENT_CENTRALISED] == 1) {
-        page_say(p, "Each arrangement was run only once. Use --repeat 5 to see whether a small "
-                    "difference is due to chance.");
+        page_say(p, "Each arrangement was run only once, so a small difference may be due to "
+                    "chance. ");
+        if (!p->is_file)
+            page_say(p, "Use --repeat 5 to find out.");
         page_paragraph(p);
     }
 }

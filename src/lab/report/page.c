@@ -117,6 +117,33 @@ void page_legend(struct page *p)
         put_wrapped(p->out, "  ", text);
 }
 
+static void put_message(struct page *p, const char *label, struct slice lines)
+{
+    if (p->format == PAGE_HTML) {
+        html_put(p->out, "<dl><dt>%s</dt><dd><pre>%.*s</pre></dd></dl>\n", label, (int)lines.n,
+                 lines.p);
+        return;
+    }
+    buf_printf(p->out, "  %s:\n", label);
+    while (lines.n > 0) {
+        const struct slice line = slice_split(lines, '\n', &lines);
+
+        buf_printf(p->out, "%s%.*s\n", line.n > 0 ? "    " : "", (int)line.n, line.p);
+    }
+}
+
+void page_exchange(struct page *p, const char *title, struct slice request, struct slice response)
+{
+    if (p->format == PAGE_HTML)
+        html_put(p->out, "<section>\n<h3>%s</h3>\n", title);
+    else
+        buf_printf(p->out, "\n%s\n", title);
+    put_message(p, "Request", request);
+    put_message(p, "Response", response);
+    if (p->format == PAGE_HTML)
+        html_put(p->out, "</section>\n");
+}
+
 /* Takes the next row from the front of *rest, and returns how many cells it has; 0: no more rows. */
 static size_t next_row(struct slice *rest, struct slice cells[CELLS_MAX])
 {

@@ -12,6 +12,7 @@ enum page_format { PAGE_TEXT, PAGE_HTML };
 struct page {
     struct buf *out;
     enum page_format format;
+    bool is_file;    /* the page can be handed in: it has the recording, and no tips for the user */
     struct buf text; /* what page_say has collected; its errors are passed on to `out` */
 };
 
@@ -31,6 +32,14 @@ void page_paragraph(struct page *p);
 void page_table(struct page *p, size_t word_columns);
 /* Writes the collected text as the legend of the previous table. */
 void page_legend(struct page *p);
+/* Writes a request and its response under a title, line by line as they are. */
+void page_exchange(struct page *p, const char *title, struct slice request, struct slice response);
+
+/* The next two are in recording.c, and only for the report's files. */
+/* Writes the recorded peer index and RFC index, or says why nothing was recorded. */
+void put_indexes(struct page *p, const struct experiment *e);
+/* Writes the recorded messages, if there are any. */
+void put_messages(struct page *p, const struct experiment *e);
 
 /* The next functions are in tables.c. */
 void put_setup(struct page *p, const struct experiment *e);
@@ -43,8 +52,8 @@ void put_interrupted(struct page *p, const struct experiment *e);
 void put_summary(struct page *p, const struct experiment *e);
 /* Shows how the least possible time of each task was computed, if any is known. */
 void put_bounds(struct page *p, const struct experiment *e);
-/* Introduces the original experiment, and compares its measure with ours. */
-void put_original(struct page *p, const struct experiment *e);
+/* Explains Sum, and compares it with Time for each finished task. */
+void put_sums(struct page *p, const struct experiment *e);
 
 /* The rest is in explain.c. */
 #define PAGE_TITLE "Which is faster: one server or peer-to-peer?"

@@ -11,15 +11,18 @@ static const char style[] =
     "overflow-wrap:break-word;color:#1a1a1a;background:#fff}\n"
     "h1{font-size:1.7em;line-height:1.2;margin:0 0 .6em}\n"
     "h2{font-size:1.25em;margin:1.6em 0 .4em;break-after:avoid}\n"
+    "h3{font-size:1em;margin:1.2em 0 .3em}\n"
     "p{margin:.6em 0}\n"
+    "pre{font:.8em/1.4 ui-monospace,monospace;margin:0 0 .5em;padding:.4em .6em;background:#8882;"
+    "tab-size:3;white-space:pre-wrap;overflow-wrap:anywhere}\n"
     ".answer{border-left:3px solid #0072b2;padding-left:.8em}.answer p{margin:.3em 0}\n"
     ".answer p:first-child{font-size:1.2em;font-weight:600}\n"
-    "dl{display:flex;margin:0}dt{flex:0 0 7em;opacity:.75}dd{margin:0;min-width:0}\n"
+    "dl{display:flex;margin:0}dt{flex:0 0 7em;opacity:.75}dd{flex:1;margin:0;min-width:0}\n"
     ".table{overflow-x:auto;margin-top:.6em;break-after:avoid}\n"
     "table{border-collapse:collapse;width:100%;font-variant-numeric:tabular-nums}\n"
     "th,td{padding:.15em .5em;border-bottom:1px solid #8884;vertical-align:top}\n"
     "th{border-color:#888}tr{break-inside:avoid}\n"
-    ".word{text-align:left;overflow-wrap:anywhere;min-width:3em}th.word{overflow-wrap:normal}\n"
+    ".word{text-align:left;overflow-wrap:anywhere;min-width:3.5em}th.word{overflow-wrap:normal}\n"
     ".number{text-align:right;white-space:nowrap}\n"
     ".legend{font-size:.87em;opacity:.75}\n"
     "svg{display:block;width:100%;height:auto;margin:.8em 0}\n"
@@ -64,6 +67,7 @@ void report_html(struct buf *out, const struct experiment *e)
     struct buf svg;
 
     page_init(&p, out, PAGE_HTML);
+    p.is_file = true;
     buf_init(&svg, out->max);
     html_page_begin(out, &(struct html_page){.title = PAGE_TITLE, .style = style});
     html_page_body(out);
@@ -83,7 +87,6 @@ void report_html(struct buf *out, const struct experiment *e)
     }
     put_section(&p, e, put_computers);
     put_section(&p, e, put_setup);
-    put_section(&p, e, put_original);
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
         if (e->runs[t] == NULL)
             continue;
@@ -94,6 +97,9 @@ void report_html(struct buf *out, const struct experiment *e)
         html_put(out, "</section>\n");
     }
     put_interrupted(&p, e);
+    put_section(&p, e, put_sums);
+    put_section(&p, e, put_indexes);
+    put_messages(&p, e);
     html_put(out, "</main>\n");
     html_page_end(out);
     buf_fini(&svg);

@@ -8,7 +8,7 @@
 #define WIDTH (900 * PX)
 #define LEFT (72 * PX)
 #define RIGHT (190 * PX) /* room for the curves' names */
-#define TOP (124 * PX)
+#define TOP (140 * PX)
 #define BOTTOM (62 * PX)
 #define HEIGHT_MIN (360 * PX)
 #define LABEL_GAP (17 * PX)
@@ -42,7 +42,8 @@ static int64_t y_of(const struct plot *p, int64_t us)
 
 /*
  * Returns the slowest peer of the centralised run, whose curve is drawn for comparison. Returns NULL
- * if there is none to compare with, or if its scale would flatten the other curves.
+ * if there is none to compare with, or if it would push the other curves below two thirds of the
+ * plot's height.
  */
 static const struct experiment_peer *reference(const struct plot *p)
 {
@@ -54,7 +55,7 @@ static const struct experiment_peer *reference(const struct plot *p)
     const struct experiment_peer *slowest =
         &run->peer[run_totals(p->e, EXPERIMENT_CENTRALISED).slowest];
 
-    return slowest->elapsed_us / 4 <= p->us_max ? slowest : NULL;
+    return slowest->elapsed_us / 3 <= p->us_max / 2 ? slowest : NULL;
 }
 
 /* Returns a step for an axis: 1, 2 or 5 times a power of ten, such that max / step is at most count. */
@@ -244,10 +245,21 @@ void report_svg_run(struct buf *out, const struct experiment *e, enum experiment
               "per peer");
     svg_text(out, 24 * PX, 36 * PX, SVG_START, "title", experiment_task_title(task));
     svg_text(out, 24 * PX, 58 * PX, SVG_START, "sub",
-             "Time each peer took to receive a given number of documents. The final rise is time "
-             "spent saving them to disk.");
+             "Time each peer took to receive a given number of documents. A curve ends when all "
+             "of them are saved.");
     snprintf(sub, sizeof(sub), "%zu peers; %s; %s", e->peers, links_text(e).s, e->documents);
     svg_text(out, 24 * PX, 77 * PX, SVG_START, "sub", sub);
+    if (task == EXPERIMENT_WORST) {
+        snprintf(sub, sizeof(sub),
+                 "A peer receives nothing in the round in which it serves, so its curve jumps. "
+                 "P%zu serves last, after its curve has ended.",
+                 e->peers - 1);
+        svg_text(out, 24 * PX, 96 * PX, SVG_START, "sub", sub);
+    } else if (task == EXPERIMENT_BEST && e->peers > 2) {
+        svg_text(out, 24 * PX, 96 * PX, SVG_START, "sub",
+                 "A peer that finishes a round early waits for the others, which adds a step to "
+                 "its curve.");
+    }
     put_axes(out, &p);
     if (ref != NULL)
         put_curve(out, &p, ref, "ref", 0);

@@ -108,11 +108,15 @@ static void files_table(struct page *p, const struct experiment *e,
     page_legend(p);
 }
 
-#define PEER_LEGEND                                                                                \
-    "Sum: total of the documents' individual transfer times, in seconds. Time: seconds from the "  \
-    "start until the peer had every document."
+static void say_peer_legend(struct page *p, const struct experiment_run *run)
+{
+    page_say(p,
+             "Sum: total of the documents' individual transfer times, in seconds. Time: seconds "
+             "from the start until the peer had %s. ",
+             run->interrupted_us > 0 ? "the documents counted here" : "every document");
+}
 
-/* Writes each peer's times by holder, like the 2019 experiment's table of the distributed system. */
+/* Writes each peer's times by holder. */
 static void matrix_table(struct page *p, const struct experiment *e,
                          const struct experiment_run *run)
 {
@@ -132,12 +136,12 @@ static void matrix_table(struct page *p, const struct experiment *e,
                  seconds_digits(peer->elapsed_us).s);
     }
     page_table(p, 1);
-    page_say(p, PEER_LEGEND " Columns P0 to P%zu break down the Sum by sending peer.",
-             e->peers - 1);
+    say_peer_legend(p, run);
+    page_say(p, "Columns P0 to P%zu break down the Sum by sending peer.", e->peers - 1);
     page_legend(p);
 }
 
-/* Writes each peer's totals, like the 2019 experiment's table of the centralised system. */
+/* Writes each peer's totals. */
 static void peers_table(struct page *p, const struct experiment *e,
                         const struct experiment_run *run)
 {
@@ -154,7 +158,7 @@ static void peers_table(struct page *p, const struct experiment *e,
                      seconds_digits(peer->elapsed_us).s, peer->count, bytes_text(bytes).s);
     }
     page_table(p, 1);
-    page_say(p, PEER_LEGEND);
+    say_peer_legend(p, run);
     page_legend(p);
 }
 
@@ -236,8 +240,9 @@ void put_summary(struct page *p, const struct experiment *e)
     if (has_bound)
         page_say(p, "Bound: the theoretical minimum time, given the link speeds. Ratio: Time "
                     "divided by Bound. ");
-    page_say(p, "Moved: total bytes received by all peers. The total is higher in the distributed "
-                "cases, where P0 also downloads files.");
+    page_say(p, "Moved: total bytes received by all peers, after any compression. ");
+    if (e->runs[EXPERIMENT_BEST] != NULL || e->runs[EXPERIMENT_WORST] != NULL)
+        page_say(p, "In a distributed case, this includes the downloads of P0.");
     page_legend(p);
 }
 
@@ -276,20 +281,18 @@ void put_bounds(struct page *p, const struct experiment *e)
     page_legend(p);
 }
 
-void put_original(struct page *p, const struct experiment *e)
+void put_sums(struct page *p, const struct experiment *e)
 {
     if (experiment_runs(e) == 0)
         return;
-    page_heading(p, "The original experiment");
-    page_say(
-        p, "Students ran this experiment on laptops in 2019. Their task 1 was the centralised "
-           "case, and their task 2 covered the two distributed cases; the swarm is new. The "
-           "students added up the transfer times of the individual documents. This total is shown "
-           "as Sum. Overlapping downloads are each counted in full, so the arrangement with the "
-           "shortest "
-           "Time can have the largest Sum. The numbers below are from this run, not from 2019.");
+    page_heading(p, "Time and Sum");
+    page_say(p,
+             "A peer's Sum adds up the transfer times of its documents. It leaves out the pauses "
+             "between downloads, and counts overlapping downloads in full. A shorter "
+             "Time can therefore go with a larger Sum, and the arrangements are compared by "
+             "Time.");
     page_paragraph(p);
-    page_say(p, "Arrangement\tTime\tSum\n");
+    page_say(p, "Arrangement\tTime\tSum of all peers\n");
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
         if (e->runs[t] != NULL)
             page_say(p, "%s\t%s\t%s\n", system_name(t),
@@ -297,12 +300,7 @@ void put_original(struct page *p, const struct experiment *e)
                      seconds_digits(run_totals(e, t).sums.own_us).s);
     }
     page_table(p, 1);
-    page_say(p, "Both columns are in seconds. In matrix.csv, a peer's Sum is in the own_total "
-                "column. The per-holder and total columns in that file can show larger values "
-                "because they include time spent waiting in the queue.");
+    page_say(p, "Time: seconds until the slowest peer had every document. Sum of all peers: the "
+                "peers' Sums added together, in seconds.");
     page_legend(p);
-    page_say(p, "The original experiment also printed the peer index and the protocol messages. To "
-                "see them, start p2pdi rs and some peers, then run:");
-    page_paragraph(p);
-    page_command(p, "p2pdi peer --trace -c 'register; pquery; peers; rfcquery; index'");
 }

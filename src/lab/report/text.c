@@ -25,22 +25,41 @@ void report_result(struct buf *out, const struct experiment *e)
     page_fini(&p);
 }
 
+static void put_report(struct page *p, const struct experiment *e, bool files)
+{
+    page_heading(p, PAGE_TITLE);
+    put_question(p, e);
+    put_answer(p, e);
+    for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
+        if (e->runs[t] != NULL)
+            put_task(p, e, t, files);
+    }
+    put_interrupted(p, e);
+    put_sums(p, e);
+    if (p->is_file) {
+        put_indexes(p, e);
+        put_messages(p, e);
+    }
+    put_setup(p, e);
+    put_result(p, e);
+}
+
 void report_text(struct buf *out, const struct experiment *e, bool files)
 {
     struct page p;
 
     page_init(&p, out, PAGE_TEXT);
-    page_heading(&p, PAGE_TITLE);
-    put_question(&p, e);
-    put_answer(&p, e);
-    for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
-        if (e->runs[t] != NULL)
-            put_task(&p, e, t, files);
-    }
-    put_interrupted(&p, e);
-    put_original(&p, e);
-    put_setup(&p, e);
-    put_result(&p, e);
+    put_report(&p, e, files);
+    page_fini(&p);
+}
+
+void report_text_file(struct buf *out, const struct experiment *e)
+{
+    struct page p;
+
+    page_init(&p, out, PAGE_TEXT);
+    p.is_file = true;
+    put_report(&p, e, true);
     page_fini(&p);
 }
 
@@ -72,8 +91,8 @@ void report_demo(struct buf *out, const struct experiment *e, const char *progra
     page_init(&p, out, PAGE_TEXT);
     buf_printf(out,
                "What you saw: a registration server and %zu peers, all running on this machine.\n"
-               "Peers downloaded %zu documents each (out of %s):\n",
-               e->peers, e->files, e->documents);
+               "Peers downloaded %zu document%s each (out of %s):\n",
+               e->peers, e->files, e->files == 1 ? "" : "s", e->documents);
     put_tasks(out, e);
     put_interrupted(&p, e);
     if (e->up_bps != 0) {

@@ -21,7 +21,9 @@ has guest3.err 'uses at most' '[4/4] Task 3, swarm: downloading'
 said guest3.log 'pc3 (10.9.0.3) P2' 'The swarm' 'against a theoretical minimum of'
 (($(wc -l <all/files.csv) == 1 + 10 * (5 + 6 + 6 + 5))) || fail "$(<all/files.csv)"
 has all/report.html '&lt;b&gt;x&lt;/b&gt;&amp; [2J (10.9.0.2)'
-has_not all/report.html '<b>x'
+has_not all/report.html '<b>x' "${join[2]#*/}"
+said all/report.txt 'P5 10.9.0.6 ' 'Active-Peers: 6' 'LEAVE P2P-DI/1.0'
+has_not guest3.log P2P-DI
 has_not leader.log $'\e'
 has_not leader.err $'\e'
 # A busy machine makes links seem slower, never faster. No run can beat the real ones by more than their burst.

@@ -199,6 +199,7 @@ TEST_HERE(an_interrupted_task_is_reported_as_far_as_it_came)
     report_text(&out, &sample, false);
     assert_non_null(strstr(text(), "best case: interrupted after 5.00 ms\n"));
     assert_non_null(strstr(buf_bytes(&out), "P1    0.00400  0.00420          2  100 kB\n"));
+    assert_non_null(strstr(buf_bytes(&out), "until the peer had the documents counted here."));
     assert_null(strstr(buf_bytes(&out), "faster than"));
     assert_null(strstr(buf_bytes(&out), "slower than"));
     assert_null(strstr(buf_bytes(&out), "Answer:"));
@@ -219,13 +220,13 @@ static void assert_result_says(const char *words)
         fail_msg("no '%s' in: %s", words, buf_bytes(&out));
 }
 
-TEST_HERE(the_ratio_is_to_centralised_also_if_that_wins)
+TEST_HERE(a_slower_task_took_so_many_times_as_long)
 {
     make_small();
     sample.repeats[EXPERIMENT_CENTRALISED] = 0;
     sample.runs[EXPERIMENT_CENTRALISED]->peer[1].elapsed_us = 4000;
     assert_result_says("Distributed (best case) was slower than the centralised case: it took "
-                       "0.00420 s compared with 0.00400 s, a ratio of 1.05.");
+                       "0.00420 s compared with 0.00400 s, or 1.05 times as long.");
     sample.runs[EXPERIMENT_CENTRALISED]->peer[1].elapsed_us = 4201;
     assert_result_says(
         "Distributed (best case) and the centralised case were equally fast: both took 0.00420 s.");
@@ -248,18 +249,18 @@ TEST_HERE(the_page_opens_with_question_picture_answer_and_chart)
     static const char *const parts[] = {"one server or peer-to-peer?",
                                         "The four arrangements",
                                         "Answer: peer-to-peer was faster.",
-                                        "a ratio of 0.420",
+                                        "2.38 times as fast",
                                         "Time taken by the slowest peer",
                                         "0.420x centralised",
                                         "<table>",
-                                        "in 2019",
-                                        ">Sum<"};
+                                        ">Sum<",
+                                        ">Sum of all peers<"};
     const char *before = NULL;
 
     make_small();
     report_html(&out, &sample);
     before = text();
-    assert_true(strstr(before, ">Sum<") > strstr(before, "in 2019"));
+    assert_null(strstr(before, "2019"));
     assert_true(strstr(before, sample.version) > strstr(before, "<table>"));
     for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
         before = strstr(before, parts[i]);
@@ -327,8 +328,7 @@ TEST_HERE(the_links_explain_only_a_time_near_their_bound)
          "0.0100 s, against a theoretical minimum of 0.00900 s, so the links were the bottleneck"},
         {2000,
          "0.0100 s, against a theoretical minimum of 0.00200 s, so much of the time was lost"},
-        {20000, "0.0100 s, against a theoretical minimum of 0.0200 s, so the links were faster "
-                "than assumed"},
+        {20000, "0.0100 s, against a theoretical minimum of 0.0200 s. A run can beat"},
     };
 
     make_small();
@@ -336,6 +336,19 @@ TEST_HERE(the_links_explain_only_a_time_near_their_bound)
         sample.runs[EXPERIMENT_CENTRALISED]->bound_us = cases[i].bound_us;
         assert_result_says(cases[i].words);
     }
+}
+
+TEST_HERE(a_time_below_the_bound_is_explained_by_what_limited_the_run)
+{
+    make_small();
+    sample.runs[EXPERIMENT_CENTRALISED]->bound_us = 10100;
+    sample.up_bps = 1000;
+    assert_result_says("bottleneck. A run can beat this minimum because the rate limit lets a peer "
+                       "send a short burst after each pause.");
+    sample.computers = 2;
+    assert_result_says("pause, and because a link can be faster than its measured speed.");
+    sample.up_bps = 0;
+    assert_result_says("this minimum because a link can be faster than its measured speed.");
 }
 
 TEST_HERE(times_have_three_significant_digits)

@@ -5,6 +5,7 @@
 #ifndef P2PDI_STATS_EXPERIMENT_H
 #define P2PDI_STATS_EXPERIMENT_H
 
+#include "p2pdi/common/base/buf.h"
 #include "p2pdi/common/base/err.h"
 #include "p2pdi/common/base/text.h"
 
@@ -91,6 +92,37 @@ struct experiment_computer {
     bool is_carried;           /* some computers reach this guest only through the leader */
 };
 
+/* X(NAME, how the request begins, purpose): the exchanges that the report shows. */
+#define EXPERIMENT_EXCHANGE_MAP(X)                                                                 \
+    X(REGISTER, "REGISTER", "register with the server")                                            \
+    X(PQUERY, "PQUERY", "ask the server for the active peers")                                     \
+    X(KEEP_ALIVE, "KEEP-ALIVE", "renew the registration")                                          \
+    X(RFC_QUERY, "GET RFC-Index", "ask P0 for its RFC index (the RFC query)")                      \
+    X(GET_RFC, "GET RFC", "download a document from P0")                                           \
+    X(LEAVE, "LEAVE", "end the registration")
+
+enum experiment_exchange_kind {
+#define X(name, start, purpose) EXPERIMENT_##name,
+    EXPERIMENT_EXCHANGE_MAP(X)
+#undef X
+        EXPERIMENT_EXCHANGES
+};
+
+/* Lines of clean text and tabs, with cookies masked and a long body shortened. */
+struct experiment_exchange {
+    struct buf request, response;
+};
+
+/* What an extra peer saw after the timed part of the first run. */
+struct experiment_recording {
+    enum experiment_task task;
+    char failure[DI_LONG_WHY_SIZE]; /* why the members below are not valid; "": they are */
+    /* Tables of clean text with tabs between the cells. The first row has the headings. */
+    struct buf peer_index, rfc_index;
+    size_t entries, entries_shown; /* in the whole RFC index, and in rfc_index */
+    struct experiment_exchange exchange[EXPERIMENT_EXCHANGES];
+};
+
 struct experiment {
     char machine[160];   /* "Linux 6.1 x86_64, 2 CPUs: Intel ..." */
     char version[64];    /* p2pdi's version */
@@ -103,6 +135,7 @@ struct experiment {
     struct experiment_run *runs[EXPERIMENT_TASKS]; /* by task; NULL: not run to its end; owned */
     /* A run that was cut short, with its results so far; NULL: none; owned. */
     struct experiment_run *interrupted;
+    struct experiment_recording *recording; /* NULL: no recording was attempted; owned */
     /* The times of all runs of a task, in their order. runs has the one with the median time. */
     int64_t repeat_us[EXPERIMENT_TASKS][EXPERIMENT_REPEAT_MAX];
     size_t repeats[EXPERIMENT_TASKS];
@@ -143,6 +176,8 @@ uint64_t experiment_fair_up_bps(const struct experiment *e);
 const char *experiment_time_text(int64_t us, char out[EXPERIMENT_TIME_SIZE]);
 /* How many tasks were run to their ends. */
 size_t experiment_runs(const struct experiment *e);
+/* Returns an empty recording, which experiment_fini frees, or NULL if out of memory. */
+struct experiment_recording *experiment_recording_new(enum experiment_task task);
 /* Frees a run. NULL is fine. */
 void experiment_run_free(struct experiment_run *run);
 void experiment_fini(struct experiment *e);

@@ -38,6 +38,8 @@ void report_csv_files(struct buf *out, const struct experiment *e);
 void report_csv_matrix(struct buf *out, const struct experiment *e);
 /* Writes a row for each run, repeats included. Header: task,repeat,slowest_us */
 void report_csv_runs(struct buf *out, const struct experiment *e);
+/* Writes report.txt. Unlike report_text, it includes the recording, and gives the user no tips. */
+void report_text_file(struct buf *out, const struct experiment *e);
 /* Writes the whole report as an HTML page that needs no other file. */
 void report_html(struct buf *out, const struct experiment *e);
 /* Writes all results as one JSON object on one line. */

@@ -4,6 +4,7 @@
  * PEER_LOGS=DIR     Each peer writes a file there. A record ends with a zero byte, and has a word, the
  *                   monotonic clock in microseconds and a text: an argument, its input or its output.
  * PEER_SCRIPT=FILE  That script runs in place of each peer.
+ * EXTRA_SCRIPT=FILE That script runs in place of the extra peer, which records the messages.
  */
 #include <fcntl.h>
 #include <limits.h>
@@ -38,6 +39,9 @@ __attribute__((constructor)) static void begin(int argc, char **argv)
 
     if (argc < 2 || strcmp(argv[1], "peer") != 0)
         return;
+    for (int i = 2; i < argc && script == NULL; i++)
+        if (strcmp(argv[i], "--trace") == 0)
+            script = getenv("EXTRA_SCRIPT");
     if (script != NULL) {
         unsetenv("LD_PRELOAD");
         execv(script, argv);

@@ -118,6 +118,10 @@ class Run:
 
 
 def read_runs(directory, peers):
-    """Returns the runs in the order in which they ran."""
+    """Returns the runs in the order in which they ran, without the extra peer that records the messages."""
     logs = sorted(map(Peer, Path(directory).iterdir()), key=lambda p: p.events[0]["clock"])
+    extra = [p for p in logs if "--trace" in p.arguments]
+    assert logs[peers:peers + 1] == extra, "one extra peer follows the first run"
+    logs.remove(extra[0])
+    assert max(e["clock"] for p in logs[:peers] for e in p.said("complete")) < extra[0].events[0]["clock"]
     return [Run(logs[i:i + peers]) for i in range(0, len(logs), peers)]

@@ -1,0 +1,289 @@
+/*
+ * Runs the extra peer, and takes the report's messages and indexes from its trace. Runs in the
+ * lab's thread.
+ */
+#include "record.h"
+
+#include "p2pdi/common/base/text_file.h"
+#include "p2pdi/common/base/timeout.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define TRACE_BYTES_MAX ((size_t)256 << 20)
+#define BODY_LINES 7
+#define INDEX_ROWS 10
+/* How --trace indents each line of a message, and how it shows a tab. */
+#define MARGIN "   "
+#define TAB "\\t"
+
+/* ---- the messages ---------------------------------------------------------------------------- */
+
+/* A request, the head of a response, or its body, as event_format_trace prints them. */
+struct traced {
+    struct slice remote, text;
+    bool is_sent;
+};
+
+/* Takes the next message off the trace. Unless `remote` is NULL, skips those of other addresses. */
+static bool next_message(struct slice *trace, const struct slice *remote, struct traced *m)
+{
+    while (trace->p != NULL) {
+        m->remote = slice_split(*trace, '\n', trace);
+        m->is_sent = slice_take(&m->remote, SLICE("-> "));
+        if (!m->is_sent && !slice_take(&m->remote, SLICE("<- ")))
+            continue;
+        m->text = *trace;
+        while (slice_starts_with(*trace, SLICE(MARGIN)) || slice_starts_with(*trace, SLICE("\n")))
+            (void)slice_split(*trace, '\n', trace);
+        m->text.n -= trace->n;
+        if (remote == NULL || slice_equal(m->remote, *remote))
+            return true;
+    }
+    return false;
+}
+
+/* Takes the text before the next TAB off a traced line. line->p is NULL after the last piece. */
+static struct slice next_piece(struct slice *line)
+{
+    const char *tab = memmem(line->p, line->n, TAB, strlen(TAB));
+    const struct slice piece = {line->p, tab == NULL ? line->n : (size_t)(tab - line->p)};
+
+    *line = tab == NULL ? (struct slice){0} : slice_after(*line, piece.n + strlen(TAB));
+    return piece;
+}
+
+/*
+ * Appends traced lines without their margin, and with real tabs. In the rows of an RFC index, only
+ * the first and the last five are tabs: a title may itself contain the characters of TAB.
+ */
+static void append_traced(struct buf *out, struct slice text, bool is_index)
+{
+    while (text.n > 0) {
+        struct slice line = slice_split(text, '\n', &text);
+        size_t count = 0;
+
+        if (!slice_take(&line, SLICE(MARGIN)))
+            continue;
+        for (struct slice rest = line; rest.p != NULL; count++)
+            (void)next_piece(&rest);
+        for (size_t i = 0; i < count; i++) {
+            const struct slice piece = next_piece(&line);
+
+            if (i > 0)
+                buf_append_str(out, is_index && i > 1 && i + 5 < count ? TAB : "\t");
+            buf_append(out, piece.p, piece.n);
+        }
+        buf_append_char(out, '\n');
+    }
+}
+
+/* Finds the first request that begins with `start` and has a successful response. */
+static bool find_exchange(struct slice trace, const char *start, struct experiment_exchange *out,
+                          struct slice *body)
+{
+    struct traced request, head, next;
+
+    while (next_message(&trace, NULL, &request)) {
+        struct slice rest = trace;
+
+        if (!request.is_sent || !slice_starts_with(request.text, slice_of(start)) ||
+            !next_message(&rest, &request.remote, &head) ||
+            !slice_starts_with(head.text, SLICE(MARGIN "P2P-DI/1.0 2")))
+            continue;
+        append_traced(&out->request, request.text, false);
+        append_traced(&out->response, head.text, false);
+        if (next_message(&rest, &request.remote, &next) && !next.is_sent)
+            *body = next.text;
+        return true;
+    }
+    return false;
+}
+
+/* Appends the first lines of a body that are not empty, with no control characters but tabs. */
+static void append_body(struct buf *response, struct slice body)
+{
+    char clean[512];
+
+    buf_append_char(response, '\n');
+    for (size_t shown = 0; body.n > 0;) {
+        struct slice line = slice_split(body, '\n', &body);
+
+        text_clean(clean, sizeof(clean), line);
+        if (slice_trim(slice_of(clean)).n == 0)
+            continue;
+        if (shown++ == BODY_LINES) {
+            buf_append_str(response, "[...]\n");
+            return;
+        }
+        while (line.p != NULL) {
+            text_clean(clean, sizeof(clean), slice_split(line, '\t', &line));
+            buf_printf(response, "%s%c", clean, line.p != NULL ? '\t' : '\n');
+        }
+    }
+}
+
+/* ---- the indexes ----------------------------------------------------------------------------- */
+
+static void append_cells(struct buf *table, struct slice row, size_t count)
+{
+    for (size_t i = 1; i <= count; i++) {
+        const struct slice cell = slice_split(row, '\t', &row);
+
+        buf_append(table, cell.p, cell.n);
+        buf_append_char(table, i < count ? '\t' : '\n');
+    }
+}
+
+/* Makes a table with the row of each of the run's peers (PROTOCOL.md "Peer rows"). */
+static void read_peer_index(const struct run *r, struct slice body, struct buf *table)
+{
+    buf_append_str(table, "Peer\tHost\tID\tActive\tTTL\tPort\tRegistrations\tLast registered\n");
+    for (size_t i = 0; i < run_peers(r); i++) {
+        for (struct slice rest = body; rest.n > 0;) {
+            const struct slice row = slice_split(rest, '\n', &rest);
+            struct slice cells;
+            uint32_t id = 0;
+
+            (void)slice_split(row, '\t', &cells);
+            if (text_parse_u32(slice_split(cells, '\t', &cells), UINT32_MAX, &id) &&
+                id == r->told[i].id) {
+                buf_printf(table, "P%zu\t", i);
+                append_cells(table, row, 7);
+            }
+        }
+    }
+}
+
+/* Makes a table of the first rows of an RFC index (PROTOCOL.md "Index rows"), and counts all. */
+static void read_rfc_index(struct slice body, struct experiment_recording *out)
+{
+    buf_append_str(&out->rfc_index, "RFC\tTitle\tHost\tPort\tTTL\tBytes\n");
+    (void)slice_split(body, '\n', &body);
+    for (; body.n > 0; out->entries++) {
+        const struct slice row = slice_split(body, '\n', &body);
+
+        if (out->entries_shown < INDEX_ROWS) {
+            append_cells(&out->rfc_index, row, 6);
+            out->entries_shown++;
+        }
+    }
+}
+
+/* ---- the extra peer -------------------------------------------------------------------------- */
+
+struct recorder {
+    struct run *run;
+    bool has_ended;
+    int status;                       /* from waitpid */
+    char complaint[DI_LONG_WHY_SIZE]; /* the extra peer's first error */
+};
+
+/* Keeps the extra peer's reports from the run, so that they count in no figure. */
+static enum di_err on_report(void *arg, size_t computer, const struct lab_message *m)
+{
+    struct recorder *rec = arg;
+    struct lab_event ev;
+
+    if (m->n[REPORT_PEER] != EXTRA_PEER)
+        return run_on_report(rec->run, computer, m);
+    if (m->kind == LAB_ENDED) {
+        rec->has_ended = true;
+        rec->status = (int)m->n[REPORT_VALUE];
+    } else if (rec->complaint[0] == '\0' && lab_event_parse(m->text, &ev) == DI_OK) {
+        snprintf(rec->complaint, sizeof(rec->complaint), "%s", ev.text);
+    }
+    return DI_OK;
+}
+
+/* Fills in the recording. Returns false unless the trace has every exchange. */
+static bool read_trace(const struct run *r, size_t document)
+{
+    const struct lab *lab = r->lab;
+    struct experiment_recording *out = lab->out->recording;
+    static const char *const starts[] = {
+#define X(name, start, purpose) MARGIN start " ",
+        EXPERIMENT_EXCHANGE_MAP(X)
+#undef X
+    };
+    struct slice bodies[EXPERIMENT_EXCHANGES] = {0};
+    struct buf peers, index, text;
+    char *trace = NULL;
+    /* The trace omits the document. The extra peer has verified that it received these bytes. */
+    bool is_whole =
+        documents_read(&lab->docs, document, &text) == DI_OK &&
+        text_file_read(lab->station.child[EXTRA_PEER].log, TRACE_BYTES_MAX, &trace) == DI_OK;
+
+    for (size_t i = 0; i < EXPERIMENT_EXCHANGES && is_whole; i++)
+        is_whole = find_exchange(slice_of(trace), starts[i], &out->exchange[i], &bodies[i]);
+    buf_init(&peers, TRACE_BYTES_MAX);
+    buf_init(&index, TRACE_BYTES_MAX);
+    append_traced(&peers, bodies[EXPERIMENT_PQUERY], false);
+    append_traced(&index, bodies[EXPERIMENT_RFC_QUERY], true);
+    append_body(&out->exchange[EXPERIMENT_PQUERY].response, buf_slice(&peers));
+    append_body(&out->exchange[EXPERIMENT_RFC_QUERY].response, buf_slice(&index));
+    append_body(&out->exchange[EXPERIMENT_GET_RFC].response, buf_slice(&text));
+    read_peer_index(r, buf_slice(&peers), &out->peer_index);
+    read_rfc_index(buf_slice(&index), out);
+    if (buf_status(&peers) != DI_OK || buf_status(&index) != DI_OK)
+        is_whole = false;
+    buf_fini(&index);
+    buf_fini(&peers);
+    free(trace);
+    buf_fini(&text);
+    return is_whole;
+}
+
+static size_t smallest_document(const struct documents *d)
+{
+    size_t smallest = 0;
+
+    for (size_t i = 1; i < d->count; i++)
+        if (d->list[i].bytes < d->list[smallest].bytes)
+            smallest = i;
+    return smallest;
+}
+
+/* Returns why the recording has failed, or reads the messages and returns "". */
+static const char *conclude(const struct recorder *rec, size_t document)
+{
+    if (!rec->has_ended)
+        return "the extra peer did not finish in time";
+    if (rec->status != 0)
+        return rec->complaint[0] != '\0' ? rec->complaint : "the extra peer ended prematurely";
+    if (!read_trace(rec->run, document))
+        return "the trace of the extra peer is incomplete";
+    return "";
+}
+
+enum di_err record_messages(struct run *r)
+{
+    struct lab *lab = r->lab;
+    struct station *s = &lab->station;
+    struct experiment_recording *out = experiment_recording_new(r->task);
+    struct recorder rec = {.run = r};
+    const size_t document = smallest_document(&lab->docs);
+    const int64_t start_us = clock_mono_us();
+    enum di_err err = DI_OK;
+
+    if (out == NULL)
+        return DI_NOMEM;
+    lab->out->recording = out;
+    if (station_start_extra_peer(s, r->told[RS].addr.port, r->told[0].id,
+                                 lab->docs.list[document].number, out->failure) != DI_OK)
+        return DI_OK;
+    s->report = on_report;
+    s->arg = &rec;
+    while (err == DI_OK && !rec.has_ended &&
+           clock_mono_us() - start_us < timeout_of(WAIT_LAB_SILENCE))
+        err = lab_listen(lab, run_on_report, r);
+    s->report = run_on_report;
+    s->arg = r;
+    snprintf(out->failure, sizeof(out->failure), "%s",
+             err == DI_OK ? conclude(&rec, document) : "the experiment ended first");
+    child_fini(&s->child[EXTRA_PEER]);
+    child_init(&s->child[EXTRA_PEER]);
+    r->deadline_us += clock_mono_us() - start_us;
+    return err;
+}

@@ -1,0 +1,19 @@
+#!/bin/bash
+# Each sentence of a report is true of its run, with many peers, many documents or large ones.
+# shellcheck source=tests/integration/helpers/lib.sh
+source "$(dirname "$0")/../helpers/lib.sh"
+
+patience=$((20 * patience)) # one command makes up to four long runs
+while read -r -a settings; do
+    echo "${settings[*]}"
+    rm -rf R
+    expect 0 printed experiment "${settings[@]}" --out R </dev/null
+    python3 "$(dirname "$0")/../helpers/experiment/sentences.py" R
+done <<'END'
+--peers 16 --files 30
+--peers 16 --files 30 --size 5k --up 2m
+--peers 3 --files 400 --size 2k --up 2m
+--peers 2 --files 1 --size 10m
+--peers 64 --files 63 --size 2k --task swarm
+--peers 3 --files 2 --size 2k --up 5k --task worst
+END
