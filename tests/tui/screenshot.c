@@ -233,7 +233,7 @@ int main(void)
         char name[32], options[64];
 
         snprintf(name, sizeof(name), "../p%d", i);
-        snprintf(options, sizeof(options), "--compress never --up %dk", 16 + 2 * i);
+        snprintf(options, sizeof(options), "--compress never --up %dk", 7 + i);
         program_peer(&peers[i], ROWS, COLS, name, options);
         vt_wait(&peers[i], "registered  TTL");
     }

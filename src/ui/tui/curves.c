@@ -63,6 +63,15 @@ static int compare_times(const void *pa, const void *pb)
     return compare_numbers(*a, *b);
 }
 
+/* Puts "peer 9" before "peer 10". */
+static int compare_labels(const void *pa, const void *pb)
+{
+    const struct plot_curve *a = pa, *b = pb;
+    const int order = compare_numbers((int64_t)strlen(a->label), (int64_t)strlen(b->label));
+
+    return order != 0 ? order : strcmp(a->label, b->label);
+}
+
 /* Adds the curve of all sources together. Its values follow those of the other curves in c->values. */
 static void add_curve_of_all(struct curves *c, const struct arrival *arrivals, size_t n)
 {
@@ -119,6 +128,7 @@ void curves_update(struct curves *c, const struct snap_content *s, int64_t now_u
         next.values[i] = arrivals[i].us;
         next.curves[next.count - 1].count++;
     }
+    qsort(next.curves, next.count, sizeof(next.curves[0]), compare_labels);
     /* The demo, whose rows have no port, has a curve for each receiver, and shows no sum. */
     if (next.count > 1 && arrivals[0].row->addr.port != 0)
         add_curve_of_all(&next, arrivals, n);

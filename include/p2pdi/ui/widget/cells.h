@@ -29,13 +29,15 @@ enum style {
     STYLE_CURVE_2,
     STYLE_CURVE_3,
     STYLE_CURVE_4,
+    STYLE_CURVE_5,
+    STYLE_CURVE_6,
     STYLES,
     /* Flags that can be combined with one of the styles above. */
     STYLE_REVERSE = 0x100,
     STYLE_BOLD = 0x200,
     STYLE_UNDERLINE = 0x400
 };
-#define STYLE_CURVES 4
+#define STYLE_CURVES 6
 
 /* Colours for a dark background, for a light one, or none. */
 enum theme { THEME_DARK, THEME_LIGHT, THEME_PLAIN, THEMES };
