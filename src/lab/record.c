@@ -26,8 +26,8 @@ struct traced {
     bool is_sent;
 };
 
-/* Takes the next message off the trace. Unless `remote` is NULL, skips those of other addresses. */
-static bool next_message(struct slice *trace, const struct slice *remote, struct traced *m)
+/* Takes the next message off the trace. Returns false if there is none. */
+static bool next_message(struct slice *trace, struct traced *m)
 {
     while (trace->p != NULL) {
         m->remote = slice_split(*trace, '\n', trace);
@@ -38,8 +38,7 @@ static bool next_message(struct slice *trace, const struct slice *remote, struct
         while (slice_starts_with(*trace, SLICE(MARGIN)) || slice_starts_with(*trace, SLICE("\n")))
             (void)slice_split(*trace, '\n', trace);
         m->text.n -= trace->n;
-        if (remote == NULL || slice_equal(m->remote, *remote))
-            return true;
+        return true;
     }
     return false;
 }
@@ -79,26 +78,56 @@ static void append_traced(struct buf *out, struct slice text, bool is_index)
     }
 }
 
-/* Finds the first request that begins with `start` and has a successful response. */
-static bool find_exchange(struct slice trace, const char *start, struct experiment_exchange *out,
-                          struct slice *body)
+/* Takes messages off the trace, up to the next one that matches all the arguments. */
+static bool find_message(struct slice *trace, bool is_sent, const struct slice *remote,
+                         const char *start, const char *part, struct traced *m)
 {
-    struct traced request, head, next;
-
-    while (next_message(&trace, NULL, &request)) {
-        struct slice rest = trace;
-
-        if (!request.is_sent || !slice_starts_with(request.text, slice_of(start)) ||
-            !next_message(&rest, &request.remote, &head) ||
-            !slice_starts_with(head.text, SLICE(MARGIN "P2P-DI/1.0 2")))
-            continue;
-        append_traced(&out->request, request.text, false);
-        append_traced(&out->response, head.text, false);
-        if (next_message(&rest, &request.remote, &next) && !next.is_sent)
-            *body = next.text;
-        return true;
+    while (next_message(trace, m)) {
+        if (m->is_sent == is_sent && (remote == NULL || slice_equal(m->remote, *remote)) &&
+            slice_starts_with(m->text, slice_of(start)) &&
+            memmem(m->text.p, m->text.n, part, strlen(part)) != NULL)
+            return true;
     }
     return false;
+}
+
+/*
+ * Finds the first request of a kind, its response, and any body that the trace shows. A peer also
+ * sends requests on its own, so the response is recognised by its content, not by its position.
+ */
+static bool find_exchange(struct slice trace, enum experiment_exchange_kind kind,
+                          struct experiment_exchange *out, struct slice *body)
+{
+    static const char *const starts[] = {
+#define X(name, start, purpose) MARGIN start " ",
+        EXPERIMENT_EXCHANGE_MAP(X)
+#undef X
+    };
+    static const struct {
+        const char *part, *body_start;
+    } responses[EXPERIMENT_EXCHANGES] = {
+        [EXPERIMENT_REGISTER] = {"Cookie: "},
+        [EXPERIMENT_PQUERY] = {"Active-Peers: ", MARGIN "Hostname"},
+        [EXPERIMENT_KEEP_ALIVE] = {"Reachable: "},
+        [EXPERIMENT_RFC_QUERY] = {"Index-Version: ", MARGIN "RFC"},
+        [EXPERIMENT_GET_RFC] = {"SHA-256: "},
+        [EXPERIMENT_LEAVE] = {"OK\n" MARGIN "Content-Length: 0"},
+    };
+    const char *body_start = responses[kind].body_start;
+    struct traced request, m;
+
+    if (!find_message(&trace, true, NULL, starts[kind], "P2P-DI/", &request) ||
+        !find_message(&trace, false, &request.remote, MARGIN "P2P-DI/1.0 2", responses[kind].part,
+                      &m))
+        return false;
+    append_traced(&out->request, request.text, false);
+    append_traced(&out->response, m.text, false);
+    if (body_start == NULL)
+        return true;
+    if (!find_message(&trace, false, &request.remote, body_start, TAB, &m))
+        return false;
+    *body = m.text;
+    return true;
 }
 
 /* Appends the first lines of a body that are not empty, with no control characters but tabs. */
@@ -202,11 +231,6 @@ static bool read_trace(const struct run *r, size_t document)
 {
     const struct lab *lab = r->lab;
     struct experiment_recording *out = lab->out->recording;
-    static const char *const starts[] = {
-#define X(name, start, purpose) MARGIN start " ",
-        EXPERIMENT_EXCHANGE_MAP(X)
-#undef X
-    };
     struct slice bodies[EXPERIMENT_EXCHANGES] = {0};
     struct buf peers, index, text;
     char *trace = NULL;
@@ -215,8 +239,8 @@ static bool read_trace(const struct run *r, size_t document)
         documents_read(&lab->docs, document, &text) == DI_OK &&
         text_file_read(lab->station.child[EXTRA_PEER].log, TRACE_BYTES_MAX, &trace) == DI_OK;
 
-    for (size_t i = 0; i < EXPERIMENT_EXCHANGES && is_whole; i++)
-        is_whole = find_exchange(slice_of(trace), starts[i], &out->exchange[i], &bodies[i]);
+    for (enum experiment_exchange_kind i = 0; i < EXPERIMENT_EXCHANGES && is_whole; i++)
+        is_whole = find_exchange(slice_of(trace), i, &out->exchange[i], &bodies[i]);
     buf_init(&peers, TRACE_BYTES_MAX);
     buf_init(&index, TRACE_BYTES_MAX);
     append_traced(&peers, bodies[EXPERIMENT_PQUERY], false);

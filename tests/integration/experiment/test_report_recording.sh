@@ -41,6 +41,32 @@ echo 'P0 loses its limit, so the recording does not take long'
 LD_PRELOAD=$preload PEER_LOGS=$work/logs expect 0 slow "${small[@]}" --rfcs rfcs --up 5k --out slow
 [[ $(grep -la 'limit up off' logs/* | wc -l) == 1 ]] || fail 'not exactly one peer lost its limit'
 
+echo 'each request gets its own response, even if exchanges overlap'
+message() { printf '%s\n' "$1" && printf '   %s\n' "${@:2}" && echo; }
+ok='P2P-DI/1.0 200 OK'
+{
+    message '-> rs' 'REGISTER P2P-DI/1.0'
+    message '<- rs' "$ok" 'Cookie: ****'
+    message '-> rs' 'PQUERY P2P-DI/1.0'
+    message '-> rs' 'KEEP-ALIVE P2P-DI/1.0'
+    message '<- rs' "$ok" 'Active-Peers: 2'
+    message '<- rs' "$ok" 'Reachable: yes'
+    message '<- rs' 'Hostname\tPeer'
+    message '-> p0' 'GET RFC-Index P2P-DI/1.0'
+    message '<- rs' "$ok" 'Active-Peers: 3' 'Index-Version: of the server'
+    message '<- p0' "$ok" 'Index-Version: of P0'
+    message '<- p0' 'RFC\tTitle'
+    message '-> p0' 'GET RFC 1 P2P-DI/1.0'
+    message '<- p0' "$ok" 'SHA-256: 0'
+    message '-> rs' 'LEAVE P2P-DI/1.0'
+    message '<- rs' "$ok" 'Active-Peers: 4' 'Content-Length: 0'
+    message '<- rs' "$ok" 'Content-Length: 0'
+} >trace
+extra "cat $work/trace >&2" expect 0 overlap "${small[@]}" --out overlap
+said overlap/report.txt "PQUERY P2P-DI/1.0 Response: $ok Active-Peers: 2 Hostname" \
+    "KEEP-ALIVE P2P-DI/1.0 Response: $ok Reachable: yes" "RFC-Index P2P-DI/1.0 Response: $ok Index-Version: of P0 RFC" \
+    "LEAVE P2P-DI/1.0 Response: $ok Content-Length: 0"
+
 echo 'a failed recording is stated, and the experiment is complete'
 while IFS='|' read -r script reason; do
     rm -rf failed
