@@ -3,8 +3,7 @@
  * brings every RFC and the newest companions. Seeded, in virtual time (scene.h).
  */
 /* ld: @tests/sim/flat_library.ld */
-#include "../support/test.h"
-
+#include "compare.h"
 #include "shelves.h"
 
 #include "p2pdi/library/companion/kind.h"
@@ -12,7 +11,6 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #define STEPS 8
 #define DAYS 28
@@ -173,9 +171,8 @@ static void learn(struct peer *p)
     compare_rows(p);
 }
 
-static int64_t scene(int variant)
+static void scene(void)
 {
-    (void)variant;
     shelves_draw(PEER, SHELF_RFCS);
     scene_start_server();
     for (int host = HOLDER; host <= LAST_HOLDER; host++) {
@@ -190,25 +187,6 @@ static int64_t scene(int variant)
         for (int n = seeded_between(0, 3); n > 0; n--)
             change_libraries();
     }
-    return 0;
 }
 
-static bool play_round(void)
-{
-    return scene_play(scene, 0, 1) >= 0;
-}
-
-TEST(a_peer_knows_what_the_whole_indexes_say)
-{
-    test_needs_linux("the kernel that the world simulates");
-    SEEDED_ROUNDS(12, play_round);
-}
-
-/* What runs at the end of a program must not write to the world's disks. */
-int main(void)
-{
-    const int failed = test_run();
-
-    (void)fflush(stdout);
-    _exit(failed);
-}
+COMPARISON(a_peer_knows_what_the_whole_indexes_say, 12, scene)

@@ -3,8 +3,7 @@
  * slow holder, but never an RFC. Seeded, in virtual time (scene.h).
  */
 /* ld: @tests/sim/world.ld */
-#include "../support/test.h"
-
+#include "compare.h"
 #include "shelves.h"
 
 #include "p2pdi/front/console/table.h"
@@ -13,7 +12,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #define STEPS 6
 
@@ -192,9 +190,8 @@ static int make_rare(void)
     return rfc;
 }
 
-static int64_t scene(int variant)
+static void scene(void)
 {
-    (void)variant;
     shelves_draw(HOLDER, SHELF_RFCS);
     scene_start_server();
     for (int host = HOLDER; host <= LAST_HOLDER; host++) {
@@ -211,25 +208,6 @@ static int64_t scene(int variant)
         compare_ls(rfc);
         give(rfc, 0);
     }
-    return 0;
 }
 
-static bool play_round(void)
-{
-    return scene_play(scene, 0, 1) >= 0;
-}
-
-TEST(ls_prints_what_all_peers_have)
-{
-    test_needs_linux("the kernel that the world simulates");
-    SEEDED_ROUNDS(15, play_round);
-}
-
-/* What runs at the end of a program must not write to the world's disks. */
-int main(void)
-{
-    const int failed = test_run();
-
-    (void)fflush(stdout);
-    _exit(failed);
-}
+COMPARISON(ls_prints_what_all_peers_have, 15, scene)

@@ -3,8 +3,7 @@
  * model of the queue, and of the holders that may send. Seeded, in virtual time (scene.h).
  */
 /* ld: @tests/sim/flat_library.ld -Wl,--wrap=library_part_append */
-#include "../support/test.h"
-
+#include "compare.h"
 #include "shelves.h"
 
 #include "p2pdi/front/batch/script.h"
@@ -13,7 +12,6 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #define STEPS 25
 #define RFCS 40
@@ -236,11 +234,10 @@ static void compare_senders(void)
         EXPECT(seeded_same_number("the number of received bytes", bytes, most));
 }
 
-static int64_t scene(int variant)
+static void scene(void)
 {
     struct peer_status status;
 
-    (void)variant;
     shelf_bytes = 15000;
     EACH_RFC(rfc) /* most have one holder, and some have two or none */
     for (int n = seeded_chance(30) ? seeded_between(0, 2) : 1; n > 0; n--)
@@ -261,25 +258,6 @@ static int64_t scene(int variant)
     compare_queue();
     peer_status(peer, &status);
     EXPECT(seeded_same_number("the length of the queue at the end", (int64_t)status.pending, 0));
-    return 0;
 }
 
-static bool play_round(void)
-{
-    return scene_play(scene, 0, 1) >= 0;
-}
-
-TEST(the_downloads_follow_the_commands)
-{
-    test_needs_linux("the kernel that the world simulates");
-    SEEDED_ROUNDS(20, play_round);
-}
-
-/* What runs at the end of a program must not write to the world's disks. */
-int main(void)
-{
-    const int failed = test_run();
-
-    (void)fflush(stdout);
-    _exit(failed);
-}
+COMPARISON(the_downloads_follow_the_commands, 20, scene)

@@ -3,15 +3,11 @@
  * list of records has, both as a whole and in deltas. Seeded, in virtual time (scene.h).
  */
 /* ld: @tests/sim/world.ld */
-#include "../support/test.h"
-
-#include "../support/seeded.h"
-#include "scene.h"
+#include "compare.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #define STEPS 150
 #define MEMBERS 12
@@ -222,11 +218,10 @@ static void await_second(void)
     scene_sleep(SECOND - w.now_us % SECOND);
 }
 
-static int64_t scene(int variant)
+static void scene(void)
 {
     static struct list followers[CLIENTS];
 
-    (void)variant;
     w.host[SERVER].wall_offset_s = 0;
     scene_start_server();
     for (int host = HOLDER; host <= CLIENT; host++)
@@ -239,25 +234,6 @@ static int64_t scene(int variant)
         compare("the list of a client that takes deltas",
                 &followers[seeded_between(0, CLIENTS - 1)], false);
     }
-    return 0;
 }
 
-static bool play_round(void)
-{
-    return scene_play(scene, 0, 1) >= 0;
-}
-
-TEST(the_server_lists_what_a_plain_list_has)
-{
-    test_needs_linux("the kernel that the world simulates");
-    SEEDED_ROUNDS(20, play_round);
-}
-
-/* What runs at the end of a program must not write to the world's disks. */
-int main(void)
-{
-    const int failed = test_run();
-
-    (void)fflush(stdout);
-    _exit(failed);
-}
+COMPARISON(the_server_lists_what_a_plain_list_has, 20, scene)

@@ -3,8 +3,7 @@
  * before, during and after downloads. Seeded, in virtual time (scene.h).
  */
 /* ld: @tests/sim/flat_library.ld -Wl,--wrap=output_columns,--wrap=output_cut */
-#include "../support/test.h"
-
+#include "compare.h"
 #include "shelves.h"
 
 #include "p2pdi/front/batch/script.h"
@@ -15,7 +14,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
-#include <unistd.h>
 
 #define STEPS 8
 #define RFCS 24
@@ -263,12 +261,11 @@ static void start_peers(void)
     (void)run("pquery; rfcquery", true);
 }
 
-static int64_t scene(int variant)
+static void scene(void)
 {
     static struct rfc_range ranges[STEPS];
     int64_t ids[WEEK_HOSTS] = {0};
 
-    (void)variant;
     shelf_bytes = 20000;
     shelves_draw(HOLDER, RFCS);
     scene_start_server();
@@ -290,25 +287,6 @@ static int64_t scene(int variant)
     scene_sleep(2 * MINUTE);
     compare_transfers();
     compare_finished();
-    return 0;
 }
 
-static bool play_round(void)
-{
-    return scene_play(scene, 0, 1) >= 0;
-}
-
-TEST(the_tables_say_what_the_events_say)
-{
-    test_needs_linux("the kernel that the world simulates");
-    SEEDED_ROUNDS(10, play_round);
-}
-
-/* What runs at the end of a program must not write to the world's disks. */
-int main(void)
-{
-    const int failed = test_run();
-
-    (void)fflush(stdout);
-    _exit(failed);
-}
+COMPARISON(the_tables_say_what_the_events_say, 10, scene)
