@@ -281,7 +281,8 @@ static void displaced_locked(struct registry *g, struct peer_record *rival)
         return;
     if (rival->tunnel_tag != 0) /* a rival that accepts tunnels will register under another port */
         tethers_cut(&g->tethers, &rival->cookie);
-    rival->active = false;
+    rival->active = rival->reachable = rival->dead = false;
+    rival->tunnel_tag = 0;
     rival->ttl_s = 0;
     rival->expires_us = 0;
     if (!dropped || !sha256_equal(&cookie, &rival->cookie))

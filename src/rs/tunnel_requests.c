@@ -19,14 +19,19 @@ void rs_note_consent_locked(const struct service_request *q, const struct peer_r
                             uint64_t tag)
 {
     struct rs *rs = rs_of(q);
+    struct registry *g = rs->registry;
     const int64_t rtt_us = tag != 0 ? net_conn_rtt_us(q->conn) : 0;
+    struct peer_record changed;
 
-    peer_index_set_tunnel(rs->registry->index, &r->cookie, tag, (uint32_t)rtt_us);
+    peer_index_set_tunnel(g->index, &r->cookie, tag, (uint32_t)rtt_us);
+    if (tag != r->tunnel_tag && g->changed != NULL &&
+        peer_index_find(g->index, &r->cookie, q->now_us, clock_wall_s(), &changed) == DI_OK)
+        g->changed(g->changed_arg, &changed);
     if (tag == 0 && r->tunnel_tag != 0)
         tunnels_cut(rs->tunnels, r->peer);
     /* Announce all waiting tunnels again, in case the peer's last connection lost the signals. */
     if (tag != 0)
-        tethers_expect(&rs->registry->tethers, &r->cookie, tunnels_waiting(rs->tunnels, r->peer));
+        tethers_expect(&g->tethers, &r->cookie, tunnels_waiting(rs->tunnels, r->peer));
 }
 
 /*
