@@ -1,15 +1,18 @@
 /*
  * After random registrations, changes, leaves, expiries and restarts, a real server lists what a plain
- * list of records has, both as a whole and in deltas. Seeded, in virtual time (scene.h).
+ * list of records has: as a whole, in deltas, over HTTP and on its dashboard. Seeded, in virtual
+ * time (scene.h).
  */
-/* ld: @tests/sim/world.ld */
+/* ld: @tests/sim/world.ld -Wl,--wrap=task_yield */
 #include "compare.h"
+#include "shelves.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #define STEPS 150
+#define TETHER_STEPS 12
 #define MEMBERS 12
 #define CLIENTS 3
 #define TTL_S 7200
@@ -57,7 +60,7 @@ static void enrol(struct record *r)
     if (r->cookie == NULL || seeded_chance(40)) {
         r->host = seeded_between(HOLDER, CLIENT);
         r->port = PEER_PORT + seeded_between(0, 4);
-        (void)snprintf(r->name, sizeof(r->name), "desk %d", seeded_between(1, 999));
+        (void)snprintf(r->name, sizeof(r->name), "<desk&%d>", seeded_between(1, 999));
     }
     if (r->cookie == NULL)
         r->peer = ++last_peer;
@@ -72,10 +75,10 @@ static void enrol(struct record *r)
     r->registrations++;
     r->is_reached = r->port == PEER_PORT;
     r->holds[0] = '\0';
-    r->cookie =
-        scene_word_after(scene_ask(r->host, SERVER, "REGISTER" V1 "Host: %s\r\nPort: %d\r\n%s",
-                                   r->name, r->port, cookie),
-                         "Cookie: ");
+    r->cookie = scene_word_after(
+        scene_ask(r->host, SERVER, "REGISTER" V1 "Host: %s\r\nOS: System %d\r\nPort: %d\r\n%s",
+                  r->name, seeded_between(1, 2), r->port, cookie),
+        "Cookie: ");
 }
 
 static void renew(struct record *r)
@@ -119,7 +122,7 @@ static void restart(void)
 {
     seeded_step("the server restarts");
     scene_stop_server();
-    scene_start_server();
+    compare_start_server();
     for (struct record *r = records; r < records + MEMBERS; r++) { /* neither is stored */
         r->holds[0] = '\0';
         r->is_reached = false;
@@ -212,10 +215,68 @@ static void compare(const char *what, struct list *l, bool has_ttl)
     EXPECT(seeded_same_lines(what, &listed, &plain));
 }
 
+/* Only the server's page lists the inactive records, too. */
+static void compare_inactive(const json_t *page)
+{
+    struct buf listed, plain;
+
+    buf_init(&listed, SIZE_MAX);
+    buf_init(&plain, SIZE_MAX);
+    for (size_t i = 0; i < json_array_size(page); i++) {
+        const json_t *row = json_array_get(page, i);
+
+        if (strcmp(shelf_text(row, "State"), "inactive") == 0)
+            buf_printf(&listed, "peer %s, %s, '%s', TTL %s, registered %s times\n",
+                       shelf_text(row, "Peer"), shelf_text(row, "Address"), shelf_text(row, "Name"),
+                       shelf_text(row, "TTL"), shelf_text(row, "Registrations in 30 days"));
+    }
+    for (const struct record *r = records; r < records + MEMBERS; r++)
+        if (r->cookie != NULL && !is_active(r))
+            buf_printf(&plain, "peer %u, 10.0.0.%d:%d, '%s', TTL 0, registered %u times\n", r->peer,
+                       r->host + 1, r->port, r->name, r->registrations);
+    seeded_sort_lines(&listed);
+    seeded_sort_lines(&plain);
+    EXPECT(seeded_same_lines("the inactive peers on the page", &listed, &plain));
+}
+
 /* TTLs count in whole seconds, so each step and each comparison begins a second. */
 static void await_second(void)
 {
     scene_sleep(SECOND - w.now_us % SECOND);
+}
+
+/* The model knows nothing of tunnels and dead peers, so this compares only the server's views. */
+static void play_tethered_peer(void)
+{
+    char cookie[64] = "";
+    struct sock *tether = NULL;
+
+    for (int step = 0; step < TETHER_STEPS; step++) {
+        const char *tunnel = seeded_chance(50) ? "Tunnel: yes\r\n" : "";
+        const int kind = step == 0 ? 0 : seeded_between(0, 2);
+
+        if (tether != NULL)
+            sock_close(tether);
+        tether = NULL;
+        if (kind == 0) {
+            seeded_step("another peer registers%s", tunnel[0] != '\0' ? " for tunnels" : "");
+            const char *response = scene_ask(
+                CLIENT, SERVER, "REGISTER" V1 "Port: 5000\r\nNonce: 1\r\n%s%s", cookie, tunnel);
+
+            (void)snprintf(cookie, sizeof(cookie), "Cookie: %s\r\n",
+                           scene_word_after(response, "Cookie: "));
+        } else if (kind == 1) {
+            seeded_step("it opens a tether%s", tunnel[0] != '\0' ? " for tunnels" : "");
+            tether = scene_connect(CLIENT, SERVER);
+            scene_send(tether, "KEEP-ALIVE" V1 "Nonce: 1\r\n%s%s\r\n", cookie, tunnel);
+            expect_status(scene_receive(tether), 200);
+        } else {
+            seeded_step("it stays away");
+            scene_sleep(MINUTE);
+        }
+        compare_server_dashboard();
+        (void)compare_server_lists();
+    }
 }
 
 static void scene(void)
@@ -223,7 +284,7 @@ static void scene(void)
     static struct list followers[CLIENTS];
 
     w.host[SERVER].wall_offset_s = 0;
-    scene_start_server();
+    compare_start_server();
     for (int host = HOLDER; host <= CLIENT; host++)
         (void)scene_listen(host, NULL);
     for (int step = 0; step < STEPS; step++) {
@@ -233,7 +294,11 @@ static void scene(void)
         compare("the whole list", &(struct list){0}, true);
         compare("the list of a client that takes deltas",
                 &followers[seeded_between(0, CLIENTS - 1)], false);
+        compare_server_dashboard();
+        if (seeded_chance(20))
+            compare_inactive(compare_server_lists());
     }
+    play_tethered_peer();
 }
 
 COMPARISON(the_server_lists_what_a_plain_list_has, 20, scene)
