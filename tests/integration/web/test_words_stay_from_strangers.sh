@@ -22,16 +22,20 @@ shows "http://$at/search?q=document" read/30
 
 echo "the peers of a silent server hear nothing, though another server answers"
 freeze "${pid[first]}"
-answers 200 "http://$at/search?q=document+alpha"
+# On a busy machine the second server may be late, too. Then nobody is sent the words, and the search is repeated.
+reaches_c() { answers 200 "http://$at/search?q=document+alpha" && grep -q read/30 page; }
+eventually reaches_c
 has c.err alpha
-has_not b.err alpha
 
 echo "without any server the page says why it has only its own texts"
 kill -KILL "${pid[second]}"
 answers 200 "http://$at/search?q=document+beta"
 has page read/10 'the registration server is not responding'
-has_not b.err beta
-has_not c.err beta
 
 kill -CONT "${pid[first]}"
 shows "http://$at/search?q=document+gamma" read/20
+ended b 0
+ended c 0
+has b.err gamma
+has_not b.err alpha beta
+has_not c.err beta
