@@ -77,7 +77,9 @@ on beta expect 0 doctor doctor --state "$work/doctor.state" --share own.rfcs
 has doctor.log 'ok      server     10.9.0.1:7000' 'try: p2pdi doctor --rs 10.9.0.1:7000'
 
 # Neither of them offers anything there by itself, also if its state has a cookie.
-has_not rs.err ' at 10.9.0.2:'
+at alpha curl -fsS --noproxy '*' -o records http://10.9.0.1:7000/ # the page lists inactive peers, too
+has records 10.9.0.3:
+has_not records 10.9.0.2:
 rm new.rfcs/rfc8601.txt
 on beta expect 0 again get --rs 10.9.0.1:7000 8601 --share new.rfcs --state "$work/get.state"
 says rs.err 'peer 2 at 10.9.0.2:'
@@ -156,7 +158,9 @@ answers no n 'get 8602'
 cmp away.rfcs/rfc8602.txt own.rfcs/rfc8602.txt
 answers none '' register # Enter alone
 says none.screen 'download-only mode'
-has_not rs.err 'peer 4'
+at alpha curl -fsS --noproxy '*' -o records http://10.9.0.1:7000/
+has records '<tr><td>3</td>'
+has_not records '<tr><td>4</td>'
 answers yes y register
 has rs.err 'peer 4 at 10.9.0.2:'
 has yes.screen 'permanent' 'rs = '

@@ -32,5 +32,4 @@ until [[ $(get "http://$at/search?q=document+beta") == 200 ]] && grep -q read/20
     say b -register
     sleep 0.5
 done
-has b.err beta
-has_not b.err alpha
+has_not_yet b.err beta alpha

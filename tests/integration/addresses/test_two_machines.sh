@@ -59,6 +59,6 @@ says d.err 'REGISTER'
 move 10.9.0.77 10.9.0.78
 kill -CONT "${pid[rs]}"
 event d registered
-has_not d.err 'registration failed'
+has_not_yet d.err '"event":"registered"' 'registration failed'
 expect 0 peers peers --rs "$rs"
 has peers.log "10.9.0.78"

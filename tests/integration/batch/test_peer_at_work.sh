@@ -30,4 +30,4 @@ for name in quiet verbose; do
 done
 has verbose.err Since: Delta:
 has quiet.err 'automatic polls: '
-has_not quiet.err Since: Delta:
+has_not_yet quiet.err REGISTER Since: Delta:

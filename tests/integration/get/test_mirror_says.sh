@@ -29,17 +29,15 @@ sign a.rfcs
 mv a.rfcs/rfc861[12].txt .
 start_peer a
 offer a 3
-says plain.err 'the mirror has everything that the peers offer: 2 RFCs; skipped 1 generated sample'
-has_not plain.err 'RFC 8609 from'
+has_not_yet plain.err 'the mirror has everything that the peers offer: 2 RFCs; skipped 1 generated sample' 'RFC 8609 from'
 expect 0 status status --state plain.state
 has status.log 'plain.rfcs, with 2 RFCs' 'the mirror has everything' 'http://127.0.0.1:'
 
 echo "with --trust the goal is the list"
 mirror signed --trust "$signer" -v
 mirror json --trust "$signer" --json
-says signed.err 'the mirror is still missing 2 RFCs (8611-8612) from the signed list dated'
+has_not_yet signed.err 'the mirror is still missing 2 RFCs (8611-8612) from the signed list dated' 'has everything'
 has signed.err 'RFC 8609 from'
-has_not signed.err 'has everything'
 until event json mirror && [[ $line == *'is still missing'* ]]; do :; done
 [[ $(field has_all) == false && $(field lacking) == 2 ]] || fail "$line"
 has json.log '"event":"done"'
@@ -60,8 +58,8 @@ kill -KILL "${pid[a]}"
 ended a 137
 mirror late
 says late.err 'the mirror may be missing RFCs: no response from 1 peer'
-has_not late.err 'has everything'
 stop late
+has_not late.err 'has everything'
 
 echo "its library is remembered"
 stop plain
@@ -83,4 +81,5 @@ says cut.err 'RFC 8613'
 say slow quit
 ended slow 0
 says cut.err 'the mirror is still missing 1 RFC (8613)'
+stop cut
 has_not cut.err 'has everything'

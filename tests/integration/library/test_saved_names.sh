@@ -35,7 +35,7 @@ has b.err 'not sharing rfc8611.txt.gz: it is compressed or archived; unpack it w
     'not sharing rfc8612.txt: it is a symbolic link' 'not sharing more: it is a symbolic link' \
     'not sharing rfc8613.json:' \
     'not sharing rfc8614.txt: it is larger than 256 MiB' 'rfc-index.txt: it is ignored because it is larger than 32 MiB'
-has_not b.err rfc8601
+has_not_yet b.err '"event":"library"' rfc8601
 expect 0 review library --share b.rfcs
 has review.log 'rfc-index.txt: it is ignored because it is larger than 32 MiB' 'rfc8601.json: '
 say b register

@@ -14,4 +14,6 @@ printf 'LEAVE P2P-DI/1.0\nCookie: 4711\nHost: a\e[2Jb\n\nthe body' >request
 cat request >&"$link" # in one piece
 says rs.err 'an LF without a preceding CR'
 has rs.err '   LEAVE P2P-DI/1.0' 'Cookie: ****' 'Host: a [2Jb'
+kill -TERM "${pid[rs]}"
+ended rs 143
 has_not rs.err 'the body'

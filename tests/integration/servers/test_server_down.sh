@@ -58,7 +58,9 @@ expect 0 read read 8802 --rs "$other"
 # Without a key the peers get no words.
 expect 3 search search marmalade --rs "$open"
 expect 4 search search marmalade --rs "$open" --share new.rfcs
-has_not open.err marmalade
+say open status
+event open status
+has_not_yet open.err '"event":"status"' marmalade
 expect 0 search search document 8702 "${closed[@]}"
 has closed.err 'document%208702'
 has search.log 8702

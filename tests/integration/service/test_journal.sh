@@ -17,5 +17,4 @@ says mirror.err 'that the peers offer: 1 RFC'
 document b.rfcs 8610
 start_peer b
 offer b 1
-says mirror.err 'that the peers offer: 2 RFCs'
-has_not mirror.err 'peers are active'
+has_not_yet mirror.err 'that the peers offer: 2 RFCs' 'peers are active'

@@ -37,9 +37,9 @@ done
 has said.log 'probably exited'
 on ben start mirror mirror --rs "$rs" --share mirrored
 says mirror.err 'no response from 1 peer'
-has_not mirror.err --tunnel
 kill "${pid[mirror]}"
 ended mirror 143
+has_not mirror.err --tunnel
 ended anna 0
 
 echo "only the server's port is open"

@@ -78,7 +78,7 @@ freeze "${pid[anna]}"
 say ben 'get all'
 event ben complete
 [[ $(field ok) == true ]] || fail "$line"
-has_not ben.err 'waiting for'
+has_not_yet ben.err '"event":"complete"' 'waiting for'
 kill -CONT "${pid[anna]}"
 
 echo 'a get never gives, nor does a peer on loopback'

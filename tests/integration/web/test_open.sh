@@ -27,7 +27,8 @@ address=$(cat xdg-open.log)
 [[ $address == http://127.0.0.1:* && $(status_of "$address") == 200 ]] || fail "$address is no page"
 has page.log 'Line 200 of document 8609'
 [[ $(status_of -H 'Host: example.org' "$address") == 403 ]] || fail "a foreign site gets the page"
-has_not rs.err registered
+[[ $(status_of "http://$rs/") == 200 ]] || fail 'the server has no page'
+has page.log 'No peer has registered yet'
 
 # It does not keep a peer from starting. That peer's pages come first, and then the command ends by itself.
 start_peer a
