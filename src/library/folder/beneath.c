@@ -66,6 +66,18 @@ void file_id_settle(const struct file_id *id)
     }
 }
 
+bool file_mark_changed(int dir_fd, const char *path, const struct file_id *old)
+{
+    struct stat st;
+    struct file_id id;
+    if (fstatat(dir_fd, path, &st, 0) != 0)
+        return false;
+    file_id_from_stat(&st, &id);
+    struct timespec times[2] = {{.tv_nsec = UTIME_OMIT}, st.st_mtim};
+    times[1].tv_sec += FILE_MARK_NS / NS_PER_S;
+    return !file_id_equal(&id, old) || utimensat(dir_fd, path, times, 0) == 0;
+}
+
 enum file_writers file_find_writers(int fd)
 {
     if (system_check_unwritten(fd) == 0)

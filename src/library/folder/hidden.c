@@ -187,6 +187,9 @@ static enum di_err replace(int dir_fd, const char *from, const char *name, bool 
     /* Two users may download the same document at the same time. */
     const bool is_same = is_there && is_copy(dir_fd, from, name);
     if (is_there && !is_same && !S_ISDIR(st.st_mode) && st.st_size > 0) {
+        struct file_id old;
+        file_id_from_stat(&st, &old);
+        (void)file_mark_changed(dir_fd, from, &old);
         const enum di_err err = keep(dir_fd, name, name, is_edition, kept);
         if (err != DI_OK)
             return err;

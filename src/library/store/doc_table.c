@@ -295,8 +295,13 @@ enum di_err library_file_open(struct library *lib, const struct library_doc *doc
     enum di_err err = open_file(lib, d, &fd, &id);
     /* A new ctime may mean new content. */
     bool changed = !d->hidden && id.ctime_ns != d->id.ctime_ns;
-    /* A new inode means another file with the same times, or a disk that renumbers inodes. */
-    bool is_other = !d->hidden && id.inode != d->id.inode;
+    /*
+     * A link with a new inode may lead to a private file with the same times. For a regular file, a
+     * new inode means nothing: FAT and sshfs renumber their inodes.
+     */
+    struct file_id unused;
+    bool is_other = !d->hidden && id.inode != d->id.inode &&
+                    beneath_stat(lib->dir_fd, d->name, &unused) != DI_OK;
     if (err == DI_IN_USE || err == DI_NOT_FOUND || changed)
         report_changed(lib);
     if (err != DI_OK)

@@ -126,7 +126,7 @@ void rot_check_accept(struct rot_check *r, const struct surveyed *text)
     }
 }
 
-/* A running peer has its hashes in memory. A new ctime makes it hash the file again. */
+/* A running peer has its hashes in memory. New times make it hash the file again. */
 static void touch_corrected(const struct rot_check *r, const struct hash_rows *rows)
 {
     for (size_t i = 0; i < rows->count; i++) {
@@ -134,7 +134,8 @@ static void touch_corrected(const struct rot_check *r, const struct hash_rows *r
         const struct timespec times[2] = {
             {.tv_nsec = UTIME_NOW},
             {row->id.mtime_ns / NS_PER_S, (long)(row->id.mtime_ns % NS_PER_S)}};
-        if (row->is_corrected && utimensat(r->dir_fd, row->name, times, 0) != 0)
+        if (row->is_corrected && (utimensat(r->dir_fd, row->name, times, 0) != 0 ||
+                                  !file_mark_changed(r->dir_fd, row->name, &row->id)))
             log_write(LOG_WARN,
                       "the running peer is still using an incorrect hash for %s; restart the peer",
                       row->name);

@@ -34,6 +34,13 @@ bool file_is_same(int fd, const struct file_id *opened, const struct file_id *no
  */
 void file_id_settle(const struct file_id *id);
 /*
+ * Makes sure that peers hash a file again. If the file still has the size and times of `old`, adds
+ * FILE_MARK_NS to its mtime. That happens on FAT and sshfs, where the ctime is always the mtime.
+ * Returns false if the file cannot be marked.
+ */
+#define FILE_MARK_NS INT64_C(2000000000) /* the step of timestamps on FAT */
+bool file_mark_changed(int dir_fd, const char *path, const struct file_id *old);
+/*
  * Has anybody opened the file for writing, or mapped it? A write under way, and stores through a
  * mapping, need not show in the file's times. fd: opened for reading only.
  */
