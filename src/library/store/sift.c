@@ -86,7 +86,8 @@ static void on_rejected(void *arg, const struct listed_file *f, enum di_err err,
     if (is_unread || f->parsed.rank != NAME_DOUBTFUL)
         s->visit(s->arg, &(struct sifted){f->parsed.rfc, f->name, why, .is_unread = is_unread});
     else if (name_mentioned(f->name) != 0)
-        s->visit(s->arg, &(struct sifted){f->parsed.rfc, f->name, why, .is_left_out = true});
+        s->visit(s->arg, &(struct sifted){f->parsed.rfc, f->name, why, .is_left_out = true,
+                                          .is_unconfirmed = true});
 }
 
 enum di_err library_sift(const char *dir, void (*visit)(void *arg, const struct sifted *s),

@@ -77,6 +77,12 @@ struct update {
     size_t count, cap;
     bool is_out_of_memory; /* memory ran out, so items is incomplete */
     size_t unread_dirs;    /* directories of the source that are not read */
+    /*
+     * The source's subdirectories that contain texts at any depth, each as "path/". The companions
+     * and the signed list may be in one of these, or at the top.
+     */
+    char **text_dirs;
+    size_t text_dir_count, text_dir_cap;
 
     struct update_progress progress;
 
@@ -123,10 +129,14 @@ static inline bool item_is_text(const struct item *item)
 /* Finds or adds the item; adding moves the others. NULL: the RFC is not asked for, or there is no memory. */
 struct item *items_get(struct update *u, uint32_t file);
 void items_free(struct update *u);
+/* Are only single numbers requested? Each of them then fails by itself if it is missing. */
+bool items_are_all_named(const struct update *u);
 /* Notes what the library has. */
 enum di_err items_read_library(struct update *u) DI_MUST_CHECK;
-/* Notes the files in source_fd. */
-enum di_err items_read_source(struct update *u) DI_MUST_CHECK;
+/* Records the texts in source_fd, and fills text_dirs. */
+enum di_err items_read_source_texts(struct update *u) DI_MUST_CHECK;
+/* Records the best edition of each companion at the top of source_fd or in one of text_dirs. */
+enum di_err items_read_source_companions(struct update *u) DI_MUST_CHECK;
 /* Notes where the source's file is. Copies path. */
 void item_arrive(struct update *u, struct item *item, const char *path);
 /* Notes why the source's file is not taken. Copies why. */
@@ -154,7 +164,7 @@ void update_note_compared(const struct update *u, const struct sha256 *text);
 bool update_was_compared(const struct update *u, const struct sha256 *text);
 
 /*
- * Adopts or copies the signed list in source_fd, if its signer and serial allow that. DI_NOT_FOUND:
+ * Adopts or copies the source's signed list, if its signer and serial allow that. DI_NOT_FOUND:
  * --trust is given, and no trusted list is known.
  */
 enum di_err goal_take_list(struct update *u) DI_MUST_CHECK;

@@ -162,7 +162,7 @@ static enum di_err fetch(struct update *u)
 {
     switch (u->kind) {
     case FROM_DIRECTORY:
-        return items_read_source(u);
+        return items_read_source_companions(u);
     case FROM_SITE:
         return update_by_web(u, u->from, true);
     default:
@@ -172,8 +172,11 @@ static enum di_err fetch(struct update *u)
 
 static enum di_err fill(struct update *u)
 {
+    /* The texts come first, because a directory's signed list may be beside them. */
+    enum di_err err = u->kind == FROM_DIRECTORY ? items_read_source_texts(u) : DI_OK;
     /* An rsync server's list comes with the download. The RFC Editor and web sites have no list. */
-    enum di_err err = u->kind != FROM_RSYNC || u->is_editor ? goal_take_list(u) : DI_OK;
+    if (err == DI_OK && (u->kind != FROM_RSYNC || u->is_editor))
+        err = goal_take_list(u);
     if (err == DI_OK)
         err = items_read_library(u);
     if (err != DI_OK)
@@ -193,6 +196,7 @@ enum di_err update_run(const struct update_config *cfg, struct update_result *re
                        .source_fd = -1};
     *result = (struct update_result){0};
     enum di_err err = classify(&u);
+    result->is_top_level_only = u.kind == FROM_RSYNC && strcmp(u.from, UPDATE_EDITOR_RSYNC) != 0;
     if (err == DI_OK)
         err = open_folders(&u);
     if (err == DI_OK) {

@@ -33,6 +33,11 @@ zsh:1: command not found: rsync|rsync: [Receiver] safe_write failed to write 4 b
 Offending ED25519 key in known_hosts:1|Host key verification failed.|Host key verification failed
 END
 
+# A greeting on standard output breaks rsync's protocol.
+sed -i "2s/.*/echo 'Good morning'/" remote
+REFUSAL='' expect 1 update update --from far:source --share library
+has update.err 'is your shell clean?' 'start-up files'
+
 ignores="update\` ignores the \`down\` setting"
 expect 0 plain update --from source --share library
 has_not plain.err "$ignores"

@@ -14,6 +14,7 @@ struct sifted {
     bool is_unread;   /* the file is not offered because it cannot be read */
     /* The file may be the RFC, but is packed, has an unconfirmed name, or is in a linked directory. */
     bool is_left_out;
+    bool is_unconfirmed; /* only its name suggests that the file is the RFC: rfc9110-notes.txt */
 };
 
 /*
