@@ -30,6 +30,15 @@ for number in 8601 8602 8603; do document right $number; done
 cp -r right a.rfcs
 start_rs rs
 
+# Without a server, verify itself caches the hashes for its next run.
+mkdir lone
+seq 10000 | tee lone/rfc{1..400}.txt >/dev/null
+lone=(--rs 127.0.0.1:1 --share lone --state "$work/lone.state")
+expect 3 lone verify "${lone[@]}"
+spoil_hashes lone.state 400
+expect 5 lone verify "${lone[@]}"
+has lone.err '400 files are damaged'
+
 # A peer's hashes can be read as soon as it has scanned its library, even if no time passes.
 with_stopped_clock start_peer a --manual
 event a library
