@@ -42,13 +42,24 @@ static void read_absent(struct cards *c)
     c->knows_absent = true;
 }
 
+static bool check_title(void *has_title, const struct card_brief *brief)
+{
+    *(bool *)has_title = brief->title[0] != '\0';
+    return false;
+}
+
 enum rfc_absence cards_absence(struct cards *c, uint32_t rfc)
 {
-    if (cards_has_text(c, rfc))
+    /* Old mirrors have a short note without a title for each number that was never issued. */
+    const bool has_text = cards_has_text(c, rfc);
+    bool has_title = false;
+    if (has_text)
+        cards_each(c, rfc, rfc, check_title, &has_title);
+    if (has_title)
         return RFC_NOT_ABSENT;
     if (!c->knows_absent)
         read_absent(c);
     if (number_set_has(&c->not_issued, rfc))
         return RFC_NOT_ISSUED;
-    return number_set_has(&c->without_text, rfc) ? RFC_WITHOUT_TEXT : RFC_NOT_ABSENT;
+    return !has_text && number_set_has(&c->without_text, rfc) ? RFC_WITHOUT_TEXT : RFC_NOT_ABSENT;
 }

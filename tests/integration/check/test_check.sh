@@ -113,6 +113,18 @@ diff wanted unknown.log
 echo 'RFC 8604 section 1' >never
 expect 7 never check never "${own[@]}"
 has never.log 'never:1: RFC 8604 was never issued'
+# An old mirror's note about such a number is not an RFC, but a team's own document is.
+mkdir stub.rfcs
+cp b.rfcs/rfc-index.txt stub.rfcs
+printf '\nRFC 8604 was never issued.\n' >stub.rfcs/rfc8604.txt
+echo 'RFC 8604' >whole
+for file in never whole; do
+    expect 7 stub check $file --share stub.rfcs
+    has stub.log "$file:1: RFC 8604 was never issued"
+done
+document stub.rfcs 8604
+expect 0 stub info 8604 --share stub.rfcs
+has_not stub.log 'never issued'
 mkdir listed.rfcs
 cp b.rfcs/rfc{8602,-index}.txt listed.rfcs
 echo 'RFC 8602 section 2' >corrected

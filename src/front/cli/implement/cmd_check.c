@@ -258,9 +258,11 @@ static enum di_err check_rfc(struct inquiry *in, struct check *c, struct cited *
         in->consult,
         needs_text ? CONSULT_TEXT | CONSULT_PLACES | CONSULT_SUCCESSORS : CONSULT_NOTES, doc);
 
-    k.is_unknown = err == DI_OK && doc->notes.year == 0 && doc->text == NULL;
-    if (k.is_unknown) {
+    if (err == DI_OK && doc->notes.year == 0) {
         err = consult_open(in->consult, CONSULT_ABSENCE, doc);
+        k.is_unknown = doc->text == NULL || doc->info.absence == RFC_NOT_ISSUED;
+    }
+    if (k.is_unknown) {
         c->why_unknown = doc->gaps;
     } else if (err == DI_OK) {
         if (doc->text_err != DI_OK)
