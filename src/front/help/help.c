@@ -320,7 +320,11 @@ void help_settings(struct buf *out, const struct options *o)
         if (i == OPT_KEY && s->source == SOURCE_DEFAULT && access(s->value, F_OK) != 0)
             continue;
         buf_printf(out, "%s = ", option_info(i)->name);
-        config_append_value(out, s->value);
+        const bool mirrors = o->command == COMMAND_MIRROR || options_flag(o, OPT_MIRROR);
+        if (i == OPT_PRECOMPRESS && s->source == SOURCE_DEFAULT && mirrors)
+            config_append_value(out, default_of(i, COMMAND_MIRROR));
+        else
+            config_append_value(out, s->value);
         buf_append_str(out, "  # ");
         if (s->source == SOURCE_LINE) {
             buf_printf(out, "--%s\n", option_info(i)->name);

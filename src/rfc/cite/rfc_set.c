@@ -10,6 +10,8 @@
 #define BEFORE USER_TEXT_BLANKS TYPED_QUOTES ",;&+/#()[]{}"
 #define AFTER USER_TEXT_BLANKS TYPED_QUOTES ",;&+/)]}"
 #define STOPS ".~:" /* punctuation that may trail an item of a list */
+#define DIGITS "0123456789"
+#define MARKER_ENDS ".:;)]}/&" /* punctuation after the number of a list item */
 #define WORD_SHOWN 60
 #define NUMBER_MAX 99999999 /* every caller of rfc_set_next accepts numbers up to this one */
 
@@ -200,6 +202,37 @@ enum rfc_set_part rfc_set_next(struct slice *rest, uint32_t max, struct rfc_rang
             out->first = 1;
         return RFC_SET_RANGE;
     }
+}
+
+struct slice rfc_set_after_marker(struct slice line)
+{
+    user_text_skip(&line, USER_TEXT_BLANKS);
+    const bool has_number = user_text_skip(&line, DIGITS) > 0;
+    struct slice range = line;
+    if (has_number && !take_dash(&range) && user_text_skip(&line, MARKER_ENDS) > 0 &&
+        user_text_skip(&line, USER_TEXT_BLANKS) > 0)
+        return line;
+    return (struct slice){0};
+}
+
+bool rfc_set_has_grouped_number(struct slice line)
+{
+    bool is_quoted = false, has_number = false;
+    for (size_t len = 0; line.n > 0; line = slice_after(line, len)) {
+        const size_t digits = user_text_skip(&line, DIGITS);
+        if (line.n == 0)
+            break;
+        const char c = user_text_char(line, &len);
+        struct slice after = slice_after(line, len);
+        if (strchr(TYPED_QUOTES, c) != NULL) {
+            if (has_number)
+                return true;
+            is_quoted = !is_quoted;
+        } else if (is_quoted && c == ',' && (digits == 1 || digits == 2)) {
+            has_number |= user_text_skip(&after, DIGITS) == 3;
+        }
+    }
+    return false;
 }
 
 /* Is the word a valid set by itself? Then the error is in what follows it, as in "all -8609". */

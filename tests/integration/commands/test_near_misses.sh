@@ -34,6 +34,32 @@ has doctor.log "p2pdi update --share 'Ada'\\''s'"
 "$P2PDI" get - --share listed <list.txt 2>get.err
 [[ $(echo listed/*.txt) == "$(echo listed/rfc9100{1,3,4}.txt)" ]] || fail "get - brings other documents"
 
+# List markers and thousands separators are not mistaken for RFCs.
+while IFS='|' read -r want text message; do
+    status=0
+    printf '91001\n%s\n' "$text" | "$P2PDI" get - --share listed 2>get.err || status=$?
+    ((status == want)) || fail "'$text' gives status $status: see get.err"
+    has get.err "$message"
+done <<'END'
+2|1. RFC 91003|line 2 begins with a list marker: 1. RFC 91003
+2|  12) 91003|line 2 begins with a list marker
+2|1.) BCP14|line 2 begins with a list marker
+2|"2,616"|line 2 has a thousands separator
+2|91003,"RFC 10,001"|line 2 has a thousands separator
+0|"91003","91004"|
+0|"91003,91004"|
+0|91003, 91004|
+0|91003.|
+0|91003. # 91002|
+0|91003- 91004|
+0|91003.. 91004|
+END
+
+expect 0 mirror mirror --print-config
+has mirror.log 'precompress = no  # default'
+expect 0 peer peer --print-config
+has peer.log 'precompress = yes  # default'
+
 "$P2PDI" peer --share listed <list.txt 2>piped.err &
 pid[piped]=$!
 says piped.err --batch

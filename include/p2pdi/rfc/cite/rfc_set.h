@@ -26,6 +26,14 @@ enum rfc_set_part {
 enum rfc_set_part rfc_set_next(struct slice *rest, uint32_t max, struct rfc_range *out,
                                struct slice *word);
 
+/*
+ * Returns the rest of a line that begins with a list marker, such as "1. " or "2) ". Returns an
+ * empty slice if the line has no marker.
+ */
+struct slice rfc_set_after_marker(struct slice line);
+/* Does the line have a quoted number with a thousands separator, as in the CSV cell "2,616"? */
+bool rfc_set_has_grouped_number(struct slice line);
+
 #define RFC_SET_WHY_SIZE 160
 /*
  * Explains why an RFC_SET_WORD is no valid number or range, and suggests what to write. Returns
