@@ -48,6 +48,10 @@ expect 0 doctor doctor --rs "$rs" "${here[@]}" --share none --json
 check library note 'p2pdi update'
 has doctor.log '"name":"disk"'
 [[ ! -e none ]] || fail "the doctor made a library"
+mkdir -m 555 locked
+P2PDI=$(respecting_modes) expect 0 text doctor --rs "$rs" "${here[@]}" --share locked
+has text.log 'note    library' "\`p2pdi update\` cannot write to it"
+has_not text.err 'no problems found'
 touch plain
 for share in plain plain/rfcs; do
     expect 6 doctor doctor --rs "$rs" "${here[@]}" --share "$share" --json

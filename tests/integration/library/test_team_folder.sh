@@ -73,3 +73,9 @@ exec 8>&-
 offer c 2
 expect 0 get get 8606 --rs "$rs" --share team --state "$work/a.state"
 cmp whole/rfc8606.txt team/rfc8606.txt
+
+# The doctor fails if root owns a library in the user's own directory, as after `sudo p2pdi update`.
+install -d -o 65534 guest
+mkdir -m 755 guest/rfcs
+P2PDI=$work/as65534 expect 6 doctor doctor --rs "$rs" --listen 127.0.0.1:0 --share guest/rfcs --state guest/state
+has doctor.log 'failed  library' 'sudo chown -R'

@@ -19,6 +19,7 @@ struct doctor {
     size_t answer_count;
     const struct addr *answered; /* the first server that has answered; NULL: none */
     bool is_stranger;            /* the server was discovered, and the user has not chosen it */
+    bool is_library_denied;      /* the user has no permission to write to the library */
     enum cli_exit code;
 };
 
