@@ -122,8 +122,10 @@ void nearby_server(struct where *w, struct events *e)
     if (!w->may_look || one_runs_here(w))
         return;
     if (w->needs->peer.is_own && !w->wants_found && !f->can_ask) {
-        events_say(e, "no registration server is running on this machine; use --discover to find "
-                      "one on the local network");
+        events_say(e,
+                   "no registration server is running at %s; specify one with --rs HOST:PORT, or "
+                   "use --discover to find one on the local network",
+                   w->servers);
         return;
     }
     ask_network(&found);
@@ -132,10 +134,13 @@ void nearby_server(struct where *w, struct events *e)
         addr_format(&found.at[0], f->found);
         tell_found(w, e);
     } else if (signals_exit_code() == 0 && w->needs->needs_server) {
-        events_say(e, "no registration server found on this machine or the local network; start "
-                      "one with `p2pdi rs`, or specify one with --rs.\n"
-                      "If a server is running, a firewall at either end may be blocking discovery; "
-                      "in that case, use --rs.");
+        events_say(e,
+                   "no registration server found on this machine or the local network (tried %s "
+                   "and discovery); start "
+                   "one with `p2pdi rs`, or specify one with --rs.\n"
+                   "If a server is running, a firewall at either end may be blocking discovery; "
+                   "in that case, use --rs.",
+                   w->servers);
     }
     /* The peer keeps searching, since a server may start later or change its address. */
     if (w->needs->peer.is_own && w->wants_found)
