@@ -38,17 +38,13 @@ const struct manual_section manual_sections[] = {
      "`experiment` commands are described in p2pdi-experiment(7).",
      MANUAL_COMMANDS},
     {"THE LIBRARY",
-     "A library is a directory of RFCs. p2pdi remembers the first library that `update` or "
-     "`mirror` downloads into. This is called the remembered library. Another library takes its "
-     "place only if it no longer exists, or if it was created by downloading a selection of RFCs "
-     "rather than all of them.\n"
-     "Read-only commands use the first of the following that applies: the `--share` option, the "
-     "library of your running peer, the `share` setting in the configuration, `./rfcs` if it "
-     "contains RFCs, and the remembered library. RFCs that are missing from `./rfcs` are read from "
-     "the remembered library.\n"
-     "The commands that write to the library are `update`, `get`, `peer`, `mirror`, `sign` and "
-     "`verify --repair`. They use `./rfcs` by default. To make all commands use the same library, "
-     "add `share = DIR` to the configuration. `p2pdi status` shows which library is in use.\n"
+     "A library is a directory of RFCs. Use `--share` to select one, or add `share = DIR` to the "
+     "configuration to make all commands use the same library. `p2pdi status` shows which library "
+     "is in use.\n"
+     "By default, the commands that write to the library use `./rfcs`. These are `update`, `get`, "
+     "`peer`, `mirror`, `sign` and `verify --repair`. Read-only commands work from any directory, "
+     "because p2pdi remembers the library that `update` or `mirror` has set up. This is called the "
+     "remembered library. See LIBRARY.md for the full rules.\n"
      "The search index is stored in the state directory, and takes up about a third as much space "
      "as the RFCs. A running peer keeps the index up to date. If no peer is running, the index is "
      "refreshed by `update` and by the commands that look up RFCs. If a library can no longer be "
@@ -58,8 +54,9 @@ const struct manual_section manual_sections[] = {
     {"UPDATING",
      "If you specify numbers or ranges, as in `p2pdi update 9110 8600-8650`, only those RFCs are "
      "fetched, along with `rfc-index.txt`, `errata.json` and the signed list. RFCs within a range "
-     "are skipped if the source does not have them. If an individually requested RFC is still "
-     "missing afterwards, the exit status is 1.\n"
+     "are skipped if the source does not have them. An individually requested RFC is always "
+     "compared with the source's copy. The exit status is 1 if such an RFC is still missing "
+     "afterwards, or if you specify a range and the source has none of the requested RFCs.\n"
      "By default, `p2pdi update` uses `rsync` to download from "
      "`rsync.rfc-editor.org::rfcs-text-only`, and `curl` to download `errata.json` from "
      "`https://www.rfc-editor.org/`. If rsync cannot connect, `curl` also downloads "
@@ -174,7 +171,9 @@ const struct manual_section manual_sections[] = {
      "To turn off an option that takes no value, append `=no`, as in `--quiet=no`. The values yes, "
      "on, true and 1 are equivalent, as are no, off, false and 0. They are not case-sensitive.\n"
      "Names such as `bcp14`, `std97` and `fyi36` refer to the RFCs that make up that BCP, STD or "
-     "FYI. `get -` reads numbers and ranges from standard input, where `#` starts a comment.",
+     "FYI. `get -` reads numbers and ranges from standard input, where `#` starts a comment. "
+     "It rejects numbered lists, such as `1. RFC 791`, and quoted numbers with a thousands "
+     "separator.",
      MANUAL_NO_LIST},
     {"DASHBOARDS",
      "When run in a terminal without batch commands, `p2pdi rs` and `p2pdi peer` show a "
