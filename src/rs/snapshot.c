@@ -29,6 +29,8 @@ struct rs_view {
     int64_t second_us, minute_us; /* when the current per-second and per-minute samples began */
     int64_t sampled[SNAP_REQUEST_KINDS], sampled_errors;
     int64_t registrations_before; /* total registrations before the current minute */
+    int64_t outsiders;            /* how many refusals of a key the log has reported */
+    int64_t outsiders_due_us;     /* when the log may report further ones */
 };
 
 static void wake_screen(struct rs_view *v)
@@ -216,7 +218,8 @@ static void read_counters(const struct rs *rs, struct snap_rs_status *s)
     s->requests[SNAP_REQUEST_KEEPALIVE] = STATS_GET(&rs->stats, keepalive_total);
     s->requests[SNAP_REQUEST_PQUERY] = STATS_GET(&rs->stats, pquery_total);
     s->requests[SNAP_REQUEST_HTTP] = STATS_GET(&rs->stats, http_total);
-    s->errors = STATS_GET(&rs->stats, request_errors_total);
+    s->errors = STATS_GET(&rs->stats, request_errors_total) +
+                STATS_GET(&rs->stats, handshakes_failed_total);
 }
 
 /*
@@ -240,6 +243,21 @@ static void watch(struct rs *rs, struct rs_view *v)
     lock_release(&v->lock);
 }
 
+/* Logs the clients that had a wrong key or none, at most once per minute. */
+static void log_outsiders_locked(const struct rs *rs, struct rs_view *v, int64_t now_us)
+{
+    const int64_t total = STATS_GET(&rs->stats, handshakes_failed_total) +
+                          STATS_GET(&rs->stats, outsiders_refused_total);
+    char line[100];
+    if (total == v->outsiders || now_us < v->outsiders_due_us || !net_keys_are_used())
+        return;
+    const long long count = take_increase(&v->outsiders, total);
+    v->outsiders_due_us = now_us + 60 * CLOCK_US_PER_S;
+    snprintf(line, sizeof(line), "refused %lld connection%s with a wrong or missing network key",
+             count, count == 1 ? "" : "s");
+    snap_board_log(&v->board, SNAP_WARN, clock_wall_s(), slice_of(line));
+}
+
 static void status_locked(struct rs *rs, struct rs_view *v, uint64_t store_bytes)
 {
     struct snap_rs_status *s = &v->board.content.rs;
@@ -254,6 +272,7 @@ static void status_locked(struct rs *rs, struct rs_view *v, uint64_t store_bytes
     s->known = (size_t)STATS_GET(&rs->stats, peers_known);
     s->store_bytes = store_bytes;
     sample_locked(v, clock_mono_us());
+    log_outsiders_locked(rs, v, clock_mono_us());
     snap_board_touch(&v->board);
 }
 

@@ -100,6 +100,8 @@ static void on_message(void *ctx, struct net_conn *c, const char *message, size_
     if (refusal != NULL) {
         STATS_ADD(s->stats, outsiders_refused_total, 1);
         service_send_error(&q, 403, refusal);
+        if (s->role->served != NULL)
+            s->role->served(&q, status == 0);
         return;
     }
     if (status != 0)
