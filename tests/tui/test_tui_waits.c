@@ -94,7 +94,7 @@ STAGE_TEST(a_timer_leaves_out_pauses_and_the_wait_behind_other_files)
         {TAKER, SEE, " done peer 1 * {300-310}ms 4.20s│"},
         {TAKER, SEE, " done peer 1 * 400.0ms "},
         {TAKER, SEE, "2 of 2 done · 100 kB in 4.20s"},
-        {TAKER, SEE, "total 4.20s sum {700-710}ms"},
+        {TAKER, SEE, "total 4.20s, sum of timers {700-710}ms"},
         {0},
     });
 }
@@ -212,7 +212,7 @@ STAGE_TEST(a_download_waits_for_its_file_or_its_library)
         {AT(3)},
         {TAKER, SEE, "90001 Sample library offline"},
         {TAKER, PRESS, "4\\problem" ENTER},
-        {TAKER, SEE, "\\problem: 1 1 problem "},
+        {TAKER, SEE, "\\problem: 1 shown 1 problem "},
         {0},
     });
     close(fd);
@@ -347,7 +347,7 @@ STAGE_TEST(i_names_the_peers_that_do_not_answer)
         {TAKER, SOON, "0 of 1 peer responded; peer 1 at 127.0.0.1:"},
         {TAKER, SEE, " yes error "},
         {TAKER, PRESS, "4\\problem" ENTER},
-        {TAKER, SEE, "\\problem: 1 1 problem "},
+        {TAKER, SEE, "\\problem: 1 shown 1 problem "},
         {0},
     });
 }

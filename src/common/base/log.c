@@ -80,3 +80,23 @@ void log_write(enum log_level level, const char *fmt, ...)
     if (!taken)
         write_stderr(level, line);
 }
+
+static _Thread_local bool is_recovery;
+
+void log_recovery(const char *fmt, ...)
+{
+    char line[LINE_MAX_BYTES + 1] = "";
+    va_list ap;
+
+    va_start(ap, fmt);
+    (void)vsnprintf(line, sizeof(line), fmt, ap);
+    va_end(ap);
+    is_recovery = true;
+    log_write(LOG_WARN, "%s", line);
+    is_recovery = false;
+}
+
+bool log_is_recovery(void)
+{
+    return is_recovery;
+}

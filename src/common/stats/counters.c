@@ -21,6 +21,7 @@ void stats_window_add(struct stats_window *w, uint64_t n)
 {
     advance(w);
     w->current += n;
+    atomic_fetch_add_explicit(&w->total, n, memory_order_relaxed);
 }
 
 void stats_window_raise(struct stats_window *w, uint64_t n)

@@ -6,12 +6,16 @@
 #include "p2pdi/front/console/problem.h"
 #include "p2pdi/library/companion/kind.h"
 
+/* What a dashboard suggests instead of `p2pdi peers`. */
+#define GOAL_PEERS_KEY "press p to refresh the peer list"
+
 /* All that the verdict depends on. */
 struct goal {
     const struct peer_get *get;
     const struct get_snapshot *end;
     const struct problem *no_server; /* why no server was heard; needed if gaps.has_no_server */
     bool is_quiet;                   /* the user has given -q */
+    bool in_dashboard;               /* hints name the dashboard's keys instead of commands */
 };
 
 enum goal_line_kind {

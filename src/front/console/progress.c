@@ -48,7 +48,7 @@ static uint64_t rate_of(const struct progress_state *s)
 
 /*
  * Formats the line while the total is unknown: the documents found so far, and the progress of
- * reading the peers' indexes.
+ * receiving the peers' indexes and other lists.
  */
 static void format_growing(char out[PROGRESS_LINE_SIZE], size_t columns,
                            const struct progress_state *s)
@@ -58,14 +58,14 @@ static void format_growing(char out[PROGRESS_LINE_SIZE], size_t columns,
     if (s->total > 0) {
         text_human_bytes(s->here.bytes, size);
         text_human_bytes(rate_of(s), rate);
-        used = snprintf(line, sizeof(line), "%zu of at least %zu files  %s  %s/s  ", s->finished,
-                        s->total, size, rate);
+        used = snprintf(line, sizeof(line), "%zu of at least %zu file%s  %s  %s/s  ", s->finished,
+                        s->total, s->total == 1 ? "" : "s", size, rate);
     }
     size_t at = used > 0 ? (size_t)used : 0;
     if (s->outlook.list_bytes > 0) {
         text_human_bytes(s->outlook.list_here, size);
         text_human_bytes(s->outlook.list_bytes, rate);
-        snprintf(line + at, sizeof(line) - at, "reading indexes: %s of %s", size, rate);
+        snprintf(line + at, sizeof(line) - at, "receiving metadata: %s of %s", size, rate);
     } else {
         snprintf(line + at, sizeof(line) - at, "looking for holders");
     }

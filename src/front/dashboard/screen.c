@@ -72,6 +72,7 @@ void screen_on_event(void *arg, const struct peer_event *ev)
     struct screen *s = arg;
 
     struct fetches *fetches = atomic_load(&s->fetches);
+    struct peer_event shown = *ev;
 
     peer_view_on_event(s->view, ev);
     if (fetches != NULL)
@@ -79,11 +80,15 @@ void screen_on_event(void *arg, const struct peer_event *ev)
     /* JSON output reports each cancelled document. Text output gives only their number. */
     if (ev->kind == PEER_EV_DROPPED && ev->count > 1 && !s->events->json)
         return;
-    events_peer(s->events, ev);
+    if (s->hidden)
+        events_peer(s->events, ev);
+    const bool has_screen = !s->hidden || atomic_load(&s->watched);
     /* There may be thousands of start and done events, and the table of transfers shows them. */
-    bool often = ev->kind == PEER_EV_START || ev->kind == PEER_EV_DONE;
-    if (s->hidden && (!often || atomic_load(&s->watched)))
-        events_peer(&s->lines, ev);
+    if (!has_screen && (ev->kind == PEER_EV_START || ev->kind == PEER_EV_DONE))
+        return;
+    if (has_screen && ev->kind == PEER_EV_COMPLETE && !peer_view_summarise(s->view, &shown))
+        return;
+    events_peer(s->hidden ? &s->lines : s->events, &shown);
 }
 
 void screen_on_queue(struct screen *s)
@@ -183,16 +188,10 @@ static void on_fetched(void *ctx, uint32_t rfc, struct tui_fetch *out)
     fetches_look(((struct screen *)ctx)->fetches, rfc, out);
 }
 
-/* Runs `p2pdi top`. */
-static bool on_show_server(void *ctx)
+/* Runs `p2pdi top` for this address. Returns whether that has succeeded. */
+static bool run_top(struct screen *s, const char *rs)
 {
-    const struct screen *s = ctx;
-    char rs[ADDR_TEXT_SIZE];
-    struct peer_status status;
     pid_t pid = 0;
-
-    peer_status(s->peer, &status);
-    addr_format(&status.rs, rs);
     const char *argv[] = {host_program_path(),
                           "top",
                           rs,
@@ -202,7 +201,26 @@ static bool on_show_server(void *ctx)
                           s->key,
                           NULL};
     return program_start(argv, &(struct program_setup){0}, &pid) == 0 &&
-           program_wait(pid, is_stopping, ctx) == 0;
+           program_wait(pid, is_stopping, s) == 0;
+}
+
+static bool on_show_server(void *ctx, char why[DI_WHY_SIZE])
+{
+    struct screen *s = ctx;
+    char rs[ADDR_TEXT_SIZE];
+    struct peer_status status;
+    struct rs_error error;
+
+    peer_status(s->peer, &status);
+    addr_format(&status.rs, rs);
+    if (status.rs.port != 0 && run_top(s, rs))
+        return true;
+    peer_rs_error(s->peer, &error);
+    if (error.err != DI_OK)
+        (void)text_clean(why, DI_WHY_SIZE, slice_of(error.why));
+    else
+        snprintf(why, DI_WHY_SIZE, "`p2pdi top %s` has failed; press p to test the server", rs);
+    return false;
 }
 
 /* Words that the prompt completes. */
@@ -469,6 +487,8 @@ enum cli_exit screen_open(const struct options *o, const char *library, struct e
     *out = NULL;
     if (code != CLI_EXIT_OK)
         return code;
+    if (!hidden) /* now, because setenv is not safe once the peer's threads are running */
+        (void)setenv(SCREEN_NESTED, "1", 1);
     struct screen *s = calloc(1, sizeof(*s));
     enum di_err err = s == NULL ? DI_NOMEM : DI_OK;
     if (err == DI_OK) {

@@ -8,6 +8,7 @@
 #include "p2pdi/common/state/state.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 /* The longest wait for the first snapshot. A server with a million records takes seconds. */
@@ -86,6 +87,7 @@ enum cli_exit top_screen_run(struct top_screen *s, struct events *e, struct tui_
 
     top_screen_connect(s, cfg);
     cfg->elsewhere = true;
+    cfg->is_nested = getenv(SCREEN_NESTED) != NULL;
     screen_complete_words(cfg);
     signals_notify(on_signal, s);
     lock_acquire(&s->lock);

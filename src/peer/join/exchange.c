@@ -35,6 +35,7 @@ void registrar_on_renewed_locked(struct membership *m, uint32_t ttl_s)
     m->ttl_s = ttl_s;
     m->renewed_us = clock_mono_us();
     m->backoff_us = 0;
+    m->failure = DI_OK;
     m->is_outage_reported = false;
     m->due_us = m->renewed_us + ttl_us / 4 + registrar_jitter_locked(m->registrar, ttl_us / 12 + 1);
 }
@@ -107,7 +108,7 @@ static void tell_unreachable(const struct registrar *r, bool has_asked, bool ser
     }
     const char *remedy =
         r->env->cfg.may_tunnel
-            ? "Pass --tunnel to accept connections through the server"
+            ? "Pass --tunnel, or press T in the dashboard, to accept connections through the server"
             : "Run `p2pdi peer --rs HOST --tunnel` to accept connections through the server";
     log_write(LOG_WARN,
               "other machines cannot connect to this peer because a firewall or NAT router is "

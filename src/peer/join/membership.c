@@ -115,6 +115,7 @@ static void fail_locked(struct membership *m, uint64_t asked, const char *what, 
         m->backoff_us = DI_MIN(m->backoff_us + m->backoff_us / 4, BACKOFF_LAST_US);
     m->due_us = clock_mono_us() + registrar_jitter_locked(r, m->backoff_us);
     m->tether_due_us = m->due_us;
+    m->failure = err;
     if (m->is_outage_reported)
         return;
     m->is_outage_reported = true;

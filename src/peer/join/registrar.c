@@ -394,6 +394,7 @@ struct registration registrar_status_at(struct registrar *r, size_t server)
         .registered = m->registered,
         .peer_id = m->peer_id,
         .ttl_s = m->registered ? (uint32_t)DI_MAX(m->ttl_s - elapsed_s, 0) : 0,
+        .failure = r->wanted ? m->failure : DI_OK,
         .reachable = m->reachable,
         .allows_tunnels = r->tunnels,
         .serves_by_tunnel = m->registered && m->serves_by_tunnel && r->tunnels,

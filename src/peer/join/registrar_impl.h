@@ -105,6 +105,7 @@ struct membership {
     int64_t announce_due_us;
 
     int64_t backoff_us;      /* the pause before the next try; 0 if the last try succeeded */
+    enum di_err failure;     /* why the last try failed; DI_OK after a success */
     bool is_outage_reported; /* the user was told of the current outage of this server */
 
     /*

@@ -35,6 +35,7 @@ struct link {
     size_t at;           /* index of the address that answered last */
     bool heard;          /* the last call got an answer; false before the first call */
     bool silent;         /* the last call got no answer; false before the first call */
+    enum di_err err;     /* why the last call got no response, or DI_OK */
     bool reported;       /* the user was told of the outage */
     bool is_near;        /* some connection to the server had a short round trip */
     struct client *kept; /* an open connection to reuse for REGISTER and LEAVE, or NULL */
@@ -259,6 +260,7 @@ static bool note_outcome(struct rs_client *c, struct link *l, enum di_err err,
     lock_acquire(&c->lock);
     const bool is_back = err == DI_OK && l->reported;
     if (err != DI_CANCELLED) { /* a cancelled call says nothing about the server */
+        l->err = err;
         l->silent = is_transport(err);
         l->heard = !l->silent;
     }
@@ -296,7 +298,7 @@ static enum di_err try_all(struct rs_client *c, size_t server, const struct wire
         if (was_kept)
             l->kept = reply_detach(out);
         if (is_back)
-            log_write(LOG_WARN, "the registration server is responding again");
+            log_recovery("the registration server is responding again");
         if (err == DI_OK)
             net_limit_spend(env->down, out->head.content_length);
         if (!is_transport(err))
@@ -375,6 +377,16 @@ static const char *hint_for(enum di_err err)
     }
 }
 
+/* Returns the advice for a dashboard if one of its keys does what hint_for suggests, or else NULL. */
+static const char *key_hint_for(enum di_err err)
+{
+    if (err == DI_NOT_FOUND)
+        return "press r to register";
+    if (err == DI_UNREACHABLE)
+        return "check --rs and your network connection, then press p to test the server";
+    return NULL;
+}
+
 /* Writes a list of the servers `first` to `last`: each one's address, or its unresolved name. */
 static void name_servers_locked(struct rs_client *c, size_t first, size_t last, char *out,
                                 size_t size)
@@ -400,36 +412,68 @@ void rs_client_name(struct rs_client *c, size_t server, char *out, size_t size)
     lock_release(&c->lock);
 }
 
+/*
+ * Writes why the servers `first` to `last` have failed with `err`. Returns an error event with that
+ * reason and a hint.
+ */
+static struct peer_event explain_locked(struct rs_client *c, size_t first, size_t last,
+                                        enum di_err err, char why[RS_ERROR_SIZE])
+{
+    struct peer_event ev = {.kind = PEER_EV_ERROR, .why = why};
+    char names[400];
+    bool is_found = false;
+    for (size_t i = first; i <= last; i++)
+        if (c->links[i].is.count > 0 || c->links[i].is.host[0] == '\0')
+            is_found = true;
+    name_servers_locked(c, first, last, names, sizeof(names));
+    if (is_found) {
+        snprintf(why, RS_ERROR_SIZE, "%s: %s", names, words_for(err));
+        ev.hint = hint_for(err);
+        ev.key_hint = key_hint_for(err);
+    } else if (strcmp(c->links[first].is.host, FIND_ANY) == 0) {
+        snprintf(why, RS_ERROR_SIZE, "no registration server responded on the local network");
+        ev.hint = "start one with `p2pdi rs`; if this machine's firewall blocks discovery "
+                  "replies, specify the server with --rs";
+    } else {
+        snprintf(why, RS_ERROR_SIZE, "%s %s not resolve", names, last > first ? "do" : "does");
+        ev.hint = "use `getent hosts` to check the host name passed to --rs";
+    }
+    return ev;
+}
+
+void rs_client_error(struct rs_client *c, size_t server, enum di_err refusal, struct rs_error *out)
+{
+    const struct link *l = &c->links[server];
+    *out = (struct rs_error){0};
+    lock_acquire(&c->lock);
+    out->err = l->err;
+    if (l->is.count == 0) {
+        out->err = DI_UNREACHABLE;
+        snprintf(out->name, sizeof(out->name), "%s", l->is.host);
+    } else if (l->err == DI_OK && !is_transport(refusal) && net_keys_hint(refusal) == NULL) {
+        out->err = refusal;
+    }
+    if (out->err != DI_OK) {
+        const struct peer_event ev = explain_locked(c, server, server, out->err, out->why);
+        snprintf(out->hint, sizeof(out->hint), "%s", ev.key_hint != NULL ? ev.key_hint : ev.hint);
+    }
+    lock_release(&c->lock);
+}
+
 /* Reports a failure of the servers with the numbers `first` to `last`. Returns `err`. */
 static enum di_err report(struct rs_client *c, size_t first, size_t last, const char *what,
                           enum di_err err)
 {
     if (err == DI_OK || err == DI_CANCELLED)
         return err;
-    char names[400], why[500];
-    bool is_found = false;
+    char why[RS_ERROR_SIZE];
     lock_acquire(&c->lock);
-    for (size_t i = first; i <= last; i++) {
-        if (is_transport(err))
-            c->links[i].reported = true;
-        if (c->links[i].is.count > 0 || c->links[i].is.host[0] == '\0')
-            is_found = true;
-    }
-    name_servers_locked(c, first, last, names, sizeof(names));
+    for (size_t i = first; i <= last && is_transport(err); i++)
+        c->links[i].reported = true;
+    struct peer_event ev = explain_locked(c, first, last, err, why);
     lock_release(&c->lock);
-    if (!is_found && strcmp(c->links[first].is.host, FIND_ANY) == 0) {
-        emit_error(c->env, what, "no registration server responded on the local network",
-                   "start one with `p2pdi rs`; if this machine's firewall blocks discovery "
-                   "replies, specify the server with --rs");
-        return err;
-    }
-    if (is_found)
-        snprintf(why, sizeof(why), "%s: %s", names, words_for(err));
-    else
-        snprintf(why, sizeof(why), "%s %s not resolve", names, last > first ? "do" : "does");
-    emit_error(c->env, what, why,
-               is_found ? hint_for(err)
-                        : "use `getent hosts` to check the host name passed to --rs");
+    ev.what = what;
+    emit(c->env, ev);
     return err;
 }
 

@@ -21,31 +21,57 @@ static struct client_place *find_place_locked(struct serve_clients *c, const str
     for (struct client_place *p = c->at; p < c->at + SERVE_CLIENTS_MAX; p++) {
         const bool is_same_port = from_port == 0 || p->port == from_port;
 
-        if (p->documents > 0 && addr_equal(&p->addr, client) && is_same_port)
+        if (p->asked > 0 && addr_equal(&p->addr, client) && is_same_port)
             return p;
         if (p->asked < oldest->asked)
             oldest = p;
-        if (p->documents == 0) /* this entry is unused, and so are all later ones */
+        if (p->asked == 0) /* this entry is unused, and so are all later ones */
             break;
     }
     oldest->addr = *client;
+    oldest->port = from_port;
     oldest->documents = 0;
+    memset(oldest->answers, 0, sizeof(oldest->answers));
     atomic_store_explicit(&oldest->sent, 0, memory_order_relaxed);
     return oldest;
 }
 
-void clients_on_document(struct service_request *q, uint32_t rfc, uint64_t answer_bytes)
+/* Returns the entry of q's client, and counts the bytes that q's connection sends from now on. */
+static struct client_place *begin_request_locked(struct serve_clients *c, struct service_request *q)
 {
-    struct serve_clients *c = &serve_of(q)->clients;
     struct addr client = *net_conn_remote(q->conn);
     const uint16_t from_port = client.port;
     /* A peer may leave out its listening port, so that we do not redirect it. */
     const bool is_unnamed = q->wire->form == WIRE_FRAMED && !q->wire->has_port;
 
     client.port = q->wire->has_port ? q->wire->port : 0;
-    lock_acquire(&c->lock);
     struct client_place *p = find_place_locked(c, &client, is_unnamed ? from_port : 0);
-    if (p->documents == 0 || p->port != from_port)
+    p->asked = ++c->asked;
+    net_conn_count(q->conn, &p->sent);
+    return p;
+}
+
+void clients_on_companion(struct service_request *q, const char *name)
+{
+    struct serve_clients *c = &serve_of(q)->clients;
+
+    c->companions++;
+    lock_acquire(&c->lock);
+    begin_request_locked(c, q)->companion = name;
+    lock_release(&c->lock);
+    net_conn_begin_upload(q->conn,
+                          q->wire->form == WIRE_HTTP ? UPLOAD_EXPIRES : UPLOAD_UNTIL_CLOSE);
+}
+
+void clients_on_document(struct service_request *q, uint32_t rfc, uint64_t answer_bytes)
+{
+    struct serve_clients *c = &serve_of(q)->clients;
+    const uint16_t from_port = net_conn_remote(q->conn)->port;
+
+    lock_acquire(&c->lock);
+    struct client_place *p = begin_request_locked(c, q);
+    p->companion = NULL;
+    if (p->port != from_port)
         memset(p->answers, 0, sizeof(p->answers));
     if (p->documents == 0 || p->rfc != rfc) /* a further range is not a further document */
         p->documents++;
@@ -54,9 +80,7 @@ void clients_on_document(struct service_request *q, uint32_t rfc, uint64_t answe
     memmove(p->answers + 1, p->answers, sizeof(p->answers) - sizeof(p->answers[0]));
     p->answers[0].rfc = rfc;
     p->answers[0].end = DI_MAX(p->answers[1].end, atomic_load(&p->sent)) + answer_bytes;
-    p->asked = ++c->asked;
     lock_release(&c->lock);
-    net_conn_count(q->conn, &p->sent);
     net_conn_begin_upload(q->conn,
                           q->wire->form == WIRE_HTTP ? UPLOAD_EXPIRES : UPLOAD_UNTIL_CLOSE);
 }
@@ -90,6 +114,8 @@ void serve_list_clients(struct serve *s, struct serve_client out[SERVE_CLIENTS_M
             out[i].rfc = p->answers[k].rfc;
             out[i].is_under_way = true;
         }
+        if (!out[i].is_under_way)
+            out[i].companion = p->companion;
     }
     lock_release(&c->lock);
 }

@@ -186,8 +186,8 @@ void serve_companion(struct service_request *q)
 {
     struct sha256 name;
     const bool has_range = q->wire->range.kind != WIRE_RANGE_NONE;
-    serve_of(q)->clients.companions++;
-    net_conn_begin_upload(q->conn, UPLOAD_UNTIL_CLOSE);
+    enum companion c = COMPANION_INDEX;
+    clients_on_companion(q, companion_find(q->wire->target, &c) ? companion_name(c) : "metadata");
     if (has_range && !net_conn_is_tunnel(q->conn) && sha256_parse(q->wire->target, &name)) {
         serve_relayed(q, &name);
         return;
@@ -264,8 +264,7 @@ void serve_public_companion(struct service_request *q, const char *name)
                   NULL, 0);
     net_conn_send_buf(q->conn, &head);
     if (status == 200 && q->wire->method == WIRE_HTTP_GET) {
-        serve_of(q)->clients.companions++;
-        net_conn_begin_upload(q->conn, UPLOAD_EXPIRES);
+        clients_on_companion(q, companion_name(c));
         net_conn_send_read(q->conn, read_file, 0, f.id.size_bytes, close_file, s);
     } else {
         close_file(s);

@@ -21,25 +21,35 @@ static void mark(struct rows *rows, size_t i, bool wanted)
         row->state = state;
 }
 
+/* The index forgets the RFCs of a holder that has left, but their rows of transfers keep a size. */
+static void add_size_locked(struct peer_view *v, uint32_t rfc, uint64_t index_bytes)
+{
+    const uint64_t bytes = index_bytes > 0 ? index_bytes : view_size_locked(v, rfc);
+    v->left_bytes += bytes;
+    if (bytes == 0)
+        v->left_unsized++;
+}
+
 /* Adds up the sizes of the wanted documents, and marks them in the index. wanted must be sorted. */
 static void add_up(struct peer_view *v, const struct numbers *wanted)
 {
     struct rows *rows = &v->board.content.rfcs;
     size_t at = 0;
     v->left_bytes = 0;
-    v->left_unsized = wanted->count;
+    v->left_unsized = 0;
+    lock_acquire(&v->lock);
     for (size_t i = 0; i < rows->count; i++) {
         const struct snap_rfc *r = rows_at(rows, i);
-        /* Skip the wanted numbers that the index does not have. */
         while (at < wanted->count && wanted->n[at] < r->rfc)
-            at++;
+            add_size_locked(v, wanted->n[at++], 0);
         bool is_wanted = at < wanted->count && wanted->n[at] == r->rfc;
-        if (is_wanted && r->size_bytes > 0) {
-            v->left_bytes += r->size_bytes;
-            v->left_unsized--;
-        }
+        if (is_wanted)
+            add_size_locked(v, wanted->n[at++], r->size_bytes);
         mark(rows, i, is_wanted);
     }
+    while (at < wanted->count)
+        add_size_locked(v, wanted->n[at++], 0);
+    lock_release(&v->lock);
 }
 
 /* Makes the queued transfers match list, the scheduler's queue as read just after listed_us. */

@@ -262,7 +262,7 @@ static void report(struct record_store *s, enum di_err err)
                   "cannot write the registration records to %s: %s (%s); will keep trying", s->path,
                   di_err_text(err), sqlite3_errmsg(s->db));
     else if (err == DI_OK && s->failing)
-        log_write(LOG_WARN, "resumed writing the registration records to %s", s->path);
+        log_recovery("resumed writing the registration records to %s", s->path);
     s->failing = err != DI_OK;
 }
 

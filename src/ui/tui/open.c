@@ -363,16 +363,16 @@ void open_pager(struct app *a)
 
 void open_server(struct app *a)
 {
+    char why[DI_WHY_SIZE] = "this view is not connected to it; run p2pdi top HOST:PORT";
     bool was_shown = false;
 
     if (a->cfg->show_server != NULL) {
         screen_leave();
-        was_shown = a->cfg->show_server(a->cfg->ctx);
+        was_shown = a->cfg->show_server(a->cfg->ctx, why);
         screen_return();
     }
     if (!was_shown)
-        app_say(a, "cannot open the server's dashboard from this screen; run p2pdi top HOST:PORT, "
-                   "adding your --key option if you use one");
+        app_say(a, "cannot open the server's dashboard: %s", why);
 }
 
 /* ---- a search of the texts ------------------------------------------------------------------- */

@@ -119,7 +119,7 @@ expect 1 wait peer -c 'wait rfcs 5 timeout 0' "${asked[@]}"
 # rfcquery gets the list of peers by itself.
 fresh=(--rs "$rs" --listen 127.0.0.1:0 --share c.rfcs --state "$work/c.state")
 expect 0 atonce peer -c 'rfcquery; index document number; index no such' "${fresh[@]}"
-has atonce.err '1 peer is active' '1 RFCs known, 1 copies' 'no RFCs match no such: nothing was found on any active peer'
+has atonce.err '1 peer is active' '1 RFC known, 1 copy' 'no RFCs match no such: nothing was found on any active peer'
 has atonce.log 'The Test Document Number 8609'
 (($(wc -l <atonce.log) == 2)) || fail "an empty table was printed: $(<atonce.log)"
 expect 0 unasked peer -c 'index; pquery; index' "${fresh[@]}"

@@ -117,7 +117,7 @@ TEST(a_failure_names_the_peers_with_each_reason)
                  "RFC 5 failed: 10.0.0.1:1 does not have it\n");
     ev.count = 3;
     assert_event(ev, "failed", NULL,
-                 "RFC 5 failed: does not have it (10.0.0.1:1, 10.0.0.3:3), "
+                 "RFC 5 failed: 2 peers do not have it (10.0.0.1:1, 10.0.0.3:3), "
                  "10.0.0.2:2 connection refused\n");
     tried[0].why = SCHED_LOCAL;
     ev.count = 1;
@@ -259,10 +259,27 @@ TEST(failures_beyond_the_first_are_counted)
     snprintf(want, sizeof(want),
              "%sno active peers\np2pdi: RFC 1 failed: 10.0.0.1:1 does not have it\n"
              "p2pdi: 87 more RFCs failed in the same way; use -v to list every failure\n"
-             "0 files, 0 B, in 0us; not complete\n%sp2pdi: 1 more RFC failed in the same way; "
+             "%sp2pdi: 1 more RFC failed in the same way; "
              "use -v to list every failure\n",
              five, five);
     assert_string_equal(err, want);
+}
+
+/* The errata follow the RFCs, but are not part of the size. */
+TEST(the_time_of_a_summary_ends_with_its_last_rfc)
+{
+    const int64_t s = 1000000;
+
+    start(false, EVENTS_NORMAL);
+    events_peer(&e, &(struct peer_event){.kind = PEER_EV_DONE, .rfc = 5, .at_us = 73 * s});
+    events_peer(&e, &(struct peer_event){.kind = PEER_EV_COMPLETE,
+                                         .at_us = 100 * s,
+                                         .us = 90 * s,
+                                         .files = 1,
+                                         .bytes = 500,
+                                         .ok = true});
+    finish();
+    assert_non_null(strstr(err, "\n1 file, 500 B, in 1m03s\n"));
 }
 
 TEST(each_failure_is_printed_if_they_are_rare_or_with_v_or_json)
@@ -378,13 +395,13 @@ TEST(the_progress_line_fits)
     /* A total of the documents that are known so far would mislead. */
     s = (struct progress_state){.outlook = {true, 640000, 320000}, .elapsed_us = 1000000};
     progress_format(line, 80, &s);
-    assert_string_equal(line, "reading indexes: 320 kB of 640 kB");
+    assert_string_equal(line, "receiving metadata: 320 kB of 640 kB");
     s.total = 60;
     s.finished = 2;
     s.here = (struct progress_sum){1000, 2};
     progress_format(line, 100, &s);
     assert_string_equal(
-        line, "2 of at least 60 files  1.0 kB  1.0 kB/s  reading indexes: 320 kB of 640 kB");
+        line, "2 of at least 60 files  1.0 kB  1.0 kB/s  receiving metadata: 320 kB of 640 kB");
     s = (struct progress_state){
         .finished = 7, .total = 9, .here = {UINT64_MAX, 7}, .elapsed_us = 1};
     for (size_t columns = 2; columns < 400; columns++) {

@@ -4,6 +4,8 @@
 
 #include "p2pdi/common/base/err.h"
 
+#include <stdbool.h>
+
 enum log_level { LOG_ERROR, LOG_WARN, LOG_INFO, LOG_DEBUG };
 
 /* Lines above this level are dropped; LOG_WARN at the start. */
@@ -21,5 +23,9 @@ void log_set_listener(void (*listener)(void *arg, enum log_level level, const ch
  * thread.
  */
 void log_write(enum log_level level, const char *fmt, ...) DI_PRINTF(2, 3);
+/* Logs that a problem has ended. This is a warning, so that it appears wherever the problem did. */
+void log_recovery(const char *fmt, ...) DI_PRINTF(1, 2);
+/* For sinks and listeners: is the calling thread inside log_recovery? */
+bool log_is_recovery(void);
 
 #endif

@@ -74,6 +74,7 @@
 struct stats_window {
     _Atomic(int64_t) second;
     _Atomic(uint64_t) current, previous;
+    _Atomic(uint64_t) total; /* all that stats_window_add has added */
 };
 void stats_window_add(struct stats_window *w, uint64_t n);
 void stats_window_raise(struct stats_window *w, uint64_t n);

@@ -15,6 +15,9 @@
 
 #include <stdbool.h>
 
+/* A dashboard sets this environment variable, so that a `p2pdi top` that it starts labels q "back". */
+#define SCREEN_NESTED "P2PDI_IN_DASHBOARD"
+
 struct screen;
 
 /*

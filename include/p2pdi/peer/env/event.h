@@ -3,6 +3,7 @@
 #define P2PDI_ENV_EVENT_H
 
 #include "p2pdi/common/base/addr.h"
+#include "p2pdi/common/base/err.h"
 #include "p2pdi/common/base/sha256.h"
 #include "p2pdi/common/wire/rows.h"
 #include "p2pdi/peer/sched/sched.h"
@@ -74,10 +75,13 @@ enum peer_event_kind {
     PEER_EV_LIST,
     /*
      * A get has ended. Sets files, bytes, us, voted, differing, replaced, dead, has_old_list and ok. `what` is the
-     * library's directory.
+     * library's directory. A dashboard's summary also sets failed and cancelled.
      */
     PEER_EV_COMPLETE,
-    /* An error: `what` has failed because of `why`, and `hint` is advice for the user. */
+    /*
+     * An error: `what` has failed because of `why`, and `hint` is advice for the user. A dashboard
+     * shows `key_hint` instead, which names a key, unless that is NULL.
+     */
     PEER_EV_ERROR
 };
 
@@ -90,7 +94,11 @@ struct peer_event {
     uint64_t bytes, wire_bytes, here;
     uint64_t serial;
     int64_t us;
-    int64_t own_us; /* PEER_EV_DONE: transfer time without pauses and waits behind other RFCs */
+    /*
+     * PEER_EV_DONE: transfer time without pauses and waits behind other RFCs. PEER_EV_COMPLETE: the
+     * time until the last RFC was saved; 0 if unknown.
+     */
+    int64_t own_us;
     size_t answered;
     struct sha256 sha256;
     uint32_t peer_id, ttl_s;
@@ -106,12 +114,20 @@ struct peer_event {
     size_t count;
     enum flaw flaw;
     bool ok;
-    size_t voted, differing, replaced, dead;
+    size_t voted, differing, replaced, dead, failed, cancelled;
     bool has_old_list;
     size_t documents, entries, files;
-    const char *what, *why, *hint;
+    const char *what, *why, *hint, *key_hint;
 };
 
 typedef void peer_event_fn(void *arg, const struct peer_event *ev);
+
+#define RS_ERROR_SIZE 500
+/* A failure of a registration server that still lasts. */
+struct rs_error {
+    enum di_err err; /* DI_OK: no failure is known, and why and hint are empty */
+    char why[RS_ERROR_SIZE], hint[RS_ERROR_SIZE]; /* for a dashboard */
+    char name[RS_ERROR_SIZE]; /* the server's name as typed; empty if it has an address */
+};
 
 #endif

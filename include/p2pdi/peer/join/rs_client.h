@@ -64,6 +64,12 @@ struct rs_survey rs_client_survey(struct rs_client *c);
 
 /* Writes the server's address to `out`, or its host name if that does not resolve. */
 void rs_client_name(struct rs_client *c, size_t server, char *out, size_t size);
+
+/*
+ * Describes why the last call to the server failed. If that call got a response, uses `refusal`
+ * instead: the caller's reason for rejecting the server's responses, or DI_OK.
+ */
+void rs_client_error(struct rs_client *c, size_t server, enum di_err refusal, struct rs_error *out);
 /* Reports `err` as a failure of all servers, unless it is DI_OK or DI_CANCELLED. Returns `err`. */
 enum di_err rs_report(struct rs_client *c, const char *what, enum di_err err);
 /* Works like rs_report, but names only one server. */

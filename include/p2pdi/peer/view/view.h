@@ -23,6 +23,11 @@ enum di_err peer_view_new(void (*news)(void *arg), void *arg, struct peer_view *
 void peer_view_free(struct peer_view *v);
 /* Updates the view. The receiver of the peer's events must pass each event to this function. */
 void peer_view_on_event(struct peer_view *v, const struct peer_event *ev);
+/*
+ * Rewrites a PEER_EV_COMPLETE, which the view has already received, so that it describes the same
+ * downloads as the summary line on the screen. Returns false if some of those have yet to end.
+ */
+bool peer_view_summarise(struct peer_view *v, struct peer_event *complete);
 void peer_view_on_queue(struct peer_view *v);
 /* Adds a line to the screen's log. level is an enum snap_level. Any thread. */
 void peer_view_log(struct peer_view *v, int level, struct slice line);

@@ -128,8 +128,11 @@ struct tui_config {
     /* Saves a setting as one line of sanitized text; "" means the default. Must be quick. */
     void (*keep)(void *keeper, const char *name, const char *value);
 
-    /* Shows the dashboard of the peer's RS until the user quits it. false: that failed. May be NULL. */
-    bool (*show_server)(void *ctx);
+    /*
+     * Shows the dashboard of the peer's RS until the user quits it. If that fails, writes the reason
+     * and returns false. May be NULL.
+     */
+    bool (*show_server)(void *ctx, char why[DI_WHY_SIZE]);
     /* For the demo: Enter ends the screen, and sets *goes_on. NULL: Enter does nothing. */
     bool *goes_on;
 

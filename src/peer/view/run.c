@@ -1,0 +1,118 @@
+/*
+ * Totals the current run of downloads (view_impl.h). The summary line of the transfers and the
+ * summary in the log both come from these totals. Any thread, under the view's lock.
+ */
+#include "view_impl.h"
+
+#include "p2pdi/common/base/minmax.h"
+
+void view_count_locked(struct peer_view *v, const struct snap_transfer *t, int by)
+{
+    struct snap_peer_status *s = &v->board.content.peer;
+    lock_assert_held(&v->lock);
+    bool failed = t->state == SNAP_TRANSFER_FAILED && !t->cancelled;
+    bool in_run = s->run_start_us != 0 && t->end_us >= s->run_start_us;
+    v->count[t->state] += by;
+    v->ended_us = DI_MAX(v->ended_us, t->end_us);
+    if (snap_transfer_is_coming(t))
+        v->coming += by;
+    if (t->state == SNAP_TRANSFER_ACTIVE || t->state == SNAP_TRANSFER_QUEUED)
+        v->begun_bytes += (uint64_t)by * t->have_bytes;
+    if (failed)
+        v->failed += by;
+    if (failed && in_run)
+        v->run_failed += by;
+    if (t->cancelled && in_run)
+        v->run_cancelled += by;
+    if (t->state != SNAP_TRANSFER_DONE || !in_run)
+        return;
+    v->run_done += by;
+    v->saved_us = DI_MAX(v->saved_us, t->end_us);
+    s->sum_us += by * t->took_us;
+    s->bytes += (uint64_t)by * t->have_bytes;
+    s->wire_bytes += (uint64_t)by * t->wire_bytes;
+}
+
+/* Moves the start of the run, and totals the rows that have ended since then. */
+static void set_start_locked(struct peer_view *v, int64_t start_us)
+{
+    struct snap_content *c = &v->board.content;
+    for (size_t i = 0; i < c->transfers.count; i++)
+        view_count_locked(v, rows_at(&c->transfers, i), -1);
+    c->peer.run_start_us = start_us;
+    for (size_t i = 0; i < c->transfers.count; i++)
+        view_count_locked(v, rows_at(&c->transfers, i), 1);
+}
+
+void view_begin_run_locked(struct peer_view *v, int64_t start_us)
+{
+    if (view_is_running(v) && !v->is_summarised)
+        return;
+    number_set_fini(&v->dequeued);
+    v->is_summarised = false;
+    v->board.content.peer.run_end_us = 0;
+    set_start_locked(v, start_us);
+}
+
+int64_t view_run_end_us(const struct peer_view *v)
+{
+    return DI_MAX(v->saved_us, v->board.content.peer.run_start_us);
+}
+
+size_t view_run_cancelled(const struct peer_view *v)
+{
+    return (size_t)v->run_cancelled + v->dequeued.count;
+}
+
+static bool has_unfinished(const struct peer_view *v)
+{
+    const int64_t ended = v->count[SNAP_TRANSFER_DONE] + v->count[SNAP_TRANSFER_FAILED];
+    return (size_t)ended < v->board.content.transfers.count;
+}
+
+/* Has a download been saved, given up or cancelled since the command of this event began? */
+static bool has_results(const struct peer_view *v, const struct peer_event *complete)
+{
+    return v->ended_us >= complete->at_us - complete->us;
+}
+
+void view_on_complete_locked(struct peer_view *v, const struct peer_event *ev)
+{
+    struct snap_content *c = &v->board.content;
+    const int64_t asked_us = ev->at_us - ev->us;
+    if (!has_results(v, ev))
+        return;
+    const bool was_running = view_is_running(v) && !v->is_summarised;
+    if (!was_running && view_run_end_us(v) < asked_us) /* no download of the command has begun */
+        view_begin_run_locked(v, ev->at_us);
+    int64_t start_us = c->peer.run_start_us;
+    for (size_t i = 0; i < c->transfers.count; i++) {
+        const struct snap_transfer *t = rows_at(&c->transfers, i);
+        if (t->end_us >= asked_us)
+            start_us = DI_MIN(start_us, t->start_us);
+    }
+    set_start_locked(v, start_us);
+    if (c->peer.run_end_us != 0)
+        c->peer.run_end_us = view_run_end_us(v);
+    v->is_summarised = !has_unfinished(v);
+}
+
+bool peer_view_summarise(struct peer_view *v, struct peer_event *complete)
+{
+    const struct snap_peer_status *s = &v->board.content.peer;
+    lock_acquire(&v->lock);
+    const bool is_over = !has_unfinished(v);
+    /* A view that had no screen for a long time has missed some downloads. */
+    if (is_over && has_results(v, complete) && (size_t)v->run_done >= complete->files) {
+        /* The command may count a download as cancelled that a later command has restored. */
+        const bool is_part = (size_t)v->run_done > complete->files;
+        complete->files = (size_t)v->run_done;
+        complete->failed = (size_t)v->run_failed;
+        complete->cancelled = view_run_cancelled(v);
+        complete->bytes = s->bytes;
+        complete->own_us = view_run_end_us(v) - s->run_start_us;
+        complete->ok = (complete->ok || is_part) && complete->failed + complete->cancelled == 0;
+    }
+    lock_release(&v->lock);
+    return is_over;
+}
