@@ -120,6 +120,12 @@ async function visit(browser, root, width, colorScheme) {
         await page.goto(url);
         await check(page);
     }
+    const isClipped = await page.locator('.wide').evaluate(e => {
+        e.querySelectorAll('td')[1].textContent = 'a-rather-long-name.example.net';
+        return e.scrollWidth > e.clientWidth;
+    });
+    assert.strictEqual(isClipped, width < 500, 'the table of peers scrolls only on a phone');
+    await check(page);
     await search(page, 'millet');
     await arrives(page, `${peer}/search?q=millet`, 'Results');
     assert.deepStrictEqual(faults, []);
