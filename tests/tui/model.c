@@ -294,6 +294,13 @@ static void child_choose(void *ctx, uint32_t peer)
     (void)peer;
 }
 
+static bool child_show_server(void *ctx, char why[DI_WHY_SIZE])
+{
+    (void)ctx;
+    snprintf(why, DI_WHY_SIZE, "connection refused");
+    return false;
+}
+
 static int64_t child_clock(void *ctx)
 {
     return atomic_load(&((struct child *)ctx)->shared->now_us);
@@ -328,6 +335,7 @@ enum di_err model_run(struct model_shared *shared, enum model_scene scene, int w
         .command = child_command,
         .cancel = child_cancel,
         .choose = child_choose,
+        .show_server = scene == SCENE_OUTSIDE || kind != TUI_PEER ? NULL : child_show_server,
         .open = child_open,
         .look_up = child_look_up,
         .briefs = child_briefs,

@@ -26,9 +26,9 @@ enum model_scene {
     SCENE_MUCH,           /* 9,534 documents that others have */
     SCENE_LARGE,          /* as SCENE_PEER; the last three RFCs have 100 MB and a byte */
     SCENE_PAUSED,         /* as SCENE_PEER, but paused, and each download is back in the queue */
-    SCENE_CANCELLED, /* as SCENE_IDLE, but it took 63 s, and 27 more downloads were cancelled */
-    SCENE_EXPIRED,   /* as SCENE_PEER, but the server is down and the registration has expired */
-    SCENE_OUTSIDE,   /* the public view of an idle remote peer */
+    SCENE_CANCELLED,      /* a run of 63 s with 27 cancelled downloads; a companion is uploaded */
+    SCENE_EXPIRED, /* as SCENE_PEER, but the server is down and the registration has expired */
+    SCENE_OUTSIDE, /* the public view of an idle remote peer */
     SCENE_RS,
     SCENE_RS_MANY,  /* 100,000 records */
     SCENE_DEMO,     /* 30 peers, the second of three runs */

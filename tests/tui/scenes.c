@@ -240,6 +240,11 @@ static void vary_peer(struct snap_content *c, enum model_scene scene)
     if (scene == SCENE_PAUSED) {
         pause_downloads(c);
     } else if (scene == SCENE_CANCELLED) {
+        struct snap_upload *u = rows_edit(&c->uploads, 0);
+
+        shared_text_unref(u->title);
+        u->title = text("errata.json");
+        u->rfc = 0;
         s->run_cancelled = 27;
         s->run_start_us = s->run_end_us - 63 * CLOCK_US_PER_S;
     } else if (scene == SCENE_EXPIRED) {

@@ -94,7 +94,7 @@ TEST(the_key_s_shows_only_the_peers_of_another_server)
 {
     static const struct vt_step steps[] = {
         {0, NULL, SHOWS, "registered  TTL"}, {0, "S", SHOWS, "1 active  public view"},
-        {0, NULL, SHOWS, "[q]uit"},          {0, NULL, HIDES, "Requests per second"},
+        {0, NULL, SHOWS, "[q]back"},         {0, NULL, HIDES, "Requests per second"},
         {0, "q", SHOWS, "RFC index"},        {0}};
 
     program_rs(&rs);

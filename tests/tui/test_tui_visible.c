@@ -11,6 +11,9 @@
 static const struct vt_step the_summary_counts_cancelled_downloads[] = {
     {0, NULL, SHOWS, "└ 54 done, 27 cancelled · 2.7 MB in 1m03s "}, {0}};
 
+static const struct vt_step an_upload_names_its_rfcs_and_the_companion[] = {
+    {0, NULL, SHOWS, "↑      12 RFCs and errata.json"}, {0}};
+
 /* The echo of this command is too long for one line of this screen. */
 static const struct vt_step a_long_message_leaves_the_summary_visible[] = {
     {0, ":get 8601 8602 8603 8604 8605 8606 8607 8608 8609 8610 8611 8612 8613" ENTER, SHOWS,
@@ -83,6 +86,7 @@ static const struct vt_step the_demo_explains_the_server_in_full[] = {
 
 static const struct vt_play plays[] = {
     PLAY(the_summary_counts_cancelled_downloads, SCENE_CANCELLED, 24, 80),
+    PLAY(an_upload_names_its_rfcs_and_the_companion, SCENE_CANCELLED, 24, 80),
     PLAY(a_long_message_leaves_the_summary_visible, SCENE_PEER, 24, 60),
     PLAY(the_error_of_the_server_stays_in_every_pane, SCENE_EXPIRED, 24, 80),
     PLAY(paused_downloads_with_bytes_come_first, SCENE_PAUSED, 24, 80),

@@ -34,8 +34,11 @@ void format_duration(char out[TEXT_HUMAN_SIZE], int64_t us)
 
 void format_server_error(char out[ROW_TEXT_SIZE], const struct snap_peer_status *s)
 {
+    /* In a public view, the hint is an explanation rather than advice. */
+    const char *separator = s->from_outside ? "; " : "; try: ";
+
     snprintf(out, ROW_TEXT_SIZE, "%s%s%s", shared_text_str(s->rs_error),
-             s->rs_hint != NULL ? "; try: " : "", shared_text_str(s->rs_hint));
+             s->rs_hint != NULL ? separator : "", shared_text_str(s->rs_hint));
 }
 
 void format_rate(char out[FORMAT_SIZE], uint64_t bytes_per_s)
