@@ -211,8 +211,11 @@ static void follow_path(struct library *lib)
     const int fd = lib->is_disk_missed ? -1 : open(lib->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     /* dir_fd keeps its number, so other threads can go on using it. Their open downloads fail. */
     if (fd >= 0 && system_replace_fd(fd, lib->dir_fd) >= 0) {
-        log_write(LOG_WARN, "%s %s; sharing its documents", lib->path,
-                  lib->gone ? "is available again" : "was replaced by another directory");
+        if (lib->gone)
+            log_recovery("%s is available again; sharing its documents", lib->path);
+        else
+            log_write(LOG_WARN, "%s was replaced by another directory; sharing its documents",
+                      lib->path);
         lib->gone = false;
         lib->list_serial = 0; /* so that this folder gets the signed list, too */
         watch_anew(lib);
