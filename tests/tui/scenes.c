@@ -157,8 +157,8 @@ static void fill_peer(struct snap_board *b, enum model_scene scene, int64_t now_
     static const uint32_t ids[] = {7, 9, 12, 15, 21, 33, 34, 35};
     struct snap_peer_status *s = &b->content.peer;
     bool moved = scene == SCENE_MOVED, only_downloads = scene == SCENE_ONLY_DOWNLOADS;
-    bool done = scene == SCENE_IDLE || scene == SCENE_SENDING || only_downloads ||
-                scene == SCENE_CANCELLED || scene == SCENE_OUTSIDE;
+    bool done =
+        scene == SCENE_IDLE || scene == SCENE_SENDING || only_downloads || scene == SCENE_CANCELLED;
 
     *s = (struct snap_peer_status){
         .peer = scene == SCENE_EMPTY || only_downloads ? 0 : 12,
@@ -170,7 +170,7 @@ static void fill_peer(struct snap_board *b, enum model_scene scene, int64_t now_
         .expires_us = now_us + 7188 * CLOCK_US_PER_S,
         .load = {.workers = 4, .downloaders = 16, .up_limit_bps = 100000},
     };
-    if (scene == SCENE_EMPTY)
+    if (scene == SCENE_EMPTY || scene == SCENE_OUTSIDE)
         return;
     for (size_t i = 0; i < (moved ? 8U : 5U); i++)
         add_peer(b, ids[i], MODEL_NOW_US);

@@ -73,6 +73,13 @@ static const struct vt_step the_help_of_a_download_page_says_what_its_keys_do[] 
 static const struct vt_step zoom_is_not_offered_without_room_for_two_panes[] = {
     {0, "\014", SHOWS, "[/]search"}, {0, NULL, HIDES, "[z]oom"}, {0}};
 
+static const struct vt_step a_view_with_one_pane_has_no_keys_for_panes[] = {
+    {0, NULL, SHOWS, "[/]search"},
+    {0, NULL, HIDES, "[z]oom"},
+    {0, "?", SHOWS, "quit from any screen"},
+    {0, NULL, HIDES, "maximise"},
+    {0}};
+
 static const struct vt_step the_pools_have_meters[] = {
     {0, NULL, SHOWS, "workers 2/4 [■■··]  downloaders 2/16 [■■··············]"}, {0}};
 
@@ -97,6 +104,7 @@ static const struct vt_play plays[] = {
     PLAY(the_help_of_a_public_view_has_no_commands, SCENE_OUTSIDE, 100, 100),
     PLAY(the_help_of_a_download_page_says_what_its_keys_do, SCENE_PEER, 100, 100),
     PLAY(zoom_is_not_offered_without_room_for_two_panes, SCENE_PEER, 16, 200),
+    PLAY(a_view_with_one_pane_has_no_keys_for_panes, SCENE_OUTSIDE, 100, 100),
     PLAY(the_pools_have_meters, SCENE_PEER, 35, 120),
     {"meters_and_curves_need_no_utf8", meters_and_curves_need_no_utf8, SCENE_PEER, 35, 120,
      "LC_ALL=C"},

@@ -37,6 +37,8 @@ void dash_focus_sideways(struct dash *d, int by);
 void dash_settle_focus(struct dash *d, const struct moment *m);
 /* Does the dashboard have this pane? For a remote peer or RS, panes without rows are left out. */
 bool dash_has_pane(const struct dash *d, enum pane p, const struct moment *m);
+/* Is the pane in focus the only one that this dashboard has? */
+bool dash_has_one_pane(const struct dash *d, const struct moment *m);
 /*
  * Draws the dashboard, and `message` at the bottom unless that is NULL. Without a message, an error
  * of the server is shown there for as long as it lasts.

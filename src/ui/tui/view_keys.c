@@ -34,8 +34,10 @@ static const char *describe_while_waiting(const struct app *a, const struct key_
 static const char *describe_on_server(const struct app *a, const struct key_row *key)
 {
     const bool needs_rows = is_in(key, KEYS_TABLE) || is_in(key, KEYS_SEARCH);
+    const bool is_public_record =
+        a->dash.focus == PANE_REQUESTS && a->moment.content->rs.from_outside;
 
-    if (needs_rows && a->dash.focus == PANE_RATES)
+    if (needs_rows && (a->dash.focus == PANE_RATES || is_public_record))
         return NULL;
     if (key->action == KEY_DO_OPEN && a->dash.focus == PANE_REQUESTS)
         return NULL;
@@ -64,6 +66,9 @@ const char *view_keys_describe(const void *arg, const struct key_row *key)
         return NULL;
     if (action >= KEY_DO_PANE_1 && action <= KEY_DO_PANE_4 &&
         !dash_has_pane(&a->dash, (enum pane)(action - KEY_DO_PANE_1), &a->moment))
+        return NULL;
+    if (action >= KEY_DO_PANE_NEXT && action <= KEY_DO_ZOOM &&
+        dash_has_one_pane(&a->dash, &a->moment))
         return NULL;
     if (action == KEY_DO_COMMAND && !runs_commands)
         return "enter the command 'peers [PATTERN]' or 'quit'";
