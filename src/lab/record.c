@@ -106,12 +106,12 @@ static bool find_exchange(struct slice trace, enum experiment_exchange_kind kind
     static const struct {
         const char *part, *body_start;
     } responses[EXPERIMENT_EXCHANGES] = {
-        [EXPERIMENT_REGISTER] = {"Cookie: "},
+        [EXPERIMENT_REGISTER] = {"Cookie: ", NULL},
         [EXPERIMENT_PQUERY] = {"Active-Peers: ", MARGIN "Hostname"},
-        [EXPERIMENT_KEEP_ALIVE] = {"Reachable: "},
+        [EXPERIMENT_KEEP_ALIVE] = {"Reachable: ", NULL},
         [EXPERIMENT_RFC_QUERY] = {"Index-Version: ", MARGIN "RFC"},
-        [EXPERIMENT_GET_RFC] = {"SHA-256: "},
-        [EXPERIMENT_LEAVE] = {"OK\n" MARGIN "Content-Length: 0"},
+        [EXPERIMENT_GET_RFC] = {"SHA-256: ", NULL},
+        [EXPERIMENT_LEAVE] = {"OK\n" MARGIN "Content-Length: 0", NULL},
     };
     const char *body_start = responses[kind].body_start;
     struct traced request, m;

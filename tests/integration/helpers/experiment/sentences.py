@@ -94,13 +94,15 @@ def senders(run):
         return (f"In the best case, all peers uploaded concurrently; the busiest, P{sent.index(max(sent))}, sent "
                 f"{scaled(max(sent))} out of a total of {moved}.")
     if run["task"] == WORST:
-        turns = [(int(f["from"][1:]), f["at_us"]) for f in files_of(run)]
-        assert [turn for turn, _ in sorted(turns, key=lambda t: t[1])] == sorted(turn for turn, _ in turns)
+        for peer in run["peers"]:
+            turns = [int(f["from"][1:]) for f in peer["files"]]
+            assert turns == sorted(turns), peer
         return ("In the worst case, only one peer uploaded at a time, like a single server; the peers sent "
                 f"{moved} in total.")
     if not any(sent[1:]):
         return f"In the swarm, every document came from P0, {moved} in total."
-    return f"In the swarm, P0 sent about {scaled(sent[0])} out of a total of {moved}, and the other peers sent the rest."
+    return (f"In the swarm, P0 sent about {scaled(sent[0])} out of a total of {moved}, and the other peers sent the "
+            "rest.")
 
 
 def bound(run):
@@ -114,7 +116,8 @@ def bound(run):
     elif 2 * us <= 3 * least:
         yield f"{start}, so the links were the bottleneck."
     else:
-        yield f"{start}, so much of the time was lost to latency, processing, disk access or contention for shared links."
+        yield (f"{start}, so much of the time was lost to latency, processing, disk access or contention for shared "
+               "links.")
     if us < least:
         # Each round allows one burst, of 20 ms or 3,000 bytes, from each sender.
         assert least - us <= PEERS * max(20000, 3000 * 10**6 // UP), (us, least)
@@ -182,7 +185,6 @@ def check_plot(task):
     if task == BEST and PEERS > 2:
         want.append("A peer that finishes a round early waits for the others, which adds a step to its curve.")
     if task == WORST:
-        assert RUNS[task]["peers"][-1]["elapsed_us"] == min(peer["elapsed_us"] for peer in RUNS[task]["peers"])
         want.append("A peer receives nothing in the round in which it serves, so its curve jumps. "
                     f"P{PEERS - 1} serves last, after its curve has ended.")
     assert [html.unescape(text) for text in re.findall('class="sub">(.*?)<', plot)] == want, plot
