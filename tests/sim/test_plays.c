@@ -164,7 +164,7 @@ static int64_t play(int choice)
 
 /* ---- all of them ----------------------------------------------------------------------------- */
 
-static void fail_play(const struct play *p, int choice)
+static void report_failure(const struct play *p, int choice)
 {
     const char *seed = getenv("SEED") != NULL ? getenv("SEED") : "1";
 
@@ -172,20 +172,35 @@ static void fail_play(const struct play *p, int choice)
            choice + 1, step);
     printf("repeat it: make check T=test_plays SEED=%s TELL=%s\n", seed,
            shell_word(p->title, "WORDS").text);
-    fail();
 }
 
 static void play_each_choice(void **state)
 {
     const struct play *p = *state;
+    int failures = 0;
 
     test_needs_linux("the kernel that the world simulates");
     steps = p->steps;
     if (count_cases() > 0 && count_choices() > 1)
         fail_msg("%s: a play has either cases or choices", p->file);
-    for (int choice = 0; choice < DI_MAX(count_cases(), count_choices()); choice++)
-        if (scene_play(play, choice, 1) < 0)
-            fail_play(p, choice);
+    for (int choice = 0; choice < DI_MAX(count_cases(), count_choices()); choice++) {
+        if (scene_play(play, choice, 1) < 0) {
+            report_failure(p, choice);
+            failures++;
+        }
+    }
+    if (failures > 0)
+        fail();
+}
+
+/* Returns the title as one word, which is what tests/run expects of a test's name. */
+static const char *name_test(const char *title)
+{
+    char *name = must(strdup(title));
+
+    for (char *at = strchr(name, ' '); at != NULL; at = strchr(at, ' '))
+        *at = '_';
+    return name;
 }
 
 /* Makes a test of each play in the file. The tests keep the file's text. */
@@ -210,7 +225,7 @@ static void add_plays(const char *path)
         struct play *p = must(malloc(sizeof(*p)));
 
         *p = (struct play){path, title, text};
-        *t = (struct test){{title, play_each_choice, NULL, NULL, p}, count++, NULL};
+        *t = (struct test){{name_test(title), play_each_choice, NULL, NULL, p}, count++, NULL};
         test_add(t);
     }
 }
@@ -224,8 +239,11 @@ int main(void)
         abort();
     for (size_t i = 0; i < files.gl_pathc; i++)
         add_plays(files.gl_pathv[i]);
+    /* Each play has its own process, so a failure cannot disturb the later plays. */
+    (void)unsetenv("CMOCKA_TEST_ABORT");
     const int failed = test_run();
 
     (void)fflush(stdout);
-    _exit(failed); /* what runs at the end of a program must not write to the world's disks */
+    /* What runs at the end of a program must not write to the world's disks. */
+    _exit(failed > 0 ? 1 : 0);
 }
