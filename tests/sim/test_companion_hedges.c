@@ -1,16 +1,14 @@
 /* A slow download of a companion is hedged with other holders that come and go. In virtual time. */
-/* ld: @tests/sim/world.ld -Wl,--wrap=hidden_open */
+/* ld: @tests/sim/world.ld */
 #include "../support/test.h"
 
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/base/thread.h"
-#include "p2pdi/library/folder/hidden.h"
 #include "p2pdi/peer/companion_sync/companion_sync.h"
 
 #include "scene.h"
 
-#include <fcntl.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -20,15 +18,6 @@
 #define REQUEST "GET Companion errata.json"
 
 static int warnings;
-
-__typeof__(hidden_open) __wrap_hidden_open;
-
-/* A library of the world has no inner folders, so a companion is stored beside the RFCs. */
-enum di_err __wrap_hidden_open(int dir_fd, int *out_fd)
-{
-    *out_fd = openat(dir_fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    return *out_fd >= 0 ? DI_OK : DI_IO;
-}
 
 static void on_log(void *arg, enum log_level level, const char *line)
 {

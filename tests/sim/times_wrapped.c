@@ -1,6 +1,6 @@
 /*
- * Stand-ins for what the world lacks: a search index, multicast, inner folders and the files of
- * stdio. The scenes for finding a server, keys and remembered peers need them. One thread.
+ * Stand-ins for what the world lacks: a search index, multicast and the files of stdio.
+ * The scenes for finding a server, keys and remembered peers need them. One thread.
  */
 #include "times.h"
 
@@ -10,7 +10,6 @@
 #include "p2pdi/common/net/stream.h"
 #include "p2pdi/front/console/events.h"
 #include "p2pdi/front/setup/active_peers.h"
-#include "p2pdi/library/folder/hidden.h"
 #include "p2pdi/lookup/consult/consult.h"
 #include "p2pdi/rs/discovery.h"
 
@@ -31,13 +30,6 @@ WRAPS(net_multicast_receive);
 WRAPS(key_list_load);
 WRAPS(fopen);
 WRAPS(opendir);
-WRAPS(hidden_open);
-
-enum di_err __wrap_hidden_open(int dir_fd, int *out_fd)
-{
-    *out_fd = openat(dir_fd, ".", O_RDONLY);
-    return DI_OK;
-}
 
 /* ---- searching ------------------------------------------------------------------------------- */
 

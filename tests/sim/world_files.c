@@ -1,6 +1,8 @@
 /* Calls for files, in place of the system's. In the world's one thread. */
 #include "world_fd.h"
 
+#include "p2pdi/library/folder/hidden.h"
+
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -48,6 +50,7 @@ int __wrap_mkdir(const char *path, mode_t mode);
 DIR *__wrap_fdopendir(int fd);
 struct dirent *__wrap_readdir(DIR *dir);
 int __wrap_closedir(DIR *dir);
+enum di_err __wrap_hidden_open(int dir_fd, int *out_fd);
 ssize_t __real_write(int fd, const void *bytes, size_t len);
 int __wrap_inotify_init1(int flags);
 int __wrap_inotify_add_watch(int fd, const char *path, uint32_t mask);
@@ -284,7 +287,8 @@ int __wrap_rename(const char *from, const char *to)
 
 int __wrap_renameat(int dir, const char *from, int other, const char *to)
 {
-    CHECK(dir == other, "a rename between directories");
+    CHECK(fd_must(dir, FD_FILE)->inode == fd_must(other, FD_FILE)->inode,
+          "a rename between directories");
     return file_rename_at(fd_must(dir, FD_FILE)->inode, from, to);
 }
 
@@ -303,6 +307,13 @@ int __wrap_mkdir(const char *path, mode_t mode)
 {
     (void)mode;
     return file_make_directory(path);
+}
+
+/* A simulated library has no subdirectories, so a received companion is stored beside the RFCs. */
+enum di_err __wrap_hidden_open(int dir_fd, int *out_fd)
+{
+    *out_fd = openat(dir_fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    return *out_fd >= 0 ? DI_OK : DI_IO;
 }
 
 /* Without inotify the program scans the library every five seconds. */
