@@ -10,6 +10,7 @@
 
 #define PLAY_MACHINES "S-ABCDET" /* the names of the world's hosts */
 #define PLAY_RFC_BYTES 10000
+#define PLAY_LARGE_BYTES 600000 /* large enough to be downloaded in ranges */
 
 struct play_verb {
     const char *name; /* NULL ends a table */

@@ -17,6 +17,7 @@
 #define SCATTERED_FIRST 100000
 #define CROWD_PEERS 70 /* the scheduler keeps fewer offers of an RFC */
 #define CROWD_FIRST_PORT 5000
+#define GET_RFC "GET RFC "
 
 static const char *options; /* of the program that starts */
 static struct state_dir states[HOSTS_MAX];
@@ -49,16 +50,17 @@ static void put_file(struct host *h, const char *path, const char *bytes, size_t
 static void has(struct host *h, const char *text)
 {
     const struct number_set rfcs = numbers_in(text);
-    const size_t size = scene_has(text, "cut") ? PLAY_RFC_BYTES / 2 + 3 : PLAY_RFC_BYTES;
-    char bytes[PLAY_RFC_BYTES], path[32];
+    const size_t full_size = scene_has(text, "large") ? PLAY_LARGE_BYTES : PLAY_RFC_BYTES;
+    const size_t size = scene_has(text, "cut") ? full_size / 2 + 3 : full_size;
+    char *bytes = must(strdup(scene_text(size))), path[32];
 
-    memcpy(bytes, scene_text(size), size);
     if (scene_has(text, "other"))
         bytes[0] = 'S';
     for (size_t i = 0; i < rfcs.count; i++) {
         (void)snprintf(path, sizeof(path), "/lib/rfc%u.txt", rfcs.at[i]);
         put_file(h, path, bytes, size);
     }
+    free(bytes);
     if (h->proc != NULL)
         fds_notify(h->proc);
 }
@@ -287,21 +289,29 @@ static void offers(struct host *h, const char *text)
     play_peer(h, "200 OK", rows);
 }
 
-static void offer_and_refuse(void *sock)
+/* Sends an index of the RFCs from 1 to `count` in their usual edition. */
+static void send_index(struct sock *s, uint32_t count)
 {
-    struct sock *s = sock;
     struct wire_index_row row = {
-        .rfc = 1, .ttl_s = RFC_TTL_S, .holder = s->local, .size_bytes = PLAY_RFC_BYTES};
+        .ttl_s = RFC_TTL_S, .holder = s->local, .size_bytes = PLAY_RFC_BYTES};
     struct buf rows;
 
     sha256_of(scene_text(PLAY_RFC_BYTES), PLAY_RFC_BYTES, &row.sha256);
     buf_init(&rows, SIZE_MAX);
     wire_index_header_format(&rows);
-    wire_index_row_format(&rows, &row);
+    for (row.rfc = 1; row.rfc <= count; row.rfc++)
+        wire_index_row_format(&rows, &row);
+    scene_send(s, OK "Content-Length: %zu\r\n\r\n%.*s", rows.len, (int)rows.len, buf_bytes(&rows));
+    buf_fini(&rows);
+}
+
+static void offer_and_refuse(void *sock)
+{
+    struct sock *s = sock;
+
     for (const char *request = scene_receive(s); request[0] != '\0'; request = scene_receive(s)) {
         if (scene_has(request, "RFC-Index"))
-            scene_send(s, OK "Content-Length: %zu\r\n\r\n%.*s", rows.len, (int)rows.len,
-                       buf_bytes(&rows));
+            send_index(s, 1);
         else
             scene_send(s, "P2P-DI/1.0 %s\r\nContent-Length: 0\r\n\r\n", answers[s->host->at]);
     }
@@ -316,6 +326,47 @@ static void crowds(struct host *h, const char *text)
     }
 }
 
+/* Is one of the requests in `text` for an RFC with an even number? */
+static bool requests_even_rfc(const char *text)
+{
+    for (const char *at = strstr(text, GET_RFC); at != NULL; at = strstr(at + 1, GET_RFC))
+        if (strtoul(at + strlen(GET_RFC), NULL, 10) % 2 == 0)
+            return true;
+    return false;
+}
+
+/* Acts like a holder that resets the connection, which discards the responses still in transit. */
+static void serve_odd_rfcs(void *sock)
+{
+    struct sock *s = sock;
+    struct sha256 edition;
+    char hash[SHA256_HEX_SIZE];
+
+    sha256_of(scene_text(PLAY_RFC_BYTES), PLAY_RFC_BYTES, &edition);
+    sha256_format(&edition, hash);
+    for (const char *request = scene_receive(s); request[0] != '\0'; request = scene_receive(s)) {
+        char later[4096] = "";
+
+        scene_sleep(MS);
+        (void)sock_recv(s, later, sizeof(later) - 1, true);
+        if (requests_even_rfc(request) || requests_even_rfc(later))
+            break;
+        if (scene_has(request, "RFC-Index"))
+            send_index(s, (uint32_t)strtoul(answers[s->host->at], NULL, 10));
+        else
+            scene_send(s, OK "SHA-256: %s\r\nContent-Length: %d\r\n\r\n%s", hash, PLAY_RFC_BYTES,
+                       scene_text(PLAY_RFC_BYTES));
+    }
+    sock_close(s);
+}
+
+static void hangs_up(struct host *h, const char *text)
+{
+    answers[h->at] = text;
+    (void)scene_listen((int)h->at, serve_odd_rfcs);
+    (void)scene_register((int)h->at, "");
+}
+
 static void claims(struct host *h, const char *text)
 {
     h->is_firewalled = true;
@@ -327,19 +378,26 @@ static void claims(struct host *h, const char *text)
 
 static void is(struct host *h, const char *text)
 {
+    const bool is_offline = strcmp(text, "offline") == 0;
+
     h->is_firewalled = strcmp(text, "firewalled") == 0;
-    w.cut[PEER][h->at] = w.cut[h->at][PEER] = strcmp(text, "isolated") == 0;
+    w.cut[SERVER][h->at] = w.cut[h->at][SERVER] = is_offline;
+    w.cut[PEER][h->at] = w.cut[h->at][PEER] = is_offline || strcmp(text, "isolated") == 0;
     EXPECT(h->is_firewalled || w.cut[PEER][h->at] || strcmp(text, "open") == 0);
 }
 
 static void delay(struct host *h, const char *text)
 {
-    (void)h;
-    w.delay_us = (int64_t)(strtod(text, NULL) * SECOND);
+    const int64_t us = (int64_t)(strtod(text, NULL) * SECOND);
+
+    if (h->at == PEER)
+        w.delay_us = us;
+    else
+        h->line.delay_us = us;
 }
 
 const struct play_verb play_machine_verbs[] = {
-    {"has", has},               /* these RFCs; "cut": half of each; "other": another edition */
+    {"has", has},               /* these RFCs; "large"; "cut": half of each; "other" edition */
     {"scatters", scatters},     /* has 300 RFCs from 100000 on, which lie so far apart */
     {"has-index", has_index},   /* rfc-index.txt */
     {"loses", loses},           /* that file */
@@ -362,7 +420,10 @@ const struct play_verb play_machine_verbs[] = {
     {"offers", offers}, /* a played peer lists an unknown edition of that RFC; "huge": of 1 GiB */
     {"crowds", crowds}, /* 70 played peers list RFC 1, and give that status in place of it */
     {"claims", claims}, /* a played peer behind a firewall sends that value of Holds */
-    {"is", is},         /* "open", "firewalled", or "isolated" from the user's peer */
-    {"delay", delay},   /* of each packet, in seconds */
+    /* A played peer lists so many RFCs, and hangs up as soon as an even number is requested. */
+    {"hangs-up", hangs_up},
+    /* "open", "firewalled", "isolated" from the user's peer, or "offline": also isolated from S */
+    {"is", is},
+    {"delay", delay}, /* of each packet, in seconds; with a machine: a further delay on its line */
     {NULL, NULL},
 };

@@ -368,9 +368,11 @@ static void told(struct host *h, const char *text)
 
 static void note_whole(void *rfcs, const char *name, struct inode *file)
 {
+    const bool is_complete =
+        inode_size(file) == PLAY_RFC_BYTES || inode_size(file) == PLAY_LARGE_BYTES;
     char first = 0;
 
-    if (fnmatch("rfc[0-9]*.txt", name, 0) == 0 && inode_size(file) == PLAY_RFC_BYTES &&
+    if (fnmatch("rfc[0-9]*.txt", name, 0) == 0 && is_complete &&
         inode_read(file, &first, 1, 0) == 1 && first == scene_text(1)[0])
         (void)number_set_add(rfcs, (uint32_t)strtoul(name + strlen("rfc"), NULL, 10));
 }
