@@ -380,13 +380,34 @@ static void offer(struct podium *best, const struct passages *passages, size_t p
     best->at[i].passage = (uint16_t)passage;
 }
 
-/* Does the heading of passage i's section consist of the query and nothing else? */
-static bool is_headed_by_query(const struct passage_scorer *ps, size_t i)
+/*
+ * Does the heading of passage i's section consist of the query and nothing else? The heading may
+ * omit the terms in `implied`, but must have at least one other.
+ */
+static bool is_headed_by_query(const struct passage_scorer *ps, size_t i, unsigned implied)
 {
     while (i > 0 && ps->passages.at[i].level == 0)
         i--;
+    const unsigned terms = ps->found[i].in_heading;
     return covered(&ps->found[i], ps->passages.at[i].words[TEXT_TITLE]) > WHOLE &&
-           share_of(ps->weights, ps->found[i].in_heading) > WHOLE;
+           (terms & ~implied) != 0 && share_of(ps->weights, terms | implied) > WHOLE;
+}
+
+/*
+ * For "json arrays", moves the section "Arrays" of an RFC with "JSON" in its title to the top. The
+ * passages' scores stay in place, since only questions use them.
+ */
+static void prefer_topic(const struct passage_scorer *ps, struct score *out)
+{
+    size_t i = 0;
+    while (i < out->passage_count &&
+           !is_headed_by_query(ps, out->passages[i], ps->title.in_heading))
+        i++;
+    for (; i > 0 && i < out->passage_count; i--) {
+        const uint16_t topic = out->passages[i];
+        out->passages[i] = out->passages[i - 1];
+        out->passages[i - 1] = topic;
+    }
 }
 
 static void score_passages(const struct passage_scorer *ps, double signals[SIGNAL_COUNT],
@@ -418,9 +439,11 @@ static void score_passages(const struct passage_scorer *ps, double signals[SIGNA
         }
     }
     const double text = best.count > 0 ? best.at[0].worth : of_text;
-    if (best.count > 0 && is_headed_by_query(ps, best.at[0].passage))
+    const bool is_in_title = signals[SIGNAL_TITLE] > WHOLE;
+    const unsigned implied = is_in_title ? 0 : ps->title.in_heading;
+    if (best.count > 0 && is_headed_by_query(ps, best.at[0].passage, implied))
         out->is_subject = false;
-    else if (signals[SIGNAL_TITLE] > WHOLE)
+    else if (is_in_title)
         out->is_subject = true;
     if (best.count == 0 && ps->title.in_heading == 0)
         best = of_rest;
@@ -429,6 +452,8 @@ static void score_passages(const struct passage_scorer *ps, double signals[SIGNA
         out->passages[out->passage_count] = best.at[out->passage_count].passage;
         out->passage_scores[out->passage_count] = (float)best.at[out->passage_count].worth;
     }
+    if (ps->title.in_heading != 0 && query_may_be_subject(ps->q))
+        prefer_topic(ps, out);
 }
 
 static bool begin_text(struct passage_scorer *ps, uint32_t rfc)

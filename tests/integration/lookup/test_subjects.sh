@@ -44,10 +44,16 @@ rfc 8606 'The use_spoon Option for 4x4 Jars' \
 rfc 8607 'Fork Use' \
     Abstract 'This document is about tines.' \
     '1.  Holding a Fork' 'Hosts use the left hand for a fork.'
+rfc 8608 'The Scone Format' \
+    Abstract 'This document is about baking.' \
+    '1.  Scone Grammar' 'Scone raisins are counted. Scone raisins are dried. Raisins fill a scone.' \
+    '2.  Raisins' "$(printf 'They are dark and sweet. %.0s' {1..20})" \
+    '3.  Cream' 'Scone cream is clotted.'
 for number in 8611 8612; do
     rfc $number Postage \
         '1.  Introduction' 'Stamps are needed for snailmail [RFC8603].' \
-        '2.  Options' 'A host may send use_fork [RFC8607].'
+        '2.  Options' 'A host may send use_fork [RFC8607].' \
+        '3.  Catering' 'Clerks are paid in scone cream [RFC8608].'
 done
 # These RFCs push RFC 8602 off the holder's list of candidates for "brown".
 for ((number = 7001; number <= 7130; number++)); do
@@ -58,7 +64,7 @@ start_rs nobody
 alone=(--share holder.rfcs --rs "$rs")
 start_rs rs
 start_peer holder
-offer holder 139
+offer holder 140
 indexed "$at"
 
 # sections FILE: prints the first hit's RFC, and the headings of its sections.
@@ -85,6 +91,8 @@ snailmail|8603 Abstract|other RFCs use the name, and acknowledgements and addres
 pickling|8604 Pickling*|a section is headed by exactly the query
 Jam-Flavour|8605 The Jam-Flavour Header Field*|a section defines the name
 marmalade lids|8601 Lids*|a topic within the RFC
+scone raisins|8608 Raisins/Scone Grammar*|the title and a heading make up the query
+scone cream|8608 Cream*|other RFCs cite the RFC for this topic
 marmalade registry|8601 Marmalade Registry*|a topic in an IANA section
 what is marmalade|8601 Marmalade Registry*|a question
 "marmalade"|8601 Marmalade Registry*|a quotation

@@ -29,8 +29,8 @@ struct score {
     uint16_t passages[HIT_SECTIONS_MAX], passage_count;
     float passage_scores[HIT_SECTIONS_MAX];
     /*
-     * The query is the RFC's usual name, or the title has all its words, and the best section is not
-     * headed by exactly the query. It is not sent to other peers.
+     * The query names the whole RFC rather than one section (docs/SEARCH.md, "Subjects"). It is not
+     * sent to other peers.
      */
     bool is_subject;
 };
