@@ -96,8 +96,10 @@ expect 0 whole search seeds "${own[@]}"
 say b status
 event b status
 has b.err 'q=avian%20mail'
-has_not b.err seeds # it has nothing that was lacking
-has_not off.err 'q='
+has_not_yet b.err '"event":"status"' seeds # it has nothing that was lacking
+say off status
+event off status
+has_not_yet off.err '"event":"status"' 'q='
 compgen -G 'off.state/library-*/search.db' && fail '--search=no keeps an index'
 
 # The commands use the library and the server of the user's peer.
