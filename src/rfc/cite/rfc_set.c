@@ -11,7 +11,9 @@
 #define AFTER USER_TEXT_BLANKS TYPED_QUOTES ",;&+/)]}"
 #define STOPS ".~:" /* punctuation that may trail an item of a list */
 #define DIGITS "0123456789"
-#define MARKER_ENDS ".:;)]}/&" /* punctuation after the number of a list item */
+#define MARKER_ENDS ".:)]}" /* punctuation after the number of a list item */
+/* These also end a short list number, but after a longer number they separate two RFCs. */
+#define SEPARATORS ";/&"
 #define WORD_SHOWN 60
 #define NUMBER_MAX 99999999 /* every caller of rfc_set_next accepts numbers up to this one */
 
@@ -207,9 +209,10 @@ enum rfc_set_part rfc_set_next(struct slice *rest, uint32_t max, struct rfc_rang
 struct slice rfc_set_after_marker(struct slice line)
 {
     user_text_skip(&line, USER_TEXT_BLANKS);
-    const bool has_number = user_text_skip(&line, DIGITS) > 0;
+    const size_t digits = user_text_skip(&line, DIGITS);
+    const char *ends = digits <= 2 ? MARKER_ENDS SEPARATORS : MARKER_ENDS;
     struct slice range = line;
-    if (has_number && !take_dash(&range) && user_text_skip(&line, MARKER_ENDS) > 0 &&
+    if (digits > 0 && !take_dash(&range) && user_text_skip(&line, ends) > 0 &&
         user_text_skip(&line, USER_TEXT_BLANKS) > 0)
         return line;
     return (struct slice){0};

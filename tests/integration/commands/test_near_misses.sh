@@ -44,11 +44,14 @@ done <<'END'
 2|1. RFC 91003|line 2 begins with a list marker: 1. RFC 91003
 2|  12) 91003|line 2 begins with a list marker
 2|1.) BCP14|line 2 begins with a list marker
+2|1; RFC 91003|line 2 begins with a list marker
 2|"2,616"|line 2 has a thousands separator
 2|91003,"RFC 10,001"|line 2 has a thousands separator
 0|"91003","91004"|
 0|"91003,91004"|
 0|91003, 91004|
+0|91003; 91004|
+0|91003 & 91004|
 0|91003.|
 0|91003. # 91002|
 0|91003- 91004|
