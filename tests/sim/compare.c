@@ -1,10 +1,15 @@
-/* Plays the rounds of a comparison test. One thread. */
+/* Plays the rounds of a comparison test, and loses packets for it. One thread. */
 #include "compare.h"
 
+#include <stddef.h>
 #include <stdio.h>
 #include <unistd.h>
 
+#define RETRANSMIT_US (200 * MS)
+
 static void (*script)(void);
+static void (*scene_tap)(const struct sock *from, int kind, const void *bytes, size_t len);
+static int packets_left; /* until one is lost, which counts, too */
 
 static int64_t run_script(int variant)
 {
@@ -31,4 +36,26 @@ void compare_main(void)
 
     (void)fflush(stdout);
     _exit(failed); /* exit handlers must not write to the world's disks */
+}
+
+static void count_packet(const struct sock *from, int kind, const void *bytes, size_t len)
+{
+    scene_tap(from, kind, bytes, len);
+    if ((from->host->at != PEER && host_of(&from->remote)->at != PEER) || --packets_left != 0)
+        return;
+    /* The world shows a tap the bytes inside the segment that it is about to queue. */
+    struct segment *g = (struct segment *)((uintptr_t)bytes - offsetof(struct segment, bytes));
+    const bool is_first = kind == SEG_SYN || kind == SEG_ACCEPTED;
+
+    world_tell("that packet is lost");
+    g->due_us += is_first ? SECOND : RETRANSMIT_US + 2 * sock_delay_us(from);
+}
+
+void compare_lose_packet(int nth)
+{
+    if (scene_tap == NULL) {
+        scene_tap = w.tap;
+        w.tap = count_packet;
+    }
+    packets_left = nth;
 }

@@ -23,6 +23,7 @@
 #define RIVAL (HOLDER + 4) /* the holders are the hosts before this one */
 #define BREAK_US (2 * SECOND)
 #define HOLDER_RATE 400000 /* bytes/s */
+#define LOSSES 8           /* runs with one lost packet */
 #define PAIRS 6            /* runs with two disturbances */
 
 /* In memory that a run's process shares with the scene's. */
@@ -39,6 +40,7 @@ static char command[40];
 static struct task *running; /* the command; NULL: there is none */
 static enum cli_exit status;
 static int64_t end_us;
+static int lost_packet;
 
 /* ---- commands -------------------------------------------------------------------------------- */
 
@@ -166,6 +168,11 @@ static void only_download(void)
     configs[PEER].only_downloads = true;
 }
 
+static void lose_packet(void)
+{
+    compare_lose_packet(lost_packet);
+}
+
 /* ---- events ---------------------------------------------------------------------------------- */
 
 static void pause_and_resume(void)
@@ -254,7 +261,7 @@ static void restart_server(void)
 static const struct disturbance {
     const char *name;
     int delay_s;           /* the most seconds that it may cost */
-    void (*setting)(void); /* changes the peer's configuration */
+    void (*setting)(void); /* is called before the peer starts */
     void (*event)(void);   /* happens at a random moment of the download */
     const char *request;   /* the last byte of a response to this request stalls */
     int64_t stall_us;
@@ -284,6 +291,7 @@ static const struct disturbance {
     {"a companion without its end", 12, .request = "GET Companion", .stall_us = HOUR},
 };
 
+static const struct disturbance loss = {"a lost packet", 1, .setting = lose_packet};
 static const struct disturbance nothing = {.name = "nothing"};
 
 /* ---- one run --------------------------------------------------------------------------------- */
@@ -366,6 +374,7 @@ static void compare_run(const struct disturbance *first, const struct disturbanc
         plain->took_us + spread_us + (first->delay_s + second->delay_s) * SECOND;
     struct buf files, plain_files;
 
+    lost_packet = seeded_between(1, 100);
     run_in_copy(first, second, plain->took_us * seeded_between(1, 99) / 100, out);
     buf_init(&files, SIZE_MAX);
     buf_init(&plain_files, SIZE_MAX);
@@ -431,6 +440,8 @@ static void scene(void)
     EXPECT(scene_has(outcomes[0].files, "rfc12.txt"));
     for (int i = 0; i < COUNT(disturbances); i++)
         compare_run(&disturbances[i], &nothing, &outcomes[0], &outcomes[1]);
+    for (int n = 0; n < LOSSES; n++)
+        compare_run(&loss, &nothing, &outcomes[0], &outcomes[1]);
     for (int n = 0; n < PAIRS; n++) {
         const struct disturbance *first = &disturbances[seeded_between(0, COUNT(disturbances) - 1)];
         const struct disturbance *second =

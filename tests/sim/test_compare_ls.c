@@ -149,11 +149,14 @@ static void compare_ls(int near)
 {
     struct question q = draw_question(near);
     struct listing printed = {.question = &q}, plain = {.question = &q};
+    const int lost = seeded_chance(50) ? seeded_between(1, 60) : 0;
 
-    seeded_step("ls %s", q.pattern);
+    seeded_step("ls %s, which loses packet %d", q.pattern, lost);
     set_delays(1500);
+    compare_lose_packet(lost);
     const json_t *entries = run_ls(&q);
 
+    compare_lose_packet(0);
     set_delays(0);
     buf_init(&printed.lines, SIZE_MAX);
     buf_init(&plain.lines, SIZE_MAX);
