@@ -17,7 +17,7 @@
 
 #define STEPS 30
 #define RFCS 24
-#define VISITOR LAST_HOLDER /* the script plays this host's peer */
+#define RENAMED LAST_HOLDER /* the script registers for this host's peer */
 /* The view keeps an expiry time that differs less, since the server rounds TTLs. */
 #define TTL_JITTER_US (3 * SECOND / 2)
 
@@ -172,7 +172,7 @@ static void type(int host, const char *command)
 
 static int draw_holder(void)
 {
-    return seeded_between(HOLDER, VISITOR - 1);
+    return seeded_between(HOLDER, RENAMED - 1);
 }
 
 static void type_range(int host, const char *verb)
@@ -201,8 +201,8 @@ static void steer_downloads(void)
 static void change_rfc(void)
 {
     const int rfc = seeded_between(1, RFCS), edition = seeded_between(0, 2);
-    const int first = seeded_between(PEER, VISITOR - 1);
-    const int last = seeded_chance(50) ? first : VISITOR - 1;
+    const int first = seeded_between(PEER, LAST_HOLDER);
+    const int last = seeded_chance(50) ? first : LAST_HOLDER;
 
     seeded_step("hosts %d-%d get edition %d of RFC %d", first, last, edition, rfc);
     for (int host = first; host <= last; host++) {
@@ -227,15 +227,18 @@ static void change_network(void)
     w.cut[PEER][host] = w.cut[host][PEER] = is_cut;
 }
 
-/* Only a played peer can change its name. */
-static void visit(void)
+/* The holder may change its name but keep its id, or the reverse. */
+static void register_renamed(void)
 {
     static char cookie[64];
-    const int name = seeded_between(1, 3), port = PEER_PORT + seeded_between(0, 1);
+    const int name = seeded_between(1, 2);
 
-    seeded_step("a visitor registers as 'desk %d' at port %d", name, port);
+    if (seeded_chance(40))
+        cookie[0] = '\0';
+    seeded_step("host %d registers as 'desk %d', %s", RENAMED, name,
+                cookie[0] == '\0' ? "with a new id" : "with the same id");
     const char *response = scene_ask(
-        VISITOR, SERVER, "REGISTER" V1 "Host: desk %d\r\nPort: %d\r\n%s", name, port, cookie);
+        RENAMED, SERVER, "REGISTER" V1 "Host: desk %d\r\nPort: %d\r\n%s", name, PEER_PORT, cookie);
 
     (void)snprintf(cookie, sizeof(cookie), "Cookie: %s\r\n",
                    scene_word_after(response, "Cookie: "));
@@ -317,12 +320,14 @@ static void start_programs(void)
     shelf_bytes = 10000;
     shelves_draw(HOLDER, RFCS);
     compare_start_server();
-    for (int host = HOLDER; host < VISITOR; host++) {
+    for (int host = HOLDER; host < RENAMED; host++) {
         w.host[host].is_firewalled = seeded_chance(15);
         peers[host] = scene_join(host, (struct peer_config){.compress = seeded_chance(20)
                                                                             ? PEER_COMPRESS_ALWAYS
                                                                             : PEER_COMPRESS_NEVER});
     }
+    peers[RENAMED] = scene_start_peer(RENAMED, (struct peer_config){.is_manual = true});
+    register_renamed();
     compare_frozen(create_views);
     peers[PEER] = scene_join(PEER, (struct peer_config){.on_event = on_event});
 }
@@ -338,7 +343,7 @@ static void scene(void)
                                             change_registration,
                                             change_registration,
                                             change_network,
-                                            visit,
+                                            register_renamed,
                                             choose_peer};
     const int last = (int)(sizeof(changes) / sizeof(changes[0])) - 1;
 
@@ -346,7 +351,7 @@ static void scene(void)
     compare_library_sizes(compare_server_lists());
     peer_watch(peers[PEER]);
     type(PEER, "pquery; rfcquery");
-    for (int host = HOLDER; host < VISITOR; host++)
+    for (int host = HOLDER; host <= RENAMED; host++)
         type(host, seeded_chance(50) ? "limit up 3k" : "limit up 20k");
     for (int step = 0; step < STEPS; step++) {
         changes[seeded_between(0, last)]();

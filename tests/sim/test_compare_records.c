@@ -249,7 +249,7 @@ static void await_second(void)
 static void play_tethered_peer(void)
 {
     char cookie[64] = "";
-    struct sock *tether = NULL;
+    struct sock *tether = NULL, *port = NULL;
 
     for (int step = 0; step < TETHER_STEPS; step++) {
         const char *tunnel = seeded_chance(50) ? "Tunnel: yes\r\n" : "";
@@ -260,6 +260,8 @@ static void play_tethered_peer(void)
         tether = NULL;
         if (kind == 0) {
             seeded_step("another peer registers%s", tunnel[0] != '\0' ? " for tunnels" : "");
+            if (port == NULL)
+                port = scene_listen_at(CLIENT, 5000, NULL);
             const char *response = scene_ask(
                 CLIENT, SERVER, "REGISTER" V1 "Port: 5000\r\nNonce: 1\r\n%s%s", cookie, tunnel);
 
@@ -271,7 +273,10 @@ static void play_tethered_peer(void)
             scene_send(tether, "KEEP-ALIVE" V1 "Nonce: 1\r\n%s%s\r\n", cookie, tunnel);
             expect_status(scene_receive(tether), 200);
         } else {
-            seeded_step("it stays away");
+            seeded_step("it crashes");
+            if (port != NULL)
+                sock_close(port);
+            port = NULL;
             scene_sleep(MINUTE);
         }
         compare_server_dashboard();
