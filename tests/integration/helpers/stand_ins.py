@@ -1,4 +1,5 @@
 """Clients, servers and a clock that a test controls, for the scripts that source refusals.sh."""
+import collections
 import contextlib
 import ctypes
 import fnmatch
@@ -21,6 +22,7 @@ from tunnel_wire import PATIENCE_S, kept, running
 KIB, MIB = 1 << 10, 1 << 20
 PORT = 65423
 STEPS = []
+REQUESTS = collections.deque(maxlen=30)  # the last ones that the stand-ins of a step have received
 
 
 def step(function):
@@ -38,17 +40,28 @@ def add_ipv6(device, *hosts):
         subprocess.run(["ip", "addr", "replace", f"{host}/64", "dev", device, "nodad"], check=True)
 
 
+def show_evidence(name):
+    """Prints what the programs of a failed step have said and sent. Keeps their logs from being overwritten."""
+    for path in Path("command.err"), Path("program.err"):
+        if path.exists():
+            print(f"--- {path}", *path.read_text(errors="replace").splitlines()[-30:], sep="\n")
+            path.rename(f"{name}.{path.stem}.txt")
+    print("--- the last requests to stand-ins", *list(REQUESTS), sep="\n", flush=True)
+
+
 def run_steps():
     status = 0
     for function in STEPS:
         if not fnmatch.fnmatchcase(function.__name__, os.environ.get("CASE") or "*"):
             continue
         began = time.monotonic()
+        REQUESTS.clear()
         try:
             function()
             print(f"{function.__name__}: {time.monotonic() - began:.1f} s", flush=True)
         except Exception:
             print(f"FAILED: {function.__name__}", traceback.format_exc(), sep="\n", flush=True)
+            show_evidence(function.__name__)
             status = 1
     sys.exit(status)
 
@@ -168,6 +181,7 @@ class StandIn:
             request = Message(io.BytesIO(head))
             request.to = link.getsockname()[0]
             self.requests.append(request)
+            REQUESTS.append(f"{time.monotonic():.3f} s, port {self.port}: {request.first} {request.fields!s:.300}")
             fitting = (answer for start, answer in self.answers.items() if request.first.startswith(start))
             answer = next(fitting, reply(status=404))
             if callable(answer):
