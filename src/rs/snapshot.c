@@ -15,6 +15,7 @@
 #include <string.h>
 
 #define NO_ROW UINT32_MAX
+#define OUTSIDERS_US (60 * CLOCK_US_PER_S) /* a refused peer tries again within this time */
 
 struct rs_view {
     void (*news)(void *arg);
@@ -211,6 +212,12 @@ static void sample_locked(struct rs_view *v, int64_t now_us)
     h->sample[h->count - 1] = s->requests[SNAP_REQUEST_REGISTER] - v->registrations_before;
 }
 
+static int64_t count_outsiders(const struct rs *rs)
+{
+    return STATS_GET(&rs->stats, handshakes_failed_total) +
+           STATS_GET(&rs->stats, outsiders_refused_total);
+}
+
 static void read_counters(const struct rs *rs, struct snap_rs_status *s)
 {
     s->requests[SNAP_REQUEST_REGISTER] = STATS_GET(&rs->stats, register_total);
@@ -235,6 +242,7 @@ static void watch(struct rs *rs, struct rs_view *v)
     read_counters(rs, s); /* the baseline for the rates: earlier requests do not count */
     memcpy(v->sampled, s->requests, sizeof(v->sampled));
     v->sampled_errors = s->errors;
+    v->outsiders = count_outsiders(rs);
     const bool is_first_hour = clock_mono_us() - rs->started_us < 3600 * CLOCK_US_PER_S;
     v->registrations_before = is_first_hour ? 0 : s->requests[SNAP_REQUEST_REGISTER];
     v->second_us = v->minute_us = clock_mono_us();
@@ -243,16 +251,21 @@ static void watch(struct rs *rs, struct rs_view *v)
     lock_release(&v->lock);
 }
 
-/* Logs the clients that had a wrong key or none, at most once per minute. */
-static void log_outsiders_locked(const struct rs *rs, struct rs_view *v, int64_t now_us)
+/*
+ * Reports clients that have a wrong key or none. The log gets a line at most once per OUTSIDERS_US,
+ * and the notice stays until no client has been refused for that long.
+ */
+static void report_outsiders_locked(const struct rs *rs, struct rs_view *v, int64_t now_us)
 {
-    const int64_t total = STATS_GET(&rs->stats, handshakes_failed_total) +
-                          STATS_GET(&rs->stats, outsiders_refused_total);
+    struct shared_text **notice = &v->board.content.peer.rs_error;
     char line[100];
-    if (total == v->outsiders || now_us < v->outsiders_due_us || !net_keys_are_used())
+    if (now_us < v->outsiders_due_us || !net_keys_are_used())
         return;
-    const long long count = take_increase(&v->outsiders, total);
-    v->outsiders_due_us = now_us + 60 * CLOCK_US_PER_S;
+    const long long count = take_increase(&v->outsiders, count_outsiders(rs));
+    set_text(notice, count > 0 ? "a client has a wrong or missing network key" : "");
+    if (count == 0)
+        return;
+    v->outsiders_due_us = now_us + OUTSIDERS_US;
     snprintf(line, sizeof(line), "refused %lld connection%s with a wrong or missing network key",
              count, count == 1 ? "" : "s");
     snap_board_log(&v->board, SNAP_WARN, clock_wall_s(), slice_of(line));
@@ -272,7 +285,7 @@ static void status_locked(struct rs *rs, struct rs_view *v, uint64_t store_bytes
     s->known = (size_t)STATS_GET(&rs->stats, peers_known);
     s->store_bytes = store_bytes;
     sample_locked(v, clock_mono_us());
-    log_outsiders_locked(rs, v, clock_mono_us());
+    report_outsiders_locked(rs, v, clock_mono_us());
     snap_board_touch(&v->board);
 }
 
