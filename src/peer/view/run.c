@@ -49,7 +49,7 @@ void view_begin_run_locked(struct peer_view *v, int64_t start_us)
     if (view_is_running(v) && !v->is_summarised)
         return;
     number_set_fini(&v->dequeued);
-    v->is_summarised = false;
+    v->is_summarised = v->is_logged = false;
     v->board.content.peer.run_end_us = 0;
     set_start_locked(v, start_us);
 }
@@ -101,9 +101,9 @@ bool peer_view_summarise(struct peer_view *v, struct peer_event *complete)
 {
     const struct snap_peer_status *s = &v->board.content.peer;
     lock_acquire(&v->lock);
-    const bool is_over = !has_unfinished(v);
+    bool is_due = !has_unfinished(v);
     /* A view that had no screen for a long time has missed some downloads. */
-    if (is_over && has_results(v, complete) && (size_t)v->run_done >= complete->files) {
+    if (is_due && has_results(v, complete) && (size_t)v->run_done >= complete->files) {
         /* The command may count a download as cancelled that a later command has restored. */
         const bool is_part = (size_t)v->run_done > complete->files;
         complete->files = (size_t)v->run_done;
@@ -112,7 +112,10 @@ bool peer_view_summarise(struct peer_view *v, struct peer_event *complete)
         complete->bytes = s->bytes;
         complete->own_us = view_run_end_us(v) - s->run_start_us;
         complete->ok = (complete->ok || is_part) && complete->failed + complete->cancelled == 0;
+        /* Several commands may end together. Each adds only what it has found about local copies. */
+        is_due = !v->is_logged || complete->voted + complete->replaced + complete->differing > 0;
+        v->is_logged = true;
     }
     lock_release(&v->lock);
-    return is_over;
+    return is_due;
 }

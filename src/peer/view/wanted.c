@@ -66,7 +66,10 @@ static void queue(struct peer_view *v, const struct numbers *wanted,
     }
     for (struct holder_row *h = v->holders; h != NULL; h = h->hh.next)
         h->is_silent = false;
+    v->is_stalled = false;
     for (size_t i = 0; i < count; i++) {
+        if (list[i].wait == SCHED_WAIT_RETURN || list[i].wait == SCHED_WAIT_LIBRARY)
+            v->is_stalled = true;
         view_queue_locked(v, list[i].rfc, listed_us);
         view_explain_locked(v, &list[i], &place);
     }

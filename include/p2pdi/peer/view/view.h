@@ -25,7 +25,8 @@ void peer_view_free(struct peer_view *v);
 void peer_view_on_event(struct peer_view *v, const struct peer_event *ev);
 /*
  * Rewrites a PEER_EV_COMPLETE, which the view has already received, so that it describes the same
- * downloads as the summary line on the screen. Returns false if some of those have yet to end.
+ * downloads as the summary line on the screen. Returns false if the event must not be logged, because some of
+ * those have yet to end, or because the log has their summary already.
  */
 bool peer_view_summarise(struct peer_view *v, struct peer_event *complete);
 void peer_view_on_queue(struct peer_view *v);
