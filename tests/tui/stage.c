@@ -37,7 +37,7 @@ static bool is_digit(char c)
 /* Does the text begin with the pattern? */
 static bool begins_with(const char *text, const char *pattern) /* NOLINT(misc-no-recursion) */
 {
-    for (; *pattern != '\0'; pattern++) {
+    for (; *pattern != '\0' && *pattern != '|'; pattern++) {
         if (*pattern == '*') {
             for (size_t i = 0; i <= strcspn(text, "\n"); i++)
                 if (begins_with(text + i, pattern + 1))
@@ -62,7 +62,7 @@ static bool begins_with(const char *text, const char *pattern) /* NOLINT(misc-no
     return !is_digit(pattern[-1]) || !is_digit(*text);
 }
 
-static bool contains(const char *text, const char *pattern)
+static bool contains_first(const char *text, const char *pattern)
 {
     for (const char *at = text; *at != '\0'; at++) {
         if (begins_with(at, pattern))
@@ -71,6 +71,16 @@ static bool contains(const char *text, const char *pattern)
             at += strspn(at + 1, "0123456789.");
     }
     return false;
+}
+
+static bool contains(const char *text, const char *pattern)
+{
+    while (!contains_first(text, pattern)) {
+        pattern = strchr(pattern, '|');
+        if (pattern++ == NULL)
+            return false;
+    }
+    return true;
 }
 
 /* ---- steps ----------------------------------------------------------------------------------- */
@@ -88,21 +98,40 @@ static void read_all(void)
             continue;
 }
 
-static bool is_as_expected(struct vt *v, void *arg)
+struct vt *stage_screen(enum actor actor)
+{
+    return is_running(actor) ? &actors[actor].vt : NULL;
+}
+
+bool stage_shows(enum actor actor, const char *pattern)
 {
     static char screen[ROWS * VT_LINE + 1];
-    const struct stage_step *s = arg;
+    struct vt *v = &actors[actor].vt;
     char *end = screen;
 
     read_all();
-    for (int y = 0; y < ROWS; y++) {
+    for (int y = 0; y < v->rows; y++) {
         vt_row(v, y, end);
         end = stpcpy(strchr(end, '\0'), "\n");
     }
-    if (contains(screen, s->text))
+    return contains(screen, pattern);
+}
+
+static bool is_as_expected(struct vt *v, void *arg)
+{
+    const struct stage_step *s = arg;
+
+    (void)v;
+    if (stage_shows(s->actor, s->text))
         return s->verb != MISS;
     if (s->verb == SOON)
         steering->now_us += CLOCK_US_PER_MS;
+    if (s->verb == HURRY) /* the screen's thread may itself be waiting for a slow link */
+        steering->now_us += 10 * CLOCK_US_PER_MS;
+    if (s->verb == HURRY && steering->looks[s->actor] >= actors[s->actor].looks_due) {
+        steering->now_us += CLOCK_US_PER_S / 4;
+        actors[s->actor].looks_due = steering->looks[s->actor] + 2;
+    }
     return s->verb == MISS;
 }
 
@@ -128,7 +157,8 @@ static void set_clock(int64_t at_us)
         steering->now_us = at_us;
     for (size_t i = 0; i < STEERED_SCREENS; i++)
         actors[i].looks_due = steering->looks[i] + 2; /* the first is drawn before the second */
-    vt_wait_for(&actors[SERVER].vt, "a look of each screen", have_all_looked, NULL);
+    vt_wait_for(&actors[is_running(SERVER) ? SERVER : TAKER].vt, "a look of each screen",
+                have_all_looked, NULL);
 }
 
 static void start(enum actor actor, const char *options)
@@ -151,6 +181,14 @@ static void start(enum actor actor, const char *options)
     actors[actor].port = (uint16_t)strtoul(port, NULL, 10);
     if (actor == SERVER)
         program_address(v, "RS");
+}
+
+/* An orderly end would need a clock that runs. */
+static void end(size_t actor)
+{
+    kill(actors[actor].vt.child, SIGKILL);
+    vt_stop(&actors[actor].vt);
+    actors[actor].vt.screen = NULL;
 }
 
 struct addr stage_address(enum actor actor)
@@ -191,7 +229,8 @@ static void take_step(struct stage_step s)
     case SEE:
     case MISS:
     case SOON:
-        v->has_stopped_clock = s.verb != SOON;
+    case HURRY:
+        v->has_stopped_clock = s.verb == SEE || s.verb == MISS;
         vt_wait_for(v, s.text, is_as_expected, &s);
         break;
     case METRIC:
@@ -203,6 +242,12 @@ static void take_step(struct stage_step s)
     case FREEZE:
         vt_freeze(v);
         actors[s.actor].is_frozen = true;
+        break;
+    case KILL:
+        end(s.actor);
+        break;
+    case FULL_DISK:
+        steering->is_disk_full = true;
         break;
     case WALL:
         steering->closed_port = actors[s.actor].port;
@@ -244,18 +289,16 @@ int stage_setup(void **state)
     steering->wall_ahead_s = (clock_wall_s() / DAY_S + 1) * DAY_S + DAY_S / 2 - START_S;
     steering->closed_port = 0;
     steering->disk_busy_us = 0;
+    steering->is_disk_full = false;
     setenv("P2PDI_TIMEOUT_FACTOR", "20", 1); /* a request in flight outlasts a jump of the clock */
     return programs_prepare(state);
 }
 
-/* An orderly end would need a clock that runs. */
 int stage_teardown(void **state)
 {
     (void)state;
     for (size_t i = 0; i < STEERED_SCREENS; i++)
-        if (is_running(i)) {
-            kill(actors[i].vt.child, SIGKILL);
-            vt_stop(&actors[i].vt);
-        }
+        if (is_running(i))
+            end(i);
     return 0;
 }

@@ -24,6 +24,7 @@ WRAP(clock_wall_s);
 WRAP(host_cond_wait);
 WRAP(system_poll);
 WRAP(poller_wait);
+WRAP(library_part_append);
 WRAP(library_part_verify);
 int real_connect(int fd, const struct sockaddr *to, socklen_t len) __asm__("__real_connect");
 int steered_connect(int fd, const struct sockaddr *to, socklen_t len) __asm__("__wrap_connect");
@@ -86,6 +87,11 @@ int steered_connect(int fd, const struct sockaddr *to, socklen_t len)
         return -1;
     }
     return real_connect(fd, to, len);
+}
+
+enum di_err steered_library_part_append(struct library_part *p, const void *bytes, size_t len)
+{
+    return steering->is_disk_full ? DI_NO_SPACE : real_library_part_append(p, bytes, len);
 }
 
 enum di_err steered_library_part_verify(struct library_part *p)

@@ -7,6 +7,7 @@
 #define TESTS_TUI_STEERED_H
 
 #include <stdatomic.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 #define STEERED_SCREENS 4
@@ -24,6 +25,7 @@ struct steering {
     _Atomic(int64_t) wall_ahead_s; /* so far the time of day is ahead of now_us */
     _Atomic(int) closed_port;      /* connections to it are refused */
     _Atomic(int64_t) disk_busy_us; /* see DISK in stage.h */
+    _Atomic(bool) is_disk_full;    /* see FULL_DISK in stage.h */
     _Atomic(int) downloads;        /* how many have got their last byte */
     _Atomic(int) downloads_max;    /* later ones do not end until this rises */
     /* Counts the snapshots of the dashboard that has this index in $STEERED_SCREEN. */

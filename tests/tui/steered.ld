@@ -1,3 +1,3 @@
 -Wl,--wrap=clock_mono_us,--wrap=clock_wall_us,--wrap=clock_wall_s
 -Wl,--wrap=host_cond_wait,--wrap=system_poll,--wrap=poller_wait
--Wl,--wrap=tui_run,--wrap=connect,--wrap=library_part_verify
+-Wl,--wrap=tui_run,--wrap=connect,--wrap=library_part_append,--wrap=library_part_verify

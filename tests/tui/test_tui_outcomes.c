@@ -1,0 +1,168 @@
+/* What a peer's dashboard reports after an undo, a failure, a mistake and the end of an outage. */
+/* ld: @tests/tui/steered.ld */
+#include "../support/test.h"
+
+#include "stage.h"
+
+#include <stdlib.h>
+
+/* Starts a server, a holder with three RFCs of 50 kB, and a taker that knows them. */
+static void start_network(void)
+{
+    for (int rfc = 90001; rfc <= 90003; rfc++)
+        stage_document(HOLDER, rfc, 50000);
+    stage_play((const struct stage_step[]){
+        {SERVER, START, ""},
+        {HOLDER, START, "--manual --compress never"},
+        {HOLDER, PRESS, "rK"},
+        {HOLDER, SEE, "3 here"},
+        {HOLDER, SEE, "registration renewed"},
+        {TAKER, START, "--manual --compress never"},
+        {TAKER, PRESS, "rKpi"},
+        {TAKER, SEE, "1 of 1 peer answered"},
+        {AT(1)},
+        {0},
+    });
+}
+
+STAGE_TEST(a_restored_download_counts_in_the_one_summary_at_the_end)
+{
+    start_network();
+    stage_play((const struct stage_step[]){
+        {TAKER, PRESS, "P:get 90001-90003" ENTER},
+        {TAKER, SEE, " 0 of 3 · 150 kB left"},
+        {TAKER, PRESS, "x"},
+        {TAKER, SEE, " 0 of 2 · 1 cancelled "},
+        {TAKER, PRESS, "d"},
+        {TAKER, SEE, " 0 of 3 · *150 kB left"},
+        {TAKER, PRESS, "P"},
+        {TAKER, SOON, " 3 files, 150 kB, in "},
+        {TAKER, SEE, " 3 of 3 done · 150 kB in "},
+        {TAKER, MISS, "1 file,|2 files,|not complete|1 cancelled|I 3 files*\n* I 3 files"},
+        {0},
+    });
+}
+
+STAGE_TEST(downloads_that_are_cancelled_before_they_begin_have_a_summary)
+{
+    start_network();
+    stage_play((const struct stage_step[]){
+        {TAKER, PRESS, ":get 90001" ENTER},
+        {TAKER, SOON, " 1 of 1 done "},
+        {AT(2)},
+        {TAKER, PRESS, "P:get 90002 90003" ENTER},
+        {TAKER, SEE, " 0 of 2 "},
+        {TAKER, PRESS, "X"},
+        {TAKER, SEE, " 0 done, 2 cancelled ─"},
+        {0},
+    });
+}
+
+/* The order in which the peers are asked varies, so the taker asks for several RFCs. */
+STAGE_TEST(a_failed_row_names_the_peer_that_has_refused)
+{
+    start_network();
+    stage_document(OTHER, 90004, 1000);
+    stage_play((const struct stage_step[]){
+        {OTHER, START, "--manual"},
+        {OTHER, PRESS, "rK"},
+        {OTHER, SEE, "registration renewed"},
+        {TAKER, PRESS, "p"},
+        {TAKER, SEE, "2 peers are active"},
+        {HOLDER, KILL, ""},
+        {TAKER, PRESS, ":get 7001 7002 7003" ENTER},
+        {TAKER, HURRY, " 0 of 3 done · 3 failed "},
+        {TAKER, SEE, " 7001 *refused peer 1 "},
+        {TAKER, MISS, "refused peer 3 "},
+        {0},
+    });
+}
+
+STAGE_TEST(the_size_of_the_queue_outlasts_its_holder)
+{
+    start_network();
+    stage_play((const struct stage_step[]){
+        {TAKER, PRESS, "P:get 90001-90003" ENTER},
+        {TAKER, SEE, "90003 Sample paused * 50 kB"},
+        {HOLDER, PRESS, "L"},
+        {HOLDER, SEE, "LEAVE 200 OK"},
+        {TAKER, PRESS, "p"},
+        {TAKER, SEE, "(0 known, 0 here)"},
+        {AT(5)},
+        {TAKER, MISS, "○ 9|◐ 9"},
+        {AT(10)},
+        {TAKER, SEE, " 0 of 3 · 150 kB left"},
+        {0},
+    });
+}
+
+STAGE_TEST(a_download_ends_with_its_success_although_a_peer_is_dead)
+{
+    start_network();
+    stage_play((const struct stage_step[]){
+        {OTHER, START, "--manual"},
+        {OTHER, PRESS, "rK"},
+        {OTHER, SEE, "registration renewed"},
+        {OTHER, KILL, ""},
+        {AT(30)},
+        {SERVER, HURRY, " 1 dead "},
+        {TAKER, PRESS, "D"},
+        {TAKER, SOON, "\n3 files, 150 kB, in "},
+        {TAKER, PRESS, "K"},
+        {TAKER, SEE, "\nregistration renewed"},
+        {TAKER, MISS, "dead peer|problem"},
+        {0},
+    });
+}
+
+STAGE_TEST(the_end_of_an_outage_is_not_a_problem)
+{
+    start_network();
+    stage_play((const struct stage_step[]){
+        {SERVER, KILL, ""},
+        {TAKER, PRESS, "p"},
+        {TAKER, SEE, "RS not responding"},
+        {TAKER, SEE, "4 Log 1 problem "},
+        {SERVER, START, "--listen $RS"},
+        {TAKER, PRESS, "p3"},
+        {TAKER, SEE, " I the registration server is responding again"},
+        {TAKER, SEE, "4 Log 1 problem "},
+        {TAKER, MISS, "RS not responding|\n127.0.0.1:*: connection refused"},
+        {0},
+    });
+}
+
+STAGE_TEST(hints_name_the_keys)
+{
+    start_network();
+    stage_play((const struct stage_step[]){
+        {TAKER, PRESS, ":get 7001" ENTER},
+        {TAKER, SOON, "try: press 2 and then \\ to search"},
+        {TAKER, PRESS, ":rfcquery 9" ENTER},
+        {TAKER, SOON, "unknown peer '9'*try: press p "},
+        {TAKER, PRESS, "LK"},
+        {TAKER, SOON, "try: press r to register"},
+        {HOLDER, KILL, ""},
+        {TAKER, PRESS, "i"},
+        {TAKER, SOON, "try: press p to refresh the peer list, in"},
+        {0},
+    });
+}
+
+STAGE_TEST(a_name_that_does_not_resolve_is_shown_as_typed)
+{
+    struct vt v;
+
+    steering->now_us = 0; /* this test needs no stopped clock */
+    unsetenv("STEERED_SCREEN");
+    program_run(&v, 24, 120, "peer --rs teachr.invalid --share $DIR/a --state $DIR/a-state" LOCAL);
+    vt_wait(&v, " RS teachr.invalid ");
+    vt_send(&v, "S");
+    vt_wait(&v, "cannot open the server's dashboard: teachr.invalid:65423 does not resolve");
+    program_quit(&v);
+}
+
+int main(int argc, char **argv)
+{
+    return steered_main(argc, argv);
+}
