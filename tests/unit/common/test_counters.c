@@ -2,6 +2,7 @@
 /* ld: -Wl,--wrap=clock_mono_us */
 #include "../../support/test.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "p2pdi/common/base/clock.h"
@@ -64,9 +65,13 @@ TEST(text_has_help_type_and_value_of_each)
 {
     struct stats_counters s = {0};
     struct buf out;
+    char line[128];
     size_t names = 0, lines = 0;
 
     buf_init(&out, 1u << 16);
+#define X(name, kind, help) STATS_SET(&s, name, 1000 + (int64_t)names++);
+    STATS_MAP(X)
+#undef X
     STATS_SET(&s, peers_active, 5);
     STATS_SET(&s, bytes_sent_total, INT64_MAX);
     stats_format_prometheus(&out, &s, "rs");
@@ -78,8 +83,11 @@ TEST(text_has_help_type_and_value_of_each)
     assert_non_null(strstr(text, "# HELP p2pdi_peers_active Peers currently active\n"
                                  "# TYPE p2pdi_peers_active gauge\n"
                                  "p2pdi_peers_active{role=\"rs\"} 5\n"));
-    assert_non_null(strstr(text, "\np2pdi_bytes_sent_total{role=\"rs\"} 9223372036854775807\n"));
-#define X(name, kind, help) names++;
+#define X(name, kind, help)                                                                        \
+    snprintf(line, sizeof(line), "\np2pdi_" #name "{role=\"rs\"} %lld\n",                          \
+             (long long)STATS_GET(&s, name));                                                      \
+    if (strstr(text, line) == NULL || strstr(text, "# HELP p2pdi_" #name " " help "\n") == NULL)   \
+        fail_msg("the metric " #name " is missing or wrong");
     STATS_MAP(X)
 #undef X
     for (const char *c = text; *c != '\0'; c++)
