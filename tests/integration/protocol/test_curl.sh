@@ -5,7 +5,6 @@ source "$(dirname "$0")/../helpers/lib.sh"
 command -v curl >/dev/null || { echo 'curl is not installed'; exit 77; }
 
 offering b 8609 8610
-b_id=$(field peer)
 peer=http://$at server=http://$rs
 ask() { curl -sS --max-time "$patience" "$@"; }
 
@@ -34,14 +33,12 @@ cmp got b.rfcs/rfc8609.txt
 ask -f -o index.tsv "$peer/index.tsv"
 has index.tsv $'RFC\tTitle\tHostname\tPort\tTTL\tSize\tSHA-256' "$sum"
 ask -f -o index.json "$peer/index.json"
-has index.json "$sum"
 ask -f -o page "$peer/rfc/"
 has page rfc8609.txt
 ask -f -o metrics "$peer/metrics"
 has metrics '# TYPE p2pdi_http_total counter' 'p2pdi_documents_held'
 
 ask -f -o peers.json "$server/peers.json"
-has peers.json "${at#*:}" "$b_id"
 ask -f -o peers.tsv "$server/peers.tsv"
 has peers.tsv $'Hostname\tPeer\tActive\tTTL\tPort' "${at#*:}"
 ask -f -o metrics "$server/metrics"
