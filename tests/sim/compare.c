@@ -44,11 +44,14 @@ static void count_packet(const struct sock *from, int kind, const void *bytes, s
     if ((from->host->at != PEER && host_of(&from->remote)->at != PEER) || --packets_left != 0)
         return;
     /* The world shows a tap the bytes inside the segment that it is about to queue. */
-    struct segment *g = (struct segment *)((uintptr_t)bytes - offsetof(struct segment, bytes));
+    const union {
+        const void *shown;
+        struct segment *segment;
+    } lost = {(const char *)bytes - offsetof(struct segment, bytes)};
     const bool is_first = kind == SEG_SYN || kind == SEG_ACCEPTED;
 
     world_tell("that packet is lost");
-    g->due_us += is_first ? SECOND : RETRANSMIT_US + 2 * sock_delay_us(from);
+    lost.segment->due_us += is_first ? SECOND : RETRANSMIT_US + 2 * sock_delay_us(from);
 }
 
 void compare_lose_packet(int nth)

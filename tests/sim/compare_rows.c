@@ -106,10 +106,12 @@ void compare_start_server(void)
 
 static const struct snap_record *find_record(const struct rows *records, uint32_t peer)
 {
-    for (size_t i = 0; i < records->count; i++)
-        if (((const struct snap_record *)rows_at(records, i))->peer == peer)
-            return rows_at(records, i);
-    return NULL;
+    size_t i = 0;
+
+    while (i < records->count && ((const struct snap_record *)rows_at(records, i))->peer != peer)
+        i++;
+    EXPECT(i < records->count);
+    return rows_at(records, i);
 }
 
 static void compare_records(void)
@@ -120,6 +122,7 @@ static void compare_records(void)
     rs_snapshot_end(rs);
     struct snapshot *fresh = must(rs_snapshot(rs));
     const struct rows *records = &fresh->content.records;
+    int64_t active = 0;
 
     EXPECT(seeded_same_number("the number of records", (int64_t)updated->content.records.count,
                               (int64_t)records->count));
@@ -127,9 +130,13 @@ static void compare_records(void)
         const struct snap_record *plain = rows_at(records, i);
         const struct snap_record *shown = find_record(&updated->content.records, plain->peer);
 
-        EXPECT(shown != NULL);
         compare_row("records", &snap_record_type, shown, plain);
+        if (plain->active)
+            active++;
     }
+    EXPECT(seeded_same_number("active", (int64_t)updated->content.rs.active, active));
+    EXPECT(
+        seeded_same_number("known", (int64_t)updated->content.rs.known, (int64_t)records->count));
     snapshot_unref(updated);
     snapshot_unref(fresh);
 }
