@@ -3,6 +3,7 @@
 
 #include <stddef.h>
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
 #define RETRANSMIT_US (200 * MS)
@@ -44,14 +45,13 @@ static void count_packet(const struct sock *from, int kind, const void *bytes, s
     if ((from->host->at != PEER && host_of(&from->remote)->at != PEER) || --packets_left != 0)
         return;
     /* The world shows a tap the bytes inside the segment that it is about to queue. */
-    const union {
-        const void *shown;
-        struct segment *segment;
-    } lost = {(const char *)bytes - offsetof(struct segment, bytes)};
+    const char *start = (const char *)bytes - offsetof(struct segment, bytes);
+    struct segment *lost = NULL;
     const bool is_first = kind == SEG_SYN || kind == SEG_ACCEPTED;
 
+    memcpy(&lost, &start, sizeof(start)); /* the segment itself is not constant */
     world_tell("that packet is lost");
-    lost.segment->due_us += is_first ? SECOND : RETRANSMIT_US + 2 * sock_delay_us(from);
+    lost->due_us += is_first ? SECOND : RETRANSMIT_US + 2 * sock_delay_us(from);
 }
 
 void compare_lose_packet(int nth)

@@ -16,6 +16,7 @@
 #define STEPS 6
 
 static bool is_slow[WEEK_HOSTS];
+static int lost_packet; /* counts from the end of the peer list; 0: none */
 
 struct question {
     char pattern[32];
@@ -80,6 +81,7 @@ static bool walk_peers(void *arg, const struct consult_walk *walk)
     struct wire_peer_row row;
 
     (void)arg;
+    compare_lose_packet(lost_packet);
     while (wire_peer_rows_next(&rows, body, &row))
         EXPECT(walk->visit(walk->arg, &row));
     return true;
@@ -149,11 +151,10 @@ static void compare_ls(int near)
 {
     struct question q = draw_question(near);
     struct listing printed = {.question = &q}, plain = {.question = &q};
-    const int lost = seeded_chance(50) ? seeded_between(1, 60) : 0;
 
-    seeded_step("ls %s, which loses packet %d", q.pattern, lost);
+    lost_packet = seeded_chance(50) ? seeded_between(1, 60) : 0;
+    seeded_step("ls %s, which loses packet %d", q.pattern, lost_packet);
     set_delays(1500);
-    compare_lose_packet(lost);
     const json_t *entries = run_ls(&q);
 
     compare_lose_packet(0);
