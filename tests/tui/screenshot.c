@@ -203,7 +203,10 @@ static void put_picture(struct vt *v)
 
 static struct vt rs, peers[HOLDERS + 1];
 
-/* Do all holders send, and are some documents here? Reads the other screens, which would fill up. */
+/*
+ * Do all holders send, are most documents here, and is the upload exactly at its limit? Reads the
+ * other screens, which would fill up.
+ */
 static bool is_midway(struct vt *v, void *arg)
 {
     char line[VT_LINE];
@@ -220,7 +223,8 @@ static bool is_midway(struct vt *v, void *arg)
         if (strstr(line, "% peer") != NULL && strstr(line, "█") != NULL)
             bars++;
     }
-    return bars == HOLDERS && vt_find(v, "known, 4") >= 0 && vt_find(v, "200 OK") >= 0;
+    return bars == HOLDERS && vt_find(v, "known, 4") >= 0 && vt_find(v, "200 OK") >= 0 &&
+           vt_find(v, "12/12 kB/s") >= 0;
 }
 
 int main(void)
