@@ -135,6 +135,37 @@ static bool is_as_expected(struct vt *v, void *arg)
     return s->verb == MISS;
 }
 
+/* Does row y have the cells of a CELLS step? */
+static bool row_has_cells(struct vt *v, int y, const char *cells)
+{
+    for (struct slice rest = slice_of(cells); rest.p != NULL;) {
+        struct slice value;
+        const struct slice name = slice_split(slice_split(rest, ';', &rest), '=', &value);
+        char heading[VT_LINE], pattern[VT_LINE], cell[VT_LINE], text[VT_LINE + 1];
+
+        snprintf(heading, sizeof(heading), "%.*s", (int)name.n, name.p);
+        if (!vt_table_cell(v, y, heading, cell))
+            return false;
+        /* The newlines make the pattern match the whole cell. */
+        snprintf(pattern, sizeof(pattern), "%.*s\n", (int)value.n, value.p);
+        snprintf(text, sizeof(text), "%s\n", cell);
+        if (!begins_with(text, pattern))
+            return false;
+    }
+    return true;
+}
+
+static bool has_cells(struct vt *v, void *arg)
+{
+    const struct stage_step *s = arg;
+
+    read_all();
+    for (int y = 0; y < v->rows; y++)
+        if (row_has_cells(v, y, s->text))
+            return true;
+    return false;
+}
+
 static bool have_all_looked(struct vt *v, void *arg)
 {
     (void)v, (void)arg;
@@ -232,6 +263,10 @@ static void take_step(struct stage_step s)
     case HURRY:
         v->has_stopped_clock = s.verb == SEE || s.verb == MISS;
         vt_wait_for(v, s.text, is_as_expected, &s);
+        break;
+    case CELLS:
+        v->has_stopped_clock = true;
+        vt_wait_for(v, s.text, has_cells, &s);
         break;
     case METRIC:
         check_metrics(&s);

@@ -12,17 +12,18 @@
 enum actor { SERVER, HOLDER, TAKER, OTHER };
 
 enum stage_verb {
-    START,     /* text: more options */
-    PRESS,     /* text: keys */
-    SEE,       /* waits until a row of the screen has the pattern */
-    MISS,      /* waits until none has */
-    SOON,      /* as SEE, but the clock creeps on meanwhile, a millisecond for each look */
-    HURRY,     /* as SOON, but a quarter of a second whenever the screen has caught up */
-    METRIC,    /* a line of /metrics has the pattern */
-    WALL,      /* closes the actor's port */
-    ASK,       /* text: a request, after which the actor closes the connection */
-    FREEZE,    /* stops the actor's process */
-    KILL,      /* kills the actor's process */
+    START,  /* text: more options */
+    PRESS,  /* text: keys */
+    SEE,    /* waits until a row of the screen has the pattern */
+    MISS,   /* waits until none has */
+    SOON,   /* as SEE, but the clock creeps on meanwhile, a millisecond for each look */
+    HURRY,  /* as SOON, but a quarter of a second whenever the screen has caught up */
+    CELLS,  /* waits for a table row with these cells: "HEADING=PATTERN;HEADING=" (an empty cell) */
+    METRIC, /* a line of /metrics has the pattern */
+    WALL,   /* closes the actor's port */
+    ASK,    /* text: a request, after which the actor closes the connection */
+    FREEZE, /* stops the actor's process */
+    KILL,   /* kills the actor's process */
     FULL_DISK, /* no actor can write a download any more */
     SHELL,     /* text: a command that must succeed */
     DISK,      /* text: a time as for AT, until which test_tui_traffic.c saves no download */
