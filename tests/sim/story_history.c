@@ -146,6 +146,10 @@ void story_note_segment(const struct sock *from, const char *text)
     /* Hundreds of these take long on a thin line. A queue repeats them for an unreadable file. */
     if (begins(text, "P2P-DI/1.0 206 ") && w.now_us < plot.get_us + LOOK_UPS_US)
         history[receiver].progress_us = w.now_us;
+    /* So does a large RFC, which has no event until it is complete. */
+    if (plot.large_rfc != 0 && strstr(text, STORY_SENTENCE) != NULL &&
+        w.now_us < plot.get_us + LOOK_UPS_US)
+        history[receiver].progress_us = w.now_us;
     if (from->local.port == RS_PORT && strstr(text, "\nActive-Peers:") != NULL &&
         history[receiver].at[sender].first_list_us == 0)
         history[receiver].at[sender].first_list_us = w.now_us;
