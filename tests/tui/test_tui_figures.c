@@ -54,7 +54,7 @@ static const struct stage_step first_second[] = {
     {AT(3)},
     {TAKER, SEE, "listener 0 open workers 0/4 * downloaders 1/7 * ↓ " FULL " kB/s ↑ 0 B/s"},
     {TAKER, SEE, "registered TTL 1:59:{57-58}"},
-    {TAKER, SEE, "1 127.0.0.1:* 1:59:57 * 2 " FULL " kB/s │"},
+    {TAKER, CELLS, "id=*1;ttl=1:59:57;rfcs=2;in/s=" FULL " kB/s;out/s=;sent="},
     {TAKER, SEE, "◐ 90001"},
     {TAKER, SEE, "Transfers 1 active 0 done 0 failed ─"},
     {TAKER, SEE, "↓90001 Sample * {60-61}% peer 1 * 250 kB 1.0x " FULL " kB/s 1.00s 1.00s│"},
@@ -63,7 +63,7 @@ static const struct stage_step first_second[] = {
     {TAKER, SEE, "12:00:02 M -> peer 1 GET RFC 90001 200 OK"},
     {HOLDER, SEE,
      "listener {1-3} open workers 1/1 * downloaders 0/16 * ↓ 0 B/s ↑ " FULL "/150 kB/s"},
-    {HOLDER, SEE, " 2 127.0.0.1:* 1:59:57 yes - " FULL " kB/s " FULL " kB│"},
+    {HOLDER, CELLS, "id=2;ttl=1:59:57;reach=yes;rfcs=-;in/s=;out/s=" FULL " kB/s;sent=" FULL " kB"},
     {HOLDER, SEE, "↑90001 Sample to peer 2 * " FULL " kB " FULL " kB/s"},
     {HOLDER, SEE, "│↓ 0 B/s *\n*│↑ " FULL " kB/s"},
     {HOLDER, SEE, "12:00:02 M <- peer 2 GET RFC 90001 200 OK"},
@@ -98,12 +98,12 @@ static const struct stage_step the_end[] = {
     {TAKER, SEE, "● 90001"},
     {AT(4)},
     {TAKER, SEE, "downloaders 0/7 * ↓ " REST " kB/s"},
-    {TAKER, SEE, " 1:59:56 * 2 " REST " kB/s │"},
+    {TAKER, CELLS, "ttl=1:59:56;rfcs=2;in/s=" REST " kB/s;out/s=;sent="},
     {HOLDER, SEE, "↑90001 Sample to peer 2 * {248-250} kB " REST " kB/s {1-2}s │"},
     {AT(5)},
     {TAKER, SEE, "downloaders 0/7 * ↓ 0 B/s"},
-    {TAKER, SEE, " 1:59:55 * 2 │"},
-    {HOLDER, SEE, " 1:59:55 yes - * {248-250} kB│"},
+    {TAKER, CELLS, "ttl=1:59:55;rfcs=2;in/s=;out/s=;sent="},
+    {HOLDER, CELLS, "ttl=1:59:55;reach=yes;rfcs=-;sent={248-250} kB"},
     {TAKER, METRIC, "\np2pdi_download_bytes_total*} 250000"},
     {0},
 };
@@ -121,7 +121,7 @@ STAGE_TEST(a_direct_transfer)
     stage_play(first_second);
     stage_play((const struct stage_step[]){
         {TAKER, SEE, "Peer index (1) ─"},
-        {TAKER, SEE, "│ 1 127.0.0.1:* 1:59:57 yes 2 "},
+        {TAKER, CELLS, "id=1;address=127.0.0.1:*;ttl=1:59:57;reach=yes;rfcs=2"},
         {SERVER, SEE, "│ ~1 127.0.0.1:* active 1:59:57 yes 1 "},
         {SERVER, SEE, "tunnels 0/{1-4096} 0 B/s"},
         {0},
@@ -147,7 +147,7 @@ STAGE_TEST(a_transfer_through_a_tunnel)
     stage_play(first_second);
     stage_play((const struct stage_step[]){
         {TAKER, SEE, "Peer index (1) ~: via tunnel"},
-        {TAKER, SEE, "│ ~1 127.0.0.1:* 1:59:57 tunnel 2 "},
+        {TAKER, CELLS, "id=~1;address=127.0.0.1:*;ttl=1:59:57;reach=tunnel;rfcs=2"},
         {HOLDER, MISS, "~2 127"},
         {SERVER, SEE, "│ ~1 127.0.0.1:* active 1:59:57 tunnel 1 "},
         /* Polls may have tunnels, too. The server may count the last bytes in the next second. */
@@ -218,7 +218,7 @@ STAGE_TEST(rates_count_compressed_bytes)
         {TAKER, SEE, "1 of 1 done · 90 kB"},
         {AT(1)},
         {TAKER, SEE, "/16 * ↓ {100-400} B/s"},
-        {TAKER, SEE, " yes 2 {100-400} B/s │"},
+        {TAKER, CELLS, "reach=yes;rfcs=2;in/s={100-400} B/s;out/s=;sent="},
         {0},
     });
 }
