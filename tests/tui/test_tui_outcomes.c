@@ -78,6 +78,26 @@ STAGE_TEST(a_failed_row_names_the_peer_that_has_refused)
     });
 }
 
+/* Sync reports the failure of an RFC only once, but tries again and again. */
+STAGE_TEST(a_full_disk_stays_visible_while_sync_retries)
+{
+    start_network();
+    stage_play((const struct stage_step[]){
+        {TAKER, FULL_DISK, ""},
+        {TAKER, PRESS, "s"},
+        {TAKER, HURRY, "0 active 0 done 3 failed ─"},
+        {TAKER, PRESS, "P"},
+        {TAKER, SEE, "downloads paused ↓"},
+        {AT(100)},
+        {TAKER, HURRY, "0 failed 3 queued"},
+        {TAKER, PRESS, "P"},
+        {TAKER, HURRY, "0 active 0 done 3 failed ─"},
+        {TAKER, SEE, "9000{1-3} Sample *disk is full"},
+        {TAKER, MISS, "cancelled"},
+        {0},
+    });
+}
+
 STAGE_TEST(the_size_of_the_queue_outlasts_its_holder)
 {
     start_network();
