@@ -33,6 +33,11 @@ static const struct vt_step the_error_of_the_server_stays_in_every_pane[] = {
     {SCENE_IS(SCENE_PEER), NULL, HIDES, SERVER_ERROR},
     {0}};
 
+static const struct vt_step a_filtered_log_hides_no_new_warning[] = {
+    {0, "4\\8638" ENTER, SHOWS, "1 shown"},
+    {SCENE_IS(SCENE_MOVED), NULL, SHOWS, "three more peers"},
+    {0}};
+
 static const struct vt_step paused_downloads_with_bytes_come_first[] = {
     {0, "3", SELECTS, "paused at 69%"}, {0}};
 
@@ -96,6 +101,7 @@ static const struct vt_play plays[] = {
     PLAY(an_upload_names_its_rfcs_and_the_companion, SCENE_CANCELLED, 24, 80),
     PLAY(a_long_message_leaves_the_summary_visible, SCENE_PEER, 24, 60),
     PLAY(the_error_of_the_server_stays_in_every_pane, SCENE_EXPIRED, 24, 80),
+    PLAY(a_filtered_log_hides_no_new_warning, SCENE_PEER, 24, 80),
     PLAY(paused_downloads_with_bytes_come_first, SCENE_PAUSED, 24, 80),
     PLAY(a_cut_title_is_repeated_in_one_piece, SCENE_PEER, 24, 80),
     {"the_server_opened_from_a_peer_calls_q_back", the_server_opened_from_a_peer_calls_q_back,

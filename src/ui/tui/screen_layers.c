@@ -94,8 +94,16 @@ static bool replaces_message(const struct app *a, enum snap_level level)
     return a->message_waits && level == a->message_level;
 }
 
+/* Does the log have the focus, and does it show each new line? */
+static bool follows_log(const struct app *a)
+{
+    const struct grid *log = &a->dash.table[PANE_LOG];
+
+    return a->dash.focus == PANE_LOG && log->pinned && log->by.filter[0] == '\0';
+}
+
 /*
- * Shows new warnings, errors and answers to commands at the bottom, unless the log has the focus.
+ * Shows new warnings, errors and answers to commands at the bottom, unless the user follows the log.
  * In the log pane, other lines may push them out of sight at once.
  */
 static void tell_log(struct app *a)
@@ -109,7 +117,7 @@ static void tell_log(struct app *a)
     const struct snap_line *told = NULL;
 
     a->log_seen = end + 1;
-    if (a->dash.focus == PANE_LOG && app_context(a) != KEY_IN_READER && !a->hits.is_open)
+    if (follows_log(a) && app_context(a) != KEY_IN_READER && !a->hits.is_open)
         return;
     if (a->reader.document != NULL && a->reader.document->waiting)
         return; /* the page about the download shows the problem itself */
