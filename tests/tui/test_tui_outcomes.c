@@ -123,6 +123,8 @@ STAGE_TEST(a_download_ends_with_its_success_although_a_peer_is_dead)
         {OTHER, START, "--manual"},
         {OTHER, PRESS, "rK"},
         {OTHER, SEE, "registration renewed"},
+        {TAKER, PRESS, ":rfcquery 3" ENTER},
+        {TAKER, SEE, "peer 3 RFCQUERY 200 OK"},
         {OTHER, KILL, ""},
         {AT(30)},
         {SERVER, HURRY, " 1 dead "},
@@ -131,6 +133,8 @@ STAGE_TEST(a_download_ends_with_its_success_although_a_peer_is_dead)
         {TAKER, PRESS, "K"},
         {TAKER, SEE, "\nregistration renewed"},
         {TAKER, MISS, "dead peer|problem"},
+        {TAKER, PRESS, "i"},
+        {TAKER, SOON, "\n1 of 1 peer answered"},
         {0},
     });
 }

@@ -58,7 +58,7 @@ static const struct stage_step wrong_key[] = {
     .has_no_server = true
 
 /* All texts are patterns (stage.h). */
-static const struct state {
+static struct state {
     const char *name;
     const struct stage_step *steps[3];
     const char *header;  /* the state of the registration */
@@ -391,10 +391,8 @@ __attribute__((constructor)) static void add_states(void)
     static struct test tests[sizeof(states) / sizeof(states[0])];
 
     for (size_t i = 0; i < sizeof(states) / sizeof(states[0]); i++) {
-        void *row = (void *)(uintptr_t)&states[i];
-
-        tests[i] =
-            (struct test){{states[i].name, visit, stage_setup, stage_teardown, row}, (int)i, NULL};
+        tests[i] = (struct test){
+            {states[i].name, visit, stage_setup, stage_teardown, &states[i]}, (int)i, NULL};
         test_add(&tests[i]);
     }
 }
