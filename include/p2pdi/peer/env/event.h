@@ -50,7 +50,7 @@ enum peer_event_kind {
     PEER_EV_DONE,
     /*
      * `rfc` was given up, and `tried` lists the `count` holders that failed. `why` says why this
-     * machine cannot store the document, or is NULL.
+     * machine cannot store the document, or is NULL. `err` is the disk's error, or else DI_OK.
      */
     PEER_EV_FAILED,
     /* peer_drop has cancelled `rfc`, as one of `count` documents. */
@@ -113,6 +113,7 @@ struct peer_event {
     const struct candidate *candidates;
     size_t count;
     enum flaw flaw;
+    enum di_err err;
     bool ok;
     size_t voted, differing, replaced, dead, failed, cancelled;
     bool has_old_list;
