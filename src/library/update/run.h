@@ -62,6 +62,12 @@ struct item {
     char kept[HIDDEN_PATH_SIZE];
 };
 
+/* A subdirectory of the source that contains texts at any depth. */
+struct text_dir {
+    char *path; /* ends with a slash */
+    size_t text_count;
+};
+
 struct update {
     const struct update_config *cfg;
     struct update_result *result;
@@ -77,12 +83,10 @@ struct update {
     size_t count, cap;
     bool is_out_of_memory; /* memory ran out, so items is incomplete */
     size_t unread_dirs;    /* directories of the source that are not read */
-    /*
-     * The source's subdirectories that contain texts at any depth, each as "path/". The companions
-     * and the signed list may be in one of these, or at the top.
-     */
-    char **text_dirs;
+    /* The companions and the signed list may be in one of these, or at the top of the source. */
+    struct text_dir *text_dirs;
     size_t text_dir_count, text_dir_cap;
+    size_t source_text_count;
 
     struct update_progress progress;
 
@@ -124,6 +128,12 @@ static inline enum di_err update_fail(const struct update *u, enum di_err err, c
 static inline bool item_is_text(const struct item *item)
 {
     return item->file < SUMS_COMPANION(0);
+}
+
+/* Does the directory have most of the source's texts? If not, its other files may be unrelated. */
+static inline bool text_dir_is_main(const struct update *u, const struct text_dir *dir)
+{
+    return dir->text_count > u->source_text_count / 2;
 }
 
 /* Finds or adds the item; adding moves the others. NULL: the RFC is not asked for, or there is no memory. */

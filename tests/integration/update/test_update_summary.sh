@@ -99,6 +99,14 @@ for source in nested rsync; do
     has update.err 'errata.json was rejected'
 done
 
+echo "a project's own errata.json beside a few RFCs is unrelated"
+mkdir -p home/rfcs home/project
+cp stick/rfc860[12].txt home/rfcs
+cp stick/rfc8603.txt home/project
+echo '{"typos": 1}' >home/project/errata.json
+update 0 e --from home --search=no -q
+[[ ! -s update.err ]] || fail "-q is not quiet: see update.err"
+
 echo 'a named RFC is compared even if its number is padded with zeros'
 rm stick/errata.json
 document stick 791
