@@ -79,3 +79,10 @@ install -d -o 65534 guest
 mkdir -m 755 guest/rfcs
 P2PDI=$work/as65534 expect 6 doctor doctor --rs "$rs" --listen 127.0.0.1:0 --share guest/rfcs --state guest/state
 has doctor.log 'failed  library' 'sudo chown -R'
+
+# A team's disk that is mounted there is not such a mistake.
+if unshare -m mount -t tmpfs none guest/rfcs 2>/dev/null; then
+    P2PDI=unshare expect 0 doctor -m sh -c 'mount -t tmpfs -o mode=755 none guest/rfcs && exec "$@"' sh \
+        "$work/as65534" doctor --rs "$rs" --listen 127.0.0.1:0 --share guest/rfcs --state guest/state
+    has_not doctor.log 'chown'
+fi
