@@ -181,7 +181,11 @@ STAGE_TEST(a_name_that_does_not_resolve_is_shown_as_typed)
     unsetenv("STEERED_SCREEN");
     program_run(&v, 24, 120, "peer --rs teachr.invalid --share $DIR/a --state $DIR/a-state" LOCAL);
     vt_wait(&v, " RS teachr.invalid ");
-    vt_send(&v, "S");
+    /* The errors must be logged first, or they would replace the response to the key. */
+    vt_send(&v, "4");
+    vt_wait(&v, "E cannot refresh the peer list");
+    vt_wait(&v, "E registration failed");
+    vt_send(&v, "1S");
     vt_wait(&v, "cannot open the server's dashboard: teachr.invalid:65423 does not resolve");
     program_quit(&v);
 }
