@@ -129,7 +129,7 @@ static void tell_complete(size_t files, int64_t begin_us, int64_t end_us)
                .kind = PEER_EV_COMPLETE, .files = files, .at_us = end_us, .us = end_us - begin_us});
 }
 
-VIEW_TEST(a_run_has_the_times_of_its_only_get)
+VIEW_TEST(a_run_lasts_from_its_first_download_to_its_last_saved_rfc)
 {
     /* The screen may see the end of the run before or after the end of the get. */
     for (uint32_t looks = 0; looks < 2; looks++) {
@@ -141,14 +141,14 @@ VIEW_TEST(a_run_has_the_times_of_its_only_get)
         update(looks == 1);
         tell_complete(1, at_us + 800, at_us + 2100);
         update(true);
-        assert_int_equal(s->run_start_us, at_us + 800);
-        assert_int_equal(s->run_end_us, at_us + 2100);
+        assert_int_equal(s->run_start_us, at_us + 900);
+        assert_int_equal(s->run_end_us, at_us + 2000);
         assert_int_equal(s->run_done, 1);
         assert_int_equal(s->run_failed, 1);
     }
 }
 
-VIEW_TEST(gets_that_overlap_count_together_from_the_first_command_to_the_last_answer)
+VIEW_TEST(gets_that_overlap_count_together_from_the_first_request_to_the_last_saved_rfc)
 {
     /* A get waits for a holder, while a shorter one begins and ends. The screen may see that end. */
     for (uint32_t looks = 0; looks < 2; looks++) {
@@ -162,8 +162,8 @@ VIEW_TEST(gets_that_overlap_count_together_from_the_first_command_to_the_last_an
         tell(PEER_EV_DONE, 3 + looks, at_us + 4000);
         tell_complete(1, at_us + 500, at_us + 4100);
         update(true);
-        assert_int_equal(s->run_start_us, at_us + 500);
-        assert_int_equal(s->run_end_us, at_us + 4100);
+        assert_int_equal(s->run_start_us, at_us + 1000);
+        assert_int_equal(s->run_end_us, at_us + 4000);
         assert_int_equal(s->run_done, 2);
         assert_int_equal(s->bytes, 2 * 1000);
         assert_int_equal(s->sum_us, 2 * 500);
@@ -177,8 +177,8 @@ VIEW_TEST(gets_that_overlap_count_together_from_the_first_command_to_the_last_an
     tell(PEER_EV_DONE, 6, 23000);
     update(true);
     tell_complete(1, 21500, 23100);
-    assert_int_equal(s->run_start_us, 20500);
-    assert_int_equal(s->run_end_us, 23100);
+    assert_int_equal(s->run_start_us, 21000);
+    assert_int_equal(s->run_end_us, 23000);
     assert_int_equal(s->run_done, 2);
 }
 
@@ -191,7 +191,8 @@ VIEW_TEST(a_get_that_brings_nothing_is_not_counted_with_the_one_before)
     tell(PEER_EV_FAILED, 2, 6000);
     tell_complete(0, 5000, 6100);
     update(true);
-    assert_int_equal(s->run_end_us - s->run_start_us, 1100);
+    assert_int_equal(s->run_start_us, 6000);
+    assert_int_equal(s->run_end_us, 6000);
     assert_int_equal(s->run_total, 1);
     assert_int_equal(s->run_failed, 1);
     assert_int_equal(s->bytes, 0);
