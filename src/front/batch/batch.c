@@ -377,7 +377,7 @@ enum di_err batch_command_parse(struct slice text, struct batch_command *out,
     struct parse p = {.out = out, .rest = user_text_trim(text), .why = why, .hint = hint};
 
     *out = (struct batch_command){.time_us = -1};
-    *hint = BATCH_HINT;
+    *hint = NULL;
     size_t len = 0;
     if (p.rest.n > 0 && user_text_char(p.rest, &len) == '-') {
         out->may_fail = true;

@@ -13,9 +13,10 @@
 static enum cli_exit report_wrong(const struct batch_session *s, const char *name, unsigned line,
                                   const char *why, const char *hint)
 {
+    if (hint == NULL)
+        hint = s->at_prompt ? "help" : "p2pdi help batch";
     if (s->at_prompt)
-        return events_fail(s->events, CLI_EXIT_USAGE, strcmp(hint, BATCH_HINT) == 0 ? "help" : hint,
-                           "", "%s", why);
+        return events_fail(s->events, CLI_EXIT_USAGE, hint, "", "%s", why);
     /* A script from -c usually has only one line, so its number is left out. */
     if (line == 1 && strcmp(name, SCRIPT_OPTION) == 0)
         return events_fail(s->events, CLI_EXIT_USAGE, hint, why, "%s", name);
@@ -57,7 +58,7 @@ enum cli_exit script_run_text(struct batch_session *s, const char *name, unsigne
     while (code == CLI_EXIT_OK && !s->quit && batch_text_next(&t, &command)) {
         struct batch_command c;
         char why[BATCH_WHY_SIZE] = "";
-        const char *hint = "";
+        const char *hint = NULL;
         enum di_err err = batch_command_parse(command, &c, why, &hint);
         if (err == DI_OK && s->peer != NULL)
             code = batch_run(s, &c);

@@ -130,7 +130,7 @@ TEST(wrong_commands_are_explained)
     static const struct {
         const char *text, *why, *hint;
     } cases[] = {
-        {"", "unknown batch command ''", BATCH_HINT},
+        {"", "unknown batch command ''", ""},
         {"--leave", "unknown batch command '-leave'", "leave"},
         {"regsiter", "unknown batch command 'regsiter'", "register"},
         {"rfcq", "unknown batch command", "rfcquery"},
@@ -138,7 +138,7 @@ TEST(wrong_commands_are_explained)
         {"8609", "unknown batch command '8609'", "get N..."},
         {"fetch 8609", "unknown batch command 'fetch'", "get"},
         {"save", "unknown batch command 'save'", "get"},
-        {"xyzzy", "unknown batch command", BATCH_HINT},
+        {"xyzzy", "unknown batch command", ""},
         {"register now", "unexpected argument 'now'; usage: register", NULL},
         {"sleep 0,1", "unexpected argument '1'; usage: sleep SECONDS", NULL},
         {"get 8609, status", "missing ';' or newline before 'status'", NULL},
@@ -187,7 +187,7 @@ TEST(wrong_commands_are_explained)
         if (strstr(why, cases[i].why) == NULL)
             fail_msg("'%s': '%s' does not say '%s'", cases[i].text, why, cases[i].why);
         if (cases[i].hint != NULL)
-            assert_string_equal(hint, cases[i].hint);
+            assert_string_equal(hint != NULL ? hint : "", cases[i].hint);
     }
 }
 

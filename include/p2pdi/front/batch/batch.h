@@ -108,11 +108,10 @@ struct batch_command {
 };
 
 #define BATCH_WHY_SIZE 200
-#define BATCH_HINT "p2pdi help batch" /* the default hint after a syntax error */
 
 /*
  * Parses one command, without separators. DI_INVALID: why names the wrong word, and hint is the
- * word that was probably meant or BATCH_HINT. DI_NOMEM. Call batch_command_fini in any case.
+ * word that was probably meant, or NULL. DI_NOMEM. Call batch_command_fini in any case.
  */
 enum di_err batch_command_parse(struct slice text, struct batch_command *out,
                                 char why[BATCH_WHY_SIZE], const char **hint) DI_MUST_CHECK;
