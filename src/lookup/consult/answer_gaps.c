@@ -262,7 +262,9 @@ enum di_err consult_end(struct consult *c, struct consult_gaps *g, enum di_err e
     for (size_t i = 0; i < CONSULT_LIBRARIES; i++)
         say_library(&c->libraries[i], g);
     if (lacks.tells_standing &&
-        rfc_index_is_old(index_date_s(c, &lacks), clock_wall_s(), g->old_index))
+        rfc_index_is_old(index_date_s(c, &lacks), clock_wall_s(), g->old_index)) {
+        g->old_index_at = g->count;
         consult_say(g, RFC_INDEX_OLD_FORMAT, g->old_index);
+    }
     return c->is_cancelled ? DI_CANCELLED : err;
 }

@@ -45,6 +45,7 @@ asks() { # ARGUMENT...: where the answers come from
     expect 0 named search -n 1 numbered ring "$@"
     has named.log 'RFC 8620' '!! This section may be updated by RFC 8630#2 (found by p2pdi)'
     has named.err "$old"
+    has_not named.err 'may have been replaced'
     expect 0 found search -n 1 --json nine grams ribbon "$@"
     has found.log '"rfc":8620' '"updated_by":[{"rfc":8631}'
     expect 0 plain search -n 1 nine grams ribbon "$@"

@@ -45,6 +45,7 @@ struct consult_gaps {
     bool is_unchecked; /* with --trust: the list does not vouch for the briefs, notes or text */
     bool lacks_later;  /* some later RFC was not available for comparison */
     char old_index[RFC_INDEX_DATE_SIZE]; /* the date of the answer's index, if that is old; or "" */
+    size_t old_index_at; /* with old_index: the position of its sentence, unless that did not fit */
     /*
      * No rfc-index.txt tells what is obsolete. The caller prints RFC_UNKNOWN_SENTENCE, which is not
      * in `sentences`.
