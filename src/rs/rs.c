@@ -111,8 +111,10 @@ enum di_err rs_start(const struct rs_config *cfg, struct rs **out, char why[DI_W
         err = rs_view_start(rs, cfg);
     if (err == DI_OK)
         err = service_start(&rs->service,
-                            (struct net_server_config){
-                                .listen = cfg->listen, .workers = cfg->workers, .idle_us = IDLE_US},
+                            (struct net_server_config){.listen = cfg->listen,
+                                                       .listen_failed = cfg->listen_failed,
+                                                       .workers = cfg->workers,
+                                                       .idle_us = IDLE_US},
                             why);
     if (err != DI_OK) {
         rs_stop(rs);

@@ -25,10 +25,11 @@ typedef void rs_trace_fn(void *arg, bool received, const struct addr *remote, co
                          size_t len);
 
 struct rs_config {
-    struct addr listen; /* default port 65423 */
-    const char *state;  /* the state directory, which the caller has created and locked */
-    unsigned workers;   /* number of worker threads; 0 for the default */
-    size_t records_max; /* the most peer records to keep; 0 for the default of 1,000,000 */
+    struct addr listen;  /* default port 65423 */
+    bool *listen_failed; /* rs_start sets it to true if the port cannot be opened; may be NULL */
+    const char *state;   /* the state directory, which the caller has created and locked */
+    unsigned workers;    /* number of worker threads; 0 for the default */
+    size_t records_max;  /* the most peer records to keep; 0 for the default of 1,000,000 */
     /*
      * How long after a peer's standing connection (tether) has closed the server checks whether the
      * peer is dead. 0 for the default of 40 s.

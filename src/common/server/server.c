@@ -92,6 +92,8 @@ static enum di_err prepare(struct net_server *s, char why[NET_WHY_SIZE])
     if (err != DI_OK)
         return err;
     err = net_acceptor_open(&s->acceptor, &s->cfg.listen, &s->addr, why);
+    if (err != DI_OK && s->cfg.listen_failed != NULL)
+        *s->cfg.listen_failed = true;
     if (err != DI_OK)
         return err;
     return open_poller(s);

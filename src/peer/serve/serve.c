@@ -93,6 +93,7 @@ enum di_err serve_start(struct serve *s, char why[DI_WHY_SIZE])
 {
     const struct net_server_config cfg = {
         .listen = s->env->cfg.listen,
+        .listen_failed = s->env->cfg.listen_failed,
         .workers = s->env->cfg.workers,
         .idle_us = IDLE_US,
         .send_rate_max = s->env->cfg.up_rate,

@@ -129,6 +129,7 @@ struct net_server_config {
     uint64_t send_rate_max;   /* bytes/s to all connections together; 0: no limit */
     const char *name;         /* the prefix of the threads' names, at most 8 characters */
     struct addr *addr;        /* receives the bound address before a thread starts; may be NULL */
+    bool *listen_failed;      /* set to true if the port cannot be opened; may be NULL */
 };
 
 /*

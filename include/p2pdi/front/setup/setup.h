@@ -41,9 +41,12 @@ void setup_library_failed(const struct where *w, const char *verb, enum di_err e
                           struct problem *p);
 /* Is the library's disk not mounted? Then p has the message and the advice. */
 bool setup_disk_is_away(const struct where *w, struct absent_mount *disk, struct problem *p);
-/* Describes why a peer or server could not start, and returns the exit code. why may be empty. */
+/*
+ * Describes why a peer or server could not start, and returns the exit code. why may be empty.
+ * listen_failed: its port could not be opened.
+ */
 enum cli_exit setup_failed(const struct where *w, enum di_err err, const char *why,
-                           struct problem *p) DI_MUST_CHECK;
+                           bool listen_failed, struct problem *p) DI_MUST_CHECK;
 
 /* A running peer with its locked state directory. */
 struct setup_peer {
