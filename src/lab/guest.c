@@ -341,14 +341,14 @@ static const char *why_of(enum di_err err)
     }
 }
 
-enum di_err lab_join(const struct lab_join_config *cfg, bool *was_dropped,
+enum di_err lab_join(const struct lab_join_config *cfg, bool *was_dropped, bool *tmpdir_failed,
                      char why[DI_LONG_WHY_SIZE])
 {
     struct visit *v = calloc(1, sizeof(*v));
     struct lab_message welcome;
 
     why[0] = '\0';
-    *was_dropped = false;
+    *was_dropped = *tmpdir_failed = false;
     if (v == NULL)
         return DI_NOMEM;
     v->cfg = cfg;
@@ -357,6 +357,7 @@ enum di_err lab_join(const struct lab_join_config *cfg, bool *was_dropped,
 
     enum di_err err = workplace_make(v->dir, why);
 
+    *tmpdir_failed = err != DI_OK;
     if (err != DI_OK)
         goto out;
     err = leader_conn_open(&v->leader_conn, cfg->invitation, cfg->cancel, &welcome, why);

@@ -58,10 +58,10 @@ struct lab;
  * Makes the documents ready, and lets guests join if cfg has several machines. Copies cfg. On failure
  * `why` says what went wrong and what to do about it. The caller ignores SIGPIPE, as a child may end
  * early. DI_INVALID: the configuration is wrong; DI_NOT_FOUND: too few documents; errors of the
- * system.
+ * system. *tmpdir_failed: the temporary directory could not be created.
  */
-enum di_err lab_open(const struct lab_config *cfg, struct lab **out, char why[DI_LONG_WHY_SIZE])
-    DI_MUST_CHECK;
+enum di_err lab_open(const struct lab_config *cfg, struct lab **out, bool *tmpdir_failed,
+                     char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 /* Removes all temporary files, and sends the guests `trouble`: "" if all went well. lab may be NULL. */
 void lab_close(struct lab *lab, const char *trouble);
 /* Replaces interrupt_fd, on_progress and arg in the lab's configuration. */
@@ -119,9 +119,10 @@ bool lab_split_invitation(const char *invitation, struct slice *host, uint16_t *
  * Runs peers for the leader until it ends the experiment. No process and no temporary file is left
  * on any path. DI_ACCESS: the leader refused; DI_REMOTE: its experiment failed; DI_CANCELLED; errors
  * of the network and the system. *was_dropped: the connection ended while no run was under way,
- * as when this computer sleeps. It may join again, with a new cfg->cancel.
+ * as when this computer sleeps. It may join again, with a new cfg->cancel. *tmpdir_failed is as for
+ * lab_open.
  */
-enum di_err lab_join(const struct lab_join_config *cfg, bool *was_dropped,
+enum di_err lab_join(const struct lab_join_config *cfg, bool *was_dropped, bool *tmpdir_failed,
                      char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 
 /* ---- generated documents --------------------------------------------------------------------- */

@@ -55,7 +55,8 @@ static int tear_down(void **state)
 static enum di_err experiment(void)
 {
     struct lab *lab;
-    enum di_err err = lab_open(&cfg, &lab, why);
+    bool tmpdir_failed;
+    enum di_err err = lab_open(&cfg, &lab, &tmpdir_failed, why);
 
     if (err == DI_OK)
         err = lab_run(lab, &result, why);
