@@ -4,6 +4,7 @@
  */
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/hint.h"
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/net/key_use.h"
@@ -295,6 +296,8 @@ const char *net_keys_hint(enum di_err err)
         return NULL;
     net_keys_newest(name);
     snprintf(hint, sizeof(hint),
-             "run `p2pdi key` on that machine and compare the output with your key, %s", name);
+             HINT_VERBATIM
+             "run `p2pdi key` on that machine and compare the output with your key, %s",
+             name);
     return hint;
 }

@@ -8,6 +8,7 @@
 #include "servers.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/hint.h"
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/text.h"
@@ -455,7 +456,8 @@ void rs_client_error(struct rs_client *c, size_t server, enum di_err refusal, st
     }
     if (out->err != DI_OK) {
         const struct peer_event ev = explain_locked(c, server, server, out->err, out->why);
-        snprintf(out->hint, sizeof(out->hint), "%s", ev.key_hint != NULL ? ev.key_hint : ev.hint);
+        snprintf(out->hint, sizeof(out->hint), "%s",
+                 ev.key_hint != NULL ? ev.key_hint : hint_text(ev.hint));
     }
     lock_release(&c->lock);
 }

@@ -31,7 +31,7 @@ bool net_keys_have(struct slice name);
 void net_keys_format_prometheus(struct buf *out, const char *role);
 /*
  * Says what the user can do about one of the errors DI_KEY_...; NULL for any other. The text is valid
- * until this thread calls again.
+ * until this thread calls again, and may begin with HINT_VERBATIM.
  */
 const char *net_keys_hint(enum di_err err);
 

@@ -4,6 +4,7 @@
 
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/common/base/err.h"
+#include "p2pdi/common/base/hint.h"
 #include "p2pdi/common/base/shell_word.h"
 #include "p2pdi/common/base/text.h"
 #include "p2pdi/common/base/user_text.h"

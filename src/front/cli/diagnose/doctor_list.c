@@ -56,7 +56,8 @@ void doctor_check_list(struct doctor *d)
     if (trust_is_on() && trust_serial() > 0)
         doctor_report(d, CLI_EXIT_OK, "trust", "", "the signed list dated %s is in effect", date);
     else if (trust_is_on())
-        doctor_report(d, CLI_EXIT_OK, "trust", "run `p2pdi get N` with the same --trust option",
+        doctor_report(d, CLI_EXIT_OK, "trust",
+                      HINT_VERBATIM "run `p2pdi get N` with the same --trust option",
                       "there is no local signed list yet");
     if (dir_fd < 0)
         return;

@@ -21,11 +21,12 @@ static const struct {
     [UNREACHED_ENDED] = {"the connection was refused, so the peer has probably exited", ""},
     [UNREACHED_ISOLATED] = {"the peer is probably on a Wi-Fi network with client isolation, in a "
                             "container on the server's machine, or on a sleeping laptop",
+                            HINT_VERBATIM
                             "run `p2pdi peer --tunnel` on that peer's machine; for a container, "
                             "--network host also works"},
     [UNREACHED_AT_SERVER] = {"the peer is on the same machine as the server; either the peer has "
                              "just exited, or only the server's port is open or forwarded",
-                             "run `p2pdi peer --tunnel` on that peer's machine"},
+                             HINT_VERBATIM "run `p2pdi peer --tunnel` on that peer's machine"},
 };
 
 struct trial {

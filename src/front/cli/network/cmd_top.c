@@ -70,7 +70,7 @@ static enum cli_exit fail_none(const struct options *o, struct events *e, const 
         why = "one is running but not responding";
     else if (all->foreign > 0) {
         why = "cannot access a state directory; it may belong to another user";
-        hint = "sudo p2pdi top";
+        hint = HINT_VERBATIM "sudo p2pdi top";
     } else if (o->set[OPT_STATE].source < SOURCE_DEFAULT)
         why = "none is using the directory specified by --state";
     return events_fail(e, CLI_EXIT_OPEN, hint, why,

@@ -262,6 +262,7 @@ static enum cli_exit run_add(struct key_command *k)
     if (err != DI_OK)
         return events_fail(
             k->events, CLI_EXIT_USAGE,
+            HINT_VERBATIM
             "compare what you entered with the output of `p2pdi key show` on a member's machine",
             why, "invalid key");
 
