@@ -13,7 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define DIR_SHOWN 60 /* the report shows only the last so many bytes of a directory's path */
+#define DIR_SHOWN 60 /* the report shows only the last so many bytes of a directory's name */
 
 /* Reads a whole file. The caller frees out in any case. */
 static enum di_err read_file(const char *path, struct buf *out)
@@ -228,6 +228,19 @@ enum di_err documents_init(struct documents *d, size_t peers, size_t files, cons
     return mkdir(d->dir, 0700) == 0 ? DI_OK : di_err_from_errno(errno);
 }
 
+/* Returns a directory's own name. A report is handed to others, and a path may name its author. */
+static struct slice last_component(const char *path)
+{
+    size_t end = strlen(path);
+
+    while (end > 1 && path[end - 1] == '/')
+        end--;
+    size_t start = end;
+    while (start > 0 && path[start - 1] != '/')
+        start--;
+    return start < end ? (struct slice){path + start, end - start} : (struct slice){path, end};
+}
+
 /* Generates the listed documents unless they were copied. Sets their sizes and hashes, and d->text. */
 static enum di_err fill(struct documents *d, const struct lab_config *cfg,
                         char why[DI_LONG_WHY_SIZE])
@@ -251,7 +264,7 @@ static enum di_err fill(struct documents *d, const struct lab_config *cfg,
     if (cfg->rfcs == NULL) {
         snprintf(d->text, sizeof(d->text), "%zu generated documents, %s", d->count, human);
     } else {
-        struct slice dir = slice_of(cfg->rfcs);
+        struct slice dir = last_component(cfg->rfcs);
         char shown[DIR_SHOWN + 1];
         bool cut = dir.n > DIR_SHOWN;
 

@@ -70,6 +70,19 @@ TEST_WITH(a_directory_of_many_documents_is_taken_and_its_end_shown, make_dir, NU
     documents_close(&d);
 }
 
+TEST_WITH(the_description_names_the_directory_without_its_path, make_dir, NULL)
+{
+    struct documents d;
+    char given[512], why[512];
+    (void)snprintf(given, sizeof given, "%s/rfcs/", dir);
+    assert_int_equal(mkdir(given, 0700), 0);
+    help_write_text(given, "rfc1.txt", "one");
+    help_write_text(given, "rfc2.txt", "two");
+    assert_int_equal(open_from(&d, given, 1, why), DI_OK);
+    assert_string_equal(d.text, "2 RFCs from rfcs, 6 B");
+    documents_close(&d);
+}
+
 TEST_WITH(a_directory_that_is_not_there_is_named, make_dir, NULL)
 {
     struct documents d;
