@@ -27,8 +27,9 @@ enum model_scene {
     SCENE_LARGE,          /* as SCENE_PEER; the last three RFCs have 100 MB and a byte */
     SCENE_PAUSED,         /* as SCENE_PEER, but paused, and each download is back in the queue */
     SCENE_CANCELLED,      /* a run of 63 s with 27 cancelled downloads; a companion is uploaded */
-    SCENE_EXPIRED, /* as SCENE_PEER, but the server is down and the registration has expired */
-    SCENE_OUTSIDE, /* the public view of a remote peer that knows nothing */
+    SCENE_EXPIRED,     /* as SCENE_PEER, but the server is down and the registration has expired */
+    SCENE_HOLDER_BACK, /* as SCENE_PEER; peer 7 is sending, but its last index query has failed */
+    SCENE_OUTSIDE,     /* the public view of a remote peer that knows nothing */
     SCENE_RS,
     SCENE_RS_MANY,  /* 100,000 records */
     SCENE_DEMO,     /* 30 peers, the second of three runs */

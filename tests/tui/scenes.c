@@ -247,6 +247,8 @@ static void vary_peer(struct snap_content *c, enum model_scene scene)
         u->rfc = 0;
         s->run_cancelled = 27;
         s->run_start_us = s->run_end_us - 63 * CLOCK_US_PER_S;
+    } else if (scene == SCENE_HOLDER_BACK) {
+        ((struct snap_peer *)rows_edit(&c->peers, 0))->failed = true;
     } else if (scene == SCENE_EXPIRED) {
         s->registered = false;
         s->has_expired = s->rs_silent = true;

@@ -156,6 +156,39 @@ STAGE_TEST(the_end_of_an_outage_is_not_a_problem)
     });
 }
 
+STAGE_TEST(the_end_of_an_outage_names_one_of_several_servers)
+{
+    stage_play((const struct stage_step[]){
+        {SERVER, START, ""},
+        {SERVER, KILL, ""},
+        {TAKER, START, "--manual --rs $RS,127.0.0.1:1"},
+        {TAKER, PRESS, "p"},
+        {TAKER, SEE, "cannot *: connection refused"},
+        {SERVER, START, "--listen $RS"},
+        {TAKER, PRESS, "p"},
+        {TAKER, SEE, " I the registration server 127.0.0.1:* is responding again"},
+        {0},
+    });
+}
+
+STAGE_TEST(an_empty_rfc_index_says_whether_the_peers_have_answered)
+{
+    stage_play((const struct stage_step[]){
+        {SERVER, START, ""},
+        {HOLDER, START, "--manual"},
+        {HOLDER, PRESS, "rK"},
+        {HOLDER, SEE, "registration renewed"},
+        {TAKER, START, "--manual"},
+        {TAKER, PRESS, "rp"},
+        {TAKER, CELLS, "id=1;rfcs=-"},
+        {TAKER, SEE, "no peer has sent its RFC list yet"},
+        {TAKER, PRESS, "i"},
+        {TAKER, CELLS, "id=1;rfcs=0"},
+        {TAKER, SEE, "the peers that have answered have listed no RFCs"},
+        {0},
+    });
+}
+
 STAGE_TEST(hints_name_the_keys)
 {
     start_network();

@@ -134,6 +134,16 @@ TEST(a_wide_screen_shows_each_field_of_the_peer_index)
     vt_stop(&v);
 }
 
+TEST(a_holder_that_is_sending_again_shows_no_error)
+{
+    struct vt v;
+
+    vt_open(&v, SCENE_HOLDER_BACK, 50, 160, NULL);
+    vt_wait_cell(&v, "192.168.1.52", "rfcs", "error");
+    vt_wait_cell(&v, "192.168.1.47", "rfcs", "60");
+    vt_stop(&v);
+}
+
 TEST(the_keys_in_the_key_bar_are_bold_without_colours)
 {
     struct vt v;

@@ -273,6 +273,15 @@ static bool note_outcome(struct rs_client *c, struct link *l, enum di_err err,
     return is_back;
 }
 
+/* Logs the end of a server's outage. Names the server if there are several. */
+static void report_recovery(struct rs_client *c, size_t server)
+{
+    char name[RS_ERROR_SIZE] = "";
+    if (c->count > 1)
+        rs_client_name(c, server, name, sizeof(name));
+    log_recovery("the registration server %s%sis responding again", name, c->count > 1 ? " " : "");
+}
+
 /* Tries each address in turn, first the one that answered last. */
 static enum di_err try_all(struct rs_client *c, size_t server, const struct wire_request *request,
                            const struct call_limits *limits, struct reply *out)
@@ -299,7 +308,7 @@ static enum di_err try_all(struct rs_client *c, size_t server, const struct wire
         if (was_kept)
             l->kept = reply_detach(out);
         if (is_back)
-            log_recovery("the registration server is responding again");
+            report_recovery(c, server);
         if (err == DI_OK)
             net_limit_spend(env->down, out->head.content_length);
         if (!is_transport(err))

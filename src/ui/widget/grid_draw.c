@@ -139,6 +139,17 @@ static void scroll(struct grid *t)
         t->top = t->shown > page ? t->shown - page : 0;
 }
 
+static bool has_any_answered(const struct rows *peers)
+{
+    for (size_t i = 0; i < peers->count; i++) {
+        const struct snap_peer *p = rows_at(peers, i);
+
+        if (p->asked && !p->failed)
+            return true;
+    }
+    return false;
+}
+
 /* Draws why the table has no rows. */
 static void draw_empty(const struct grid *t, struct rect r, const struct moment *m)
 {
@@ -157,6 +168,8 @@ static void draw_empty(const struct grid *t, struct rect r, const struct moment 
         hint = error;
     } else if (t->type->hint_joined != NULL && (peer->registered || peer->only_downloads)) {
         hint = t->type->hint_joined;
+    } else if (t->type->hint_answered != NULL && has_any_answered(&m->content->peers)) {
+        hint = t->type->hint_answered;
     }
     draw_wrapped(r, STYLE_DIM, hint, 0);
 }
