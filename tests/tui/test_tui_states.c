@@ -46,6 +46,7 @@ static const struct stage_step wrong_key[] = {
     {SERVER, SHELL, "\"$P2PDI\" key new --key $DIR/ours >/dev/null 2>&1"},
     {SERVER, START, "--key $DIR/theirs"},
     {TAKER, START, "--manual --key $DIR/ours"},
+    {TAKER, HURRY, "(1 known, 1 here)"}, /* the keys need an RFC under the cursor */
     {TAKER, PRESS, "r"},
     {TAKER, SEE, "registration failed"},
     {0},
