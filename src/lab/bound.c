@@ -52,7 +52,7 @@ static struct experiment_link busiest_of(const struct experiment *e, const struc
 }
 
 /*
- * Returns the bytes on the wire that a peer got from that holder, or with PLAN_ANYONE from all
+ * Returns the bytes on the wire that a peer got from that holder, or with TASK_PLAN_ANYONE from all
  * holders.
  */
 static double received(const struct experiment_peer *p, size_t holder)
@@ -60,7 +60,7 @@ static double received(const struct experiment_peer *p, size_t holder)
     double bytes = 0;
 
     for (size_t k = 0; k < p->count; k++) {
-        if (holder == PLAN_ANYONE || p->files[k].holder == holder)
+        if (holder == TASK_PLAN_ANYONE || p->files[k].holder == holder)
             bytes += (double)p->files[k].wire_bytes;
     }
     return bytes;
@@ -83,10 +83,10 @@ static struct experiment_link busiest_in_round(const struct experiment *e,
                                                bool with_tunnels)
 {
     struct load l = {0};
-    struct plan_get get;
+    struct task_plan_get get;
 
     for (size_t i = 0; i < e->peers; i++) {
-        if (!plan_get(run->task, round, i, e->peers, &get))
+        if (!task_plan_get(run->task, round, i, e->peers, &get))
             continue;
 
         double bytes = received(&run->peer[i], get.from);
@@ -141,7 +141,7 @@ static struct experiment_link busiest_in_swarm(const struct experiment *e,
     uint64_t uplinks_bps = 0;
 
     for (size_t i = 1; i < e->peers; i++) {
-        wire += received(&run->peer[i], PLAN_ANYONE);
+        wire += received(&run->peer[i], TASK_PLAN_ANYONE);
         for (size_t k = 0; k < run->peer[i].count; k++)
             plain += (double)run->peer[i].files[k].bytes;
     }
@@ -149,7 +149,7 @@ static struct experiment_link busiest_in_swarm(const struct experiment *e,
     double all_wire = (double)all_bytes * wire / fmax(plain, 1);
 
     for (size_t i = 1; i < e->peers; i++) {
-        double bytes = received(&run->peer[i], PLAN_ANYONE);
+        double bytes = received(&run->peer[i], TASK_PLAN_ANYONE);
         size_t c = experiment_computer_of(e, i);
 
         add_need(&all, bytes, all_wire);
@@ -192,7 +192,7 @@ static int64_t add_rounds(const struct experiment *e, struct experiment_run *run
 
 void bound_set(const struct experiment *e, struct experiment_run *run, uint64_t all_bytes)
 {
-    run->rounds = plan_rounds(run->task, e->peers);
+    run->rounds = task_plan_rounds(run->task, e->peers);
 
     const int64_t direct_us = add_rounds(e, run, all_bytes, false);
 
@@ -217,14 +217,14 @@ int64_t bound_predict_us(const struct experiment *e, enum experiment_task task,
         all_bytes += share_bytes[i];
         p->files = files + i * e->peers;
         for (uint32_t share = 0; share < e->peers; share++) {
-            if (share != i && plan_downloads(task, i))
+            if (share != i && task_plan_downloads(task, i))
                 p->files[p->count++] =
-                    (struct experiment_file){.holder = plan_is_distributed(task) ? share : 0,
+                    (struct experiment_file){.holder = task_plan_is_distributed(task) ? share : 0,
                                              .bytes = share_bytes[share],
                                              .wire_bytes = share_bytes[share]};
         }
     }
-    run.rounds = plan_rounds(task, e->peers);
+    run.rounds = task_plan_rounds(task, e->peers);
 
     const int64_t us = add_rounds(e, &run, all_bytes, false);
 
@@ -239,7 +239,7 @@ static bool is_held_up_by_channel(const struct experiment *e, const struct exper
     if (run == NULL)
         return false;
     for (size_t i = 0; i < e->peers; i++)
-        bytes += received(&run->peer[i], PLAN_ANYONE);
+        bytes += received(&run->peer[i], TASK_PLAN_ANYONE);
 
     const double us = (double)experiment_run_us(run);
     const double central_us = (double)experiment_run_us(e->runs[EXPERIMENT_CENTRALISED]);

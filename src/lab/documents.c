@@ -65,7 +65,7 @@ static void path_of(char path[4200], const char *dir, uint32_t number)
     snprintf(path, 4200, "%s/rfc%u.txt", dir, number);
 }
 
-static enum di_err hash_document(const char *path, struct lab_document *doc)
+static enum di_err hash_document(const char *path, struct experiment_document *doc)
 {
     struct buf b;
     enum di_err err = read_file(path, &b);
@@ -80,7 +80,7 @@ static enum di_err hash_document(const char *path, struct lab_document *doc)
 
 static int by_number(const void *a, const void *b)
 {
-    const struct lab_document *x = a, *y = b;
+    const struct experiment_document *x = a, *y = b;
 
     if (x->number == y->number)
         return 0;
@@ -95,7 +95,7 @@ static void choose(struct documents *d, size_t available, uint64_t seed)
     prng_seed(&p, seed);
     for (size_t i = 0; i < d->count; i++) {
         size_t k = i + (size_t)prng_below(&p, available - i);
-        struct lab_document swap = d->list[i];
+        struct experiment_document swap = d->list[i];
 
         d->list[i] = d->list[k];
         d->list[k] = swap;
@@ -120,7 +120,7 @@ static void list_text(void *arg, uint32_t rfc, const char *name)
 
     (void)name;
     if (ARRAY_ROOM(t->d->list, t->count, t->capacity))
-        t->d->list[t->count++] = (struct lab_document){.number = rfc};
+        t->d->list[t->count++] = (struct experiment_document){.number = rfc};
     else
         t->err = DI_NOMEM;
 }
@@ -140,7 +140,7 @@ static void copy_if_chosen(void *arg, uint32_t rfc, const char *name)
 }
 
 /* Copies documents from cfg->rfcs. Uses library_texts, so that it takes only files that a peer offers. */
-static enum di_err take_from_directory(struct documents *d, const struct lab_config *cfg,
+static enum di_err take_from_directory(struct documents *d, const struct experiment_config *cfg,
                                        char why[DI_LONG_WHY_SIZE])
 {
     struct directory_scan t = {.d = d, .from = cfg->rfcs, .why = why};
@@ -189,12 +189,12 @@ static enum di_err list_generated(struct documents *d, uint64_t seed)
     if (d->list == NULL)
         return DI_NOMEM;
     for (size_t i = 0; i < d->count; i++)
-        d->list[i].number = LAB_RFC_FIRST + (uint32_t)i;
+        d->list[i].number = EXPERIMENT_RFC_FIRST + (uint32_t)i;
     choose(d, d->count, seed);
     return DI_OK;
 }
 
-static enum di_err generate(const struct documents *d, const struct lab_config *cfg,
+static enum di_err generate(const struct documents *d, const struct experiment_config *cfg,
                             char why[DI_LONG_WHY_SIZE])
 {
     struct buf b;
@@ -205,9 +205,9 @@ static enum di_err generate(const struct documents *d, const struct lab_config *
     for (size_t i = 0; i < d->count && err == DI_OK; i++) {
         buf_clear(&b);
         if (cfg->size_bytes == 0)
-            lab_generate_rfc(cfg->seed, d->list[i].number, &b);
+            experiment_generate_rfc(cfg->seed, d->list[i].number, &b);
         else
-            lab_generate_sized(cfg->seed, d->list[i].number, (size_t)cfg->size_bytes, &b);
+            experiment_generate_sized(cfg->seed, d->list[i].number, (size_t)cfg->size_bytes, &b);
         path_of(path, d->dir, d->list[i].number);
         err = buf_status(&b);
         if (err == DI_OK)
@@ -242,7 +242,7 @@ static struct slice last_component(const char *path)
 }
 
 /* Generates the listed documents unless they were copied. Sets their sizes and hashes, and d->text. */
-static enum di_err fill(struct documents *d, const struct lab_config *cfg,
+static enum di_err fill(struct documents *d, const struct experiment_config *cfg,
                         char why[DI_LONG_WHY_SIZE])
 {
     enum di_err err = DI_OK;
@@ -277,8 +277,8 @@ static enum di_err fill(struct documents *d, const struct lab_config *cfg,
     return DI_OK;
 }
 
-enum di_err documents_open(struct documents *d, const struct lab_config *cfg, const char *tempdir,
-                           char why[DI_LONG_WHY_SIZE])
+enum di_err documents_open(struct documents *d, const struct experiment_config *cfg,
+                           const char *tempdir, char why[DI_LONG_WHY_SIZE])
 {
     enum di_err err = documents_init(d, cfg->peers, cfg->files, tempdir);
 
@@ -305,7 +305,7 @@ void documents_remove(const struct documents *d)
     }
 }
 
-enum di_err documents_regenerate(struct documents *d, const struct lab_config *cfg,
+enum di_err documents_regenerate(struct documents *d, const struct experiment_config *cfg,
                                  char why[DI_LONG_WHY_SIZE])
 {
     documents_remove(d);
@@ -373,10 +373,10 @@ enum di_err documents_lay_out(const struct documents *d, size_t first, size_t co
     return DI_OK;
 }
 
-enum di_err documents_check(const struct lab_document *doc, const char *dir,
+enum di_err documents_check(const struct experiment_document *doc, const char *dir,
                             char why[DI_LONG_WHY_SIZE])
 {
-    struct lab_document there = {.number = doc->number};
+    struct experiment_document there = {.number = doc->number};
     char path[4200];
     enum di_err err;
 
@@ -394,7 +394,7 @@ enum di_err documents_check(const struct lab_document *doc, const char *dir,
     return DI_MISMATCH;
 }
 
-const struct lab_document *documents_find(const struct documents *d, uint32_t number)
+const struct experiment_document *documents_find(const struct documents *d, uint32_t number)
 {
     for (size_t i = 0; i < d->count; i++) {
         if (d->list[i].number == number)

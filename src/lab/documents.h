@@ -7,7 +7,7 @@
 
 #define DOCUMENT_BYTES_MAX (64u << 20)
 
-struct lab_document {
+struct experiment_document {
     uint32_t number;
     uint64_t bytes;
     struct sha256 sha256;
@@ -19,7 +19,7 @@ struct lab_document {
  */
 struct documents {
     char dir[4096]; /* temporary directory with the original files */
-    struct lab_document *list;
+    struct experiment_document *list;
     size_t count, group_size;
     uint64_t bytes; /* total size of the documents */
     char text[256]; /* describes the documents for the report */
@@ -29,8 +29,8 @@ struct documents {
  * Copies documents from cfg->rfcs, chosen by cfg->seed, or generates them. Stores them below tempdir.
  * DI_NOT_FOUND: cfg->rfcs has too few documents.
  */
-enum di_err documents_open(struct documents *d, const struct lab_config *cfg, const char *tempdir,
-                           char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
+enum di_err documents_open(struct documents *d, const struct experiment_config *cfg,
+                           const char *tempdir, char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 /* Returns how many documents a user's directory offers; 0 if it cannot be read. */
 size_t documents_count(const char *dir);
 /* Only sets the counts, and makes the empty directory. The caller makes the list. */
@@ -40,7 +40,7 @@ void documents_close(struct documents *d);
 /* Removes the files, and keeps the list. */
 void documents_remove(const struct documents *d);
 /* Generates the documents anew. Their numbers stay, so other threads may call documents_read meanwhile. */
-enum di_err documents_regenerate(struct documents *d, const struct lab_config *cfg,
+enum di_err documents_regenerate(struct documents *d, const struct experiment_config *cfg,
                                  char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 
 /* Initialises `out`, and reads the document at that index into it for a guest. Any thread. */
@@ -54,9 +54,9 @@ enum di_err documents_write(const struct documents *d, size_t index, const struc
 enum di_err documents_lay_out(const struct documents *d, size_t first, size_t count,
                               const char *dir, char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 /* DI_MISMATCH unless dir holds doc under its name with exactly the source's bytes. */
-enum di_err documents_check(const struct lab_document *doc, const char *dir,
+enum di_err documents_check(const struct experiment_document *doc, const char *dir,
                             char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 /* Returns the document with that RFC number, or NULL if the list has none. */
-const struct lab_document *documents_find(const struct documents *d, uint32_t number);
+const struct experiment_document *documents_find(const struct documents *d, uint32_t number);
 
 #endif

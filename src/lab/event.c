@@ -12,22 +12,28 @@
 #define TIME_MAX_US INT64_C(4000000000000)
 
 static const char *const names[] = {
-    [LAB_EV_OTHER] = "",      [LAB_EV_LISTENING] = "listening", [LAB_EV_REGISTERED] = "registered",
-    [LAB_EV_PEERS] = "peers", [LAB_EV_INDEX] = "index",         [LAB_EV_START] = "start",
-    [LAB_EV_DONE] = "done",   [LAB_EV_FAILED] = "failed",       [LAB_EV_COMPLETE] = "complete",
-    [LAB_EV_ERROR] = "error",
+    [EXPERIMENT_EV_OTHER] = "",
+    [EXPERIMENT_EV_LISTENING] = "listening",
+    [EXPERIMENT_EV_REGISTERED] = "registered",
+    [EXPERIMENT_EV_PEERS] = "peers",
+    [EXPERIMENT_EV_INDEX] = "index",
+    [EXPERIMENT_EV_START] = "start",
+    [EXPERIMENT_EV_DONE] = "done",
+    [EXPERIMENT_EV_FAILED] = "failed",
+    [EXPERIMENT_EV_COMPLETE] = "complete",
+    [EXPERIMENT_EV_ERROR] = "error",
 };
 
-static enum lab_event_kind kind_of(const char *name)
+static enum experiment_event_kind kind_of(const char *name)
 {
-    for (enum lab_event_kind kind = LAB_EV_ERROR; kind > LAB_EV_OTHER; kind--)
+    for (enum experiment_event_kind kind = EXPERIMENT_EV_ERROR; kind > EXPERIMENT_EV_OTHER; kind--)
         if (strcmp(name, names[kind]) == 0)
             return kind;
-    return LAB_EV_OTHER;
+    return EXPERIMENT_EV_OTHER;
 }
 
 /* Sets ev->text, such as "RFC 8590: 127.0.0.1:40001 timed out; 127.0.0.1:40002 refused". */
-static void describe_failure(json_t *tried, struct lab_event *ev)
+static void describe_failure(json_t *tried, struct experiment_event *ev)
 {
     struct buf b;
     size_t i;
@@ -55,7 +61,7 @@ static uint32_t id_of(const json_t *o)
     return (uint32_t)json_integer_value(json_object_get(o, "peer"));
 }
 
-static void read_peers(const json_t *rows, struct lab_event *ev)
+static void read_peers(const json_t *rows, struct experiment_event *ev)
 {
     for (size_t i = 0; i < json_array_size(rows) && i < EXPERIMENT_PEERS_MAX; i++) {
         const json_t *row = json_array_get(rows, i);
@@ -63,12 +69,12 @@ static void read_peers(const json_t *rows, struct lab_event *ev)
         struct addr at = {.port = (uint16_t)json_integer_value(json_object_get(row, "port"))};
 
         if (host != NULL && addr_parse_host(slice_of(host), &at))
-            ev->peers[i] = (struct lab_neighbour){id_of(row), at,
-                                                  json_is_true(json_object_get(row, "tunnel"))};
+            ev->peers[i] = (struct experiment_neighbour){
+                id_of(row), at, json_is_true(json_object_get(row, "tunnel"))};
     }
 }
 
-static void read_unanswered(const json_t *rows, struct lab_event *ev)
+static void read_unanswered(const json_t *rows, struct experiment_event *ev)
 {
     for (size_t i = 0; i < json_array_size(rows) && i < EXPERIMENT_PEERS_MAX; i++) {
         const char *from = json_string_value(json_object_get(json_array_get(rows, i), "from"));
@@ -86,27 +92,27 @@ struct members {
 };
 
 /* Reads the members that an event of that kind must have. Returns false if one is missing or mistyped. */
-static bool unpack_members(json_t *o, enum lab_event_kind kind, struct members *m)
+static bool unpack_members(json_t *o, enum experiment_event_kind kind, struct members *m)
 {
     switch (kind) {
-    case LAB_EV_LISTENING:
+    case EXPERIMENT_EV_LISTENING:
         return json_unpack(o, "{s:s, s:I}", "host", &m->host, "port", &m->port) == 0;
-    case LAB_EV_PEERS:
+    case EXPERIMENT_EV_PEERS:
         return json_unpack(o, "{s:I}", "count", &m->count) == 0;
-    case LAB_EV_INDEX:
+    case EXPERIMENT_EV_INDEX:
         return json_unpack(o, "{s:I}", "rfcs", &m->count) == 0;
-    case LAB_EV_COMPLETE:
+    case EXPERIMENT_EV_COMPLETE:
         return json_unpack(o, "{s:I}", "files", &m->files) == 0;
-    case LAB_EV_START:
+    case EXPERIMENT_EV_START:
         return json_unpack(o, "{s:I, s:s, s?I}", "rfc", &m->rfc, "from", &m->from, "bytes",
                            &m->bytes) == 0;
-    case LAB_EV_DONE:
+    case EXPERIMENT_EV_DONE:
         return json_unpack(o, "{s:I, s:s, s:I, s:I, s:I, s:s}", "rfc", &m->rfc, "from", &m->from,
                            "us", &m->us, "bytes", &m->bytes, "wire_bytes", &m->wire_bytes, "sha256",
                            &m->sha256) == 0;
-    case LAB_EV_FAILED:
+    case EXPERIMENT_EV_FAILED:
         return json_unpack(o, "{s:I, s:o}", "rfc", &m->rfc, "tried", &m->tried) == 0;
-    case LAB_EV_ERROR:
+    case EXPERIMENT_EV_ERROR:
         return json_unpack(o, "{s:s, s:s}", "what", &m->what, "why", &m->why) == 0;
     default:
         return true;
@@ -127,7 +133,7 @@ static bool are_numbers_in_range(const struct members *m)
 }
 
 /* Checks the members, and stores them in the event. Returns false if one is invalid. */
-static bool store_members(const struct members *m, struct lab_event *ev)
+static bool store_members(const struct members *m, struct experiment_event *ev)
 {
     if (!are_numbers_in_range(m))
         return false;
@@ -157,7 +163,7 @@ static bool store_members(const struct members *m, struct lab_event *ev)
     return true;
 }
 
-static bool read_event(json_t *o, struct lab_event *ev)
+static bool read_event(json_t *o, struct experiment_event *ev)
 {
     struct members members = {.count = 1};
     const char *name;
@@ -178,11 +184,11 @@ static bool read_event(json_t *o, struct lab_event *ev)
     return true;
 }
 
-enum di_err lab_event_parse(const char *line, struct lab_event *ev)
+enum di_err experiment_event_parse(const char *line, struct experiment_event *ev)
 {
     json_t *root = json_loads(line, JSON_REJECT_DUPLICATES, NULL);
 
-    *ev = (struct lab_event){.kind = LAB_EV_OTHER};
+    *ev = (struct experiment_event){.kind = EXPERIMENT_EV_OTHER};
 
     bool good = json_is_object(root) && read_event(root, ev);
 

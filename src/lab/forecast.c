@@ -13,7 +13,7 @@
 #define FAIR_MOST_US (176 * CLOCK_US_PER_S)
 
 /* Adds up the least times of all runs, if each document has size_bytes; 0 means their present sizes. */
-static int64_t add_bounds(const struct lab_config *cfg, const struct documents *docs,
+static int64_t add_bounds(const struct experiment_config *cfg, const struct documents *docs,
                           const struct experiment *e, uint64_t size_bytes)
 {
     uint64_t share_bytes[EXPERIMENT_PEERS_MAX] = {0};
@@ -28,14 +28,14 @@ static int64_t add_bounds(const struct lab_config *cfg, const struct documents *
     return us * (int64_t)cfg->repeat;
 }
 
-int64_t forecast_us(const struct lab_config *cfg, const struct documents *docs,
+int64_t forecast_us(const struct experiment_config *cfg, const struct documents *docs,
                     const struct experiment *e)
 {
     return add_bounds(cfg, docs, e, 0);
 }
 
 /* Returns the largest document size in whole kB that keeps the runs short enough; 0: there is none. */
-static uint64_t fitting_size(const struct lab_config *cfg, const struct documents *docs,
+static uint64_t fitting_size(const struct experiment_config *cfg, const struct documents *docs,
                              const struct experiment *e)
 {
     const int64_t us_per_kb = add_bounds(cfg, docs, e, 1000) + 1;
@@ -46,8 +46,8 @@ static uint64_t fitting_size(const struct lab_config *cfg, const struct document
     return bytes >= EXPERIMENT_SIZE_MIN ? bytes : 0;
 }
 
-void forecast_repeats(const struct lab_config *cfg, const struct documents *docs, bool may_resize,
-                      struct experiment *e)
+void forecast_repeats(const struct experiment_config *cfg, const struct documents *docs,
+                      bool may_resize, struct experiment *e)
 {
     struct experiment next = *e;
 

@@ -5,10 +5,10 @@
 #include "documents.h"
 
 /* Returns the sum of the bounds of all runs of cfg, with the links and the --up of e. 0: not known. */
-int64_t forecast_us(const struct lab_config *cfg, const struct documents *docs,
+int64_t forecast_us(const struct experiment_config *cfg, const struct documents *docs,
                     const struct experiment *e);
 /* Sets e->without_lost_us and e->fair, where they apply. may_resize: the documents can be replaced. */
-void forecast_repeats(const struct lab_config *cfg, const struct documents *docs, bool may_resize,
-                      struct experiment *e);
+void forecast_repeats(const struct experiment_config *cfg, const struct documents *docs,
+                      bool may_resize, struct experiment *e);
 
 #endif

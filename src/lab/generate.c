@@ -227,7 +227,7 @@ static void put_text(struct draft *d, uint64_t seed, uint64_t size)
     }
 }
 
-void lab_generate_rfc(uint64_t seed, uint32_t number, struct buf *out)
+void experiment_generate_rfc(uint64_t seed, uint32_t number, struct buf *out)
 {
     struct draft d = {.out = out, .number = number, .end = SIZE_MAX};
 
@@ -235,7 +235,7 @@ void lab_generate_rfc(uint64_t seed, uint32_t number, struct buf *out)
     end_page(&d);
 }
 
-void lab_generate_sized(uint64_t seed, uint32_t number, size_t bytes, struct buf *out)
+void experiment_generate_sized(uint64_t seed, uint32_t number, size_t bytes, struct buf *out)
 {
     struct draft d = {.out = out, .number = number, .end = out->len + bytes};
 

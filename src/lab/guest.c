@@ -23,19 +23,19 @@
 #define SHOW_US (100 * CLOCK_US_PER_MS)
 
 struct visit {
-    const struct lab_join_config *cfg;
+    const struct experiment_join_config *cfg;
     char *why;
     struct leader_conn leader_conn;
     char dir[512];
     struct documents docs;
     size_t documents; /* how many documents the leader has announced */
     uint64_t bytes;   /* total size of the announced documents */
-    struct station station;
+    struct local_peers station;
     size_t started;  /* how many peers this guest has started in this run */
     bool is_cut_off; /* this guest could not reach a peer, and waits for the end of the run */
     bool is_waiting; /* this guest waits for the start of the experiment, or of a repeat */
     bool is_over;
-    bool takes_new_list; /* between two runs: the next LAB_DOCUMENT begins a new list */
+    bool takes_new_list; /* between two runs: the next EXPERIMENT_MSG_DOCUMENT begins a new list */
     struct experiment_progress progress;
     int64_t start_us, shown_us;
 };
@@ -68,43 +68,44 @@ static void enter_phase(struct visit *v, enum experiment_phase phase)
 /* Counts what a peer has got. Fails as soon as it begins to get more than was announced. */
 static enum di_err look_at_event(struct visit *v, size_t peer, const char *line)
 {
-    struct lab_event ev;
+    struct experiment_event ev;
 
-    if (lab_event_parse(line, &ev) != DI_OK || (ev.kind != LAB_EV_START && ev.kind != LAB_EV_DONE))
+    if (experiment_event_parse(line, &ev) != DI_OK ||
+        (ev.kind != EXPERIMENT_EV_START && ev.kind != EXPERIMENT_EV_DONE))
         return DI_OK;
 
-    const struct lab_document *doc = documents_find(&v->docs, ev.rfc);
+    const struct experiment_document *doc = documents_find(&v->docs, ev.rfc);
 
     if (doc == NULL || doc->bytes != ev.bytes) {
         snprintf(v->why, DI_LONG_WHY_SIZE,
                  "the size of RFC %u does not match the size announced by the leader", ev.rfc);
         return DI_MISMATCH;
     }
-    if (ev.kind == LAB_EV_DONE) {
+    if (ev.kind == EXPERIMENT_EV_DONE) {
         v->progress.peer[peer].done++;
         v->progress.peer[peer].bytes += ev.bytes;
     }
     return DI_OK;
 }
 
-static enum di_err pass_on(void *arg, size_t computer, const struct lab_message *m)
+static enum di_err pass_on(void *arg, size_t computer, const struct experiment_message *m)
 {
     struct visit *v = arg;
     enum di_err err = DI_OK;
 
     (void)computer;
-    if (m->kind == LAB_EVENT)
+    if (m->kind == EXPERIMENT_MSG_EVENT)
         err = look_at_event(v, (size_t)m->n[REPORT_PEER], m->text);
-    if (m->kind == LAB_UNREACHED)
+    if (m->kind == EXPERIMENT_MSG_UNREACHED)
         v->is_cut_off = true;
     return err == DI_OK ? leader_conn_send(&v->leader_conn, *m) : err;
 }
 
 /* ---- orders ---------------------------------------------------------------------------------- */
 
-static enum di_err list_document(struct visit *v, const struct lab_message *m)
+static enum di_err list_document(struct visit *v, const struct experiment_message *m)
 {
-    struct lab_document doc = {.number = (uint32_t)m->n[0], .bytes = m->n[1]};
+    struct experiment_document doc = {.number = (uint32_t)m->n[0], .bytes = m->n[1]};
 
     if (v->takes_new_list) {
         v->takes_new_list = false;
@@ -123,13 +124,14 @@ static enum di_err list_document(struct visit *v, const struct lab_message *m)
 /* Gets the documents that a peer holds from the start, as far as they are not here yet. */
 static enum di_err prepare_peer(struct visit *v, uint64_t peer)
 {
-    const struct station *s = &v->station;
+    const struct local_peers *s = &v->station;
     enum di_err err = DI_OK;
 
     if (peer >= s->peers || ++v->started > peers_most(v))
         return DI_PROTOCOL;
 
-    struct plan_share share = plan_share(s->task, (size_t)peer, s->peers, v->docs.group_size);
+    struct task_plan_share share =
+        task_plan_share(s->task, (size_t)peer, s->peers, v->docs.group_size);
 
     v->progress.peer[peer].downloads = true;
     for (size_t i = share.first; i < share.first + share.count && err == DI_OK; i++) {
@@ -138,7 +140,8 @@ static enum di_err prepare_peer(struct visit *v, uint64_t peer)
         if (documents_has(&v->docs, i))
             continue;
         buf_init(&text, DOCUMENT_BYTES_MAX);
-        err = leader_conn_send(&v->leader_conn, (struct lab_message){LAB_FETCH, .n = {0, i}});
+        err = leader_conn_send(&v->leader_conn,
+                               (struct experiment_message){EXPERIMENT_MSG_FETCH, .n = {0, i}});
         if (err == DI_OK)
             err = leader_conn_receive(&v->leader_conn, v->docs.list[i].bytes, &text);
         if (err == DI_OK)
@@ -150,34 +153,36 @@ static enum di_err prepare_peer(struct visit *v, uint64_t peer)
 
 static enum di_err probe(struct visit *v, uint64_t push, uint64_t pull)
 {
-    if (push > LAB_PROBE_MAX || pull > LAB_PROBE_MAX)
+    if (push > EXPERIMENT_MSG_PROBE_MAX || pull > EXPERIMENT_MSG_PROBE_MAX)
         return DI_PROTOCOL;
 
-    enum di_err err =
-        leader_conn_send(&v->leader_conn, (struct lab_message){LAB_PUSH, .n = {0, push}});
+    enum di_err err = leader_conn_send(
+        &v->leader_conn, (struct experiment_message){EXPERIMENT_MSG_PUSH, .n = {0, push}});
 
     if (err == DI_OK)
         err = leader_conn_send_filler(&v->leader_conn, push);
     if (err == DI_OK)
-        err = leader_conn_send(&v->leader_conn, (struct lab_message){LAB_PULL, .n = {0, pull}});
+        err = leader_conn_send(&v->leader_conn,
+                               (struct experiment_message){EXPERIMENT_MSG_PULL, .n = {0, pull}});
     if (err == DI_OK)
         err = leader_conn_receive(&v->leader_conn, pull, NULL);
     if (err != DI_OK)
         return err;
-    return leader_conn_send(&v->leader_conn, (struct lab_message){.kind = LAB_PROBED});
+    return leader_conn_send(&v->leader_conn,
+                            (struct experiment_message){.kind = EXPERIMENT_MSG_PROBED});
 }
 
 /*
- * Checks an order for this computer's peers, and does the guest's own part before station_obey runs
+ * Checks an order for this computer's peers, and does the guest's own part before local_peers_obey runs
  * it.
  */
-static enum di_err prepare(struct visit *v, const struct lab_message *m)
+static enum di_err prepare(struct visit *v, const struct experiment_message *m)
 {
     if (v->docs.count < v->documents)
         return DI_PROTOCOL;
-    v->takes_new_list = m->kind == LAB_RESET;
+    v->takes_new_list = m->kind == EXPERIMENT_MSG_RESET;
     switch (m->kind) {
-    case LAB_TASK:
+    case EXPERIMENT_MSG_TASK:
         if (m->n[0] >= EXPERIMENT_TASKS)
             return DI_PROTOCOL;
         v->progress = (struct experiment_progress){.task = (enum experiment_task)m->n[0],
@@ -187,52 +192,54 @@ static enum di_err prepare(struct visit *v, const struct lab_message *m)
                                                    .files = v->progress.files};
         enter_phase(v, EXPERIMENT_PREPARING);
         return DI_OK;
-    case LAB_START:
+    case EXPERIMENT_MSG_START:
         return prepare_peer(v, m->n[0]);
-    case LAB_GO:
+    case EXPERIMENT_MSG_GO:
         v->start_us = clock_mono_us();
         enter_phase(v, EXPERIMENT_RUNNING);
         return DI_OK;
-    case LAB_CHECK:
+    case EXPERIMENT_MSG_CHECK:
         enter_phase(v, EXPERIMENT_CHECKING);
         return DI_OK;
-    case LAB_RESET:
+    case EXPERIMENT_MSG_RESET:
         v->started = 0;
         v->is_cut_off = false;
         v->progress.phase = EXPERIMENT_PREPARING;
-        return leader_conn_send(&v->leader_conn, (struct lab_message){.kind = LAB_CLEAN});
+        return leader_conn_send(&v->leader_conn,
+                                (struct experiment_message){.kind = EXPERIMENT_MSG_CLEAN});
     default:
         return DI_OK;
     }
 }
 
-static enum di_err obey(struct visit *v, const struct lab_message *m)
+static enum di_err obey(struct visit *v, const struct experiment_message *m)
 {
     char clean[512];
     enum di_err err;
 
-    if (m->kind != LAB_DOCUMENT && m->kind != LAB_OVER)
+    if (m->kind != EXPERIMENT_MSG_DOCUMENT && m->kind != EXPERIMENT_MSG_OVER)
         v->is_waiting = false;
     switch (m->kind) {
-    case LAB_DOCUMENT:
+    case EXPERIMENT_MSG_DOCUMENT:
         return list_document(v, m);
-    case LAB_PROBE:
+    case EXPERIMENT_MSG_PROBE:
         return probe(v, m->n[0], m->n[1]);
-    case LAB_RESULT:
+    case EXPERIMENT_MSG_RESULT:
         v->is_waiting = true;
         text_clean(clean, sizeof(clean), slice_of(m->text));
         v->cfg->on_result(v->cfg->arg, clean);
         return DI_OK;
-    case LAB_BYE:
+    case EXPERIMENT_MSG_BYE:
         v->is_over = true;
         return text_clean(v->why, DI_LONG_WHY_SIZE, slice_of(m->text)) == 0 ? DI_OK : DI_REMOTE;
-    case LAB_OVER:
-        return leader_conn_send(&v->leader_conn, (struct lab_message){.kind = LAB_ALIVE});
+    case EXPERIMENT_MSG_OVER:
+        return leader_conn_send(&v->leader_conn,
+                                (struct experiment_message){.kind = EXPERIMENT_MSG_ALIVE});
     default:
-        if (v->is_cut_off && m->kind != LAB_RESET)
+        if (v->is_cut_off && m->kind != EXPERIMENT_MSG_RESET)
             return DI_OK;
         err = prepare(v, m);
-        return err == DI_OK ? station_obey(&v->station, m, v->why) : err;
+        return err == DI_OK ? local_peers_obey(&v->station, m, v->why) : err;
     }
 }
 
@@ -242,12 +249,13 @@ static enum di_err obey(struct visit *v, const struct lab_message *m)
  * Sets up the guest by the leader's `welcome` message, and tells the user how much disk space it
  * needs.
  */
-static enum di_err settle_in(struct visit *v, const struct lab_message *welcome)
+static enum di_err settle_in(struct visit *v, const struct experiment_message *welcome)
 {
-    struct station *s = &v->station;
+    struct local_peers *s = &v->station;
     uint64_t peers = welcome->n[1], files = welcome->n[2];
 
-    if (peers < 2 || peers > EXPERIMENT_PEERS_MAX || files < peers - 1 || files > LAB_FILES_MAX)
+    if (peers < 2 || peers > EXPERIMENT_PEERS_MAX || files < peers - 1 ||
+        files > EXPERIMENT_FILES_MAX)
         return DI_PROTOCOL;
     s->program = host_program_path();
     s->dir = v->dir;
@@ -287,16 +295,16 @@ static enum di_err take_part(struct visit *v)
 
     while (err == DI_OK && !v->is_over) {
         struct pollfd others[2] = {{.fd = v->leader_conn.pipe[0], .events = POLLIN}, {.fd = -1}};
-        const char *line = lab_take_line(&v->leader_conn.orders);
-        struct lab_message order;
+        const char *line = experiment_take_line(&v->leader_conn.orders);
+        struct experiment_message order;
 
         if (line != NULL) {
-            err = lab_message_parse(line, &order);
+            err = experiment_message_parse(line, &order);
             if (err == DI_OK)
                 err = obey(v, &order);
             continue;
         }
-        err = station_listen(&v->station, others);
+        err = local_peers_listen(&v->station, others);
         if (err == DI_OK && others[0].revents != 0)
             err = leader_conn_read_orders(&v->leader_conn);
         if (v->progress.phase == EXPERIMENT_RUNNING && clock_mono_us() - v->shown_us >= SHOW_US)
@@ -313,11 +321,12 @@ static enum di_err hear_last_words(struct visit *v)
 {
     const int64_t until_us = clock_mono_us() + timeout_of(WAIT_LAB_FAREWELL);
     enum di_err err = DI_CLOSED;
-    struct lab_message m;
+    struct experiment_message m;
 
     do {
-        for (const char *line; (line = lab_take_line(&v->leader_conn.orders)) != NULL;) {
-            if (lab_message_parse(line, &m) == DI_OK && (m.kind == LAB_RESULT || m.kind == LAB_BYE))
+        for (const char *line; (line = experiment_take_line(&v->leader_conn.orders)) != NULL;) {
+            if (experiment_message_parse(line, &m) == DI_OK &&
+                (m.kind == EXPERIMENT_MSG_RESULT || m.kind == EXPERIMENT_MSG_BYE))
                 err = obey(v, &m);
         }
     } while (leader_conn_await_orders(&v->leader_conn, until_us) &&
@@ -341,11 +350,11 @@ static const char *why_of(enum di_err err)
     }
 }
 
-enum di_err lab_join(const struct lab_join_config *cfg, bool *was_dropped, bool *tmpdir_failed,
-                     char why[DI_LONG_WHY_SIZE])
+enum di_err experiment_join(const struct experiment_join_config *cfg, bool *was_dropped,
+                            bool *tmpdir_failed, char why[DI_LONG_WHY_SIZE])
 {
     struct visit *v = calloc(1, sizeof(*v));
-    struct lab_message welcome;
+    struct experiment_message welcome;
 
     why[0] = '\0';
     *was_dropped = *tmpdir_failed = false;
@@ -353,9 +362,9 @@ enum di_err lab_join(const struct lab_join_config *cfg, bool *was_dropped, bool 
         return DI_NOMEM;
     v->cfg = cfg;
     v->why = why;
-    station_init(&v->station);
+    local_peers_init(&v->station);
 
-    enum di_err err = workplace_make(v->dir, why);
+    enum di_err err = workspace_make(v->dir, why);
 
     *tmpdir_failed = err != DI_OK;
     if (err != DI_OK)
@@ -371,9 +380,9 @@ enum di_err lab_join(const struct lab_join_config *cfg, bool *was_dropped, bool 
         snprintf(why, DI_LONG_WHY_SIZE, "%s", why_of(err));
     *was_dropped = v->is_waiting && (err == DI_CLOSED || err == DI_TIMEOUT);
     leader_conn_close(&v->leader_conn, v->is_over || err == DI_TIMEOUT ? NULL : why);
-    station_reset(&v->station);
+    local_peers_reset(&v->station);
     documents_close(&v->docs);
-    workplace_remove(v->dir);
+    workspace_remove(v->dir);
 out:
     free(v);
     return err;

@@ -27,12 +27,12 @@ static int64_t silence_ends_us(void)
     return clock_mono_us() + timeout_of(WAIT_LAB_SILENCE);
 }
 
-static enum di_err send_message(struct net_stream *s, const struct lab_message *m)
+static enum di_err send_message(struct net_stream *s, const struct experiment_message *m)
 {
     struct buf line;
 
-    buf_init(&line, LAB_LINE_MAX);
-    lab_message_format(&line, m);
+    buf_init(&line, EXPERIMENT_MSG_LINE_MAX);
+    experiment_message_format(&line, m);
 
     enum di_err err = buf_status(&line);
 
@@ -47,8 +47,8 @@ static enum di_err receive_line(struct net_stream *s, struct buf *in, char **lin
 {
     enum di_err err = DI_OK;
 
-    while (err == DI_OK && (*line = lab_take_line(in)) == NULL) {
-        const size_t left = LAB_LINE_MAX - in->len;
+    while (err == DI_OK && (*line = experiment_take_line(in)) == NULL) {
+        const size_t left = EXPERIMENT_MSG_LINE_MAX - in->len;
 
         if (left == 0)
             return DI_PROTOCOL;
@@ -69,19 +69,20 @@ static enum di_err receive_line(struct net_stream *s, struct buf *in, char **lin
 static void poll_for_orders(void *arg)
 {
     struct leader_conn *t = arg;
-    struct lab_message next = {LAB_NEXT, {t->token}, LAB_REPEATS}, order = {.kind = LAB_OVER};
+    struct experiment_message next = {EXPERIMENT_MSG_NEXT, {t->token}, EXPERIMENT_MSG_REPEATS},
+                              order = {.kind = EXPERIMENT_MSG_OVER};
     enum di_err err = DI_OK;
     struct buf in;
     char *line = NULL;
 
-    buf_init(&in, LAB_LINE_MAX);
-    while (err == DI_OK && order.kind != LAB_BYE) {
-        if (order.kind == LAB_OVER)
+    buf_init(&in, EXPERIMENT_MSG_LINE_MAX);
+    while (err == DI_OK && order.kind != EXPERIMENT_MSG_BYE) {
+        if (order.kind == EXPERIMENT_MSG_OVER)
             err = send_message(t->polls, &next);
         if (err == DI_OK)
             err = receive_line(t->polls, &in, &line);
         if (err == DI_OK)
-            err = lab_message_parse(line, &order);
+            err = experiment_message_parse(line, &order);
         if (err == DI_OK && dprintf(t->pipe[1], "%s\n", line) < 0)
             err = DI_CANCELLED;
     }
@@ -92,8 +93,8 @@ static void poll_for_orders(void *arg)
 
 /* ---- the main thread ------------------------------------------------------------------------- */
 
-bool lab_split_invitation(const char *invitation, struct slice *host, uint16_t *port,
-                          struct slice *code)
+bool experiment_split_invitation(const char *invitation, struct slice *host, uint16_t *port,
+                                 struct slice *code)
 {
     *port = 0;
     return addr_split(slice_split(slice_trim(slice_of(invitation)), '/', code), host, port) &&
@@ -143,32 +144,34 @@ static enum di_err find_leader(struct leader_conn *t, struct slice host, uint16_
     return connect_to_leader(t, &t->polls);
 }
 
-static enum di_err ask_to_join(struct leader_conn *t, struct slice code, struct lab_message *answer,
-                               char why[DI_LONG_WHY_SIZE])
+static enum di_err ask_to_join(struct leader_conn *t, struct slice code,
+                               struct experiment_message *answer, char why[DI_LONG_WHY_SIZE])
 {
     struct experiment_computer self;
     char clean[32], text[512], *line = NULL;
     enum di_err err = DI_OK;
     struct buf in;
 
-    workplace_describe(&self);
+    workspace_describe(&self);
     text_clean(clean, sizeof(clean), code);
     snprintf(text, sizeof(text), "%s\t%s\t%s", clean, self.name, self.machine);
-    buf_init(&in, LAB_LINE_MAX);
-    answer->kind = LAB_WAIT;
-    for (int i = 0; i < JOIN_TRIES && err == DI_OK && answer->kind == LAB_WAIT; i++) {
+    buf_init(&in, EXPERIMENT_MSG_LINE_MAX);
+    answer->kind = EXPERIMENT_MSG_WAIT;
+    for (int i = 0; i < JOIN_TRIES && err == DI_OK && answer->kind == EXPERIMENT_MSG_WAIT; i++) {
         if (i > 0)
             sleep(1);
-        err = send_message(t->polls, &(struct lab_message){LAB_JOIN, {LAB_VERSION}, text});
+        err = send_message(t->polls, &(struct experiment_message){
+                                         EXPERIMENT_MSG_JOIN, {EXPERIMENT_MSG_VERSION}, text});
         if (err == DI_OK)
             err = receive_line(t->polls, &in, &line);
         if (err == DI_OK)
-            err = lab_message_parse(line, answer);
+            err = experiment_message_parse(line, answer);
     }
-    if (err == DI_OK && answer->kind != LAB_WELCOME) {
+    if (err == DI_OK && answer->kind != EXPERIMENT_MSG_WELCOME) {
         text_clean(why, DI_LONG_WHY_SIZE,
-                   answer->kind == LAB_WAIT ? SLICE("too many attempts with an incorrect code")
-                                            : slice_of(answer->text));
+                   answer->kind == EXPERIMENT_MSG_WAIT
+                       ? SLICE("too many attempts with an incorrect code")
+                       : slice_of(answer->text));
         err = DI_ACCESS;
     }
     answer->text = NULL;
@@ -177,15 +180,15 @@ static enum di_err ask_to_join(struct leader_conn *t, struct slice code, struct 
 }
 
 enum di_err leader_conn_open(struct leader_conn *t, const char *invitation,
-                             struct net_waker *cancel, struct lab_message *welcome,
+                             struct net_waker *cancel, struct experiment_message *welcome,
                              char why[DI_LONG_WHY_SIZE])
 {
     struct slice host, code;
     uint16_t port;
 
     *t = (struct leader_conn){.cancel = cancel, .pipe = {-1, -1}};
-    buf_init(&t->orders, 2 * LAB_LINE_MAX);
-    if (!lab_split_invitation(invitation, &host, &port, &code))
+    buf_init(&t->orders, 2 * EXPERIMENT_MSG_LINE_MAX);
+    if (!experiment_split_invitation(invitation, &host, &port, &code))
         return DI_INVALID;
 
     enum di_err err = find_leader(t, host, port);
@@ -197,7 +200,8 @@ enum di_err leader_conn_open(struct leader_conn *t, const char *invitation,
     if (err == DI_OK)
         err = connect_to_leader(t, &t->stay);
     if (err == DI_OK)
-        err = send_message(t->stay, &(struct lab_message){LAB_STAY, .n = {welcome->n[0]}});
+        err = send_message(t->stay,
+                           &(struct experiment_message){EXPERIMENT_MSG_STAY, .n = {welcome->n[0]}});
     if (err != DI_OK && why[0] == '\0')
         snprintf(why, DI_LONG_WHY_SIZE, "no response from the leader: %s", di_err_text(err));
     if (err != DI_OK)
@@ -216,7 +220,7 @@ void leader_conn_close(struct leader_conn *t, const char *why)
     if (why != NULL && t->requests != NULL) {
         net_stream_cancel_by(t->requests, NULL);
         /* If the message is lost, the leader still notices that the connections close. */
-        (void)!leader_conn_send(t, (struct lab_message){LAB_LEAVE, .text = why});
+        (void)!leader_conn_send(t, (struct experiment_message){EXPERIMENT_MSG_LEAVE, .text = why});
     }
     net_waker_wake(t->cancel);
     close_if_open(t->pipe[0]);
@@ -252,7 +256,7 @@ enum di_err leader_conn_read_orders(struct leader_conn *t)
     return n == 0 ? t->end : DI_OK;
 }
 
-enum di_err leader_conn_send(struct leader_conn *t, struct lab_message m)
+enum di_err leader_conn_send(struct leader_conn *t, struct experiment_message m)
 {
     m.n[REPORT_TOKEN] = t->token;
     return send_message(t->requests, &m);

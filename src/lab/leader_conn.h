@@ -28,7 +28,7 @@ struct leader_conn {
  * the leader refused.
  */
 enum di_err leader_conn_open(struct leader_conn *t, const char *invitation,
-                             struct net_waker *cancel, struct lab_message *welcome,
+                             struct net_waker *cancel, struct experiment_message *welcome,
                              char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 /* Closes the connections. First tells the leader why this computer leaves, unless `why` is NULL. */
 void leader_conn_close(struct leader_conn *t, const char *why);
@@ -41,7 +41,7 @@ bool leader_conn_await_orders(struct leader_conn *t, int64_t until_us);
  */
 enum di_err leader_conn_read_orders(struct leader_conn *t) DI_MUST_CHECK;
 /* Sends a message with this guest's token. */
-enum di_err leader_conn_send(struct leader_conn *t, struct lab_message m) DI_MUST_CHECK;
+enum di_err leader_conn_send(struct leader_conn *t, struct experiment_message m) DI_MUST_CHECK;
 /* Sends that many zero bytes, with which the leader measures the link. */
 enum di_err leader_conn_send_filler(struct leader_conn *t, uint64_t bytes) DI_MUST_CHECK;
 /* Receives an answer of so many bytes, and appends it to out unless that is NULL. */

@@ -54,11 +54,11 @@ static void make_code(char code[CODE_LENGTH + 1])
         code[i] = letters[random_cookie() % (sizeof(letters) - 1)];
 }
 
-enum di_err leader_server_open(const struct lab_config *cfg, const struct documents *docs,
+enum di_err leader_server_open(const struct experiment_config *cfg, const struct documents *docs,
                                struct leader_server **out, char why[DI_LONG_WHY_SIZE])
 {
-    struct net_server_config server = {
-        .listen = cfg->listen, .workers = 2, .message_max = LAB_LINE_MAX, .name = "lab"};
+    struct server_config server = {
+        .listen = cfg->listen, .workers = 2, .message_max = EXPERIMENT_MSG_LINE_MAX, .name = "lab"};
     struct leader_server *r = calloc(1, sizeof(*r));
     struct addr own = cfg->listen;
     char where[ADDR_TEXT_SIZE];
@@ -81,7 +81,7 @@ enum di_err leader_server_open(const struct lab_config *cfg, const struct docume
     if (r->wake.fd < 0)
         err = di_err_from_errno(errno);
     else
-        err = net_server_start(&server, &leader_service, r, &r->stats, &r->server, why);
+        err = server_start(&server, &leader_service, r, &r->stats, &r->server, why);
     if (err != DI_OK) {
         r->server = NULL;
         leader_server_close(r, "");
@@ -89,7 +89,7 @@ enum di_err leader_server_open(const struct lab_config *cfg, const struct docume
     }
     if (addr_is_any(&own) && !net_own_address(&own))
         own = addr_ipv4(127, 0, 0, 1, 0);
-    own.port = net_server_addr(r->server)->port;
+    own.port = server_addr(r->server)->port;
     addr_format(&own, where);
     snprintf(r->invitation, sizeof(r->invitation), "%s/%s", where, r->code);
     *out = r;
@@ -115,14 +115,15 @@ void leader_server_close(struct leader_server *r, const char *trouble)
     if (r == NULL)
         return;
     if (r->server != NULL) {
-        leader_server_order_all(r, &(struct lab_message){LAB_BYE, .text = trouble});
+        leader_server_order_all(r,
+                                &(struct experiment_message){EXPERIMENT_MSG_BYE, .text = trouble});
         /* A guest that is between two long polls gets the `bye` with its next poll. */
         do {
             leader_server_flush(r);
             clock_nap();
         } while (has_orders(r) && clock_mono_us() < until_us);
-        net_server_stop(r->server, timeout_of(WAIT_LAB_FAREWELL));
-        net_server_free(r->server);
+        server_stop(r->server, timeout_of(WAIT_LAB_FAREWELL));
+        server_free(r->server);
     }
     for (size_t i = 0; i < GUESTS_MAX; i++) {
         buf_fini(&r->guest[i].orders);
@@ -196,7 +197,7 @@ enum di_err leader_server_start_rs(struct leader_server *r, const char *dir, uin
     if (err == DI_OK)
         why[0] = '\0';
     replace_rs(r, rs);
-    *port = net_server_addr(r->server)->port;
+    *port = server_addr(r->server)->port;
     return err;
 }
 
@@ -206,29 +207,30 @@ void leader_server_stop_rs(struct leader_server *r)
         replace_rs(r, NULL);
 }
 
-static void order_locked(struct guest *g, const struct lab_message *order)
+static void order_locked(struct guest *g, const struct experiment_message *order)
 {
-    lab_message_format(&g->orders, order);
-    if (order->kind == LAB_RESET) {
+    experiment_message_format(&g->orders, order);
+    if (order->kind == EXPERIMENT_MSG_RESET) {
         g->resets++;
         buf_clear(&g->reports);
     }
 }
 
-void leader_server_order(struct leader_server *r, size_t computer, const struct lab_message *order)
+void leader_server_order(struct leader_server *r, size_t computer,
+                         const struct experiment_message *order)
 {
     lock_acquire(&r->lock);
     order_locked(r->computer[computer], order);
     lock_release(&r->lock);
 }
 
-void leader_server_order_all(struct leader_server *r, const struct lab_message *order)
+void leader_server_order_all(struct leader_server *r, const struct experiment_message *order)
 {
     if (r == NULL)
         return;
     lock_acquire(&r->lock);
     for (struct guest *g = r->guest; g < r->guest + GUESTS_MAX; g++) {
-        if (is_there(g) && (g->takes_part || order->kind != LAB_RESET))
+        if (is_there(g) && (g->takes_part || order->kind != EXPERIMENT_MSG_RESET))
             order_locked(g, order);
     }
     lock_release(&r->lock);
@@ -242,7 +244,7 @@ void leader_server_end(struct leader_server *r, size_t culprit, const char *why)
         struct guest *g = r->computer[i];
 
         if (i == culprit) {
-            order_locked(g, &(struct lab_message){LAB_BYE, .text = why});
+            order_locked(g, &(struct experiment_message){EXPERIMENT_MSG_BYE, .text = why});
             leader_lose_guest_locked(r, g, "was removed from the experiment");
         } else if (!is_there(g)) {
             g->token = 0; /* if the guest wakes up, its next request ends the connection */
@@ -266,7 +268,7 @@ int leader_server_fd(const struct leader_server *r)
     return r->wake.fd;
 }
 
-static enum di_err read_guest(struct leader_server *r, size_t computer, lab_report_fn *take,
+static enum di_err read_guest(struct leader_server *r, size_t computer, experiment_report_fn *take,
                               void *arg)
 {
     struct guest *g = r->computer[computer];
@@ -281,20 +283,20 @@ static enum di_err read_guest(struct leader_server *r, size_t computer, lab_repo
 
     enum di_err err = buf_status(&reports);
 
-    while (err == DI_OK && (line = lab_take_line(&reports)) != NULL) {
-        struct lab_message m;
+    while (err == DI_OK && (line = experiment_take_line(&reports)) != NULL) {
+        struct experiment_message m;
 
-        err = lab_message_parse(line, &m);
+        err = experiment_message_parse(line, &m);
         if (err == DI_OK)
             err = take(arg, computer, &m);
     }
     buf_fini(&reports);
     if (err == DI_OK && gone[0] != '\0')
-        err = take(arg, computer, &(struct lab_message){LAB_LEAVE, .text = gone});
+        err = take(arg, computer, &(struct experiment_message){EXPERIMENT_MSG_LEAVE, .text = gone});
     return err;
 }
 
-enum di_err leader_server_read(struct leader_server *r, lab_report_fn *take, void *arg)
+enum di_err leader_server_read(struct leader_server *r, experiment_report_fn *take, void *arg)
 {
     enum di_err err = DI_OK;
 

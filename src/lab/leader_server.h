@@ -14,7 +14,7 @@
 struct leader_server;
 
 /* Listens for cfg->machines - 1 guests. cfg and docs must outlive the server. */
-enum di_err leader_server_open(const struct lab_config *cfg, const struct documents *docs,
+enum di_err leader_server_open(const struct experiment_config *cfg, const struct documents *docs,
                                struct leader_server **out, char why[DI_LONG_WHY_SIZE])
     DI_MUST_CHECK;
 /* Dismisses all guests with the text `trouble`, which is "" if all went well. r may be NULL. */
@@ -31,7 +31,7 @@ size_t leader_server_guests(struct leader_server *r, struct experiment_computer 
  */
 size_t leader_server_begin(struct leader_server *r, struct experiment_computer *out,
                            struct addr *own);
-/* Can that guest repeat a failed order (LAB_REPEATS)? Programs before 1.6.0 cannot. */
+/* Can that guest repeat a failed order (EXPERIMENT_MSG_REPEATS)? Programs before 1.6.0 cannot. */
 bool leader_server_repeats(struct leader_server *r, size_t computer);
 /*
  * Ends the runs. Unless `culprit` is 0, dismisses that guest, which caused a failure, and tells it
@@ -48,10 +48,11 @@ enum di_err leader_server_start_rs(struct leader_server *r, const char *dir, uin
 /* Stops the run's registration server, if there is one. r may be NULL. */
 void leader_server_stop_rs(struct leader_server *r);
 
-/* Queues an order for a guest. After LAB_RESET, the guest's reports on the previous task are dropped. */
-void leader_server_order(struct leader_server *r, size_t computer, const struct lab_message *order);
-/* Queues an order for all guests. Guests that wait for a later run get no LAB_RESET. r may be NULL. */
-void leader_server_order_all(struct leader_server *r, const struct lab_message *order);
+/* Queues an order for a guest. After EXPERIMENT_MSG_RESET, the guest's reports on the previous task are dropped. */
+void leader_server_order(struct leader_server *r, size_t computer,
+                         const struct experiment_message *order);
+/* Queues an order for all guests. Guests that wait for a later run get no EXPERIMENT_MSG_RESET. r may be NULL. */
+void leader_server_order_all(struct leader_server *r, const struct experiment_message *order);
 /* Sends the queued orders to the guests. */
 void leader_server_flush(struct leader_server *r);
 
@@ -59,9 +60,9 @@ void leader_server_flush(struct leader_server *r);
 int leader_server_fd(const struct leader_server *r);
 /*
  * Calls `take` for each report that has come, until `take` fails. Each call reports a guest that is
- * gone as LAB_LEAVE, with a text such as "has left: ..." to print after the guest's name.
+ * gone as EXPERIMENT_MSG_LEAVE, with a text such as "has left: ..." to print after the guest's name.
  */
-enum di_err leader_server_read(struct leader_server *r, lab_report_fn *take, void *arg)
+enum di_err leader_server_read(struct leader_server *r, experiment_report_fn *take, void *arg)
     DI_MUST_CHECK;
 
 #endif

@@ -30,24 +30,24 @@ struct guest {
     struct addr from, leader; /* the remote and the local address of the guest's connection */
     struct buf orders, reports;
     bool is_parked; /* the guest's long poll waits for an answer */
-    struct net_token poll;
+    struct server_token poll;
     bool is_staying; /* the guest's `stay` request is open; its end shows that the guest is gone */
-    struct net_token stay;
+    struct server_token stay;
     int64_t heard_us, parked_us;
     bool takes_part; /* the guest takes part in the runs that are under way */
-    bool repeats;    /* the guest has sent LAB_REPEATS */
+    bool repeats;    /* the guest has sent EXPERIMENT_MSG_REPEATS */
     /* Total size of the documents in the list that the guest has; 0: no list. */
     uint64_t listed_bytes;
-    unsigned resets; /* how many LAB_RESET orders the guest has not confirmed yet */
+    unsigned resets; /* how many EXPERIMENT_MSG_RESET orders the guest has not confirmed yet */
     char gone[300];  /* why the guest is gone; "" while it is connected */
 };
 
 struct leader_server {
-    const struct lab_config *cfg;
+    const struct experiment_config *cfg;
     const struct documents *docs;
     /* The total size of the documents in the first experiment. A repeated one may use smaller documents. */
     uint64_t most_bytes;
-    struct net_server *server;
+    struct server *server;
     struct stats_counters stats;
     char code[CODE_LENGTH + 1];
     char invitation[ADDR_TEXT_SIZE + CODE_LENGTH + 1];
@@ -68,7 +68,7 @@ static inline bool is_there(const struct guest *g)
     return g->token != 0 && g->gone[0] == '\0';
 }
 
-extern const struct net_service leader_service;
+extern const struct server_callbacks leader_service;
 
 /* Marks the guest as gone. `how` is printed after the guest's name, such as "was dismissed". */
 void leader_lose_guest_locked(struct leader_server *r, struct guest *g, const char *how);

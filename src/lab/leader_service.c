@@ -32,11 +32,12 @@ void leader_list_documents_locked(const struct leader_server *r, struct guest *g
         return;
     g->listed_bytes = r->docs->bytes;
     for (size_t i = 0; i < r->docs->count; i++) {
-        const struct lab_document *d = &r->docs->list[i];
+        const struct experiment_document *d = &r->docs->list[i];
 
         sha256_format(&d->sha256, hex);
-        lab_message_format(&g->orders,
-                           &(struct lab_message){LAB_DOCUMENT, {d->number, d->bytes}, hex});
+        experiment_message_format(
+            &g->orders,
+            &(struct experiment_message){EXPERIMENT_MSG_DOCUMENT, {d->number, d->bytes}, hex});
     }
 }
 
@@ -47,9 +48,9 @@ void leader_server_flush(struct leader_server *r)
         struct buf answer;
 
         lock_acquire(&r->lock);
-        struct net_token poll = g->poll;
-        bool is_due = g->is_parked &&
-                      (g->orders.len > 0 || clock_mono_us() - g->parked_us >= LAB_HEARTBEAT_US);
+        struct server_token poll = g->poll;
+        bool is_due = g->is_parked && (g->orders.len > 0 || clock_mono_us() - g->parked_us >=
+                                                                EXPERIMENT_MSG_HEARTBEAT_US);
         if (is_due) {
             answer = g->orders;
             buf_init(&g->orders, QUEUE_MAX);
@@ -57,8 +58,9 @@ void leader_server_flush(struct leader_server *r)
         }
         lock_release(&r->lock);
         if (is_due) {
-            lab_message_format(&answer, &(struct lab_message){.kind = LAB_OVER});
-            net_server_answer(r->server, poll, &answer, NULL, 0);
+            experiment_message_format(&answer,
+                                      &(struct experiment_message){.kind = EXPERIMENT_MSG_OVER});
+            server_respond(r->server, poll, &answer, NULL, 0);
             buf_fini(&answer);
         }
     }
@@ -66,28 +68,29 @@ void leader_server_flush(struct leader_server *r)
 
 /* ---- the server's threads -------------------------------------------------------------------- */
 
-static void admit_locked(struct leader_server *r, struct guest *g, struct net_conn *c,
+static void admit_locked(struct leader_server *r, struct guest *g, struct server_conn *c,
                          struct slice about)
 {
     struct slice machine;
     char name[64], host[ADDR_HOST_SIZE];
 
     buf_clear(&g->orders);
-    *g = (struct guest){.token = 1 + random_cookie() % LAB_NUMBER_MAX,
-                        .from = *net_conn_remote(c),
-                        .leader = *net_conn_local(c),
+    *g = (struct guest){.token = 1 + random_cookie() % EXPERIMENT_MSG_NUMBER_MAX,
+                        .from = *server_conn_remote(c),
+                        .leader = *server_conn_local(c),
                         .orders = g->orders,
                         .reports = g->reports,
                         .heard_us = clock_mono_us()};
     text_clean(name, sizeof(name), slice_split(about, '\t', &machine));
     text_clean(g->about.machine, sizeof(g->about.machine), machine);
-    addr_format_host(net_conn_remote(c), host);
+    addr_format_host(server_conn_remote(c), host);
     snprintf(g->about.name, sizeof(g->about.name), "%s (%s)", name, host);
     /* A latecomer gets the list when the repeat begins, since the documents may change until then. */
     if (r->phase == LEADER_GATHERING)
         leader_list_documents_locked(r, g);
     else if (r->phase == LEADER_RUNNING)
-        lab_message_format(&g->orders, &(struct lab_message){LAB_RESULT, .text = WHY_WAIT});
+        experiment_message_format(
+            &g->orders, &(struct experiment_message){EXPERIMENT_MSG_RESULT, .text = WHY_WAIT});
 }
 
 /* Returns a free record, or NULL if as many computers are there as --machines says. */
@@ -105,30 +108,31 @@ static struct guest *find_place_locked(struct leader_server *r)
     return computers < r->cfg->machines ? place : NULL;
 }
 
-static struct lab_message join_locked(struct leader_server *r, struct net_conn *c,
-                                      const struct lab_message *m)
+static struct experiment_message join_locked(struct leader_server *r, struct server_conn *c,
+                                             const struct experiment_message *m)
 {
-    const struct addr *from = net_conn_remote(c);
+    const struct addr *from = server_conn_remote(c);
     int64_t *barred_us = &r->barred_until_us[hash_bytes(from->ip, 16) % PENALTY_PLACES];
     struct slice about, code = slice_split(slice_of(m->text), '\t', &about);
     struct guest *g = find_place_locked(r);
 
-    if (m->n[0] != LAB_VERSION)
-        return (struct lab_message){
-            LAB_REFUSED, .text = "the leader is running an incompatible version of p2pdi"};
+    if (m->n[0] != EXPERIMENT_MSG_VERSION)
+        return (struct experiment_message){
+            EXPERIMENT_MSG_REFUSED,
+            .text = "the leader is running an incompatible version of p2pdi"};
     if (clock_mono_us() < *barred_us)
-        return (struct lab_message){.kind = LAB_WAIT};
+        return (struct experiment_message){.kind = EXPERIMENT_MSG_WAIT};
     if (about.p == NULL || !slice_equal_nocase(code, slice_of(r->code))) {
         *barred_us = clock_mono_us() + PENALTY_US;
-        return (struct lab_message){LAB_REFUSED, .text = LAB_WRONG_CODE};
+        return (struct experiment_message){EXPERIMENT_MSG_REFUSED, .text = EXPERIMENT_WRONG_CODE};
     }
     if (g == NULL)
-        return (struct lab_message){
-            LAB_REFUSED,
+        return (struct experiment_message){
+            EXPERIMENT_MSG_REFUSED,
             .text = "the experiment is full (the leader's --machines limit has been reached)"};
     admit_locked(r, g, c, about);
-    return (struct lab_message){LAB_WELCOME,
-                                .n = {g->token, r->cfg->peers, r->cfg->files, r->most_bytes}};
+    return (struct experiment_message){
+        EXPERIMENT_MSG_WELCOME, .n = {g->token, r->cfg->peers, r->cfg->files, r->most_bytes}};
 }
 
 static struct guest *find_guest_locked(struct leader_server *r, uint64_t token)
@@ -141,7 +145,8 @@ static struct guest *find_guest_locked(struct leader_server *r, uint64_t token)
 }
 
 /* Records a guest's message. Returns false if no guest has the message's token. */
-static bool hear_locked(struct leader_server *r, struct net_conn *c, const struct lab_message *m)
+static bool hear_locked(struct leader_server *r, struct server_conn *c,
+                        const struct experiment_message *m)
 {
     struct guest *g = find_guest_locked(r, m->n[REPORT_TOKEN]);
     char how[300];
@@ -149,21 +154,21 @@ static bool hear_locked(struct leader_server *r, struct net_conn *c, const struc
     if (g == NULL)
         return false;
     g->heard_us = clock_mono_us();
-    if (m->kind == LAB_NEXT) {
-        g->poll = net_conn_park(c);
+    if (m->kind == EXPERIMENT_MSG_NEXT) {
+        g->poll = server_conn_park(c);
         g->is_parked = true;
         g->parked_us = g->heard_us;
-        g->repeats = strcmp(m->text, LAB_REPEATS) == 0;
-    } else if (m->kind == LAB_STAY) {
-        g->stay = net_conn_park(c);
+        g->repeats = strcmp(m->text, EXPERIMENT_MSG_REPEATS) == 0;
+    } else if (m->kind == EXPERIMENT_MSG_STAY) {
+        g->stay = server_conn_park(c);
         g->is_staying = true;
-    } else if (m->kind == LAB_LEAVE) {
+    } else if (m->kind == EXPERIMENT_MSG_LEAVE) {
         snprintf(how, sizeof(how), "has left: %s", m->text);
         leader_lose_guest_locked(r, g, how);
-    } else if (m->kind == LAB_CLEAN && g->resets > 0) {
+    } else if (m->kind == EXPERIMENT_MSG_CLEAN && g->resets > 0) {
         g->resets--;
-    } else if (m->kind >= LAB_EVENT && g->resets == 0 && g->takes_part) {
-        lab_message_format(&g->reports, m);
+    } else if (m->kind >= EXPERIMENT_MSG_EVENT && g->resets == 0 && g->takes_part) {
+        experiment_message_format(&g->reports, m);
         wake_fd_signal(r->wake);
     }
     return true;
@@ -183,51 +188,53 @@ static void keep(void *arg)
 }
 
 /* Handles a guest's request. Returns false if the connection has to close. */
-static bool answer(struct leader_server *r, struct net_conn *c, const struct lab_message *m)
+static bool answer(struct leader_server *r, struct server_conn *c,
+                   const struct experiment_message *m)
 {
     struct buf out;
-    bool is_good = m->kind >= LAB_JOIN;
+    bool is_good = m->kind >= EXPERIMENT_MSG_JOIN;
 
-    buf_init(&out, LAB_LINE_MAX);
+    buf_init(&out, EXPERIMENT_MSG_LINE_MAX);
     lock_acquire(&r->lock);
-    if (m->kind == LAB_JOIN) {
-        struct lab_message verdict = join_locked(r, c, m);
+    if (m->kind == EXPERIMENT_MSG_JOIN) {
+        struct experiment_message verdict = join_locked(r, c, m);
 
-        lab_message_format(&out, &verdict);
+        experiment_message_format(&out, &verdict);
     } else if (is_good) {
         is_good = hear_locked(r, c, m);
     }
     lock_release(&r->lock);
 
-    if (is_good && m->kind == LAB_NEXT)
+    if (is_good && m->kind == EXPERIMENT_MSG_NEXT)
         leader_server_flush(r);
-    else if (is_good && m->kind == LAB_PULL && m->n[1] > 0 && m->n[1] <= LAB_PROBE_MAX)
-        net_conn_send_read(c, read_zeros, 0, m->n[1], keep, NULL);
-    else if (is_good && m->kind == LAB_FETCH)
+    else if (is_good && m->kind == EXPERIMENT_MSG_PULL && m->n[1] > 0 &&
+             m->n[1] <= EXPERIMENT_MSG_PROBE_MAX)
+        server_conn_send_read(c, read_zeros, 0, m->n[1], keep, NULL);
+    else if (is_good && m->kind == EXPERIMENT_MSG_FETCH)
         is_good =
             m->n[1] < r->docs->count && documents_read(r->docs, (size_t)m->n[1], &out) == DI_OK;
     if (is_good && out.len > 0)
-        net_conn_send_buf(c, &out);
+        server_conn_send_buf(c, &out);
     buf_fini(&out);
     return is_good;
 }
 
 /* Parses a message that ends with its newline; m->text points into line. */
-static bool parse(const char *bytes, size_t len, char *line, struct lab_message *m)
+static bool parse(const char *bytes, size_t len, char *line, struct experiment_message *m)
 {
     memcpy(line, bytes, len - 1);
     line[len - 1] = '\0';
-    return lab_message_parse(line, m) == DI_OK;
+    return experiment_message_parse(line, m) == DI_OK;
 }
 
 /*
  * Hands a connection to the run's registration server. Only this computer and its guests may use that
  * server and its tunnels.
  */
-static void pass_to_rs(struct leader_server *r, struct net_conn *c)
+static void pass_to_rs(struct leader_server *r, struct server_conn *c)
 {
-    const struct addr *from = net_conn_remote(c);
-    bool has_joined = addr_same_host(from, net_conn_local(c));
+    const struct addr *from = server_conn_remote(c);
+    bool has_joined = addr_same_host(from, server_conn_local(c));
 
     lock_acquire(&r->lock);
     for (const struct guest *g = r->guest; g < r->guest + GUESTS_MAX; g++)
@@ -236,11 +243,11 @@ static void pass_to_rs(struct leader_server *r, struct net_conn *c)
     if (has_joined && r->rs != NULL)
         rs_adopt(r->rs, c);
     else
-        net_conn_close_after(c);
+        server_conn_close_after(c);
     lock_release(&r->lock);
 }
 
-static void serve(void *ctx, struct net_conn *c, const char *bytes, size_t len)
+static void serve(void *ctx, struct server_conn *c, const char *bytes, size_t len)
 {
     /* Requests for the registration server begin with a capital, and messages of guests do not. */
     if (bytes[0] >= 'A' && bytes[0] <= 'Z') {
@@ -249,40 +256,42 @@ static void serve(void *ctx, struct net_conn *c, const char *bytes, size_t len)
     }
 
     char *line = malloc(len);
-    struct lab_message m;
+    struct experiment_message m;
 
     if (line == NULL || !parse(bytes, len, line, &m) || !answer(ctx, c, &m))
-        net_conn_close_after(c);
+        server_conn_close_after(c);
     free(line);
 }
 
-static enum net_verdict frame(void *ctx, struct net_frame *f, const char *data, size_t len)
+static enum frame_status frame(void *ctx, struct server_frame *f, const char *data, size_t len)
 {
     const char *end = memchr(data + f->scanned, '\n', len - f->scanned);
     char line[64];
-    struct lab_message m;
+    struct experiment_message m;
 
     (void)ctx;
     f->scanned = len;
     if (end == NULL)
-        return NET_MORE;
+        return FRAME_INCOMPLETE;
     f->message_len = (size_t)(end - data) + 1;
     if (f->message_len <= sizeof(line) && parse(data, f->message_len, line, &m) &&
-        m.kind == LAB_PUSH)
+        m.kind == EXPERIMENT_MSG_PUSH)
         f->skip_len = m.n[1];
-    return f->skip_len <= LAB_PROBE_MAX ? NET_WHOLE : NET_BAD;
+    return f->skip_len <= EXPERIMENT_MSG_PROBE_MAX ? FRAME_COMPLETE : FRAME_MALFORMED;
 }
 
-static void refuse(void *ctx, enum net_refusal why, const char *data, size_t len, struct buf *out)
+static void refuse(void *ctx, enum server_refusal why, const char *data, size_t len,
+                   struct buf *out)
 {
     (void)ctx;
     (void)data;
     (void)len;
-    if (why == NET_REFUSE_BUSY)
-        lab_message_format(out, &(struct lab_message){LAB_REFUSED, .text = "the leader is busy"});
+    if (why == SERVER_REFUSE_BUSY)
+        experiment_message_format(out, &(struct experiment_message){EXPERIMENT_MSG_REFUSED,
+                                                                    .text = "the leader is busy"});
 }
 
-static void dropped(void *ctx, struct net_token token)
+static void dropped(void *ctx, struct server_token token)
 {
     struct leader_server *r = ctx;
 
@@ -301,5 +310,5 @@ static void tick(void *ctx, int64_t now_us)
     leader_server_flush(ctx);
 }
 
-const struct net_service leader_service = {
+const struct server_callbacks leader_service = {
     .frame = frame, .serve = serve, .refuse = refuse, .dropped = dropped, .tick = tick};

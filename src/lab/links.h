@@ -8,8 +8,8 @@
  * Sets up_bps and down_bps of all computers of lab->out. It takes about a second for each. Fails as
  * run_task does.
  */
-enum di_err links_measure(struct lab *lab, char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
+enum di_err links_measure(struct experiment_runner *lab, char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 /* Do the first two guests share one channel, as on Wi-Fi? It takes about three seconds. A failure means no. */
-bool links_share_channel(struct lab *lab);
+bool links_share_channel(struct experiment_runner *lab);
 
 #endif

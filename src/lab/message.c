@@ -7,12 +7,12 @@ static const struct {
     const char *word;
     size_t numbers;
 } kinds[] = {
-#define X(name, word, numbers) [LAB_##name] = {word, numbers},
-    LAB_MESSAGE_MAP(X)
+#define X(name, word, numbers) [EXPERIMENT_MSG_##name] = {word, numbers},
+    EXPERIMENT_MSG_MAP(X)
 #undef X
 };
 
-void lab_message_format(struct buf *out, const struct lab_message *m)
+void experiment_message_format(struct buf *out, const struct experiment_message *m)
 {
     buf_append_str(out, kinds[m->kind].word);
     for (size_t i = 0; i < kinds[m->kind].numbers; i++) {
@@ -24,25 +24,25 @@ void lab_message_format(struct buf *out, const struct lab_message *m)
     buf_append_char(out, '\n');
 }
 
-enum di_err lab_message_parse(const char *line, struct lab_message *m)
+enum di_err experiment_message_parse(const char *line, struct experiment_message *m)
 {
     struct slice rest, word = slice_split(slice_of(line), ' ', &rest);
 
-    *m = (struct lab_message){0};
-    while (m->kind < LAB_KINDS && !slice_equal(word, slice_of(kinds[m->kind].word)))
+    *m = (struct experiment_message){0};
+    while (m->kind < EXPERIMENT_MSG_KINDS && !slice_equal(word, slice_of(kinds[m->kind].word)))
         m->kind++;
-    if (m->kind == LAB_KINDS)
+    if (m->kind == EXPERIMENT_MSG_KINDS)
         return DI_PROTOCOL;
     for (size_t i = 0; i < kinds[m->kind].numbers; i++) {
         if (rest.p == NULL ||
-            !text_parse_u64(slice_split(rest, ' ', &rest), LAB_NUMBER_MAX, &m->n[i]))
+            !text_parse_u64(slice_split(rest, ' ', &rest), EXPERIMENT_MSG_NUMBER_MAX, &m->n[i]))
             return DI_PROTOCOL;
     }
     m->text = rest.p != NULL ? rest.p : "";
     return DI_OK;
 }
 
-char *lab_take_line(struct buf *b)
+char *experiment_take_line(struct buf *b)
 {
     char *end = b->len == 0 ? NULL : memchr(b->data + b->start, '\n', b->len);
 

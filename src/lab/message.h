@@ -10,35 +10,35 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/text.h"
 
-#define LAB_VERSION 1
-#define LAB_LINE_MAX ((size_t)64 << 10)
-#define LAB_NUMBER_MAX (UINT64_C(1) << 53)
-#define LAB_PROBE_MAX ((uint64_t)64 << 20) /* the most bytes of one link measurement */
+#define EXPERIMENT_MSG_VERSION 1
+#define EXPERIMENT_MSG_LINE_MAX ((size_t)64 << 10)
+#define EXPERIMENT_MSG_NUMBER_MAX (UINT64_C(1) << 53)
+#define EXPERIMENT_MSG_PROBE_MAX ((uint64_t)64 << 20) /* the most bytes of one link measurement */
 /*
  * Leader and guest hear from each other this often. After WAIT_LAB_SILENCE the other side counts as
  * gone.
  */
-#define LAB_HEARTBEAT_US (3 * CLOCK_US_PER_S)
+#define EXPERIMENT_MSG_HEARTBEAT_US (3 * CLOCK_US_PER_S)
 /* Text of `start`: the registration server shares the port on which the guest has joined. */
-#define LAB_SAME_PORT "here"
+#define EXPERIMENT_MSG_SAME_PORT "here"
 /*
  * With this text in `next`, a guest says that it can repeat a failed order and take a new list of
  * documents.
  */
-#define LAB_REPEATS "repeats"
+#define EXPERIMENT_MSG_REPEATS "repeats"
 
 /*
  * The messages: X(NAME, word, count of numbers). The comment of a row names its numbers, then its
  * text.
  */
-#define LAB_MESSAGE_MAP(X)                                                                         \
+#define EXPERIMENT_MSG_MAP(X)                                                                      \
     /* The leader's answers to `join`. */                                                          \
     X(WELCOME, "welcome", 4) /* token, peers, files for each peer, bytes of all documents */       \
     X(WAIT, "wait", 0)                                                                             \
     X(REFUSED, "refused", 0) /* text: the reason for the refusal */                                \
     /* Orders for a computer's peers, which station_obey carries out. */                           \
     X(TASK, "task", 4)         /* task, upload limit, number of this run, count of runs */         \
-    X(START, "start", 2)       /* peer to start, port of the RS; text: LAB_SAME_PORT */            \
+    X(START, "start", 2)       /* peer to start, port of the RS; text: EXPERIMENT_MSG_SAME_PORT */ \
     X(REACH, "reach", 1)       /* remote peer to connect to; text: its address */                  \
     X(REGISTER, "register", 1) /* number of the peer that is to register */                        \
     X(PQUERY, "pquery", 1)     /* number of the peer that is to ask for the peer list */           \
@@ -55,9 +55,9 @@
     X(BYE, "bye", 0)           /* text: what went wrong, if anything did */                        \
     X(OVER, "over", 0)                                                                             \
     /* Requests of a guest. Except in `join`, the first number is the guest's token. */            \
-    X(JOIN, "join", 1) /* LAB_VERSION; text: code, host name and system between tabs */            \
+    X(JOIN, "join", 1) /* EXPERIMENT_MSG_VERSION; text: code, host name and system between tabs */ \
     X(STAY, "stay", 1)                                                                             \
-    X(NEXT, "next", 1)   /* long poll for orders; text: LAB_REPEATS */                             \
+    X(NEXT, "next", 1)   /* long poll for orders; text: EXPERIMENT_MSG_REPEATS */                  \
     X(FETCH, "fetch", 2) /* token, index of the wanted document */                                 \
     X(PUSH, "push", 2)   /* token, count of filler bytes that follow the line */                   \
     X(PULL, "pull", 2)   /* token, count of filler bytes that the leader is to send */             \
@@ -72,15 +72,15 @@
     X(ENDED, "ended", 3) /* value: status from waitpid; text: the last line of stderr */           \
     X(PROBED, "probed", 3)
 
-enum lab_kind {
-#define X(name, word, numbers) LAB_##name,
-    LAB_MESSAGE_MAP(X)
+enum experiment_message_kind {
+#define X(name, word, numbers) EXPERIMENT_MSG_##name,
+    EXPERIMENT_MSG_MAP(X)
 #undef X
-        LAB_KINDS
+        EXPERIMENT_MSG_KINDS
 };
 
-struct lab_message {
-    enum lab_kind kind;
+struct experiment_message {
+    enum experiment_message_kind kind;
     uint64_t n[4];
     const char *text; /* without a newline; NULL is the same as "" */
 };
@@ -89,13 +89,14 @@ struct lab_message {
 enum { REPORT_TOKEN, REPORT_PEER, REPORT_VALUE };
 
 /* Handles a report from that computer. Computer 0 is the leader. */
-typedef enum di_err lab_report_fn(void *arg, size_t computer, const struct lab_message *report);
+typedef enum di_err experiment_report_fn(void *arg, size_t computer,
+                                         const struct experiment_message *report);
 
 /* Appends the message as a line, with its newline. */
-void lab_message_format(struct buf *out, const struct lab_message *m);
+void experiment_message_format(struct buf *out, const struct experiment_message *m);
 /* Parses a line without its newline, or returns DI_PROTOCOL. m->text points into the line, or is "". */
-enum di_err lab_message_parse(const char *line, struct lab_message *m) DI_MUST_CHECK;
+enum di_err experiment_message_parse(const char *line, struct experiment_message *m) DI_MUST_CHECK;
 /* Takes the next whole line from b, or returns NULL. The string is valid until b is written to. */
-char *lab_take_line(struct buf *b);
+char *experiment_take_line(struct buf *b);
 
 #endif

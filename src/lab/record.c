@@ -210,17 +210,17 @@ struct recorder {
 };
 
 /* Keeps the extra peer's reports from the run, so that they count in no figure. */
-static enum di_err on_report(void *arg, size_t computer, const struct lab_message *m)
+static enum di_err on_report(void *arg, size_t computer, const struct experiment_message *m)
 {
     struct recorder *rec = arg;
-    struct lab_event ev;
+    struct experiment_event ev;
 
     if (m->n[REPORT_PEER] != EXTRA_PEER)
         return run_on_report(rec->run, computer, m);
-    if (m->kind == LAB_ENDED) {
+    if (m->kind == EXPERIMENT_MSG_ENDED) {
         rec->has_ended = true;
         rec->status = (int)m->n[REPORT_VALUE];
-    } else if (rec->complaint[0] == '\0' && lab_event_parse(m->text, &ev) == DI_OK) {
+    } else if (rec->complaint[0] == '\0' && experiment_event_parse(m->text, &ev) == DI_OK) {
         snprintf(rec->complaint, sizeof(rec->complaint), "%s", ev.text);
     }
     return DI_OK;
@@ -229,7 +229,7 @@ static enum di_err on_report(void *arg, size_t computer, const struct lab_messag
 /* Fills in the recording. Returns false unless the trace has every exchange. */
 static bool read_trace(const struct run *r, size_t document)
 {
-    const struct lab *lab = r->lab;
+    const struct experiment_runner *lab = r->lab;
     struct experiment_recording *out = lab->out->recording;
     struct slice bodies[EXPERIMENT_EXCHANGES] = {0};
     struct buf peers, index, text;
@@ -283,8 +283,8 @@ static const char *conclude(const struct recorder *rec, size_t document)
 
 enum di_err record_messages(struct run *r)
 {
-    struct lab *lab = r->lab;
-    struct station *s = &lab->station;
+    struct experiment_runner *lab = r->lab;
+    struct local_peers *s = &lab->station;
     struct experiment_recording *out = experiment_recording_new(r->task);
     struct recorder rec = {.run = r};
     const size_t document = smallest_document(&lab->docs);
@@ -294,14 +294,14 @@ enum di_err record_messages(struct run *r)
     if (out == NULL)
         return DI_NOMEM;
     lab->out->recording = out;
-    if (station_start_extra_peer(s, r->told[RS].addr.port, r->told[0].id,
-                                 lab->docs.list[document].number, out->failure) != DI_OK)
+    if (local_peers_start_extra_peer(s, r->told[RS].addr.port, r->told[0].id,
+                                     lab->docs.list[document].number, out->failure) != DI_OK)
         return DI_OK;
     s->report = on_report;
     s->arg = &rec;
     while (err == DI_OK && !rec.has_ended &&
            clock_mono_us() - start_us < timeout_of(WAIT_LAB_SILENCE))
-        err = lab_listen(lab, run_on_report, r);
+        err = experiment_listen(lab, run_on_report, r);
     s->report = run_on_report;
     s->arg = r;
     snprintf(out->failure, sizeof(out->failure), "%s",

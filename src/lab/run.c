@@ -14,9 +14,9 @@
 #include <stdlib.h>
 
 /* Gives a peer its order for the next step, and keeps the order for a repeat. */
-static enum di_err order_peer(struct run *r, size_t i, struct lab_message m)
+static enum di_err order_peer(struct run *r, size_t i, struct experiment_message m)
 {
-    struct told *t = &r->told[i];
+    struct child_state *t = &r->told[i];
 
     t->order = m;
     t->repeat_us = 0;
@@ -24,7 +24,7 @@ static enum di_err order_peer(struct run *r, size_t i, struct lab_message m)
     return run_order(r, t->computer, &m);
 }
 
-static enum di_err order_all(struct run *r, const struct lab_message *m)
+static enum di_err order_all(struct run *r, const struct experiment_message *m)
 {
     for (size_t c = 1; c < r->lab->out->computers; c++)
         leader_server_order(r->lab->leader_server, c, m);
@@ -34,31 +34,33 @@ static enum di_err order_all(struct run *r, const struct lab_message *m)
 /* Starts the registration server. With guests it runs in this process, to share the leader's port. */
 static enum di_err start_rs(struct run *r)
 {
-    struct station *s = &r->lab->station;
+    struct local_peers *s = &r->lab->station;
 
     if (s->is_spread)
         return leader_server_start_rs(r->lab->leader_server, s->run_dir, &r->told[RS].addr.port,
                                       r->why);
 
-    const enum di_err err = station_start_rs(s, r->why);
+    const enum di_err err = local_peers_start_rs(s, r->why);
 
-    return err == DI_OK ? run_wait_rs(r, LAB_EV_LISTENING, "starting") : err;
+    return err == DI_OK ? run_wait_rs(r, EXPERIMENT_EV_LISTENING, "starting") : err;
 }
 
 /* Starts the RS and the peers, and waits until they listen. */
 static enum di_err start(struct run *r)
 {
-    struct lab *lab = r->lab;
-    enum di_err err = order_all(
-        r, &(struct lab_message){LAB_TASK, .n = {r->task, lab->up_bps, lab->run, lab->runs}});
+    struct experiment_runner *lab = r->lab;
+    enum di_err err =
+        order_all(r, &(struct experiment_message){
+                         EXPERIMENT_MSG_TASK, .n = {r->task, lab->up_bps, lab->run, lab->runs}});
 
     if (err == DI_OK)
         err = start_rs(r);
     for (size_t i = 0; i < run_peers(r) && err == DI_OK; i++)
-        err =
-            run_order(r, r->told[i].computer,
-                      &(struct lab_message){LAB_START, {i, r->told[RS].addr.port}, LAB_SAME_PORT});
-    return err == DI_OK ? run_wait_peers(r, LAB_EV_LISTENING, 1, "starting") : err;
+        err = run_order(r, r->told[i].computer,
+                        &(struct experiment_message){EXPERIMENT_MSG_START,
+                                                     {i, r->told[RS].addr.port},
+                                                     EXPERIMENT_MSG_SAME_PORT});
+    return err == DI_OK ? run_wait_peers(r, EXPERIMENT_EV_LISTENING, 1, "starting") : err;
 }
 
 /*
@@ -76,20 +78,21 @@ static enum di_err check_reachability(struct run *r)
 
             addr_format(run_address(r, from, to), where);
             if (to != from && !(r->told[from].has_tunnels && r->told[to].has_tunnels))
-                err = run_order(r, from, &(struct lab_message){LAB_REACH, {to}, where});
+                err = run_order(r, from,
+                                &(struct experiment_message){EXPERIMENT_MSG_REACH, {to}, where});
         }
     }
     return err;
 }
 
-static enum di_err step(struct run *r, enum lab_kind kind, enum lab_event_kind answer,
-                        uint64_t least, const char *what)
+static enum di_err step(struct run *r, enum experiment_message_kind kind,
+                        enum experiment_event_kind answer, uint64_t least, const char *what)
 {
     enum di_err err = DI_OK;
 
     for (size_t i = 0; i < run_peers(r) && err == DI_OK; i++) {
         r->told[i].missed = MISSED_ALL;
-        err = order_peer(r, i, (struct lab_message){kind, .n = {i}});
+        err = order_peer(r, i, (struct experiment_message){kind, .n = {i}});
     }
     return err == DI_OK ? run_wait_peers(r, answer, least, what) : err;
 }
@@ -97,21 +100,23 @@ static enum di_err step(struct run *r, enum lab_kind kind, enum lab_event_kind a
 static enum di_err list_peers(struct run *r)
 {
     for (size_t i = 0; i < run_peers(r); i++)
-        r->told[i].said[LAB_EV_PEERS] = 0;
-    return step(r, LAB_PQUERY, LAB_EV_PEERS, run_peers(r) - 1, "requesting the peer list");
+        r->told[i].said[EXPERIMENT_EV_PEERS] = 0;
+    return step(r, EXPERIMENT_MSG_PQUERY, EXPERIMENT_EV_PEERS, run_peers(r) - 1,
+                "requesting the peer list");
 }
 
 /* Waits until every peer has registered, and knows all peers and all their documents. */
 static enum di_err meet(struct run *r)
 {
-    enum di_err err = step(r, LAB_REGISTER, LAB_EV_REGISTERED, 1, "registering");
+    enum di_err err = step(r, EXPERIMENT_MSG_REGISTER, EXPERIMENT_EV_REGISTERED, 1, "registering");
 
     if (err == DI_OK)
         err = list_peers(r);
     if (err == DI_OK)
         err = check_reachability(r);
     if (err == DI_OK)
-        err = step(r, LAB_RFCQUERY, LAB_EV_INDEX, r->lab->docs.count, "requesting the indexes");
+        err = step(r, EXPERIMENT_MSG_RFCQUERY, EXPERIMENT_EV_INDEX, r->lab->docs.count,
+                   "requesting the indexes");
     /* A second peer list shows which peers each peer has reached through a tunnel. */
     return err == DI_OK && r->lab->station.is_spread ? list_peers(r) : err;
 }
@@ -121,20 +126,21 @@ static enum di_err begin_round(struct run *r, size_t round)
     enum di_err err = DI_OK;
 
     for (size_t i = 0; i < run_peers(r) && err == DI_OK; i++) {
-        struct told *t = &r->told[i];
-        struct plan_get get;
-        bool asks = plan_get(r->task, round, i, run_peers(r), &get);
+        struct child_state *t = &r->told[i];
+        struct task_plan_get get;
+        bool asks = task_plan_get(r->task, round, i, run_peers(r), &get);
 
         /* A peer that asks for nothing is complete at once. */
-        t->said[LAB_EV_COMPLETE] = asks ? 0 : 1;
+        t->said[EXPERIMENT_EV_COMPLETE] = asks ? 0 : 1;
         t->missed = 0;
         if (!asks)
             continue;
-        if (get.from != PLAN_ANYONE)
+        if (get.from != TASK_PLAN_ANYONE)
             addr_format(run_address(r, i, get.from), t->holder);
         t->files_due +=
-            get.only_group == PLAN_ALL_BUT_OWN ? r->lab->cfg.files : r->lab->docs.group_size;
-        err = order_peer(r, i, (struct lab_message){LAB_GET, {i, round}, t->holder});
+            get.only_group == TASK_PLAN_ALL_BUT_OWN ? r->lab->cfg.files : r->lab->docs.group_size;
+        err = order_peer(r, i,
+                         (struct experiment_message){EXPERIMENT_MSG_GET, {i, round}, t->holder});
     }
     return err;
 }
@@ -143,12 +149,13 @@ static enum di_err download(struct run *r)
 {
     r->start_us = clock_mono_us();
 
-    enum di_err err = order_all(r, &(struct lab_message){.kind = LAB_GO});
+    enum di_err err = order_all(r, &(struct experiment_message){.kind = EXPERIMENT_MSG_GO});
 
-    for (size_t round = 0; round < plan_rounds(r->task, run_peers(r)) && err == DI_OK; round++) {
+    for (size_t round = 0; round < task_plan_rounds(r->task, run_peers(r)) && err == DI_OK;
+         round++) {
         err = begin_round(r, round);
         if (err == DI_OK)
-            err = run_wait_peers(r, LAB_EV_COMPLETE, 1, "downloading");
+            err = run_wait_peers(r, EXPERIMENT_EV_COMPLETE, 1, "downloading");
     }
     return err;
 }
@@ -169,7 +176,7 @@ static int by_arrival(const void *a, const void *b)
 static void settle_times(struct run *r)
 {
     for (size_t i = 0; i < run_peers(r); i++) {
-        struct told *t = &r->told[i];
+        struct child_state *t = &r->told[i];
         struct experiment_peer *peer = &r->out->peer[i];
         int64_t offset = t->clock_offset_us - r->started_us[t->computer];
 
@@ -195,16 +202,17 @@ static void settle_times(struct run *r)
 static enum di_err check_reports(struct run *r, size_t i)
 {
     const struct experiment_peer *peer = &r->out->peer[i];
-    size_t want = plan_downloads(r->task, i) ? r->lab->cfg.files : 0;
+    size_t want = task_plan_downloads(r->task, i) ? r->lab->cfg.files : 0;
 
     if (peer->count != want)
-        return lab_fail(r->why, DI_PROTOCOL, "%s reported %zu completed downloads instead of %zu",
-                        r->told[i].name, peer->count, want);
+        return experiment_fail(r->why, DI_PROTOCOL,
+                               "%s reported %zu completed downloads instead of %zu",
+                               r->told[i].name, peer->count, want);
     for (size_t k = 0; k < peer->count; k++) {
         for (size_t other = 0; other < k; other++) {
             if (peer->files[other].rfc == peer->files[k].rfc)
-                return lab_fail(r->why, DI_PROTOCOL, "%s reported downloading RFC %u twice",
-                                r->told[i].name, peer->files[k].rfc);
+                return experiment_fail(r->why, DI_PROTOCOL, "%s reported downloading RFC %u twice",
+                                       r->told[i].name, peer->files[k].rfc);
         }
     }
     return DI_OK;
@@ -218,7 +226,7 @@ static enum di_err check(struct run *r)
             return DI_PROTOCOL;
         }
     }
-    return step(r, LAB_CHECK, LAB_EV_CHECKED, 1, "checking the files");
+    return step(r, EXPERIMENT_MSG_CHECK, EXPERIMENT_EV_CHECKED, 1, "checking the files");
 }
 
 static enum di_err end(struct run *r)
@@ -226,13 +234,13 @@ static enum di_err end(struct run *r)
     for (size_t i = 0; i < run_peers(r); i++)
         r->told[i].may_end = true;
 
-    const enum di_err err = step(r, LAB_END, LAB_EV_END, 1, "shutting down");
+    const enum di_err err = step(r, EXPERIMENT_MSG_END, EXPERIMENT_EV_END, 1, "shutting down");
 
     if (err != DI_OK || r->lab->station.is_spread)
         return err;
     r->told[RS].may_end = true;
-    station_end_rs(&r->lab->station);
-    return run_wait_rs(r, LAB_EV_END, "shutting down");
+    local_peers_end_rs(&r->lab->station);
+    return run_wait_rs(r, EXPERIMENT_EV_END, "shutting down");
 }
 
 static enum di_err go(struct run *r)
@@ -263,17 +271,17 @@ static enum di_err go_by_hand(struct run *r)
     enum di_err err = start(r);
 
     if (err == DI_OK)
-        err = step(r, LAB_REGISTER, LAB_EV_REGISTERED, 1, "registering");
+        err = step(r, EXPERIMENT_MSG_REGISTER, EXPERIMENT_EV_REGISTERED, 1, "registering");
     if (err != DI_OK)
         return err;
-    return station_host_user(&r->lab->station, r->told[RS].addr.port, r->lab->cfg.interrupt_fd,
-                             r->why);
+    return local_peers_host_user(&r->lab->station, r->told[RS].addr.port, r->lab->cfg.interrupt_fd,
+                                 r->why);
 }
 
 static void name_child(struct run *r, size_t i)
 {
     const struct experiment *e = r->lab->out;
-    struct told *t = &r->told[i];
+    struct child_state *t = &r->told[i];
 
     t->computer = i == RS ? 0 : experiment_computer_of(e, i);
     if (i == RS)
@@ -284,8 +292,8 @@ static void name_child(struct run *r, size_t i)
         snprintf(t->name, sizeof(t->name), "P%zu on %s", i, e->computer[t->computer].name);
 }
 
-enum di_err run_task(struct lab *lab, enum experiment_task task, struct experiment_run *out,
-                     char why[DI_LONG_WHY_SIZE])
+enum di_err run_task(struct experiment_runner *lab, enum experiment_task task,
+                     struct experiment_run *out, char why[DI_LONG_WHY_SIZE])
 {
     struct run *r = calloc(1, sizeof(*r));
     enum di_err err = DI_OK;
@@ -314,7 +322,7 @@ enum di_err run_task(struct lab *lab, enum experiment_task task, struct experime
     for (size_t i = 0; i < lab->cfg.peers && err == DI_OK; i++) {
         if (lab->out->computers > 0)
             r->progress.peer[i].computer = lab->out->computer[r->told[i].computer].name;
-        r->progress.peer[i].downloads = plan_downloads(task, i);
+        r->progress.peer[i].downloads = task_plan_downloads(task, i);
         r->told[i].start_t_us = calloc(lab->docs.count, sizeof(*r->told[i].start_t_us));
         out->peer[i].files = calloc(lab->cfg.files, sizeof(*out->peer[i].files));
         if (r->told[i].start_t_us == NULL || out->peer[i].files == NULL)
@@ -324,9 +332,10 @@ enum di_err run_task(struct lab *lab, enum experiment_task task, struct experime
         run_enter_phase(r, EXPERIMENT_PREPARING);
         err = lab->is_by_hand ? go_by_hand(r) : go(r);
     }
-    leader_server_order_all(lab->leader_server, &(struct lab_message){.kind = LAB_RESET});
+    leader_server_order_all(lab->leader_server,
+                            &(struct experiment_message){.kind = EXPERIMENT_MSG_RESET});
     leader_server_stop_rs(lab->leader_server);
-    station_reset(&lab->station);
+    local_peers_reset(&lab->station);
     for (size_t i = 0; i < CHILDREN; i++)
         free(r->told[i].start_t_us);
     free(r);

@@ -11,7 +11,7 @@
  * Runs the task and fills *out, which must be zeroed. out->peer[].files may be set also after a
  * failure.
  */
-enum di_err run_task(struct lab *lab, enum experiment_task task, struct experiment_run *out,
-                     char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
+enum di_err run_task(struct experiment_runner *lab, enum experiment_task task,
+                     struct experiment_run *out, char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 
 #endif

@@ -9,15 +9,15 @@
 #include "p2pdi/lab/lab.h"
 
 /* The state that all runs of an experiment share. */
-struct lab {
-    struct lab_config cfg; /* the configuration, with all defaults filled in */
+struct experiment_runner {
+    struct experiment_config cfg; /* the configuration, with all defaults filled in */
     struct documents docs;
     char dir[512];                       /* the experiment's temporary directory */
     uint64_t up_bps;                     /* each peer's --up; 0: no limit */
-    bool is_by_hand;                     /* the user runs the last peer (lab_hand_over) */
-    struct station station;              /* runs the peers of this computer */
+    bool is_by_hand;                     /* the user runs the last peer (experiment_hand_over) */
+    struct local_peers station;          /* runs the peers of this computer */
     struct leader_server *leader_server; /* NULL if no guest can join */
-    /* The next members are valid during lab_run. */
+    /* The next members are valid during experiment_execute. */
     struct experiment *out;
     int64_t timeout_s; /* time limit of one run */
     size_t run, runs;
@@ -30,18 +30,19 @@ struct lab {
  * Sends queued orders, waits a moment, and calls `take` for each report of a guest. Returns
  * DI_CANCELLED if cfg.interrupt_fd is readable.
  */
-enum di_err lab_listen(struct lab *lab, lab_report_fn *take, void *arg) DI_MUST_CHECK;
+enum di_err experiment_listen(struct experiment_runner *lab, experiment_report_fn *take, void *arg)
+    DI_MUST_CHECK;
 /* Formats an error message into `why`, and returns err. */
-enum di_err lab_fail(char why[DI_LONG_WHY_SIZE], enum di_err err, const char *fmt, ...)
+enum di_err experiment_fail(char why[DI_LONG_WHY_SIZE], enum di_err err, const char *fmt, ...)
     DI_PRINTF(3, 4);
 /* Blames a failure on that computer: writes its name and `what` into `why`, and returns DI_REMOTE. */
-enum di_err lab_blame(struct lab *lab, size_t computer, const char *what,
-                      char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
+enum di_err experiment_blame(struct experiment_runner *lab, size_t computer, const char *what,
+                             char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 
 #define MISSED_ALL UINT64_MAX
 
 /* What the leader knows about one child process, mostly from the child's events. */
-struct told {
+struct child_state {
     char name[160]; /* for messages: "P3", "P3 on anna (192.0.2.7)" or "the registration server" */
     size_t computer;
     struct addr addr; /* where the child listens */
@@ -50,7 +51,7 @@ struct told {
     /* The address under which this peer knows each other peer; port 0: not reported yet. */
     struct addr sees[EXPERIMENT_PEERS_MAX];
     /* For each kind of event, the last reported count of peers or RFCs. Kinds without a count get 1. */
-    uint64_t said[LAB_EVENT_KINDS];
+    uint64_t said[EXPERIMENT_EVENT_KINDS];
     int64_t last_complete_t_us;
     int64_t *start_t_us; /* for each document, the time of its first `start` event; 0: none yet */
     /*
@@ -62,15 +63,16 @@ struct told {
     char complaint[300];
     size_t files_due; /* how many documents the peer must have got at the end of this round */
     /* The next members describe the current step. */
-    struct lab_message order;
-    char holder[ADDR_TEXT_SIZE]; /* the holder's address, which is the text of a LAB_GET order */
-    int64_t repeat_us;           /* when the order is given again; 0: no repeat is planned */
-    int64_t failed_us; /* when a download first failed since the last success; 0: none has */
-    uint64_t missed;   /* a bit for each peer that this peer has not heard from, or MISSED_ALL */
+    struct experiment_message order;
+    char holder
+        [ADDR_TEXT_SIZE]; /* the holder's address, which is the text of a EXPERIMENT_MSG_GET order */
+    int64_t repeat_us;    /* when the order is given again; 0: no repeat is planned */
+    int64_t failed_us;    /* when a download first failed since the last success; 0: none has */
+    uint64_t missed;      /* a bit for each peer that this peer has not heard from, or MISSED_ALL */
 };
 
 struct run {
-    struct lab *lab;
+    struct experiment_runner *lab;
     enum experiment_task task;
     struct experiment_run *out;
     char *why;
@@ -78,8 +80,8 @@ struct run {
     int64_t start_us; /* when the leader sent the start signal */
     /* When each computer got the start signal, by its own clock. */
     int64_t started_us[EXPERIMENT_COMPUTERS_MAX];
-    struct told told[CHILDREN];
-    enum lab_event_kind awaited; /* the event that ends the current step */
+    struct child_state told[CHILDREN];
+    enum experiment_event_kind awaited; /* the event that ends the current step */
     struct experiment_progress progress;
     int64_t shown_us;
 };
@@ -91,9 +93,10 @@ size_t run_peers(const struct run *r);
  */
 const struct addr *run_address(const struct run *r, size_t asker, size_t holder);
 void run_enter_phase(struct run *r, enum experiment_phase phase);
-enum di_err run_order(struct run *r, size_t computer, const struct lab_message *m) DI_MUST_CHECK;
+enum di_err run_order(struct run *r, size_t computer, const struct experiment_message *m)
+    DI_MUST_CHECK;
 /* Handles a report of a computer. `arg` is the struct run. */
-lab_report_fn run_on_report;
+experiment_report_fn run_on_report;
 
 /*
  * These two wait until the RS has sent an event of that kind, or every peer has sent one with a count
@@ -102,8 +105,9 @@ lab_report_fn run_on_report;
  * DI_CANCELLED, or the error that a child's events or exit have caused. r->why then has the message,
  * in which `what` names the step.
  */
-enum di_err run_wait_rs(struct run *r, enum lab_event_kind kind, const char *what) DI_MUST_CHECK;
-enum di_err run_wait_peers(struct run *r, enum lab_event_kind kind, uint64_t least,
+enum di_err run_wait_rs(struct run *r, enum experiment_event_kind kind, const char *what)
+    DI_MUST_CHECK;
+enum di_err run_wait_peers(struct run *r, enum experiment_event_kind kind, uint64_t least,
                            const char *what) DI_MUST_CHECK;
 
 #endif

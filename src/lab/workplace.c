@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 /* The description looks like "Linux 6.1.0 x86_64, 2 CPUs: Intel ...". */
-void workplace_describe(struct experiment_computer *out)
+void workspace_describe(struct experiment_computer *out)
 {
     struct utsname u = {0};
     FILE *f = fopen("/proc/cpuinfo", "re");
@@ -33,7 +33,7 @@ void workplace_describe(struct experiment_computer *out)
     text_clean(out->machine, sizeof(out->machine), slice_of(whole));
 }
 
-enum di_err workplace_make(char path[512], char why[DI_LONG_WHY_SIZE])
+enum di_err workspace_make(char path[512], char why[DI_LONG_WHY_SIZE])
 {
     const char *base = getenv("TMPDIR");
     int n =
@@ -60,7 +60,7 @@ static int remove_entry(const char *path, const struct stat *st, int type, struc
     return 0;
 }
 
-void workplace_remove(const char *path)
+void workspace_remove(const char *path)
 {
     nftw(path, remove_entry, 16, FTW_DEPTH | FTW_PHYS);
 }

@@ -5,10 +5,10 @@
 #include "p2pdi/common/stats/experiment.h"
 
 /* Sets the host name and the description of this computer. */
-void workplace_describe(struct experiment_computer *out);
+void workspace_describe(struct experiment_computer *out);
 /* Makes a directory of our own below $TMPDIR, else /tmp. After a failure path is "". */
-enum di_err workplace_make(char path[512], char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
+enum di_err workspace_make(char path[512], char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 /* Removes a directory and all below it. Follows no links, and leaves what it cannot remove. */
-void workplace_remove(const char *path);
+void workspace_remove(const char *path);
 
 #endif

@@ -27,7 +27,7 @@ static bool ask_number(const struct addr *at, int64_t deadline_us,
 {
     const struct wire_request request = {
         .method = WIRE_GET_INDEX, .scope_own = true, .close = true};
-    struct sink sink = {0};
+    struct client_env sink = {0};
     struct client *c = NULL;
     struct wire_response answer;
     struct slice rest;

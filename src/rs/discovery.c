@@ -107,7 +107,7 @@ enum di_err discovery_start(const struct addr *listen, struct discovery **out)
         return DI_NOMEM;
     f->port = listen->port;
     bucket_init(&f->bucket, RATE, clock_mono_us());
-    bucket_hold(&f->bucket, CLOCK_US_PER_S, clock_mono_us());
+    bucket_set_burst(&f->bucket, CLOCK_US_PER_S, clock_mono_us());
     enum di_err err = net_waker_new(&f->end);
     if (err == DI_OK)
         err = net_multicast_open(listen, WIRE_FIND_PORT, &f->group);

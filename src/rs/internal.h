@@ -91,7 +91,7 @@ void tethers_count(const struct tethers *t, struct stats_counters *stats);
  * worker that serves `c` may call this.
  */
 bool tethers_add(struct tethers *t, const struct sha256 *cookie, uint32_t run,
-                 const struct addr *at, struct net_conn *c);
+                 const struct addr *at, struct server_conn *c);
 /* Notes that the peer's process `run` has registered at the new address `at`. */
 void tethers_move(struct tethers *t, const struct sha256 *cookie, uint32_t run,
                   const struct addr *at);
@@ -350,7 +350,7 @@ void peer_metrics_copy(struct peer_metrics *c, struct peer_metrics_answers *out)
  */
 void rs_page_place(struct peer_record *r, const struct addr *local);
 /* Writes the server's HTML front page, with the first about->count records of `peers`. */
-void rs_page_write(struct buf *out, struct page_about *about, const struct rs *rs,
+void rs_page_write(struct buf *out, struct shared_body_meta *about, const struct rs *rs,
                    const struct addr *local, const struct peer_record *peers);
 /*
  * Does the request ask for /library, or for a path as the public RFC sites have them? Such a
@@ -378,7 +378,7 @@ extern const struct list_source rs_lists;
  * listed with that address (struct list_key). Returns all zero if the client is on this machine,
  * too.
  */
-struct addr rs_list_local(struct net_conn *c);
+struct addr rs_list_local(struct server_conn *c);
 /*
  * Makes a list of at most `n` random active peers, without the peer with the id `but`. May fail
  * with DI_NOMEM. With all_holds, the column Holds also has the values of Holds-On-Request.
@@ -432,7 +432,7 @@ void rs_on_pquery(struct service_request *q);
 /* Appends the answer to a request in the original's one-line protocol (docs/ORIGINAL.md). */
 void rs_line_answer(struct buf *answer, const struct service_request *q, uint64_t cookie);
 /* Answers a parked long poll for the list of peers (struct service_role). Runs on the listener. */
-bool rs_answer_poll(struct service *s, struct net_token token, const void *request, bool expired,
+bool rs_answer_poll(struct service *s, struct server_token token, const void *request, bool expired,
                     int64_t round_us);
 
 #endif

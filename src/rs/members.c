@@ -37,7 +37,7 @@ struct probe {
 /* An answer that waits until the record is on the disk, and until the peer's port was probed. */
 struct pending_answer {
     struct rs *rs;
-    struct net_token token;
+    struct server_token token;
     struct addr remote;
     enum wire_form form;
     struct buf answer; /* if the peer is probed, the header's last fields are still missing */
@@ -103,7 +103,7 @@ static void on_durable(void *arg, enum di_err err)
 void rs_line_answer(struct buf *answer, const struct service_request *q, uint64_t cookie)
 {
     char host[ADDR_HOST_SIZE];
-    addr_format_host(net_conn_local(q->conn), host);
+    addr_format_host(server_conn_local(q->conn), host);
     wire_line_answer(answer, q->wire->method, cookie, host);
 }
 
@@ -163,13 +163,13 @@ static enum di_err change(struct service_request *q, uint64_t cookie, bool must_
                           struct peer_record *r)
 {
     struct registry *g = rs_of(q)->registry;
-    int64_t rtt_us = net_conn_rtt_us(q->conn);
+    int64_t rtt_us = server_conn_rtt_us(q->conn);
     const bool is_probed = q->wire->method == WIRE_REGISTER && q->wire->form != WIRE_LINE;
     struct pending_answer *o = malloc(sizeof(*o));
     if (o == NULL)
         return DI_NOMEM;
     *o = (struct pending_answer){.rs = rs_of(q),
-                                 .remote = *net_conn_remote(q->conn),
+                                 .remote = *server_conn_remote(q->conn),
                                  .form = q->wire->form,
                                  .is_probed = is_probed,
                                  .waits = 1,
@@ -188,7 +188,7 @@ static enum di_err change(struct service_request *q, uint64_t cookie, bool must_
         o->waits++;
     }
     service_close_if_asked(q->conn, q->wire);
-    o->token = net_conn_park(q->conn);
+    o->token = server_conn_park(q->conn);
     const enum di_err stored = registry_save_locked(g, on_durable, o);
     lock_release(&g->lock);
 
@@ -197,7 +197,7 @@ static enum di_err change(struct service_request *q, uint64_t cookie, bool must_
     if (stored != DI_OK)
         on_durable(o, stored);
     q->peer = r->peer;
-    net_server_wake(q->service->server);
+    server_wake(q->service->server);
     return DI_OK;
 }
 
@@ -235,7 +235,7 @@ void rs_on_register(struct service_request *q)
         service_send_error(q, 400, "Port must be at least 1024; listen on an unprivileged port");
         return;
     }
-    struct peer_record r = {.addr = *net_conn_remote(q->conn)};
+    struct peer_record r = {.addr = *server_conn_remote(q->conn)};
     if (!quota_take(&rs_of(q)->registrations, registration_rate, &r.addr, q->now_us)) {
         STATS_ADD(q->service->stats, registrations_limited_total, 1);
         service_send_error(q, 429,
@@ -334,7 +334,7 @@ static void probe_again(struct rs *rs, const struct peer_record *r)
 void rs_on_keep_alive(struct service_request *q)
 {
     struct peer_record r = {0};
-    const struct addr *from = q->wire->form == WIRE_LINE ? NULL : net_conn_remote(q->conn);
+    const struct addr *from = q->wire->form == WIRE_LINE ? NULL : server_conn_remote(q->conn);
     enum di_err err = registry_renew(rs_of(q)->registry, q->wire, from, &r);
     q->peer = r.peer;
     if (err != DI_OK) {

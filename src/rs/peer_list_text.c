@@ -48,10 +48,10 @@ static bool copy_record(void *arg, const struct peer_record *r)
 
 /* ---- texts ----------------------------------------------------------------------------------- */
 
-struct addr rs_list_local(struct net_conn *c)
+struct addr rs_list_local(struct server_conn *c)
 {
-    struct addr local = *net_conn_local(c);
-    if (addr_same_host(&local, net_conn_remote(c)))
+    struct addr local = *server_conn_local(c);
+    if (addr_same_host(&local, server_conn_remote(c)))
         return (struct addr){0};
     local.port = 0;
     addr_set_zone(&local, 0);
@@ -86,7 +86,8 @@ static void write_row(struct buf *b, const struct peer_record *r)
     wire_peer_row_format(b, &row);
 }
 
-static enum di_err write_rows(const struct records *all, struct buf *b, struct page_about *about)
+static enum di_err write_rows(const struct records *all, struct buf *b,
+                              struct shared_body_meta *about)
 {
     struct row_at *rows = calloc(all->count + 1, sizeof(*rows));
     if (rows == NULL)
@@ -190,7 +191,8 @@ static enum di_err copy_locked(struct registry *g, const struct list_key *key, s
 
 /* Writes the records in the format that key->kind names. */
 static enum di_err write_records(const struct rs *rs, const struct list_key *key,
-                                 struct records *all, struct buf *text, struct page_about *about)
+                                 struct records *all, struct buf *text,
+                                 struct shared_body_meta *about)
 {
     about->count = all->count;
     if (key->kind == RS_LIST_HTML) {
@@ -206,7 +208,7 @@ static enum di_err write_records(const struct rs *rs, const struct list_key *key
 }
 
 static enum di_err write_list(void *ctx, const struct list_key *key, struct buf *text,
-                              struct page_about *about)
+                              struct shared_body_meta *about)
 {
     struct registry *g = ((const struct rs *)ctx)->registry;
     struct records all;
@@ -260,16 +262,16 @@ enum di_err rs_list_sample(struct registry *g, size_t n, uint32_t but, const str
     lock_release(&g->lock);
     *out = NULL;
     if (buf_status(&sample.text) == DI_OK)
-        *out = service_page_new(&sample.text, NULL);
+        *out = shared_body_new(&sample.text, NULL);
     buf_fini(&sample.text);
     return *out != NULL ? DI_OK : DI_NOMEM;
 }
 
 size_t rs_list_without(struct service_page *page, uint32_t but, struct service_body *out)
 {
-    const struct page_about *about = service_page_about(page);
+    const struct shared_body_meta *about = shared_body_about(page);
     const struct row_at *rows = about->index;
-    const struct buf *text = service_page_text(page);
+    const struct buf *text = shared_body_text(page);
     const char *bytes = buf_bytes(text);
     *out = (struct service_body){.page = page, .part = {{bytes, text->len}}};
     for (size_t i = 0; but != 0 && i < about->count; i++) {

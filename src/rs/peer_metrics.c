@@ -16,14 +16,14 @@
 #define WAITING_MAX 64
 
 struct waiting {
-    struct net_token token;
+    struct server_token token;
     size_t len;
     char message[];
 };
 
 struct peer_metrics {
     struct rs *rs;
-    struct asker *asker;
+    struct oneshot *asker;
 
     struct lock lock; /* guards what follows */
     struct cond wake;
@@ -37,7 +37,7 @@ struct peer_metrics {
 
 struct round {
     struct peer_metrics_answers answers;
-    struct asker *asker;
+    struct oneshot *asker;
     int64_t deadline_us;
 };
 
@@ -54,13 +54,13 @@ static void ask(void *arg, size_t i)
 {
     struct round *r = arg;
     struct peer_metrics_answer *a = &r->answers.at[i];
-    struct asker_metric m[] = {{.name = "p2pdi_documents_held{role=\"peer\"}"},
-                               {.name = "p2pdi_pages_for{role=\"peer\"}", .value = GATE_WEB_ALL}};
-    if (asker_metrics(r->asker, &a->addr, r->deadline_us, m, 2) != DI_OK)
+    struct oneshot_metric m[] = {{.name = "p2pdi_documents_held{role=\"peer\"}"},
+                                 {.name = "p2pdi_pages_for{role=\"peer\"}", .value = GATE_WEB_ALL}};
+    if (oneshot_metrics(r->asker, &a->addr, r->deadline_us, m, 2) != DI_OK)
         return;
-    a->has_answered = m[0].is_told;
+    a->has_answered = m[0].is_present;
     a->documents = m[0].value;
-    a->has_library = m[1].is_told;
+    a->has_library = m[1].is_present;
     a->web = (enum gate_web)DI_MIN(m[1].value, (uint32_t)GATE_WEB_OFF);
 }
 
@@ -73,7 +73,7 @@ static void ask_all(struct peer_metrics *c, struct round *r)
     struct registry_time t = registry_tick_locked(g);
     peer_index_walk(g->index, PEER_WALK_ACTIVE, t.mono_us, t.wall_s, add_peer, &r->answers);
     lock_release(&g->lock);
-    at_once_run(&(struct at_once){.count = r->answers.count, .ask = ask, .arg = r});
+    fanout_run(&(struct fanout){.count = r->answers.count, .ask = ask, .arg = r});
 }
 
 static void run(void *arg)
@@ -87,8 +87,7 @@ static void run(void *arg)
         } else if (clock_mono_us() < c->fresh_until_us) {
             struct waiting *w = c->waiting[--c->waiting_count];
             lock_release(&c->lock);
-            net_server_serve_again(c->rs->service.server, w->token,
-                                   (struct slice){w->message, w->len});
+            server_serve_again(c->rs->service.server, w->token, (struct slice){w->message, w->len});
             free(w);
             lock_acquire(&c->lock);
         } else {
@@ -112,7 +111,7 @@ bool peer_metrics_makes_wait(struct peer_metrics *c, struct service_request *q)
     if (w != NULL) {
         w->len = q->message.n;
         memcpy(w->message, q->message.p, w->len);
-        w->token = net_conn_park(q->conn);
+        w->token = server_conn_park(q->conn);
         c->waiting[c->waiting_count++] = w;
         cond_signal(&c->wake);
     }
@@ -132,7 +131,7 @@ enum di_err peer_metrics_new(struct rs *rs, struct peer_metrics **out)
     struct peer_metrics *c = calloc(1, sizeof(*c));
     if (c == NULL)
         return DI_NOMEM;
-    enum di_err err = asker_new(NULL, NULL, &c->asker);
+    enum di_err err = oneshot_new(NULL, NULL, &c->asker);
     if (err != DI_OK) {
         free(c);
         return err;
@@ -148,7 +147,7 @@ void peer_metrics_free(struct peer_metrics *c)
 {
     if (c == NULL)
         return;
-    asker_cancel(c->asker);
+    oneshot_cancel(c->asker);
     lock_acquire(&c->lock);
     c->stop = true;
     cond_signal(&c->wake);
@@ -156,7 +155,7 @@ void peer_metrics_free(struct peer_metrics *c)
     thread_join(&c->thread);
     for (size_t i = 0; i < c->waiting_count; i++)
         free(c->waiting[i]);
-    asker_free(c->asker);
+    oneshot_free(c->asker);
     cond_fini(&c->wake);
     lock_fini(&c->lock);
     free(c);

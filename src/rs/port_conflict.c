@@ -12,7 +12,7 @@
 /* A parked REGISTER that waits until a probe shows which peer answers at the contested port. */
 struct conflict {
     struct rs *rs;
-    struct net_token token;
+    struct server_token token;
     struct addr remote;
     uint64_t tag;
     size_t len;
@@ -46,7 +46,7 @@ static void on_probed(void *arg, enum wire_reachable reachable)
 
     if (reachable == WIRE_REACHABLE_YES) {
         c->rs->proven[c->tag % RS_PROVEN_PLACES] = c->tag;
-        net_server_serve_again(c->rs->service.server, c->token, (struct slice){c->request, c->len});
+        server_serve_again(c->rs->service.server, c->token, (struct slice){c->request, c->len});
     } else {
         buf_init(&answer, WIRE_HEAD_MAX);
         wire_error_format(&answer, WIRE_FRAMED, &taken);
@@ -71,10 +71,10 @@ bool rs_conflict_makes_wait(struct service_request *q, const struct addr *at)
         return true;
     }
     service_close_if_asked(q->conn, q->wire);
-    *c =
-        (struct conflict){rs, net_conn_park(q->conn), *net_conn_remote(q->conn), tag, q->message.n};
+    *c = (struct conflict){rs, server_conn_park(q->conn), *server_conn_remote(q->conn), tag,
+                           q->message.n};
     memcpy(c->request, q->message.p, c->len);
     q->status = 409;
-    probes_identify(rs->probes, at, tag, net_conn_rtt_us(q->conn), on_probed, c);
+    probes_identify(rs->probes, at, tag, server_conn_rtt_us(q->conn), on_probed, c);
     return true;
 }

@@ -63,7 +63,7 @@ static void count(struct rs *rs, const struct question *k, struct answer *a)
 
 static void drop_rows(struct answer *a)
 {
-    service_page_unref(a->body.page);
+    shared_body_unref(a->body.page);
     a->body = (struct service_body){0};
     a->rows = 0;
 }
@@ -110,7 +110,7 @@ static enum di_err answer_make(struct rs *rs, const struct question *k, int64_t 
         err = get_rows(rs, k, &k->rows, asked_us, a);
         if (err != DI_OK)
             return err;
-        a->delta = service_page_text(a->body.page)->len > 0 && a->rows <= RS_OWN_ROWS_MAX;
+        a->delta = shared_body_text(a->body.page)->len > 0 && a->rows <= RS_OWN_ROWS_MAX;
     }
     const bool is_empty_delta = a->delta && a->rows == 0;
     if (a->active == 0 && !is_empty_delta) {
@@ -129,7 +129,7 @@ static enum di_err answer_make(struct rs *rs, const struct question *k, int64_t 
         a->active = a->rows;
         a->status = a->active == 0 ? 204 : 200;
     }
-    memcpy(a->version, service_page_about(a->body.page)->version, sizeof(a->version));
+    memcpy(a->version, shared_body_about(a->body.page)->version, sizeof(a->version));
     if (a->status != 200)
         drop_rows(a);
     return DI_OK;
@@ -168,7 +168,7 @@ static bool wait_for_news(struct service_request *q, const struct question *k, c
      */
     count(rs_of(q), k, &now);
     if (strcmp(now.version, seen) != 0)
-        net_server_wake(q->service->server);
+        server_wake(q->service->server);
     return true;
 }
 
@@ -186,16 +186,16 @@ static void send_pickle(struct service_request *q)
         service_send_failure(q, err);
         return;
     }
-    const struct buf *rows = service_page_text(page);
+    const struct buf *rows = shared_body_text(page);
     buf_init(&head, HEAD_MAX);
     buf_init(&pickle, (size_t)2 * WIRE_LINE_PEERS_MAX);
     rs_line_answer(&head, q, 0);
     wire_pickle_peers(&pickle, buf_slice(rows));
-    service_trace(q->service->tracer, false, net_conn_remote(q->conn), buf_bytes(&pickle),
+    service_trace(q->service->tracer, false, server_conn_remote(q->conn), buf_bytes(&pickle),
                   pickle.len, NULL, 0);
     service_send(q, &head, NULL);
-    net_conn_send_later(q->conn, &pickle);
-    service_page_unref(page);
+    server_conn_send_later(q->conn, &pickle);
+    shared_body_unref(page);
 }
 
 /*
@@ -211,7 +211,7 @@ void rs_on_pquery(struct service_request *q)
         .all_holds = slice_equal_nocase(w->holds, SLICE("all")),
         .port = w->has_port ? w->port : 0,
         .rows = {.kind = RS_LIST_ROWS, .local = rs_list_local(q->conn)},
-        .remote = *net_conn_remote(q->conn),
+        .remote = *server_conn_remote(q->conn),
     };
     changes_copy_version(k.rows.since, w->since); /* a version that is too long cannot be ours */
     if (w->has_cookie) {
@@ -233,7 +233,7 @@ void rs_on_pquery(struct service_request *q)
     struct answer a;
     enum di_err err = answer_make(rs_of(q), &k, q->now_us, &a);
     if (err != DI_OK) {
-        service_page_unref(a.body.page);
+        shared_body_unref(a.body.page);
         service_send_failure(q, err);
         return;
     }
@@ -245,12 +245,12 @@ void rs_on_pquery(struct service_request *q)
         head_make(&k, &a, &head);
         service_send(q, &head, &a.body);
     }
-    service_page_unref(a.body.page);
+    shared_body_unref(a.body.page);
 }
 
 /* ---- long polls ------------------------------------------------------------------------------ */
 
-bool rs_answer_poll(struct service *s, struct net_token token, const void *request, bool expired,
+bool rs_answer_poll(struct service *s, struct server_token token, const void *request, bool expired,
                     int64_t round_us)
 {
     const struct question *k = request;
@@ -264,6 +264,6 @@ bool rs_answer_poll(struct service *s, struct net_token token, const void *reque
         head_make(k, &a, &head);
         service_answer(s, token, &k->remote, &head, &a.body);
     }
-    service_page_unref(a.body.page);
+    shared_body_unref(a.body.page);
     return is_ready;
 }

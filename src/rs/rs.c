@@ -97,7 +97,7 @@ enum di_err rs_start(const struct rs_config *cfg, struct rs **out, char why[DI_W
         err = probes_new(&rs->probes);
     if (err == DI_OK && !cfg->refuses_tunnels) {
         rs->registry->makes_tunnels = true;
-        err = tunnels_new(rs, net_tunnels_max(), cfg->tunnel_rate, &rs->tunnels);
+        err = tunnels_new(rs, server_tunnels_max(), cfg->tunnel_rate, &rs->tunnels);
     }
     if (err == DI_OK)
         err = peer_metrics_new(rs, &rs->peer_metrics);
@@ -111,10 +111,10 @@ enum di_err rs_start(const struct rs_config *cfg, struct rs **out, char why[DI_W
         err = rs_view_start(rs, cfg);
     if (err == DI_OK)
         err = service_start(&rs->service,
-                            (struct net_server_config){.listen = cfg->listen,
-                                                       .listen_failed = cfg->listen_failed,
-                                                       .workers = cfg->workers,
-                                                       .idle_us = IDLE_US},
+                            (struct server_config){.listen = cfg->listen,
+                                                   .listen_failed = cfg->listen_failed,
+                                                   .workers = cfg->workers,
+                                                   .idle_us = IDLE_US},
                             why);
     if (err != DI_OK) {
         rs_stop(rs);
@@ -147,12 +147,12 @@ void rs_stop(struct rs *rs)
 
 const struct addr *rs_addr(const struct rs *rs)
 {
-    return net_server_addr(rs->service.server);
+    return server_addr(rs->service.server);
 }
 
-void rs_adopt(struct rs *rs, struct net_conn *c)
+void rs_adopt(struct rs *rs, struct server_conn *c)
 {
     /* The connection counts in our limit for its address, not the other server's. */
-    net_conn_exempt(c);
-    net_conn_pass(c, rs->service.server);
+    server_conn_exempt(c);
+    server_conn_pass(c, rs->service.server);
 }

@@ -146,7 +146,7 @@ void rs_view_note(const struct service_request *q, bool understood)
         *row = (struct snap_request){
             .at_s = clock_wall_s(),
             .peer = q->peer,
-            .addr = *net_conn_remote(q->conn),
+            .addr = *server_conn_remote(q->conn),
             .kind = understood ? kind_of[q->wire->method] : SNAP_REQUEST_OTHER,
             .status = q->status,
         };
@@ -279,7 +279,7 @@ static void status_locked(struct rs *rs, struct rs_view *v, uint64_t store_bytes
     s->refused = STATS_GET(&rs->stats, connections_refused_total);
     s->load = stats_load(&rs->stats);
     s->polls = rs->tracer.polls;
-    s->addr = *net_server_addr(rs->service.server);
+    s->addr = *server_addr(rs->service.server);
     net_keys_newest(s->key);
     s->active = (size_t)STATS_GET(&rs->stats, peers_active);
     s->known = (size_t)STATS_GET(&rs->stats, peers_known);

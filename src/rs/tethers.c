@@ -44,7 +44,7 @@ void tethers_free(struct tethers *t)
     HASH_CLEAR(hh, t->by_cookie);
     while (e != NULL) {
         struct tether *next = e->hh.next;
-        net_tether_cut(e->fd);
+        server_tether_cut(e->fd);
         free(e);
         e = next;
     }
@@ -54,7 +54,7 @@ void tethers_free(struct tethers *t)
 void tethers_count(const struct tethers *t, struct stats_counters *stats)
 {
     STATS_SET(stats, tethers_held, (int64_t)t->open);
-    STATS_SET(stats, tethers_possible, (int64_t)net_tethers_max());
+    STATS_SET(stats, tethers_possible, (int64_t)server_tethers_max());
 }
 
 static void plan_check(struct tethers *t, struct tether *e, int64_t check_us)
@@ -73,7 +73,7 @@ static void disconnect(struct tethers *t, struct tether *e, int64_t check_us)
     if (e->fd < 0)
         return;
     poller_forget(t->poller, e->fd);
-    net_tether_cut(e->fd);
+    server_tether_cut(e->fd);
     e->fd = -1;
     t->open--;
 }
@@ -93,7 +93,7 @@ static void drop(struct tethers *t, struct tether *e)
  */
 static bool has_room(struct tethers *t)
 {
-    const size_t max = net_tethers_max();
+    const size_t max = server_tethers_max();
     struct tether *e = NULL, *next = NULL;
     if (HASH_COUNT(t->by_cookie) - t->open >= max) {
         HASH_ITER (hh, t->by_cookie, e, next)
@@ -150,7 +150,7 @@ void tethers_move(struct tethers *t, const struct sha256 *cookie, uint32_t run,
 }
 
 bool tethers_add(struct tethers *t, const struct sha256 *cookie, uint32_t run,
-                 const struct addr *at, struct net_conn *c)
+                 const struct addr *at, struct server_conn *c)
 {
     struct tether *e = find(t, cookie);
     if (e != NULL)
@@ -159,8 +159,8 @@ bool tethers_add(struct tethers *t, const struct sha256 *cookie, uint32_t run,
         e = add(t, cookie);
     if (e == NULL)
         return false;
-    if (t->open < net_tethers_max())
-        e->fd = net_tether_new(c);
+    if (t->open < server_tethers_max())
+        e->fd = server_tether_new(c);
     if (e->fd < 0) {
         drop(t, e);
         return false;
@@ -216,10 +216,10 @@ bool tethers_has_just_closed(struct tethers *t, const struct sha256 *cookie)
 void tethers_on_event(struct tethers *t, uint64_t id, int64_t check_us)
 {
     struct tether *e = find(t, &id);
-    if (e == NULL || e->fd < 0 || net_tether_holds(e->fd))
+    if (e == NULL || e->fd < 0 || server_tether_is_open(e->fd))
         return;
     const bool has_become_ready =
-        e->rings == RINGS_SOON && net_tunnel_is_ready(e->fd) && net_tether_holds(e->fd);
+        e->rings == RINGS_SOON && server_tunnel_is_ready(e->fd) && server_tether_is_open(e->fd);
     if (!has_become_ready) {
         disconnect(t, e, check_us);
         e->closed_us = clock_mono_us();
@@ -232,7 +232,7 @@ void tethers_on_event(struct tethers *t, uint64_t id, int64_t check_us)
 
 bool tethers_restore(struct tethers *t, const struct sha256 *cookie, int64_t check_us)
 {
-    if (HASH_COUNT(t->by_cookie) + 1 >= net_tethers_max())
+    if (HASH_COUNT(t->by_cookie) + 1 >= server_tethers_max())
         return false;
     if (find(t, cookie) != NULL)
         return true;
@@ -299,5 +299,5 @@ int tethers_find_other(struct tethers *t, const struct sha256 *cookie, uint32_t 
     const struct tether *e = find(t, cookie);
     if (e == NULL || e->fd < 0 || !is_other(e, run, at))
         return -1;
-    return net_tether_holds(e->fd) ? e->fd : -1;
+    return server_tether_is_open(e->fd) ? e->fd : -1;
 }

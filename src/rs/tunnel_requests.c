@@ -20,7 +20,7 @@ void rs_note_consent_locked(const struct service_request *q, const struct peer_r
 {
     struct rs *rs = rs_of(q);
     struct registry *g = rs->registry;
-    const int64_t rtt_us = tag != 0 ? net_conn_rtt_us(q->conn) : 0;
+    const int64_t rtt_us = tag != 0 ? server_conn_rtt_us(q->conn) : 0;
     struct peer_record changed;
 
     peer_index_set_tunnel(g->index, &r->cookie, tag, (uint32_t)rtt_us);
@@ -65,7 +65,7 @@ static int ask(const struct service_request *q, int fd, struct wire_fault *fault
     if (!serves_by_tunnel)
         return wire_fault_set(fault, 404,
                               "no peer with this ID and port accepts tunnel connections");
-    if (tunnels_add(rs_of(q)->tunnels, r.peer, fd, net_conn_remote(q->conn), fault) != 0)
+    if (tunnels_add(rs_of(q)->tunnels, r.peer, fd, server_conn_remote(q->conn), fault) != 0)
         return fault->status;
     lock_acquire(&g->lock);
     tethers_ring(&g->tethers, &r.cookie);
@@ -95,7 +95,7 @@ static int pick_up(struct service_request *q, int fd, struct wire_fault *fault)
 
 void rs_on_tunnel(struct service_request *q)
 {
-    const int fd = net_tunnel_take(q->conn, !q->wire->has_cookie);
+    const int fd = server_tunnel_take(q->conn, !q->wire->has_cookie);
     struct wire_fault fault;
     int status;
 
@@ -108,10 +108,10 @@ void rs_on_tunnel(struct service_request *q)
      * address. Otherwise they could keep a classroom behind one NAT router from registering.
      */
     if (status == 0 || status == 503 || q->peer != 0)
-        net_conn_exempt(q->conn);
+        server_conn_exempt(q->conn);
     if (status != 0) {
         q->status = status;
         STATS_ADD(q->service->stats, request_errors_total, 1);
-        tunnel_refuse(rs_of(q), fd, net_conn_remote(q->conn), &fault);
+        tunnel_refuse(rs_of(q), fd, server_conn_remote(q->conn), &fault);
     }
 }

@@ -40,7 +40,7 @@ struct tunnel {
 
     /* Once both ends are joined, only the thread "tunnels" uses the fields below. */
     int64_t until_us;
-    enum net_copy from[2];
+    enum server_copy from[2];
     uint32_t watched[2];
     /* Links in the queue of tunnels that have bytes to copy. prev is NULL outside that queue. */
     struct tunnel *prev, *next;
@@ -81,7 +81,7 @@ void tunnel_refuse(struct rs *rs, int fd, const struct addr *to, const struct wi
     if (fault->status == 503)
         STATS_ADD(&rs->stats, tunnels_refused_total, 1);
     send_answer(rs, fd, to, &answer);
-    net_tunnel_close(fd);
+    server_tunnel_close(fd);
 }
 
 static void agree(struct rs *rs, int fd, const struct addr *to, const struct addr *other)
@@ -131,7 +131,7 @@ static void end_locked(struct tunnels *all, struct tunnel *t)
     } else {
         for (int i = ASKER; i <= PEER; i++) {
             poller_forget(all->poller, t->fd[i]);
-            net_tunnel_close(t->fd[i]);
+            server_tunnel_close(t->fd[i]);
         }
     }
     dequeue(all, t);
@@ -148,15 +148,15 @@ static bool watch(struct tunnels *all, struct tunnel *t)
 {
     for (int i = ASKER; i <= PEER; i++) {
         unsigned wants = 0;
-        if (t->from[i] == NET_COPY_WANTS_INPUT)
+        if (t->from[i] == SERVER_COPY_WANTS_INPUT)
             wants |= POLLER_INPUT;
-        if (t->from[other_end(i)] == NET_COPY_WANTS_ROOM)
+        if (t->from[other_end(i)] == SERVER_COPY_WANTS_ROOM)
             wants |= POLLER_ROOM;
         if (wants != 0 && poller_watch(all->poller, t->fd[i], (uint64_t)(t - all->at), wants,
                                        &t->watched[i]) != 0)
             return false;
     }
-    return t->from[ASKER] != NET_COPY_OVER || t->from[PEER] != NET_COPY_OVER;
+    return t->from[ASKER] != SERVER_COPY_OVER || t->from[PEER] != SERVER_COPY_OVER;
 }
 
 /*
@@ -172,14 +172,14 @@ static void copy_portion(struct tunnels *all, struct tunnel *t, int64_t now_us)
         portion = PORTION_MIN + (size_t)bucket_portion(&all->bucket) / all->queued;
     dequeue(all, t);
     for (int i = ASKER; i <= PEER; i++)
-        if (t->from[i] != NET_COPY_OVER)
-            t->from[i] = net_tunnel_copy(t->fd[i], t->fd[other_end(i)], portion, &moved);
+        if (t->from[i] != SERVER_COPY_OVER)
+            t->from[i] = server_tunnel_copy(t->fd[i], t->fd[other_end(i)], portion, &moved);
     bucket_spend(&all->bucket, moved, now_us);
     STATS_ADD(&all->rs->stats, tunnel_bytes_total, (int64_t)moved);
     stats_window_add(&all->rs->stats.tunnelled, moved);
     if (moved > 0)
         t->until_us = now_us + IDLE_US;
-    if (t->from[ASKER] == NET_COPY_MORE || t->from[PEER] == NET_COPY_MORE) {
+    if (t->from[ASKER] == SERVER_COPY_MORE || t->from[PEER] == SERVER_COPY_MORE) {
         enqueue(all, t);
     } else if (!watch(all, t)) {
         lock_acquire(&all->lock);
@@ -193,7 +193,7 @@ static bool is_over(const struct tunnel *t, int64_t now_us)
 {
     if (t->is_cut || now_us >= t->until_us)
         return true;
-    return t->fd[PEER] < 0 && !net_tether_holds(t->fd[ASKER]);
+    return t->fd[PEER] < 0 && !server_tether_is_open(t->fd[ASKER]);
 }
 
 static void sweep_locked(struct tunnels *all, int64_t now_us)
@@ -311,8 +311,8 @@ int tunnels_add(struct tunnels *all, uint32_t peer, int fd, const struct addr *a
         *t = (struct tunnel){.peer = peer,
                              .asker = *asker,
                              .fd = {fd, -1},
-                             .until_us = clock_mono_us() + NET_PICK_UP_US,
-                             .from = {NET_COPY_WANTS_INPUT, NET_COPY_WANTS_INPUT}};
+                             .until_us = clock_mono_us() + SERVER_PICK_UP_US,
+                             .from = {SERVER_COPY_WANTS_INPUT, SERVER_COPY_WANTS_INPUT}};
         if (t == all->at + all->used)
             all->used++;
         all->open++;
@@ -333,7 +333,7 @@ bool tunnels_join(struct tunnels *all, const struct peer_record *r, int fd)
         if (!is_waiting(t, r->peer))
             continue;
         const bool is_older = oldest == NULL || t->until_us < oldest->until_us;
-        if (is_older && net_tether_holds(t->fd[ASKER]))
+        if (is_older && server_tether_is_open(t->fd[ASKER]))
             oldest = t;
     }
     if (oldest != NULL) {

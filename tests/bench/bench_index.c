@@ -232,7 +232,7 @@ static void measure_sched(unsigned docs, unsigned holders, bool serial)
 
         must(sched_new(&cfg, 1, &s));
         for (uint32_t rfc = 1; rfc <= docs; rfc++)
-            must(sched_want_on(s, rfc, &(struct sched_terms){0}));
+            must(sched_want_on(s, rfc, &(struct sched_options){0}));
         for (unsigned holder = 1; holder <= holders; holder++) {
             for (uint32_t rfc = 1; rfc <= docs; rfc++) {
                 struct rfc_entry e = row_of(rfc, holder);

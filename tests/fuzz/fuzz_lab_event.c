@@ -9,14 +9,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     char *line = malloc(size + 1);
-    struct lab_event ev;
+    struct experiment_event ev;
     char again[sizeof(ev.text)];
 
     if (line == NULL)
         abort();
     memcpy(line, data, size);
     line[size] = '\0';
-    if (lab_event_parse(line, &ev) == DI_OK &&
+    if (experiment_event_parse(line, &ev) == DI_OK &&
         (text_clean(again, sizeof(again), slice_of(ev.text)) != strlen(ev.text) ||
          strcmp(again, ev.text) != 0))
         abort();

@@ -9,18 +9,19 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct buf in, out;
-    struct lab_message m, again;
+    struct experiment_message m, again;
 
     buf_init(&in, size);
     buf_init(&out, size + 1);
     buf_append(&in, data, size);
-    for (const char *line; (line = lab_take_line(&in)) != NULL; buf_clear(&out)) {
-        if (lab_message_parse(line, &m) != DI_OK)
+    for (const char *line; (line = experiment_take_line(&in)) != NULL; buf_clear(&out)) {
+        if (experiment_message_parse(line, &m) != DI_OK)
             continue;
-        lab_message_format(&out, &m);
-        line = lab_take_line(&out);
-        if (line == NULL || lab_message_parse(line, &again) != DI_OK || again.kind != m.kind ||
-            memcmp(again.n, m.n, sizeof(m.n)) != 0 || strcmp(again.text, m.text) != 0)
+        experiment_message_format(&out, &m);
+        line = experiment_take_line(&out);
+        if (line == NULL || experiment_message_parse(line, &again) != DI_OK ||
+            again.kind != m.kind || memcmp(again.n, m.n, sizeof(m.n)) != 0 ||
+            strcmp(again.text, m.text) != 0)
             abort();
     }
     buf_fini(&in);

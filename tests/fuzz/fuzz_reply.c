@@ -20,7 +20,7 @@ static void must(bool holds)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     const struct slice all = {(const char *)data, size};
-    struct reply r = {0};
+    struct curl_reply r = {0};
     struct buf text;
     for (struct slice rest = all; rest.n > 0;) {
         if (!reply_read(&r, slice_split(rest, '\n', &rest), NOW_S))
@@ -29,7 +29,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         must(v.hint != NULL && r.head.pause_s >= 0);
         must(v.kind != REPLY_WHOLE || (r.status == 200 && r.error == 0 &&
                                        (!r.head.has_length || r.head.length_bytes == SIZE_BYTES)));
-        r = (struct reply){0};
+        r = (struct curl_reply){0};
     }
     buf_init(&text, (size_t)1 << 20);
     if (coding_gunzip(all, &text) == DI_OK)

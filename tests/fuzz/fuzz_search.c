@@ -62,7 +62,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct search_results results;
     struct rfc_info info;
     struct wire_fault fault;
-    struct visit visit;
+    struct page_request visit;
     struct search_query q;
     try_words(bytes, &q);
     try_scores(bytes, &q);

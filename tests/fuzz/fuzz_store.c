@@ -48,14 +48,14 @@ static void try_head(struct slice head)
     must(title_from_head(head, title) == (title[0] != '\0'));
     check_title(title);
     uint32_t number = 1;
-    must(head_is_of_rfc(head, &number) || number == 0);
+    must(first_page_is_of_rfc(head, &number) || number == 0);
 
     /* The verdict does not depend on the pieces in which a file comes. */
-    struct no_text whole = {0}, pieces = {0};
-    no_text_add(&whole, head);
+    struct content_check whole = {0}, pieces = {0};
+    content_check_add(&whole, head);
     for (size_t i = 0; i < head.n; i++)
-        no_text_add(&pieces, (struct slice){head.p + i, 1});
-    must(no_text_why(&whole) == no_text_why(&pieces));
+        content_check_add(&pieces, (struct slice){head.p + i, 1});
+    must(content_check_why(&whole) == content_check_why(&pieces));
 }
 
 static void try_index(struct slice text)

@@ -22,11 +22,11 @@ static void must(bool holds)
 
 static void try_place(struct slice s)
 {
-    struct rfc_place place;
+    struct rfc_location place;
 
-    if (rfc_place_parse(s, &place) != RFC_PLACE_NONE)
+    if (rfc_location_parse(s, &place) != RFC_LOCATION_NONE)
         must((place.rfc != 0) != (place.series != RFC_SERIES_NONE));
-    must(rfc_place_in_list(s) <= RFC_NUMBER_MAX);
+    must(rfc_location_in_list(s) <= RFC_NUMBER_MAX);
 }
 
 static void try_numbers(struct slice s)

@@ -39,7 +39,7 @@ static void read_request(struct slice head)
     struct wire_request request;
     struct wire_frame frame = {0};
     struct wire_fault fault;
-    struct visit visit;
+    struct page_request visit;
 
     if (wire_request_frame(&frame, head.p, head.n) != WIRE_WHOLE ||
         wire_request_parse(head.p, frame.head_len, &request, &fault) != 0 ||

@@ -120,20 +120,20 @@ bool pipes_is_first_holder(const struct world *w, uint32_t who, uint32_t rfc)
 /* The scheduler's callback has no argument for the world. */
 static bool is_first_at_server;
 
-static enum sched_way way_to(const struct addr *holder)
+static enum sched_route way_to(const struct addr *holder)
 {
     const struct addr first = pipes_addr(0);
 
     if (!addr_equal(holder, &first))
-        return SCHED_WAY_TUNNEL;
-    return is_first_at_server ? SCHED_WAY_AT_SERVER : SCHED_WAY_DIRECT;
+        return SCHED_ROUTE_TUNNEL;
+    return is_first_at_server ? SCHED_ROUTE_AT_SERVER : SCHED_ROUTE_DIRECT;
 }
 
 static void peer_init(struct world *w, uint32_t i)
 {
     struct peer *p = &w->peers[i];
     struct sched_config cfg = {.window_max = w->cfg.window_max, .links_per_holder_max = LINKS};
-    struct sched_terms terms = {.is_single = w->cfg.docs == 1};
+    struct sched_options terms = {.is_single = w->cfg.docs == 1};
     double rate = w->cfg.rate_bps;
 
     if (i == 0 && w->cfg.rate_first_bps > 0)

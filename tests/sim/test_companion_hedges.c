@@ -172,7 +172,7 @@ TEST(a_holder_whose_hedges_were_given_up_takes_over_from_one_that_leaves)
 
 struct get {
     struct peer *peer;
-    struct peer_get what;
+    struct get_request what;
     struct peer_result result;
     struct thread thread;
 };

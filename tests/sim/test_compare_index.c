@@ -91,10 +91,10 @@ static void change_libraries(void)
 }
 
 static void add_line(struct buf *out, const struct addr *holder, uint32_t rfc,
-                     const struct rfc_facts *facts, const char *title)
+                     const struct rfc_attrs *facts, const char *title)
 {
     buf_printf(out, "host %u has RFC %03u, %s: ", host_of(holder)->at, rfc, title);
-    rfc_facts_format(out, facts);
+    rfc_attrs_format(out, facts);
     buf_append_char(out, '\n');
 }
 
@@ -149,7 +149,7 @@ static void compare_library(void)
 
 static void learn(struct peer *p)
 {
-    const struct peer_get all = {.all = true, .origin = GET_SCRIPT};
+    const struct get_request all = {.all = true, .origin = GET_SCRIPT};
     struct peer_result result;
     const int way = seeded_between(1, 5);
 

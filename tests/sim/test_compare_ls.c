@@ -43,7 +43,7 @@ static void add_line(struct listing *l, const struct wire_index_row *row)
     if (l->question->is_excused[host])
         return;
     buf_printf(&l->lines, "RFC %03u at host %u, %s: ", row->rfc, host, row->title);
-    rfc_facts_format(&l->lines, &row->facts);
+    rfc_attrs_format(&l->lines, &row->facts);
     buf_append_char(&l->lines, '\n');
 }
 
@@ -73,7 +73,7 @@ static void add_entry(struct listing *l, const json_t *entry)
     add_line(l, &row);
 }
 
-static bool walk_peers(void *arg, const struct consult_walk *walk)
+static bool walk_peers(void *arg, const struct lookup_walk *walk)
 {
     const char *answer = scene_ask(PEER, SERVER, "PQUERY" V1);
     const struct slice body = slice_of(strstr(answer, "\r\n\r\n") + strlen("\r\n\r\n"));
@@ -92,19 +92,19 @@ static json_t *run_ls(struct question *q)
 {
     const struct addr server = scene_addr(SERVER);
     struct index_table table = {0};
-    struct consult_holders h = {.pattern = slice_of(q->pattern),
-                                .servers = &server,
-                                .server_count = 1,
-                                .begin = index_table_share,
-                                .visit = index_table_add,
-                                .arg = &table};
-    struct consult *c = NULL;
+    struct lookup_holders h = {.pattern = slice_of(q->pattern),
+                               .servers = &server,
+                               .server_count = 1,
+                               .begin = index_table_share,
+                               .visit = index_table_add,
+                               .arg = &table};
+    struct lookup *c = NULL;
     struct buf out;
     char name[ADDR_TEXT_SIZE];
 
-    EXPECT(consult_new(&(struct consult_config){.walk_peers = walk_peers}, &c) == DI_OK);
-    EXPECT(consult_holders(c, &h) == DI_OK);
-    consult_free(c);
+    EXPECT(lookup_new(&(struct lookup_config){.walk_peers = walk_peers}, &c) == DI_OK);
+    EXPECT(lookup_holders(c, &h) == DI_OK);
+    lookup_free(c);
     for (int host = HOLDER; host <= LAST_HOLDER; host++) {
         const struct addr holder = scene_addr(host);
 

@@ -219,7 +219,7 @@ static void run_get(void *arg)
     const struct receiver *r = arg;
     struct peer_result result;
 
-    EXPECT(peer_get(r->peer, &(struct peer_get){.all = true, .origin = GET_SCRIPT}, &result) ==
+    EXPECT(peer_get(r->peer, &(struct get_request){.all = true, .origin = GET_SCRIPT}, &result) ==
            DI_OK);
     EXPECT(result.done > 0 && result.failed == 0 && result.companions == 0);
     finished++;

@@ -124,7 +124,7 @@ static double run(unsigned holders, const struct trouble *trouble, uint64_t *twi
     bool is_whole = false;
 
     assert_int_equal(sched_new(&cfg, 1, &w.sched), DI_OK);
-    assert_int_equal(sched_want_on(w.sched, 1, &(struct sched_terms){0}), DI_OK);
+    assert_int_equal(sched_want_on(w.sched, 1, &(struct sched_options){0}), DI_OK);
     for (unsigned i = 1; i <= holders; i++) {
         struct addr a = addr_ipv4(10, 0, 0, (uint8_t)i, 4000);
 

@@ -1,3 +1,3 @@
--Wl,--wrap=consult_new -Wl,--wrap=key_list_load -Wl,--wrap=fopen -Wl,--wrap=opendir
+-Wl,--wrap=lookup_new -Wl,--wrap=key_list_load -Wl,--wrap=fopen -Wl,--wrap=opendir
 -Wl,--wrap=net_multicast_open -Wl,--wrap=net_multicast_join -Wl,--wrap=net_multicast_send
 -Wl,--wrap=net_multicast_reply -Wl,--wrap=net_multicast_receive

@@ -91,7 +91,8 @@ static void get_all(void *peer)
 {
     struct peer_result result = {0};
 
-    EXPECT(peer_get(peer, &(struct peer_get){.all = true, .origin = GET_SCRIPT}, &result) == DI_OK);
+    EXPECT(peer_get(peer, &(struct get_request){.all = true, .origin = GET_SCRIPT}, &result) ==
+           DI_OK);
 }
 
 static void begin_get_all(struct peer *p)

@@ -526,7 +526,7 @@ int64_t searches_after_burst(int count)
 
 static struct leader_server *start_leader(void)
 {
-    static struct lab_config cfg = {.machines = 2};
+    static struct experiment_config cfg = {.machines = 2};
     static const struct documents none;
     struct leader_server *leader = NULL;
     char why[DI_LONG_WHY_SIZE];
@@ -583,7 +583,7 @@ int64_t silent_leader(UNUSED)
 {
     const int64_t start_us = w.now_us;
     struct leader_conn conn;
-    struct lab_message welcome;
+    struct experiment_message welcome;
     char why[DI_LONG_WHY_SIZE] = "";
 
     (void)scene_listen(SERVER, NULL);

@@ -21,7 +21,7 @@
 #include <string.h>
 
 #define WRAPS(name) __typeof__(name) __wrap_##name
-WRAPS(consult_new);
+WRAPS(lookup_new);
 WRAPS(net_multicast_open);
 WRAPS(net_multicast_join);
 WRAPS(net_multicast_send);
@@ -35,7 +35,7 @@ WRAPS(opendir);
 
 int64_t times_search_us;
 
-enum di_err __wrap_consult_new(const struct consult_config *cfg, struct consult **out)
+enum di_err __wrap_lookup_new(const struct lookup_config *cfg, struct lookup **out)
 {
     (void)out;
     for (int64_t us = 0; us < times_search_us; us += 10 * MS) {
@@ -241,12 +241,12 @@ static enum peers_source find_peers(int purpose)
     static char state[] = "/state";
     static struct options options = {.set[OPT_STATE] = {.value = state}};
     static struct events events = {.level = EVENTS_QUIET};
-    const struct where where = {.needs = &(struct needs){.needs_server = true},
-                                .options = &options,
-                                .facts = &(struct facts){0},
-                                .servers = "10.0.0.1",
-                                .source = SERVERS_NAMED,
-                                .may_recall = true};
+    const struct cmd_context where = {.needs = &(struct cmd_needs){.needs_server = true},
+                                      .options = &options,
+                                      .facts = &(struct host_state){0},
+                                      .servers = "10.0.0.1",
+                                      .source = SERVERS_NAMED,
+                                      .may_recall = true};
     const struct peers_question question = {.purpose = (enum peers_purpose)purpose};
     struct peer_table peers = {0};
     struct problem problem;

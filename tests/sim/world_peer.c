@@ -33,7 +33,7 @@ static struct rfc_range draw_range(void)
     return (struct rfc_range){first, chance(500) ? first : RFC_FIRST + w.rfcs - 1};
 }
 
-static void get(struct proc *p, const struct peer_get *what)
+static void get(struct proc *p, const struct get_request *what)
 {
     struct peer_result result = {0};
     unsigned before = p->failed_events;
@@ -53,7 +53,7 @@ static void get(struct proc *p, const struct peer_get *what)
 static void get_some(struct proc *p)
 {
     struct rfc_range ranges[2] = {draw_range(), draw_range()};
-    struct peer_get what = {
+    struct get_request what = {
         .ranges = ranges, .count = 1 + chance(300), .serial = chance(150), .origin = GET_SCRIPT};
 
     if (chance(400)) {
@@ -117,7 +117,7 @@ static void act(struct proc *p)
 /* Does this peer know all others, and has it all documents? */
 static bool converge(struct proc *p)
 {
-    struct peer_get all = {.all = true, .origin = GET_SCRIPT};
+    struct get_request all = {.all = true, .origin = GET_SCRIPT};
     struct peer_status status;
 
     p->doing = "register";

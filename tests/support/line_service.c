@@ -38,10 +38,10 @@ static void hold(struct line_service *ls)
     lock_release(&ls->lock);
 }
 
-static enum net_verdict frame(void *ctx, struct net_frame *f, const char *data, size_t len)
+static enum frame_status frame(void *ctx, struct server_frame *f, const char *data, size_t len)
 {
     if (data[0] == '!')
-        return NET_BAD;
+        return FRAME_MALFORMED;
     if (len == 6 && memcmp(data, "stall\n", 6) == 0)
         hold(ctx);
 
@@ -50,11 +50,11 @@ static enum net_verdict frame(void *ctx, struct net_frame *f, const char *data, 
     f->scanned = len;
     f->ends_by_pause = len > 6 && memcmp(data, "pause ", 6) == 0;
     if (end == NULL)
-        return NET_MORE;
+        return FRAME_INCOMPLETE;
     f->message_len = (size_t)(end - data) + 1;
     if (len > 5 && memcmp(data, "body ", 5) == 0)
         f->skip_len = strtoull(data + 5, NULL, 10);
-    return NET_WHOLE;
+    return FRAME_COMPLETE;
 }
 
 static void give_back(void *arg)
@@ -81,20 +81,20 @@ static bool read_file(void *arg, uint64_t offset, void *out, size_t len)
     return pread(ls->file_fd, out, len, (off_t)offset) == (ssize_t)len;
 }
 
-static void send_zeros(struct line_service *ls, struct net_conn *c, uint64_t n)
+static void send_zeros(struct line_service *ls, struct server_conn *c, uint64_t n)
 {
     while (n > 0) {
         size_t piece = n < ls->zeros_len ? (size_t)n : ls->zeros_len;
 
         borrow(ls);
-        net_conn_send_shared(c, ls->zeros, piece, give_back, ls);
+        server_conn_send_shared(c, ls->zeros, piece, give_back, ls);
         n -= piece;
     }
 }
 
-static void park(struct line_service *ls, struct net_conn *c)
+static void park(struct line_service *ls, struct server_conn *c)
 {
-    struct net_token token = net_conn_park(c);
+    struct server_token token = server_conn_park(c);
 
     lock_acquire(&ls->lock);
     ls->tokens[ls->parked++ % TOKENS_MAX] = token;
@@ -102,10 +102,10 @@ static void park(struct line_service *ls, struct net_conn *c)
     lock_release(&ls->lock);
 }
 
-static void answer(struct line_service *ls, struct net_token token, const char *text,
+static void answer(struct line_service *ls, struct server_token token, const char *text,
                    const char *shared)
 {
-    struct net_shared piece = {.bytes = shared, .release = give_back, .arg = ls};
+    struct server_shared piece = {.bytes = shared, .release = give_back, .arg = ls};
     struct buf b;
 
     buf_init(&b, 1000);
@@ -114,7 +114,7 @@ static void answer(struct line_service *ls, struct net_token token, const char *
         piece.len = strlen(shared);
         borrow(ls);
     }
-    net_server_answer(ls->server, token, &b, &piece, shared != NULL);
+    server_respond(ls->server, token, &b, &piece, shared != NULL);
     buf_fini(&b);
 }
 
@@ -129,7 +129,7 @@ static void be_slow(struct line_service *ls)
     lock_release(&ls->lock);
 }
 
-static void serve(void *ctx, struct net_conn *c, const char *message, size_t len)
+static void serve(void *ctx, struct server_conn *c, const char *message, size_t len)
 {
     struct line_service *ls = ctx;
     char line[LINE_MAX_BYTES + 1];
@@ -144,30 +144,30 @@ static void serve(void *ctx, struct net_conn *c, const char *message, size_t len
         send_copy(c, line + 5, len - 5);
     } else if (strncmp(line, "close ", 6) == 0) {
         buf_append(&b, line + 6, len - 6);
-        net_conn_send_buf(c, &b);
-        net_conn_close_after(c);
+        server_conn_send_buf(c, &b);
+        server_conn_close_after(c);
     } else if (strncmp(line, "tie ", 4) == 0) {
         send_copy(c, line + 4, len - 4);
-        ls->tether = net_tether_new(c);
+        ls->tether = server_tether_new(c);
     } else if (strncmp(line, "pause ", 6) == 0) {
         send_copy(c, line + 6, len - 6);
         buf_append_str(&b, "later");
-        net_conn_send_later(c, &b);
+        server_conn_send_later(c, &b);
     } else if (strncmp(line, "zeros ", 6) == 0) {
         send_zeros(ls, c, strtoull(line + 6, NULL, 10));
     } else if (strcmp(line, "file\n") == 0) {
         send_copy(c, "file:", 5);
         borrow(ls);
-        net_conn_send_read(c, read_file, 0, ls->file_len, give_back, ls);
+        server_conn_send_read(c, read_file, 0, ls->file_len, give_back, ls);
         send_copy(c, "\n", 1);
     } else if (strncmp(line, "body ", 5) == 0) {
         send_copy(c, "ok\n", 3);
     } else if (strcmp(line, "park\n") == 0) {
         park(ls, c);
     } else if (strcmp(line, "self\n") == 0) {
-        struct net_token token = net_conn_park(c);
+        struct server_token token = server_conn_park(c);
 
-        net_conn_close_after(c);
+        server_conn_close_after(c);
         answer(ls, token, "self\n", NULL);
     } else if (strcmp(line, "hold\n") == 0) {
         hold(ls);
@@ -175,7 +175,7 @@ static void serve(void *ctx, struct net_conn *c, const char *message, size_t len
     } else if (strcmp(line, "last\n") == 0) {
         hold(ls);
         send_copy(c, "last\n", 5);
-        net_conn_close_after(c);
+        server_conn_close_after(c);
     } else if (strcmp(line, "slow\n") == 0) {
         be_slow(ls);
         send_copy(c, "slow\n", 5);
@@ -183,26 +183,27 @@ static void serve(void *ctx, struct net_conn *c, const char *message, size_t len
         lock_acquire(&ls->lock);
         buf_printf(&b, "%u\n", ls->slow);
         lock_release(&ls->lock);
-        net_conn_send_buf(c, &b);
+        server_conn_send_buf(c, &b);
     } else if (strcmp(line, "local\n") == 0) {
         char text[ADDR_TEXT_SIZE];
 
-        addr_format(net_conn_local(c), text);
+        addr_format(server_conn_local(c), text);
         buf_printf(&b, "%s\n", text);
-        net_conn_send_buf(c, &b);
+        server_conn_send_buf(c, &b);
     } else {
         send_copy(c, "what?\n", 6);
     }
     buf_fini(&b);
 }
 
-static void refuse(void *ctx, enum net_refusal why, const char *data, size_t len, struct buf *out)
+static void refuse(void *ctx, enum server_refusal why, const char *data, size_t len,
+                   struct buf *out)
 {
     static const char *const words[] = {
-        [NET_REFUSE_BAD] = "bad\n",
-        [NET_REFUSE_TIMEOUT] = "timeout\n",
-        [NET_REFUSE_BUSY] = "busy\n",
-        [NET_REFUSE_LIMIT] = "limit\n",
+        [SERVER_REFUSE_BAD] = "bad\n",
+        [SERVER_REFUSE_TIMEOUT] = "timeout\n",
+        [SERVER_REFUSE_BUSY] = "busy\n",
+        [SERVER_REFUSE_LIMIT] = "limit\n",
     };
 
     (void)ctx;
@@ -211,7 +212,7 @@ static void refuse(void *ctx, enum net_refusal why, const char *data, size_t len
     buf_append_str(out, words[why]);
 }
 
-static void on_dropped(void *ctx, struct net_token token)
+static void on_dropped(void *ctx, struct server_token token)
 {
     struct line_service *ls = ctx;
 
@@ -233,9 +234,9 @@ static void on_tick(void *ctx, int64_t now_us)
     lock_release(&ls->lock);
 }
 
-struct net_server_config line_config(void)
+struct server_config line_config(void)
 {
-    return (struct net_server_config){
+    return (struct server_config){
         .listen = addr_ipv4(127, 0, 0, 1, 0),
         .workers = 2,
         .message_max = LINE_MAX_BYTES,
@@ -243,9 +244,9 @@ struct net_server_config line_config(void)
     };
 }
 
-struct line_service *line_service_start(const struct net_server_config *cfg)
+struct line_service *line_service_start(const struct server_config *cfg)
 {
-    static const struct net_service service = {
+    static const struct server_callbacks service = {
         .frame = frame,
         .serve = serve,
         .refuse = refuse,
@@ -263,20 +264,20 @@ struct line_service *line_service_start(const struct net_server_config *cfg)
     assert_non_null(ls->zeros);
     lock_init(&ls->lock);
     cond_init(&ls->changed);
-    if (net_server_start(cfg, &service, ls, &ls->stats, &ls->server, why) != DI_OK)
+    if (server_start(cfg, &service, ls, &ls->stats, &ls->server, why) != DI_OK)
         fail_msg("%s", why);
     return ls;
 }
 
 void line_service_stop(struct line_service *ls)
 {
-    net_server_stop(ls->server, CLOCK_US_PER_S);
+    server_stop(ls->server, CLOCK_US_PER_S);
     line_service_free(ls);
 }
 
 void line_service_free(struct line_service *ls)
 {
-    net_server_free(ls->server);
+    server_free(ls->server);
     if (ls->file_fd >= 0)
         close(ls->file_fd);
     assert_int_equal(ls->borrowed, ls->released);
@@ -324,7 +325,7 @@ void line_service_answer_shared(struct line_service *ls, unsigned n, const char 
                                 const char *shared)
 {
     lock_acquire(&ls->lock);
-    struct net_token token = ls->tokens[n];
+    struct server_token token = ls->tokens[n];
 
     lock_release(&ls->lock);
     answer(ls, token, head, shared);

@@ -25,7 +25,7 @@
 #define TOKENS_MAX 4096
 
 struct line_service {
-    struct net_server *server;
+    struct server *server;
     struct stats_counters stats;
     int file_fd;
     _Atomic(int) tether; /* of the last "tie" */
@@ -36,7 +36,7 @@ struct line_service {
     struct lock lock;
     /* Below: under lock. */
     struct cond changed;
-    struct net_token tokens[TOKENS_MAX];
+    struct server_token tokens[TOKENS_MAX];
     unsigned parked, dropped, ticks;
     unsigned holding;
     unsigned slow;     /* such answers made */
@@ -46,9 +46,9 @@ struct line_service {
 };
 
 /* Defaults: 127.0.0.1, any port, 2 workers, lines of LINE_MAX_BYTES. */
-struct net_server_config line_config(void);
+struct server_config line_config(void);
 /* Fails the test if the server does not start. */
-struct line_service *line_service_start(const struct net_server_config *cfg);
+struct line_service *line_service_start(const struct server_config *cfg);
 /* Stops, with a second of grace, and frees. */
 void line_service_stop(struct line_service *ls);
 /* Frees what was stopped; asserts that all connections are closed and borrowed pieces came back. */

@@ -5,13 +5,13 @@
 #include "p2pdi/common/server/server.h"
 
 /* Copies. Lack of memory closes the connection. */
-static inline void send_copy(struct net_conn *c, const void *bytes, size_t len)
+static inline void send_copy(struct server_conn *c, const void *bytes, size_t len)
 {
     struct buf copy;
 
     buf_init(&copy, len);
     buf_append(&copy, bytes, len);
-    net_conn_send_buf(c, &copy);
+    server_conn_send_buf(c, &copy);
 }
 
 #endif

@@ -168,7 +168,7 @@ static void begin_locked(struct member *m)
 
 static bool is_beginning(const struct member *m)
 {
-    return m->kind != SENDER && links[m->fd].state == LINK_SHAKING;
+    return m->kind != SENDER && links[m->fd].state == LINK_HANDSHAKE;
 }
 
 static void join_locked(struct member *m)

@@ -87,7 +87,7 @@ static enum di_err call(struct client *c, enum wire_method method, const struct 
 
 static enum di_err connect_rs(struct client **out)
 {
-    static struct sink no_sink;
+    static struct client_env no_sink;
     return client_open(&no_sink, &rs, WIRE_HEAD_MAX, NULL, clock_mono_us() + PATIENCE_US, out);
 }
 

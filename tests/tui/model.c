@@ -164,7 +164,7 @@ static enum di_err child_open(void *ctx, uint32_t rfc, char **bytes, size_t *len
     return DI_OK;
 }
 
-static void child_look_up(void *library, unsigned parts, struct consult_rfc *doc)
+static void child_look_up(void *library, unsigned parts, struct lookup_rfc *doc)
 {
     struct rfc_notes *out = &doc->notes;
     static const struct rfc_erratum errata[] = {
@@ -173,9 +173,9 @@ static void child_look_up(void *library, unsigned parts, struct consult_rfc *doc
     };
 
     (void)library;
-    if (doc->rfc == 8600 && parts != CONSULT_ABSENCE)
+    if (doc->rfc == 8600 && parts != LOOKUP_ABSENCE)
         out->updated_by = (struct rfc_relatives){{8641}, 1};
-    if (doc->rfc != WITH_NOTES || parts == CONSULT_ABSENCE)
+    if (doc->rfc != WITH_NOTES || parts == LOOKUP_ABSENCE)
         return;
     *out = (struct rfc_notes){.year = 2020, .status = RFC_STATUS_HISTORIC, .current = {{8600}, 1}};
     (void)(rfc_notes_add_erratum(out, &errata[0]) && rfc_notes_add_erratum(out, &errata[1]));

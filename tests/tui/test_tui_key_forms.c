@@ -53,12 +53,12 @@ static void expect(const char *bytes, size_t len, int key, int next)
 
     assert_int_equal(write(master, bytes, len), len);
     assert_int_equal(poll(&(struct pollfd){.fd = slave, .events = POLLIN}, 1, -1), 1);
-    int got = screen_line_key(&ch);
+    int got = terminal_line_key(&ch);
 
     if (got == 0x7f)
         got = KEY_BACKSPACE;
-    if (got != key || screen_line_key(&ch) != next)
-        fail_msg("%s: Esc %.*s is %#x, not %#x", screen_type(), (int)len - 1, bytes + 1,
+    if (got != key || terminal_line_key(&ch) != next)
+        fail_msg("%s: Esc %.*s is %#x, not %#x", terminal_type(), (int)len - 1, bytes + 1,
                  (unsigned)got, (unsigned)key);
 }
 
@@ -93,9 +93,9 @@ TEST(each_form_means_its_key_with_each_term)
 
         master = vt_terminal(24, 80, &slave);
         setenv("TERM", terms[i], 1);
-        assert_int_equal(screen_start(slave, slave, why), DI_OK);
+        assert_int_equal(terminal_start(slave, slave, why), DI_OK);
         expect_all();
-        screen_end();
+        terminal_end();
         close(slave);
         close(master);
     }

@@ -13,7 +13,7 @@
 
 void caller_open(struct caller *c, const struct addr *to)
 {
-    static struct sink no_sink;
+    static struct client_env no_sink;
     *c = (struct caller){0};
     buf_init(&c->body, BODY_MAX);
     assert_int_equal(client_open(&no_sink, to, CLIENT_BUFFER, NULL, SOON, &c->client), DI_OK);

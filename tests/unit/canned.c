@@ -10,7 +10,7 @@
 
 #include <string.h>
 
-static void serve(void *ctx, struct net_conn *conn, const char *message, size_t len)
+static void serve(void *ctx, struct server_conn *conn, const char *message, size_t len)
 {
     struct canned *c = ctx;
     struct wire_request q = {0};
@@ -37,7 +37,7 @@ static void serve(void *ctx, struct net_conn *conn, const char *message, size_t 
     if (answer != NULL)
         send_copy(conn, answer, bytes);
     else
-        net_conn_close_after(conn);
+        server_conn_close_after(conn);
     lock_release(&c->lock);
 }
 
@@ -74,12 +74,12 @@ void canned_wait(struct canned *c, enum wire_method method, size_t times)
 
 void canned_start(struct canned *c)
 {
-    static const struct net_service service = {
+    static const struct server_callbacks service = {
         .frame = service_frame,
         .serve = serve,
         .refuse = service_refuse,
     };
-    struct net_server_config cfg = {
+    struct server_config cfg = {
         .listen = addr_ipv4(127, 0, 0, 1, 0),
         .workers = 2,
         .message_max = WIRE_HEAD_MAX,
@@ -90,14 +90,14 @@ void canned_start(struct canned *c)
     *c = (struct canned){0};
     lock_init(&c->lock);
     cond_init(&c->was_asked);
-    assert_int_equal(net_server_start(&cfg, &service, c, &c->stats, &c->server, why), DI_OK);
-    c->addr = *net_server_addr(c->server);
+    assert_int_equal(server_start(&cfg, &service, c, &c->stats, &c->server, why), DI_OK);
+    c->addr = *server_addr(c->server);
 }
 
 void canned_stop(struct canned *c)
 {
-    net_server_stop(c->server, 0);
-    net_server_free(c->server);
+    server_stop(c->server, 0);
+    server_free(c->server);
     cond_fini(&c->was_asked);
     lock_fini(&c->lock);
 }

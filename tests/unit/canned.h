@@ -9,7 +9,7 @@
 #define CANNED_ANSWERS 4
 
 struct canned {
-    struct net_server *server;
+    struct server *server;
     struct stats_counters stats;
     struct addr addr;
     struct lock lock;

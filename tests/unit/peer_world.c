@@ -187,7 +187,7 @@ uint64_t node_cookie(struct node *n)
 struct peer_result node_get(struct node *n, uint32_t rfc, const struct addr *from)
 {
     struct rfc_range range = {rfc, rfc};
-    struct peer_get what = {.ranges = &range, .count = 1, .has_from = from != NULL};
+    struct get_request what = {.ranges = &range, .count = 1, .has_from = from != NULL};
     struct peer_result result;
     if (from != NULL)
         what.from = *from;
@@ -197,7 +197,7 @@ struct peer_result node_get(struct node *n, uint32_t rfc, const struct addr *fro
 
 struct peer_result node_get_all(struct node *n)
 {
-    struct peer_get what = {.all = true};
+    struct get_request what = {.all = true};
     struct peer_result result;
     assert_int_equal(peer_get(n->peer, &what, &result), DI_OK);
     return result;
@@ -256,7 +256,7 @@ void node_wait(struct node *n, enum peer_event_kind kind, uint32_t rfc, size_t c
 
 /* ---- fakes ------------------------------------------------------------------------------------ */
 
-static void fake_index(struct fake *f, struct net_conn *c)
+static void fake_index(struct fake *f, struct server_conn *c)
 {
     struct buf rows, out;
     struct wire_index_row row = {
@@ -279,12 +279,12 @@ static void fake_index(struct fake *f, struct net_conn *c)
     wire_head_field_u64(&out, "Content-Length", rows.len);
     wire_head_end(&out);
     buf_append(&out, buf_bytes(&rows), rows.len);
-    net_conn_send_buf(c, &out);
+    server_conn_send_buf(c, &out);
     buf_fini(&rows);
 }
 
 /* Sends a head for the document, and the first `sent` of its `len` bytes. */
-static void fake_send(const struct fake *f, struct net_conn *c, int status, const char *fields,
+static void fake_send(const struct fake *f, struct server_conn *c, int status, const char *fields,
                       const char *bytes, size_t len, size_t sent)
 {
     char hex[SHA256_HEX_SIZE];
@@ -297,12 +297,12 @@ static void fake_send(const struct fake *f, struct net_conn *c, int status, cons
     buf_append_str(&head, fields);
     wire_head_field_u64(&head, "Content-Length", len);
     wire_head_end(&head);
-    net_conn_send_buf(c, &head);
+    server_conn_send_buf(c, &head);
     if (sent > 0)
         send_copy(c, bytes, sent);
 }
 
-static void fake_compressed(const struct fake *f, struct net_conn *c)
+static void fake_compressed(const struct fake *f, struct server_conn *c)
 {
     size_t size = f->size;
     struct buf body;
@@ -324,24 +324,24 @@ static void fake_compressed(const struct fake *f, struct net_conn *c)
                                                 : "Content-Encoding: zstd\r\n",
               buf_bytes(&body), len, breaks_off ? f->bytes : len);
     if (f->manner == FAKE_ZSTD_DIES)
-        net_conn_close_after(c);
+        server_conn_close_after(c);
     buf_fini(&body);
     free(text);
 }
 
-static void fake_refuse(const struct fake *f, struct net_conn *c)
+static void fake_refuse(const struct fake *f, struct server_conn *c)
 {
     struct buf out;
     struct wire_fault fault;
     buf_init(&out, 1000);
     wire_fault_set(&fault, f->manner == FAKE_BUSY ? 503 : 404, "not now");
     wire_error_format(&out, WIRE_FRAMED, &fault);
-    net_conn_send_buf(c, &out);
+    server_conn_send_buf(c, &out);
     if (f->manner != FAKE_LACKS)
-        net_conn_close_after(c);
+        server_conn_close_after(c);
 }
 
-static void fake_document(struct fake *f, struct net_conn *c, const struct wire_request *q)
+static void fake_document(struct fake *f, struct server_conn *c, const struct wire_request *q)
 {
     char range[100] = "";
     uint64_t first = 0, len = f->size;
@@ -351,7 +351,7 @@ static void fake_document(struct fake *f, struct net_conn *c, const struct wire_
         return;
     }
     if (f->manner == FAKE_ZSTD_DIES) {
-        net_conn_close_after(c);
+        server_conn_close_after(c);
         return;
     }
     int status = wire_range_apply(&q->range, f->size, &first, &len);
@@ -375,30 +375,30 @@ static void fake_document(struct fake *f, struct net_conn *c, const struct wire_
         sent = until;
     fake_send(f, c, status, range, bytes, (size_t)len, sent);
     if (f->manner == FAKE_DIES)
-        net_conn_close_after(c);
+        server_conn_close_after(c);
     free(bytes);
 }
 
-static void fake_serve(void *ctx, struct net_conn *c, const char *message, size_t len)
+static void fake_serve(void *ctx, struct server_conn *c, const char *message, size_t len)
 {
     struct fake *f = ctx;
     struct wire_request q = {0};
     struct wire_fault fault = {0};
     if (wire_request_parse(message, len, &q, &fault) != 0) {
-        net_conn_close_after(c);
+        server_conn_close_after(c);
     } else if (q.method == WIRE_GET_INDEX && q.limit > 0) { /* as if its index were long */
         static const char refusal[] = "P2P-DI/1.0 416 Range Not Satisfiable\r\n\r\n";
         send_copy(c, refusal, sizeof(refusal) - 1);
     } else if (q.method == WIRE_GET_INDEX) {
         if (f->index_requests++ == 0)
-            f->index_port = net_conn_remote(c)->port;
+            f->index_port = server_conn_remote(c)->port;
         while (f->keeps_index)
             usleep(1000);
         fake_index(f, c);
     } else if (q.method == WIRE_GET_RFC) {
         const size_t number = q.has_port ? ++f->document_requests : 0; /* 0: a look, no download */
         if (number == 1)
-            f->document_port = net_conn_remote(c)->port;
+            f->document_port = server_conn_remote(c)->port;
         while (number > f->answers_max)
             usleep(1000);
         fake_document(f, c, &q);
@@ -424,12 +424,12 @@ void fake_start(struct fake *f, const struct world *w, enum fake_manner manner, 
 
 static void fake_open(struct fake *f, const struct world *w, uint64_t seed, size_t size)
 {
-    static const struct net_service service = {
+    static const struct server_callbacks service = {
         .frame = service_frame,
         .serve = fake_serve,
         .refuse = service_refuse,
     };
-    struct net_server_config cfg = {
+    struct server_config cfg = {
         .listen = any_port(),
         .workers = 2,
         .message_max = WIRE_HEAD_MAX,
@@ -438,8 +438,8 @@ static void fake_open(struct fake *f, const struct world *w, uint64_t seed, size
     char why[160];
     f->document = make_document(f->rfc, seed, size, &f->size);
     sha256_of(f->document, f->size, &f->sha256);
-    assert_int_equal(net_server_start(&cfg, &service, f, &f->stats, &f->server, why), DI_OK);
-    f->addr = *net_server_addr(f->server);
+    assert_int_equal(server_start(&cfg, &service, f, &f->stats, &f->server, why), DI_OK);
+    f->addr = *server_addr(f->server);
     fake_register(f, w);
 }
 
@@ -459,8 +459,8 @@ void fake_start_held(struct fake *f, const struct world *w, enum fake_manner man
 
 void fake_stop(struct fake *f)
 {
-    net_server_stop(f->server, 0);
-    net_server_free(f->server);
+    server_stop(f->server, 0);
+    server_free(f->server);
     free(f->document);
 }
 

@@ -102,7 +102,7 @@ enum fake_manner {
 };
 
 struct fake {
-    struct net_server *server;
+    struct server *server;
     struct stats_counters stats;
     struct addr addr;
     _Atomic(enum fake_manner) manner;

@@ -36,7 +36,7 @@ static inline struct addr addr_of(unsigned holder)
 
 static inline void want(struct sched *s, uint32_t rfc)
 {
-    assert_int_equal(sched_want_on(s, rfc, &(struct sched_terms){0}), DI_OK);
+    assert_int_equal(sched_want_on(s, rfc, &(struct sched_options){0}), DI_OK);
 }
 
 static inline void offer_other(struct sched *s, uint32_t rfc, unsigned holder, uint8_t edition)

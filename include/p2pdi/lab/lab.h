@@ -11,15 +11,16 @@
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/common/stats/experiment.h"
 
-#define LAB_FILES_MAX 1000000
-/* A peer's error message if its own disk fails. lab_run then has these words in `why`. */
-#define LAB_UNSTORED "a download cannot be stored"
-#define LAB_WRONG_CODE "the code is wrong" /* one of the reasons why a leader refuses a guest */
+#define EXPERIMENT_FILES_MAX 1000000
+/* A peer's error message if its own disk fails. experiment_execute then has these words in `why`. */
+#define EXPERIMENT_UNSTORED "a download cannot be stored"
+#define EXPERIMENT_WRONG_CODE                                                                      \
+    "the code is wrong" /* one of the reasons why a leader refuses a guest */
 
 /* Called when something has changed, at most 30 times a second. */
-typedef void lab_progress_fn(void *arg, const struct experiment_progress *p);
+typedef void experiment_progress_fn(void *arg, const struct experiment_progress *p);
 
-struct lab_config {
+struct experiment_config {
     unsigned tasks;     /* the tasks to run: an EXPERIMENT_BIT for each */
     const char *rfcs;   /* directory with the RFCs to use; NULL: generate them from the seed */
     size_t peers;       /* 2 to EXPERIMENT_PEERS_MAX; 0 means 6, or `machines` if that is more */
@@ -40,19 +41,19 @@ struct lab_config {
     const char *program; /* what to run as `PROGRAM rs ...`; NULL: this program */
     /* When this becomes readable, the lab stops and cleans up. It is never read; -1: none. */
     int interrupt_fd;
-    lab_progress_fn *on_progress; /* may be NULL */
+    experiment_progress_fn *on_progress; /* may be NULL */
     void *arg;
 };
 
 /* Sets the defaults, which run all tasks. */
-void lab_config_init(struct lab_config *cfg);
+void experiment_config_init(struct experiment_config *cfg);
 /*
  * Sets the demo's configuration: the tasks centralised, best case and swarm, with generated documents.
  * There are enough documents, and the links are slow enough, for the user to watch.
  */
-void lab_config_init_demo(struct lab_config *cfg);
+void experiment_config_init_demo(struct experiment_config *cfg);
 
-struct lab;
+struct experiment_runner;
 
 /*
  * Makes the documents ready, and lets guests join if cfg has several machines. Copies cfg. On failure
@@ -60,18 +61,19 @@ struct lab;
  * early. DI_INVALID: the configuration is wrong; DI_NOT_FOUND: too few documents; errors of the
  * system. *tmpdir_failed: the temporary directory could not be created.
  */
-enum di_err lab_open(const struct lab_config *cfg, struct lab **out, bool *tmpdir_failed,
-                     char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
+enum di_err experiment_open(const struct experiment_config *cfg, struct experiment_runner **out,
+                            bool *tmpdir_failed, char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 /* Removes all temporary files, and sends the guests `trouble`: "" if all went well. lab may be NULL. */
-void lab_close(struct lab *lab, const char *trouble);
+void experiment_close(struct experiment_runner *lab, const char *trouble);
 /* Replaces interrupt_fd, on_progress and arg in the lab's configuration. */
-void lab_observe(struct lab *lab, int interrupt_fd, lab_progress_fn *on_progress, void *arg);
+void experiment_observe(struct experiment_runner *lab, int interrupt_fd,
+                        experiment_progress_fn *on_progress, void *arg);
 /*
  * Adopts the upload limit and the document size that `e` proposes for a fair repeat of the experiment.
- * After a failure only lab_close may follow.
+ * After a failure only experiment_close may follow.
  */
-enum di_err lab_make_fair(struct lab *lab, const struct experiment *e, char why[DI_LONG_WHY_SIZE])
-    DI_MUST_CHECK;
+enum di_err experiment_make_fair(struct experiment_runner *lab, const struct experiment *e,
+                                 char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 
 /*
  * Runs the tasks with the guests that are there, and fills *out. Call experiment_fini also after a
@@ -81,61 +83,63 @@ enum di_err lab_make_fair(struct lab *lab, const struct experiment *e, char why[
  * DI_TIMEOUT; DI_PROTOCOL: a child failed or said something unexpected; DI_REMOTE: a guest is gone or
  * cannot be reached; errors of the system.
  */
-enum di_err lab_run(struct lab *lab, struct experiment *out, char why[DI_LONG_WHY_SIZE])
-    DI_MUST_CHECK;
+enum di_err experiment_execute(struct experiment_runner *lab, struct experiment *out,
+                               char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 
 /*
  * Starts an RS and all peers but one, each with its share of the documents behind a slow link. Then
  * it runs the last peer on the terminal, with an empty library, until the user quits. No process is
- * left on any path. Errors as for lab_run. Only lab_close may follow.
+ * left on any path. Errors as for experiment_execute. Only experiment_close may follow.
  */
-enum di_err lab_hand_over(struct lab *lab, char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
+enum di_err experiment_hand_over(struct experiment_runner *lab, char why[DI_LONG_WHY_SIZE])
+    DI_MUST_CHECK;
 
 /* Returns the "HOST:PORT/CODE" with which guests join. Only for a lab with several machines. */
-const char *lab_invitation(const struct lab *lab);
+const char *experiment_invitation(const struct experiment_runner *lab);
 /* Describes the connected guests in `out`, and returns their number. Only for several machines. */
-size_t lab_guests(struct lab *lab, struct experiment_computer *out);
+size_t experiment_guests(struct experiment_runner *lab, struct experiment_computer *out);
 /* Sends these lines to all guests, which show them to their users. */
-void lab_announce(struct lab *lab, struct slice text);
+void experiment_announce(struct experiment_runner *lab, struct slice text);
 
 /* ---- a guest --------------------------------------------------------------------------------- */
 
 struct net_waker;
 
-struct lab_join_config {
+struct experiment_join_config {
     const char *invitation;
     struct net_waker *cancel; /* waking this makes the guest leave and clean up */
     /* Called after joining: the experiment will use at most `bytes` of the disk, all in `dir`. */
     void (*on_joined)(void *arg, const char *dir, uint64_t bytes);
-    lab_progress_fn *on_progress; /* reports the progress of this guest's peers; may be NULL */
+    experiment_progress_fn
+        *on_progress; /* reports the progress of this guest's peers; may be NULL */
     void (*on_result)(void *arg, const char *line);
     void *arg;
 };
 
 /* Splits "HOST:PORT/CODE". Returns false if the invitation has another form. */
-bool lab_split_invitation(const char *invitation, struct slice *host, uint16_t *port,
-                          struct slice *code);
+bool experiment_split_invitation(const char *invitation, struct slice *host, uint16_t *port,
+                                 struct slice *code);
 /*
  * Runs peers for the leader until it ends the experiment. No process and no temporary file is left
  * on any path. DI_ACCESS: the leader refused; DI_REMOTE: its experiment failed; DI_CANCELLED; errors
  * of the network and the system. *was_dropped: the connection ended while no run was under way,
  * as when this computer sleeps. It may join again, with a new cfg->cancel. *tmpdir_failed is as for
- * lab_open.
+ * experiment_open.
  */
-enum di_err lab_join(const struct lab_join_config *cfg, bool *was_dropped, bool *tmpdir_failed,
-                     char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
+enum di_err experiment_join(const struct experiment_join_config *cfg, bool *was_dropped,
+                            bool *tmpdir_failed, char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 
 /* ---- generated documents --------------------------------------------------------------------- */
 
 /* Generated documents are numbered from here on. No real RFC has such a number. */
-#define LAB_RFC_FIRST 90001
+#define EXPERIMENT_RFC_FIRST 90001
 /*
  * Appends a document that looks like an RFC: a header, sections, pages of 58 lines. The sizes vary
  * like those of real RFCs (median 45 KB, 5 KB to 500 KB). The same seed and number give the same bytes
  * on any machine. buf_status(out) tells of errors.
  */
-void lab_generate_rfc(uint64_t seed, uint32_t number, struct buf *out);
-/* Works like lab_generate_rfc, but writes exactly `bytes`: EXPERIMENT_SIZE_MIN to EXPERIMENT_SIZE_MAX. */
-void lab_generate_sized(uint64_t seed, uint32_t number, size_t bytes, struct buf *out);
+void experiment_generate_rfc(uint64_t seed, uint32_t number, struct buf *out);
+/* Works like experiment_generate_rfc, but writes exactly `bytes`: EXPERIMENT_SIZE_MIN to EXPERIMENT_SIZE_MAX. */
+void experiment_generate_sized(uint64_t seed, uint32_t number, size_t bytes, struct buf *out);
 
 #endif

@@ -13,7 +13,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct net_conn;
+struct server_conn;
 struct rs;
 struct snapshot;
 
@@ -55,7 +55,7 @@ enum di_err rs_start(const struct rs_config *cfg, struct rs **out, char why[DI_W
 void rs_stop(struct rs *rs);
 const struct addr *rs_addr(const struct rs *rs);
 /* Takes over a connection that another server of this process is serving: see net_conn_pass. */
-void rs_adopt(struct rs *rs, struct net_conn *c);
+void rs_adopt(struct rs *rs, struct server_conn *c);
 /*
  * Returns a snapshot for the dashboard (stats/snapshot.h), or NULL if memory runs out. The caller
  * owns one reference. Call this at least once a second, from one thread at a time.

@@ -33,7 +33,7 @@ static void refill(struct bucket *b, int64_t now_us)
         b->level += passed_us * rate;
 }
 
-void bucket_hold(struct bucket *b, int64_t held_us, int64_t now_us)
+void bucket_set_burst(struct bucket *b, int64_t held_us, int64_t now_us)
 {
     int64_t least = 2 * (int64_t)bucket_portion(b) * UNIT;
 
@@ -49,7 +49,7 @@ void bucket_init(struct bucket *b, uint64_t rate, int64_t now_us)
 {
     *b = (struct bucket){.rate = rate < BUCKET_RATE_MAX ? rate : BUCKET_RATE_MAX, .at_us = now_us};
     b->level = (int64_t)bucket_portion(b) * UNIT;
-    bucket_hold(b, BUCKET_PAUSE_US, now_us);
+    bucket_set_burst(b, BUCKET_PAUSE_US, now_us);
 }
 
 bool bucket_take(struct bucket *b, uint64_t n, int64_t now_us)

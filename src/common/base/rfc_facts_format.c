@@ -3,7 +3,7 @@
 
 #include "p2pdi/common/base/json.h"
 
-void rfc_facts_format(struct buf *out, const struct rfc_facts *f)
+void rfc_attrs_format(struct buf *out, const struct rfc_attrs *f)
 {
     char hex[SHA256_HEX_SIZE];
 
@@ -13,7 +13,7 @@ void rfc_facts_format(struct buf *out, const struct rfc_facts *f)
     buf_append_str(out, hex);
 }
 
-const char *rfc_facts_parse(struct slice columns, struct rfc_facts *out)
+const char *rfc_attrs_parse(struct slice columns, struct rfc_attrs *out)
 {
     struct slice size = slice_split(columns, '\t', &columns);
     struct slice sha256 = slice_split(columns, '\t', &columns);
@@ -26,7 +26,7 @@ const char *rfc_facts_parse(struct slice columns, struct rfc_facts *out)
     return NULL;
 }
 
-void rfc_facts_json(struct buf *out, const struct rfc_facts *f)
+void rfc_attrs_json(struct buf *out, const struct rfc_attrs *f)
 {
     char hex[SHA256_HEX_SIZE];
 

@@ -25,16 +25,16 @@ static const int waits_ms[] = {
 /*
  * The timeouts for each stake. `connect` applies until the machine accepts the connection, since it
  * may be far away or gone. `work` applies afterwards. `trips` round trips are added to both.
- * STAKE_NOTHING always gets MOMENT_US.
+ * URGENCY_NOTHING always gets MOMENT_US.
  */
 static const struct {
     enum answer_wait connect, work;
     int trips;
 } stakes[] = {
-    [STAKE_MORE] = {WAIT_CONNECT, WAIT_SILENCE, REQUEST_TRIPS},
-    [STAKE_HINT] = {WAIT_CONNECT, WAIT_SILENCE, 2 * REQUEST_TRIPS},
-    [STAKE_ANSWER] = {WAIT_CONNECT, WAIT_WORK, 2 * REQUEST_TRIPS},
-    [STAKE_VERDICT] = {WAIT_VERDICT, WAIT_VERDICT, 3 * REQUEST_TRIPS},
+    [URGENCY_MORE] = {WAIT_CONNECT, WAIT_SILENCE, REQUEST_TRIPS},
+    [URGENCY_HINT] = {WAIT_CONNECT, WAIT_SILENCE, 2 * REQUEST_TRIPS},
+    [URGENCY_ANSWER] = {WAIT_CONNECT, WAIT_WORK, 2 * REQUEST_TRIPS},
+    [URGENCY_VERDICT] = {WAIT_VERDICT, WAIT_VERDICT, 3 * REQUEST_TRIPS},
 };
 
 int64_t timeout_unscaled(enum answer_wait wait)
@@ -103,9 +103,9 @@ int64_t timeout_extra_us(const struct rtt *d)
     return REQUEST_TRIPS * d->rtt_us;
 }
 
-int64_t timeout_for(const struct rtt *d, enum stake stake)
+int64_t timeout_for(const struct rtt *d, enum urgency stake)
 {
-    if (stake == STAKE_NOTHING)
+    if (stake == URGENCY_NOTHING)
         return MOMENT_US;
     if (d == NULL)
         return timeout_of(stakes[stake].work);

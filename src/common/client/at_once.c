@@ -33,7 +33,7 @@ static _Atomic(size_t) reserve_threads;
 
 static void ask_next(void *arg)
 {
-    struct at_once *a = arg;
+    struct fanout *a = arg;
     lock_acquire(&a->lock);
     while (a->begun < a->count) {
         size_t i = a->begun++;
@@ -47,7 +47,7 @@ static void ask_next(void *arg)
     lock_release(&a->lock);
 }
 
-static bool start_thread(struct at_once *a, struct thread *t, size_t number)
+static bool start_thread(struct fanout *a, struct thread *t, size_t number)
 {
     char name[16];
     snprintf(name, sizeof(name), "ask %u", (unsigned)number % 10000);
@@ -63,7 +63,7 @@ static size_t reserve_threads_max(void)
 }
 
 /* Doubles the threads if the requests have stalled, as far as the descriptors allow. */
-static void grow_if_stalled(struct at_once *a, struct reserve *r)
+static void grow_if_stalled(struct fanout *a, struct reserve *r)
 {
     if (clock_mono_us() < r->look_us)
         return;
@@ -90,7 +90,7 @@ static void grow_if_stalled(struct at_once *a, struct reserve *r)
 }
 
 /* Returns when the missing answers are late. Each request gets the whole timeout. */
-static int64_t late_us_locked(const struct at_once *a)
+static int64_t late_us_locked(const struct fanout *a)
 {
     if (a->enough_us == INT64_MAX || a->begun < a->count)
         return INT64_MAX;
@@ -98,7 +98,7 @@ static int64_t late_us_locked(const struct at_once *a)
 }
 
 /* Waits for the answers until they are late, or for a moment. Returns whether some are missing. */
-static bool wait_for_answers(struct at_once *a, bool *are_late)
+static bool wait_for_answers(struct fanout *a, bool *are_late)
 {
     lock_acquire(&a->lock);
     *are_late = a->ended < a->count && !timeout_wait(&a->changed, &a->lock, late_us_locked(a));
@@ -107,7 +107,7 @@ static bool wait_for_answers(struct at_once *a, bool *are_late)
     return any_left;
 }
 
-static void cancel_late_ones(struct at_once *a)
+static void cancel_late_ones(struct fanout *a)
 {
     struct reserve r = {.look_us = clock_mono_us() + STALL_US, .begun = THREADS_FIRST};
     bool are_late = false;
@@ -126,7 +126,7 @@ static void cancel_late_ones(struct at_once *a)
 
 static void ask_all(void *arg)
 {
-    struct at_once *a = arg;
+    struct fanout *a = arg;
     struct thread threads[THREADS_FIRST] = {0};
     for (size_t i = 1; i < a->count && i < THREADS_FIRST; i++)
         if (!start_thread(a, &threads[i], i))
@@ -136,7 +136,7 @@ static void ask_all(void *arg)
         thread_join(&threads[i]);
 }
 
-void at_once_run(struct at_once *a)
+void fanout_run(struct fanout *a)
 {
     struct thread first = {0};
     bool is_busy = a->count > 0 && (a->cancel != NULL || a->meanwhile != NULL);
@@ -155,7 +155,7 @@ void at_once_run(struct at_once *a)
     lock_fini(&a->lock);
 }
 
-void at_once_enough(struct at_once *a)
+void fanout_enough(struct fanout *a)
 {
     lock_acquire(&a->lock);
     if (a->enough_us == INT64_MAX) {
@@ -165,7 +165,7 @@ void at_once_enough(struct at_once *a)
     lock_release(&a->lock);
 }
 
-void at_once_note_work(struct at_once *a)
+void fanout_note_work(struct fanout *a)
 {
     a->has_worked = true;
 }

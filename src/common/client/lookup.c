@@ -10,7 +10,8 @@
  * Sends the next requests. They have no field Port, so the holder does not take them for downloads,
  * and does not redirect them.
  */
-static enum di_err ask(struct client *c, const struct lookup *l, size_t from, int64_t deadline_us)
+static enum di_err ask(struct client *c, const struct doc_probe *l, size_t from,
+                       int64_t deadline_us)
 {
     char host[ADDR_HOST_SIZE];
     struct buf out;
@@ -27,7 +28,8 @@ static enum di_err ask(struct client *c, const struct lookup *l, size_t from, in
     return err;
 }
 
-static enum di_err read_text(struct client *c, char *text, size_t len, struct pace *pace)
+static enum di_err read_text(struct client *c, char *text, size_t len,
+                             struct sliding_deadline *pace)
 {
     size_t here = 0;
     while (here < len) {
@@ -39,16 +41,16 @@ static enum di_err read_text(struct client *c, char *text, size_t len, struct pa
         memcpy(text + here, bytes, got);
         here += got;
     }
-    pace_on_bytes(pace, HEAD_BYTES + len);
+    sliding_deadline_on_bytes(pace, HEAD_BYTES + len);
     return DI_OK;
 }
 
 /* Reads one answer. *refusal: why the peer does not say whether it holds the document. */
-static enum di_err hear(struct client *c, const struct lookup *l, uint32_t rfc, struct pace *pace,
-                        enum di_err *refusal)
+static enum di_err hear(struct client *c, const struct doc_probe *l, uint32_t rfc,
+                        struct sliding_deadline *pace, enum di_err *refusal)
 {
     struct wire_response head;
-    char text[LOOKUP_HEAD_MAX];
+    char text[DOC_PROBE_HEAD_MAX];
     enum di_err err = client_head(c, &head, pace->deadline_us);
     if (err == DI_TIMEOUT)
         client_give_up_head(c);
@@ -74,10 +76,10 @@ static enum di_err hear(struct client *c, const struct lookup *l, uint32_t rfc, 
     return DI_OK;
 }
 
-enum di_err client_look_up(struct client *c, const struct lookup *l, int64_t deadline_us,
-                           size_t *answers)
+enum di_err client_probe_documents(struct client *c, const struct doc_probe *l, int64_t deadline_us,
+                                   size_t *answers)
 {
-    struct pace pace = {.deadline_us = client_extend(c, deadline_us)};
+    struct sliding_deadline pace = {.deadline_us = client_extend(c, deadline_us)};
     enum di_err err = DI_OK, refusal = DI_OK;
     *answers = 0;
     while (*answers < l->count && err == DI_OK) {

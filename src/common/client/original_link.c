@@ -57,7 +57,7 @@ static enum di_err say(const struct original_link *l, struct net_stream *s, stru
         buf_append_char(&out, '\n'); /* p2pdi's RS needs it to separate the repeated requests */
     enum di_err err = buf_status(&out);
     if (err == DI_OK) {
-        sink_trace(l->sink, false, &l->to, buf_bytes(&out), out.len, NULL, 0);
+        client_env_trace(l->sink, false, &l->to, buf_bytes(&out), out.len, NULL, 0);
         err = net_stream_send(s, buf_bytes(&out), out.len, next_deadline_us(l));
     }
     buf_fini(&out);
@@ -76,7 +76,7 @@ static enum di_err hear(struct original_link *l, struct net_stream *s, struct bu
     enum di_err err =
         net_stream_recv(s, room, RECV_BYTES, &got, DI_MIN(until_us, next_deadline_us(l)));
     buf_commit(in, got);
-    pace_on_bytes(&l->pace, got);
+    sliding_deadline_on_bytes(&l->pace, got);
     return err;
 }
 
@@ -118,8 +118,8 @@ static void end(struct original_link *l, struct slice body, bool is_shown)
 {
     wire_head_field_u64(&l->given, "Content-Length", body.n);
     wire_head_end(&l->given);
-    sink_trace(l->sink, true, &l->to, buf_bytes(&l->given), l->given.len, body.p,
-               is_shown ? body.n : 0);
+    client_env_trace(l->sink, true, &l->to, buf_bytes(&l->given), l->given.len, body.p,
+                     is_shown ? body.n : 0);
     buf_append(&l->given, body.p, body.n);
 }
 
@@ -344,7 +344,7 @@ static enum di_err give_up(struct original_link *l, uint32_t rfc)
     log_write(LOG_WARN,
               "%s lists RFC %u but did not send it; legacy peers can only send UTF-8 files", name,
               rfc);
-    originals_set_facts(l->all, &l->to, rfc, &(struct rfc_facts){.size_bytes = UNSENT});
+    originals_set_facts(l->all, &l->to, rfc, &(struct rfc_attrs){.size_bytes = UNSENT});
     return DI_NOT_FOUND;
 }
 
@@ -354,7 +354,7 @@ static enum di_err give_up(struct original_link *l, uint32_t rfc)
  * has TOO_LARGE.
  */
 static enum di_err read_document(struct original_link *l, uint32_t rfc, struct buf *text,
-                                 struct rfc_facts *facts)
+                                 struct rfc_attrs *facts)
 {
     struct net_stream *s = NULL;
     const int64_t begun_us = clock_mono_us();
@@ -372,7 +372,7 @@ static enum di_err read_document(struct original_link *l, uint32_t rfc, struct b
         err = hear(l, s, text, timeout_of(WAIT_CALL));
     net_stream_close(s);
     if (err == DI_OK) {
-        *facts = (struct rfc_facts){.size_bytes = TOO_LARGE};
+        *facts = (struct rfc_attrs){.size_bytes = TOO_LARGE};
         originals_set_facts(l->all, &l->to, rfc, facts);
         return DI_LIMIT;
     }
@@ -476,7 +476,7 @@ static enum di_err get_index(struct original_link *l, const struct wire_request 
 static enum di_err get_document(struct original_link *l, const struct wire_request *q)
 {
     struct buf text;
-    struct rfc_facts facts;
+    struct rfc_attrs facts;
     char hex[SHA256_HEX_SIZE];
     uint64_t first = 0, len = 0;
     enum di_err err = read_document(l, q->rfc, &text, &facts);
@@ -518,7 +518,7 @@ static enum di_err answer_next(struct original_link *l, int64_t deadline_us,
     l->until_us = deadline_us;
     if (q.method == WIRE_GET_INDEX || q.method == WIRE_GET_RFC)
         l->until_us = clock_mono_us() + 2 * READING_US;
-    l->pace = (struct pace){.deadline_us = l->until_us};
+    l->pace = (struct sliding_deadline){.deadline_us = l->until_us};
     if (q.method == WIRE_GET_INDEX)
         err = get_index(l, &q, stream);
     else if (q.method == WIRE_GET_RFC)
@@ -527,7 +527,7 @@ static enum di_err answer_next(struct original_link *l, int64_t deadline_us,
         err = ask_rs(l, &q);
     if (err == DI_OK && *stream != NULL) {
         /* The server has turned out to be p2pdi, so it gets the framed requests unchanged. */
-        sink_trace(l->sink, false, &l->to, head, l->asked.len, NULL, 0);
+        client_env_trace(l->sink, false, &l->to, head, l->asked.len, NULL, 0);
         return net_stream_send(*stream, head, l->asked.len, next_deadline_us(l));
     }
     buf_consume(&l->asked, frame.head_len);

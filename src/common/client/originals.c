@@ -13,10 +13,10 @@
 
 struct document {
     uint32_t rfc;
-    struct rfc_facts facts;
+    struct rfc_attrs facts;
 };
 
-struct server {
+struct original_server {
     struct addr addr;
     bool is_original; /* as the RS or the user says */
     bool is_ours;     /* the server has answered like p2pdi */
@@ -27,7 +27,7 @@ struct server {
 struct originals {
     bool reads_documents;
     struct lock lock;
-    struct server *servers; /* guarded by lock, as all below */
+    struct original_server *servers; /* guarded by lock, as all below */
     size_t count, cap;
 };
 
@@ -53,7 +53,7 @@ void originals_free(struct originals *o)
     free(o);
 }
 
-static struct server *find_locked(struct originals *o, const struct addr *a)
+static struct original_server *find_locked(struct originals *o, const struct addr *a)
 {
     lock_assert_held(&o->lock);
     for (size_t i = 0; i < o->count; i++)
@@ -65,11 +65,11 @@ static struct server *find_locked(struct originals *o, const struct addr *a)
 void originals_note(struct originals *o, const struct addr *a, bool is_original)
 {
     lock_acquire(&o->lock);
-    struct server *s = find_locked(o, a);
+    struct original_server *s = find_locked(o, a);
     if (s == NULL && is_original && o->count < SERVERS_MAX &&
         ARRAY_ROOM(o->servers, o->count, o->cap)) {
         s = &o->servers[o->count++];
-        *s = (struct server){.addr = *a};
+        *s = (struct original_server){.addr = *a};
     }
     if (s != NULL)
         s->is_original = is_original;
@@ -79,7 +79,7 @@ void originals_note(struct originals *o, const struct addr *a, bool is_original)
 bool originals_has(struct originals *o, const struct addr *a)
 {
     lock_acquire(&o->lock);
-    const struct server *s = find_locked(o, a);
+    const struct original_server *s = find_locked(o, a);
     bool has = s != NULL && s->is_original && !s->is_ours;
     lock_release(&o->lock);
     return has;
@@ -88,13 +88,13 @@ bool originals_has(struct originals *o, const struct addr *a)
 void originals_clear(struct originals *o, const struct addr *a)
 {
     lock_acquire(&o->lock);
-    struct server *s = find_locked(o, a);
+    struct original_server *s = find_locked(o, a);
     if (s != NULL)
         s->is_ours = true;
     lock_release(&o->lock);
 }
 
-static struct document *find_document(const struct server *s, uint32_t rfc)
+static struct document *find_document(const struct original_server *s, uint32_t rfc)
 {
     for (size_t i = 0; s != NULL && i < s->count; i++)
         if (s->documents[i].rfc == rfc)
@@ -102,9 +102,9 @@ static struct document *find_document(const struct server *s, uint32_t rfc)
     return NULL;
 }
 
-bool originals_facts(struct originals *o, const struct addr *a, uint32_t rfc, struct rfc_facts *out)
+bool originals_facts(struct originals *o, const struct addr *a, uint32_t rfc, struct rfc_attrs *out)
 {
-    *out = (struct rfc_facts){0};
+    *out = (struct rfc_attrs){0};
     lock_acquire(&o->lock);
     const struct document *d = find_document(find_locked(o, a), rfc);
     if (d != NULL)
@@ -114,10 +114,10 @@ bool originals_facts(struct originals *o, const struct addr *a, uint32_t rfc, st
 }
 
 void originals_set_facts(struct originals *o, const struct addr *a, uint32_t rfc,
-                         const struct rfc_facts *f)
+                         const struct rfc_attrs *f)
 {
     lock_acquire(&o->lock);
-    struct server *s = find_locked(o, a);
+    struct original_server *s = find_locked(o, a);
     struct document *d = find_document(s, rfc);
     if (d == NULL && s != NULL && ARRAY_ROOM(s->documents, s->count, s->cap))
         d = &s->documents[s->count++];

@@ -3,15 +3,15 @@
 #include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/timeout.h"
 
-struct pace pace_begin(int64_t deadline_us)
+struct sliding_deadline sliding_deadline_begin(int64_t deadline_us)
 {
     int64_t soon_us = clock_mono_us() + timeout_of(WAIT_CALL);
-    return (struct pace){.deadline_us = DI_MAX(deadline_us, soon_us)};
+    return (struct sliding_deadline){.deadline_us = DI_MAX(deadline_us, soon_us)};
 }
 
-void pace_on_bytes(struct pace *p, size_t count)
+void sliding_deadline_on_bytes(struct sliding_deadline *p, size_t count)
 {
     p->bytes += count;
-    if (p->bytes >= PACE_BYTES)
-        *p = pace_begin(p->deadline_us);
+    if (p->bytes >= SLIDING_DEADLINE_BYTES)
+        *p = sliding_deadline_begin(p->deadline_us);
 }

@@ -45,7 +45,7 @@ static void record_free(struct record *r)
     free(r);
 }
 
-static void drop_giver(struct peer_index *ix, struct giver *g)
+static void drop_giver(struct peer_index *ix, struct tunnel_peer *g)
 {
     if (g != NULL)
         HASH_DELETE(hh, ix->givers, g);
@@ -57,7 +57,7 @@ void peer_index_free(struct peer_index *ix)
     if (ix == NULL)
         return;
     for (size_t i = 0; i < ix->active_count; i++)
-        drop_giver(ix, peer_index_giver(ix, ix->active[i]->peer));
+        drop_giver(ix, peer_index_find_tunnel_peer(ix, ix->active[i]->peer));
     for (size_t i = 0; i < ix->all_count; i++)
         record_free(ix->all[i]);
     free(ix->all);
@@ -128,14 +128,14 @@ void peer_index_set_tunnel(struct peer_index *ix, const struct sha256 *cookie, u
 
     if (r == NULL || r->active_at == INACTIVE)
         return;
-    struct giver *g = peer_index_giver(ix, r->peer);
+    struct tunnel_peer *g = peer_index_find_tunnel_peer(ix, r->peer);
     if (tag != (g != NULL ? g->tag : 0))
         changes_touch(&ix->changes, &r->change);
     drop_giver(ix, g);
     g = tag != 0 ? malloc(sizeof(*g)) : NULL;
     if (g == NULL)
         return;
-    *g = (struct giver){.peer = r->peer, .rtt_us = rtt_us, .tag = tag, .record = r};
+    *g = (struct tunnel_peer){.peer = r->peer, .rtt_us = rtt_us, .tag = tag, .record = r};
     HASH_ADD(hh, ix->givers, peer, sizeof(g->peer), g);
     if (!hash_was_added(g))
         free(g);
@@ -176,7 +176,7 @@ static void deactivate(struct peer_index *ix, struct record *r, int64_t since_s)
 {
     struct record *last = ix->active[--ix->active_count];
 
-    drop_giver(ix, peer_index_giver(ix, r->peer));
+    drop_giver(ix, peer_index_find_tunnel_peer(ix, r->peer));
     drop_holds(ix, r);
     ix->active[r->active_at] = last;
     last->active_at = r->active_at;

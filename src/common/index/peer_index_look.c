@@ -17,9 +17,9 @@ char *peer_record_holds(const struct record *r)
     return os + strlen(os) + 1;
 }
 
-struct giver *peer_index_giver(const struct peer_index *ix, uint32_t peer)
+struct tunnel_peer *peer_index_find_tunnel_peer(const struct peer_index *ix, uint32_t peer)
 {
-    struct giver *g = NULL;
+    struct tunnel_peer *g = NULL;
 
     HASH_FIND(hh, ix->givers, &peer, sizeof(peer), g);
     return g;
@@ -32,7 +32,7 @@ enum di_err peer_record_copy(const struct peer_index *ix, const struct record *r
         return DI_NOT_FOUND;
 
     bool active = peer_record_is_active(r, now_us);
-    const struct giver *giver = peer_index_giver(ix, r->peer);
+    const struct tunnel_peer *giver = peer_index_find_tunnel_peer(ix, r->peer);
     size_t name_size = strlen(r->names) + 1;
 
     *out = (struct peer_record){
@@ -68,7 +68,7 @@ enum di_err peer_record_copy(const struct peer_index *ix, const struct record *r
 enum di_err peer_index_find_tunnel(struct peer_index *ix, uint32_t peer, int64_t now_us,
                                    int64_t wall_s, struct peer_record *out)
 {
-    const struct giver *g = peer_index_giver(ix, peer);
+    const struct tunnel_peer *g = peer_index_find_tunnel_peer(ix, peer);
 
     return peer_record_copy(ix, g != NULL ? g->record : NULL, now_us, wall_s, out);
 }

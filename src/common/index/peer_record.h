@@ -45,7 +45,7 @@ struct record {
 _Static_assert(sizeof(struct record) <= 136, "struct record is larger than expected");
 
 /* An active peer that serves through tunnels. */
-struct giver {
+struct tunnel_peer {
     uint32_t peer, rtt_us;
     uint64_t tag;
     struct record *record;
@@ -53,7 +53,7 @@ struct giver {
 };
 
 struct peer_index {
-    struct giver *givers; /* the peers that serve through tunnels, hashed by peer id */
+    struct tunnel_peer *givers; /* the peers that serve through tunnels, hashed by peer id */
     struct hash_set by_cookie;
     struct hash_set by_addr; /* active ones only */
     struct record **active;
@@ -75,7 +75,7 @@ struct peer_index {
 };
 
 /* Finds a peer that serves through tunnels; NULL if that peer does not. */
-struct giver *peer_index_giver(const struct peer_index *ix, uint32_t peer);
+struct tunnel_peer *peer_index_find_tunnel_peer(const struct peer_index *ix, uint32_t peer);
 /* Returns where the Holds value begins in r->names, or where it would be appended. */
 char *peer_record_holds(const struct record *r);
 /* Is the record's registration still valid? */

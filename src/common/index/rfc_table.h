@@ -20,7 +20,7 @@
 struct rfc_edition {
     uint32_t refs;
     uint32_t rfc; /* the hash key runs from this field to sha256 */
-    RFC_FACTS;
+    RFC_ATTRS;
     char *title;
 };
 

@@ -16,7 +16,7 @@
 /* Has no packet come for IDLE_S seconds? Also sets *is_open to whether fd is still connected. */
 static bool is_silent(int fd, bool *is_open)
 {
-    const struct tcp_facts facts = system_tcp_facts(fd);
+    const struct tcp_status facts = system_tcp_facts(fd);
 
     *is_open = facts.is_open;
     return facts.silent_ms >= IDLE_S * 1000;

@@ -158,7 +158,7 @@ bool net_link_offer(struct net_link *l, const struct key *key)
 {
     l->tls = tls_new(key, wire_receive, l);
     if (l->tls != NULL)
-        l->state = LINK_SHAKING;
+        l->state = LINK_HANDSHAKE;
     return l->tls != NULL;
 }
 

@@ -15,7 +15,7 @@
  * A busy machine may let a stream wait too long. Streams that have input may then catch up on at
  * most this much lost time.
  */
-#define LATE_US (250 * CLOCK_US_PER_MS)
+#define STRAGGLER_US (250 * CLOCK_US_PER_MS)
 #define OWED_MAX_US (5 * CLOCK_US_PER_S)
 
 struct net_limit {
@@ -34,7 +34,7 @@ void net_limit_set(struct net_limit *l, uint64_t rate)
     lock_acquire(&l->lock);
     bucket_init(&l->bucket, rate, now_us);
     if (l->joined > 0)
-        bucket_hold(&l->bucket, LATE_US, now_us);
+        bucket_set_burst(&l->bucket, STRAGGLER_US, now_us);
     l->portion = rate == 0 ? UINT64_MAX : bucket_portion(&l->bucket);
     lock_release(&l->lock);
 }
@@ -72,7 +72,7 @@ int64_t net_limit_take(struct net_limit *l, bool *joined, uint64_t n)
     lock_acquire(&l->lock);
     if (!*joined) {
         if (l->joined == 0)
-            bucket_hold(&l->bucket, LATE_US, now_us);
+            bucket_set_burst(&l->bucket, STRAGGLER_US, now_us);
         l->joined++;
         *joined = true;
     }
@@ -92,7 +92,7 @@ void net_limit_leave(struct net_limit *l, bool *joined)
 
     lock_acquire(&l->lock);
     if (--l->joined == 0)
-        bucket_hold(&l->bucket, BUCKET_PAUSE_US, now_us);
+        bucket_set_burst(&l->bucket, BUCKET_PAUSE_US, now_us);
     lock_release(&l->lock);
     *joined = false;
 }

@@ -32,7 +32,7 @@ static int open_spare(void)
     return open("/dev/null", O_RDONLY | O_CLOEXEC);
 }
 
-void net_limit_unsent(int fd)
+void server_limit_unsent(int fd)
 {
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &(int){UNSENT_MAX}, sizeof(int));
 }
@@ -75,8 +75,8 @@ static bool is_ipv6_missing(int errnum)
     return errnum == EAFNOSUPPORT || errnum == EADDRNOTAVAIL || errnum == EPROTONOSUPPORT;
 }
 
-enum di_err net_acceptor_open(struct net_acceptor *a, const struct addr *listen, struct addr *bound,
-                              char why[NET_WHY_SIZE])
+enum di_err server_acceptor_open(struct server_acceptor *a, const struct addr *listen,
+                                 struct addr *bound, char why[SERVER_WHY_SIZE])
 {
     struct sockaddr_storage sa;
     socklen_t len = sizeof(sa);
@@ -85,7 +85,7 @@ enum di_err net_acceptor_open(struct net_acceptor *a, const struct addr *listen,
     size_t count = on_each_link(listen, links);
     const bool is_dual_stack = addr_is_any(listen) && !addr_is_ipv4(listen);
 
-    *a = (struct net_acceptor){.fd = -1, .spare_fd = -1};
+    *a = (struct server_acceptor){.fd = -1, .spare_fd = -1};
     for (size_t i = 0; i < count && a->fd < 0; i++)
         a->fd = bind_and_listen(&links[i]);
     if (a->fd < 0 && is_dual_stack && is_ipv6_missing(errno)) {
@@ -110,12 +110,12 @@ fail:
     char text[ADDR_TEXT_SIZE];
 
     addr_format(listen, text);
-    snprintf(why, NET_WHY_SIZE, "cannot listen on %s: %s", text, strerror(errno));
-    net_acceptor_close(a);
+    snprintf(why, SERVER_WHY_SIZE, "cannot listen on %s: %s", text, strerror(errno));
+    server_acceptor_close(a);
     return err == DI_OK ? DI_IO : err;
 }
 
-void net_acceptor_close(struct net_acceptor *a)
+void server_acceptor_close(struct server_acceptor *a)
 {
     close_if_open(a->fd);
     close_if_open(a->spare_fd);
@@ -143,7 +143,7 @@ static bool is_transient(int errnum)
     }
 }
 
-static int accept_one(struct net_acceptor *a, struct addr *remote)
+static int accept_one(struct server_acceptor *a, struct addr *remote)
 {
     struct sockaddr_storage sa;
 
@@ -162,7 +162,7 @@ static int accept_one(struct net_acceptor *a, struct addr *remote)
     return -1;
 }
 
-enum net_accepted net_acceptor_take(struct net_acceptor *a, int *fd, struct addr *remote)
+enum server_accepted server_acceptor_take(struct server_acceptor *a, int *fd, struct addr *remote)
 {
     *fd = accept_one(a, remote);
     if (*fd >= 0)
@@ -180,13 +180,13 @@ enum net_accepted net_acceptor_take(struct net_acceptor *a, int *fd, struct addr
     return ACCEPTED_FAILED;
 }
 
-void net_acceptor_restore(struct net_acceptor *a)
+void server_acceptor_restore(struct server_acceptor *a)
 {
     if (a->spare_fd < 0)
         a->spare_fd = open_spare();
 }
 
-void net_acceptor_pause(struct net_acceptor *a, struct poller *p, int64_t now_us)
+void server_acceptor_pause(struct server_acceptor *a, struct poller *p, int64_t now_us)
 {
     if (a->pause_us == 0)
         a->pause_us = PAUSE_MIN_US;
@@ -196,7 +196,7 @@ void net_acceptor_pause(struct net_acceptor *a, struct poller *p, int64_t now_us
     a->paused = poller_watch(p, a->fd, EVENT_LISTEN, POLLER_STEADY, &a->watched) == 0;
 }
 
-void net_acceptor_resume(struct net_acceptor *a, struct poller *p)
+void server_acceptor_resume(struct server_acceptor *a, struct poller *p)
 {
     if (a->paused &&
         poller_watch(p, a->fd, EVENT_LISTEN, POLLER_STEADY | POLLER_INPUT, &a->watched) == 0)

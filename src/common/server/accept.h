@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define NET_WHY_SIZE 160
+#define SERVER_WHY_SIZE 160
 
 /*
  * The poller's ids for the listening socket and for the waker. A connection's id has its slot in
@@ -18,7 +18,7 @@
 #define EVENT_LISTEN UINT32_MAX
 #define EVENT_WAKER (UINT32_MAX - 1)
 
-struct net_acceptor {
+struct server_acceptor {
     int fd;
     /*
      * A descriptor in reserve. When descriptors run out, closing it lets us accept and refuse a
@@ -31,31 +31,31 @@ struct net_acceptor {
     int64_t pause_us; /* length of the last pause; 0: none since accepting last succeeded */
 };
 
-enum net_accepted {
+enum server_accepted {
     ACCEPTED,
     ACCEPTED_NONE,
-    /* Accepted with the reserve descriptor: refuse the client, then call net_acceptor_restore. */
+    /* Accepted with the reserve descriptor: refuse the client, then call server_acceptor_restore. */
     ACCEPTED_SPARE,
     ACCEPTED_FAILED /* descriptors or memory have run out: pause accepting */
 };
 
 /* Binds, listens, and stores the real address in *bound. On failure, why gets a sentence. */
-enum di_err net_acceptor_open(struct net_acceptor *a, const struct addr *listen, struct addr *bound,
-                              char why[NET_WHY_SIZE]) DI_MUST_CHECK;
-void net_acceptor_close(struct net_acceptor *a);
+enum di_err server_acceptor_open(struct server_acceptor *a, const struct addr *listen,
+                                 struct addr *bound, char why[SERVER_WHY_SIZE]) DI_MUST_CHECK;
+void server_acceptor_close(struct server_acceptor *a);
 
 /* Limits the unsent bytes that the kernel keeps for fd. Accepted sockets inherit that limit. */
-void net_limit_unsent(int fd);
+void server_limit_unsent(int fd);
 
-enum net_accepted net_acceptor_take(struct net_acceptor *a, int *fd, struct addr *remote);
-/* Opens the reserve descriptor again, if net_acceptor_take has used it up. */
-void net_acceptor_restore(struct net_acceptor *a);
+enum server_accepted server_acceptor_take(struct server_acceptor *a, int *fd, struct addr *remote);
+/* Opens the reserve descriptor again, if server_acceptor_take has used it up. */
+void server_acceptor_restore(struct server_acceptor *a);
 
 /*
  * Stops watching the listening socket, and sets resume_us. The first pause lasts 10 ms, and each
  * further one twice as long, up to 100 ms.
  */
-void net_acceptor_pause(struct net_acceptor *a, struct poller *p, int64_t now_us);
-void net_acceptor_resume(struct net_acceptor *a, struct poller *p);
+void server_acceptor_pause(struct server_acceptor *a, struct poller *p, int64_t now_us);
+void server_acceptor_resume(struct server_acceptor *a, struct poller *p);
 
 #endif

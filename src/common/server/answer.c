@@ -6,22 +6,22 @@
 
 #include <assert.h>
 
-const struct addr *net_conn_remote(const struct net_conn *c)
+const struct addr *server_conn_remote(const struct server_conn *c)
 {
     return &c->remote;
 }
 
-bool net_conn_has_key(const struct net_conn *c)
+bool server_conn_has_key(const struct server_conn *c)
 {
     return c->link.state == LINK_SECURE;
 }
 
-void net_conn_count(struct net_conn *c, _Atomic(uint64_t) *sent)
+void server_conn_count(struct server_conn *c, _Atomic(uint64_t) *sent)
 {
     c->count = sent;
 }
 
-const struct addr *net_conn_local(struct net_conn *c)
+const struct addr *server_conn_local(struct server_conn *c)
 {
     struct sockaddr_storage sa;
     socklen_t len = sizeof(sa);
@@ -31,17 +31,17 @@ const struct addr *net_conn_local(struct net_conn *c)
     return &c->local;
 }
 
-int64_t net_conn_rtt_us(const struct net_conn *c)
+int64_t server_conn_rtt_us(const struct server_conn *c)
 {
     return system_tcp_facts(c->link.fd).rtt_us;
 }
 
-void net_conn_send_buf(struct net_conn *c, struct buf *b)
+void server_conn_send_buf(struct server_conn *c, struct buf *b)
 {
-    net_output_take(&c->out, b);
+    server_output_take(&c->out, b);
 }
 
-void net_conn_send_later(struct net_conn *c, struct buf *b)
+void server_conn_send_later(struct server_conn *c, struct buf *b)
 {
     assert(c->later.len == 0);
     /* Close the connection if b is incomplete, or the client would wait for the missing bytes. */
@@ -51,31 +51,31 @@ void net_conn_send_later(struct net_conn *c, struct buf *b)
     buf_init(b, b->max);
 }
 
-void net_conn_send_shared(struct net_conn *c, const void *bytes, size_t len,
-                          void (*release)(void *arg), void *arg)
+void server_conn_send_shared(struct server_conn *c, const void *bytes, size_t len,
+                             void (*release)(void *arg), void *arg)
 {
-    net_output_add(&c->out,
-                   &(struct net_piece){.bytes = bytes, .len = len, .release = release, .arg = arg});
+    server_output_add(&c->out, &(struct server_piece){
+                                   .bytes = bytes, .len = len, .release = release, .arg = arg});
 }
 
-void net_conn_send_read(struct net_conn *c, net_read_fn *read, uint64_t offset, uint64_t len,
-                        void (*release)(void *arg), void *arg)
+void server_conn_send_read(struct server_conn *c, server_read_fn *read, uint64_t offset,
+                           uint64_t len, void (*release)(void *arg), void *arg)
 {
-    net_output_add(&c->out,
-                   &(struct net_piece){
-                       .read = read, .offset = offset, .len = len, .release = release, .arg = arg});
+    server_output_add(
+        &c->out, &(struct server_piece){
+                     .read = read, .offset = offset, .len = len, .release = release, .arg = arg});
 }
 
-void net_conn_close_after(struct net_conn *c)
+void server_conn_close_after(struct server_conn *c)
 {
     if (c->ending == ENDING_NONE)
         c->ending = ENDING_CLOSE;
 }
 
-struct net_token net_conn_park(struct net_conn *c)
+struct server_token server_conn_park(struct server_conn *c)
 {
     assert(!c->parked);
     c->parked = true;
     STATS_ADD(c->server->stats, connections_parked, 1);
-    return net_conn_token(c);
+    return server_conn_token(c);
 }

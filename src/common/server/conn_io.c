@@ -48,9 +48,9 @@ struct work {
  * Finds out whether the client begins a TLS handshake, and takes the handshake's next step. The
  * listener leaves the handshake to a worker, since it costs processor time.
  */
-static enum step open_link(struct net_conn *c, const struct work *w)
+static enum step open_link(struct server_conn *c, const struct work *w)
 {
-    const bool is_shaking = c->link.state == LINK_SHAKING;
+    const bool is_shaking = c->link.state == LINK_HANDSHAKE;
 
     if (atomic_load_explicit(&c->server->stopping, memory_order_relaxed))
         return STEP_CLOSE;
@@ -80,20 +80,20 @@ static enum step open_link(struct net_conn *c, const struct work *w)
 /* ---- sending ---- */
 
 /* Returns how many bytes c may send now; 0 if c has to wait for the server's rate limit. */
-static uint64_t allowed(struct net_conn *c, const struct work *w)
+static uint64_t allowed(struct server_conn *c, const struct work *w)
 {
-    struct net_throttle *t = &c->server->throttle;
+    struct server_throttle *t = &c->server->throttle;
 
     if (t->portion == 0 || c->refused)
         return w->bytes;
-    if (c->allowance == 0 && !net_throttle_take(t, c))
+    if (c->allowance == 0 && !server_throttle_take(t, c))
         return 0;
     return DI_MIN(c->allowance, w->bytes);
 }
 
-static void count_sent(struct net_conn *c, struct work *w, uint64_t n)
+static void count_sent(struct server_conn *c, struct work *w, uint64_t n)
 {
-    struct net_throttle *t = &c->server->throttle;
+    struct server_throttle *t = &c->server->throttle;
 
     STATS_ADD(c->server->stats, bytes_sent_total, (int64_t)n);
     stats_window_add(&c->server->stats->sent, n);
@@ -101,7 +101,7 @@ static void count_sent(struct net_conn *c, struct work *w, uint64_t n)
         atomic_fetch_add_explicit(c->count, n, memory_order_relaxed);
     w->bytes -= n;
     if (t->portion > 0 && c->refused) {
-        net_throttle_spend(t, n);
+        server_throttle_spend(t, n);
     } else {
         /* n may exceed the allowance if there was no rate limit when the bytes were sent. */
         c->allowance -= DI_MIN(n, c->allowance);
@@ -109,14 +109,14 @@ static void count_sent(struct net_conn *c, struct work *w, uint64_t n)
 }
 
 /* Will the TCP connection close right after a send of at most max bytes? */
-static bool is_last_send(const struct net_conn *c, uint64_t max)
+static bool is_last_send(const struct server_conn *c, uint64_t max)
 {
     const bool more_follows = c->parked || c->later.len > 0 || c->out.size > max;
 
     return c->ending == ENDING_CLOSE && !more_follows && !c->is_tether;
 }
 
-static enum step send_output(struct net_conn *c, struct work *w)
+static enum step send_output(struct server_conn *c, struct work *w)
 {
     uint64_t sent = 0;
 
@@ -135,7 +135,7 @@ static enum step send_output(struct net_conn *c, struct work *w)
     if (is_last_send(c, max))
         system_socket_hint(c->link.fd, SOCKET_ENDS_SOON);
 
-    enum net_io result = net_output_send(&c->out, &c->link, max, &sent);
+    enum net_io result = server_output_send(&c->out, &c->link, max, &sent);
 
     count_sent(c, w, sent);
     c->blocked = result == NET_IO_WANTS_WRITE;
@@ -145,7 +145,7 @@ static enum step send_output(struct net_conn *c, struct work *w)
 /* ---- reading ---- */
 
 /* Reads once from c into bytes, which must have room for READ_BYTES. */
-static enum step receive(struct net_conn *c, char *bytes, size_t *got)
+static enum step receive(struct server_conn *c, char *bytes, size_t *got)
 {
     enum net_io result = net_link_receive(&c->link, bytes, READ_BYTES, got);
 
@@ -166,7 +166,7 @@ static enum step receive(struct net_conn *c, char *bytes, size_t *got)
 }
 
 /* Returns STEP_ON if c has input and this turn's budget allows another read. Counts that read. */
-static enum step may_read(const struct net_conn *c, struct work *w)
+static enum step may_read(const struct server_conn *c, struct work *w)
 {
     if (!c->readable)
         return STEP_WAIT;
@@ -176,7 +176,7 @@ static enum step may_read(const struct net_conn *c, struct work *w)
     return STEP_ON;
 }
 
-static enum step read_more(struct net_conn *c, struct work *w)
+static enum step read_more(struct server_conn *c, struct work *w)
 {
     char bytes[READ_BYTES];
     size_t got;
@@ -199,7 +199,7 @@ static enum step read_more(struct net_conn *c, struct work *w)
 }
 
 /* Reads once from c, and throws the bytes away. */
-static enum step discard(struct net_conn *c)
+static enum step discard(struct server_conn *c)
 {
     char bytes[READ_BYTES];
     size_t got;
@@ -211,7 +211,7 @@ static enum step discard(struct net_conn *c)
 
 /* ---- closing ---- */
 
-static enum step linger(struct net_conn *c, struct work *w)
+static enum step linger(struct server_conn *c, struct work *w)
 {
     if (c->skip_left == 0)
         return STEP_CLOSE;
@@ -227,7 +227,7 @@ static enum step linger(struct net_conn *c, struct work *w)
  * Ends a connection whose output is sent. Closing a socket with unread input sends a TCP reset,
  * which may destroy the answer. So if more input may come, this begins a lingering close.
  */
-static enum step finish(struct net_conn *c)
+static enum step finish(struct server_conn *c)
 {
     const bool is_input_used_up = c->skip_left == 0 && c->in.len == 0;
 
@@ -246,18 +246,18 @@ static enum step finish(struct net_conn *c)
     return STEP_ON;
 }
 
-void net_conn_refuse(struct net_conn *c, enum net_refusal why)
+void server_conn_refuse(struct server_conn *c, enum server_refusal why)
 {
-    const struct net_server *s = c->server;
+    const struct server *s = c->server;
     struct buf answer;
 
     buf_init(&answer, REFUSAL_MAX);
     s->service.refuse(s->ctx, why, buf_bytes(&c->in), c->in.len, &answer);
     if (s->service.refused != NULL)
         s->service.refused(s->ctx, c, &c->in, &answer);
-    net_output_take(&c->out, &answer);
+    server_output_take(&c->out, &answer);
     buf_fini(&c->in);
-    c->frame = (struct net_frame){0};
+    c->frame = (struct server_frame){0};
     c->ending = ENDING_LINGER;
     c->refused = true;
 }
@@ -267,12 +267,12 @@ void net_conn_refuse(struct net_conn *c, enum net_refusal why)
 /*
  * Skips the body of the previous message, and tells whether a whole message is next in c's input.
  */
-static enum net_verdict find_message(struct net_conn *c)
+static enum frame_status find_message(struct server_conn *c)
 {
-    const struct net_server *s = c->server;
+    const struct server *s = c->server;
 
     if (c->frame.message_len > 0)
-        return NET_WHOLE;
+        return FRAME_COMPLETE;
     if (c->skip_left > 0) {
         size_t n = (size_t)DI_MIN(c->skip_left, c->in.len);
 
@@ -282,28 +282,28 @@ static enum net_verdict find_message(struct net_conn *c)
             c->phase = PHASE_NEW;
     }
     if (c->in.len == 0)
-        return NET_MORE;
+        return FRAME_INCOMPLETE;
 
     c->frame.ends_by_pause = false;
 
-    enum net_verdict verdict = s->service.frame(s->ctx, &c->frame, buf_bytes(&c->in), c->in.len);
+    enum frame_status verdict = s->service.frame(s->ctx, &c->frame, buf_bytes(&c->in), c->in.len);
 
-    if (verdict == NET_WHOLE) {
+    if (verdict == FRAME_COMPLETE) {
         assert(c->frame.message_len > 0 && c->frame.message_len <= c->in.len);
         c->phase = PHASE_NEW;
     }
-    if (verdict == NET_MORE && c->in.len >= s->cfg.message_max)
-        return NET_BAD;
+    if (verdict == FRAME_INCOMPLETE && c->in.len >= s->cfg.message_max)
+        return FRAME_MALFORMED;
     return verdict;
 }
 
-static void serve_one(struct net_conn *c)
+static void serve_one(struct server_conn *c)
 {
-    const struct net_server *s = c->server;
+    const struct server *s = c->server;
     size_t len = c->frame.message_len;
 
     c->skip_left = c->frame.skip_len;
-    c->frame = (struct net_frame){0};
+    c->frame = (struct server_frame){0};
     STATS_ADD(s->stats, requests_total, 1);
     s->service.serve(s->ctx, c, buf_bytes(&c->in), len);
     buf_consume(&c->in, len);
@@ -322,30 +322,30 @@ static bool is_in_time(struct work *w)
 }
 
 /* May the answer to the next pipelined request join c's output before that output is sent? */
-static bool may_batch_more(const struct net_conn *c)
+static bool may_batch_more(const struct server_conn *c)
 {
     const bool is_answer_complete = !c->parked && c->later.len == 0 && !c->out.failed;
 
     return is_answer_complete && c->ending == ENDING_NONE && c->out.size < BATCH_BYTES;
 }
 
-static enum step serve(struct net_conn *c, struct work *w)
+static enum step serve(struct server_conn *c, struct work *w)
 {
     if (w->is_listener || !is_in_time(w))
         return STEP_QUEUE;
     do
         serve_one(c);
-    while (may_batch_more(c) && is_in_time(w) && find_message(c) == NET_WHOLE);
+    while (may_batch_more(c) && is_in_time(w) && find_message(c) == FRAME_COMPLETE);
     return STEP_ON;
 }
 
-bool net_conn_continue(struct net_conn *c, int64_t now_us)
+bool server_conn_continue(struct server_conn *c, int64_t now_us)
 {
     const bool pause_ends_message = c->phase == PHASE_HEAD && c->frame.ends_by_pause &&
                                     now_us < c->since_us + c->server->cfg.head_us;
 
     if (c->phase == PHASE_LATER)
-        net_output_take(&c->out, &c->later);
+        server_output_take(&c->out, &c->later);
     else if (pause_ends_message)
         c->frame.message_len = c->in.len;
     else
@@ -356,13 +356,13 @@ bool net_conn_continue(struct net_conn *c, int64_t now_us)
 
 /* ---- the state machine ---- */
 
-static enum step step(struct net_conn *c, struct work *w)
+static enum step step(struct server_conn *c, struct work *w)
 {
     if (c->gone)
         return STEP_CLOSE;
-    if (c->link.state == LINK_UNKNOWN || c->link.state == LINK_SHAKING)
+    if (c->link.state == LINK_UNKNOWN || c->link.state == LINK_HANDSHAKE)
         return open_link(c, w);
-    switch (net_conn_phase(c)) {
+    switch (server_conn_phase(c)) {
     case PHASE_SEND:
         return send_output(c, w);
     case PHASE_LINGER:
@@ -376,33 +376,33 @@ static enum step step(struct net_conn *c, struct work *w)
     if (c->ending != ENDING_NONE)
         return finish(c);
     switch (find_message(c)) {
-    case NET_WHOLE:
+    case FRAME_COMPLETE:
         return serve(c, w);
-    case NET_MORE:
+    case FRAME_INCOMPLETE:
         return read_more(c, w);
-    case NET_BAD:
+    case FRAME_MALFORMED:
         break;
     }
-    net_conn_refuse(c, NET_REFUSE_BAD);
+    server_conn_refuse(c, SERVER_REFUSE_BAD);
     return STEP_ON;
 }
 
 /*
  * Handles c's new events, and takes steps until one does not return STEP_ON. Returns that result.
  */
-static enum step run_steps(struct net_conn *c, struct work *w)
+static enum step run_steps(struct server_conn *c, struct work *w)
 {
     enum step next = STEP_ON;
 
-    net_conn_hear(c);
+    server_conn_apply_posted(c);
     while (next == STEP_ON)
         next = step(c, w);
     return next;
 }
 
-bool net_conn_work(struct net_conn *c, bool is_listener)
+bool server_conn_work(struct server_conn *c, bool is_listener)
 {
-    struct net_server *s = c->server;
+    struct server *s = c->server;
     struct work w = {.is_listener = is_listener, .reads = READS, .bytes = SEND_BYTES};
 
     do {
@@ -410,12 +410,12 @@ bool net_conn_work(struct net_conn *c, bool is_listener)
         case STEP_QUEUE:
             return true;
         case STEP_THROTTLE:
-            if (net_throttle_wait(&s->throttle, c))
+            if (server_throttle_wait(&s->throttle, c))
                 net_waker_wake(s->waker);
             return false;
         case STEP_CLOSE:
             if (is_listener || !c->parked) {
-                net_conn_close(c);
+                server_conn_close(c);
                 return false;
             }
             /*
@@ -428,6 +428,6 @@ bool net_conn_work(struct net_conn *c, bool is_listener)
         case STEP_ON:
             break;
         }
-    } while (!net_conn_release(c));
+    } while (!server_conn_release(c));
     return false;
 }

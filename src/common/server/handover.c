@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <utlist.h>
 
-int net_conn_detach(struct net_conn *c)
+int server_conn_detach(struct server_conn *c)
 {
     const int fd = c->link.fd;
 
@@ -16,16 +16,15 @@ int net_conn_detach(struct net_conn *c)
     return fd;
 }
 
-void net_server_adopt(struct net_server *s, int fd, const struct addr *remote,
-                      const struct buf *received)
+void server_adopt(struct server *s, int fd, const struct addr *remote, const struct buf *received)
 {
-    struct net_adopted *a = malloc(sizeof(*a));
+    struct server_adopted *a = malloc(sizeof(*a));
 
     if (a == NULL) {
         net_link_close(&(struct net_link){.fd = fd});
         return;
     }
-    *a = (struct net_adopted){.fd = fd, .remote = *remote, .is_tunnel = received == NULL};
+    *a = (struct server_adopted){.fd = fd, .remote = *remote, .is_tunnel = received == NULL};
     buf_init(&a->in, SIZE_MAX);
     if (received != NULL)
         buf_append(&a->in, buf_bytes(received), received->len);
@@ -35,15 +34,15 @@ void net_server_adopt(struct net_server *s, int fd, const struct addr *remote,
     net_waker_wake(s->waker);
 }
 
-void net_conn_pass(struct net_conn *c, struct net_server *to)
+void server_conn_pass(struct server_conn *c, struct server *to)
 {
-    net_server_adopt(to, net_conn_detach(c), &c->remote, &c->in);
+    server_adopt(to, server_conn_detach(c), &c->remote, &c->in);
 }
 
-bool net_server_take_adopted(struct net_server *s, struct net_adopted *out)
+bool server_take_adopted(struct server *s, struct server_adopted *out)
 {
     lock_acquire(&s->lock);
-    struct net_adopted *a = s->adopted;
+    struct server_adopted *a = s->adopted;
     if (a != NULL)
         s->adopted = a->next;
     lock_release(&s->lock);

@@ -3,7 +3,7 @@
  * connection. The listener thread accepts connections, reads what arrives, queues whole messages
  * for the workers and checks the deadlines.
  *
- * It blocks only in the poller, and for a moment in net_pool_wait_drained. While no connection is
+ * It blocks only in the poller, and for a moment in worker_pool_wait_drained. While no connection is
  * open, it sleeps without a timeout.
  */
 #include "server_impl.h"
@@ -25,19 +25,20 @@
 static const struct quota_rate arrival_rate = {.at_once = 5000, .per_s = 500};
 
 struct loop {
-    struct net_server *s;
-    struct net_queue jobs; /* connections for the workers, collected during one round of the loop */
-    int64_t now_us;        /* when the poller last returned */
-    int64_t sweep_us;      /* the usual time between two checks of all deadlines */
-    int64_t swept_us;      /* when all deadlines were last checked */
+    struct server *s;
+    struct conn_queue
+        jobs;         /* connections for the workers, collected during one round of the loop */
+    int64_t now_us;   /* when the poller last returned */
+    int64_t sweep_us; /* the usual time between two checks of all deadlines */
+    int64_t swept_us; /* when all deadlines were last checked */
     int64_t next_tick_us;
 };
 
 /* Does the listener's share of the work on c, which it must own. Queues the rest for a worker. */
-static void work_on(struct loop *l, struct net_conn *c)
+static void work_on(struct loop *l, struct server_conn *c)
 {
-    if (net_conn_work(c, true))
-        net_queue_add(&l->jobs, c);
+    if (server_conn_work(c, true))
+        conn_queue_add(&l->jobs, c);
 }
 
 /* ---- accepting ---- */
@@ -46,7 +47,7 @@ static void work_on(struct loop *l, struct net_conn *c)
  * Sends a refusal to a client that gets no slot, without waiting, and closes fd. The refusal is
  * plain text even with keys, since a TLS handshake would add to the overload.
  */
-static void turn_away(struct net_server *s, int fd, enum net_refusal why)
+static void turn_away(struct server *s, int fd, enum server_refusal why)
 {
     struct net_link link = {.fd = fd};
     char bytes[4096];
@@ -71,10 +72,10 @@ static void turn_away(struct net_server *s, int fd, enum net_refusal why)
     net_link_close(&link);
 }
 
-static void refuse_as_busy(struct net_server *s, int fd)
+static void refuse_as_busy(struct server *s, int fd)
 {
     STATS_ADD(s->stats, connections_refused_total, 1);
-    turn_away(s, fd, NET_REFUSE_BUSY);
+    turn_away(s, fd, SERVER_REFUSE_BUSY);
 }
 
 /*
@@ -82,16 +83,16 @@ static void refuse_as_busy(struct net_server *s, int fd)
  * address connects too often, and DI_BUSY if all slots are in use.
  */
 static enum di_err admit(const struct loop *l, int fd, const struct addr *remote,
-                         struct net_conn **out)
+                         struct server_conn **out)
 {
-    struct net_server *s = l->s;
+    struct server *s = l->s;
 
     if (!quota_take(&s->arrivals, arrival_rate, remote, l->now_us)) {
         STATS_ADD(s->stats, connections_limited_total, 1);
-        turn_away(s, fd, NET_REFUSE_LIMIT);
+        turn_away(s, fd, SERVER_REFUSE_LIMIT);
         return DI_LIMIT;
     }
-    *out = net_conn_open(s, fd, remote);
+    *out = server_conn_open(s, fd, remote);
     if (*out == NULL) {
         refuse_as_busy(s, fd);
         return DI_BUSY;
@@ -103,15 +104,15 @@ static enum di_err admit(const struct loop *l, int fd, const struct addr *remote
  * Accepts up to ACCEPT_ROUND clients, and adds their connections to fresh. Once slots or
  * descriptors run out, refuses the remaining clients and returns false.
  */
-static bool accept_clients(const struct loop *l, struct net_queue *fresh)
+static bool accept_clients(const struct loop *l, struct conn_queue *fresh)
 {
-    struct net_server *s = l->s;
+    struct server *s = l->s;
     bool has_room = true;
 
     for (int i = 0; i < ACCEPT_ROUND; i++) {
         struct addr remote;
         int fd = -1;
-        const enum net_accepted result = net_acceptor_take(&s->acceptor, &fd, &remote);
+        const enum server_accepted result = server_acceptor_take(&s->acceptor, &fd, &remote);
 
         if (result == ACCEPTED_SPARE || result == ACCEPTED_FAILED) {
             STATS_ADD(s->stats, accept_paused_total, 1);
@@ -124,11 +125,11 @@ static bool accept_clients(const struct loop *l, struct net_queue *fresh)
             continue;
         }
 
-        struct net_conn *c = NULL;
+        struct server_conn *c = NULL;
         const enum di_err err = admit(l, fd, &remote, &c);
 
         if (err == DI_OK)
-            net_queue_add(fresh, c);
+            conn_queue_add(fresh, c);
         else if (err == DI_BUSY)
             has_room = false;
     }
@@ -137,34 +138,34 @@ static bool accept_clients(const struct loop *l, struct net_queue *fresh)
 
 static void accept_round(struct loop *l)
 {
-    struct net_server *s = l->s;
-    struct net_queue fresh;
-    struct net_conn *c;
+    struct server *s = l->s;
+    struct conn_queue fresh;
+    struct server_conn *c;
 
-    net_queue_init(&fresh);
+    conn_queue_init(&fresh);
     const bool is_full = !accept_clients(l, &fresh);
 
-    net_acceptor_restore(&s->acceptor);
+    server_acceptor_restore(&s->acceptor);
     /*
      * A full server pauses accepting, or clients that retry at once would keep the listener busy.
      */
     if (is_full)
-        net_acceptor_pause(&s->acceptor, s->poller, l->now_us);
+        server_acceptor_pause(&s->acceptor, s->poller, l->now_us);
     else
         s->acceptor.pause_us = 0;
     /* Read from the new connections last, because more of their requests have arrived by then. */
-    while ((c = net_queue_take(&fresh)) != NULL)
+    while ((c = conn_queue_take(&fresh)) != NULL)
         work_on(l, c);
 }
 
-void net_conn_exempt(struct net_conn *c)
+void server_conn_exempt(struct server_conn *c)
 {
     quota_return(&c->server->arrivals, arrival_rate, &c->remote);
 }
 
-static void adopt(struct loop *l, struct net_adopted *a)
+static void adopt(struct loop *l, struct server_adopted *a)
 {
-    struct net_conn *c = NULL;
+    struct server_conn *c = NULL;
 
     if (a->is_tunnel && !l->s->allows_tunnels) {
         net_link_close(&(struct net_link){.fd = a->fd});
@@ -184,53 +185,53 @@ static void adopt(struct loop *l, struct net_adopted *a)
 static void close_tunnels(struct loop *l)
 {
     for (uint32_t i = 0; i < l->s->used; i++) {
-        struct net_conn *c = &l->s->conns[i];
+        struct server_conn *c = &l->s->conns[i];
 
-        if (c->is_tunnel && net_conn_claim(c, c->generation, POLLER_GONE, NULL))
+        if (c->is_tunnel && server_conn_claim(c, c->generation, POLLER_GONE, NULL))
             work_on(l, c);
     }
 }
 
 static void on_woken(struct loop *l)
 {
-    struct net_server *s = l->s;
-    struct net_adopted adopted;
+    struct server *s = l->s;
+    struct server_adopted adopted;
 
     net_waker_reset(s->waker);
     if (atomic_exchange(&s->cuts_tunnels, false))
         close_tunnels(l);
-    while (net_server_take_adopted(s, &adopted))
+    while (server_take_adopted(s, &adopted))
         adopt(l, &adopted);
 }
 
 static void on_event(struct loop *l, const struct poller_event *ev)
 {
-    struct net_conn *c = &l->s->conns[(uint32_t)ev->id];
+    struct server_conn *c = &l->s->conns[(uint32_t)ev->id];
 
-    if (net_conn_claim(c, (uint32_t)(ev->id >> 32), ev->news, NULL))
+    if (server_conn_claim(c, (uint32_t)(ev->id >> 32), ev->news, NULL))
         work_on(l, c);
 }
 
-/* ---- deadlines; enum net_phase in server_impl.h lists them ---- */
+/* ---- deadlines; enum server_phase in server_impl.h lists them ---- */
 
-static bool reads_fast_enough(const struct net_conn *c)
+static bool reads_fast_enough(const struct server_conn *c)
 {
-    const struct net_server_config *cfg = &c->server->cfg;
+    const struct server_config *cfg = &c->server->cfg;
     uint64_t least = cfg->send_rate_min * (uint64_t)cfg->send_us / CLOCK_US_PER_S;
 
     return net_link_taken(&c->link) >= c->taken_at_start + DI_MAX(least, UINT64_C(1));
 }
 
 /* Continues, refuses or closes c, whose deadline has passed. The listener must own c. */
-static void on_deadline(struct loop *l, struct net_conn *c)
+static void on_deadline(struct loop *l, struct server_conn *c)
 {
     const bool is_finished = c->gone || c->phase == PHASE_PARKED || c->phase == PHASE_LINGER;
 
     if (is_finished) {
-        net_conn_close(c);
+        server_conn_close(c);
         return;
     }
-    if (net_conn_continue(c, l->now_us)) {
+    if (server_conn_continue(c, l->now_us)) {
         work_on(l, c);
         return;
     }
@@ -241,11 +242,11 @@ static void on_deadline(struct loop *l, struct net_conn *c)
     }
     STATS_ADD(l->s->stats, connections_timed_out_total, 1);
     if (c->phase == PHASE_HEAD) {
-        net_conn_refuse(c, NET_REFUSE_TIMEOUT);
+        server_conn_refuse(c, SERVER_REFUSE_TIMEOUT);
         work_on(l, c);
         return;
     }
-    net_conn_close(c);
+    server_conn_close(c);
 }
 
 /* Checks the deadlines of all connections, and handles those that have passed. */
@@ -253,7 +254,7 @@ static void sweep(struct loop *l)
 {
     l->swept_us = l->now_us;
     for (uint32_t i = 0; i < l->s->used; i++)
-        if (net_conn_claim_late(&l->s->conns[i], l->now_us))
+        if (server_conn_claim_late(&l->s->conns[i], l->now_us))
             on_deadline(l, &l->s->conns[i]);
 }
 
@@ -263,11 +264,11 @@ static int64_t next_sweep_us(const struct loop *l)
     const bool has_short_timeout = atomic_load(&l->s->look_until_us) > l->swept_us;
 
     if (has_short_timeout)
-        return l->swept_us + DI_MIN(l->sweep_us, NET_LOOK_US);
+        return l->swept_us + DI_MIN(l->sweep_us, SERVER_LOOK_US);
     return l->swept_us + l->sweep_us;
 }
 
-static int64_t sweep_interval_us(const struct net_server_config *cfg)
+static int64_t sweep_interval_us(const struct server_config *cfg)
 {
     const int64_t receive_us = DI_MIN(cfg->idle_us, cfg->head_us);
     const int64_t shortest_us = DI_MIN(receive_us, cfg->send_us);
@@ -278,7 +279,7 @@ static int64_t sweep_interval_us(const struct net_server_config *cfg)
 
 static void on_time(struct loop *l)
 {
-    struct net_server *s = l->s;
+    struct server *s = l->s;
     bool any_open = atomic_load_explicit(&s->open, memory_order_relaxed) > 0;
 
     if (any_open && l->now_us >= next_sweep_us(l))
@@ -289,8 +290,8 @@ static void on_time(struct loop *l)
             s->service.tick(s->ctx, l->now_us);
     }
     if (s->acceptor.paused && l->now_us >= s->acceptor.resume_us)
-        net_acceptor_resume(&s->acceptor, s->poller);
-    net_throttle_grant(&s->throttle, l->now_us, &l->jobs);
+        server_acceptor_resume(&s->acceptor, s->poller);
+    server_throttle_grant(&s->throttle, l->now_us, &l->jobs);
 }
 
 /* ---- the loop ---- */
@@ -298,8 +299,8 @@ static void on_time(struct loop *l)
 /* Returns how long the poller may wait for the next timer or latest_us; -1 means for ever. */
 static int timeout_ms(const struct loop *l, int64_t latest_us)
 {
-    struct net_server *s = l->s;
-    int64_t wake_us = DI_MIN(net_throttle_when(&s->throttle), latest_us);
+    struct server *s = l->s;
+    int64_t wake_us = DI_MIN(server_throttle_when(&s->throttle), latest_us);
 
     if (atomic_load_explicit(&s->open, memory_order_relaxed) > 0)
         wake_us = DI_MIN(wake_us, next_sweep_us(l));
@@ -317,12 +318,12 @@ static int timeout_ms(const struct loop *l, int64_t latest_us)
 
 static void round_of_events(struct loop *l)
 {
-    struct net_server *s = l->s;
+    struct server *s = l->s;
     struct poller_event events[POLLER_EVENTS];
     bool accepting = false;
 
-    const bool is_worker_waking = net_pool_wait_drained(&s->pool);
-    const int64_t latest_us = is_worker_waking ? l->now_us + NET_LOOK_US : INT64_MAX;
+    const bool is_worker_waking = worker_pool_wait_drained(&s->pool);
+    const int64_t latest_us = is_worker_waking ? l->now_us + SERVER_LOOK_US : INT64_MAX;
     int n = poller_wait(s->poller, events, timeout_ms(l, latest_us));
 
     /* If the poller fails, sleep briefly and go on, so that timers run and the server can stop. */
@@ -339,9 +340,9 @@ static void round_of_events(struct loop *l)
     }
     if (accepting && s->acceptor.fd >= 0)
         accept_round(l);
-    net_pool_push(&s->pool, &l->jobs);
+    worker_pool_push(&s->pool, &l->jobs);
     on_time(l);
-    net_pool_push(&s->pool, &l->jobs);
+    worker_pool_push(&s->pool, &l->jobs);
 }
 
 /* ---- stopping ---- */
@@ -352,13 +353,13 @@ static void round_of_events(struct loop *l)
  */
 static bool close_idle(struct loop *l)
 {
-    struct net_server *s = l->s;
+    struct server *s = l->s;
     unsigned parked = 0;
 
     for (uint32_t i = 0; i < s->used; i++) {
-        struct net_conn *c = &s->conns[i];
+        struct server_conn *c = &s->conns[i];
 
-        if (!net_conn_claim_late(c, INT64_MAX))
+        if (!server_conn_claim_late(c, INT64_MAX))
             continue;
         if (c->phase == PHASE_PARKED)
             parked++;
@@ -370,34 +371,34 @@ static bool close_idle(struct loop *l)
 
 static void close_all(struct loop *l)
 {
-    struct net_server *s = l->s;
-    struct net_conn *c;
+    struct server *s = l->s;
+    struct server_conn *c;
 
-    net_pool_push(&s->pool, &l->jobs);
-    net_pool_stop(&s->pool);
-    /* Repeat until all are closed, since net_server_answer may queue a connection meanwhile. */
+    worker_pool_push(&s->pool, &l->jobs);
+    worker_pool_stop(&s->pool);
+    /* Repeat until all are closed, since server_respond may queue a connection meanwhile. */
     while (atomic_load(&s->open) > 0) {
-        while ((c = net_pool_drop(&s->pool)) != NULL)
-            net_conn_close(c);
-        while ((c = net_throttle_drop(&s->throttle)) != NULL)
-            net_conn_close(c);
+        while ((c = worker_pool_drop(&s->pool)) != NULL)
+            server_conn_close(c);
+        while ((c = server_throttle_drop(&s->throttle)) != NULL)
+            server_conn_close(c);
         for (uint32_t i = 0; i < s->used; i++)
-            if (net_conn_claim_late(&s->conns[i], INT64_MAX))
-                net_conn_close(&s->conns[i]);
+            if (server_conn_claim_late(&s->conns[i], INT64_MAX))
+                server_conn_close(&s->conns[i]);
     }
 }
 
-void net_listener_run(void *arg)
+void listener_run(void *arg)
 {
-    struct net_server *s = arg;
+    struct server *s = arg;
     struct loop l = {.s = s, .sweep_us = sweep_interval_us(&s->cfg)};
 
-    net_queue_init(&l.jobs);
+    conn_queue_init(&l.jobs);
     while (!atomic_load_explicit(&s->stopping, memory_order_acquire))
         round_of_events(&l);
 
     poller_forget(s->poller, s->acceptor.fd);
-    net_acceptor_close(&s->acceptor);
+    server_acceptor_close(&s->acceptor);
     s->acceptor.paused = false;
     while (!close_idle(&l) && l.now_us < s->stop_us)
         round_of_events(&l);

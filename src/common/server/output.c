@@ -12,21 +12,21 @@
 #define VECTORS 64
 #define READ_BYTES ((size_t)128 << 10)
 
-static void release(const struct net_piece *p)
+static void release(const struct server_piece *p)
 {
     if (p->release != NULL)
         p->release(p->arg);
 }
 
-void net_output_fini(struct net_output *o)
+void server_output_fini(struct server_output *o)
 {
     for (size_t i = o->first; i < o->count; i++)
         release(&o->pieces[i]);
     free(o->pieces);
-    *o = (struct net_output){0};
+    *o = (struct server_output){0};
 }
 
-void net_output_add(struct net_output *o, const struct net_piece *p)
+void server_output_add(struct server_output *o, const struct server_piece *p)
 {
     if (p->len > 0 && ARRAY_ROOM(o->pieces, o->count, o->cap)) {
         o->pieces[o->count++] = *p;
@@ -38,13 +38,14 @@ void net_output_add(struct net_output *o, const struct net_piece *p)
     release(p);
 }
 
-void net_output_share(struct net_output *o, const struct net_shared *s)
+void server_output_share(struct server_output *o, const struct server_shared *s)
 {
-    net_output_add(o, &(struct net_piece){
+    server_output_add(o,
+                      &(struct server_piece){
                           .bytes = s->bytes, .len = s->len, .release = s->release, .arg = s->arg});
 }
 
-void net_output_take(struct net_output *o, struct buf *b)
+void server_output_take(struct server_output *o, struct buf *b)
 {
     if (buf_status(b) != DI_OK) {
         o->failed = true;
@@ -56,16 +57,16 @@ void net_output_take(struct net_output *o, struct buf *b)
     size_t len;
     char *block = buf_detach(b, &bytes, &len);
 
-    net_output_add(o,
-                   &(struct net_piece){.bytes = bytes, .len = len, .release = free, .arg = block});
+    server_output_add(
+        o, &(struct server_piece){.bytes = bytes, .len = len, .release = free, .arg = block});
 }
 
 /* Removes n sent bytes from the front of the output, and releases the pieces that are finished. */
-static void drop(struct net_output *o, uint64_t n)
+static void drop(struct server_output *o, uint64_t n)
 {
     o->size -= n;
     while (n > 0) {
-        struct net_piece *p = &o->pieces[o->first];
+        struct server_piece *p = &o->pieces[o->first];
 
         if (n < p->len) {
             p->len -= n;
@@ -79,7 +80,7 @@ static void drop(struct net_output *o, uint64_t n)
         o->first++;
     }
     if (o->first == o->count)
-        net_output_fini(o);
+        server_output_fini(o);
 }
 
 /*
@@ -87,7 +88,7 @@ static void drop(struct net_output *o, uint64_t n)
  * piece that has to be read. It reads the start of that piece into chunk, and sends that, too. Sets
  * *taken to the number of bytes that the link took.
  */
-static enum net_io send_pieces(const struct net_output *o, struct net_link *l, uint64_t max,
+static enum net_io send_pieces(const struct server_output *o, struct net_link *l, uint64_t max,
                                char *chunk, size_t *taken)
 {
     struct iovec v[VECTORS];
@@ -95,7 +96,7 @@ static enum net_io send_pieces(const struct net_output *o, struct net_link *l, u
     bool has_read = false;
 
     for (size_t i = o->first; i < o->count && count < VECTORS && asked < max && !has_read; i++) {
-        const struct net_piece *p = &o->pieces[i];
+        const struct server_piece *p = &o->pieces[i];
         size_t len = (size_t)DI_MIN(p->len, max - asked);
         const char *bytes = p->bytes;
 
@@ -119,7 +120,7 @@ static enum net_io send_pieces(const struct net_output *o, struct net_link *l, u
     return net_link_send(l, v, count, more_follows, taken);
 }
 
-static enum net_io send_reading(const struct net_output *o, struct net_link *l, uint64_t max,
+static enum net_io send_reading(const struct server_output *o, struct net_link *l, uint64_t max,
                                 size_t *taken)
 {
     char chunk[READ_BYTES];
@@ -131,7 +132,7 @@ static enum net_io send_reading(const struct net_output *o, struct net_link *l, 
  * Sends the next bytes. Only output that has to be read gets the large buffer on the stack, because
  * touching its pages costs time, and most answers are in memory.
  */
-static enum net_io send_some(const struct net_output *o, struct net_link *l, uint64_t max,
+static enum net_io send_some(const struct server_output *o, struct net_link *l, uint64_t max,
                              size_t *taken)
 {
     for (size_t i = o->first; i < o->count; i++)
@@ -140,7 +141,8 @@ static enum net_io send_some(const struct net_output *o, struct net_link *l, uin
     return send_pieces(o, l, max, NULL, taken);
 }
 
-enum net_io net_output_send(struct net_output *o, struct net_link *l, uint64_t max, uint64_t *sent)
+enum net_io server_output_send(struct server_output *o, struct net_link *l, uint64_t max,
+                               uint64_t *sent)
 {
     enum net_io result = net_link_flush(l);
 

@@ -9,32 +9,32 @@
 #include "p2pdi/common/server/server.h"
 
 /* A part of an answer, len bytes long. If `bytes` is NULL, read() fetches them from offset on. */
-struct net_piece {
+struct server_piece {
     const char *bytes;
-    net_read_fn *read;
+    server_read_fn *read;
     uint64_t offset;
     uint64_t len;
     void (*release)(void *arg); /* called once the piece is sent or dropped; may be NULL */
     void *arg;
 };
 
-struct net_output {
-    struct net_piece *pieces; /* pieces[first] to pieces[count - 1] are still to be sent */
+struct server_output {
+    struct server_piece *pieces; /* pieces[first] to pieces[count - 1] are still to be sent */
     size_t first, count, cap;
     uint64_t size; /* how many bytes are still to be sent */
     bool failed;   /* a piece was lost for lack of memory, so the output is invalid */
 };
 
 /* Releases what was not sent. The output is empty and usable again. */
-void net_output_fini(struct net_output *o);
+void server_output_fini(struct server_output *o);
 
 /* Appends the piece and takes it: its release() will be called, even if memory is short. */
-void net_output_add(struct net_output *o, const struct net_piece *p);
-void net_output_share(struct net_output *o, const struct net_shared *s);
+void server_output_add(struct server_output *o, const struct server_piece *p);
+void server_output_share(struct server_output *o, const struct server_shared *s);
 /* Appends b, takes its memory and leaves it empty. A buffer in error makes the output fail. */
-void net_output_take(struct net_output *o, struct buf *b);
+void server_output_take(struct server_output *o, struct buf *b);
 
-static inline bool net_output_is_empty(const struct net_output *o)
+static inline bool server_output_is_empty(const struct server_output *o)
 {
     return o->size == 0 && !o->failed;
 }
@@ -44,6 +44,7 @@ static inline bool net_output_is_empty(const struct net_output *o)
  * once the whole output, or max bytes, are sent. NET_IO_BROKEN also means that a piece could not be
  * read, or that memory was short.
  */
-enum net_io net_output_send(struct net_output *o, struct net_link *l, uint64_t max, uint64_t *sent);
+enum net_io server_output_send(struct server_output *o, struct net_link *l, uint64_t max,
+                               uint64_t *sent);
 
 #endif

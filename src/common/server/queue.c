@@ -1,22 +1,22 @@
 /* Keeps connections in a first-in, first-out queue, as an intrusive list. The caller locks. */
 #include "server_impl.h"
 
-void net_queue_init(struct net_queue *q)
+void conn_queue_init(struct conn_queue *q)
 {
     q->first = NULL;
     q->end = &q->first;
 }
 
-void net_queue_add(struct net_queue *q, struct net_conn *c)
+void conn_queue_add(struct conn_queue *q, struct server_conn *c)
 {
     c->next = NULL;
     *q->end = c;
     q->end = &c->next;
 }
 
-struct net_conn *net_queue_take(struct net_queue *q)
+struct server_conn *conn_queue_take(struct conn_queue *q)
 {
-    struct net_conn *c = q->first;
+    struct server_conn *c = q->first;
 
     if (c == NULL)
         return NULL;

@@ -44,7 +44,7 @@ static unsigned connections_by_limit(void)
     return (unsigned)DI_MIN(left, CONNECTIONS_MOST);
 }
 
-static void fill_in(struct net_server_config *cfg)
+static void fill_in(struct server_config *cfg)
 {
     if (cfg->workers == 0)
         cfg->workers = 1;
@@ -66,7 +66,7 @@ static void fill_in(struct net_server_config *cfg)
         cfg->name = "net";
 }
 
-static enum di_err open_poller(struct net_server *s)
+static enum di_err open_poller(struct server *s)
 {
     const unsigned wants = POLLER_STEADY | POLLER_INPUT;
 
@@ -80,7 +80,7 @@ static enum di_err open_poller(struct net_server *s)
 }
 
 /* Creates the server's slots, waker, listening socket and poller, but starts no thread. */
-static enum di_err prepare(struct net_server *s, char why[NET_WHY_SIZE])
+static enum di_err prepare(struct server *s, char why[SERVER_WHY_SIZE])
 {
     enum di_err err;
 
@@ -91,7 +91,7 @@ static enum di_err prepare(struct net_server *s, char why[NET_WHY_SIZE])
     err = net_waker_new(&s->waker);
     if (err != DI_OK)
         return err;
-    err = net_acceptor_open(&s->acceptor, &s->cfg.listen, &s->addr, why);
+    err = server_acceptor_open(&s->acceptor, &s->cfg.listen, &s->addr, why);
     if (err != DI_OK && s->cfg.listen_failed != NULL)
         *s->cfg.listen_failed = true;
     if (err != DI_OK)
@@ -99,36 +99,36 @@ static enum di_err prepare(struct net_server *s, char why[NET_WHY_SIZE])
     return open_poller(s);
 }
 
-static enum di_err start_threads(struct net_server *s)
+static enum di_err start_threads(struct server *s)
 {
     char name[16];
-    enum di_err err = net_pool_start(&s->pool, s->cfg.workers, s->cfg.name);
+    enum di_err err = worker_pool_start(&s->pool, s->cfg.workers, s->cfg.name);
 
     if (err != DI_OK)
         return err;
     snprintf(name, sizeof(name), "%.8s-net", s->cfg.name);
     s->cfg.name = NULL; /* the string belongs to the caller, and may not outlive this call */
-    err = thread_start(&s->listener, name, net_listener_run, s);
+    err = thread_start(&s->listener, name, listener_run, s);
     if (err != DI_OK) {
-        net_pool_stop(&s->pool);
-        net_pool_free(&s->pool);
+        worker_pool_stop(&s->pool);
+        worker_pool_free(&s->pool);
     }
     return err;
 }
 
 /* Frees the server and all its parts except the worker pool. */
-static void free_server(struct net_server *s)
+static void free_server(struct server *s)
 {
-    struct net_adopted adopted;
+    struct server_adopted adopted;
 
-    while (net_server_take_adopted(s, &adopted)) {
+    while (server_take_adopted(s, &adopted)) {
         net_link_close(&(struct net_link){.fd = adopted.fd});
         buf_fini(&adopted.in);
     }
     poller_free(s->poller);
-    net_acceptor_close(&s->acceptor);
+    server_acceptor_close(&s->acceptor);
     net_waker_free(s->waker);
-    net_throttle_fini(&s->throttle);
+    server_throttle_fini(&s->throttle);
     for (uint32_t i = 0; i < s->used; i++)
         lock_fini(&s->conns[i].lock);
     lock_fini(&s->lock);
@@ -136,11 +136,11 @@ static void free_server(struct net_server *s)
     free(s);
 }
 
-enum di_err net_server_start(const struct net_server_config *cfg, const struct net_service *service,
-                             void *ctx, struct stats_counters *stats, struct net_server **out,
-                             char why[NET_WHY_SIZE])
+enum di_err server_start(const struct server_config *cfg, const struct server_callbacks *service,
+                         void *ctx, struct stats_counters *stats, struct server **out,
+                         char why[SERVER_WHY_SIZE])
 {
-    struct net_server *s = calloc(1, sizeof(*s));
+    struct server *s = calloc(1, sizeof(*s));
     enum di_err err = DI_NOMEM;
 
     *out = NULL;
@@ -154,8 +154,8 @@ enum di_err net_server_start(const struct net_server_config *cfg, const struct n
     s->stats = stats;
     s->acceptor.fd = s->acceptor.spare_fd = -1;
     lock_init(&s->lock);
-    net_queue_init(&s->free);
-    net_throttle_init(&s->throttle, cfg->send_rate_max);
+    conn_queue_init(&s->free);
+    server_throttle_init(&s->throttle, cfg->send_rate_max);
     err = prepare(s, why);
     if (err != DI_OK)
         goto fail;
@@ -174,76 +174,76 @@ fail:
     if (s != NULL)
         free_server(s);
     if (why[0] == '\0')
-        snprintf(why, NET_WHY_SIZE, "cannot start the server: %s", di_err_text(err));
+        snprintf(why, SERVER_WHY_SIZE, "cannot start the server: %s", di_err_text(err));
     return err;
 }
 
-const struct addr *net_server_addr(const struct net_server *s)
+const struct addr *server_addr(const struct server *s)
 {
     return &s->addr;
 }
 
-void net_server_stop(struct net_server *s, int64_t grace_us)
+void server_stop(struct server *s, int64_t grace_us)
 {
     s->stop_us = clock_mono_us() + grace_us;
     atomic_store_explicit(&s->stopping, true, memory_order_release);
     net_waker_wake(s->waker);
-    net_pickups_free(s->pickups);
+    server_pickups_free(s->pickups);
     s->pickups = NULL;
     thread_join(&s->listener);
 }
 
-void net_server_free(struct net_server *s)
+void server_free(struct server *s)
 {
     if (s == NULL)
         return;
-    net_pool_free(&s->pool);
+    worker_pool_free(&s->pool);
     free_server(s);
 }
 
-static void give(struct net_server *s, struct net_token token, struct net_answer *answer)
+static void give(struct server *s, struct server_token token, struct server_answer *answer)
 {
-    struct net_conn *c = &s->conns[token.slot];
+    struct server_conn *c = &s->conns[token.slot];
 
-    if (net_conn_claim(c, token.generation, 0, answer)) {
-        const bool woke_worker = net_pool_add(&s->pool, c);
+    if (server_conn_claim(c, token.generation, 0, answer)) {
+        const bool woke_worker = worker_pool_add(&s->pool, c);
 
         /* The running workers may be blocked. The listener wakes more if the job stays queued. */
         if (!woke_worker)
             net_waker_wake(s->waker);
     }
-    net_answer_free(answer); /* does nothing if the connection has taken the answer */
+    server_answer_free(answer); /* does nothing if the connection has taken the answer */
 }
 
-void net_server_answer(struct net_server *s, struct net_token token, struct buf *head,
-                       const struct net_shared *pieces, size_t count)
+void server_respond(struct server *s, struct server_token token, struct buf *head,
+                    const struct server_shared *pieces, size_t count)
 {
-    struct net_answer answer = {.head = *head, .count = count};
+    struct server_answer answer = {.head = *head, .count = count};
 
-    assert(count <= NET_SHARED_MAX);
+    assert(count <= SERVER_SHARED_MAX);
     buf_init(head, head->max);
     for (size_t i = 0; i < count; i++)
         answer.pieces[i] = pieces[i];
     give(s, token, &answer);
 }
 
-void net_server_serve_again(struct net_server *s, struct net_token token, struct slice request)
+void server_serve_again(struct server *s, struct server_token token, struct slice request)
 {
-    struct net_answer answer = {.is_request = true};
+    struct server_answer answer = {.is_request = true};
 
     buf_init(&answer.head, SIZE_MAX);
     buf_append(&answer.head, request.p, request.n);
     give(s, token, &answer);
 }
 
-void net_server_wake(struct net_server *s)
+void server_wake(struct server *s)
 {
     if (!atomic_exchange(&s->tick, true))
         net_waker_wake(s->waker);
 }
 
-void net_server_limit(struct net_server *s, uint64_t rate)
+void server_limit(struct server *s, uint64_t rate)
 {
-    net_throttle_set(&s->throttle, rate);
+    server_throttle_set(&s->throttle, rate);
     net_waker_wake(s->waker);
 }

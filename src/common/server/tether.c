@@ -24,7 +24,7 @@
 #define ASK_AGAIN_S 10
 #define ASK_TIMES 3
 
-size_t net_tethers_max(void)
+size_t server_tethers_max(void)
 {
     struct rlimit limit;
 
@@ -35,7 +35,7 @@ size_t net_tethers_max(void)
     return (size_t)DI_MIN(limit.rlim_cur - SERVER_FDS, (rlim_t)MOST);
 }
 
-int net_tether_new(struct net_conn *c)
+int server_tether_new(struct server_conn *c)
 {
     const int on = 1, ask_s = ASK_S, again_s = ASK_AGAIN_S, times = ASK_TIMES;
     int fd = net_link_duplicate(&c->link);
@@ -48,16 +48,16 @@ int net_tether_new(struct net_conn *c)
     (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &times, sizeof(times));
     (void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on));
     c->is_tether = true;
-    net_conn_close_after(c);
+    server_conn_close_after(c);
     return fd;
 }
 
-bool net_tether_holds(int fd)
+bool server_tether_is_open(int fd)
 {
     return net_link_is_quiet(&(struct net_link){.fd = fd});
 }
 
-void net_tether_cut(int fd)
+void server_tether_cut(int fd)
 {
     net_link_close(&(struct net_link){.fd = fd});
 }

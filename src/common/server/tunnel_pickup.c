@@ -15,8 +15,8 @@
 #define RINGS_MAX 256
 #define DIALS_MAX 64
 
-struct net_pickups {
-    struct net_server *server;
+struct server_pickups {
+    struct server *server;
     struct thread thread;
     struct net_waker *waker;
     struct dial dials[DIALS_MAX];
@@ -25,7 +25,7 @@ struct net_pickups {
     size_t count;
 };
 
-static bool take_ring(struct net_pickups *p, struct dial_request *out)
+static bool take_ring(struct server_pickups *p, struct dial_request *out)
 {
     lock_acquire(&p->server->lock);
     const bool has_one = p->count > 0;
@@ -36,10 +36,10 @@ static bool take_ring(struct net_pickups *p, struct dial_request *out)
 }
 
 /* Takes the next step of opening a tunnel. Once the tunnel is open, hands it to the listener. */
-static void advance_dial(struct net_server *s, struct dial *d, bool is_ready)
+static void advance_dial(struct server *s, struct dial *d, bool is_ready)
 {
     dial_step(d, is_ready);
-    if (clock_mono_us() >= d->began_us + NET_PICK_UP_US)
+    if (clock_mono_us() >= d->began_us + SERVER_PICK_UP_US)
         dial_cancel(d);
     if (d->state != DIAL_OVER || d->err != DI_OK)
         return;
@@ -48,15 +48,15 @@ static void advance_dial(struct net_server *s, struct dial *d, bool is_ready)
      * server's address then, or we would trust that client as a local one.
      */
     const struct addr *asker = addr_is_loopback(&d->other) ? &d->to.server : &d->other;
-    net_limit_unsent(d->link.fd);
-    net_server_adopt(s, d->link.fd, asker, NULL);
+    server_limit_unsent(d->link.fd);
+    server_adopt(s, d->link.fd, asker, NULL);
 }
 
 /*
  * Begins to open the waiting tunnels in the free dials, and fills fds with what each dial waits
  * for. Returns when the dials need their next step, even without an event.
  */
-static int64_t begin_dials(struct net_pickups *p, struct pollfd fds[DIALS_MAX])
+static int64_t begin_dials(struct server_pickups *p, struct pollfd fds[DIALS_MAX])
 {
     int64_t until_us = INT64_MAX;
     struct dial_request ring;
@@ -73,7 +73,7 @@ static int64_t begin_dials(struct net_pickups *p, struct pollfd fds[DIALS_MAX])
 
 static void run(void *arg)
 {
-    struct net_pickups *p = arg;
+    struct server_pickups *p = arg;
     struct pollfd fds[DIALS_MAX + 1];
 
     net_waker_reset(p->waker);
@@ -93,7 +93,7 @@ static void run(void *arg)
         dial_cancel(&p->dials[i]);
 }
 
-void net_pickups_free(struct net_pickups *p)
+void server_pickups_free(struct server_pickups *p)
 {
     if (p == NULL)
         return;
@@ -104,21 +104,20 @@ void net_pickups_free(struct net_pickups *p)
     free(p);
 }
 
-static struct net_pickups *start(struct net_server *s)
+static struct server_pickups *start(struct server *s)
 {
-    struct net_pickups *p = calloc(1, sizeof(*p));
+    struct server_pickups *p = calloc(1, sizeof(*p));
 
     if (p == NULL)
         return NULL;
     p->server = s;
     if (net_waker_new(&p->waker) == DI_OK && thread_start(&p->thread, "tunnels", run, p) == DI_OK)
         return p;
-    net_pickups_free(p);
+    server_pickups_free(p);
     return NULL;
 }
 
-void net_server_pick_up(struct net_server *s, const struct addr *rs, int64_t rtt_us,
-                        uint64_t cookie)
+void server_connect_tunnel(struct server *s, const struct addr *rs, int64_t rtt_us, uint64_t cookie)
 {
     if (!s->allows_tunnels)
         return;
@@ -126,7 +125,7 @@ void net_server_pick_up(struct net_server *s, const struct addr *rs, int64_t rtt
     if (s->pickups == NULL)
         s->pickups = start(s);
 
-    struct net_pickups *p = s->pickups;
+    struct server_pickups *p = s->pickups;
 
     if (p != NULL && p->count < RINGS_MAX) {
         p->rings[p->count++] =
@@ -136,7 +135,7 @@ void net_server_pick_up(struct net_server *s, const struct addr *rs, int64_t rtt
     lock_release(&s->lock);
 }
 
-void net_server_allow_tunnels(struct net_server *s, bool allows)
+void server_allow_tunnels(struct server *s, bool allows)
 {
     if (atomic_exchange(&s->allows_tunnels, allows) && !allows) {
         s->cuts_tunnels = true;
@@ -144,7 +143,7 @@ void net_server_allow_tunnels(struct net_server *s, bool allows)
     }
 }
 
-bool net_conn_is_tunnel(const struct net_conn *c)
+bool server_conn_is_tunnel(const struct server_conn *c)
 {
     return c->is_tunnel;
 }

@@ -26,7 +26,7 @@
  * A tunnel needs two descriptors. Tunnels get the quarter of the descriptor limit that a server
  * leaves to documents, since a registration server has no documents.
  */
-size_t net_tunnels_max(void)
+size_t server_tunnels_max(void)
 {
     struct rlimit limit = {0};
 
@@ -34,9 +34,9 @@ size_t net_tunnels_max(void)
     return (size_t)DI_MIN(limit.rlim_cur / 8, (rlim_t)TUNNELS_MAX);
 }
 
-int net_tunnel_take(struct net_conn *c, bool is_asker)
+int server_tunnel_take(struct server_conn *c, bool is_asker)
 {
-    const int fd = net_conn_detach(c), large = ANSWERS_BUFFER, small = REQUESTS_BUFFER;
+    const int fd = server_conn_detach(c), large = ANSWERS_BUFFER, small = REQUESTS_BUFFER;
 
     (void)setsockopt(fd, SOL_SOCKET, SO_RCVBUF, is_asker ? &small : &large, sizeof(int));
     (void)setsockopt(fd, SOL_SOCKET, SO_SNDBUF, is_asker ? &large : &small, sizeof(int));
@@ -44,7 +44,7 @@ int net_tunnel_take(struct net_conn *c, bool is_asker)
     return fd;
 }
 
-bool net_tunnel_is_ready(int fd)
+bool server_tunnel_is_ready(int fd)
 {
     struct net_link link = {.fd = fd};
     char byte = 0;
@@ -53,7 +53,7 @@ bool net_tunnel_is_ready(int fd)
            net_link_receive(&link, &byte, 1, &(size_t){0}) == NET_IO_DONE;
 }
 
-void net_tunnel_close(int fd)
+void server_tunnel_close(int fd)
 {
     net_link_close(&(struct net_link){.fd = fd});
 }
@@ -61,7 +61,7 @@ void net_tunnel_close(int fd)
 /*
  * Peeks at `from`, and consumes only what `to` has taken. So a tunnel needs no buffer of its own.
  */
-enum net_copy net_tunnel_copy(int from, int to, size_t max, size_t *moved)
+enum server_copy server_tunnel_copy(int from, int to, size_t max, size_t *moved)
 {
     struct net_link in = {.fd = from}, out = {.fd = to};
     char bytes[COPY_BYTES];
@@ -75,11 +75,11 @@ enum net_copy net_tunnel_copy(int from, int to, size_t max, size_t *moved)
         result = NET_IO_BROKEN;
     *moved += taken;
     if (result == NET_IO_DONE)
-        return NET_COPY_MORE;
+        return SERVER_COPY_MORE;
     if (result == NET_IO_WANTS_READ)
-        return NET_COPY_WANTS_INPUT;
+        return SERVER_COPY_WANTS_INPUT;
     if (result == NET_IO_WANTS_WRITE)
-        return NET_COPY_WANTS_ROOM;
+        return SERVER_COPY_WANTS_ROOM;
     net_link_end(&out);
-    return NET_COPY_OVER;
+    return SERVER_COPY_OVER;
 }

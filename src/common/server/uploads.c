@@ -10,7 +10,7 @@
 
 #define AFTER_ANSWER_US (15 * CLOCK_US_PER_S)
 
-void net_conn_begin_upload(struct net_conn *c, enum net_upload_end end)
+void server_conn_begin_upload(struct server_conn *c, enum server_upload_end end)
 {
     lock_acquire(&c->lock);
     c->upload_end = end;
@@ -19,36 +19,36 @@ void net_conn_begin_upload(struct net_conn *c, enum net_upload_end end)
     atomic_fetch_add(&c->server->uploads_begun, 1);
 }
 
-void net_conn_expire_upload_locked(struct net_conn *c)
+void server_conn_expire_upload_locked(struct server_conn *c)
 {
     lock_assert_held(&c->lock);
     if (c->upload_until_us == INT64_MAX)
         c->upload_until_us = clock_mono_us() + AFTER_ANSWER_US;
 }
 
-void net_conn_expire_upload(struct net_conn *c)
+void server_conn_expire_upload(struct server_conn *c)
 {
     lock_acquire(&c->lock);
-    net_conn_expire_upload_locked(c);
+    server_conn_expire_upload_locked(c);
     lock_release(&c->lock);
 }
 
 /* Does c have an upload? Then its idle timeout begins anew, since the client may still be reading. */
-static bool keep_upload(struct net_conn *c, int64_t now_us)
+static bool keep_upload(struct server_conn *c, int64_t now_us)
 {
     lock_acquire(&c->lock);
     const bool is_running = now_us < c->upload_until_us;
 
-    if (is_running && c->state == NET_IDLE && c->phase == PHASE_IDLE)
+    if (is_running && c->state == CONN_IDLE && c->phase == PHASE_IDLE)
         c->deadline_us = now_us + c->server->cfg.idle_us;
     lock_release(&c->lock);
     return is_running;
 }
 
-struct net_uploads net_server_uploads(struct net_server *s)
+struct server_uploads server_uploads(struct server *s)
 {
     const int64_t now_us = clock_mono_us();
-    struct net_uploads uploads = {.begun = s->uploads_begun};
+    struct server_uploads uploads = {.begun = s->uploads_begun};
 
     for (uint32_t i = 0; i < s->used; i++)
         if (keep_upload(&s->conns[i], now_us))

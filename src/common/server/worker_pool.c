@@ -15,13 +15,13 @@
 
 #define MAX_WAIT_US CLOCK_US_PER_MS
 
-static bool has_jobs(const struct net_pool *p)
+static bool has_jobs(const struct worker_pool *p)
 {
     return p->jobs.first != NULL;
 }
 
 /* Should one more worker wake up? If so, the caller must signal p->wake after it has unlocked. */
-static bool wants_waking_locked(struct net_pool *p)
+static bool wants_waking_locked(struct worker_pool *p)
 {
     const unsigned busy = p->count - p->idle;
     const bool can_run_another = p->idle > 0 && busy < p->at_once;
@@ -33,15 +33,15 @@ static bool wants_waking_locked(struct net_pool *p)
     return true;
 }
 
-bool net_pool_push(struct net_pool *p, struct net_queue *jobs)
+bool worker_pool_push(struct worker_pool *p, struct conn_queue *jobs)
 {
-    struct net_conn *c;
+    struct server_conn *c;
 
     if (jobs->first == NULL)
         return false;
     lock_acquire(&p->lock);
-    while ((c = net_queue_take(jobs)) != NULL)
-        net_queue_add(&p->jobs, c);
+    while ((c = conn_queue_take(jobs)) != NULL)
+        conn_queue_add(&p->jobs, c);
 
     bool wake = wants_waking_locked(p);
 
@@ -51,30 +51,30 @@ bool net_pool_push(struct net_pool *p, struct net_queue *jobs)
     return wake;
 }
 
-bool net_pool_add(struct net_pool *p, struct net_conn *c)
+bool worker_pool_add(struct worker_pool *p, struct server_conn *c)
 {
-    struct net_queue one;
+    struct conn_queue one;
 
-    net_queue_init(&one);
-    net_queue_add(&one, c);
-    return net_pool_push(p, &one);
+    conn_queue_init(&one);
+    conn_queue_add(&one, c);
+    return worker_pool_push(p, &one);
 }
 
-struct net_conn *net_pool_drop(struct net_pool *p)
+struct server_conn *worker_pool_drop(struct worker_pool *p)
 {
     lock_acquire(&p->lock);
-    struct net_conn *c = net_queue_take(&p->jobs);
+    struct server_conn *c = conn_queue_take(&p->jobs);
     lock_release(&p->lock);
     return c;
 }
 
 /* Is there only one job, for which a worker has just been woken? */
-static bool is_handed_over_locked(const struct net_pool *p)
+static bool is_handed_over_locked(const struct worker_pool *p)
 {
     return p->waking && p->jobs.first->next == NULL && clock_mono_us() < p->waking_us + MAX_WAIT_US;
 }
 
-bool net_pool_wait_drained(struct net_pool *p)
+bool worker_pool_wait_drained(struct worker_pool *p)
 {
     bool in_time = true;
 
@@ -101,7 +101,7 @@ bool net_pool_wait_drained(struct net_pool *p)
 }
 
 /* Makes the calling worker wait until there is a job, or until the pool stops. */
-static void idle_locked(struct net_pool *p)
+static void idle_locked(struct worker_pool *p)
 {
     p->idle++;
     if (p->listener_waits) {
@@ -120,15 +120,15 @@ static void idle_locked(struct net_pool *p)
 }
 
 /* Waits for the next job and returns it. Returns NULL when the pool stops. */
-static struct net_conn *wait_for_job(struct net_pool *p)
+static struct server_conn *wait_for_job(struct worker_pool *p)
 {
-    struct net_conn *c = NULL;
+    struct server_conn *c = NULL;
 
     lock_acquire(&p->lock);
     if (!p->stop && !has_jobs(p))
         idle_locked(p);
     if (!p->stop)
-        c = net_queue_take(&p->jobs);
+        c = conn_queue_take(&p->jobs);
 
     const bool wake_next = wants_waking_locked(p);
     const unsigned busy = p->count - p->idle;
@@ -143,20 +143,21 @@ static struct net_conn *wait_for_job(struct net_pool *p)
 
 static void run_worker(void *arg)
 {
-    struct net_pool *p = arg;
-    struct net_conn *c;
+    struct worker_pool *p = arg;
+    struct server_conn *c;
 
     while ((c = wait_for_job(p)) != NULL)
-        if (net_conn_work(c, false))
-            net_pool_add(p, c); /* c has more to do, but the other queued connections come first */
+        if (server_conn_work(c, false))
+            worker_pool_add(p,
+                            c); /* c has more to do, but the other queued connections come first */
 }
 
-enum di_err net_pool_start(struct net_pool *p, unsigned workers, const char *name)
+enum di_err worker_pool_start(struct worker_pool *p, unsigned workers, const char *name)
 {
     enum di_err err = DI_OK;
 
-    *p = (struct net_pool){.at_once = system_processors()};
-    net_queue_init(&p->jobs);
+    *p = (struct worker_pool){.at_once = system_processors()};
+    conn_queue_init(&p->jobs);
     lock_init(&p->lock);
     cond_init(&p->wake);
     cond_init(&p->drained);
@@ -171,13 +172,13 @@ enum di_err net_pool_start(struct net_pool *p, unsigned workers, const char *nam
         err = thread_start(t, thread_name, run_worker, p);
     }
     if (err != DI_OK) {
-        net_pool_stop(p);
-        net_pool_free(p);
+        worker_pool_stop(p);
+        worker_pool_free(p);
     }
     return err;
 }
 
-void net_pool_stop(struct net_pool *p)
+void worker_pool_stop(struct worker_pool *p)
 {
     lock_acquire(&p->lock);
     p->stop = true;
@@ -187,7 +188,7 @@ void net_pool_stop(struct net_pool *p)
         thread_join(&p->workers[i]);
 }
 
-void net_pool_free(struct net_pool *p)
+void worker_pool_free(struct worker_pool *p)
 {
     free(p->workers);
     cond_fini(&p->drained);

@@ -20,29 +20,29 @@ enum gate_web gate_web(void)
  * A foreign site can let its name lead to 127.0.0.1, and then read our pages in a browser of this
  * machine (DNS rebinding). But its requests have its name in Host.
  */
-bool gate_is_local(const struct net_conn *c, const struct wire_request *r)
+bool gate_is_local(const struct server_conn *c, const struct wire_request *r)
 {
     const struct slice field = r->host;
     struct slice host = {0};
     struct addr numeric;
     uint16_t port = 0;
 
-    if (net_conn_is_tunnel(c) || !addr_is_loopback(net_conn_remote(c)))
+    if (server_conn_is_tunnel(c) || !addr_is_loopback(server_conn_remote(c)))
         return false;
     return field.n == 0 ||
            (addr_split(field, &host, &port) &&
             (slice_equal_nocase(host, SLICE("localhost")) || addr_parse_host(host, &numeric)));
 }
 
-const char *gate_refusal(const struct net_conn *c, const struct wire_request *r)
+const char *gate_refusal(const struct server_conn *c, const struct wire_request *r)
 {
     const bool has_keys = net_keys_are_used();
 
-    if (has_keys && net_conn_has_key(c))
+    if (has_keys && server_conn_has_key(c))
         return NULL;
-    if (net_conn_is_tunnel(c) && r->form == WIRE_LINE)
+    if (server_conn_is_tunnel(c) && r->form == WIRE_LINE)
         return "tunnels do not accept one-line requests";
-    if (r->form != WIRE_HTTP || (has_keys && net_conn_is_tunnel(c)))
+    if (r->form != WIRE_HTTP || (has_keys && server_conn_is_tunnel(c)))
         return has_keys ? "this network requires a key" : NULL;
     if (who_browses == GATE_WEB_ALL || (who_browses == GATE_WEB_LOCAL && gate_is_local(c, r)))
         return NULL;

@@ -78,7 +78,7 @@ static bool is_full_locked(struct list_cache *c, struct shelf *s)
     lock_assert_held(&c->lock);
     for (size_t i = 0; i < SHELF_PLACES; i++)
         if (s->place[i].page != NULL)
-            kept += service_page_text(s->place[i].page)->len;
+            kept += shared_body_text(s->place[i].page)->len;
     return atomic_load(&s->alive) >= kept + c->held_max;
 }
 
@@ -88,24 +88,24 @@ static bool is_fresh(const struct list_place *p, enum list_life life, const char
     if (p->begun_us > asked_us)
         return true;
     return clock_mono_us() < p->until_us &&
-           (life >= LIST_LONG || strcmp(service_page_about(p->page)->version, version) == 0);
+           (life >= LIST_LONG || strcmp(shared_body_about(p->page)->version, version) == 0);
 }
 
 static enum di_err write_page(struct list_cache *c, const struct list_key *key,
                               struct service_page **out)
 {
-    struct page_about about = {.delta = is_delta(key)};
+    struct shared_body_meta about = {.delta = is_delta(key)};
     struct buf text;
     buf_init(&text, TEXT_MAX);
     enum di_err err = c->source->write(c->ctx, key, &text, &about);
     if (err == DI_OK)
         err = buf_status(&text);
     if (err == DI_OK) {
-        *out = service_page_new(&text, about.delta ? NULL : &shelf_of(c, key)->alive);
+        *out = shared_body_new(&text, about.delta ? NULL : &shelf_of(c, key)->alive);
         err = *out != NULL ? DI_OK : DI_NOMEM;
     }
     if (err == DI_OK)
-        *service_page_about(*out) = about;
+        *shared_body_about(*out) = about;
     else
         free(about.index);
     buf_fini(&text);
@@ -137,7 +137,7 @@ static struct service_page *put_locked(struct list_cache *c, const struct list_p
     }
     struct service_page *old = to->page;
     *to = *new;
-    service_page_ref(to->page);
+    shared_body_ref(to->page);
     return old;
 }
 
@@ -154,7 +154,7 @@ static enum di_err write_and_keep(struct list_cache *c, const struct list_key *k
     *is_writing = false;
     cond_broadcast(&c->written);
     lock_release(&c->lock);
-    service_page_unref(old);
+    shared_body_unref(old);
     *out = new.page;
     return err;
 }
@@ -172,7 +172,7 @@ enum di_err list_cache_get(struct list_cache *c, const struct list_key *key, int
         /* If no list may be written, the cached one is served even if it is stale. */
         bool is_barred = is_full_locked(c, s) || (*is_writing && life == LIST_HUGE);
         if (p != NULL && (is_barred || is_fresh(p, life, version, asked_us))) {
-            *out = service_page_ref(p->page);
+            *out = shared_body_ref(p->page);
             lock_release(&c->lock);
             return DI_OK;
         }
@@ -202,7 +202,7 @@ void list_cache_forget_old(struct list_cache *c, int64_t now_us)
                 *p = (struct list_place){0};
             }
             lock_release(&c->lock);
-            service_page_unref(old);
+            shared_body_unref(old);
         }
     }
 }
@@ -228,7 +228,7 @@ void list_cache_free(struct list_cache *c)
         return;
     for (size_t i = 0; i < SHELVES; i++)
         for (size_t k = 0; k < SHELF_PLACES; k++)
-            service_page_unref(c->shelf[i].place[k].page);
+            shared_body_unref(c->shelf[i].place[k].page);
     cond_fini(&c->written);
     lock_fini(&c->lock);
     free(c);

@@ -69,7 +69,7 @@ void service_trace_broken(struct service_tracer *t, const struct addr *remote, s
         service_trace(t, true, remote, bytes.p, len - rest.n, NULL, 0);
 }
 
-void service_tell(struct service_tracer *t, struct service_exchange x)
+void service_trace_exchange(struct service_tracer *t, struct service_exchange x)
 {
     void (*watch)(void *, const struct service_exchange *) = t->watch;
     if (x.request->since.p != NULL)
@@ -119,10 +119,10 @@ void service_head_end(struct buf *head, bool close)
     wire_head_end(head);
 }
 
-void service_close_if_asked(struct net_conn *c, const struct wire_request *r)
+void service_close_if_asked(struct server_conn *c, const struct wire_request *r)
 {
     if (r->close)
-        net_conn_close_after(c);
+        server_conn_close_after(c);
 }
 
 enum coding service_coding(const struct wire_request *r)
@@ -146,9 +146,9 @@ void service_coding_fields(struct buf *head, enum wire_form form, enum coding c)
 struct service_body service_encode(const struct service *s, struct service_page *page,
                                    enum coding *c)
 {
-    bool is_long_lived = *c == CODING_ZSTD && !service_page_about(page)->delta;
+    bool is_long_lived = *c == CODING_ZSTD && !shared_body_about(page)->delta;
     const struct buf *b =
-        service_page_coded(page, c, is_long_lived ? s->role->list_level : CODING_LEVEL_FAST);
+        shared_body_coded(page, c, is_long_lived ? s->role->list_level : CODING_LEVEL_FAST);
     return (struct service_body){
         .page = page, .part = {{buf_bytes(b), b->len}}, .is_coded = *c != CODING_IDENTITY};
 }
@@ -159,7 +159,7 @@ struct service_body service_encode(const struct service *s, struct service_page 
  */
 static size_t trace_and_split(struct service *s, const struct addr *remote, const struct buf *head,
                               const struct service_body *body,
-                              struct net_shared pieces[NET_SHARED_MAX])
+                              struct server_shared pieces[SERVER_SHARED_MAX])
 {
     static const struct service_body nothing;
     size_t count = 0;
@@ -167,37 +167,37 @@ static size_t trace_and_split(struct service *s, const struct addr *remote, cons
         body = &nothing;
     struct slice shown = body->part[0];
     if (body->is_coded) {
-        const struct buf *text = service_page_text(body->page);
+        const struct buf *text = shared_body_text(body->page);
         shown = buf_slice(text);
         STATS_ADD(s->stats, encoded_total, 1);
     }
     service_trace(s->tracer, false, remote, buf_bytes(head), head->len, shown.p, shown.n);
-    for (size_t i = 0; i < NET_SHARED_MAX; i++) {
+    for (size_t i = 0; i < SERVER_SHARED_MAX; i++) {
         struct slice part = body->part[i];
         if (part.n == 0)
             continue;
         if (i > 0)
             service_trace(s->tracer, false, remote, "", 0, part.p, part.n);
         pieces[count++] =
-            (struct net_shared){part.p, part.n, service_page_unref, service_page_ref(body->page)};
+            (struct server_shared){part.p, part.n, shared_body_unref, shared_body_ref(body->page)};
     }
     return count;
 }
 
 void service_send(struct service_request *q, struct buf *head, const struct service_body *body)
 {
-    struct net_shared pieces[NET_SHARED_MAX];
+    struct server_shared pieces[SERVER_SHARED_MAX];
     if (buf_status(head) != DI_OK) {
         buf_fini(head);
         service_send_error(q, 500, di_err_text(DI_NOMEM));
         return;
     }
-    size_t count = trace_and_split(q->service, net_conn_remote(q->conn), head,
+    size_t count = trace_and_split(q->service, server_conn_remote(q->conn), head,
                                    q->wire->method != WIRE_HTTP_HEAD ? body : NULL, pieces);
-    net_conn_send_buf(q->conn, head);
+    server_conn_send_buf(q->conn, head);
     for (size_t i = 0; i < count; i++)
-        net_conn_send_shared(q->conn, pieces[i].bytes, pieces[i].len, pieces[i].release,
-                             pieces[i].arg);
+        server_conn_send_shared(q->conn, pieces[i].bytes, pieces[i].len, pieces[i].release,
+                                pieces[i].arg);
     service_close_if_asked(q->conn, q->wire);
 }
 
@@ -221,11 +221,11 @@ void service_send_error(struct service_request *q, int status, const char *text)
     wire_fault_set(&fault, status, "%s", text);
     buf_init(&out, HEAD_MAX);
     service_error_format(&out, q->wire, &fault);
-    service_trace(q->service->tracer, false, net_conn_remote(q->conn), buf_bytes(&out), out.len,
+    service_trace(q->service->tracer, false, server_conn_remote(q->conn), buf_bytes(&out), out.len,
                   NULL, 0);
-    net_conn_send_buf(q->conn, &out);
+    server_conn_send_buf(q->conn, &out);
     if (q->wire->close || wire_status_closes(status))
-        net_conn_close_after(q->conn);
+        server_conn_close_after(q->conn);
 }
 
 /* Chooses the answer to an error: 503 if it is temporary, else 500. role->fault may change it. */
@@ -254,8 +254,8 @@ static enum di_err write_metrics(const struct service *s, struct service_page **
     buf_init(&text, PAGE_MAX);
     stats_format_prometheus(&text, s->stats, s->role->name);
     net_keys_format_prometheus(&text, s->role->name);
-    gate_format_prometheus(&text, s->role->name, net_server_addr(s->server));
-    *out = buf_status(&text) == DI_OK ? service_page_new(&text, NULL) : NULL;
+    gate_format_prometheus(&text, s->role->name, server_addr(s->server));
+    *out = buf_status(&text) == DI_OK ? shared_body_new(&text, NULL) : NULL;
     buf_fini(&text);
     return *out != NULL ? DI_OK : DI_NOMEM;
 }
@@ -265,11 +265,11 @@ static enum di_err copy_file(struct slice bytes, struct service_page **out)
     struct buf text;
     buf_init(&text, bytes.n);
     buf_append(&text, bytes.p, bytes.n);
-    *out = buf_status(&text) == DI_OK ? service_page_new(&text, NULL) : NULL;
+    *out = buf_status(&text) == DI_OK ? shared_body_new(&text, NULL) : NULL;
     buf_fini(&text);
     if (*out == NULL)
         return DI_NOMEM;
-    service_page_describe(service_page_about(*out), service_page_text(*out), NULL);
+    shared_body_describe(shared_body_about(*out), shared_body_text(*out), NULL);
     return DI_OK;
 }
 
@@ -283,18 +283,18 @@ static enum di_err write_unknown(const struct service_request *q, struct service
     buf_append_char(&root, '\0');
     if (buf_status(&root) == DI_OK)
         site_unknown(&text, buf_bytes(&root), is_of_rs);
-    *out = text.len > 0 && buf_status(&text) == DI_OK ? service_page_new(&text, NULL) : NULL;
+    *out = text.len > 0 && buf_status(&text) == DI_OK ? shared_body_new(&text, NULL) : NULL;
     buf_fini(&text);
     buf_fini(&root);
     if (*out == NULL)
         return DI_NOMEM;
-    service_page_about(*out)->policy = is_of_rs ? HTML_POLICY_FORMS : HTML_POLICY;
-    service_page_about(*out)->is_not_found = true;
+    shared_body_about(*out)->policy = is_of_rs ? HTML_POLICY_FORMS : HTML_POLICY;
+    shared_body_about(*out)->is_not_found = true;
     return DI_OK;
 }
 
 /* Evaluates the request's conditions. No page has a date. */
-static int page_status(struct wire_request r, const struct page_about *about)
+static int page_status(struct wire_request r, const struct shared_body_meta *about)
 {
     const struct wire_validators now = {.sha256 = &about->tag};
     if (about->is_not_found)
@@ -308,7 +308,7 @@ static struct service_body page_answer(const struct service *s, const struct wir
                                        const char *type, struct service_page *page,
                                        struct buf *head)
 {
-    const struct page_about *about = service_page_about(page);
+    const struct shared_body_meta *about = shared_body_about(page);
     const int status = page_status(*r, about);
     enum coding c = service_coding(r);
     struct service_body body = {0};
@@ -389,20 +389,20 @@ void service_send_path(struct service_request *q, const struct service_path *pat
         service_send_failure(q, err);
     else
         service_send_page(q, type, page);
-    service_page_unref(page);
+    shared_body_unref(page);
 }
 
 /* ---- parked connections ---------------------------------------------------------------------- */
 
-void service_answer(struct service *s, struct net_token token, const struct addr *remote,
+void service_answer(struct service *s, struct server_token token, const struct addr *remote,
                     struct buf *head, const struct service_body *body)
 {
-    struct net_shared pieces[NET_SHARED_MAX];
+    struct server_shared pieces[SERVER_SHARED_MAX];
     size_t count = trace_and_split(s, remote, head, body, pieces);
-    net_server_answer(s->server, token, head, pieces, count);
+    server_respond(s->server, token, head, pieces, count);
 }
 
-void service_answer_page(struct service *s, struct net_token token, const struct addr *remote,
+void service_answer_page(struct service *s, struct server_token token, const struct addr *remote,
                          const struct wire_request *r, const char *type, struct service_page *page)
 {
     struct buf head;
@@ -410,7 +410,7 @@ void service_answer_page(struct service *s, struct net_token token, const struct
     service_answer(s, token, remote, &head, r->method == WIRE_HTTP_HEAD ? NULL : &body);
 }
 
-void service_answer_failure(struct service *s, struct net_token token, const struct addr *remote,
+void service_answer_failure(struct service *s, struct server_token token, const struct addr *remote,
                             enum di_err err)
 {
     struct wire_fault fault;
@@ -429,12 +429,12 @@ bool service_wait(struct service_request *q, int64_t wait_us, const void *reques
     memcpy(kept, request, size);
     q->waits = true;
     service_close_if_asked(q->conn, q->wire);
-    struct net_token token = net_conn_park(q->conn);
+    struct server_token token = server_conn_park(q->conn);
     if (waiters_add(q->service->waiters, token, q->now_us + wait_us, kept) == DI_OK)
         return true;
     /* A parked connection can be answered only by its token. */
     free(kept);
-    net_conn_close_after(q->conn);
-    service_answer_failure(q->service, token, net_conn_remote(q->conn), DI_BUSY);
+    server_conn_close_after(q->conn);
+    service_answer_failure(q->service, token, server_conn_remote(q->conn), DI_BUSY);
     return true;
 }

@@ -12,35 +12,37 @@
 
 /* ---- called by net --------------------------------------------------------------------------- */
 
-enum net_verdict service_frame(void *ctx, struct net_frame *f, const char *data, size_t len)
+enum frame_status service_frame(void *ctx, struct server_frame *f, const char *data, size_t len)
 {
     (void)ctx;
     struct wire_frame frame = {.scanned = f->scanned};
     enum wire_verdict verdict = wire_any_frame(&frame, data, len);
-    *f = (struct net_frame){
+    *f = (struct server_frame){
         .scanned = frame.scanned,
         .message_len = verdict == WIRE_WHOLE ? frame.head_len : 0,
         .skip_len = frame.body_len,
         .ends_by_pause = verdict == WIRE_MORE && frame.form == WIRE_LINE,
     };
     if (verdict == WIRE_WHOLE)
-        return NET_WHOLE;
-    return verdict == WIRE_MORE ? NET_MORE : NET_BAD;
+        return FRAME_COMPLETE;
+    return verdict == WIRE_MORE ? FRAME_INCOMPLETE : FRAME_MALFORMED;
 }
 
-void service_refuse(void *ctx, enum net_refusal why, const char *data, size_t len, struct buf *out)
+void service_refuse(void *ctx, enum server_refusal why, const char *data, size_t len,
+                    struct buf *out)
 {
     static const struct wire_fault faults[] = {
-        [NET_REFUSE_BAD] = {400, "the request could not be understood"},
-        [NET_REFUSE_TIMEOUT] = {408, "timed out waiting for the request"},
-        [NET_REFUSE_BUSY] = {503, "too many pending requests; try again in a second"},
-        [NET_REFUSE_LIMIT] = {429, "too many connections from your address; try again in a second"},
+        [SERVER_REFUSE_BAD] = {400, "the request could not be understood"},
+        [SERVER_REFUSE_TIMEOUT] = {408, "timed out waiting for the request"},
+        [SERVER_REFUSE_BUSY] = {503, "too many pending requests; try again in a second"},
+        [SERVER_REFUSE_LIMIT] = {429,
+                                 "too many connections from your address; try again in a second"},
     };
     (void)ctx;
     /* Looking at the same bytes once more tells the form to answer in, and what was wrong. */
     struct wire_frame frame = {0};
     enum wire_verdict verdict = wire_any_frame(&frame, data, len);
-    if (why != NET_REFUSE_BAD || verdict != WIRE_BAD)
+    if (why != SERVER_REFUSE_BAD || verdict != WIRE_BAD)
         frame.fault = faults[why];
     const struct wire_request request = {
         .form = frame.form,
@@ -50,32 +52,32 @@ void service_refuse(void *ctx, enum net_refusal why, const char *data, size_t le
     service_error_format(out, &request, &frame.fault);
 }
 
-static void on_refused(void *ctx, struct net_conn *c, const struct buf *data,
+static void on_refused(void *ctx, struct server_conn *c, const struct buf *data,
                        const struct buf *answer)
 {
     const struct service *s = ctx;
-    service_trace_broken(s->tracer, net_conn_remote(c), buf_slice(data));
-    service_trace(s->tracer, false, net_conn_remote(c), buf_bytes(answer), answer->len, NULL, 0);
+    service_trace_broken(s->tracer, server_conn_remote(c), buf_slice(data));
+    service_trace(s->tracer, false, server_conn_remote(c), buf_bytes(answer), answer->len, NULL, 0);
 }
 
 static void tell_screens(const struct service_request *q, bool understood)
 {
     const struct service *s = q->service;
     const bool is_poll = q->wire->since.p != NULL;
-    struct addr remote = *net_conn_remote(q->conn);
+    struct addr remote = *server_conn_remote(q->conn);
 
     remote.port = q->wire->has_port ? q->wire->port : 0;
     /* A parked request other than a long poll is served again later, and reported then. */
     if (understood && s->tracer != NULL && (is_poll || !q->waits))
-        service_tell(s->tracer, (struct service_exchange){.is_received = true,
-                                                          .remote = remote,
-                                                          .request = q->wire,
-                                                          .status = q->status});
+        service_trace_exchange(s->tracer, (struct service_exchange){.is_received = true,
+                                                                    .remote = remote,
+                                                                    .request = q->wire,
+                                                                    .status = q->status});
     if (s->role->served != NULL && (!is_poll || q->status >= 400))
         s->role->served(q, understood);
 }
 
-static void on_message(void *ctx, struct net_conn *c, const char *message, size_t len)
+static void on_message(void *ctx, struct server_conn *c, const char *message, size_t len)
 {
     struct service *s = ctx;
     struct wire_request wire = {0};
@@ -87,11 +89,11 @@ static void on_message(void *ctx, struct net_conn *c, const char *message, size_
                                 .now_us = clock_mono_us(),
                                 .status = 200};
 
-    service_trace(s->tracer, true, net_conn_remote(c), message, len, NULL, 0);
+    service_trace(s->tracer, true, server_conn_remote(c), message, len, NULL, 0);
     int status = wire_any_parse(message, len, &wire, &fault);
     /* The one-line form's CLOSE CONNECTION. */
     if (status == 0 && wire.method == WIRE_METHOD_COUNT) {
-        net_conn_close_after(c);
+        server_conn_close_after(c);
         return;
     }
     if (s->is_plain)
@@ -113,7 +115,7 @@ static void on_message(void *ctx, struct net_conn *c, const char *message, size_
     tell_screens(&q, status == 0);
 }
 
-static void on_dropped(void *ctx, struct net_token token)
+static void on_dropped(void *ctx, struct server_token token)
 {
     struct service *s = ctx;
     waiters_drop(s->waiters, token);
@@ -124,7 +126,7 @@ struct poll_round {
     int64_t begun_us;
 };
 
-static bool answer_poll(void *arg, struct net_token token, void *request, bool expired)
+static bool answer_poll(void *arg, struct server_token token, void *request, bool expired)
 {
     const struct poll_round *r = arg;
     return r->service->role->answer_poll(r->service, token, request, expired, r->begun_us);
@@ -147,9 +149,9 @@ enum di_err service_init(struct service *s, const struct list_source *lists)
     return err == DI_OK ? waiters_new(&s->waiters) : err;
 }
 
-enum di_err service_start(struct service *s, struct net_server_config cfg, char why[DI_WHY_SIZE])
+enum di_err service_start(struct service *s, struct server_config cfg, char why[DI_WHY_SIZE])
 {
-    static const struct net_service callbacks = {
+    static const struct server_callbacks callbacks = {
         .frame = service_frame,
         .serve = on_message,
         .refuse = service_refuse,
@@ -160,18 +162,18 @@ enum di_err service_start(struct service *s, struct net_server_config cfg, char 
     cfg.message_max = WIRE_HTTP_HEAD_MAX;
     cfg.name = s->role->name;
     STATS_SET(s->stats, workers, cfg.workers);
-    return net_server_start(&cfg, &callbacks, s, s->stats, &s->server, why);
+    return server_start(&cfg, &callbacks, s, s->stats, &s->server, why);
 }
 
 void service_stop(struct service *s, int64_t grace_us)
 {
     if (s->server != NULL)
-        net_server_stop(s->server, grace_us);
+        server_stop(s->server, grace_us);
 }
 
 void service_fini(struct service *s)
 {
-    net_server_free(s->server);
+    server_free(s->server);
     waiters_free(s->waiters);
     list_cache_free(s->lists); /* last, since queued answers refer to the cache's pages */
 }

@@ -17,7 +17,7 @@ struct service_page {
     _Atomic(unsigned) refs;
     _Atomic(uint64_t) *alive;
     struct buf text;
-    struct page_about about;
+    struct shared_body_meta about;
 
     struct lock lock;
     struct buf coded[CODING_GZIP + 1]; /* guarded by lock until it is ready, then constant */
@@ -26,7 +26,7 @@ struct service_page {
 
 static _Atomic(bool) encoding_long;
 
-struct service_page *service_page_new(struct buf *text, _Atomic(uint64_t) *alive)
+struct service_page *shared_body_new(struct buf *text, _Atomic(uint64_t) *alive)
 {
     struct service_page *p = calloc(1, sizeof(*p));
     if (p == NULL)
@@ -43,13 +43,13 @@ struct service_page *service_page_new(struct buf *text, _Atomic(uint64_t) *alive
     return p;
 }
 
-struct service_page *service_page_ref(struct service_page *p)
+struct service_page *shared_body_ref(struct service_page *p)
 {
     atomic_fetch_add_explicit(&p->refs, 1, memory_order_relaxed);
     return p;
 }
 
-void service_page_unref(void *page)
+void shared_body_unref(void *page)
 {
     struct service_page *p = page;
     if (p == NULL || atomic_fetch_sub_explicit(&p->refs, 1, memory_order_acq_rel) != 1)
@@ -64,17 +64,18 @@ void service_page_unref(void *page)
     free(p);
 }
 
-const struct buf *service_page_text(const struct service_page *p)
+const struct buf *shared_body_text(const struct service_page *p)
 {
     return &p->text;
 }
 
-struct page_about *service_page_about(struct service_page *p)
+struct shared_body_meta *shared_body_about(struct service_page *p)
 {
     return &p->about;
 }
 
-void service_page_describe(struct page_about *about, const struct buf *text, const char *policy)
+void shared_body_describe(struct shared_body_meta *about, const struct buf *text,
+                          const char *policy)
 {
     sha256_of(buf_bytes(text), text->len, &about->tag);
     about->has_tag = true;
@@ -101,7 +102,7 @@ static bool try_to_compress(struct service_page *p, enum coding c, int level)
     return is_ready;
 }
 
-const struct buf *service_page_coded(struct service_page *p, enum coding *c, int level)
+const struct buf *shared_body_coded(struct service_page *p, enum coding *c, int level)
 {
     if (atomic_load(&p->ready[*c]) || try_to_compress(p, *c, level))
         return &p->coded[*c];

@@ -60,7 +60,7 @@ static enum di_err make_room_locked(struct waiters *w, size_t slot)
     return DI_OK;
 }
 
-enum di_err waiters_add(struct waiters *w, struct net_token token, int64_t deadline_us,
+enum di_err waiters_add(struct waiters *w, struct server_token token, int64_t deadline_us,
                         void *request)
 {
     lock_acquire(&w->lock);
@@ -75,7 +75,7 @@ enum di_err waiters_add(struct waiters *w, struct net_token token, int64_t deadl
     return err;
 }
 
-void waiters_drop(struct waiters *w, struct net_token token)
+void waiters_drop(struct waiters *w, struct server_token token)
 {
     lock_acquire(&w->lock);
     struct waiter *e = token.slot < w->used ? &w->at[token.slot] : NULL;
@@ -88,7 +88,7 @@ void waiters_drop(struct waiters *w, struct net_token token)
 }
 
 void waiters_walk(struct waiters *w, int64_t now_us,
-                  bool (*visit)(void *arg, struct net_token token, void *request, bool expired),
+                  bool (*visit)(void *arg, struct server_token token, void *request, bool expired),
                   void *arg)
 {
     lock_acquire(&w->lock);
@@ -100,7 +100,7 @@ void waiters_walk(struct waiters *w, int64_t now_us,
          * next request may wait there. */
         w->at[i].request = NULL;
         lock_release(&w->lock);
-        struct net_token token = {.slot = (uint32_t)i, .generation = e.generation};
+        struct server_token token = {.slot = (uint32_t)i, .generation = e.generation};
         bool is_answered = visit(arg, token, e.request, now_us >= e.deadline_us);
         if (is_answered)
             free(e.request);

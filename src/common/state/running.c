@@ -20,7 +20,7 @@
 #define NAME STATE_RUNNING_FILE
 #define LOCKED_BYTE (1 << 30) /* far behind the text, since SMB lets nobody read locked bytes */
 
-int state_running_tell(const struct state_dir *d, const char *library, const char *rs)
+int state_running_publish(const struct state_dir *d, const char *library, const char *rs)
 {
     char path[STATE_PATH_SIZE + sizeof NAME], *real = realpath(library, NULL);
     struct flock lock = {.l_type = F_WRLCK, .l_start = LOCKED_BYTE, .l_len = 1};
@@ -35,7 +35,7 @@ int state_running_tell(const struct state_dir *d, const char *library, const cha
     return fd;
 }
 
-void state_running_tell_site(int fd, const char *site)
+void state_running_publish_site(int fd, const char *site)
 {
     if (fd >= 0)
         (void)dprintf(fd, "%s%c", site, '\0');

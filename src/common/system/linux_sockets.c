@@ -34,13 +34,13 @@ void system_socket_hint(int fd, enum socket_hint hint)
         (void)setsockopt(fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &(int){1}, sizeof(int));
 }
 
-struct tcp_facts system_tcp_facts(int fd)
+struct tcp_status system_tcp_facts(int fd)
 {
     struct tcp_info i = {0}; /* an older kernel fills only the first fields */
     socklen_t len = sizeof(i);
 
     (void)getsockopt(fd, IPPROTO_TCP, TCP_INFO, &i, &len);
-    return (struct tcp_facts){
+    return (struct tcp_status){
         .is_open = i.tcpi_state == ESTABLISHED,
         .silent_ms = i.tcpi_last_ack_recv < i.tcpi_last_data_recv ? i.tcpi_last_ack_recv
                                                                   : i.tcpi_last_data_recv,

@@ -53,9 +53,9 @@ static unsigned peek(int fd)
     return n > 0 ? POLLER_INPUT : POLLER_END;
 }
 
-struct tcp_facts system_tcp_facts(int fd)
+struct tcp_status system_tcp_facts(int fd)
 {
-    return (struct tcp_facts){.is_open = (peek(fd) & (POLLER_END | POLLER_GONE)) == 0};
+    return (struct tcp_status){.is_open = (peek(fd) & (POLLER_END | POLLER_GONE)) == 0};
 }
 
 /* ---- many sockets ---------------------------------------------------------------------------- */

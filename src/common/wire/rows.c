@@ -9,10 +9,10 @@
 /* The columns of PEER_HEADER_MORE are optional: a row, and the header row, may end before them. */
 #define PEER_HEADER "Hostname\tPeer\tActive\tTTL\tPort\tRegistrations\tLast-Registered\tReachable"
 #define PEER_HEADER_MORE "\tVersion\tName\tDead\tHolds\tTunnel"
-#define INDEX_HEADER "RFC\tTitle\tHostname\tPort\tTTL\t" RFC_FACTS_HEADER
+#define INDEX_HEADER "RFC\tTitle\tHostname\tPort\tTTL\t" RFC_ATTRS_HEADER
 #define RTT_MAX_US 1000000
 #define PEER_COLUMNS 8
-#define INDEX_COLUMNS 5 /* columns before those of struct rfc_facts */
+#define INDEX_COLUMNS 5 /* columns before those of struct rfc_attrs */
 
 static const char unknown_version[] = "unknown";
 
@@ -36,7 +36,7 @@ void wire_peer_header_format(struct buf *out)
 
 void wire_index_header_format(struct buf *out)
 {
-    buf_append_str(out, INDEX_HEADER RFC_FACTS_HEADER_MORE "\n");
+    buf_append_str(out, INDEX_HEADER RFC_ATTRS_HEADER_MORE "\n");
 }
 
 static void append_host(struct buf *out, const struct addr *a)
@@ -90,7 +90,7 @@ void wire_index_row_format(struct buf *out, const struct wire_index_row *row)
     append_host(out, &row->holder);
     append_number(out, row->holder.port);
     append_number(out, row->ttl_s);
-    rfc_facts_format(out, &row->facts);
+    rfc_attrs_format(out, &row->facts);
     buf_append_char(out, '\n');
 }
 
@@ -105,7 +105,7 @@ void wire_index_row_json(struct buf *out, const struct wire_index_row *row)
     json_text(out, "host", host);
     json_u64(out, "port", row->holder.port);
     json_u64(out, "ttl", row->ttl_s);
-    rfc_facts_json(out, &row->facts);
+    rfc_attrs_json(out, &row->facts);
     json_object_end(out);
 }
 
@@ -288,7 +288,7 @@ bool wire_index_rows_next(struct wire_rows *c, struct slice body, struct wire_in
                     "Hostname must be a peer's IP address, and Port must be between 1 and 65535");
     if (!text_parse_u32(col[4], WIRE_TTL_MAX_S, &row->ttl_s))
         return fail(c, "TTL must be a number no greater than 7200");
-    wrong = rfc_facts_parse(facts, &row->facts);
+    wrong = rfc_attrs_parse(facts, &row->facts);
     if (wrong != NULL)
         return fail(c, wrong);
     (void)text_clean(row->title, sizeof(row->title), col[1]);
@@ -347,7 +347,7 @@ bool wire_numbers_end(struct slice rest, struct sha256 *editions)
     return sha256_parse(slice_split(rest, '\n', &rest), editions) && rest.p != NULL && rest.n == 0;
 }
 
-void wire_numbers_digest(struct sha256_stream *editions, const struct rfc_facts *facts)
+void wire_numbers_digest(struct sha256_stream *editions, const struct rfc_attrs *facts)
 {
     uint8_t size[8];
     for (size_t i = 0; i < sizeof size; i++)

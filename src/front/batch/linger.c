@@ -37,11 +37,11 @@ static bool await_quiet(struct peer *peer)
 {
     const int64_t start_us = clock_mono_us();
     int64_t busy_us = start_us;
-    struct net_uploads before = peer_uploads(peer);
+    struct server_uploads before = peer_uploads(peer);
 
     while (input_sleep(LOOK_EVERY_US) != INPUT_SIGNAL && peer_is_registered(peer)) {
         const int64_t now_us = clock_mono_us();
-        const struct net_uploads uploads = peer_uploads(peer);
+        const struct server_uploads uploads = peer_uploads(peer);
 
         /*
          * Other scripts keep serving while this peer has idle connections to them. A stopped download

@@ -44,31 +44,32 @@ static void offer_sections(struct offers *o, const struct rfc_text *text, const 
     }
 }
 
-static enum di_err offer_places(struct inquiry *q, void *arg)
+static enum di_err offer_places(struct lookup_session *q, void *arg)
 {
     const char *word = arg, *mark = strchr(word, '#');
     const size_t lead = strncasecmp(word, "rfc", 3) == 0 ? 3 : 0;
     struct offers o = {.lead = {word, lead}, .digits = {word + lead, strcspn(word + lead, "#")}};
-    struct consult_rfc doc = {0};
+    struct lookup_rfc doc = {0};
 
     if (!text_parse_u32(o.digits, RFC_NUMBER_MAX, &doc.rfc) || doc.rfc == 0)
         return DI_OK;
     q->has_looked = true; /* keeps the inquiry from asking a server for peers */
     buf_init(&o.lines, EVENTS_RESULT_MAX);
-    enum di_err err = mark == NULL ? consult_cards(q->consult, NULL, offer_number, &o) : DI_OK;
+    enum di_err err = mark == NULL ? lookup_cards(q->consult, NULL, offer_number, &o) : DI_OK;
     if (err == DI_OK && !o.has_longer)
-        err = consult_open(q->consult, CONSULT_TEXT, &doc);
+        err = lookup_open(q->consult, LOOKUP_TEXT, &doc);
     if (err == DI_OK && doc.text != NULL)
         offer_sections(&o, doc.text, mark != NULL ? mark + 1 : "");
     events_result(q->events, &o.lines);
-    consult_close(&doc);
+    lookup_close(&doc);
     buf_fini(&o.lines);
     return err;
 }
 
-enum cli_exit complete_place(struct where *w, struct events *e)
+enum cli_exit complete_place(struct cmd_context *w, struct events *e)
 {
     const int count = w->options->arg_count;
 
-    return count > 0 ? inquiry_run(w, e, offer_places, w->options->args[count - 1]) : CLI_EXIT_OK;
+    return count > 0 ? lookup_session_run(w, e, offer_places, w->options->args[count - 1])
+                     : CLI_EXIT_OK;
 }

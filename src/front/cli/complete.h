@@ -8,6 +8,6 @@
  * Prints the numbers or sections that begin like the last argument, each with a tab and its title. It
  * asks no peer, and builds no search index.
  */
-enum cli_exit complete_place(struct where *w, struct events *e) DI_MUST_CHECK;
+enum cli_exit complete_place(struct cmd_context *w, struct events *e) DI_MUST_CHECK;
 
 #endif

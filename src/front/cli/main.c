@@ -30,7 +30,7 @@
 
 #define SYSTEM_CONFIG "/etc/p2pdi.conf"
 
-typedef enum cli_exit command_fn(struct where *w, struct events *e);
+typedef enum cli_exit command_fn(struct cmd_context *w, struct events *e);
 
 static command_fn *const functions[] = {
 #define X(ID, name, ...) [COMMAND_##ID] = cmd_##name,
@@ -84,17 +84,17 @@ static void print_settings(struct buf *out, const struct options *o)
 static enum cli_exit run_loaded(command_fn *run, const struct options *o, const char *user_file,
                                 struct events *e)
 {
-    const struct needs *needs = needs_of(o->command);
+    const struct cmd_needs *needs = needs_of(o->command);
     enum cli_exit code = network_key_begin(needs, o, e);
-    struct facts facts;
+    struct host_state facts;
 
     if (code == CLI_EXIT_OK)
-        code = home_take_slot(needs, o, e);
+        code = user_library_take_slot(needs, o, e);
     if (code == CLI_EXIT_OK) {
-        struct where w = home_choose(needs, o, user_file, &facts, e);
+        struct cmd_context w = user_library_choose(needs, o, user_file, &facts, e);
 
         state_moved_note(o->command); /* before the command, since a peer may never end */
-        code = home_await_disk(&w, e);
+        code = user_library_await_disk(&w, e);
         if (code == CLI_EXIT_OK)
             code = signals_exit_or(signed_list_begin(&w, e));
         if (code == CLI_EXIT_OK)

@@ -213,7 +213,8 @@ static void draw(struct progress *p)
                                    .here = running.here,
                                    .before = p->before,
                                    .elapsed_us = clock_mono_us() - p->start_us,
-                                   .outlook = downloads_outlook(peer_modules(p->peer).downloads)};
+                                   .outlook =
+                                       downloads_queue_growth(peer_modules(p->peer).downloads)};
     look_for_silence(p, &running, &state);
     if (!p->has_bar)
         return;

@@ -75,12 +75,12 @@ static void wait_for_signals(void *arg)
         int code = sig == SIGINT ? 130 : 143;
         int none = 0;
         if (!atomic_compare_exchange_strong(&exit_code, &none, code)) {
-            screen_restore(); /* a second signal exits at once, but leaves the terminal usable */
+            terminal_restore(); /* a second signal exits at once, but leaves the terminal usable */
             _exit(code);
         }
         first_sig = sig;
         first_us = clock_mono_us();
-        screen_end_soon();
+        terminal_end_soon();
         wake_fd_signal(came);
         call(&first, true);
     }

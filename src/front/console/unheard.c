@@ -7,7 +7,7 @@
 
 #include <stdio.h>
 
-void unheard_print_event(struct events *e, const char *role, const char *name)
+void no_response_print_event(struct events *e, const char *role, const char *name)
 {
     struct buf out;
 
@@ -22,7 +22,7 @@ void unheard_print_event(struct events *e, const char *role, const char *name)
     buf_fini(&out);
 }
 
-void unheard_tell_server(struct events *e, const char *name, enum di_err why)
+void no_response_warn_server(struct events *e, const char *name, enum di_err why)
 {
     char sentence[512];
 
@@ -30,17 +30,17 @@ void unheard_tell_server(struct events *e, const char *name, enum di_err why)
                    "results may be incomplete: no response from the server %.300s: %.100s", name,
                    di_err_text(why));
     events_gap(e, sentence);
-    unheard_print_event(e, "server", name);
+    no_response_print_event(e, "server", name);
 }
 
-bool unheard_tell_servers(struct events *e, struct peer *peer)
+bool no_response_warn_servers(struct events *e, struct peer *peer)
 {
     struct unheard_server servers[PEER_RS_MAX];
     const size_t count = registrar_unheard(peer_modules(peer).registrar, servers);
     bool hangs = false;
 
     for (size_t i = 0; i < count; i++) {
-        unheard_tell_server(e, servers[i].name, servers[i].why);
+        no_response_warn_server(e, servers[i].name, servers[i].why);
         hangs = hangs || servers[i].hangs;
     }
     return hangs;

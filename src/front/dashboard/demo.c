@@ -31,7 +31,7 @@ struct sample {
 
 struct demo_run {
     struct top_screen screen; /* the first member: it is the context of all callbacks */
-    struct lab *lab;
+    struct experiment_runner *lab;
     enum demo_kind kind;
     struct experiment *out;
     char *why;
@@ -150,7 +150,7 @@ static void run_lab(void *arg)
     struct demo_run *d = arg;
     struct buf text;
 
-    d->err = lab_run(d->lab, d->out, d->why);
+    d->err = experiment_execute(d->lab, d->out, d->why);
     bool stays = d->err == DI_OK && d->kind == DEMO_ALONE;
 
     buf_init(&text, (size_t)64 << 10);
@@ -180,8 +180,8 @@ static void on_signal(void *arg)
     lock_release(&d->screen.lock);
 }
 
-enum di_err demo_show(struct lab *lab, enum demo_kind kind, struct experiment *out, bool *goes_on,
-                      char why[DI_LONG_WHY_SIZE])
+enum di_err demo_show(struct experiment_runner *lab, enum demo_kind kind, struct experiment *out,
+                      bool *goes_on, char why[DI_LONG_WHY_SIZE])
 {
     struct demo_run *d = calloc(1, sizeof(*d));
     struct tui_config tui = {.kind = TUI_DEMO};
@@ -195,7 +195,7 @@ enum di_err demo_show(struct lab *lab, enum demo_kind kind, struct experiment *o
     d->why = why;
     tui.goes_on = goes_on;
     (void)wake_fd_open(&d->interrupt);
-    lab_observe(lab, d->interrupt.fd, on_progress, d);
+    experiment_observe(lab, d->interrupt.fd, on_progress, d);
     enum di_err err = top_screen_init(&d->screen);
     d->screen.board.content.demo.is_experiment = kind == DEMO_LEADING;
     if (err == DI_OK && d->interrupt.fd < 0)

@@ -17,12 +17,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define FETCHES_MAX 32 /* the most downloads for the reader at the same time */
+#define READER_FETCH_MAX 32 /* the most downloads for the reader at the same time */
 /* At most this many peers are asked whether they have the RFC in another format. */
 #define ASKED_MAX 16
 
 struct fetch {
-    struct fetches *all;
+    struct reader_fetch *all;
     struct thread thread;
     /*
      * The state that the screen gets; told.rfc is 0 in a free slot. all->lock guards this and what
@@ -33,17 +33,17 @@ struct fetch {
     char local_why[128]; /* why the RFC could not be stored on this machine; else "" */
 };
 
-struct fetches {
+struct reader_fetch {
     struct peer *peer;
-    struct asker *asker;
+    struct oneshot *asker;
     struct lock lock;
     struct cond planned;
-    struct fetch fetch[FETCHES_MAX];
+    struct fetch fetch[READER_FETCH_MAX];
 };
 
-static struct fetch *find(struct fetches *f, uint32_t rfc)
+static struct fetch *find(struct reader_fetch *f, uint32_t rfc)
 {
-    for (size_t i = 0; i < FETCHES_MAX; i++)
+    for (size_t i = 0; i < READER_FETCH_MAX; i++)
         if (f->fetch[i].told.rfc == rfc)
             return &f->fetch[i];
     return NULL;
@@ -51,7 +51,7 @@ static struct fetch *find(struct fetches *f, uint32_t rfc)
 
 /* ---- the result of a download ---------------------------------------------------------------- */
 
-void fetches_on_event(struct fetches *f, const struct peer_event *ev)
+void reader_fetch_on_event(struct reader_fetch *f, const struct peer_event *ev)
 {
     if (ev->kind != PEER_EV_FAILED)
         return;
@@ -124,7 +124,7 @@ static void find_copies(struct fetch *t, struct copies *c)
     told = t->told;
     lock_release(&t->all->lock);
     for (size_t i = 0; i < told.asked_count && i < ASKED_MAX && err != DI_CANCELLED; i++)
-        err = asker_index(t->all->asker, &told.asked[i].addr, deadline_us, see_row, c);
+        err = oneshot_index(t->all->asker, &told.asked[i].addr, deadline_us, see_row, c);
 }
 
 static void explain_locked(struct fetch *t, const struct peer_result *r, const struct copies *c)
@@ -179,7 +179,7 @@ static void run(void *arg)
     struct fetch *t = arg;
     struct peer *peer = t->all->peer;
     struct rfc_range range = {t->told.rfc, t->told.rfc};
-    struct peer_get get = {
+    struct get_request get = {
         .ranges = &range, .count = 1, .origin = GET_SCREEN, .on_planned = on_planned, .arg = t};
     struct peer_result result = {0};
     struct peer_status status;
@@ -203,18 +203,18 @@ static void run(void *arg)
 /* ---- for the screen -------------------------------------------------------------------------- */
 
 /* Returns a free slot, or else one whose download has ended. NULL: all are in use. */
-static struct fetch *find_free_locked(struct fetches *f)
+static struct fetch *find_free_locked(struct reader_fetch *f)
 {
     struct fetch *t = find(f, 0);
 
     lock_assert_held(&f->lock);
-    for (size_t i = 0; t == NULL && i < FETCHES_MAX; i++)
+    for (size_t i = 0; t == NULL && i < READER_FETCH_MAX; i++)
         if (f->fetch[i].told.over)
             t = &f->fetch[i];
     return t;
 }
 
-void fetches_begin(struct fetches *f, uint32_t rfc)
+void reader_fetch_begin(struct reader_fetch *f, uint32_t rfc)
 {
     const bool is_cancelled = downloads_is_cancelled(peer_modules(f->peer).downloads, rfc);
     lock_acquire(&f->lock);
@@ -287,7 +287,7 @@ static const char *find_obstacle(struct peer *peer, uint32_t rfc, bool comes)
     return found;
 }
 
-void fetches_look(struct fetches *f, uint32_t rfc, struct tui_fetch *out)
+void reader_fetch_look(struct reader_fetch *f, uint32_t rfc, struct tui_fetch *out)
 {
     *out = (struct tui_fetch){.rfc = rfc, .over = true};
     lock_acquire(&f->lock);
@@ -298,7 +298,7 @@ void fetches_look(struct fetches *f, uint32_t rfc, struct tui_fetch *out)
         snprintf(out->why, sizeof(out->why),
                  "You are already waiting for %d other documents to download. Cancel some of them "
                  "first.",
-                 FETCHES_MAX);
+                 READER_FETCH_MAX);
     lock_release(&f->lock);
     if (out->over)
         return;
@@ -308,14 +308,14 @@ void fetches_look(struct fetches *f, uint32_t rfc, struct tui_fetch *out)
 
 /* ---- start and end --------------------------------------------------------------------------- */
 
-enum di_err fetches_new(struct peer *peer, struct fetches **out)
+enum di_err reader_fetch_new(struct peer *peer, struct reader_fetch **out)
 {
-    struct fetches *f = calloc(1, sizeof(*f));
+    struct reader_fetch *f = calloc(1, sizeof(*f));
 
     *out = NULL;
     if (f == NULL)
         return DI_NOMEM;
-    enum di_err err = asker_new(NULL, NULL, &f->asker);
+    enum di_err err = oneshot_new(NULL, NULL, &f->asker);
     if (err != DI_OK) {
         free(f);
         return err;
@@ -327,18 +327,18 @@ enum di_err fetches_new(struct peer *peer, struct fetches **out)
     return DI_OK;
 }
 
-void fetches_stop(struct fetches *f)
+void reader_fetch_stop(struct reader_fetch *f)
 {
-    asker_cancel(f->asker);
-    for (size_t i = 0; i < FETCHES_MAX; i++)
+    oneshot_cancel(f->asker);
+    for (size_t i = 0; i < READER_FETCH_MAX; i++)
         thread_join(&f->fetch[i].thread);
 }
 
-void fetches_free(struct fetches *f)
+void reader_fetch_free(struct reader_fetch *f)
 {
     if (f == NULL)
         return;
-    asker_free(f->asker);
+    oneshot_free(f->asker);
     cond_fini(&f->planned);
     lock_fini(&f->lock);
     free(f);

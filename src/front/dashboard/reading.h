@@ -8,19 +8,19 @@
 #include "p2pdi/peer/peer.h"
 #include "p2pdi/ui/tui/tui.h"
 
-struct fetches;
+struct reader_fetch;
 
-enum di_err fetches_new(struct peer *peer, struct fetches **out) DI_MUST_CHECK;
+enum di_err reader_fetch_new(struct peer *peer, struct reader_fetch **out) DI_MUST_CHECK;
 /* Waits for the threads: call peer_cancel first. */
-void fetches_stop(struct fetches *f);
+void reader_fetch_stop(struct reader_fetch *f);
 /* Frees f; NULL is fine. The peer must have ended, since it reports events to f. */
-void fetches_free(struct fetches *f);
+void reader_fetch_free(struct reader_fetch *f);
 
 /* Begins a download, unless it is under way. In the thread of the screen. */
-void fetches_begin(struct fetches *f, uint32_t rfc);
+void reader_fetch_begin(struct reader_fetch *f, uint32_t rfc);
 /* Reports the progress of the download, or why it failed. In the thread of the screen. */
-void fetches_look(struct fetches *f, uint32_t rfc, struct tui_fetch *out);
+void reader_fetch_look(struct reader_fetch *f, uint32_t rfc, struct tui_fetch *out);
 /* Records which peers were asked without success. Call this for each event of the peer. */
-void fetches_on_event(struct fetches *f, const struct peer_event *ev);
+void reader_fetch_on_event(struct reader_fetch *f, const struct peer_event *ev);
 
 #endif

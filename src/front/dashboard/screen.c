@@ -38,7 +38,7 @@ struct screen {
     struct peer *peer;      /* NULL: the dashboard of a server */
     struct rs *rs;
     struct screen_commands *commands; /* NULL unless the screen shows a peer */
-    _Atomic(struct fetches *) fetches;
+    _Atomic(struct reader_fetch *) fetches;
     const char *root; /* the state directory (--state) */
     const char *library;
     bool has_index; /* the texts are indexed for full-text search */
@@ -71,12 +71,12 @@ void screen_on_event(void *arg, const struct peer_event *ev)
 {
     struct screen *s = arg;
 
-    struct fetches *fetches = atomic_load(&s->fetches);
+    struct reader_fetch *fetches = atomic_load(&s->fetches);
     struct peer_event shown = *ev;
 
     peer_view_on_event(s->view, ev);
     if (fetches != NULL)
-        fetches_on_event(fetches, ev);
+        reader_fetch_on_event(fetches, ev);
     /* JSON output reports each cancelled document. Text output gives only their number. */
     if (ev->kind == PEER_EV_DROPPED && ev->count > 1 && !s->events->json)
         return;
@@ -180,12 +180,12 @@ static enum di_err on_open(void *ctx, uint32_t rfc, char **bytes, size_t *len)
 
 static void on_fetch(void *ctx, uint32_t rfc)
 {
-    fetches_begin(((struct screen *)ctx)->fetches, rfc);
+    reader_fetch_begin(((struct screen *)ctx)->fetches, rfc);
 }
 
 static void on_fetched(void *ctx, uint32_t rfc, struct tui_fetch *out)
 {
-    fetches_look(((struct screen *)ctx)->fetches, rfc, out);
+    reader_fetch_look(((struct screen *)ctx)->fetches, rfc, out);
 }
 
 /* Runs `p2pdi top` for this address. Returns whether that has succeeded. */
@@ -295,7 +295,7 @@ static void take_lines(struct screen *s, const char *dir)
         events_say(s->events, "this log is saved in %s", s->log.path);
     else
         log_write(LOG_WARN, "cannot open a log file in %s: %s", dir, di_err_text(err));
-    if (screen_is_usable(STDIN_FILENO, STDOUT_FILENO, note) && note[0] != '\0')
+    if (terminal_is_usable(STDIN_FILENO, STDOUT_FILENO, note) && note[0] != '\0')
         events_say(s->events, "%s", note);
 }
 
@@ -350,8 +350,8 @@ enum cli_exit screen_run_peer(struct screen *s, struct peer *peer, const char *s
                               const char *first)
 {
     s->peer = peer;
-    struct fetches *fetches = NULL;
-    enum di_err err = fetches_new(peer, &fetches);
+    struct reader_fetch *fetches = NULL;
+    enum di_err err = reader_fetch_new(peer, &fetches);
     s->fetches = fetches;
     if (err == DI_OK)
         err = screen_commands_start(s->events, peer, on_quit, s, &s->commands);
@@ -366,7 +366,7 @@ enum cli_exit screen_run_peer(struct screen *s, struct peer *peer, const char *s
     }
     enum cli_exit code = run(s, &peer_config);
     screen_commands_stop(s->commands);
-    fetches_stop(fetches);
+    reader_fetch_stop(fetches);
     return code;
 }
 
@@ -376,13 +376,13 @@ enum cli_exit screen_run_peer(struct screen *s, struct peer *peer, const char *s
 static bool on_begin(void *ctx)
 {
     struct screen *s = ctx;
-    struct fetches *fetches = s->fetches;
+    struct reader_fetch *fetches = s->fetches;
     enum di_err err = DI_OK;
 
     if (s->peer == NULL)
         return true;
     if (fetches == NULL)
-        err = fetches_new(s->peer, &fetches);
+        err = reader_fetch_new(s->peer, &fetches);
     s->fetches = fetches;
     if (err == DI_OK)
         err = screen_commands_start(&s->lines, s->peer, screen_on_news, s, &s->commands);
@@ -457,7 +457,7 @@ void screen_serve_end(struct screen *s)
     s->commands = NULL;
     if (s->fetches != NULL) {
         peer_cancel(s->peer);
-        fetches_stop(s->fetches);
+        reader_fetch_stop(s->fetches);
     }
 }
 
@@ -469,7 +469,7 @@ static enum cli_exit check_terminal(const struct options *o, struct events *e)
     char why[DI_WHY_SIZE] = "";
     struct problem p;
 
-    if (screen_is_usable(STDIN_FILENO, STDOUT_FILENO, why))
+    if (terminal_is_usable(STDIN_FILENO, STDOUT_FILENO, why))
         return CLI_EXIT_OK;
     problem_set(&p, "", why, "%s", unshown);
     problem_hint(&p, "run without the dashboard: p2pdi %s </dev/null",
@@ -532,7 +532,7 @@ void screen_free(struct screen *s)
     if (s == NULL)
         return;
     log_file_close(&s->log);
-    fetches_free(s->fetches);
+    reader_fetch_free(s->fetches);
     peer_view_free(s->view);
     free(s->state);
     wake_fd_close(s->wake);

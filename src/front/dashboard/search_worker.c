@@ -48,26 +48,26 @@ static bool is_superseded(void *arg)
     return is;
 }
 
-static bool walk_peers(void *arg, const struct consult_walk *walk)
+static bool walk_peers(void *arg, const struct lookup_walk *walk)
 {
     peer_walk_peers(((const struct search_worker *)arg)->with.peer, walk->visit, walk->arg);
     return true;
 }
 
-static bool walk_search_peers(void *arg, const struct consult_walk *walk)
+static bool walk_search_peers(void *arg, const struct lookup_walk *walk)
 {
     return peer_walk_search_peers(((const struct search_worker *)arg)->with.peer, walk->visit,
                                   walk->arg);
 }
 
 /* Returns the configuration that all look-ups of the dashboard share. */
-static struct consult_config config_of(struct search_worker *l)
+static struct lookup_config config_of(struct search_worker *l)
 {
-    return (struct consult_config){.library = l->with.library,
-                                   .second = l->with.second,
-                                   .state = l->with.state,
-                                   .arg = l,
-                                   .walk_peers = l->with.peer != NULL ? walk_peers : NULL};
+    return (struct lookup_config){.library = l->with.library,
+                                  .second = l->with.second,
+                                  .state = l->with.state,
+                                  .arg = l,
+                                  .walk_peers = l->with.peer != NULL ? walk_peers : NULL};
 }
 
 struct unasked {
@@ -87,17 +87,17 @@ static bool see_entry(void *arg, const struct rfc_entry *e)
  * Asks the peers once for each RFC's year and status. Asks again after unchecked answers, since a
  * signed index may yet come.
  */
-static void ask_for_briefs(struct search_worker *l, struct consult *c)
+static void ask_for_briefs(struct search_worker *l, struct lookup *c)
 {
     struct unasked unasked = {.asked = &l->asked};
     const struct briefs_question q = {.rfcs = &unasked.rfcs};
-    struct consult_gaps gaps;
+    struct lookup_gaps gaps;
     if (l->heard.is_unchecked) {
         briefs_fini(&l->heard);
         number_set_fini(&l->asked);
     }
     peer_walk_index(l->with.peer, see_entry, &unasked);
-    if (unasked.rfcs.count > 0 && consult_briefs(c, &q, &l->heard, &gaps) == DI_OK)
+    if (unasked.rfcs.count > 0 && lookup_briefs(c, &q, &l->heard, &gaps) == DI_OK)
         number_set_add_all(&l->asked, &unasked.rfcs);
     number_set_fini(&unasked.rfcs);
 }
@@ -105,15 +105,15 @@ static void ask_for_briefs(struct search_worker *l, struct consult *c)
 static void look_at_cards(struct search_worker *l)
 {
     const struct briefs_question all = {.first = 1, .last = RFC_NUMBER_MAX};
-    struct consult_config cfg = config_of(l);
-    struct consult *c = NULL;
+    struct lookup_config cfg = config_of(l);
+    struct lookup *c = NULL;
     struct briefs b = {0};
-    struct consult_gaps gaps;
+    struct lookup_gaps gaps;
     cfg.is_cancelled = is_superseded;
-    if (consult_new(&cfg, &c) == DI_OK && consult_briefs(c, &all, &b, &gaps) != DI_CANCELLED &&
+    if (lookup_new(&cfg, &c) == DI_OK && lookup_briefs(c, &all, &b, &gaps) != DI_CANCELLED &&
         l->with.peer != NULL)
         ask_for_briefs(l, c);
-    consult_free(c);
+    lookup_free(c);
     briefs_add_all(&b, &l->heard);
     lock_acquire(&l->lock);
     l->has_briefs = !l->has_query;
@@ -151,7 +151,7 @@ static void tell_waiting(void *arg, const char *sentence)
     tell(arg, &f);
 }
 
-static void write_note(const struct consult_gaps *gaps, struct tui_found *f)
+static void write_note(const struct lookup_gaps *gaps, struct tui_found *f)
 {
     const char *note = gaps->has_asked_peers ? "" : "local library only";
     if (gaps->count > 0)
@@ -179,9 +179,9 @@ static void search_texts(struct search_worker *l, const struct search_query *q, 
 {
     struct search_request request = {.query = *q, .limit = HITS};
     struct tui_found f = {.is_over = true};
-    struct consult_config cfg = config_of(l);
-    struct consult *c = NULL;
-    struct consult_gaps gaps;
+    struct lookup_config cfg = config_of(l);
+    struct lookup *c = NULL;
+    struct lookup_gaps gaps;
     cfg.may_index = l->with.has_index;
     if (!asks_peers)
         cfg.walk_peers = NULL;
@@ -189,19 +189,19 @@ static void search_texts(struct search_worker *l, const struct search_query *q, 
     cfg.is_cancelled = is_superseded;
     cfg.waiting = tell_waiting;
     cfg.progress = tell_progress;
-    enum di_err err = consult_new(&cfg, &c);
+    enum di_err err = lookup_new(&cfg, &c);
     if (err == DI_OK)
-        err = consult_search(c, &request, &f.results, &gaps);
+        err = lookup_search(c, &request, &f.results, &gaps);
     if (err == DI_OK && f.results.count == 0 && extend_word(&request.query)) {
         free(f.results.hits);
         f.results = (struct search_results){0};
-        err = consult_search(c, &request, &f.results, &gaps);
+        err = lookup_search(c, &request, &f.results, &gaps);
     }
     if (err == DI_OK)
         write_note(&gaps, &f);
     else
         (void)snprintf(f.note, sizeof f.note, "the search failed: %s", di_err_text(err));
-    consult_free(c);
+    lookup_free(c);
     tell(l, &f);
 }
 
@@ -290,17 +290,17 @@ static bool on_briefs(void *arg, size_t documents, struct briefs *out)
 }
 
 /* Looks up the notes of an RFC. The screen waits, so this takes the old errata while new ones load. */
-static void on_look_up(void *arg, unsigned parts, struct consult_rfc *doc)
+static void on_look_up(void *arg, unsigned parts, struct lookup_rfc *doc)
 {
-    struct consult_config cfg = config_of(arg);
-    struct consult *c = NULL;
+    struct lookup_config cfg = config_of(arg);
+    struct lookup *c = NULL;
     cfg.takes_earlier = true;
-    cfg.stake = STAKE_HINT;
+    cfg.stake = URGENCY_HINT;
     if (doc->shown == NULL) /* the download that follows asks the peers, and can be cancelled */
         cfg.walk_peers = NULL;
-    if (consult_new(&cfg, &c) == DI_OK)
-        (void)!consult_open(c, parts, doc); /* the text is shown in any case */
-    consult_free(c);
+    if (lookup_new(&cfg, &c) == DI_OK)
+        (void)!lookup_open(c, parts, doc); /* the text is shown in any case */
+    lookup_free(c);
 }
 
 struct search_worker *search_worker_new(const struct search_worker_config *with,

@@ -13,13 +13,13 @@
 #define DIFF_COLUMNS 100
 
 struct answer {
-    struct inquiry *in;
+    struct lookup_session *in;
     const struct mcp_call *call;
     struct buf *out;
     enum cli_exit code;
 
     /* The RFC that the answer is about. A search opens its hits here, one after another. */
-    struct consult_rfc doc;
+    struct lookup_rfc doc;
 
     uint32_t page; /* the page that the next line falls on; only the requested page is written */
     size_t page_bytes;
@@ -30,13 +30,13 @@ struct answer {
 
 static void close_rfc(struct answer *a)
 {
-    inquiry_close(a->in, &a->doc);
+    lookup_session_close(a->in, &a->doc);
     *a = (struct answer){.in = a->in, .call = a->call, .out = a->out, .code = a->code};
 }
 
 static enum di_err open_rfc(struct answer *a, unsigned parts)
 {
-    return consult_open(a->in->consult, parts, &a->doc);
+    return lookup_open(a->in->consult, parts, &a->doc);
 }
 
 static size_t count_verified(const struct answer *a)
@@ -269,12 +269,12 @@ static void write_info(struct answer *a, const struct rfc_info *info)
 static enum di_err answer_info(struct answer *a)
 {
     const enum di_err err =
-        open_rfc(a, CONSULT_TEXT | CONSULT_CHANGES | CONSULT_PLACES | CONSULT_SUCCESSORS);
+        open_rfc(a, LOOKUP_TEXT | LOOKUP_CHANGES | LOOKUP_PLACES | LOOKUP_SUCCESSORS);
     if (err != DI_OK)
         return err;
     /* The facts about an RFC are an answer even without its text; only the contents are missing then. */
     if (a->doc.info_err != DI_OK && a->doc.text == NULL) {
-        a->code = inquiry_no_text(a->in, &a->doc);
+        a->code = lookup_session_no_text(a->in, &a->doc);
         return DI_OK;
     }
     write_head(a, a->doc.info.card.title);
@@ -288,9 +288,9 @@ static enum di_err answer_section(struct answer *a)
 {
     const char *anchor = a->call->anchor;
     char title[RFC_TITLE_SIZE];
-    enum di_err err = open_rfc(a, CONSULT_TEXT);
+    enum di_err err = open_rfc(a, LOOKUP_TEXT);
     if (err == DI_OK && a->doc.text == NULL)
-        a->code = inquiry_no_text(a->in, &a->doc);
+        a->code = lookup_session_no_text(a->in, &a->doc);
     if (a->doc.text == NULL)
         return err;
     const struct rfc_section *s = rfc_anchor_find(a->doc.text, anchor);
@@ -300,10 +300,10 @@ static enum di_err answer_section(struct answer *a)
                         "", "RFC %u has no section %s", a->doc.rfc, anchor);
         return DI_OK;
     }
-    (void)consult_title(a->in->consult, a->doc.rfc, true, title);
+    (void)lookup_title(a->in->consult, a->doc.rfc, true, title);
     const bool is_grammar = a->call->tool == MCP_GRAMMAR;
     a->doc.grammar = (struct rfc_grammar){.rule = a->call->rule, .within = s};
-    err = open_rfc(a, CONSULT_PLACES | (is_grammar ? CONSULT_GRAMMAR : CONSULT_FINDINGS));
+    err = open_rfc(a, LOOKUP_PLACES | (is_grammar ? LOOKUP_GRAMMAR : LOOKUP_FINDINGS));
     if (err != DI_OK)
         return err;
     write_head(a, title);
@@ -338,10 +338,10 @@ static enum di_err write_diff(struct answer *a)
 static enum di_err answer_diff(struct answer *a)
 {
     const struct rfc_diff *diff = &a->doc.diff;
-    struct rfc_place against = {0};
+    struct rfc_location against = {0};
     char title[RFC_TITLE_SIZE];
     if (a->call->against[0] != '\0' &&
-        (rfc_place_parse(slice_of(a->call->against), &against) == RFC_PLACE_NONE ||
+        (rfc_location_parse(slice_of(a->call->against), &against) == RFC_LOCATION_NONE ||
          against.rfc == 0)) {
         a->code = events_fail(
             a->in->events, CLI_EXIT_USAGE, "", "",
@@ -349,19 +349,19 @@ static enum di_err answer_diff(struct answer *a)
         return DI_OK;
     }
     a->doc.question = (struct rfc_diff_question){a->call->anchor, against.rfc, against.anchor};
-    const enum di_err err = open_rfc(a, CONSULT_DIFF | CONSULT_PLACES);
+    const enum di_err err = open_rfc(a, LOOKUP_DIFF | LOOKUP_PLACES);
     if (err != DI_OK)
         return err;
     if (a->doc.text == NULL)
-        a->code = inquiry_no_text(a->in, &a->doc);
+        a->code = lookup_session_no_text(a->in, &a->doc);
     else if (diff->lacks_text)
-        a->code = inquiry_nobody(a->in, &a->doc.gaps, diff->failure);
+        a->code = lookup_session_nobody(a->in, &a->doc.gaps, diff->failure);
     else if (diff->failure[0] != '\0')
         a->code = events_fail(a->in->events, CLI_EXIT_USAGE,
                               "call the info tool to list the sections", "", "%s", diff->failure);
     if (diff->count == 0)
         return DI_OK;
-    (void)consult_title(a->in->consult, a->doc.rfc, true, title);
+    (void)lookup_title(a->in->consult, a->doc.rfc, true, title);
     write_head(a, title);
     buf_append_str(a->out, "Changes are marked as [-removed-] and {+added+}.\n\n");
     return write_diff(a);
@@ -375,7 +375,7 @@ static enum di_err write_hit(struct answer *a, const struct search_hit *hit, boo
 {
     char updates[HIT_UPDATES_SIZE];
     a->doc.rfc = hit->rfc;
-    enum di_err err = open_rfc(a, CONSULT_NOTES);
+    enum di_err err = open_rfc(a, LOOKUP_NOTES);
     if (hit->is_unchecked)
         a->doc.info.is_unchecked = true;
     /* The hit also names the RFCs in force, in case the peer that sent it is late with the notes. */
@@ -385,7 +385,7 @@ static enum di_err write_hit(struct answer *a, const struct search_hit *hit, boo
     }
     /* The text may have to be downloaded. Without it, errata and successors have no section. */
     if (err == DI_OK && (count_verified(a) > 0 || a->doc.notes.current.count > 0))
-        err = open_rfc(a, CONSULT_TEXT | CONSULT_PLACES | CONSULT_SUCCESSORS);
+        err = open_rfc(a, LOOKUP_TEXT | LOOKUP_PLACES | LOOKUP_SUCCESSORS);
     if (err != DI_OK)
         return err;
     write_head(a, hit->title);
@@ -410,12 +410,12 @@ static enum di_err write_hit(struct answer *a, const struct search_hit *hit, boo
 static enum di_err answer_search(struct answer *a)
 {
     struct search_results results = {0};
-    struct consult_gaps gaps;
-    enum di_err err = consult_search(a->in->consult, &a->call->search, &results, &gaps);
-    inquiry_note(a->in, &gaps);
+    struct lookup_gaps gaps;
+    enum di_err err = lookup_search(a->in->consult, &a->call->search, &results, &gaps);
+    lookup_session_note(a->in, &gaps);
     /* Finding nothing is an error only if there was nothing to search. */
     if (err == DI_OK && results.count == 0 && results.absence == RFC_NOT_ABSENT)
-        a->code = inquiry_nobody(a->in, &gaps, "nothing found");
+        a->code = lookup_session_nobody(a->in, &gaps, "nothing found");
     if (results.has_searched)
         a->code = CLI_EXIT_OK;
     for (size_t i = 0; i < results.count && err == DI_OK; i++) {
@@ -430,7 +430,7 @@ static enum di_err answer_search(struct answer *a)
     return err;
 }
 
-enum di_err mcp_answer(struct inquiry *in, const struct mcp_call *call, struct buf *out,
+enum di_err mcp_answer(struct lookup_session *in, const struct mcp_call *call, struct buf *out,
                        enum cli_exit *code)
 {
     static enum di_err (*const answer[])(struct answer * a) = {
@@ -440,7 +440,7 @@ enum di_err mcp_answer(struct inquiry *in, const struct mcp_call *call, struct b
     struct answer a = {.in = in, .call = call, .out = out, .doc.rfc = call->rfc, .page = 1};
     const enum di_err err = answer[call->tool](&a);
     close_rfc(&a);
-    inquiry_tell_gaps(in);
+    lookup_session_report_gaps(in);
     *code = a.code;
     return err;
 }

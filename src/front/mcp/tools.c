@@ -132,8 +132,8 @@ enum mcp_tool mcp_tool_find(struct slice name)
 
 static bool take_rfc(struct slice text, struct mcp_call *call)
 {
-    struct rfc_place place;
-    const bool is_place = rfc_place_parse(text, &place) == RFC_PLACE_SURE && place.rfc != 0;
+    struct rfc_location place;
+    const bool is_place = rfc_location_parse(text, &place) == RFC_LOCATION_SURE && place.rfc != 0;
     call->rfc = place.rfc;
     if (call->anchor[0] == '\0')
         memcpy(call->anchor, place.anchor, sizeof call->anchor);

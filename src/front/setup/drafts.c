@@ -51,10 +51,10 @@ bool drafts_is_file(const char *argument)
 {
     return drafts_find_path(argument) > 0 &&
            (argument == differing[0] || argument == differing[1] ||
-            rfc_place_parse(slice_of(argument), &(struct rfc_place){0}) != RFC_PLACE_SURE);
+            rfc_location_parse(slice_of(argument), &(struct rfc_location){0}) != RFC_LOCATION_SURE);
 }
 
-static void tell_difference(struct inquiry *in, const struct consult_rfc *doc)
+static void tell_difference(struct lookup_session *in, const struct lookup_rfc *doc)
 {
     const enum rfc_standing standing = rfc_notes_standing(&doc->notes);
     const struct rfc_notes *n = &doc->notes;
@@ -87,15 +87,15 @@ static const char *why_unread(enum di_err err)
  * Notes the file in `differing` if its text is not that of the RFC in its name. A folder, or
  * another format such as rfc9110.html, is taken to mean the RFC.
  */
-static enum di_err compare_file(struct inquiry *in, void *argument)
+static enum di_err compare_file(struct lookup_session *in, void *argument)
 {
     char path[PATH_MAX] = "", *text = NULL;
-    struct rfc_place place;
+    struct rfc_location place;
     struct buf b;
 
     memcpy(path, argument, drafts_find_path(argument));
     const char *dot = strrchr(path, '.'), *slash = strrchr(path, '/');
-    const bool may_be_text = rfc_place_parse(slice_of(argument), &place) == RFC_PLACE_SURE &&
+    const bool may_be_text = rfc_location_parse(slice_of(argument), &place) == RFC_LOCATION_SURE &&
                              (dot == NULL || scan_word(dot, ".htm|.xml|.json|.ps") == 0);
     const enum di_err err = may_be_text ? text_file_read(path, DRAFT_BYTES_MAX, &text) : DI_INVALID;
     if (err != DI_OK) {
@@ -106,8 +106,8 @@ static enum di_err compare_file(struct inquiry *in, void *argument)
         events_gap(in->events, sentence);
         return DI_OK;
     }
-    struct consult_rfc doc = {.rfc = place.rfc};
-    const bool has_rfc = doc.rfc != 0 && consult_open(in->consult, CONSULT_BYTES, &doc) == DI_OK &&
+    struct lookup_rfc doc = {.rfc = place.rfc};
+    const bool has_rfc = doc.rfc != 0 && lookup_open(in->consult, LOOKUP_BYTES, &doc) == DI_OK &&
                          doc.text_err == DI_OK;
 
     buf_init(&b, SIZE_MAX / 2);
@@ -115,28 +115,28 @@ static enum di_err compare_file(struct inquiry *in, void *argument)
     if (!has_rfc || !slice_equal(slice_of(text), buf_slice(&b)))
         differing[differing[0] == NULL ? 0 : 1] = argument;
     if (drafts_is_file(argument) && scan_word(slash != NULL ? slash + 1 : path, "rfc") > 0 &&
-        consult_open(in->consult, CONSULT_NOTES, &doc) == DI_OK)
+        lookup_open(in->consult, LOOKUP_NOTES, &doc) == DI_OK)
         tell_difference(in, &doc);
     buf_fini(&b);
     free(text);
-    consult_close(&doc);
+    lookup_close(&doc);
     return DI_OK;
 }
 
-void drafts_compare(struct where *w, struct events *e)
+void drafts_compare(struct cmd_context *w, struct events *e)
 {
     for (int i = 0; i < w->options->arg_count && signals_exit_code() == 0; i++)
         if (drafts_find_path(w->options->args[i]) > 0 && !drafts_is_file(w->options->args[i]))
-            (void)!inquiry_run(w, e, compare_file, w->options->args[i]);
+            (void)!lookup_session_run(w, e, compare_file, w->options->args[i]);
 }
 
-enum cli_exit drafts_read(struct events *e, const char *argument, struct rfc_place *out)
+enum cli_exit drafts_read(struct events *e, const char *argument, struct rfc_location *out)
 {
     const size_t n = drafts_find_path(argument);
     char *path = strndup(argument, n), *text = NULL;
     const enum di_err err = path != NULL ? text_file_read(path, DRAFT_BYTES_MAX, &text) : DI_NOMEM;
 
-    *out = (struct rfc_place){0};
+    *out = (struct rfc_location){0};
     if (err == DI_OK && text[strspn(text, " \t\n")] != '\0') {
         const char *anchor = argument + n;
 

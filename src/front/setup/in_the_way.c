@@ -108,8 +108,8 @@ static bool has_viewers(const char *dir)
     return true;
 }
 
-static void advise(struct in_the_way *other, const char *fmt, ...) DI_PRINTF(2, 3);
-static void advise(struct in_the_way *other, const char *fmt, ...)
+static void advise(struct lock_owner *other, const char *fmt, ...) DI_PRINTF(2, 3);
+static void advise(struct lock_owner *other, const char *fmt, ...)
 {
     const size_t len = strlen(other->advice);
     va_list values;
@@ -119,11 +119,11 @@ static void advise(struct in_the_way *other, const char *fmt, ...)
     va_end(values);
 }
 
-struct in_the_way in_the_way_describe(const char *dir)
+struct lock_owner lock_owner_describe(const char *dir)
 {
     const pid_t id = state_occupant_id(dir);
     const struct process_facts facts = look_at(id);
-    struct in_the_way other = {0};
+    struct lock_owner other = {0};
 
     if (facts.is_background_job)
         advise(&other, "fg in terminal %s; or ", facts.terminal);

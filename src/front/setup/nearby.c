@@ -37,7 +37,7 @@ static void ask_network(struct found *out)
 }
 
 /* Asks whether search words may go to the peers of a discovered server, which may be strangers. */
-static bool agrees_to_words(const struct where *w, struct events *e, const char *rs)
+static bool agrees_to_words(const struct cmd_context *w, struct events *e, const char *rs)
 {
     if (!w->facts->can_ask) {
         events_say(e,
@@ -70,7 +70,7 @@ static void name_others(struct events *e, const struct found *f)
 }
 
 /* Does a server listen at the default address of --rs? That is loopback, so the check is quick. */
-static bool one_runs_here(const struct where *w)
+static bool one_runs_here(const struct cmd_context *w)
 {
     struct addr here;
 
@@ -78,14 +78,14 @@ static bool one_runs_here(const struct where *w)
            net_prefer(&here, 1, clock_mono_us() + timeout_of(WAIT_PROMPT));
 }
 
-bool nearby_is_alone(const struct where *w)
+bool nearby_is_alone(const struct cmd_context *w)
 {
     return w->source == SERVERS_NONE ||
            (w->source == SERVERS_DEFAULT && !options_flag(w->options, OPT_CLASSIC) &&
             !one_runs_here(w));
 }
 
-static bool agrees_to_offer(const struct where *w, struct events *e, const char *rs)
+static bool agrees_to_offer(const struct cmd_context *w, struct events *e, const char *rs)
 {
     const char *user_file = w->options->path[0];
 
@@ -102,9 +102,9 @@ static bool agrees_to_offer(const struct where *w, struct events *e, const char 
     return true;
 }
 
-static void tell_found(const struct where *w, struct events *e)
+static void tell_found(const struct cmd_context *w, struct events *e)
 {
-    struct facts *f = w->facts;
+    struct host_state *f = w->facts;
 
     if (!w->wants_found && w->needs->peer.is_own)
         f->has_agreed = agrees_to_offer(w, e, f->found);
@@ -114,9 +114,9 @@ static void tell_found(const struct where *w, struct events *e)
         events_say(e, "using the registration server %s, found on the local network", f->found);
 }
 
-void nearby_server(struct where *w, struct events *e)
+void nearby_server(struct cmd_context *w, struct events *e)
 {
-    struct facts *f = w->facts;
+    struct host_state *f = w->facts;
     struct found found = {0};
 
     if (!w->may_look || one_runs_here(w))
@@ -145,7 +145,7 @@ void nearby_server(struct where *w, struct events *e)
     /* The peer keeps searching, since a server may start later or change its address. */
     if (w->needs->peer.is_own && w->wants_found)
         snprintf(f->found, sizeof(f->found), "%s", FIND_ANY);
-    where_update(w);
+    cmd_context_update(w);
     if (w->source == SERVERS_FOUND)
         name_others(e, &found);
 }

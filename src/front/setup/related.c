@@ -58,14 +58,14 @@ struct series_expansion {
     enum cli_exit code;
 };
 
-static enum di_err expand(struct inquiry *in, void *arg)
+static enum di_err expand(struct lookup_session *in, void *arg)
 {
     struct series_expansion *x = arg;
     struct briefs_question q = {0};
     struct slice rest = x->line, before;
     while (x->code == CLI_EXIT_OK && take_series(&rest, &before, &q)) {
         struct number_set parts = {0};
-        enum di_err err = inquiry_series(in, q.series, q.series_number, &parts, &x->code);
+        enum di_err err = lookup_session_series(in, q.series, q.series_number, &parts, &x->code);
         if (err != DI_OK)
             return err;
         buf_printf(x->out, "%.*s ", (int)before.n, before.p);
@@ -78,15 +78,15 @@ static enum di_err expand(struct inquiry *in, void *arg)
         number_set_fini(&parts);
     }
     buf_append(x->out, rest.p, rest.n);
-    inquiry_tell_gaps(in);
+    lookup_session_report_gaps(in);
     return DI_OK;
 }
 
-enum cli_exit related_expand_series(struct where *w, struct events *e, struct slice line,
+enum cli_exit related_expand_series(struct cmd_context *w, struct events *e, struct slice line,
                                     struct buf *out)
 {
     struct series_expansion x = {line, out, CLI_EXIT_OK};
-    enum cli_exit code = inquiry_run(w, e, expand, &x);
+    enum cli_exit code = lookup_session_run(w, e, expand, &x);
     return code != CLI_EXIT_OK ? code : x.code;
 }
 
@@ -97,18 +97,19 @@ struct absent_question {
     struct peer *peer;
 };
 
-static enum di_err tell_absent(struct inquiry *in, void *arg)
+static enum di_err tell_absent(struct lookup_session *in, void *arg)
 {
     const struct absent_question *q = arg;
     in->has_looked = true;
     peer_walk_peers(q->peer, peer_table_add, &in->peers);
-    (void)inquiry_tell_absent(in, q->numbers);
+    (void)lookup_session_report_absent(in, q->numbers);
     return DI_OK;
 }
 
-void related_tell_absent(struct where *w, struct peer *peer, struct events *e, struct slice numbers)
+void related_tell_absent(struct cmd_context *w, struct peer *peer, struct events *e,
+                         struct slice numbers)
 {
-    (void)!inquiry_run(w, e, tell_absent, &(struct absent_question){numbers, peer});
+    (void)!lookup_session_run(w, e, tell_absent, &(struct absent_question){numbers, peer});
 }
 
 /* ---- references ------------------------------------------------------------------------------ */
@@ -138,11 +139,11 @@ static bool see_entry(void *arg, const struct rfc_entry *e)
  * Adds the RFC's references to `cited`. Sets *is_undivided if it skips one that is marked neither
  * normative nor informative.
  */
-static enum di_err add_cited(struct consult *c, uint32_t rfc, enum references which,
+static enum di_err add_cited(struct lookup *c, uint32_t rfc, enum references which,
                              struct number_set *cited, bool *is_undivided)
 {
-    struct consult_rfc doc = {.rfc = rfc};
-    enum di_err err = consult_open(c, CONSULT_TEXT, &doc);
+    struct lookup_rfc doc = {.rfc = rfc};
+    enum di_err err = lookup_open(c, LOOKUP_TEXT, &doc);
     const struct rfc_text *t = doc.text;
     for (size_t i = 0; t != NULL && i < t->reference_count; i++) {
         const struct rfc_reference *r = &t->references[i];
@@ -154,7 +155,7 @@ static enum di_err add_cited(struct consult *c, uint32_t rfc, enum references wh
     /* DI_NOT_FOUND is no error: the library has the RFC in another format than text. */
     if (err == DI_OK && doc.text_err != DI_NOT_FOUND)
         err = doc.text_err;
-    consult_close(&doc);
+    lookup_close(&doc);
     return err;
 }
 
@@ -169,18 +170,18 @@ static void tell_cited(struct events *e, size_t count, enum references which, bo
     events_say(e, "%zu more %s cited%s%s", count, count == 1 ? "RFC is" : "RFCs are", kind, hint);
 }
 
-enum di_err related_references(const struct where *w, struct peer *peer, struct events *e,
+enum di_err related_references(const struct cmd_context *w, struct peer *peer, struct events *e,
                                enum references which, const struct batch_command *asked,
                                struct batch_command *out)
 {
     struct citing_rfcs citing = {.asked = asked};
     struct number_set cited = {0};
     bool is_undivided = false;
-    struct consult *c = NULL;
+    struct lookup *c = NULL;
     enum di_err err =
-        consult_new(&(struct consult_config){.library = w->library,
-                                             .state = options_text(w->options, OPT_STATE)},
-                    &c);
+        lookup_new(&(struct lookup_config){.library = w->library,
+                                           .state = options_text(w->options, OPT_STATE)},
+                   &c);
     *out = (struct batch_command){.verb = BATCH_GET, .serial = asked->serial, .from = asked->from};
     peer_walk_index(peer, see_entry, &citing);
     for (size_t i = 0; i < citing.rfcs.count && err == DI_OK && signals_exit_code() == 0; i++)
@@ -195,7 +196,7 @@ enum di_err related_references(const struct where *w, struct peer *peer, struct 
         tell_cited(e, out->count, which, is_undivided);
     if (cited.failed || citing.rfcs.failed)
         err = DI_NOMEM;
-    consult_free(c);
+    lookup_free(c);
     number_set_fini(&cited);
     number_set_fini(&citing.rfcs);
     return err;
@@ -212,7 +213,8 @@ static bool is_stopped(void *arg)
     return stop;
 }
 
-void successors_init(struct successors *s, const struct where *w, const struct batch_command *c)
+void successors_init(struct successors *s, const struct cmd_context *w,
+                     const struct batch_command *c)
 {
     *s = (struct successors){.state = options_text(w->options, OPT_STATE), .library = w->library};
     lock_init(&s->lock);
@@ -223,7 +225,7 @@ void successors_init(struct successors *s, const struct where *w, const struct b
     s->stop = s->rfcs.count == 0;
 }
 
-static bool walk_peers(void *arg, const struct consult_walk *walk)
+static bool walk_peers(void *arg, const struct lookup_walk *walk)
 {
     const struct successors *s = arg;
     struct peer_table peers = {0};
@@ -238,18 +240,18 @@ static bool walk_peers(void *arg, const struct consult_walk *walk)
 static void find_successors(void *arg)
 {
     struct successors *s = arg;
-    const struct consult_config cfg = {.library = s->library,
-                                       .state = s->state,
-                                       .arg = s,
-                                       .skips_listing = true,
-                                       .walk_peers = walk_peers,
-                                       .stake = STAKE_MORE,
-                                       .is_cancelled = is_stopped};
-    struct consult *c = NULL;
-    struct consult_gaps gaps;
-    if (consult_new(&cfg, &c) == DI_OK) /* a partial result will do if the time runs out */
-        (void)!consult_briefs(c, &(struct briefs_question){.rfcs = &s->rfcs}, &s->briefs, &gaps);
-    consult_free(c);
+    const struct lookup_config cfg = {.library = s->library,
+                                      .state = s->state,
+                                      .arg = s,
+                                      .skips_listing = true,
+                                      .walk_peers = walk_peers,
+                                      .stake = URGENCY_MORE,
+                                      .is_cancelled = is_stopped};
+    struct lookup *c = NULL;
+    struct lookup_gaps gaps;
+    if (lookup_new(&cfg, &c) == DI_OK) /* a partial result will do if the time runs out */
+        (void)!lookup_briefs(c, &(struct briefs_question){.rfcs = &s->rfcs}, &s->briefs, &gaps);
+    lookup_free(c);
     lock_acquire(&s->lock);
     s->is_over = true;
     cond_signal(&s->changed);
@@ -291,7 +293,7 @@ static void tell_one(struct events *e, uint32_t rfc, const struct number_set *cu
 
 void successors_tell(struct successors *s, struct peer *peer, struct events *e)
 {
-    int64_t until_us = clock_mono_us() + timeout_for(peer_modules(peer).rtt, STAKE_HINT);
+    int64_t until_us = clock_mono_us() + timeout_for(peer_modules(peer).rtt, URGENCY_HINT);
     if (signals_exit_code() == 0)
         successors_start(s, peer);
     lock_acquire(&s->lock);

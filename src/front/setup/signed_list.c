@@ -32,13 +32,13 @@ static void look_for_list(const char *library)
     }
 }
 
-void signed_list_look(const struct where *w)
+void signed_list_look(const struct cmd_context *w)
 {
     look_for_list(w->second);
     look_for_list(w->library); /* NULL for `top`, which learns its library later */
 }
 
-enum cli_exit signed_list_begin(const struct where *w, struct events *e)
+enum cli_exit signed_list_begin(const struct cmd_context *w, struct events *e)
 {
     const struct options *o = w->options;
     if (!option_applies(OPT_TRUST, o->command)) {
@@ -60,7 +60,7 @@ enum cli_exit signed_list_begin(const struct where *w, struct events *e)
     return CLI_EXIT_OK;
 }
 
-enum cli_exit signed_list_open_library(const struct where *w, struct events *e, int *out_fd)
+enum cli_exit signed_list_open_library(const struct cmd_context *w, struct events *e, int *out_fd)
 {
     struct problem p;
 
@@ -143,7 +143,7 @@ bool signed_list_has_unsigned(const char *dir, char what[SIGNED_LIST_WHAT_SIZE])
     return has_some;
 }
 
-void signed_list_remind_to_sign(const struct where *w)
+void signed_list_remind_to_sign(const struct cmd_context *w)
 {
     char what[SIGNED_LIST_WHAT_SIZE];
 

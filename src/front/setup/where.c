@@ -4,7 +4,7 @@
 #include <string.h>
 
 /* A command without a row has no library and starts no peer. docs/LIBRARY.md tells users the same. */
-static const struct needs table[COMMAND_COUNT] = {
+static const struct cmd_needs table[COMMAND_COUNT] = {
     [COMMAND_SEARCH] = {.library = LIBRARY_READ, .sends_words = true},
     [COMMAND_READ] = {.library = LIBRARY_READ},
     [COMMAND_INFO] = {.library = LIBRARY_READ},
@@ -44,14 +44,14 @@ static const struct needs table[COMMAND_COUNT] = {
     [COMMAND_KEY] = {.edits_key = true},
 };
 
-const struct needs *needs_of(enum command c)
+const struct cmd_needs *needs_of(enum command c)
 {
     return &table[c];
 }
 
 /* ---- the libraries --------------------------------------------------------------------------- */
 
-static enum library_use use_of(const struct where *w)
+static enum library_use use_of(const struct cmd_context *w)
 {
     return options_flag(w->options, OPT_REPAIR) ? LIBRARY_WRITTEN : w->needs->library;
 }
@@ -60,7 +60,7 @@ static enum library_use use_of(const struct where *w)
  * Does the command use the running peer's library? A look-up does, unless the command line or the
  * environment names a library.
  */
-static bool follows_peer(const struct where *w)
+static bool follows_peer(const struct cmd_context *w)
 {
     const enum setting_source source = w->options->set[OPT_SHARE].source;
 
@@ -68,43 +68,43 @@ static bool follows_peer(const struct where *w)
            source != SOURCE_LINE && source != SOURCE_ENVIRONMENT;
 }
 
-static void choose_for_writing(struct where *w, const struct candidate_library *near)
+static void choose_for_writing(struct cmd_context *w, const struct candidate_library *near)
 {
-    const struct facts *f = w->facts;
+    const struct host_state *f = w->facts;
 
     if (f->takes_remembered)
         w->library = f->remembered;
     else if (use_of(w) == LIBRARY_FILLED && !near->has_rfcs && f->remembered_has_rfcs)
-        w->remark = w->needs->offers_remembered && f->can_ask ? WHERE_OFFER_REMEMBERED
-                                                              : WHERE_BEGINS_SECOND;
+        w->remark = w->needs->offers_remembered && f->can_ask ? CMD_CONTEXT_OFFER_REMEMBERED
+                                                              : CMD_CONTEXT_BEGINS_SECOND;
 }
 
 /*
  * Orders the home library and `near`, which is ./rfcs or the running peer's library. `near` comes
  * first if it has RFCs.
  */
-static void choose_for_reading(struct where *w, const struct candidate_library *near)
+static void choose_for_reading(struct cmd_context *w, const struct candidate_library *near)
 {
-    const struct facts *f = w->facts;
+    const struct host_state *f = w->facts;
     const bool checks = use_of(w) == LIBRARY_CHECKED;
 
     if (checks && near->exists)
         return;
     if (!f->remembered_has_rfcs) {
         if (!near->has_rfcs && !w->needs->names_libraries)
-            w->remark = WHERE_REMEMBERED_IS_GONE;
+            w->remark = CMD_CONTEXT_REMEMBERED_IS_GONE;
     } else if (near->has_rfcs) {
         w->second = f->remembered;
     } else {
         w->second = near->exists ? w->library : NULL;
         w->library = f->remembered;
-        w->remark = checks ? WHERE_CHECKS_REMEMBERED : WHERE_NO_REMARK;
+        w->remark = checks ? CMD_CONTEXT_CHECKS_REMEMBERED : CMD_CONTEXT_NO_REMARK;
     }
 }
 
-static void choose_libraries(struct where *w)
+static void choose_libraries(struct cmd_context *w)
 {
-    const struct facts *f = w->facts;
+    const struct host_state *f = w->facts;
     const enum setting_source source = w->options->set[OPT_SHARE].source;
     const struct candidate_library *near = follows_peer(w) ? &f->running : &f->share;
 
@@ -120,10 +120,10 @@ static void choose_libraries(struct where *w)
 
 /* ---- the servers ----------------------------------------------------------------------------- */
 
-static void choose_servers(struct where *w, bool has_agreed)
+static void choose_servers(struct cmd_context *w, bool has_agreed)
 {
-    const struct facts *f = w->facts;
-    const struct needs *n = w->needs;
+    const struct host_state *f = w->facts;
+    const struct cmd_needs *n = w->needs;
 
     w->servers = options_text(w->options, OPT_RS);
     w->source = w->options->set[OPT_RS].source == SOURCE_DEFAULT ? SERVERS_DEFAULT : SERVERS_NAMED;
@@ -146,9 +146,10 @@ static void choose_servers(struct where *w, bool has_agreed)
     }
 }
 
-struct where where_decide(const struct needs *n, const struct options *o, struct facts *f)
+struct cmd_context cmd_context_resolve(const struct cmd_needs *n, const struct options *o,
+                                       struct host_state *f)
 {
-    struct where w = {.needs = n, .options = o, .facts = f};
+    struct cmd_context w = {.needs = n, .options = o, .facts = f};
     const bool is_discover_set = options_text(o, OPT_DISCOVER) != NULL;
     const bool is_classic = options_flag(o, OPT_CLASSIC);
 
@@ -180,7 +181,7 @@ struct where where_decide(const struct needs *n, const struct options *o, struct
     return w;
 }
 
-void where_update(struct where *w)
+void cmd_context_update(struct cmd_context *w)
 {
-    *w = where_decide(w->needs, w->options, w->facts);
+    *w = cmd_context_resolve(w->needs, w->options, w->facts);
 }

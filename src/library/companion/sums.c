@@ -244,11 +244,11 @@ static const char *check_pair(struct slice signature, struct slice text, struct 
         *out = restored;
         return NULL;
     }
-    if (no_text_of(text) != NULL)
-        return no_text_of(text);
+    if (content_check_of(text) != NULL)
+        return content_check_of(text);
     if (signature.n == 0)
         return SUMS_SIGNATURE_FILE " is empty";
-    if (no_text_of(signature) != NULL)
+    if (content_check_of(signature) != NULL)
         return SUMS_SIGNATURE_FILE " is not a signature (it may be a web page)";
     return text.p[text.n - 1] != '\n' && how_saved(text) == NULL ? "it is truncated" : why;
 }

@@ -50,7 +50,7 @@ struct compressed {
 struct compressed_cache {
     size_t max_bytes;
     struct thread sweeper;
-    struct effort effort;
+    struct cpu_budget effort;
 
     struct lock lock;
     struct cond made;  /* signalled when a compression has ended or failed */
@@ -273,8 +273,8 @@ struct compressed *compressed_dictionary(struct compressed_cache *c, enum dictio
 
 /* Compresses the document. *out has the length 0 if that saves too little. */
 static enum di_err compress(const struct compressed_key *key, const struct library_doc *doc,
-                            struct library_file *file, int level, const struct effort_turn *turn,
-                            struct compressed **out)
+                            struct library_file *file, int level,
+                            const struct cpu_budget_turn *turn, struct compressed **out)
 {
     const void *text = NULL;
     void *owned = NULL;
@@ -282,7 +282,7 @@ static enum di_err compress(const struct compressed_key *key, const struct libra
     buf_init(&coded, (size_t)WORTH_MAX(doc->size_bytes));
     enum di_err err = library_file_text(file, &text, &owned);
     if (err == DI_OK && turn != NULL)
-        err = effort_encode(turn, level, (struct slice){text, (size_t)doc->size_bytes}, &coded);
+        err = cpu_budget_encode(turn, level, (struct slice){text, (size_t)doc->size_bytes}, &coded);
     else if (err == DI_OK)
         err = coding_encode((enum coding)key->coding, level, text, (size_t)doc->size_bytes, &coded);
     if (err == DI_OK || err == DI_LIMIT) {
@@ -299,7 +299,7 @@ static enum di_err compress(const struct compressed_key *key, const struct libra
 /* Gets the document from the cache, or compresses and caches it. turn may be NULL. */
 static enum di_err make(struct compressed_cache *c, const struct compressed_key *key,
                         const struct library_doc *doc, struct library_file *file, int level,
-                        const struct effort_turn *turn, struct compressed **out)
+                        const struct cpu_budget_turn *turn, struct compressed **out)
 {
     struct compressed mine = {.key = *key, .is_pending = true};
     struct compressed *d = NULL;
@@ -354,13 +354,13 @@ enum di_err compressed_make_against(struct compressed_cache *c, const struct lib
                                     struct compressed **out)
 {
     const struct sha256 *name = dictionary != NULL ? compressed_name(dictionary) : NULL;
-    const struct effort_turn turn = effort_begin(
+    const struct cpu_budget_turn turn = cpu_budget_begin(
         &c->effort, name, name != NULL ? compressed_bytes(dictionary) : (struct slice){0});
     struct compressed_key key = {.document = doc->sha256, .coding = CODING_ZSTD};
     if (name != NULL && turn.step != NULL)
         key = (struct compressed_key){doc->sha256, *name, CODING_DICTIONARY};
     const enum di_err err = make(c, &key, doc, file, COMPRESSED_LEVEL, &turn, out);
-    effort_end(&turn);
+    cpu_budget_end(&turn);
     return err;
 }
 
@@ -385,7 +385,7 @@ static void sweep(void *arg)
         if (c->bytes < before) {
             /* Trim the heap, which would otherwise keep the many small freed blocks. */
             lock_release(&c->lock);
-            effort_rest(&c->effort);
+            cpu_budget_rest(&c->effort);
             heap_trim();
             lock_acquire(&c->lock);
         }
@@ -399,7 +399,7 @@ enum di_err compressed_cache_new(size_t max_bytes, struct compressed_cache **out
     if (c == NULL)
         return DI_NOMEM;
     c->max_bytes = max_bytes;
-    effort_init(&c->effort);
+    cpu_budget_init(&c->effort);
     lock_init(&c->lock);
     cond_init(&c->made);
     cond_init(&c->sweep);
@@ -430,6 +430,6 @@ void compressed_cache_free(struct compressed_cache *c)
     cond_fini(&c->sweep);
     cond_fini(&c->made);
     lock_fini(&c->lock);
-    effort_fini(&c->effort);
+    cpu_budget_fini(&c->effort);
     free(c);
 }

@@ -18,12 +18,12 @@
 #define STRONG_LEVEL 9 /* the zstd level if there is spare time, but no dictionary */
 #define STRONG_COSTS 4 /* multiplies the cost of STRONG_LEVEL, which saves only a tenth */
 #define STEP_US (30 * CLOCK_US_PER_MS)
-#define FULL_US ((EFFORT_STEPS + 1) * STEP_US)
+#define FULL_US ((CPU_BUDGET_STEPS + 1) * STEP_US)
 /* A pause of this length means a new download, and resets the allowance. */
 #define PAUSE_US (2 * CLOCK_US_PER_S)
 
-static const enum encoder_strength strengths[EFFORT_STEPS] = {ENCODER_QUICK, ENCODER_FAIR,
-                                                              ENCODER_STRONG};
+static const enum encoder_strength strengths[CPU_BUDGET_STEPS] = {ENCODER_QUICK, ENCODER_FAIR,
+                                                                  ENCODER_STRONG};
 
 unsigned allowance_step(struct allowance *a, int64_t now_us)
 {
@@ -47,17 +47,17 @@ void allowance_spend(struct allowance *a, int64_t took_us, int64_t ran_us)
         a->left_us = -STEP_US;
 }
 
-void effort_init(struct effort *e)
+void cpu_budget_init(struct cpu_budget *e)
 {
-    *e = (struct effort){0};
+    *e = (struct cpu_budget){0};
     lock_init(&e->lock);
     cond_init(&e->ended);
 }
 
-void effort_rest(struct effort *e)
+void cpu_budget_rest(struct cpu_budget *e)
 {
     lock_acquire(&e->lock);
-    for (struct effort_step *s = e->steps; s < e->steps + EFFORT_STEPS; s++) {
+    for (struct cpu_budget_step *s = e->steps; s < e->steps + CPU_BUDGET_STEPS; s++) {
         if (!s->is_taken) {
             encoder_free(s->encoder);
             s->encoder = NULL;
@@ -66,23 +66,23 @@ void effort_rest(struct effort *e)
     lock_release(&e->lock);
 }
 
-void effort_fini(struct effort *e)
+void cpu_budget_fini(struct cpu_budget *e)
 {
-    effort_rest(e);
+    cpu_budget_rest(e);
     cond_fini(&e->ended);
     lock_fini(&e->lock);
 }
 
-struct effort_turn effort_begin(struct effort *e, const struct sha256 *name,
-                                struct slice dictionary)
+struct cpu_budget_turn cpu_budget_begin(struct cpu_budget *e, const struct sha256 *name,
+                                        struct slice dictionary)
 {
-    struct effort_turn t = {.effort = e, .name = name, .dictionary = dictionary};
+    struct cpu_budget_turn t = {.effort = e, .name = name, .dictionary = dictionary};
     lock_acquire(&e->lock);
     unsigned step = 0;
     while ((step = allowance_step(&e->allowance, clock_mono_us())) > 0 && name != NULL &&
            e->steps[step - 1].is_taken)
         cond_wait(&e->ended, &e->lock);
-    t.has_time = step == EFFORT_STEPS;
+    t.has_time = step == CPU_BUDGET_STEPS;
     if (step > 0 && name != NULL) {
         t.step = &e->steps[step - 1];
         t.step->is_taken = true;
@@ -91,9 +91,10 @@ struct effort_turn effort_begin(struct effort *e, const struct sha256 *name,
     return t;
 }
 
-static enum di_err encode_against(const struct effort_turn *t, struct slice text, struct buf *out)
+static enum di_err encode_against(const struct cpu_budget_turn *t, struct slice text,
+                                  struct buf *out)
 {
-    struct effort_step *s = t->step;
+    struct cpu_budget_step *s = t->step;
     if (s->encoder == NULL || !sha256_equal(&s->dictionary, t->name)) {
         encoder_free(s->encoder);
         s->encoder = encoder_new(t->dictionary, strengths[s - t->effort->steps]);
@@ -102,8 +103,8 @@ static enum di_err encode_against(const struct effort_turn *t, struct slice text
     return s->encoder != NULL ? encoder_encode(s->encoder, text, NULL, out) : DI_NOMEM;
 }
 
-enum di_err effort_encode(const struct effort_turn *t, int level, struct slice text,
-                          struct buf *out)
+enum di_err cpu_budget_encode(const struct cpu_budget_turn *t, int level, struct slice text,
+                              struct buf *out)
 {
     if (t->has_time)
         level = STRONG_LEVEL;
@@ -120,7 +121,7 @@ enum di_err effort_encode(const struct effort_turn *t, int level, struct slice t
     return err;
 }
 
-void effort_end(const struct effort_turn *t)
+void cpu_budget_end(const struct cpu_budget_turn *t)
 {
     lock_acquire(&t->effort->lock);
     if (t->step != NULL)

@@ -32,7 +32,7 @@ static void tell_if_odd(const char *name, struct slice head)
 {
     struct doc_name parsed;
     uint32_t number = 0;
-    if (head_is_of_rfc(head, &number) && number != 0 && name_parse_document(name, &parsed) &&
+    if (first_page_is_of_rfc(head, &number) && number != 0 && name_parse_document(name, &parsed) &&
         number != parsed.rfc && !(parsed.rfc == 6312 && number == 6212))
         log_write(LOG_WARN, "%s is shared as RFC %u, but its header says RFC %u", name, parsed.rfc,
                   number);
@@ -43,7 +43,7 @@ static enum di_err read_all(const char *name, int fd, enum library_format format
 {
     const uint64_t size = out->id.size_bytes;
     struct sha256_stream stream;
-    struct no_text seen = {0};
+    struct content_check seen = {0};
     struct stat st;
     struct file_id after;
     size_t len = 0;
@@ -58,14 +58,14 @@ static enum di_err read_all(const char *name, int fd, enum library_format format
         if (at == 0 && format == LIBRARY_TXT && name != NULL)
             tell_if_odd(name, (struct slice){block, len});
         if (format == LIBRARY_TXT)
-            no_text_add(&seen, (struct slice){block, len});
+            content_check_add(&seen, (struct slice){block, len});
         sha256_add(&stream, block, len);
     }
     if (fstat(fd, &st) != 0)
         return di_err_from_errno(errno);
     file_id_from_stat(&st, &after);
     sha256_finish(&stream, &out->sha256);
-    out->no_text = format == LIBRARY_TXT ? no_text_why(&seen) : NULL;
+    out->no_text = format == LIBRARY_TXT ? content_check_why(&seen) : NULL;
     return file_id_equal(&after, &out->id) ? DI_OK : DI_IN_USE;
 }
 
@@ -131,7 +131,7 @@ enum di_err hash_file(int dir_fd, const char *name, bool is_link, enum library_f
 const char *hash_why_no_text(int dir_fd, const char *name)
 {
     char block[16384];
-    struct no_text seen = {0};
+    struct content_check seen = {0};
     int fd = -1;
     struct file_id id;
     size_t len = 0;
@@ -140,28 +140,28 @@ const char *hash_why_no_text(int dir_fd, const char *name)
         return NULL;
     do {
         err = file_read(fd, seen.size_bytes, block, sizeof block, &len);
-        no_text_add(&seen, (struct slice){block, len});
+        content_check_add(&seen, (struct slice){block, len});
     } while (err == DI_OK && len == sizeof block);
     (void)close(fd);
-    return err == DI_OK ? no_text_why(&seen) : NULL;
+    return err == DI_OK ? content_check_why(&seen) : NULL;
 }
 
 bool hash_passes_for_text(int dir_fd, const char *name)
 {
     char block[4096];
-    struct no_text seen = {0};
+    struct content_check seen = {0};
     int fd = -1;
     struct file_id id;
     size_t len = 0;
     if (linked_open(dir_fd, name, &fd, &id) != DI_OK)
         return false;
     enum di_err err = file_read(fd, 0, block, sizeof block, &len);
-    no_text_add(&seen, (struct slice){block, len});
+    content_check_add(&seen, (struct slice){block, len});
     if (err == DI_OK && id.size_bytes > len) { /* a crash leaves its zeros at the end */
         const uint64_t at = id.size_bytes > 2 * len ? id.size_bytes - len : len;
         err = file_read(fd, at, block, sizeof block, &len);
-        no_text_add(&seen, (struct slice){block, len});
+        content_check_add(&seen, (struct slice){block, len});
     }
     (void)close(fd);
-    return err == DI_OK && no_text_why(&seen) == NULL;
+    return err == DI_OK && content_check_why(&seen) == NULL;
 }

@@ -58,7 +58,7 @@ enum di_err library_part_reset(struct library_part *p)
     p->verified = false;
     p->have_bytes = 0;
     p->text.title[0] = '\0';
-    p->seen = (struct no_text){0};
+    p->seen = (struct content_check){0};
     sha256_start(&p->hash);
     return ftruncate(p->fd, 0) == 0 ? DI_OK : di_err_from_errno(errno);
 }
@@ -69,7 +69,7 @@ static void count_bytes(struct library_part *p, const char *bytes, size_t len)
     if (p->have_bytes == 0 && (len >= TITLE_HEAD_BYTES || len == p->size_bytes))
         (void)title_from_head((struct slice){bytes, len}, p->text.title);
     p->have_bytes += len;
-    no_text_add(&p->seen, (struct slice){bytes, len});
+    content_check_add(&p->seen, (struct slice){bytes, len});
     sha256_add(&p->hash, bytes, len);
 }
 
@@ -171,7 +171,7 @@ enum di_err library_part_verify(struct library_part *p)
 
 const char *library_part_why_no_text(const struct library_part *p)
 {
-    return no_text_why(&p->seen);
+    return content_check_why(&p->seen);
 }
 
 enum di_err library_part_read(const struct library_part *p, void *out)

@@ -23,7 +23,7 @@ struct library_part {
     uint64_t have_bytes;
     int fd; /* locked (flock): one owner in all processes */
     struct sha256_stream hash;
-    struct no_text seen;
+    struct content_check seen;
     int64_t date_s; /* mtime to give the complete file; 0: leave it */
     bool verified;
     bool is_open; /* counted in the library's open_parts */

@@ -47,8 +47,8 @@ static void add_cache(void *arg, const struct state_peer *peer)
                   peer->directory, di_err_text(err));
 }
 
-enum di_err rot_check_open(const char *state_root, const char *servers, const char *library,
-                           struct rot_check **out)
+enum di_err bit_rot_check_open(const char *state_root, const char *servers, const char *library,
+                               struct rot_check **out)
 {
     struct rot_check *r = calloc(1, sizeof *r);
 
@@ -61,7 +61,7 @@ enum di_err rot_check_open(const char *state_root, const char *servers, const ch
     if (err == DI_OK)
         *out = r;
     else
-        rot_check_close(r);
+        bit_rot_check_close(r);
     return err;
 }
 
@@ -92,11 +92,11 @@ static void correct(struct peer_cache *c, struct hash_row *row, const struct sha
     row->is_corrected = c->has_corrections = true;
 }
 
-bool rot_check_text(struct rot_check *r, const struct surveyed *text, struct rot *out)
+bool bit_rot_check_text(struct rot_check *r, const struct surveyed *text, struct bit_rot *out)
 {
     bool has_rotted = false;
 
-    *out = (struct rot){0};
+    *out = (struct bit_rot){0};
     for (size_t i = 0; i < r->count; i++) {
         struct peer_cache *c = &r->caches[i];
         struct hash_row *row = find_row(r, c, text->path);
@@ -117,7 +117,7 @@ bool rot_check_text(struct rot_check *r, const struct surveyed *text, struct rot
     return has_rotted;
 }
 
-void rot_check_accept(struct rot_check *r, const struct surveyed *text)
+void bit_rot_check_accept(struct rot_check *r, const struct surveyed *text)
 {
     for (size_t i = 0; i < r->count; i++) {
         struct hash_row *row = find_row(r, &r->caches[i], text->path);
@@ -142,7 +142,7 @@ static void touch_corrected(const struct rot_check *r, const struct hash_rows *r
     }
 }
 
-void rot_check_close(struct rot_check *r)
+void bit_rot_check_close(struct rot_check *r)
 {
     for (size_t i = 0; i < r->count; i++) {
         struct peer_cache *c = &r->caches[i];

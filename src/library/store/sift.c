@@ -90,8 +90,8 @@ static void on_rejected(void *arg, const struct listed_file *f, enum di_err err,
                                           .is_unconfirmed = true});
 }
 
-enum di_err library_sift(const char *dir, void (*visit)(void *arg, const struct sifted *s),
-                         void *arg)
+enum di_err library_scan_source(const char *dir, void (*visit)(void *arg, const struct sifted *s),
+                                void *arg)
 {
     struct visitor s = {dir, visit, arg};
     const struct listing_events events = {.left_out = on_left_out,

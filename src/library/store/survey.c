@@ -22,7 +22,7 @@ struct survey {
 static const char *why_from_windows(struct slice head)
 {
     const char *end = memchr(head.p, '\n', head.n);
-    if (no_text_is_utf16(head))
+    if (content_check_is_utf16(head))
         return "it was saved as UTF-16";
     return end != NULL && end > head.p && end[-1] == '\r' ? "it has CRLF line endings" : NULL;
 }
@@ -32,7 +32,7 @@ static enum di_err read_file(int dir_fd, size_t start, struct surveyed *s)
 {
     char bytes[1 << 16];
     struct sha256_stream hash;
-    struct no_text text = {0};
+    struct content_check text = {0};
     struct file_id id;
     const char *from_windows = NULL;
     int fd = -1;
@@ -44,7 +44,7 @@ static enum di_err read_file(int dir_fd, size_t start, struct surveyed *s)
         got = 0;
         err = file_read(fd, at, bytes, sizeof bytes, &got);
         sha256_add(&hash, bytes, got);
-        no_text_add(&text, (struct slice){bytes, got});
+        content_check_add(&text, (struct slice){bytes, got});
         if (got > 0)
             s->seems_cut = library_seems_cut(at + got, bytes[got - 1]);
         if (at == 0)
@@ -54,7 +54,7 @@ static enum di_err read_file(int dir_fd, size_t start, struct surveyed *s)
     if (err != DI_OK)
         return err;
     sha256_finish(&hash, &s->sha256);
-    if (s->file < SUMS_COMPANION(0) && (s->doubt = no_text_why(&text)) == NULL)
+    if (s->file < SUMS_COMPANION(0) && (s->doubt = content_check_why(&text)) == NULL)
         s->doubt = from_windows;
     return DI_OK;
 }

@@ -108,7 +108,7 @@ static void read_field(struct reply_head *h, struct slice name, struct slice val
     }
 }
 
-bool reply_read(struct reply *r, struct slice line, int64_t now_s)
+bool reply_read(struct curl_reply *r, struct slice line, int64_t now_s)
 {
     struct slice rest = line;
     if (slice_take(&rest, SLICE("=")))
@@ -139,7 +139,7 @@ static const struct cause *find_cause(const struct cause *row, uint32_t number)
     return row;
 }
 
-static struct reply_verdict by_status(const struct reply *r, const char *who, uint32_t status)
+static struct reply_verdict by_status(const struct curl_reply *r, const char *who, uint32_t status)
 {
     const struct cause *cause = find_cause(statuses, status);
     struct reply_verdict v = {.kind = cause->kind, .hint = cause->hint};
@@ -149,7 +149,7 @@ static struct reply_verdict by_status(const struct reply *r, const char *who, ui
     return v;
 }
 
-static struct reply_verdict by_error(const struct reply *r)
+static struct reply_verdict by_error(const struct curl_reply *r)
 {
     const struct cause *cause = find_cause(errors, r->error);
     struct reply_verdict v = {.kind = cause->kind, .hint = cause->hint};
@@ -159,7 +159,7 @@ static struct reply_verdict by_error(const struct reply *r)
     return v;
 }
 
-struct reply_verdict reply_judge(const struct reply *r, int64_t size_bytes)
+struct reply_verdict reply_judge(const struct curl_reply *r, int64_t size_bytes)
 {
     const struct reply_head *h = &r->head;
     if (r->status >= 400)

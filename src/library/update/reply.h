@@ -15,7 +15,7 @@
 #define HINT_OFFLINE "if you are offline, run the same command again later; "
 
 /* What curl has printed about one request. Starts as all zero. */
-struct reply {
+struct curl_reply {
     uint32_t status, proxy_status; /* HTTP status codes; 0: none came */
     uint32_t error;                /* curl's error number; 0: none */
     char complaint[200];
@@ -46,8 +46,8 @@ struct reply_verdict {
 };
 
 /* Parses a line of curl's output into r. Returns whether it was the reply's last line. */
-bool reply_read(struct reply *r, struct slice line, int64_t now_s);
+bool reply_read(struct curl_reply *r, struct slice line, int64_t now_s);
 /* Judges a reply. size_bytes: the size of the file that curl has written; -1: there is none. */
-struct reply_verdict reply_judge(const struct reply *r, int64_t size_bytes);
+struct reply_verdict reply_judge(const struct curl_reply *r, int64_t size_bytes);
 
 #endif

@@ -25,7 +25,7 @@ static int start(const char *const argv[], pid_t *pid, int *output_fd)
     return errnum;
 }
 
-enum di_err tool_start(const struct update *u, struct tool *t, const char *const argv[])
+enum di_err subprocess_start(const struct update *u, struct subprocess *t, const char *const argv[])
 {
     char hint[96];
     const int errnum = start(argv, &t->pid, &t->fd);
@@ -41,7 +41,7 @@ enum di_err tool_start(const struct update *u, struct tool *t, const char *const
     return update_fail(u, DI_NOT_FOUND, "cannot run", argv[0], "it is not installed", hint);
 }
 
-static void reap(struct tool *t)
+static void reap(struct subprocess *t)
 {
     int status = -1;
     (void)close(t->fd);
@@ -50,7 +50,7 @@ static void reap(struct tool *t)
     t->pid = 0;
 }
 
-void tool_stop(struct tool *t)
+void subprocess_stop(struct subprocess *t)
 {
     if (t->pid == 0)
         return;
@@ -60,7 +60,7 @@ void tool_stop(struct tool *t)
 }
 
 /* Passes the available output to on_line. Returns whether the program has closed its output. */
-static bool read_lines(struct tool *t)
+static bool read_lines(struct subprocess *t)
 {
     char bytes[1 << 16]; /* the capacity of a pipe */
     const ssize_t n = read(t->fd, bytes, sizeof bytes);
@@ -76,10 +76,10 @@ static bool read_lines(struct tool *t)
     return n <= 0;
 }
 
-bool tool_read(const struct update *u, struct tool *tools, size_t count)
+bool subprocess_read(const struct update *u, struct subprocess *tools, size_t count)
 {
     struct pollfd fds[1 + TOOLS_MAX] = {{.fd = u->cfg->cancel_fd, .events = POLLIN}};
-    struct tool *silent = NULL;
+    struct subprocess *silent = NULL;
     size_t running = 0;
     for (size_t i = 0; i < count; i++) {
         fds[1 + i] = (struct pollfd){tools[i].pid != 0 ? tools[i].fd : -1, POLLIN, 0};
@@ -94,7 +94,7 @@ bool tool_read(const struct update *u, struct tool *tools, size_t count)
     if (fds[0].revents != 0 || (ready < 0 && errno != EINTR))
         return false;
     if (ready == 0 && silent != NULL)
-        tool_stop(silent);
+        subprocess_stop(silent);
     for (size_t i = 0; i < count; i++)
         if (fds[1 + i].revents != 0 && read_lines(&tools[i]))
             reap(&tools[i]);

@@ -9,7 +9,7 @@
 #define TOOLS_MAX 4 /* programs that run at the same time */
 
 /* Begin with all zero, and set on_line and arg. */
-struct tool {
+struct subprocess {
     void (*on_line)(void *arg, struct slice line);
     void *arg;
     int timeout_ms; /* the program is stopped unless it prints within this time; 0: never */
@@ -24,11 +24,11 @@ struct tool {
 };
 
 /* Starts a program. If that fails, describes why in u->result and returns DI_NOT_FOUND. */
-enum di_err tool_start(const struct update *u, struct tool *t, const char *const argv[])
+enum di_err subprocess_start(const struct update *u, struct subprocess *t, const char *const argv[])
     DI_MUST_CHECK;
 /* Waits until a program says something or ends. false: none runs, or the update is cancelled. */
-bool tool_read(const struct update *u, struct tool *tools, size_t count);
+bool subprocess_read(const struct update *u, struct subprocess *tools, size_t count);
 /* Ends the program if it runs. */
-void tool_stop(struct tool *t);
+void subprocess_stop(struct subprocess *t);
 
 #endif

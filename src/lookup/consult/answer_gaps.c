@@ -11,76 +11,76 @@
 #define MISSING "results may be incomplete: "
 #define SILENT_NAMED_MAX 3
 
-void consult_begin(struct consult *c, struct consult_gaps *gaps)
+void lookup_begin(struct lookup *c, struct lookup_gaps *gaps)
 {
     c->lacks = &gaps->lacks;
 }
 
-void consult_name(struct consult_named *to, uint32_t rfc)
+void lookup_name(struct lookup_named *to, uint32_t rfc)
 {
-    for (size_t i = 0; i < to->count && i < CONSULT_NAMED_MAX; i++)
+    for (size_t i = 0; i < to->count && i < LOOKUP_NAMED_MAX; i++)
         if (to->first[i] == rfc)
             return;
-    if (to->count < CONSULT_NAMED_MAX)
+    if (to->count < LOOKUP_NAMED_MAX)
         to->first[to->count] = rfc;
     to->count++;
 }
 
-void consult_note_standing(struct consult *c, enum rfc_standing standing, bool has_index)
+void lookup_note_standing(struct lookup *c, enum rfc_standing standing, bool has_index)
 {
     c->lacks->tells_standing = true;
     c->lacks->lacks_standing |= !has_index && standing != RFC_STANDING_OBSOLETE;
 }
 
 /* Drops the sentence if the list is full. Callers add the most important sentences first. */
-void consult_say(struct consult_gaps *g, const char *fmt, ...)
+void lookup_say(struct lookup_gaps *g, const char *fmt, ...)
 {
     va_list values;
     va_start(values, fmt);
-    if (g->count < CONSULT_GAPS_MAX)
-        (void)vsnprintf(g->sentences[g->count++], CONSULT_SENTENCE_SIZE, fmt, values);
+    if (g->count < LOOKUP_GAPS_MAX)
+        (void)vsnprintf(g->sentences[g->count++], LOOKUP_SENTENCE_SIZE, fmt, values);
     va_end(values);
 }
 
-static void say_count(struct consult_gaps *g, size_t count, const char *one, const char *several)
+static void say_count(struct lookup_gaps *g, size_t count, const char *one, const char *several)
 {
     if (count > 0)
-        consult_say(g, MISSING "%zu %s", count, count == 1 ? one : several);
+        lookup_say(g, MISSING "%zu %s", count, count == 1 ? one : several);
 }
 
 /* Says "RFC 7 ONE" or "RFCs 7, 8, 9 and 2 more SEVERAL". */
-static void say_rfcs(struct consult_gaps *g, const char *before, const struct consult_named *rfcs,
+static void say_rfcs(struct lookup_gaps *g, const char *before, const struct lookup_named *rfcs,
                      const char *one, const char *several)
 {
     struct buf names;
     if (rfcs->count == 0)
         return;
-    buf_init(&names, CONSULT_SENTENCE_SIZE);
-    for (size_t i = 0; i < rfcs->count && i < CONSULT_NAMED_MAX; i++)
+    buf_init(&names, LOOKUP_SENTENCE_SIZE);
+    for (size_t i = 0; i < rfcs->count && i < LOOKUP_NAMED_MAX; i++)
         buf_printf(&names, "%s%u", i > 0 ? ", " : "", rfcs->first[i]);
-    if (rfcs->count > CONSULT_NAMED_MAX)
-        buf_printf(&names, " and %zu more", rfcs->count - CONSULT_NAMED_MAX);
+    if (rfcs->count > LOOKUP_NAMED_MAX)
+        buf_printf(&names, " and %zu more", rfcs->count - LOOKUP_NAMED_MAX);
     const char *noun = rfcs->count == 1 ? "RFC" : "RFCs";
     const char *predicate = rfcs->count == 1 ? one : several;
-    consult_say(g, "%s%s %.*s %s", before, noun, (int)names.len, buf_bytes(&names), predicate);
+    lookup_say(g, "%s%s %.*s %s", before, noun, (int)names.len, buf_bytes(&names), predicate);
     buf_fini(&names);
 }
 
-static struct consult_named name_all(const struct number_set *rfcs)
+static struct lookup_named name_all(const struct number_set *rfcs)
 {
-    struct consult_named named = {0};
+    struct lookup_named named = {0};
     for (size_t i = 0; i < rfcs->count; i++)
-        consult_name(&named, rfcs->at[i]);
+        lookup_name(&named, rfcs->at[i]);
     return named;
 }
 
-static void say_silent_peers(const struct others *o, struct consult_gaps *g)
+static void say_silent_peers(const struct remote_peers *o, struct lookup_gaps *g)
 {
     size_t silent = 0;
     bool needs_tunnel = false;
     struct buf names;
-    buf_init(&names, CONSULT_SENTENCE_SIZE);
-    for (const struct other *p = o->at; p < o->at + o->count; p++) {
+    buf_init(&names, LOOKUP_SENTENCE_SIZE);
+    for (const struct remote_peer *p = o->at; p < o->at + o->count; p++) {
         char name[ADDR_TEXT_SIZE];
         addr_format(&p->addr, name);
         if (p->state == OTHER_SILENT && ++silent <= SILENT_NAMED_MAX)
@@ -92,17 +92,17 @@ static void say_silent_peers(const struct others *o, struct consult_gaps *g)
         const char *plural = silent == 1 ? "" : "s";
         const char *more = silent > SILENT_NAMED_MAX ? " and others" : "";
         const char *hint = needs_tunnel ? "; " DI_TUNNEL_HINT : "";
-        consult_say(g, MISSING "%zu peer%s did not respond in time: %.*s%s%s", silent, plural,
-                    (int)names.len, buf_bytes(&names), more, hint);
+        lookup_say(g, MISSING "%zu peer%s did not respond in time: %.*s%s%s", silent, plural,
+                   (int)names.len, buf_bytes(&names), more, hint);
     }
     buf_fini(&names);
 }
 
-static void say_peers(const struct consult *c, struct consult_gaps *g)
+static void say_peers(const struct lookup *c, struct lookup_gaps *g)
 {
-    const struct others *o = c->others;
+    const struct remote_peers *o = c->others;
     size_t busy = 0, unasked = 0, indexing = 0;
-    for (const struct other *p = o->at; p < o->at + o->count; p++) {
+    for (const struct remote_peer *p = o->at; p < o->at + o->count; p++) {
         if (p->state == OTHER_BUSY || p->was_busy)
             busy++;
         if (p->state == OTHER_NO_TUNNEL)
@@ -122,57 +122,57 @@ static void say_peers(const struct consult *c, struct consult_gaps *g)
     say_count(g, g->lacks.starting, "peer is still scanning its library",
               "peers are still scanning their libraries");
     if (g->lacks.has_asked_few)
-        consult_say(g, MISSING "only %d of %zu peers were queried", CROWD_PEERS_MAX, c->peer_count);
+        lookup_say(g, MISSING "only %d of %zu peers were queried", CROWD_PEERS_MAX, c->peer_count);
 }
 
 static void say_unread(void *gaps, const struct number_set *rfcs, const char *why)
 {
-    const struct consult_named named = name_all(rfcs);
-    char predicate[CONSULT_SENTENCE_SIZE];
+    const struct lookup_named named = name_all(rfcs);
+    char predicate[LOOKUP_SENTENCE_SIZE];
     (void)snprintf(predicate, sizeof predicate, "could not be read: %s", why);
     say_rfcs(gaps, MISSING, &named, predicate, predicate);
 }
 
-static void say_index(const struct consult_library *l, struct consult_gaps *g)
+static void say_index(const struct lookup_library *l, struct lookup_gaps *g)
 {
     struct fulltext *f = l->from.fulltext;
     const size_t cut = g->lacks.has_searched ? fulltext_cut(f) : 0;
     if (!fulltext_each_unread(f, say_unread, g))
         say_count(g, fulltext_unread(f), "RFC could not be read", "RFCs could not be read");
     if (cut > 0)
-        consult_say(g, MISSING "%zu very long RFC%s truncated to %zu MiB for searching", cut,
-                    cut == 1 ? " was" : "s were", FULLTEXT_TEXT_MAX >> 20);
+        lookup_say(g, MISSING "%zu very long RFC%s truncated to %zu MiB for searching", cut,
+                   cut == 1 ? " was" : "s were", FULLTEXT_TEXT_MAX >> 20);
 }
 
-static void say_list(struct cards *cards, enum cards_part part, struct consult_gaps *g)
+static void say_list(struct cards *cards, enum cards_part part, struct lookup_gaps *g)
 {
     const char *trouble = cards_trouble(cards, part);
     const char *before = part == CARDS_INDEX ? "in rfc-index.txt, " : "in errata.json, ";
     struct number_set damaged = {0};
     if (trouble != NULL)
-        consult_say(g, "%s", trouble);
+        lookup_say(g, "%s", trouble);
     cards_damaged(cards, part, &damaged);
-    const struct consult_named named = name_all(&damaged);
+    const struct lookup_named named = name_all(&damaged);
     say_rfcs(g, before, &named, "has a damaged entry, which was skipped",
              "have damaged entries, which were skipped");
     number_set_fini(&damaged);
 }
 
-static void say_cards(const struct consult_library *l, struct consult_gaps *g)
+static void say_cards(const struct lookup_library *l, struct lookup_gaps *g)
 {
     if (cards_are_stale(l->from.cards))
-        consult_say(g, MISSING "new titles or errata are still being loaded");
+        lookup_say(g, MISSING "new titles or errata are still being loaded");
     for (enum cards_part part = CARDS_INDEX; part <= CARDS_ERRATA; part++)
         if (l->parts & part)
             say_list(l->from.cards, part, g);
 }
 
-static const char *why_not_kept(const struct consult_library *l, enum di_err err)
+static const char *why_not_kept(const struct lookup_library *l, enum di_err err)
 {
     return l->place.state == NULL ? "the directory is not available" : state_why_not_kept(err);
 }
 
-static void say_library(const struct consult_library *l, struct consult_gaps *g)
+static void say_library(const struct lookup_library *l, struct lookup_gaps *g)
 {
     g->has_index |= l->from.fulltext != NULL;
     g->is_indexing |= l->from.is_partial;
@@ -181,17 +181,17 @@ static void say_library(const struct consult_library *l, struct consult_gaps *g)
     if (l->from.cards != NULL)
         say_cards(l, g);
     if (l->index_err != DI_OK)
-        consult_say(g, MISSING "cannot store the search index in the state directory: %s",
-                    why_not_kept(l, l->index_err));
+        lookup_say(g, MISSING "cannot store the search index in the state directory: %s",
+                   why_not_kept(l, l->index_err));
     else if (l->cards_err != DI_OK)
-        consult_say(g, "cannot store titles and errata in the state directory: %s",
-                    why_not_kept(l, l->cards_err));
+        lookup_say(g, "cannot store titles and errata in the state directory: %s",
+                   why_not_kept(l, l->cards_err));
 }
 
 /* Does a full-text index lack texts while it is read-only, and no other process writes it? */
-static bool is_stuck(const struct consult *c)
+static bool is_stuck(const struct lookup *c)
 {
-    for (const struct consult_library *l = c->libraries; l < c->libraries + CONSULT_LIBRARIES; l++)
+    for (const struct lookup_library *l = c->libraries; l < c->libraries + LOOKUP_LIBRARIES; l++)
         if (l->from.is_partial && fulltext_is_read_only(l->from.fulltext) &&
             !fulltext_is_written(l->from.fulltext))
             return true;
@@ -199,11 +199,10 @@ static bool is_stuck(const struct consult *c)
 }
 
 /* Returns the date of the newest local rfc-index.txt, or else of the peers' newest; 0: not known. */
-static int64_t index_date_s(const struct consult *c, const struct consult_lacks *lacks)
+static int64_t index_date_s(const struct lookup *c, const struct lookup_gap_flags *lacks)
 {
     int64_t own_s = 0, told_s = lacks->told_date_s;
-    for (const struct consult_library *l = c->libraries; l < c->libraries + CONSULT_LIBRARIES;
-         l++) {
+    for (const struct lookup_library *l = c->libraries; l < c->libraries + LOOKUP_LIBRARIES; l++) {
         if (l->from.cards != NULL)
             own_s = DI_MAX(own_s, cards_index_date_s(l->from.cards));
     }
@@ -213,25 +212,25 @@ static int64_t index_date_s(const struct consult *c, const struct consult_lacks 
     return own_s != 0 ? own_s : told_s;
 }
 
-enum di_err consult_end(struct consult *c, struct consult_gaps *g, enum di_err err)
+enum di_err lookup_end(struct lookup *c, struct lookup_gaps *g, enum di_err err)
 {
-    const struct consult_lacks lacks = g->lacks;
+    const struct lookup_gap_flags lacks = g->lacks;
     char limit[48];
     c->lacks = &c->unsaid;
-    *g = (struct consult_gaps){.is_unchecked = lacks.has_loose_facts || lacks.unlisted != 0,
-                               .lacks_later = lacks.uncompared.count > 0,
-                               .lacks_standing = lacks.lacks_standing,
-                               .has_texts = c->has_texts,
-                               .has_asked_peers = c->others != NULL,
-                               .is_early = lacks.lacks_index && !is_stuck(c),
-                               .lacks = lacks};
+    *g = (struct lookup_gaps){.is_unchecked = lacks.has_loose_facts || lacks.unlisted != 0,
+                              .lacks_later = lacks.uncompared.count > 0,
+                              .lacks_standing = lacks.lacks_standing,
+                              .has_texts = c->has_texts,
+                              .has_asked_peers = c->others != NULL,
+                              .is_early = lacks.lacks_index && !is_stuck(c),
+                              .lacks = lacks};
     if (lacks.unlisted != 0)
-        consult_say(g,
-                    "the text of RFC %u could not be verified because it is not in the signed list",
-                    lacks.unlisted);
+        lookup_say(g,
+                   "the text of RFC %u could not be verified because it is not in the signed list",
+                   lacks.unlisted);
     if (lacks.has_loose_facts)
-        consult_say(g, "some metadata (titles, statuses, successors or errata) could not be "
-                       "verified because it is not covered by the signed list");
+        lookup_say(g, "some metadata (titles, statuses, successors or errata) could not be "
+                      "verified because it is not covered by the signed list");
     say_rfcs(g, "", &lacks.differing,
              "in this library is not shown because its hash does not match the signed list",
              "in this library are not shown because their hashes do not match the signed list");
@@ -241,30 +240,29 @@ enum di_err consult_end(struct consult *c, struct consult_gaps *g, enum di_err e
              "is not available, so its sections could not be compared",
              "are not available, so their sections could not be compared");
     if (lacks.lacks_authors)
-        consult_say(
+        lookup_say(
             g,
             "without rfc-index.txt, author information is available only for RFCs in this library");
     if (lacks.undated > 0)
-        consult_say(g, "RFCs omitted because their publication year is unknown: %zu",
-                    lacks.undated);
+        lookup_say(g, "RFCs omitted because their publication year is unknown: %zu", lacks.undated);
     if (lacks.lacks_index && is_stuck(c))
-        consult_say(g, MISSING "some RFCs are missing from the search index, which is read-only");
+        lookup_say(g, MISSING "some RFCs are missing from the search index, which is read-only");
     else if (lacks.lacks_index)
-        consult_say(g, MISSING "the RFCs are still being indexed");
+        lookup_say(g, MISSING "the RFCs are still being indexed");
     if (lacks.has_kept_words)
-        consult_say(g, MISSING "some peers were not queried because the registration server is not "
-                               "responding or this machine has changed networks");
+        lookup_say(g, MISSING "some peers were not queried because the registration server is not "
+                              "responding or this machine has changed networks");
     if (c->others != NULL)
         say_peers(c, g);
     (void)snprintf(limit, sizeof limit, "had to be truncated to the first %zu MiB",
                    INFO_TEXT_MAX >> 20);
     say_rfcs(g, MISSING, &lacks.cut, limit, limit);
-    for (size_t i = 0; i < CONSULT_LIBRARIES; i++)
+    for (size_t i = 0; i < LOOKUP_LIBRARIES; i++)
         say_library(&c->libraries[i], g);
     if (lacks.tells_standing &&
         rfc_index_is_old(index_date_s(c, &lacks), clock_wall_s(), g->old_index)) {
         g->old_index_at = g->count;
-        consult_say(g, RFC_INDEX_OLD_FORMAT, g->old_index);
+        lookup_say(g, RFC_INDEX_OLD_FORMAT, g->old_index);
     }
     return c->is_cancelled ? DI_CANCELLED : err;
 }

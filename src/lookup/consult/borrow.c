@@ -26,14 +26,14 @@ static size_t list_editions(const struct wire_index_row *offers, size_t count,
                (!sha256_equal(&c->sha256, &o->sha256) || c->size_bytes != o->size_bytes))
             c++;
         candidate_add_holder(c < all + editions ? c : &other, &o->holder);
-        if (other.holders > 0 && o->size_bytes <= CONSULT_BORROW_MAX && consult_allows(o))
+        if (other.holders > 0 && o->size_bytes <= LOOKUP_BORROW_MAX && lookup_allows(o))
             editions = candidates_add(all, editions, &other);
     }
     return editions;
 }
 
 /* Each holder but the last gets half of the time that is left, so a silent one does not take all. */
-static enum di_err ask_holders(struct asker *asker, uint32_t rfc, const struct candidate *c,
+static enum di_err ask_holders(struct oneshot *asker, uint32_t rfc, const struct candidate *c,
                                int64_t deadline_us, struct borrowed *out)
 {
     size_t count = c->holders < CANDIDATE_NAMED_MAX ? c->holders : CANDIDATE_NAMED_MAX;
@@ -41,7 +41,7 @@ static enum di_err ask_holders(struct asker *asker, uint32_t rfc, const struct c
     for (size_t i = 0; i < count && err != DI_OK && err != DI_CANCELLED; i++) {
         int64_t until_us = i + 1 < count ? (clock_mono_us() + deadline_us) / 2 : deadline_us;
         struct borrowed got = {0};
-        err = asker_document(asker, &c->named[i], rfc, until_us, &got.bytes, &got.len);
+        err = oneshot_document(asker, &c->named[i], rfc, until_us, &got.bytes, &got.len);
         if (err != DI_OK)
             continue;
         if (candidate_has_text(c, (struct slice){got.bytes, got.len})) {
@@ -54,8 +54,8 @@ static enum di_err ask_holders(struct asker *asker, uint32_t rfc, const struct c
     return err;
 }
 
-enum di_err borrow_text(struct asker *asker, const struct wire_index_row *offers, size_t count,
-                        int64_t deadline_us, struct buf *out)
+enum di_err remote_text_fetch(struct oneshot *asker, const struct wire_index_row *offers,
+                              size_t count, int64_t deadline_us, struct buf *out)
 {
     struct candidate all[VERDICT_CANDIDATES_MAX];
     struct borrowed texts[VERDICT_CANDIDATES_MAX] = {0};

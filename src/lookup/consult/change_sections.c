@@ -23,11 +23,10 @@ static void add_list(const struct rfc_info *later, uint32_t old, enum rfc_change
     to->at[to->count++] = found;
 }
 
-enum di_err consult_find_changes(struct consult *c, uint32_t old, uint32_t later,
-                                 struct rfc_info *to)
+enum di_err lookup_find_changes(struct lookup *c, uint32_t old, uint32_t later, struct rfc_info *to)
 {
     struct rfc_info info = {0};
-    const enum di_err err = consult_find_info(c, later, true, &info);
+    const enum di_err err = lookup_find_info(c, later, true, &info);
     const bool is_direct = number_set_has(&info.lists[INFO_OBSOLETES], old) ||
                            number_set_has(&to->lists[INFO_OBSOLETED_BY], later);
     const size_t count = to->changes.count;
@@ -37,13 +36,13 @@ enum di_err consult_find_changes(struct consult *c, uint32_t old, uint32_t later
     return err == DI_NOT_FOUND || err == DI_BUSY ? DI_OK : err;
 }
 
-enum di_err consult_add_changes(struct consult *c, struct rfc_info *info)
+enum di_err lookup_add_changes(struct lookup *c, struct rfc_info *info)
 {
     const struct number_set *later = &info->lists[INFO_OBSOLETED_BY];
     const struct number_set *earlier = &info->lists[INFO_OBSOLETES];
     enum di_err err = DI_OK;
     for (size_t i = 0; i < later->count && i < INFO_CHANGES_MAX && err == DI_OK; i++)
-        err = consult_find_changes(c, info->card.rfc, later->at[i], info);
+        err = lookup_find_changes(c, info->card.rfc, later->at[i], info);
     for (size_t i = 0; i < earlier->count && i < RFC_RELATIVES_MAX; i++)
         add_list(info, earlier->at[i], RFC_CHANGES_FROM_VERSION, &info->changes);
     return err;

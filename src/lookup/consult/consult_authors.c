@@ -8,8 +8,8 @@
 #include "p2pdi/rfc/metadata/rfc_index_txt.h"
 
 struct author_question {
-    struct consult_round round;
-    const struct others *others;
+    struct lookup_round round;
+    const struct remote_peers *others;
     const char *name;
     struct number_set *rfcs;
     bool has_index;
@@ -29,7 +29,7 @@ static bool add_number(void *all, const struct card_brief *card)
     return true;
 }
 
-static enum di_err ask_cards(struct consult *c, void *arg)
+static enum di_err ask_cards(struct lookup *c, void *arg)
 {
     struct author_question *q = arg;
     struct cards *cards = c->at->from.cards;
@@ -43,7 +43,7 @@ static enum di_err ask_cards(struct consult *c, void *arg)
         if (cards_get(cards, all.at[i], &card))
             (void)add_if_author(q, &card);
     cards_hold(cards, false);
-    q->has_index = consult_has_index(c->at);
+    q->has_index = lookup_has_index(c->at);
     q->rfcs->failed |= all.failed;
     c->lacks->has_loose_facts |= c->is_trusting && !cards_are_signed(cards, CARDS_INDEX);
     number_set_fini(&all);
@@ -59,35 +59,35 @@ static void ask_peers(void *arg, size_t unused)
     struct author_question *q = arg;
     (void)unused;
     for (size_t i = 0; i < q->others->count && !q->has_index; i++) {
-        const struct other *p = &q->others->at[i];
+        const struct remote_peer *p = &q->others->at[i];
         struct buf file;
         buf_init(&file, (size_t)companion_max_bytes(COMPANION_INDEX));
         q->has_index = p->state != OTHER_SILENT && p->state != OTHER_UNABLE &&
-                       asker_companion(q->round.asker, &p->addr, companion_name(COMPANION_INDEX),
-                                       clock_mono_us() + timeout_of(WAIT_FILE), &file) == DI_OK;
+                       oneshot_companion(q->round.asker, &p->addr, companion_name(COMPANION_INDEX),
+                                         clock_mono_us() + timeout_of(WAIT_FILE), &file) == DI_OK;
         if (q->has_index)
             (void)rfc_index_txt_read(buf_slice(&file), clock_wall_s(), add_if_author, q);
         buf_fini(&file);
     }
 }
 
-enum di_err consult_find_author(struct consult *c, const char *name, struct number_set *out)
+enum di_err lookup_find_author(struct lookup *c, const char *name, struct number_set *out)
 {
     struct author_question q = {
         .round.asking = {.count = 1, .ask = ask_peers}, .name = name, .rfcs = out};
-    consult_turn_to_index(c, CARDS_INDEX);
-    enum di_err err = consult_ask(c, CARDS_INDEX | CARDS_TEXTS, ask_cards, &q);
-    if (err == DI_OK && !q.has_index && (q.others = consult_others(c, CONSULT_NEEDED)) != NULL) {
-        err = consult_run_round(c, &q.round);
+    lookup_turn_to_index(c, CARDS_INDEX);
+    enum di_err err = lookup_ask(c, CARDS_INDEX | CARDS_TEXTS, ask_cards, &q);
+    if (err == DI_OK && !q.has_index && (q.others = lookup_others(c, LOOKUP_NEEDED)) != NULL) {
+        err = lookup_run_round(c, &q.round);
         c->lacks->has_loose_facts |= c->is_trusting && q.has_index;
     }
     c->lacks->lacks_authors = !q.has_index;
     return err == DI_OK && out->failed ? DI_NOMEM : err;
 }
 
-enum di_err consult_author(struct consult *c, const char *name, struct number_set *out,
-                           struct consult_gaps *gaps)
+enum di_err lookup_author(struct lookup *c, const char *name, struct number_set *out,
+                          struct lookup_gaps *gaps)
 {
-    consult_begin(c, gaps);
-    return consult_end(c, gaps, consult_find_author(c, name, out));
+    lookup_begin(c, gaps);
+    return lookup_end(c, gaps, lookup_find_author(c, name, out));
 }

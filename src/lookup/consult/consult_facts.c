@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-static bool is_signed(const struct consult *c, enum cards_part part)
+static bool is_signed(const struct lookup *c, enum cards_part part)
 {
     return c->at->from.cards != NULL && cards_are_signed(c->at->from.cards, part);
 }
@@ -20,65 +20,64 @@ struct info_question {
     uint32_t rfc;
     bool reads_text;
     struct rfc_info *info;
-    struct consult_library *of_text;
+    struct lookup_library *of_text;
 };
 
 /* Reads the local text only so that the gaps record why it cannot be used. */
-static void explain_no_text(struct consult *c, uint32_t rfc)
+static void explain_no_text(struct lookup *c, uint32_t rfc)
 {
     struct buf text;
     buf_init(&text, INFO_TEXT_MAX);
-    (void)consult_read_own(c, rfc, &text);
+    (void)lookup_read_own(c, rfc, &text);
     buf_fini(&text);
 }
 
-static enum di_err ask_info(struct consult *c, void *arg)
+static enum di_err ask_info(struct lookup *c, void *arg)
 {
     const struct info_question *q = arg;
-    struct consult_library *l = c->at;
-    enum di_err err = consult_open_index(c, l);
+    struct lookup_library *l = c->at;
+    enum di_err err = lookup_open_index(c, l);
     if (err != DI_OK)
         return err;
     struct search from = l->from;
     struct rfc_card card;
     /* What peers could add to a signed card would only make it unchecked. */
-    const bool is_whole = l == &c->libraries[CONSULT_SIGNED] && !q->reads_text &&
+    const bool is_whole = l == &c->libraries[LOOKUP_SIGNED] && !q->reads_text &&
                           l->from.cards != NULL && cards_get(l->from.cards, q->rfc, &card);
-    from.others = is_whole ? NULL : consult_others(c, consult_index_need(l));
+    from.others = is_whole ? NULL : lookup_others(c, lookup_index_need(l));
     from.is_trusting = c->is_trusting;
     from.skips_text = !q->reads_text;
     from.second = q->of_text != l && q->of_text->from.cards != NULL ? &q->of_text->from : NULL;
     c->lacks->has_asked_few |= from.others != NULL && c->peer_count > CROWD_PEERS_MAX;
     rfc_info_fini(q->info);
     err = search_info(&from, q->rfc, q->info);
-    /* Without an indexer, the step CONSULT_CITERS may still build the index. */
+    /* Without an indexer, the step LOOKUP_CITERS may still build the index. */
     const bool is_early = l->indexer != NULL && from.is_partial;
     c->lacks->lacks_index |= is_early;
     if (q->info->is_cut)
-        consult_name(&c->lacks->cut, q->rfc);
+        lookup_name(&c->lacks->cut, q->rfc);
     if (q->reads_text && !q->info->has_text)
         explain_no_text(c, q->rfc);
     return err == DI_NOT_FOUND && is_early ? DI_BUSY : err;
 }
 
-enum di_err consult_find_info(struct consult *c, uint32_t rfc, bool reads_text,
-                              struct rfc_info *out)
+enum di_err lookup_find_info(struct lookup *c, uint32_t rfc, bool reads_text, struct rfc_info *out)
 {
     out->card.rfc = rfc;
     c->lacks->tells_standing = true;
-    struct consult_library *of_text = consult_turn_to_facts(c, rfc);
-    return consult_ask(c, CARDS_ALL, ask_info,
-                       &(struct info_question){rfc, reads_text, out, of_text});
+    struct lookup_library *of_text = lookup_turn_to_facts(c, rfc);
+    return lookup_ask(c, CARDS_ALL, ask_info,
+                      &(struct info_question){rfc, reads_text, out, of_text});
 }
 
 /* Asks the peers only if no library has an rfc-index.txt. */
-enum rfc_absence consult_find_absence(struct consult *c, uint32_t rfc)
+enum rfc_absence lookup_find_absence(struct lookup *c, uint32_t rfc)
 {
     struct rfc_info info = {0};
-    consult_turn_to_index(c, CARDS_INDEX);
-    if (!consult_has_index(c->at))
-        (void)!consult_find_info(c, rfc, false, &info);
-    else if (consult_ask(c, CARDS_INDEX | CARDS_TEXTS, NULL, NULL) == DI_OK &&
+    lookup_turn_to_index(c, CARDS_INDEX);
+    if (!lookup_has_index(c->at))
+        (void)!lookup_find_info(c, rfc, false, &info);
+    else if (lookup_ask(c, CARDS_INDEX | CARDS_TEXTS, NULL, NULL) == DI_OK &&
              c->at->from.cards != NULL)
         info.absence = cards_absence(c->at->from.cards, rfc);
     const enum rfc_absence absence = info.absence;
@@ -92,24 +91,24 @@ static bool copy_title(void *title, const struct card_brief *brief)
     return false;
 }
 
-bool consult_find_title(struct consult *c, uint32_t rfc, char out[RFC_TITLE_SIZE])
+bool lookup_find_title(struct lookup *c, uint32_t rfc, char out[RFC_TITLE_SIZE])
 {
     out[0] = '\0';
-    consult_turn_to_index(c, CARDS_INDEX);
-    if (c->at == &c->libraries[CONSULT_SIGNED] &&
-        consult_ask(c, CARDS_INDEX, NULL, NULL) == DI_OK && c->at->from.cards != NULL)
+    lookup_turn_to_index(c, CARDS_INDEX);
+    if (c->at == &c->libraries[LOOKUP_SIGNED] && lookup_ask(c, CARDS_INDEX, NULL, NULL) == DI_OK &&
+        c->at->from.cards != NULL)
         cards_each(c->at->from.cards, rfc, rfc, copy_title, out);
     if (out[0] == '\0')
-        (void)!consult_cards(c, &(struct number_set){.at = &rfc, .count = 1}, copy_title, out);
+        (void)!lookup_cards(c, &(struct number_set){.at = &rfc, .count = 1}, copy_title, out);
     return out[0] != '\0';
 }
 
-bool consult_title(struct consult *c, uint32_t rfc, bool asks_peers, char out[RFC_TITLE_SIZE])
+bool lookup_title(struct lookup *c, uint32_t rfc, bool asks_peers, char out[RFC_TITLE_SIZE])
 {
     struct rfc_info info = {0};
-    if (consult_find_title(c, rfc, out) || !asks_peers)
+    if (lookup_find_title(c, rfc, out) || !asks_peers)
         return out[0] != '\0';
-    (void)!consult_find_info(c, rfc, false, &info);
+    (void)!lookup_find_info(c, rfc, false, &info);
     memcpy(out, info.card.title, RFC_TITLE_SIZE);
     rfc_info_fini(&info);
     return out[0] != '\0';
@@ -175,7 +174,7 @@ struct briefs_request {
  * Does the signed list fail to vouch for some brief? Without the signed index, each card's text
  * must be hashed. That is too slow for a long list, which so counts as unchecked.
  */
-static bool are_unchecked(struct consult *c, const struct briefs *b)
+static bool are_unchecked(struct lookup *c, const struct briefs *b)
 {
     struct cards *cards = c->at->from.cards;
     if (c->is_trusting && b->count > SEARCH_LIMIT_MAX && !is_signed(c, CARDS_INDEX))
@@ -189,7 +188,7 @@ static bool are_unchecked(struct consult *c, const struct briefs *b)
     return false;
 }
 
-static enum di_err ask_briefs(struct consult *c, void *arg)
+static enum di_err ask_briefs(struct lookup *c, void *arg)
 {
     struct briefs_request *b = arg;
     briefs_fini(&b->own);
@@ -213,8 +212,8 @@ static void append_briefs_path(struct buf *out, const struct briefs_question *q)
     }
 }
 
-void consult_ask_briefs(struct consult *c, struct others *o, const struct briefs_question *q,
-                        struct briefs *to)
+void lookup_ask_briefs(struct lookup *c, struct remote_peers *o, const struct briefs_question *q,
+                       struct briefs *to)
 {
     struct briefs heard = {0};
     struct buf path;
@@ -222,9 +221,9 @@ void consult_ask_briefs(struct consult *c, struct others *o, const struct briefs
         return;
     buf_init(&path, WIRE_HEAD_MAX);
     append_briefs_path(&path, q);
-    others_ask_all(o, false, buf_slice(&path), c->cfg.stake);
+    remote_peers_ask_all(o, false, buf_slice(&path), c->cfg.stake);
     buf_fini(&path);
-    for (struct other *p = o->at; p < o->at + o->count; p++)
+    for (struct remote_peer *p = o->at; p < o->at + o->count; p++)
         if (p->state == OTHER_ANSWERED && !search_json_read_briefs(buf_slice(&p->answer), &heard))
             p->state = OTHER_SILENT;
     if (!is_signed(c, CARDS_INDEX))
@@ -239,27 +238,26 @@ void consult_ask_briefs(struct consult *c, struct others *o, const struct briefs
     briefs_fini(&heard);
 }
 
-enum di_err consult_find_briefs(struct consult *c, const struct briefs_question *q,
-                                struct briefs *to)
+enum di_err lookup_find_briefs(struct lookup *c, const struct briefs_question *q, struct briefs *to)
 {
-    consult_turn_to_index(c, CARDS_INDEX);
+    lookup_turn_to_index(c, CARDS_INDEX);
     /* A text does not name its successors. So without an index the peers are asked about each RFC. */
     const bool is_for_peers =
-        !consult_has_index(c->at) && q->rfcs != NULL && c->cfg.walk_peers != NULL;
+        !lookup_has_index(c->at) && q->rfcs != NULL && c->cfg.walk_peers != NULL;
     struct briefs_request b = {.question = q};
     struct number_set lacking = {0};
     enum di_err err = DI_OK;
     if (!is_for_peers || !c->cfg.skips_listing)
-        err = consult_ask(c, CARDS_INDEX | CARDS_TEXTS, ask_briefs, &b);
+        err = lookup_ask(c, CARDS_INDEX | CARDS_TEXTS, ask_briefs, &b);
     briefs_add_all(to, &b.own);
     for (size_t i = 0; q->rfcs != NULL && i < q->rfcs->count; i++)
         if (is_for_peers || briefs_get(&b.own, q->rfcs->at[i]).rfc == 0)
             (void)number_set_add(&lacking, q->rfcs->at[i]);
     if (err != DI_CANCELLED && lacking.count > 0)
-        consult_ask_briefs(c, consult_others(c, CONSULT_NEEDED),
-                           &(struct briefs_question){.rfcs = &lacking}, to);
+        lookup_ask_briefs(c, lookup_others(c, LOOKUP_NEEDED),
+                          &(struct briefs_question){.rfcs = &lacking}, to);
     else if (err == DI_OK && q->series != RFC_SERIES_NONE && b.own.count == 0)
-        consult_ask_briefs(c, consult_others(c, CONSULT_NEEDED), q, to);
+        lookup_ask_briefs(c, lookup_others(c, LOOKUP_NEEDED), q, to);
     to->is_unchecked |= b.own.is_unchecked;
     c->lacks->has_loose_facts |= to->is_unchecked;
     to->doubts_peers = c->is_trusting;
@@ -272,32 +270,32 @@ enum di_err consult_find_briefs(struct consult *c, const struct briefs_question 
  * Takes no years and statuses from first pages: they would add columns to the list, and break
  * scripts.
  */
-void consult_judge_list(struct consult *c, const struct number_set *rfcs, struct briefs *to)
+void lookup_judge_list(struct lookup *c, const struct number_set *rfcs, struct briefs *to)
 {
     const struct briefs_question question = {.rfcs = rfcs};
     struct briefs_request b = {.question = &question};
     c->cfg.skips_listing = false;
-    for (size_t i = 0; i <= CONSULT_SECOND && to->index_date_s == 0 && rfcs->count > 0; i++) {
+    for (size_t i = 0; i <= LOOKUP_SECOND && to->index_date_s == 0 && rfcs->count > 0; i++) {
         c->at = &c->libraries[i];
-        consult_close_files(c->at);
-        if (consult_ask(c, CARDS_INDEX | CARDS_TEXTS, ask_briefs, &b) == DI_OK &&
+        lookup_close_files(c->at);
+        if (lookup_ask(c, CARDS_INDEX | CARDS_TEXTS, ask_briefs, &b) == DI_OK &&
             !b.own.is_unchecked)
             briefs_add_standings(to, &b.own);
     }
     for (size_t i = 0; i < rfcs->count; i++)
-        consult_note_standing(c, briefs_standing(to, rfcs->at[i]), to->index_date_s != 0);
+        lookup_note_standing(c, briefs_standing(to, rfcs->at[i]), to->index_date_s != 0);
     briefs_fini(&b.own);
 }
 
-enum di_err consult_briefs(struct consult *c, const struct briefs_question *q, struct briefs *to,
-                           struct consult_gaps *gaps)
+enum di_err lookup_briefs(struct lookup *c, const struct briefs_question *q, struct briefs *to,
+                          struct lookup_gaps *gaps)
 {
-    *gaps = (struct consult_gaps){0};
-    consult_begin(c, gaps);
-    const enum di_err err = consult_find_briefs(c, q, to);
+    *gaps = (struct lookup_gaps){0};
+    lookup_begin(c, gaps);
+    const enum di_err err = lookup_find_briefs(c, q, to);
     c->lacks->tells_standing = q->series == RFC_SERIES_NONE && to->count > 0;
     c->lacks->lacks_standing = c->lacks->tells_standing && to->index_date_s == 0;
-    return consult_end(c, gaps, err);
+    return lookup_end(c, gaps, err);
 }
 
 /* ---- notes ----------------------------------------------------------------------------------- */
@@ -308,7 +306,7 @@ struct notes_request {
     bool is_unchecked;
 };
 
-static enum di_err ask_notes(struct consult *c, void *arg)
+static enum di_err ask_notes(struct lookup *c, void *arg)
 {
     struct notes_request *n = arg;
     struct rfc_notes *out = n->notes;
@@ -335,7 +333,7 @@ static enum di_err ask_notes(struct consult *c, void *arg)
 }
 
 /* Adds to `own` what it lacks from the peers' notes. Returns whether anything was added. */
-static bool merge_notes(const struct consult *c, struct rfc_notes *own,
+static bool merge_notes(const struct lookup *c, struct rfc_notes *own,
                         const struct rfc_notes *heard)
 {
     const struct rfc_notes before = *own;
@@ -360,24 +358,24 @@ static bool merge_notes(const struct consult *c, struct rfc_notes *own,
            own->errata_count != before.errata_count;
 }
 
-enum di_err consult_find_notes(struct consult *c, uint32_t rfc, bool is_patient,
-                               struct rfc_notes *out)
+enum di_err lookup_find_notes(struct lookup *c, uint32_t rfc, bool is_patient,
+                              struct rfc_notes *out)
 {
     struct notes_request n = {.rfc = rfc, .notes = out};
     struct rfc_notes heard = {0};
     char path[32];
-    (void)consult_turn_to_facts(c, rfc);
-    const enum di_err err = consult_ask(c, CARDS_ALL, ask_notes, &n);
+    (void)lookup_turn_to_facts(c, rfc);
+    const enum di_err err = lookup_ask(c, CARDS_ALL, ask_notes, &n);
     c->lacks->has_loose_facts |= n.is_unchecked;
     if ((out->has_index && out->has_errata) || err == DI_CANCELLED)
         return err;
-    struct others *o = consult_others(c, CONSULT_MAY_ADD);
+    struct remote_peers *o = lookup_others(c, LOOKUP_MAY_ADD);
     if (o == NULL)
         return err;
     (void)snprintf(path, sizeof path, "/notes/%u.json", rfc);
     /* A peer that has just started needs seconds to read errata.json. */
-    others_ask_all(o, true, slice_of(path), is_patient ? STAKE_VERDICT : c->cfg.stake);
-    for (struct other *p = o->at; p < o->at + o->count; p++) {
+    remote_peers_ask_all(o, true, slice_of(path), is_patient ? URGENCY_VERDICT : c->cfg.stake);
+    for (struct remote_peer *p = o->at; p < o->at + o->count; p++) {
         if (p->state == OTHER_ANSWERED &&
             !search_json_read_notes(buf_slice(&p->answer), rfc, &heard))
             p->state = OTHER_SILENT;

@@ -42,7 +42,7 @@ static void note_text(void *arg, uint32_t rfc, const char *name)
  * Adds a library's documents. If there are peers, it is read only if it has a text that no peer
  * offers.
  */
-static enum di_err add_library(struct own_offers *own, const struct consult_library *l)
+static enum di_err add_library(struct own_offers *own, const struct lookup_library *l)
 {
     const struct survey *s = own->survey;
     struct lack_question q = {s, s->consult->peer_count == 0};
@@ -53,7 +53,7 @@ static enum di_err add_library(struct own_offers *own, const struct consult_libr
         return DI_OK;
     if (!q.has_more)
         (void)!library_texts(l->place.library, note_text, NULL, &q);
-    return q.has_more ? consult_list_own(s->consult, l, on_own, own) : DI_OK;
+    return q.has_more ? lookup_list_own(s->consult, l, on_own, own) : DI_OK;
 }
 
 /* ---- the answer ------------------------------------------------------------------------------ */
@@ -62,10 +62,10 @@ static enum di_err add_library(struct own_offers *own, const struct consult_libr
  * Visits the matching offers. With --trust, local titles replace the peers' titles. Returns whether
  * some title is unchecked.
  */
-static bool visit_offers(struct survey *s, const struct offers *o, struct consult_holders *h,
+static bool visit_offers(struct survey *s, const struct offers *o, struct lookup_holders *h,
                          const struct number_set *of_author, struct number_set *visited)
 {
-    struct consult *c = s->consult;
+    struct lookup *c = s->consult;
     bool has_loose_title = false;
     if (o->count > 0 && !s->lacks_memory)
         s->lacks_memory = !h->begin(h->arg, o->holders, o->holder_count);
@@ -79,7 +79,7 @@ static bool visit_offers(struct survey *s, const struct offers *o, struct consul
         if ((h->author != NULL && !number_set_has(of_author, e.rfc)) ||
             briefs_get(&h->briefs, e.rfc).year < h->since)
             continue;
-        const bool is_known = c->is_trusting && consult_find_title(c, e.rfc, title);
+        const bool is_known = c->is_trusting && lookup_find_title(c, e.rfc, title);
         if (is_known)
             e.title = title;
         if (h->pattern.n > 0 && !pattern_fits(h->pattern, e.rfc, e.title))
@@ -94,7 +94,7 @@ static bool visit_offers(struct survey *s, const struct offers *o, struct consul
 }
 
 /* --since needs the years before the offers are visited. */
-static enum di_err find_years(struct survey *s, struct consult_holders *h)
+static enum di_err find_years(struct survey *s, struct lookup_holders *h)
 {
     struct number_set rfcs = {0};
     enum di_err err = DI_OK;
@@ -102,7 +102,7 @@ static enum di_err find_years(struct survey *s, struct consult_holders *h)
         for (size_t i = 0; i < o->count; i++)
             (void)number_set_add(&rfcs, o->at[i].rfc);
     if (rfcs.count > 0)
-        err = consult_find_briefs(s->consult, &(struct briefs_question){.rfcs = &rfcs}, &h->briefs);
+        err = lookup_find_briefs(s->consult, &(struct briefs_question){.rfcs = &rfcs}, &h->briefs);
     for (size_t i = 0; i < rfcs.count; i++)
         if (briefs_get(&h->briefs, rfcs.at[i]).year == 0)
             s->consult->lacks->undated++;
@@ -111,7 +111,7 @@ static enum di_err find_years(struct survey *s, struct consult_holders *h)
     return err;
 }
 
-enum di_err consult_holders(struct consult *c, struct consult_holders *h)
+enum di_err lookup_holders(struct lookup *c, struct lookup_holders *h)
 {
     struct survey s = {.consult = c, .question = h};
     struct own_offers own = {.survey = &s};
@@ -121,14 +121,14 @@ enum di_err consult_holders(struct consult *c, struct consult_holders *h)
     /* If no rfc-index.txt has an RFC, only its first page tells the authors and the year. */
     if (h->author != NULL || h->since != 0)
         c->cfg.skips_listing = false;
-    consult_begin(c, &h->gaps);
+    lookup_begin(c, &h->gaps);
     enum di_err err = survey_run(&s);
     if (err == DI_OK && (own.offers = survey_new_offers(&s)) == NULL)
         err = DI_NOMEM;
-    for (enum consult_which which = CONSULT_FIRST; which <= CONSULT_SECOND && err == DI_OK; which++)
+    for (enum lookup_which which = LOOKUP_FIRST; which <= LOOKUP_SECOND && err == DI_OK; which++)
         err = add_library(&own, &c->libraries[which]);
     if (err == DI_OK && h->author != NULL)
-        err = consult_find_author(c, h->author, &of_author);
+        err = lookup_find_author(c, h->author, &of_author);
     if (err == DI_OK && h->since != 0)
         err = find_years(&s, h);
     c->cfg.skips_listing = skips_listing;
@@ -137,13 +137,12 @@ enum di_err consult_holders(struct consult *c, struct consult_holders *h)
         offers_clear(o); /* the caller has copies */
     }
     if (rfcs.count > 0 && h->since == 0) /* a failure only leaves out years and statuses */
-        (void)!consult_find_briefs(c, &(struct briefs_question){.rfcs = &rfcs}, &h->briefs);
-    consult_judge_list(c, &rfcs, &h->briefs);
-    err = consult_end(c, &h->gaps, s.lacks_memory ? DI_NOMEM : err);
+        (void)!lookup_find_briefs(c, &(struct briefs_question){.rfcs = &rfcs}, &h->briefs);
+    lookup_judge_list(c, &rfcs, &h->briefs);
+    err = lookup_end(c, &h->gaps, s.lacks_memory ? DI_NOMEM : err);
     if (has_loose_title && !h->briefs.is_unchecked)
-        consult_say(
-            &h->gaps,
-            "some titles could not be verified because the signed list does not cover them");
+        lookup_say(&h->gaps,
+                   "some titles could not be verified because the signed list does not cover them");
     h->briefs.is_unchecked |= has_loose_title;
     h->has_own = own.has_any;
     survey_name_silent(&s, h);

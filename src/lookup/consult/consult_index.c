@@ -14,7 +14,7 @@
 #define FEW_TEXTS 300 /* indexing so many takes about a second */
 
 /* A question goes on without an index that cannot be kept, as on a full disk. */
-static enum di_err go_on_without_index(struct consult_library *l, enum di_err err)
+static enum di_err go_on_without_index(struct lookup_library *l, enum di_err err)
 {
     if (err == DI_OK || err == DI_CORRUPT || err == DI_CANCELLED || err == DI_NOMEM)
         return err;
@@ -27,24 +27,24 @@ static enum di_err go_on_without_index(struct consult_library *l, enum di_err er
 
 static void on_progress(void *arg, size_t done, size_t total, uint64_t bytes)
 {
-    struct consult *c = arg;
+    struct lookup *c = arg;
     /* The wait for another writer is over. With many texts, cfg.progress informs the user. */
     if (done == 0)
-        consult_step(c, total < FEW_TEXTS ? "indexing new RFCs" : NULL);
+        lookup_step(c, total < FEW_TEXTS ? "indexing new RFCs" : NULL);
     if (c->cfg.progress != NULL)
         c->cfg.progress(c->cfg.arg, done, total, bytes);
 }
 
-enum di_err consult_build_index(struct consult *c, struct consult_library *l)
+enum di_err lookup_build_index(struct lookup *c, struct lookup_library *l)
 {
-    consult_step(c, "waiting for another process or thread to finish indexing this library");
+    lookup_step(c, "waiting for another process or thread to finish indexing this library");
     const enum di_err err = fulltext_update(
         l->from.fulltext, &(struct fulltext_work){.progress = on_progress, .arg = c});
     l->from.is_partial = false;
     return go_on_without_index(l, err);
 }
 
-enum di_err consult_open_index(struct consult *c, struct consult_library *l)
+enum di_err lookup_open_index(struct lookup *c, struct lookup_library *l)
 {
     struct search *from = &l->from;
     if (l->has_tried_index || from->cards == NULL ||
@@ -66,34 +66,34 @@ enum di_err consult_open_index(struct consult *c, struct consult_library *l)
         from->is_partial = l->pending.count > 0;
         if (l->pending.count < FEW_TEXTS && !fulltext_is_read_only(from->fulltext) &&
             fulltext_take_over(from->fulltext, from->is_partial ? timeout_of(WAIT_PROMPT) : 0))
-            err = consult_build_index(c, l);
+            err = lookup_build_index(c, l);
     }
     return err;
 }
 
-enum consult_need consult_index_need(const struct consult_library *l)
+enum lookup_need lookup_index_need(const struct lookup_library *l)
 {
     if (l->from.fulltext == NULL)
-        return CONSULT_NEEDED;
-    return l->from.is_partial ? CONSULT_WOULD_HELP : CONSULT_MAY_ADD;
+        return LOOKUP_NEEDED;
+    return l->from.is_partial ? LOOKUP_WOULD_HELP : LOOKUP_MAY_ADD;
 }
 
 /* Have the peers that were just asked answered for all texts that the index lacks? */
-static bool peers_fill_in(struct consult_library *l, const struct others *asked)
+static bool peers_fill_in(struct lookup_library *l, const struct remote_peers *asked)
 {
     if (asked == NULL)
         return false;
     if (l->pending.count == 0) /* with an indexer the pending texts are unknown, so assume all */
         cards_texts(l->from.cards, &l->pending);
-    return l->pending.count > 0 && others_cover(asked, &l->pending);
+    return l->pending.count > 0 && remote_peers_cover(asked, &l->pending);
 }
 
-bool consult_lacks_index(struct consult_library *l, const struct others *asked)
+bool lookup_lacks_index(struct lookup_library *l, const struct remote_peers *asked)
 {
     return l->from.is_partial && !peers_fill_in(l, asked);
 }
 
-bool consult_may_build(const struct consult *c, const struct consult_library *l, bool has_answer)
+bool lookup_may_build(const struct lookup *c, const struct lookup_library *l, bool has_answer)
 {
     return c->cfg.may_index && c->cfg.indexer == NULL && !fulltext_is_read_only(l->from.fulltext) &&
            !(has_answer && fulltext_is_written(l->from.fulltext));

@@ -8,43 +8,43 @@
 
 /* ---- choosing -------------------------------------------------------------------------------- */
 
-bool consult_has_index(const struct consult_library *l)
+bool lookup_has_index(const struct lookup_library *l)
 {
     return l->place.library != NULL && cards_have_index(l->place.library);
 }
 
-void consult_turn_to_index(struct consult *c, unsigned parts)
+void lookup_turn_to_index(struct lookup *c, unsigned parts)
 {
-    struct consult_library *all = c->libraries;
-    c->at = &all[CONSULT_FIRST];
-    if ((all[CONSULT_SECOND].place.library == NULL && all[CONSULT_SIGNED].place.library == NULL) ||
-        consult_has_index(c->at))
+    struct lookup_library *all = c->libraries;
+    c->at = &all[LOOKUP_FIRST];
+    if ((all[LOOKUP_SECOND].place.library == NULL && all[LOOKUP_SIGNED].place.library == NULL) ||
+        lookup_has_index(c->at))
         return;
-    /* The caller's own consult_ask reports a failure. */
-    (void)!consult_ask(c, parts | CARDS_TEXTS, NULL, NULL);
-    if (consult_has_index(&all[CONSULT_SECOND]))
-        c->at = &all[CONSULT_SECOND];
-    else if (consult_fetch_signed(c, parts))
-        c->at = &all[CONSULT_SIGNED];
+    /* The caller's own lookup_ask reports a failure. */
+    (void)!lookup_ask(c, parts | CARDS_TEXTS, NULL, NULL);
+    if (lookup_has_index(&all[LOOKUP_SECOND]))
+        c->at = &all[LOOKUP_SECOND];
+    else if (lookup_fetch_signed(c, parts))
+        c->at = &all[LOOKUP_SIGNED];
 }
 
-static struct cards *open_all(struct consult *c, struct consult_library *l)
+static struct cards *open_all(struct lookup *c, struct lookup_library *l)
 {
     c->at = l;
-    return consult_ask(c, CARDS_ALL, NULL, NULL) == DI_OK ? l->from.cards : NULL;
+    return lookup_ask(c, CARDS_ALL, NULL, NULL) == DI_OK ? l->from.cards : NULL;
 }
 
 /* Prefers the library with rfc-index.txt, unless the RFC is newer than that index. */
-struct consult_library *consult_turn_to_facts(struct consult *c, uint32_t rfc)
+struct lookup_library *lookup_turn_to_facts(struct lookup *c, uint32_t rfc)
 {
-    struct consult_library *of_text = NULL;
+    struct lookup_library *of_text = NULL;
     struct rfc_card card;
-    for (enum consult_which which = CONSULT_FIRST; which <= CONSULT_SECOND && of_text == NULL;
+    for (enum lookup_which which = LOOKUP_FIRST; which <= LOOKUP_SECOND && of_text == NULL;
          which++) {
         struct cards *cards = open_all(c, &c->libraries[which]);
         of_text = cards != NULL && cards_has_text(cards, rfc) ? c->at : NULL;
     }
-    consult_turn_to_index(c, CARDS_ALL);
+    lookup_turn_to_index(c, CARDS_ALL);
     if (of_text == NULL || of_text == c->at)
         return c->at;
     struct cards *of_index = open_all(c, c->at);
@@ -59,7 +59,7 @@ struct consult_library *consult_turn_to_facts(struct consult *c, uint32_t rfc)
 
 struct cards_question {
     const struct number_set *rfcs;
-    consult_card_fn *visit;
+    lookup_card_fn *visit;
     void *arg;
     uint32_t next; /* the RFC at which to resume if damaged cards make the question start again */
     bool has_card, is_over;
@@ -75,12 +75,12 @@ static bool pass_card(void *arg, const struct card_brief *card)
 }
 
 /* Visits the cards of c->at, and takes each missing card from the other library. */
-static enum di_err ask_cards(struct consult *c, void *arg)
+static enum di_err ask_cards(struct lookup *c, void *arg)
 {
     struct cards_question *q = arg;
-    struct consult_library *other =
-        &c->libraries[c->at == c->libraries ? CONSULT_SECOND : CONSULT_FIRST];
-    const enum di_err err = consult_open_cards(c, other, CARDS_INDEX | CARDS_TEXTS);
+    struct lookup_library *other =
+        &c->libraries[c->at == c->libraries ? LOOKUP_SECOND : LOOKUP_FIRST];
+    const enum di_err err = lookup_open_cards(c, other, CARDS_INDEX | CARDS_TEXTS);
     struct cards *both[] = {c->at->from.cards, other->from.cards};
     struct number_set texts = {0};
     const struct number_set *rfcs = q->rfcs != NULL ? q->rfcs : &texts;
@@ -101,26 +101,26 @@ static enum di_err ask_cards(struct consult *c, void *arg)
     return err;
 }
 
-enum di_err consult_cards(struct consult *c, const struct number_set *rfcs, consult_card_fn *visit,
-                          void *arg)
+enum di_err lookup_cards(struct lookup *c, const struct number_set *rfcs, lookup_card_fn *visit,
+                         void *arg)
 {
-    struct consult_library *second = &c->libraries[CONSULT_SECOND];
+    struct lookup_library *second = &c->libraries[LOOKUP_SECOND];
     c->at = c->libraries;
-    if (second->place.library != NULL && !consult_has_index(c->at))
+    if (second->place.library != NULL && !lookup_has_index(c->at))
         c->at = second;
-    return consult_ask(c, CARDS_INDEX | CARDS_TEXTS, ask_cards,
-                       &(struct cards_question){.rfcs = rfcs, .visit = visit, .arg = arg});
+    return lookup_ask(c, CARDS_INDEX | CARDS_TEXTS, ask_cards,
+                      &(struct cards_question){.rfcs = rfcs, .visit = visit, .arg = arg});
 }
 
 /* ---- the first library ----------------------------------------------------------------------- */
 
 struct stock_question {
     bool prepares;
-    struct consult_stock *stock;
+    struct lookup_inventory *stock;
 };
 
-/* Unlike consult_open_index, it indexes nothing. */
-static enum di_err open_index(struct consult_library *l)
+/* Unlike lookup_open_index, it indexes nothing. */
+static enum di_err open_index(struct lookup_library *l)
 {
     if (l->from.fulltext != NULL)
         return DI_OK;
@@ -128,11 +128,11 @@ static enum di_err open_index(struct consult_library *l)
     return l->place.state == NULL ? DI_INVALID : fulltext_open(l->from.cards, &l->from.fulltext);
 }
 
-static enum di_err ask_stock(struct consult *c, void *arg)
+static enum di_err ask_stock(struct lookup *c, void *arg)
 {
     const struct stock_question *q = arg;
     const struct fulltext_work work = {.progress = c->cfg.progress, .arg = c->cfg.arg};
-    struct consult_stock *out = q->stock;
+    struct lookup_inventory *out = q->stock;
     struct search *from = &c->at->from;
     struct number_set pending = {0};
     number_set_fini(&out->texts);
@@ -155,11 +155,11 @@ static enum di_err ask_stock(struct consult *c, void *arg)
     return DI_OK;
 }
 
-enum di_err consult_stock(struct consult *c, bool prepares, struct consult_stock *out)
+enum di_err lookup_inventory(struct lookup *c, bool prepares, struct lookup_inventory *out)
 {
     const unsigned parts = prepares ? CARDS_ALL : CARDS_INDEX | CARDS_TEXTS;
-    *out = (struct consult_stock){0};
+    *out = (struct lookup_inventory){0};
     c->at = c->libraries;
-    return consult_ask(c, parts | CARDS_LIST_ANEW, ask_stock,
-                       &(struct stock_question){prepares, out});
+    return lookup_ask(c, parts | CARDS_LIST_ANEW, ask_stock,
+                      &(struct stock_question){prepares, out});
 }

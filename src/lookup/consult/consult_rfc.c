@@ -12,31 +12,31 @@ static bool is_fatal(enum di_err err)
     return err == DI_CANCELLED || err == DI_NOMEM;
 }
 
-static enum di_err add_bytes(struct consult *c, struct consult_rfc *doc)
+static enum di_err add_bytes(struct lookup *c, struct lookup_rfc *doc)
 {
-    const enum consult_which first = c->cfg.is_for_web_page ? CONSULT_SECOND : CONSULT_FIRST;
-    const unsigned parts = doc->parts & CONSULT_NOTES ? CARDS_ALL : CARDS_INDEX | CARDS_TEXTS;
+    const enum lookup_which first = c->cfg.is_for_web_page ? LOOKUP_SECOND : LOOKUP_FIRST;
+    const unsigned parts = doc->parts & LOOKUP_NOTES ? CARDS_ALL : CARDS_INDEX | CARDS_TEXTS;
     buf_init(&doc->bytes, SIZE_MAX / 2); /* the library and the download have their limits */
-    doc->text_err = consult_own_text(c, first, parts, doc->rfc, &doc->bytes);
+    doc->text_err = lookup_own_text(c, first, parts, doc->rfc, &doc->bytes);
     if (doc->text_err == DI_OK && c->cfg.may_keep_signed && !cards_is_listed(doc->rfc)) {
         /* This may download a signed list, so the text is read and checked again. */
-        (void)consult_turn_to_facts(c, doc->rfc);
-        doc->text_err = consult_own_text(c, first, parts, doc->rfc, &doc->bytes);
+        (void)lookup_turn_to_facts(c, doc->rfc);
+        doc->text_err = lookup_own_text(c, first, parts, doc->rfc, &doc->bytes);
     }
     if (doc->text_err == DI_NOT_FOUND || doc->text_err == DI_IO) {
         buf_clear(&doc->bytes);
-        const enum di_err err = consult_fetch(c, doc->rfc, &doc->bytes);
+        const enum di_err err = lookup_fetch(c, doc->rfc, &doc->bytes);
         doc->is_borrowed = err == DI_OK;
         if (err != DI_NOT_FOUND)
             doc->text_err = err;
     } else if (doc->text_err != DI_OK && doc->text_err != DI_LIMIT) {
         return doc->text_err; /* the library cannot be read */
     }
-    doc->listing = consult_listing_of(doc->rfc);
+    doc->listing = lookup_listing_of(doc->rfc);
     return is_fatal(doc->text_err) ? doc->text_err : DI_OK;
 }
 
-static enum di_err add_text(struct consult *c, struct consult_rfc *doc)
+static enum di_err add_text(struct lookup *c, struct lookup_rfc *doc)
 {
     const struct search_place *place = &c->at->place;
     if (doc->text_err != DI_OK)
@@ -50,44 +50,44 @@ static enum di_err add_text(struct consult *c, struct consult_rfc *doc)
 
 /* ---- the facts ------------------------------------------------------------------------------- */
 
-static enum di_err add_info(struct consult *c, struct consult_rfc *doc)
+static enum di_err add_info(struct lookup *c, struct lookup_rfc *doc)
 {
-    doc->info_err = consult_find_info(c, doc->rfc, doc->parts & CONSULT_CONTENTS, &doc->info);
+    doc->info_err = lookup_find_info(c, doc->rfc, doc->parts & LOOKUP_CONTENTS, &doc->info);
     return doc->info_err == DI_NOT_FOUND || doc->info_err == DI_BUSY ? DI_OK : doc->info_err;
 }
 
-static enum di_err add_absence(struct consult *c, struct consult_rfc *doc)
+static enum di_err add_absence(struct lookup *c, struct lookup_rfc *doc)
 {
     if (doc->info.absence == RFC_NOT_ABSENT)
-        doc->info.absence = consult_find_absence(c, doc->rfc);
+        doc->info.absence = lookup_find_absence(c, doc->rfc);
     return DI_OK;
 }
 
-static enum di_err ask_citers(struct consult *c, void *arg)
+static enum di_err ask_citers(struct lookup *c, void *arg)
 {
     struct rfc_info *info = arg;
-    struct consult_library *l = c->at;
-    enum di_err err = consult_open_index(c, l);
+    struct lookup_library *l = c->at;
+    enum di_err err = lookup_open_index(c, l);
     /* The other facts are an answer already, so do not wait for another writer of the index. */
-    if (err == DI_OK && consult_lacks_index(l, c->others) && consult_may_build(c, l, true))
-        err = consult_build_index(c, l);
-    c->lacks->lacks_index = consult_lacks_index(l, c->others);
+    if (err == DI_OK && lookup_lacks_index(l, c->others) && lookup_may_build(c, l, true))
+        err = lookup_build_index(c, l);
+    c->lacks->lacks_index = lookup_lacks_index(l, c->others);
     if (err == DI_OK && l->from.fulltext != NULL)
         fulltext_citers(l->from.fulltext, info->card.rfc, &info->lists[INFO_CITED_BY]);
     return err;
 }
 
-static enum di_err add_citers(struct consult *c, struct consult_rfc *doc)
+static enum di_err add_citers(struct lookup *c, struct lookup_rfc *doc)
 {
-    (void)consult_turn_to_facts(c, doc->rfc);
-    return consult_ask(c, CARDS_ALL, ask_citers, &doc->info);
+    (void)lookup_turn_to_facts(c, doc->rfc);
+    return lookup_ask(c, CARDS_ALL, ask_citers, &doc->info);
 }
 
-static enum di_err add_notes(struct consult *c, struct consult_rfc *doc)
+static enum di_err add_notes(struct lookup *c, struct lookup_rfc *doc)
 {
-    const enum di_err err = consult_find_notes(c, doc->rfc, doc->is_borrowed, &doc->notes);
-    consult_note_standing(c, rfc_notes_standing(&doc->notes), doc->notes.has_index);
-    if ((doc->shown != NULL || (doc->parts & CONSULT_BYTES) != 0) && !cards_is_listed(doc->rfc))
+    const enum di_err err = lookup_find_notes(c, doc->rfc, doc->is_borrowed, &doc->notes);
+    lookup_note_standing(c, rfc_notes_standing(&doc->notes), doc->notes.has_index);
+    if ((doc->shown != NULL || (doc->parts & LOOKUP_BYTES) != 0) && !cards_is_listed(doc->rfc))
         c->lacks->unlisted = doc->rfc;
     return err;
 }
@@ -102,15 +102,15 @@ static void add_relatives(struct number_set *to, const struct rfc_relatives *mor
  * Decides whether the RFC is obsolete or updated. The holders that sent the info may lack
  * rfc-index.txt, so it also uses the notes, which any peer sends.
  */
-static enum di_err add_standing(struct consult *c, struct consult_rfc *doc)
+static enum di_err add_standing(struct lookup *c, struct lookup_rfc *doc)
 {
     struct rfc_info *info = &doc->info;
     struct number_set *lists = info->lists;
     enum di_err err = DI_OK;
     if (doc->info_err != DI_OK)
         return DI_OK;
-    if (!info->has_index && c->others != NULL && (doc->parts & CONSULT_NOTES) == 0) {
-        doc->parts |= CONSULT_NOTES;
+    if (!info->has_index && c->others != NULL && (doc->parts & LOOKUP_NOTES) == 0) {
+        doc->parts |= LOOKUP_NOTES;
         err = add_notes(c, doc);
     }
     if (!info->has_index && doc->notes.has_index) {
@@ -124,11 +124,11 @@ static enum di_err add_standing(struct consult *c, struct consult_rfc *doc)
     info->has_index &= info->card.year != 0;
     info->standing =
         rfc_standing_of(successors > 0, lists[INFO_UPDATED_BY].count > 0, info->has_index);
-    consult_note_standing(c, info->standing, info->has_index);
+    lookup_note_standing(c, info->standing, info->has_index);
     return err;
 }
 
-static enum di_err add_places(struct consult *c, struct consult_rfc *doc)
+static enum di_err add_places(struct lookup *c, struct lookup_rfc *doc)
 {
     const struct rfc_notes *n = &doc->notes;
     (void)c;
@@ -143,7 +143,7 @@ static enum di_err add_places(struct consult *c, struct consult_rfc *doc)
 /* ---- the findings ---------------------------------------------------------------------------- */
 
 struct later_texts {
-    struct consult *consult;
+    struct lookup *consult;
     struct rfc_relatives hinting; /* the updaters that no library has; they only give hints */
     /* The downloaded texts of `hinting`; empty after a failure. */
     struct buf texts[RFC_RELATIVES_MAX];
@@ -158,20 +158,20 @@ static enum di_err borrow_updates(struct later_texts *f, const struct rfc_notes 
     for (size_t i = 0; i < notes->updated_by.count; i++) {
         const uint32_t rfc = notes->updated_by.rfcs[i];
         struct buf *text = &f->texts[f->hinting.count];
-        buf_init(text, CONSULT_BORROW_MAX);
+        buf_init(text, LOOKUP_BORROW_MAX);
         if (!rfc_relatives_has(&notes->current, rfc) &&
-            consult_own_text(f->consult, CONSULT_FIRST, CARDS_ALL, rfc, text) != DI_OK)
+            lookup_own_text(f->consult, LOOKUP_FIRST, CARDS_ALL, rfc, text) != DI_OK)
             f->hinting.rfcs[f->hinting.count++] = rfc;
         else
             buf_fini(text);
     }
-    return consult_fetch_many(f->consult, &f->hinting, f->texts);
+    return lookup_fetch_many(f->consult, &f->hinting, f->texts);
 }
 
 static enum di_err read_later(void *arg, uint32_t rfc, struct buf *out)
 {
     struct later_texts *f = arg;
-    struct consult *c = f->consult;
+    struct lookup *c = f->consult;
     size_t at = 0;
     while (at < f->hinting.count && f->hinting.rfcs[at] != rfc)
         at++;
@@ -180,33 +180,33 @@ static enum di_err read_later(void *arg, uint32_t rfc, struct buf *out)
         buf_append_str(out, draft_text(rfc));
         return buf_status(out);
     }
-    enum di_err err = consult_own_text(c, CONSULT_FIRST, CARDS_ALL, rfc, out);
+    enum di_err err = lookup_own_text(c, LOOKUP_FIRST, CARDS_ALL, rfc, out);
     const bool is_missing = err == DI_NOT_FOUND || err == DI_IO;
     const bool is_downloaded = !is_needed && f->texts[at].len > 0;
-    if (is_missing && (is_needed || is_downloaded) && consult_others(c, CONSULT_MAY_ADD) != NULL) {
+    if (is_missing && (is_needed || is_downloaded) && lookup_others(c, LOOKUP_MAY_ADD) != NULL) {
         buf_clear(out);
         if (is_downloaded) {
             buf_append(out, buf_bytes(&f->texts[at]), f->texts[at].len);
             err = buf_status(out);
         } else {
-            err = consult_fetch(c, rfc, out);
+            err = lookup_fetch(c, rfc, out);
         }
     }
-    consult_step(c, NULL);
+    lookup_step(c, NULL);
     if (err != DI_OK && is_needed)
-        consult_name(&c->lacks->uncompared, rfc);
+        lookup_name(&c->lacks->uncompared, rfc);
     c->lacks->has_loose_facts |= err == DI_OK && !cards_is_listed(rfc);
     return err;
 }
 
 /* The findings are sorted by section, so all kinds that are wanted are found together. */
-static enum di_err add_findings(struct consult *c, struct consult_rfc *doc)
+static enum di_err add_findings(struct lookup *c, struct lookup_rfc *doc)
 {
     struct later_texts f = {.consult = c};
     unsigned kinds = 0;
-    if (doc->parts & CONSULT_SUCCESSORS)
+    if (doc->parts & LOOKUP_SUCCESSORS)
         kinds |= RFC_FINDING_SUCCESSOR;
-    if (doc->parts & CONSULT_UPDATES)
+    if (doc->parts & LOOKUP_UPDATES)
         kinds |= RFC_FINDING_UPDATE;
     doc->notes.finding_count = 0;
     if (doc->shown == NULL || doc->shown->section_count == 0)
@@ -219,10 +219,10 @@ static enum di_err add_findings(struct consult *c, struct consult_rfc *doc)
     return err;
 }
 
-static enum di_err add_kept(struct consult *c, struct consult_rfc *doc)
+static enum di_err add_kept(struct lookup *c, struct lookup_rfc *doc)
 {
-    /* The step CONSULT_INFO has opened the index. */
-    struct fulltext *f = c->libraries[CONSULT_FIRST].from.fulltext;
+    /* The step LOOKUP_INFO has opened the index. */
+    struct fulltext *f = c->libraries[LOOKUP_FIRST].from.fulltext;
     doc->has_kept =
         f != NULL && doc->shown != NULL && fulltext_findings(f, doc->shown, &doc->notes);
     return DI_OK;
@@ -230,18 +230,17 @@ static enum di_err add_kept(struct consult *c, struct consult_rfc *doc)
 
 /* ---- what has changed ------------------------------------------------------------------------ */
 
-static enum di_err add_changes(struct consult *c, struct consult_rfc *doc)
+static enum di_err add_changes(struct lookup *c, struct lookup_rfc *doc)
 {
-    return consult_add_changes(c, &doc->info);
+    return lookup_add_changes(c, &doc->info);
 }
 
-static enum di_err find_replacers(struct consult *c, uint32_t rfc, struct rfc_relatives *out)
+static enum di_err find_replacers(struct lookup *c, uint32_t rfc, struct rfc_relatives *out)
 {
     const struct number_set one = {.at = &rfc, .count = 1};
     struct number_set next = {0};
     struct briefs briefs = {0};
-    const enum di_err err =
-        consult_find_briefs(c, &(struct briefs_question){.rfcs = &one}, &briefs);
+    const enum di_err err = lookup_find_briefs(c, &(struct briefs_question){.rfcs = &one}, &briefs);
     lineage_next(&briefs.lineage, rfc, LINEAGE_LATER, &next);
     for (; out->count < next.count && out->count < RFC_RELATIVES_MAX; out->count++)
         out->rfcs[out->count] = next.at[out->count];
@@ -251,17 +250,17 @@ static enum di_err find_replacers(struct consult *c, uint32_t rfc, struct rfc_re
 }
 
 /* Adds to the diff whether its later RFC is itself obsolete or updated. */
-static enum di_err tell_standing(struct consult *c, uint32_t rfc, struct rfc_diff *diff)
+static enum di_err tell_standing(struct lookup *c, uint32_t rfc, struct rfc_diff *diff)
 {
     struct rfc_notes notes = {0};
-    enum di_err err = consult_find_notes(c, rfc, false, &notes);
+    enum di_err err = lookup_find_notes(c, rfc, false, &notes);
     if (err == DI_OK)
         err = rfc_diff_add_standing(diff, rfc, &notes);
     rfc_notes_fini(&notes);
     return err;
 }
 
-static enum di_err add_diff(struct consult *c, struct consult_rfc *doc)
+static enum di_err add_diff(struct lookup *c, struct lookup_rfc *doc)
 {
     const struct rfc_relatives named = {{doc->question.against}, 1};
     const struct rfc_relatives *later = named.rfcs[0] != 0 ? &named : &doc->notes.current;
@@ -281,7 +280,7 @@ static enum di_err add_diff(struct consult *c, struct consult_rfc *doc)
 
 /* ---- a draft, of which no library and no peer is asked --------------------------------------- */
 
-static enum di_err add_draft_bytes(struct consult *c, struct consult_rfc *doc)
+static enum di_err add_draft_bytes(struct lookup *c, struct lookup_rfc *doc)
 {
     (void)c;
     buf_init(&doc->bytes, SIZE_MAX / 2);
@@ -289,13 +288,13 @@ static enum di_err add_draft_bytes(struct consult *c, struct consult_rfc *doc)
     return buf_status(&doc->bytes);
 }
 
-static enum di_err add_draft_info(struct consult *c, struct consult_rfc *doc)
+static enum di_err add_draft_info(struct lookup *c, struct lookup_rfc *doc)
 {
     (void)c;
     return search_draft_info(doc->rfc, &doc->info);
 }
 
-static enum di_err add_draft_notes(struct consult *c, struct consult_rfc *doc)
+static enum di_err add_draft_notes(struct lookup *c, struct lookup_rfc *doc)
 {
     (void)c;
     /* So that no warning says they are missing. */
@@ -312,8 +311,8 @@ static enum di_err add_draft_notes(struct consult *c, struct consult_rfc *doc)
 static enum di_err open_cited(void *arg, uint32_t rfc, struct rfc_text **text,
                               struct rfc_notes *notes)
 {
-    struct consult *c = arg;
-    struct consult_rfc doc = {.rfc = rfc, .parts = CONSULT_NOTES};
+    struct lookup *c = arg;
+    struct lookup_rfc doc = {.rfc = rfc, .parts = LOOKUP_NOTES};
     enum di_err err = add_bytes(c, &doc);
     if (err == DI_OK)
         err = add_text(c, &doc);
@@ -325,7 +324,7 @@ static enum di_err open_cited(void *arg, uint32_t rfc, struct rfc_text **text,
     return err;
 }
 
-static enum di_err add_grammar(struct consult *c, struct consult_rfc *doc)
+static enum di_err add_grammar(struct lookup *c, struct lookup_rfc *doc)
 {
     if (doc->shown == NULL)
         return DI_OK;
@@ -334,30 +333,30 @@ static enum di_err add_grammar(struct consult *c, struct consult_rfc *doc)
 
 /* ---- all of it ------------------------------------------------------------------------------- */
 
-typedef enum di_err step_fn(struct consult *c, struct consult_rfc *doc);
+typedef enum di_err step_fn(struct lookup *c, struct lookup_rfc *doc);
 
-/* The steps of consult_open, in order. A step depends only on earlier steps. */
+/* The steps of lookup_open, in order. A step depends only on earlier steps. */
 static const struct step {
     unsigned parts, needs;
     step_fn *add, *add_to_draft; /* NULL: a draft has no such part */
 } steps[] = {
-    {CONSULT_BYTES, 0, add_bytes, add_draft_bytes},
-    {CONSULT_TEXT, CONSULT_BYTES, add_text, add_text},
-    {CONSULT_INFO | CONSULT_CONTENTS, CONSULT_INFO, add_info, add_draft_info},
-    {CONSULT_CITERS, CONSULT_INFO, add_citers, NULL},
-    {CONSULT_ABSENCE, 0, add_absence, NULL},
-    {CONSULT_NOTES, 0, add_notes, add_draft_notes},
-    {CONSULT_INFO | CONSULT_CONTENTS, 0, add_standing, NULL},
-    {CONSULT_PLACES, CONSULT_NOTES, add_places, add_places},
-    {CONSULT_FINDINGS, CONSULT_NOTES, add_findings, NULL},
-    {CONSULT_KEPT, CONSULT_INFO, add_kept, NULL},
-    {CONSULT_CHANGES, CONSULT_INFO | CONSULT_CONTENTS, add_changes, NULL},
-    {CONSULT_DIFF, CONSULT_BYTES | CONSULT_TEXT | CONSULT_NOTES, add_diff, add_diff},
-    {CONSULT_GRAMMAR, CONSULT_NOTES, add_grammar, add_grammar},
+    {LOOKUP_BYTES, 0, add_bytes, add_draft_bytes},
+    {LOOKUP_TEXT, LOOKUP_BYTES, add_text, add_text},
+    {LOOKUP_INFO | LOOKUP_CONTENTS, LOOKUP_INFO, add_info, add_draft_info},
+    {LOOKUP_CITERS, LOOKUP_INFO, add_citers, NULL},
+    {LOOKUP_ABSENCE, 0, add_absence, NULL},
+    {LOOKUP_NOTES, 0, add_notes, add_draft_notes},
+    {LOOKUP_INFO | LOOKUP_CONTENTS, 0, add_standing, NULL},
+    {LOOKUP_PLACES, LOOKUP_NOTES, add_places, add_places},
+    {LOOKUP_FINDINGS, LOOKUP_NOTES, add_findings, NULL},
+    {LOOKUP_KEPT, LOOKUP_INFO, add_kept, NULL},
+    {LOOKUP_CHANGES, LOOKUP_INFO | LOOKUP_CONTENTS, add_changes, NULL},
+    {LOOKUP_DIFF, LOOKUP_BYTES | LOOKUP_TEXT | LOOKUP_NOTES, add_diff, add_diff},
+    {LOOKUP_GRAMMAR, LOOKUP_NOTES, add_grammar, add_grammar},
 };
 #define STEP_COUNT (sizeof steps / sizeof steps[0])
 
-enum di_err consult_open(struct consult *c, unsigned parts, struct consult_rfc *doc)
+enum di_err lookup_open(struct lookup *c, unsigned parts, struct lookup_rfc *doc)
 {
     const bool is_draft = draft_text(doc->rfc) != NULL;
     enum di_err err = DI_OK;
@@ -366,17 +365,17 @@ enum di_err consult_open(struct consult *c, unsigned parts, struct consult_rfc *
             parts |= s->needs;
     parts &= ~doc->parts;
     doc->parts |= parts;
-    consult_begin(c, &doc->gaps);
+    lookup_begin(c, &doc->gaps);
     for (const struct step *s = steps; s < steps + STEP_COUNT && err == DI_OK; s++) {
         step_fn *add = is_draft ? s->add_to_draft : s->add;
         if ((parts & s->parts) != 0 && add != NULL)
             err = add(c, doc);
     }
     doc->info.is_unchecked |= !is_draft && doc->shown != NULL && !cards_is_listed(doc->rfc);
-    return consult_end(c, &doc->gaps, err);
+    return lookup_end(c, &doc->gaps, err);
 }
 
-void consult_close(struct consult_rfc *doc)
+void lookup_close(struct lookup_rfc *doc)
 {
     rfc_grammar_fini(&doc->grammar);
     rfc_diff_fini(&doc->diff);
@@ -385,5 +384,5 @@ void consult_close(struct consult_rfc *doc)
     rfc_info_fini(&doc->info);
     rfc_text_free(doc->text);
     buf_fini(&doc->bytes);
-    *doc = (struct consult_rfc){0};
+    *doc = (struct lookup_rfc){0};
 }

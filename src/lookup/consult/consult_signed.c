@@ -14,47 +14,47 @@
 
 /* ---- texts ----------------------------------------------------------------------------------- */
 
-enum consult_listing consult_listing_of(uint32_t rfc)
+enum lookup_listing lookup_listing_of(uint32_t rfc)
 {
     if (!trust_is_on())
-        return CONSULT_NOT_TRUSTING;
+        return LOOKUP_NOT_TRUSTING;
     if (trust_serial() == 0)
-        return CONSULT_NO_LIST;
-    return trust_allows(rfc, NULL) ? CONSULT_ALLOWED : CONSULT_NOT_ALLOWED;
+        return LOOKUP_NO_LIST;
+    return trust_allows(rfc, NULL) ? LOOKUP_ALLOWED : LOOKUP_NOT_ALLOWED;
 }
 
-bool consult_allows(const struct wire_index_row *offer)
+bool lookup_allows(const struct wire_index_row *offer)
 {
     return trust_allows(offer->rfc, &offer->sha256);
 }
 
 /* ---- the list -------------------------------------------------------------------------------- */
 
-static void get_list(struct asker *asker, const struct addr *peer)
+static void get_list(struct oneshot *asker, const struct addr *peer)
 {
     struct buf list;
     buf_init(&list, SUMS_MAX);
-    if (asker_companion(asker, peer, SUMS_FILE, clock_mono_us() + timeout_of(WAIT_SIGNED_LIST),
-                        &list) == DI_OK)
+    if (oneshot_companion(asker, peer, SUMS_FILE, clock_mono_us() + timeout_of(WAIT_SIGNED_LIST),
+                          &list) == DI_OK)
         (void)trust_receive(buf_slice(&list));
     buf_fini(&list);
 }
 
-bool consult_allows_after_asking(struct asker *asker, const struct wire_index_row *offer)
+bool lookup_allows_after_asking(struct oneshot *asker, const struct wire_index_row *offer)
 {
-    if (!consult_allows(offer))
+    if (!lookup_allows(offer))
         get_list(asker, &offer->holder);
-    return consult_allows(offer);
+    return lookup_allows(offer);
 }
 
 struct signed_request {
-    struct consult_round round;
-    struct others *others;
+    struct lookup_round round;
+    struct remote_peers *others;
     enum companion file; /* the file to download */
     const char *dir;     /* the directory in which the file is stored */
 };
 
-static bool is_worth_asking(const struct other *p)
+static bool is_worth_asking(const struct remote_peer *p)
 {
     return p->state != OTHER_SILENT && p->state != OTHER_UNABLE;
 }
@@ -62,32 +62,32 @@ static bool is_worth_asking(const struct other *p)
 static void ask_for_list(void *arg, size_t i)
 {
     struct signed_request *r = arg;
-    struct other *p = &r->others->at[i];
+    struct remote_peer *p = &r->others->at[i];
     struct sha256 signer;
     uint64_t serial = 0;
     struct buf field;
     if (!is_worth_asking(p))
         return;
     buf_init(&field, WIRE_HEAD_MAX);
-    const enum di_err err = asker_companions_field(
+    const enum di_err err = oneshot_companions_field(
         r->round.asker, &p->addr, clock_mono_us() + timeout_of(WAIT_VERDICT), &field);
     if (err == DI_TIMEOUT || err == DI_CANCELLED)
-        others_note_result(r->others, p, err);
+        remote_peers_note_result(r->others, p, err);
     if (err == DI_OK && sums_find_item(buf_slice(&field), &serial, &signer) &&
         trust_has_signer(&signer) && serial > trust_serial())
         get_list(r->round.asker, &p->addr);
     if (err == DI_OK && trust_serial() != 0)
-        at_once_enough(&r->round.asking);
+        fanout_enough(&r->round.asking);
     buf_fini(&field);
 }
 
-void consult_fetch_list(struct consult *c, enum consult_need need)
+void lookup_fetch_list(struct lookup *c, enum lookup_need need)
 {
-    struct signed_request r = {.others = consult_others(c, need)};
+    struct signed_request r = {.others = lookup_others(c, need)};
     if (r.others == NULL)
         return;
-    r.round.asking = (struct at_once){.count = r.others->count, .ask = ask_for_list};
-    (void)!consult_run_round(c, &r.round); /* the answer itself reports a missing signed list */
+    r.round.asking = (struct fanout){.count = r.others->count, .ask = ask_for_list};
+    (void)!lookup_run_round(c, &r.round); /* the answer itself reports a missing signed list */
 }
 
 /* ---- rfc-index.txt and errata.json ----------------------------------------------------------- */
@@ -111,48 +111,48 @@ static bool store_if_signed(const struct signed_request *r, struct slice bytes)
 static void ask_for_file(void *arg, size_t unused)
 {
     const struct signed_request *r = arg;
-    const struct others *o = r->others;
+    const struct remote_peers *o = r->others;
     bool has_come = false;
     (void)unused;
-    for (const struct other *p = o->at; p < o->at + o->count && !has_come; p++) {
+    for (const struct remote_peer *p = o->at; p < o->at + o->count && !has_come; p++) {
         struct buf file;
         buf_init(&file, (size_t)companion_max_bytes(r->file));
         has_come = is_worth_asking(p) &&
-                   asker_companion(r->round.asker, &p->addr, companion_name(r->file),
-                                   clock_mono_us() + timeout_of(WAIT_FILE), &file) == DI_OK &&
+                   oneshot_companion(r->round.asker, &p->addr, companion_name(r->file),
+                                     clock_mono_us() + timeout_of(WAIT_FILE), &file) == DI_OK &&
                    store_if_signed(r, buf_slice(&file));
         buf_fini(&file);
     }
 }
 
-static bool is_lacking(struct consult *c, enum cards_part part, enum companion file)
+static bool is_lacking(struct lookup *c, enum cards_part part, enum companion file)
 {
-    struct consult_library *l = &c->libraries[CONSULT_SIGNED];
+    struct lookup_library *l = &c->libraries[LOOKUP_SIGNED];
     if (trust_judge(SUMS_COMPANION(file), NULL) != TRUST_RIGHT)
         return false;
     return state_make_path(c->signed_dir) == DI_OK && access(c->signed_dir, W_OK) == 0 &&
-           consult_open_cards(c, l, part) == DI_OK && l->from.cards != NULL &&
+           lookup_open_cards(c, l, part) == DI_OK && l->from.cards != NULL &&
            !cards_are_signed(l->from.cards, part);
 }
 
-static void fetch_file(struct consult *c, enum cards_part part, enum companion file)
+static void fetch_file(struct lookup *c, enum cards_part part, enum companion file)
 {
     struct signed_request r = {.others = c->others, .file = file, .dir = c->signed_dir};
     if (c->others == NULL || !is_lacking(c, part, file))
         return;
-    consult_step(c, "downloading the signed titles and errata (they will be cached)");
-    r.round.asking = (struct at_once){.count = 1, .ask = ask_for_file};
-    (void)!consult_run_round(c, &r.round);
-    consult_close_files(&c->libraries[CONSULT_SIGNED]);
+    lookup_step(c, "downloading the signed titles and errata (they will be cached)");
+    r.round.asking = (struct fanout){.count = 1, .ask = ask_for_file};
+    (void)!lookup_run_round(c, &r.round);
+    lookup_close_files(&c->libraries[LOOKUP_SIGNED]);
 }
 
-bool consult_fetch_signed(struct consult *c, unsigned parts)
+bool lookup_fetch_signed(struct lookup *c, unsigned parts)
 {
     const unsigned lacking = (parts | CARDS_INDEX) & ~c->asked_signed;
-    if (c->libraries[CONSULT_SIGNED].place.library == NULL)
+    if (c->libraries[LOOKUP_SIGNED].place.library == NULL)
         return false;
     if (c->asked_signed == 0)
-        consult_fetch_list(c, c->has_texts ? CONSULT_MAY_ADD : CONSULT_NEEDED);
+        lookup_fetch_list(c, c->has_texts ? LOOKUP_MAY_ADD : LOOKUP_NEEDED);
     c->asked_signed |= lacking;
     if (lacking & CARDS_INDEX)
         fetch_file(c, CARDS_INDEX, COMPANION_INDEX);

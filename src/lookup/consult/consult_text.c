@@ -15,8 +15,8 @@
 #define TEXTS_AT_ONCE 16
 
 struct text_request {
-    struct consult_round round;
-    struct consult *consult;
+    struct lookup_round round;
+    struct lookup *consult;
     const uint32_t *rfcs;
     size_t count;
     /* The answer can do without these texts: timeouts start at once, and busy peers are skipped. */
@@ -71,25 +71,25 @@ static void ask_for_offer(void *arg, size_t i)
     struct text_request *l = arg;
     const struct addr *peer = &l->consult->peers[i].addr;
     struct offerer o = {l, i};
-    const struct lookup lookup = {
+    const struct doc_probe lookup = {
         .rfcs = l->rfcs, .count = l->count, .head_bytes = 1, .found = on_found, .arg = &o};
     if (l->is_optional)
-        at_once_enough(&l->round.asking);
+        fanout_enough(&l->round.asking);
     if (i < CROWD_PEERS_MAX && l->consult->others->at[i].state == OTHER_SILENT)
         return;
     do
-        l->errs[i] = asker_look_up(l->round.asker, peer, &lookup,
-                                   clock_mono_us() + timeout_of(WAIT_LOOK_UP));
+        l->errs[i] = oneshot_look_up(l->round.asker, peer, &lookup,
+                                     clock_mono_us() + timeout_of(WAIT_LOOK_UP));
     while (tries_again(l, l->errs[i]));
     if (l->errs[i] == DI_PROTOCOL) /* a peer may ignore Range */
-        l->errs[i] = asker_index(l->round.asker, peer, clock_mono_us() + timeout_of(WAIT_LOOK_UP),
-                                 on_row, &o);
+        l->errs[i] = oneshot_index(l->round.asker, peer, clock_mono_us() + timeout_of(WAIT_LOOK_UP),
+                                   on_row, &o);
     /*
      * Only an offer starts the timeout for the other peers: the holder may still be reading its
      * library.
      */
-    if (l->rows[i].rfc != 0 && consult_allows_after_asking(l->round.asker, &l->rows[i]))
-        at_once_enough(&l->round.asking);
+    if (l->rows[i].rfc != 0 && lookup_allows_after_asking(l->round.asker, &l->rows[i]))
+        fanout_enough(&l->round.asking);
 }
 
 static void download(void *arg, size_t i)
@@ -99,16 +99,16 @@ static void download(void *arg, size_t i)
     const int64_t time_us = timeout_of(is_for_web_page ? WAIT_PAGE_TEXT : WAIT_FILE);
     (void)i;
     do
-        l->text_errs[0] = borrow_text(l->round.asker, l->rows, l->offer_counts[0],
-                                      clock_mono_us() + time_us, l->text);
+        l->text_errs[0] = remote_text_fetch(l->round.asker, l->rows, l->offer_counts[0],
+                                            clock_mono_us() + time_us, l->text);
     while (!is_for_web_page && tries_again(l, l->text_errs[0]));
 }
 
 static enum di_err run_step(struct text_request *l, size_t count, void (*ask)(void *arg, size_t i))
 {
     l->until_us = clock_mono_us() + BUSY_US;
-    l->round.asking = (struct at_once){.count = count, .ask = ask};
-    return consult_run_round(l->consult, &l->round);
+    l->round.asking = (struct fanout){.count = count, .ask = ask};
+    return lookup_run_round(l->consult, &l->round);
 }
 
 static bool has_waited_in_vain(enum di_err err)
@@ -119,19 +119,19 @@ static bool has_waited_in_vain(enum di_err err)
 /* Asks all peers which of the texts they hold. A silent peer is left out of all later rounds. */
 static enum di_err find_offers(struct text_request *l)
 {
-    struct consult *c = l->consult;
+    struct lookup *c = l->consult;
     l->rows = calloc(l->count * c->peer_count, sizeof *l->rows);
     l->errs = calloc(c->peer_count, sizeof *l->errs);
     if (l->rows == NULL || l->errs == NULL)
         return DI_NOMEM;
-    consult_step(c, "waiting for peers that are slow or still scanning libraries");
+    lookup_step(c, "waiting for peers that are slow or still scanning libraries");
     const enum di_err err = run_step(l, c->peer_count, ask_for_offer);
     c->lacks->starting = 0;
     for (size_t i = 0; i < c->peer_count; i++) {
         if (l->errs[i] == DI_BUSY)
             c->lacks->starting++;
         if (i < CROWD_PEERS_MAX && has_waited_in_vain(l->errs[i]))
-            others_note_result(c->others, &c->others->at[i], l->errs[i]);
+            remote_peers_note_result(c->others, &c->others->at[i], l->errs[i]);
         for (size_t k = 0; k < l->count; k++) {
             struct wire_index_row *offers = l->rows + k * c->peer_count;
             if (offers[i].rfc != 0)
@@ -144,7 +144,7 @@ static enum di_err find_offers(struct text_request *l)
 static bool are_too_large(const struct text_request *l)
 {
     for (size_t i = 0; i < l->offer_counts[0]; i++)
-        if (l->rows[i].size_bytes <= CONSULT_BORROW_MAX)
+        if (l->rows[i].size_bytes <= LOOKUP_BORROW_MAX)
             return false;
     return true;
 }
@@ -155,7 +155,7 @@ static bool are_too_large(const struct text_request *l)
  */
 static enum di_err fetch_offered(struct text_request *l)
 {
-    const struct consult_config *cfg = &l->consult->cfg;
+    const struct lookup_config *cfg = &l->consult->cfg;
     enum di_err err = cfg->list_offers(cfg->arg, l->rfcs[0], &l->rows, &l->offer_counts[0]);
     if (err == DI_OK)
         err = run_step(l, 1, download);
@@ -174,18 +174,18 @@ static enum di_err fetch_from_peers(struct text_request *l)
     if (are_too_large(l))
         return DI_LIMIT;
     /* No holder of the text has sent a signed list. Another peer may have one. */
-    if (consult_listing_of(l->rfcs[0]) == CONSULT_NO_LIST)
-        consult_fetch_list(l->consult, CONSULT_NEEDED);
-    consult_step(l->consult, "waiting for a peer to send the RFC");
+    if (lookup_listing_of(l->rfcs[0]) == LOOKUP_NO_LIST)
+        lookup_fetch_list(l->consult, LOOKUP_NEEDED);
+    lookup_step(l->consult, "waiting for a peer to send the RFC");
     err = run_step(l, 1, download);
     return err == DI_OK ? l->text_errs[0] : err;
 }
 
-enum di_err consult_fetch(struct consult *c, uint32_t rfc, struct buf *out)
+enum di_err lookup_fetch(struct lookup *c, uint32_t rfc, struct buf *out)
 {
     struct text_request l = {.consult = c, .rfcs = &rfc, .count = 1, .text = out};
     enum di_err err = DI_NOT_FOUND;
-    const bool has_peers = c->cfg.may_borrow && consult_others(c, CONSULT_NEEDED) != NULL;
+    const bool has_peers = c->cfg.may_borrow && lookup_others(c, LOOKUP_NEEDED) != NULL;
     if (c->cfg.may_borrow && c->cfg.list_offers != NULL)
         err = fetch_offered(&l);
     else if (has_peers)
@@ -198,29 +198,29 @@ enum di_err consult_fetch(struct consult *c, uint32_t rfc, struct buf *out)
 static void download_share(void *arg, size_t first)
 {
     struct text_request *l = arg;
-    at_once_enough(&l->round.asking);
+    fanout_enough(&l->round.asking);
     for (size_t i = first; i < l->count; i += TEXTS_AT_ONCE)
-        l->text_errs[i] =
-            borrow_text(l->round.asker, l->rows + i * l->consult->peer_count, l->offer_counts[i],
-                        clock_mono_us() + timeout_of(WAIT_PAGE_TEXT), &l->text[i]);
+        l->text_errs[i] = remote_text_fetch(
+            l->round.asker, l->rows + i * l->consult->peer_count, l->offer_counts[i],
+            clock_mono_us() + timeout_of(WAIT_PAGE_TEXT), &l->text[i]);
 }
 
-enum di_err consult_fetch_many(struct consult *c, const struct rfc_relatives *rfcs, struct buf *out)
+enum di_err lookup_fetch_many(struct lookup *c, const struct rfc_relatives *rfcs, struct buf *out)
 {
     struct text_request l = {
         .consult = c, .rfcs = rfcs->rfcs, .count = rfcs->count, .is_optional = true, .text = out};
     for (size_t i = 0; i < l.count; i++)
         buf_clear(&out[i]);
-    if (l.count == 0 || !c->cfg.may_borrow || consult_others(c, CONSULT_MAY_ADD) == NULL)
+    if (l.count == 0 || !c->cfg.may_borrow || lookup_others(c, LOOKUP_MAY_ADD) == NULL)
         return DI_OK;
     enum di_err err = find_offers(&l);
     l.round.asking =
-        (struct at_once){.count = TEXTS_AT_ONCE, .ask = download_share, .stake = STAKE_VERDICT};
+        (struct fanout){.count = TEXTS_AT_ONCE, .ask = download_share, .stake = URGENCY_VERDICT};
     if (err == DI_OK)
-        err = consult_run_round(c, &l.round);
+        err = lookup_run_round(c, &l.round);
     for (size_t i = 0; i < l.count; i++)
         if (l.text_errs[i] != DI_OK && l.text_errs[i] != DI_NOT_FOUND)
-            consult_name(&c->lacks->uncompared, l.rfcs[i]);
+            lookup_name(&c->lacks->uncompared, l.rfcs[i]);
     free(l.errs);
     free(l.rows);
     return err;
@@ -233,14 +233,14 @@ struct own_request {
     struct buf *text;
 };
 
-enum di_err consult_read_own(struct consult *c, uint32_t rfc, struct buf *out)
+enum di_err lookup_read_own(struct lookup *c, uint32_t rfc, struct buf *out)
 {
     buf_clear(out);
     if (c->at->from.cards == NULL)
         return DI_NOT_FOUND;
     const enum di_err err = cards_read_text(c->at->from.cards, rfc, out);
     if (err == DI_IO || err == DI_ACCESS) {
-        consult_name(&c->lacks->unread, rfc);
+        lookup_name(&c->lacks->unread, rfc);
         return DI_IO;
     }
     if (err != DI_OK)
@@ -249,25 +249,24 @@ enum di_err consult_read_own(struct consult *c, uint32_t rfc, struct buf *out)
         return DI_LIMIT;
     if (cards_judge_bytes(rfc, out) != TRUST_DIFFERS)
         return DI_OK;
-    consult_name(&c->lacks->differing, rfc);
+    lookup_name(&c->lacks->differing, rfc);
     return DI_NOT_FOUND;
 }
 
-static enum di_err read_own(struct consult *c, void *arg)
+static enum di_err read_own(struct lookup *c, void *arg)
 {
     const struct own_request *r = arg;
-    return consult_read_own(c, r->rfc, r->text);
+    return lookup_read_own(c, r->rfc, r->text);
 }
 
-enum di_err consult_own_text(struct consult *c, enum consult_which first, unsigned parts,
-                             uint32_t rfc, struct buf *out)
+enum di_err lookup_own_text(struct lookup *c, enum lookup_which first, unsigned parts, uint32_t rfc,
+                            struct buf *out)
 {
     enum di_err err = DI_NOT_FOUND;
-    for (enum consult_which which = first;
-         which <= CONSULT_SECOND && (err == DI_NOT_FOUND || err == DI_IO); which++) {
+    for (enum lookup_which which = first;
+         which <= LOOKUP_SECOND && (err == DI_NOT_FOUND || err == DI_IO); which++) {
         c->at = &c->libraries[which];
-        const enum di_err own_err =
-            consult_ask(c, parts, read_own, &(struct own_request){rfc, out});
+        const enum di_err own_err = lookup_ask(c, parts, read_own, &(struct own_request){rfc, out});
         if (own_err != DI_NOT_FOUND)
             err = own_err;
     }

@@ -35,12 +35,12 @@ static void on_scanned(void *arg, size_t documents, size_t left_out)
     ((struct scan *)arg)->is_over = true;
 }
 
-static bool await_scan(struct consult *c, const struct search_place *place, const struct scan *s)
+static bool await_scan(struct lookup *c, const struct search_place *place, const struct scan *s)
 {
-    consult_step(c, "scanning the library's files (the results will be cached)");
+    lookup_step(c, "scanning the library's files (the results will be cached)");
     while (!s->is_over && !place->is_cancelled(place->arg))
         clock_nap();
-    consult_step(c, NULL);
+    lookup_step(c, NULL);
     return s->is_over;
 }
 
@@ -60,8 +60,8 @@ static void add_row(struct library *lib, uint32_t rfc,
     library_doc_unref(doc);
 }
 
-enum di_err consult_list_own(struct consult *c, const struct consult_library *l,
-                             bool (*visit)(void *arg, const struct rfc_entry *e), void *arg)
+enum di_err lookup_list_own(struct lookup *c, const struct lookup_library *l,
+                            bool (*visit)(void *arg, const struct rfc_entry *e), void *arg)
 {
     static const struct library_events events = {
         .added = on_added, .removed = note_number, .scanned = on_scanned};

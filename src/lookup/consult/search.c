@@ -40,12 +40,12 @@ static void append_path(struct buf *out, const char *page, const struct search_q
  * Drops the scores of an unfinished index if finished peers cover its texts: its weights and
  * citations are skewed.
  */
-static void prefer_finished(struct search_state *s, const struct others *o)
+static void prefer_finished(struct search_state *s, const struct remote_peers *o)
 {
     for (size_t i = 0; i < s->count; i++) {
         const bool is_partial =
             i < s->own_count ? s->own[i]->is_partial : o->at[i - s->own_count].holdings.is_indexing;
-        if (is_partial && others_cover(o, &s->libraries[i].held)) {
+        if (is_partial && remote_peers_cover(o, &s->libraries[i].held)) {
             scores_fini(&s->libraries[i]);
             s->libraries[i] = (struct scores){0};
         }
@@ -57,7 +57,7 @@ static bool has_signed_index(const struct search *s)
     return s != NULL && s->cards != NULL && cards_are_signed(s->cards, CARDS_INDEX);
 }
 
-static void ask_for_scores(struct search_state *s, struct others *o)
+static void ask_for_scores(struct search_state *s, struct remote_peers *o)
 {
     struct buf path;
     buf_init(&path, WIRE_HEAD_MAX);
@@ -66,10 +66,10 @@ static void ask_for_scores(struct search_state *s, struct others *o)
     const bool is_signed = has_signed_index(s->from) || has_signed_index(s->from->second);
     append_path(&path, "scores.json", s->query);
     buf_append_str(&path, "&propose=1");
-    others_ask(o, held, held->count > 0, buf_slice(&path));
+    remote_peers_ask(o, held, held->count > 0, buf_slice(&path));
     buf_fini(&path);
     for (size_t i = 0; i < o->count; i++) {
-        struct other *p = &o->at[i];
+        struct remote_peer *p = &o->at[i];
         if (!is_signed && (p->state == OTHER_ANSWERED || p->state == OTHER_NEEDLESS))
             lineage_add_all(&s->lineage, &p->holdings.lineage);
         if (p->state != OTHER_ANSWERED)
@@ -84,7 +84,7 @@ static void ask_for_scores(struct search_state *s, struct others *o)
 }
 
 /* Writes the request for the hits that the peer holds. It stays empty if the peer holds none. */
-static void write_hits_question(const struct search_state *s, size_t library, struct other *p)
+static void write_hits_question(const struct search_state *s, size_t library, struct remote_peer *p)
 {
     struct number_set rfcs = {0};
     for (size_t k = 0; k < s->described; k++)
@@ -100,7 +100,7 @@ static void write_hits_question(const struct search_state *s, size_t library, st
 }
 
 /* Copies from the peer's answer the hits that the peer was asked for. */
-static void take_hits(const struct search_state *s, size_t library, struct other *p,
+static void take_hits(const struct search_state *s, size_t library, struct remote_peer *p,
                       struct search_hit *hits)
 {
     struct search_results theirs = {0};
@@ -121,11 +121,12 @@ static void take_hits(const struct search_state *s, size_t library, struct other
     free(theirs.hits);
 }
 
-static void ask_for_hits(const struct search_state *s, struct others *o, struct search_hit *hits)
+static void ask_for_hits(const struct search_state *s, struct remote_peers *o,
+                         struct search_hit *hits)
 {
     for (size_t i = 0; i < o->count; i++)
         write_hits_question(s, s->own_count + i, &o->at[i]);
-    others_ask_again(o);
+    remote_peers_ask_again(o);
     for (size_t i = 0; i < o->count; i++)
         take_hits(s, s->own_count + i, &o->at[i], hits);
 }

@@ -7,14 +7,14 @@
 
 #include "p2pdi/lookup/answer/answer.h"
 
-struct others;
+struct remote_peers;
 
 /* Where the answers come from. Each may be NULL. */
 struct search {
     struct cards *cards;
     struct fulltext *fulltext;
     const struct search *second; /* another library here; for search_info, the one with the text */
-    struct others *others;       /* the other peers (others_impl.h) */
+    struct remote_peers *others; /* the other peers (others_impl.h) */
     bool is_trusting;            /* what peers say is marked as unchecked */
     bool is_partial;             /* the full-text index lacks texts that are here */
     bool skips_text;             /* search_info does not read the text, because the caller has it */

@@ -12,7 +12,7 @@
 
 struct offer {
     uint32_t rfc, ttl_s;
-    struct rfc_facts facts;
+    struct rfc_attrs facts;
     char *title; /* owned */
 };
 
@@ -29,9 +29,9 @@ struct offers {
 
 /* The caller sets consult and question, and leaves the rest zero. */
 struct survey {
-    struct consult_round round;
-    struct consult *consult;
-    const struct consult_holders *question;
+    struct lookup_round round;
+    struct lookup *consult;
+    const struct lookup_holders *question;
     uint32_t few[SURVEY_FEW];
     size_t few_count; /* 0: the pattern names more than SURVEY_FEW RFCs, or is no list of numbers */
 
@@ -58,6 +58,6 @@ bool survey_add(struct survey *s, struct offers *to, const struct rfc_entry *e);
 /* Frees the offers, and leaves their holders. */
 void offers_clear(struct offers *o);
 /* Counts the peers that have not told what they have, and names them in the gaps. */
-void survey_name_silent(const struct survey *s, struct consult_holders *h);
+void survey_name_silent(const struct survey *s, struct lookup_holders *h);
 
 #endif

@@ -35,7 +35,7 @@ struct candidate {
     uint8_t times[QUERY_TERMS_MAX];
     uint8_t as_typed; /* how many terms the text has exactly as they were typed */
     bool is_obsolete, has_replaced;
-    struct called called;
+    struct citation_counts called;
     float text, by_others, total; /* rough scores: from the text, from citations, and in all */
 };
 
@@ -253,10 +253,10 @@ static void count_called(struct survey *s, unsigned terms)
  * Adds up the citations with words of the query, for the candidate and all RFCs that it has
  * replaced.
  */
-static struct called inherited(const struct survey *s, const struct candidate *c)
+static struct citation_counts inherited(const struct survey *s, const struct candidate *c)
 {
     struct number_set replaced = {0};
-    struct called sum = {0};
+    struct citation_counts sum = {0};
     if (!c->has_replaced)
         return c->called;
     lineage_follow(cards_lineage(s->f->cards), c->rfc, LINEAGE_EARLIER, &replaced);
@@ -311,7 +311,7 @@ static void score_roughly(struct survey *s)
             later->has_replaced = true;
     }
     for (struct candidate *c = s->at; c != NULL && c < s->at + s->count; c++) {
-        const struct called called = inherited(s, c);
+        const struct citation_counts called = inherited(s, c);
         c->text = (float)rough_text(s, c);
         c->by_others = (float)rank_called(s->q, s->out->weights, &called);
         c->total = c->text + c->by_others;
@@ -392,7 +392,7 @@ static void choose(struct survey *s, unsigned parts)
         cited[i] = count_cited(s->f, told.at[i]);
     for (size_t i = 0; i < s->out->count; i++) {
         struct score *score = &s->out->at[i];
-        const struct called called = inherited(s, find_candidate(s, score->rfc));
+        const struct citation_counts called = inherited(s, find_candidate(s, score->rfc));
         score->cited = cited[number_set_place(&told, score->rfc)];
         score->is_subject = rank_is_usual_name(&called, score->cited);
     }

@@ -18,7 +18,8 @@ bool query_names(const struct search_query *q, uint32_t rfc)
 static struct slice text_of(const struct piece *first, size_t count)
 {
     const struct slice last = first[count - 1].text;
-    return rfc_place_trim((struct slice){first->text.p, (size_t)(last.p + last.n - first->text.p)});
+    return rfc_location_trim(
+        (struct slice){first->text.p, (size_t)(last.p + last.n - first->text.p)});
 }
 
 static bool has_byte(struct slice text, char c)
@@ -44,13 +45,13 @@ static void add_rfc(struct search_query *q, uint32_t rfc)
  * Parses a text that names only an RFC or a place in it. Refuses a media type such as
  * "message/rfc822".
  */
-static bool read_place(struct slice text, struct rfc_place *out)
+static bool read_place(struct slice text, struct rfc_location *out)
 {
     const bool is_path = has_byte(text, '/') && !has_byte(text, '.') && *text.p != '/';
-    return !is_path && rfc_place_parse(text, out) == RFC_PLACE_SURE && out->rfc != 0;
+    return !is_path && rfc_location_parse(text, out) == RFC_LOCATION_SURE && out->rfc != 0;
 }
 
-static void add_place(struct search_query *q, const struct rfc_place *place)
+static void add_place(struct search_query *q, const struct rfc_location *place)
 {
     if (q->rfc_count == 0)
         (void)text_clean(q->anchor, sizeof q->anchor, slice_of(place->anchor));
@@ -87,7 +88,7 @@ static bool read_list(struct search_query *q)
  */
 static size_t take_rfc(struct search_query *q, const struct piece *p, size_t left)
 {
-    struct rfc_place place;
+    struct rfc_location place;
     size_t taken = left > 1 && !p[1].is_quoted && user_text_is(text_of(p, 1), "rfc") ? 2 : 1;
     if (!read_place(text_of(p, taken), &place) ||
         (!says_rfc(text_of(p, taken)) && place.anchor[0] == '\0'))
@@ -101,7 +102,7 @@ static size_t take_section(const struct piece *p, size_t left, bool is_bare,
                            char anchor[RFC_ANCHOR_SIZE])
 {
     for (size_t taken = 1; taken <= 2 && taken <= left; taken++)
-        if (!p[taken - 1].is_quoted && rfc_place_section(text_of(p, taken), is_bare, anchor))
+        if (!p[taken - 1].is_quoted && rfc_location_section(text_of(p, taken), is_bare, anchor))
             return taken;
     return 0;
 }
@@ -143,9 +144,9 @@ static void read_series(struct search_query *q, const struct piece *p, size_t le
 {
     for (size_t taken = 1; taken <= 2 && taken <= left && q->series == RFC_SERIES_NONE; taken++) {
         const struct slice text = text_of(p, taken);
-        struct rfc_place place;
+        struct rfc_location place;
         if (!p[taken - 1].is_quoted && !(taken > 1 && has_byte(text, '/')) &&
-            rfc_place_parse(text, &place) == RFC_PLACE_SURE) {
+            rfc_location_parse(text, &place) == RFC_LOCATION_SURE) {
             q->series = place.series;
             q->series_number = place.series_number;
         }
@@ -156,7 +157,7 @@ static void read_series(struct search_query *q, const struct piece *p, size_t le
 void query_read_names(struct search_query *q, struct piece *pieces, size_t count)
 {
     const struct slice all = slice_of(q->typed);
-    struct rfc_place place;
+    struct rfc_location place;
     if (count == 0)
         return;
     /* Words may follow "9110#8.3", and are then no part of the anchor. */

@@ -116,7 +116,7 @@ static uint16_t sum_of(uint16_t a, uint16_t b)
     return a < UINT16_MAX - b ? (uint16_t)(a + b) : UINT16_MAX;
 }
 
-void rank_add_called(struct called *to, const struct called *more)
+void rank_add_called(struct citation_counts *to, const struct citation_counts *more)
 {
     to->by_all = sum_of(to->by_all, more->by_all);
     for (size_t i = 0; i < QUERY_TERMS_MAX; i++)
@@ -124,7 +124,7 @@ void rank_add_called(struct called *to, const struct called *more)
 }
 
 double rank_called(const struct search_query *q, const double weights[QUERY_TERMS_MAX],
-                   const struct called *called)
+                   const struct citation_counts *called)
 {
     double score = called->by_all > 0 ? CALLED_BY_ALL_WEIGHT * log1p(called->by_all) : 0;
     for (size_t i = 0; i < q->count; i++)
@@ -133,7 +133,7 @@ double rank_called(const struct search_query *q, const double weights[QUERY_TERM
     return score;
 }
 
-bool rank_is_usual_name(const struct called *called, double cited)
+bool rank_is_usual_name(const struct citation_counts *called, double cited)
 {
     return called->by_all >= NAME_TEXTS_MIN && called->by_all >= NAME_SHARE * cited;
 }
@@ -141,7 +141,7 @@ bool rank_is_usual_name(const struct called *called, double cited)
 /* The parts of one RFC's score, over all libraries. */
 struct sum {
     double text, cited;
-    struct called called;
+    struct citation_counts called;
     struct defined defined; /* all zero: the RFC has no definition */
 };
 
@@ -185,7 +185,7 @@ static void add_called(struct tally *t, const struct lineage *lineage, const str
                        double share)
 {
     struct number_set heirs = {0};
-    struct called part = {.by_all = (uint16_t)lround(share * s->called.by_all)};
+    struct citation_counts part = {.by_all = (uint16_t)lround(share * s->called.by_all)};
     for (size_t i = 0; i < QUERY_TERMS_MAX; i++)
         part.by_term[i] = (uint16_t)lround(share * s->called.by_term[i]);
     lineage_follow(lineage, s->rfc, LINEAGE_LATER, &heirs);

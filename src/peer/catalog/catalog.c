@@ -121,7 +121,7 @@ void catalog_own_put(struct catalog *c, const struct rfc_entry *e)
     if (err != DI_OK) {
         char what[40];
         snprintf(what, sizeof(what), "cannot share RFC %" PRIu32, e->rfc);
-        emit_trouble(c->env, what, err);
+        emit_local_error(c->env, what, err);
     }
     c->events.changed(c->events.arg);
 }

@@ -145,7 +145,7 @@ bool select_can_have(struct catalog *c, uint32_t rfc)
     return s.known > 0;
 }
 
-bool select_means(const struct peer_get *what, uint32_t rfc)
+bool select_includes(const struct get_request *what, uint32_t rfc)
 {
     for (size_t i = 0; i < what->count; i++)
         if (rfc >= what->ranges[i].first && rfc <= what->ranges[i].last)
@@ -154,24 +154,24 @@ bool select_means(const struct peer_get *what, uint32_t rfc)
 }
 
 struct held {
-    const struct peer_get *what;
+    const struct get_request *what;
     struct numbers *numbers;
 };
 
 static bool hold_row(void *arg, const struct rfc_entry *e)
 {
     const struct held *h = arg;
-    if (e->format == 0 && select_means(h->what, e->rfc))
+    if (e->format == 0 && select_includes(h->what, e->rfc))
         numbers_add(h->numbers, e->rfc);
     return true;
 }
 
-void select_held(struct catalog *c, const struct peer_get *what, struct numbers *out)
+void select_held(struct catalog *c, const struct get_request *what, struct numbers *out)
 {
     catalog_walk(c, RFC_SCOPE_OWN, NULL, hold_row, &(struct held){what, out});
 }
 
-bool select_is_final(struct catalog *c, const struct peer_get *what)
+bool select_is_final(struct catalog *c, const struct get_request *what)
 {
     if (what->all)
         return false;
@@ -188,7 +188,7 @@ bool select_is_final(struct catalog *c, const struct peer_get *what)
     return true;
 }
 
-enum di_err select_wanted(struct catalog *c, const struct peer_get *what, bool known_only,
+enum di_err select_wanted(struct catalog *c, const struct get_request *what, bool known_only,
                           struct numbers *out)
 {
     const struct addr *from = what->has_from ? &what->from : NULL;
@@ -205,7 +205,7 @@ enum di_err select_wanted(struct catalog *c, const struct peer_get *what, bool k
 }
 
 struct untrusted {
-    const struct peer_get *what;
+    const struct get_request *what;
     struct numbers *numbers;
     /* The last visited RFC that we hold, or that has a trusted edition on offer. */
     uint32_t allowed;
@@ -219,7 +219,7 @@ static bool note_untrusted(void *arg, const struct rfc_entry *e)
 
     struct numbers *to = r->numbers;
     const bool is_noted = ends_with(to, e->rfc);
-    const bool is_wanted_text = e->format == 0 && select_means(r->what, e->rfc);
+    const bool is_wanted_text = e->format == 0 && select_includes(r->what, e->rfc);
     const bool is_other_holder =
         !e->own && r->what->has_from && !addr_equal(&e->holder, &r->what->from);
     if (!is_wanted_text || is_other_holder)
@@ -234,7 +234,7 @@ static bool note_untrusted(void *arg, const struct rfc_entry *e)
     return true;
 }
 
-void select_untrusted(struct catalog *c, const struct peer_get *what, struct numbers *out)
+void select_untrusted(struct catalog *c, const struct get_request *what, struct numbers *out)
 {
     catalog_walk(c, RFC_SCOPE_ALL, NULL, note_untrusted, &(struct untrusted){what, out, 0});
 }
@@ -275,7 +275,7 @@ bool select_takes_unlisted(void)
     return trust_is_on() && !trust_is_strict();
 }
 
-void select_listed(struct catalog *c, const struct peer_get *what, struct numbers *out)
+void select_listed(struct catalog *c, const struct get_request *what, struct numbers *out)
 {
     if (!trust_is_on())
         return;
@@ -284,7 +284,7 @@ void select_listed(struct catalog *c, const struct peer_get *what, struct number
         return;
     for (size_t i = 0; i < list->count; i++) {
         const uint32_t file = list->entries[i].file;
-        if (file < SUMS_COMPANION(0) && select_means(what, file) && !catalog_has(c, file))
+        if (file < SUMS_COMPANION(0) && select_includes(what, file) && !catalog_has(c, file))
             numbers_add(out, file);
     }
     sums_unref(list);

@@ -27,7 +27,7 @@ static struct call_limits limits_of(const struct answers *a)
 {
     struct call_limits p = a->query->limits;
     p.waker = a->q->env->stop.waker;
-    if (a->query->whom.kind == WHOM_FAILED) {
+    if (a->query->whom.kind == PEER_SELECTOR_FAILED) {
         p.first_us = p.deadline_us;
         return p;
     }
@@ -63,14 +63,15 @@ static void ask(void *arg, size_t i)
             ask_for_index(a, &a->peers[i], &query);
     }
     if (++a->ended == a->count && a->query->meanwhile != NULL)
-        neighbours_tell_news(a->q->neighbours);
+        neighbours_notify(a->q->neighbours);
 }
 
 static void follow_answers(void *arg)
 {
     struct answers *a = arg;
     struct neighbours *n = a->q->neighbours;
-    for (uint64_t seen = neighbours_news(n); a->ended < a->count; seen = neighbours_news(n))
+    for (uint64_t seen = neighbours_event_count(n); a->ended < a->count;
+         seen = neighbours_event_count(n))
         a->query->meanwhile(a->query->arg, seen);
 }
 
@@ -80,10 +81,10 @@ enum di_err query_many(struct queries *q, const struct query *query)
     enum di_err err = neighbours_list(q->neighbours, &query->whom, &a.peers, &a.count);
     if (err != DI_OK)
         return err;
-    at_once_run(&(struct at_once){.count = a.count,
-                                  .ask = ask,
-                                  .meanwhile = query->meanwhile != NULL ? follow_answers : NULL,
-                                  .arg = &a});
+    fanout_run(&(struct fanout){.count = a.count,
+                                .ask = ask,
+                                .meanwhile = query->meanwhile != NULL ? follow_answers : NULL,
+                                .arg = &a});
     free(a.peers);
     if (stop_is_requested(&q->env->stop))
         return DI_CANCELLED;

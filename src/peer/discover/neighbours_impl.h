@@ -34,7 +34,7 @@ struct neighbours {
     struct addr self[SELF_MAX];
     size_t self_count;
     int64_t heard_us; /* when any neighbour last answered */
-    uint64_t news;    /* counts the events that wake neighbours_wait_news */
+    uint64_t news;    /* counts the events that wake neighbours_wait_event */
     struct cond more_news;
     struct cond unclaimed; /* signalled when a request for an index has ended */
 };

@@ -44,7 +44,7 @@ struct policy_search {
     bool has_retried, has_listed;
 };
 
-struct policy_facts {
+struct policy_input {
     bool lacks; /* something is still missing; if not, the other facts are not read */
     struct neighbours_survey neighbours;
     bool may_answer; /* a failed neighbour may answer soon; read only after POLICY_LIST */
@@ -53,7 +53,7 @@ struct policy_facts {
 };
 
 /* Decides the next step, and notes it in s. */
-enum policy_step policy_next(struct policy_search *s, const struct policy_facts *f);
+enum policy_step policy_next(struct policy_search *s, const struct policy_input *f);
 /*
  * Returns the query for the step s->last, which is POLICY_ASK or POLICY_RETRY. The query points
  * into *s.

@@ -12,6 +12,6 @@
  * (rfc/metadata/verdict.h)? If not, the scheduler learns which edition to fetch. Holders that are
  * being asked for the first time get a moment to say what they have.
  */
-bool dispute_is_won(struct session *s, const struct transfer *t);
+bool edition_vote_is_won(struct session *s, const struct transfer *t);
 
 #endif

@@ -86,7 +86,7 @@ static enum di_err fetch_documents(struct session *s)
         if (err == DI_OK && s->count == 0)
             break;
         if (err == DI_OK)
-            err = answers_receive(s);
+            err = responses_receive(s);
         if (err == DI_CLOSED)
             err = reconnect(s);
     }

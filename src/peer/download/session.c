@@ -248,7 +248,7 @@ void session_note_taker(struct session *s, const struct transfer *t, struct slic
 {
     struct downloads *d = s->owner;
     struct addr named;
-    enum sched_taker taker = SCHED_TAKER_UNKNOWN;
+    enum sched_redirect_target taker = SCHED_REDIRECT_TARGET_UNKNOWN;
     if (addr_parse(location, &named))
         taker = d->events.taker(d->events.arg, &named);
     lock_acquire(&d->lock);

@@ -49,7 +49,7 @@ struct publishing {
     uint32_t rfc; /* key of the hash table */
     struct downloads *owner;
     struct peer_event done; /* the event to report once the document is durable */
-    struct sched_terms terms;
+    struct sched_options terms;
     UT_hash_handle hh;
 };
 bool is_publishing_locked(struct downloads *d, uint32_t rfc);

@@ -80,7 +80,7 @@ static void work_locked(struct session *s)
     cond_signal(&s->pool->work); /* there may be work for the next thread */
     lock_release(&d->lock);
     fetch_run(s, &kept);
-    downloads_keep(d, kept);
+    downloads_put_idle_conn(d, kept);
     lock_acquire(&d->lock);
 }
 
@@ -127,11 +127,11 @@ static void pool_stop(struct pool *pool)
         thread_join(&pool->threads[i]);
 }
 
-static enum sched_way way_to(const struct addr *holder)
+static enum sched_route way_to(const struct addr *holder)
 {
     if (net_route_is_tunnel(holder))
-        return SCHED_WAY_TUNNEL;
-    return net_route_is_at_server(holder) ? SCHED_WAY_AT_SERVER : SCHED_WAY_DIRECT;
+        return SCHED_ROUTE_TUNNEL;
+    return net_route_is_at_server(holder) ? SCHED_ROUTE_AT_SERVER : SCHED_ROUTE_DIRECT;
 }
 
 /* Makes a pool, adds it to the list, and starts its first thread. */

@@ -74,7 +74,7 @@ struct net_wifi env_wifi(struct peer_env *env)
 
 void emit(struct peer_env *env, struct peer_event ev)
 {
-    struct sink *s = &env->sink;
+    struct client_env *s = &env->sink;
     if (env->cfg.on_event == NULL)
         return;
     ev.at_us = clock_mono_us();
@@ -128,7 +128,7 @@ static const char *hint_for(const struct peer_env *env, enum di_err err,
     }
 }
 
-void emit_trouble(struct peer_env *env, const char *what, enum di_err err)
+void emit_local_error(struct peer_env *env, const char *what, enum di_err err)
 {
     char room[SHELL_ADVICE_SIZE];
     emit_error(env, what, di_err_text(err), hint_for(env, err, room));
@@ -137,6 +137,6 @@ void emit_trouble(struct peer_env *env, const char *what, enum di_err err)
 void emit_unstored(struct peer_env *env, enum di_err err)
 {
     env->unstored = (int)err;
-    if (!atomic_exchange(&env->told_unstored, true))
-        emit_trouble(env, "a download cannot be stored", err);
+    if (!atomic_exchange(&env->has_reported_store_error, true))
+        emit_local_error(env, "a download cannot be stored", err);
 }

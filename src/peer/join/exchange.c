@@ -78,7 +78,7 @@ static enum di_err call(struct membership *m, struct wire_request *q, int64_t de
      */
     struct call_limits limits = {.deadline_us = deadline_us, .waker = m->waker, .rtt = &m->rtt};
     if (q->method == WIRE_REGISTER)
-        limits.linger_us = timeout_for(NULL, m->registrar->count > 1 ? STAKE_MORE : STAKE_HINT);
+        limits.linger_us = timeout_for(NULL, m->registrar->count > 1 ? URGENCY_MORE : URGENCY_HINT);
     return rs_call(m->registrar->rs, m->server, q, &limits, out);
 }
 
@@ -237,7 +237,7 @@ static enum di_err call_register(struct membership *m, struct wire_request *q, i
  * Registers, with our cookie if we have one. Tries again without the cookie after a 401, and with
  * another port after a 409.
  */
-enum di_err exchange_register(struct membership *m, int64_t deadline_us)
+enum di_err rs_request_register(struct membership *m, int64_t deadline_us)
 {
     choose_port(m, false);
     for (int i = 0; i < REGISTER_TRIES; i++) {
@@ -268,7 +268,7 @@ static void on_lapsed(struct membership *m)
     lock_release(&m->registrar->lock);
 }
 
-enum di_err exchange_leave(struct membership *m, int64_t deadline_us)
+enum di_err rs_request_leave(struct membership *m, int64_t deadline_us)
 {
     struct wire_request q = {.method = WIRE_LEAVE};
     struct reply reply;
@@ -311,7 +311,7 @@ static void close_tether(struct membership *m)
 }
 
 /* p2pdi's server answers "unknown" if too many firewalled peers register at once to probe them all. */
-bool exchange_announces_holds(const struct membership *m)
+bool rs_request_announces_holds(const struct membership *m)
 {
     return m->reachable != WIRE_REACHABLE_UNKNOWN || m->rs_version[0] != '\0';
 }
@@ -320,7 +320,7 @@ bool exchange_announces_holds(const struct membership *m)
 static void add_holds(const struct membership *m, struct wire_request *q, struct buf *holds)
 {
     const struct join_events *events = &m->registrar->events;
-    if (exchange_announces_holds(m) && events->write_holds != NULL)
+    if (rs_request_announces_holds(m) && events->write_holds != NULL)
         events->write_holds(events->arg, holds);
     if (buf_status(holds) != DI_OK)
         return;
@@ -331,7 +331,7 @@ static void add_holds(const struct membership *m, struct wire_request *q, struct
 }
 
 /* Renews the registration. Registers again after a 401 (unknown cookie) or 404 (inactive record). */
-enum di_err exchange_keepalive(struct membership *m, int64_t deadline_us)
+enum di_err rs_request_keepalive(struct membership *m, int64_t deadline_us)
 {
     struct wire_request q = {.method = WIRE_KEEP_ALIVE, .nonce = slice_of(m->registrar->run_id)};
     struct reply reply;
@@ -369,7 +369,7 @@ enum di_err exchange_keepalive(struct membership *m, int64_t deadline_us)
     if (status == 404)
         on_lapsed(m);
     if (status == 401 || status == 404)
-        return exchange_register(m, deadline_us);
+        return rs_request_register(m, deadline_us);
     lock_acquire(&m->registrar->lock);
     if (is_reached)
         m->reachable = WIRE_REACHABLE_YES;

@@ -158,11 +158,11 @@ static void act_locked(struct membership *m, const struct addr *source)
         net_waker_reset(m->waker);
     lock_release(&r->lock);
     if (!is_wanted && registered)
-        err = exchange_leave(m, deadline_us);
+        err = rs_request_leave(m, deadline_us);
     else if (is_wanted && !renews)
-        err = exchange_register(m, deadline_us);
+        err = rs_request_register(m, deadline_us);
     else if (is_wanted && is_due)
-        err = exchange_keepalive(m, deadline_us);
+        err = rs_request_keepalive(m, deadline_us);
     lock_acquire(&r->lock);
     if (err != DI_OK)
         m->source = before;
@@ -194,8 +194,8 @@ static bool watch_tether(struct membership *m, uint64_t cookie, int64_t until_us
         err = client_head(m->tether, &nothing, until_us);
     if (err == DI_OK && m->is_rung) {
         m->rung_us = clock_mono_us();
-        net_server_pick_up(m->registrar->env->server, client_remote(m->tether),
-                           client_rtt_us(m->tether), cookie);
+        server_connect_tunnel(m->registrar->env->server, client_remote(m->tether),
+                              client_rtt_us(m->tether), cookie);
         return true;
     }
     return err == DI_TIMEOUT || err == DI_CANCELLED;
@@ -246,8 +246,8 @@ static void end_locked(struct membership *m)
     if (m->leaving) {
         net_waker_reset(m->waker);
         lock_release(&r->lock);
-        enum di_err err = exchange_leave(m, r->env->stop.done_by_us - LEAVE_BEFORE_US +
-                                                timeout_extra_us(&m->rtt));
+        enum di_err err = rs_request_leave(m, r->env->stop.done_by_us - LEAVE_BEFORE_US +
+                                                  timeout_extra_us(&m->rtt));
         (void)rs_report_one(r->rs, m->server, "cannot leave the network", err);
         lock_acquire(&r->lock);
     }

@@ -72,7 +72,7 @@ void registrar_on_library_changed(struct registrar *r)
     for (size_t i = 0; i < r->count; i++) {
         struct membership *m = &r->memberships[i];
 
-        if (exchange_announces_holds(m) && m->announce_due_us == INT64_MAX) {
+        if (rs_request_announces_holds(m) && m->announce_due_us == INT64_MAX) {
             m->announce_due_us = clock_mono_us() + ANNOUNCE_DELAY_US;
             membership_wake_locked(m);
         }
@@ -167,7 +167,7 @@ static void set_wanted_locked(struct registrar *r, bool is_wanted)
 {
     r->wanted = is_wanted;
     if (r->env->server != NULL)
-        net_server_allow_tunnels(r->env->server, is_wanted && r->tunnels);
+        server_allow_tunnels(r->env->server, is_wanted && r->tunnels);
 }
 
 const char *registrar_allow_tunnels(struct registrar *r, bool allows)
@@ -249,7 +249,7 @@ bool registrar_wait_more_locked(struct registrar *r, const struct progress *p,
     if (p->succeeded > 0) {
         if (*first_success_us == 0)
             *first_success_us = clock_mono_us();
-        until_us = DI_MAX(*first_success_us + timeout_for(NULL, STAKE_NOTHING), p->expected_us);
+        until_us = DI_MAX(*first_success_us + timeout_for(NULL, URGENCY_NOTHING), p->expected_us);
     }
     return timeout_wait(&r->changed, &r->lock, DI_MIN(until_us, deadline_us + p->extra_us));
 }
@@ -501,7 +501,7 @@ static int64_t leave_deadline_us_locked(struct registrar *r, int64_t *left_us)
         const struct membership *m = &r->memberships[i];
         const bool is_running = m->thread.started && !m->is_finished;
         const bool has_left = m->is_finished && !m->registered && m->backoff_us == 0;
-        const int64_t answer_us = timeout_for(&m->rtt, STAKE_HINT);
+        const int64_t answer_us = timeout_for(&m->rtt, URGENCY_HINT);
 
         if (is_running)
             is_leaving = true;

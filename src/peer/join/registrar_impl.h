@@ -207,7 +207,7 @@ void registrar_on_renewed_locked(struct membership *m, uint32_t ttl_s);
  */
 void registrar_on_lapsed_locked(struct membership *m);
 /* Does this peer tell that server what it holds? */
-bool exchange_announces_holds(const struct membership *m);
+bool rs_request_announces_holds(const struct membership *m);
 /* Wakes the server's thread and all waiting callers, after the state has changed. */
 void membership_wake_locked(struct membership *m);
 /*
@@ -217,12 +217,12 @@ void membership_wake_locked(struct membership *m);
 void registrar_forget_cookie(struct membership *m, uint64_t cookie, const struct buf *why);
 
 /* Each exchange_* function sends its request and applies the answer. Only m->thread calls them. */
-enum di_err exchange_register(struct membership *m, int64_t deadline_us) DI_MUST_CHECK;
-enum di_err exchange_leave(struct membership *m, int64_t deadline_us) DI_MUST_CHECK;
+enum di_err rs_request_register(struct membership *m, int64_t deadline_us) DI_MUST_CHECK;
+enum di_err rs_request_leave(struct membership *m, int64_t deadline_us) DI_MUST_CHECK;
 /*
  * Renews the registration, or registers again if the server does not list this peer. Keeps the
  * connection open in m->tether if the server agrees.
  */
-enum di_err exchange_keepalive(struct membership *m, int64_t deadline_us) DI_MUST_CHECK;
+enum di_err rs_request_keepalive(struct membership *m, int64_t deadline_us) DI_MUST_CHECK;
 
 #endif

@@ -13,25 +13,25 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct lookup {
+struct resolver {
     char host[SERVER_HOST_SIZE];
     uint16_t port;
 
     struct lock lock;
     /* guarded by lock */
     bool is_running; /* the resolver thread still uses this struct */
-    bool is_owned;   /* the owner has not called lookup_free yet */
+    bool is_owned;   /* the owner has not called resolver_free yet */
     size_t count;
     struct addr found[PEER_RS_MAX];
     struct thread thread;
 };
 
-enum di_err lookup_new(const struct server *server, struct lookup **out)
+enum di_err resolver_new(const struct rs_endpoint *server, struct resolver **out)
 {
     *out = NULL;
     if (server->host[0] == '\0')
         return DI_OK;
-    struct lookup *l = calloc(1, sizeof(*l));
+    struct resolver *l = calloc(1, sizeof(*l));
     if (l == NULL)
         return DI_NOMEM;
     memcpy(l->host, server->host, sizeof(l->host));
@@ -43,7 +43,7 @@ enum di_err lookup_new(const struct server *server, struct lookup **out)
 }
 
 /* Clears *use, which is is_running or is_owned. Frees `l` once both flags are clear. */
-static void release(struct lookup *l, bool *use)
+static void release(struct resolver *l, bool *use)
 {
     lock_acquire(&l->lock);
     *use = false;
@@ -55,7 +55,7 @@ static void release(struct lookup *l, bool *use)
     free(l);
 }
 
-void lookup_free(struct lookup *l)
+void resolver_free(struct resolver *l)
 {
     if (l != NULL)
         release(l, &l->is_owned);
@@ -63,7 +63,7 @@ void lookup_free(struct lookup *l)
 
 static void run(void *arg)
 {
-    struct lookup *l = arg;
+    struct resolver *l = arg;
     struct addr found[PEER_RS_MAX];
     size_t count = 0;
     if (find_by_name(l->host, l->port, found, PEER_RS_MAX, &count) != DI_OK)
@@ -75,7 +75,7 @@ static void run(void *arg)
     release(l, &l->is_running);
 }
 
-void lookup_begin(struct lookup *l)
+void resolver_begin(struct resolver *l)
 {
     if (l == NULL)
         return;
@@ -87,7 +87,7 @@ void lookup_begin(struct lookup *l)
     lock_release(&l->lock);
 }
 
-size_t lookup_take(struct lookup *l, struct addr out[PEER_RS_MAX])
+size_t resolver_take(struct resolver *l, struct addr out[PEER_RS_MAX])
 {
     if (l == NULL)
         return 0;

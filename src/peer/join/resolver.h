@@ -7,18 +7,18 @@
 
 #include "p2pdi/peer/env/env.h"
 
-struct lookup;
-struct server;
+struct resolver;
+struct rs_endpoint;
 
 /*
  * Creates a resolver with a copy of the server's name. If the server has no name, *out is NULL,
  * which the other functions accept.
  */
-enum di_err lookup_new(const struct server *server, struct lookup **out) DI_MUST_CHECK;
-void lookup_free(struct lookup *l);
+enum di_err resolver_new(const struct rs_endpoint *server, struct resolver **out) DI_MUST_CHECK;
+void resolver_free(struct resolver *l);
 /* Starts resolving the name, unless that is under way. Does not wait. */
-void lookup_begin(struct lookup *l);
+void resolver_begin(struct resolver *l);
 /* Moves the addresses that were found since the last call to `out`, and returns their count. */
-size_t lookup_take(struct lookup *l, struct addr out[PEER_RS_MAX]);
+size_t resolver_take(struct resolver *l, struct addr out[PEER_RS_MAX]);
 
 #endif

@@ -31,15 +31,15 @@
 
 /* What is known about one server. */
 struct link {
-    struct lookup *lookup;
-    struct server is;    /* the server's name and addresses; the lock guards the addresses */
-    size_t at;           /* index of the address that answered last */
-    bool heard;          /* the last call got an answer; false before the first call */
-    bool silent;         /* the last call got no answer; false before the first call */
-    enum di_err err;     /* why the last call got no response, or DI_OK */
-    bool reported;       /* the user was told of the outage */
-    bool is_near;        /* some connection to the server had a short round trip */
-    struct client *kept; /* an open connection to reuse for REGISTER and LEAVE, or NULL */
+    struct resolver *lookup;
+    struct rs_endpoint is; /* the server's name and addresses; the lock guards the addresses */
+    size_t at;             /* index of the address that answered last */
+    bool heard;            /* the last call got an answer; false before the first call */
+    bool silent;           /* the last call got no answer; false before the first call */
+    enum di_err err;       /* why the last call got no response, or DI_OK */
+    bool reported;         /* the user was told of the outage */
+    bool is_near;          /* some connection to the server had a short round trip */
+    struct client *kept;   /* an open connection to reuse for REGISTER and LEAVE, or NULL */
     int64_t kept_us;
 };
 
@@ -72,7 +72,7 @@ static void read_names(struct rs_client *c)
 
 enum di_err rs_client_new(struct peer_env *env, struct rs_client **out)
 {
-    struct server servers[PEER_RS_MAX];
+    struct rs_endpoint servers[PEER_RS_MAX];
     size_t count = servers_list(&env->cfg, servers);
     struct rs_client *c = calloc(1, sizeof(*c) + count * sizeof(c->links[0]));
     enum di_err err = DI_OK;
@@ -84,7 +84,7 @@ enum di_err rs_client_new(struct peer_env *env, struct rs_client **out)
     read_names(c);
     for (size_t i = 0; i < count && err == DI_OK; i++) {
         c->links[i].is = servers[i];
-        err = lookup_new(&servers[i], &c->links[i].lookup);
+        err = resolver_new(&servers[i], &c->links[i].lookup);
     }
     if (err != DI_OK) {
         rs_client_free(c);
@@ -99,7 +99,7 @@ void rs_client_free(struct rs_client *c)
     if (c == NULL)
         return;
     for (size_t i = 0; i < c->count; i++) {
-        lookup_free(c->links[i].lookup);
+        resolver_free(c->links[i].lookup);
         client_close(c->links[i].kept);
     }
     lock_fini(&c->lock);
@@ -173,11 +173,11 @@ static void prefer_address_locked(struct link *l, const struct addr *a)
 static size_t list_addresses(struct rs_client *c, struct link *l, struct addr out[PEER_RS_MAX])
 {
     struct addr found[PEER_RS_MAX];
-    size_t count = lookup_take(l->lookup, found);
+    size_t count = resolver_take(l->lookup, found);
     for (size_t i = 0; i < count; i++)
         originals_note(c->env->sink.originals, &found[i], c->env->cfg.classic);
     lock_acquire(&c->lock);
-    struct server *s = &l->is;
+    struct rs_endpoint *s = &l->is;
     if (count > 0) {
         struct addr last = s->addr[l->at];
         memcpy(s->addr, found, count * sizeof(found[0]));
@@ -238,7 +238,7 @@ bool rs_client_adopt(struct rs_client *c, struct client *kept[PEER_RS_MAX])
  * Sets *was_kept if the answer came over l->kept. Only the server's registrar thread sends REGISTER
  * and LEAVE, so l->kept needs no lock.
  */
-static enum di_err call(struct sink *sink, struct link *l, const struct addr *rs,
+static enum di_err call(struct client_env *sink, struct link *l, const struct addr *rs,
                         const struct wire_request *request, const struct call_limits *limits,
                         struct reply *out, bool *was_kept)
 {
@@ -316,7 +316,7 @@ static enum di_err try_all(struct rs_client *c, size_t server, const struct wire
         c->events.silent(c->events.arg, server);
     }
     if (is_transport(err))
-        lookup_begin(l->lookup);
+        resolver_begin(l->lookup);
     return err;
 }
 

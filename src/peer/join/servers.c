@@ -13,11 +13,11 @@
  * Parses the next server of the comma-separated list *rest into *s. Returns false at the end. An IP
  * address is filled in at once; a host name stays unresolved.
  */
-static bool next_word(struct slice *rest, struct server *s)
+static bool next_word(struct slice *rest, struct rs_endpoint *s)
 {
     while (rest->p != NULL) {
         struct slice host = {0}, word = slice_trim(slice_split(*rest, ',', rest));
-        *s = (struct server){.port = PEER_RS_PORT};
+        *s = (struct rs_endpoint){.port = PEER_RS_PORT};
         if (!addr_split(word, &host, &s->port) || host.n >= sizeof(s->host))
             continue;
         s->addr[0] = addr_ipv4(127, 0, 0, 1, 0);
@@ -38,7 +38,7 @@ static bool next_word(struct slice *rest, struct server *s)
  * Resolves the server's name, and keeps the addresses that cfg->rs has too. They keep the order of
  * cfg->rs, which begins with an address that answers.
  */
-static void find_addresses(const struct peer_config *cfg, struct server *s)
+static void find_addresses(const struct peer_config *cfg, struct rs_endpoint *s)
 {
     struct addr found[PEER_RS_MAX];
     size_t count = 0;
@@ -50,7 +50,7 @@ static void find_addresses(const struct peer_config *cfg, struct server *s)
             s->addr[s->count++] = cfg->rs[i];
 }
 
-static bool is_known(const struct server *list, size_t count, const struct server *s)
+static bool is_known(const struct rs_endpoint *list, size_t count, const struct rs_endpoint *s)
 {
     for (size_t i = 0; i < count; i++)
         for (size_t k = 0; k < s->count; k++)
@@ -59,12 +59,12 @@ static bool is_known(const struct server *list, size_t count, const struct serve
     return false;
 }
 
-static size_t list_words(const struct peer_config *cfg, struct server out[PEER_RS_MAX])
+static size_t list_words(const struct peer_config *cfg, struct rs_endpoint out[PEER_RS_MAX])
 {
     struct slice rest = slice_of(cfg->rs_names);
     size_t count = 0;
     for (unsigned place = 1; count < PEER_RS_MAX && next_word(&rest, &out[count]); place++) {
-        struct server *s = &out[count];
+        struct rs_endpoint *s = &out[count];
         s->place = place;
         if (place == 1 && rest.p == NULL) { /* a single server gets all the addresses */
             memcpy(s->addr, cfg->rs, sizeof(s->addr));
@@ -79,20 +79,20 @@ static size_t list_words(const struct peer_config *cfg, struct server out[PEER_R
     return count;
 }
 
-size_t servers_list(const struct peer_config *cfg, struct server out[PEER_RS_MAX])
+size_t servers_list(const struct peer_config *cfg, struct rs_endpoint out[PEER_RS_MAX])
 {
     size_t count = 0;
     if (cfg->rs_names != NULL) {
         count = list_words(cfg, out);
     } else {
         for (; count < cfg->rs_count; count++)
-            out[count] = (struct server){.port = cfg->rs[count].port,
-                                         .place = cfg->rs_count > 1 ? (unsigned)count + 1 : 0,
-                                         .addr = {cfg->rs[count]},
-                                         .count = 1};
+            out[count] = (struct rs_endpoint){.port = cfg->rs[count].port,
+                                              .place = cfg->rs_count > 1 ? (unsigned)count + 1 : 0,
+                                              .addr = {cfg->rs[count]},
+                                              .count = 1};
     }
     if (count > 0)
         return count;
-    out[0] = (struct server){.count = 0};
+    out[0] = (struct rs_endpoint){.count = 0};
     return 1;
 }

@@ -6,7 +6,7 @@
 
 #define SERVER_HOST_SIZE 256
 
-struct server {
+struct rs_endpoint {
     char host[SERVER_HOST_SIZE]; /* host name to resolve; empty if the user gave an IP address */
     uint16_t port;
     /* The number under which our cookie for this server is stored (state/state.h). */
@@ -20,6 +20,6 @@ struct server {
  * counts once. Returns the number of servers, which is at least 1. With several names this may wait
  * for DNS, so call it only at the start.
  */
-size_t servers_list(const struct peer_config *cfg, struct server out[PEER_RS_MAX]);
+size_t servers_list(const struct peer_config *cfg, struct rs_endpoint out[PEER_RS_MAX]);
 
 #endif

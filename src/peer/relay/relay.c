@@ -27,8 +27,8 @@ struct receipt {
     const struct relay *with;
     const struct relayed *body;
     struct compressed *bytes;
-    struct pace pace;      /* checks the sender's speed, over all its answers together */
-    int64_t tell_us;       /* sink_tell_progress uses this time to space its reports */
+    struct sliding_deadline pace; /* checks the sender's speed, over all its answers together */
+    int64_t tell_us;       /* client_env_report_progress uses this time to space its reports */
     bool is_from_previous; /* the previous peer in the chain is sending, not the holder */
     int64_t begun_us;      /* when we turned to the previous peer in the chain */
 };
@@ -68,7 +68,7 @@ static int64_t due_us(const struct receipt *r)
 
 static enum di_err receive_piece(struct receipt *r, struct client *c)
 {
-    struct sink *sink = r->with->sink;
+    struct client_env *sink = r->with->sink;
     struct wire_response head;
     size_t at = compressed_filled(r->bytes);
     enum di_err err = client_head(c, &head, due_us(r));
@@ -90,9 +90,9 @@ static enum di_err receive_piece(struct receipt *r, struct client *c)
         compressed_fill(r->bytes, got);
         r->with->arrived(r->with->arg);
         at += got.n;
-        pace_on_bytes(&r->pace, got.n);
+        sliding_deadline_on_bytes(&r->pace, got.n);
         sink->list_here += got.n;
-        sink_tell_progress(sink, &r->body->holder, r->body->len, at, &r->tell_us);
+        client_env_report_progress(sink, &r->body->holder, r->body->len, at, &r->tell_us);
     }
     return DI_OK;
 }
@@ -110,7 +110,7 @@ static enum di_err receive_rest(struct receipt *r, const struct addr *from, size
     client_limit(c, r->body->limit);
     client_watch(c, r->body->watch);
     err = ask_for_rest(r, c, piece);
-    r->pace = pace_begin(0);
+    r->pace = sliding_deadline_begin(0);
     while (err == DI_OK && compressed_filled(r->bytes) < r->body->len)
         err = receive_piece(r, c);
     client_close(c);

@@ -10,18 +10,18 @@
 #include "plan.h"
 
 /* Is the holder known to be on this machine's Wi-Fi, or behind a tunnel? */
-bool costly_has_detour(const struct sched *s, const struct holder *h);
+bool contention_has_detour(const struct sched *s, const struct holder *h);
 /*
- * Like costly_has_detour, but the holder's user may also have stated the Wi-Fi. That proves nothing
+ * Like contention_has_detour, but the holder's user may also have stated the Wi-Fi. That proves nothing
  * about the lead, since a teacher on a cable may use the class's configuration.
  */
-bool costly_may_have_detour(const struct sched *s, const struct holder *h);
+bool contention_may_have_detour(const struct sched *s, const struct holder *h);
 /*
  * Does the lead's own upload limit hold it back, and may the others have limits, too? Then equal
  * rates do not show a full link. Neighbours without a limit can prove faster than the lead.
  */
-bool costly_limits_set_pace(const struct sched *s, const struct holder *lead);
+bool contention_limits_set_pace(const struct sched *s, const struct holder *lead);
 /* Would downloads from the neighbours take bandwidth from `lead`, on Wi-Fi or through tunnels? */
-bool costly_beside(const struct sched *s, const struct holder *lead);
+bool contention_beside(const struct sched *s, const struct holder *lead);
 
 #endif

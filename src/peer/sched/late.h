@@ -5,6 +5,7 @@
 #include "link.h"
 
 /* Adds a request that has just been answered to the average of how long documents take. */
-void late_learn(struct sched *s, const struct link *l, const struct request *r, int64_t now_us);
+void straggler_learn(struct sched *s, const struct sched_link *l, const struct request *r,
+                     int64_t now_us);
 
 #endif

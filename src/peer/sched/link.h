@@ -24,7 +24,7 @@ struct request {
 };
 
 /* A request for one range of a document that another connection fetches from its start. */
-struct help {
+struct endgame_request {
     bool is_in_flight; /* a range has been requested, and the other fields describe it */
     uint32_t id, rfc, epoch;
     unsigned piece; /* index of the document's piece that contains the range */
@@ -32,7 +32,7 @@ struct help {
     int64_t asked_us;
 };
 
-struct link {
+struct sched_link {
     UT_hash_handle hh;
     uint32_t id;
     struct holder *holder;
@@ -49,22 +49,23 @@ struct link {
     int64_t answer_us;     /* average time of an answer, without the wait behind earlier answers */
     uint32_t claim;        /* the RFC for which the link was opened; 0: none */
     struct request *requests; /* requests in flight, oldest first, as the answers come */
-    struct help help; /* the link's range request, used only while it has no other request */
+    struct endgame_request
+        help; /* the link's range request, used only while it has no other request */
 };
 
 /* Returns the link with this id, or NULL. */
-struct link *link_find(const struct sched *s, uint32_t id);
+struct sched_link *link_find(const struct sched *s, uint32_t id);
 /* Returns the link's request with this id, or NULL. `l` may be NULL. */
-struct request *link_request(const struct link *l, uint32_t id);
+struct request *link_request(const struct sched_link *l, uint32_t id);
 /*
  * Returns when the holder began to work on `r`, the link's oldest request: when `r` was sent or
  * when the previous answer ended, whichever is later.
  */
-int64_t link_begun_us(const struct link *l, const struct request *r);
+int64_t link_begun_us(const struct sched_link *l, const struct request *r);
 /*
  * Records that the link's holder sends all bytes of the document, so that a wrong digest is that
  * holder's fault.
  */
-void link_answer_for_all(const struct link *l, struct request *r);
+void link_answer_for_all(const struct sched_link *l, struct request *r);
 
 #endif

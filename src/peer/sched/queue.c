@@ -18,7 +18,7 @@ static enum sched_wait wait_at(const struct sched *s, const struct holder *h, in
         return h->failures > 0 ? SCHED_WAIT_SILENT : SCHED_WAIT_LINK;
     /* Unless the holder has failed, the time before its link was opened is not silence. */
     if (h->failures == 0) {
-        for (const struct link *l = s->links; l != NULL; l = l->hh.next)
+        for (const struct sched_link *l = s->links; l != NULL; l = l->hh.next)
             if (l->holder == h)
                 *silent_us = DI_MAX(*silent_us, l->useful_us);
     }
@@ -50,7 +50,7 @@ static struct sched_queued explain(const struct sched *s, const struct wanted_do
     if (d->request != NULL)
         consider(s, d->request->holder, now_us, &q);
     for (const struct offer *o = d->offers; o != NULL; o = o->doc_next)
-        if (ready_has(&o->ready))
+        if (rarity_queue_has(&o->ready))
             consider(s, o->holder, now_us, &q);
     if (d->current != NULL)
         q.kept_bytes = d->current->have;

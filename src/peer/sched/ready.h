@@ -12,34 +12,34 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#define READY_BUCKETS 32
-#define READY_LAST (READY_BUCKETS - 1)
-#define READY_NOT ((size_t)-1)
+#define RARITY_QUEUE_BUCKETS 32
+#define RARITY_QUEUE_LAST (RARITY_QUEUE_BUCKETS - 1)
+#define RARITY_QUEUE_NOT ((size_t)-1)
 
-/* An offer's position in its holder's queue. `at` is READY_NOT while the offer is not queued. */
-struct ready_place {
+/* An offer's position in its holder's queue. `at` is RARITY_QUEUE_NOT while the offer is not queued. */
+struct rarity_queue_place {
     size_t at;
     unsigned bucket;
 };
 
-struct ready {
-    /* The queued offers. The caller grows this array (ARRAY_ROOM) before ready_put, and frees it. */
-    struct ready_place **at;
+struct rarity_queue {
+    /* The queued offers. The caller grows this array (ARRAY_ROOM) before rarity_queue_put, and frees it. */
+    struct rarity_queue_place **at;
     size_t cap;
-    size_t end[READY_BUCKETS]; /* for each bucket, the index after its last offer */
+    size_t end[RARITY_QUEUE_BUCKETS]; /* for each bucket, the index after its last offer */
 };
 
-static inline size_t ready_count(const struct ready *r)
+static inline size_t rarity_queue_count(const struct rarity_queue *r)
 {
-    return r->end[READY_LAST];
+    return r->end[RARITY_QUEUE_LAST];
 }
-static inline bool ready_has(const struct ready_place *p)
+static inline bool rarity_queue_has(const struct rarity_queue_place *p)
 {
-    return p->at != READY_NOT;
+    return p->at != RARITY_QUEUE_NOT;
 }
 /* Inserts `p` into the bucket, or moves `p` there if it is queued already. */
-void ready_put(struct ready *r, struct ready_place *p, unsigned bucket);
+void rarity_queue_put(struct rarity_queue *r, struct rarity_queue_place *p, unsigned bucket);
 /* Removes `p` from the queue, if it is queued. */
-void ready_take(struct ready *r, struct ready_place *p);
+void rarity_queue_take(struct rarity_queue *r, struct rarity_queue_place *p);
 
 #endif

@@ -39,7 +39,7 @@ static struct client_place *find_place_locked(struct serve_clients *c, const str
 /* Returns the entry of q's client, and counts the bytes that q's connection sends from now on. */
 static struct client_place *begin_request_locked(struct serve_clients *c, struct service_request *q)
 {
-    struct addr client = *net_conn_remote(q->conn);
+    struct addr client = *server_conn_remote(q->conn);
     const uint16_t from_port = client.port;
     /* A peer may leave out its listening port, so that we do not redirect it. */
     const bool is_unnamed = q->wire->form == WIRE_FRAMED && !q->wire->has_port;
@@ -47,7 +47,7 @@ static struct client_place *begin_request_locked(struct serve_clients *c, struct
     client.port = q->wire->has_port ? q->wire->port : 0;
     struct client_place *p = find_place_locked(c, &client, is_unnamed ? from_port : 0);
     p->asked = ++c->asked;
-    net_conn_count(q->conn, &p->sent);
+    server_conn_count(q->conn, &p->sent);
     return p;
 }
 
@@ -59,14 +59,14 @@ void clients_on_companion(struct service_request *q, const char *name)
     lock_acquire(&c->lock);
     begin_request_locked(c, q)->companion = name;
     lock_release(&c->lock);
-    net_conn_begin_upload(q->conn,
-                          q->wire->form == WIRE_HTTP ? UPLOAD_EXPIRES : UPLOAD_UNTIL_CLOSE);
+    server_conn_begin_upload(q->conn,
+                             q->wire->form == WIRE_HTTP ? UPLOAD_EXPIRES : UPLOAD_UNTIL_CLOSE);
 }
 
 void clients_on_document(struct service_request *q, uint32_t rfc, uint64_t answer_bytes)
 {
     struct serve_clients *c = &serve_of(q)->clients;
-    const uint16_t from_port = net_conn_remote(q->conn)->port;
+    const uint16_t from_port = server_conn_remote(q->conn)->port;
 
     lock_acquire(&c->lock);
     struct client_place *p = begin_request_locked(c, q);
@@ -81,8 +81,8 @@ void clients_on_document(struct service_request *q, uint32_t rfc, uint64_t answe
     p->answers[0].rfc = rfc;
     p->answers[0].end = DI_MAX(p->answers[1].end, atomic_load(&p->sent)) + answer_bytes;
     lock_release(&c->lock);
-    net_conn_begin_upload(q->conn,
-                          q->wire->form == WIRE_HTTP ? UPLOAD_EXPIRES : UPLOAD_UNTIL_CLOSE);
+    server_conn_begin_upload(q->conn,
+                             q->wire->form == WIRE_HTTP ? UPLOAD_EXPIRES : UPLOAD_UNTIL_CLOSE);
 }
 
 uint64_t serve_files_asked(struct serve *s)
@@ -90,9 +90,9 @@ uint64_t serve_files_asked(struct serve *s)
     return (uint64_t)STATS_GET(&s->env->stats, getrfc_total) + s->clients.companions;
 }
 
-struct net_uploads serve_uploads(struct serve *s)
+struct server_uploads serve_uploads(struct serve *s)
 {
-    return net_server_uploads(s->service.server);
+    return server_uploads(s->service.server);
 }
 
 void serve_list_clients(struct serve *s, struct serve_client out[SERVE_CLIENTS_MAX])

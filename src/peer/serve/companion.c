@@ -90,9 +90,9 @@ static bool send_head(struct service_request *q, const struct sha256 *sha256, st
         wire_head_field_u64(&head, "Content-Length", body.n);
     service_coding_fields(&head, WIRE_FRAMED, coding);
     wire_head_end(&head);
-    service_trace(q->service->tracer, false, net_conn_remote(q->conn), buf_bytes(&head), head.len,
-                  NULL, 0);
-    net_conn_send_buf(q->conn, &head);
+    service_trace(q->service->tracer, false, server_conn_remote(q->conn), buf_bytes(&head),
+                  head.len, NULL, 0);
+    server_conn_send_buf(q->conn, &head);
     return follows;
 }
 
@@ -100,14 +100,14 @@ static void send_coded(struct service_request *q, const struct sha256 *sha256, s
                        enum coding coding)
 {
     if (send_head(q, sha256, buf_slice(coded), coding))
-        net_conn_send_buf(q->conn, coded);
+        server_conn_send_buf(q->conn, coded);
 }
 
 /* Answers q with the signed list of checksums. Takes the caller's reference to list. */
 static void send_list(struct service_request *q, struct sums *list)
 {
     if (send_head(q, &list->sha256, list->body, CODING_IDENTITY))
-        net_conn_send_shared(q->conn, list->body.p, list->body.n, sums_unref, list);
+        server_conn_send_shared(q->conn, list->body.p, list->body.n, sums_unref, list);
     else
         sums_unref(list);
     service_close_if_asked(q->conn, q->wire);
@@ -140,13 +140,13 @@ static bool send_dictionary(struct service_request *q)
         return false;
     const struct slice bytes = compressed_bytes(d);
     buf_init(&coded, bytes.n);
-    if (coded_list(q) == CODING_ZSTD &&
+    if (content_coding_list(q) == CODING_ZSTD &&
         coding_encode(CODING_ZSTD, COMPRESSED_LEVEL, bytes.p, bytes.n, &coded) == DI_OK) {
         send_coded(q, &name, &coded, CODING_ZSTD);
         compressed_unref(d);
     } else {
         (void)send_head(q, &name, (struct slice){NULL, bytes.n}, CODING_IDENTITY);
-        net_conn_send_shared(q->conn, bytes.p, bytes.n, compressed_unref, d);
+        server_conn_send_shared(q->conn, bytes.p, bytes.n, compressed_unref, d);
     }
     buf_fini(&coded);
     service_close_if_asked(q->conn, q->wire);
@@ -168,12 +168,12 @@ static void send_companion_file(struct service_request *q)
     if (s == NULL)
         return;
     buf_init(&coded, (size_t)f.id.size_bytes);
-    enum coding coding = coded_list(q);
+    enum coding coding = content_coding_list(q);
     if (coding != CODING_IDENTITY && !encode(s, coding, &coded))
         coding = CODING_IDENTITY;
     if (coding == CODING_IDENTITY) {
         (void)send_head(q, &f.sha256, (struct slice){NULL, (size_t)f.id.size_bytes}, coding);
-        net_conn_send_read(q->conn, read_file, 0, f.id.size_bytes, close_file, s);
+        server_conn_send_read(q->conn, read_file, 0, f.id.size_bytes, close_file, s);
     } else {
         send_coded(q, &f.sha256, &coded, coding);
         close_file(s);
@@ -188,7 +188,7 @@ void serve_companion(struct service_request *q)
     const bool has_range = q->wire->range.kind != WIRE_RANGE_NONE;
     enum companion c = COMPANION_INDEX;
     clients_on_companion(q, companion_find(q->wire->target, &c) ? companion_name(c) : "metadata");
-    if (has_range && !net_conn_is_tunnel(q->conn) && sha256_parse(q->wire->target, &name)) {
+    if (has_range && !server_conn_is_tunnel(q->conn) && sha256_parse(q->wire->target, &name)) {
         serve_relayed(q, &name);
         return;
     }
@@ -260,12 +260,12 @@ void serve_public_companion(struct service_request *q, const char *name)
                    (uintmax_t)f.id.size_bytes);
     wire_head_field(&head, "X-Content-Type-Options", "nosniff");
     wire_head_end(&head);
-    service_trace(q->service->tracer, false, net_conn_remote(q->conn), buf_bytes(&head), head.len,
-                  NULL, 0);
-    net_conn_send_buf(q->conn, &head);
+    service_trace(q->service->tracer, false, server_conn_remote(q->conn), buf_bytes(&head),
+                  head.len, NULL, 0);
+    server_conn_send_buf(q->conn, &head);
     if (status == 200 && q->wire->method == WIRE_HTTP_GET) {
         clients_on_companion(q, companion_name(c));
-        net_conn_send_read(q->conn, read_file, 0, f.id.size_bytes, close_file, s);
+        server_conn_send_read(q->conn, read_file, 0, f.id.size_bytes, close_file, s);
     } else {
         close_file(s);
     }

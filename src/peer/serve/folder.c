@@ -43,7 +43,8 @@ static void put_companions(struct buf *out, struct library *lib)
     }
 }
 
-enum di_err folder_write(const struct serve *s, struct buf *out, struct page_about *about)
+enum di_err dir_listing_write(const struct serve *s, struct buf *out,
+                              struct shared_body_meta *about)
 {
     const struct site_page page = {.title = "All files", .root = "../", .admits_crawlers = true};
     struct library *lib = s->env->library;
@@ -61,7 +62,7 @@ enum di_err folder_write(const struct serve *s, struct buf *out, struct page_abo
         put_files(out, lib, own.n[i]);
     html_put(out, "</table></main>\n");
     site_end(out, &page);
-    service_page_describe(about, out, HTML_POLICY);
+    shared_body_describe(about, out, HTML_POLICY);
     enum di_err err = own.err;
     if (err == DI_OK)
         err = buf_status(out);

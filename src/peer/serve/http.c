@@ -121,7 +121,7 @@ void serve_http(struct service_request *q)
     struct rfc_address address;
 
     STATS_ADD(q->service->stats, http_total, 1);
-    if (net_conn_is_tunnel(q->conn)) {
+    if (server_conn_is_tunnel(q->conn)) {
         if (!serve_page(q))
             service_send_error(q, 404, "this path is not available through a tunnel");
         return;
@@ -140,7 +140,7 @@ void serve_http(struct service_request *q)
     } else if (companion != NULL) {
         serve_public_companion(q, companion);
     } else {
-        const struct addr local = serve_address(serve_of(q), net_conn_local(q->conn));
+        const struct addr local = serve_address(serve_of(q), server_conn_local(q->conn));
         service_send_path(q, lists, sizeof(lists) / sizeof(lists[0]), &local);
     }
 }

@@ -21,7 +21,7 @@ static bool park(struct service_request *q, const struct postponed *until, int64
 {
     struct parked k = {.what = SERVE_WAIT_POSTPONED,
                        .until = *until,
-                       .remote = *net_conn_remote(q->conn),
+                       .remote = *server_conn_remote(q->conn),
                        .form = {.form = q->wire->form,
                                 .method = q->wire->method,
                                 .http_minor = q->wire->http_minor,
@@ -33,18 +33,18 @@ static bool park(struct service_request *q, const struct postponed *until, int64
     if (!service_wait(q, wait_us, &k, offsetof(struct parked, message) + k.len))
         return false;
     /* The data may have come just before the request was parked, so have the listener check. */
-    net_server_wake(q->service->server);
+    server_wake(q->service->server);
     return true;
 }
 
-bool serve_answer_postponed(struct service *s, struct net_token token, const void *request,
+bool serve_answer_postponed(struct service *s, struct server_token token, const void *request,
                             bool expired)
 {
     const struct parked *k = request;
     struct wire_fault fault;
     struct buf answer;
     if (k->until.has_come(s->owner, &k->until)) {
-        net_server_serve_again(s->server, token, (struct slice){k->message, k->len});
+        server_serve_again(s->server, token, (struct slice){k->message, k->len});
         return true;
     }
     if (!expired)

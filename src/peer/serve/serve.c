@@ -34,7 +34,7 @@ static void serve_probe(struct service_request *q)
     service_send(q, &head, NULL);
 }
 
-static bool answer_waiting(struct service *s, struct net_token token, const void *request,
+static bool answer_waiting(struct service *s, struct server_token token, const void *request,
                            bool expired, int64_t round_us)
 {
     const enum serve_wait *what = request;
@@ -91,7 +91,7 @@ enum di_err serve_new(struct peer_env *env, struct catalog *catalog,
 
 enum di_err serve_start(struct serve *s, char why[DI_WHY_SIZE])
 {
-    const struct net_server_config cfg = {
+    const struct server_config cfg = {
         .listen = s->env->cfg.listen,
         .listen_failed = s->env->cfg.listen_failed,
         .workers = s->env->cfg.workers,
@@ -108,7 +108,7 @@ enum di_err serve_start(struct serve *s, char why[DI_WHY_SIZE])
 
 void serve_limit(struct serve *s, uint64_t rate)
 {
-    net_server_limit(s->service.server, rate);
+    server_limit(s->service.server, rate);
 }
 
 void serve_stop(struct serve *s, int64_t grace_us)

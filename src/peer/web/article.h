@@ -16,7 +16,7 @@ enum article_lack {
 
 /* Optional additions to the text. All zero: none. */
 struct article_extras {
-    struct cited cited;
+    struct tooltips cited;
     enum article_lack lack;
     const struct rfc_phrase *hit; /* the search hit to highlight; it gets the anchor "hit" */
 };

@@ -6,17 +6,17 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define CITED_MAX 256 /* tooltips on a page; only RFCs that are lists of RFCs cite more */
+#define TOOLTIPS_MAX 256 /* tooltips on a page; only RFCs that are lists of RFCs cite more */
 
-static void add(struct cited *c, uint32_t rfc)
+static void add(struct tooltips *c, uint32_t rfc)
 {
-    if (rfc != 0 && c->rfcs.count < CITED_MAX)
+    if (rfc != 0 && c->rfcs.count < TOOLTIPS_MAX)
         (void)number_set_add(&c->rfcs, rfc);
 }
 
 static bool set_tip(void *arg, const struct card_brief *card)
 {
-    struct cited *c = arg;
+    struct tooltips *c = arg;
     char **tip = &c->tips[number_set_place(&c->rfcs, card->rfc)];
     if (*tip != NULL || card->title[0] == '\0')
         return true;
@@ -30,12 +30,12 @@ static bool set_tip(void *arg, const struct card_brief *card)
     return true;
 }
 
-void cited_init(struct cited *c, const struct page_source *from, const struct rfc_info *info,
-                const struct rfc_text *t)
+void tooltips_init(struct tooltips *c, const struct page_source *from, const struct rfc_info *info,
+                   const struct rfc_text *t)
 {
     static const int lists[] = {INFO_OBSOLETED_BY, INFO_UPDATED_BY, INFO_OBSOLETES, INFO_UPDATES};
 
-    *c = (struct cited){0};
+    *c = (struct tooltips){0};
     for (size_t k = 0; k < sizeof(lists) / sizeof(lists[0]); k++)
         for (size_t i = 0; i < info->lists[lists[k]].count; i++)
             add(c, info->lists[lists[k]].at[i]);
@@ -43,7 +43,7 @@ void cited_init(struct cited *c, const struct page_source *from, const struct rf
         add(c, t->links[i].rfc);
     if (c->rfcs.count == 0 || (c->tips = (char **)calloc(c->rfcs.count, sizeof(char *))) == NULL)
         return;
-    (void)!consult_cards(from->consult, &c->rfcs, set_tip, c);
+    (void)!lookup_cards(from->consult, &c->rfcs, set_tip, c);
     /* Without a card, another peer's list or the text's own references may have the title. */
     for (size_t i = 0; i < c->rfcs.count; i++) {
         char title[RFC_TITLE_SIZE] = "";
@@ -56,7 +56,7 @@ void cited_init(struct cited *c, const struct page_source *from, const struct rf
     }
 }
 
-void cited_fini(struct cited *c)
+void tooltips_fini(struct tooltips *c)
 {
     for (size_t i = 0; c->tips != NULL && i < c->rfcs.count; i++)
         free(c->tips[i]);
@@ -64,7 +64,7 @@ void cited_fini(struct cited *c)
     number_set_fini(&c->rfcs);
 }
 
-const char *cited_tip(const struct cited *c, uint32_t rfc)
+const char *tooltips_tip(const struct tooltips *c, uint32_t rfc)
 {
     if (c->tips == NULL || !number_set_has(&c->rfcs, rfc))
         return NULL;

@@ -5,16 +5,16 @@
 #include "visit.h"
 
 /* The tooltips for the RFCs that a page links to. All zero: there are none. */
-struct cited {
+struct tooltips {
     struct number_set rfcs;
     char **tips; /* one for each of rfcs; NULL for an unknown RFC */
 };
 
 /* Makes tooltips for the RFCs that info and t name; t may be NULL. Skips some if memory is short. */
-void cited_init(struct cited *c, const struct page_source *from, const struct rfc_info *info,
-                const struct rfc_text *t);
-void cited_fini(struct cited *c);
+void tooltips_init(struct tooltips *c, const struct page_source *from, const struct rfc_info *info,
+                   const struct rfc_text *t);
+void tooltips_fini(struct tooltips *c);
 /* Returns "RFC 793: Title · Status"; NULL: nothing is known. Pure. */
-const char *cited_tip(const struct cited *c, uint32_t rfc);
+const char *tooltips_tip(const struct tooltips *c, uint32_t rfc);
 
 #endif

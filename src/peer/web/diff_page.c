@@ -58,7 +58,8 @@ static void put_text(struct buf *out, const char *s)
 }
 
 /* Writes the tag for the kind of change. In the overview it links to the section's comparison. */
-static void put_change(struct buf *out, const struct visit *v, const struct rfc_diff_item *item)
+static void put_change(struct buf *out, const struct page_request *v,
+                       const struct rfc_diff_item *item)
 {
     const struct rfc_finding *old = &item->old;
 
@@ -73,7 +74,8 @@ static void put_change(struct buf *out, const struct visit *v, const struct rfc_
     html_put(out, "\">%s</a> ", item->change);
 }
 
-static void put_item(struct buf *out, const struct visit *v, const struct rfc_diff_item *item)
+static void put_item(struct buf *out, const struct page_request *v,
+                     const struct rfc_diff_item *item)
 {
     const bool is_listed = item->kind == RFC_DIFF_ROW || item->kind == RFC_DIFF_REQUIREMENT;
     const char *tag = item->kind == RFC_DIFF_TEXT ? "h3" : "h2";
@@ -98,14 +100,14 @@ static void put_item(struct buf *out, const struct visit *v, const struct rfc_di
         put_text(out, item->text);
 }
 
-enum di_err diff_page(const struct visit *v, const struct page_source *from, struct buf *out)
+enum di_err diff_page(const struct page_request *v, const struct page_source *from, struct buf *out)
 {
-    struct consult_rfc *doc = from->doc;
+    struct lookup_rfc *doc = from->doc;
     char title[64];
 
     doc->question = (struct rfc_diff_question){v->section, v->against.rfc, v->against.anchor};
 
-    const enum di_err err = consult_open(from->consult, CONSULT_DIFF, doc);
+    const enum di_err err = lookup_open(from->consult, LOOKUP_DIFF, doc);
 
     (void)snprintf(title, sizeof title, "What changed since RFC %u", v->rfc);
 

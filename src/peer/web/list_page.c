@@ -29,7 +29,7 @@ struct shelf {
     } * books;
     size_t count, here;
     size_t dropped; /* RFCs left out because other titles match the filter better */
-    struct consult_gaps gaps;
+    struct lookup_gaps gaps;
 };
 
 static bool add_own(void *here, const struct rfc_entry *e)
@@ -53,7 +53,7 @@ static enum di_err shelf_fill(struct shelf *s, const struct page_source *from)
     catalog_walk(from->catalog, RFC_SCOPE_OWN, NULL, add_own, &here);
     enum di_err err = select_known(from->catalog, 1, RFC_NUMBER_MAX, NULL, &elsewhere);
     if (err == DI_OK && from->has_second)
-        err = consult_cards(from->consult, NULL, add_card, &here);
+        err = lookup_cards(from->consult, NULL, add_card, &here);
     number_set_add_all(&all, &here);
     for (size_t i = 0; i < elsewhere.count; i++)
         (void)number_set_add(&all, elsewhere.n[i]);
@@ -70,8 +70,8 @@ static enum di_err shelf_fill(struct shelf *s, const struct page_source *from)
     if (err != DI_OK)
         return err;
     err =
-        consult_briefs(from->consult, &(struct briefs_question){.first = 1, .last = RFC_NUMBER_MAX},
-                       &briefs, &s->gaps);
+        lookup_briefs(from->consult, &(struct briefs_question){.first = 1, .last = RFC_NUMBER_MAX},
+                      &briefs, &s->gaps);
     for (struct book *b = s->books; b < s->books + s->count; b++) {
         const struct brief brief = briefs_get(&briefs, b->rfc);
         b->year = brief.year;
@@ -100,7 +100,7 @@ void put_tags(struct buf *out, enum rfc_status status, enum rfc_standing standin
         html_put(out, "%u", year);
 }
 
-void put_gaps(struct buf *out, const struct consult_gaps *gaps)
+void put_gaps(struct buf *out, const struct lookup_gaps *gaps)
 {
     for (size_t i = 0; i < gaps->count; i++)
         html_put(out, "<p class=\"notice\">Note: %s.</p>\n", gaps->sentences[i]);
@@ -110,7 +110,7 @@ void put_gaps(struct buf *out, const struct consult_gaps *gaps)
 
 void find_title(const struct page_source *from, uint32_t rfc, char out[RFC_TITLE_SIZE])
 {
-    if (!consult_title(from->consult, rfc, false, out))
+    if (!lookup_title(from->consult, rfc, false, out))
         catalog_title(from->catalog, rfc, out);
 }
 
@@ -159,7 +159,7 @@ static void put_parameter(struct buf *out, const char *name, const char *value)
 }
 
 /* Writes the start of a link to a list, without the end of its href. */
-static void begin_list_link(struct buf *out, const struct visit *list)
+static void begin_list_link(struct buf *out, const struct page_request *list)
 {
     html_put(out, "<a href=\"list?from=%u", list->first);
     if (list->year != 0)
@@ -171,7 +171,7 @@ static void begin_list_link(struct buf *out, const struct visit *list)
     put_parameter(out, "author", list->author);
 }
 
-static void put_filter(struct buf *out, const struct visit *v)
+static void put_filter(struct buf *out, const struct page_request *v)
 {
     char since[16];
     (void)snprintf(since, sizeof since, "%.0u", v->since);
@@ -225,7 +225,8 @@ static void put_choices(struct buf *out, const struct shelf *s)
             if (by_status[status] == 0)
                 continue;
             html_put(out, "<li>");
-            begin_list_link(out, &(struct visit){.first = 1, .has_status = true, .status = status});
+            begin_list_link(
+                out, &(struct page_request){.first = 1, .has_status = true, .status = status});
             html_put(out, "\">%s <span class=\"number\">%zu</span></a></li>\n",
                      rfc_status_text(status), by_status[status]);
         }
@@ -269,7 +270,7 @@ static void put_front(struct buf *out, const struct page_source *from, const str
             put_book(out, from, &s->books[s->count - i]);
         html_put(out, "</ol>\n");
         html_put(out, "<h2>By title or author</h2>\n");
-        put_filter(out, &(struct visit){0});
+        put_filter(out, &(struct page_request){0});
         put_numbers(out, s);
         put_choices(out, s);
     }
@@ -277,7 +278,8 @@ static void put_front(struct buf *out, const struct page_source *from, const str
     site_end(out, &page);
 }
 
-enum di_err front_page(const struct visit *v, const struct page_source *from, struct buf *out)
+enum di_err front_page(const struct page_request *v, const struct page_source *from,
+                       struct buf *out)
 {
     struct shelf s;
     enum di_err err = shelf_fill(&s, from);
@@ -290,16 +292,16 @@ enum di_err front_page(const struct visit *v, const struct page_source *from, st
 
 /* ---- lists ----------------------------------------------------------------------------------- */
 
-static void put_page_link(struct buf *out, const struct visit *v, uint32_t first, const char *rel,
-                          const char *text)
+static void put_page_link(struct buf *out, const struct page_request *v, uint32_t first,
+                          const char *rel, const char *text)
 {
-    struct visit other = *v;
+    struct page_request other = *v;
     other.first = first;
     begin_list_link(out, &other);
     html_put(out, "\" rel=\"%s\">%s</a>\n", rel, text);
 }
 
-static void put_list(struct buf *out, const struct visit *v, const struct page_source *from,
+static void put_list(struct buf *out, const struct page_request *v, const struct page_source *from,
                      const struct shelf *s)
 {
     char title[64], year[24] = "";
@@ -366,7 +368,7 @@ static void keep_titles(struct shelf *s, const struct page_source *from, struct 
     s->count = kept;
 }
 
-static bool passes_filters(const struct book *b, const struct visit *v,
+static bool passes_filters(const struct book *b, const struct page_request *v,
                            const struct number_set *of_author)
 {
     if ((v->year != 0 && b->year != v->year) || b->year < v->since)
@@ -376,14 +378,14 @@ static bool passes_filters(const struct book *b, const struct visit *v,
     return v->author[0] == '\0' || number_set_has(of_author, b->rfc);
 }
 
-enum di_err list_page(const struct visit *v, const struct page_source *from, struct buf *out)
+enum di_err list_page(const struct page_request *v, const struct page_source *from, struct buf *out)
 {
     struct shelf s;
     struct number_set of_author = {0};
     size_t kept = 0;
     enum di_err err = shelf_fill(&s, from);
     if (err == DI_OK && v->author[0] != '\0')
-        err = consult_author(from->consult, v->author, &of_author, &s.gaps);
+        err = lookup_author(from->consult, v->author, &of_author, &s.gaps);
     for (size_t i = 0; i < s.count; i++)
         if (passes_filters(&s.books[i], v, &of_author))
             s.books[kept++] = s.books[i];
@@ -399,8 +401,9 @@ enum di_err list_page(const struct visit *v, const struct page_source *from, str
 
 /* ---- a series -------------------------------------------------------------------------------- */
 
-static void put_series(struct buf *out, const struct visit *v, const struct page_source *from,
-                       const struct briefs *parts, const struct consult_gaps *gaps)
+static void put_series(struct buf *out, const struct page_request *v,
+                       const struct page_source *from, const struct briefs *parts,
+                       const struct lookup_gaps *gaps)
 {
     const struct search_query *q = &v->request.query;
     char name[32], title[RFC_TITLE_SIZE];
@@ -420,7 +423,7 @@ static void put_series(struct buf *out, const struct visit *v, const struct page
                  "<li><span class=\"number\">RFC %u</span> <a href=\"read/%u\">%s</a> "
                  "<span class=\"about\">",
                  b->rfc, b->rfc,
-                 consult_title(from->consult, b->rfc, true, title) ? title : "Untitled");
+                 lookup_title(from->consult, b->rfc, true, title) ? title : "Untitled");
         put_tags(out, b->status, standing, b->year);
         html_put(out, "</span></li>\n");
     }
@@ -431,21 +434,21 @@ static void put_series(struct buf *out, const struct visit *v, const struct page
 }
 
 /* The answer about a series lacks the successors of its RFCs, so they are asked for by number, too. */
-enum di_err series_page(const struct visit *v, const struct page_source *from, struct buf *out)
+enum di_err series_page(const struct page_request *v, const struct page_source *from,
+                        struct buf *out)
 {
     const struct briefs_question series = {.series = v->request.query.series,
                                            .series_number = v->request.query.series_number};
     struct number_set rfcs = {0};
     struct briefs parts = {0};
-    struct consult_gaps gaps;
-    enum di_err err = consult_briefs(from->consult, &series, &parts, &gaps);
+    struct lookup_gaps gaps;
+    enum di_err err = lookup_briefs(from->consult, &series, &parts, &gaps);
     for (size_t i = 0; i < parts.count; i++)
         (void)number_set_add(&rfcs, parts.at[i].rfc);
     if (err == DI_OK && rfcs.count == 0)
         err = DI_NOT_FOUND;
     if (err == DI_OK)
-        err =
-            consult_briefs(from->consult, &(struct briefs_question){.rfcs = &rfcs}, &parts, &gaps);
+        err = lookup_briefs(from->consult, &(struct briefs_question){.rfcs = &rfcs}, &parts, &gaps);
     if (err == DI_OK)
         put_series(out, v, from, &parts, &gaps);
     number_set_fini(&rfcs);

@@ -20,9 +20,9 @@ void markup_fragment(struct buf *out, const char *number)
 }
 
 void markup_begin_link(struct buf *out, uint32_t rfc, const char *section,
-                       const struct cited *cited)
+                       const struct tooltips *cited)
 {
-    const char *tip = cited_tip(cited, rfc);
+    const char *tip = tooltips_tip(cited, rfc);
 
     html_put(out, "<a href=\"%u", rfc);
     markup_fragment(out, section);

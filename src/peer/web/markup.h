@@ -12,7 +12,7 @@ const char *markup_section_word(const char *number);
 void markup_fragment(struct buf *out, const char *number);
 /* Begins a link to a section of an RFC, or with "" to its top. The page must be in read/. */
 void markup_begin_link(struct buf *out, uint32_t rfc, const char *section,
-                       const struct cited *cited);
+                       const struct tooltips *cited);
 /* Begins a <pre> whose longest line is `columns` wide. classes: "", or each with a blank before it. */
 void markup_begin_pre(struct buf *out, size_t columns, const char *classes);
 

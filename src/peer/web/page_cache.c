@@ -20,14 +20,14 @@ static void replace_oldest(struct page_cache *k, struct kept_page with)
     k->at[k->next] = with;
     k->next = (k->next + 1) % KEPT_PAGES;
     lock_release(&k->lock);
-    service_page_unref(old);
+    shared_body_unref(old);
 }
 
 void page_cache_put(struct page_cache *k, uint32_t rfc, const struct sha256 *text,
                     struct service_page *page)
 {
     replace_oldest(
-        k, (struct kept_page){rfc, *text, clock_mono_us() + KEPT_US, service_page_ref(page)});
+        k, (struct kept_page){rfc, *text, clock_mono_us() + KEPT_US, shared_body_ref(page)});
 }
 
 struct service_page *page_cache_get(struct page_cache *k, uint32_t rfc, const struct sha256 *text)
@@ -37,7 +37,7 @@ struct service_page *page_cache_get(struct page_cache *k, uint32_t rfc, const st
     lock_acquire(&k->lock);
     for (const struct kept_page *p = k->at; p < k->at + KEPT_PAGES && page == NULL; p++)
         if (now_us < p->until_us && p->rfc == rfc && sha256_equal(&p->text, text))
-            page = service_page_ref(p->page);
+            page = shared_body_ref(p->page);
     lock_release(&k->lock);
     return page;
 }

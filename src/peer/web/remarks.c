@@ -94,7 +94,7 @@ void remarks_put_erratum(struct buf *out, const struct rfc_erratum *e)
 
 /* ---- findings -------------------------------------------------------------------------------- */
 
-static void put_place(struct buf *out, const struct rfc_finding *f, const struct cited *cited)
+static void put_place(struct buf *out, const struct rfc_finding *f, const struct tooltips *cited)
 {
     markup_begin_link(out, f->rfc, f->section, cited);
     html_put(out, "RFC %u", f->rfc);
@@ -123,7 +123,7 @@ static void put_lack(struct buf *out, uint32_t rfc, const char *section, enum ar
 void remarks_put_findings(struct buf *out, const struct rfc_notes *notes, const struct rfc_text *t,
                           const struct rfc_section *s, const struct article_extras *extras)
 {
-    const struct cited *cited = &extras->cited;
+    const struct tooltips *cited = &extras->cited;
     size_t count = 0, i = 0;
     const struct rfc_finding *all = rfc_notes_findings(notes, (size_t)(s - t->sections), &count);
 

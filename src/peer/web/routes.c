@@ -24,7 +24,7 @@ static void end_object(struct buf *out)
     buf_append_char(out, '\n');
 }
 
-static void write_gaps(struct buf *out, const struct consult_gaps *gaps)
+static void write_gaps(struct buf *out, const struct lookup_gaps *gaps)
 {
     json_array_begin(out, "gaps");
     for (size_t i = 0; i < gaps->count; i++)
@@ -32,12 +32,12 @@ static void write_gaps(struct buf *out, const struct consult_gaps *gaps)
     json_array_end(out);
 }
 
-static enum di_err write_holdings(const struct visit *v, const struct page_source *from,
+static enum di_err write_holdings(const struct page_request *v, const struct page_source *from,
                                   struct buf *out)
 {
     struct holdings held = {0};
     (void)v;
-    const enum di_err err = consult_holdings(from->consult, &held);
+    const enum di_err err = lookup_holdings(from->consult, &held);
     json_object_begin(out, NULL);
     search_json_holdings(out, &held);
     end_object(out);
@@ -45,12 +45,12 @@ static enum di_err write_holdings(const struct visit *v, const struct page_sourc
     return err;
 }
 
-static enum di_err write_scores(const struct visit *v, const struct page_source *from,
+static enum di_err write_scores(const struct page_request *v, const struct page_source *from,
                                 struct buf *out)
 {
     struct scores scores = {0};
     const enum di_err err =
-        consult_scores(from->consult, &v->request.query, v->takes_proposals, &scores);
+        lookup_scores(from->consult, &v->request.query, v->takes_proposals, &scores);
     json_object_begin(out, NULL);
     search_json_scores(out, &scores);
     end_object(out);
@@ -58,15 +58,15 @@ static enum di_err write_scores(const struct visit *v, const struct page_source 
     return err;
 }
 
-static enum di_err write_search(const struct visit *v, const struct page_source *from,
+static enum di_err write_search(const struct page_request *v, const struct page_source *from,
                                 struct buf *out)
 {
     struct search_results results;
-    struct consult_gaps gaps;
+    struct lookup_gaps gaps;
     enum di_err err =
         v->rfcs.count > 0
-            ? consult_describe(from->consult, &v->request.query, &v->rfcs, &results, &gaps)
-            : consult_search(from->consult, &v->request, &results, &gaps);
+            ? lookup_describe(from->consult, &v->request.query, &v->rfcs, &results, &gaps)
+            : lookup_search(from->consult, &v->request, &results, &gaps);
     json_object_begin(out, NULL);
     json_bool(out, "indexing", gaps.is_indexing);
     search_json_results(out, &v->request.query, &results);
@@ -76,11 +76,11 @@ static enum di_err write_search(const struct visit *v, const struct page_source 
     return err;
 }
 
-static enum di_err write_info(const struct visit *v, const struct page_source *from,
+static enum di_err write_info(const struct page_request *v, const struct page_source *from,
                               struct buf *out)
 {
-    const struct consult_rfc *doc = from->doc;
-    const enum di_err err = consult_open(from->consult, CONSULT_CONTENTS, from->doc);
+    const struct lookup_rfc *doc = from->doc;
+    const enum di_err err = lookup_open(from->consult, LOOKUP_CONTENTS, from->doc);
     json_object_begin(out, NULL);
     search_json_info(out, &doc->info);
     write_gaps(out, &doc->gaps);
@@ -92,7 +92,7 @@ static enum di_err write_info(const struct visit *v, const struct page_source *f
     return doc->info_err;
 }
 
-static enum di_err write_cards(const struct visit *v, const struct page_source *from,
+static enum di_err write_cards(const struct page_request *v, const struct page_source *from,
                                struct buf *out)
 {
     const struct briefs_question q = {.series = v->series,
@@ -101,8 +101,8 @@ static enum di_err write_cards(const struct visit *v, const struct page_source *
                                       .first = v->first,
                                       .last = v->last != 0 ? v->last : RFC_NUMBER_MAX};
     struct briefs briefs = {0};
-    struct consult_gaps gaps;
-    const enum di_err err = consult_briefs(from->consult, &q, &briefs, &gaps);
+    struct lookup_gaps gaps;
+    const enum di_err err = lookup_briefs(from->consult, &q, &briefs, &gaps);
     json_object_begin(out, NULL);
     search_json_briefs(out, &briefs);
     end_object(out);
@@ -110,10 +110,10 @@ static enum di_err write_cards(const struct visit *v, const struct page_source *
     return err;
 }
 
-static enum di_err write_notes(const struct visit *v, const struct page_source *from,
+static enum di_err write_notes(const struct page_request *v, const struct page_source *from,
                                struct buf *out)
 {
-    const enum di_err err = consult_open(from->consult, CONSULT_NOTES, from->doc);
+    const enum di_err err = lookup_open(from->consult, LOOKUP_NOTES, from->doc);
     (void)v;
     json_object_begin(out, NULL);
     search_json_notes(out, &from->doc->notes);
@@ -122,7 +122,7 @@ static enum di_err write_notes(const struct visit *v, const struct page_source *
 }
 
 /* Crawlers may get the files in /rfc/, but not the pages that are costly to write. */
-static enum di_err write_robots(const struct visit *v, const struct page_source *from,
+static enum di_err write_robots(const struct page_request *v, const struct page_source *from,
                                 struct buf *out)
 {
     (void)v;
@@ -133,7 +133,7 @@ static enum di_err write_robots(const struct visit *v, const struct page_source 
 }
 
 /* lftp asks for the folder of each link, and fails if there is none. */
-static enum di_err write_read_hint(const struct visit *v, const struct page_source *from,
+static enum di_err write_read_hint(const struct page_request *v, const struct page_source *from,
                                    struct buf *out)
 {
     (void)v;
@@ -146,7 +146,7 @@ static enum di_err write_read_hint(const struct visit *v, const struct page_sour
  * Writes search results, or the page of a series if the query is only its name. Links to a series
  * use such a search, since all versions of a peer answer it.
  */
-static enum di_err write_results(const struct visit *v, const struct page_source *from,
+static enum di_err write_results(const struct page_request *v, const struct page_source *from,
                                  struct buf *out)
 {
     const struct search_query *q = &v->request.query;
@@ -187,7 +187,8 @@ static bool matches(const struct route *r, struct slice path, uint32_t *rfc)
            *rfc != 0;
 }
 
-static const char *read_list_parameter(struct slice name, struct slice value, struct visit *v)
+static const char *read_list_parameter(struct slice name, struct slice value,
+                                       struct page_request *v)
 {
     if (slice_equal(name, SLICE("from")) && !text_parse_u32(value, RFC_NUMBER_MAX, &v->first))
         return "'from' must be an RFC number";
@@ -214,7 +215,7 @@ static const char *read_list_parameter(struct slice name, struct slice value, st
 }
 
 /* Returns what is wrong; NULL: nothing. Unknown parameters are ignored. */
-static const char *read_parameter(struct slice name, struct slice value, struct visit *v)
+static const char *read_parameter(struct slice name, struct slice value, struct page_request *v)
 {
     uint32_t limit = 0;
     if (slice_equal(name, SLICE("q")) && query_parse(value, &v->request.query) != DI_OK)
@@ -236,7 +237,7 @@ static const char *read_parameter(struct slice name, struct slice value, struct 
     if (slice_equal(name, SLICE("hit")))
         (void)text_clean(v->hit, sizeof v->hit, value);
     if (slice_equal(name, SLICE("against")) &&
-        (rfc_place_parse(value, &v->against) == RFC_PLACE_NONE || v->against.rfc == 0))
+        (rfc_location_parse(value, &v->against) == RFC_LOCATION_NONE || v->against.rfc == 0))
         return "'against' must be an RFC or a section, such as 9110%238.3";
     if (!slice_equal(name, SLICE("limit")))
         return read_list_parameter(name, value, v);
@@ -270,9 +271,10 @@ static bool search_within(uint32_t rfc, struct search_query *q)
     return query_parse(slice_of(typed), q) == DI_OK;
 }
 
-bool route_find(struct slice path, struct slice query, struct visit *v, struct wire_fault *fault)
+bool route_find(struct slice path, struct slice query, struct page_request *v,
+                struct wire_fault *fault)
 {
-    *v = (struct visit){.request.limit = SEARCH_LIMIT_DEFAULT};
+    *v = (struct page_request){.request.limit = SEARCH_LIMIT_DEFAULT};
     fault->status = 0;
     for (size_t i = 0; i < sizeof routes / sizeof routes[0] && v->route == NULL; i++)
         if (matches(&routes[i], path, &v->rfc))
@@ -316,7 +318,7 @@ static struct slice field_of(struct slice head, const char *name)
     return SLICE("");
 }
 
-void route_read_origin(struct slice head, struct visit *v)
+void route_read_origin(struct slice head, struct page_request *v)
 {
     struct slice host = field_of(head, "Host"), prefix = field_of(head, "X-Forwarded-Prefix");
     bool is_secure = slice_equal_nocase(field_of(head, "X-Forwarded-Proto"), SLICE("https"));

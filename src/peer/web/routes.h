@@ -26,7 +26,8 @@ struct route {
      * Writes the page, in a thread of web.c. DI_NOT_FOUND gives a 404; with NEEDS_TEXT, what was
      * written is its body.
      */
-    enum di_err (*write)(const struct visit *v, const struct page_source *from, struct buf *out);
+    enum di_err (*write)(const struct page_request *v, const struct page_source *from,
+                         struct buf *out);
 };
 
 /*
@@ -34,8 +35,9 @@ struct route {
  * or tells what is wrong; with 302, fault->text is the target of the redirect. Free v->rfcs in any
  * case. Pure.
  */
-bool route_find(struct slice path, struct slice query, struct visit *v, struct wire_fault *fault);
+bool route_find(struct slice path, struct slice query, struct page_request *v,
+                struct wire_fault *fault);
 /* Fills in v->origin from the fields Host, X-Forwarded-Proto and X-Forwarded-Prefix of a head. */
-void route_read_origin(struct slice head, struct visit *v);
+void route_read_origin(struct slice head, struct page_request *v);
 
 #endif

@@ -99,7 +99,7 @@ static void put_search_link(struct buf *out, const struct search_request *r, con
 }
 
 /* Says why the results may be fewer than the visitor expects. */
-static void put_doubts(struct buf *out, const struct consult_gaps *gaps,
+static void put_doubts(struct buf *out, const struct lookup_gaps *gaps,
                        const struct search_results *r)
 {
     put_gaps(out, gaps);
@@ -113,14 +113,15 @@ static void put_doubts(struct buf *out, const struct consult_gaps *gaps,
         html_put(out, "<p class=\"faint\">%s%s</p>\n", capital, r->remark + 1);
 }
 
-enum di_err search_page(const struct visit *v, const struct page_source *from, struct buf *out)
+enum di_err search_page(const struct page_request *v, const struct page_source *from,
+                        struct buf *out)
 {
     const struct search_query *q = &v->request.query;
     struct search_request other = v->request;
     struct search_results results;
-    struct consult_gaps gaps;
+    struct lookup_gaps gaps;
     char title[QUERY_BYTES_MAX + 32];
-    enum di_err err = consult_search(from->consult, &v->request, &results, &gaps);
+    enum di_err err = lookup_search(from->consult, &v->request, &results, &gaps);
     (void)snprintf(title, sizeof title, "%s - RFC search", q->typed);
     const struct site_page page = {
         .title = title, .root = "./", .words = q->typed, .is_front = true};
@@ -151,7 +152,7 @@ enum di_err search_page(const struct visit *v, const struct page_source *from, s
 }
 
 /* OpenSearch 1.1. Browsers take only an absolute template. */
-enum di_err search_description(const struct visit *v, const struct page_source *from,
+enum di_err search_description(const struct page_request *v, const struct page_source *from,
                                struct buf *out)
 {
     (void)from;

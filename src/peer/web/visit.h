@@ -9,7 +9,7 @@
 #define VISIT_HIT_SIZE 81
 
 /* A request whose path is a page. */
-struct visit {
+struct page_request {
     const struct route *route;
     uint32_t rfc; /* from the path */
     /* From the query: */
@@ -19,10 +19,10 @@ struct visit {
     bool takes_proposals;   /* the client wants spelling suggestions */
     uint32_t within;        /* search only in this RFC; 0: in all */
     char section[RFC_ANCHOR_SIZE];
-    char hit[VISIT_HIT_SIZE]; /* start of the sentence to highlight; "": none */
-    struct rfc_place against; /* the RFC or section to compare with; its rfc is 0 if not given */
-    uint32_t first, year;     /* a list's lowest RFC number, and its year; 0: any */
-    uint32_t last;            /* the highest RFC number for cards.json; 0: any */
+    char hit[VISIT_HIT_SIZE];    /* start of the sentence to highlight; "": none */
+    struct rfc_location against; /* the RFC or section to compare with; its rfc is 0 if not given */
+    uint32_t first, year;        /* a list's lowest RFC number, and its year; 0: any */
+    uint32_t last;               /* the highest RFC number for cards.json; 0: any */
     enum rfc_series series;
     uint32_t series_number;
     uint32_t since; /* the earliest year of a list; 0: any */
@@ -35,13 +35,13 @@ struct visit {
 };
 
 struct page_source {
-    struct consult *consult;
+    struct lookup *consult;
     struct rfc_cancel cancel; /* fires when the peer stops, or at the page's deadline */
     struct library *library;
     struct catalog *catalog;
     bool has_second; /* there is a second library, whose texts only `consult` knows */
     /* The requested RFC. With NEEDS_TEXT it has the text, if this peer or another one holds it. */
-    struct consult_rfc *doc;
+    struct lookup_rfc *doc;
 };
 
 #endif

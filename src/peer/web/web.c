@@ -36,9 +36,9 @@
 
 struct job {
     struct service *service;
-    struct net_token token;
+    struct server_token token;
     struct addr remote;
-    struct visit visit;
+    struct page_request visit;
     int64_t asked_us;
     struct wire_request wire; /* its slices point into the message */
     char message[];
@@ -78,7 +78,7 @@ static int64_t *allowance_locked(struct web *w, const struct addr *remote, int64
     return full_us;
 }
 
-static bool is_cacheable(const struct visit *v)
+static bool is_cacheable(const struct page_request *v)
 {
     return v->route->write == read_page && v->hit[0] == '\0';
 }
@@ -123,13 +123,13 @@ static void answer(struct lane *l, const struct job *job)
     const bool has_own_404 =
         err == DI_NOT_FOUND && (route->needs & NEEDS_TEXT) && made.page.len > 0;
     if (err == DI_OK || has_own_404) {
-        page = service_page_new(&made.page, &l->web->unsent_bytes);
+        page = shared_body_new(&made.page, &l->web->unsent_bytes);
         if (page == NULL)
             err = DI_NOMEM;
     }
     if (page != NULL) {
-        struct page_about *about = service_page_about(page);
-        service_page_describe(about, service_page_text(page), HTML_POLICY);
+        struct shared_body_meta *about = shared_body_about(page);
+        shared_body_describe(about, shared_body_text(page), HTML_POLICY);
         about->is_not_found = err == DI_NOT_FOUND;
         if (is_cacheable(&job->visit) && made.is_of_own_text)
             page_cache_put(&l->web->kept, job->visit.rfc, &made.text, page);
@@ -137,7 +137,7 @@ static void answer(struct lane *l, const struct job *job)
     } else {
         answer_failure(job, err);
     }
-    service_page_unref(page);
+    shared_body_unref(page);
     buf_fini(&made.page);
 }
 
@@ -176,7 +176,7 @@ static void run(void *arg)
 /* ---- workers --------------------------------------------------------------------------------- */
 
 /* Copies the request. Returns NULL if there is no memory. Takes v->rfcs in any case. */
-static struct job *new_job(const struct service_request *q, struct visit *v)
+static struct job *new_job(const struct service_request *q, struct page_request *v)
 {
     struct wire_fault fault;
     struct job *job = malloc(sizeof *job + q->message.n);
@@ -185,7 +185,7 @@ static struct job *new_job(const struct service_request *q, struct visit *v)
         return NULL;
     }
     *job = (struct job){.service = q->service,
-                        .remote = *net_conn_remote(q->conn),
+                        .remote = *server_conn_remote(q->conn),
                         .visit = *v,
                         .asked_us = q->now_us};
     memcpy(job->message, q->message.p, q->message.n);
@@ -198,14 +198,14 @@ static struct job *new_job(const struct service_request *q, struct visit *v)
 }
 
 /* Queues the request and parks its connection, or says in fault why not. Takes v->rfcs. */
-static void queue_job(struct lane *l, struct service_request *q, struct visit *v,
+static void queue_job(struct lane *l, struct service_request *q, struct page_request *v,
                       struct wire_fault *fault)
 {
     struct web *w = l->web;
     struct job *job = new_job(q, v);
     const char *name = l->writer.asks_others ? "web-others" : "web";
     lock_acquire(&w->lock);
-    int64_t *full_us = allowance_locked(w, net_conn_remote(q->conn), q->now_us);
+    int64_t *full_us = allowance_locked(w, server_conn_remote(q->conn), q->now_us);
     if (l->count == QUEUE_MAX || *full_us - q->now_us > ALLOWANCE_US) {
         wire_fault_set(fault, 429, "too many requests; try again in a second");
     } else if (job == NULL || w->stop || atomic_load(&w->unsent_bytes) > UNSENT_MAX ||
@@ -214,7 +214,7 @@ static void queue_job(struct lane *l, struct service_request *q, struct visit *v
     } else {
         *full_us += COST_US;
         service_close_if_asked(q->conn, q->wire);
-        job->token = net_conn_park(q->conn);
+        job->token = server_conn_park(q->conn);
         l->queue[(l->first + l->count++) % QUEUE_MAX] = job;
         job = NULL;
         cond_signal(&l->wake);
@@ -224,7 +224,7 @@ static void queue_job(struct lane *l, struct service_request *q, struct visit *v
         free_job(job);
 }
 
-static struct lane *choose_lane(struct web *w, const struct visit *v, bool has_text)
+static struct lane *choose_lane(struct web *w, const struct page_request *v, bool has_text)
 {
     const struct peer_config *cfg = &w->with.env->cfg;
     const unsigned needs = v->route->needs;
@@ -236,7 +236,7 @@ static struct lane *choose_lane(struct web *w, const struct visit *v, bool has_t
 }
 
 /* Sends a cached page, or queues the request. Takes v->rfcs. */
-static void serve_visit(struct web *w, struct service_request *q, struct visit *v,
+static void serve_visit(struct web *w, struct service_request *q, struct page_request *v,
                         struct wire_fault *fault)
 {
     struct library *lib = w->with.env->library;
@@ -251,12 +251,12 @@ static void serve_visit(struct web *w, struct service_request *q, struct visit *
         return;
     }
     service_send_page(q, v->route->type, page);
-    service_page_unref(page);
+    shared_body_unref(page);
     number_set_fini(&v->rfcs);
 }
 
 /* Has this peer a search index, or does the request need none? */
-static bool can_answer(const struct web *w, const struct visit *v)
+static bool can_answer(const struct web *w, const struct page_request *v)
 {
     if (w->with.indexer != NULL || (v->route->needs & NEEDS_ONLY_CARDS))
         return true;
@@ -266,10 +266,10 @@ static bool can_answer(const struct web *w, const struct visit *v)
 bool web_serve(struct web *w, struct service_request *q)
 {
     struct wire_fault fault;
-    struct visit v;
+    struct page_request v;
     bool is_page = route_find(q->wire->target, q->wire->query, &v, &fault) && can_answer(w, &v);
     /* A tunnel serves only the JSON pages, for other peers. */
-    if (is_page && net_conn_is_tunnel(q->conn)) {
+    if (is_page && server_conn_is_tunnel(q->conn)) {
         is_page = strcmp(v.route->type, "application/json") == 0;
         v.is_of_peer = true;
     }

@@ -46,15 +46,15 @@ static bool others_have_more(struct writer *w)
 static void trace(void *sink, bool received, const struct addr *remote, const char *bytes,
                   size_t len)
 {
-    sink_trace(sink, received, remote, bytes, len, NULL, 0);
+    client_env_trace(sink, received, remote, bytes, len, NULL, 0);
 }
 
-static bool is_worth_asking(const struct writer *w, const struct consult_walk *walk)
+static bool is_worth_asking(const struct writer *w, const struct lookup_walk *walk)
 {
-    return w->others_have_more || walk->need != CONSULT_MAY_ADD;
+    return w->others_have_more || walk->need != LOOKUP_MAY_ADD;
 }
 
-static bool walk_peers(void *arg, const struct consult_walk *walk)
+static bool walk_peers(void *arg, const struct lookup_walk *walk)
 {
     const struct writer *w = arg;
     if (is_worth_asking(w, walk))
@@ -62,7 +62,7 @@ static bool walk_peers(void *arg, const struct consult_walk *walk)
     return true;
 }
 
-static bool walk_search_peers(void *arg, const struct consult_walk *walk)
+static bool walk_search_peers(void *arg, const struct lookup_walk *walk)
 {
     const struct writer *w = arg;
     return !is_worth_asking(w, walk) ||
@@ -129,10 +129,10 @@ static enum di_err read_own(const struct page_source *from, uint32_t rfc, struct
 /* Leaves from->doc without a text if nobody has one. */
 static enum di_err find_text(const struct page_source *from, struct written *out)
 {
-    struct consult_rfc *doc = from->doc;
+    struct lookup_rfc *doc = from->doc;
     const enum di_err err = read_own(from, doc->rfc, &doc->text, out);
     doc->shown = doc->text;
-    return err != DI_OK || doc->text != NULL ? err : consult_open(from->consult, CONSULT_TEXT, doc);
+    return err != DI_OK || doc->text != NULL ? err : lookup_open(from->consult, LOOKUP_TEXT, doc);
 }
 
 /* ---- the page -------------------------------------------------------------------------------- */
@@ -141,31 +141,31 @@ static enum di_err find_text(const struct page_source *from, struct written *out
  * Should this page look for new texts itself? Usually the indexer does that, but a small library
  * need not wait for it.
  */
-static bool lists_texts(const struct writer *w, const struct visit *v)
+static bool lists_texts(const struct writer *w, const struct page_request *v)
 {
     const bool is_listed = w->with->indexer != NULL && !indexer_is_behind(w->with->indexer);
     return (v->route->needs & NEEDS_ONLY_CARDS) && !is_listed && w->with->env->library != NULL &&
            library_count(w->with->env->library) <= FEW_TEXTS;
 }
 
-/* Each page has a struct consult of its own: another process may have replaced the files. */
-static enum di_err begin_page(struct writer *w, const struct visit *v, struct consult **out)
+/* Each page has a struct lookup of its own: another process may have replaced the files. */
+static enum di_err begin_page(struct writer *w, const struct page_request *v, struct lookup **out)
 {
     struct peer_env *env = w->with->env;
-    struct consult_config cfg = {.library = env->cfg.search_state != NULL ? env->cfg.library : NULL,
-                                 .second = env->cfg.second_library,
-                                 .state = env->cfg.search_state,
-                                 .arg = w,
-                                 .may_index = w->with->indexer != NULL,
-                                 .indexer = w->with->indexer,
-                                 .skips_listing = !lists_texts(w, v),
-                                 /* Peers ask for cards only once, so old ones will not do. */
-                                 .takes_earlier = !(v->route->needs & NEEDS_ONLY_CARDS),
-                                 .trace = env->cfg.trace != NULL ? trace : NULL,
-                                 .trace_arg = &env->sink,
-                                 .is_for_web_page = true,
-                                 .list_offers = list_offers,
-                                 .is_cancelled = is_over};
+    struct lookup_config cfg = {.library = env->cfg.search_state != NULL ? env->cfg.library : NULL,
+                                .second = env->cfg.second_library,
+                                .state = env->cfg.search_state,
+                                .arg = w,
+                                .may_index = w->with->indexer != NULL,
+                                .indexer = w->with->indexer,
+                                .skips_listing = !lists_texts(w, v),
+                                /* Peers ask for cards only once, so old ones will not do. */
+                                .takes_earlier = !(v->route->needs & NEEDS_ONLY_CARDS),
+                                .trace = env->cfg.trace != NULL ? trace : NULL,
+                                .trace_arg = &env->sink,
+                                .is_for_web_page = true,
+                                .list_offers = list_offers,
+                                .is_cancelled = is_over};
     if (is_over(w))
         return DI_CANCELLED;
     if (env->library == NULL)
@@ -178,13 +178,13 @@ static enum di_err begin_page(struct writer *w, const struct visit *v, struct co
         /* A peer that shares gets the signed companions into its library instead. */
         cfg.may_keep_signed = env->cfg.only_downloads;
     }
-    return consult_new(&cfg, out);
+    return lookup_new(&cfg, out);
 }
 
-enum di_err writer_write(struct writer *w, const struct visit *v, int64_t deadline_us,
+enum di_err writer_write(struct writer *w, const struct page_request *v, int64_t deadline_us,
                          struct written *out)
 {
-    struct consult_rfc doc = {.rfc = v->rfc};
+    struct lookup_rfc doc = {.rfc = v->rfc};
     struct page_source from = {.doc = &doc,
                                .has_second = w->with->env->cfg.second_library != NULL,
                                .cancel = {is_over, w},
@@ -196,7 +196,7 @@ enum di_err writer_write(struct writer *w, const struct visit *v, int64_t deadli
         err = find_text(&from, out);
     if (err == DI_OK)
         err = v->route->write(v, &from, &out->page);
-    consult_free(from.consult);
-    consult_close(&doc);
+    lookup_free(from.consult);
+    lookup_close(&doc);
     return buf_status(&out->page) != DI_OK ? buf_status(&out->page) : err;
 }

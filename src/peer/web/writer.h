@@ -25,7 +25,7 @@ struct written {
 };
 
 /* Appends the page to out->page. DI_BUSY: the library is not ready. DI_CANCELLED: it took too long. */
-enum di_err writer_write(struct writer *w, const struct visit *v, int64_t deadline_us,
+enum di_err writer_write(struct writer *w, const struct page_request *v, int64_t deadline_us,
                          struct written *out) DI_MUST_CHECK;
 
 #endif

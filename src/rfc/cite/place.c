@@ -16,7 +16,7 @@ static bool ends_with(struct slice text, struct slice end)
     return text.n > end.n && slice_equal((struct slice){text.p + text.n - end.n, end.n}, end);
 }
 
-struct slice rfc_place_trim(struct slice text)
+struct slice rfc_location_trim(struct slice text)
 {
     text = user_text_trim(text);
     while (text.n > 0 && strchr(CLOSING, text.p[text.n - 1]) != NULL)
@@ -52,11 +52,11 @@ static bool is_bare_section(struct slice text)
            text_parse_u32(slice_split(text, '.', &rest), SECTION_MAX, &first);
 }
 
-bool rfc_place_section(struct slice text, bool is_bare, char anchor[RFC_ANCHOR_SIZE])
+bool rfc_location_section(struct slice text, bool is_bare, char anchor[RFC_ANCHOR_SIZE])
 {
     char typed[RFC_ANCHOR_SIZE], number[RFC_SECTION_SIZE];
 
-    text = rfc_place_trim(text);
+    text = rfc_location_trim(text);
     if (!take_section_word(&text) && !(is_bare && is_bare_section(text)))
         return false;
     (void)user_text_skip(&text, USER_TEXT_BLANKS);
@@ -68,7 +68,7 @@ bool rfc_place_section(struct slice text, bool is_bare, char anchor[RFC_ANCHOR_S
 }
 
 /* Reads the name of a series such as "bcp14", alone or at the end of a URL. */
-static bool read_series(struct slice text, struct rfc_place *out)
+static bool read_series(struct slice text, struct rfc_location *out)
 {
     if (ends_with(text, SLICE("/")))
         text.n--;
@@ -82,7 +82,7 @@ static bool read_series(struct slice text, struct rfc_place *out)
 }
 
 /* Takes one RFC from the front of text. *is_bare: it is a number below RFC_BARE_MIN without "RFC". */
-static bool take_rfc(struct slice *text, struct rfc_place *out, bool *is_bare)
+static bool take_rfc(struct slice *text, struct rfc_location *out, bool *is_bare)
 {
     struct rfc_range range = {0};
     struct slice word, rest = *text;
@@ -101,16 +101,16 @@ static bool take_rfc(struct slice *text, struct rfc_place *out, bool *is_bare)
     return true;
 }
 
-static bool read_rfc(struct slice text, struct rfc_place *out)
+static bool read_rfc(struct slice text, struct rfc_location *out)
 {
     bool is_bare = false;
 
-    text = rfc_place_trim(text);
+    text = rfc_location_trim(text);
     return read_series(text, out) || (take_rfc(&text, out, &is_bare) && text.n == 0);
 }
 
 /* Reads "9110#8.3". The "#" in "RFC #9110" begins no anchor. */
-static bool read_with_anchor(struct slice text, struct rfc_place *out)
+static bool read_with_anchor(struct slice text, struct rfc_location *out)
 {
     size_t digit = 0;
     struct slice anchor;
@@ -125,13 +125,13 @@ static bool read_with_anchor(struct slice text, struct rfc_place *out)
 }
 
 /* Reads "Section 8.3 of RFC 9110". */
-static bool read_section_first(struct slice text, struct rfc_place *out)
+static bool read_section_first(struct slice text, struct rfc_location *out)
 {
     for (size_t i = 1; i < text.n && i < SECTION_BYTES_MAX; i++) {
         struct slice rest = {text.p + i, text.n - i};
 
         if (user_text_skip(&rest, USER_TEXT_BLANKS) == 0 ||
-            !rfc_place_section((struct slice){text.p, i}, false, out->anchor))
+            !rfc_location_section((struct slice){text.p, i}, false, out->anchor))
             continue;
         (void)(user_text_take(&rest, "of") || user_text_take(&rest, "in"));
         return read_rfc(rest, out);
@@ -140,48 +140,48 @@ static bool read_section_first(struct slice text, struct rfc_place *out)
 }
 
 /* Reads "RFC 9110, Section 8.3", or an RFC with the title of a section. */
-static enum rfc_place_fit read_rfc_first(struct slice text, struct rfc_place *out)
+static enum rfc_location_fit read_rfc_first(struct slice text, struct rfc_location *out)
 {
     bool is_bare = false;
 
     if (!take_rfc(&text, out, &is_bare))
-        return RFC_PLACE_NONE;
+        return RFC_LOCATION_NONE;
     (void)user_text_skip(&text, OPENING CLOSING);
-    if (rfc_place_section(text, !is_bare, out->anchor))
-        return RFC_PLACE_SURE;
+    if (rfc_location_section(text, !is_bare, out->anchor))
+        return RFC_LOCATION_SURE;
     (void)text_clean(out->anchor, sizeof(out->anchor), text);
-    return RFC_PLACE_MAYBE;
+    return RFC_LOCATION_MAYBE;
 }
 
-enum rfc_place_fit rfc_place_parse(struct slice text, struct rfc_place *out)
+enum rfc_location_fit rfc_location_parse(struct slice text, struct rfc_location *out)
 {
-    static bool (*const forms[])(struct slice, struct rfc_place *) = {read_with_anchor, read_rfc,
-                                                                      read_section_first};
+    static bool (*const forms[])(struct slice, struct rfc_location *) = {read_with_anchor, read_rfc,
+                                                                         read_section_first};
 
-    text = rfc_place_trim(text);
+    text = rfc_location_trim(text);
     if (user_text_take(&text, "see"))
-        text = rfc_place_trim(text);
+        text = rfc_location_trim(text);
     for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++) {
-        *out = (struct rfc_place){0};
+        *out = (struct rfc_location){0};
         if (text.n > 0 && forms[i](text, out))
-            return RFC_PLACE_SURE;
+            return RFC_LOCATION_SURE;
     }
-    *out = (struct rfc_place){0};
-    return text.n > 0 ? read_rfc_first(text, out) : RFC_PLACE_NONE;
+    *out = (struct rfc_location){0};
+    return text.n > 0 ? read_rfc_first(text, out) : RFC_LOCATION_NONE;
 }
 
-uint32_t rfc_place_in_list(struct slice text)
+uint32_t rfc_location_in_list(struct slice text)
 {
     enum rfc_set_part part = RFC_SET_RANGE;
     struct slice rest = text, word;
     struct rfc_range range;
-    struct rfc_place place;
+    struct rfc_location place;
 
     while (part == RFC_SET_RANGE || part == RFC_SET_ALL)
         part = rfc_set_next(&rest, RFC_NUMBER_MAX, &range, &word);
     /* In "8609#8610" the second number is hardly a section. */
     if (part == RFC_SET_END || memchr(text.p, '#', text.n) != NULL ||
-        rfc_place_parse(text, &place) != RFC_PLACE_SURE)
+        rfc_location_parse(text, &place) != RFC_LOCATION_SURE)
         return 0;
     return place.rfc;
 }

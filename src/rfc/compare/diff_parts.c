@@ -118,16 +118,16 @@ static void pair_equals(struct diff *d, unsigned traits)
 
 static void pair_similar(struct diff *d, bool is_whole)
 {
-    struct moves *m = moves_new(d->texts[0].text->rfc);
+    struct section_match *m = section_match_new(d->texts[0].text->rfc);
     struct rfc_notes found = {0};
     enum di_err err = m == NULL ? DI_NOMEM : DI_OK;
     bool is_unpaired = false;
 
     for (size_t i = 0; i < d->text_count && err == DI_OK; i++)
-        err = moves_add(m, d->texts[i].text);
+        err = section_match_add(m, d->texts[i].text);
     if (err == DI_OK)
-        err = moves_find(m, is_whole, &found);
-    moves_free(m);
+        err = section_match_find(m, is_whole, &found);
+    section_match_free(m);
     d->err = err == DI_LIMIT ? DI_OK : err;
     for (size_t i = 0; i < found.finding_count; i++) {
         const struct rfc_finding *f = &found.findings[i];

@@ -27,8 +27,8 @@ enum di_err rfc_findings_read(uint32_t rfc, rfc_read_fn *read, void *arg, struct
 static enum di_err add_successors(struct rfc_notes *notes, const struct rfc_text *t,
                                   rfc_read_fn *read, void *arg)
 {
-    struct moves *m = moves_new(t->rfc);
-    enum di_err err = m == NULL ? DI_NOMEM : moves_add(m, t);
+    struct section_match *m = section_match_new(t->rfc);
+    enum di_err err = m == NULL ? DI_NOMEM : section_match_add(m, t);
     bool is_whole = true;
 
     for (size_t i = 0; i < notes->current.count && err == DI_OK; i++) {
@@ -37,12 +37,12 @@ static enum di_err add_successors(struct rfc_notes *notes, const struct rfc_text
         err = rfc_findings_read(notes->current.rfcs[i], read, arg, t->cancel, &later);
         is_whole = is_whole && later != NULL;
         if (later != NULL)
-            err = moves_add(m, later);
+            err = section_match_add(m, later);
         rfc_text_free(later);
     }
     if (err == DI_OK)
-        err = moves_find(m, is_whole, notes);
-    moves_free(m);
+        err = section_match_find(m, is_whole, notes);
+    section_match_free(m);
     return err == DI_LIMIT ? DI_OK : err;
 }
 

@@ -77,7 +77,7 @@ struct vectors {
 };
 
 /* The sections of a text are added from its end, so a section comes behind its subsections. */
-struct moves {
+struct section_match {
     struct vectors texts, titles;
     struct rfc_finding *sections;
     size_t count, cap;
@@ -89,16 +89,16 @@ struct moves {
     enum di_err err;
 };
 
-struct moves *moves_new(uint32_t old_rfc)
+struct section_match *section_match_new(uint32_t old_rfc)
 {
-    struct moves *m = calloc(1, sizeof(*m));
+    struct section_match *m = calloc(1, sizeof(*m));
 
     if (m != NULL)
         m->old_rfc = old_rfc;
     return m;
 }
 
-void moves_free(struct moves *m)
+void section_match_free(struct section_match *m)
 {
     if (m == NULL)
         return;
@@ -113,7 +113,7 @@ void moves_free(struct moves *m)
 /* ---- reading --------------------------------------------------------------------------------- */
 
 /* Counts a word for the section that is being added. */
-static void add_word(struct moves *m, struct vectors *v, uint16_t word, float times)
+static void add_word(struct section_match *m, struct vectors *v, uint16_t word, float times)
 {
     if (v->last[word] > v->first[m->count]) {
         v->uses[v->last[word] - 1].weight += times;
@@ -130,7 +130,7 @@ static void add_word(struct moves *m, struct vectors *v, uint16_t word, float ti
  * Counts the words of p. Ignores case and a final "s", except in a title's quoted word, like
  * "https".
  */
-static void add_words(struct moves *m, struct vectors *v, const char *p)
+static void add_words(struct section_match *m, struct vectors *v, const char *p)
 {
     while (*p != '\0') {
         uint32_t hash = 0, stem = 0;
@@ -148,7 +148,8 @@ static void add_words(struct moves *m, struct vectors *v, const char *p)
     }
 }
 
-static void add_section(struct moves *m, const struct rfc_text *t, const struct rfc_section *s)
+static void add_section(struct section_match *m, const struct rfc_text *t,
+                        const struct rfc_section *s)
 {
     const size_t index = (size_t)(s - t->sections);
     const size_t end = index + 1 < t->section_count ? s[1].line : s->end;
@@ -189,7 +190,7 @@ static void add_section(struct moves *m, const struct rfc_text *t, const struct 
     m->titles.first[m->count] = (uint32_t)m->titles.count;
 }
 
-enum di_err moves_add(struct moves *m, const struct rfc_text *t)
+enum di_err section_match_add(struct section_match *m, const struct rfc_text *t)
 {
     const bool is_old = t->rfc == m->old_rfc;
 
@@ -284,7 +285,8 @@ static struct rest weigh_rest(const struct vectors *v, size_t old, const size_t 
 }
 
 /* Writes the cosine of an old section and each new one. */
-static void find_cosines(const struct moves *m, const struct vectors *v, size_t old, float *out)
+static void find_cosines(const struct section_match *m, const struct vectors *v, size_t old,
+                         float *out)
 {
     for (size_t i = 0; i < m->count; i++)
         out[i] = 0;
@@ -301,7 +303,7 @@ static void find_cosines(const struct moves *m, const struct vectors *v, size_t 
     }
 }
 
-static bool is_within(const struct moves *m, size_t inner, size_t outer)
+static bool is_within(const struct section_match *m, size_t inner, size_t outer)
 {
     while (inner < outer && m->parents[inner] != 0)
         inner = m->parents[inner];
@@ -309,7 +311,7 @@ static bool is_within(const struct moves *m, size_t inner, size_t outer)
 }
 
 /* Are a and b the same section, or does one contain the other? */
-static bool is_same_place(const struct moves *m, size_t a, size_t b)
+static bool is_same_place(const struct section_match *m, size_t a, size_t b)
 {
     return is_within(m, a, b) || is_within(m, b, a);
 }
@@ -324,7 +326,7 @@ struct choice {
 };
 
 /* Scores each new section as a successor of c->old. `cosines` has a row for each old section. */
-static void score(const struct moves *m, const float *cosines, struct choice *c)
+static void score(const struct section_match *m, const float *cosines, struct choice *c)
 {
     const float *above = cosines + m->parents[c->old] * m->count;
 
@@ -343,7 +345,7 @@ static void score(const struct moves *m, const float *cosines, struct choice *c)
 }
 
 /* Returns the best new section that overlaps none in c->found, or 0. */
-static size_t best_other(const struct moves *m, const struct choice *c)
+static size_t best_other(const struct section_match *m, const struct choice *c)
 {
     size_t best = 0;
     float most = 0;
@@ -362,7 +364,7 @@ static size_t best_other(const struct moves *m, const struct choice *c)
 }
 
 /* Does no new section have the word? */
-static bool is_gone(const struct moves *m, uint16_t word)
+static bool is_gone(const struct section_match *m, uint16_t word)
 {
     return m->texts.by_word[m->texts.last[word] - 1].section < m->old_count;
 }
@@ -371,7 +373,7 @@ static bool is_gone(const struct moves *m, uint16_t word)
  * Returns the share of an old section's subject that a new section lacks. The subject is those
  * words of the title that the body repeats, or that no new section has.
  */
-static float lack_of_subject(const struct moves *m, size_t old, size_t new)
+static float lack_of_subject(const struct section_match *m, size_t old, size_t new)
 {
     const struct vectors *v = &m->texts;
     float all = 0, lacking = 0;
@@ -388,7 +390,7 @@ static float lack_of_subject(const struct moves *m, size_t old, size_t new)
  * Does `new` have the title of a different old section, while c->old's title also occurs in a new
  * RFC?
  */
-static bool has_sisters_title(const struct moves *m, const struct choice *c, size_t new)
+static bool has_sisters_title(const struct section_match *m, const struct choice *c, size_t new)
 {
     const char *title = m->sections[new].title;
 
@@ -400,7 +402,7 @@ static bool has_sisters_title(const struct moves *m, const struct choice *c, siz
 }
 
 /* Does `new` resemble c->old only because both resemble another old section, its real predecessor? */
-static bool is_of_sister(const struct moves *m, const struct choice *c, size_t new)
+static bool is_of_sister(const struct section_match *m, const struct choice *c, size_t new)
 {
     const size_t origin = m->origins[new];
 
@@ -414,7 +416,7 @@ static bool is_of_sister(const struct moves *m, const struct choice *c, size_t n
            (is_far || lack_of_subject(m, c->old, new) > SISTER_LACK_MAX);
 }
 
-static bool is_further_part(const struct moves *m, const struct choice *c, size_t new)
+static bool is_further_part(const struct section_match *m, const struct choice *c, size_t new)
 {
     return m->origins[new] == c->old && c->cosines[new] >= PART_COSINE_MIN &&
            weigh_rest(&m->texts, c->old, c->found, c->count, new).found >= PART_WORDS_MIN;
@@ -430,7 +432,7 @@ static bool is_certain(float score, float rival, bool is_whole)
 }
 
 /* Fills c->found with the successors, best first. Leaves it empty if the best is uncertain. */
-static void choose(const struct moves *m, struct choice *c, bool is_whole)
+static void choose(const struct section_match *m, struct choice *c, bool is_whole)
 {
     size_t next = best_other(m, c);
     float rival = 0;
@@ -461,7 +463,7 @@ static void choose(const struct moves *m, struct choice *c, bool is_whole)
 }
 
 /* Fills a row of cosines for each old section, and finds the origins. */
-static void compare_all(struct moves *m, float *cosines)
+static void compare_all(struct section_match *m, float *cosines)
 {
     for (size_t old = 0; old < m->old_count; old++) {
         float *row = cosines + old * m->count;
@@ -473,7 +475,7 @@ static void compare_all(struct moves *m, float *cosines)
     }
 }
 
-enum di_err moves_find(struct moves *m, bool is_whole, struct rfc_notes *notes)
+enum di_err section_match_find(struct section_match *m, bool is_whole, struct rfc_notes *notes)
 {
     if (m->count == m->old_count)
         return DI_OK;

@@ -11,7 +11,7 @@
 #define CORE_SECTION "B.1"
 #define IMPORTS_MAX 8      /* the longest chain of imports from RFC to RFC */
 #define NEAR_LINES 8       /* the most lines between a name and the citation of its RFC */
-#define CITED_MAX 4        /* how many nearby cited RFCs are searched for a name */
+#define TOOLTIPS_MAX 4     /* how many nearby cited RFCs are searched for a name */
 #define WORK_MAX 400000000 /* limit on the rules, items and bytes that one grammar may examine */
 
 /* ---- texts ----------------------------------------------------------------------------------- */
@@ -161,12 +161,12 @@ struct nearby_rfc {
 };
 
 /* Inserts an RFC into a list that is sorted by distance and has each RFC once. The last slot is spare. */
-static void keep_nearest(struct nearby_rfc near[CITED_MAX + 1], uint32_t rfc, size_t distance)
+static void keep_nearest(struct nearby_rfc near[TOOLTIPS_MAX + 1], uint32_t rfc, size_t distance)
 {
     size_t k = 0;
-    while (k < CITED_MAX && near[k].rfc != rfc)
+    while (k < TOOLTIPS_MAX && near[k].rfc != rfc)
         k++;
-    if (k < CITED_MAX && near[k].distance <= distance)
+    if (k < TOOLTIPS_MAX && near[k].distance <= distance)
         return;
     for (; k > 0 && (near[k - 1].rfc == 0 || near[k - 1].distance > distance); k--)
         near[k] = near[k - 1];
@@ -175,7 +175,7 @@ static void keep_nearest(struct nearby_rfc near[CITED_MAX + 1], uint32_t rfc, si
 
 /* Lists the RFCs cited around a word. In a tie a citation after it wins, as in "x is defined in [1]". */
 static void add_nearby_rfcs(struct collection *c, const struct source *s, size_t line,
-                            const char *word, struct nearby_rfc near[CITED_MAX + 1])
+                            const char *word, struct nearby_rfc near[TOOLTIPS_MAX + 1])
 {
     const struct rfc_text *t = s->text;
     const size_t first = line > NEAR_LINES ? line - NEAR_LINES : 0;
@@ -197,13 +197,13 @@ static struct source *find_cited(struct collection *c, const struct source *s, s
                                  struct slice name)
 {
     const struct rfc_text *t = s->text;
-    struct nearby_rfc near[CITED_MAX + 1] = {0};
+    struct nearby_rfc near[TOOLTIPS_MAX + 1] = {0};
     for (size_t i = 0; i < t->count && grammar_may_work(c, t->lines[i].len + 1U); i++) {
         const char *at = grammar_find_word(t->lines[i].text, word);
         if (at != NULL)
             add_nearby_rfcs(c, s, i, at, near);
     }
-    for (size_t k = 0; k < CITED_MAX && near[k].rfc != 0; k++)
+    for (size_t k = 0; k < TOOLTIPS_MAX && near[k].rfc != 0; k++)
         if (find_rule(c, open_source(c, near[k].rfc), name, NULL) != NULL)
             return open_source(c, near[k].rfc);
     return NULL;

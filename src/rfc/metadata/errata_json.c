@@ -177,8 +177,8 @@ static bool add_object(struct rfc_list_edition *edition, const json_t *object, i
 struct rfc_list_edition rfc_errata_read(struct slice json, int64_t now_s, rfc_erratum_fn *each,
                                         void *ctx)
 {
-    struct rfc_list_edition edition = {.verdict = no_text_is_utf16(json) ? RFC_LIST_UTF16
-                                                                         : RFC_LIST_OTHER};
+    struct rfc_list_edition edition = {.verdict = content_check_is_utf16(json) ? RFC_LIST_UTF16
+                                                                               : RFC_LIST_OTHER};
     (void)take(&json, TEXT_BOM);
     skip_space(&json);
     if (!take(&json, SLICE("[")))

@@ -239,7 +239,7 @@ static uint32_t number_in(struct slice line)
     return label > 0 && alone && text_parse_u32((struct slice){s, n}, UINT32_MAX, &rfc) ? rfc : 0;
 }
 
-bool head_is_of_rfc(struct slice head, uint32_t *number)
+bool first_page_is_of_rfc(struct slice head, uint32_t *number)
 {
     struct block b; /* holds a copy of the lines, so it outlives `plain` */
     struct buf plain;

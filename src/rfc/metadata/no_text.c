@@ -55,7 +55,7 @@ static const char refusals[] =
     "not found|forbidden|denied|unauthorized|too many requests|rate limit|unavailable|gateway|"
     "server error|error code|bad request";
 
-bool no_text_is_utf16(struct slice bytes)
+bool content_check_is_utf16(struct slice bytes)
 {
     return bytes.n >= 2 &&
            (memcmp(bytes.p, "\xff\xfe", 2) == 0 || memcmp(bytes.p, "\xfe\xff", 2) == 0);
@@ -63,14 +63,14 @@ bool no_text_is_utf16(struct slice bytes)
 
 static bool is_byte_order_mark(struct slice s)
 {
-    return slice_equal(s, TEXT_BOM) || no_text_is_utf16(s);
+    return slice_equal(s, TEXT_BOM) || content_check_is_utf16(s);
 }
 
 /*
  * Collects the file's first bytes. Dropping NULs turns ASCII that was saved as UTF-16 back into
  * ASCII.
  */
-static void add_to_head(struct no_text *t, struct slice bytes)
+static void add_to_head(struct content_check *t, struct slice bytes)
 {
     for (size_t i = 0; i < bytes.n && t->head_len < sizeof t->head; i++) {
         if (bytes.p[i] != '\0' && (t->head_len > 0 || !isspace((unsigned char)bytes.p[i])))
@@ -80,7 +80,7 @@ static void add_to_head(struct no_text *t, struct slice bytes)
     }
 }
 
-void no_text_add(struct no_text *t, struct slice bytes)
+void content_check_add(struct content_check *t, struct slice bytes)
 {
     add_to_head(t, bytes);
     t->size_bytes += bytes.n;
@@ -118,7 +118,7 @@ static size_t count_lines(struct slice s)
     return n;
 }
 
-const char *no_text_why(const struct no_text *t)
+const char *content_check_why(const struct content_check *t)
 {
     const struct slice head = {t->head, t->head_len};
     char text[sizeof t->head + 1] = ""; /* a NUL-terminated copy of the head */
@@ -145,9 +145,9 @@ const char *no_text_why(const struct no_text *t)
     return NULL;
 }
 
-const char *no_text_of(struct slice bytes)
+const char *content_check_of(struct slice bytes)
 {
-    struct no_text seen = {0};
-    no_text_add(&seen, bytes);
-    return no_text_why(&seen);
+    struct content_check seen = {0};
+    content_check_add(&seen, bytes);
+    return content_check_why(&seen);
 }

@@ -124,7 +124,7 @@ static size_t part_end(const struct rfc_text *t, enum rfc_part part, size_t line
     return next;
 }
 
-void parts_mark(struct rfc_text *t)
+void regions_mark(struct rfc_text *t)
 {
     size_t head = t->section_count > 0 ? t->sections[0].line : SIZE_MAX;
 

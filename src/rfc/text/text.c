@@ -53,7 +53,7 @@ static enum di_err parse(struct rfc_text *t, struct slice bytes)
         err = unless_limit(sections_find(t), &lacks_marks);
     }
     if (err == DI_OK) {
-        parts_mark(t);
+        regions_mark(t);
         err = unless_limit(references_find(t), &lacks_marks);
     }
     if (err == DI_OK)

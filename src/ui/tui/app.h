@@ -27,7 +27,7 @@ struct wanted {
 struct app {
     const struct tui_config *cfg;
     struct snapshot *snapshot;
-    struct moment moment;
+    struct draw_context moment;
     struct dash dash;
     struct demo demo;
     struct briefs briefs;          /* the years and statuses of the RFCs in the index */

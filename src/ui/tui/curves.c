@@ -164,14 +164,14 @@ static void draw_throughput(struct rect r, const char *sign, uint64_t bps,
     draw_history(r, STYLE_TEXT, text, style, h);
 }
 
-int64_t curves_total_us(const struct moment *m)
+int64_t curves_total_us(const struct draw_context *m)
 {
     const struct snap_peer_status *s = &m->content->peer;
 
     return (s->run_end_us != 0 ? s->run_end_us : m->now_us) - s->run_start_us;
 }
 
-void curves_draw_peer(struct rect r, const struct curves *c, const struct moment *m)
+void curves_draw_peer(struct rect r, const struct curves *c, const struct draw_context *m)
 {
     const struct glyphs *g = cells_glyphs();
     const struct snap_peer_status *s = &m->content->peer;
@@ -233,7 +233,7 @@ static void draw_store(struct rect r, const struct snap_rs_status *s)
 /* A line for each kind of request except "other", and for errors, registrations and the store. */
 #define RATE_LINES 8
 
-void curves_draw_rs(struct rect r, const struct moment *m)
+void curves_draw_rs(struct rect r, const struct draw_context *m)
 {
     const struct snap_rs_status *s = &m->content->rs;
     const bool has_two_columns = r.w >= 76;

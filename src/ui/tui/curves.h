@@ -25,9 +25,9 @@ struct curves {
 void curves_update(struct curves *c, const struct snap_content *s, int64_t now_us);
 void curves_fini(struct curves *c);
 /* How long the last downloads took together, or have taken so far. */
-int64_t curves_total_us(const struct moment *m);
+int64_t curves_total_us(const struct draw_context *m);
 /* Draws the curves above the download and upload rates, and the legend on the frame below r. */
-void curves_draw_peer(struct rect r, const struct curves *c, const struct moment *m);
-void curves_draw_rs(struct rect r, const struct moment *m);
+void curves_draw_peer(struct rect r, const struct curves *c, const struct draw_context *m);
+void curves_draw_rs(struct rect r, const struct draw_context *m);
 
 #endif

@@ -22,7 +22,7 @@ struct dash {
 void dash_init(struct dash *d, const struct tui_config *cfg);
 void dash_fini(struct dash *d);
 /* Shows this snapshot, which lives until the next call. */
-void dash_update(struct dash *d, const struct moment *m);
+void dash_update(struct dash *d, const struct draw_context *m);
 /* The table of a pane; NULL: it has none. */
 struct grid *dash_table_of(struct dash *d, enum pane p);
 /* Returns the table of this type, or its variant for a remote peer or RS; NULL if there is none. */
@@ -34,16 +34,16 @@ struct grid *dash_table(struct dash *d);
 /* Moves the focus to the pane before (by -1) or the next one (by 1), if there is one. */
 void dash_focus_sideways(struct dash *d, int by);
 /* Moves the focus on if its pane does not exist. A remote peer or RS has fewer panes. */
-void dash_settle_focus(struct dash *d, const struct moment *m);
+void dash_settle_focus(struct dash *d, const struct draw_context *m);
 /* Does the dashboard have this pane? For a remote peer or RS, panes without rows are left out. */
-bool dash_has_pane(const struct dash *d, enum pane p, const struct moment *m);
+bool dash_has_pane(const struct dash *d, enum pane p, const struct draw_context *m);
 /* Is the pane in focus the only one that this dashboard has? */
-bool dash_has_one_pane(const struct dash *d, const struct moment *m);
+bool dash_has_one_pane(const struct dash *d, const struct draw_context *m);
 /*
  * Draws the dashboard, and `message` at the bottom unless that is NULL. Without a message, an error
  * of the server is shown there for as long as it lasts.
  */
-void dash_draw(struct dash *d, struct rect all, const struct moment *m, const char *message,
+void dash_draw(struct dash *d, struct rect all, const struct draw_context *m, const char *message,
                unsigned style);
 /* The pane at a cell of the screen; PANES: there is none. */
 enum pane dash_pane_at(const struct dash *d, int y, int x);

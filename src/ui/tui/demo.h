@@ -15,6 +15,7 @@ struct demo {
 
 /* Scrolls by a key. */
 void demo_key(struct demo *d, enum key_action action);
-void demo_draw(struct demo *d, struct rect all, const struct curves *c, const struct moment *m);
+void demo_draw(struct demo *d, struct rect all, const struct curves *c,
+               const struct draw_context *m);
 
 #endif

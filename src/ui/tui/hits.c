@@ -215,7 +215,7 @@ static void draw_facts(const struct hits *h, int y, const struct search_hit *hit
     draw_section(h, y, x, hit, 0);
 }
 
-static void draw_hit(const struct hits *h, int y, size_t i, const struct moment *m,
+static void draw_hit(const struct hits *h, int y, size_t i, const struct draw_context *m,
                      const struct briefs *b)
 {
     const struct search_hit *hit = &h->found.results.hits[i];
@@ -232,7 +232,7 @@ static void draw_hit(const struct hits *h, int y, size_t i, const struct moment 
         draw_text(y, x, 1, state->style(row) | chosen, text);
     }
     if (i == h->at)
-        screen_cursor(y, x);
+        terminal_cursor(y, x);
     if (h->body.h < 2)
         return;
     draw_facts(h, y + 1, hit, b);
@@ -253,8 +253,8 @@ static void draw_header(const struct hits *h, struct rect r)
     fitted_line_draw(&p, r, 2);
 }
 
-void hits_draw(struct hits *h, struct rect all, const struct moment *m, const struct briefs *b,
-               bool has_peer)
+void hits_draw(struct hits *h, struct rect all, const struct draw_context *m,
+               const struct briefs *b, bool has_peer)
 {
     const struct tui_found *f = &h->found;
     const struct rect footer = {all.y + all.h - 1, all.x, 1, all.w};

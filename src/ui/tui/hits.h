@@ -25,7 +25,7 @@ bool hits_key(struct hits *h, enum key_action action);
 /* Chooses the hit and the section in that row of the screen. false: there is none. */
 bool hits_click(struct hits *h, int y);
 /* Draws the page. has_peer: a peer is running, which can download the hits and ask other peers. */
-void hits_draw(struct hits *h, struct rect all, const struct moment *m, const struct briefs *b,
-               bool has_peer);
+void hits_draw(struct hits *h, struct rect all, const struct draw_context *m,
+               const struct briefs *b, bool has_peer);
 
 #endif

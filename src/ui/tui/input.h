@@ -4,7 +4,7 @@
 
 #include "app.h"
 
-/* Carries out a key as screen_key returns it. */
+/* Carries out a key as terminal_key returns it. */
 void input_key(struct app *a, int key, uint32_t ch);
 /* Stops the process until the shell continues it. */
 void input_suspend(struct app *a);

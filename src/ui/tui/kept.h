@@ -8,8 +8,8 @@
 #include "app.h"
 
 /* Sets the screen as the user left it. */
-void kept_load(struct app *a);
+void settings_load(struct app *a);
 /* Saves the changed settings through tui_config.keep. Costs little if none has changed. */
-void kept_save(struct app *a);
+void settings_save(struct app *a);
 
 #endif

@@ -12,7 +12,7 @@ void mouse_switch(struct app *a)
 {
     bool wanted = !a->mouse;
 
-    a->mouse = screen_set_mouse(wanted);
+    a->mouse = terminal_set_mouse(wanted);
     if (a->mouse)
         app_say(a, "mouse on");
     else if (wanted)
@@ -61,7 +61,7 @@ static void click_in_document(struct app *a, const struct mouse_press *ev)
 
 void mouse_event(struct app *a)
 {
-    const struct mouse_press ev = screen_mouse_press();
+    const struct mouse_press ev = terminal_mouse_press();
     size_t position;
 
     /* During a prompt a click could change what the prompt is about. */

@@ -5,7 +5,7 @@
 #include "app.h"
 
 void mouse_switch(struct app *a);
-/* Carries out the press that screen_key has announced. */
+/* Carries out the press that terminal_key has announced. */
 void mouse_event(struct app *a);
 
 #endif

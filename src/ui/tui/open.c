@@ -25,7 +25,7 @@
 static enum di_err read_document(struct app *a, uint32_t rfc, const struct reader_place *at,
                                  struct document **out)
 {
-    struct consult_rfc doc = {.rfc = rfc};
+    struct lookup_rfc doc = {.rfc = rfc};
     char *bytes = NULL;
     size_t len = 0;
     enum di_err err = a->cfg->open(a->cfg->ctx, rfc, &bytes, &len);
@@ -37,7 +37,7 @@ static enum di_err read_document(struct app *a, uint32_t rfc, const struct reade
         return err;
     doc.shown = (*out)->text;
     if (a->cfg->look_up != NULL)
-        a->cfg->look_up(a->cfg->library, CONSULT_FINDINGS, &doc);
+        a->cfg->look_up(a->cfg->library, LOOKUP_FINDINGS, &doc);
     /* The last sentence about gaps gives the date of an old index, which the reader shows anyway. */
     if (doc.gaps.count > (doc.gaps.old_index[0] != '\0' ? 1U : 0U))
         app_say(a, "%s", doc.gaps.sentences[0]);
@@ -46,7 +46,7 @@ static enum di_err read_document(struct app *a, uint32_t rfc, const struct reade
     (*out)->is_unchecked = doc.gaps.is_unchecked;
     err = document_annotate(*out, &doc.notes, at->all_errata);
     doc.notes = (struct rfc_notes){0}; /* the document has taken the notes */
-    consult_close(&doc);
+    lookup_close(&doc);
     if (err != DI_OK) {
         document_free(*out);
         *out = NULL;
@@ -63,7 +63,7 @@ static void show(struct app *a, struct document *d, const struct reader_place *a
         app_say(a, "%s has no section %s", rfc_name(d->rfc).text, at->section);
     if (!at->is_hit || d->waiting || hit == NULL || hit->rfc != d->rfc)
         return;
-    reader_draw(&a->reader, screen_begin()); /* drawing tells the reader its size */
+    reader_draw(&a->reader, terminal_begin()); /* drawing tells the reader its size */
 
     const struct hit_section *s = &hit->sections[a->hits.section];
 
@@ -102,16 +102,16 @@ static bool find_title_and_offer(struct app *a, uint32_t rfc)
 /* Is the RFC known to have no text at all? If so, shows the reason as a message. */
 static bool tell_if_absent(struct app *a, uint32_t rfc)
 {
-    struct consult_rfc doc = {.rfc = rfc};
+    struct lookup_rfc doc = {.rfc = rfc};
 
     if (a->cfg->look_up != NULL && view_index_row(&a->moment, rfc) == NULL)
-        a->cfg->look_up(a->cfg->library, CONSULT_ABSENCE, &doc);
+        a->cfg->look_up(a->cfg->library, LOOKUP_ABSENCE, &doc);
 
     const enum rfc_absence absence = doc.info.absence;
 
     if (absence != RFC_NOT_ABSENT)
         app_say(a, "RFC %u %s", rfc, rfc_absence_text(absence));
-    consult_close(&doc);
+    lookup_close(&doc);
     return absence != RFC_NOT_ABSENT;
 }
 
@@ -129,7 +129,7 @@ static struct document *fetch_document(struct app *a, uint32_t rfc, const struct
     }
     a->wanted.title[0] = '\0';
     a->wanted.offered = find_title_and_offer(a, rfc);
-    if (waiting_new(&f, a->wanted.title, 0, &a->moment.content->peers, screen_width(), &page) !=
+    if (waiting_new(&f, a->wanted.title, 0, &a->moment.content->peers, terminal_width(), &page) !=
         DI_OK) {
         app_say(a, "out of memory");
         return NULL;
@@ -251,7 +251,7 @@ static enum di_err renew_page(struct app *a, struct tui_fetch *f, enum di_err wh
     else if (f->over && f->why[0] == '\0')
         snprintf(f->why, sizeof(f->why), "Cannot read this RFC: %s.", di_err_text(why));
     return waiting_new(f, a->wanted.title, clock_mono_us() - a->wanted.since_us,
-                       &a->moment.content->peers, screen_width(), out);
+                       &a->moment.content->peers, terminal_width(), out);
 }
 
 bool open_update(struct app *a)
@@ -341,7 +341,7 @@ void open_help(struct app *a)
                                          .arg = a,
                                          .pane = dash_pane_name(&a->dash, a->dash.focus),
                                          .table = table_for_help(a),
-                                         .cells = screen_width()};
+                                         .cells = terminal_width()};
     struct document *d;
 
     if (help_new(&request, &d) == DI_OK)
@@ -352,11 +352,11 @@ void open_help(struct app *a)
 
 void open_pager(struct app *a)
 {
-    screen_leave();
+    terminal_leave();
 
     enum di_err err = pager_run(a->reader.text, a->reader.at.top, a->cfg->stopping, a->cfg->ctx);
 
-    screen_return();
+    terminal_return();
     if (err != DI_OK)
         app_say(a, "cannot run $PAGER");
 }
@@ -367,9 +367,9 @@ void open_server(struct app *a)
     bool was_shown = false;
 
     if (a->cfg->show_server != NULL) {
-        screen_leave();
+        terminal_leave();
         was_shown = a->cfg->show_server(a->cfg->ctx, why);
-        screen_return();
+        terminal_return();
     }
     if (!was_shown)
         app_say(a, "cannot open the server's dashboard: %s", why);

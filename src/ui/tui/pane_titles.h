@@ -12,13 +12,13 @@
 #define TITLE_SIZE 1024
 
 /* Writes the longest title of the pane that fits into w cells. t: its table, or NULL. */
-void title_format(enum tui_kind kind, enum pane p, const struct grid *t, const struct moment *m,
-                  int w, char out[TITLE_SIZE]);
+void title_format(enum tui_kind kind, enum pane p, const struct grid *t,
+                  const struct draw_context *m, int w, char out[TITLE_SIZE]);
 
 /* Draws the first line. */
-void header_draw_peer(struct rect r, const struct moment *m);
+void header_draw_peer(struct rect r, const struct draw_context *m);
 void header_draw_library(struct rect r, const char *title);
-void header_draw_rs(struct rect r, const struct moment *m, bool is_nested);
+void header_draw_rs(struct rect r, const struct draw_context *m, bool is_nested);
 /* Draws the second line: connections, threads, rates and their limits. */
 void header_draw_load(struct rect r, const struct stats_load *load);
 

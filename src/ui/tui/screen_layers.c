@@ -156,7 +156,7 @@ static size_t chosen_line(const struct reader *r)
 
 void app_draw(struct app *a)
 {
-    struct rect all = screen_begin();
+    struct rect all = terminal_begin();
     struct reader *document = app_document(a);
 
     dash_update(&a->dash, &a->moment);
@@ -170,7 +170,7 @@ void app_draw(struct app *a)
     if (document != NULL) {
         reader_draw(document, all);
         size_t line = chosen_line(document);
-        screen_cursor(document->body.y + (int)(line < document->page ? line : 0), all.x);
+        terminal_cursor(document->body.y + (int)(line < document->page ? line : 0), all.x);
     } else if (a->hits.is_open)
         hits_draw(&a->hits, all, &a->moment, &a->briefs, a->cfg->kind == TUI_PEER);
     else if (a->cfg->kind == TUI_DEMO)
@@ -181,6 +181,6 @@ void app_draw(struct app *a)
         prompt_draw(&a->prompt, a->hits.is_typed ? 0 : all.h - 1, all.w);
     else if (message != NULL && (app_context(a) & KEY_IN_TABLE) == 0)
         draw_at_bottom(all.h, all.w, style, message);
-    screen_show();
+    terminal_show();
     a->dirty = false;
 }

@@ -8,10 +8,11 @@
  * Draws the uploads at the end of r. Returns what is left for the downloads. `shift` columns of their
  * table are scrolled away.
  */
-struct rect totals_draw_uploads(struct rect r, bool focused, int shift, const struct moment *m);
+struct rect totals_draw_uploads(struct rect r, bool focused, int shift,
+                                const struct draw_context *m);
 
 /* Draws the line about all downloads. It may lie on the edge of a frame. */
-void totals_draw_line(struct rect line, const struct moment *m);
+void totals_draw_line(struct rect line, const struct draw_context *m);
 
 #define WHOLE_SIZE 64
 /* Writes an estimate of the time left, coarsely rounded up: "45 s", "3 min", "1 h 20 min". */

@@ -67,9 +67,9 @@ static bool take_snapshot(struct app *a)
     a->moment.content = &s->content;
     dash_update(&a->dash, &a->moment);
     if (old == NULL) /* the first snapshot decides which columns there are */
-        kept_load(a);
+        settings_load(a);
     if (a->cfg->bell && old != NULL && has_ended(&old->content.peer, &s->content.peer))
-        screen_ring();
+        terminal_ring();
     snapshot_unref(old); /* the tables point into the new snapshot */
     return true;
 }
@@ -120,11 +120,11 @@ static void on_signals(struct app *a)
             input_suspend(a);
         } else if (caught[i] == SIGCONT) {
             /* The shell may have changed the terminal's modes, so they are set again. */
-            screen_leave();
-            screen_return();
-        } else if (screen_is_shown()) {
-            screen_repaint();
-            screen_fit();
+            terminal_leave();
+            terminal_return();
+        } else if (terminal_is_shown()) {
+            terminal_repaint();
+            terminal_fit();
         }
         a->dirty = true;
     }
@@ -145,7 +145,7 @@ static bool has_only_screen_left(const struct tui_config *cfg)
 /* Waits while the process is in the background. The other threads work on. false: the screen ends. */
 static bool await_foreground(const struct tui_config *cfg)
 {
-    while (screen_is_in_background(cfg->out_fd)) {
+    while (terminal_is_in_background(cfg->out_fd)) {
         if (cfg->stopping(cfg->ctx) || (isatty(cfg->out_fd) != 1 && has_only_screen_left(cfg)))
             return false;
         (void)system_poll(NULL, 0, BACKGROUND_US);
@@ -156,12 +156,12 @@ static bool await_foreground(const struct tui_config *cfg)
 /* If another job has the terminal, waits and then takes it back. false: the screen ends instead. */
 static bool keep_shown(struct app *a)
 {
-    if (screen_is_shown())
+    if (terminal_is_shown())
         return true;
-    screen_leave();
+    terminal_leave();
     if (!await_foreground(a->cfg))
         return false;
-    screen_return();
+    terminal_return();
     a->dirty = true;
     return true;
 }
@@ -175,8 +175,8 @@ static bool is_over(const struct app *a)
 static int next_key(const struct app *a, uint32_t *ch)
 {
     if (prompt_takes_text(&a->prompt) && !a->pasting)
-        return screen_line_key(ch);
-    return screen_key(ch);
+        return terminal_line_key(ch);
+    return terminal_key(ch);
 }
 
 /* Carries out all keys that wait. false: the terminal is gone. */
@@ -186,7 +186,7 @@ static bool on_keys(struct app *a)
     int key;
 
     a->pasting = a->pasting && a->moment.now_us - a->keys_us < PASTE_PAUSE_US;
-    while (!is_over(a) && screen_is_shown() && (key = next_key(a, &ch)) != -1) {
+    while (!is_over(a) && terminal_is_shown() && (key = next_key(a, &ch)) != -1) {
         if (key == -2)
             return false;
         input_key(a, key, ch);
@@ -211,7 +211,7 @@ static void redraw(struct app *a)
     a->moment.wall_s = wall_s(a);
     if (open_update(a))
         app_draw(a);
-    kept_save(a);
+    settings_save(a);
 }
 
 enum source { FROM_KEYS, FROM_SIGNALS, FROM_WAKE, SOURCES };
@@ -297,7 +297,7 @@ enum di_err tui_run(const struct tui_config *cfg, char why[DI_WHY_SIZE])
     sigemptyset(&note.sa_mask);
     for (size_t i = 0; i < CAUGHT; i++)
         sigaction(caught[i], &note, &before[i]);
-    err = screen_start(cfg->in_fd, cfg->out_fd, why);
+    err = terminal_start(cfg->in_fd, cfg->out_fd, why);
     if (err != DI_OK)
         goto out;
     dash_init(&a->dash, cfg);
@@ -314,9 +314,9 @@ enum di_err tui_run(const struct tui_config *cfg, char why[DI_WHY_SIZE])
     if (cfg->read_rfc != 0)
         open_rfc(a, cfg->read_rfc, cfg->read_section);
     err = loop(a);
-    kept_save(a);
+    settings_save(a);
     snprintf(why, DI_WHY_SIZE, "%s", di_err_text(err));
-    screen_end();
+    terminal_end();
     prompt_fini(&a->prompt);
     reader_close(&a->reader);
     reader_close(&a->help);

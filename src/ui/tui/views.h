@@ -17,9 +17,9 @@ struct briefs;
 void view_index_use(const struct briefs *briefs);
 void view_library_title(const char *table, size_t count, char *out, size_t size);
 /* The document's row in the index; NULL: it has none. */
-const struct snap_rfc *view_index_row(const struct moment *m, uint32_t rfc);
+const struct snap_rfc *view_index_row(const struct draw_context *m, uint32_t rfc);
 
 /* Draws all fields of a record, in at most half of r. Returns how many lines that took. */
-int view_draw_record(struct rect r, const struct snap_record *record, const struct moment *m);
+int view_draw_record(struct rect r, const struct snap_record *record, const struct draw_context *m);
 
 #endif

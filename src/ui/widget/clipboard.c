@@ -22,7 +22,7 @@ static void send_base64(const char *text)
         char group[5];
 
         (void)EVP_EncodeBlock((unsigned char *)group, (const unsigned char *)text, (int)n);
-        screen_send(group);
+        terminal_send(group);
     }
 }
 
@@ -31,9 +31,9 @@ void clipboard_copy(const char *text)
     const char *argv[] = {"/bin/sh", "-c", script, "sh", text, NULL};
     pid_t pid = 0;
 
-    screen_send("\033]52;c;");
+    terminal_send("\033]52;c;");
     send_base64(text);
-    screen_send("\033\\");
+    terminal_send("\033\\");
     if (program_start(argv, &(struct program_setup){.own_session = true}, &pid) == 0)
         program_reap(pid, NULL);
 }

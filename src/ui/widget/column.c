@@ -62,7 +62,7 @@ void format_clock(char out[FORMAT_SIZE], int64_t wall_s, bool date)
         strftime(out, FORMAT_SIZE, date ? "%Y-%m-%d %H:%M:%S" : "%H:%M:%S", &tm);
 }
 
-void format_time_or_day(char out[FORMAT_SIZE], int64_t wall_s, const struct moment *m)
+void format_time_or_day(char out[FORMAT_SIZE], int64_t wall_s, const struct draw_context *m)
 {
     const time_t then = (time_t)wall_s, now = (time_t)m->wall_s;
     struct tm day, today;
@@ -155,7 +155,7 @@ const char *column_text(const struct column *c, const void *row)
     return shared_text_str(text);
 }
 
-void column_format(const struct column *c, const struct moment *m, const void *row,
+void column_format(const struct column *c, const struct draw_context *m, const void *row,
                    char out[CELL_SIZE])
 {
     out[0] = '\0';

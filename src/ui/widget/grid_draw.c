@@ -59,7 +59,7 @@ static size_t whole_column(const struct grid *t)
  * Draws what the selected row has below its first line, from y on: a text that its column cuts, and the
  * detail. Returns how many lines that takes; y < 0: only counts them. At most half of the page.
  */
-static int draw_rest(const struct grid *t, int y, const struct moment *m)
+static int draw_rest(const struct grid *t, int y, const struct draw_context *m)
 {
     size_t whole = whole_column(t);
     const void *row = grid_shown(t, t->cursor);
@@ -91,7 +91,7 @@ static int draw_rest(const struct grid *t, int y, const struct moment *m)
 }
 
 static void draw_row(const struct grid *t, int y, size_t position, bool selected,
-                     const struct moment *m)
+                     const struct draw_context *m)
 {
     struct rect r = t->drawn;
     const size_t index = grid_row_at(t, position);
@@ -151,7 +151,7 @@ static bool has_any_answered(const struct rows *peers)
 }
 
 /* Draws why the table has no rows. */
-static void draw_empty(const struct grid *t, struct rect r, const struct moment *m)
+static void draw_empty(const struct grid *t, struct rect r, const struct draw_context *m)
 {
     char error[ROW_TEXT_SIZE];
     const struct snap_peer_status *peer = &m->content->peer;
@@ -179,7 +179,7 @@ static int first_row_y(const struct grid *t, struct rect r)
     return grid_has_titles(t, r) ? r.y + 1 : r.y;
 }
 
-void grid_draw(struct grid *t, struct rect r, bool focused, const struct moment *m)
+void grid_draw(struct grid *t, struct rect r, bool focused, const struct draw_context *m)
 {
     const int first = first_row_y(t, r);
     const int rows = r.y + r.h - first;
@@ -189,7 +189,7 @@ void grid_draw(struct grid *t, struct rect r, bool focused, const struct moment 
     t->extra = 0;
     t->drawn = r;
     if (focused)
-        screen_cursor(first, r.x);
+        terminal_cursor(first, r.x);
     if (r.h < 1 || r.w < 1 || t->rows == NULL)
         return;
     t->narrow = columns_fit(t->type, t->shift, r.w - 1, t->widths);
@@ -205,7 +205,7 @@ void grid_draw(struct grid *t, struct rect r, bool focused, const struct moment 
 
         draw_row(t, y, at, selected, m);
         if (selected) {
-            screen_cursor(y, r.x);
+            terminal_cursor(y, r.x);
             y += draw_rest(t, y + 1, m);
         }
     }

@@ -29,7 +29,7 @@ static struct {
         uint32_t ch;
     } ahead[AHEAD_MAX]; /* keys that were read, but not yet returned */
     size_t count;
-    int after_esc;         /* a key that screen_line_key has read too early; 0: none */
+    int after_esc;         /* a key that terminal_line_key has read too early; 0: none */
     uint32_t after_esc_ch; /* the character of the key in after_esc */
     bool reads_utf8;
     bool has_mouse;
@@ -93,7 +93,7 @@ void keyboard_start(WINDOW *window, FILE *in)
     define_keys();
 }
 
-bool screen_set_mouse(bool on)
+bool terminal_set_mouse(bool on)
 {
     self.has_mouse = mousemask(on ? ALL_MOUSE_EVENTS : 0, NULL) != 0 && on;
     keyok(KEY_MOUSE, FALSE); /* mousemask may have enabled curses' own decoding of the mouse */
@@ -103,8 +103,8 @@ bool screen_set_mouse(bool on)
 void keyboard_renew_mouse(void)
 {
     if (self.has_mouse) {
-        screen_set_mouse(false); /* curses sends only changes */
-        screen_set_mouse(true);
+        terminal_set_mouse(false); /* curses sends only changes */
+        terminal_set_mouse(true);
     }
 }
 
@@ -258,7 +258,7 @@ static int key_of_sequence(size_t length)
     return DI_MAX(key_defined(bytes), 0);
 }
 
-int screen_key(uint32_t *ch)
+int terminal_key(uint32_t *ch)
 {
     int key = self.after_esc;
 
@@ -303,14 +303,14 @@ static int with_alt(int key)
     }
 }
 
-int screen_line_key(uint32_t *ch)
+int terminal_line_key(uint32_t *ch)
 {
-    const int key = screen_key(ch);
+    const int key = terminal_key(ch);
 
     if (key != KEY_ESC)
         return key;
     uint32_t next_ch = 0;
-    const int next = screen_key(&next_ch);
+    const int next = terminal_key(&next_ch);
     const int word_key = with_alt(next);
 
     if (word_key != 0) {
@@ -324,7 +324,7 @@ int screen_line_key(uint32_t *ch)
     return KEY_ESC;
 }
 
-struct mouse_press screen_mouse_press(void)
+struct mouse_press terminal_mouse_press(void)
 {
     return self.press;
 }

@@ -64,7 +64,7 @@ static bool watch(void *arg)
     struct pager *p = arg;
 
     /* This process never stopped, so the shell sees a running job, and `fg` sends no SIGCONT. */
-    if (has_stopped() && !screen_is_in_background(STDOUT_FILENO))
+    if (has_stopped() && !terminal_is_in_background(STDOUT_FILENO))
         (void)kill(0, SIGCONT);
     if (!p->should_stop(p->arg))
         return false;
@@ -98,7 +98,7 @@ enum di_err pager_run(const struct rfc_text *t, size_t line, bool (*should_stop)
             pager = command;
     }
 
-    snprintf(term, sizeof(term), "TERM=%s", screen_type());
+    snprintf(term, sizeof(term), "TERM=%s", terminal_type());
     const char *argv[] = {"/usr/bin/env", term, "/bin/sh", "-c", pager, NULL};
     bool started =
         program_start(argv, &(struct program_setup){.input_fd = fileno(text)}, &p.pid) == 0;

@@ -37,7 +37,7 @@
 
 enum screen_state {
     SCREEN_SHOWN,
-    SCREEN_LENT,       /* from screen_leave until screen_return */
+    SCREEN_LENT,       /* from terminal_leave until terminal_return */
     SCREEN_BACKGROUND, /* another job has the terminal */
     SCREEN_GIVEN_UP,   /* the terminal has stalled, or the process is about to end; final */
 };
@@ -70,19 +70,19 @@ static struct {
     struct sequence renew; /* enters the alternate screen, also if the terminal is in it already */
     struct sequence *saving; /* the sequence to which the callback of tputs appends */
     bool is_ansi;            /* the terminal ignores control sequences that it does not know */
-    /* Where screen_show puts the cursor. */
+    /* Where terminal_show puts the cursor. */
     bool cursor_shown;
     int cursor_y, cursor_x;
     _Atomic(bool) taken; /* there is a terminal to restore */
     _Atomic(enum screen_state) state;
     _Atomic(bool) ends_soon;
     struct sigaction old[CRASH_SIGNALS];
-    /* The saved action; between screen_leave and screen_return, SIGTSTP has its default action. */
+    /* The saved action; between terminal_leave and terminal_return, SIGTSTP has its default action. */
     struct sigaction on_suspend;
     stack_t stack_before;
 } self;
 
-bool screen_is_in_background(int fd)
+bool terminal_is_in_background(int fd)
 {
     const pid_t group = tcgetpgrp(fd);
 
@@ -99,7 +99,7 @@ static void set_state(enum screen_state state)
     if (old != SCREEN_GIVEN_UP && atomic_compare_exchange_strong(&self.state, &old, state) &&
         state == SCREEN_SHOWN)
         (void)system_replace_fd(self.out_fd, self.curses_fd);
-    if (self.state != SCREEN_SHOWN) /* screen_restore may have run just now */
+    if (self.state != SCREEN_SHOWN) /* terminal_restore may have run just now */
         (void)system_replace_fd(self.null_fd, self.curses_fd);
 }
 
@@ -116,15 +116,15 @@ static void send_restore_bytes(void)
     (void)fcntl(self.out_fd, F_SETFL, self.flags_before);
 }
 
-void screen_restore(void)
+void terminal_restore(void)
 {
-    /* screen_end uses `state` and `taken` in the opposite order, so one thread sees the other. */
+    /* terminal_end uses `state` and `taken` in the opposite order, so one thread sees the other. */
     const enum screen_state old = atomic_exchange(&self.state, SCREEN_GIVEN_UP);
 
     if (!atomic_load(&self.taken))
         return;
     (void)system_replace_fd(self.null_fd, self.curses_fd);
-    if (old == SCREEN_BACKGROUND || screen_is_in_background(self.out_fd))
+    if (old == SCREEN_BACKGROUND || terminal_is_in_background(self.out_fd))
         return;
     send_restore_bytes();
     tcsetattr(self.out_fd, TCSANOW, &self.before);
@@ -136,11 +136,11 @@ static void on_alarm(int sig)
     const int errnum = errno;
 
     (void)sig;
-    screen_restore();
+    terminal_restore();
     errno = errnum;
 }
 
-void screen_end_soon(void)
+void terminal_end_soon(void)
 {
     struct sigaction sa = {.sa_handler = on_alarm};
 
@@ -154,7 +154,7 @@ void screen_end_soon(void)
 
 static void on_crash(int sig)
 {
-    screen_restore();
+    terminal_restore();
 
     /* The handler from before (the default, or a sanitizer's) ends the process. */
     for (size_t i = 0; i < CRASH_SIGNALS; i++)
@@ -163,7 +163,7 @@ static void on_crash(int sig)
     raise(sig);
 }
 
-void screen_send(const char *bytes)
+void terminal_send(const char *bytes)
 {
     if (self.is_ansi)
         (void)!write(self.curses_fd, bytes, strlen(bytes));
@@ -176,7 +176,7 @@ void screen_send(const char *bytes)
 static void send_modes(void)
 {
     keypad(self.input, TRUE);
-    screen_send(PASTE_MARKS_ON);
+    terminal_send(PASTE_MARKS_ON);
 }
 
 static int save_char(int c)
@@ -227,7 +227,7 @@ static void catch_crashes(void)
     for (size_t i = 0; i < CRASH_SIGNALS; i++)
         sigaction(crash_signals[i], &sa, &self.old[i]);
     if (self.ends_soon)
-        screen_end_soon();
+        terminal_end_soon();
 }
 
 static void release_crashes(void)
@@ -279,14 +279,14 @@ static void start_cells(void)
     /* The console of Linux has letters and lines, but its font ends at 256 or 512 signs. */
     bool console = strcmp(self.type, "linux") == 0;
 
-    cells_start(colours, screen_has_utf8(), !console);
+    cells_start(colours, terminal_has_utf8(), !console);
 }
 
-enum di_err screen_start(int in_fd, int out_fd, char why[DI_WHY_SIZE])
+enum di_err terminal_start(int in_fd, int out_fd, char why[DI_WHY_SIZE])
 {
     struct sigaction kept[CURSES_SIGNALS];
 
-    if (!screen_is_usable(in_fd, out_fd, why))
+    if (!terminal_is_usable(in_fd, out_fd, why))
         return DI_INVALID;
     self.in = fdopen(fcntl(in_fd, F_DUPFD_CLOEXEC, 0), "r");
     self.out = fdopen(fcntl(out_fd, F_DUPFD_CLOEXEC, 0), "w");
@@ -331,8 +331,8 @@ enum di_err screen_start(int in_fd, int out_fd, char why[DI_WHY_SIZE])
      * After newterm, curses 6.4 flushes with each movement of the cursor: dozens of writes a frame.
      * After leaving and coming back it does not.
      */
-    screen_leave();
-    screen_return();
+    terminal_leave();
+    terminal_return();
     return DI_OK;
 
 fail_screen:
@@ -353,22 +353,22 @@ fail_files:
     return DI_INVALID;
 }
 
-void screen_end(void)
+void terminal_end(void)
 {
-    if (screen_is_in_background(self.out_fd))
-        screen_leave();
-    screen_set_mouse(false);
+    if (terminal_is_in_background(self.out_fd))
+        terminal_leave();
+    terminal_set_mouse(false);
     curs_set(1);
     /* Without an alternate screen, later output continues in the last line. */
     move(LINES - 1, 0);
     clrtoeol();
     refresh();
-    screen_leave();
+    terminal_leave();
     release_crashes();
     delwin(self.input);
     delscreen(self.screen);
     fclose(self.in);
-    if (self.state != SCREEN_GIVEN_UP) { /* else screen_restore may still use these descriptors */
+    if (self.state != SCREEN_GIVEN_UP) { /* else terminal_restore may still use these descriptors */
         fclose(self.out);
         close(self.null_fd);
     }
@@ -376,44 +376,44 @@ void screen_end(void)
     self.screen = NULL;
 }
 
-void screen_leave(void)
+void terminal_leave(void)
 {
     if (self.state != SCREEN_SHOWN)
         return;
     /* After SIGSTOP, the shell has taken the terminal already. */
-    if (screen_is_in_background(self.out_fd))
+    if (terminal_is_in_background(self.out_fd))
         set_state(SCREEN_BACKGROUND);
-    screen_send(PASTE_MARKS_OFF);
+    terminal_send(PASTE_MARKS_OFF);
     endwin();
     if (self.state == SCREEN_SHOWN)
         set_state(SCREEN_LENT);
     sigaction(SIGTSTP, &(struct sigaction){.sa_handler = SIG_DFL}, &self.on_suspend);
 }
 
-void screen_return(void)
+void terminal_return(void)
 {
-    set_state(screen_is_in_background(self.out_fd) ? SCREEN_BACKGROUND : SCREEN_SHOWN);
+    set_state(terminal_is_in_background(self.out_fd) ? SCREEN_BACKGROUND : SCREEN_SHOWN);
     if (self.state != SCREEN_SHOWN)
         return;
     /* Writes first: if another program's write is stuck, no signal ends Linux's wait in tcsetattr. */
     send_modes();
     reset_prog_mode();
     sigaction(SIGTSTP, &self.on_suspend, NULL);
-    screen_fit();
+    terminal_fit();
     clearok(curscr, TRUE);
 }
 
-bool screen_is_shown(void)
+bool terminal_is_shown(void)
 {
-    return self.state == SCREEN_SHOWN && !screen_is_in_background(self.out_fd);
+    return self.state == SCREEN_SHOWN && !terminal_is_in_background(self.out_fd);
 }
 
-const char *screen_type(void)
+const char *terminal_type(void)
 {
     return self.type;
 }
 
-void screen_fit(void)
+void terminal_fit(void)
 {
     struct winsize ws;
 
@@ -422,9 +422,9 @@ void screen_fit(void)
         resizeterm(ws.ws_row, ws.ws_col);
 }
 
-void screen_repaint(void)
+void terminal_repaint(void)
 {
-    if (isendwin()) /* the next screen_show sends everything anyway */
+    if (isendwin()) /* the next terminal_show sends everything anyway */
         return;
     (void)!write(self.curses_fd, self.renew.bytes, self.renew.len);
     send_modes();
@@ -433,24 +433,24 @@ void screen_repaint(void)
     clearok(curscr, TRUE);
 }
 
-struct rect screen_begin(void)
+struct rect terminal_begin(void)
 {
     erase();
     self.cursor_shown = false;
     return (struct rect){0, 0, LINES, COLS};
 }
 
-int screen_width(void)
+int terminal_width(void)
 {
     return COLS;
 }
 
-void screen_ring(void)
+void terminal_ring(void)
 {
     beep();
 }
 
-void screen_show(void)
+void terminal_show(void)
 {
     curs_set(self.cursor_shown);
     if (self.cursor_shown)
@@ -459,33 +459,33 @@ void screen_show(void)
     doupdate();
 }
 
-void screen_cursor(int y, int x)
+void terminal_cursor(int y, int x)
 {
     self.cursor_shown = true;
     self.cursor_y = DI_MIN(y, LINES - 1);
     self.cursor_x = DI_MIN(x, COLS - 1);
 }
 
-void screen_tell_wait(const char *sentence)
+void terminal_tell_wait(const char *sentence)
 {
     char text[256];
 
-    if (!screen_is_shown())
+    if (!terminal_is_shown())
         return;
     snprintf(text, sizeof(text), "%s; press Esc to stop", sentence);
     draw_at_bottom(LINES, COLS, STYLE_BUSY, text);
-    screen_show();
+    terminal_show();
 }
 
-bool screen_ends_wait(void)
+bool terminal_ends_wait(void)
 {
     uint32_t ch = 0;
     int key = 0;
 
-    if (!screen_is_shown())
+    if (!terminal_is_shown())
         return false;
     do
-        key = screen_key(&ch);
+        key = terminal_key(&ch);
     while (key >= 0 && key != KEY_ESC && key != 'q' && key != KEY_CTRL('c'));
     return key != -1;
 }

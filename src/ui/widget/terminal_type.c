@@ -41,7 +41,7 @@ bool terminal_type_has(const char *capability)
     return capability != NULL && (intptr_t)capability != -1;
 }
 
-bool screen_is_usable(int in_fd, int out_fd, char why[DI_WHY_SIZE])
+bool terminal_is_usable(int in_fd, int out_fd, char why[DI_WHY_SIZE])
 {
     const char *term = variable("TERM");
 
@@ -73,11 +73,11 @@ bool screen_is_usable(int in_fd, int out_fd, char why[DI_WHY_SIZE])
     return can;
 }
 
-bool screen_is_preferred(int in_fd, int out_fd)
+bool terminal_is_preferred(int in_fd, int out_fd)
 {
     char why[DI_WHY_SIZE];
 
-    return strcmp(variable("TERM"), "unknown") != 0 && screen_is_usable(in_fd, out_fd, why);
+    return strcmp(variable("TERM"), "unknown") != 0 && terminal_is_usable(in_fd, out_fd, why);
 }
 
 static bool locale_names_utf8(void)
@@ -104,7 +104,7 @@ locale_t terminal_type_new_locale(void)
     return (locale_t)0;
 }
 
-bool screen_has_utf8(void)
+bool terminal_has_utf8(void)
 {
     locale_t locale = terminal_type_new_locale();
 

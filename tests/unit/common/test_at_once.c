@@ -8,7 +8,7 @@
 #define NEVER_US (3600 * CLOCK_US_PER_S)
 
 struct crowd {
-    struct at_once asking;
+    struct fanout asking;
     struct lock lock; /* guards all below */
     struct cond changed;
     unsigned asked[MANY];
@@ -33,7 +33,7 @@ static void answer(void *arg, size_t i)
 {
     struct crowd *c = arg;
     c->asked[i]++;
-    at_once_enough(&c->asking);
+    fanout_enough(&c->asking);
 }
 
 static void answer_when_all_are_asked(void *arg, size_t i)
@@ -54,7 +54,7 @@ static void hang_until_cancelled(void *arg, size_t i)
     struct crowd *c = arg;
     c->asked[i]++;
     if (i == 0)
-        at_once_enough(&c->asking);
+        fanout_enough(&c->asking);
     lock_acquire(&c->lock);
     while (!c->is_cancelled)
         cond_wait(&c->changed, &c->lock);
@@ -62,13 +62,13 @@ static void hang_until_cancelled(void *arg, size_t i)
 }
 
 /* Checks that each one is asked once, and none in vain. Returns whether any was cancelled. */
-static bool run(struct at_once how)
+static bool run(struct fanout how)
 {
     struct crowd c = {.asking = how};
     c.asking.arg = &c;
     lock_init(&c.lock);
     cond_init(&c.changed);
-    at_once_run(&c.asking);
+    fanout_run(&c.asking);
     cond_fini(&c.changed);
     lock_fini(&c.lock);
     for (size_t i = 0; i < MANY; i++)
@@ -80,30 +80,28 @@ static bool run(struct at_once how)
 
 TEST(each_one_is_asked_once)
 {
-    assert_false(run((struct at_once){.count = 0, .ask = answer, .cancel = cancel}));
-    assert_false(run((struct at_once){.count = 1, .ask = answer}));
-    assert_false(run((struct at_once){.count = MANY, .ask = answer}));
+    assert_false(run((struct fanout){.count = 0, .ask = answer, .cancel = cancel}));
+    assert_false(run((struct fanout){.count = 1, .ask = answer}));
+    assert_false(run((struct fanout){.count = MANY, .ask = answer}));
 }
 
 TEST(late_answers_get_their_time_and_the_call_ends_with_the_last)
 {
     struct rtt far = {.rtt_us = NEVER_US};
-    assert_false(run((struct at_once){.count = 8,
-                                      .ask = answer_when_all_are_asked,
-                                      .cancel = cancel,
-                                      .stake = STAKE_VERDICT,
-                                      .rtt = &far}));
+    assert_false(run((struct fanout){.count = 8,
+                                     .ask = answer_when_all_are_asked,
+                                     .cancel = cancel,
+                                     .stake = URGENCY_VERDICT,
+                                     .rtt = &far}));
 }
 
 TEST(silent_ones_are_cancelled_once_the_answers_are_enough)
 {
-    assert_true(run((struct at_once){.count = 1, .ask = hang_until_cancelled, .cancel = cancel}));
-    assert_true(
-        run((struct at_once){.count = MANY, .ask = hang_until_cancelled, .cancel = cancel}));
+    assert_true(run((struct fanout){.count = 1, .ask = hang_until_cancelled, .cancel = cancel}));
+    assert_true(run((struct fanout){.count = MANY, .ask = hang_until_cancelled, .cancel = cancel}));
 }
 
 TEST(the_caller_works_while_others_ask)
 {
-    assert_true(
-        run((struct at_once){.count = 3, .ask = hang_until_cancelled, .meanwhile = cancel}));
+    assert_true(run((struct fanout){.count = 3, .ask = hang_until_cancelled, .meanwhile = cancel}));
 }

@@ -75,19 +75,19 @@ TEST(a_pause_saves_little)
     assert_int_equal(sum, 20000);
 }
 
-/* bucket_hold lets a caller come late. */
+/* bucket_set_burst lets a caller come late. */
 TEST(a_late_caller_loses_nothing)
 {
     struct bucket b;
 
     bucket_init(&b, 1000000, START);
-    bucket_hold(&b, 500000, START);
+    bucket_set_burst(&b, 500000, START);
     assert_true(bucket_take(&b, 10000, START));
     assert_true(bucket_take(&b, 15000, START + 400000));
     assert_true(bucket_take(&b, 15000, START + 400000));
-    bucket_hold(&b, BUCKET_PAUSE_US, START + 400000);
+    bucket_set_burst(&b, BUCKET_PAUSE_US, START + 400000);
     assert_int_equal(b.level, 20000 * INT64_C(1000000));
-    bucket_hold(&b, 500000, START + 1000000);
+    bucket_set_burst(&b, 500000, START + 1000000);
     assert_int_equal(b.level, 20000 * INT64_C(1000000)); /* not for the time before */
 }
 

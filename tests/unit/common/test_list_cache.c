@@ -51,7 +51,7 @@ static enum list_life look(void *ctx, const struct list_key *key, char version[P
 }
 
 static enum di_err write_list(void *ctx, const struct list_key *key, struct buf *text,
-                              struct page_about *about)
+                              struct shared_body_meta *about)
 {
     struct source *s = ctx;
     (void)look(s, key, about->version);
@@ -103,7 +103,7 @@ static int written_after(int64_t later_us, int changes)
     int before = atomic_load(&from.written);
     atomic_fetch_add(&now_us, later_us);
     atomic_fetch_add(&from.version, changes);
-    service_page_unref(get(&key, DI_OK));
+    shared_body_unref(get(&key, DI_OK));
     return atomic_load(&from.written) - before;
 }
 
@@ -146,10 +146,10 @@ TEST_CACHE(a_list_begun_after_the_question_is_new_enough)
         atomic_fetch_add(&from.version, 1);
         assert_int_equal(list_cache_get(cache, &key, asked_us, &page[i]), DI_OK);
         assert_ptr_equal(page[i], page[0]);
-        assert_true(service_page_about(page[i])->delta);
+        assert_true(shared_body_about(page[i])->delta);
     }
     for (size_t i = 0; i < 3; i++)
-        service_page_unref(page[i]);
+        shared_body_unref(page[i]);
 }
 
 TEST_CACHE(slow_readers_hold_a_bounded_amount_of_lists)
@@ -163,20 +163,20 @@ TEST_CACHE(slow_readers_hold_a_bounded_amount_of_lists)
     }
     assert_int_equal(atomic_load(&from.written), 6); /* five are read, the newest is kept */
     assert_ptr_equal(held[READERS - 1], held[5]);
-    service_page_unref(get(&other, DI_OK));
-    service_page_unref(get(&delta, DI_OK));
+    shared_body_unref(get(&other, DI_OK));
+    shared_body_unref(get(&delta, DI_OK));
     list_cache_forget_old(cache, INT64_MAX); /* the newest is needed */
-    service_page_unref(get(&key, DI_OK));
+    shared_body_unref(get(&key, DI_OK));
     assert_int_equal(atomic_load(&from.written), 8);
     for (size_t i = 0; i < READERS; i++)
-        service_page_unref(held[i]);
-    service_page_unref(get(&key, DI_OK));
+        shared_body_unref(held[i]);
+    shared_body_unref(get(&key, DI_OK));
     assert_int_equal(atomic_load(&from.written), 9);
 }
 
 static void ask(void *arg)
 {
-    service_page_unref(get(arg, DI_OK));
+    shared_body_unref(get(arg, DI_OK));
 }
 
 static void set_closed(bool closed)
@@ -213,9 +213,9 @@ TEST_CACHE(no_thread_waits_for_a_huge_list_that_another_one_writes)
     (void)get(&other, DI_BUSY); /* there is none before it */
     set_closed(false);
     thread_join(&writer);
-    service_page_unref(get(&other, DI_OK));
-    service_page_unref(first);
-    service_page_unref(same);
+    shared_body_unref(get(&other, DI_OK));
+    shared_body_unref(first);
+    shared_body_unref(same);
 }
 
 TEST_CACHE(threads_that_ask_for_the_same_list_wait_for_one_that_writes_it)
@@ -247,7 +247,7 @@ enum di_err __wrap_coding_encode(enum coding c, int level, const void *bytes, si
 static enum coding compress(struct service_page *page)
 {
     enum coding c = CODING_GZIP;
-    (void)service_page_coded(page, &c, 1);
+    (void)shared_body_coded(page, &c, 1);
     return c;
 }
 
@@ -264,7 +264,7 @@ TEST_CACHE(no_thread_waits_for_a_long_text_that_another_one_compresses)
         struct buf text;
         buf_init(&text, 2 * LONG);
         buf_printf(&text, "%0*d", i == 0 ? 2 * LONG : 2 * LENGTH, 0);
-        page[i] = service_page_new(&text, NULL);
+        page[i] = shared_body_new(&text, NULL);
         assert_non_null(page[i]);
     }
     start_writing(&writer, compress_aside, page[0]);
@@ -273,8 +273,8 @@ TEST_CACHE(no_thread_waits_for_a_long_text_that_another_one_compresses)
     set_closed(false);
     thread_join(&writer);
     assert_int_equal(compress(page[0]), CODING_GZIP);
-    service_page_unref(page[0]);
-    service_page_unref(page[1]);
+    shared_body_unref(page[0]);
+    shared_body_unref(page[1]);
 }
 
 TEST_CACHE(without_memory_there_is_no_list_and_then_there_is)
@@ -288,7 +288,7 @@ TEST_CACHE(without_memory_there_is_no_list_and_then_there_is)
         enum di_err err = list_cache_get(cache, &key, atomic_load(&now_us), &page);
         failed = failing_alloc_off();
         assert_int_equal(err, failed ? DI_NOMEM : DI_OK);
-        service_page_unref(page);
+        shared_body_unref(page);
     }
     assert_true(n > 2);
 }

@@ -124,7 +124,7 @@ static void answer_when_parked(struct line_service *ls, int fd)
 static void dialogues(struct line_service *ls)
 {
     static char many[64 * 12 + 1];
-    const struct addr *to = net_server_addr(ls->server);
+    const struct addr *to = server_addr(ls->server);
     int fd = line_connect_narrow(to);
 
     try_dialogue(fd, "echo a\nzeros 200000\nclose b\n", "b\n");
@@ -161,7 +161,7 @@ TEST(the_server_goes_on_after_each_failure)
 
     is_client = true;
     for (n = 1; failed; n++) {
-        struct net_server_config cfg = line_config();
+        struct server_config cfg = line_config();
 
         cfg.idle_us = 200 * CLOCK_US_PER_MS; /* and so it sweeps often */
 
@@ -172,7 +172,7 @@ TEST(the_server_goes_on_after_each_failure)
         failed = atomic_load(&left) <= 0;
         never_fail();
         /* Having failed to accept it may turn away the next one. */
-        WAIT_UNTIL(line_gets_an_answer(net_server_addr(ls->server)));
+        WAIT_UNTIL(line_gets_an_answer(server_addr(ls->server)));
         WAIT_UNTIL(STATS_GET(&ls->stats, connections_open) == 0);
         line_service_stop(ls);
     }
@@ -180,18 +180,18 @@ TEST(the_server_goes_on_after_each_failure)
     assert_true(n > 10);
 }
 
-static enum net_verdict frame(void *ctx, struct net_frame *f, const char *data, size_t len)
+static enum frame_status frame(void *ctx, struct server_frame *f, const char *data, size_t len)
 {
     (void)ctx;
     (void)f;
     (void)data;
     (void)len;
-    return NET_BAD;
+    return FRAME_MALFORMED;
 }
 
 TEST(starting_fails_cleanly)
 {
-    struct net_service service = {.frame = frame};
+    struct server_callbacks service = {.frame = frame};
     struct stats_counters stats = {0};
     unsigned before = line_count_fds();
     enum di_err err = DI_NOMEM;
@@ -199,16 +199,16 @@ TEST(starting_fails_cleanly)
 
     is_client = false;
     for (n = 1; err != DI_OK; n++) {
-        struct net_server_config cfg = line_config();
-        struct net_server *server = NULL;
+        struct server_config cfg = line_config();
+        struct server *server = NULL;
         char why[160] = "";
 
         atomic_store(&left, n);
-        err = net_server_start(&cfg, &service, NULL, &stats, &server, why);
+        err = server_start(&cfg, &service, NULL, &stats, &server, why);
         never_fail();
         if (err == DI_OK) {
-            net_server_stop(server, 0);
-            net_server_free(server);
+            server_stop(server, 0);
+            server_free(server);
         } else {
             assert_true(err == DI_NOMEM || err == DI_LIMIT);
             assert_null(server);

@@ -42,7 +42,7 @@ TEST(the_server_keeps_its_port)
     const int errors[] = {EAFNOSUPPORT, EPROTONOSUPPORT, EADDRNOTAVAIL};
 
     for (size_t i = 0; i < sizeof(errors) / sizeof(errors[0]); i++) {
-        struct net_server_config cfg = line_config();
+        struct server_config cfg = line_config();
         struct addr to = addr_ipv4(127, 0, 0, 1, 0);
         const int reserved = reserve_port(&to.port);
 
@@ -50,8 +50,8 @@ TEST(the_server_keeps_its_port)
         cfg.listen = (struct addr){.port = to.port};
         struct line_service *ls = line_service_start(&cfg);
 
-        assert_int_equal(net_server_addr(ls->server)->port, to.port);
-        assert_true(addr_is_any(net_server_addr(ls->server)));
+        assert_int_equal(server_addr(ls->server)->port, to.port);
+        assert_true(addr_is_any(server_addr(ls->server)));
         line_talk(&to, "echo here\n", "here\n", false);
         line_service_stop(ls);
         close(reserved);

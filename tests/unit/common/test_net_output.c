@@ -66,7 +66,7 @@ static char shared[] = "shared, ", empty[] = "empty", to_read[] = "r read, ";
 static const char all[] = "taken, shared, read, end";
 
 /* One piece of each kind; together they are the text above. */
-static void fill(struct net_output *o)
+static void fill(struct server_output *o)
 {
     struct buf b;
 
@@ -74,48 +74,48 @@ static void fill(struct net_output *o)
     buf_init(&b, 100);
     buf_append_str(&b, "-taken, ");
     buf_consume(&b, 1);
-    net_output_take(o, &b);
-    net_output_share(o, &(struct net_shared){shared, 8, release, shared});
-    net_output_share(o, &(struct net_shared){empty, 0, release, empty});
-    net_output_add(
-        o, &(struct net_piece){
+    server_output_take(o, &b);
+    server_output_share(o, &(struct server_shared){shared, 8, release, shared});
+    server_output_share(o, &(struct server_shared){empty, 0, release, empty});
+    server_output_add(
+        o, &(struct server_piece){
                .read = read_text, .offset = 2, .len = 6, .release = release, .arg = to_read});
-    net_output_share(o, &(struct net_shared){"end", 3, NULL, NULL});
+    server_output_share(o, &(struct server_shared){"end", 3, NULL, NULL});
     assert_int_equal(o->size, strlen(all));
 }
 
 TEST(pieces_arrive_in_order_whatever_the_socket_takes)
 {
     for (size_t room = 1; room <= sizeof(all); room++) {
-        struct net_output o = {0};
+        struct server_output o = {0};
         uint64_t sent = 0;
         enum net_io result;
 
         memset(&sink, 0, sizeof(sink));
         sink.room = room;
         fill(&o);
-        while ((result = net_output_send(&o, &door, UINT64_MAX, &sent)) == NET_IO_WANTS_WRITE)
+        while ((result = server_output_send(&o, &door, UINT64_MAX, &sent)) == NET_IO_WANTS_WRITE)
             assert_int_equal(sent, sink.len);
         assert_int_equal(result, NET_IO_DONE);
         assert_int_equal(sent, strlen(all));
         assert_string_equal(sink.got, all);
         assert_string_equal(released, "esr");
-        assert_true(net_output_is_empty(&o));
+        assert_true(server_output_is_empty(&o));
     }
 }
 
 TEST(not_a_byte_more_is_sent_than_allowed)
 {
     for (uint64_t max = 1; max < sizeof(all); max++) {
-        struct net_output o = {0};
+        struct server_output o = {0};
 
         memset(&sink, 0, sizeof(sink));
         sink.room = SIZE_MAX;
         fill(&o);
-        while (!net_output_is_empty(&o)) {
+        while (!server_output_is_empty(&o)) {
             uint64_t sent = 0, due = o.size < max ? o.size : max;
 
-            assert_int_equal(net_output_send(&o, &door, max, &sent), NET_IO_DONE);
+            assert_int_equal(server_output_send(&o, &door, max, &sent), NET_IO_DONE);
             assert_int_equal(sent, due);
             assert_false(sink.more); /* the rest does not follow at once */
         }
@@ -126,14 +126,14 @@ TEST(not_a_byte_more_is_sent_than_allowed)
 
 TEST(all_kinds_of_pieces_leave_in_one_call)
 {
-    struct net_output o = {0};
+    struct server_output o = {0};
     uint64_t sent = 0;
 
     memset(&sink, 0, sizeof(sink));
     sink.room = SIZE_MAX;
     fill(&o);
     o.size -= o.pieces[--o.count].len; /* what is read ends a call */
-    assert_int_equal(net_output_send(&o, &door, UINT64_MAX, &sent), NET_IO_DONE);
+    assert_int_equal(server_output_send(&o, &door, UINT64_MAX, &sent), NET_IO_DONE);
     assert_int_equal(sink.calls, 1);
     assert_false(sink.more);
 }
@@ -141,35 +141,35 @@ TEST(all_kinds_of_pieces_leave_in_one_call)
 /* What is before it may be the answer to another request. */
 TEST(everything_before_an_unreadable_piece_is_sent)
 {
-    struct net_output o = {0};
+    struct server_output o = {0};
     uint64_t sent = 0;
 
     memset(&sink, 0, sizeof(sink));
     sink.room = SIZE_MAX;
     fill(&o);
-    net_output_add(&o, &(struct net_piece){.read = read_text, .len = 100, .arg = shared});
-    assert_int_equal(net_output_send(&o, &door, UINT64_MAX, &sent), NET_IO_BROKEN);
+    server_output_add(&o, &(struct server_piece){.read = read_text, .len = 100, .arg = shared});
+    assert_int_equal(server_output_send(&o, &door, UINT64_MAX, &sent), NET_IO_BROKEN);
     assert_string_equal(sink.got, all);
-    net_output_fini(&o);
+    server_output_fini(&o);
 }
 
 TEST(a_broken_connection_or_buffer_ends_the_output)
 {
-    struct net_output o = {0};
+    struct server_output o = {0};
     struct buf b;
     uint64_t sent = 0;
 
     memset(&sink, 0, sizeof(sink));
     sink.broken = true;
     fill(&o);
-    assert_int_equal(net_output_send(&o, &door, UINT64_MAX, &sent), NET_IO_BROKEN);
-    net_output_fini(&o);
+    assert_int_equal(server_output_send(&o, &door, UINT64_MAX, &sent), NET_IO_BROKEN);
+    server_output_fini(&o);
     assert_string_equal(released, "esr");
 
     buf_init(&b, 3);
     buf_append_str(&b, "four");
-    net_output_take(&o, &b);
-    assert_false(net_output_is_empty(&o));
-    assert_int_equal(net_output_send(&o, &door, UINT64_MAX, &sent), NET_IO_BROKEN);
+    server_output_take(&o, &b);
+    assert_false(server_output_is_empty(&o));
+    assert_int_equal(server_output_send(&o, &door, UINT64_MAX, &sent), NET_IO_BROKEN);
     assert_int_equal(sink.calls, 1);
 }

@@ -24,7 +24,7 @@
 
 static struct line_service *start(uint64_t rate)
 {
-    struct net_server_config cfg = line_config();
+    struct server_config cfg = line_config();
 
     cfg.send_rate_max = rate;
     return line_service_start(&cfg);
@@ -33,7 +33,7 @@ static struct line_service *start(uint64_t rate)
 /* With one worker, a stall delays all readers alike. With several, it costs one reader its turns. */
 static struct line_service *start_with_one_worker(void)
 {
-    struct net_server_config cfg = line_config();
+    struct server_config cfg = line_config();
 
     cfg.send_rate_max = RATE;
     cfg.workers = 1;
@@ -101,7 +101,7 @@ TEST(several_readers_share_a_limit_equally)
 
     line_service_file(ls, 100000000);
     for (size_t i = 0; i < BULK; i++) {
-        fds[i] = line_connect(net_server_addr(ls->server));
+        fds[i] = line_connect(server_addr(ls->server));
         line_send(fds[i], i == 0 ? "file\n" : "zeros 100000000\n");
     }
     /* The shares count from when all have begun, and nothing of the time before is under way. */
@@ -169,10 +169,10 @@ TEST(a_short_answer_comes_after_a_portion_of_each)
     struct drain d = {.stop = false};
     struct thread t = {0};
     int64_t passed[N];
-    int fd = line_connect(net_server_addr(ls->server));
+    int fd = line_connect(server_addr(ls->server));
 
     for (size_t i = 0; i < BULK; i++) {
-        d.fds[i] = line_connect(net_server_addr(ls->server));
+        d.fds[i] = line_connect(server_addr(ls->server));
         line_send(d.fds[i], "zeros 100000000\n");
     }
     assert_int_equal(thread_start(&t, "drain", drain, &d), DI_OK);
@@ -202,7 +202,7 @@ TEST(a_short_answer_comes_after_a_portion_of_each)
 /* Each gets 3,000 bytes a second, though the server asks of a reader that it takes 30,000. */
 TEST(a_client_that_waits_for_the_limit_is_not_slow)
 {
-    struct net_server_config cfg = line_config();
+    struct server_config cfg = line_config();
     int fds[BULK];
 
     cfg.send_rate_max = 9000;
@@ -212,7 +212,7 @@ TEST(a_client_that_waits_for_the_limit_is_not_slow)
     struct line_service *ls = line_service_start(&cfg);
 
     for (size_t i = 0; i < BULK; i++) {
-        fds[i] = line_connect_narrow(net_server_addr(ls->server));
+        fds[i] = line_connect_narrow(server_addr(ls->server));
         line_send(fds[i], "zeros 4000\necho end\n");
     }
     for (size_t i = 0; i < BULK; i++) {
@@ -231,7 +231,7 @@ TEST(a_client_may_hang_up_while_it_waits)
     int fds[BULK];
 
     for (size_t i = 0; i < BULK; i++) {
-        fds[i] = line_connect(net_server_addr(ls->server));
+        fds[i] = line_connect(server_addr(ls->server));
         line_send(fds[i], "zeros 100000000\n");
     }
     WAIT_UNTIL(STATS_GET(&ls->stats, requests_total) == BULK);
@@ -239,7 +239,7 @@ TEST(a_client_may_hang_up_while_it_waits)
         close(fds[i]);
     WAIT_UNTIL(STATS_GET(&ls->stats, connections_open) == 0);
 
-    int fd = line_connect(net_server_addr(ls->server));
+    int fd = line_connect(server_addr(ls->server));
 
     line_send(fd, "zeros 3000\necho there\n");
     line_expect_zeros(fd, 3000);
@@ -254,13 +254,13 @@ TEST(short_answers_use_little_of_the_limit)
     struct line_service *ls = start(20);
 
     for (int i = 0; i < 5; i++)
-        line_talk(net_server_addr(ls->server), "close x\n", "x\n", true);
+        line_talk(server_addr(ls->server), "close x\n", "x\n", true);
     line_service_stop(ls);
 }
 
 TEST(a_server_stops_while_connections_wait)
 {
-    struct net_server_config cfg = line_config();
+    struct server_config cfg = line_config();
     int fds[BULK];
 
     cfg.send_rate_max = 30000;
@@ -268,14 +268,14 @@ TEST(a_server_stops_while_connections_wait)
     struct line_service *ls = line_service_start(&cfg);
 
     for (size_t i = 0; i < BULK; i++) {
-        fds[i] = line_connect(net_server_addr(ls->server));
+        fds[i] = line_connect(server_addr(ls->server));
         line_send(fds[i], "zeros 100000000\n");
     }
     WAIT_UNTIL(STATS_GET(&ls->stats, requests_total) == BULK);
 
     int64_t start_us = clock_mono_us();
 
-    net_server_stop(ls->server, 100 * CLOCK_US_PER_MS);
+    server_stop(ls->server, 100 * CLOCK_US_PER_MS);
     assert_true(clock_mono_us() - start_us >= 100 * CLOCK_US_PER_MS);
     for (size_t i = 0; i < BULK; i++) {
         (void)line_drain(fds[i]);
@@ -288,8 +288,8 @@ TEST(a_server_stops_while_connections_wait)
 TEST(refusals_do_not_wait)
 {
     struct line_service *ls = start(30000);
-    int bulk = line_connect(net_server_addr(ls->server));
-    int fd = line_connect(net_server_addr(ls->server));
+    int bulk = line_connect(server_addr(ls->server));
+    int fd = line_connect(server_addr(ls->server));
 
     line_send(bulk, "zeros 100000000\n");
     WAIT_UNTIL(STATS_GET(&ls->stats, requests_total) == 1);
@@ -341,7 +341,7 @@ TEST(streams_share_a_limit)
 
     assert_int_equal(net_limit_new(RATE, &limit), DI_OK);
     for (size_t i = 0; i < BULK; i++) {
-        takers[i].from = *net_server_addr(ls->server);
+        takers[i].from = *server_addr(ls->server);
         takers[i].limit = limit;
         takers[i].bytes = RATE / 2;
         assert_int_equal(thread_start(&takers[i].thread, "taker", take, &takers[i]), DI_OK);
@@ -371,8 +371,7 @@ static struct one start_one(uint64_t rate, unsigned bytes)
 
     assert_int_equal(net_waker_new(&o.waker), DI_OK);
     assert_int_equal(net_limit_new(rate, &o.limit), DI_OK);
-    assert_int_equal(net_stream_open(net_server_addr(o.ls->server), LATE, o.waker, &o.stream),
-                     DI_OK);
+    assert_int_equal(net_stream_open(server_addr(o.ls->server), LATE, o.waker, &o.stream), DI_OK);
     net_stream_limit(o.stream, o.limit);
     assert_int_equal(net_stream_send(o.stream, request, (size_t)len, LATE), DI_OK);
     return o;
@@ -440,7 +439,7 @@ TEST(bytes_received_elsewhere_are_waited_for_afterwards)
 TEST(a_stream_that_is_taken_from_a_limit_leaves_it)
 {
     struct one o = start_one(100000, 1000);
-    struct taker t = {.from = *net_server_addr(o.ls->server), .limit = o.limit, .bytes = 20000};
+    struct taker t = {.from = *server_addr(o.ls->server), .limit = o.limit, .bytes = 20000};
     char bytes[100];
     size_t n = 0;
 

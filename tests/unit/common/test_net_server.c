@@ -16,7 +16,7 @@
 
 static int start(void **state)
 {
-    struct net_server_config cfg = line_config();
+    struct server_config cfg = line_config();
 
     *state = line_service_start(&cfg);
     return 0;
@@ -32,7 +32,7 @@ static const struct addr *addr_of(void **state)
 {
     struct line_service *ls = *state;
 
-    return net_server_addr(ls->server);
+    return server_addr(ls->server);
 }
 
 #define ON_A_SERVER(f) TEST_WITH(f, start, stop)
@@ -81,8 +81,8 @@ ON_A_SERVER(the_answer_on_a_tether_is_not_held_back)
     line_send(fd, "tie a\n");
     line_expect(fd, "a\n");
     assert_int_equal(corks, 0);
-    assert_true(net_tether_holds(ls->tether));
-    net_tether_cut(ls->tether);
+    assert_true(server_tether_is_open(ls->tether));
+    server_tether_cut(ls->tether);
     line_expect_end(fd, false);
     close(fd);
     line_talk(addr_of(state), "close bye\n", "bye\n", true);
@@ -125,7 +125,7 @@ ON_A_SERVER(a_pause_ends_a_message_that_allows_it)
 
     line_send(fd, "pause one");
     expect_recv(fd, "one");
-    assert_true(clock_mono_us() - start_us >= NET_PAUSE_US);
+    assert_true(clock_mono_us() - start_us >= SERVER_PAUSE_US);
     expect_recv(fd, "later");
     line_send(fd, "echo the next\n");
     expect_recv(fd, "the next\n");
@@ -323,7 +323,7 @@ ON_A_SERVER(the_service_ticks_when_woken)
 {
     struct line_service *ls = *state;
 
-    net_server_wake(ls->server);
+    server_wake(ls->server);
     line_service_wait(ls, &ls->ticks, 1);
 }
 
@@ -331,7 +331,7 @@ ON_A_SERVER(the_service_ticks_when_woken)
 
 TEST(one_port_serves_ipv4_and_ipv6)
 {
-    struct net_server_config cfg = line_config();
+    struct server_config cfg = line_config();
     struct addr at = {.port = 0}, v6 = {.ip = {[15] = 1}};
     char answer[ADDR_TEXT_SIZE + 1];
     int probe = socket(AF_INET6, SOCK_STREAM, 0);
@@ -349,7 +349,7 @@ TEST(one_port_serves_ipv4_and_ipv6)
     struct line_service *ls = line_service_start(&cfg);
     struct addr v4 = addr_ipv4(127, 0, 0, 1, at.port);
 
-    assert_true(addr_equal(&at, net_server_addr(ls->server)));
+    assert_true(addr_equal(&at, server_addr(ls->server)));
     v6.port = at.port;
     snprintf(answer, sizeof(answer), "127.0.0.1:%u\n", at.port);
     line_talk(&v4, "local\n", answer, false);
@@ -360,14 +360,14 @@ TEST(one_port_serves_ipv4_and_ipv6)
 
 ON_A_SERVER(a_port_in_use_is_named)
 {
-    struct net_server_config cfg = line_config();
-    struct net_server *server;
-    struct net_service service = {0};
+    struct server_config cfg = line_config();
+    struct server *server;
+    struct server_callbacks service = {0};
     struct stats_counters stats = {0};
     char why[160] = "";
 
     cfg.listen = *addr_of(state);
-    assert_int_equal(net_server_start(&cfg, &service, NULL, &stats, &server, why), DI_IN_USE);
+    assert_int_equal(server_start(&cfg, &service, NULL, &stats, &server, why), DI_IN_USE);
     assert_non_null(strstr(why, "127.0.0.1:"));
     assert_non_null(strstr(why, "in use"));
     assert_null(server);

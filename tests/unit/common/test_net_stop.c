@@ -17,20 +17,20 @@ static void stop(void *arg)
 {
     struct line_service *ls = arg;
 
-    net_server_stop(ls->server, 60 * CLOCK_US_PER_S);
+    server_stop(ls->server, 60 * CLOCK_US_PER_S);
 }
 
 TEST(stopping_waits_for_requests_and_answers_under_way)
 {
-    struct net_server_config cfg = line_config();
+    struct server_config cfg = line_config();
 
     cfg.workers = 1;
 
     struct line_service *ls = line_service_start(&cfg);
-    int held = line_connect(net_server_addr(ls->server));
-    int reader = line_connect_narrow(net_server_addr(ls->server));
-    int idle = line_connect(net_server_addr(ls->server));
-    int parked = line_connect(net_server_addr(ls->server));
+    int held = line_connect(server_addr(ls->server));
+    int reader = line_connect_narrow(server_addr(ls->server));
+    int idle = line_connect(server_addr(ls->server));
+    int parked = line_connect(server_addr(ls->server));
     struct thread stopper;
 
     line_send(parked, "park\n");
@@ -59,18 +59,18 @@ TEST(stopping_waits_for_requests_and_answers_under_way)
 
 TEST(stopping_waits_no_longer_than_it_may)
 {
-    struct net_server_config cfg = line_config();
+    struct server_config cfg = line_config();
 
     cfg.send_us = 3600 * CLOCK_US_PER_S; /* so nothing else ends the wait for this reader */
 
     struct line_service *ls = line_service_start(&cfg);
-    int fd = line_connect_narrow(net_server_addr(ls->server));
+    int fd = line_connect_narrow(server_addr(ls->server));
     int64_t start_us;
 
     line_send(fd, "zeros 50000000\n");
     line_expect_zeros(fd, 1);
     start_us = clock_mono_us();
-    net_server_stop(ls->server, 50 * CLOCK_US_PER_MS);
+    server_stop(ls->server, 50 * CLOCK_US_PER_MS);
     assert_true(clock_mono_us() - start_us >= 50 * CLOCK_US_PER_MS);
     line_service_free(ls);
     close(fd);
@@ -124,7 +124,7 @@ TEST(a_server_stops_under_load)
     enum { CLIENTS = 8 };
 
     for (int round = 0; round < 10; round++) {
-        struct net_server_config cfg = line_config();
+        struct server_config cfg = line_config();
         struct line_service *ls = line_service_start(&cfg);
         struct hammer h[CLIENTS];
         struct thread answerer;
@@ -132,11 +132,11 @@ TEST(a_server_stops_under_load)
         atomic_store(&enough, false);
         assert_int_equal(thread_start(&answerer, "answerer", answer_all, ls), DI_OK);
         for (int i = 0; i < CLIENTS; i++) {
-            h[i].to = *net_server_addr(ls->server);
+            h[i].to = *server_addr(ls->server);
             assert_int_equal(thread_start(&h[i].thread, "client", hammer, &h[i]), DI_OK);
         }
         WAIT_UNTIL(STATS_GET(&ls->stats, requests_total) > 200 * (round + 1));
-        net_server_stop(ls->server, 20 * CLOCK_US_PER_MS);
+        server_stop(ls->server, 20 * CLOCK_US_PER_MS);
         atomic_store(&enough, true);
         for (int i = 0; i < CLIENTS; i++)
             thread_join(&h[i].thread);

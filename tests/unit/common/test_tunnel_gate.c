@@ -16,7 +16,7 @@ bool has_keys(void)
 
 TEST(with_a_key_only_tls_passes_whatever_web_says)
 {
-    struct net_conn c = {.remote = addr_ipv4(127, 0, 0, 1, 5)};
+    struct server_conn c = {.remote = addr_ipv4(127, 0, 0, 1, 5)};
     const struct wire_request page = {.form = WIRE_HTTP};
 
     uses_keys = true;
@@ -30,7 +30,7 @@ TEST(with_a_key_only_tls_passes_whatever_web_says)
 
 TEST(the_form_of_the_original_does_not_pass)
 {
-    struct net_conn c = {.remote = addr_ipv4(192, 0, 2, 1, 5)};
+    struct server_conn c = {.remote = addr_ipv4(192, 0, 2, 1, 5)};
     const struct wire_request line = {.form = WIRE_LINE};
 
     uses_keys = false;

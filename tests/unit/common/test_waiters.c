@@ -11,7 +11,7 @@ struct seen {
     uint32_t answer_slot; /* this one is answered, and so are expired ones */
 };
 
-static bool decide(void *arg, struct net_token token, void *request, bool expired)
+static bool decide(void *arg, struct server_token token, void *request, bool expired)
 {
     struct seen *seen = arg;
     assert_int_equal(*(uint32_t *)request, token.slot);
@@ -26,7 +26,7 @@ static void add(struct waiters *w, uint32_t slot, uint32_t generation, int64_t d
     uint32_t *request = malloc(sizeof(*request));
     assert_non_null(request);
     *request = slot;
-    enum di_err err = waiters_add(w, (struct net_token){.slot = slot, .generation = generation},
+    enum di_err err = waiters_add(w, (struct server_token){.slot = slot, .generation = generation},
                                   deadline_us, request);
     assert_int_equal(err, want);
     if (err != DI_OK)
@@ -70,11 +70,11 @@ TEST(a_closed_connection_is_forgotten_but_not_the_next_one_in_its_slot)
     struct waiters *w = NULL;
     assert_int_equal(waiters_new(&w), DI_OK);
     add(w, 1, 1, 100, DI_OK);
-    waiters_drop(w, (struct net_token){.slot = 1, .generation = 1});
+    waiters_drop(w, (struct server_token){.slot = 1, .generation = 1});
     assert_int_equal(offer(w, 0, 99).offered, 0);
     add(w, 1, 2, 100, DI_OK);
-    waiters_drop(w, (struct net_token){.slot = 1, .generation = 1});
-    waiters_drop(w, (struct net_token){.slot = 7, .generation = 1});
+    waiters_drop(w, (struct server_token){.slot = 1, .generation = 1});
+    waiters_drop(w, (struct server_token){.slot = 7, .generation = 1});
     assert_int_equal(offer(w, 0, 99).offered, 1);
     waiters_free(w);
     waiters_free(NULL);

@@ -1,5 +1,5 @@
 /* The rates that the demo's screen shows, with a made-up experiment. */
-/* ld: -Wl,--wrap=lab_run,--wrap=lab_observe,--wrap=tui_run,--wrap=clock_mono_us */
+/* ld: -Wl,--wrap=experiment_execute,--wrap=experiment_observe,--wrap=tui_run,--wrap=clock_mono_us */
 
 #include "../../support/test.h"
 
@@ -12,14 +12,16 @@
 #define LIMIT 4000000 /* bytes a second */
 #define BATCH_US (400 * CLOCK_US_PER_MS)
 
-static lab_progress_fn *on_progress;
+static experiment_progress_fn *on_progress;
 static void *progress_arg;
 static sem_t started, watched;
 static int64_t now_us = CLOCK_US_PER_S;
 
 int64_t __wrap_clock_mono_us(void);
-enum di_err __wrap_lab_run(struct lab *lab, struct experiment *out, char *why);
-void __wrap_lab_observe(struct lab *lab, int interrupt_fd, lab_progress_fn *fn, void *arg);
+enum di_err __wrap_experiment_execute(struct experiment_runner *lab, struct experiment *out,
+                                      char *why);
+void __wrap_experiment_observe(struct experiment_runner *lab, int interrupt_fd,
+                               experiment_progress_fn *fn, void *arg);
 enum di_err __wrap_tui_run(const struct tui_config *cfg, char *why);
 
 int64_t __wrap_clock_mono_us(void)
@@ -27,7 +29,8 @@ int64_t __wrap_clock_mono_us(void)
     return now_us;
 }
 
-void __wrap_lab_observe(struct lab *lab, int interrupt_fd, lab_progress_fn *fn, void *arg)
+void __wrap_experiment_observe(struct experiment_runner *lab, int interrupt_fd,
+                               experiment_progress_fn *fn, void *arg)
 {
     (void)lab;
     (void)interrupt_fd;
@@ -36,7 +39,8 @@ void __wrap_lab_observe(struct lab *lab, int interrupt_fd, lab_progress_fn *fn, 
 }
 
 /* Only waits: the screen's thread reports the progress, too. */
-enum di_err __wrap_lab_run(struct lab *lab, struct experiment *out, char *why)
+enum di_err __wrap_experiment_execute(struct experiment_runner *lab, struct experiment *out,
+                                      char *why)
 {
     (void)out;
     (void)why;

@@ -34,7 +34,7 @@ enum {
 };
 
 static struct options options;
-static struct facts facts;
+static struct host_state facts;
 
 static void say(enum option_id id, const char *value, enum setting_source source)
 {
@@ -71,10 +71,10 @@ static void fill_options(enum command c, unsigned given)
             say(said[i].id, said[i].value, said[i].source);
 }
 
-static struct where decide(enum command c, unsigned given)
+static struct cmd_context decide(enum command c, unsigned given)
 {
     fill_options(c, given);
-    facts = (struct facts){
+    facts = (struct host_state){
         .has_key = given & KEY,
         .can_ask = given & TERMINAL,
         .missing_variable = given & VARIABLE_MISSING ? "XDG_CONFIG_HOME" : NULL,
@@ -90,7 +90,7 @@ static struct where decide(enum command c, unsigned given)
         facts.peer = (struct state_running){.library = "/served", .rs = "joined"};
     if (given & FOUND)
         (void)snprintf(facts.found, sizeof(facts.found), "nearby");
-    return where_decide(needs_of(c), &options, &facts);
+    return cmd_context_resolve(needs_of(c), &options, &facts);
 }
 
 #define READERS (ON_CONSULT | ON(LS) | ON(OPEN) | ON(STATUS))
@@ -142,7 +142,7 @@ TEST(each_command_takes_the_libraries_that_the_manual_names)
             if ((libraries[i].commands >> c & 1U) == 0)
                 continue;
 
-            const struct where w = decide(c, libraries[i].given);
+            const struct cmd_context w = decide(c, libraries[i].given);
 
             (void)snprintf(got, sizeof(got), "%s%s%s%s%s", w.library, w.must_exist ? "!" : "",
                            w.second != NULL ? " " : "", w.second != NULL ? w.second : "",
@@ -194,7 +194,7 @@ TEST(documents_and_words_go_only_to_a_server_that_the_user_has_chosen)
     char got[128];
 
     for (size_t i = 0; i < sizeof(servers) / sizeof(servers[0]); i++) {
-        const struct where w = decide(servers[i].command, servers[i].given);
+        const struct cmd_context w = decide(servers[i].command, servers[i].given);
 
         (void)snprintf(got, sizeof(got), "%s%s%s%s%s", w.servers != NULL ? w.servers : "none",
                        w.may_look ? " look" : "", w.may_offer ? " offer" : "",

@@ -12,7 +12,7 @@ static int64_t bound_ms(const struct experiment *e, enum experiment_task task)
 {
     struct experiment_file files[PEERS][PEERS];
     struct experiment_run run = {.task = task};
-    bool is_distributed = plan_downloads(task, 0);
+    bool is_distributed = task_plan_downloads(task, 0);
 
     for (size_t i = is_distributed ? 0 : 1; i < PEERS; i++) {
         run.peer[i].files = files[i];

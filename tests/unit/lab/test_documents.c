@@ -20,8 +20,8 @@ static int make_dir(void **state)
 /* Two peers, so as many documents are needed as twice the files. */
 static enum di_err open_from(struct documents *d, const char *from, size_t files, char why[512])
 {
-    struct lab_config cfg;
-    lab_config_init(&cfg);
+    struct experiment_config cfg;
+    experiment_config_init(&cfg);
     cfg.peers = 2;
     cfg.files = files;
     cfg.rfcs = from;
@@ -91,8 +91,8 @@ TEST_WITH(a_directory_that_is_not_there_is_named, make_dir, NULL)
     assert_int_equal(open_from(&d, none, 1, why), DI_NOT_FOUND);
     assert_non_null(strstr(why, none));
     /* Nor can any be made there. */
-    struct lab_config cfg;
-    lab_config_init(&cfg);
+    struct experiment_config cfg;
+    experiment_config_init(&cfg);
     cfg.peers = 2;
     cfg.files = 1;
     assert_int_not_equal(documents_open(&d, &cfg, none, why), DI_OK);
@@ -109,7 +109,7 @@ TEST_WITH(a_library_is_laid_out_and_checked, make_dir, NULL)
     (void)snprintf(none, sizeof none, "%s/none", tempdir);
     assert_int_equal(mkdir(library, 0700), 0);
 
-    const struct lab_document *seven = documents_find(&d, 7);
+    const struct experiment_document *seven = documents_find(&d, 7);
     assert_int_not_equal(documents_check(seven, library, why), DI_OK);
     assert_non_null(strstr(why, "was reported as downloaded but"));
     assert_int_equal(documents_lay_out(&d, 0, 2, library, why), DI_OK);

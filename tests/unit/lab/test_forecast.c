@@ -18,8 +18,8 @@ TEST(documents_shrink_only_if_that_keeps_the_repeat_within_three_minutes)
         {12000000, false, false, false},
         {500000, true, false, false}, /* even the smallest documents take longer */
     };
-    const struct lab_config cfg = {.tasks = EXPERIMENT_ALL, .repeat = 2};
-    struct lab_document list[PEERS];
+    const struct experiment_config cfg = {.tasks = EXPERIMENT_ALL, .repeat = 2};
+    struct experiment_document list[PEERS];
     struct documents docs = {.list = list, .count = PEERS, .group_size = 1};
 
     for (size_t i = 0; i < PEERS; i++) {
@@ -45,7 +45,7 @@ TEST(a_document_has_its_size_wherever_its_last_page_begins)
         struct buf text;
 
         buf_init(&text, DOCUMENT_BYTES_MAX);
-        lab_generate_sized(1, LAB_RFC_FIRST + bytes, bytes, &text);
+        experiment_generate_sized(1, EXPERIMENT_RFC_FIRST + bytes, bytes, &text);
         assert_int_equal(text.len, bytes);
         buf_fini(&text);
     }

@@ -28,7 +28,7 @@ static int tear_down(void **state)
 static void generate(uint64_t seed, uint32_t number)
 {
     buf_clear(&doc);
-    lab_generate_rfc(seed, number, &doc);
+    experiment_generate_rfc(seed, number, &doc);
     assert_int_equal(buf_status(&doc), DI_OK);
 }
 
@@ -38,15 +38,15 @@ TEST_HERE(the_same_seed_gives_the_same_bytes)
 {
     struct sha256 a, b, c, again;
 
-    generate(1, LAB_RFC_FIRST);
+    generate(1, EXPERIMENT_RFC_FIRST);
     sha256_of(buf_bytes(&doc), doc.len, &a);
-    generate(2, LAB_RFC_FIRST);
+    generate(2, EXPERIMENT_RFC_FIRST);
     sha256_of(buf_bytes(&doc), doc.len, &b);
-    generate(1, LAB_RFC_FIRST + 1);
+    generate(1, EXPERIMENT_RFC_FIRST + 1);
     sha256_of(buf_bytes(&doc), doc.len, &c);
     assert_false(sha256_equal(&a, &b));
     assert_false(sha256_equal(&a, &c));
-    generate(1, LAB_RFC_FIRST);
+    generate(1, EXPERIMENT_RFC_FIRST);
     sha256_of(buf_bytes(&doc), doc.len, &again);
     assert_true(sha256_equal(&a, &again));
 }
@@ -54,7 +54,7 @@ TEST_HERE(the_same_seed_gives_the_same_bytes)
 /* Every page has 58 lines; all but the first begin with the header, all end with the footer. */
 TEST_HERE(pages_have_58_lines_header_and_footer)
 {
-    for (uint32_t number = LAB_RFC_FIRST; number < LAB_RFC_FIRST + 30; number++) {
+    for (uint32_t number = EXPERIMENT_RFC_FIRST; number < EXPERIMENT_RFC_FIRST + 30; number++) {
         char want_header[24], want_footer[24];
         size_t page = 1;
         const char *at, *end;
@@ -104,7 +104,7 @@ TEST_HERE(sizes_are_those_of_rfcs)
     unsigned below_median = 0, small = 0, large = 0;
 
     for (uint32_t i = 0; i < COUNT; i++) {
-        generate(11, LAB_RFC_FIRST + i);
+        generate(11, EXPERIMENT_RFC_FIRST + i);
         sizes[i] = doc.len;
         assert_in_range(sizes[i], 4800, 510000);
         below_median += sizes[i] < 45000;
@@ -122,7 +122,7 @@ TEST_HERE(it_compresses_as_text_does)
     Bytef *packed = malloc(packed_len);
 
     assert_non_null(packed);
-    generate(1, LAB_RFC_FIRST);
+    generate(1, EXPERIMENT_RFC_FIRST);
     assert_int_equal(compress2(packed, &packed_len, (const Bytef *)buf_bytes(&doc), doc.len, 6),
                      Z_OK);
     assert_in_range(doc.len * 10 / packed_len, 30, 60); /* real ones: 3 to 5 times */
@@ -135,7 +135,7 @@ TEST_HERE(a_full_buffer_is_an_error_not_a_crash)
 
     for (size_t max = 0; max < 3000; max += 100) {
         buf_init(&small, max);
-        lab_generate_rfc(1, LAB_RFC_FIRST, &small);
+        experiment_generate_rfc(1, EXPERIMENT_RFC_FIRST, &small);
         assert_int_equal(buf_status(&small), DI_LIMIT);
         buf_fini(&small);
     }

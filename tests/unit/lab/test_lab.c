@@ -19,7 +19,7 @@
 #include "p2pdi/lab/lab.h"
 
 static struct experiment result;
-static struct lab_config cfg;
+static struct experiment_config cfg;
 static char why[512];
 static char temp[] = "/tmp/p2pdi-test-XXXXXX";
 
@@ -33,7 +33,7 @@ static int set_up(void **state)
     setenv("FAKE_PEERS", "4", 1);
     unsetenv("FAKE_FAULT");
     unsetenv("FAKE_UP");
-    lab_config_init(&cfg);
+    experiment_config_init(&cfg);
     cfg.peers = 4;
     cfg.files = 6;
     return 0;
@@ -54,13 +54,13 @@ static int tear_down(void **state)
 
 static enum di_err experiment(void)
 {
-    struct lab *lab;
+    struct experiment_runner *lab;
     bool tmpdir_failed;
-    enum di_err err = lab_open(&cfg, &lab, &tmpdir_failed, why);
+    enum di_err err = experiment_open(&cfg, &lab, &tmpdir_failed, why);
 
     if (err == DI_OK)
-        err = lab_run(lab, &result, why);
-    lab_close(lab, "");
+        err = experiment_execute(lab, &result, why);
+    experiment_close(lab, "");
     return err;
 }
 

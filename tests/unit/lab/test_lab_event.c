@@ -11,26 +11,27 @@ TEST(complete_lines_are_events)
 {
     static const struct {
         const char *line;
-        enum lab_event_kind kind;
+        enum experiment_event_kind kind;
     } cases[] = {
-        {"{" T "\"event\":\"listening\",\"host\":\"127.0.0.1\",\"port\":5}", LAB_EV_LISTENING},
-        {"{" T "\"event\":\"registered\"}", LAB_EV_REGISTERED},
-        {"{" T "\"event\":\"peers\",\"count\":7}", LAB_EV_PEERS},
-        {"{" T "\"event\":\"index\",\"rfcs\":7}", LAB_EV_INDEX},
-        {"{" T "\"event\":\"start\",\"rfc\":7,\"from\":\"10.0.0.1:5\"}", LAB_EV_START},
+        {"{" T "\"event\":\"listening\",\"host\":\"127.0.0.1\",\"port\":5}",
+         EXPERIMENT_EV_LISTENING},
+        {"{" T "\"event\":\"registered\"}", EXPERIMENT_EV_REGISTERED},
+        {"{" T "\"event\":\"peers\",\"count\":7}", EXPERIMENT_EV_PEERS},
+        {"{" T "\"event\":\"index\",\"rfcs\":7}", EXPERIMENT_EV_INDEX},
+        {"{" T "\"event\":\"start\",\"rfc\":7,\"from\":\"10.0.0.1:5\"}", EXPERIMENT_EV_START},
         {"{" T "\"event\":\"done\",\"rfc\":7,\"from\":\"10.0.0.1:5\",\"bytes\":9,\"wire_bytes\":8,"
          "\"us\":3," SHA "}",
-         LAB_EV_DONE},
-        {"{" T "\"event\":\"complete\",\"files\":7}", LAB_EV_COMPLETE},
-        {"{" T "\"event\":\"failed\",\"rfc\":7,\"tried\":[]}", LAB_EV_FAILED},
-        {"{" T "\"event\":\"error\",\"what\":\"a\",\"why\":\"b\"}", LAB_EV_ERROR},
-        {"{" T "\"event\":\"of another year\",\"x\":[{}]}", LAB_EV_OTHER},
+         EXPERIMENT_EV_DONE},
+        {"{" T "\"event\":\"complete\",\"files\":7}", EXPERIMENT_EV_COMPLETE},
+        {"{" T "\"event\":\"failed\",\"rfc\":7,\"tried\":[]}", EXPERIMENT_EV_FAILED},
+        {"{" T "\"event\":\"error\",\"what\":\"a\",\"why\":\"b\"}", EXPERIMENT_EV_ERROR},
+        {"{" T "\"event\":\"of another year\",\"x\":[{}]}", EXPERIMENT_EV_OTHER},
     };
 
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        struct lab_event ev;
+        struct experiment_event ev;
 
-        if (lab_event_parse(cases[i].line, &ev) != DI_OK)
+        if (experiment_event_parse(cases[i].line, &ev) != DI_OK)
             fail_msg("not taken: %s", cases[i].line);
         assert_int_equal(ev.kind, cases[i].kind);
         assert_int_equal(ev.t_us, 1500000);
@@ -39,11 +40,12 @@ TEST(complete_lines_are_events)
 
 TEST(fields_are_read)
 {
-    struct lab_event ev;
+    struct experiment_event ev;
 
-    assert_int_equal(lab_event_parse("{" T "\"event\":\"done\",\"rfc\":7,\"from\":\"10.0.0.1:5\","
-                                     "\"bytes\":9,\"wire_bytes\":8,\"us\":3," SHA "}",
-                                     &ev),
+    assert_int_equal(experiment_event_parse("{" T
+                                            "\"event\":\"done\",\"rfc\":7,\"from\":\"10.0.0.1:5\","
+                                            "\"bytes\":9,\"wire_bytes\":8,\"us\":3," SHA "}",
+                                            &ev),
                      DI_OK);
     assert_int_equal(ev.rfc, 7);
     assert_int_equal(ev.addr.port, 5);
@@ -51,17 +53,18 @@ TEST(fields_are_read)
     assert_int_equal(ev.wire_bytes, 8);
     assert_int_equal(ev.us, 3);
     assert_int_equal(ev.sha256.byte[31], 0xef);
-    assert_int_equal(
-        lab_event_parse("{" T "\"event\":\"failed\",\"rfc\":7,\"tried\":[{\"from\":\"10.0.0.1:5\","
-                        "\"why\":\"b\\u001b[2Jusy\"},{\"why\":5},3]}",
-                        &ev),
-        DI_OK);
-    assert_string_equal(ev.text, "RFC 7: 10.0.0.1:5 b [2Jusy; ? ?; ? ?");
-    assert_int_equal(lab_event_parse("{" T "\"event\":\"failed\",\"rfc\":7,\"tried\":[]}", &ev),
+    assert_int_equal(experiment_event_parse(
+                         "{" T "\"event\":\"failed\",\"rfc\":7,\"tried\":[{\"from\":\"10.0.0.1:5\","
+                         "\"why\":\"b\\u001b[2Jusy\"},{\"why\":5},3]}",
+                         &ev),
                      DI_OK);
+    assert_string_equal(ev.text, "RFC 7: 10.0.0.1:5 b [2Jusy; ? ?; ? ?");
+    assert_int_equal(
+        experiment_event_parse("{" T "\"event\":\"failed\",\"rfc\":7,\"tried\":[]}", &ev), DI_OK);
     assert_string_equal(ev.text, "RFC 7: no peer has it");
     assert_int_equal(
-        lab_event_parse("{" T "\"event\":\"error\",\"what\":\"a\",\"why\":\"b\"}", &ev), DI_OK);
+        experiment_event_parse("{" T "\"event\":\"error\",\"what\":\"a\",\"why\":\"b\"}", &ev),
+        DI_OK);
     assert_string_equal(ev.text, "a: b");
 }
 
@@ -110,9 +113,9 @@ TEST(incomplete_lines_are_refused)
     };
 
     for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++) {
-        struct lab_event ev;
+        struct experiment_event ev;
 
-        if (lab_event_parse(lines[i], &ev) != DI_PROTOCOL)
+        if (experiment_event_parse(lines[i], &ev) != DI_PROTOCOL)
             fail_msg("taken: %s", lines[i]);
     }
 }

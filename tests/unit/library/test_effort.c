@@ -5,7 +5,7 @@
 #define DOCUMENTS 2000
 
 /* What one document takes at each step. */
-static const int64_t runs_us[EFFORT_STEPS + 1] = {300, 500, 1000, 2500};
+static const int64_t runs_us[CPU_BUDGET_STEPS + 1] = {300, 500, 1000, 2500};
 
 TEST(documents_are_compressed_as_hard_as_link_and_processor_leave_time_for)
 {
@@ -14,9 +14,10 @@ TEST(documents_are_compressed_as_hard_as_link_and_processor_leave_time_for)
         int64_t wait_us;      /* for the processor, in each millisecond that the thread runs */
         unsigned least, most; /* steps; the least only in the second half */
     } rows[] = {
-        {20000, 0, EFFORT_STEPS, EFFORT_STEPS},   /* a slow link */
-        {20000, 500, EFFORT_STEPS, EFFORT_STEPS}, /* also on a machine that has other work */
-        {20000, 9000, 2, EFFORT_STEPS},           /* or far too much of it */
+        {20000, 0, CPU_BUDGET_STEPS, CPU_BUDGET_STEPS}, /* a slow link */
+        {20000, 500, CPU_BUDGET_STEPS,
+         CPU_BUDGET_STEPS},                 /* also on a machine that has other work */
+        {20000, 9000, 2, CPU_BUDGET_STEPS}, /* or far too much of it */
         {3000, 0, 2, 3},
         {1500, 0, 1, 2},
         {500, 0, 0, 0},     /* a link that leaves no time */

@@ -7,19 +7,19 @@
 
 static size_t compressed_size(struct slice text, int64_t spare_us)
 {
-    struct effort e;
+    struct cpu_budget e;
     struct buf out;
 
-    effort_init(&e);
+    cpu_budget_init(&e);
     buf_init(&out, text.n);
     e.allowance = (struct allowance){.left_us = spare_us, .at_us = clock_mono_us()};
-    const struct effort_turn turn = effort_begin(&e, NULL, (struct slice){0});
+    const struct cpu_budget_turn turn = cpu_budget_begin(&e, NULL, (struct slice){0});
 
-    assert_int_equal(effort_encode(&turn, COMPRESSED_LEVEL, text, &out), DI_OK);
+    assert_int_equal(cpu_budget_encode(&turn, COMPRESSED_LEVEL, text, &out), DI_OK);
     const size_t size = out.len;
 
-    effort_end(&turn);
-    effort_fini(&e);
+    cpu_budget_end(&turn);
+    cpu_budget_fini(&e);
     buf_fini(&out);
     return size;
 }

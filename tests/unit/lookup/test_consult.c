@@ -19,14 +19,14 @@
 #define ERRATA(id)                                                                                 \
     "[{\"errata_id\":" #id ",\"doc-id\":\"RFC1\",\"errata_status_code\":\"Verified\"}]"
 
-static struct consult_gaps gaps; /* of the last question */
+static struct lookup_gaps gaps; /* of the last question */
 
-static struct consult *open_door(const struct shelf *shelf, struct consult_config cfg)
+static struct lookup *open_door(const struct shelf *shelf, struct lookup_config cfg)
 {
-    struct consult *c = NULL;
+    struct lookup *c = NULL;
     cfg.library = shelf->library;
     cfg.state = shelf->state;
-    assert_int_equal(consult_new(&cfg, &c), DI_OK);
+    assert_int_equal(lookup_new(&cfg, &c), DI_OK);
     return c;
 }
 
@@ -48,21 +48,21 @@ static int begin_writing(const struct shelf *shelf, const char *name)
     return fd;
 }
 
-static uint32_t first_erratum(const struct shelf *shelf, struct consult_config cfg)
+static uint32_t first_erratum(const struct shelf *shelf, struct lookup_config cfg)
 {
-    struct consult *c = open_door(shelf, cfg);
-    struct consult_rfc doc = {.rfc = 1};
-    assert_int_equal(consult_open(c, CONSULT_NOTES, &doc), DI_OK);
+    struct lookup *c = open_door(shelf, cfg);
+    struct lookup_rfc doc = {.rfc = 1};
+    assert_int_equal(lookup_open(c, LOOKUP_NOTES, &doc), DI_OK);
     const uint32_t id = doc.notes.errata_count > 0 ? doc.notes.errata[0].id : 0;
     gaps = doc.gaps;
-    consult_close(&doc);
-    consult_free(c);
+    lookup_close(&doc);
+    lookup_free(c);
     return id;
 }
 
 TEST_WITH(a_reader_does_not_wait_while_another_reads_new_errata, shelf_setup, shelf_teardown)
 {
-    const struct consult_config reader = {.takes_earlier = true};
+    const struct lookup_config reader = {.takes_earlier = true};
     shelf_rfc(*state, 1, "Fish", "", BODY("Carp."));
     shelf_write(*state, "errata.json", ERRATA(7));
     assert_int_equal(first_erratum(*state, reader), 7);
@@ -70,7 +70,7 @@ TEST_WITH(a_reader_does_not_wait_while_another_reads_new_errata, shelf_setup, sh
     const int writer = begin_writing(*state, "cards.db");
     assert_int_equal(first_erratum(*state, reader), 7);
     assert_one_gap("still being loaded");
-    assert_int_equal(first_erratum(*state, (struct consult_config){0}), 88);
+    assert_int_equal(first_erratum(*state, (struct lookup_config){0}), 88);
     assert_int_equal(gaps.count, 0);
     assert_int_equal(close(writer), 0);
 }
@@ -89,17 +89,17 @@ static bool once_named(void *is_named)
 static enum di_err search_for(const struct shelf *shelf, const char *words, size_t *count)
 {
     bool is_named = false;
-    struct consult *c = open_door(shelf, (struct consult_config){.may_index = true,
-                                                                 .arg = &is_named,
-                                                                 .waiting = note_wait,
-                                                                 .is_cancelled = once_named});
+    struct lookup *c = open_door(shelf, (struct lookup_config){.may_index = true,
+                                                               .arg = &is_named,
+                                                               .waiting = note_wait,
+                                                               .is_cancelled = once_named});
     struct search_request request = {.limit = SEARCH_LIMIT_DEFAULT};
     struct search_results results;
     assert_int_equal(query_parse(slice_of(words), &request.query), DI_OK);
-    const enum di_err err = consult_search(c, &request, &results, &gaps);
+    const enum di_err err = lookup_search(c, &request, &results, &gaps);
     *count = results.count;
     free(results.hits);
-    consult_free(c);
+    lookup_free(c);
     return err;
 }
 
@@ -129,12 +129,12 @@ TEST_WITH(a_search_for_changes_works_while_the_indexer_is_behind, shelf_setup, s
     struct search_results results;
     shelf_rfc(*state, 1, "Fish", "", BODY("Carp."));
     assert_int_equal(indexer_new(shelf->state, shelf->library, &idle), DI_OK);
-    struct consult *c = open_door(shelf, (struct consult_config){.indexer = idle});
+    struct lookup *c = open_door(shelf, (struct lookup_config){.indexer = idle});
     assert_int_equal(query_parse(SLICE("changes from RFC 8610"), &request.query), DI_OK);
-    assert_int_equal(consult_search(c, &request, &results, &gaps), DI_OK);
+    assert_int_equal(lookup_search(c, &request, &results, &gaps), DI_OK);
     assert_true(gaps.is_early);
     free(results.hits);
-    consult_free(c);
+    lookup_free(c);
     indexer_free(idle);
 }
 
@@ -168,12 +168,12 @@ static bool add_entry(void *rfcs, const struct rfc_entry *e)
     return number_set_add(rfcs, e->rfc);
 }
 
-static struct search_results search_in(struct consult *c, const char *words)
+static struct search_results search_in(struct lookup *c, const char *words)
 {
     struct search_request request = {.limit = SEARCH_LIMIT_DEFAULT};
     struct search_results results;
     assert_int_equal(query_parse(slice_of(words), &request.query), DI_OK);
-    assert_int_equal(consult_search(c, &request, &results, &gaps), DI_OK);
+    assert_int_equal(lookup_search(c, &request, &results, &gaps), DI_OK);
     return results;
 }
 
@@ -183,49 +183,49 @@ TEST_WITH(the_user_finds_the_texts_of_both_libraries_and_peers_only_those_of_the
     void *other = NULL;
     struct number_set rfcs = {0};
     struct holdings held = {0};
-    struct consult_holders holders = {.begin = are_local, .visit = add_entry, .arg = &rfcs};
+    struct lookup_holders holders = {.begin = are_local, .visit = add_entry, .arg = &rfcs};
     assert_int_equal(shelf_setup(&other), 0);
     shelf_rfc(*state, 2, "Fish", "", BODY("Carp."));
     shelf_rfc(other, 1, "More Fish", "", BODY("Carp and pike."));
     shelf_rfc(other, 3, "New Fish", "Obsoletes: 2", BODY("Eel."));
-    struct consult *c =
-        open_door(*state, (struct consult_config){.second = ((struct shelf *)other)->library,
-                                                  .may_index = true});
+    struct lookup *c =
+        open_door(*state, (struct lookup_config){.second = ((struct shelf *)other)->library,
+                                                 .may_index = true});
     const struct search_results found = search_in(c, "carp");
     assert_int_equal(found.count, 2);
     assert_non_null(strstr(found.hits[0].sections[0].text, "pike"));
     assert_true(found.hits[1].rfc == 2 && found.hits[1].is_obsolete);
     assert_non_null(strstr(found.hits[1].sections[0].text, "Carp"));
     free(found.hits);
-    assert_int_equal(consult_cards(c, NULL, add_number, &rfcs), DI_OK);
+    assert_int_equal(lookup_cards(c, NULL, add_number, &rfcs), DI_OK);
     assert_numbers(&rfcs, "1-3");
-    assert_int_equal(consult_holders(c, &holders), DI_OK);
+    assert_int_equal(lookup_holders(c, &holders), DI_OK);
     assert_numbers(&rfcs, "1-3");
     briefs_fini(&holders.briefs);
-    assert_int_equal(consult_holdings(c, &held), DI_OK);
+    assert_int_equal(lookup_holdings(c, &held), DI_OK);
     assert_numbers(&held.rfcs, "2");
     holdings_fini(&held);
-    consult_free(c);
+    lookup_free(c);
     assert_int_equal(shelf_teardown(&other), 0);
 }
 
 TEST_WITH(the_index_of_the_second_library_tells_of_a_text_in_the_first, shelf_setup, shelf_teardown)
 {
     void *other = NULL;
-    struct consult_rfc doc = {.rfc = 1};
+    struct lookup_rfc doc = {.rfc = 1};
     assert_int_equal(shelf_setup(&other), 0);
     shelf_rfc(*state, 1, "Fish", "", BODY("Carp."));
     shelf_write(other, "errata.json", ERRATA(7));
     shelf_write(other, "rfc-index.txt",
                 "(CREATED ON: 01/02/2020.)\n\n1 Fish. A. Pike. May 2019. (Format: TXT) (Obsoleted "
                 "by\n     RFC2) (Status: UNKNOWN) (DOI: 10.17487/RFC1)\n\n");
-    struct consult *c =
-        open_door(*state, (struct consult_config){.second = ((struct shelf *)other)->library});
-    assert_int_equal(consult_open(c, CONSULT_CONTENTS | CONSULT_NOTES, &doc), DI_OK);
+    struct lookup *c =
+        open_door(*state, (struct lookup_config){.second = ((struct shelf *)other)->library});
+    assert_int_equal(lookup_open(c, LOOKUP_CONTENTS | LOOKUP_NOTES, &doc), DI_OK);
     assert_true(doc.info.has_text && doc.info.erratum_count == 1 && doc.notes.errata_count == 1);
     assert_true(doc.info.lists[INFO_CURRENT].count == 1 && doc.notes.current.count == 1);
-    consult_close(&doc);
-    consult_free(c);
+    lookup_close(&doc);
+    lookup_free(c);
     assert_int_equal(shelf_teardown(&other), 0);
 }
 
@@ -257,7 +257,7 @@ static char *updater_text(uint32_t rfc)
     return text;
 }
 
-static void offer_updaters(const struct addr *peer, const struct lookup *l)
+static void offer_updaters(const struct addr *peer, const struct doc_probe *l)
 {
     for (size_t i = 0; i < l->count; i++) {
         char *text = updater_text(l->rfcs[i]);
@@ -269,12 +269,12 @@ static void offer_updaters(const struct addr *peer, const struct lookup *l)
     }
 }
 
-/* ld: -Wl,--wrap=asker_look_up,--wrap=asker_document,--wrap=asker_page,--wrap=cards_are_signed */
+/* ld: -Wl,--wrap=oneshot_look_up,--wrap=oneshot_document,--wrap=oneshot_page,--wrap=cards_are_signed */
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
-enum di_err __wrap_asker_look_up(struct asker *a, const struct addr *peer, const struct lookup *l,
-                                 int64_t deadline_us);
-enum di_err __wrap_asker_look_up(struct asker *a, const struct addr *peer, const struct lookup *l,
-                                 int64_t deadline_us)
+enum di_err __wrap_oneshot_look_up(struct oneshot *a, const struct addr *peer,
+                                   const struct doc_probe *l, int64_t deadline_us);
+enum di_err __wrap_oneshot_look_up(struct oneshot *a, const struct addr *peer,
+                                   const struct doc_probe *l, int64_t deadline_us)
 {
     struct wire_index_row row = {
         .rfc = l->rfcs[0], .holder = *peer, .size_bytes = strlen(TEXT_OF_PEER)};
@@ -290,10 +290,10 @@ enum di_err __wrap_asker_look_up(struct asker *a, const struct addr *peer, const
     return DI_OK;
 }
 
-enum di_err __wrap_asker_document(struct asker *a, const struct addr *peer, uint32_t rfc,
-                                  int64_t deadline_us, char **bytes, size_t *len);
-enum di_err __wrap_asker_document(struct asker *a, const struct addr *peer, uint32_t rfc,
-                                  int64_t deadline_us, char **bytes, size_t *len)
+enum di_err __wrap_oneshot_document(struct oneshot *a, const struct addr *peer, uint32_t rfc,
+                                    int64_t deadline_us, char **bytes, size_t *len);
+enum di_err __wrap_oneshot_document(struct oneshot *a, const struct addr *peer, uint32_t rfc,
+                                    int64_t deadline_us, char **bytes, size_t *len)
 {
     (void)a, (void)peer, (void)deadline_us;
     if (rfc >= FIRST_UPDATER) {
@@ -309,10 +309,10 @@ enum di_err __wrap_asker_document(struct asker *a, const struct addr *peer, uint
     return DI_OK;
 }
 
-enum di_err __wrap_asker_page(struct asker *a, const struct addr *peer, struct slice path,
-                              int64_t deadline_us, struct buf *out);
-enum di_err __wrap_asker_page(struct asker *a, const struct addr *peer, struct slice path,
-                              int64_t deadline_us, struct buf *out)
+enum di_err __wrap_oneshot_page(struct oneshot *a, const struct addr *peer, struct slice path,
+                                int64_t deadline_us, struct buf *out);
+enum di_err __wrap_oneshot_page(struct oneshot *a, const struct addr *peer, struct slice path,
+                                int64_t deadline_us, struct buf *out)
 {
     (void)a, (void)peer, (void)deadline_us;
     other_peer.has_heard_words |= memmem(path.p, path.n, "secret", 6) != NULL;
@@ -336,13 +336,13 @@ bool __wrap_cards_are_signed(struct cards *c, enum cards_part part)
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 
-static bool one_peer(void *arg, const struct consult_walk *walk)
+static bool one_peer(void *arg, const struct lookup_walk *walk)
 {
     (void)arg;
     return walk->visit(walk->arg, &(struct wire_peer_row){0});
 }
 
-static bool silent_server(void *arg, const struct consult_walk *walk)
+static bool silent_server(void *arg, const struct lookup_walk *walk)
 {
     (void)arg, (void)walk;
     return false;
@@ -350,14 +350,14 @@ static bool silent_server(void *arg, const struct consult_walk *walk)
 
 TEST_WITH(a_holder_that_is_not_ready_is_asked_again, shelf_setup, shelf_teardown)
 {
-    struct consult *c =
-        open_door(*state, (struct consult_config){.walk_peers = one_peer, .may_borrow = true});
-    struct consult_rfc doc = {.rfc = 5};
-    assert_int_equal(consult_open(c, CONSULT_BYTES, &doc), DI_OK);
+    struct lookup *c =
+        open_door(*state, (struct lookup_config){.walk_peers = one_peer, .may_borrow = true});
+    struct lookup_rfc doc = {.rfc = 5};
+    assert_int_equal(lookup_open(c, LOOKUP_BYTES, &doc), DI_OK);
     assert_true(
         slice_equal((struct slice){buf_bytes(&doc.bytes), doc.bytes.len}, SLICE(TEXT_OF_PEER)));
-    consult_close(&doc);
-    consult_free(c);
+    lookup_close(&doc);
+    lookup_free(c);
 }
 
 static void write_index_with_updaters(const struct shelf *shelf)
@@ -376,13 +376,13 @@ static void write_index_with_updaters(const struct shelf *shelf)
 
 TEST_WITH(each_of_many_updaters_is_downloaded_once_and_compared, shelf_setup, shelf_teardown)
 {
-    struct consult_rfc doc = {.rfc = 1};
+    struct lookup_rfc doc = {.rfc = 1};
     char title[32];
     shelf_rfc(*state, 1, "Fish", "", BODY("Carp."));
     write_index_with_updaters(*state);
-    struct consult *c =
-        open_door(*state, (struct consult_config){.walk_peers = one_peer, .may_borrow = true});
-    assert_int_equal(consult_open(c, CONSULT_BYTES | CONSULT_TEXT | CONSULT_UPDATES, &doc), DI_OK);
+    struct lookup *c =
+        open_door(*state, (struct lookup_config){.walk_peers = one_peer, .may_borrow = true});
+    assert_int_equal(lookup_open(c, LOOKUP_BYTES | LOOKUP_TEXT | LOOKUP_UPDATES, &doc), DI_OK);
     assert_int_equal(doc.notes.updated_by.count, UPDATERS);
     for (int i = 0; i < UPDATERS; i++)
         if (updater_downloads[i] != 1)
@@ -394,32 +394,32 @@ TEST_WITH(each_of_many_updaters_is_downloaded_once_and_compared, shelf_setup, sh
         assert_int_equal(doc.notes.findings[i].rfc, FIRST_UPDATER + i);
         assert_string_equal(doc.notes.findings[i].title, title);
     }
-    consult_close(&doc);
-    consult_free(c);
+    lookup_close(&doc);
+    lookup_free(c);
 }
 
 /* A series is asked for by its number first, so the peer is known before the words are due. */
 TEST_WITH(words_go_only_to_the_peers_that_may_hear_them, shelf_setup, shelf_teardown)
 {
-    static consult_walk_fn *const hearers[] = {NULL, silent_server, one_peer};
+    static lookup_walk_fn *const hearers[] = {NULL, silent_server, one_peer};
     shelf_rfc(*state, 1, "Fish", "", BODY("Carp."));
     for (size_t i = 0; i < 6; i++) {
-        struct consult *c =
-            open_door(*state, (struct consult_config){.may_index = true,
-                                                      .walk_peers = one_peer,
-                                                      .walk_search_peers = hearers[i / 2]});
+        struct lookup *c =
+            open_door(*state, (struct lookup_config){.may_index = true,
+                                                     .walk_peers = one_peer,
+                                                     .walk_search_peers = hearers[i / 2]});
         other_peer.has_heard_words = false;
         free(search_in(c, i % 2 == 0 ? "secret" : "bcp14 secret").hits);
         assert_int_equal(other_peer.has_heard_words, hearers[i / 2] == one_peer);
         if (hearers[i / 2] == silent_server)
             assert_one_gap("server is not responding");
-        consult_free(c);
+        lookup_free(c);
     }
 }
 
 TEST_WITH(no_peer_adds_to_signed_errata, shelf_setup, shelf_teardown)
 {
-    const struct consult_config with_peer = {.walk_peers = one_peer};
+    const struct lookup_config with_peer = {.walk_peers = one_peer};
     shelf_rfc(*state, 1, "Fish", "", BODY("Carp."));
     shelf_write(*state, "errata.json",
                 "[{\"errata_id\":7,\"doc-id\":\"RFC2\",\"errata_status_code\":\"Verified\"}]");

@@ -37,9 +37,9 @@ static uint32_t first_of(const char *words, struct score one, struct score two, 
 
 TEST(a_usual_name_needs_two_citing_texts_and_a_tenth_of_all)
 {
-    assert_true(rank_is_usual_name(&(struct called){.by_all = 2}, 20));
-    assert_false(rank_is_usual_name(&(struct called){.by_all = 2}, 21));
-    assert_false(rank_is_usual_name(&(struct called){.by_all = 1}, 1));
+    assert_true(rank_is_usual_name(&(struct citation_counts){.by_all = 2}, 20));
+    assert_false(rank_is_usual_name(&(struct citation_counts){.by_all = 2}, 21));
+    assert_false(rank_is_usual_name(&(struct citation_counts){.by_all = 1}, 1));
 }
 
 TEST(a_usual_name_of_one_word_outweighs_a_heading)

@@ -66,7 +66,7 @@ static struct downloads *want_document(void)
     assert_int_equal(downloads_count_idle(d), SIZE_MAX);
     numbers_add(&rfcs, RFC);
     assert_int_equal(downloads_pool(d, &pool), DI_OK);
-    assert_int_equal(downloads_plan(d, pool, &rfcs, &rfcs, &(struct sched_terms){0}), DI_OK);
+    assert_int_equal(downloads_plan(d, pool, &rfcs, &rfcs, &(struct sched_options){0}), DI_OK);
     numbers_fini(&rfcs);
     return d;
 }

@@ -408,10 +408,10 @@ ANSWER_TEST(many_documents_are_looked_up_one_by_one_only_if_the_index_is_long)
         {P "200 OK" E "Index-Version: b.1" E "Content-Length: 500000" E E INDEX_HEADER, true},
     };
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        const struct peer_get what = {.ranges = &(struct rfc_range){8601, 8620},
-                                      .count = 1,
-                                      .has_from = true,
-                                      .from = holder.addr};
+        const struct get_request what = {.ranges = &(struct rfc_range){8601, 8620},
+                                         .count = 1,
+                                         .has_from = true,
+                                         .from = holder.addr};
         struct peer_result result;
         canned_say(&holder, WIRE_GET_INDEX, cases[i].index, NULL);
         assert_int_equal(peer_get(node.peer, &what, &result), DI_OK);

@@ -15,7 +15,7 @@
 
 struct getting {
     struct node node;
-    struct peer_get what;
+    struct get_request what;
     struct peer_result result;
     struct thread thread;
     enum di_err err;

@@ -51,7 +51,7 @@ static void wait_for_bytes(struct node *n, uint64_t bytes)
 
 struct getting {
     struct node *node;
-    struct peer_get what;
+    struct get_request what;
     struct peer_result result;
     enum di_err err;
 };

@@ -1,5 +1,5 @@
 /* Long polls of a peer's index. */
-/* ld: -Wl,--wrap=wire_index_row_format,--wrap=coding_encode,--wrap=net_server_wake,--wrap=waiters_add */
+/* ld: -Wl,--wrap=wire_index_row_format,--wrap=coding_encode,--wrap=server_wake,--wrap=waiters_add */
 #include "../../support/test.h"
 #include "../caller.h"
 #include "../peer_world.h"
@@ -45,21 +45,21 @@ enum di_err __wrap_coding_encode(enum coding c, int level, const void *bytes, si
     return __real_coding_encode(c, level, bytes, len, out);
 }
 
-void __real_net_server_wake(struct net_server *s);
-void __wrap_net_server_wake(struct net_server *s);
+void __real_server_wake(struct server *s);
+void __wrap_server_wake(struct server *s);
 
-void __wrap_net_server_wake(struct net_server *s)
+void __wrap_server_wake(struct server *s)
 {
     atomic_fetch_add(&wakes, 1);
-    __real_net_server_wake(s);
+    __real_server_wake(s);
 }
 
-enum di_err __real_waiters_add(struct waiters *w, struct net_token token, int64_t deadline_us,
+enum di_err __real_waiters_add(struct waiters *w, struct server_token token, int64_t deadline_us,
                                void *request);
-enum di_err __wrap_waiters_add(struct waiters *w, struct net_token token, int64_t deadline_us,
+enum di_err __wrap_waiters_add(struct waiters *w, struct server_token token, int64_t deadline_us,
                                void *request);
 
-enum di_err __wrap_waiters_add(struct waiters *w, struct net_token token, int64_t deadline_us,
+enum di_err __wrap_waiters_add(struct waiters *w, struct server_token token, int64_t deadline_us,
                                void *request)
 {
     uint32_t rfc = atomic_exchange(&dropped_before_waiting, 0);

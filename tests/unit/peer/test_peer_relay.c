@@ -23,7 +23,7 @@
 #define DOCUMENTS 600 /* their index is long enough to be relayed */
 #define TEXT_SIZE 300
 
-static struct sink sink;
+static struct client_env sink;
 static _Thread_local int64_t skipped_us;
 static _Atomic(bool) is_body_dropped;
 static _Atomic(unsigned) bodies_missed;
@@ -142,7 +142,7 @@ static void get_index(struct node *n)
 {
     const struct rfc_range some = {1, 300};
     struct peer_result result;
-    assert_int_equal(peer_get(n->peer, &(struct peer_get){.ranges = &some, .count = 1}, &result),
+    assert_int_equal(peer_get(n->peer, &(struct get_request){.ranges = &some, .count = 1}, &result),
                      DI_OK);
     assert_int_equal(result.done, 300);
 }
@@ -430,7 +430,7 @@ TEST(the_digest_of_numbers_has_the_size_and_the_hash_of_each_edition)
     struct sha256_stream editions;
     struct sha256 got, wanted;
     sha256_start(&editions);
-    wire_numbers_digest(&editions, &(struct rfc_facts){.size_bytes = 0x102});
+    wire_numbers_digest(&editions, &(struct rfc_attrs){.size_bytes = 0x102});
     sha256_finish(&editions, &got);
     sha256_of(bytes, sizeof bytes, &wanted);
     assert_true(sha256_equal(&got, &wanted));

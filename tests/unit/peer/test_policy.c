@@ -24,9 +24,9 @@ static struct policy_search search_of(unsigned kind)
                                   .only = kind & ONLY ? &holder : NULL};
 }
 
-static struct policy_facts facts_of(unsigned is)
+static struct policy_input facts_of(unsigned is)
 {
-    return (struct policy_facts){.lacks = !(is & FOUND),
+    return (struct policy_input){.lacks = !(is & FOUND),
                                  .neighbours = {.any_unasked = is & UNASKED,
                                                 .any_failed = is & FAILED,
                                                 .any_first_index = is & FIRST_INDEX},
@@ -90,7 +90,7 @@ TEST(a_search_takes_these_steps)
     for (size_t i = 0; i < sizeof(searches) / sizeof(searches[0]); i++) {
         struct policy_search s = search_of(searches[i].kind);
         for (size_t k = 0; searches[i].steps[k].step != POLICY_BEGIN; k++) {
-            const struct policy_facts facts = facts_of(searches[i].steps[k].facts);
+            const struct policy_input facts = facts_of(searches[i].steps[k].facts);
             if (policy_next(&s, &facts) != searches[i].steps[k].step)
                 fail_msg("%s: step %zu is %d", searches[i].name, k + 1, s.last);
         }
@@ -102,16 +102,16 @@ TEST(a_step_asks_these_neighbours)
     static const struct {
         unsigned kind;
         enum policy_step step;
-        enum whom_kind whom;
+        enum peer_selector_kind whom;
         bool is_brief; /* a peer that does not begin to answer at once fails */
     } rows[] = {
-        {GET, POLICY_ASK, WHOM_ALL, true},
-        {SEEKER, POLICY_ASK, WHOM_ALL, true},
-        {GET, POLICY_RETRY, WHOM_FAILED, false},
-        {GET | FEW, POLICY_ASK, WHOM_UNHEARD, false},
-        {GET | FEW, POLICY_RETRY, WHOM_UNHEARD, false},
-        {GET | ONLY, POLICY_ASK, WHOM_ALL, false},
-        {GET | ONLY, POLICY_RETRY, WHOM_ALL, false},
+        {GET, POLICY_ASK, PEER_SELECTOR_ALL, true},
+        {SEEKER, POLICY_ASK, PEER_SELECTOR_ALL, true},
+        {GET, POLICY_RETRY, PEER_SELECTOR_FAILED, false},
+        {GET | FEW, POLICY_ASK, PEER_SELECTOR_UNHEARD, false},
+        {GET | FEW, POLICY_RETRY, PEER_SELECTOR_UNHEARD, false},
+        {GET | ONLY, POLICY_ASK, PEER_SELECTOR_ALL, false},
+        {GET | ONLY, POLICY_RETRY, PEER_SELECTOR_ALL, false},
     };
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
         struct policy_search s = search_of(rows[i].kind);
@@ -183,7 +183,7 @@ TEST(an_index_counts_until_its_peer_leaves)
     struct neighbour e = {0};
     for (size_t i = 0; i < sizeof(life) / sizeof(life[0]); i++) {
         e.index = policy_index_after(e.index, life[i].event);
-        assert_int_equal(neighbour_has_told(&e), life[i].has_told);
+        assert_int_equal(neighbour_has_responded(&e), life[i].has_told);
         assert_int_equal(neighbour_is_being_asked(&e), life[i].is_being_asked);
     }
 }

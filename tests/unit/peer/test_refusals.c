@@ -152,7 +152,7 @@ TEST_WITH(a_holder_relays_2_mib_of_an_index_and_16_mib_of_a_companion, world_set
 TEST(a_server_has_at_most_4096_tunnels)
 {
     descriptors = 100000;
-    const size_t most = net_tunnels_max();
+    const size_t most = server_tunnels_max();
     descriptors = 0;
     assert_int_equal(most, 4096);
 }

@@ -374,7 +374,7 @@ TEST(without_memory_nothing_breaks)
 
         for (int k = 1; err != DI_OK; k++) {
             failing_alloc_at(k);
-            err = sched_want_on(s, rfc, &(struct sched_terms){0});
+            err = sched_want_on(s, rfc, &(struct sched_options){0});
             assert_true(failing_alloc_off() == (err == DI_NOMEM));
             assert_int_equal(sched_is_wanted(s, rfc), err == DI_OK);
         }
@@ -447,7 +447,7 @@ TEST(other_editions_do_not_matter_if_one_holder_was_chosen)
     struct sched *s = make();
     struct addr a = addr_of(1);
 
-    assert_int_equal(sched_want_on(s, 1, &(struct sched_terms){.only = a}), DI_OK);
+    assert_int_equal(sched_want_on(s, 1, &(struct sched_options){.only = a}), DI_OK);
     want(s, 2);
     offer(s, 1, 1);
     offer(s, 2, 1);

@@ -518,12 +518,12 @@ TEST(a_serial_request_hides_its_port_only_from_a_holder_that_ignores_the_pin)
         struct sched *s = make_with(1, 1, true, 1);
 
         sched_set_neighbours(s, &(struct sched_neighbours){.count = others});
-        assert_int_equal(sched_want_on(s, 1, &(struct sched_terms){.only = only}), DI_OK);
+        assert_int_equal(sched_want_on(s, 1, &(struct sched_options){.only = only}), DI_OK);
         offer(s, 1, 1);
         struct opened o = up_at(s, 0);
         struct sched_request q = next_at(s, o, 0);
         assert_true(q.is_pinned && !q.hides_port);
-        sched_on_redirect(s, o.link, q.id, SCHED_TAKER_ANSWERS, 0);
+        sched_on_redirect(s, o.link, q.id, SCHED_REDIRECT_TARGET_ANSWERS, 0);
         failed(s, o, q, SCHED_ELSEWHERE, 0, 0);
         assert_true(next_at(s, o, S).hides_port);
         sched_free(s);

@@ -16,11 +16,11 @@ struct holder {
     int done;
 };
 
-static enum sched_way first_way;
+static enum sched_route first_way;
 
-static enum sched_way way_to(const struct addr *holder)
+static enum sched_route way_to(const struct addr *holder)
 {
-    return holder->port == 1 ? first_way : SCHED_WAY_TUNNEL;
+    return holder->port == 1 ? first_way : SCHED_ROUTE_TUNNEL;
 }
 
 static void tick(struct sched *s, struct holder *h, int64_t now_us)
@@ -33,7 +33,7 @@ static void tick(struct sched *s, struct holder *h, int64_t now_us)
         return;
     }
     if (h->bytes_a_tick == REDIRECTS) {
-        sched_on_redirect(s, h->link, h->request.id, SCHED_TAKER_ANSWERS, now_us);
+        sched_on_redirect(s, h->link, h->request.id, SCHED_REDIRECT_TARGET_ANSWERS, now_us);
         sched_on_failed(s, h->link, h->request.id, SCHED_ELSEWHERE, 0, SCHED_REDIRECT_US, now_us);
     } else {
         h->have += (uint64_t)h->bytes_a_tick;
@@ -49,7 +49,7 @@ static void tick(struct sched *s, struct holder *h, int64_t now_us)
 }
 
 /* Returns how many documents come through the tunnel, which carries 1 MB a second, in 20 s. */
-static int count_tunnelled(enum sched_way way, int bytes_a_tick)
+static int count_tunnelled(enum sched_route way, int bytes_a_tick)
 {
     struct holder holders[2] = {{.bytes_a_tick = bytes_a_tick}, {.bytes_a_tick = 10000}};
     struct addr at = addr_ipv4(10, 0, 0, 1, 0);
@@ -59,7 +59,7 @@ static int count_tunnelled(enum sched_way way, int bytes_a_tick)
     first_way = way;
     assert_int_equal(sched_new(&(struct sched_config){.way_to = way_to}, 1, &s), DI_OK);
     for (uint32_t rfc = 1; rfc <= DOCS; rfc++) {
-        assert_int_equal(sched_want_on(s, rfc, &(struct sched_terms){0}), DI_OK);
+        assert_int_equal(sched_want_on(s, rfc, &(struct sched_options){0}), DI_OK);
         for (at.port = 2; at.port > 0; at.port--)
             assert_int_equal(sched_on_offer(s, rfc, &at, BYTES, &(struct sha256){{1}}), DI_OK);
     }
@@ -78,18 +78,18 @@ static int count_tunnelled(enum sched_way way, int bytes_a_tick)
 
 TEST(a_direct_holder_goes_first_even_if_it_is_somewhat_slower)
 {
-    assert_in_range(count_tunnelled(SCHED_WAY_DIRECT, 10000), 0, 3);
-    assert_in_range(count_tunnelled(SCHED_WAY_DIRECT, 4000), 0, 3);
+    assert_in_range(count_tunnelled(SCHED_ROUTE_DIRECT, 10000), 0, 3);
+    assert_in_range(count_tunnelled(SCHED_ROUTE_DIRECT, 4000), 0, 3);
 }
 
 TEST(the_tunnel_takes_over_from_one_that_redirects_is_silent_or_is_far_slower)
 {
-    assert_int_equal(count_tunnelled(SCHED_WAY_DIRECT, REDIRECTS), DOCS);
-    assert_int_equal(count_tunnelled(SCHED_WAY_DIRECT, 0), DOCS - 1);
-    assert_in_range(count_tunnelled(SCHED_WAY_DIRECT, 1000), 80, DOCS);
+    assert_int_equal(count_tunnelled(SCHED_ROUTE_DIRECT, REDIRECTS), DOCS);
+    assert_int_equal(count_tunnelled(SCHED_ROUTE_DIRECT, 0), DOCS - 1);
+    assert_in_range(count_tunnelled(SCHED_ROUTE_DIRECT, 1000), 80, DOCS);
 }
 
 TEST(a_holder_on_the_servers_machine_spares_nothing)
 {
-    assert_in_range(count_tunnelled(SCHED_WAY_AT_SERVER, 10000), 45, 55);
+    assert_in_range(count_tunnelled(SCHED_ROUTE_AT_SERVER, 10000), 45, 55);
 }

@@ -35,7 +35,7 @@ struct team {
 
 static void offer(struct team *t, int holder, uint32_t rfc)
 {
-    assert_int_equal(sched_want_on(t->sched, rfc, &(struct sched_terms){0}), DI_OK);
+    assert_int_equal(sched_want_on(t->sched, rfc, &(struct sched_options){0}), DI_OK);
     assert_int_equal(
         sched_on_offer(t->sched, rfc, &t->holder[holder].at, BYTES, &(struct sha256){{1}}), DI_OK);
     if (holder == NEIGHBOUR && !t->has_complete_neighbour)
@@ -89,7 +89,8 @@ static void send_bytes(struct team *t, struct holder *h)
         return;
     }
     if (h->bytes_a_tick == REDIRECTS) {
-        sched_on_redirect(t->sched, h->link, h->request.id, SCHED_TAKER_ANSWERS, t->now_us);
+        sched_on_redirect(t->sched, h->link, h->request.id, SCHED_REDIRECT_TARGET_ANSWERS,
+                          t->now_us);
         sched_on_failed(t->sched, h->link, h->request.id, SCHED_ELSEWHERE, 0, SCHED_REDIRECT_US,
                         t->now_us);
         h->request.rfc = 0;
@@ -252,11 +253,11 @@ TEST(a_slow_lead_must_stall_for_seconds_before_a_useless_neighbour_is_tried_earl
     sched_free(t.sched);
 }
 
-static enum sched_way way_by_server(const struct addr *holder)
+static enum sched_route way_by_server(const struct addr *holder)
 {
     const struct addr lead = addr_ipv4(10, 0, 0, 1, 1);
 
-    return addr_equal(holder, &lead) ? SCHED_WAY_AT_SERVER : SCHED_WAY_TUNNEL;
+    return addr_equal(holder, &lead) ? SCHED_ROUTE_AT_SERVER : SCHED_ROUTE_TUNNEL;
 }
 
 TEST(a_costly_neighbour_is_asked_only_if_it_is_clearly_faster)

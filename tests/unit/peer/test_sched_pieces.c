@@ -278,7 +278,7 @@ TEST(a_document_of_one_named_holder_comes_from_it_alone)
 {
     struct sched *s = make_helping();
     struct addr only = addr_of(1);
-    assert_int_equal(sched_want_on(s, 1, &(struct sched_terms){.only = only}), DI_OK);
+    assert_int_equal(sched_want_on(s, 1, &(struct sched_options){.only = only}), DI_OK);
     offer_large(s, 1, 1, LARGE);
     offer_large(s, 1, 2, LARGE);
     next_at(s, up_at(s, 0), 0);

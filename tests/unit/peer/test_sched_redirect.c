@@ -6,7 +6,8 @@
 #define ANSWER_US 200
 
 /* Returns when all documents have come. is_old: the holder knows no field Redirect. */
-static int64_t download(uint32_t count, enum sched_taker taker, size_t neighbours, bool is_old)
+static int64_t download(uint32_t count, enum sched_redirect_target taker, size_t neighbours,
+                        bool is_old)
 {
     struct addr holder = addr_ipv4(10, 0, 0, 1, 4000);
     struct sched *s = NULL;
@@ -15,7 +16,7 @@ static int64_t download(uint32_t count, enum sched_taker taker, size_t neighbour
     assert_int_equal(sched_new(&(struct sched_config){.window_max = 16}, 1, &s), DI_OK);
     sched_set_neighbours(s, &(struct sched_neighbours){.self = 9, .count = neighbours});
     for (uint32_t rfc = 1; rfc <= count; rfc++) {
-        assert_int_equal(sched_want_on(s, rfc, &(struct sched_terms){0}), DI_OK);
+        assert_int_equal(sched_want_on(s, rfc, &(struct sched_options){0}), DI_OK);
         assert_int_equal(sched_on_offer(s, rfc, &holder, 1000, &(struct sha256){{1}}), DI_OK);
     }
     while (sched_pending(s) > 0 && now_us < INT64_MAX) {
@@ -47,9 +48,9 @@ static int64_t download(uint32_t count, enum sched_taker taker, size_t neighbour
 TEST(what_the_named_peer_does_not_deliver_comes_from_the_holder_within_two_seconds)
 {
     for (uint32_t count = 6; count <= 600; count *= 10) {
-        assert_in_range(download(count, SCHED_TAKER_FAILS, 20, false), 0, 500000);
-        assert_in_range(download(count, SCHED_TAKER_FAILS, 20, true), 0, 500000);
-        assert_in_range(download(count, SCHED_TAKER_UNKNOWN, 20, false), 500000, 2000000);
-        assert_in_range(download(count, SCHED_TAKER_ANSWERS, 4, false), 1000000, 2000000);
+        assert_in_range(download(count, SCHED_REDIRECT_TARGET_FAILS, 20, false), 0, 500000);
+        assert_in_range(download(count, SCHED_REDIRECT_TARGET_FAILS, 20, true), 0, 500000);
+        assert_in_range(download(count, SCHED_REDIRECT_TARGET_UNKNOWN, 20, false), 500000, 2000000);
+        assert_in_range(download(count, SCHED_REDIRECT_TARGET_ANSWERS, 4, false), 1000000, 2000000);
     }
 }

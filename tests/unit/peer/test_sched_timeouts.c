@@ -7,7 +7,7 @@ static struct sched *wanting(enum sched_timeout timeout)
 {
     struct sched *s = make();
 
-    assert_int_equal(sched_want_on(s, 5, &(struct sched_terms){.timeout = timeout}), DI_OK);
+    assert_int_equal(sched_want_on(s, 5, &(struct sched_options){.timeout = timeout}), DI_OK);
     return s;
 }
 

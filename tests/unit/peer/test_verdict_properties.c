@@ -87,7 +87,7 @@ static void apply(enum edit change, struct buf *text)
 static void extract_content(struct slice text, struct buf *out)
 {
     buf_init(out, VERDICT_TEXT_MAX);
-    if (no_text_of(text) != NULL)
+    if (content_check_of(text) != NULL)
         return;
     while (text.p != NULL) {
         const struct slice line = slice_split(text, '\n', &text);
@@ -219,7 +219,7 @@ static void play_mirror(const struct candidate *all)
     struct candidate local = all[0];
 
     for (size_t arrived = 2; arrived <= edition_count; arrived++) {
-        struct trial t = {.all = {local}, .count = 1};
+        struct edition_choice t = {.all = {local}, .count = 1};
         t.all[0].holders = 0;
         for (size_t i = 1; i < arrived; i++) {
             if (find(&all[i]) == find(&local))
@@ -227,7 +227,7 @@ static void play_mirror(const struct candidate *all)
             else
                 t.all[t.count++] = all[i];
         }
-        trial_run(&t, NULL, NULL, false);
+        edition_choice_run(&t, NULL, NULL, false);
         counts.trials++;
         (void)check_original_is_sound(t.all, t.count);
         if (t.winner != 0 && t.all[0].evidence.flaw != FLAW_NONE) {
@@ -235,7 +235,7 @@ static void play_mirror(const struct candidate *all)
             local = find(&t.all[t.winner])->offered;
             counts.replaced++;
         }
-        trial_fini(&t);
+        edition_choice_fini(&t);
     }
 }
 

@@ -9,12 +9,13 @@
 static const char *why(const char *start, size_t zeros, const char *end)
 {
     static const char none[100];
-    struct no_text t = {0};
-    no_text_add(&t, slice_of(start));
+    struct content_check t = {0};
+    content_check_add(&t, slice_of(start));
     for (size_t at = 0; at < zeros; at += sizeof none)
-        no_text_add(&t, (struct slice){none, zeros - at < sizeof none ? zeros - at : sizeof none});
-    no_text_add(&t, slice_of(end));
-    return no_text_why(&t);
+        content_check_add(
+            &t, (struct slice){none, zeros - at < sizeof none ? zeros - at : sizeof none});
+    content_check_add(&t, slice_of(end));
+    return content_check_why(&t);
 }
 
 TEST(what_went_wrong_is_named)
@@ -50,11 +51,11 @@ TEST(what_went_wrong_is_named)
 /* Of that ASCII in UTF-16 behind that mark, given byte by byte. */
 static const char *why_in_utf16(const char *mark, bool is_big_endian, const char *text)
 {
-    struct no_text t = {0};
-    no_text_add(&t, slice_of(mark));
+    struct content_check t = {0};
+    content_check_add(&t, slice_of(mark));
     for (size_t i = 0; i < 2 * strlen(text); i++)
-        no_text_add(&t, (struct slice){(i % 2 == 1) == is_big_endian ? &text[i / 2] : "", 1});
-    return no_text_why(&t);
+        content_check_add(&t, (struct slice){(i % 2 == 1) == is_big_endian ? &text[i / 2] : "", 1});
+    return content_check_why(&t);
 }
 
 TEST(utf16_hides_no_page)

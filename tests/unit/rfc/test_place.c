@@ -43,11 +43,11 @@ static const struct {
 TEST(commands_and_searches_read_the_same_place)
 {
     for (size_t i = 0; i < sizeof(places) / sizeof(places[0]); i++) {
-        struct rfc_place place;
+        struct rfc_location place;
         struct search_query query;
 
         print_message("%s\n", places[i].typed);
-        assert_int_equal(rfc_place_parse(slice_of(places[i].typed), &place), RFC_PLACE_SURE);
+        assert_int_equal(rfc_location_parse(slice_of(places[i].typed), &place), RFC_LOCATION_SURE);
         assert_int_equal(place.rfc, places[i].rfc);
         assert_string_equal(place.anchor, places[i].anchor);
         assert_int_equal(query_parse(slice_of(places[i].typed), &query), DI_OK);
@@ -63,31 +63,31 @@ TEST(words_behind_a_number_may_be_a_title_or_a_search)
                                            "rfc 1035 a", "9110 sections"};
     static const char *const others[] = {
         "", "#", "section 8.3", "9110-9112", "cache 9111", "all", "section 8.3 of the manual"};
-    struct rfc_place place;
+    struct rfc_location place;
 
     for (size_t i = 0; i < sizeof(doubtful) / sizeof(doubtful[0]); i++) {
-        assert_int_equal(rfc_place_parse(slice_of(doubtful[i]), &place), RFC_PLACE_MAYBE);
+        assert_int_equal(rfc_location_parse(slice_of(doubtful[i]), &place), RFC_LOCATION_MAYBE);
         assert_string_equal(place.anchor, strrchr(doubtful[i], ' ') + 1);
     }
     for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++)
-        assert_int_equal(rfc_place_parse(slice_of(others[i]), &place), RFC_PLACE_NONE);
+        assert_int_equal(rfc_location_parse(slice_of(others[i]), &place), RFC_LOCATION_NONE);
 }
 
 TEST(a_series_stands_in_place_of_an_rfc)
 {
     static const char *const names[] = {"bcp14", "[BCP 14].", "https://example.org/info/bcp14/"};
-    struct rfc_place place;
+    struct rfc_location place;
 
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-        assert_int_equal(rfc_place_parse(slice_of(names[i]), &place), RFC_PLACE_SURE);
+        assert_int_equal(rfc_location_parse(slice_of(names[i]), &place), RFC_LOCATION_SURE);
         assert_true(place.series == RFC_SERIES_BCP && place.series_number == 14 && place.rfc == 0);
     }
 }
 
 TEST(a_list_of_numbers_stays_a_list)
 {
-    assert_int_equal(rfc_place_in_list(SLICE("9110 8")), 0);
-    assert_int_equal(rfc_place_in_list(SLICE("9110 8.3")), 9110);
-    assert_int_equal(rfc_place_in_list(SLICE("Section 8 of RFC 9110")), 9110);
-    assert_int_equal(rfc_place_in_list(SLICE("9110 caching")), 0);
+    assert_int_equal(rfc_location_in_list(SLICE("9110 8")), 0);
+    assert_int_equal(rfc_location_in_list(SLICE("9110 8.3")), 9110);
+    assert_int_equal(rfc_location_in_list(SLICE("Section 8 of RFC 9110")), 9110);
+    assert_int_equal(rfc_location_in_list(SLICE("9110 caching")), 0);
 }

@@ -194,12 +194,12 @@ static void read_text(struct slice text, struct slice errata)
 {
     char title[RFC_TITLE_SIZE];
     struct rfc_notes notes = {0};
-    struct no_text seen = {0};
+    struct content_check seen = {0};
     struct document *d = NULL;
     struct buf page;
 
-    no_text_add(&seen, text);
-    (void)no_text_why(&seen);
+    content_check_add(&seen, text);
+    (void)content_check_why(&seen);
     (void)title_from_head(text, title);
     (void)rfc_errata_read(errata, NOW_S, rfc_notes_add_erratum, &notes);
     assert_int_equal(notes.errata_count > 0, errata.n > 0);

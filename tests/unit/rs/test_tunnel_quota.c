@@ -40,17 +40,17 @@ static void expect_through_tunnel(struct line_service *ls, struct addr asker, co
     assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, ends), 0);
     assert_int_equal(fcntl(ends[0], F_SETFL, O_NONBLOCK), 0);
     line_send(ends[1], "echo served\n");
-    net_server_adopt(ls->server, ends[0], &asker, NULL);
+    server_adopt(ls->server, ends[0], &asker, NULL);
     line_expect(ends[1], answer);
     close(ends[1]);
 }
 
 TEST(a_peer_counts_a_tunnel_for_the_asker)
 {
-    const struct net_server_config cfg = line_config();
+    const struct server_config cfg = line_config();
     struct line_service *ls = line_service_start(&cfg);
 
-    net_server_allow_tunnels(ls->server, true);
+    server_allow_tunnels(ls->server, true);
     expect_through_tunnel(ls, GREEDY, "limit\n");
     expect_through_tunnel(ls, addr_ipv4(192, 0, 2, 2, 5), "served\n");
     line_service_stop(ls);

@@ -30,7 +30,7 @@ void bucket_init(struct bucket *b, uint64_t rate, int64_t now_us);
  * Sets the capacity to what the rate allows in held_us (at most a second), but at least twice
  * bucket_portion(). A caller that is up to held_us late then loses no tokens.
  */
-void bucket_hold(struct bucket *b, int64_t held_us, int64_t now_us);
+void bucket_set_burst(struct bucket *b, int64_t held_us, int64_t now_us);
 /*
  * Returns how many bytes to take at a time from a shared bucket: what the rate allows in 10 ms, but
  * from 1,500 bytes to 256 KiB.

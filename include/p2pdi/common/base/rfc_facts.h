@@ -20,33 +20,33 @@
  * library_format, and the holder has no text. Rows have no column for format, since only texts are
  * listed with a TTL.
  */
-#define RFC_FACTS_MEMBERS                                                                          \
+#define RFC_ATTRS_MEMBERS                                                                          \
     uint64_t size_bytes;                                                                           \
     struct sha256 sha256;                                                                          \
     uint8_t format;
 
-struct rfc_facts {
-    RFC_FACTS_MEMBERS
+struct rfc_attrs {
+    RFC_ATTRS_MEMBERS
 };
 
 /* Embeds the facts in a struct, both as a whole (row.facts) and singly (row.size_bytes). */
-#define RFC_FACTS                                                                                  \
+#define RFC_ATTRS                                                                                  \
     union {                                                                                        \
         struct {                                                                                   \
-            RFC_FACTS_MEMBERS                                                                      \
+            RFC_ATTRS_MEMBERS                                                                      \
         };                                                                                         \
-        struct rfc_facts facts;                                                                    \
+        struct rfc_attrs facts;                                                                    \
     }
 
 /* The names of the facts' columns, which end an index row. */
-#define RFC_FACTS_HEADER "Size\tSHA-256"
+#define RFC_ATTRS_HEADER "Size\tSHA-256"
 /* Optional columns, each after a tab: a row, and the header row, may end before them. */
-#define RFC_FACTS_HEADER_MORE ""
+#define RFC_ATTRS_HEADER_MORE ""
 
-void rfc_facts_format(struct buf *out, const struct rfc_facts *f);
+void rfc_attrs_format(struct buf *out, const struct rfc_attrs *f);
 /* Parses the facts' columns, and ignores further ones. Returns an error message, or NULL. */
-const char *rfc_facts_parse(struct slice columns, struct rfc_facts *out) DI_MUST_CHECK;
+const char *rfc_attrs_parse(struct slice columns, struct rfc_attrs *out) DI_MUST_CHECK;
 /* Appends the facts to a JSON object. */
-void rfc_facts_json(struct buf *out, const struct rfc_facts *f);
+void rfc_attrs_json(struct buf *out, const struct rfc_attrs *f);
 
 #endif

@@ -99,12 +99,12 @@ void timeout_set_factor(unsigned factor);
 bool timeout_read_factor(void);
 
 /* What is lost if a machine does not answer in time. A higher stake never has a shorter timeout. */
-enum stake {
-    STAKE_NOTHING, /* the result is complete already, or a late answer is still used */
-    STAKE_MORE,    /* others have answered the same question, but this machine may know more */
-    STAKE_HINT,    /* only a side remark would be missing from the result */
-    STAKE_ANSWER,  /* a part of the result would be missing, and the machine needs time for it */
-    STAKE_VERDICT  /* a report of "all is well" would be wrong, or a flawed copy would stay */
+enum urgency {
+    URGENCY_NOTHING, /* the result is complete already, or a late answer is still used */
+    URGENCY_MORE,    /* others have answered the same question, but this machine may know more */
+    URGENCY_HINT,    /* only a side remark would be missing from the result */
+    URGENCY_ANSWER,  /* a part of the result would be missing, and the machine needs time for it */
+    URGENCY_VERDICT  /* a report of "all is well" would be wrong, or a flawed copy would stay */
 };
 
 #define RTT_FAR_US INT64_C(10000) /* from this round trip on, saving round trips pays */
@@ -133,7 +133,7 @@ int64_t timeout_extra_us(const struct rtt *d);
  * Returns the timeout in microseconds for a few requests to the machines that d describes. d NULL:
  * the machines are near.
  */
-int64_t timeout_for(const struct rtt *d, enum stake stake);
+int64_t timeout_for(const struct rtt *d, enum urgency stake);
 /* Waits for a signal, but at most TIMEOUT_LOOK_US. Returns false at once if until_us has passed. */
 bool timeout_wait(struct cond *changed, struct lock *held, int64_t until_us);
 

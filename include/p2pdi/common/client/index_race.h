@@ -30,7 +30,7 @@ void index_race_fini(struct index_race *race);
 
 /* One question to one peer. The first five members are the arguments of client_call. */
 struct index_call {
-    struct sink *sink;
+    struct client_env *sink;
     const struct addr *to;
     const struct wire_request *request; /* GET RFC-Index; must not ask to close the connection */
     const struct call_limits *limits;

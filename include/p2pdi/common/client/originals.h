@@ -17,7 +17,7 @@ struct net_limit;
 struct net_stream;
 struct net_waker;
 struct originals;
-struct sink;
+struct client_env;
 
 /*
  * reads_documents: an index has the length and digest of each document, for which all of them are
@@ -38,22 +38,22 @@ void originals_clear(struct originals *o, const struct addr *a);
  * download the document.
  */
 bool originals_facts(struct originals *o, const struct addr *a, uint32_t rfc,
-                     struct rfc_facts *out);
+                     struct rfc_attrs *out);
 void originals_set_facts(struct originals *o, const struct addr *a, uint32_t rfc,
-                         const struct rfc_facts *f);
+                         const struct rfc_attrs *f);
 
 /* ---- the link (original_link.c): one thread at a time ---------------------------------------- */
 
 struct original_link {
     struct originals *all; /* NULL: the connection does not use this link */
-    struct sink *sink;
+    struct client_env *sink;
     struct addr to;
-    struct net_waker *waker; /* may be NULL */
-    struct net_limit *limit; /* may be NULL */
-    int64_t until_us;        /* the deadline for the current answer */
-    struct pace pace;        /* extends the deadline on a slow line */
-    struct buf asked;        /* framed requests without an answer */
-    struct buf given;        /* the unread rest of the last framed answer */
+    struct net_waker *waker;      /* may be NULL */
+    struct net_limit *limit;      /* may be NULL */
+    int64_t until_us;             /* the deadline for the current answer */
+    struct sliding_deadline pace; /* extends the deadline on a slow line */
+    struct buf asked;             /* framed requests without an answer */
+    struct buf given;             /* the unread rest of the last framed answer */
 };
 
 /*

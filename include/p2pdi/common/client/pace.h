@@ -8,16 +8,16 @@
 #include <stdint.h>
 
 /*
- * A transfer goes on as long as it brings PACE_BYTES in WAIT_CALL, however long that takes in
+ * A transfer goes on as long as it brings SLIDING_DEADLINE_BYTES in WAIT_CALL, however long that takes in
  * all: slow lines are no failure.
  */
-#define PACE_BYTES 1024
-struct pace {
+#define SLIDING_DEADLINE_BYTES 1024
+struct sliding_deadline {
     int64_t deadline_us; /* when the next bytes have to be here */
     size_t bytes;        /* received since the deadline was set */
 };
 /* Begins to time an answer. Its first bytes are due at deadline_us, but not before WAIT_CALL has passed. */
-struct pace pace_begin(int64_t deadline_us);
-void pace_on_bytes(struct pace *p, size_t count);
+struct sliding_deadline sliding_deadline_begin(int64_t deadline_us);
+void sliding_deadline_on_bytes(struct sliding_deadline *p, size_t count);
 
 #endif

@@ -37,7 +37,7 @@ struct relayed {
     int64_t end_us;
 };
 
-struct sink {
+struct client_env {
     /*
      * Gets a relayed body into the empty buffer out. NULL: this program never asks for relayed
      * bodies.
@@ -63,21 +63,22 @@ struct sink {
 };
 
 /* Any thread. Counts received bytes of a file or an index. */
-void sink_count(struct sink *s, size_t bytes);
+void client_env_count(struct client_env *s, size_t bytes);
 
 /* Any thread. Traces a message: its head, and its body (may be NULL). */
-static inline void sink_trace(struct sink *s, bool received, const struct addr *remote,
-                              const char *head, size_t head_len, const char *body, size_t body_len)
+static inline void client_env_trace(struct client_env *s, bool received, const struct addr *remote,
+                                    const char *head, size_t head_len, const char *body,
+                                    size_t body_len)
 {
     service_trace(&s->tracer, received, remote, head, head_len, body, body_len);
 }
 
-#define SINK_TELL_FIRST_US (2 * CLOCK_US_PER_S) /* a list that takes this long is slow */
+#define CLIENT_ENV_TELL_FIRST_US (2 * CLOCK_US_PER_S) /* a list that takes this long is slow */
 /*
  * Calls on_slow_list if a list has been arriving for long and a report is due. *next_us is 0 for a
  * new list.
  */
-void sink_tell_progress(struct sink *s, const struct addr *from, uint64_t bytes, uint64_t here,
-                        int64_t *next_us);
+void client_env_report_progress(struct client_env *s, const struct addr *from, uint64_t bytes,
+                                uint64_t here, int64_t *next_us);
 
 #endif

@@ -30,7 +30,7 @@ struct rfc_index;
 struct rfc_entry {
     uint32_t rfc;   /* not 0 */
     uint32_t ttl_s; /* always 7200 for this peer's own documents */
-    RFC_FACTS;
+    RFC_ATTRS;
     struct addr holder;
     bool own;          /* held by this peer: holder is not set, never ages */
     bool withdrawn;    /* only in deltas: the entry was removed, and ttl_s is 0 */

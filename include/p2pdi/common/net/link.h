@@ -22,7 +22,7 @@
  *
  * Only a PLAIN or SECURE link receives and sends.
  */
-enum net_link_state { LINK_PLAIN, LINK_UNKNOWN, LINK_SHAKING, LINK_SECURE };
+enum net_link_state { LINK_PLAIN, LINK_UNKNOWN, LINK_HANDSHAKE, LINK_SECURE };
 
 /*
  * A non-blocking socket with optional TLS. Initialize it as {.fd = fd}. The TLS session points back
@@ -31,7 +31,7 @@ enum net_link_state { LINK_PLAIN, LINK_UNKNOWN, LINK_SHAKING, LINK_SECURE };
 struct net_link {
     int fd;
     enum net_link_state state;
-    struct tls *tls; /* NULL unless the state is LINK_SHAKING or LINK_SECURE */
+    struct tls *tls; /* NULL unless the state is LINK_HANDSHAKE or LINK_SECURE */
     uint64_t sent;   /* how many bytes the kernel has taken for sending */
     bool is_drained; /* the last net_link_receive read all input, so wait for the poller */
 };
@@ -46,7 +46,7 @@ enum net_io {
 
 /*
  * Peeks at a client's first byte to see whether it begins a TLS handshake. With NET_IO_DONE, the
- * state has changed from LINK_UNKNOWN to LINK_SHAKING or LINK_PLAIN.
+ * state has changed from LINK_UNKNOWN to LINK_HANDSHAKE or LINK_PLAIN.
  */
 enum net_io net_link_look(struct net_link *l);
 /* Prepares a client's TLS handshake with key, for net_link_shake. Returns false without memory. */

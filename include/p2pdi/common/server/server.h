@@ -8,11 +8,11 @@
  * the client. When the socket is full, the listener waits for room and queues the connection again.
  * So an idle, slow or hostile client costs memory, never a worker.
  *
- * A request can be "parked": serve() returns without an answer, and net_server_answer brings the
+ * A request can be "parked": serve() returns without an answer, and server_respond brings the
  * answer later. Long polls work this way.
  *
- * At the limit of connections, the listener accepts further ones, refuses them with NET_REFUSE_BUSY
- * and closes them. It refuses an address that connects too often with NET_REFUSE_LIMIT. When
+ * At the limit of connections, the listener accepts further ones, refuses them with SERVER_REFUSE_BUSY
+ * and closes them. It refuses an address that connects too often with SERVER_REFUSE_LIMIT. When
  * connections or descriptors run out, accepting pauses for 10 to 100 ms.
  *
  * The limit send_rate_max counts all bytes handed to the kernel, heads included. Connections that
@@ -20,7 +20,7 @@
  * waits for one turn of each connection before it. An idle server saves up 20 ms at most.
  *
  * With keys (net/keys.h) a client may begin with a TLS handshake, which a worker does. The service
- * sees the same messages either way, and can ask net_conn_has_key.
+ * sees the same messages either way, and can ask server_conn_has_key.
  *
  * The server keeps these counters: connections_*, handshakes_failed, accept_paused, requests (calls
  * of serve()) and bytes_*.
@@ -37,87 +37,88 @@
 #include <stddef.h>
 #include <stdint.h>
 
-struct net_server;
-struct net_conn;
+struct server;
+struct server_conn;
 
 /* Bytes that the server borrows. It calls release(arg) exactly once, from any thread. */
-struct net_shared {
+struct server_shared {
     const void *bytes;
     size_t len;
     void (*release)(void *arg);
     void *arg;
 };
-#define NET_SHARED_MAX 2 /* the most shared pieces that net_server_answer takes at a time */
+#define SERVER_SHARED_MAX 2 /* the most shared pieces that server_respond takes at a time */
 
 /*
  * Reads exactly len bytes of an answer's body, from offset on, into out. Returns false on failure.
  * Any thread may call the function, and it must not block for long.
  */
-typedef bool net_read_fn(void *arg, uint64_t offset, void *out, size_t len);
+typedef bool server_read_fn(void *arg, uint64_t offset, void *out, size_t len);
 
 /*
  * A handle to a parked connection. The server ignores the handle once that connection has closed.
  */
-struct net_token {
+struct server_token {
     uint32_t slot;
     uint32_t generation;
 };
 
 /* What frame() finds in the input: a part of a message, a whole message, or malformed bytes. */
-enum net_verdict { NET_MORE, NET_WHOLE, NET_BAD };
+enum frame_status { FRAME_INCOMPLETE, FRAME_COMPLETE, FRAME_MALFORMED };
 /* Filled by the service's frame callback; zeroed by the server before each message. */
-struct net_frame {
+struct server_frame {
     size_t scanned;     /* for the service's own use: how many bytes it has searched */
-    size_t message_len; /* with NET_WHOLE: how many bytes to hand to serve() */
-    uint64_t skip_len;  /* with NET_WHOLE: the length of a body to read and discard */
+    size_t message_len; /* with FRAME_COMPLETE: how many bytes to hand to serve() */
+    uint64_t skip_len;  /* with FRAME_COMPLETE: the length of a body to read and discard */
     /*
-     * With NET_MORE: take the input as a whole message if the client pauses for NET_PAUSE_US, or
+     * With FRAME_INCOMPLETE: take the input as a whole message if the client pauses for SERVER_PAUSE_US, or
      * closes its end.
      */
     bool ends_by_pause;
 };
-#define NET_PAUSE_US ((int64_t)150000)
+#define SERVER_PAUSE_US ((int64_t)150000)
 
-enum net_refusal {
-    NET_REFUSE_BAD,     /* the service's frame() found malformed input (NET_BAD) */
-    NET_REFUSE_TIMEOUT, /* the message was not whole in time (status 408) */
-    NET_REFUSE_BUSY,    /* too many connections are open (status 503) */
-    NET_REFUSE_LIMIT    /* the client's address connects too often (status 429) */
+enum server_refusal {
+    SERVER_REFUSE_BAD,     /* the service's frame() found malformed input (FRAME_MALFORMED) */
+    SERVER_REFUSE_TIMEOUT, /* the message was not whole in time (status 408) */
+    SERVER_REFUSE_BUSY,    /* too many connections are open (status 503) */
+    SERVER_REFUSE_LIMIT    /* the client's address connects too often (status 429) */
 };
 
 /* The protocol that a server speaks. All callbacks must be quick and never block. */
-struct net_service {
+struct server_callbacks {
     /*
      * Finds the end of the message that starts at data, and changes nothing but *f. The listener or
      * a worker calls it.
      */
-    enum net_verdict (*frame)(void *ctx, struct net_frame *f, const char *data, size_t len);
+    enum frame_status (*frame)(void *ctx, struct server_frame *f, const char *data, size_t len);
     /*
      * Serves one whole message, on a worker. It must answer by net_conn_send* or put the answer off
-     * by net_conn_park. It may call net_conn_close_after.
+     * by server_conn_park. It may call server_conn_close_after.
      */
-    void (*serve)(void *ctx, struct net_conn *c, const char *message, size_t len);
+    void (*serve)(void *ctx, struct server_conn *c, const char *message, size_t len);
     /*
      * Appends to out the error answer that the client gets before its connection closes. data is
      * what the client has sent so far. The listener or a worker calls it.
      */
-    void (*refuse)(void *ctx, enum net_refusal why, const char *data, size_t len, struct buf *out);
+    void (*refuse)(void *ctx, enum server_refusal why, const char *data, size_t len,
+                   struct buf *out);
     /*
      * Shows the service the input and the answer after refuse(), for its log. Clients that are
      * turned away on arrival are left out. The listener or a worker calls it. May be NULL.
      */
-    void (*refused)(void *ctx, struct net_conn *c, const struct buf *data,
+    void (*refused)(void *ctx, struct server_conn *c, const struct buf *data,
                     const struct buf *answer);
     /* The listener calls this when a connection closes while its request is parked. May be NULL. */
-    void (*dropped)(void *ctx, struct net_token token);
+    void (*dropped)(void *ctx, struct server_token token);
     /*
-     * The listener calls this once a second while connections are open, and after net_server_wake.
+     * The listener calls this once a second while connections are open, and after server_wake.
      * May be NULL.
      */
     void (*tick)(void *ctx, int64_t now_us);
 };
 
-struct net_server_config {
+struct server_config {
     struct addr listen;       /* port 0 picks a free port; the host :: includes IPv4 */
     unsigned workers;         /* the number of worker threads; 0 counts as 1 */
     unsigned connections_max; /* capped by the descriptor limit; 0 asks for that cap */
@@ -137,91 +138,91 @@ struct net_server_config {
  * and cfg. On failure, writes a sentence for the user into why, and returns DI_IN_USE, DI_ACCESS,
  * DI_UNREACHABLE (this machine has no such address), DI_LIMIT or DI_NOMEM.
  */
-enum di_err net_server_start(const struct net_server_config *cfg, const struct net_service *service,
-                             void *ctx, struct stats_counters *stats, struct net_server **out,
-                             char why[160]) DI_MUST_CHECK;
+enum di_err server_start(const struct server_config *cfg, const struct server_callbacks *service,
+                         void *ctx, struct stats_counters *stats, struct server **out,
+                         char why[160]) DI_MUST_CHECK;
 /* Returns the address where the server listens, with the real port if port 0 was asked for. */
-const struct addr *net_server_addr(const struct net_server *s);
+const struct addr *server_addr(const struct server *s);
 /* Changes send_rate_max, also for the answers that are being sent. Any thread. */
-void net_server_limit(struct net_server *s, uint64_t rate);
+void server_limit(struct server *s, uint64_t rate);
 /* Is send_rate_max above 0? Any thread. */
-bool net_server_has_limit(const struct net_server *s);
+bool server_has_limit(const struct server *s);
 /* Has send_rate_max lately delayed the answers for most of the time? Any thread. */
-bool net_server_is_throttled(struct net_server *s);
+bool server_is_throttled(struct server *s);
 /*
  * Stops accepting and closes idle connections. Requests in progress get at most grace_us to finish;
  * the server does not wait for parked requests. Then it closes all connections and joins its
  * threads.
  *
- * Afterwards no callback runs, and net_server_answer only frees its buffer. So the caller can stop
- * the threads that still bring answers before it calls net_server_free. A callback must not call
+ * Afterwards no callback runs, and server_respond only frees its buffer. So the caller can stop
+ * the threads that still bring answers before it calls server_free. A callback must not call
  * this function.
  */
-void net_server_stop(struct net_server *s, int64_t grace_us);
+void server_stop(struct server *s, int64_t grace_us);
 /* Frees a server that was stopped; NULL is fine. */
-void net_server_free(struct net_server *s);
+void server_free(struct server *s);
 
 /* ---- called by serve() on the connection it was given ---------------------------------------- */
 
-const struct addr *net_conn_remote(const struct net_conn *c);
-const struct addr *net_conn_local(struct net_conn *c);
+const struct addr *server_conn_remote(const struct server_conn *c);
+const struct addr *server_conn_local(struct server_conn *c);
 /* Has the client shown that it has one of our keys? */
-bool net_conn_has_key(const struct net_conn *c);
+bool server_conn_has_key(const struct server_conn *c);
 /* Returns the round-trip time to the client as the kernel measures it, or 0 if it is unknown. */
-int64_t net_conn_rtt_us(const struct net_conn *c);
+int64_t server_conn_rtt_us(const struct server_conn *c);
 /*
  * Queues b for sending. Takes the buffer's memory and leaves it empty. If the buffer is in error,
  * the connection closes.
  */
-void net_conn_send_buf(struct net_conn *c, struct buf *b);
+void server_conn_send_buf(struct server_conn *c, struct buf *b);
 /* Queues bytes for sending, without a copy. Borrows them until it calls release(arg). */
-void net_conn_send_shared(struct net_conn *c, const void *bytes, size_t len,
-                          void (*release)(void *arg), void *arg);
+void server_conn_send_shared(struct server_conn *c, const void *bytes, size_t len,
+                             void (*release)(void *arg), void *arg);
 /*
  * Queues len bytes, from offset on, for sending. The server gets them piece by piece from read(arg,
  * ...) whenever the socket has room. If read fails, the connection closes before the end. Borrows
  * arg until it calls release(arg).
  */
-void net_conn_send_read(struct net_conn *c, net_read_fn *read, uint64_t offset, uint64_t len,
-                        void (*release)(void *arg), void *arg);
+void server_conn_send_read(struct server_conn *c, server_read_fn *read, uint64_t offset,
+                           uint64_t len, void (*release)(void *arg), void *arg);
 /*
  * Sends b 100 ms after the rest of the answer, for clients that expect b in a recv() of its own.
  * Call it at most once for a request. Takes the buffer's memory.
  */
-void net_conn_send_later(struct net_conn *c, struct buf *b);
+void server_conn_send_later(struct server_conn *c, struct buf *b);
 /* Adds all bytes that c sends from now on to the counter *sent, which must outlive the server. */
-void net_conn_count(struct net_conn *c, _Atomic(uint64_t) *sent);
+void server_conn_count(struct server_conn *c, _Atomic(uint64_t) *sent);
 /* The connection closes once everything is sent, the answer to a parked request included. */
-void net_conn_close_after(struct net_conn *c);
+void server_conn_close_after(struct server_conn *c);
 /*
  * Hands the connection to the server `to`, which serves the current message and all later ones.
  * Call it in place of answering. The connection must not use TLS.
  */
-void net_conn_pass(struct net_conn *c, struct net_server *to);
+void server_conn_pass(struct server_conn *c, struct server *to);
 /*
- * Puts the answer off until net_server_answer gets the returned token. Later messages on this
+ * Puts the answer off until server_respond gets the returned token. Later messages on this
  * connection wait until then.
  */
-struct net_token net_conn_park(struct net_conn *c);
+struct server_token server_conn_park(struct server_conn *c);
 
 /* ---- any thread ------------------------------------------------------------------------------ */
 
 /*
- * Answers a parked request with head and then count shared pieces, at most NET_SHARED_MAX. Takes
+ * Answers a parked request with head and then count shared pieces, at most SERVER_SHARED_MAX. Takes
  * head's memory, and releases the pieces in any case. The connection's later messages are served
  * next. The call may come before the serve() that parked the request has returned.
  *
  * The server ignores a token whose connection has closed. It closes a parked connection two seconds
  * after the client has shut down its sending side.
  */
-void net_server_answer(struct net_server *s, struct net_token token, struct buf *head,
-                       const struct net_shared *pieces, size_t count);
+void server_respond(struct server *s, struct server_token token, struct buf *head,
+                    const struct server_shared *pieces, size_t count);
 /*
  * Gives a parked request to serve() again, as if it had just arrived. Copies request, which must be
  * the whole message that serve() got.
  */
-void net_server_serve_again(struct net_server *s, struct net_token token, struct slice request);
+void server_serve_again(struct server *s, struct server_token token, struct slice request);
 /* Makes the listener call the service's tick() at once. Several calls may lead to one tick. */
-void net_server_wake(struct net_server *s);
+void server_wake(struct server *s);
 
 #endif

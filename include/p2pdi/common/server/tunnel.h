@@ -11,10 +11,10 @@
 #include "p2pdi/common/net/stream.h"
 
 /* How long a client waits at the registration server for the peer to open its end of a tunnel. */
-#define NET_PICK_UP_US INT64_C(5000000)
+#define SERVER_PICK_UP_US INT64_C(5000000)
 
-struct net_conn;
-struct net_server;
+struct server_conn;
+struct server;
 
 /* ---- the peer -------------------------------------------------------------------------------- */
 
@@ -22,39 +22,44 @@ struct net_server;
  * Allows or forbids tunnels to s; a new server forbids them. Forbidding closes the open tunnels.
  * Any thread.
  */
-void net_server_allow_tunnels(struct net_server *s, bool allows);
+void server_allow_tunnels(struct server *s, bool allows);
 /*
  * Opens the peer's end of one tunnel: a background thread connects to the registration server rs,
  * and s then serves that connection. Any thread may call this until s stops.
  */
-void net_server_pick_up(struct net_server *s, const struct addr *rs, int64_t rtt_us,
-                        uint64_t cookie);
-bool net_conn_is_tunnel(const struct net_conn *c);
+void server_connect_tunnel(struct server *s, const struct addr *rs, int64_t rtt_us,
+                           uint64_t cookie);
+bool server_conn_is_tunnel(const struct server_conn *c);
 
 /* ---- the registration server ----------------------------------------------------------------- */
 
 /* Returns how many tunnels the descriptor limit lets a registration server relay at a time. */
-size_t net_tunnels_max(void);
+size_t server_tunnels_max(void);
 /*
  * Takes c's socket out of the server to be one end of a tunnel. Returns the socket, without TLS and
  * with small buffers. is_asker is true for the client's end, and false for the peer's. serve()
  * calls this in place of answering.
  */
-int net_tunnel_take(struct net_conn *c, bool is_asker);
+int server_tunnel_take(struct server_conn *c, bool is_asker);
 /* Exempts c from the limit on how often one address may connect. Only serve() may call this. */
-void net_conn_exempt(struct net_conn *c);
+void server_conn_exempt(struct server_conn *c);
 /*
  * Has the peer sent the LF which says that it is ready for tunnels (net_stream_expect_rings)?
  * Consumes that byte from fd, the peer's tether.
  */
-bool net_tunnel_is_ready(int fd);
-void net_tunnel_close(int fd);
+bool server_tunnel_is_ready(int fd);
+void server_tunnel_close(int fd);
 
-enum net_copy { NET_COPY_MORE, NET_COPY_WANTS_INPUT, NET_COPY_WANTS_ROOM, NET_COPY_OVER };
+enum server_copy {
+    SERVER_COPY_MORE,
+    SERVER_COPY_WANTS_INPUT,
+    SERVER_COPY_WANTS_ROOM,
+    SERVER_COPY_OVER
+};
 /*
  * Copies at most max bytes between two sockets without waiting, and adds their number to *moved.
  * When `from` ends, shuts down the sending side of `to`.
  */
-enum net_copy net_tunnel_copy(int from, int to, size_t max, size_t *moved);
+enum server_copy server_tunnel_copy(int from, int to, size_t max, size_t *moved);
 
 #endif

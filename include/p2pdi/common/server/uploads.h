@@ -4,13 +4,13 @@
 
 #include "p2pdi/common/server/server.h"
 
-struct net_uploads {
+struct server_uploads {
     uint64_t begun; /* uploads since the server started */
     size_t running; /* connections whose upload has not ended */
 };
 
 /* When an upload ends. */
-enum net_upload_end {
+enum server_upload_end {
     UPLOAD_UNTIL_CLOSE, /* when the connection closes */
     /*
      * When the connection closes, or at the latest 15 s after the answer was sent, since browsers
@@ -20,16 +20,16 @@ enum net_upload_end {
 };
 
 /* Counts the answer to the current request as an upload. Call it from serve(). */
-void net_conn_begin_upload(struct net_conn *c, enum net_upload_end end);
+void server_conn_begin_upload(struct server_conn *c, enum server_upload_end end);
 /*
  * Lets the connection's upload end within 15 s. Call it from serve() for requests that could keep
  * the connection open for ever.
  */
-void net_conn_expire_upload(struct net_conn *c);
+void server_conn_expire_upload(struct server_conn *c);
 /*
  * Counts the uploads, and restarts the idle timeouts of their connections. It looks at every
  * connection, so do not call it for each request. Any thread.
  */
-struct net_uploads net_server_uploads(struct net_server *s);
+struct server_uploads server_uploads(struct server *s);
 
 #endif

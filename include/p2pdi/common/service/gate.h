@@ -19,11 +19,11 @@ void gate_set_web(enum gate_web web);
 enum gate_web gate_web(void);
 
 /* Returns the text of the 403 for this request, or NULL if it is allowed. Worker thread. */
-const char *gate_refusal(const struct net_conn *c, const struct wire_request *r);
+const char *gate_refusal(const struct server_conn *c, const struct wire_request *r);
 /*
  * Does the request come from a browser of this machine, as GATE_WEB_LOCAL demands? Worker thread.
  */
-bool gate_is_local(const struct net_conn *c, const struct wire_request *r);
+bool gate_is_local(const struct server_conn *c, const struct wire_request *r);
 /* Appends the gauge that tells who gets pages from a server that listens at that address. */
 void gate_format_prometheus(struct buf *out, const char *role, const struct addr *listens);
 

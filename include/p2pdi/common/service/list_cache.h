@@ -43,7 +43,7 @@ struct list_source {
      * any other: with it a source says that a delta is not possible.
      */
     enum di_err (*write)(void *ctx, const struct list_key *key, struct buf *text,
-                         struct page_about *about);
+                         struct shared_body_meta *about);
 };
 
 struct list_cache;

@@ -17,7 +17,7 @@ struct service;
 /* A request that a worker is serving. */
 struct service_request {
     struct service *service;
-    struct net_conn *conn;
+    struct server_conn *conn;
     struct wire_request *wire;
     struct slice message; /* the request's raw bytes */
     int64_t now_us;
@@ -43,14 +43,14 @@ struct service_role {
      * request could be parsed. May be NULL.
      */
     void (*served)(const struct service_request *q, bool understood);
-    /* The listener calls this once a second and after net_server_wake. May be NULL. */
+    /* The listener calls this once a second and after server_wake. May be NULL. */
     void (*tick)(struct service *s, int64_t now_us);
     /*
      * The listener calls this after `tick`, for each waiting long poll. It answers if something has
      * changed or the poll has expired. false: the poll keeps waiting. All polls of this round may
      * share a list whose writing began after round_us.
      */
-    bool (*answer_poll)(struct service *s, struct net_token token, const void *request,
+    bool (*answer_poll)(struct service *s, struct server_token token, const void *request,
                         bool expired, int64_t round_us);
     int list_level; /* the zstd level for whole lists */
 };
@@ -63,7 +63,7 @@ struct service {
     bool is_plain; /* nothing is sent compressed */
     struct list_cache *lists;
     struct waiters *waiters;
-    struct net_server *server; /* set before the first request comes */
+    struct server *server; /* set before the first request comes */
 };
 
 /*
@@ -72,15 +72,16 @@ struct service {
  */
 enum di_err service_init(struct service *s, const struct list_source *lists) DI_MUST_CHECK;
 /* Starts listening. Sets cfg.name and cfg.message_max itself. why gets a sentence on failure. */
-enum di_err service_start(struct service *s, struct net_server_config cfg, char why[DI_WHY_SIZE])
+enum di_err service_start(struct service *s, struct server_config cfg, char why[DI_WHY_SIZE])
     DI_MUST_CHECK;
 /* Accepts no more connections. Answers that are being sent get grace_us to finish. */
 void service_stop(struct service *s, int64_t grace_us);
 void service_fini(struct service *s);
 
-/* Callbacks for struct net_service. Listener or worker thread; no state. */
-enum net_verdict service_frame(void *ctx, struct net_frame *f, const char *data, size_t len);
-void service_refuse(void *ctx, enum net_refusal why, const char *data, size_t len, struct buf *out);
+/* Callbacks for struct server_callbacks. Listener or worker thread; no state. */
+enum frame_status service_frame(void *ctx, struct server_frame *f, const char *data, size_t len);
+void service_refuse(void *ctx, enum server_refusal why, const char *data, size_t len,
+                    struct buf *out);
 
 /* ---- traces ---------------------------------------------------------------------------------- */
 
@@ -108,7 +109,7 @@ struct service_tracer {
     _Atomic(uint64_t) polls; /* automatic requests for changes, sent or received */
 };
 /* Reports the exchange to t->watch. A long poll is only counted. Any thread. */
-void service_tell(struct service_tracer *t, struct service_exchange x);
+void service_trace_exchange(struct service_tracer *t, struct service_exchange x);
 /* Traces a received head that cannot be framed, up to its empty line. t may be NULL. */
 void service_trace_broken(struct service_tracer *t, const struct addr *remote, struct slice bytes);
 /* Traces a message's head and body. body and t may be NULL. Any thread. */
@@ -121,14 +122,14 @@ void service_trace(struct service_tracer *t, bool received, const struct addr *r
 struct service_body {
     struct service_page *page; /* NULL: the answer has no body */
     /* The bytes to send, within the page's text or its compressed form. */
-    struct slice part[NET_SHARED_MAX];
+    struct slice part[SERVER_SHARED_MAX];
     bool is_coded; /* the parts are compressed, so traces show the page's text instead */
 };
 /* Chooses the content coding for a page or list, by what the request accepts. */
 enum coding service_coding(const struct wire_request *r);
 /*
  * Returns the whole page as a body in coding *c. If the page stays uncompressed
- * (service_page_coded), sets *c to CODING_IDENTITY.
+ * (shared_body_coded), sets *c to CODING_IDENTITY.
  */
 struct service_body service_encode(const struct service *s, struct service_page *page,
                                    enum coding *c);
@@ -156,7 +157,7 @@ void service_send_failure(struct service_request *q, enum di_err err);
  * Closes the connection after the answer if the request says `Connection: close`. Call it once the
  * answer is queued.
  */
-void service_close_if_asked(struct net_conn *c, const struct wire_request *r);
+void service_close_if_asked(struct server_conn *c, const struct wire_request *r);
 /*
  * Ends a head that wire_head_begin began, with `Connection: close` if the request asked for it: for
  * answers in the framed form that may have to wait.
@@ -184,19 +185,19 @@ void service_send_path(struct service_request *q, const struct service_path *pat
                        const struct addr *local);
 
 /* Any thread. Like service_send, for a parked connection. */
-void service_answer(struct service *s, struct net_token token, const struct addr *remote,
+void service_answer(struct service *s, struct server_token token, const struct addr *remote,
                     struct buf *head, const struct service_body *body);
 /* Answers a parked HTTP request like service_send_page. */
-void service_answer_page(struct service *s, struct net_token token, const struct addr *remote,
+void service_answer_page(struct service *s, struct server_token token, const struct addr *remote,
                          const struct wire_request *r, const char *type, struct service_page *page);
 /* Like service_send_failure, for a parked connection of a peer. */
-void service_answer_failure(struct service *s, struct net_token token, const struct addr *remote,
+void service_answer_failure(struct service *s, struct server_token token, const struct addr *remote,
                             enum di_err err);
 
 /*
  * Worker thread. Parks the connection for at most wait_us, until role->answer_poll answers the
  * request, of which it keeps a copy. Answers with 503 if too many wait. False: no memory, and
- * nothing is done. Check for changes again afterwards, and call net_server_wake if there are any:
+ * nothing is done. Check for changes again afterwards, and call server_wake if there are any:
  * they may have come before the request was added.
  */
 bool service_wait(struct service_request *q, int64_t wait_us, const void *request, size_t size);

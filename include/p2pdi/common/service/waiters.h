@@ -19,22 +19,22 @@ void waiters_free(struct waiters *w);
 /* Any thread. Does no request wait? */
 bool waiters_is_empty(const struct waiters *w);
 /*
- * Adds a long poll. A worker calls this right after net_conn_park. On success it takes `request`,
+ * Adds a long poll. A worker calls this right after server_conn_park. On success it takes `request`,
  * which is heap memory. DI_LIMIT, DI_NOMEM.
  */
-enum di_err waiters_add(struct waiters *w, struct net_token token, int64_t deadline_us,
+enum di_err waiters_add(struct waiters *w, struct server_token token, int64_t deadline_us,
                         void *request) DI_MUST_CHECK;
 /*
  * Forgets the request of a closed connection. The listener calls this from the callback `dropped`.
  */
-void waiters_drop(struct waiters *w, struct net_token token);
+void waiters_drop(struct waiters *w, struct server_token token);
 /*
  * Calls visit for each waiting request; expired: its deadline has come. visit returns true if it
- * has answered by net_server_answer; else the request keeps waiting. The listener calls this from
+ * has answered by server_respond; else the request keeps waiting. The listener calls this from
  * the callback `tick`.
  */
 void waiters_walk(struct waiters *w, int64_t now_us,
-                  bool (*visit)(void *arg, struct net_token token, void *request, bool expired),
+                  bool (*visit)(void *arg, struct server_token token, void *request, bool expired),
                   void *arg);
 
 #endif

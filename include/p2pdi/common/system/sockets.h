@@ -25,12 +25,12 @@ extern const int system_send_more; /* a flag of sendmsg: more bytes follow at on
 extern const bool system_shares_groups;
 
 /* What the system knows of a TCP connection. 0: unknown. */
-struct tcp_facts {
+struct tcp_status {
     bool is_open;
     uint32_t silent_ms; /* since the last packet of the other machine */
     uint32_t rtt_us;
 };
-struct tcp_facts system_tcp_facts(int fd);
+struct tcp_status system_tcp_facts(int fd);
 
 /* ---- many sockets: one thread waits, any other says for what --------------------------------- */
 

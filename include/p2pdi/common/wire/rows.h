@@ -54,7 +54,7 @@ struct wire_index_row {
     uint32_t rfc;
     uint32_t ttl_s; /* 0: withdrawn (in a delta) */
     struct addr holder;
-    RFC_FACTS;
+    RFC_ATTRS;
     char title[WIRE_TITLE_SIZE]; /* clean UTF-8 */
 };
 
@@ -95,6 +95,6 @@ void wire_index_digest(struct slice table, struct sha256 *out);
 bool wire_numbers_next(struct slice *body, uint32_t *rfc);
 bool wire_numbers_end(struct slice rest, struct sha256 *editions);
 /* Adds an RFC's size and SHA-256 to the digest that ends a delta of numbers. */
-void wire_numbers_digest(struct sha256_stream *editions, const struct rfc_facts *facts);
+void wire_numbers_digest(struct sha256_stream *editions, const struct rfc_attrs *facts);
 
 #endif

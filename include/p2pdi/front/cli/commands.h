@@ -1,5 +1,5 @@
 /*
- * Declares the commands. Each gets validated options, libraries and servers (struct where), and
+ * Declares the commands. Each gets validated options, libraries and servers (struct cmd_context), and
  * returns the exit code. Main thread.
  */
 #ifndef P2PDI_CLI_COMMANDS_H
@@ -9,7 +9,8 @@
 #include "p2pdi/front/console/problem.h"
 #include "p2pdi/front/setup/where.h"
 
-#define X(ID, name, ...) enum cli_exit cmd_##name(struct where *w, struct events *e) DI_MUST_CHECK;
+#define X(ID, name, ...)                                                                           \
+    enum cli_exit cmd_##name(struct cmd_context *w, struct events *e) DI_MUST_CHECK;
 COMMAND_MAP(X)
 #undef X
 

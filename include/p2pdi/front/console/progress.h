@@ -63,7 +63,7 @@ struct progress_state {
     /* `here` is all that was received; `before` is the part from earlier attempts. */
     struct progress_sum here, before;
     int64_t elapsed_us;
-    struct outlook outlook;
+    struct queue_growth outlook;
     char awaited[ADDR_TEXT_SIZE]; /* the holder that the download has stalled on; empty: no stall */
     int64_t silent_us;
 };

@@ -11,11 +11,11 @@ enum demo_kind {
 };
 
 /*
- * Calls lab_run while the screen shows it. Replaces what lab_observe sets. Returns what lab_run
+ * Calls experiment_execute while the screen shows it. Replaces what experiment_observe sets. Returns what experiment_execute
  * returns, DI_CANCELLED if the user quit before the end, or DI_INVALID and why if the terminal
  * cannot show it. goes_on (may be NULL) is set if the user leaves by Enter. Main thread.
  */
-enum di_err demo_show(struct lab *lab, enum demo_kind kind, struct experiment *out, bool *goes_on,
-                      char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
+enum di_err demo_show(struct experiment_runner *lab, enum demo_kind kind, struct experiment *out,
+                      bool *goes_on, char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
 
 #endif

@@ -8,9 +8,9 @@
 /*
  * Appends the answer to a tool call, and reports missing information through the inquiry's events. If
  * there is no answer, reports why as a command does, and sets *code. The caller passes a returned
- * error on to inquiry_run.
+ * error on to lookup_session_run.
  */
-enum di_err mcp_answer(struct inquiry *in, const struct mcp_call *call, struct buf *out,
+enum di_err mcp_answer(struct lookup_session *in, const struct mcp_call *call, struct buf *out,
                        enum cli_exit *code) DI_MUST_CHECK;
 
 #endif

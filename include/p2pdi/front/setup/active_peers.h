@@ -8,7 +8,7 @@
 #include "p2pdi/front/console/table.h"
 #include "p2pdi/front/setup/nearby.h"
 
-struct consult;
+struct lookup;
 
 /*
  * Why the caller needs peers. It decides the servers' timeout, and whether peers remembered from an
@@ -31,7 +31,7 @@ struct peers_question {
     enum peers_purpose purpose;
     bool (*is_cancelled)(void *arg); /* ends the wait as a signal does; may be NULL */
     void *cancelled_arg;
-    struct consult *consult; /* tells whether the local library is complete; may be NULL */
+    struct lookup *consult; /* tells whether the local library is complete; may be NULL */
     /* An array of PEER_RS_MAX that receives the open connections to the servers; may be NULL. */
     struct client **kept;
     struct heard_servers *heard; /* is empty, and gets filled; may be NULL */
@@ -49,7 +49,7 @@ enum peers_source {
  * Tells the user if it uses remembered peers. A signal ends the wait. Clears the callback of
  * signals_notify.
  */
-enum peers_source active_peers(const struct where *w, struct events *e,
+enum peers_source active_peers(const struct cmd_context *w, struct events *e,
                                const struct peers_question *q, struct peer_table *out,
                                struct problem *p) DI_MUST_CHECK;
 

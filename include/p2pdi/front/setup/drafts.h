@@ -12,11 +12,11 @@
  */
 size_t drafts_find_path(const char *argument);
 /* Compares each file that is named like an RFC with that RFC, and tells of those that differ. */
-void drafts_compare(struct where *w, struct events *e);
+void drafts_compare(struct cmd_context *w, struct events *e);
 /* Does the argument name a file that is not just a copy of an RFC? Call drafts_compare first. */
 bool drafts_is_file(const char *argument);
 /* Reads the file that the argument names as a draft (rfc/cite/draft.h), or reports why it cannot. */
-enum cli_exit drafts_read(struct events *e, const char *argument, struct rfc_place *out)
+enum cli_exit drafts_read(struct events *e, const char *argument, struct rfc_location *out)
     DI_MUST_CHECK;
 /*
  * Returns ", and no such file exists" for an error message if the argument looks like a path;

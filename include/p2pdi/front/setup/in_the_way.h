@@ -2,11 +2,11 @@
 #ifndef P2PDI_SETUP_IN_THE_WAY_H
 #define P2PDI_SETUP_IN_THE_WAY_H
 
-struct in_the_way {
+struct lock_owner {
     char name[96];    /* such as " (process 12 on pts/3, suspended)", or "" */
     char advice[200]; /* commands that show or end the process, each followed by "; or " */
 };
 
-struct in_the_way in_the_way_describe(const char *dir);
+struct lock_owner lock_owner_describe(const char *dir);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * Runs a command's look-ups: sets up a struct consult, and prints its progress, warnings and
+ * Runs a command's look-ups: sets up a struct lookup, and prints its progress, warnings and
  * errors. It uses the libraries that where.h has chosen, and creates none. Main thread.
  */
 #ifndef P2PDI_SETUP_INQUIRY_H
@@ -12,16 +12,16 @@
 #include "p2pdi/lookup/consult/consult.h"
 
 /* Callbacks by which a full-screen view announces a long wait, and lets the user cancel it. */
-struct inquiry_screen {
+struct lookup_session_screen {
     void (*tell_wait)(const char *sentence);
     bool (*ends_wait)(void);
 };
 
-struct inquiry {
-    struct where *where;
+struct lookup_session {
+    struct cmd_context *where;
     struct events *events;
-    struct consult *consult;
-    const struct inquiry_screen *screen; /* set while a full-screen view forbids printing */
+    struct lookup *consult;
+    const struct lookup_session_screen *screen; /* set while a full-screen view forbids printing */
     /*
      * A command sets these callbacks if its client is a program, which may cancel a request. Long
      * waits are then not announced.
@@ -47,33 +47,33 @@ struct inquiry {
 };
 
 /* Sets up an inquiry, calls `ask` with it, and reports the error that `ask` returns. */
-enum cli_exit inquiry_run(struct where *w, struct events *e,
-                          enum di_err (*ask)(struct inquiry *q, void *arg), void *arg)
+enum cli_exit lookup_session_run(struct cmd_context *w, struct events *e,
+                                 enum di_err (*ask)(struct lookup_session *q, void *arg), void *arg)
     DI_MUST_CHECK;
 /* Resets the inquiry if the user has cancelled a wait. A screen calls it after each look-up. */
-void inquiry_end_wait(struct inquiry *q);
+void lookup_session_end_wait(struct lookup_session *q);
 /*
  * Asks the server for the peers, once. A look-up does so when needed. That may print messages, so
  * call this before a screen opens.
  */
-void inquiry_find_peers(struct inquiry *q, enum consult_need need);
+void lookup_session_find_peers(struct lookup_session *q, enum lookup_need need);
 /*
  * Adds the RFCs of a series such as "BCP 14" to out. If the series is unknown, reports that and
  * sets *code.
  */
-enum di_err inquiry_series(struct inquiry *q, enum rfc_series series, uint32_t number,
-                           struct number_set *out, enum cli_exit *code) DI_MUST_CHECK;
-/* Keeps the warnings about an incomplete answer, for inquiry_tell_gaps. */
-void inquiry_note(struct inquiry *q, const struct consult_gaps *gaps);
-/* Keeps the document's warnings as inquiry_note does, and closes the document. */
-void inquiry_close(struct inquiry *q, struct consult_rfc *doc);
-/* Prints the warnings that inquiry_note has kept, each once. */
-void inquiry_tell_gaps(struct inquiry *q);
+enum di_err lookup_session_series(struct lookup_session *q, enum rfc_series series, uint32_t number,
+                                  struct number_set *out, enum cli_exit *code) DI_MUST_CHECK;
+/* Keeps the warnings about an incomplete answer, for lookup_session_report_gaps. */
+void lookup_session_note(struct lookup_session *q, const struct lookup_gaps *gaps);
+/* Keeps the document's warnings as lookup_session_note does, and closes the document. */
+void lookup_session_close(struct lookup_session *q, struct lookup_rfc *doc);
+/* Prints the warnings that lookup_session_note has kept, each once. */
+void lookup_session_report_gaps(struct lookup_session *q);
 /*
  * Says on standard error which RFCs of a piped list were updated by later ones: its lines do not
  * show that. Takes the set.
  */
-void inquiry_tell_updated(struct events *e, struct number_set *rfcs);
+void lookup_session_report_updated(struct events *e, struct number_set *rfcs);
 
 /* These report why there is no answer, and return the exit code. */
 
@@ -81,20 +81,21 @@ void inquiry_tell_updated(struct events *e, struct number_set *rfcs);
  * Reports that neither a library nor a peer has an answer. `what` is the message, and gaps come
  * from the failed look-up.
  */
-enum cli_exit inquiry_nobody(struct inquiry *q, const struct consult_gaps *gaps, const char *what)
-    DI_MUST_CHECK;
-/* As inquiry_nobody, for a look-up of one RFC. The hint says how to get that RFC. */
-enum cli_exit inquiry_nobody_has(struct inquiry *q, const struct consult_rfc *doc, const char *what)
-    DI_MUST_CHECK;
+enum cli_exit lookup_session_nobody(struct lookup_session *q, const struct lookup_gaps *gaps,
+                                    const char *what) DI_MUST_CHECK;
+/* As lookup_session_nobody, for a look-up of one RFC. The hint says how to get that RFC. */
+enum cli_exit lookup_session_nobody_has(struct lookup_session *q, const struct lookup_rfc *doc,
+                                        const char *what) DI_MUST_CHECK;
 /* Reports that the RFC has no text anywhere, for example because it was never issued. */
-enum cli_exit inquiry_absent(struct inquiry *q, uint32_t rfc, enum rfc_absence absence)
-    DI_MUST_CHECK;
+enum cli_exit lookup_session_absent(struct lookup_session *q, uint32_t rfc,
+                                    enum rfc_absence absence) DI_MUST_CHECK;
 /* Reports why the document's text could not be read (doc->text_err). */
-enum cli_exit inquiry_no_text(struct inquiry *q, struct consult_rfc *doc) DI_MUST_CHECK;
+enum cli_exit lookup_session_no_text(struct lookup_session *q, struct lookup_rfc *doc)
+    DI_MUST_CHECK;
 /*
  * Reports those of the first few numbers whose RFCs have no text anywhere. Returns true if it has
  * reported all numbers.
  */
-bool inquiry_tell_absent(struct inquiry *q, struct slice numbers);
+bool lookup_session_report_absent(struct lookup_session *q, struct slice numbers);
 
 #endif

@@ -10,8 +10,8 @@
  * whether documents or search words may go there, unless the user has agreed beforehand. Then
  * updates w.
  */
-void nearby_server(struct where *w, struct events *e);
+void nearby_server(struct cmd_context *w, struct events *e);
 /* Is no server named or found, and does none run on this machine? */
-bool nearby_is_alone(const struct where *w);
+bool nearby_is_alone(const struct cmd_context *w);
 
 #endif

@@ -9,8 +9,8 @@
  * Does what --key and --web say, or reports why it cannot. A command without --key has no key, and
  * neither have the programs that it starts. Call net_keys_close after the command.
  */
-enum cli_exit network_key_begin(const struct needs *n, const struct options *o, struct events *e)
-    DI_MUST_CHECK;
+enum cli_exit network_key_begin(const struct cmd_needs *n, const struct options *o,
+                                struct events *e) DI_MUST_CHECK;
 /* Reports an error of key_list_load. */
 enum cli_exit network_key_fail(struct events *e, const char *path, enum di_err err,
                                const char *why);

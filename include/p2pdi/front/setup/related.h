@@ -15,18 +15,18 @@
 /* Does the line name a series, such as "bcp14" or "STD 97"? */
 bool related_has_series(struct slice line);
 /* Appends the line, with the numbers of its parts in place of each series. Reports a failure. */
-enum cli_exit related_expand_series(struct where *w, struct events *e, struct slice line,
+enum cli_exit related_expand_series(struct cmd_context *w, struct events *e, struct slice line,
                                     struct buf *out) DI_MUST_CHECK;
 
 /* Tells the user which of the first few RFC numbers have no text anywhere, so retrying is useless. */
-void related_tell_absent(struct where *w, struct peer *peer, struct events *e,
+void related_tell_absent(struct cmd_context *w, struct peer *peer, struct events *e,
                          struct slice numbers);
 
 /*
  * Fills the empty command `out` with the RFCs that are cited by those of `asked` that the library
  * has. Prints how many there are. `out` has no ranges if there is nothing to get.
  */
-enum di_err related_references(const struct where *w, struct peer *peer, struct events *e,
+enum di_err related_references(const struct cmd_context *w, struct peer *peer, struct events *e,
                                enum references which, const struct batch_command *asked,
                                struct batch_command *out) DI_MUST_CHECK;
 
@@ -47,7 +47,8 @@ struct successors {
  * Chooses the RFCs to look up: the single numbers of a short command. So a large get has no extra
  * work.
  */
-void successors_init(struct successors *s, const struct where *w, const struct batch_command *c);
+void successors_init(struct successors *s, const struct cmd_context *w,
+                     const struct batch_command *c);
 /*
  * Starts the thread, unless it was started. Call it once the peer knows other peers. Any thread;
  * does not block.

@@ -11,11 +11,11 @@
  * Hands --trust and --unlisted to the process, before a command runs. The child processes of a command
  * without these options trust nobody.
  */
-enum cli_exit signed_list_begin(const struct where *w, struct events *e) DI_MUST_CHECK;
+enum cli_exit signed_list_begin(const struct cmd_context *w, struct events *e) DI_MUST_CHECK;
 /* Reloads the library's signed list if it has changed since signed_list_begin. */
-void signed_list_look(const struct where *w);
+void signed_list_look(const struct cmd_context *w);
 /* Opens the library, or reports why not. */
-enum cli_exit signed_list_open_library(const struct where *w, struct events *e, int *out_fd)
+enum cli_exit signed_list_open_library(const struct cmd_context *w, struct events *e, int *out_fd)
     DI_MUST_CHECK;
 /*
  * Prints a file's state, such as "missing". file is an RFC number or a SUMS_COMPANION value. why
@@ -35,7 +35,7 @@ bool signed_list_has_unsigned(const char *dir, char what[SIGNED_LIST_WHAT_SIZE])
  * Warns of unsigned files after an update. Does nothing with --trust but without --unlisted, since
  * such an update brings only signed files.
  */
-void signed_list_remind_to_sign(const struct where *w);
+void signed_list_remind_to_sign(const struct cmd_context *w);
 /*
  * Gives the signed list in force, or else the library's own; release it with sums_unref. Returns
  * NULL, or the reason why there is no list.

@@ -17,18 +17,19 @@ struct update_hint {
  * Notes in the state directory that this process is filling w->library, which must exist. Commands
  * in other directories can then find the update before its library is remembered.
  */
-void update_hint_announce(const struct where *w);
+void update_hint_mark_running(const struct cmd_context *w);
 /* Removes that note. */
-void update_hint_withdraw(const struct where *w);
+void update_hint_withdraw(const struct cmd_context *w);
 /* Is an update filling a library that the command uses, or will use afterwards? Gives its path. */
-bool update_hint_find_running(const struct where *w, char library[STATE_PATH_SIZE]);
+bool update_hint_find_running(const struct cmd_context *w, char library[STATE_PATH_SIZE]);
 
 /* Returns `hint`, or the advice to wait if such an update is running. */
-struct update_hint update_hint_unless_running(const struct where *w, const char *hint);
+struct update_hint update_hint_unless_running(const struct cmd_context *w, const char *hint);
 /*
  * As update_hint_unless_running, with a hint that says how to get that RFC into w->library.
  * `otherwise` ends the hint, and says what a member of a team should do.
  */
-struct update_hint update_hint_for_rfc(const struct where *w, uint32_t rfc, const char *otherwise);
+struct update_hint update_hint_for_rfc(const struct cmd_context *w, uint32_t rfc,
+                                       const char *otherwise);
 
 #endif

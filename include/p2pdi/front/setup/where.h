@@ -19,7 +19,7 @@ enum library_use {
 };
 
 /* What the peer of a command is for. */
-struct role {
+struct peer_role {
     bool lasts;       /* the peer runs until stopped, and keeps its port and a search index */
     bool is_own;      /* the library's main peer, which registers and which other commands find */
     bool is_private;  /* the peer listens on loopback and offers nothing */
@@ -32,7 +32,7 @@ struct role {
 };
 
 /* What a command needs: its library, its servers and its peer. */
-struct needs {
+struct cmd_needs {
     enum library_use library;
     bool offers_remembered; /* on a terminal, ask the user before creating a second library */
     bool names_libraries;   /* the command itself reports a missing library */
@@ -42,9 +42,9 @@ struct needs {
     bool needs_server; /* false: a missing server is mentioned only if an answer is lacking */
     bool is_server;
     bool edits_key; /* the command must start even if the key file is invalid */
-    struct role peer;
+    struct peer_role peer;
 };
-const struct needs *needs_of(enum command c);
+const struct cmd_needs *needs_of(enum command c);
 
 /* A directory that may be a library. */
 struct candidate_library {
@@ -53,7 +53,7 @@ struct candidate_library {
 };
 
 /* What was found out about this machine and its network. Zero means absent, or not checked yet. */
-struct facts {
+struct host_state {
     bool has_key;
     bool can_ask; /* a person sits at the terminal */
     /*
@@ -80,24 +80,24 @@ enum servers_source {
     SERVERS_FOUND
 };
 
-enum where_remark {
-    WHERE_NO_REMARK,
-    WHERE_REMEMBERED_IS_GONE,
-    WHERE_CHECKS_REMEMBERED,
-    WHERE_BEGINS_SECOND,
-    WHERE_OFFER_REMEMBERED /* ask the user, note the answer in the facts, and decide again */
+enum cmd_context_remark {
+    CMD_CONTEXT_NO_REMARK,
+    CMD_CONTEXT_REMEMBERED_IS_GONE,
+    CMD_CONTEXT_CHECKS_REMEMBERED,
+    CMD_CONTEXT_BEGINS_SECOND,
+    CMD_CONTEXT_OFFER_REMEMBERED /* ask the user, note the answer in the facts, and decide again */
 };
 
 /* The libraries and servers that a command uses. The strings point into the options and the facts. */
-struct where {
-    const struct needs *needs;
+struct cmd_context {
+    const struct cmd_needs *needs;
     const struct options *options;
-    struct facts *facts;
+    struct host_state *facts;
 
     const char *library; /* NULL: the command uses no library */
     const char *second;  /* a further library, for look-ups that `library` cannot answer; or NULL */
     bool must_exist;     /* the library is named on the command line, or a peer runs on it */
-    enum where_remark remark;
+    enum cmd_context_remark remark;
 
     const char *servers; /* in the format of --rs; NULL with SERVERS_NONE */
     enum servers_source source;
@@ -110,8 +110,9 @@ struct where {
     bool may_recall; /* may ask peers remembered from an earlier run, which may be strangers */
 };
 
-struct where where_decide(const struct needs *n, const struct options *o, struct facts *f);
+struct cmd_context cmd_context_resolve(const struct cmd_needs *n, const struct options *o,
+                                       struct host_state *f);
 /* Decides anew, after a fact has changed. */
-void where_update(struct where *w);
+void cmd_context_update(struct cmd_context *w);
 
 #endif

@@ -12,7 +12,7 @@
 enum cli_exit top_daemon_show(struct events *e, const struct daemon *what, const char *state)
     DI_MUST_CHECK;
 /* Shows a remote peer or RS from its answers to ordinary requests. An empty host is this machine. */
-enum cli_exit top_far_show(const struct options *o, struct events *e, struct slice host,
-                           uint16_t port) DI_MUST_CHECK;
+enum cli_exit top_remote_show(const struct options *o, struct events *e, struct slice host,
+                              uint16_t port) DI_MUST_CHECK;
 
 #endif

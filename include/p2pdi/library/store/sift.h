@@ -22,7 +22,7 @@ struct sifted {
  * library_texts. So if an RFC has a right copy beside flawed ones, that comes last. Files, links and
  * directories that have nothing to do with RFCs are not visited.
  */
-enum di_err library_sift(const char *dir, void (*visit)(void *arg, const struct sifted *s),
-                         void *arg) DI_MUST_CHECK;
+enum di_err library_scan_source(const char *dir, void (*visit)(void *arg, const struct sifted *s),
+                                void *arg) DI_MUST_CHECK;
 
 #endif

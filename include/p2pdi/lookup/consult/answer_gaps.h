@@ -9,17 +9,17 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define CONSULT_GAPS_MAX 24
-#define CONSULT_SENTENCE_SIZE 320
-#define CONSULT_NAMED_MAX 5 /* RFCs in a sentence */
+#define LOOKUP_GAPS_MAX 24
+#define LOOKUP_SENTENCE_SIZE 320
+#define LOOKUP_NAMED_MAX 5 /* RFCs in a sentence */
 
-struct consult_named {
-    uint32_t first[CONSULT_NAMED_MAX];
+struct lookup_named {
+    uint32_t first[LOOKUP_NAMED_MAX];
     size_t count; /* all RFCs, including those that `first` has no room for */
 };
 
 /* Private to consult: the gaps noticed while answering. consult_end turns them into sentences. */
-struct consult_lacks {
+struct lookup_gap_flags {
     bool lacks_index;     /* some texts were searched neither here nor by a peer */
     bool has_searched;    /* the answer depends on the words in the index */
     bool has_asked_few;   /* the answer depends on peers, and there were too many to ask them all */
@@ -30,16 +30,16 @@ struct consult_lacks {
     int64_t told_date_s;  /* the date of the rfc-index.txt behind a peer's answer */
     uint32_t unlisted;    /* the RFC whose text the signed list does not name; or 0 */
     /* Local texts that differ from the signed list, cannot be read, or are too long. */
-    struct consult_named differing, unread, cut;
-    struct consult_named uncompared; /* later RFCs whose texts were not available for comparison */
-    bool lacks_authors;              /* an author was looked for without an rfc-index.txt */
+    struct lookup_named differing, unread, cut;
+    struct lookup_named uncompared; /* later RFCs whose texts were not available for comparison */
+    bool lacks_authors;             /* an author was looked for without an rfc-index.txt */
     size_t undated;  /* RFCs that --since has left out, because their year is not known */
     size_t starting; /* peers that did not say in time whether they hold a text */
 };
 
-struct consult_gaps {
+struct lookup_gaps {
     /* The caller shows these with the answer. The most important comes first. */
-    char sentences[CONSULT_GAPS_MAX][CONSULT_SENTENCE_SIZE];
+    char sentences[LOOKUP_GAPS_MAX][LOOKUP_SENTENCE_SIZE];
     size_t count;
 
     bool is_unchecked; /* with --trust: the list does not vouch for the briefs, notes or text */
@@ -60,16 +60,16 @@ struct consult_gaps {
     bool has_asked_peers;
     bool has_unable; /* some peers cannot search */
 
-    struct consult_lacks lacks;
+    struct lookup_gap_flags lacks;
 };
 
-struct consult;
+struct lookup;
 /* Do the libraries that have been opened hold nearly all RFCs? */
-bool consult_is_whole(struct consult *c);
+bool lookup_is_whole(struct lookup *c);
 /*
  * Finds the next peer, from index *at on, that has not answered. Sets *at and name. false: there is
  * none.
  */
-bool consult_next_unheard(const struct consult *c, size_t *at, char name[ADDR_TEXT_SIZE]);
+bool lookup_next_unheard(const struct lookup *c, size_t *at, char name[ADDR_TEXT_SIZE]);
 
 #endif

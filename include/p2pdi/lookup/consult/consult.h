@@ -3,7 +3,7 @@
  * screens and pages ask here, and print the answer and its gaps. This module opens the cards, the
  * full-text index and the other peers when a question needs them, and it applies the signed list.
  *
- * A struct consult serves one command, one page or one search on a screen. It does not notice later
+ * A struct lookup serves one command, one page or one search on a screen. It does not notice later
  * changes of a library. One thread uses it, and that thread runs all callbacks.
  *
  * Each question may fail with DI_CANCELLED, with DI_NOMEM, or because a library cannot be read. It
@@ -22,32 +22,32 @@
 #include "p2pdi/rfc/extract/grammar.h"
 #include "p2pdi/rfc/notes/errata_place.h"
 
-#define CONSULT_BORROW_MAX ((uint64_t)8 << 20) /* of a text from a peer; no RFC has 2 MB */
+#define LOOKUP_BORROW_MAX ((uint64_t)8 << 20) /* of a text from a peer; no RFC has 2 MB */
 
-struct consult;
+struct lookup;
 struct indexer;
 
 /* How much a question depends on other peers. */
-enum consult_need {
-    CONSULT_MAY_ADD,    /* a library here has an answer */
-    CONSULT_WOULD_HELP, /* the local search index is not ready */
-    CONSULT_NEEDED      /* there is no answer without the peers */
+enum lookup_need {
+    LOOKUP_MAY_ADD,    /* a library here has an answer */
+    LOOKUP_WOULD_HELP, /* the local search index is not ready */
+    LOOKUP_NEEDED      /* there is no answer without the peers */
 };
 
-typedef bool consult_peer_fn(void *arg, const struct wire_peer_row *row);
+typedef bool lookup_peer_fn(void *arg, const struct wire_peer_row *row);
 
 /* A request for the list of peers. The callee calls visit for each one, until that returns false. */
-struct consult_walk {
-    enum consult_need need;
+struct lookup_walk {
+    enum lookup_need need;
     bool has_texts; /* a local library has at least one text */
-    consult_peer_fn *visit;
+    lookup_peer_fn *visit;
     void *arg;
 };
 /* Returns false if it leaves out peers, since no server vouches for them at the moment. */
-typedef bool consult_walk_fn(void *arg, const struct consult_walk *walk);
+typedef bool lookup_walk_fn(void *arg, const struct lookup_walk *walk);
 
 /* Each field that is left zero turns something off. The strings stay the caller's. */
-struct consult_config {
+struct lookup_config {
     const char *library; /* the library's directory, which need not exist */
     const char *second;  /* a second library, used for whatever the first lacks */
     const char *state;   /* what --state names; without it, each process reads the facts anew */
@@ -63,9 +63,10 @@ struct consult_config {
     bool skips_listing; /* the libraries are not looked through for new texts */
     bool takes_earlier; /* use outdated cards while another thread or process updates them */
 
-    consult_walk_fn *walk_peers;        /* lists the peers that may be asked about RFC numbers */
-    consult_walk_fn *walk_search_peers; /* lists the peers that may also get the user's query */
-    enum stake stake; /* decides how long briefs and notes wait for slow peers; 0: STAKE_ANSWER */
+    lookup_walk_fn *walk_peers;        /* lists the peers that may be asked about RFC numbers */
+    lookup_walk_fn *walk_search_peers; /* lists the peers that may also get the user's query */
+    enum urgency
+        stake; /* decides how long briefs and notes wait for slow peers; 0: URGENCY_ANSWER */
     peer_trace_fn *trace;
     void *trace_arg;
     bool may_borrow; /* a text that is not here is downloaded into memory */
@@ -95,52 +96,47 @@ struct consult_config {
 };
 
 /* Copies the configuration, and opens nothing. */
-enum di_err consult_new(const struct consult_config *cfg, struct consult **out) DI_MUST_CHECK;
-void consult_free(struct consult *c);
+enum di_err lookup_new(const struct lookup_config *cfg, struct lookup **out) DI_MUST_CHECK;
+void lookup_free(struct lookup *c);
 
 /* Finds the best RFCs. Free out->hits, also after a failure. */
-enum di_err consult_search(struct consult *c, const struct search_request *request,
-                           struct search_results *out, struct consult_gaps *gaps) DI_MUST_CHECK;
+enum di_err lookup_search(struct lookup *c, const struct search_request *request,
+                          struct search_results *out, struct lookup_gaps *gaps) DI_MUST_CHECK;
 
 /* ---- one RFC --------------------------------------------------------------------------------- */
 
 /* What a caller wants of an RFC. Each part implies the parts that it depends on. */
-enum consult_part {
-    CONSULT_BYTES = 1 << 0, /* from a library here, or else from a peer */
-    CONSULT_TEXT = 1 << 1,  /* the parsed text */
-    CONSULT_INFO = 1 << 2,
-    /* Adds sections and references to the info; needs no CONSULT_BYTES. */
-    CONSULT_CONTENTS = 1 << 3,
-    CONSULT_CITERS = 1 << 4,  /* all of INFO_CITED_BY, even if the index must be built for that */
-    CONSULT_ABSENCE = 1 << 5, /* only info.absence */
-    CONSULT_NOTES = 1 << 6,
+enum lookup_part {
+    LOOKUP_BYTES = 1 << 0, /* from a library here, or else from a peer */
+    LOOKUP_TEXT = 1 << 1,  /* the parsed text */
+    LOOKUP_INFO = 1 << 2,
+    /* Adds sections and references to the info; needs no LOOKUP_BYTES. */
+    LOOKUP_CONTENTS = 1 << 3,
+    LOOKUP_CITERS = 1 << 4,  /* all of INFO_CITED_BY, even if the index must be built for that */
+    LOOKUP_ABSENCE = 1 << 5, /* only info.absence */
+    LOOKUP_NOTES = 1 << 6,
     /*
-     * The next four parts are left out if there is no text. All but CONSULT_PLACES add findings to
+     * The next four parts are left out if there is no text. All but LOOKUP_PLACES add findings to
      * the notes.
      */
-    CONSULT_PLACES = 1 << 7,
-    /* Like CONSULT_UPDATES, reads the later RFCs, here or from peers. */
-    CONSULT_SUCCESSORS = 1 << 8,
-    CONSULT_UPDATES = 1 << 9,
-    CONSULT_KEPT = 1 << 10,    /* the findings that this peer has stored; reads no text */
-    CONSULT_CHANGES = 1 << 11, /* info.changes, from the section titles of the RFC's successors */
-    CONSULT_DIFF = 1 << 12,    /* the comparison that `question` asks for; reads the later RFCs */
-    CONSULT_GRAMMAR = 1 << 13, /* the ABNF rules; reads the RFCs that they are imported from */
-    CONSULT_FINDINGS = CONSULT_SUCCESSORS | CONSULT_UPDATES
+    LOOKUP_PLACES = 1 << 7,
+    /* Like LOOKUP_UPDATES, reads the later RFCs, here or from peers. */
+    LOOKUP_SUCCESSORS = 1 << 8,
+    LOOKUP_UPDATES = 1 << 9,
+    LOOKUP_KEPT = 1 << 10,    /* the findings that this peer has stored; reads no text */
+    LOOKUP_CHANGES = 1 << 11, /* info.changes, from the section titles of the RFC's successors */
+    LOOKUP_DIFF = 1 << 12,    /* the comparison that `question` asks for; reads the later RFCs */
+    LOOKUP_GRAMMAR = 1 << 13, /* the ABNF rules; reads the RFCs that they are imported from */
+    LOOKUP_FINDINGS = LOOKUP_SUCCESSORS | LOOKUP_UPDATES
 };
 
 /* What the signed list says about an RFC whose text could not be fetched. */
-enum consult_listing {
-    CONSULT_NOT_TRUSTING,
-    CONSULT_NO_LIST,
-    CONSULT_ALLOWED,
-    CONSULT_NOT_ALLOWED
-};
+enum lookup_listing { LOOKUP_NOT_TRUSTING, LOOKUP_NO_LIST, LOOKUP_ALLOWED, LOOKUP_NOT_ALLOWED };
 
 /* The caller sets rfc, and perhaps shown, question or grammar, and leaves the rest zero. */
-struct consult_rfc {
+struct lookup_rfc {
     uint32_t rfc; /* or the number of a draft (rfc/cite/draft.h) */
-    /* The caller's own text, if any; else consult_open sets it to `text`. */
+    /* The caller's own text, if any; else lookup_open sets it to `text`. */
     const struct rfc_text *shown;
     struct rfc_diff_question question;
     struct rfc_grammar grammar; /* the caller selects the rules; stays empty without a text */
@@ -151,7 +147,7 @@ struct consult_rfc {
      * peer has one. Otherwise the error of the last holder.
      */
     enum di_err text_err;
-    enum consult_listing listing; /* explains a text_err of DI_NOT_FOUND */
+    enum lookup_listing listing; /* explains a text_err of DI_NOT_FOUND */
     struct buf bytes;
     bool is_borrowed;
     struct rfc_text *text;
@@ -160,21 +156,21 @@ struct consult_rfc {
     struct rfc_info info;
     struct rfc_notes notes;
     struct rfc_erratum_place *places; /* where the errata of `notes` apply, in the text's order */
-    bool has_kept;                    /* CONSULT_KEPT has brought all findings that there are */
+    bool has_kept;                    /* LOOKUP_KEPT has brought all findings that there are */
     struct rfc_diff diff;             /* empty if there is no text */
-    struct consult_gaps gaps;
+    struct lookup_gaps gaps;
 
     unsigned parts; /* private: the parts that have been looked up */
 };
 
 /*
- * Looks up these parts, a sum of enum consult_part. Call it again for more, as `read` does, which
- * prints before it waits. A lacking text or info is no failure. Call consult_close in any case.
+ * Looks up these parts, a sum of enum lookup_part. Call it again for more, as `read` does, which
+ * prints before it waits. A lacking text or info is no failure. Call lookup_close in any case.
  */
-enum di_err consult_open(struct consult *c, unsigned parts, struct consult_rfc *doc) DI_MUST_CHECK;
-void consult_close(struct consult_rfc *doc);
+enum di_err lookup_open(struct lookup *c, unsigned parts, struct lookup_rfc *doc) DI_MUST_CHECK;
+void lookup_close(struct lookup_rfc *doc);
 /* Writes an RFC's title. Returns false and leaves out empty if none is known. */
-bool consult_title(struct consult *c, uint32_t rfc, bool asks_peers, char out[RFC_TITLE_SIZE]);
+bool lookup_title(struct lookup *c, uint32_t rfc, bool asks_peers, char out[RFC_TITLE_SIZE]);
 
 /* ---- many RFCs ------------------------------------------------------------------------------- */
 
@@ -182,22 +178,22 @@ bool consult_title(struct consult *c, uint32_t rfc, bool asks_peers, char out[RF
  * Visits what the libraries know of these RFCs, in ascending order, and asks no peers. If rfcs is
  * NULL, it visits each RFC whose text is here, until visit returns false.
  */
-typedef bool consult_card_fn(void *arg, const struct card_brief *card);
-enum di_err consult_cards(struct consult *c, const struct number_set *rfcs, consult_card_fn *visit,
-                          void *arg) DI_MUST_CHECK;
+typedef bool lookup_card_fn(void *arg, const struct card_brief *card);
+enum di_err lookup_cards(struct lookup *c, const struct number_set *rfcs, lookup_card_fn *visit,
+                         void *arg) DI_MUST_CHECK;
 /* Adds years, statuses and successors. Other peers are not asked about a range. */
-enum di_err consult_briefs(struct consult *c, const struct briefs_question *q, struct briefs *to,
-                           struct consult_gaps *gaps) DI_MUST_CHECK;
+enum di_err lookup_briefs(struct lookup *c, const struct briefs_question *q, struct briefs *to,
+                          struct lookup_gaps *gaps) DI_MUST_CHECK;
 
 /*
  * Adds the RFCs of an author (rfc/cite/pattern.h). Keeps what `gaps` has from an earlier question,
- * such as consult_briefs.
+ * such as lookup_briefs.
  */
-enum di_err consult_author(struct consult *c, const char *name, struct number_set *out,
-                           struct consult_gaps *gaps) DI_MUST_CHECK;
+enum di_err lookup_author(struct lookup *c, const char *name, struct number_set *out,
+                          struct lookup_gaps *gaps) DI_MUST_CHECK;
 
 /* The caller sets the fields from pattern to arg, and leaves the rest zero. */
-struct consult_holders {
+struct lookup_holders {
     struct slice pattern; /* rfc/cite/pattern.h; empty: all documents */
     const char *author;   /* NULL: any */
     unsigned since;       /* the earliest year; 0: any */
@@ -215,15 +211,15 @@ struct consult_holders {
     struct briefs briefs; /* facts about the visited documents; free them also after a failure */
     size_t silent;        /* peers that did not tell what they have */
     bool has_own;         /* a library here was listed, and has documents */
-    struct consult_gaps gaps;
+    struct lookup_gaps gaps;
 };
 /*
  * Visits each matching document that a peer offers, and each matching local one that no peer offers.
  * Peers with equal indexes share their entries.
  */
-enum di_err consult_holders(struct consult *c, struct consult_holders *h) DI_MUST_CHECK;
+enum di_err lookup_holders(struct lookup *c, struct lookup_holders *h) DI_MUST_CHECK;
 
-struct consult_stock {
+struct lookup_inventory {
     struct number_set texts;
     size_t unindexed; /* how many texts the search index lacks; all, without may_index */
     bool is_indexing; /* another thread or process is writing the search index */
@@ -232,25 +228,25 @@ struct consult_stock {
  * Tells what the first library has. prepares: it first brings the cards and the full-text index up to
  * date, so that no later question waits for that. Free out->texts in any case.
  */
-enum di_err consult_stock(struct consult *c, bool prepares, struct consult_stock *out)
+enum di_err lookup_inventory(struct lookup *c, bool prepares, struct lookup_inventory *out)
     DI_MUST_CHECK;
 
 /* ---- for other peers: only from the first library (PROTOCOL.md, "Searching") ----------------- */
 
 /*
- * Fills empty holdings. Free them also after a failure, like the results of consult_scores and
- * consult_describe.
+ * Fills empty holdings. Free them also after a failure, like the results of lookup_scores and
+ * lookup_describe.
  */
-enum di_err consult_holdings(struct consult *c, struct holdings *out) DI_MUST_CHECK;
+enum di_err lookup_holdings(struct lookup *c, struct holdings *out) DI_MUST_CHECK;
 /*
  * Scores a peer's query. takes_proposals: that peer chooses among proposed spellings; otherwise
  * they are applied here.
  */
-enum di_err consult_scores(struct consult *c, const struct search_query *q, bool takes_proposals,
-                           struct scores *out) DI_MUST_CHECK;
+enum di_err lookup_scores(struct lookup *c, const struct search_query *q, bool takes_proposals,
+                          struct scores *out) DI_MUST_CHECK;
 /* Makes hits of these RFCs, whatever their rank. */
-enum di_err consult_describe(struct consult *c, const struct search_query *q,
-                             const struct number_set *rfcs, struct search_results *out,
-                             struct consult_gaps *gaps) DI_MUST_CHECK;
+enum di_err lookup_describe(struct lookup *c, const struct search_query *q,
+                            const struct number_set *rfcs, struct search_results *out,
+                            struct lookup_gaps *gaps) DI_MUST_CHECK;
 
 #endif

@@ -15,7 +15,7 @@
 #define SPELLING_SIZE 64
 
 /* How many texts cite an RFC with words of the query next to the citation. */
-struct called {
+struct citation_counts {
     uint16_t by_all;
     uint16_t by_term[QUERY_TERMS_MAX];
 };
@@ -24,7 +24,7 @@ struct score {
     uint32_t rfc;
     uint32_t text;  /* how well the RFC's best section matches, in thousandths; 0: no match */
     uint32_t cited; /* how many texts cite this RFC, or an RFC that it replaced */
-    struct called called;
+    struct citation_counts called;
     /* The best passages, each from another section. They are not sent to other peers. */
     uint16_t passages[HIT_SECTIONS_MAX], passage_count;
     float passage_scores[HIT_SECTIONS_MAX];
@@ -96,10 +96,10 @@ enum respelt rank_respell(const struct scores *libraries, size_t count, struct s
 
 /* Returns the part of a score that comes from the words with which other texts cite the RFC. */
 double rank_called(const struct search_query *q, const double weights[QUERY_TERMS_MAX],
-                   const struct called *called);
+                   const struct citation_counts *called);
 /* Do enough of the `cited` texts that cite an RFC use the whole query next to the citation? */
-bool rank_is_usual_name(const struct called *called, double cited);
-void rank_add_called(struct called *to, const struct called *more);
+bool rank_is_usual_name(const struct citation_counts *called, double cited);
+void rank_add_called(struct citation_counts *to, const struct citation_counts *more);
 #define RANK_OBSOLETE_COST 4.0
 
 struct ranked {

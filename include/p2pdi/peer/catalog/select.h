@@ -33,7 +33,7 @@ enum get_origin {
     GET_UNDO,    /* an undo of the last cancel; waits without a limit */
 };
 
-struct peer_get {
+struct get_request {
     /*
      * A range means those of its documents that the catalog knows. A single number is wanted even
      * if no known peer offers it.
@@ -50,7 +50,7 @@ struct peer_get {
      * returns DI_OK calls this once, just before that event. With NULL, the get is a success unless
      * a download has failed or was cancelled.
      */
-    bool (*judge)(void *arg, const struct peer_get *get, const struct get_snapshot *end);
+    bool (*judge)(void *arg, const struct get_request *get, const struct get_snapshot *end);
     /*
      * A get calls this before it waits for anything. A screen's get has by then queued the downloads
      * whose holders are known. May be NULL.
@@ -88,28 +88,28 @@ enum di_err select_known(struct catalog *c, uint32_t first, uint32_t last, const
 /* Is the RFC in the library, or does another peer offer it? */
 bool select_can_have(struct catalog *c, uint32_t rfc);
 /* Does the request name that document? */
-bool select_means(const struct peer_get *what, uint32_t rfc);
+bool select_includes(const struct get_request *what, uint32_t rfc);
 /* Adds the documents that the request names and this peer holds. */
-void select_held(struct catalog *c, const struct peer_get *what, struct numbers *out);
+void select_held(struct catalog *c, const struct get_request *what, struct numbers *out);
 /*
  * Is the set of requested RFCs fixed, so that further offers cannot enlarge it? That holds for
  * single numbers, and for ranges whose numbers are all here or offered. With `from`, only that
  * peer's offers count.
  */
-bool select_is_final(struct catalog *c, const struct peer_get *what);
+bool select_is_final(struct catalog *c, const struct get_request *what);
 /*
  * Adds the lacking documents that the request means, in the request's order. With known_only it
  * leaves out the single numbers that no known peer offers.
  */
-enum di_err select_wanted(struct catalog *c, const struct peer_get *what, bool known_only,
+enum di_err select_wanted(struct catalog *c, const struct get_request *what, bool known_only,
                           struct numbers *out) DI_MUST_CHECK;
 /*
  * Adds the requested documents that are not here, and that peers offer only in editions that the
  * signed list does not allow.
  */
-void select_untrusted(struct catalog *c, const struct peer_get *what, struct numbers *out);
+void select_untrusted(struct catalog *c, const struct get_request *what, struct numbers *out);
 /* Adds the requested documents that the signed list names and that are not here, ascending. */
-void select_listed(struct catalog *c, const struct peer_get *what, struct numbers *out);
+void select_listed(struct catalog *c, const struct get_request *what, struct numbers *out);
 /*
  * Points *batch, which is zeroed at first, at the next few numbers of `all`. Returns false after the
  * last. The offers of a whole library by hundreds of holders would not fit in memory at once.

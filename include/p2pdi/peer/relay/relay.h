@@ -12,7 +12,7 @@ struct compressed_cache;
 
 /* What relay_get needs from the peer, which fills this struct in. */
 struct relay {
-    struct sink *sink;
+    struct client_env *sink;
     struct compressed_cache *cache; /* keeps the received bytes for our server to pass on */
     /* May we connect to peer? This keeps a holder from sending us to an arbitrary address. */
     bool (*may_ask)(void *arg, const struct addr *peer);

@@ -26,6 +26,6 @@ struct slice titles_plain(struct slice text, struct buf *plain);
  * Does the text begin like an RFC, with a line that names a working group or another publisher? A
  * text about an RFC does not. *number: the RFC number in the lines below, 0 if there is none.
  */
-bool head_is_of_rfc(struct slice head, uint32_t *number);
+bool first_page_is_of_rfc(struct slice head, uint32_t *number);
 
 #endif

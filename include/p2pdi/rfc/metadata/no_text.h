@@ -7,11 +7,11 @@
 
 #include "p2pdi/common/base/text.h"
 
-#define NO_TEXT_HEAD_BYTES 256
+#define CONTENT_CHECK_HEAD_BYTES 256
 
 /* The state of the check while a file is read. Begin with all zero. */
-struct no_text {
-    char head[NO_TEXT_HEAD_BYTES]; /* the first bytes, without NULs and leading white space */
+struct content_check {
+    char head[CONTENT_CHECK_HEAD_BYTES]; /* the first bytes, without NULs and leading white space */
     size_t head_len;
     uint64_t size_bytes;
     uint64_t zeros;     /* consecutive NUL bytes at the end of the input so far */
@@ -19,15 +19,15 @@ struct no_text {
 };
 
 /* Takes the next bytes of the file. */
-void no_text_add(struct no_text *t, struct slice bytes);
+void content_check_add(struct content_check *t, struct slice bytes);
 /*
  * After the last byte, returns why the file is no RFC ("it is a web page"), or NULL if it may be
  * one.
  */
-const char *no_text_why(const struct no_text *t);
-/* Does no_text_add and no_text_why for a whole file in memory. */
-const char *no_text_of(struct slice bytes);
+const char *content_check_why(const struct content_check *t);
+/* Does content_check_add and content_check_why for a whole file in memory. */
+const char *content_check_of(struct slice bytes);
 /* Do the bytes begin with a byte order mark of UTF-16? */
-bool no_text_is_utf16(struct slice bytes);
+bool content_check_is_utf16(struct slice bytes);
 
 #endif

@@ -13,7 +13,7 @@ enum di_err pages_find(struct rfc_text *t) DI_MUST_CHECK;
 void pages_fold(struct rfc_text *t);
 enum di_err sections_find(struct rfc_text *t) DI_MUST_CHECK;
 /* Classifies each line as body, abstract, references and so on (rfc_line.part). */
-void parts_mark(struct rfc_text *t);
+void regions_mark(struct rfc_text *t);
 enum di_err references_find(struct rfc_text *t) DI_MUST_CHECK;
 enum di_err links_find(struct rfc_text *t) DI_MUST_CHECK;
 

@@ -55,7 +55,7 @@ struct tui_line {
 struct tui_found {
     bool is_over;
     struct search_results results;
-    char note[CONSULT_SENTENCE_SIZE]; /* what the search is doing, or what its results may lack */
+    char note[LOOKUP_SENTENCE_SIZE]; /* what the search is doing, or what its results may lack */
 };
 
 #define TUI_BELL_US INT64_C(10000000) /* the bell rings after downloads that took this long */
@@ -99,8 +99,8 @@ struct tui_config {
     void (*fetch)(void *ctx, uint32_t rfc);
     void (*fetched)(void *ctx, uint32_t rfc, struct tui_fetch *out);
 
-    /* Looks up notes as consult_open does. The screen closes doc. NULL: there are no notes. */
-    void (*look_up)(void *library, unsigned parts, struct consult_rfc *doc);
+    /* Looks up notes as lookup_open does. The screen closes doc. NULL: there are no notes. */
+    void (*look_up)(void *library, unsigned parts, struct lookup_rfc *doc);
     /*
      * Replaces *out and returns true if there are new years and statuses of RFCs. They are looked
      * up again when the number of documents changes. Does not wait. briefs, find and found may be

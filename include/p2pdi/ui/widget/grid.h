@@ -90,7 +90,7 @@ const void *grid_next_chosen(struct grid *t, size_t *at);
  * Draws the table. If it has the focus, the terminal's cursor goes to the selected row, for screen
  * readers.
  */
-void grid_draw(struct grid *t, struct rect r, bool focused, const struct moment *m);
+void grid_draw(struct grid *t, struct rect r, bool focused, const struct draw_context *m);
 /* Writes the position of the cursor as "3/200"; "" if all rows are visible. */
 void grid_position_text(const struct grid *t, char out[48]);
 /* Finds the position of the table row that was last drawn in screen line y. false: there is none. */

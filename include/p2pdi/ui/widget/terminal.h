@@ -12,53 +12,53 @@
  * the screen writes after that is dropped. Any thread or signal handler may call it. It does not wait
  * for a stalled terminal, and leaves the terminal alone in the background.
  */
-void screen_restore(void);
-/* Sets an alarm that calls screen_restore if the screen has not ended in a second. Any thread. */
-void screen_end_soon(void);
+void terminal_restore(void);
+/* Sets an alarm that calls terminal_restore if the screen has not ended in a second. Any thread. */
+void terminal_end_soon(void);
 
 /*
  * Can tui_run use this terminal? If not, `why` gets the reason. If so, `why` is empty, or says that
  * an unknown TERM counts as xterm. Do not call this while the screen runs.
  */
-bool screen_is_usable(int in_fd, int out_fd, char why[DI_WHY_SIZE]);
+bool terminal_is_usable(int in_fd, int out_fd, char why[DI_WHY_SIZE]);
 /*
  * Should a command that can also print plain text use the screen? TERM=unknown says that the terminal
  * may understand nothing else. Do not call this while the screen runs.
  */
-bool screen_is_preferred(int in_fd, int out_fd);
+bool terminal_is_preferred(int in_fd, int out_fd);
 /* Does the screen write UTF-8? */
-bool screen_has_utf8(void);
+bool terminal_has_utf8(void);
 /* Does another job have the terminal, as after `bg`? */
-bool screen_is_in_background(int fd);
+bool terminal_is_in_background(int fd);
 
-/* Takes the terminal. Fills `why` as screen_is_usable does. DI_INVALID: the terminal is unusable. */
-enum di_err screen_start(int in_fd, int out_fd, char why[DI_WHY_SIZE]) DI_MUST_CHECK;
-void screen_end(void);
+/* Takes the terminal. Fills `why` as terminal_is_usable does. DI_INVALID: the terminal is unusable. */
+enum di_err terminal_start(int in_fd, int out_fd, char why[DI_WHY_SIZE]) DI_MUST_CHECK;
+void terminal_end(void);
 /* Gives the terminal to a shell or a pager, and takes it back unless in the background. */
-void screen_leave(void);
-void screen_return(void);
+void terminal_leave(void);
+void terminal_return(void);
 /* May the screen draw and read keys? */
-bool screen_is_shown(void);
+bool terminal_is_shown(void);
 /* Returns the name of the terminal's description: TERM, or what stands in for it. */
-const char *screen_type(void);
+const char *terminal_type(void);
 /* Asks the terminal for its size. */
-void screen_fit(void);
+void terminal_fit(void);
 /*
- * Sends the terminal modes again, and makes the next screen_show send every cell. A newly attached
+ * Sends the terminal modes again, and makes the next terminal_show send every cell. A newly attached
  * window needs both.
  */
-void screen_repaint(void);
+void terminal_repaint(void);
 /* Begins a drawing: blanks the screen, hides the cursor and returns the size. */
-struct rect screen_begin(void);
-void screen_show(void);
-int screen_width(void);
-void screen_ring(void);
+struct rect terminal_begin(void);
+void terminal_show(void);
+int terminal_width(void);
+void terminal_ring(void);
 /* Sends a control sequence, if this terminal ignores those that it does not know. */
-void screen_send(const char *bytes);
+void terminal_send(const char *bytes);
 /* Turns the mouse on or off. Returns whether it is on. */
-bool screen_set_mouse(bool on);
-/* Shows the cursor there, with the next screen_show. The last call counts. */
-void screen_cursor(int y, int x);
+bool terminal_set_mouse(bool on);
+/* Shows the cursor there, with the next terminal_show. The last call counts. */
+void terminal_cursor(int y, int x);
 
 /*
  * Returns the next key: a code of curses or an ASCII character; KEY_CHARACTER for any other one.
@@ -72,12 +72,12 @@ void screen_cursor(int y, int x);
 #define KEY_WORD_RIGHT 0x7004
 #define KEY_WORD_ERASE 0x7005  /* deletes the word before the cursor */
 #define KEY_WORD_DELETE 0x7006 /* deletes the word after the cursor */
-int screen_key(uint32_t *ch);
+int terminal_key(uint32_t *ch);
 /*
  * Returns the next key while the user edits a line. Terminals send Alt as Esc before the key. So an Esc
  * that arrives together with b, f, d, Left, Right, Backspace or Delete gives one of the KEY_WORD_ codes.
  */
-int screen_line_key(uint32_t *ch);
+int terminal_line_key(uint32_t *ch);
 
 /* The sequences that mean a key, whatever TERM says. Each list ends with NULL, the table with key 0. */
 struct key_forms {
@@ -92,14 +92,14 @@ struct mouse_press {
     int y, x;
 };
 /* Returns the button and the position of the last KEY_MOUSE_PRESS. */
-struct mouse_press screen_mouse_press(void);
+struct mouse_press terminal_mouse_press(void);
 
 /* Tells the user why a callback of tui_run blocks. The next drawing removes the sentence. */
-void screen_tell_wait(const char *sentence);
+void terminal_tell_wait(const char *sentence);
 /*
  * Has the user pressed Esc, q or ^C, or is the terminal gone? Drops other keys. For blocking
  * callbacks.
  */
-bool screen_ends_wait(void);
+bool terminal_ends_wait(void);
 
 #endif

@@ -49,7 +49,7 @@ static void format(const struct events *e, const char *file, struct buf *out)
     buf_append_char(out, '\n');
 }
 
-enum cli_exit cmd_library(struct where *w, struct events *e)
+enum cli_exit cmd_library(struct cmd_context *w, struct events *e)
 {
     struct review l = {0};
     struct buf out;

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 /* Do more of the other holders have the new bytes than the cached ones? */
-static bool is_confirmed(struct peer *peer, const struct surveyed *f, const struct rot *rot)
+static bool is_confirmed(struct peer *peer, const struct surveyed *f, const struct bit_rot *rot)
 {
     uint32_t rfc = f->file;
     struct holding *offers = NULL;
@@ -32,12 +32,12 @@ static bool is_confirmed(struct peer *peer, const struct surveyed *f, const stru
 
 void damage_note(struct damage *d, const struct surveyed *f, bool is_signed)
 {
-    struct rot rot;
+    struct bit_rot rot;
 
-    if (!rot_check_text(d->check, f, &rot))
+    if (!bit_rot_check_text(d->check, f, &rot))
         return;
     if (is_signed || is_confirmed(d->peer, f, &rot)) {
-        rot_check_accept(d->check, f);
+        bit_rot_check_accept(d->check, f);
         return;
     }
     d->count++;

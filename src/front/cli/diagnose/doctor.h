@@ -8,10 +8,10 @@
 #define NOTE (-1)
 
 struct doctor {
-    const struct where *where;
+    const struct cmd_context *where;
     const struct options *options;
     struct events *events;
-    struct asker *asker;
+    struct oneshot *asker;
     struct peer *peer;      /* NULL: could not be started */
     struct state_dir state; /* lock_fd -1: could not be opened */
     struct addr servers[PEER_RS_MAX];

@@ -68,7 +68,7 @@ void doctor_check_list(struct doctor *d)
 /* ---- the lists of others --------------------------------------------------------------------- */
 
 struct signer_survey {
-    struct asker *asker;
+    struct oneshot *asker;
     int64_t deadline_us;
     size_t count;
     struct offer {
@@ -93,7 +93,7 @@ static void ask_peer(void *arg, size_t i)
     struct buf field;
 
     buf_init(&field, WIRE_HEAD_MAX);
-    if (asker_companions_field(a->asker, &o->peer, a->deadline_us, &field) == DI_OK)
+    if (oneshot_companions_field(a->asker, &o->peer, a->deadline_us, &field) == DI_OK)
         (void)trust_is_other_newer(buf_slice(&field), &o->signer, o->what);
     buf_fini(&field);
 }
@@ -112,11 +112,11 @@ void doctor_check_signers(struct doctor *d)
     char name[ADDR_TEXT_SIZE];
 
     if (!trust_is_on() ||
-        asker_peers(d->asker, d->answered, clock_mono_us() + timeout_of(WAIT_DOCTOR_LISTS),
-                    add_peer, &a) != DI_OK)
+        oneshot_peers(d->asker, d->answered, clock_mono_us() + timeout_of(WAIT_DOCTOR_LISTS),
+                      add_peer, &a) != DI_OK)
         return;
     a.deadline_us = clock_mono_us() + timeout_of(WAIT_DOCTOR_LISTS);
-    at_once_run(&(struct at_once){.count = a.count, .ask = ask_peer, .arg = &a});
+    fanout_run(&(struct fanout){.count = a.count, .ask = ask_peer, .arg = &a});
     for (const struct offer *o = a.offers; o < a.offers + a.count; o++) {
         addr_format(&o->peer, name);
         if (o->what[0] != '\0' && is_first_of_signer(&a, o))

@@ -44,13 +44,13 @@ struct check {
     size_t rfcs, marked, accepted;
     bool has_only_unknown; /* the only failures are RFC numbers that rfc-index.txt lacks */
     bool has_index, lacks_memory, lacks_index, lacks_errata, is_unchecked;
-    struct consult_gaps why_unknown; /* what the last look-up of an unknown RFC has lacked */
-    enum cli_exit code;              /* the exit code, if something could not be checked */
+    struct lookup_gaps why_unknown; /* what the last look-up of an unknown RFC has lacked */
+    enum cli_exit code;             /* the exit code, if something could not be checked */
 };
 
 /* What is known about the RFC whose citations are being judged. */
 struct known {
-    struct consult_rfc doc; /* has no text if no section is cited */
+    struct lookup_rfc doc; /* has no text if no section is cited */
     struct rfc_anchors anchors;
     bool is_unknown;
 };
@@ -159,7 +159,7 @@ static bool begins_paragraph(const struct rfc_text *t, const char *number)
 }
 
 /* Adds the ids of the section's verified technical errata. */
-static void collect_errata(const struct consult_rfc *doc, const struct rfc_section *s,
+static void collect_errata(const struct lookup_rfc *doc, const struct rfc_section *s,
                            struct number_set *out)
 {
     for (size_t i = 0; i < doc->notes.errata_count; i++) {
@@ -243,30 +243,30 @@ static bool is_covered_by(const struct cited *x, const struct cited *other)
 /* ---- looking up ------------------------------------------------------------------------------ */
 
 /* Judges the citations from first to end, which are all of one RFC. */
-static enum di_err check_rfc(struct inquiry *in, struct check *c, struct cited *first,
+static enum di_err check_rfc(struct lookup_session *in, struct check *c, struct cited *first,
                              struct cited *end)
 {
     const uint32_t rfc = first->at.rfc;
     struct known k = {.doc.rfc = rfc};
-    struct consult_rfc *doc = &k.doc;
+    struct lookup_rfc *doc = &k.doc;
     bool needs_text = false;
 
     for (const struct cited *x = first; x < end; x++)
         needs_text |= x->at.anchor[0] != '\0';
 
-    enum di_err err = consult_open(
-        in->consult,
-        needs_text ? CONSULT_TEXT | CONSULT_PLACES | CONSULT_SUCCESSORS : CONSULT_NOTES, doc);
+    enum di_err err = lookup_open(
+        in->consult, needs_text ? LOOKUP_TEXT | LOOKUP_PLACES | LOOKUP_SUCCESSORS : LOOKUP_NOTES,
+        doc);
 
     if (err == DI_OK && doc->notes.year == 0) {
-        err = consult_open(in->consult, CONSULT_ABSENCE, doc);
+        err = lookup_open(in->consult, LOOKUP_ABSENCE, doc);
         k.is_unknown = doc->text == NULL || doc->info.absence == RFC_NOT_ISSUED;
     }
     if (k.is_unknown) {
         c->why_unknown = doc->gaps;
     } else if (err == DI_OK) {
         if (doc->text_err != DI_OK)
-            c->code = inquiry_no_text(in, doc);
+            c->code = lookup_session_no_text(in, doc);
         c->has_index |= doc->notes.has_index;
         c->lacks_index |= !doc->notes.has_index;
         c->lacks_errata |= needs_text && !doc->notes.has_errata;
@@ -291,7 +291,7 @@ static enum di_err check_rfc(struct inquiry *in, struct check *c, struct cited *
         number_set_fini(&f.errata);
     }
     free(k.anchors.at);
-    inquiry_close(in, doc);
+    lookup_session_close(in, doc);
     return err;
 }
 
@@ -312,7 +312,7 @@ static void accept_by_baseline(struct check *c, bool needs_hash)
  * rfc-index.txt is missing: then any RFC may be unknown, and that baseline would check nothing.
  * SARIF has each citation as a result, since GitHub ignores the results of a failed run.
  */
-static void report_unknown(struct inquiry *in, struct check *c)
+static void report_unknown(struct lookup_session *in, struct check *c)
 {
     uint32_t reported = 0;
 
@@ -327,12 +327,12 @@ static void report_unknown(struct inquiry *in, struct check *c)
         snprintf(what, sizeof(what), "%.200s:%zu: cannot look up RFC %u",
                  buf_bytes(&c->paths) + x->path, x->at.line, x->at.rfc);
         if (x->at.rfc != reported && c->code != CLI_EXIT_RS)
-            c->code = inquiry_nobody(in, &c->why_unknown, what);
+            c->code = lookup_session_nobody(in, &c->why_unknown, what);
         reported = x->at.rfc;
     }
 }
 
-static enum di_err check_all(struct inquiry *in, void *arg)
+static enum di_err check_all(struct lookup_session *in, void *arg)
 {
     struct check *c = arg;
     enum di_err err = DI_OK;
@@ -353,7 +353,7 @@ static enum di_err check_all(struct inquiry *in, void *arg)
     accept_by_baseline(c, false);
     report_unknown(in, c);
     qsort(c->cited, c->count, sizeof(*c->cited), by_order);
-    inquiry_tell_gaps(in);
+    lookup_session_report_gaps(in);
     return DI_OK;
 }
 
@@ -461,7 +461,7 @@ static enum cli_exit load_baseline(struct check *c, const char *path)
     return CLI_EXIT_OK;
 }
 
-enum cli_exit cmd_check(struct where *w, struct events *e)
+enum cli_exit cmd_check(struct cmd_context *w, struct events *e)
 {
     const struct options *o = w->options;
     struct check c = {.events = e};
@@ -479,7 +479,7 @@ enum cli_exit cmd_check(struct where *w, struct events *e)
     if (code == CLI_EXIT_OK)
         c.code = source_files_read(w, e, add_file, &c, &c.files);
     if (c.count > 0)
-        code = inquiry_run(w, e, check_all, &c);
+        code = lookup_session_run(w, e, check_all, &c);
     if (code == CLI_EXIT_OK && signals_exit_code() == 0)
         code = print(&c, o);
     free(c.cited);

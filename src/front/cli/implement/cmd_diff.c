@@ -16,7 +16,7 @@
 #define SHOWN_MAX 80    /* bytes of the arguments in a message */
 
 struct places {
-    struct rfc_place old, against;
+    struct rfc_location old, against;
     enum cli_exit code;
 };
 
@@ -32,7 +32,7 @@ static void put_colored(struct buf *out, enum rfc_diff_mark mark, struct slice t
         output_styled(out, styles[mark], text);
 }
 
-static enum cli_exit print(struct events *e, const struct consult_rfc *doc)
+static enum cli_exit print(struct events *e, const struct lookup_rfc *doc)
 {
     const size_t columns = output_columns() > 0 ? output_columns() : COLUMNS_DEFAULT;
     struct buf out;
@@ -56,31 +56,31 @@ static enum cli_exit print(struct events *e, const struct consult_rfc *doc)
     return code;
 }
 
-static enum di_err compare(struct inquiry *in, void *arg)
+static enum di_err compare(struct lookup_session *in, void *arg)
 {
     struct places *p = arg;
-    struct consult_rfc doc = {.rfc = p->old.rfc,
-                              .question = {p->old.anchor, p->against.rfc, p->against.anchor}};
-    const enum di_err err = consult_open(in->consult, CONSULT_DIFF, &doc);
+    struct lookup_rfc doc = {.rfc = p->old.rfc,
+                             .question = {p->old.anchor, p->against.rfc, p->against.anchor}};
+    const enum di_err err = lookup_open(in->consult, LOOKUP_DIFF, &doc);
 
     if (err == DI_OK && doc.text == NULL)
-        p->code = inquiry_no_text(in, &doc);
+        p->code = lookup_session_no_text(in, &doc);
     else if (err == DI_OK && doc.diff.lacks_text)
-        p->code = inquiry_nobody(in, &doc.gaps, doc.diff.failure);
+        p->code = lookup_session_nobody(in, &doc.gaps, doc.diff.failure);
     else if (err == DI_OK && doc.diff.failure[0] != '\0')
         p->code =
             events_fail(in->events, CLI_EXIT_USAGE, "p2pdi help diff", "", "%s", doc.diff.failure);
     else if (err == DI_OK)
         p->code = print(in->events, &doc);
-    inquiry_close(in, &doc);
+    lookup_session_close(in, &doc);
     if (err == DI_OK)
-        inquiry_tell_gaps(in);
+        lookup_session_report_gaps(in);
     return err;
 }
 
-static bool is_place(struct slice text, enum rfc_place_fit least, struct rfc_place *out)
+static bool is_place(struct slice text, enum rfc_location_fit least, struct rfc_location *out)
 {
-    return rfc_place_parse(text, out) >= least && out->rfc != 0;
+    return rfc_location_parse(text, out) >= least && out->rfc != 0;
 }
 
 /*
@@ -95,12 +95,12 @@ static bool read_places(struct slice words, struct places *p)
 
         if (words.p[i] != ' ' || text_parse_u32(second, SECTION_MAX, &section))
             continue;
-        if (is_place((struct slice){words.p, i}, RFC_PLACE_SURE, &p->old) &&
-            strchr(p->old.anchor, ' ') == NULL && is_place(second, RFC_PLACE_SURE, &p->against))
+        if (is_place((struct slice){words.p, i}, RFC_LOCATION_SURE, &p->old) &&
+            strchr(p->old.anchor, ' ') == NULL && is_place(second, RFC_LOCATION_SURE, &p->against))
             return true;
     }
-    p->against = (struct rfc_place){0};
-    return is_place(words, RFC_PLACE_MAYBE, &p->old);
+    p->against = (struct rfc_location){0};
+    return is_place(words, RFC_LOCATION_MAYBE, &p->old);
 }
 
 static bool names_file(const struct options *o)
@@ -120,11 +120,11 @@ static enum cli_exit read_with_files(const struct options *o, struct events *e, 
     enum cli_exit code = CLI_EXIT_OK;
 
     for (int i = 0; i < 2 && code == CLI_EXIT_OK; i++) {
-        struct rfc_place *place = i == 0 ? &p->old : &p->against;
+        struct rfc_location *place = i == 0 ? &p->old : &p->against;
 
         if (o->arg_count == 2 && drafts_is_file(o->args[i]))
             code = drafts_read(e, o->args[i], place);
-        else if (o->arg_count != 2 || !is_place(slice_of(o->args[i]), RFC_PLACE_SURE, place))
+        else if (o->arg_count != 2 || !is_place(slice_of(o->args[i]), RFC_LOCATION_SURE, place))
             code = events_fail(
                 e, CLI_EXIT_USAGE, "p2pdi diff 7234 ./draft-x-04.txt",
                 "expected two RFCs, sections or existing files, with the older one first",
@@ -133,7 +133,7 @@ static enum cli_exit read_with_files(const struct options *o, struct events *e, 
     return code;
 }
 
-enum cli_exit cmd_diff(struct where *w, struct events *e)
+enum cli_exit cmd_diff(struct cmd_context *w, struct events *e)
 {
     enum cli_exit code = CLI_EXIT_OK;
     struct places p = {0};
@@ -156,7 +156,7 @@ enum cli_exit cmd_diff(struct where *w, struct events *e)
             drafts_find_path(w->options->args[i]) > 0)
             code = drafts_read(e, w->options->args[i], i == 0 ? &p.old : &p.against);
     if (code == CLI_EXIT_OK)
-        code = inquiry_run(w, e, compare, &p);
+        code = lookup_session_run(w, e, compare, &p);
     buf_fini(&text);
     return code != CLI_EXIT_OK ? code : p.code;
 }

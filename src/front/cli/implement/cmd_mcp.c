@@ -15,7 +15,7 @@
 
 #define READ_BYTES 16384
 
-struct server {
+struct mcp_server {
     struct events *events;
     struct mcp_session session;
     bool has_ended; /* the input has ended; calls already received are still answered */
@@ -28,7 +28,7 @@ struct server {
 };
 
 /* Sends the answers that are ready. Then takes what the client has sent, or waits for it. */
-static void exchange(struct server *s, bool waits)
+static void exchange(struct mcp_server *s, bool waits)
 {
     struct buf *out = &s->session.out;
     const bool reads = !s->has_ended && !mcp_session_is_full(&s->session);
@@ -56,14 +56,14 @@ static void exchange(struct server *s, bool waits)
 
 static bool is_cancelled(void *arg)
 {
-    struct server *s = arg;
+    struct mcp_server *s = arg;
     exchange(s, false);
     return s->is_gone || s->session.running == NULL;
 }
 
 static void on_progress(void *arg, size_t done, size_t total)
 {
-    struct server *s = arg;
+    struct mcp_server *s = arg;
     mcp_session_progress(&s->session, done, total);
     exchange(s, false);
 }
@@ -71,7 +71,7 @@ static void on_progress(void *arg, size_t done, size_t total)
 /* The lines of --trace and -v are for the user, all others for the assistant. */
 static void on_line(void *arg, enum log_level level, struct slice line)
 {
-    struct server *s = arg;
+    struct mcp_server *s = arg;
     if (level != LOG_DEBUG) {
         buf_printf(&s->remarks, "%.*s\n", (int)line.n, line.p);
         return;
@@ -80,9 +80,9 @@ static void on_line(void *arg, enum log_level level, struct slice line)
     event_writer_put(&s->events->writer, STDERR_FILENO, "\n", 1, true);
 }
 
-static enum di_err ask(struct inquiry *in, void *arg)
+static enum di_err ask(struct lookup_session *in, void *arg)
 {
-    struct server *s = arg;
+    struct mcp_server *s = arg;
     in->is_cancelled = is_cancelled;
     in->progress = on_progress;
     in->cancelled_arg = s;
@@ -94,18 +94,18 @@ static enum di_err ask(struct inquiry *in, void *arg)
  * signed list that has appeared since the server started. Its search words go to peers by the rules
  * of `p2pdi search`.
  */
-static enum cli_exit run_call(struct server *s, const struct options *o)
+static enum cli_exit run_call(struct mcp_server *s, const struct options *o)
 {
-    struct needs needs = *needs_of(o->command);
-    struct facts facts;
+    struct cmd_needs needs = *needs_of(o->command);
+    struct host_state facts;
     needs.sends_words = s->call.tool == MCP_SEARCH;
-    struct where w = home_choose(&needs, o, NULL, &facts, s->events);
+    struct cmd_context w = user_library_choose(&needs, o, NULL, &facts, s->events);
     signed_list_look(&w);
-    const enum cli_exit code = inquiry_run(&w, s->events, ask, s);
+    const enum cli_exit code = lookup_session_run(&w, s->events, ask, s);
     return code != CLI_EXIT_OK ? code : s->code;
 }
 
-static void answer_call(struct server *s, const struct options *o)
+static void answer_call(struct mcp_server *s, const struct options *o)
 {
     buf_init(&s->text, EVENTS_RESULT_MAX);
     buf_init(&s->remarks, MCP_MESSAGE_MAX);
@@ -125,9 +125,9 @@ static void answer_call(struct server *s, const struct options *o)
     buf_fini(&s->text);
 }
 
-enum cli_exit cmd_mcp(struct where *w, struct events *e)
+enum cli_exit cmd_mcp(struct cmd_context *w, struct events *e)
 {
-    struct server s = {.events = e};
+    struct mcp_server s = {.events = e};
     if (isatty(STDIN_FILENO) == 1)
         events_say(e, "p2pdi mcp is waiting for JSON-RPC messages from a coding assistant; press "
                       "Ctrl-D to exit");

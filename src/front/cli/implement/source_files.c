@@ -268,8 +268,8 @@ static void read_folder(struct walk *w, const char *folder, const struct checkou
     git_files_fini(&own.files);
 }
 
-enum cli_exit source_files_read(const struct where *where, struct events *e, source_file_fn *visit,
-                                void *arg, struct source_counts *counts)
+enum cli_exit source_files_read(const struct cmd_context *where, struct events *e,
+                                source_file_fn *visit, void *arg, struct source_counts *counts)
 {
     const struct options *o = where->options;
     struct walk w = {

@@ -19,7 +19,8 @@ struct source_counts {
  * what it skips. It reports what it cannot read, goes on, and then returns CLI_EXIT_OPEN. A signal
  * ends it.
  */
-enum cli_exit source_files_read(const struct where *where, struct events *e, source_file_fn *visit,
-                                void *arg, struct source_counts *counts) DI_MUST_CHECK;
+enum cli_exit source_files_read(const struct cmd_context *where, struct events *e,
+                                source_file_fn *visit, void *arg, struct source_counts *counts)
+    DI_MUST_CHECK;
 
 #endif

@@ -36,14 +36,14 @@ static void add(void *arg, const struct rfc_requirement *r)
     event_json_end(&c->out);
 }
 
-enum cli_exit checklist_print(struct inquiry *in, const struct consult_rfc *doc,
+enum cli_exit checklist_print(struct lookup_session *in, const struct lookup_rfc *doc,
                               const struct rfc_section *s)
 {
     const struct rfc_text *t = doc->text;
     const struct rfc_notes *notes = &doc->notes;
     struct checklist c = {
         .events = in->events, .notes = notes, .is_unchecked = doc->gaps.is_unchecked};
-    char none[CONSULT_SENTENCE_SIZE + DRAFT_NAME_SIZE];
+    char none[LOOKUP_SENTENCE_SIZE + DRAFT_NAME_SIZE];
 
     buf_init(&c.out, EVENTS_RESULT_MAX);
 

@@ -93,7 +93,7 @@ static enum cli_exit print_hits(struct events *e, const struct search_results *r
     for (size_t i = 0; i < r->count; i++)
         if (r->hits[i].standing == RFC_STANDING_UPDATED)
             (void)number_set_add(&updated, r->hits[i].rfc);
-    inquiry_tell_updated(e, &updated);
+    lookup_session_report_updated(e, &updated);
     buf_fini(&out);
     return code;
 }
@@ -106,8 +106,8 @@ static size_t rows_of(size_t bytes)
 }
 
 /* Returns the rows that are left for hits. Without a limit from the user, the screen is the limit. */
-static size_t rows_for_hits(struct inquiry *in, const struct search_results *r,
-                            const struct consult_gaps *gaps)
+static size_t rows_for_hits(struct lookup_session *in, const struct search_results *r,
+                            const struct lookup_gaps *gaps)
 {
     size_t taken = AROUND_ROWS + rows_of(strlen(r->remark));
     if (in->where->options->set[OPT_LIMIT].source != SOURCE_DEFAULT)
@@ -124,8 +124,8 @@ static size_t rows_for_hits(struct inquiry *in, const struct search_results *r,
     return output_rows() > taken ? output_rows() - taken : 0;
 }
 
-static enum cli_exit show_hits(struct inquiry *in, const struct search_results *r,
-                               const struct consult_gaps *gaps)
+static enum cli_exit show_hits(struct lookup_session *in, const struct search_results *r,
+                               const struct lookup_gaps *gaps)
 {
     const char *section = r->hits[0].sections[0].number;
     char more[48] = "";
@@ -144,34 +144,34 @@ static enum cli_exit show_hits(struct inquiry *in, const struct search_results *
 
 /* ---- the command ----------------------------------------------------------------------------- */
 
-static enum di_err find(struct inquiry *in, void *arg)
+static enum di_err find(struct lookup_session *in, void *arg)
 {
     struct search_command *s = arg;
     struct search_results results = {0};
-    struct consult_gaps gaps;
+    struct lookup_gaps gaps;
     char what[QUERY_BYTES_MAX + 32];
-    enum di_err err = consult_search(in->consult, &s->request, &results, &gaps);
+    enum di_err err = lookup_search(in->consult, &s->request, &results, &gaps);
     if (err == DI_OK && signals_exit_code() == 0) {
         (void)snprintf(what, sizeof what, "nothing found for %s", s->request.query.typed);
         const bool is_absent = results.count == 0 && results.absence != RFC_NOT_ABSENT;
         if (is_absent)
-            s->code = inquiry_absent(in, results.unsearched, results.absence);
+            s->code = lookup_session_absent(in, results.unsearched, results.absence);
         else if (results.count == 0)
-            s->code = inquiry_nobody(in, &gaps, what);
+            s->code = lookup_session_nobody(in, &gaps, what);
         else if (in->events->json || output_columns() == 0)
             s->code = print_hits(in->events, &results);
         else
             s->code = show_hits(in, &results, &gaps);
         if (results.remark[0] != '\0' && !is_absent)
             events_gap(in->events, results.remark);
-        inquiry_note(in, &gaps);
-        inquiry_tell_gaps(in);
+        lookup_session_note(in, &gaps);
+        lookup_session_report_gaps(in);
     }
     free(results.hits);
     return err;
 }
 
-enum cli_exit cmd_search(struct where *w, struct events *e)
+enum cli_exit cmd_search(struct cmd_context *w, struct events *e)
 {
     const struct options *o = w->options;
     struct search_command s = {.request = {.only_current = options_flag(o, OPT_CURRENT),
@@ -197,6 +197,6 @@ enum cli_exit cmd_search(struct where *w, struct events *e)
     if (query_is_empty(&s.request.query))
         return events_fail(e, CLI_EXIT_NOBODY, "", "only letters and digits are searchable",
                            "nothing found");
-    enum cli_exit code = inquiry_run(w, e, find, &s);
+    enum cli_exit code = lookup_session_run(w, e, find, &s);
     return code != CLI_EXIT_OK ? code : s.code;
 }

@@ -81,7 +81,7 @@ static bool has_terminal(struct events *e)
 {
     char why[DI_WHY_SIZE] = "";
 
-    if (screen_is_usable(STDIN_FILENO, STDOUT_FILENO, why))
+    if (terminal_is_usable(STDIN_FILENO, STDOUT_FILENO, why))
         return true;
     (void)events_fail(e, CLI_EXIT_USAGE, "p2pdi peers", why, "cannot display the dashboard");
     return false;
@@ -91,7 +91,7 @@ static enum cli_exit show(const struct options *o, struct events *e, const struc
 {
     /* A peer's dashboard opens the same databases as a search. */
     if (d->understood && !d->is_rs) {
-        const enum cli_exit code = home_take_slot(needs_of(COMMAND_SEARCH), o, e);
+        const enum cli_exit code = user_library_take_slot(needs_of(COMMAND_SEARCH), o, e);
 
         if (code != CLI_EXIT_OK)
             return code;
@@ -139,7 +139,7 @@ static const struct daemon *find_port(const struct daemons *all, uint16_t port,
     return NULL;
 }
 
-enum cli_exit cmd_top(struct where *w, struct events *e)
+enum cli_exit cmd_top(struct cmd_context *w, struct events *e)
 {
     const struct options *o = w->options;
     struct daemons all = {0};
@@ -164,7 +164,7 @@ enum cli_exit cmd_top(struct where *w, struct events *e)
     else if (d != NULL)
         code = show(o, e, d);
     else
-        code = has_terminal(e) ? top_far_show(o, e, host, port) : CLI_EXIT_USAGE;
+        code = has_terminal(e) ? top_remote_show(o, e, host, port) : CLI_EXIT_USAGE;
     daemons_fini(&all);
     return code;
 }

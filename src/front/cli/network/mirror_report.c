@@ -112,7 +112,7 @@ static void tell(const struct mirror_report *r, const struct mirror_status *s, e
 {
     struct buf line;
 
-    (void)home_remember(r->where);
+    (void)user_library_remember(r->where);
     if (!r->events->json) {
         events_say(r->events, "the mirror %s", sentence);
         return;
@@ -214,7 +214,7 @@ static void run(void *arg)
     buf_fini(&text);
 }
 
-void mirror_report_init(struct mirror_report *r, const struct where *w, struct events *e)
+void mirror_report_init(struct mirror_report *r, const struct cmd_context *w, struct events *e)
 {
     *r = (struct mirror_report){.where = w, .events = e};
     lock_init(&r->lock);
@@ -246,7 +246,7 @@ void mirror_report_stop(struct mirror_report *r)
     lock_release(&r->lock);
     thread_join(&r->thread);
     if (r->mirrors)
-        (void)home_remember(r->where);
+        (void)user_library_remember(r->where);
 }
 
 void mirror_report_fini(struct mirror_report *r)

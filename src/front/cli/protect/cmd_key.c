@@ -343,7 +343,7 @@ static const struct action {
 };
 
 /* No message repeats an argument: it may be a key. */
-enum cli_exit cmd_key(struct where *w, struct events *e)
+enum cli_exit cmd_key(struct cmd_context *w, struct events *e)
 {
     const struct options *o = w->options;
     struct key_command k = {.events = e, .path = options_text(o, OPT_KEY)};

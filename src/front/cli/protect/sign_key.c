@@ -75,7 +75,7 @@ static bool has(struct slice s, const char *text)
 static void find_cause(const struct sign_key *key, struct problem *p)
 {
     char bytes[HEAD_BYTES];
-    struct no_text seen = {0};
+    struct content_check seen = {0};
     struct stat st = {0};
     const int fd = open(key->path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     const ssize_t len = fd >= 0 && fstat(fd, &st) == 0 ? pread(fd, bytes, sizeof(bytes), 0) : 0;
@@ -83,7 +83,7 @@ static void find_cause(const struct sign_key *key, struct problem *p)
 
     if (fd >= 0)
         (void)close(fd);
-    no_text_add(&seen, raw);
+    content_check_add(&seen, raw);
 
     const struct slice head = {seen.head, seen.head_len}; /* readable also if the file is UTF-16 */
 
@@ -96,8 +96,9 @@ static void find_cause(const struct sign_key *key, struct problem *p)
              "pass the private key (the file without .pub) to --with, or load it with ssh-add", p);
     else if (strncmp(seen.head, SECRET_KEY, strlen(SECRET_KEY)) != 0)
         fail_other_key(key,
-                       no_text_why(&seen) != NULL ? no_text_why(&seen)
-                                                  : "it is not a private key in OpenSSH format",
+                       content_check_why(&seen) != NULL
+                           ? content_check_why(&seen)
+                           : "it is not a private key in OpenSSH format",
                        p);
     else if (st.st_uid == getuid() && (st.st_mode & (S_IRWXG | S_IRWXO)) != 0)
         fail_with_fix(key, "other users can read or modify it", "chmod 600", p);

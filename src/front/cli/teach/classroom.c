@@ -51,11 +51,12 @@ static void tell_changes(struct events *e, const struct roll *before, const stru
 }
 
 /* Updates the list of guest computers, and prints those that have joined or left. */
-static void call_roll(struct lab *lab, size_t machines, struct roll *roll, struct events *e)
+static void call_roll(struct experiment_runner *lab, size_t machines, struct roll *roll,
+                      struct events *e)
 {
     struct roll now;
 
-    now.count = lab_guests(lab, now.guest);
+    now.count = experiment_guests(lab, now.guest);
     tell_changes(e, roll, &now, machines);
     *roll = now;
 }
@@ -64,20 +65,20 @@ static void call_roll(struct lab *lab, size_t machines, struct roll *roll, struc
  * Prints the command by which other computers join. It is essential, so -q and --json do not hide
  * it.
  */
-static void invite(struct lab *lab, size_t machines, struct events *e)
+static void invite(struct experiment_runner *lab, size_t machines, struct events *e)
 {
     struct buf out;
 
     buf_init(&out, EVENTS_RESULT_MAX);
     if (e->json) {
         event_json_begin(&out, "invitation", events_since_start_us(e));
-        json_text(&out, "join", lab_invitation(lab));
+        json_text(&out, "join", experiment_invitation(lab));
         event_json_end(&out);
     } else {
         buf_printf(&out,
                    "On each of the other computers, run:\n\n"
                    "    p2pdi experiment --join %s\n\n",
-                   shell_word(lab_invitation(lab), "INVITATION").text);
+                   shell_word(experiment_invitation(lab), "INVITATION").text);
     }
     events_result(e, &out);
     buf_fini(&out);
@@ -85,7 +86,8 @@ static void invite(struct lab *lab, size_t machines, struct events *e)
                machines);
 }
 
-bool classroom_wait(struct lab *lab, size_t machines, struct events *e, struct input *in)
+bool classroom_wait(struct experiment_runner *lab, size_t machines, struct events *e,
+                    struct input *in)
 {
     struct roll roll = {0};
     enum input_event ev = INPUT_TIMEOUT;
@@ -160,8 +162,8 @@ static void offer_repeat(const struct experiment *x, struct events *e)
         events_say(e, "Repeat the experiment with --up %juk? [Y/n]", up_kb);
 }
 
-bool classroom_ask_to_repeat(struct lab *lab, size_t machines, const struct experiment *x,
-                             struct events *e, struct input *in)
+bool classroom_ask_to_repeat(struct experiment_runner *lab, size_t machines,
+                             const struct experiment *x, struct events *e, struct input *in)
 {
     const int64_t until_us = clock_mono_us() + ANSWER_S * CLOCK_US_PER_S;
     enum input_event ev = INPUT_TIMEOUT;

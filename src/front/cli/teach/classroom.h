@@ -14,7 +14,8 @@
  * Prints the command for the other computers, and each one that joins or leaves. Waits until
  * `machines` computers are there, or for Enter. Returns false after a signal.
  */
-bool classroom_wait(struct lab *lab, size_t machines, struct events *e, struct input *in);
+bool classroom_wait(struct experiment_runner *lab, size_t machines, struct events *e,
+                    struct input *in);
 /* Names each computer that others reach only through tunnels. */
 void classroom_tell_carried(const struct experiment_progress *p, struct events *e);
 /*
@@ -28,7 +29,7 @@ void classroom_word_command(const struct options *o, struct experiment *x);
  * Meanwhile prints the computers that join or leave. Returns false if the user does not answer in
  * time.
  */
-bool classroom_ask_to_repeat(struct lab *lab, size_t machines, const struct experiment *x,
-                             struct events *e, struct input *in);
+bool classroom_ask_to_repeat(struct experiment_runner *lab, size_t machines,
+                             const struct experiment *x, struct events *e, struct input *in);
 
 #endif

@@ -10,7 +10,7 @@
 #define MIRROR_SENTENCE_SIZE 400
 
 struct mirror_report {
-    const struct where *where;
+    const struct cmd_context *where;
     struct events *events;
     const struct setup_peer *own;
     bool mirrors; /* false: only the state of the download queue is saved, for `p2pdi status` */
@@ -21,7 +21,7 @@ struct mirror_report {
     bool has_news, stop;
 };
 
-void mirror_report_init(struct mirror_report *r, const struct where *w, struct events *e);
+void mirror_report_init(struct mirror_report *r, const struct cmd_context *w, struct events *e);
 /* Starts the thread "report". The peer must keep running until mirror_report_stop. */
 void mirror_report_start(struct mirror_report *r, const struct setup_peer *own, bool mirrors);
 /* Wakes the thread after an event of the peer. Any thread may call it between init and fini. */
