@@ -1,12 +1,12 @@
 /*
  * Decides which peers may receive the search queries of this peer's user. A running peer decides
- * that only here; front/setup/where.c decides it for commands. Any thread.
+ * that only here; front/setup/cmd_context.c decides it for commands. Any thread.
  *
  * If the machine has moved to another network, the neighbours' addresses belong to strangers. A
  * network key keeps strangers out. Without a key, only a server can tell who is at an address, so
  * the servers are asked anew for each search.
  */
-#include "parts.h"
+#include "peer_impl.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/net/keys.h"

@@ -11,7 +11,7 @@
 #include "internal.h"
 
 #include "p2pdi/common/client/client.h"
-#include "p2pdi/common/client/sink.h"
+#include "p2pdi/common/client/client_env.h"
 #include "p2pdi/common/net/alive.h"
 
 #include <fcntl.h>

@@ -3,7 +3,7 @@
  *
  *   rs.c               builds the rest, and names the handler of each message
  *   pquery.c           PQUERY and its long polls
- *   members.c          REGISTER, LEAVE, KEEP-ALIVE
+ *   register.c          REGISTER, LEAVE, KEEP-ALIVE
  *   port_conflict.c    two peers with one address and port
  *   tunnel_requests.c  TUNNEL, and which peers accept tunnels
  *   tunnels.c          joins two connections, and copies their bytes

@@ -7,7 +7,7 @@
 #include "internal.h"
 
 #include "p2pdi/common/base/log.h"
-#include "p2pdi/common/client/at_once.h"
+#include "p2pdi/common/client/fanout.h"
 #include "p2pdi/common/net/stream.h"
 
 #include <inttypes.h>

@@ -6,8 +6,8 @@
 
 #include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/timeout.h"
-#include "p2pdi/common/client/ask.h"
-#include "p2pdi/common/client/at_once.h"
+#include "p2pdi/common/client/fanout.h"
+#include "p2pdi/common/client/oneshot.h"
 
 #include <stdlib.h>
 #include <string.h>

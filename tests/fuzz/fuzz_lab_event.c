@@ -1,5 +1,5 @@
 /* A child's line as the lab reads it: no crash, no leak, and what it says for people is clean. */
-#include "../../src/lab/event.h"
+#include "../../src/experiment/event.h"
 
 #include <stdlib.h>
 #include <string.h>

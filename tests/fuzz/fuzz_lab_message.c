@@ -1,5 +1,5 @@
 /* A line between the computers of an experiment: what is read can be written, and is read the same. */
-#include "../../src/lab/message.h"
+#include "../../src/experiment/message.h"
 
 #include <stdlib.h>
 #include <string.h>

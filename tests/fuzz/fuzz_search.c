@@ -1,7 +1,7 @@
 /* Any bytes as typed words, as the query of a page, and as each of a peer's answers. */
 #include "../../src/peer/web/routes.h"
 
-#include "p2pdi/lookup/answer/search_json.h"
+#include "p2pdi/lookup/results/search_json.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -4,8 +4,8 @@
  */
 #include "../../src/library/store/names.h"
 #include "p2pdi/library/companion/kind.h"
-#include "p2pdi/rfc/metadata/head.h"
-#include "p2pdi/rfc/metadata/no_text.h"
+#include "p2pdi/rfc/metadata/content_check.h"
+#include "p2pdi/rfc/metadata/first_page.h"
 #include "p2pdi/rfc/metadata/rfc_index_txt.h"
 
 #include <stdlib.h>

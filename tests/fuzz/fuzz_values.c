@@ -7,7 +7,7 @@
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/base/sha256.h"
 #include "p2pdi/common/base/text_file.h"
-#include "p2pdi/rfc/cite/place.h"
+#include "p2pdi/rfc/cite/location.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -7,7 +7,7 @@
 #include "shelves.h"
 
 #include "p2pdi/front/console/table.h"
-#include "p2pdi/lookup/consult/consult.h"
+#include "p2pdi/lookup/lookup.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,8 +1,8 @@
 /* Scenes in which the script is the client of a real server, peer or leader. One thread. */
 #include "times.h"
 
-#include "../../src/lab/leader_conn.h"
-#include "../../src/lab/leader_server.h"
+#include "../../src/experiment/leader_conn.h"
+#include "../../src/experiment/leader_server.h"
 
 #include <string.h>
 

@@ -10,7 +10,7 @@
 #include "p2pdi/common/net/stream.h"
 #include "p2pdi/front/console/events.h"
 #include "p2pdi/front/setup/active_peers.h"
-#include "p2pdi/lookup/consult/consult.h"
+#include "p2pdi/lookup/lookup.h"
 #include "p2pdi/rs/discovery.h"
 
 #include <dirent.h>

@@ -15,7 +15,7 @@
 #include "p2pdi/common/base/random.h"
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/client/client.h"
-#include "p2pdi/common/client/sink.h"
+#include "p2pdi/common/client/client_env.h"
 
 #include <stdatomic.h>
 #include <stdio.h>

@@ -4,7 +4,7 @@
 #include "caller.h"
 
 #include "p2pdi/common/base/coding.h"
-#include "p2pdi/common/client/sink.h"
+#include "p2pdi/common/client/client_env.h"
 
 #include <stdio.h>
 

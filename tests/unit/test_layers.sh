@@ -75,19 +75,19 @@ expect_found src/rs/x.h '#include <sqlite3.h>'
 expect_found src/report/x.c '#include <jansson.h>'
 expect_found src/net/x.c '    n = recv(fd, bytes, len, 0);'
 expect_found src/net/x.c '    (void)sendmsg(fd, &m, 0);'
-expect_found src/lab/x.c '    exit(1);'
-expect_found src/lab/x.c '/* so */ exit (EXIT_FAILURE); // there'
+expect_found src/experiment/x.c '    exit(1);'
+expect_found src/experiment/x.c '/* so */ exit (EXIT_FAILURE); // there'
 expect_found src/front/cli/get/x.c '    if (trust_is_on())'
 # What is decided in one place.
 expect_found src/front/setup/x.c '    if (o->command == COMMAND_GET)'
 expect_found src/front/cli/get/x.c '    dir = options_text(w->options, OPT_SHARE);'
-mapfile -t door < <(yes 'void consult_ask(void);' | head -n 15)
-plant include/p2pdi/lookup/consult/consult.h "${door[@]}"
+mapfile -t door < <(yes 'void lookup_ask(void);' | head -n 15)
+plant include/p2pdi/lookup/lookup.h "${door[@]}"
 if "$check" "$tree" >/dev/null; then
     echo "a door with 15 functions was not found"
     failures=$((failures + 1))
 fi
-plant include/p2pdi/lookup/consult/consult.h "${door[@]:1}"
+plant include/p2pdi/lookup/lookup.h "${door[@]:1}"
 
 expect_clean 'the tree without its violations'
 

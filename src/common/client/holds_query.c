@@ -1,7 +1,7 @@
 /* Makes the PQUERY with "Holds: all", and reads its answer. Any thread. */
 #include "p2pdi/common/client/holds_query.h"
 
-#include "p2pdi/common/client/crowd.h"
+#include "p2pdi/common/client/peer_limits.h"
 #include "p2pdi/common/net/route.h"
 
 struct wire_request holds_query_request(void)

@@ -6,8 +6,8 @@
 #include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/client.h"
+#include "p2pdi/common/client/client_env.h"
 #include "p2pdi/common/client/originals.h"
-#include "p2pdi/common/client/sink.h"
 #include "p2pdi/common/wire/line.h"
 
 #include <string.h>

@@ -1,5 +1,5 @@
 /*
- * The data structures of the RS's registry, for peer_index.c (writing) and peer_index_look.c
+ * The data structures of the RS's registry, for peer_index.c (writing) and peer_index_read.c
  * (reading). There may be a million records of 136 bytes each, beside strings, tables and arrays.
  */
 #ifndef P2PDI_INDEX_PEER_RECORD_H

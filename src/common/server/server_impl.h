@@ -3,17 +3,17 @@
  *
  *     server.c          starts and stops the server, and takes the answers to parked requests
  *     listener.c        the event loop: accepts, waits for events and checks the deadlines
- *     tunnel_pickup.c   opens a peer's end of tunnels
+ *     tunnel_reverse.c   opens a peer's end of tunnels
  *     tunnel_socket.c   copies the bytes of tunnels at the registration server
  *     tether.c          keeps a connection open after its last answer
  *     handover.c        moves a connection into or out of a server
  *     worker_pool.c     the worker threads and their job queue
  *     conn_io.c         a connection's state machine: sends, serves and reads until it would block
- *     answer.c          the calls by which the service answers a request
+ *     respond.c          the calls by which the service answers a request
  *     uploads.c         counts the uploads that are still running
  *     conn.c            a connection's slot, owner and deadline
- *     rate_out.c        the token bucket that limits sending
- *     queue.c           a queue of connections
+ *     throttle.c        the token bucket that limits sending
+ *     conn_queue.c           a queue of connections
  *     accept.c          the listening socket
  *     output.c          the bytes that a connection still has to send
  *
@@ -35,7 +35,7 @@
 
 #include <stdatomic.h>
 
-/* ---- queue.c: a queue of connections, first in, first out; linked by net_conn.next ---- */
+/* ---- conn_queue.c: a queue of connections, first in, first out; linked by net_conn.next ---- */
 
 struct conn_queue {
     struct server_conn *first; /* NULL if the queue is empty */
@@ -199,7 +199,7 @@ enum server_phase server_conn_phase(const struct server_conn *c);
 /* Returns c's handle for the poller and for server_respond. Only c's owner may call this. */
 struct server_token server_conn_token(const struct server_conn *c);
 
-/* ---- rate_out.c ---- */
+/* ---- throttle.c ---- */
 
 /*
  * A token bucket that limits what a server sends. A connection takes one "portion" of bytes at a
@@ -333,7 +333,7 @@ void server_adopt(struct server *s, int fd, const struct addr *remote, const str
  */
 bool server_take_adopted(struct server *s, struct server_adopted *out);
 
-/* ---- tunnel_pickup.c ---- */
+/* ---- tunnel_reverse.c ---- */
 
 struct server_pickups;
 /* Joins the thread that opens tunnels, and frees p. The server must be stopping. NULL is fine. */

@@ -5,7 +5,7 @@
 #include "p2pdi/common/state/mounts.h"
 
 #include "p2pdi/common/base/sha256.h"
-#include "p2pdi/common/state/hosts.h"
+#include "p2pdi/common/state/host_slots.h"
 #include "p2pdi/common/system/host.h"
 
 #include <dirent.h>

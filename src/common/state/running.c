@@ -5,8 +5,8 @@
  */
 #include "p2pdi/common/state/state.h"
 
-#include "p2pdi/common/state/hosts.h"
-#include "p2pdi/common/state/occupant.h"
+#include "p2pdi/common/state/dir_lock.h"
+#include "p2pdi/common/state/host_slots.h"
 #include "p2pdi/common/state/owner.h"
 
 #include <dirent.h>

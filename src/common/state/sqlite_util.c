@@ -4,7 +4,7 @@
 #include "sync.h"
 
 #include "p2pdi/common/base/buf.h"
-#include "p2pdi/common/state/hosts.h"
+#include "p2pdi/common/state/host_slots.h"
 #include "p2pdi/common/state/owner.h"
 
 #include <errno.h>

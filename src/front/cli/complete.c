@@ -1,7 +1,7 @@
 /* Completes "911" and "9110#8." from the libraries of this machine. Main thread. */
 #include "complete.h"
 
-#include "p2pdi/front/setup/inquiry.h"
+#include "p2pdi/front/setup/lookup_session.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -11,7 +11,7 @@
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/dashboard/search_worker.h"
 #include "p2pdi/front/dashboard/viewers.h"
-#include "reading.h"
+#include "reader_fetch.h"
 #include "saved_settings.h"
 #include "screen_commands.h"
 

@@ -4,7 +4,7 @@
  */
 #include "p2pdi/front/mcp/answers.h"
 
-#include "p2pdi/rfc/cite/place.h"
+#include "p2pdi/rfc/cite/location.h"
 #include "p2pdi/rfc/extract/requirements.h"
 
 #include <stdlib.h>

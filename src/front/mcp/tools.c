@@ -5,7 +5,7 @@
 #include "p2pdi/front/mcp/tools.h"
 
 #include "p2pdi/common/base/json.h"
-#include "p2pdi/rfc/cite/place.h"
+#include "p2pdi/rfc/cite/location.h"
 
 #include <jansson.h>
 #include <string.h>

@@ -3,7 +3,7 @@
 
 #include "p2pdi/common/base/text_file.h"
 #include "p2pdi/front/console/signals.h"
-#include "p2pdi/front/setup/inquiry.h"
+#include "p2pdi/front/setup/lookup_session.h"
 #include "p2pdi/rfc/cite/draft.h"
 #include "p2pdi/rfc/text/parse.h"
 

@@ -6,7 +6,7 @@
 #include "p2pdi/front/setup/state_moved.h"
 
 #include "p2pdi/common/base/sshsig.h"
-#include "p2pdi/common/state/hosts.h"
+#include "p2pdi/common/state/host_slots.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -8,7 +8,7 @@
 #include "p2pdi/common/base/text_file.h"
 #include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/net/local.h"
-#include "p2pdi/common/state/hosts.h"
+#include "p2pdi/common/state/host_slots.h"
 #include "p2pdi/front/dashboard/snapshot_codec.h"
 
 #include <dirent.h>
@@ -137,7 +137,7 @@ static enum di_err find_in_slot(struct daemons *s, const char *slot)
 }
 
 /*
- * Looks in the subdirectory of each computer (hosts.h). Another computer's socket refuses to
+ * Looks in the subdirectory of each computer (host_slots.h). Another computer's socket refuses to
  * connect.
  */
 static enum di_err find_below(struct daemons *s, const char *root)

@@ -5,9 +5,9 @@
 #include "p2pdi/common/base/rfc_facts.h"
 #include "p2pdi/common/base/text_file.h"
 #include "p2pdi/common/state/disk.h"
-#include "p2pdi/library/folder/beneath.h"
-#include "p2pdi/library/folder/hidden.h"
-#include "p2pdi/rfc/metadata/no_text.h"
+#include "p2pdi/library/fs/beneath.h"
+#include "p2pdi/library/fs/hidden.h"
+#include "p2pdi/rfc/metadata/content_check.h"
 
 #include <errno.h>
 #include <inttypes.h>

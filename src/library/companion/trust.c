@@ -9,7 +9,7 @@
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/state/state.h"
-#include "p2pdi/library/folder/beneath.h"
+#include "p2pdi/library/fs/beneath.h"
 
 #include <fcntl.h>
 #include <stdio.h>

@@ -6,7 +6,7 @@
  */
 #include "p2pdi/library/compressed/compressed.h"
 
-#include "effort.h"
+#include "cpu_budget.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/hash.h"

@@ -6,12 +6,12 @@
 
 #include "names.h"
 #include "p2pdi/library/store/survey.h"
-#include "p2pdi/rfc/metadata/head.h"
+#include "p2pdi/rfc/metadata/first_page.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/system/system.h"
-#include "p2pdi/rfc/metadata/no_text.h"
+#include "p2pdi/rfc/metadata/content_check.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* Unfinished downloads that nobody works on, and which of them are deleted. Any thread. */
 #include "leftovers.h"
 
-#include "p2pdi/library/folder/beneath.h"
+#include "p2pdi/library/fs/beneath.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -6,7 +6,7 @@
 #include "part.h"
 
 #include "library_impl.h"
-#include "p2pdi/rfc/metadata/head.h"
+#include "p2pdi/rfc/metadata/first_page.h"
 
 #include "p2pdi/common/state/disk.h"
 

@@ -8,8 +8,8 @@
 #include "hash_file.h"
 #include "names.h"
 
-#include "p2pdi/library/folder/hidden.h"
-#include "p2pdi/rfc/metadata/no_text.h"
+#include "p2pdi/library/fs/hidden.h"
+#include "p2pdi/rfc/metadata/content_check.h"
 
 struct library_part {
     struct library *lib;

@@ -3,7 +3,7 @@
 
 #include "p2pdi/library/companion/trust.h"
 #include "p2pdi/library/store/library.h"
-#include "p2pdi/rfc/metadata/no_text.h"
+#include "p2pdi/rfc/metadata/content_check.h"
 
 #include <string.h>
 #include <unistd.h>

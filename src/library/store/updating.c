@@ -5,7 +5,7 @@
 #include "p2pdi/library/store/updating.h"
 
 #include "p2pdi/common/system/host.h"
-#include "p2pdi/library/folder/hidden.h"
+#include "p2pdi/library/fs/hidden.h"
 
 #include <fcntl.h>
 #include <limits.h>

@@ -1,8 +1,8 @@
 /*
  * One update. It keeps a table of items: one for each file that the library, the source or the signed
- * list has (items.c). Files come into the folder "incoming" in the hidden folder first (rsync.c, web.c,
- * or take.c for a directory). take.c checks them there, syncs them, and gives them their names in the
- * library. At the end the table tells whether the library has reached its goal (goal.c).
+ * list has (items.c). Files come into the folder "incoming" in the hidden folder first (rsync.c, curl.c,
+ * or import.c for a directory). import.c checks them there, syncs them, and gives them their names in the
+ * library. At the end the table tells whether the library has reached its goal (completeness.c).
  */
 #ifndef P2PDI_UPDATE_RUN_H
 #define P2PDI_UPDATE_RUN_H
@@ -12,7 +12,7 @@
 #include "reply.h"
 
 #include "p2pdi/library/companion/sums.h"
-#include "p2pdi/library/folder/hidden.h"
+#include "p2pdi/library/fs/hidden.h"
 
 #include <limits.h>
 #include <poll.h>
@@ -33,7 +33,7 @@ struct item {
     char name[SUMS_NAME_SIZE];
     bool is_named; /* the user has asked for this very number */
 
-    /* The library's copy, which a peer would offer. take.c keeps these fields up to date. */
+    /* The library's copy, which a peer would offer. import.c keeps these fields up to date. */
     char *ours;           /* path below the library; NULL: there is no readable copy */
     struct sha256 sha256; /* all 0 if the library has no copy */
     bool is_sound;        /* nothing is plainly wrong with the library's copy */

@@ -6,7 +6,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
-#include "p2pdi/common/state/hosts.h"
+#include "p2pdi/common/state/host_slots.h"
 #include "p2pdi/common/state/owner.h"
 
 #include <assert.h>

@@ -7,7 +7,7 @@
 
 #include "p2pdi/common/base/coding.h"
 #include "p2pdi/rfc/extract/definitions.h"
-#include "p2pdi/rfc/metadata/head.h"
+#include "p2pdi/rfc/metadata/first_page.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -8,7 +8,7 @@
 #include "fulltext_impl.h"
 
 #include "p2pdi/rfc/compare/updates.h"
-#include "p2pdi/rfc/metadata/head.h"
+#include "p2pdi/rfc/metadata/first_page.h"
 
 #include <stdio.h>
 #include <string.h>

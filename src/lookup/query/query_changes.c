@@ -2,7 +2,7 @@
 #include "p2pdi/lookup/query/query.h"
 
 #include "p2pdi/lookup/cards/words.h"
-#include "p2pdi/rfc/cite/place.h"
+#include "p2pdi/rfc/cite/location.h"
 
 #include <stdio.h>
 #include <string.h>

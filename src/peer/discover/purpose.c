@@ -11,7 +11,7 @@ struct row {
     enum answer_wait whole; /* the timeout for the whole answer */
     /*
      * The timeout for the answer's first bytes. Without has_first, `whole` applies, unless the
-     * peer's last answer suggests another time (query.c, ask_single.c).
+     * peer's last answer suggests another time (query.c, query_documents.c).
      */
     enum answer_wait first;
     bool has_first;

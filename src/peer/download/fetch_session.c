@@ -6,10 +6,10 @@
 
 #include "p2pdi/common/base/timeout.h"
 
-#include "answers.h"
 #include "body.h"
 #include "dictionary.h"
 #include "requests.h"
+#include "responses.h"
 
 #define FEW_REQUESTS 4 /* a window of up to this many requests is refilled after every answer */
 

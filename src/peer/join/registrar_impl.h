@@ -7,7 +7,7 @@
  *   ask_holds.c   what these peers hold
  *   registrar.c   what users ask for
  *   membership.c  the thread that keeps this peer registered with one server
- *   exchange.c    one message to a server, and what its answer changes
+ *   rs_request.c    one message to a server, and what its answer changes
  */
 #ifndef P2PDI_JOIN_REGISTRAR_IMPL_H
 #define P2PDI_JOIN_REGISTRAR_IMPL_H
@@ -192,7 +192,7 @@ void membership_run(void *arg);
 /* Call this when the network has changed, or the machine has woken up. Renews soon if need be. */
 void membership_on_changed(struct membership *m, bool woke);
 
-/* ---- exchange.c ------------------------------------------------------------------------------ */
+/* ---- rs_request.c ------------------------------------------------------------------------------ */
 
 /*
  * Returns a random time from us / 2 to us * 3 / 2, so that peers that lost the server together do

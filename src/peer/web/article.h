@@ -2,7 +2,7 @@
 #ifndef P2PDI_WEB_ARTICLE_H
 #define P2PDI_WEB_ARTICLE_H
 
-#include "cited.h"
+#include "tooltips.h"
 
 #include "p2pdi/rfc/text/phrase.h"
 

@@ -2,7 +2,7 @@
 #ifndef P2PDI_WEB_MARKUP_H
 #define P2PDI_WEB_MARKUP_H
 
-#include "cited.h"
+#include "tooltips.h"
 
 #include "p2pdi/common/html/html.h"
 

@@ -2,7 +2,7 @@
 #ifndef P2PDI_WEB_PAGES_H
 #define P2PDI_WEB_PAGES_H
 
-#include "visit.h"
+#include "page_request.h"
 
 #include "p2pdi/library/store/library.h"
 

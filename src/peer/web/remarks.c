@@ -4,7 +4,7 @@
 #include "markup.h"
 
 #include "p2pdi/common/base/minmax.h"
-#include "p2pdi/rfc/notes/changes.h"
+#include "p2pdi/rfc/notes/word_diff.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 #ifndef P2PDI_WEB_ROUTES_H
 #define P2PDI_WEB_ROUTES_H
 
-#include "visit.h"
+#include "page_request.h"
 
 #include "p2pdi/common/wire/message.h"
 

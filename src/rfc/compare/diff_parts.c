@@ -1,9 +1,9 @@
 /* Divides the texts of a diff into parts, and finds the successors of the old ones. Pure. */
 #include "diff_impl.h"
 
-#include "moves.h"
-#include "p2pdi/rfc/notes/changes.h"
+#include "p2pdi/rfc/notes/word_diff.h"
 #include "p2pdi/rfc/text/parse.h"
+#include "section_match.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -7,7 +7,7 @@
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/rfc/extract/requirements.h"
-#include "p2pdi/rfc/notes/changes.h"
+#include "p2pdi/rfc/notes/word_diff.h"
 #include "p2pdi/rfc/text/parse.h"
 
 #include <stdio.h>

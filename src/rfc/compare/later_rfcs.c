@@ -1,8 +1,8 @@
-/* Reads the later RFCs, and gathers what moves.c and updates.c find in them. Pure. */
+/* Reads the later RFCs, and gathers what section_match.c and updates.c find in them. Pure. */
 #include "p2pdi/rfc/compare/later_rfcs.h"
 
-#include "moves.h"
 #include "p2pdi/rfc/compare/updates.h"
+#include "section_match.h"
 
 #include <stdlib.h>
 

@@ -5,7 +5,7 @@
 #include "p2pdi/rfc/metadata/errata_json.h"
 
 #include "p2pdi/common/base/minmax.h"
-#include "p2pdi/rfc/metadata/no_text.h"
+#include "p2pdi/rfc/metadata/content_check.h"
 
 #include "p2pdi/common/base/rfc_facts.h"
 

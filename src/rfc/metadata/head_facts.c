@@ -8,7 +8,7 @@
 #include "p2pdi/rfc/text/parse.h"
 
 #include "p2pdi/common/base/minmax.h"
-#include "p2pdi/rfc/metadata/head.h"
+#include "p2pdi/rfc/metadata/first_page.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -4,8 +4,8 @@
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/json.h"
 #include "p2pdi/rfc/cite/draft.h"
-#include "p2pdi/rfc/notes/changes.h"
 #include "p2pdi/rfc/notes/errata_place.h"
+#include "p2pdi/rfc/notes/word_diff.h"
 #include "p2pdi/rfc/text/parse.h"
 
 #include <stdlib.h>

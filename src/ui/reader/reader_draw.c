@@ -3,7 +3,7 @@
 
 #include "p2pdi/common/base/minmax.h"
 #include "p2pdi/rfc/cite/draft.h"
-#include "p2pdi/rfc/notes/changes.h"
+#include "p2pdi/rfc/notes/word_diff.h"
 #include "p2pdi/ui/widget/hints.h"
 
 #include <stdio.h>

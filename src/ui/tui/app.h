@@ -22,7 +22,7 @@ struct wanted {
     uint32_t left; /* an RFC that was still being downloaded when the user left its page; 0: none */
 };
 
-#define KEPT_SETTINGS 9 /* the number of saved settings in kept.c */
+#define KEPT_SETTINGS 9 /* the number of saved settings in settings.c */
 
 struct app {
     const struct tui_config *cfg;

@@ -7,13 +7,13 @@
 
 #include "command.h"
 #include "input.h"
-#include "kept.h"
 #include "open.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/system/system.h"
 #include "p2pdi/ui/widget/terminal.h"
+#include "settings.h"
 #include "views.h"
 
 #include <errno.h>

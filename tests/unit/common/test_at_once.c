@@ -2,7 +2,7 @@
 #include "../../support/test.h"
 
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/common/client/at_once.h"
+#include "p2pdi/common/client/fanout.h"
 
 #define MANY 100 /* more than there are threads at first */
 #define NEVER_US (3600 * CLOCK_US_PER_S)

@@ -1,7 +1,7 @@
 /* How long a client waits for an answer that comes slowly. */
 #include "../../support/test.h"
 
-#include "p2pdi/common/client/pace.h"
+#include "p2pdi/common/client/sliding_deadline.h"
 
 #include <poll.h>
 

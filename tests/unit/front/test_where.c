@@ -1,7 +1,7 @@
 /* Where each command works: the table of docs/LIBRARY.md, and the rules for servers and words. */
 #include "../../support/test.h"
 
-#include "p2pdi/front/setup/where.h"
+#include "p2pdi/front/setup/cmd_context.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 /* The fluid bound, for cases that can be worked out by hand. */
 #include "../../support/test.h"
 
-#include "../../../src/lab/bound.h"
-#include "../../../src/lab/tasks.h"
+#include "../../../src/experiment/bound.h"
+#include "../../../src/experiment/tasks.h"
 
 #define PEERS 4
 #define MB UINT64_C(1000000)

@@ -1,7 +1,7 @@
 /* When the bytes that the leader carries make a run unfair, for cases that can be worked out by hand. */
 #include "../../support/test.h"
 
-#include "../../../src/lab/bound.h"
+#include "../../../src/experiment/bound.h"
 
 #define PEERS 4
 #define MB UINT64_C(1000000)

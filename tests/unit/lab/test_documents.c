@@ -1,5 +1,5 @@
 /* The documents of an experiment: chosen, laid out in libraries, checked byte by byte. */
-#include "../../../src/lab/documents.h"
+#include "../../../src/experiment/documents.h"
 #include "../../support/test.h"
 #include "../store_help.h"
 #include <stdio.h>

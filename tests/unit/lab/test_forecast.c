@@ -1,7 +1,7 @@
 /* The size of the documents for a fair repeat, and documents of that size. */
 #include "../../support/test.h"
 
-#include "../../../src/lab/forecast.h"
+#include "../../../src/experiment/forecast.h"
 
 #include "p2pdi/common/base/clock.h"
 

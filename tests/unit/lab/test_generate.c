@@ -7,7 +7,7 @@
 #include <zlib.h>
 
 #include "p2pdi/common/base/sha256.h"
-#include "p2pdi/lab/lab.h"
+#include "p2pdi/experiment/experiment.h"
 
 static struct buf doc;
 

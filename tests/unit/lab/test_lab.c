@@ -16,7 +16,7 @@
 
 #include "../../support/fake_p2pdi.h"
 #include "p2pdi/common/base/clock.h"
-#include "p2pdi/lab/lab.h"
+#include "p2pdi/experiment/experiment.h"
 
 static struct experiment result;
 static struct experiment_config cfg;

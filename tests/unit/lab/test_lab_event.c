@@ -1,5 +1,5 @@
 /* The lab accepts a child's line if it has all fields that the manual promises. */
-#include "../../../src/lab/event.h"
+#include "../../../src/experiment/event.h"
 #include "../../support/test.h"
 
 #include <string.h>

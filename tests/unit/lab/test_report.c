@@ -11,7 +11,7 @@
 
 #include "../../support/experiment_sample.h"
 #include "p2pdi/common/base/buf.h"
-#include "p2pdi/lab/report/report.h"
+#include "p2pdi/experiment/report/report.h"
 
 static struct experiment sample;
 static struct buf out;

@@ -1,5 +1,5 @@
 /* How hard a holder compresses while a client waits, in virtual time. */
-#include "../../../src/library/compressed/effort.h"
+#include "../../../src/library/compressed/cpu_budget.h"
 #include "../../support/test.h"
 
 #define DOCUMENTS 2000

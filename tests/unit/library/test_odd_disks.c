@@ -12,7 +12,7 @@
 #include "p2pdi/common/state/state.h"
 
 #include "../../../src/library/store/names.h"
-#include "p2pdi/library/folder/beneath.h"
+#include "p2pdi/library/fs/beneath.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <sqlite3.h>

@@ -9,7 +9,7 @@
 #include "p2pdi/common/base/random.h"
 
 #include "../../../src/library/store/names.h"
-#include "p2pdi/library/folder/beneath.h"
+#include "p2pdi/library/fs/beneath.h"
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>

@@ -1,5 +1,5 @@
 /* A holder with time to spare compresses harder, also without a dictionary. */
-#include "../../../src/library/compressed/effort.h"
+#include "../../../src/library/compressed/cpu_budget.h"
 #include "../../support/test.h"
 
 #include "p2pdi/common/base/clock.h"

@@ -3,11 +3,11 @@
 
 #include "p2pdi/common/base/json.h"
 #include "p2pdi/common/base/timeout.h"
-#include "p2pdi/common/client/ask.h"
-#include "p2pdi/common/client/lookup.h"
+#include "p2pdi/common/client/doc_probe.h"
+#include "p2pdi/common/client/oneshot.h"
 #include "p2pdi/common/state/state.h"
-#include "p2pdi/lookup/consult/consult.h"
 #include "p2pdi/lookup/fulltext/indexer.h"
+#include "p2pdi/lookup/lookup.h"
 
 #include <fcntl.h>
 #include <stdio.h>

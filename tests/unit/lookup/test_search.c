@@ -1,13 +1,13 @@
 #include "../../support/test.h"
 #include "../search_help.h"
 
-#include "../../../src/lookup/consult/search.h"
+#include "../../../src/lookup/search.h"
 
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/state/sqlite_util.h"
 #include "p2pdi/common/state/state.h"
-#include "p2pdi/lookup/answer/search_json.h"
 #include "p2pdi/lookup/cards/words.h"
+#include "p2pdi/lookup/results/search_json.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 /* How the usual name of an RFC affects the order of the hits (docs/SEARCH.md, "Subjects"). */
 #include "../../support/test.h"
 
-#include "p2pdi/lookup/answer/hit_updates.h"
 #include "p2pdi/lookup/query/rank.h"
+#include "p2pdi/lookup/results/hit_updates.h"
 
 #include <stdlib.h>
 

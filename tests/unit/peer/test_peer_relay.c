@@ -1,7 +1,7 @@
 /* What saves a class bytes besides the documents: relayed bodies, and news as numbers. */
 /* ld: -Wl,--wrap=system_poll,--wrap=clock_mono_us,--wrap=relay_get,--wrap=compressed_begin */
 #include "../../../src/peer/download/pools.h"
-#include "../../../src/peer/parts.h"
+#include "../../../src/peer/peer_impl.h"
 #include "../../support/test.h"
 #include "../canned.h"
 #include "../peer_world.h"

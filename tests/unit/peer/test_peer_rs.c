@@ -8,7 +8,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/timeout.h"
-#include "p2pdi/common/client/pace.h"
+#include "p2pdi/common/client/sliding_deadline.h"
 #include "p2pdi/peer/sched/sched.h"
 
 #include <arpa/inet.h>

@@ -10,7 +10,7 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/net/route.h"
 #include "p2pdi/common/server/tunnel.h"
-#include "p2pdi/lookup/answer/search_json.h"
+#include "p2pdi/lookup/results/search_json.h"
 #include "p2pdi/rs/records/records.h"
 
 #include <stdio.h>

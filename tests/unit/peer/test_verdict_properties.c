@@ -5,10 +5,10 @@
 /* ld: -Wl,--wrap=texts_fetch -Wl,--wrap=texts_read_own */
 #include "../../support/test.h"
 
-#include "../../../src/peer/copies/trial.h"
+#include "../../../src/peer/copies/edition_choice.h"
 
 #include "p2pdi/common/base/random.h"
-#include "p2pdi/rfc/metadata/no_text.h"
+#include "p2pdi/rfc/metadata/content_check.h"
 
 #include <stdio.h>
 #include <stdlib.h>

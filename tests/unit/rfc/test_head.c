@@ -3,7 +3,7 @@
 
 #include "../store_help.h"
 
-#include "p2pdi/rfc/metadata/head.h"
+#include "p2pdi/rfc/metadata/first_page.h"
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

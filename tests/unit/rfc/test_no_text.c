@@ -1,7 +1,7 @@
 /* Files that are plainly no RFC, and odd texts that are. */
 #include "../../support/test.h"
 
-#include "p2pdi/rfc/metadata/no_text.h"
+#include "p2pdi/rfc/metadata/content_check.h"
 
 #include <string.h>
 

@@ -1,7 +1,7 @@
 #include "../../support/test.h"
 
 #include "p2pdi/lookup/query/query.h"
-#include "p2pdi/rfc/cite/place.h"
+#include "p2pdi/rfc/cite/location.h"
 
 #include <string.h>
 

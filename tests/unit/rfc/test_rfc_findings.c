@@ -6,7 +6,7 @@
 
 #include "p2pdi/rfc/compare/change_list.h"
 #include "p2pdi/rfc/compare/later_rfcs.h"
-#include "p2pdi/rfc/notes/changes.h"
+#include "p2pdi/rfc/notes/word_diff.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 #define SECTION(heading, words) heading "\n\n   " words "\n\n"

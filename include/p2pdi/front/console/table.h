@@ -9,7 +9,7 @@
 #include "p2pdi/front/console/events.h"
 
 #include "p2pdi/common/base/buf.h"
-#include "p2pdi/lookup/answer/briefs.h"
+#include "p2pdi/lookup/results/briefs.h"
 #include "p2pdi/peer/peer.h"
 #include "p2pdi/rfc/cite/pattern.h"
 

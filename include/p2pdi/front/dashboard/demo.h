@@ -2,8 +2,8 @@
 #ifndef P2PDI_DASHBOARD_DEMO_H
 #define P2PDI_DASHBOARD_DEMO_H
 
-#include "p2pdi/lab/lab.h"
-#include "p2pdi/lab/report/report.h"
+#include "p2pdi/experiment/experiment.h"
+#include "p2pdi/experiment/report/report.h"
 
 enum demo_kind {
     DEMO_ALONE,   /* `p2pdi demo`: the screen shows the comparison, until the user quits */

@@ -3,7 +3,7 @@
 #define P2PDI_MCP_ANSWERS_H
 
 #include "p2pdi/front/mcp/tools.h"
-#include "p2pdi/front/setup/inquiry.h"
+#include "p2pdi/front/setup/lookup_session.h"
 
 /*
  * Appends the answer to a tool call, and reports missing information through the inquiry's events. If

@@ -3,8 +3,8 @@
 #define P2PDI_SETUP_DRAFTS_H
 
 #include "p2pdi/front/console/events.h"
-#include "p2pdi/front/setup/where.h"
-#include "p2pdi/rfc/cite/place.h"
+#include "p2pdi/front/setup/cmd_context.h"
+#include "p2pdi/rfc/cite/location.h"
 
 /*
  * Returns the length of the existing path with which the argument begins, or 0. The path must have

@@ -3,7 +3,7 @@
 #define P2PDI_SETUP_NEARBY_H
 
 #include "p2pdi/front/console/events.h"
-#include "p2pdi/front/setup/where.h"
+#include "p2pdi/front/setup/cmd_context.h"
 
 /*
  * Searches the local network for a server, once, if w allows it and none runs on this machine. Asks

@@ -3,7 +3,7 @@
 #define P2PDI_SETUP_NETWORK_KEY_H
 
 #include "p2pdi/front/console/events.h"
-#include "p2pdi/front/setup/where.h"
+#include "p2pdi/front/setup/cmd_context.h"
 
 /*
  * Does what --key and --web say, or reports why it cannot. A command without --key has no key, and

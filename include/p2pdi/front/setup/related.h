@@ -7,10 +7,10 @@
 
 #include "p2pdi/front/batch/batch.h"
 #include "p2pdi/front/console/events.h"
-#include "p2pdi/front/setup/where.h"
+#include "p2pdi/front/setup/cmd_context.h"
 
 #include "p2pdi/common/base/thread.h"
-#include "p2pdi/lookup/consult/consult.h"
+#include "p2pdi/lookup/lookup.h"
 
 /* Does the line name a series, such as "bcp14" or "STD 97"? */
 bool related_has_series(struct slice line);

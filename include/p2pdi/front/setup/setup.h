@@ -1,5 +1,5 @@
 /*
- * Starts a peer or server as where.h has decided: resolves names, locks the state directory, and
+ * Starts a peer or server as cmd_context.h has decided: resolves names, locks the state directory, and
  * opens the port. A function that fails fills in a problem and returns the exit code. Main thread.
  */
 #ifndef P2PDI_SETUP_SETUP_H
@@ -7,7 +7,7 @@
 
 #include "p2pdi/common/state/mounts.h"
 #include "p2pdi/front/console/problem.h"
-#include "p2pdi/front/setup/where.h"
+#include "p2pdi/front/setup/cmd_context.h"
 
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/state/state.h"

@@ -3,7 +3,7 @@
 #define P2PDI_SETUP_SIGNED_LIST_H
 
 #include "p2pdi/front/console/events.h"
-#include "p2pdi/front/setup/where.h"
+#include "p2pdi/front/setup/cmd_context.h"
 
 #include "p2pdi/library/companion/sums.h"
 

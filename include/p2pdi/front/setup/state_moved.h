@@ -5,7 +5,7 @@
 #ifndef P2PDI_SETUP_STATE_MOVED_H
 #define P2PDI_SETUP_STATE_MOVED_H
 
-#include "p2pdi/front/setup/where.h"
+#include "p2pdi/front/setup/cmd_context.h"
 
 /*
  * Corrects HOME if it is unset or another user's, as after sudo. Call it before any other thread

@@ -2,7 +2,7 @@
 #ifndef P2PDI_SETUP_UPDATE_HINT_H
 #define P2PDI_SETUP_UPDATE_HINT_H
 
-#include "p2pdi/front/setup/where.h"
+#include "p2pdi/front/setup/cmd_context.h"
 
 #include "p2pdi/common/state/state.h"
 

@@ -9,7 +9,7 @@
 
 #include "p2pdi/common/base/sha256.h"
 #include "p2pdi/library/companion/kind.h"
-#include "p2pdi/library/folder/beneath.h"
+#include "p2pdi/library/fs/beneath.h"
 
 struct companions;
 

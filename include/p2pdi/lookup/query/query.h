@@ -8,7 +8,7 @@
 #ifndef P2PDI_QUERY_QUERY_H
 #define P2PDI_QUERY_QUERY_H
 
-#include "p2pdi/rfc/cite/place.h"
+#include "p2pdi/rfc/cite/location.h"
 #include "p2pdi/rfc/metadata/card.h"
 #include "p2pdi/rfc/text/anchor.h"
 

@@ -6,7 +6,7 @@
 #ifndef P2PDI_RELAY_RELAY_H
 #define P2PDI_RELAY_RELAY_H
 
-#include "p2pdi/common/client/sink.h"
+#include "p2pdi/common/client/client_env.h"
 
 struct compressed_cache;
 

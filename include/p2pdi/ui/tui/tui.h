@@ -10,7 +10,7 @@
 #include "p2pdi/common/base/err.h"
 #include "p2pdi/common/base/text.h"
 #include "p2pdi/common/stats/snapshot.h"
-#include "p2pdi/lookup/consult/consult.h"
+#include "p2pdi/lookup/lookup.h"
 #include "p2pdi/rfc/cite/rfc_set.h"
 #include "p2pdi/rfc/notes/annotations.h"
 

@@ -3,7 +3,7 @@
 #define P2PDI_DIAGNOSE_DAMAGE_H
 
 #include "p2pdi/front/console/events.h"
-#include "p2pdi/library/store/rot.h"
+#include "p2pdi/library/store/bit_rot.h"
 
 struct damage {
     struct events *events;

@@ -4,8 +4,8 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/timeout.h"
-#include "p2pdi/common/client/ask.h"
-#include "p2pdi/common/client/at_once.h"
+#include "p2pdi/common/client/fanout.h"
+#include "p2pdi/common/client/oneshot.h"
 #include "p2pdi/library/companion/trust.h"
 
 #include <fcntl.h>

@@ -5,7 +5,7 @@
 #include "baseline.h"
 #include "p2pdi/front/cli/commands.h"
 #include "p2pdi/front/console/signals.h"
-#include "p2pdi/front/setup/inquiry.h"
+#include "p2pdi/front/setup/lookup_session.h"
 #include "source_files.h"
 
 #include "p2pdi/common/base/array.h"

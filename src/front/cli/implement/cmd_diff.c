@@ -5,8 +5,8 @@
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/console/output.h"
 #include "p2pdi/front/setup/drafts.h"
-#include "p2pdi/front/setup/inquiry.h"
-#include "p2pdi/rfc/cite/place.h"
+#include "p2pdi/front/setup/lookup_session.h"
+#include "p2pdi/rfc/cite/location.h"
 
 #include <string.h>
 

@@ -6,8 +6,8 @@
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/mcp/answers.h"
 #include "p2pdi/front/mcp/session.h"
-#include "p2pdi/front/setup/home.h"
 #include "p2pdi/front/setup/signed_list.h"
+#include "p2pdi/front/setup/user_library.h"
 
 #include <errno.h>
 #include <poll.h>

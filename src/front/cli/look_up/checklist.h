@@ -2,7 +2,7 @@
 #ifndef P2PDI_CLI_CHECKLIST_H
 #define P2PDI_CLI_CHECKLIST_H
 
-#include "p2pdi/front/setup/inquiry.h"
+#include "p2pdi/front/setup/lookup_session.h"
 
 /*
  * Prints the requirements of section s, or of the whole RFC if s is NULL. Errata notes must not

@@ -4,7 +4,7 @@
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/console/output.h"
 #include "p2pdi/front/console/signals.h"
-#include "p2pdi/front/setup/inquiry.h"
+#include "p2pdi/front/setup/lookup_session.h"
 
 #include <stdio.h>
 #include <stdlib.h>

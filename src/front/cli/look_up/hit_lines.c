@@ -6,7 +6,7 @@
 #include "hit_lines.h"
 
 #include "p2pdi/front/console/output.h"
-#include "p2pdi/front/setup/inquiry.h"
+#include "p2pdi/front/setup/lookup_session.h"
 #include "p2pdi/ui/widget/cells.h"
 
 #include <math.h>

@@ -1,7 +1,7 @@
 /* `p2pdi top`: shows a peer or RS that another process runs. Main thread. */
 #include "p2pdi/front/cli/commands.h"
 #include "p2pdi/front/console/event_format.h"
-#include "p2pdi/front/setup/home.h"
+#include "p2pdi/front/setup/user_library.h"
 #include "p2pdi/front/top/daemons.h"
 #include "p2pdi/front/top/top.h"
 

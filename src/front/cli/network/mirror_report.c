@@ -6,7 +6,7 @@
 #include "p2pdi/front/cli/network/mirror_report.h"
 
 #include "p2pdi/front/console/event_format.h"
-#include "p2pdi/front/setup/home.h"
+#include "p2pdi/front/setup/user_library.h"
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/json.h"

@@ -5,7 +5,7 @@
 #include "sign_key.h"
 
 #include "p2pdi/common/state/state.h"
-#include "p2pdi/rfc/metadata/no_text.h"
+#include "p2pdi/rfc/metadata/content_check.h"
 
 #include "p2pdi/common/base/program.h"
 

@@ -5,10 +5,10 @@
 #ifndef P2PDI_CLI_CLASSROOM_H
 #define P2PDI_CLI_CLASSROOM_H
 
+#include "p2pdi/experiment/experiment.h"
 #include "p2pdi/front/console/events.h"
 #include "p2pdi/front/console/input.h"
 #include "p2pdi/front/options/options.h"
-#include "p2pdi/lab/lab.h"
 
 /*
  * Prints the command for the other computers, and each one that joins or leaves. Waits until

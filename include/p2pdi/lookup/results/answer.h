@@ -1,0 +1,90 @@
+/* What a search asks, what it finds, and what is known about one RFC. */
+#ifndef P2PDI_RESULTS_ANSWER_H
+#define P2PDI_RESULTS_ANSWER_H
+
+#include "p2pdi/lookup/fulltext/fulltext.h"
+
+#define SEARCH_LIMIT_DEFAULT 10
+
+struct search_request {
+    struct search_query query;
+    bool only_current; /* leaves out obsolete RFCs */
+    size_t limit;      /* at most SEARCH_LIMIT_MAX */
+};
+
+struct search_results {
+    struct search_hit *hits; /* for free(), also after a failure; the best comes first */
+    size_t count;
+    struct search_query query;         /* as it was searched: for marking its words */
+    bool is_corrected;                 /* `query` is spelt differently from what the user typed */
+    bool has_all_words;                /* some text contains all terms */
+    char remark[QUERY_BYTES_MAX + 32]; /* tells the user how the query was understood; may be "" */
+    uint32_t unsearched;      /* the one RFC that was named, if no library has its text; else 0 */
+    enum rfc_absence absence; /* why the RFC `unsearched` has no text; the remark says so, too */
+    bool has_searched;        /* false: no library had any text */
+};
+
+#define HIT_UPDATES_SIZE 176
+
+/*
+ * Writes a line about the section's updates whose is_change equals the argument, such as "See also
+ * RFC 8463#5, which updates this RFC". Without such updates, writes "" and returns false.
+ */
+bool hit_updates_describe(const struct hit_section *s, bool is_change, char out[HIT_UPDATES_SIZE]);
+
+/* X(name, its name in JSON) */
+#define INFO_LIST_MAP(X)                                                                           \
+    X(OBSOLETES, "obsoletes")                                                                      \
+    X(OBSOLETED_BY, "obsoleted_by")                                                                \
+    X(UPDATES, "updates")                                                                          \
+    X(UPDATED_BY, "updated_by")                                                                    \
+    X(CURRENT, "current") /* the RFCs in force that replace an obsolete RFC */                     \
+    X(NORMATIVE, "normative")                                                                      \
+    X(INFORMATIVE, "informative")                                                                  \
+    X(UNDIVIDED, "undivided") /* references that are neither normative nor informative */          \
+    X(CITED_BY, "cited_by")
+
+/* The first four are those of enum rfc_relation. */
+enum info_list {
+#define X(name, key) INFO_##name,
+    INFO_LIST_MAP(X)
+#undef X
+        INFO_LIST_COUNT
+};
+
+#define INFO_CHANGES_MAX 12
+
+/* The sections "Changes from ...": first those of the RFCs that replace this one, then its own. */
+struct info_changes {
+    struct rfc_finding at[INFO_CHANGES_MAX]; /* only rfc, section and title are set */
+    size_t count;
+};
+
+/* All strings are clean (text_clean). */
+struct rfc_info {
+    struct rfc_card card; /* the related RFCs are complete only in `lists` */
+    struct number_set lists[INFO_LIST_COUNT];
+    bool has_text;     /* false: sections and references are not known */
+    bool has_errata;   /* false: errata may be missing, as errata.json is absent or damaged */
+    bool is_cut;       /* the text is too long: later sections and references are missing */
+    bool is_unchecked; /* with --trust: the signed list does not vouch for all of this */
+    enum rfc_absence absence;
+    struct info_changes changes;
+    bool has_index; /* the related RFCs come from a complete rfc-index.txt */
+    enum rfc_standing standing;
+    struct info_section {
+        char number[RFC_SECTION_SIZE], title[RFC_TITLE_SIZE];
+    } * sections;
+    size_t section_count, section_cap;
+    struct info_erratum {
+        uint32_t id;
+        enum rfc_erratum_state state;
+        bool technical;
+        char section[64];
+    } * errata;
+    size_t erratum_count, erratum_cap;
+};
+
+void rfc_info_fini(struct rfc_info *info);
+
+#endif

@@ -1,0 +1,41 @@
+/*
+ * Results as JSON: for --json, and between peers (PROTOCOL.md, "Searching"). The writers append the
+ * members of an object that the caller has begun. The readers take other peers' bytes, and clean
+ * every string but those of errata in notes. They return false if the bytes are no such answer; what they filled in must be freed
+ * in any case. Pure.
+ */
+#ifndef P2PDI_RESULTS_SEARCH_JSON_H
+#define P2PDI_RESULTS_SEARCH_JSON_H
+
+#include "p2pdi/lookup/results/answer.h"
+#include "p2pdi/lookup/results/briefs.h"
+#include "p2pdi/rfc/notes/annotations.h"
+
+/* What a peer can search. */
+struct holdings {
+    struct number_set rfcs;
+    struct lineage lineage;
+    bool is_indexing;     /* the peer is still adding texts to its search index */
+    int64_t index_date_s; /* the date of the peer's rfc-index.txt; 0: not known */
+};
+void holdings_fini(struct holdings *h);
+
+void search_json_holdings(struct buf *out, const struct holdings *h);
+void search_json_scores(struct buf *out, const struct scores *s);
+void search_json_correction(struct buf *out, const struct search_results *r);
+void search_json_hit(struct buf *out, const struct search_hit *hit);
+void search_json_results(struct buf *out, const struct search_query *q,
+                         const struct search_results *r);
+void search_json_info(struct buf *out, const struct rfc_info *info);
+void search_json_briefs(struct buf *out, const struct briefs *b);
+void search_json_notes(struct buf *out, const struct rfc_notes *n);
+
+bool search_json_read_holdings(struct slice json, struct holdings *out);
+bool search_json_read_scores(struct slice json, struct scores *out); /* does not set held */
+bool search_json_read_results(struct slice json, struct search_results *out);
+bool search_json_read_info(struct slice json, struct rfc_info *out);
+/* These two add what *to lacks. */
+bool search_json_read_briefs(struct slice json, struct briefs *to);
+bool search_json_read_notes(struct slice json, uint32_t rfc, struct rfc_notes *to);
+
+#endif

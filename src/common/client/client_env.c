@@ -1,0 +1,24 @@
+/* Counts what the connections of a program download, and reports slow lists. Any thread. */
+#include "p2pdi/common/client/client_env.h"
+
+#include "p2pdi/common/stats/counters.h"
+
+#define TELL_EVERY_US (5 * CLOCK_US_PER_S)
+
+void client_env_count(struct client_env *s, size_t bytes)
+{
+    if (s->downloaded != NULL)
+        stats_window_add(s->downloaded, bytes);
+}
+
+void client_env_report_progress(struct client_env *s, const struct addr *from, uint64_t bytes,
+                                uint64_t here, int64_t *next_us)
+{
+    int64_t now_us = clock_mono_us();
+    if (*next_us == 0)
+        *next_us = now_us + CLIENT_ENV_TELL_FIRST_US;
+    if (now_us < *next_us || s->on_slow_list == NULL)
+        return;
+    *next_us = now_us + TELL_EVERY_US;
+    s->on_slow_list(s->arg, from, bytes, here);
+}

@@ -1,0 +1,467 @@
+/* Sends single requests without a running peer. Run by the calling threads. */
+#include "p2pdi/common/client/oneshot.h"
+
+#include "p2pdi/common/base/sha256.h"
+#include "p2pdi/common/client/client.h"
+#include "p2pdi/common/client/doc_probe.h"
+#include "p2pdi/common/client/holds_query.h"
+#include "p2pdi/common/client/index_race.h"
+#include "p2pdi/common/client/originals.h"
+#include "p2pdi/common/net/route.h"
+#include "p2pdi/common/wire/line.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define METRICS_MAX ((size_t)256 << 10)
+#define DECODERS 4 /* so many threads may have a decoded index in memory */
+
+struct oneshot {
+    struct client_env sink;
+    struct net_waker *waker;
+    bool is_classic;
+    uint64_t peers_limit;
+    struct index_race race;
+    struct lock decoders[DECODERS]; /* a thread holds one while it reads an index */
+    _Atomic(unsigned) decoded;      /* counts the indexes, which take the locks in turn */
+};
+
+enum di_err oneshot_new(peer_trace_fn *trace, void *trace_arg, struct oneshot **out)
+{
+    struct oneshot *a = calloc(1, sizeof(*a));
+    if (a == NULL)
+        return DI_NOMEM;
+    a->sink.tracer.trace = trace;
+    a->sink.tracer.arg = trace_arg;
+    lock_init(&a->sink.tracer.lock);
+    index_race_init(&a->race);
+    for (size_t i = 0; i < DECODERS; i++)
+        lock_init(&a->decoders[i]);
+    enum di_err err = net_waker_new(&a->waker);
+    if (err == DI_OK)
+        err = originals_new(false, &a->sink.originals);
+    if (err != DI_OK) {
+        oneshot_free(a);
+        return err;
+    }
+    *out = a;
+    return DI_OK;
+}
+
+void oneshot_free(struct oneshot *a)
+{
+    if (a == NULL)
+        return;
+    for (size_t i = 0; i < DECODERS; i++)
+        lock_fini(&a->decoders[i]);
+    index_race_fini(&a->race);
+    lock_fini(&a->sink.tracer.lock);
+    originals_free(a->sink.originals);
+    net_waker_free(a->waker);
+    free(a);
+}
+
+void oneshot_set_classic(struct oneshot *a, bool on)
+{
+    a->is_classic = on;
+}
+
+void oneshot_limit_peers(struct oneshot *a, uint64_t limit)
+{
+    a->peers_limit = limit;
+}
+
+void oneshot_note_peer(struct oneshot *a, const struct wire_peer_row *row)
+{
+    originals_note(a->sink.originals, &row->addr, strcmp(row->version, WIRE_LINE_VERSION) == 0);
+}
+
+void oneshot_know_peers(struct oneshot *a, const struct wire_peer_row *rows, size_t count)
+{
+    a->sink.peers = rows;
+    a->sink.peer_count = count;
+    for (size_t i = 0; i < count; i++)
+        oneshot_note_peer(a, &rows[i]);
+}
+
+void oneshot_note_accepts(struct oneshot *a, _Atomic(bool) *accepted, size_t count)
+{
+    a->sink.accepted = accepted;
+    a->sink.accepted_count = count;
+}
+
+const struct rtt *oneshot_rtt(const struct oneshot *a)
+{
+    return &a->sink.rtt;
+}
+
+void oneshot_cancel(struct oneshot *a)
+{
+    net_waker_wake(a->waker);
+}
+
+/* Sends a request. Every status is an error, except 200, 204, and 304 to a request with Since. */
+static enum di_err ask(struct oneshot *a, const struct addr *to, struct wire_request *request,
+                       int64_t deadline_us, struct reply *reply)
+{
+    char host[ADDR_HOST_SIZE];
+    addr_format_host(to, host);
+    request->host = slice_of(host);
+    request->close = !request->keep_alive;
+    struct call_limits limits = {.deadline_us = deadline_us, .waker = a->waker};
+    enum di_err err = client_call(&a->sink, to, request, &limits, NULL, reply);
+    if (err != DI_OK)
+        return err;
+    int status = reply->head.status;
+    if (status == 200 || status == 204 || (status == 304 && request->since.p != NULL))
+        return DI_OK;
+    if (status == 302)
+        err = DI_BUSY;
+    else if (status == 404 && request->method == WIRE_GET_RFC)
+        err = DI_NOT_FOUND;
+    else
+        err = reply_fault(reply);
+    /* No warning for a 405 to PQUERY: callers provoke it to tell a peer from a server. */
+    if (err == DI_PROTOCOL && (status != 405 || request->method != WIRE_PQUERY))
+        err = reply_unexpected(reply, to, request->method == WIRE_PQUERY ? "PQUERY" : "GET");
+    reply_fini(reply);
+    return err;
+}
+
+/* Gets a whole list, unless it still has the version in `seen`. With seen NULL, always gets it. */
+static enum di_err ask_list(struct oneshot *a, const struct addr *to, struct wire_request *request,
+                            struct oneshot_seen *seen, int64_t deadline_us, struct reply *reply)
+{
+    if (seen != NULL && seen->version[0] != '\0') {
+        request->since = slice_of(seen->version);
+        request->wait_s = seen->wait_s;
+    }
+    request->keep_alive = seen != NULL && seen->kept != NULL;
+    enum di_err err = ask(a, to, request, deadline_us, reply);
+    if (err == DI_OK && reply->head.delta) { /* only the changes came, so ask for the whole list */
+        reply_fini(reply);
+        request->since = (struct slice){0};
+        request->wait_s = 0;
+        err = ask(a, to, request, deadline_us, reply);
+    }
+    if (err != DI_OK || seen == NULL)
+        return err;
+    if (seen->kept != NULL)
+        *seen->kept = reply_detach(reply);
+    struct slice version = reply->head.index_version;
+    seen->changed = reply->head.status != 304;
+    snprintf(seen->version, sizeof(seen->version), "%.*s",
+             version.n < sizeof(seen->version) ? (int)version.n : 0, version.p);
+    return DI_OK;
+}
+
+enum di_err oneshot_peers_again(struct oneshot *a, const struct addr *rs, struct oneshot_seen *seen,
+                                int64_t deadline_us,
+                                bool (*visit)(void *arg, const struct wire_peer_row *row),
+                                void *arg)
+{
+    struct wire_request request = {.method = WIRE_PQUERY, .limit = a->peers_limit};
+    struct wire_peer_row row;
+    struct wire_rows cursor = {0};
+    struct reply reply;
+
+    originals_note(a->sink.originals, rs, a->is_classic);
+    enum di_err err = ask_list(a, rs, &request, seen, deadline_us, &reply);
+    if (err != DI_OK)
+        return err;
+    struct slice body = {buf_bytes(&reply.body), reply.body.len};
+    while (reply.head.status == 200 && wire_peer_rows_next(&cursor, body, &row)) {
+        if (row.dead)
+            continue;
+        net_route_place(&row, rs);
+        net_route_note(&row, rs, reply.rtt_us);
+        oneshot_note_peer(a, &row);
+        if (!visit(arg, &row))
+            break;
+    }
+    reply_fini(&reply);
+    return cursor.fault[0] != '\0' ? explain_answer(rs, "invalid table: %s", cursor.fault) : DI_OK;
+}
+
+enum di_err oneshot_peers(struct oneshot *a, const struct addr *rs, int64_t deadline_us,
+                          bool (*visit)(void *arg, const struct wire_peer_row *row), void *arg)
+{
+    return oneshot_peers_again(a, rs, NULL, deadline_us, visit, arg);
+}
+
+enum di_err oneshot_holds(struct oneshot *a, const struct addr *rs, int64_t deadline_us,
+                          void (*visit)(void *arg, const struct wire_peer_row *row,
+                                        struct slice holds),
+                          void *arg)
+{
+    struct wire_request request = holds_query_request();
+    struct reply reply;
+
+    enum di_err err = ask(a, rs, &request, deadline_us, &reply);
+    if (err != DI_OK)
+        return err;
+    err = holds_query_read(&reply, rs, visit, arg);
+    reply_fini(&reply);
+    return err;
+}
+
+/*
+ * Calls visit for each row of the decoded index in a reply, with `holder` as its holder unless that
+ * is NULL. DI_CANCELLED: visit has returned false.
+ */
+static enum di_err visit_rows(const struct reply *reply, const struct addr *from,
+                              const struct addr *holder,
+                              bool (*visit)(void *arg, const struct wire_index_row *row), void *arg)
+{
+    const struct slice table = buf_slice(&reply->body);
+    struct wire_index_row row;
+    struct wire_rows cursor = {0};
+
+    while (reply->head.status == 200 && wire_index_rows_next(&cursor, table, &row)) {
+        if (holder != NULL)
+            row.holder = *holder;
+        if (!visit(arg, &row))
+            return DI_CANCELLED;
+    }
+    return cursor.fault[0] != '\0' ? explain_answer(from, "invalid table: %s", cursor.fault)
+                                   : DI_OK;
+}
+
+enum di_err oneshot_index_again(struct oneshot *a, const struct addr *peer,
+                                struct oneshot_seen *seen, int64_t deadline_us,
+                                bool (*visit)(void *arg, const struct wire_index_row *row),
+                                void *arg)
+{
+    struct wire_request request = {.method = WIRE_GET_INDEX, .scope_own = seen == NULL};
+    struct reply reply;
+
+    enum di_err err = ask_list(a, peer, &request, seen, deadline_us, &reply);
+    if (err != DI_OK)
+        return err;
+    err = visit_rows(&reply, peer, request.scope_own ? peer : NULL, visit, arg);
+    reply_fini(&reply);
+    return err == DI_CANCELLED ? DI_OK : err;
+}
+
+enum di_err oneshot_index(struct oneshot *a, const struct addr *peer, int64_t deadline_us,
+                          bool (*visit)(void *arg, const struct wire_index_row *row), void *arg)
+{
+    return oneshot_index_again(a, peer, NULL, deadline_us, visit, arg);
+}
+
+struct index_question {
+    struct oneshot *asker;
+    const struct addr *peer;
+    const struct index_reader *reader;
+};
+
+static bool has_index(void *arg, const struct sha256 *digest)
+{
+    const struct index_reader *r = ((const struct index_question *)arg)->reader;
+    return r->has(r->arg, digest);
+}
+
+static void write_base(void *arg, struct buf *table)
+{
+    const struct index_reader *r = ((const struct index_question *)arg)->reader;
+    r->write_base(r->arg, table);
+}
+
+static enum di_err read_index(const struct index_question *q, struct reply *reply)
+{
+    const struct index_reader *r = q->reader;
+    struct sha256 digest;
+
+    enum di_err err = reply_decode(reply, PEER_BODY_MAX);
+    if (err == DI_OK)
+        err = visit_rows(reply, q->peer, q->peer, r->visit, r->arg);
+    if (err != DI_OK)
+        return err == DI_CANCELLED ? DI_OK : err;
+    wire_index_digest(reply->head.status == 200 ? buf_slice(&reply->body) : SLICE(""), &digest);
+    r->end(r->arg, &digest, reply->head.companions);
+    return DI_OK;
+}
+
+static enum di_err take_index(void *arg, struct reply *reply)
+{
+    const struct index_question *q = arg;
+    const struct wire_response *head = &reply->head;
+
+    if (head->status == 304 && head->has_index_digest && has_index(arg, &head->index_digest)) {
+        q->reader->end(q->reader->arg, &head->index_digest, head->companions);
+        return DI_OK;
+    }
+    if (head->status != 200 && head->status != 204)
+        return head->status == 302 ? DI_BUSY : reply_unexpected(reply, q->peer, "GET");
+    struct lock *decoder = &q->asker->decoders[q->asker->decoded++ % DECODERS];
+    lock_acquire(decoder);
+    const enum di_err err = read_index(q, reply);
+    buf_fini(&reply->body);
+    lock_release(decoder);
+    return err;
+}
+
+enum di_err oneshot_index_once(struct oneshot *a, const struct addr *peer, int64_t deadline_us,
+                               const struct index_reader *reader)
+{
+    char host[ADDR_HOST_SIZE];
+    addr_format_host(peer, host);
+    struct wire_request request = {
+        .method = WIRE_GET_INDEX, .host = slice_of(host), .scope_own = true};
+    if (a->sink.tracer.trace == NULL) /* a trace shows only rows that are not compressed */
+        request.accept = WIRE_ZSTD;
+    const struct call_limits limits = {.deadline_us = deadline_us, .waker = a->waker};
+    struct index_question q = {a, peer, reader};
+    const struct index_call call = {.sink = &a->sink,
+                                    .to = peer,
+                                    .request = &request,
+                                    .limits = &limits,
+                                    .has = has_index,
+                                    .take = take_index,
+                                    .write_base = reader->write_base != NULL ? write_base : NULL,
+                                    .arg = &q};
+    return index_race_call(&a->race, &call);
+}
+
+/* Asks for an index of one row. A peer with more documents answers 416, but still sends the field. */
+enum di_err oneshot_companions_field(struct oneshot *a, const struct addr *peer,
+                                     int64_t deadline_us, struct buf *out)
+{
+    char host[ADDR_HOST_SIZE];
+    struct reply reply;
+    addr_format_host(peer, host);
+    struct wire_request request = {.method = WIRE_GET_INDEX,
+                                   .host = slice_of(host),
+                                   .scope_own = true,
+                                   .limit = 1,
+                                   .close = true};
+    struct call_limits limits = {.deadline_us = deadline_us, .waker = a->waker};
+    if (originals_has(a->sink.originals, peer))
+        return DI_OK;
+    enum di_err err = client_call(&a->sink, peer, &request, &limits, NULL, &reply);
+    if (err != DI_OK)
+        return err;
+    if (reply.head.companions.p != NULL)
+        buf_append(out, reply.head.companions.p, reply.head.companions.n);
+    reply_fini(&reply);
+    return buf_status(out);
+}
+
+enum di_err oneshot_look_up(struct oneshot *a, const struct addr *peer, const struct doc_probe *l,
+                            int64_t deadline_us)
+{
+    struct client *c = NULL;
+    size_t answers = 0;
+    if (originals_has(a->sink.originals, peer))
+        return DI_PROTOCOL;
+    enum di_err err = client_open(&a->sink, peer, CALL_BUFFER, a->waker, deadline_us, &c);
+    if (err == DI_OK)
+        err = client_probe_documents(c, l, deadline_us, &answers);
+    client_close(c);
+    return err;
+}
+
+enum di_err oneshot_document(struct oneshot *a, const struct addr *peer, uint32_t rfc,
+                             int64_t deadline_us, char **bytes, size_t *len)
+{
+    struct wire_request request = {.method = WIRE_GET_RFC, .rfc = rfc};
+    struct sha256 sha256;
+    struct reply reply;
+
+    enum di_err err = ask(a, peer, &request, deadline_us, &reply);
+    if (err != DI_OK)
+        return err;
+    *len = reply.body.len;
+    *bytes = malloc(*len + 1);
+    err = *bytes == NULL ? DI_NOMEM : DI_OK;
+    sha256_of(buf_bytes(&reply.body), *len, &sha256);
+    if (err == DI_OK && (!reply.head.has_sha256 || !sha256_equal(&sha256, &reply.head.sha256)))
+        err = DI_MISMATCH;
+    if (err == DI_MISMATCH)
+        explain_sha256(peer, rfc, reply.head.has_sha256);
+    if (err == DI_OK)
+        memcpy(*bytes, buf_bytes(&reply.body), *len);
+    else
+        free(*bytes);
+    reply_fini(&reply);
+    return err;
+}
+
+enum di_err oneshot_companion(struct oneshot *a, const struct addr *peer, const char *name,
+                              int64_t deadline_us, struct buf *out)
+{
+    struct client *c = NULL;
+    enum di_err err = client_open(&a->sink, peer, CLIENT_BUFFER, a->waker, deadline_us, &c);
+    if (err == DI_OK)
+        err = client_companion(c, name, true, 0, deadline_us, deadline_us, out);
+    client_close(c);
+    return err;
+}
+
+/* Removes the head from the whole HTTP answer in b, and returns the status. 0: b has no HTTP answer. */
+static uint32_t take_http_head(struct buf *b)
+{
+    static const struct slice version = {"HTTP/1.1 ", 9};
+    const char *answer = buf_bytes(b), *end = memmem(answer, b->len, "\r\n\r\n", 4);
+    uint32_t status = 0;
+    if (end == NULL || (size_t)(end - answer) < version.n + 3 ||
+        memcmp(answer, version.p, version.n - 2) != 0 ||
+        !text_parse_u32((struct slice){answer + version.n, 3}, 999, &status))
+        return 0;
+    buf_consume(b, (size_t)(end - answer) + 4);
+    return status;
+}
+
+enum di_err oneshot_page(struct oneshot *a, const struct addr *peer, struct slice path,
+                         int64_t deadline_us, struct buf *out)
+{
+    char host[ADDR_TEXT_SIZE];
+    struct client *c = NULL;
+    struct buf request;
+    addr_format(peer, host);
+    buf_init(&request, WIRE_HEAD_MAX);
+    /* Version 1.0 has no chunks, and its answer ends with the connection. */
+    buf_printf(&request, "GET %.*s HTTP/1.0\r\nHost: %s\r\n\r\n", (int)path.n, path.p, host);
+    enum di_err err = client_open(&a->sink, peer, CALL_BUFFER, a->waker, deadline_us, &c);
+    if (err == DI_OK)
+        err = client_send(c, &request, client_extend(c, deadline_us));
+    while (err == DI_OK && (err = buf_status(out)) == DI_OK) {
+        const char *bytes = NULL;
+        size_t len = 0;
+        err = client_bytes(c, CALL_BUFFER, &bytes, &len, client_extend(c, deadline_us));
+        if (err == DI_OK)
+            buf_append(out, bytes, len);
+    }
+    client_close(c);
+    buf_fini(&request);
+    if (err != DI_CLOSED)
+        return err;
+    client_env_trace(&a->sink, true, peer, buf_bytes(out), out->len, NULL, 0);
+    if (slice_starts_with(buf_slice(out), SLICE("P2P-DI/1.0 40")))
+        return DI_NOT_FOUND; /* a peer need not speak HTTP */
+    uint32_t status = take_http_head(out);
+    if (status == 200)
+        return DI_OK;
+    if (status == 404)
+        return DI_NOT_FOUND;
+    if (status == 401 || status == 403)
+        return DI_ACCESS;
+    return reply_fault(&(struct reply){.head.status = (int)status});
+}
+
+enum di_err oneshot_metrics(struct oneshot *a, const struct addr *to, int64_t deadline_us,
+                            struct oneshot_metric *metrics, size_t count)
+{
+    struct buf text;
+    buf_init(&text, METRICS_MAX);
+    enum di_err err = oneshot_page(a, to, SLICE("/metrics"), deadline_us, &text);
+    for (struct slice rest = {buf_bytes(&text), text.len}; err == DI_OK && rest.n > 0;) {
+        struct slice value, name = slice_split(slice_split(rest, '\n', &rest), ' ', &value);
+        for (struct oneshot_metric *m = metrics; m < metrics + count; m++)
+            if (slice_equal(name, slice_of(m->name)))
+                m->is_present = text_parse_u32(value, UINT32_MAX, &m->value);
+    }
+    buf_fini(&text);
+    return err;
+}

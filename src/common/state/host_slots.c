@@ -1,0 +1,339 @@
+/*
+ * Gives each computer a slot of the state directory, by byte-range locks on the file "hosts". Each
+ * slot is a range of that file. Within a range, each computer has one byte, which a hash of its
+ * identity chooses. A process holds a shared lock on that byte. Shared locks need no right to write,
+ * so they also work from a read-only home, and the file server drops them after a crash.
+ *
+ * The main thread takes the slot. Afterwards nothing changes.
+ */
+#include "p2pdi/common/state/host_slots.h"
+
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/sha256.h"
+#include "p2pdi/common/base/text_file.h"
+#include "p2pdi/common/base/timeout.h"
+#include "p2pdi/common/state/owner.h"
+#include "p2pdi/common/system/system.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#define SLOT_BYTES ((off_t)1 << 48)
+#define HASH_BYTES 5 /* bytes of hash in a lock's offset; few enough to stay within SLOT_BYTES */
+/* For host name and boot id; the file "hosts" has those of the computer in slot 1. */
+#define IDENTITY_SIZE 320
+#define TURN_BYTE 4096 /* a process locks this byte while it chooses a slot or a directory */
+
+static int hosts_fd = -1; /* stays open, since closing it would drop the lock */
+static bool can_write;    /* hosts_fd is open for writing */
+static unsigned own_slot = 1;
+static const char *unfit_disk;
+
+/* ---- computers ------------------------------------------------------------------------------- */
+
+/* Writes the host name, a newline and the boot id. Cloned computers may have the same name. */
+static void read_own_identity(char out[IDENTITY_SIZE])
+{
+    char name[STATE_HOST_NAME_SIZE] = "", boot_id[40] = "", path[PATH_MAX];
+    const int fd =
+        open(text_file_of_system("/proc/sys/kernel/random/boot_id", path), O_RDONLY | O_CLOEXEC);
+
+    if (fd >= 0)
+        (void)!read(fd, boot_id, sizeof boot_id - 1);
+    close_if_open(fd);
+    (void)gethostname(name, sizeof name - 1);
+    (void)snprintf(out, IDENTITY_SIZE, "%s\n%s", name, boot_id);
+}
+
+static off_t start_of(unsigned slot)
+{
+    return slot * SLOT_BYTES;
+}
+
+/* Returns the byte that a computer locks in a slot. It is neither the slot's first nor its last. */
+static off_t byte_of(const char *identity, unsigned slot)
+{
+    struct sha256 digest;
+    off_t hash = 0;
+
+    sha256_of(identity, strlen(identity), &digest);
+    for (size_t i = 0; i < HASH_BYTES; i++)
+        hash = hash * 256 + digest.byte[i];
+    return start_of(slot) + 1 + hash;
+}
+
+off_t state_host_byte(void)
+{
+    char identity[IDENTITY_SIZE];
+
+    read_own_identity(identity);
+    return byte_of(identity, 0);
+}
+
+/* ---- locks ----------------------------------------------------------------------------------- */
+
+static bool set_lock(off_t byte, short type)
+{
+    struct flock lock = {.l_type = type, .l_whence = SEEK_SET, .l_start = byte, .l_len = 1};
+
+    return fcntl(hosts_fd, F_OFD_SETLK, &lock) == 0;
+}
+
+/* Has another process locked a byte from start up to, but not including, end? */
+static bool is_locked(off_t start, off_t end)
+{
+    struct flock lock = {
+        .l_type = F_WRLCK, .l_whence = SEEK_SET, .l_start = start, .l_len = end - start};
+
+    return fcntl(hosts_fd, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+}
+
+static bool is_held_by(const char *identity, unsigned slot)
+{
+    const off_t byte = byte_of(identity, slot);
+
+    return is_locked(byte, byte + 1);
+}
+
+static bool is_held_by_others(const char *identity, unsigned slot)
+{
+    const off_t byte = byte_of(identity, slot);
+
+    return is_locked(start_of(slot), byte) || is_locked(byte + 1, start_of(slot + 1));
+}
+
+/* Without this lock, two computers that start together could both pass over slot 1. */
+void state_turn_begin(void)
+{
+    const int64_t until_us = clock_mono_us() + timeout_of(WAIT_CALL);
+
+    while (hosts_fd >= 0 && !set_lock(TURN_BYTE, can_write ? F_WRLCK : F_RDLCK)) {
+        const bool is_busy = errno == EAGAIN || errno == EACCES;
+
+        if (!is_busy || clock_mono_us() >= until_us)
+            return;
+        clock_nap();
+    }
+}
+
+void state_turn_end(void)
+{
+    if (hosts_fd >= 0)
+        (void)set_lock(TURN_BYTE, F_UNLCK);
+}
+
+/* Does the disk refuse to turn a read lock into a write lock? SQLite does that, with this kind of lock. */
+static bool refuses_upgrade(void)
+{
+    struct flock lock = {.l_type = F_RDLCK, .l_whence = SEEK_SET, .l_len = 1};
+
+    lock.l_start = TURN_BYTE + state_host_byte() + getpid(); /* no other process locks this byte */
+    if (fcntl(hosts_fd, F_SETLK, &lock) != 0)
+        return false;
+    lock.l_type = F_WRLCK;
+    const bool refuses =
+        fcntl(hosts_fd, F_SETLK, &lock) != 0 && (errno == EAGAIN || errno == EACCES);
+
+    lock.l_type = F_UNLCK;
+    (void)fcntl(hosts_fd, F_SETLK, &lock);
+    return refuses;
+}
+
+const char *state_unfit_disk(void)
+{
+    return unfit_disk;
+}
+
+const char *state_why_not_kept(enum di_err err)
+{
+    if (unfit_disk != NULL && (err == DI_READ_ONLY || err == DI_IN_USE))
+        return "a local disk is required";
+    return di_err_text(err);
+}
+
+/* ---- taking a slot --------------------------------------------------------------------------- */
+
+/* Tries to take a slot. It checks again after locking, so two computers can never both succeed. */
+static bool try_slot(const char *identity, unsigned slot)
+{
+    if (is_held_by_others(identity, slot))
+        return false;
+    /* On a disk without locks this fails, and every computer takes slot 1. */
+    (void)set_lock(byte_of(identity, slot), F_RDLCK);
+    if (is_held_by_others(identity, slot)) {
+        (void)set_lock(byte_of(identity, slot), F_UNLCK);
+        return false;
+    }
+    own_slot = slot;
+    return true;
+}
+
+static bool join_own_slot(const char *identity)
+{
+    const off_t end = start_of(STATE_SLOTS_MAX + 1);
+
+    for (unsigned slot = 1; slot <= STATE_SLOTS_MAX && is_locked(start_of(slot), end); slot++)
+        if (is_held_by(identity, slot))
+            return try_slot(identity, slot);
+    return false;
+}
+
+static bool take_free_slot(const char *identity)
+{
+    for (unsigned slot = 1; slot <= STATE_SLOTS_MAX; slot++)
+        if (try_slot(identity, slot))
+            return true;
+    return false;
+}
+
+/*
+ * Finds the name of the computer in slot 1. It checks the file's content against the lock, since a
+ * computer that cannot write leaves an earlier holder's identity there.
+ */
+static void name_first_holder(char out[STATE_HOST_NAME_SIZE])
+{
+    char identity[IDENTITY_SIZE] = "";
+
+    out[0] = '\0';
+    if (pread(hosts_fd, identity, sizeof identity - 1, 0) > 0 && is_held_by(identity, 1))
+        (void)text_clean(out, STATE_HOST_NAME_SIZE,
+                         (struct slice){identity, strcspn(identity, "\n")});
+}
+
+/* Does a directory lie on a network disk, or would it once it is made? */
+static bool is_remote(const char *directory)
+{
+    char path[STATE_PATH_SIZE];
+    int fd = -1;
+
+    (void)snprintf(path, sizeof path, "%s", directory);
+    while ((fd = open(path, HOST_O_SEARCH | O_CLOEXEC)) < 0) {
+        if (errno != ENOENT || strcmp(path, ".") == 0)
+            return false;
+        const char *parent = dirname(path);
+        memmove(path, parent, strlen(parent) + 1);
+    }
+    const enum disk_kind kind = disk_kind(fd, NULL);
+
+    (void)close(fd);
+    return kind == DISK_REMOTE;
+}
+
+/*
+ * Has a computer written its identity into that file? An identity ends with a null byte, which tells
+ * it from a user's text file of the same name.
+ */
+static bool has_identity(const char *path)
+{
+    char content[IDENTITY_SIZE];
+    const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+
+    if (fd < 0)
+        return false;
+    const ssize_t len = read(fd, content, sizeof content);
+
+    (void)close(fd);
+    return len > 0 && content[len - 1] == '\0';
+}
+
+/* Sets hosts_fd if the file can be opened at all. Returns whether the file can be written. */
+static bool open_hosts(const char *root, const char *path)
+{
+    if (state_make_path(root) != DI_OK)
+        return false;
+    hosts_fd = state_open_file(path, O_RDWR | O_CREAT);
+    if (hosts_fd >= 0)
+        return true;
+    hosts_fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+    return false;
+}
+
+enum di_err state_slot_take(const char *root, enum slot_group group, bool may_step_aside,
+                            char holder[STATE_HOST_NAME_SIZE])
+{
+    char identity[IDENTITY_SIZE];
+    char path[STATE_PATH_SIZE];
+    const char *name = group == SLOTS_OF_SERVERS ? STATE_HOSTS_FILE "-rs" : STATE_HOSTS_FILE;
+    bool has_slot = false;
+
+    if (snprintf(path, sizeof path, "%s/%s", root, name) >= (int)sizeof path)
+        return DI_OK;
+    /*
+     * The computer that exports the directory sees a local disk. It uses slots once a client has
+     * written its identity.
+     */
+    if (!is_remote(root) && !has_identity(path))
+        return DI_OK;
+    can_write = open_hosts(root, path);
+    if (hosts_fd < 0)
+        return DI_OK; /* a command that needs the directory reports what is wrong with it */
+    read_own_identity(identity);
+    state_turn_begin();
+    if (can_write && refuses_upgrade())
+        (void)disk_kind(hosts_fd, &unfit_disk);
+    if (may_step_aside || !is_held_by_others(identity, 1))
+        has_slot = join_own_slot(identity) || take_free_slot(identity);
+    if (!has_slot)
+        name_first_holder(holder);
+    else if (own_slot == 1 && can_write)
+        (void)!pwrite(hosts_fd, identity, strlen(identity) + 1, 0);
+    state_turn_end(); /* on NFS this also sends the identity to the server */
+    return has_slot ? DI_OK : DI_IN_USE;
+}
+
+/* ---- the directories of the slots ------------------------------------------------------------ */
+
+const char *state_slot_path(const char *root, unsigned slot, char buffer[STATE_PATH_SIZE])
+{
+    if (slot == 1)
+        return root;
+    /* A path that is cut off here leaves no room for a file's name, so every use of it fails. */
+    (void)snprintf(buffer, STATE_PATH_SIZE, "%s/" STATE_SLOT_PREFIX "%u", root, slot);
+    return buffer;
+}
+
+const char *state_slot_directory(const char *root, char buffer[STATE_PATH_SIZE])
+{
+    return state_slot_path(root, own_slot, buffer);
+}
+
+unsigned state_slot_own(void)
+{
+    return hosts_fd >= 0 ? own_slot : 0;
+}
+
+static bool parse_slot(const char *name, uint32_t *slot)
+{
+    const size_t prefix_len = strlen(STATE_SLOT_PREFIX);
+
+    return strncmp(name, STATE_SLOT_PREFIX, prefix_len) == 0 &&
+           text_parse_u32(slice_of(name + prefix_len), STATE_SLOTS_MAX, slot);
+}
+
+unsigned state_slot_last(const char *root)
+{
+    DIR *all = opendir(root);
+    uint32_t last = 1, slot = 0;
+
+    if (all == NULL)
+        return last;
+    for (const struct dirent *e; (e = readdir(all)) != NULL;)
+        if (parse_slot(e->d_name, &slot) && slot > last)
+            last = slot;
+    (void)closedir(all);
+    return last;
+}
+
+bool state_slot_is_vacant(const char *name)
+{
+    uint32_t slot = 0;
+
+    if (hosts_fd < 0 || !parse_slot(name, &slot))
+        return false;
+    return slot != own_slot && !is_locked(start_of(slot), start_of(slot + 1));
+}

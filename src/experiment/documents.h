@@ -1,0 +1,62 @@
+/* Chooses or generates the documents of an experiment, puts them into libraries, and checks copies. */
+#ifndef P2PDI_EXPERIMENT_DOCUMENTS_H
+#define P2PDI_EXPERIMENT_DOCUMENTS_H
+
+#include "p2pdi/common/base/sha256.h"
+#include "p2pdi/experiment/experiment.h"
+
+#define DOCUMENT_BYTES_MAX (64u << 20)
+
+struct experiment_document {
+    uint32_t number;
+    uint64_t bytes;
+    struct sha256 sha256;
+};
+
+/*
+ * The documents of an experiment. The list has a group of group_size documents for each peer, sorted
+ * by number within the group. The files are dir/rfcN.txt.
+ */
+struct documents {
+    char dir[4096]; /* temporary directory with the original files */
+    struct experiment_document *list;
+    size_t count, group_size;
+    uint64_t bytes; /* total size of the documents */
+    char text[256]; /* describes the documents for the report */
+};
+
+/*
+ * Copies documents from cfg->rfcs, chosen by cfg->seed, or generates them. Stores them below tempdir.
+ * DI_NOT_FOUND: cfg->rfcs has too few documents.
+ */
+enum di_err documents_open(struct documents *d, const struct experiment_config *cfg,
+                           const char *tempdir, char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
+/* Returns how many documents a user's directory offers; 0 if it cannot be read. */
+size_t documents_count(const char *dir);
+/* Only sets the counts, and makes the empty directory. The caller makes the list. */
+enum di_err documents_init(struct documents *d, size_t peers, size_t files, const char *tempdir)
+    DI_MUST_CHECK;
+void documents_close(struct documents *d);
+/* Removes the files, and keeps the list. */
+void documents_remove(const struct documents *d);
+/* Generates the documents anew. Their numbers stay, so other threads may call documents_read meanwhile. */
+enum di_err documents_regenerate(struct documents *d, const struct experiment_config *cfg,
+                                 char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
+
+/* Initialises `out`, and reads the document at that index into it for a guest. Any thread. */
+enum di_err documents_read(const struct documents *d, size_t index, struct buf *out) DI_MUST_CHECK;
+bool documents_has(const struct documents *d, size_t index);
+/* Stores the document at that index. Returns DI_MISMATCH unless the text has the listed hash. */
+enum di_err documents_write(const struct documents *d, size_t index, const struct buf *text,
+                            char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
+
+/* Puts `count` documents from index `first` into dir as rfcN.txt: hard links if possible, else copies. */
+enum di_err documents_lay_out(const struct documents *d, size_t first, size_t count,
+                              const char *dir, char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
+/* DI_MISMATCH unless dir holds doc under its name with exactly the source's bytes. */
+enum di_err documents_check(const struct experiment_document *doc, const char *dir,
+                            char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
+/* Returns the document with that RFC number, or NULL if the list has none. */
+const struct experiment_document *documents_find(const struct documents *d, uint32_t number);
+
+#endif

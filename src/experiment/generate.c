@@ -1,0 +1,248 @@
+/*
+ * Generates documents that look like RFCs from a seed: a header, sections, paragraphs of random words,
+ * pages of 58 lines. Integers only, so that every machine makes the same bytes. Pure.
+ */
+#include "p2pdi/common/base/minmax.h"
+#include "p2pdi/common/base/random.h"
+#include "p2pdi/experiment/experiment.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <string.h>
+
+#define TEXT_WIDTH 72
+#define PAGE_BODY 52  /* lines of a page's body; header and footer add three each, making 58 */
+#define HEAD_LINES 12 /* lines that the document's header takes of the first page's body */
+#define FOOTER_BYTES (2 + TEXT_WIDTH + 1)
+#define LINE_ROOM 360 /* bytes for a page break, a line, and the end of that new page */
+
+static const char *const title_adjectives[] = {
+    "Simple",    "Extensible", "Distributed",   "Secure",   "Lightweight", "Reliable",
+    "Multicast", "Encrypted",  "Federated",     "Adaptive", "Scalable",    "Generic",
+    "Dynamic",   "Anonymous",  "Bidirectional", "Common",
+};
+static const char *const title_nouns[] = {
+    "Relay",    "Discovery", "Transport", "Index",      "Session",   "Routing",
+    "Naming",   "Directory", "Telemetry", "Exchange",   "Signaling", "Archive",
+    "Mobility", "Presence",  "Caching",   "Rendezvous",
+};
+static const char *const title_kinds[] = {
+    "Protocol", "Framework", "Architecture", "Requirements", "Extensions", "Profile",
+};
+static const char *const surnames[] = {
+    "Almeida", "Brandt", "Duarte", "Ivanova", "Jansson", "Nakagawa", "Okafor", "Weber",
+};
+static const char *const months[] = {
+    "January", "February", "March",     "April",   "May",      "June",
+    "July",    "August",   "September", "October", "November", "December",
+};
+/* The words of the paragraphs. Earlier words are drawn more often, as in a natural language. */
+static const char *const words[] = {
+    "the",        "of",          "a",           "to",          "and",        "is",
+    "in",         "that",        "for",         "be",          "MUST",       "message",
+    "server",     "client",      "with",        "this",        "as",         "by",
+    "connection", "request",     "not",         "if",          "header",     "or",
+    "are",        "field",       "SHOULD",      "address",     "value",      "an",
+    "peer",       "packet",      "it",          "when",        "which",      "response",
+    "MAY",        "session",     "sends",       "timer",       "identifier", "from",
+    "host",       "protocol",    "each",        "contains",    "on",         "sender",
+    "receiver",   "cache",       "then",        "other",       "option",     "route",
+    "before",     "after",       "valid",       "interface",   "algorithm",  "key",
+    "any",        "discards",    "certificate", "local",       "state",      "error",
+    "path",       "resource",    "octets",      "remote",      "segment",    "window",
+    "until",      "default",     "queue",       "label",       "ignores",    "domain",
+    "name",       "signature",   "extension",   "reserved",    "parameter",  "encoding",
+    "sequence",   "unknown",     "payload",     "checksum",    "fragment",   "neighbor",
+    "link",       "group",       "forwards",    "policy",      "endpoint",   "registry",
+    "prefix",     "metric",      "router",      "gateway",     "proxy",      "directory",
+    "schema",     "attribute",   "document",    "index",       "digest",     "nonce",
+    "lease",      "binding",     "handshake",   "datagram",    "stream",     "buffer",
+    "threshold",  "deployment",  "operator",    "measurement", "topology",   "replica",
+    "duplicate",  "negotiation", "heartbeat",   "translation", "truncated",  "acknowledgment",
+};
+
+/*
+ * Draws a random element of an array. Use it only once in a statement: compilers evaluate arguments in
+ * different orders, and would generate different documents.
+ */
+#define PICK(p, list) (list)[prng_below((p), sizeof(list) / sizeof((list)[0]))]
+
+struct draft {
+    struct prng p;
+    struct buf *out;
+    uint32_t number;
+    char title[64], author[32], month[24];
+    size_t lines; /* lines written so far, without page headers and footers */
+    size_t end;   /* the length that out must not exceed */
+};
+
+/*
+ * Sizes of real RFCs are about log-normal: median 45 KB, a tenth below 16, a tenth above 125.
+ * Between these points sizes are spread evenly.
+ */
+static uint64_t draw_size(struct prng *p)
+{
+    static const struct {
+        uint64_t permille, bytes;
+    } points[] = {{0, 6000},     {50, 12100},   {100, 16100},  {300, 29600},
+                  {500, 45000},  {700, 68500},  {800, 88200},  {900, 125400},
+                  {950, 167800}, {990, 289000}, {1000, 490000}};
+    uint64_t at = prng_below(p, 1000);
+    size_t i = 1;
+
+    while (points[i].permille <= at)
+        i++;
+
+    uint64_t low = points[i - 1].bytes, high = points[i].bytes;
+
+    return low + prng_below(p, high - low);
+}
+
+static void name_document(struct draft *d)
+{
+    const char *adjective = PICK(&d->p, title_adjectives);
+    const char *noun = PICK(&d->p, title_nouns);
+    const char *kind = PICK(&d->p, title_kinds);
+    char initial = (char)('A' + prng_below(&d->p, 26));
+    const char *surname = PICK(&d->p, surnames);
+    const char *month = PICK(&d->p, months);
+    unsigned year = (unsigned)(1981 + prng_below(&d->p, 45));
+
+    snprintf(d->title, sizeof(d->title), "The %s %s %s", adjective, noun, kind);
+    snprintf(d->author, sizeof(d->author), "%c. %s", initial, surname);
+    snprintf(d->month, sizeof(d->month), "%s %u", month, year);
+}
+
+/* Writes a line with text at its left, in its middle and at its right. */
+static void put_spread(struct draft *d, const char *left, const char *middle, const char *right)
+{
+    int room = TEXT_WIDTH - (int)(strlen(left) + strlen(middle) + strlen(right));
+
+    buf_printf(d->out, "%s%*s%s%*s%s\n", left, room / 2, "", middle, room - room / 2, "", right);
+}
+
+static void end_page(struct draft *d)
+{
+    char page[32];
+
+    for (; d->lines % PAGE_BODY != 0; d->lines++)
+        buf_append_char(d->out, '\n');
+    snprintf(page, sizeof(page), "[Page %zu]", d->lines / PAGE_BODY);
+    buf_append_str(d->out, "\n\n");
+    put_spread(d, d->author, "Informational", page);
+}
+
+static bool is_full(const struct draft *d)
+{
+    return d->out->len + LINE_ROOM > d->end || buf_status(d->out) != DI_OK;
+}
+
+static void put_line(struct draft *d, const char *text)
+{
+    if (is_full(d))
+        return;
+    if (d->lines > 0 && d->lines % PAGE_BODY == 0) {
+        char rfc[24];
+
+        end_page(d);
+        buf_append_str(d->out, "\f\n");
+        snprintf(rfc, sizeof(rfc), "RFC %u", d->number);
+        put_spread(d, rfc, d->title + strlen("The "), d->month);
+        buf_append_str(d->out, "\n\n");
+    }
+    buf_append_str(d->out, text);
+    buf_append_char(d->out, '\n');
+    d->lines++;
+}
+
+/* Writes the document's header. The first page has blank lines in place of a page header. */
+static void put_head(struct draft *d)
+{
+    buf_printf(d->out,
+               "\n\n\n"
+               "%-40s%32s\n"
+               "Request for Comments: %-18u%32s\n"
+               "%-40s%32s\n\n\n"
+               "%*s%s\n\n"
+               "Status of This Memo\n\n"
+               "   This document was generated to try out P2P-DI.  It is not an RFC: it\n"
+               "   has the shape of one, a number that no RFC has, and no meaning.\n\n",
+               "Network Working Group", d->author, d->number, "Example Networks",
+               "Category: Informational", d->month, (TEXT_WIDTH - (int)strlen(d->title)) / 2, "",
+               d->title);
+    d->lines = HEAD_LINES;
+}
+
+/* Writes a paragraph of random words, wrapped at TEXT_WIDTH. */
+static void put_paragraph(struct draft *d)
+{
+    char line[TEXT_WIDTH + 1] = "  ";
+    size_t used = 2, left = 0;
+
+    for (uint64_t count = 20 + prng_below(&d->p, 100); count > 0; count--) {
+        uint64_t a = prng_below(&d->p, sizeof(words) / sizeof(words[0]));
+        uint64_t b = prng_below(&d->p, sizeof(words) / sizeof(words[0]));
+        const char *word = words[DI_MIN(a, b)];
+        bool begins = left == 0;
+
+        if (begins)
+            left = 5 + (size_t)prng_below(&d->p, 15);
+        left--;
+        if (count == 1)
+            left = 0;
+        if (used + strlen(word) + 2 > TEXT_WIDTH) {
+            put_line(d, line);
+            used = 2;
+        }
+        line[used] = ' ';
+        snprintf(line + used + 1, sizeof(line) - used - 1, "%s%s", word, left == 0 ? "." : "");
+        if (begins)
+            line[used + 1] = (char)toupper((unsigned char)*word);
+        used += strlen(line + used);
+    }
+    put_line(d, line);
+    put_line(d, "");
+}
+
+/* Writes the document without the end of its last page. If size is 0, draws a random size. */
+static void put_text(struct draft *d, uint64_t seed, uint64_t size)
+{
+    const size_t before = d->out->len;
+
+    prng_seed(&d->p, seed ^ (uint64_t)d->number * UINT64_C(0x9e3779b97f4a7c15));
+    name_document(d);
+    if (size == 0)
+        size = draw_size(&d->p);
+    put_head(d);
+    for (unsigned section = 1; d->out->len - before < size && !is_full(d); section++) {
+        char heading[TEXT_WIDTH + 1];
+        const char *adjective = PICK(&d->p, title_adjectives);
+        const char *noun = PICK(&d->p, title_nouns);
+
+        snprintf(heading, sizeof(heading), "%u.  %s %s", section, adjective, noun);
+        put_line(d, heading);
+        put_line(d, "");
+        for (uint64_t n = 2 + prng_below(&d->p, 8); n > 0 && d->out->len - before < size; n--)
+            put_paragraph(d);
+    }
+}
+
+void experiment_generate_rfc(uint64_t seed, uint32_t number, struct buf *out)
+{
+    struct draft d = {.out = out, .number = number, .end = SIZE_MAX};
+
+    put_text(&d, seed, 0);
+    end_page(&d);
+}
+
+void experiment_generate_sized(uint64_t seed, uint32_t number, size_t bytes, struct buf *out)
+{
+    struct draft d = {.out = out, .number = number, .end = out->len + bytes};
+
+    put_text(&d, seed, bytes);
+
+    const size_t empty_lines = (PAGE_BODY - d.lines % PAGE_BODY) % PAGE_BODY;
+
+    buf_printf(out, "%*s", (int)(d.end - out->len - empty_lines - FOOTER_BYTES), "");
+    end_page(&d);
+}

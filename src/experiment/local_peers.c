@@ -1,0 +1,392 @@
+/*
+ * Starts the peers of one computer, gives them commands, and reads their events. The lab's thread, or
+ * main.
+ */
+#include "local_peers.h"
+
+#include "tasks.h"
+#include "workspace.h"
+
+#include "p2pdi/common/base/program.h"
+#include "p2pdi/common/base/timeout.h"
+#include "p2pdi/common/net/stream.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#define TICK_MS 50
+#define PATH_SIZE 640
+
+void local_peers_init(struct local_peers *s)
+{
+    *s = (struct local_peers){0};
+    for (size_t i = 0; i < CHILDREN; i++)
+        child_init(&s->child[i]);
+}
+
+void local_peers_reset(struct local_peers *s)
+{
+    for (size_t i = 0; i < CHILDREN; i++) {
+        child_fini(&s->child[i]);
+        child_init(&s->child[i]);
+    }
+    if (s->run_dir[0] != '\0')
+        workspace_remove(s->run_dir);
+    s->run_dir[0] = '\0';
+}
+
+static enum di_err report(const struct local_peers *s, enum experiment_message_kind kind,
+                          size_t peer, int64_t value, const char *text)
+{
+    return s->report(s->arg, 0,
+                     &(struct experiment_message){kind, {0, peer, (uint64_t)value}, text});
+}
+
+/* ---- starting -------------------------------------------------------------------------------- */
+
+static enum di_err make_dir(const char *path, char why[DI_LONG_WHY_SIZE])
+{
+    if (mkdir(path, 0700) == 0)
+        return DI_OK;
+
+    enum di_err err = di_err_from_errno(errno);
+
+    snprintf(why, DI_LONG_WHY_SIZE, "cannot create the directory %.300s: %s", path,
+             di_err_text(err));
+    return err;
+}
+
+static void library_of(const struct local_peers *s, size_t peer, char path[PATH_SIZE])
+{
+    snprintf(path, PATH_SIZE, "%s/p%zu", s->run_dir, peer);
+}
+
+static enum di_err begin_task(struct local_peers *s, uint64_t task, uint64_t up_bps,
+                              char why[DI_LONG_WHY_SIZE])
+{
+    if (task >= EXPERIMENT_TASKS || s->run_dir[0] != '\0')
+        return DI_PROTOCOL;
+    s->task = (enum experiment_task)task;
+    s->up_bps = up_bps;
+    snprintf(s->run_dir, sizeof(s->run_dir), "%s/%s", s->dir, experiment_task_name(s->task));
+    return make_dir(s->run_dir, why);
+}
+
+static enum di_err start_child(struct local_peers *s, size_t i, const char *const argv[],
+                               char why[DI_LONG_WHY_SIZE])
+{
+    char log[PATH_SIZE];
+
+    snprintf(log, sizeof(log), "%s/%zu.log", s->run_dir, i);
+
+    enum di_err err = child_start(&s->child[i], s->program, argv, log);
+
+    if (err != DI_OK)
+        snprintf(why, DI_LONG_WHY_SIZE, "cannot start %s: %s",
+                 i == RS ? "the registration server" : "a peer", di_err_text(err));
+    return err;
+}
+
+enum di_err local_peers_start_rs(struct local_peers *s, char why[DI_LONG_WHY_SIZE])
+{
+    char state[PATH_SIZE];
+    /* Programs that look for a server in this network must not find this one. */
+    const char *argv[] = {"p2pdi", "rs",     "--listen",      "127.0.0.1:0", "--state",
+                          state,   "--json", "--discover=no", "--key=none",  NULL};
+
+    snprintf(state, sizeof(state), "%s/rs", s->run_dir);
+    return start_child(s, RS, argv, why);
+}
+
+void local_peers_end_rs(const struct local_peers *s)
+{
+    if (s->child[RS].pid > 0)
+        kill(s->child[RS].pid, SIGTERM);
+}
+
+/* Makes the peer's directory with the documents that it has from the start, and its process. */
+static enum di_err start_peer(struct local_peers *s, size_t i, uint16_t rs_port,
+                              char why[DI_LONG_WHY_SIZE])
+{
+    const bool is_extra = i == EXTRA_PEER;
+    struct task_plan_share share = {0};
+    struct addr rs_addr = s->leader;
+    char library[PATH_SIZE], state[PATH_SIZE], rs[ADDR_TEXT_SIZE], own[ADDR_TEXT_SIZE], up[24];
+    /*
+     * Options are given even where they are the default: a file or the environment may set others,
+     * which the report would not mention. A peer would compress for some links and not for others, and
+     * then the tasks would not move the same bytes. By joining, the user has agreed to tunnels.
+     * Without --wifi=no, the swarm would turn into a central server on Wi-Fi and through tunnels.
+     */
+    /* clang-format off */
+    const char *argv[] = {"p2pdi", "peer", "--batch", "--json", "--search=no", "--rs", rs, "--listen", own,
+                          "--share", library, "--state", state, "--up", up, "--down", "0",
+                          "--classic=no", "--mirror=no", "--key=none", "--announce=0", "--precompress=no",
+                          "--trust=none", "--wifi=no", is_extra ? "--trace" : "--tunnel",
+                          s->is_spread || is_extra ? "--compress=never" : NULL, NULL};
+    /* clang-format on */
+
+    if (!is_extra)
+        share = task_plan_share(s->task, i, s->peers, s->docs->group_size);
+    rs_addr.port = rs_port;
+    addr_format(&rs_addr, rs);
+    addr_format(&s->own, own);
+    snprintf(up, sizeof(up), "%" PRIu64, s->up_bps);
+    library_of(s, i, library);
+    snprintf(state, sizeof(state), "%s/state%zu", s->run_dir, i);
+
+    enum di_err err = make_dir(library, why);
+
+    if (err == DI_OK)
+        err = documents_lay_out(s->docs, share.first, share.count, library, why);
+    if (err == DI_OK)
+        err = start_child(s, i, argv, why);
+    if (err == DI_OK && share.count > 0)
+        buf_printf(&s->child[i].to, "wait rfcs %zu timeout %d\n", share.count,
+                   (int)(timeout_of(WAIT_LAB_STEP) / CLOCK_US_PER_S));
+    return err;
+}
+
+enum di_err local_peers_start_extra_peer(struct local_peers *s, uint16_t rs_port, uint32_t p0_id,
+                                         uint32_t rfc, char why[DI_LONG_WHY_SIZE])
+{
+    const enum di_err err = start_peer(s, EXTRA_PEER, rs_port, why);
+
+    if (err != DI_OK)
+        return err;
+    /* At a low rate, the index and the document could take as long as the run itself. */
+    buf_append_str(&s->child[0].to, "limit up off\n");
+    buf_printf(&s->child[EXTRA_PEER].to,
+               "register; pquery; keepalive; rfcquery %u; get %u from %u serial; leave; quit\n",
+               p0_id, rfc, p0_id);
+    child_close_input(&s->child[EXTRA_PEER]);
+    return DI_OK;
+}
+
+/* ---- other orders ---------------------------------------------------------------------------- */
+
+/* Parses an address from an order. A remote leader may not name this computer's loopback ports. */
+static bool parse_peer_addr(const struct local_peers *s, const char *text, struct addr *out)
+{
+    return addr_parse(slice_of(text), out) && !addr_is_any(out) &&
+           (!addr_is_loopback(out) || addr_is_loopback(&s->leader));
+}
+
+/* Tries briefly to connect to a peer of another computer. A download would try for most of a minute. */
+static enum di_err reach(const struct local_peers *s, size_t peer, const char *where)
+{
+    struct addr to;
+    enum di_err err = DI_UNREACHABLE;
+
+    if (parse_peer_addr(s, where, &to))
+        err = net_probe_port(&to, clock_mono_us() + timeout_of(WAIT_LAB_REACH), NULL);
+    return err == DI_OK ? DI_OK : report(s, EXPERIMENT_MSG_UNREACHED, peer, 0, di_err_text(err));
+}
+
+/*
+ * Queues a batch command for peer i. With several computers, a "-" keeps the peer running if the
+ * command fails, so that the leader can order it again.
+ */
+static void begin_command(struct local_peers *s, size_t i, const char *text)
+{
+    buf_printf(&s->child[i].to, "%s%s", s->is_spread ? "-" : "", text);
+}
+
+static enum di_err send_get(struct local_peers *s, size_t i, size_t round, const char *holder)
+{
+    struct buf *to = &s->child[i].to;
+    struct task_plan_get get;
+    struct addr addr;
+    char from[ADDR_TEXT_SIZE];
+
+    if (round >= task_plan_rounds(s->task, s->peers) ||
+        !task_plan_get(s->task, round, i, s->peers, &get))
+        return DI_PROTOCOL;
+    if (get.from != TASK_PLAN_ANYONE && !parse_peer_addr(s, holder, &addr))
+        return DI_PROTOCOL;
+    begin_command(s, i, "get");
+    for (size_t k = 0; k < s->docs->count; k++) {
+        size_t group = k / s->docs->group_size;
+        const bool is_wanted =
+            get.only_group == TASK_PLAN_ALL_BUT_OWN ? group != i : group == get.only_group;
+
+        if (is_wanted)
+            buf_printf(to, " %u", s->docs->list[k].number);
+    }
+    if (get.from != TASK_PLAN_ANYONE) {
+        addr_format(&addr, from);
+        buf_printf(to, " from %s serial", from);
+    }
+    buf_append_char(to, '\n');
+    return DI_OK;
+}
+
+/* Compares the files that peer i had to download with the originals. */
+static enum di_err check(const struct local_peers *s, size_t i, char why[DI_LONG_WHY_SIZE])
+{
+    char library[PATH_SIZE];
+    enum di_err err = DI_OK;
+
+    library_of(s, i, library);
+    for (size_t k = 0; k < s->docs->count && err == DI_OK; k++) {
+        if (task_plan_downloads(s->task, i) && k / s->docs->group_size != i)
+            err = documents_check(&s->docs->list[k], library, why);
+    }
+    return err == DI_OK ? report(s, EXPERIMENT_MSG_CHECKED, i, 0, NULL) : err;
+}
+
+static enum di_err obey_for_peer(struct local_peers *s, size_t i,
+                                 const struct experiment_message *order, char why[DI_LONG_WHY_SIZE])
+{
+    switch (order->kind) {
+    case EXPERIMENT_MSG_START:
+        /* Uses the port on which this guest has joined, since a router may forward it to another one. */
+        if (s->leader.port != 0 && order->text != NULL &&
+            strcmp(order->text, EXPERIMENT_MSG_SAME_PORT) == 0)
+            return start_peer(s, i, s->leader.port, why);
+        if (order->n[1] > UINT16_MAX)
+            return DI_PROTOCOL;
+        return start_peer(s, i, (uint16_t)order->n[1], why);
+    case EXPERIMENT_MSG_REACH:
+        return reach(s, i, order->text);
+    case EXPERIMENT_MSG_REGISTER:
+        begin_command(s, i, "register\n");
+        return DI_OK;
+    case EXPERIMENT_MSG_PQUERY:
+        begin_command(s, i, "pquery\n");
+        return DI_OK;
+    case EXPERIMENT_MSG_RFCQUERY:
+        begin_command(s, i, "rfcquery all\n");
+        return DI_OK;
+    case EXPERIMENT_MSG_GET:
+        return send_get(s, i, (size_t)order->n[1], order->text);
+    case EXPERIMENT_MSG_CHECK:
+        return check(s, i, why);
+    case EXPERIMENT_MSG_END:
+        /* Without `quit` the peer would serve on for a while. */
+        buf_append_str(&s->child[i].to, "quit\n");
+        child_close_input(&s->child[i]);
+        return DI_OK;
+    default:
+        return DI_PROTOCOL;
+    }
+}
+
+enum di_err local_peers_obey(struct local_peers *s, const struct experiment_message *order,
+                             char why[DI_LONG_WHY_SIZE])
+{
+    switch (order->kind) {
+    case EXPERIMENT_MSG_TASK:
+        return begin_task(s, order->n[0], order->n[1], why);
+    case EXPERIMENT_MSG_GO:
+        return report(s, EXPERIMENT_MSG_STARTED, 0, clock_mono_us(), NULL);
+    case EXPERIMENT_MSG_RESET:
+        local_peers_reset(s);
+        return DI_OK;
+    default:
+        if (s->run_dir[0] == '\0' || order->n[0] >= s->peers)
+            return DI_PROTOCOL;
+        return obey_for_peer(s, (size_t)order->n[0], order, why);
+    }
+}
+
+/* ---- listening ------------------------------------------------------------------------------- */
+
+static enum di_err hear(struct local_peers *s, size_t i, const struct pollfd fds[2])
+{
+    struct child *c = &s->child[i];
+    enum di_err err = child_handle(c, fds);
+    const char *line;
+    char words[200];
+
+    while (err == DI_OK && (line = experiment_take_line(&c->from)) != NULL)
+        err = report(s, EXPERIMENT_MSG_EVENT, i, clock_mono_us(), line);
+    if (err != DI_OK || !child_reap(c))
+        return err;
+    child_last_words(c, words);
+    return report(s, EXPERIMENT_MSG_ENDED, i, c->status, words);
+}
+
+enum di_err local_peers_listen(struct local_peers *s, struct pollfd others[2])
+{
+    struct pollfd fds[LOCAL_PEERS_FDS + 2] = {[LOCAL_PEERS_FDS] = others[0], others[1]};
+    int wait_ms = TICK_MS;
+    enum di_err err = DI_OK;
+
+    for (size_t i = 0; i < CHILDREN; i++) {
+        child_poll(&s->child[i], &fds[2 * i]);
+        /* poll does not notice the exit of a child whose output is closed, so check again soon. */
+        if (s->child[i].pid > 0 && s->child[i].out < 0)
+            wait_ms = 2;
+    }
+    if (poll(fds, LOCAL_PEERS_FDS + 2, wait_ms) < 0)
+        return errno == EINTR ? DI_OK : di_err_from_errno(errno);
+    memcpy(others, &fds[LOCAL_PEERS_FDS], 2 * sizeof(*others));
+    for (size_t i = 0; i < CHILDREN && err == DI_OK; i++) {
+        if (s->child[i].pid > 0)
+            err = hear(s, i, &fds[2 * i]);
+    }
+    return err;
+}
+
+/* ---- the user's own peer --------------------------------------------------------------------- */
+
+static enum di_err ignore(void *arg, size_t computer, const struct experiment_message *m)
+{
+    (void)arg;
+    (void)computer;
+    (void)m;
+    return DI_OK;
+}
+
+struct user_wait {
+    struct local_peers *station;
+    struct pollfd others[2];
+};
+
+static bool is_interrupted(void *arg)
+{
+    struct user_wait *w = arg;
+
+    return local_peers_listen(w->station, w->others) != DI_OK || w->others[0].revents != 0;
+}
+
+enum di_err local_peers_host_user(struct local_peers *s, uint16_t rs_port, int interrupt_fd,
+                                  char why[DI_LONG_WHY_SIZE])
+{
+    char library[PATH_SIZE], state[PATH_SIZE], rs[ADDR_TEXT_SIZE];
+    /* clang-format off */
+    const char *argv[] = {s->program, "peer", "--manual", "--rs", rs, "--listen", "127.0.0.1:0",
+                          "--share", library, "--state", state, "--up", "0", "--down", "0", "--trust=none",
+                          "--classic=no", "--mirror=no", "--key=none", "--announce=0", "--json=no", NULL};
+    /* clang-format on */
+    struct user_wait user_wait = {s, {{.fd = interrupt_fd, .events = POLLIN}, {.fd = -1}}};
+    pid_t pid = 0;
+
+    snprintf(rs, sizeof(rs), "127.0.0.1:%u", (unsigned)rs_port);
+    snprintf(library, sizeof(library), "%s/yours", s->run_dir);
+    /* The peer shares the server's state directory, so that the dashboard's key S finds the server. */
+    snprintf(state, sizeof(state), "%s/rs", s->run_dir);
+    s->report = ignore;
+
+    enum di_err err = make_dir(library, why);
+
+    if (err != DI_OK)
+        return err;
+
+    const int errnum = program_start(argv, &(struct program_setup){0}, &pid);
+
+    if (errnum != 0)
+        return di_err_from_errno(errnum);
+
+    const int code = program_wait(pid, is_interrupted, &user_wait);
+
+    if (code == 0 || code > 128) /* above 128: a signal such as Ctrl-C ended the peer */
+        return DI_OK;
+    snprintf(why, DI_LONG_WHY_SIZE, "your peer exited with an error");
+    return DI_PROTOCOL;
+}

@@ -1,0 +1,111 @@
+/* Writes the experiment's report, and the end of the demo, for a terminal of 80 columns. Pure. */
+#include "page.h"
+
+#include "p2pdi/experiment/report/report.h"
+
+/* Writes the result. It comes last in the report, because the end stays visible on a terminal. */
+static void put_result(struct page *p, const struct experiment *e)
+{
+    put_computers(p, e);
+    if (experiment_runs(e) == 0)
+        return;
+    put_bounds(p, e);
+    page_heading(p, "Result");
+    put_summary(p, e);
+    put_explanation(p, e);
+    put_verdicts(p, e);
+}
+
+void report_result(struct buf *out, const struct experiment *e)
+{
+    struct page p;
+
+    page_init(&p, out, PAGE_TEXT);
+    put_result(&p, e);
+    page_fini(&p);
+}
+
+static void put_report(struct page *p, const struct experiment *e, bool files)
+{
+    page_heading(p, PAGE_TITLE);
+    put_question(p, e);
+    put_answer(p, e);
+    for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
+        if (e->runs[t] != NULL)
+            put_task(p, e, t, files);
+    }
+    put_interrupted(p, e);
+    put_sums(p, e);
+    if (p->is_file) {
+        put_indexes(p, e);
+        put_messages(p, e);
+    }
+    put_setup(p, e);
+    put_result(p, e);
+}
+
+void report_text(struct buf *out, const struct experiment *e, bool files)
+{
+    struct page p;
+
+    page_init(&p, out, PAGE_TEXT);
+    put_report(&p, e, files);
+    page_fini(&p);
+}
+
+void report_text_file(struct buf *out, const struct experiment *e)
+{
+    struct page p;
+
+    page_init(&p, out, PAGE_TEXT);
+    p.is_file = true;
+    put_report(&p, e, true);
+    page_fini(&p);
+}
+
+/* Lists the finished tasks, each with its title, its time and a description. */
+static void put_tasks(struct buf *out, const struct experiment *e)
+{
+    for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
+        if (e->runs[t] != NULL)
+            buf_printf(out,
+                       "\n%s: %s until the last peer finished\n"
+                       "%s\n",
+                       experiment_task_title(t), seconds_text_short(run_totals(e, t).slowest_us).s,
+                       experiment_task_line(t));
+    }
+}
+
+void report_demo(struct buf *out, const struct experiment *e, const char *program)
+{
+    static const struct {
+        const char *arguments, *what;
+    } next[] = {
+        {"experiment --up 1m --out R", "run all tasks, with tables and plots"},
+        {"rs", "start a registration server"},
+        {"peer --share rfcs", "share ./rfcs (f: search, Enter: read)"},
+        {"get 90001 --share mine", "download a document into ./mine"},
+    };
+    struct page p;
+
+    page_init(&p, out, PAGE_TEXT);
+    buf_printf(out,
+               "What you saw: a registration server and %zu peers, all running on this machine.\n"
+               "Peers downloaded %zu document%s each (out of %s):\n",
+               e->peers, e->files, e->files == 1 ? "" : "s", e->documents);
+    put_tasks(out, e);
+    put_interrupted(&p, e);
+    if (e->up_bps != 0) {
+        char rate[TEXT_HUMAN_SIZE];
+
+        text_human_bytes(e->up_bps, rate);
+        buf_printf(out, "\nEach peer was limited to %s per second to make the transfers visible.\n",
+                   rate);
+    }
+    put_verdicts(&p, e);
+    page_fini(&p);
+    buf_append_str(out,
+                   "\nWhat to try next (run each of the last three in a separate terminal):\n");
+    for (size_t i = 0; i < sizeof(next) / sizeof(next[0]); i++)
+        buf_printf(out, "  %s %-26s  %s\n", program, next[i].arguments, next[i].what);
+}

@@ -1,0 +1,280 @@
+/*
+ * Finds and remembers the user's libraries, and tells which one is used. Main thread, except for
+ * user_library_remember.
+ */
+#include "p2pdi/front/setup/user_library.h"
+
+#include "p2pdi/front/console/input.h"
+#include "p2pdi/front/console/signals.h"
+#include "p2pdi/front/options/config.h"
+#include "p2pdi/front/setup/state_moved.h"
+
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/net/keys.h"
+#include "p2pdi/common/state/disk.h"
+#include "p2pdi/common/state/host_slots.h"
+#include "p2pdi/experiment/experiment.h"
+#include "p2pdi/front/setup/setup.h"
+#include "p2pdi/library/store/library.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* A file of the state that repeats the remembered library's path, if that has only chosen RFCs. */
+#define PARTIAL_NOTE "home-partial"
+
+/* ---- finding libraries ----------------------------------------------------------------------- */
+
+static bool is_plain_name(const char *name)
+{
+    struct slice end;
+    uint32_t rfc = 0;
+    return strncmp(name, "rfc", 3) == 0 &&
+           text_parse_u32(slice_split(slice_of(name + 3), '.', &end), EXPERIMENT_RFC_FIRST - 1,
+                          &rfc) &&
+           slice_equal(end, SLICE("txt"));
+}
+
+/*
+ * Returns DI_OK if the directory has an RFC. Returns DI_NOT_FOUND if it is missing or has none,
+ * like the mount point of an absent disk.
+ */
+static enum di_err look_for_rfcs(const char *library)
+{
+    DIR *dir = opendir(library);
+    bool has = false;
+    for (const struct dirent *e; dir != NULL && !has && (e = readdir(dir)) != NULL;)
+        has = is_plain_name(e->d_name);
+    if (dir != NULL)
+        (void)closedir(dir);
+    /* The quick check above usually saves a full listing, which takes as long as ten searches. */
+    return has ? DI_OK : library_find_text(library, EXPERIMENT_RFC_FIRST);
+}
+
+bool user_library_has_rfcs(const char *library)
+{
+    return look_for_rfcs(library) == DI_OK;
+}
+
+bool user_library_is_same(const char *one, const char *other)
+{
+    struct stat a, b;
+    return stat(one, &a) == 0 && stat(other, &b) == 0 && a.st_dev == b.st_dev &&
+           a.st_ino == b.st_ino;
+}
+
+bool user_library_find_remembered(const char *state, char out[STATE_PATH_SIZE])
+{
+    struct absent_mount disk;
+    if (!state_home_load(state, out))
+        return false;
+    if (access(out, F_OK) == 0)
+        state_user_home_note(state, out);
+    else if (!library_disk_is_away(state, out, &disk))
+        state_user_home_follow(state, out);
+    return true;
+}
+
+bool user_library_is_partial(const char *state)
+{
+    char home[STATE_PATH_SIZE], partial[STATE_PATH_SIZE];
+    /* An older release may have remembered another library since the note was written. */
+    return state_note_load(state, PARTIAL_NOTE, partial, sizeof partial) &&
+           state_home_load(state, home) && strcmp(home, partial) == 0;
+}
+
+static bool remember(const struct cmd_context *w, bool is_whole, bool is_partial)
+{
+    const char *state = options_text(w->options, OPT_STATE), *library = w->library;
+    char home[STATE_PATH_SIZE];
+    if (state == NULL)
+        return false;
+    const bool takes_over = is_whole && user_library_is_partial(state);
+    if (!takes_over && user_library_find_remembered(state, home) &&
+        look_for_rfcs(home) != DI_NOT_FOUND)
+        return user_library_is_same(home, library);
+    if (!user_library_has_rfcs(library) || state_home_save(state, library) != DI_OK)
+        return false;
+    if (is_partial && state_home_load(state, home))
+        (void)!state_note_save(state, PARTIAL_NOTE, home);
+    else
+        state_note_forget(state, PARTIAL_NOTE);
+    return true;
+}
+
+bool user_library_remember(const struct cmd_context *w)
+{
+    return remember(w, true, false);
+}
+
+bool user_library_remember_partial(const struct cmd_context *w, bool was_empty)
+{
+    return remember(w, false, was_empty);
+}
+
+/* ---- choosing -------------------------------------------------------------------------------- */
+
+static void warn_of_unfit_disk(struct events *e)
+{
+    if (state_unfit_disk() != NULL)
+        events_say(e, "p2pdi: warning: " STATE_UNFIT_FORMAT "\n  try: " STATE_UNFIT_HINT,
+                   state_unfit_disk());
+}
+
+enum cli_exit user_library_take_slot(const struct cmd_needs *n, const struct options *o,
+                                     struct events *e)
+{
+    const char *state = options_text(o, OPT_STATE);
+    const enum setting_source source = o->set[OPT_STATE].source;
+    /* Computers that share a home read the same configuration, so `state` in it counts as a default. */
+    const bool is_named = source == SOURCE_LINE || source == SOURCE_ENVIRONMENT;
+    const enum slot_group group = n->is_server ? SLOTS_OF_SERVERS : SLOTS_OF_PEERS;
+    char holder[STATE_HOST_NAME_SIZE];
+    struct problem p;
+
+    if (state == NULL || (n->library == LIBRARY_UNUSED && !n->is_server))
+        return CLI_EXIT_OK;
+    if (state_slot_take(state, group, !is_named, holder) == DI_OK) {
+        warn_of_unfit_disk(e);
+        return CLI_EXIT_OK;
+    }
+    problem_set(&p, "", "", "cannot use state directory %.150s", state);
+    (void)snprintf(p.why, sizeof p.why, "it is in use by p2pdi on %.100s",
+                   holder[0] != '\0' ? holder : "another computer");
+    problem_hint(&p, "p2pdi %s --state OTHER-DIR", command_info(o->command)->name);
+    events_problem(e, &p);
+    return CLI_EXIT_OPEN;
+}
+
+static struct candidate_library look_at(const char *library, const char *remembered)
+{
+    const bool exists = access(library, F_OK) == 0;
+    const bool is_remembered = user_library_is_same(library, remembered);
+
+    return (struct candidate_library){.exists = exists,
+                                      .has_rfcs = exists && !is_remembered &&
+                                                  user_library_has_rfcs(library),
+                                      .is_remembered = is_remembered};
+}
+
+static void find_libraries(const struct options *o, const char *state, struct host_state *f)
+{
+    /* The systemd user units set this variable, because their working directory is arbitrary. */
+    const char *value = getenv("P2PDI_REMEMBERED");
+    const bool is_named = o->set[OPT_SHARE].source != SOURCE_DEFAULT;
+    f->takes_remembered = value != NULL && strcmp(value, "yes") == 0;
+    (void)state_running_find(state, is_named ? options_text(o, OPT_SHARE) : "", &f->peer);
+    if (is_named || !user_library_find_remembered(state, f->remembered))
+        return;
+    f->remembered_has_rfcs = look_for_rfcs(f->remembered) != DI_NOT_FOUND;
+    f->share = look_at(options_text(o, OPT_SHARE), f->remembered);
+    f->running = look_at(f->peer.library, f->remembered);
+}
+
+static void warn_of_second(const struct cmd_context *w, const char *user_file, struct events *e)
+{
+    struct buf value;
+    buf_init(&value, (size_t)2 * STATE_PATH_SIZE);
+    config_append_value(&value, w->facts->remembered);
+    events_say(e,
+               "p2pdi: creating a second library in %s, in addition to %s\n"
+               "  To use only the existing library, add this line to %s:\n"
+               "  share = %.*s",
+               w->library, w->facts->remembered,
+               user_file != NULL ? user_file : "the configuration file", (int)value.len,
+               buf_bytes(&value));
+    buf_fini(&value);
+}
+
+static void offer_remembered(struct cmd_context *w, struct events *e)
+{
+    events_say(e,
+               "Your library is %s.\n"
+               "Use it instead of creating a second library in %s? [Y/n]",
+               w->facts->remembered, w->library);
+    w->facts->takes_remembered = input_agrees(true);
+    cmd_context_update(w);
+}
+
+static void remark(struct cmd_context *w, const char *user_file, struct events *e)
+{
+    const struct host_state *f = w->facts;
+    if (w->remark == CMD_CONTEXT_OFFER_REMEMBERED)
+        offer_remembered(w, e);
+    else if (w->remark == CMD_CONTEXT_BEGINS_SECOND)
+        warn_of_second(w, user_file, e);
+    else if (w->remark == CMD_CONTEXT_REMEMBERED_IS_GONE)
+        events_say(e, "p2pdi: your library %s is missing or contains no RFCs", f->remembered);
+    else if (w->remark == CMD_CONTEXT_CHECKS_REMEMBERED)
+        events_say(e, "%s does not exist; checking %s instead", options_text(w->options, OPT_SHARE),
+                   f->remembered);
+    if (f->missing_variable == NULL)
+        return;
+    char sentence[160];
+    (void)snprintf(
+        sentence, sizeof sentence,
+        "warning: %.20s is not set, so p2pdi cannot find your network key or `trust` setting%s",
+        f->missing_variable, w->needs->library == LIBRARY_READ ? "; no peers will be queried" : "");
+    events_gap(e, sentence);
+}
+
+struct cmd_context user_library_choose(const struct cmd_needs *n, const struct options *o,
+                                       const char *user_file, struct host_state *f,
+                                       struct events *e)
+{
+    const char *state = n->library != LIBRARY_UNUSED ? options_text(o, OPT_STATE) : NULL;
+    *f = (struct host_state){.has_key = net_keys_are_used(), .can_ask = events_can_ask(e)};
+    f->missing_variable = state_moved_missing(o);
+    if (state != NULL)
+        find_libraries(o, state, f);
+    struct cmd_context w = cmd_context_resolve(n, o, f);
+    remark(&w, user_file, e);
+    if (state != NULL)
+        state_remove_left_behind(state, w.library);
+    return w;
+}
+
+enum cli_exit user_library_await_disk(const struct cmd_context *w, struct events *e)
+{
+    const char *state = options_text(w->options, OPT_STATE);
+    const bool writes =
+        w->needs->library >= LIBRARY_WRITTEN || options_flag(w->options, OPT_REPAIR);
+    struct absent_mount disk;
+    struct problem p;
+    if (!writes || !setup_disk_is_away(w, &disk, &p))
+        return CLI_EXIT_OK;
+    if (w->facts->can_ask) {
+        events_say(e,
+                   "The library %s was on a disk at %s, which is not mounted.\n"
+                   "Treat the disk as permanently removed and create a new library here? [y/N]",
+                   w->library, disk.point);
+        if (input_agrees(false) && unlink(disk.note) == 0)
+            return CLI_EXIT_OK;
+    }
+    if (w->needs->peer.mirrors || options_flag(w->options, OPT_MIRROR)) {
+        library_tell_disk_is_away(w->library, &disk);
+        while (signals_exit_code() == 0 && library_disk_is_away(state, w->library, &disk))
+            (void)input_sleep(CLOCK_US_PER_S);
+        return signals_exit_or(CLI_EXIT_OK);
+    }
+    events_problem(e, &p);
+    return signals_exit_or(CLI_EXIT_INCOMPLETE);
+}
+
+void user_library_describe_left(const struct orphaned_state *l,
+                                char out[USER_LIBRARY_SENTENCE_SIZE])
+{
+    char size[TEXT_HUMAN_SIZE], date[TEXT_RFC3339_SIZE];
+    const bool is_known = l->library[0] != '\0';
+    text_human_bytes(disk_bytes(l->directory, NULL), size);
+    text_format_rfc3339(l->used_s + ORPHANED_STATE_DAYS * INT64_C(86400), date);
+    (void)snprintf(out, USER_LIBRARY_SENTENCE_SIZE,
+                   "%s used by the search index for %.200s%s; the index will be kept until %.10s",
+                   size, is_known ? l->library : "an unknown library",
+                   is_known ? ", which is missing" : "", date);
+}

@@ -1,0 +1,513 @@
+/*
+ * Shows a remote peer or RS from its answers to ordinary requests: its list of peers, or its index
+ * of documents. The thread "look" waits for changes by long polls, "reading" gets the document that
+ * the user opens, and the main thread draws.
+ */
+#include "p2pdi/front/top/top.h"
+
+#include "p2pdi/front/console/signals.h"
+#include "p2pdi/front/dashboard/top_screen.h"
+
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/timeout.h"
+#include "p2pdi/common/client/oneshot.h"
+#include "p2pdi/common/net/keys.h"
+#include "p2pdi/common/net/stream.h"
+#include "p2pdi/lookup/lookup.h"
+#include "p2pdi/peer/peer.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define WAIT_S 10 /* the duration of a long poll */
+/* The whole peer list is fetched at this interval, since a renewed TTL does not end a long poll. */
+#define WHOLE_US (15 * CLOCK_US_PER_S)
+#define WHOLE_INDEX_US (60 * CLOCK_US_PER_S)
+#define PAUSE_US (5 * CLOCK_US_PER_S) /* the pause after a failed request */
+#define ADDRESSES_MAX 8
+#define BUSY_TRIES 10
+
+/* The last document that the user opened. */
+struct text {
+    uint32_t rfc; /* 0: no document. Only the main thread changes rfc, is_cancelled and thread. */
+    atomic_bool is_cancelled;
+    struct thread thread;
+    /* Guarded by the screen's lock. */
+    bool over;
+    bool has_signed_list; /* the signed list may be the reason why the text was not found */
+    enum di_err err;
+    char *bytes;
+    size_t len;
+};
+
+struct top_far {
+    struct top_screen screen; /* the first member: it is the context of all callbacks */
+    struct text text;
+    struct events *trace; /* NULL: messages are not traced */
+    struct oneshot *asker;
+    struct thread thread;
+    struct addr addr;
+    bool is_rs;
+    bool stop; /* guarded by the screen's lock */
+    /* Once the thread "look" runs, only that thread uses the rest. */
+    struct oneshot_seen seen;
+    int64_t whole_us;       /* when the last whole list came */
+    struct snap_board next; /* collects the list that is being received */
+    bool failed;            /* rows are missing for want of memory */
+};
+
+/* ---- received lists -------------------------------------------------------------------------- */
+
+static bool add_record(void *arg, const struct wire_peer_row *from)
+{
+    struct top_far *f = arg;
+    struct snap_record *row = rows_append(&f->next.content.records);
+
+    f->failed = row == NULL;
+    if (row != NULL)
+        *row = (struct snap_record){.peer = from->peer,
+                                    .registrations = from->registrations,
+                                    .addr = from->addr,
+                                    .active = from->active,
+                                    .dead = from->dead,
+                                    .allows_tunnels = from->tunnel.tag != 0,
+                                    .reachable = (enum snap_reachable)from->reachable,
+                                    .expires_us = clock_mono_us() + from->ttl_s * CLOCK_US_PER_S,
+                                    .last_registered_s = from->last_registered_s};
+    return row != NULL;
+}
+
+/* Finds or adds the holder's row. An index has no peer ids, so this numbers them. NULL: no memory. */
+static struct snap_peer *find_holder(struct rows *peers, const struct addr *a)
+{
+    for (size_t i = 0; i < peers->count; i++)
+        if (addr_equal(&((const struct snap_peer *)rows_at(peers, i))->addr, a))
+            return rows_edit(peers, i);
+
+    struct snap_peer *p = rows_append(peers);
+
+    if (p != NULL)
+        *p = (struct snap_peer){.peer = (uint32_t)peers->count, .addr = *a};
+    return p;
+}
+
+/* Returns the last row if it has this RFC, or else appends a row. NULL: no memory. */
+static struct snap_rfc *find_document(struct rows *rfcs, const struct wire_index_row *from)
+{
+    struct snap_rfc *row = rfcs->count == 0 ? NULL : rows_edit(rfcs, rfcs->count - 1);
+
+    if (row != NULL && row->rfc == from->rfc)
+        return row;
+    row = rows_append(rfcs);
+    if (row != NULL)
+        *row = (struct snap_rfc){.rfc = from->rfc,
+                                 .size_bytes = from->size_bytes,
+                                 .title = shared_text_new(slice_of(from->title))};
+    return row;
+}
+
+/* Adds a row of the received index. That has a row for each RFC and holder, grouped by RFC. */
+static bool add_document(void *arg, const struct wire_index_row *from)
+{
+    struct top_far *f = arg;
+    struct snap_content *c = &f->next.content;
+    struct snap_rfc *row = find_document(&c->rfcs, from);
+
+    f->failed = row == NULL;
+    if (row == NULL)
+        return false;
+    if (addr_equal(&from->holder, &f->addr)) {
+        if (row->state != SNAP_RFC_HELD)
+            c->peer.held++;
+        row->state = SNAP_RFC_HELD;
+        return true;
+    }
+
+    struct snap_peer *holder = find_holder(&c->peers, &from->holder);
+
+    f->failed = holder == NULL;
+    if (holder == NULL)
+        return false;
+    holder->documents++;
+    if (row->holders < SNAP_HOLDERS_MAX)
+        row->holder[row->holders] = holder->peer;
+    row->holders++;
+    return true;
+}
+
+/* ---- what the screen shows ------------------------------------------------------------------- */
+
+/* Replaces the table `to` by the rows of `from`, and advances its version. Empties `from`. */
+static void move_rows(struct rows *from, struct rows *to)
+{
+    from->version += to->version;
+    rows_fini(to);
+    *to = *from;
+    rows_init(from, to->type);
+}
+
+static void show_next(struct top_far *f)
+{
+    struct snap_content *c = &f->screen.board.content, *next = &f->next.content;
+
+    lock_acquire(&f->screen.lock);
+    move_rows(&next->records, &c->records);
+    move_rows(&next->rfcs, &c->rfcs);
+    move_rows(&next->peers, &c->peers);
+    c->rs.from_outside = c->peer.from_outside = true;
+    c->rs.addr = c->peer.addr = f->addr;
+    c->rs.active = c->rs.known = c->records.count;
+    c->peer.known = c->rfcs.count;
+    c->peer.held = next->peer.held;
+    snap_board_touch(&f->screen.board);
+    f->screen.filled = true;
+    top_screen_tell_locked(&f->screen);
+    lock_release(&f->screen.lock);
+}
+
+/* Asks for the list, and shows it if it has changed. */
+static enum di_err look(struct top_far *f)
+{
+    int64_t now_us = clock_mono_us();
+    int64_t until_us = now_us + timeout_of(WAIT_CALL) + f->seen.wait_s * CLOCK_US_PER_S;
+
+    if (now_us - f->whole_us >= (f->is_rs ? WHOLE_US : WHOLE_INDEX_US)) {
+        f->seen.version[0] = '\0';
+        f->whole_us = now_us;
+    }
+    snap_board_fini(&f->next);
+    snap_board_init(&f->next);
+    f->failed = false;
+
+    enum di_err err;
+
+    if (f->is_rs)
+        err = oneshot_peers_again(f->asker, &f->addr, &f->seen, until_us, add_record, f);
+    else
+        err = oneshot_index_again(f->asker, &f->addr, &f->seen, until_us, add_document, f);
+    if (f->failed)
+        return DI_NOMEM;
+    if (err != DI_OK)
+        return err;
+    if (f->seen.changed)
+        show_next(f);
+    return DI_OK;
+}
+
+static void say(struct top_far *f, enum snap_level level, struct slice text)
+{
+    lock_acquire(&f->screen.lock);
+    snap_board_log(&f->screen.board, level, clock_wall_s(), text);
+    top_screen_tell_locked(&f->screen);
+    lock_release(&f->screen.lock);
+}
+
+/* Puts a line that --trace prints into the log pane. */
+static void on_line(void *arg, enum log_level level, struct slice line)
+{
+    (void)level;
+    say(arg, SNAP_DEBUG, line);
+}
+
+/* Waits for `us`. false: the user has quit. */
+static bool pause_a_while(struct top_far *f, int64_t us)
+{
+    int64_t until_us = clock_mono_us() + us;
+
+    lock_acquire(&f->screen.lock);
+    while (!f->stop && cond_wait_until(&f->screen.changed, &f->screen.lock, until_us))
+        continue;
+    bool goes_on = !f->stop;
+    lock_release(&f->screen.lock);
+    return goes_on;
+}
+
+/* Logs that the responses have stopped or resumed, and keeps the cause on the screen meanwhile. */
+static void show_outcome(struct top_far *f, enum di_err err)
+{
+    struct snap_peer_status *s = &f->screen.board.content.peer;
+    char text[160] = "connection restored";
+
+    if (err != DI_OK)
+        snprintf(text, sizeof(text), "no response: %s", di_err_text(err));
+    lock_acquire(&f->screen.lock);
+    shared_text_unref(s->rs_error);
+    shared_text_unref(s->rs_hint);
+    s->rs_error = s->rs_hint = NULL;
+    if (err != DI_OK) {
+        s->rs_error = shared_text_new(slice_of(text));
+        s->rs_hint = shared_text_new(SLICE("this view is out of date until the responses resume"));
+    }
+    snap_board_touch(&f->screen.board);
+    lock_release(&f->screen.lock);
+    say(f, err == DI_OK ? SNAP_INFO : SNAP_WARN, slice_of(text));
+}
+
+static void keep_looking(void *arg)
+{
+    struct top_far *f = arg;
+    enum di_err before = DI_OK;
+
+    f->seen.wait_s = WAIT_S;
+    while (pause_a_while(f, before == DI_OK ? 0 : PAUSE_US)) {
+        int64_t asked_us = clock_mono_us();
+        enum di_err err = look(f);
+
+        if (err != before && err != DI_CANCELLED)
+            show_outcome(f, err);
+        before = err;
+        /* Asks at most once a second, even if the server answers each long poll at once. */
+        if (err == DI_OK && !pause_a_while(f, asked_us + CLOCK_US_PER_S - clock_mono_us()))
+            return;
+    }
+}
+
+/* ---- what the user wants --------------------------------------------------------------------- */
+
+static void on_command(void *ctx, const char *line)
+{
+    (void)line;
+    say(ctx, SNAP_ANSWER,
+        SLICE("this view is read-only; to download RFCs, run p2pdi get with the same options"));
+}
+
+static void on_choose(void *ctx, uint32_t peer)
+{
+    (void)ctx;
+    (void)peer;
+}
+
+static void end_text_locked(struct top_far *f, enum di_err err)
+{
+    f->text.err = err;
+    f->text.over = true;
+    top_screen_tell_locked(&f->screen);
+}
+
+static bool walk_peer(void *arg, const struct lookup_walk *walk)
+{
+    const struct top_far *f = arg;
+
+    (void)walk->visit(walk->arg, &(struct wire_peer_row){.addr = f->addr});
+    return true;
+}
+
+static bool is_text_cancelled(void *arg)
+{
+    return ((struct top_far *)arg)->text.is_cancelled;
+}
+
+static void read_text(void *arg)
+{
+    struct top_far *f = arg;
+    const struct lookup_config cfg = {.arg = f,
+                                      .walk_peers = walk_peer,
+                                      .may_borrow = true,
+                                      .trace = f->trace != NULL ? events_trace : NULL,
+                                      .trace_arg = f->trace,
+                                      .is_cancelled = is_text_cancelled};
+    struct lookup_rfc doc = {.rfc = f->text.rfc};
+    struct lookup *c = NULL;
+    enum di_err err = lookup_new(&cfg, &c);
+
+    if (err == DI_OK)
+        err = lookup_open(c, LOOKUP_BYTES, &doc);
+    if (err == DI_OK)
+        err = doc.text_err;
+    lock_acquire(&f->screen.lock);
+    f->text.len = doc.bytes.len;
+    if (err == DI_OK && (f->text.bytes = malloc(doc.bytes.len + 1)) == NULL)
+        err = DI_NOMEM;
+    if (err == DI_OK)
+        memcpy(f->text.bytes, buf_bytes(&doc.bytes), doc.bytes.len);
+    f->text.has_signed_list = doc.listing != LOOKUP_NOT_TRUSTING;
+    end_text_locked(f, err);
+    lock_release(&f->screen.lock);
+    lookup_close(&doc);
+    lookup_free(c);
+}
+
+static void forget_text(struct top_far *f)
+{
+    f->text.is_cancelled = true;
+    thread_join(&f->text.thread);
+    free(f->text.bytes);
+    f->text = (struct text){0};
+}
+
+static bool is_coming(struct top_far *f, uint32_t rfc)
+{
+    lock_acquire(&f->screen.lock);
+    bool coming = f->text.rfc == rfc && !f->text.over;
+    lock_release(&f->screen.lock);
+    return coming;
+}
+
+static void on_fetch(void *ctx, uint32_t rfc)
+{
+    struct top_far *f = ctx;
+
+    if (is_coming(f, rfc))
+        return;
+    forget_text(f);
+    f->text.rfc = rfc;
+    const enum di_err err = thread_start(&f->text.thread, "reading", read_text, f);
+    if (err == DI_OK)
+        return;
+    lock_acquire(&f->screen.lock);
+    end_text_locked(f, err);
+    lock_release(&f->screen.lock);
+}
+
+/* The screen only cancels the document that it waits for. */
+static struct tui_cancelled on_cancel(void *ctx, const struct rfc_range *ranges, size_t count)
+{
+    if (count == 0 || !is_coming(ctx, ranges[0].first))
+        return (struct tui_cancelled){0};
+    forget_text(ctx);
+    return (struct tui_cancelled){.count = 1};
+}
+
+static void on_fetched(void *ctx, uint32_t rfc, struct tui_fetch *out)
+{
+    struct top_far *f = ctx;
+
+    lock_acquire(&f->screen.lock);
+    *out = (struct tui_fetch){.rfc = rfc, .over = f->text.over || f->text.rfc != rfc};
+    if (f->text.rfc != rfc)
+        snprintf(out->why, sizeof(out->why), "Another document was opened in the meantime.");
+    else if (f->text.err == DI_NOT_FOUND)
+        snprintf(out->why, sizeof(out->why), "The peer has no plain-text copy of this RFC%s.",
+                 f->text.has_signed_list ? " that matches the signed list" : "");
+    else if (f->text.err != DI_OK)
+        snprintf(out->why, sizeof(out->why), "Cannot read this RFC: %s.", di_err_text(f->text.err));
+    lock_release(&f->screen.lock);
+}
+
+/* Hands over the document if it has come. */
+static enum di_err on_open(void *ctx, uint32_t rfc, char **bytes, size_t *len)
+{
+    struct top_far *f = ctx;
+
+    if (f->text.rfc != rfc || is_coming(f, rfc) || f->text.bytes == NULL)
+        return DI_NOT_FOUND;
+    *bytes = f->text.bytes;
+    *len = f->text.len;
+    f->text.bytes = NULL;
+    return DI_OK;
+}
+
+/* ---- start and end --------------------------------------------------------------------------- */
+
+static const char *hint_for(enum di_err err, bool resolved)
+{
+    if (net_keys_hint(err) != NULL)
+        return net_keys_hint(err);
+    if (!resolved)
+        return "check the host name, or use an IP address";
+    switch (err) {
+    case DI_BUSY:
+        return "run the same command again later";
+    case DI_REFUSED:
+        return "check that the port is correct and that p2pdi is running on that host";
+    case DI_PROTOCOL:
+        return "check the port; to list every peer's port, run p2pdi peers";
+    default:
+        return "check the network and the firewall on that host";
+    }
+}
+
+static enum cli_exit fail(struct events *e, const char *name, enum di_err err, bool resolved)
+{
+    const char *why = di_err_text(err);
+
+    if (!resolved)
+        why = "the host name cannot be resolved";
+    else if (err == DI_PROTOCOL)
+        why = "the service at that address is not a p2pdi peer or server";
+    return events_fail(e, CLI_EXIT_RS, hint_for(err, resolved), why, "cannot monitor %.200s", name);
+}
+
+/* Finds the address, and whether a peer or an RS answers there. */
+static enum di_err find(struct top_far *f, struct slice host, uint16_t port)
+{
+    struct addr list[ADDRESSES_MAX];
+    char name[256];
+    size_t count = 0;
+
+    snprintf(name, sizeof(name), "%.*s", (int)(host.n < sizeof(name) ? host.n : 0), host.p);
+    enum di_err err =
+        net_resolve(host.n == 0 ? "127.0.0.1" : name, port, list, ADDRESSES_MAX, &count);
+    if (err != DI_OK || count == 0)
+        return err != DI_OK ? err : DI_NOT_FOUND;
+    if (count > 1)
+        (void)net_prefer(list, count, clock_mono_us() + timeout_of(WAIT_PROMPT));
+    f->addr = list[0];
+    f->is_rs = true;
+    err = look(f);
+    if (err != DI_PROTOCOL)
+        return err;
+    f->is_rs = false;
+    /* A peer that knows very many documents may be busy writing its index first. */
+    for (int i = 0; i < BUSY_TRIES && signals_exit_code() == 0; i++) {
+        err = look(f);
+        if (err != DI_BUSY)
+            break;
+        (void)pause_a_while(f, CLOCK_US_PER_S);
+    }
+    return err;
+}
+
+static void cancel(void *arg)
+{
+    oneshot_cancel(arg);
+}
+
+enum cli_exit top_remote_show(const struct options *o, struct events *e, struct slice host,
+                              uint16_t port)
+{
+    struct top_far *f = calloc(1, sizeof(*f));
+    struct tui_config cfg = {.command = on_command,
+                             .cancel = on_cancel,
+                             .choose = on_choose,
+                             .open = on_open,
+                             .fetch = on_fetch,
+                             .fetched = on_fetched};
+    enum cli_exit code = CLI_EXIT_OK;
+
+    if (f == NULL)
+        return fail(e, o->args[0], DI_NOMEM, true);
+    f->whole_us = -WHOLE_US;
+    f->trace = options_flag(o, OPT_TRACE) ? e : NULL;
+    enum di_err err = top_screen_init(&f->screen);
+    if (err == DI_OK)
+        err = oneshot_new(f->trace != NULL ? events_trace : NULL, f->trace, &f->asker);
+    if (err == DI_OK) {
+        signals_notify(cancel, f->asker);
+        err = find(f, host, port);
+        signals_notify(NULL, NULL);
+    }
+    cfg.kind = f->is_rs ? TUI_RS : TUI_PEER;
+    if (err == DI_OK)
+        err = thread_start(&f->thread, "look", keep_looking, f);
+    if (err == DI_OK) {
+        f->screen.line = on_line;
+        code = top_screen_run(&f->screen, e, &cfg);
+    } else {
+        code = signals_exit_or(fail(e, o->args[0], err, !addr_is_any(&f->addr)));
+    }
+    lock_acquire(&f->screen.lock);
+    f->stop = true;
+    top_screen_tell_locked(&f->screen);
+    lock_release(&f->screen.lock);
+    if (f->asker != NULL)
+        oneshot_cancel(f->asker);
+    thread_join(&f->thread);
+    oneshot_free(f->asker);
+    forget_text(f);
+    top_screen_fini(&f->screen);
+    snap_board_fini(&f->next);
+    free(f);
+    return code;
+}

@@ -1,0 +1,131 @@
+/* The allowance for compressing on request, and an encoder for each step. Any thread. */
+#include "cpu_budget.h"
+
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/minmax.h"
+
+/*
+ * The share of the time that compressing may take. The thread also has to read and send, and the
+ * link must not idle meanwhile.
+ */
+#define SHARE_PERCENT 50
+#define WAIT_COSTS 2 /* waiting for the processor costs this many times as much as running */
+/*
+ * Caps the cost at this multiple of the processor time, so that a slow link gains on a busy
+ * machine, too.
+ */
+#define COSTS_MAX 6
+#define STRONG_LEVEL 9 /* the zstd level if there is spare time, but no dictionary */
+#define STRONG_COSTS 4 /* multiplies the cost of STRONG_LEVEL, which saves only a tenth */
+#define STEP_US (30 * CLOCK_US_PER_MS)
+#define FULL_US ((CPU_BUDGET_STEPS + 1) * STEP_US)
+/* A pause of this length means a new download, and resets the allowance. */
+#define PAUSE_US (2 * CLOCK_US_PER_S)
+
+static const enum encoder_strength strengths[CPU_BUDGET_STEPS] = {ENCODER_QUICK, ENCODER_FAIR,
+                                                                  ENCODER_STRONG};
+
+unsigned allowance_step(struct allowance *a, int64_t now_us)
+{
+    const int64_t since_us = now_us - a->at_us;
+    if (since_us < PAUSE_US)
+        a->left_us += since_us * SHARE_PERCENT / 100;
+    else
+        a->left_us = 0;
+    a->at_us = now_us;
+    if (a->left_us >= FULL_US)
+        a->left_us = FULL_US - 1;
+    return a->left_us > 0 ? (unsigned)(a->left_us / STEP_US) : 0;
+}
+
+void allowance_spend(struct allowance *a, int64_t took_us, int64_t ran_us)
+{
+    const int64_t waited_us = DI_MAX(took_us - ran_us, 0);
+    a->left_us -= DI_MIN(ran_us + waited_us * WAIT_COSTS, ran_us * COSTS_MAX);
+    /* Limit the debt, or one large document would weaken the compression for seconds. */
+    if (a->left_us < -STEP_US)
+        a->left_us = -STEP_US;
+}
+
+void cpu_budget_init(struct cpu_budget *e)
+{
+    *e = (struct cpu_budget){0};
+    lock_init(&e->lock);
+    cond_init(&e->ended);
+}
+
+void cpu_budget_rest(struct cpu_budget *e)
+{
+    lock_acquire(&e->lock);
+    for (struct cpu_budget_step *s = e->steps; s < e->steps + CPU_BUDGET_STEPS; s++) {
+        if (!s->is_taken) {
+            encoder_free(s->encoder);
+            s->encoder = NULL;
+        }
+    }
+    lock_release(&e->lock);
+}
+
+void cpu_budget_fini(struct cpu_budget *e)
+{
+    cpu_budget_rest(e);
+    cond_fini(&e->ended);
+    lock_fini(&e->lock);
+}
+
+struct cpu_budget_turn cpu_budget_begin(struct cpu_budget *e, const struct sha256 *name,
+                                        struct slice dictionary)
+{
+    struct cpu_budget_turn t = {.effort = e, .name = name, .dictionary = dictionary};
+    lock_acquire(&e->lock);
+    unsigned step = 0;
+    while ((step = allowance_step(&e->allowance, clock_mono_us())) > 0 && name != NULL &&
+           e->steps[step - 1].is_taken)
+        cond_wait(&e->ended, &e->lock);
+    t.has_time = step == CPU_BUDGET_STEPS;
+    if (step > 0 && name != NULL) {
+        t.step = &e->steps[step - 1];
+        t.step->is_taken = true;
+    }
+    lock_release(&e->lock);
+    return t;
+}
+
+static enum di_err encode_against(const struct cpu_budget_turn *t, struct slice text,
+                                  struct buf *out)
+{
+    struct cpu_budget_step *s = t->step;
+    if (s->encoder == NULL || !sha256_equal(&s->dictionary, t->name)) {
+        encoder_free(s->encoder);
+        s->encoder = encoder_new(t->dictionary, strengths[s - t->effort->steps]);
+        s->dictionary = *t->name;
+    }
+    return s->encoder != NULL ? encoder_encode(s->encoder, text, NULL, out) : DI_NOMEM;
+}
+
+enum di_err cpu_budget_encode(const struct cpu_budget_turn *t, int level, struct slice text,
+                              struct buf *out)
+{
+    if (t->has_time)
+        level = STRONG_LEVEL;
+    int64_t ran_us = clock_thread_us(), took_us = clock_mono_us();
+    const enum di_err err = t->step != NULL
+                                ? encode_against(t, text, out)
+                                : coding_encode(CODING_ZSTD, level, text.p, text.n, out);
+    took_us = clock_mono_us() - took_us;
+    ran_us = clock_thread_us() - ran_us;
+    const int64_t times = t->has_time && t->step == NULL ? STRONG_COSTS : 1;
+    lock_acquire(&t->effort->lock);
+    allowance_spend(&t->effort->allowance, times * took_us, times * ran_us);
+    lock_release(&t->effort->lock);
+    return err;
+}
+
+void cpu_budget_end(const struct cpu_budget_turn *t)
+{
+    lock_acquire(&t->effort->lock);
+    if (t->step != NULL)
+        t->step->is_taken = false;
+    cond_broadcast(&t->effort->ended);
+    lock_release(&t->effort->lock);
+}

@@ -1,0 +1,102 @@
+/* Runs external programs (rsync, curl), and reads their output by lines. The caller's thread. */
+#include "subprocess.h"
+
+#include "p2pdi/common/base/program.h"
+#include "p2pdi/common/system/system.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+/* Starts a program with stdout and stderr in one pipe. Returns 0, or an errno. */
+static int start(const char *const argv[], pid_t *pid, int *output_fd)
+{
+    int ends[2];
+    if (system_pipe(ends) != 0)
+        return errno;
+    const int errnum = program_start(argv, &(struct program_setup){.output_fd = ends[1]}, pid);
+    (void)close(ends[1]);
+    if (errnum != 0)
+        (void)close(ends[0]);
+    *output_fd = ends[0];
+    return errnum;
+}
+
+enum di_err subprocess_start(const struct update *u, struct subprocess *t, const char *const argv[])
+{
+    char hint[96];
+    const int errnum = start(argv, &t->pid, &t->fd);
+    t->len = 0;
+    if (errnum == 0)
+        return DI_OK;
+    t->pid = 0;
+    if (errnum != ENOENT)
+        return update_fail(u, DI_NOT_FOUND, "cannot run", argv[0], strerror(errnum),
+                           HINT_OTHER_SOURCE);
+    (void)snprintf(hint, sizeof hint, HOST_INSTALLER " %s, or p2pdi update --from DIRECTORY",
+                   argv[0]);
+    return update_fail(u, DI_NOT_FOUND, "cannot run", argv[0], "it is not installed", hint);
+}
+
+static void reap(struct subprocess *t)
+{
+    int status = -1;
+    (void)close(t->fd);
+    program_reap(t->pid, &status);
+    t->status = WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+    t->pid = 0;
+}
+
+void subprocess_stop(struct subprocess *t)
+{
+    if (t->pid == 0)
+        return;
+    (void)kill(t->pid, SIGTERM);
+    reap(t);
+    t->status = -1;
+}
+
+/* Passes the available output to on_line. Returns whether the program has closed its output. */
+static bool read_lines(struct subprocess *t)
+{
+    char bytes[1 << 16]; /* the capacity of a pipe */
+    const ssize_t n = read(t->fd, bytes, sizeof bytes);
+    t->timeout_ms = 0;
+    for (ssize_t i = 0; i < n; i++) {
+        if (bytes[i] == '\n' || bytes[i] == '\r') {
+            t->on_line(t->arg, (struct slice){t->line, t->len});
+            t->len = 0;
+        } else if (t->len < sizeof t->line) {
+            t->line[t->len++] = bytes[i];
+        }
+    }
+    return n <= 0;
+}
+
+bool subprocess_read(const struct update *u, struct subprocess *tools, size_t count)
+{
+    struct pollfd fds[1 + TOOLS_MAX] = {{.fd = u->cfg->cancel_fd, .events = POLLIN}};
+    struct subprocess *silent = NULL;
+    size_t running = 0;
+    for (size_t i = 0; i < count; i++) {
+        fds[1 + i] = (struct pollfd){tools[i].pid != 0 ? tools[i].fd : -1, POLLIN, 0};
+        if (tools[i].pid != 0)
+            running++;
+        if (tools[i].pid != 0 && tools[i].timeout_ms > 0)
+            silent = &tools[i];
+    }
+    if (running == 0)
+        return false;
+    const int ready = poll(fds, (nfds_t)count + 1, silent != NULL ? silent->timeout_ms : -1);
+    if (fds[0].revents != 0 || (ready < 0 && errno != EINTR))
+        return false;
+    if (ready == 0 && silent != NULL)
+        subprocess_stop(silent);
+    for (size_t i = 0; i < count; i++)
+        if (fds[1 + i].revents != 0 && read_lines(&tools[i]))
+            reap(&tools[i]);
+    return true;
+}

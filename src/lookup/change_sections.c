@@ -1,0 +1,49 @@
+/* Finds the sections in which RFCs list their changes from earlier ones. Run by the thread that asks. */
+#include "lookup_impl.h"
+
+#include "p2pdi/rfc/compare/change_list.h"
+
+#include <string.h>
+
+/* Adds the section of `later` with the changes from `old`, if it has one with at least that grade. */
+static void add_list(const struct rfc_info *later, uint32_t old, enum rfc_change_list least,
+                     struct info_changes *to)
+{
+    struct rfc_change_search best = {.old = old};
+    struct rfc_finding found = {.rfc = later->card.rfc};
+    for (size_t i = 0; i < later->section_count; i++)
+        rfc_change_list_try(&best, i, later->sections[i].title);
+    if (best.grade < least || to->count == INFO_CHANGES_MAX)
+        return;
+    memcpy(found.section, later->sections[best.section].number, sizeof found.section);
+    memcpy(found.title, later->sections[best.section].title, sizeof found.title);
+    for (size_t i = 0; i < to->count; i++)
+        if (to->at[i].rfc == found.rfc && strcmp(to->at[i].title, found.title) == 0)
+            return;
+    to->at[to->count++] = found;
+}
+
+enum di_err lookup_find_changes(struct lookup *c, uint32_t old, uint32_t later, struct rfc_info *to)
+{
+    struct rfc_info info = {0};
+    const enum di_err err = lookup_find_info(c, later, true, &info);
+    const bool is_direct = number_set_has(&info.lists[INFO_OBSOLETES], old) ||
+                           number_set_has(&to->lists[INFO_OBSOLETED_BY], later);
+    const size_t count = to->changes.count;
+    add_list(&info, old, is_direct ? RFC_CHANGES_FROM_VERSION : RFC_CHANGES_PERHAPS, &to->changes);
+    to->is_unchecked |= info.is_unchecked && to->changes.count > count;
+    rfc_info_fini(&info);
+    return err == DI_NOT_FOUND || err == DI_BUSY ? DI_OK : err;
+}
+
+enum di_err lookup_add_changes(struct lookup *c, struct rfc_info *info)
+{
+    const struct number_set *later = &info->lists[INFO_OBSOLETED_BY];
+    const struct number_set *earlier = &info->lists[INFO_OBSOLETES];
+    enum di_err err = DI_OK;
+    for (size_t i = 0; i < later->count && i < INFO_CHANGES_MAX && err == DI_OK; i++)
+        err = lookup_find_changes(c, info->card.rfc, later->at[i], info);
+    for (size_t i = 0; i < earlier->count && i < RFC_RELATIVES_MAX; i++)
+        add_list(info, earlier->at[i], RFC_CHANGES_FROM_VERSION, &info->changes);
+    return err;
+}

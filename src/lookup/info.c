@@ -1,0 +1,238 @@
+/* Gathers what this library and the other peers know about one RFC. Run by the caller's thread. */
+#include "lookup_impl.h"
+
+#include "p2pdi/common/base/array.h"
+#include "p2pdi/common/base/minmax.h"
+#include "p2pdi/rfc/cite/draft.h"
+#include "p2pdi/rfc/metadata/first_page.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static const enum info_list reference_lists[] = {[RFC_REFERENCE_UNDIVIDED] = INFO_UNDIVIDED,
+                                                 [RFC_NORMATIVE] = INFO_NORMATIVE,
+                                                 [RFC_INFORMATIVE] = INFO_INFORMATIVE};
+
+static enum di_err add_text(struct rfc_info *info, const struct rfc_text *t)
+{
+    for (const struct rfc_section *s = t->sections; s < t->sections + t->section_count; s++) {
+        if (!ARRAY_ROOM(info->sections, info->section_count, info->section_cap))
+            return DI_NOMEM;
+        struct info_section *own = &info->sections[info->section_count++];
+        (void)text_clean(own->number, sizeof own->number, slice_of(s->number));
+        (void)text_clean(own->title, sizeof own->title, slice_of(s->title));
+    }
+    for (size_t i = 0; i < t->reference_count; i++) {
+        const struct rfc_reference *r = &t->references[i];
+        if (r->rfc != 0 && r->rfc != t->rfc)
+            (void)number_set_add(&info->lists[reference_lists[r->kind]], r->rfc);
+    }
+    return DI_OK;
+}
+
+enum di_err search_draft_info(uint32_t number, struct rfc_info *out)
+{
+    const struct slice bytes = slice_of(draft_text(number));
+    struct rfc_text *t = NULL;
+    out->card.rfc = number;
+    out->has_text = out->has_errata = true;
+    const struct slice head = {bytes.p, DI_MIN(bytes.n, (size_t)TITLE_HEAD_BYTES)};
+    enum di_err err = rfc_card_from_head(head, &out->card);
+    char *name = strstr(out->card.title, " draft-"); /* the draft's name follows the title */
+    if (name != NULL)
+        *name = '\0';
+    /* A draft has no status, whatever its first page claims. */
+    out->card.status = RFC_STATUS_UNKNOWN;
+    for (enum rfc_relation r = 0; r < RFC_RELATION_COUNT; r++)
+        for (size_t i = 0; i < out->card.relatives[r].count; i++)
+            (void)number_set_add(&out->lists[r], out->card.relatives[r].rfcs[i]);
+    if (err == DI_OK)
+        err = rfc_text_new(number, bytes, &t);
+    if (err == DI_OK)
+        err = add_text(out, t);
+    rfc_text_free(t);
+    return err;
+}
+
+static enum di_err read_text(struct cards *cards, struct rfc_info *info)
+{
+    struct rfc_text *t = NULL;
+    struct buf file;
+    enum di_err err = DI_OK;
+    const struct search_place *place = cards_place(cards);
+    const enum trust_verdict verdict = cards_judge_text(cards, info->card.rfc);
+    buf_init(&file, INFO_TEXT_MAX);
+    info->has_text =
+        verdict != TRUST_DIFFERS && cards_read_text(cards, info->card.rfc, &file) == DI_OK;
+    info->is_cut = file.len == INFO_TEXT_MAX;
+    info->is_unchecked |= info->has_text && verdict != TRUST_RIGHT;
+    if (info->has_text)
+        err = rfc_text_new_cancellable(info->card.rfc, buf_slice(&file),
+                                       (struct rfc_cancel){place->is_cancelled, place->arg}, &t);
+    if (t != NULL)
+        err = add_text(info, t);
+    rfc_text_free(t);
+    buf_fini(&file);
+    return err;
+}
+
+static bool add_erratum(void *arg, const struct rfc_erratum *e)
+{
+    struct rfc_info *info = arg;
+    if (!ARRAY_ROOM(info->errata, info->erratum_count, info->erratum_cap))
+        return false;
+    struct info_erratum *own = &info->errata[info->erratum_count++];
+    *own = (struct info_erratum){.id = e->id, .state = e->state, .technical = e->technical};
+    (void)text_clean(own->section, sizeof own->section, slice_of(e->section));
+    return true;
+}
+
+static enum di_err add_own(const struct search *s, uint32_t rfc, struct rfc_info *info)
+{
+    (void)cards_get(s->cards, rfc, &info->card);
+    info->absence = cards_absence(s->cards, rfc);
+    info->has_index = cards_index_date_s(s->cards) != 0;
+    for (enum rfc_relation r = 0; r < RFC_RELATION_COUNT; r++)
+        for (size_t i = 0; i < info->card.relatives[r].count; i++) {
+            (void)number_set_add(&info->lists[r], info->card.relatives[r].rfcs[i]);
+            info->is_unchecked |= cards_is_unchecked(s->cards, info->card.relatives[r].rfcs[i]);
+        }
+    info->has_errata = cards_errata(s->cards, rfc, add_erratum, info);
+    const bool uses_errata = info->has_errata || info->erratum_count > 0;
+    info->is_unchecked |=
+        cards_is_unchecked(s->cards, rfc) ||
+        (s->is_trusting && uses_errata && !cards_are_signed(s->cards, CARDS_ERRATA));
+    if (s->fulltext != NULL)
+        fulltext_citers(s->fulltext, rfc, &info->lists[INFO_CITED_BY]);
+    if (s->skips_text)
+        return DI_OK;
+    return read_text(s->second != NULL ? s->second->cards : s->cards, info);
+}
+
+/*
+ * Adds to `info` what it lacks from a peer's answer. Arrays are swapped, so the caller still frees
+ * `theirs`.
+ */
+static void merge(const struct search *s, struct rfc_info *info, struct rfc_info *theirs,
+                  bool is_index_signed)
+{
+    struct rfc_info own = *info;
+    if (own.card.title[0] == '\0')
+        info->card = theirs->card;
+    if (own.absence == RFC_NOT_ABSENT && !s->is_trusting)
+        info->absence = theirs->absence;
+    for (enum info_list l = 0; l < INFO_LIST_COUNT; l++) {
+        bool is_of_text = l == INFO_NORMATIVE || l == INFO_INFORMATIVE || l == INFO_UNDIVIDED;
+        bool is_decided = is_index_signed && l <= INFO_UPDATED_BY;
+        if (l != INFO_CURRENT && !is_decided && !(is_of_text && own.has_text))
+            number_set_add_all(&info->lists[l], &theirs->lists[l]);
+    }
+    if (!own.has_text && theirs->has_text) {
+        info->has_text = true;
+        info->sections = theirs->sections;
+        info->section_count = info->section_cap = theirs->section_count;
+        theirs->sections = own.sections;
+    }
+    if (!own.has_errata && (theirs->has_errata || theirs->erratum_count > own.erratum_count)) {
+        info->has_errata = theirs->has_errata;
+        info->errata = theirs->errata;
+        info->erratum_count = info->erratum_cap = theirs->erratum_count;
+        theirs->errata = own.errata;
+    }
+}
+
+/* Returns a number that grows whenever merge takes something. */
+static size_t count_facts(const struct rfc_info *info)
+{
+    size_t count = 0;
+    if (info->card.title[0] != '\0')
+        count++;
+    if (info->has_text)
+        count++;
+    if (info->has_errata)
+        count++;
+    count += info->erratum_count;
+    for (enum info_list l = 0; l < INFO_LIST_COUNT; l++)
+        count += info->lists[l].count;
+    return count;
+}
+
+static void add_successors(struct rfc_info *info, const struct lineage *lineage)
+{
+    lineage_next(lineage, info->card.rfc, LINEAGE_LATER, &info->lists[INFO_OBSOLETED_BY]);
+    lineage_current(lineage, info->card.rfc, &info->lists[INFO_CURRENT]);
+}
+
+static void add_others(const struct search *s, struct rfc_info *info, struct lineage *lineage)
+{
+    struct remote_peers *o = s->others;
+    struct number_set held = {0};
+    uint32_t rfc = info->card.rfc;
+    char path[32];
+    const bool is_index_signed = s->cards != NULL && cards_are_signed(s->cards, CARDS_INDEX);
+    const size_t own_facts = count_facts(info);
+    /*
+     * With a partial index `held` stays empty, so that the peers also report which local texts cite
+     * the RFC.
+     */
+    if (s->cards != NULL && !s->is_partial)
+        cards_texts(s->cards, &held);
+    if (!s->skips_text && !info->has_text && number_set_has(&held, rfc))
+        number_set_fini(&held); /* the copy here is of no use, so its other holders are asked */
+    (void)snprintf(path, sizeof path, "/info/%u.json?own", rfc);
+    const bool has_answer = info->card.title[0] != '\0' && (s->skips_text || !s->is_partial);
+    remote_peers_ask(o, &held, has_answer, slice_of(path));
+    for (struct remote_peer *p = o->at; p < o->at + o->count; p++) {
+        struct rfc_info theirs;
+        if (!is_index_signed && (p->state == OTHER_ANSWERED || p->state == OTHER_NEEDLESS))
+            lineage_add_all(lineage, &p->holdings.lineage);
+        if (p->state != OTHER_ANSWERED)
+            continue;
+        if (search_json_read_info(buf_slice(&p->answer), &theirs) && theirs.card.rfc == rfc)
+            merge(s, info, &theirs, is_index_signed);
+        else
+            p->state = OTHER_SILENT;
+        info->has_index |= p->state == OTHER_ANSWERED && p->holdings.index_date_s != 0;
+        rfc_info_fini(&theirs);
+    }
+    struct number_set own_current = info->lists[INFO_CURRENT];
+    info->lists[INFO_CURRENT] = (struct number_set){0};
+    add_successors(info, lineage);
+    bool has_more = count_facts(info) != own_facts;
+    for (size_t i = 0; i < own_current.count; i++)
+        has_more |= !number_set_has(&info->lists[INFO_CURRENT], own_current.at[i]);
+    info->is_unchecked |= has_more && s->is_trusting;
+    number_set_fini(&own_current);
+    number_set_fini(&held);
+}
+
+enum di_err search_info(const struct search *s, uint32_t rfc, struct rfc_info *out)
+{
+    struct lineage lineage = {0};
+    enum di_err err = DI_OK;
+    memset(out, 0, sizeof *out);
+    out->card.rfc = rfc;
+    if (s->cards != NULL) {
+        lineage_add_all(&lineage, cards_lineage(s->cards));
+        err = add_own(s, rfc, out);
+        add_successors(out, &lineage);
+    }
+    if (err == DI_OK)
+        err = search_status(s);
+    if (err == DI_OK && s->others != NULL)
+        add_others(s, out, &lineage);
+    lineage_fini(&lineage);
+    bool is_known = out->has_text || out->card.title[0] != '\0' || out->erratum_count > 0;
+    for (enum info_list l = 0; l < INFO_LIST_COUNT; l++) {
+        is_known |= out->lists[l].count > 0;
+        if (out->lists[l].failed)
+            err = DI_NOMEM;
+    }
+    /*
+     * Other RFCs may cite a number that was never issued, and a team may use such a number for a
+     * text of its own. Such a text has a title, unlike a mirror's "never issued" note.
+     */
+    if (out->absence == RFC_NOT_ISSUED ? out->card.title[0] != '\0' : out->has_text)
+        out->absence = RFC_NOT_ABSENT;
+    return err == DI_OK && (!is_known || out->absence == RFC_NOT_ISSUED) ? DI_NOT_FOUND : err;
+}

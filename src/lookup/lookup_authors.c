@@ -1,0 +1,93 @@
+/* Finds the RFCs of an author. Run by the thread that asks. */
+#include "lookup_impl.h"
+
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/timeout.h"
+#include "p2pdi/library/companion/kind.h"
+#include "p2pdi/rfc/cite/pattern.h"
+#include "p2pdi/rfc/metadata/rfc_index_txt.h"
+
+struct author_question {
+    struct lookup_round round;
+    const struct remote_peers *others;
+    const char *name;
+    struct number_set *rfcs;
+    bool has_index;
+};
+
+static bool add_if_author(void *arg, const struct rfc_card *card)
+{
+    const struct author_question *q = arg;
+    if (pattern_is_author(slice_of(q->name), card->authors))
+        (void)number_set_add(q->rfcs, card->rfc);
+    return true;
+}
+
+static bool add_number(void *all, const struct card_brief *card)
+{
+    (void)number_set_add(all, card->rfc);
+    return true;
+}
+
+static enum di_err ask_cards(struct lookup *c, void *arg)
+{
+    struct author_question *q = arg;
+    struct cards *cards = c->at->from.cards;
+    struct number_set all = {0};
+    struct rfc_card card;
+    if (cards == NULL)
+        return DI_OK;
+    cards_hold(cards, true);
+    cards_each(cards, 1, RFC_NUMBER_MAX, add_number, &all);
+    for (size_t i = 0; i < all.count; i++)
+        if (cards_get(cards, all.at[i], &card))
+            (void)add_if_author(q, &card);
+    cards_hold(cards, false);
+    q->has_index = lookup_has_index(c->at);
+    q->rfcs->failed |= all.failed;
+    c->lacks->has_loose_facts |= c->is_trusting && !cards_are_signed(cards, CARDS_INDEX);
+    number_set_fini(&all);
+    return DI_OK;
+}
+
+/*
+ * Downloads a peer's whole rfc-index.txt: peers of every version send it, and they do not learn the
+ * author's name.
+ */
+static void ask_peers(void *arg, size_t unused)
+{
+    struct author_question *q = arg;
+    (void)unused;
+    for (size_t i = 0; i < q->others->count && !q->has_index; i++) {
+        const struct remote_peer *p = &q->others->at[i];
+        struct buf file;
+        buf_init(&file, (size_t)companion_max_bytes(COMPANION_INDEX));
+        q->has_index = p->state != OTHER_SILENT && p->state != OTHER_UNABLE &&
+                       oneshot_companion(q->round.asker, &p->addr, companion_name(COMPANION_INDEX),
+                                         clock_mono_us() + timeout_of(WAIT_FILE), &file) == DI_OK;
+        if (q->has_index)
+            (void)rfc_index_txt_read(buf_slice(&file), clock_wall_s(), add_if_author, q);
+        buf_fini(&file);
+    }
+}
+
+enum di_err lookup_find_author(struct lookup *c, const char *name, struct number_set *out)
+{
+    struct author_question q = {
+        .round.asking = {.count = 1, .ask = ask_peers}, .name = name, .rfcs = out};
+    lookup_turn_to_index(c, CARDS_INDEX);
+    enum di_err err = lookup_ask(c, CARDS_INDEX | CARDS_TEXTS, ask_cards, &q);
+    if (err == DI_OK && !q.has_index && (q.others = lookup_others(c, LOOKUP_NEEDED)) != NULL) {
+        err = lookup_run_round(c, &q.round);
+        c->lacks->has_loose_facts |= c->is_trusting && q.has_index;
+    }
+    c->lacks->lacks_authors = !q.has_index;
+    return err == DI_OK && out->failed ? DI_NOMEM : err;
+}
+
+enum di_err lookup_author(struct lookup *c, const char *name, struct number_set *out,
+                          struct lookup_gaps *gaps)
+{
+    lookup_begin(c, gaps);
+    return lookup_end(c, gaps, lookup_find_author(c, name, out));
+}

@@ -1,0 +1,388 @@
+/* Puts together one RFC: text, facts, errata and findings. Run by the thread that asks. */
+#include "lookup_impl.h"
+
+#include "p2pdi/rfc/cite/draft.h"
+
+#include <stdlib.h>
+
+/* ---- the text -------------------------------------------------------------------------------- */
+
+static bool is_fatal(enum di_err err)
+{
+    return err == DI_CANCELLED || err == DI_NOMEM;
+}
+
+static enum di_err add_bytes(struct lookup *c, struct lookup_rfc *doc)
+{
+    const enum lookup_which first = c->cfg.is_for_web_page ? LOOKUP_SECOND : LOOKUP_FIRST;
+    const unsigned parts = doc->parts & LOOKUP_NOTES ? CARDS_ALL : CARDS_INDEX | CARDS_TEXTS;
+    buf_init(&doc->bytes, SIZE_MAX / 2); /* the library and the download have their limits */
+    doc->text_err = lookup_own_text(c, first, parts, doc->rfc, &doc->bytes);
+    if (doc->text_err == DI_OK && c->cfg.may_keep_signed && !cards_is_listed(doc->rfc)) {
+        /* This may download a signed list, so the text is read and checked again. */
+        (void)lookup_turn_to_facts(c, doc->rfc);
+        doc->text_err = lookup_own_text(c, first, parts, doc->rfc, &doc->bytes);
+    }
+    if (doc->text_err == DI_NOT_FOUND || doc->text_err == DI_IO) {
+        buf_clear(&doc->bytes);
+        const enum di_err err = lookup_fetch(c, doc->rfc, &doc->bytes);
+        doc->is_borrowed = err == DI_OK;
+        if (err != DI_NOT_FOUND)
+            doc->text_err = err;
+    } else if (doc->text_err != DI_OK && doc->text_err != DI_LIMIT) {
+        return doc->text_err; /* the library cannot be read */
+    }
+    doc->listing = lookup_listing_of(doc->rfc);
+    return is_fatal(doc->text_err) ? doc->text_err : DI_OK;
+}
+
+static enum di_err add_text(struct lookup *c, struct lookup_rfc *doc)
+{
+    const struct search_place *place = &c->at->place;
+    if (doc->text_err != DI_OK)
+        return DI_OK;
+    doc->text_err =
+        rfc_text_new_cancellable(doc->rfc, buf_slice(&doc->bytes),
+                                 (struct rfc_cancel){place->is_cancelled, place->arg}, &doc->text);
+    doc->shown = doc->text;
+    return is_fatal(doc->text_err) ? doc->text_err : DI_OK;
+}
+
+/* ---- the facts ------------------------------------------------------------------------------- */
+
+static enum di_err add_info(struct lookup *c, struct lookup_rfc *doc)
+{
+    doc->info_err = lookup_find_info(c, doc->rfc, doc->parts & LOOKUP_CONTENTS, &doc->info);
+    return doc->info_err == DI_NOT_FOUND || doc->info_err == DI_BUSY ? DI_OK : doc->info_err;
+}
+
+static enum di_err add_absence(struct lookup *c, struct lookup_rfc *doc)
+{
+    if (doc->info.absence == RFC_NOT_ABSENT)
+        doc->info.absence = lookup_find_absence(c, doc->rfc);
+    return DI_OK;
+}
+
+static enum di_err ask_citers(struct lookup *c, void *arg)
+{
+    struct rfc_info *info = arg;
+    struct lookup_library *l = c->at;
+    enum di_err err = lookup_open_index(c, l);
+    /* The other facts are an answer already, so do not wait for another writer of the index. */
+    if (err == DI_OK && lookup_lacks_index(l, c->others) && lookup_may_build(c, l, true))
+        err = lookup_build_index(c, l);
+    c->lacks->lacks_index = lookup_lacks_index(l, c->others);
+    if (err == DI_OK && l->from.fulltext != NULL)
+        fulltext_citers(l->from.fulltext, info->card.rfc, &info->lists[INFO_CITED_BY]);
+    return err;
+}
+
+static enum di_err add_citers(struct lookup *c, struct lookup_rfc *doc)
+{
+    (void)lookup_turn_to_facts(c, doc->rfc);
+    return lookup_ask(c, CARDS_ALL, ask_citers, &doc->info);
+}
+
+static enum di_err add_notes(struct lookup *c, struct lookup_rfc *doc)
+{
+    const enum di_err err = lookup_find_notes(c, doc->rfc, doc->is_borrowed, &doc->notes);
+    lookup_note_standing(c, rfc_notes_standing(&doc->notes), doc->notes.has_index);
+    if ((doc->shown != NULL || (doc->parts & LOOKUP_BYTES) != 0) && !cards_is_listed(doc->rfc))
+        c->lacks->unlisted = doc->rfc;
+    return err;
+}
+
+static void add_relatives(struct number_set *to, const struct rfc_relatives *more)
+{
+    for (size_t i = 0; i < more->count; i++)
+        (void)number_set_add(to, more->rfcs[i]);
+}
+
+/*
+ * Decides whether the RFC is obsolete or updated. The holders that sent the info may lack
+ * rfc-index.txt, so it also uses the notes, which any peer sends.
+ */
+static enum di_err add_standing(struct lookup *c, struct lookup_rfc *doc)
+{
+    struct rfc_info *info = &doc->info;
+    struct number_set *lists = info->lists;
+    enum di_err err = DI_OK;
+    if (doc->info_err != DI_OK)
+        return DI_OK;
+    if (!info->has_index && c->others != NULL && (doc->parts & LOOKUP_NOTES) == 0) {
+        doc->parts |= LOOKUP_NOTES;
+        err = add_notes(c, doc);
+    }
+    if (!info->has_index && doc->notes.has_index) {
+        number_set_fini(&lists[INFO_CURRENT]);
+        add_relatives(&lists[INFO_CURRENT], &doc->notes.current);
+        add_relatives(&lists[INFO_UPDATED_BY], &doc->notes.updated_by);
+        info->has_index = true;
+        info->is_unchecked |= c->is_trusting;
+    }
+    const size_t successors = lists[INFO_OBSOLETED_BY].count + lists[INFO_CURRENT].count;
+    info->has_index &= info->card.year != 0;
+    info->standing =
+        rfc_standing_of(successors > 0, lists[INFO_UPDATED_BY].count > 0, info->has_index);
+    lookup_note_standing(c, info->standing, info->has_index);
+    return err;
+}
+
+static enum di_err add_places(struct lookup *c, struct lookup_rfc *doc)
+{
+    const struct rfc_notes *n = &doc->notes;
+    (void)c;
+    if (doc->shown == NULL)
+        return DI_OK;
+    doc->places = calloc(n->errata_count + 1, sizeof *doc->places);
+    if (doc->places == NULL)
+        return DI_NOMEM;
+    return rfc_errata_place(doc->shown, n->errata, n->errata_count, doc->places);
+}
+
+/* ---- the findings ---------------------------------------------------------------------------- */
+
+struct later_texts {
+    struct lookup *consult;
+    struct rfc_relatives hinting; /* the updaters that no library has; they only give hints */
+    /* The downloaded texts of `hinting`; empty after a failure. */
+    struct buf texts[RFC_RELATIVES_MAX];
+};
+
+/*
+ * Downloads the missing updaters in parallel. From distant peers, one text after another would take
+ * minutes.
+ */
+static enum di_err borrow_updates(struct later_texts *f, const struct rfc_notes *notes)
+{
+    for (size_t i = 0; i < notes->updated_by.count; i++) {
+        const uint32_t rfc = notes->updated_by.rfcs[i];
+        struct buf *text = &f->texts[f->hinting.count];
+        buf_init(text, LOOKUP_BORROW_MAX);
+        if (!rfc_relatives_has(&notes->current, rfc) &&
+            lookup_own_text(f->consult, LOOKUP_FIRST, CARDS_ALL, rfc, text) != DI_OK)
+            f->hinting.rfcs[f->hinting.count++] = rfc;
+        else
+            buf_fini(text);
+    }
+    return lookup_fetch_many(f->consult, &f->hinting, f->texts);
+}
+
+static enum di_err read_later(void *arg, uint32_t rfc, struct buf *out)
+{
+    struct later_texts *f = arg;
+    struct lookup *c = f->consult;
+    size_t at = 0;
+    while (at < f->hinting.count && f->hinting.rfcs[at] != rfc)
+        at++;
+    const bool is_needed = at == f->hinting.count;
+    if (draft_text(rfc) != NULL) {
+        buf_append_str(out, draft_text(rfc));
+        return buf_status(out);
+    }
+    enum di_err err = lookup_own_text(c, LOOKUP_FIRST, CARDS_ALL, rfc, out);
+    const bool is_missing = err == DI_NOT_FOUND || err == DI_IO;
+    const bool is_downloaded = !is_needed && f->texts[at].len > 0;
+    if (is_missing && (is_needed || is_downloaded) && lookup_others(c, LOOKUP_MAY_ADD) != NULL) {
+        buf_clear(out);
+        if (is_downloaded) {
+            buf_append(out, buf_bytes(&f->texts[at]), f->texts[at].len);
+            err = buf_status(out);
+        } else {
+            err = lookup_fetch(c, rfc, out);
+        }
+    }
+    lookup_step(c, NULL);
+    if (err != DI_OK && is_needed)
+        lookup_name(&c->lacks->uncompared, rfc);
+    c->lacks->has_loose_facts |= err == DI_OK && !cards_is_listed(rfc);
+    return err;
+}
+
+/* The findings are sorted by section, so all kinds that are wanted are found together. */
+static enum di_err add_findings(struct lookup *c, struct lookup_rfc *doc)
+{
+    struct later_texts f = {.consult = c};
+    unsigned kinds = 0;
+    if (doc->parts & LOOKUP_SUCCESSORS)
+        kinds |= RFC_FINDING_SUCCESSOR;
+    if (doc->parts & LOOKUP_UPDATES)
+        kinds |= RFC_FINDING_UPDATE;
+    doc->notes.finding_count = 0;
+    if (doc->shown == NULL || doc->shown->section_count == 0)
+        return DI_OK;
+    enum di_err err = kinds & RFC_FINDING_UPDATE ? borrow_updates(&f, &doc->notes) : DI_OK;
+    if (err == DI_OK)
+        err = rfc_findings_add(&doc->notes, doc->shown, kinds, read_later, &f);
+    for (size_t i = 0; i < f.hinting.count; i++)
+        buf_fini(&f.texts[i]);
+    return err;
+}
+
+static enum di_err add_kept(struct lookup *c, struct lookup_rfc *doc)
+{
+    /* The step LOOKUP_INFO has opened the index. */
+    struct fulltext *f = c->libraries[LOOKUP_FIRST].from.fulltext;
+    doc->has_kept =
+        f != NULL && doc->shown != NULL && fulltext_findings(f, doc->shown, &doc->notes);
+    return DI_OK;
+}
+
+/* ---- what has changed ------------------------------------------------------------------------ */
+
+static enum di_err add_changes(struct lookup *c, struct lookup_rfc *doc)
+{
+    return lookup_add_changes(c, &doc->info);
+}
+
+static enum di_err find_replacers(struct lookup *c, uint32_t rfc, struct rfc_relatives *out)
+{
+    const struct number_set one = {.at = &rfc, .count = 1};
+    struct number_set next = {0};
+    struct briefs briefs = {0};
+    const enum di_err err = lookup_find_briefs(c, &(struct briefs_question){.rfcs = &one}, &briefs);
+    lineage_next(&briefs.lineage, rfc, LINEAGE_LATER, &next);
+    for (; out->count < next.count && out->count < RFC_RELATIVES_MAX; out->count++)
+        out->rfcs[out->count] = next.at[out->count];
+    number_set_fini(&next);
+    briefs_fini(&briefs);
+    return err;
+}
+
+/* Adds to the diff whether its later RFC is itself obsolete or updated. */
+static enum di_err tell_standing(struct lookup *c, uint32_t rfc, struct rfc_diff *diff)
+{
+    struct rfc_notes notes = {0};
+    enum di_err err = lookup_find_notes(c, rfc, false, &notes);
+    if (err == DI_OK)
+        err = rfc_diff_add_standing(diff, rfc, &notes);
+    rfc_notes_fini(&notes);
+    return err;
+}
+
+static enum di_err add_diff(struct lookup *c, struct lookup_rfc *doc)
+{
+    const struct rfc_relatives named = {{doc->question.against}, 1};
+    const struct rfc_relatives *later = named.rfcs[0] != 0 ? &named : &doc->notes.current;
+    struct rfc_relatives replacers = {0};
+    if (doc->shown == NULL)
+        return DI_OK;
+    enum di_err err =
+        doc->notes.current.count > 0 ? find_replacers(c, doc->rfc, &replacers) : DI_OK;
+    if (err == DI_OK)
+        err = rfc_diff_make(&doc->question, doc->shown, &doc->notes, &replacers, read_later,
+                            &(struct later_texts){.consult = c}, &doc->diff);
+    for (size_t i = 0; i < later->count && doc->diff.count > 0 && err == DI_OK; i++)
+        if (draft_text(later->rfcs[i]) == NULL)
+            err = tell_standing(c, later->rfcs[i], &doc->diff);
+    return err;
+}
+
+/* ---- a draft, of which no library and no peer is asked --------------------------------------- */
+
+static enum di_err add_draft_bytes(struct lookup *c, struct lookup_rfc *doc)
+{
+    (void)c;
+    buf_init(&doc->bytes, SIZE_MAX / 2);
+    buf_append_str(&doc->bytes, draft_text(doc->rfc));
+    return buf_status(&doc->bytes);
+}
+
+static enum di_err add_draft_info(struct lookup *c, struct lookup_rfc *doc)
+{
+    (void)c;
+    return search_draft_info(doc->rfc, &doc->info);
+}
+
+static enum di_err add_draft_notes(struct lookup *c, struct lookup_rfc *doc)
+{
+    (void)c;
+    /* So that no warning says they are missing. */
+    doc->notes.has_index = doc->notes.has_errata = true;
+    return DI_OK;
+}
+
+/* ---- the grammar ----------------------------------------------------------------------------- */
+
+/*
+ * Opens an RFC from which the grammar imports rules. A missing text is no error: the grammar
+ * reports it.
+ */
+static enum di_err open_cited(void *arg, uint32_t rfc, struct rfc_text **text,
+                              struct rfc_notes *notes)
+{
+    struct lookup *c = arg;
+    struct lookup_rfc doc = {.rfc = rfc, .parts = LOOKUP_NOTES};
+    enum di_err err = add_bytes(c, &doc);
+    if (err == DI_OK)
+        err = add_text(c, &doc);
+    if (err == DI_OK && doc.text != NULL)
+        err = add_notes(c, &doc);
+    *text = doc.text;
+    *notes = doc.notes;
+    buf_fini(&doc.bytes);
+    return err;
+}
+
+static enum di_err add_grammar(struct lookup *c, struct lookup_rfc *doc)
+{
+    if (doc->shown == NULL)
+        return DI_OK;
+    return rfc_grammar_make(doc->shown, &doc->notes, open_cited, c, &doc->grammar);
+}
+
+/* ---- all of it ------------------------------------------------------------------------------- */
+
+typedef enum di_err step_fn(struct lookup *c, struct lookup_rfc *doc);
+
+/* The steps of lookup_open, in order. A step depends only on earlier steps. */
+static const struct step {
+    unsigned parts, needs;
+    step_fn *add, *add_to_draft; /* NULL: a draft has no such part */
+} steps[] = {
+    {LOOKUP_BYTES, 0, add_bytes, add_draft_bytes},
+    {LOOKUP_TEXT, LOOKUP_BYTES, add_text, add_text},
+    {LOOKUP_INFO | LOOKUP_CONTENTS, LOOKUP_INFO, add_info, add_draft_info},
+    {LOOKUP_CITERS, LOOKUP_INFO, add_citers, NULL},
+    {LOOKUP_ABSENCE, 0, add_absence, NULL},
+    {LOOKUP_NOTES, 0, add_notes, add_draft_notes},
+    {LOOKUP_INFO | LOOKUP_CONTENTS, 0, add_standing, NULL},
+    {LOOKUP_PLACES, LOOKUP_NOTES, add_places, add_places},
+    {LOOKUP_FINDINGS, LOOKUP_NOTES, add_findings, NULL},
+    {LOOKUP_KEPT, LOOKUP_INFO, add_kept, NULL},
+    {LOOKUP_CHANGES, LOOKUP_INFO | LOOKUP_CONTENTS, add_changes, NULL},
+    {LOOKUP_DIFF, LOOKUP_BYTES | LOOKUP_TEXT | LOOKUP_NOTES, add_diff, add_diff},
+    {LOOKUP_GRAMMAR, LOOKUP_NOTES, add_grammar, add_grammar},
+};
+#define STEP_COUNT (sizeof steps / sizeof steps[0])
+
+enum di_err lookup_open(struct lookup *c, unsigned parts, struct lookup_rfc *doc)
+{
+    const bool is_draft = draft_text(doc->rfc) != NULL;
+    enum di_err err = DI_OK;
+    for (const struct step *s = steps; s < steps + STEP_COUNT; s++)
+        if (parts & s->parts)
+            parts |= s->needs;
+    parts &= ~doc->parts;
+    doc->parts |= parts;
+    lookup_begin(c, &doc->gaps);
+    for (const struct step *s = steps; s < steps + STEP_COUNT && err == DI_OK; s++) {
+        step_fn *add = is_draft ? s->add_to_draft : s->add;
+        if ((parts & s->parts) != 0 && add != NULL)
+            err = add(c, doc);
+    }
+    doc->info.is_unchecked |= !is_draft && doc->shown != NULL && !cards_is_listed(doc->rfc);
+    return lookup_end(c, &doc->gaps, err);
+}
+
+void lookup_close(struct lookup_rfc *doc)
+{
+    rfc_grammar_fini(&doc->grammar);
+    rfc_diff_fini(&doc->diff);
+    free(doc->places);
+    rfc_notes_fini(&doc->notes);
+    rfc_info_fini(&doc->info);
+    rfc_text_free(doc->text);
+    buf_fini(&doc->bytes);
+    *doc = (struct lookup_rfc){0};
+}

@@ -1,0 +1,309 @@
+/* Answers the questions that need the full-text index. Run by the thread that asks. */
+#include "lookup_impl.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#define SEARCH_PARTS (CARDS_INDEX | CARDS_TEXTS)
+
+/* ---- searching ------------------------------------------------------------------------------- */
+
+static bool has_unchecked_card(struct cards *cards, const struct search_hit *hit)
+{
+    bool has = cards_is_unchecked(cards, hit->rfc);
+    for (size_t i = 0; i < hit->current_count; i++)
+        has |= cards_is_unchecked(cards, hit->current[i]);
+    return has;
+}
+
+/* Returns the cards of the library that has the RFC's text, else the first cards that are open. */
+static struct cards *cards_of(const struct search *from, uint32_t rfc)
+{
+    struct cards *second = from->second != NULL ? from->second->cards : NULL;
+    const bool is_in_second = second != NULL && from->cards != NULL &&
+                              !cards_has_text(from->cards, rfc) && cards_has_text(second, rfc);
+    return from->cards == NULL || is_in_second ? second : from->cards;
+}
+
+/*
+ * Drops the hits whose local text differs from the signed list, and marks the hits that the list
+ * does not vouch for.
+ */
+static void apply_list(struct lookup *c, const struct search *from, struct search_results *r)
+{
+    size_t kept = 0;
+    if (!c->is_trusting || cards_of(from, 0) == NULL)
+        return;
+    for (struct search_hit *hit = r->hits; hit != NULL && hit < r->hits + r->count; hit++) {
+        struct cards *cards = cards_of(from, hit->rfc);
+        const enum trust_verdict text =
+            hit->is_unchecked ? TRUST_UNLISTED : cards_judge_text(cards, hit->rfc);
+        hit->is_unchecked =
+            text != TRUST_RIGHT || has_unchecked_card(cards, hit) ||
+            (from->others != NULL && hit->is_obsolete && !cards_are_signed(cards, CARDS_INDEX));
+        if (text == TRUST_DIFFERS)
+            lookup_name(&c->lacks->differing, hit->rfc);
+        else
+            r->hits[kept++] = *hit;
+    }
+    r->count = kept;
+}
+
+struct search_question {
+    const struct search_request *request;
+    struct search_results *results;
+    struct lookup_library *own[2]; /* the second may be NULL */
+    struct search from;            /* the sources that the last search used */
+};
+
+/* The larger library comes first: a few texts tell little of how rare a word is. */
+static enum di_err open_libraries(struct lookup *c, struct search_question *s)
+{
+    enum di_err err = DI_OK;
+    for (size_t i = 0; i < (s->own[1] != NULL ? 2U : 1U) && err == DI_OK; i++) {
+        err = lookup_open_cards(c, s->own[i], SEARCH_PARTS);
+        if (err == DI_OK)
+            err = lookup_open_index(c, s->own[i]);
+    }
+    if (s->own[1] != NULL &&
+        cards_text_count(s->own[1]->from.cards) > cards_text_count(s->own[0]->from.cards)) {
+        struct lookup_library *larger = s->own[1];
+        s->own[1] = s->own[0];
+        s->own[0] = larger;
+    }
+    return err;
+}
+
+static enum di_err find(struct lookup *c, struct search_question *s)
+{
+    s->from = s->own[0]->from;
+    s->from.second = s->own[1] != NULL ? &s->own[1]->from : NULL;
+    s->from.others = lookup_search_peers(c, lookup_index_need(s->own[0]));
+    s->from.is_trusting = c->is_trusting;
+    free(s->results->hits);
+    return search_find(&s->from, s->request, s->results);
+}
+
+/*
+ * Asks the peers whether hits are updated. A hit's holder may lack rfc-index.txt, and the other
+ * peers' holdings tell only what is obsolete.
+ */
+static void add_standings(struct lookup *c, struct remote_peers *o, struct search_results *r)
+{
+    struct number_set unsure = {0};
+    struct briefs told = {0};
+    bool has_index = false;
+    for (size_t i = 0; o != NULL && i < o->count; i++)
+        has_index |= o->at[i].holdings.index_date_s != 0;
+    for (size_t i = 0; i < r->count && has_index; i++)
+        if (!r->hits[i].has_index && !r->hits[i].is_obsolete)
+            (void)number_set_add(&unsure, r->hits[i].rfc);
+    if (unsure.count > 0)
+        lookup_ask_briefs(c, o, &(struct briefs_question){.rfcs = &unsure}, &told);
+    for (struct search_hit *hit = r->hits; hit != NULL && hit < r->hits + r->count; hit++) {
+        if (briefs_standing(&told, hit->rfc) > hit->standing) {
+            hit->standing = briefs_standing(&told, hit->rfc);
+            hit->is_unchecked |= c->is_trusting;
+        }
+        lookup_note_standing(c, hit->standing, hit->has_index || told.index_date_s != 0);
+    }
+    briefs_fini(&told);
+    number_set_fini(&unsure);
+}
+
+static enum di_err ask_search(struct lookup *c, void *arg)
+{
+    struct search_question *s = arg;
+    enum di_err err = open_libraries(c, s);
+    if (err == DI_OK)
+        err = find(c, s);
+    c->lacks->lacks_index = false;
+    for (size_t i = 0; i < 2 && s->own[i] != NULL && err == DI_OK; i++) {
+        if (lookup_lacks_index(s->own[i], s->from.others) &&
+            lookup_may_build(c, s->own[i], s->results->has_searched)) {
+            err = lookup_build_index(c, s->own[i]);
+            if (err == DI_OK)
+                err = find(c, s);
+        }
+        c->lacks->lacks_index |= lookup_lacks_index(s->own[i], s->from.others);
+    }
+    if (err != DI_OK)
+        return err;
+    c->lacks->has_searched = true;
+    c->lacks->has_asked_few |= s->from.others != NULL && c->peer_count > CROWD_PEERS_MAX;
+    apply_list(c, &s->from, s->results);
+    add_standings(c, s->from.others, s->results);
+    return s->results->has_searched ? DI_OK : s->own[0]->index_err;
+}
+
+/* Puts the RFCs of a series in place of its name, if this library or a peer knows them. */
+static enum di_err name_series(struct lookup *c, struct search_query *q)
+{
+    const struct briefs_question question = {.series = q->series,
+                                             .series_number = q->series_number};
+    struct briefs parts = {0};
+    uint32_t rfcs[QUERY_RFCS_MAX];
+    size_t count = 0;
+    const enum di_err err = lookup_find_briefs(c, &question, &parts);
+    for (; count < parts.count && count < QUERY_RFCS_MAX; count++)
+        rfcs[count] = parts.at[count].rfc;
+    (void)query_name_rfcs(q, rfcs, count);
+    briefs_fini(&parts);
+    return err;
+}
+
+/* Says why the RFC that was named could not be searched, if there is no text of it anywhere. */
+static void tell_absence(struct lookup *c, struct search_results *r)
+{
+    const enum rfc_absence absence =
+        r->unsearched != 0 ? lookup_find_absence(c, r->unsearched) : RFC_NOT_ABSENT;
+    if (absence != RFC_NOT_ABSENT)
+        (void)snprintf(r->remark, sizeof r->remark, "RFC %u %s", r->unsearched,
+                       rfc_absence_text(absence));
+    r->absence = absence;
+}
+
+static enum di_err search_all(struct lookup *c, const struct search_request *request,
+                              struct search_results *out)
+{
+    struct search_question s = {.request = request, .results = out, .own = {c->libraries}};
+    if (c->libraries[LOOKUP_SECOND].place.library != NULL) {
+        s.own[1] = &c->libraries[LOOKUP_SECOND];
+    } else {
+        lookup_turn_to_index(c, SEARCH_PARTS);
+        s.own[1] = c->at != c->libraries ? c->at : NULL;
+    }
+    c->at = c->libraries;
+    return lookup_ask(c, SEARCH_PARTS, ask_search, &s);
+}
+
+/* Adds the hit that a search for that place gives, unless its RFC is a hit already. */
+static enum di_err add_place(struct lookup *c, struct search_request request,
+                             const struct rfc_finding *place, struct search_results *out)
+{
+    struct search_results found = {0};
+    char typed[QUERY_BYTES_MAX], name[RFC_ID_SIZE];
+    if (out->count == request.limit ||
+        (out->count > 0 && out->hits[out->count - 1].rfc == place->rfc))
+        return DI_OK;
+    rfc_anchor_name(place->title, name);
+    (void)snprintf(typed, sizeof typed, "rfc%u#%s", place->rfc,
+                   place->section[0] != '\0' ? place->section : name);
+    enum di_err err = query_parse(slice_of(typed), &request.query);
+    if (err == DI_OK)
+        err = search_all(c, &request, &found);
+    if (err == DI_OK && found.count > 0 && found.hits[0].rfc == place->rfc)
+        out->hits[out->count++] = found.hits[0];
+    free(found.hits);
+    return err;
+}
+
+/* Answers "what changed" with the sections that list the changes. later: 0 if it was not named. */
+static enum di_err search_changes(struct lookup *c, const struct search_request *request,
+                                  uint32_t old, uint32_t later, struct search_results *out)
+{
+    struct rfc_info info = {0};
+    enum di_err err = lookup_find_info(c, old, true, &info);
+    if (err == DI_OK && later != 0)
+        err = lookup_find_changes(c, old, later, &info);
+    /* For an indirect successor, fall back on the changes that the direct successors list. */
+    const bool is_indirect = number_set_has(&info.lists[INFO_CURRENT], later) &&
+                             !number_set_has(&info.lists[INFO_OBSOLETED_BY], later);
+    if (err == DI_OK && info.changes.count == 0 && (later == 0 || is_indirect))
+        err = lookup_add_changes(c, &info);
+    if ((out->hits = calloc(info.changes.count + 1, sizeof *out->hits)) == NULL)
+        err = DI_NOMEM;
+    for (size_t i = 0; i < info.changes.count && err == DI_OK; i++)
+        err = add_place(c, *request, &info.changes.at[i], out);
+    if (out->count > 0) {
+        out->query = request->query;
+        out->has_searched = out->has_all_words = true;
+    }
+    rfc_info_fini(&info);
+    return err == DI_NOT_FOUND || err == DI_BUSY ? DI_OK : err;
+}
+
+enum di_err lookup_search(struct lookup *c, const struct search_request *request,
+                          struct search_results *out, struct lookup_gaps *gaps)
+{
+    struct search_request named = *request;
+    uint32_t old = 0, later = 0;
+    *out = (struct search_results){0};
+    *gaps = (struct lookup_gaps){0};
+    lookup_begin(c, gaps);
+    enum di_err err = named.query.series == RFC_SERIES_NONE ? DI_OK : name_series(c, &named.query);
+    if (err == DI_OK && query_asks_changes(&named.query, &old, &later))
+        err = search_changes(c, &named, old, later, out);
+    if (err == DI_OK && out->count == 0)
+        err = search_all(c, &named, out);
+    if (err == DI_OK)
+        tell_absence(c, out);
+    return lookup_end(c, gaps, err);
+}
+
+/* ---- for other peers ------------------------------------------------------------------------- */
+
+struct peer_question {
+    const struct search_query *query;
+    const struct number_set *rfcs;
+    bool takes_proposals;
+    /* Exactly one of these three is not NULL, and gets the answer. */
+    struct holdings *holdings;
+    struct scores *scores;
+    struct search_results *results;
+};
+
+static enum di_err answer_peer(struct lookup *c, void *arg)
+{
+    const struct peer_question *q = arg;
+    const struct search *from = &c->at->from;
+    enum di_err err = lookup_open_index(c, c->at);
+    if (err != DI_OK)
+        return err;
+    if (from->fulltext == NULL)
+        return c->at->index_err != DI_OK ? c->at->index_err : DI_NOT_FOUND;
+    if (q->holdings != NULL) {
+        holdings_fini(q->holdings);
+        fulltext_held(from->fulltext, &q->holdings->rfcs);
+        lineage_add_all(&q->holdings->lineage, cards_lineage(from->cards));
+        q->holdings->is_indexing = from->is_partial;
+        q->holdings->index_date_s = cards_index_date_s(from->cards);
+    } else if (q->scores != NULL) {
+        scores_fini(q->scores);
+        err = search_scores(from, q->query, q->takes_proposals, q->scores);
+    } else {
+        free(q->results->hits);
+        err = search_describe(from, q->query, q->rfcs, q->results);
+        apply_list(c, from, q->results);
+    }
+    return err;
+}
+
+static enum di_err ask_for_peer(struct lookup *c, struct peer_question q)
+{
+    c->at = c->libraries;
+    return lookup_ask(c, SEARCH_PARTS, answer_peer, &q);
+}
+
+enum di_err lookup_holdings(struct lookup *c, struct holdings *out)
+{
+    return ask_for_peer(c, (struct peer_question){.holdings = out});
+}
+
+enum di_err lookup_scores(struct lookup *c, const struct search_query *q, bool takes_proposals,
+                          struct scores *out)
+{
+    return ask_for_peer(
+        c, (struct peer_question){.query = q, .takes_proposals = takes_proposals, .scores = out});
+}
+
+enum di_err lookup_describe(struct lookup *c, const struct search_query *q,
+                            const struct number_set *rfcs, struct search_results *out,
+                            struct lookup_gaps *gaps)
+{
+    *out = (struct search_results){0};
+    *gaps = (struct lookup_gaps){0};
+    lookup_begin(c, gaps);
+    return lookup_end(
+        c, gaps, ask_for_peer(c, (struct peer_question){.query = q, .rfcs = rfcs, .results = out}));
+}

@@ -1,0 +1,90 @@
+/*
+ * Lists a library as its peer would, without a peer and without a port. The library's thread scans, and
+ * the thread that asks waits for it.
+ */
+#include "lookup_impl.h"
+
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/library/store/library.h"
+
+#include <errno.h>
+#include <unistd.h>
+
+/* The result of a library's first scan. The library's thread writes it. */
+struct scan {
+    struct number_set rfcs; /* every RFC that the scan has reported; constant once it is over */
+    atomic_bool is_over;
+};
+
+static void note_number(void *arg, uint32_t rfc)
+{
+    struct scan *s = arg;
+    if (!s->is_over)
+        (void)number_set_add(&s->rfcs, rfc);
+}
+
+static void on_added(void *arg, const struct library_doc *doc)
+{
+    note_number(arg, doc->rfc);
+}
+
+static void on_scanned(void *arg, size_t documents, size_t left_out)
+{
+    (void)documents;
+    (void)left_out;
+    ((struct scan *)arg)->is_over = true;
+}
+
+static bool await_scan(struct lookup *c, const struct search_place *place, const struct scan *s)
+{
+    lookup_step(c, "scanning the library's files (the results will be cached)");
+    while (!s->is_over && !place->is_cancelled(place->arg))
+        clock_nap();
+    lookup_step(c, NULL);
+    return s->is_over;
+}
+
+/* Visits the RFC's text, or else its first other format. */
+static void add_row(struct library *lib, uint32_t rfc,
+                    bool (*visit)(void *arg, const struct rfc_entry *e), void *arg)
+{
+    const struct library_doc *doc = NULL;
+    for (enum library_format f = 0; f < LIBRARY_FORMATS && doc == NULL; f++)
+        doc = library_get(lib, rfc, f);
+    if (doc == NULL)
+        return;
+    (void)visit(
+        arg,
+        &(struct rfc_entry){
+            .rfc = rfc, .own = true, .ttl_s = RFC_TTL_S, .facts = doc->facts, .title = doc->title});
+    library_doc_unref(doc);
+}
+
+enum di_err lookup_list_own(struct lookup *c, const struct lookup_library *l,
+                            bool (*visit)(void *arg, const struct rfc_entry *e), void *arg)
+{
+    static const struct library_events events = {
+        .added = on_added, .removed = note_number, .scanned = on_scanned};
+    char state[STATE_PATH_SIZE] = "", why[DI_WHY_SIZE];
+    const struct library_config cfg = {.dir = l->place.library, .state = state};
+    struct library *lib = NULL;
+    struct scan s = {0};
+
+    if (access(cfg.dir, F_OK) != 0 && errno == ENOENT)
+        return DI_OK;
+    if (l->place.state == NULL)
+        return DI_INVALID;
+    enum di_err err = state_library_directory(l->place.state, cfg.dir, state);
+    /* If the directory could not be made, the library warns and uses no cache. */
+    if (state[0] != '\0')
+        err = library_open(&cfg, &events, &s, &lib, why);
+    if (err == DI_OK && !await_scan(c, &l->place, &s))
+        err = DI_CANCELLED;
+    for (size_t i = 0; err == DI_OK && i < s.rfcs.count; i++)
+        add_row(lib, s.rfcs.at[i], visit, arg);
+    library_close(lib);
+    if (s.rfcs.failed)
+        err = DI_NOMEM;
+    number_set_fini(&s.rfcs);
+    return err;
+}

@@ -1,0 +1,77 @@
+/* Keeps the years, statuses and standings of many RFCs, and merges them from several sources. Pure. */
+#include "p2pdi/lookup/results/briefs.h"
+
+#include "p2pdi/common/base/array.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+void briefs_fini(struct briefs *b)
+{
+    free(b->at);
+    lineage_fini(&b->lineage);
+    number_set_fini(&b->updated);
+    *b = (struct briefs){0};
+}
+
+/* Returns the place of the first brief whose number is not lower. */
+static size_t place_of(const struct briefs *b, uint32_t rfc)
+{
+    size_t low = 0;
+    for (size_t high = b->count; low < high;) {
+        size_t middle = low + (high - low) / 2;
+        if (b->at[middle].rfc < rfc)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+struct brief briefs_get(const struct briefs *b, uint32_t rfc)
+{
+    size_t i = place_of(b, rfc);
+    return i < b->count && b->at[i].rfc == rfc ? b->at[i] : (struct brief){0};
+}
+
+enum rfc_standing briefs_standing(const struct briefs *b, uint32_t rfc)
+{
+    return rfc_standing_of(lineage_is_obsolete(&b->lineage, rfc), number_set_has(&b->updated, rfc),
+                           b->index_date_s != 0 && briefs_get(b, rfc).year != 0);
+}
+
+enum rfc_status briefs_better_status(enum rfc_status own, enum rfc_status other)
+{
+    bool is_vague = own == RFC_STATUS_UNKNOWN || own == RFC_STATUS_STANDARDS_TRACK;
+    return is_vague && other != RFC_STATUS_UNKNOWN ? other : own;
+}
+
+void briefs_add(struct briefs *b, struct brief brief)
+{
+    size_t i = place_of(b, brief.rfc);
+    if (i < b->count && b->at[i].rfc == brief.rfc) {
+        if (b->at[i].year == 0)
+            b->at[i].year = brief.year;
+        b->at[i].status = briefs_better_status(b->at[i].status, brief.status);
+    } else if (b->count < NUMBER_SET_MAX && ARRAY_ROOM(b->at, b->count, b->cap)) {
+        memmove(b->at + i + 1, b->at + i, (b->count++ - i) * sizeof *b->at);
+        b->at[i] = brief;
+    }
+}
+
+void briefs_add_standings(struct briefs *b, const struct briefs *more)
+{
+    lineage_add_all(&b->lineage, &more->lineage);
+    number_set_add_all(&b->updated, &more->updated);
+    if (b->index_date_s == 0)
+        b->index_date_s = more->index_date_s;
+}
+
+void briefs_add_all(struct briefs *b, const struct briefs *more)
+{
+    for (size_t i = 0; i < more->count; i++)
+        briefs_add(b, more->at[i]);
+    briefs_add_standings(b, more);
+    b->is_unchecked |= more->is_unchecked;
+    b->doubts_peers |= more->doubts_peers;
+}

@@ -1,0 +1,157 @@
+/*
+ * Names the RFCs that update a hit, and may rank them above it. An updating RFC has few citations,
+ * so the ranking puts it too low. This file compares the two RFCs by their texts alone. Pure.
+ */
+#include "p2pdi/lookup/results/hit_updates.h"
+
+#include "p2pdi/common/base/minmax.h"
+
+#include <stdio.h>
+
+#define RULE_TERMS_MIN 3 /* a shorter query, as "CDS record", asks for a thing and not for a rule */
+/* Terms in an updater's title; a single one may be just the protocol's name. */
+#define TITLE_TERMS_MIN 2
+#define NEAR_SHARE 0.8 /* an updater is named if it has this share of the hit's text score */
+/* An updater that changes the hit's section moves up if its text score leads by at least this. */
+#define CHANGE_LEAD (-1.0)
+#define TITLE_LEAD 0.5 /* the lead that an updater needs if only its title fits the query better */
+
+/* Returns s->update_count if the RFC is not in the list. */
+static size_t place_of(const struct hit_section *s, uint32_t rfc)
+{
+    size_t at = 0;
+    while (at < s->update_count && s->updates[at].rfc != rfc)
+        at++;
+    return at;
+}
+
+/*
+ * Inserts the RFC at index `at` of the section's updates, or moves it up to there. Never moves it
+ * down.
+ */
+static void name_at(struct hit_section *s, uint32_t rfc, size_t at)
+{
+    struct hit_update update = {.rfc = rfc};
+    size_t was = place_of(s, rfc);
+    if (was < s->update_count) {
+        if (was <= at)
+            return;
+        update = s->updates[was];
+        for (s->update_count--; was < s->update_count; was++)
+            s->updates[was] = s->updates[was + 1];
+    }
+    hit_insert_update(s, at, update);
+}
+
+/*
+ * Adds the updaters that match the query to hit `of`. The best match comes first; the others follow
+ * the updates that change the section.
+ */
+static void name_found(struct search_results *r, const struct ranking *ranking, size_t of)
+{
+    struct hit_section *s = &r->hits[of].sections[0];
+    const struct ranked *best = NULL;
+    size_t at = 0;
+    while (at < s->update_count && s->updates[at].is_change)
+        at++;
+    for (const struct ranked *u = ranking->best; u < ranking->best + ranking->count; u++) {
+        const bool is_near =
+            r->query.count >= RULE_TERMS_MIN && u->text >= NEAR_SHARE * ranking->best[of].text;
+        if (!is_near || !rfc_relatives_has(&r->hits[of].updaters, u->rfc))
+            continue;
+        if (best == NULL || u->text > best->text)
+            best = u;
+        if (place_of(s, u->rfc) >= at)
+            name_at(s, u->rfc, at++);
+    }
+    if (best != NULL)
+        name_at(s, best->rfc, 0);
+}
+
+static int count_terms(const struct search_query *q, const char *title)
+{
+    struct slice rest = slice_of(title), found;
+    unsigned terms = 0;
+    for (unsigned more = 0; (more = query_find(q, &rest, &found)) != 0;)
+        terms |= more;
+    return __builtin_popcount(terms);
+}
+
+/*
+ * Does `later` change the rule that the query has found in `hit`? lead: its text score minus the
+ * hit's.
+ */
+static bool changes_rule(const struct search_query *q, const struct search_hit *later,
+                         const struct search_hit *hit, double lead)
+{
+    const struct hit_section *s = &hit->sections[0];
+    const size_t at = place_of(s, later->rfc);
+    if (later->is_obsolete || !rfc_relatives_has(&hit->updaters, later->rfc))
+        return false;
+    const int terms = count_terms(q, later->title), more = terms - count_terms(q, hit->title);
+    if (at < s->update_count && s->updates[at].is_change && more >= 0)
+        return lead >= CHANGE_LEAD;
+    return terms >= TITLE_TERMS_MIN && more > 0 && lead >= TITLE_LEAD;
+}
+
+/*
+ * Moves an RFC that changes a hit's rule above that hit. It gets the hit's score plus its own lead
+ * in text score.
+ */
+static void lift(struct search_results *r, const struct ranked *ranked)
+{
+    const size_t count = DI_MIN(r->count, (size_t)HIT_UPDATES_WINDOW);
+    double scores[HIT_UPDATES_WINDOW];
+    for (size_t i = 0; i < count; i++) {
+        scores[i] = ranked[i].score;
+        for (size_t k = 0; k < i; k++) {
+            const double lead = ranked[i].text - ranked[k].text;
+            const double score = ranked[k].score + DI_MAX(lead, 0.0) + 0.001;
+            if (score > scores[i] && changes_rule(&r->query, &r->hits[i], &r->hits[k], lead))
+                scores[i] = score;
+        }
+    }
+    for (size_t i = 1; i < count; i++) {
+        const struct search_hit hit = r->hits[i];
+        const double score = scores[i];
+        size_t at = i;
+        for (; at > 0 && scores[at - 1] < score; at--) {
+            r->hits[at] = r->hits[at - 1];
+            scores[at] = scores[at - 1];
+        }
+        r->hits[at] = hit;
+        scores[at] = score;
+    }
+}
+
+void hit_updates_weigh(struct search_results *r, const struct ranking *ranking)
+{
+    if (r->count == 0 || query_is_place(&r->query))
+        return;
+    for (size_t i = 0; i < r->count; i++)
+        name_found(r, ranking, i);
+    const bool is_name = ranking->best[0].is_definition || ranking->best[0].is_usual_name;
+    if (r->query.count >= RULE_TERMS_MIN && !is_name)
+        lift(r, ranking->best);
+}
+
+bool hit_updates_describe(const struct hit_section *s, bool is_change, char out[HIT_UPDATES_SIZE])
+{
+    const char *lead = is_change ? "This section may be updated by RFC " : "See also RFC ";
+    int n = 0, count = 0;
+    out[0] = '\0';
+    for (const struct hit_update *u = s->updates; u < s->updates + s->update_count; u++) {
+        if (u->is_change != is_change)
+            continue;
+        const char *before = count == 0 ? lead : ", ";
+        const char *hash = u->section[0] != '\0' ? "#" : "";
+        n += snprintf(out + n, HIT_UPDATES_SIZE - (size_t)n, "%s%u%s%s", before, u->rfc, hash,
+                      u->section);
+        count++;
+    }
+    const char *why = count == 1 ? ", which updates this RFC" : ", which update this RFC";
+    if (count > 0)
+        (void)text_clean(out + n, HIT_UPDATES_SIZE - (size_t)n,
+                         slice_of(is_change ? " (found by p2pdi)" : why));
+    return count > 0;
+}

@@ -1,0 +1,401 @@
+/*
+ * A search in two rounds: every library tells its scores, and then each tells the sections of the
+ * winners that it holds. If the libraries agree on another spelling, the first round is repeated with
+ * that. Run by the caller's thread.
+ */
+#include "remote_peers_impl.h"
+
+#include "p2pdi/common/base/minmax.h"
+#include "p2pdi/lookup/results/hit_updates.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+/* The state of one search. In `libraries`, the local libraries come before those of the peers. */
+struct search_state {
+    const struct search *from;
+    const struct search *own[2];
+    size_t own_count;
+    struct search_query *query;
+    struct scores *libraries;
+    size_t count;
+    struct lineage lineage; /* merged from all libraries; empty if there is only one */
+    struct ranking ranking;
+    size_t described; /* how many of the best RFCs become hits */
+};
+
+static void append_path(struct buf *out, const char *page, const struct search_query *q)
+{
+    buf_printf(out, "/%s?q=", page);
+    for (const char *p = q->typed; *p != '\0'; p++)
+        if (text_is_digit(*p) || (text_lower(*p) >= 'a' && text_lower(*p) <= 'z'))
+            buf_append_char(out, *p);
+        else
+            buf_printf(out, "%%%02X", (unsigned char)*p);
+}
+
+/*
+ * Drops the scores of an unfinished index if finished peers cover its texts: its weights and
+ * citations are skewed.
+ */
+static void prefer_finished(struct search_state *s, const struct remote_peers *o)
+{
+    for (size_t i = 0; i < s->count; i++) {
+        const bool is_partial =
+            i < s->own_count ? s->own[i]->is_partial : o->at[i - s->own_count].holdings.is_indexing;
+        if (is_partial && remote_peers_cover(o, &s->libraries[i].held)) {
+            scores_fini(&s->libraries[i]);
+            s->libraries[i] = (struct scores){0};
+        }
+    }
+}
+
+static bool has_signed_index(const struct search *s)
+{
+    return s != NULL && s->cards != NULL && cards_are_signed(s->cards, CARDS_INDEX);
+}
+
+static void ask_for_scores(struct search_state *s, struct remote_peers *o)
+{
+    struct buf path;
+    buf_init(&path, WIRE_HEAD_MAX);
+    const struct number_set none = {0};
+    const struct number_set *held = s->from->is_partial ? &none : &s->libraries[0].held;
+    const bool is_signed = has_signed_index(s->from) || has_signed_index(s->from->second);
+    append_path(&path, "scores.json", s->query);
+    buf_append_str(&path, "&propose=1");
+    remote_peers_ask(o, held, held->count > 0, buf_slice(&path));
+    buf_fini(&path);
+    for (size_t i = 0; i < o->count; i++) {
+        struct remote_peer *p = &o->at[i];
+        if (!is_signed && (p->state == OTHER_ANSWERED || p->state == OTHER_NEEDLESS))
+            lineage_add_all(&s->lineage, &p->holdings.lineage);
+        if (p->state != OTHER_ANSWERED)
+            continue;
+        if (!search_json_read_scores(buf_slice(&p->answer), &s->libraries[s->own_count + i])) {
+            p->state = OTHER_SILENT;
+            continue;
+        }
+        number_set_add_all(&s->libraries[s->own_count + i].held, &p->holdings.rfcs);
+    }
+    prefer_finished(s, o);
+}
+
+/* Writes the request for the hits that the peer holds. It stays empty if the peer holds none. */
+static void write_hits_question(const struct search_state *s, size_t library, struct remote_peer *p)
+{
+    struct number_set rfcs = {0};
+    for (size_t k = 0; k < s->described; k++)
+        if (s->ranking.best[k].library == library)
+            (void)number_set_add(&rfcs, s->ranking.best[k].rfc);
+    buf_clear(&p->question);
+    if (rfcs.count > 0) {
+        append_path(&p->question, "search.json", s->query);
+        buf_append_str(&p->question, "&rfcs=");
+        number_set_format(&rfcs, &p->question);
+    }
+    number_set_fini(&rfcs);
+}
+
+/* Copies from the peer's answer the hits that the peer was asked for. */
+static void take_hits(const struct search_state *s, size_t library, struct remote_peer *p,
+                      struct search_hit *hits)
+{
+    struct search_results theirs = {0};
+    if (p->question.len == 0 || p->state != OTHER_ANSWERED)
+        return;
+    if (!search_json_read_results(buf_slice(&p->answer), &theirs))
+        p->state = OTHER_SILENT;
+    for (size_t k = 0; k < s->described; k++) {
+        if (s->ranking.best[k].library != library)
+            continue;
+        for (size_t h = 0; h < theirs.count; h++)
+            if (theirs.hits[h].rfc == hits[k].rfc) {
+                hits[k] = theirs.hits[h];
+                hits[k].is_unchecked = s->from->is_trusting;
+                hits[k].has_index = p->holdings.index_date_s != 0;
+            }
+    }
+    free(theirs.hits);
+}
+
+static void ask_for_hits(const struct search_state *s, struct remote_peers *o,
+                         struct search_hit *hits)
+{
+    for (size_t i = 0; i < o->count; i++)
+        write_hits_question(s, s->own_count + i, &o->at[i]);
+    remote_peers_ask_again(o);
+    for (size_t i = 0; i < o->count; i++)
+        take_hits(s, s->own_count + i, &o->at[i], hits);
+}
+
+/* Takes the hit's updaters from the local card if that lists more, or comes from the signed index. */
+static void add_updaters(const struct search *own, struct search_hit *hit)
+{
+    struct rfc_card card;
+    if (own != NULL && own->cards != NULL && cards_get(own->cards, hit->rfc, &card) &&
+        (card.relatives[RFC_UPDATED_BY].count > hit->updaters.count || has_signed_index(own)))
+        hit->updaters = card.relatives[RFC_UPDATED_BY];
+}
+
+static bool copy_brief(void *arg, const struct card_brief *brief)
+{
+    struct search_hit *hit = arg;
+    (void)text_clean(hit->title, sizeof hit->title, slice_of(brief->title));
+    hit->status = briefs_better_status(brief->status, hit->status);
+    hit->year = brief->year;
+    return false;
+}
+
+/* What this library knows of an RFC goes before what a peer says. */
+static void add_card(const struct search *s, const struct lineage *lineage, struct search_hit *hit)
+{
+    struct number_set current = {0};
+    const struct search *const better_last[] = {s->second, s};
+    for (size_t i = 0; i < 2; i++) {
+        const struct search *own = better_last[i];
+        if (has_signed_index(own))
+            hit->status = RFC_STATUS_UNKNOWN; /* discard the status that a peer has sent */
+        if (own != NULL && own->cards != NULL) {
+            cards_each(own->cards, hit->rfc, hit->rfc, copy_brief, hit);
+            hit->has_index |= cards_index_date_s(own->cards) != 0;
+        }
+        add_updaters(own, hit);
+    }
+    hit->is_obsolete = lineage_is_obsolete(lineage, hit->rfc);
+    hit->standing = rfc_standing_of(hit->is_obsolete, hit->updaters.count > 0,
+                                    hit->has_index && hit->year != 0);
+    lineage_current(lineage, hit->rfc, &current);
+    for (; hit->current_count < current.count && hit->current_count < HIT_CURRENT_MAX;
+         hit->current_count++)
+        hit->current[hit->current_count] = current.at[hit->current_count];
+    number_set_fini(&current);
+}
+
+/* Finds the sections of the hits that a local library holds. */
+static void locate(const struct search_state *s, size_t library, struct search_results *r)
+{
+    struct search_hit *own[SEARCH_LIMIT_MAX];
+    size_t count = 0;
+    for (size_t i = 0; i < r->count; i++)
+        if (s->ranking.best[i].library == library)
+            own[count++] = &r->hits[i];
+    if (count == 0)
+        return;
+    fulltext_locate(s->own[library]->fulltext, s->query, &s->libraries[library], own, count);
+    fulltext_find_updates(s->own[library]->fulltext, own, count);
+}
+
+static void make_hits(const struct search_state *s, struct search_results *out)
+{
+    const struct ranking *r = &s->ranking;
+    bool needs_peers = false;
+    for (out->count = 0; out->count < s->described; out->count++) {
+        out->hits[out->count].rfc = r->best[out->count].rfc;
+        needs_peers |= r->best[out->count].library >= s->own_count;
+    }
+    if (needs_peers)
+        ask_for_hits(s, s->from->others, out->hits);
+    cards_hold(s->from->cards, true); /* otherwise each statement locks the file */
+    for (size_t i = 0; i < out->count; i++)
+        add_card(s->from, r->lineage, &out->hits[i]);
+    cards_hold(s->from->cards, false);
+    for (size_t i = 0; i < s->own_count; i++)
+        locate(s, i, out);
+    for (size_t i = 0; i < out->count; i++)
+        out->hits[i].fame = r->best[i].score - r->best[i].text;
+    hit_updates_weigh(out, r);
+}
+
+enum di_err search_status(const struct search *s)
+{
+    if (s->fulltext != NULL)
+        return fulltext_status(s->fulltext);
+    return s->cards != NULL ? cards_status(s->cards) : DI_OK;
+}
+
+static void gather_scores(struct search_state *s, unsigned parts)
+{
+    for (size_t i = 0; i < s->count; i++)
+        scores_fini(&s->libraries[i]);
+    for (size_t i = 0; i < s->own_count; i++)
+        if (s->own[i]->fulltext != NULL)
+            fulltext_scores(s->own[i]->fulltext, s->query, parts, &s->libraries[i]);
+    if (search_status(s->from) == DI_OK && s->count > s->own_count)
+        ask_for_scores(s, s->from->others);
+}
+
+/* Gathers the scores of the query as it was probably meant. */
+static enum respelt understand(struct search_state *s)
+{
+    gather_scores(s, SCORES_RFCS | SCORES_SPELLINGS);
+    const enum respelt respelt = rank_respell(s->libraries, s->count, s->query);
+    if (respelt == RESPELT_NOTHING)
+        return respelt;
+    gather_scores(s, SCORES_RFCS);
+    for (size_t i = 0; i < s->count; i++)
+        s->libraries[i].has_all_words = false; /* the flag refers to the words as they were typed */
+    return respelt;
+}
+
+static bool is_held(const struct search_state *s, uint32_t rfc)
+{
+    for (size_t i = 0; i < s->count; i++)
+        if (number_set_has(&s->libraries[i].held, rfc))
+            return true;
+    return false;
+}
+
+/* Does the result begin with the section whose number was typed, if one was? */
+static bool has_named_section(const struct search_results *r)
+{
+    char number[RFC_SECTION_SIZE];
+    const char *shown = r->hits[0].sections[0].number;
+    if (!rfc_anchor_number(r->query.anchor, number) || strcasecmp(number, shown) == 0)
+        return true;
+    number[strcspn(number, "-")] = '\0'; /* "4.2-3" is a paragraph of section 4.2 */
+    return strcasecmp(number, shown) == 0;
+}
+
+static void write_remark(const struct search_state *s, struct search_results *r)
+{
+    const struct search_query *q = &r->query;
+    char *out = r->remark;
+    const size_t size = sizeof r->remark;
+    r->unsearched = q->rfc_count == 1 && !is_held(s, q->rfcs[0]) ? q->rfcs[0] : 0;
+    if (r->unsearched != 0 && r->has_searched)
+        (void)snprintf(out, size, "the text of RFC %u could not be searched", q->rfcs[0]);
+    else if (r->is_corrected)
+        (void)snprintf(out, size, "searched for: %s", q->typed);
+    else if (r->count == 0 && q->rfc_count == 1 &&
+             lineage_is_obsolete(s->ranking.lineage, q->rfcs[0]))
+        (void)snprintf(out, size, "only RFC %u was searched, and it is obsolete", q->rfcs[0]);
+    else if (r->count == 0 && q->is_within && q->count > 0)
+        (void)snprintf(out, size, "only the specified RFC was searched");
+    else if (r->count > 0 && !has_named_section(r))
+        (void)snprintf(out, size, "section %s was not found in RFC %u", q->anchor, q->rfcs[0]);
+    else if (q->is_cut)
+        (void)snprintf(out, size, "only the first %d words are used, with at most %d wildcards (*)",
+                       QUERY_TERMS_MAX, QUERY_PREFIXES_MAX);
+    else if (r->count > 0 && !r->has_all_words && !query_is_place(q))
+        (void)snprintf(out, size, "%s all of these words as typed; showing the closest matches",
+                       q->is_within ? "none of the specified RFCs contains" : "no RFC contains");
+}
+
+static bool names_standard(const struct search *s, const struct search_query *q)
+{
+    struct rfc_card card;
+    return q->rfc_count == 1 && s->cards != NULL && cards_get(s->cards, q->rfcs[0], &card) &&
+           status_is_standard(card.status);
+}
+
+static size_t count_described(size_t limit, size_t ranked)
+{
+    if (limit < HIT_UPDATES_WINDOW)
+        limit = HIT_UPDATES_WINDOW;
+    if (limit > SEARCH_LIMIT_MAX)
+        limit = SEARCH_LIMIT_MAX;
+    return DI_MIN(ranked, limit);
+}
+
+enum di_err search_find(const struct search *from, const struct search_request *request,
+                        struct search_results *out)
+{
+    const size_t own_count = from->second != NULL ? 2 : 1;
+    const size_t count = own_count + (from->others != NULL ? from->others->count : 0);
+    *out = (struct search_results){.query = request->query};
+    struct search_state s = {.from = from,
+                             .own = {from, from->second},
+                             .own_count = own_count,
+                             .query = &out->query,
+                             .libraries = calloc(count, sizeof *s.libraries),
+                             .count = count};
+    if (s.libraries == NULL)
+        return DI_NOMEM;
+    const struct lineage *own = from->cards != NULL ? cards_lineage(from->cards) : NULL;
+    if (own != NULL && count > 1)
+        lineage_add_all(&s.lineage, own);
+    if (from->second != NULL && from->second->cards != NULL && !has_signed_index(from))
+        lineage_add_all(&s.lineage, cards_lineage(from->second->cards));
+    /*
+     * query_parse must not do these rewrites: peers of older releases must get the same terms from
+     * the same query.
+     */
+    (void)query_drop_ok(s.query);
+    out->is_corrected = query_unjoin(s.query);
+    out->is_corrected |= understand(&s) == RESPELT_LETTERS;
+    s.ranking = (struct ranking){.query = s.query,
+                                 .lineage = own != NULL && count == 1 ? own : &s.lineage,
+                                 .only_current = request->only_current,
+                                 .names_standard = names_standard(from, s.query)};
+    enum di_err err = search_status(from);
+    if (err == DI_OK)
+        err = rank(s.libraries, count, &s.ranking);
+    s.described = count_described(request->limit, s.ranking.count);
+    if (err == DI_OK && (out->hits = calloc(s.described + 1, sizeof *out->hits)) == NULL)
+        err = DI_NOMEM;
+    if (err == DI_OK)
+        make_hits(&s, out);
+    if (out->count > request->limit)
+        out->count = request->limit;
+    out->has_all_words = s.ranking.has_all_words;
+    for (size_t i = 0; i < count; i++)
+        out->has_searched |= s.libraries[i].held.count > 0;
+    if (err == DI_OK)
+        write_remark(&s, out);
+    for (size_t i = 0; i < count; i++)
+        scores_fini(&s.libraries[i]);
+    free(s.libraries);
+    free(s.ranking.best);
+    lineage_fini(&s.lineage);
+    return err != DI_OK ? err : search_status(from);
+}
+
+enum di_err search_scores(const struct search *s, const struct search_query *q,
+                          bool takes_proposals, struct scores *out)
+{
+    const struct search alone = {.cards = s->cards, .fulltext = s->fulltext};
+    struct search_query meant = *q;
+    if (takes_proposals) {
+        fulltext_scores(s->fulltext, q, SCORES_RFCS | SCORES_SPELLINGS, out);
+        return search_status(s);
+    }
+    (void)understand(&(struct search_state){.from = &alone,
+                                            .own = {&alone},
+                                            .own_count = 1,
+                                            .query = &meant,
+                                            .libraries = out,
+                                            .count = 1});
+    /*
+     * An older peer, which takes no proposals, does not parse "9111#4.2" as a section. It shows
+     * only RFCs with a score.
+     */
+    for (size_t i = 0; i < q->rfc_count && q->count == 0; i++)
+        if (number_set_has(&out->held, q->rfcs[i]))
+            (void)scores_add(out, (struct score){.rfc = q->rfcs[i], .text = SCORE_TEXT_MAX});
+    return search_status(s);
+}
+
+enum di_err search_describe(const struct search *s, const struct search_query *q,
+                            const struct number_set *rfcs, struct search_results *out)
+{
+    struct search_hit *hits[SEARCH_LIMIT_MAX];
+    size_t count = DI_MIN(rfcs->count, (size_t)SEARCH_LIMIT_MAX);
+    struct scores known = {0};
+    *out = (struct search_results){.hits = calloc(count + 1, sizeof *out->hits), .query = *q};
+    if (out->hits == NULL)
+        return DI_NOMEM;
+    for (; out->count < count; out->count++) {
+        hits[out->count] = &out->hits[out->count];
+        hits[out->count]->rfc = rfcs->at[out->count];
+        add_card(s, cards_lineage(s->cards), hits[out->count]);
+    }
+    /* The candidates' citations show whether the query is the usual name of an RFC. */
+    fulltext_scores(s->fulltext, q, query_may_be_subject(q) ? SCORES_CANDIDATES : 0, &known);
+    fulltext_locate(s->fulltext, q, &known, hits, count);
+    fulltext_find_updates(s->fulltext, hits, count);
+    scores_fini(&known);
+    return search_status(s);
+}

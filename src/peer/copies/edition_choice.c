@@ -1,0 +1,214 @@
+/*
+ * Chooses between our copy of an RFC and other peers' editions, by their flaws and by majority
+ * vote, and stores the winner. Runs on the caller's thread.
+ */
+#include "edition_choice.h"
+
+#include "p2pdi/common/base/thread.h"
+#include "p2pdi/library/store/library.h"
+#include "p2pdi/peer/catalog/select.h"
+#include "p2pdi/peer/discover/neighbours.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* ---- the candidates -------------------------------------------------------------------------- */
+
+/*
+ * A peer on another machine may have twin_port and our edition, too. Mistaking that peer for the
+ * process that shares our library does no harm: one vote for our edition is left out either way.
+ */
+bool edition_choice_is_twin(const struct peer_env *env, const struct holding *h,
+                            const struct sha256 *own, bool *seen)
+{
+    if (*seen || h->holder.port != env->cfg.twin_port || !sha256_equal(&h->sha256, own))
+        return false;
+    *seen = true;
+    return true;
+}
+
+static int by_edition(const void *a, const void *b)
+{
+    const struct holding *x = a, *y = b;
+    int order = memcmp(&x->sha256, &y->sha256, sizeof(x->sha256));
+    if (order != 0)
+        return order;
+    if (x->size_bytes == y->size_bytes)
+        return 0;
+    return x->size_bytes < y->size_bytes ? -1 : 1;
+}
+
+static void add_offers(struct edition_choice *t, const struct peer_env *env, struct holding *offers,
+                       size_t count)
+{
+    struct candidate *own = &t->all[0], other = {0};
+    bool has_twin = false;
+
+    if (count > 0)
+        qsort(offers, count, sizeof(*offers), by_edition);
+    for (const struct holding *h = offers; h < offers + count; h++) {
+        if (sha256_equal(&h->sha256, &own->sha256)) {
+            if (!edition_choice_is_twin(env, h, &own->sha256, &has_twin))
+                candidate_add_holder(own, &h->holder);
+            continue;
+        }
+        other.size_bytes = h->size_bytes;
+        other.sha256 = h->sha256;
+        candidate_add_holder(&other, &h->holder);
+        const bool is_last_of_edition = h + 1 == offers + count || by_edition(h, h + 1) != 0;
+        if (is_last_of_edition) {
+            t->count = candidates_add(t->all, t->count, &other);
+            other = (struct candidate){0};
+        }
+    }
+}
+
+enum di_err edition_choice_init(struct edition_choice *t, struct peer_env *env,
+                                const struct copies_parts *with, uint32_t rfc)
+{
+    const struct library_doc *doc = library_get(env->library, rfc, LIBRARY_TXT);
+    struct holding *offers = NULL;
+    size_t count = 0;
+
+    *t = (struct edition_choice){.rfc = rfc};
+    if (doc == NULL)
+        return DI_OK;
+    t->all[t->count++] = (struct candidate){
+        .size_bytes = doc->size_bytes, .sha256 = doc->sha256, .has_rotted = doc->has_rotted};
+    library_doc_unref(doc);
+    enum di_err err =
+        select_offers(with->catalog, &(struct numbers){.n = &rfc, .count = 1}, &offers, &count);
+    if (err == DI_OK)
+        add_offers(t, env, offers, neighbours_filter(with->neighbours, offers, count));
+    free(offers);
+    return err;
+}
+
+void edition_choice_fini(struct edition_choice *t)
+{
+    for (size_t i = 0; i < t->count; i++)
+        buf_fini(&t->texts[i].body);
+}
+
+/* ---- the verdict ----------------------------------------------------------------------------- */
+
+/* Gets and reads the text of one candidate. After a failure that candidate cannot win. */
+static bool examine(struct edition_choice *t, struct peer_env *env, const struct copies_parts *with,
+                    size_t which)
+{
+    struct candidate *c = &t->all[which];
+    struct fetched *text = &t->texts[which];
+    const enum di_err err = which == 0 ? texts_read_own(env, t->rfc, c, &text->body)
+                                       : texts_fetch(env, with, t->rfc, c, text);
+
+    if (err == DI_OK) {
+        verdict_read(t->all, t->count, which, buf_slice(&text->body));
+        return true;
+    }
+    c->holders = 0;
+    t->is_undecided = true;
+    t->missed = which;
+    t->why = err;
+    return false;
+}
+
+static size_t find_winner(struct edition_choice *t, struct peer_env *env,
+                          const struct copies_parts *with,
+                          size_t (*choose)(const struct candidate *all, size_t count))
+{
+    size_t chosen = 0;
+
+    while ((chosen = choose(t->all, t->count)) != 0 && !t->texts[chosen].has_arrived)
+        (void)examine(t, env, with, chosen);
+    return chosen;
+}
+
+void edition_choice_run(struct edition_choice *t, struct peer_env *env,
+                        const struct copies_parts *with, bool may_lose_content)
+{
+    if (t->all[0].size_bytes <= VERDICT_TEXT_MAX && !examine(t, env, with, 0))
+        return;
+    t->winner = find_winner(t, env, with, verdict_choose);
+    if (t->all[0].evidence.flaw == FLAW_NONE)
+        return;
+    const size_t lossless = find_winner(t, env, with, verdict_choose_lossless);
+    const bool is_outvoted = lossless == 0 || t->all[t->winner].holders > t->all[lossless].holders;
+    if (!may_lose_content || !is_outvoted)
+        t->winner = lossless;
+}
+
+/* ---- replacing ------------------------------------------------------------------------------- */
+
+/* Lets edition_choice_replace wait until the library's thread has published the new copy. */
+struct replacing {
+    const struct edition_choice *trial;
+    struct peer_env *env;
+
+    struct lock lock; /* guards has_ended and err */
+    struct cond ended;
+    bool has_ended;
+    enum di_err err;
+};
+
+static void on_published(void *arg, enum di_err err, const char *kept)
+{
+    struct replacing *r = arg;
+    const struct edition_choice *t = r->trial;
+
+    if (err == DI_OK)
+        emit(r->env, (struct peer_event){.kind = PEER_EV_REPLACED,
+                                         .rfc = t->rfc,
+                                         .addr = t->texts[t->winner].from,
+                                         .flaw = t->all[0].evidence.flaw,
+                                         .what = kept});
+    lock_acquire(&r->lock);
+    r->err = err;
+    r->has_ended = true;
+    cond_signal(&r->ended);
+    lock_release(&r->lock);
+}
+
+static enum di_err write_part(const struct edition_choice *t, struct library *lib,
+                              struct library_part **out)
+{
+    const struct candidate *c = &t->all[t->winner];
+    uint64_t have = 0;
+
+    enum di_err err = library_part_open(lib, t->rfc, &c->sha256, c->size_bytes, out, &have);
+    if (err != DI_OK)
+        return err;
+    if (have > 0)
+        err = library_part_reset(*out);
+    if (err == DI_OK)
+        err =
+            library_part_append(*out, buf_bytes(&t->texts[t->winner].body), (size_t)c->size_bytes);
+    if (err == DI_OK)
+        err = library_part_verify(*out);
+    library_part_set_date(*out, t->texts[t->winner].date_s);
+    if (err != DI_OK)
+        library_part_discard(*out);
+    return err;
+}
+
+enum di_err edition_choice_replace(const struct edition_choice *t, struct peer_env *env,
+                                   const struct copies_parts *with)
+{
+    struct replacing r = {.trial = t, .env = env};
+    struct library_part *part = NULL;
+    char title[RFC_TITLE_SIZE];
+
+    enum di_err err = write_part(t, env->library, &part);
+    if (err != DI_OK)
+        return err;
+    select_title(with->catalog, t->rfc, &t->all[t->winner].sha256, title);
+    lock_init(&r.lock);
+    cond_init(&r.ended);
+    library_publish(env->library, part, title, on_published, &r);
+    lock_acquire(&r.lock);
+    while (!r.has_ended)
+        cond_wait(&r.ended, &r.lock);
+    lock_release(&r.lock);
+    cond_fini(&r.ended);
+    lock_fini(&r.lock);
+    return r.err;
+}

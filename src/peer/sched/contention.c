@@ -1,0 +1,61 @@
+/*
+ * Tells whether downloads from neighbours take bandwidth from the fastest holder. Pure, under the
+ * caller's lock.
+ */
+#include "contention.h"
+
+/* Is the holder a neighbour whose entry in `flags`, an array of s->neighbours, is set? */
+static bool is_marked(const struct sched *s, const bool *flags, const struct holder *h)
+{
+    const struct sched_neighbours *n = &s->neighbours;
+
+    for (size_t i = 0; i < n->count; i++)
+        if (flags[i] && addr_equal(&n->at[i], &h->addr))
+            return true;
+    return false;
+}
+
+bool contention_has_detour(const struct sched *s, const struct holder *h)
+{
+    return h->way == SCHED_ROUTE_TUNNEL || is_marked(s, s->neighbours.is_wireless, h);
+}
+
+bool contention_may_have_detour(const struct sched *s, const struct holder *h)
+{
+    return contention_has_detour(s, h) || is_marked(s, s->neighbours.has_stated_wifi, h);
+}
+
+static bool are_most_behind_tunnels(const struct sched *s)
+{
+    const unsigned others = HASH_COUNT(s->holders) - 1;
+    unsigned tunnels = 0;
+
+    /*
+     * With no other holder known, keep the previous answer. The scheduler forgets a holder whenever
+     * that holder offers no wanted document.
+     */
+    if (others == 0)
+        return s->trial.is_costly;
+    for (const struct holder *h = s->holders; h != NULL; h = h->hh.next)
+        if (h->way == SCHED_ROUTE_TUNNEL)
+            tunnels++;
+    return 2 * tunnels > others;
+}
+
+bool contention_limits_set_pace(const struct sched *s, const struct holder *lead)
+{
+    const bool only_lead_has_limit = s->limits.one_has_none && !s->limits.several_have;
+
+    return lead->is_throttled && !only_lead_has_limit;
+}
+
+bool contention_beside(const struct sched *s, const struct holder *lead)
+{
+    const struct sched_neighbours *n = &s->neighbours;
+
+    if (n->wifi == SCHED_WIFI_DENIED || contention_limits_set_pace(s, lead))
+        return false;
+    if (n->wifi != SCHED_WIFI_UNKNOWN && !is_marked(s, n->is_wireless, lead))
+        return true;
+    return lead->way == SCHED_ROUTE_AT_SERVER && !n->has_far_server && are_most_behind_tunnels(s);
+}

@@ -1,0 +1,72 @@
+/* Makes the tooltips for links to other RFCs. Runs on the threads of web.c. */
+#include "tooltips.h"
+
+#include "p2pdi/peer/catalog/catalog.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#define TOOLTIPS_MAX 256 /* tooltips on a page; only RFCs that are lists of RFCs cite more */
+
+static void add(struct tooltips *c, uint32_t rfc)
+{
+    if (rfc != 0 && c->rfcs.count < TOOLTIPS_MAX)
+        (void)number_set_add(&c->rfcs, rfc);
+}
+
+static bool set_tip(void *arg, const struct card_brief *card)
+{
+    struct tooltips *c = arg;
+    char **tip = &c->tips[number_set_place(&c->rfcs, card->rfc)];
+    if (*tip != NULL || card->title[0] == '\0')
+        return true;
+    const bool has_status = card->status != RFC_STATUS_UNKNOWN;
+    const char *dot = has_status ? " · " : "";
+    const char *status = has_status ? rfc_status_text(card->status) : "";
+    const char *obsolete = card->is_obsolete ? " · Obsolete" : "";
+    if (asprintf(tip, "RFC %u: %.*s%s%s%s", card->rfc, RFC_TITLE_SIZE, card->title, dot, status,
+                 obsolete) < 0)
+        *tip = NULL;
+    return true;
+}
+
+void tooltips_init(struct tooltips *c, const struct page_source *from, const struct rfc_info *info,
+                   const struct rfc_text *t)
+{
+    static const int lists[] = {INFO_OBSOLETED_BY, INFO_UPDATED_BY, INFO_OBSOLETES, INFO_UPDATES};
+
+    *c = (struct tooltips){0};
+    for (size_t k = 0; k < sizeof(lists) / sizeof(lists[0]); k++)
+        for (size_t i = 0; i < info->lists[lists[k]].count; i++)
+            add(c, info->lists[lists[k]].at[i]);
+    for (size_t i = 0; t != NULL && i < t->link_count; i++)
+        add(c, t->links[i].rfc);
+    if (c->rfcs.count == 0 || (c->tips = (char **)calloc(c->rfcs.count, sizeof(char *))) == NULL)
+        return;
+    (void)!lookup_cards(from->consult, &c->rfcs, set_tip, c);
+    /* Without a card, another peer's list or the text's own references may have the title. */
+    for (size_t i = 0; i < c->rfcs.count; i++) {
+        char title[RFC_TITLE_SIZE] = "";
+
+        if (c->tips[i] != NULL)
+            continue;
+        catalog_title(from->catalog, c->rfcs.at[i], title);
+        if (title[0] != '\0' || (t != NULL && rfc_text_reference_title(t, c->rfcs.at[i], title)))
+            set_tip(c, &(struct card_brief){.rfc = c->rfcs.at[i], .title = title});
+    }
+}
+
+void tooltips_fini(struct tooltips *c)
+{
+    for (size_t i = 0; c->tips != NULL && i < c->rfcs.count; i++)
+        free(c->tips[i]);
+    free((void *)c->tips);
+    number_set_fini(&c->rfcs);
+}
+
+const char *tooltips_tip(const struct tooltips *c, uint32_t rfc)
+{
+    if (c->tips == NULL || !number_set_has(&c->rfcs, rfc))
+        return NULL;
+    return c->tips[number_set_place(&c->rfcs, rfc)];
+}

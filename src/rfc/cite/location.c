@@ -1,0 +1,187 @@
+/* Splits what was typed into an RFC and a section, in either order. Pure. */
+#include "p2pdi/rfc/cite/location.h"
+
+#include "p2pdi/common/base/user_text.h"
+#include "p2pdi/rfc/cite/rfc_set.h"
+
+#include <string.h>
+
+#define OPENING USER_TEXT_BLANKS "([<"
+#define CLOSING "?!.,;:)]> "
+#define SECTION_MAX 99       /* a higher number behind an RFC is a word, as in "rfc 9110 404" */
+#define SECTION_BYTES_MAX 48 /* the longest "Section 8.3 of" that may precede an RFC */
+
+static bool ends_with(struct slice text, struct slice end)
+{
+    return text.n > end.n && slice_equal((struct slice){text.p + text.n - end.n, end.n}, end);
+}
+
+struct slice rfc_location_trim(struct slice text)
+{
+    text = user_text_trim(text);
+    while (text.n > 0 && strchr(CLOSING, text.p[text.n - 1]) != NULL)
+        text.n--;
+    if (ends_with(text, SLICE("'s")))
+        text.n -= 2;
+    (void)user_text_skip(&text, OPENING);
+    return text;
+}
+
+static bool take_section_word(struct slice *text)
+{
+    static const char *const words[] = {"section", "sect", "sec", "s", "appendix", "app"};
+    const struct slice sign = SLICE("§");
+
+    if (text->n > sign.n && memcmp(text->p, sign.p, sign.n) == 0) {
+        *text = (struct slice){text->p + sign.n, text->n - sign.n};
+        return true;
+    }
+    for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++)
+        if (user_text_take(text, words[i]))
+            return true;
+    return false;
+}
+
+/* Is the text a section number such as "4" or "A.1"? A lone letter, as in "rfc 1035 a", is not. */
+static bool is_bare_section(struct slice text)
+{
+    struct slice rest;
+    uint32_t first = 0;
+
+    return (text.n > 2 && text.p[1] == '.' && text_is_digit(text.p[2])) ||
+           text_parse_u32(slice_split(text, '.', &rest), SECTION_MAX, &first);
+}
+
+bool rfc_location_section(struct slice text, bool is_bare, char anchor[RFC_ANCHOR_SIZE])
+{
+    char typed[RFC_ANCHOR_SIZE], number[RFC_SECTION_SIZE];
+
+    text = rfc_location_trim(text);
+    if (!take_section_word(&text) && !(is_bare && is_bare_section(text)))
+        return false;
+    (void)user_text_skip(&text, USER_TEXT_BLANKS);
+    (void)text_clean(typed, sizeof(typed), text);
+    if (!rfc_anchor_number(typed, number))
+        return false;
+    (void)text_clean(anchor, RFC_ANCHOR_SIZE, slice_of(number));
+    return true;
+}
+
+/* Reads the name of a series such as "bcp14", alone or at the end of a URL. */
+static bool read_series(struct slice text, struct rfc_location *out)
+{
+    if (ends_with(text, SLICE("/")))
+        text.n--;
+
+    const char *slash = text.n > 0 ? text_find_last(text.p, '/', text.n) : NULL;
+
+    if (slash != NULL)
+        text = (struct slice){slash + 1, (size_t)(text.p + text.n - slash - 1)};
+    out->series = rfc_series_parse(text, &out->series_number);
+    return out->series != RFC_SERIES_NONE;
+}
+
+/* Takes one RFC from the front of text. *is_bare: it is a number below RFC_BARE_MIN without "RFC". */
+static bool take_rfc(struct slice *text, struct rfc_location *out, bool *is_bare)
+{
+    struct rfc_range range = {0};
+    struct slice word, rest = *text;
+    const char *possessive = memmem(rest.p, rest.n, "'s ", 3);
+
+    if (possessive != NULL)
+        rest.n = (size_t)(possessive - rest.p);
+    if (rfc_set_next(&rest, RFC_NUMBER_MAX, &range, &word) != RFC_SET_RANGE ||
+        range.first != range.last)
+        return false;
+    if (rest.p == possessive)
+        rest.p += 2;
+    *text = (struct slice){rest.p, (size_t)(text->p + text->n - rest.p)};
+    *is_bare = range.first < RFC_BARE_MIN && text_is_digit(word.p[0]);
+    out->rfc = range.first;
+    return true;
+}
+
+static bool read_rfc(struct slice text, struct rfc_location *out)
+{
+    bool is_bare = false;
+
+    text = rfc_location_trim(text);
+    return read_series(text, out) || (take_rfc(&text, out, &is_bare) && text.n == 0);
+}
+
+/* Reads "9110#8.3". The "#" in "RFC #9110" begins no anchor. */
+static bool read_with_anchor(struct slice text, struct rfc_location *out)
+{
+    size_t digit = 0;
+    struct slice anchor;
+
+    while (digit < text.n && !text_is_digit(text.p[digit]))
+        digit++;
+    text.n = digit + slice_split((struct slice){text.p + digit, text.n - digit}, '#', &anchor).n;
+    if (anchor.p == NULL || !read_rfc(text, out))
+        return false;
+    (void)text_clean(out->anchor, sizeof(out->anchor), user_text_trim(anchor));
+    return true;
+}
+
+/* Reads "Section 8.3 of RFC 9110". */
+static bool read_section_first(struct slice text, struct rfc_location *out)
+{
+    for (size_t i = 1; i < text.n && i < SECTION_BYTES_MAX; i++) {
+        struct slice rest = {text.p + i, text.n - i};
+
+        if (user_text_skip(&rest, USER_TEXT_BLANKS) == 0 ||
+            !rfc_location_section((struct slice){text.p, i}, false, out->anchor))
+            continue;
+        (void)(user_text_take(&rest, "of") || user_text_take(&rest, "in"));
+        return read_rfc(rest, out);
+    }
+    return false;
+}
+
+/* Reads "RFC 9110, Section 8.3", or an RFC with the title of a section. */
+static enum rfc_location_fit read_rfc_first(struct slice text, struct rfc_location *out)
+{
+    bool is_bare = false;
+
+    if (!take_rfc(&text, out, &is_bare))
+        return RFC_LOCATION_NONE;
+    (void)user_text_skip(&text, OPENING CLOSING);
+    if (rfc_location_section(text, !is_bare, out->anchor))
+        return RFC_LOCATION_SURE;
+    (void)text_clean(out->anchor, sizeof(out->anchor), text);
+    return RFC_LOCATION_MAYBE;
+}
+
+enum rfc_location_fit rfc_location_parse(struct slice text, struct rfc_location *out)
+{
+    static bool (*const forms[])(struct slice, struct rfc_location *) = {read_with_anchor, read_rfc,
+                                                                         read_section_first};
+
+    text = rfc_location_trim(text);
+    if (user_text_take(&text, "see"))
+        text = rfc_location_trim(text);
+    for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++) {
+        *out = (struct rfc_location){0};
+        if (text.n > 0 && forms[i](text, out))
+            return RFC_LOCATION_SURE;
+    }
+    *out = (struct rfc_location){0};
+    return text.n > 0 ? read_rfc_first(text, out) : RFC_LOCATION_NONE;
+}
+
+uint32_t rfc_location_in_list(struct slice text)
+{
+    enum rfc_set_part part = RFC_SET_RANGE;
+    struct slice rest = text, word;
+    struct rfc_range range;
+    struct rfc_location place;
+
+    while (part == RFC_SET_RANGE || part == RFC_SET_ALL)
+        part = rfc_set_next(&rest, RFC_NUMBER_MAX, &range, &word);
+    /* In "8609#8610" the second number is hardly a section. */
+    if (part == RFC_SET_END || memchr(text.p, '#', text.n) != NULL ||
+        rfc_location_parse(text, &place) != RFC_LOCATION_SURE)
+        return 0;
+    return place.rfc;
+}

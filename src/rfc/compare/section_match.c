@@ -1,0 +1,511 @@
+/*
+ * Finds the successors of sections. Each section is a vector of its words, weighted by tf-idf. The
+ * score of an old and a new section is the cosine of their vectors, and a bonus each for like titles
+ * and like parents. Pure.
+ *
+ * A new section's *origin* is the old section that is most like it. To succeed a different old section,
+ * it must also have the words that tell that section from the origin. An old section was split if it
+ * is the origin of a further new section, which has words that the best successor lacks.
+ *
+ * Words are stored only as short hashes. A collision adds a little noise.
+ */
+#include "section_match.h"
+
+#include "p2pdi/common/base/array.h"
+#include "p2pdi/rfc/compare/change_list.h"
+#include "p2pdi/rfc/text/parse.h"
+
+#include <math.h>
+#include <stdlib.h>
+#include <strings.h>
+
+#define WORD_BITS 16
+#define SECTIONS_MAX 4000 /* this limit and USES_MAX apply to all texts together */
+#define USES_MAX 2000000
+#define COMMON_SECTIONS 250 /* a word in more sections than this is ignored, to limit the work */
+
+#define SUBSECTION_SHARE 0.3F /* the weight of a subsection's words in its parent section */
+#define TITLE_BONUS 0.12F     /* weight of the titles' cosine similarity in the score */
+#define SAME_TITLE_BONUS 0.18F
+/*
+ * Caps the title bonus at this multiple of the texts' cosine: a title like "Syntax" proves nothing.
+ */
+#define TITLE_LIMIT 2.0F
+#define PARENT_BONUS 0.12F
+#define SAME_TITLE 0.99F /* titles with a higher cosine count as equal */
+
+/* These are shares of the weight of an old section's words. */
+/* A successor must have this share of the words that tell the old section from a more similar one. */
+#define OWN_WORDS_MIN 0.2F
+/* A further part of a split section must add this share of all the old section's words. */
+#define PART_WORDS_MIN 0.07F
+#define PART_COSINE_MIN 0.2F
+#define PARTS_TRIED 5
+
+/*
+ * The share of the old title's key words that a successor may lack, if it is more like another old
+ * section (SISTER), or if its cosine is below WEAK_COSINE (WEAK).
+ */
+#define SISTER_LACK_MAX 0.1F
+#define WEAK_LACK_MAX 0.6F
+#define WEAK_COSINE 0.35F
+/* Below this cosine, a section that is more like another old one must share a word of the title. */
+#define FAR_COSINE 0.4F
+
+/*
+ * A successor is certain if it reaches a row's score, and rivals stay below rival_share of its own.
+ */
+static const struct {
+    float score, rival_share;
+    bool needs_all_texts; /* a missing RFC might have the true successor */
+} certainties[] = {{0.7F, 1, false}, {0.5F, 1, true}, {0.36F, 0.85F, true}, {0.25F, 0.7F, true}};
+
+/* A word in a section. */
+struct use {
+    uint16_t word, section;
+    bool is_repeated_title; /* the word is in both the section's title and its body */
+    float weight;           /* the word's count, until weigh() turns it into tf-idf */
+};
+
+struct vectors {
+    struct use *uses; /* sorted by section */
+    size_t count, cap;
+    uint32_t first[SECTIONS_MAX + 1]; /* for each section: the index of its first entry in `uses` */
+    uint32_t last[1 << WORD_BITS];    /* for each word: index + 1 of its last entry */
+    uint16_t spread[1 << WORD_BITS];  /* for each word: how many sections contain it */
+    struct use *by_word; /* `uses` sorted by word, then section; once built, `last` indexes this */
+};
+
+/* The sections of a text are added from its end, so a section comes behind its subsections. */
+struct section_match {
+    struct vectors texts, titles;
+    struct rfc_finding *sections;
+    size_t count, cap;
+    size_t old_count; /* the first old_count sections are those of the old RFC */
+    uint32_t old_rfc;
+    uint16_t parents[SECTIONS_MAX];   /* index of each section's parent; 0: none */
+    uint16_t origins[SECTIONS_MAX];   /* for each new section: the most similar old section */
+    bool lists_changes[SECTIONS_MAX]; /* the section is a list of changes, and is never paired */
+    enum di_err err;
+};
+
+struct section_match *section_match_new(uint32_t old_rfc)
+{
+    struct section_match *m = calloc(1, sizeof(*m));
+
+    if (m != NULL)
+        m->old_rfc = old_rfc;
+    return m;
+}
+
+void section_match_free(struct section_match *m)
+{
+    if (m == NULL)
+        return;
+    free(m->texts.uses);
+    free(m->texts.by_word);
+    free(m->titles.uses);
+    free(m->titles.by_word);
+    free(m->sections);
+    free(m);
+}
+
+/* ---- reading --------------------------------------------------------------------------------- */
+
+/* Counts a word for the section that is being added. */
+static void add_word(struct section_match *m, struct vectors *v, uint16_t word, float times)
+{
+    if (v->last[word] > v->first[m->count]) {
+        v->uses[v->last[word] - 1].weight += times;
+    } else if (v->count == USES_MAX || !ARRAY_ROOM(v->uses, v->count, v->cap)) {
+        m->err = v->count == USES_MAX ? DI_LIMIT : DI_NOMEM;
+    } else {
+        v->uses[v->count++] = (struct use){word, (uint16_t)m->count, false, times};
+        v->last[word] = (uint32_t)v->count;
+        v->spread[word]++;
+    }
+}
+
+/*
+ * Counts the words of p. Ignores case and a final "s", except in a title's quoted word, like
+ * "https".
+ */
+static void add_words(struct section_match *m, struct vectors *v, const char *p)
+{
+    while (*p != '\0') {
+        uint32_t hash = 0, stem = 0;
+
+        for (; is_alnum(*p); p++) {
+            stem = hash;
+            hash = (hash ^ ((uint8_t)*p | 0x20U)) * 0x9e3779b1U;
+        }
+        if (hash != 0 && (p[-1] | 0x20) == 's' && (*p != '"' || v == &m->texts))
+            hash = stem;
+        if (hash != 0)
+            add_word(m, v, (uint16_t)(hash >> (32 - WORD_BITS)), 1);
+        if (*p != '\0')
+            p++;
+    }
+}
+
+static void add_section(struct section_match *m, const struct rfc_text *t,
+                        const struct rfc_section *s)
+{
+    const size_t index = (size_t)(s - t->sections);
+    const size_t end = index + 1 < t->section_count ? s[1].line : s->end;
+    const enum rfc_change_list list = rfc_change_list_grade(s->title, 0);
+    struct vectors *v = &m->texts;
+
+    m->sections[m->count] = rfc_finding_of(t, s, RFC_FINDING_SUCCESSOR, index);
+    m->lists_changes[m->count] = list != RFC_CHANGES_NONE && list != RFC_CHANGES_PERHAPS;
+    /*
+     * Subsections count as lists too, unless they compare protocol versions: a later RFC may copy
+     * those.
+     */
+    const bool has_lists_below =
+        m->lists_changes[m->count] && t->rfc == m->old_rfc && list != RFC_CHANGES_FROM_VERSION;
+
+    add_words(m, &m->titles, s->title);
+    for (size_t i = s->line + (s->text_at > 0 ? 0 : s->heading_lines); i < end; i++)
+        if (t->lines[i].note == RFC_NOTE_NONE)
+            add_words(m, v, line_words(&t->lines[i]));
+    for (size_t sub = m->count; sub-- > 0 && m->sections[sub].rfc == t->rfc &&
+                                t->sections[m->sections[sub].from].line < s->end;) {
+        m->lists_changes[sub] |= has_lists_below;
+        if (m->parents[sub] != 0)
+            continue;
+        m->parents[sub] = (uint16_t)m->count;
+        for (size_t k = v->first[sub]; k < v->first[sub + 1]; k++)
+            add_word(m, v, v->uses[k].word, v->uses[k].weight * SUBSECTION_SHARE);
+    }
+    for (size_t k = m->titles.first[m->count]; k < m->titles.count; k++) {
+        const struct use *u = &m->titles.uses[k];
+
+        if (v->last[u->word] > v->first[m->count])
+            v->uses[v->last[u->word] - 1].is_repeated_title = true;
+        add_word(m, v, u->word, u->weight);
+    }
+    m->count++;
+    v->first[m->count] = (uint32_t)v->count;
+    m->titles.first[m->count] = (uint32_t)m->titles.count;
+}
+
+enum di_err section_match_add(struct section_match *m, const struct rfc_text *t)
+{
+    const bool is_old = t->rfc == m->old_rfc;
+
+    for (size_t i = t->section_count; i-- > 0 && m->err == DI_OK;) {
+        const struct rfc_section *s = &t->sections[i];
+
+        /* A successor needs a number, so that it can be cited. */
+        if (s->number[0] == '\0' && !(is_old && t->lines[s->line].part == RFC_PART_HEADING))
+            continue;
+        if (m->count == SECTIONS_MAX)
+            return DI_LIMIT;
+        if (!ARRAY_ROOM(m->sections, m->count, m->cap))
+            return DI_NOMEM;
+        add_section(m, t, s);
+    }
+    if (is_old)
+        m->old_count = m->count;
+    return m->err;
+}
+
+/* ---- comparing ------------------------------------------------------------------------------- */
+
+/* Turns the counts into vectors of length 1. */
+static void weigh(struct vectors *v, size_t sections)
+{
+    for (size_t i = 0; i < sections; i++) {
+        float squares = 0;
+
+        for (size_t k = v->first[i]; k < v->first[i + 1]; k++) {
+            struct use *u = &v->uses[k];
+            const float spread = v->spread[u->word];
+
+            if (spread > COMMON_SECTIONS)
+                u->weight = 0;
+            else
+                u->weight = logf(1 + u->weight) * logf((float)(sections + 1) / spread);
+            squares += u->weight * u->weight;
+        }
+        for (size_t k = v->first[i]; k < v->first[i + 1] && squares > 0; k++)
+            v->uses[k].weight /= sqrtf(squares);
+    }
+}
+
+/* Returns false if there is no memory. */
+static bool sort_by_word(struct vectors *v)
+{
+    uint32_t end = 0;
+
+    v->by_word = calloc(v->count + 1, sizeof(*v->by_word));
+    if (v->by_word == NULL)
+        return false;
+    for (size_t word = 0; word < 1 << WORD_BITS; end += v->spread[word++])
+        v->last[word] = end;
+    for (size_t k = 0; k < v->count; k++)
+        v->by_word[v->last[v->uses[k].word]++] = v->uses[k];
+    return true;
+}
+
+static int compare_sections(const void *a, const void *b)
+{
+    return ((const struct use *)a)->section - ((const struct use *)b)->section;
+}
+
+static bool has_word(const struct vectors *v, size_t section, uint16_t word)
+{
+    return bsearch(&(struct use){.section = (uint16_t)section},
+                   v->by_word + v->last[word] - v->spread[word], v->spread[word],
+                   sizeof(struct use), compare_sections) != NULL;
+}
+
+/* The weight of those words of an old section that certain other sections lack. All words weigh 1. */
+struct rest {
+    float all, found; /* found: the part of `all` that the new section has */
+};
+
+static struct rest weigh_rest(const struct vectors *v, size_t old, const size_t *others,
+                              size_t count, size_t new)
+{
+    struct rest rest = {0};
+
+    for (const struct use *u = v->uses + v->first[old]; u < v->uses + v->first[old + 1]; u++) {
+        size_t i = 0;
+
+        while (i < count && !has_word(v, others[i], u->word))
+            i++;
+        if (i < count)
+            continue;
+        rest.all += u->weight * u->weight;
+        rest.found += has_word(v, new, u->word) ? u->weight * u->weight : 0;
+    }
+    return rest;
+}
+
+/* Writes the cosine of an old section and each new one. */
+static void find_cosines(const struct section_match *m, const struct vectors *v, size_t old,
+                         float *out)
+{
+    for (size_t i = 0; i < m->count; i++)
+        out[i] = 0;
+    for (size_t k = v->first[old]; k < v->first[old + 1]; k++) {
+        const struct use own = v->uses[k];
+
+        /*
+         * Old sections sort first, and one has this word, so the loop stays within the word's
+         * entries.
+         */
+        for (const struct use *u = v->by_word + v->last[own.word] - 1;
+             own.weight > 0 && u->section >= m->old_count; u--)
+            out[u->section] += own.weight * u->weight;
+    }
+}
+
+static bool is_within(const struct section_match *m, size_t inner, size_t outer)
+{
+    while (inner < outer && m->parents[inner] != 0)
+        inner = m->parents[inner];
+    return inner == outer;
+}
+
+/* Are a and b the same section, or does one contain the other? */
+static bool is_same_place(const struct section_match *m, size_t a, size_t b)
+{
+    return is_within(m, a, b) || is_within(m, b, a);
+}
+
+/* The search for the successors of one old section. The float arrays are indexed by section. */
+struct choice {
+    size_t old;
+    bool has_namesake; /* some new section has the same title as the old one */
+    const float *cosines;
+    float *titles, *scores;
+    size_t found[RFC_SUCCESSORS_MAX], count;
+};
+
+/* Scores each new section as a successor of c->old. `cosines` has a row for each old section. */
+static void score(const struct section_match *m, const float *cosines, struct choice *c)
+{
+    const float *above = cosines + m->parents[c->old] * m->count;
+
+    find_cosines(m, &m->titles, c->old, c->titles);
+    for (size_t i = m->old_count; i < m->count; i++) {
+        const float titles =
+            TITLE_BONUS * c->titles[i] + (c->titles[i] > SAME_TITLE ? SAME_TITLE_BONUS : 0);
+
+        c->scores[i] = c->cosines[i] + fminf(titles, TITLE_LIMIT * c->cosines[i]);
+        if (m->parents[c->old] != 0 && m->parents[i] != 0)
+            c->scores[i] += PARENT_BONUS * above[m->parents[i]];
+        c->has_namesake |= c->titles[i] > SAME_TITLE;
+        if (m->lists_changes[i])
+            c->scores[i] = 0;
+    }
+}
+
+/* Returns the best new section that overlaps none in c->found, or 0. */
+static size_t best_other(const struct section_match *m, const struct choice *c)
+{
+    size_t best = 0;
+    float most = 0;
+
+    for (size_t i = m->old_count; i < m->count; i++) {
+        bool is_other = c->scores[i] > most;
+
+        for (size_t k = 0; k < c->count && is_other; k++)
+            is_other = !is_same_place(m, i, c->found[k]);
+        if (is_other) {
+            best = i;
+            most = c->scores[i];
+        }
+    }
+    return best;
+}
+
+/* Does no new section have the word? */
+static bool is_gone(const struct section_match *m, uint16_t word)
+{
+    return m->texts.by_word[m->texts.last[word] - 1].section < m->old_count;
+}
+
+/*
+ * Returns the share of an old section's subject that a new section lacks. The subject is those
+ * words of the title that the body repeats, or that no new section has.
+ */
+static float lack_of_subject(const struct section_match *m, size_t old, size_t new)
+{
+    const struct vectors *v = &m->texts;
+    float all = 0, lacking = 0;
+
+    for (const struct use *u = v->uses + v->first[old]; u < v->uses + v->first[old + 1]; u++)
+        if (u->is_repeated_title || (has_word(&m->titles, old, u->word) && is_gone(m, u->word))) {
+            all += u->weight * u->weight;
+            lacking += has_word(v, new, u->word) ? 0 : u->weight * u->weight;
+        }
+    return lacking > 0 ? lacking / all : 0;
+}
+
+/*
+ * Does `new` have the title of a different old section, while c->old's title also occurs in a new
+ * RFC?
+ */
+static bool has_sisters_title(const struct section_match *m, const struct choice *c, size_t new)
+{
+    const char *title = m->sections[new].title;
+
+    if (c->has_namesake && strcasecmp(m->sections[c->old].title, title) != 0)
+        for (size_t i = 0; i < m->old_count; i++)
+            if (strcasecmp(m->sections[i].title, title) == 0 && !is_same_place(m, i, c->old))
+                return true;
+    return false;
+}
+
+/* Does `new` resemble c->old only because both resemble another old section, its real predecessor? */
+static bool is_of_sister(const struct section_match *m, const struct choice *c, size_t new)
+{
+    const size_t origin = m->origins[new];
+
+    if (is_same_place(m, origin, c->old))
+        return false;
+
+    const struct rest own = weigh_rest(&m->texts, c->old, &origin, 1, new);
+    const bool is_far = c->titles[new] <= 0 && c->cosines[new] < FAR_COSINE;
+
+    return own.found < OWN_WORDS_MIN * own.all &&
+           (is_far || lack_of_subject(m, c->old, new) > SISTER_LACK_MAX);
+}
+
+static bool is_further_part(const struct section_match *m, const struct choice *c, size_t new)
+{
+    return m->origins[new] == c->old && c->cosines[new] >= PART_COSINE_MIN &&
+           weigh_rest(&m->texts, c->old, c->found, c->count, new).found >= PART_WORDS_MIN;
+}
+
+static bool is_certain(float score, float rival, bool is_whole)
+{
+    for (size_t i = 0; i < sizeof(certainties) / sizeof(certainties[0]); i++)
+        if (score >= certainties[i].score && rival < score * certainties[i].rival_share &&
+            (is_whole || !certainties[i].needs_all_texts))
+            return true;
+    return false;
+}
+
+/* Fills c->found with the successors, best first. Leaves it empty if the best is uncertain. */
+static void choose(const struct section_match *m, struct choice *c, bool is_whole)
+{
+    size_t next = best_other(m, c);
+    float rival = 0;
+
+    if (next != 0 && (has_sisters_title(m, c, next) || is_of_sister(m, c, next))) {
+        /*
+         * Now only a section with the old title qualifies. It may say that the feature is
+         * withdrawn.
+         */
+        for (size_t i = m->old_count; i < m->count; i++)
+            if (c->titles[i] <= SAME_TITLE || i == next)
+                c->scores[i] = 0;
+        next = best_other(m, c);
+    }
+    if (next == 0 ||
+        (c->cosines[next] < WEAK_COSINE && lack_of_subject(m, c->old, next) > WEAK_LACK_MAX))
+        return;
+    c->found[c->count++] = next;
+    for (size_t i = 0; i < PARTS_TRIED && (next = best_other(m, c)) != 0; i++) {
+        if (c->count < RFC_SUCCESSORS_MAX && is_further_part(m, c, next))
+            c->found[c->count++] = next;
+        else
+            rival = fmaxf(rival, c->scores[next]);
+        c->scores[next] = 0;
+    }
+    if (!is_certain(c->scores[c->found[0]], rival, is_whole))
+        c->count = 0;
+}
+
+/* Fills a row of cosines for each old section, and finds the origins. */
+static void compare_all(struct section_match *m, float *cosines)
+{
+    for (size_t old = 0; old < m->old_count; old++) {
+        float *row = cosines + old * m->count;
+
+        find_cosines(m, &m->texts, old, row);
+        for (size_t i = m->old_count; i < m->count; i++)
+            if (row[i] > cosines[m->origins[i] * m->count + i])
+                m->origins[i] = (uint16_t)old;
+    }
+}
+
+enum di_err section_match_find(struct section_match *m, bool is_whole, struct rfc_notes *notes)
+{
+    if (m->count == m->old_count)
+        return DI_OK;
+
+    weigh(&m->texts, m->count);
+    weigh(&m->titles, m->count);
+
+    float *cosines = calloc((m->old_count + 2) * m->count, sizeof(*cosines));
+    bool has_room = cosines != NULL && sort_by_word(&m->texts) && sort_by_word(&m->titles);
+
+    if (has_room)
+        compare_all(m, cosines);
+    for (size_t old = m->old_count; old-- > 0 && has_room;) {
+        struct choice c = {.old = old,
+                           .cosines = cosines + old * m->count,
+                           .titles = cosines + m->old_count * m->count,
+                           .scores = cosines + (m->old_count + 1) * m->count};
+
+        if (m->lists_changes[old])
+            continue;
+        score(m, cosines, &c);
+        choose(m, &c, is_whole);
+        for (size_t i = 0; i < c.count && has_room; i++) {
+            struct rfc_finding found = m->sections[c.found[i]];
+
+            found.from = m->sections[old].from;
+            found.rank = (unsigned)i;
+            has_room = rfc_notes_add_finding(notes, &found);
+        }
+    }
+    free(cosines);
+    return has_room ? DI_OK : DI_NOMEM;
+}

@@ -1,0 +1,253 @@
+/*
+ * Finds a document's title and number on its first page. Pure. RFCs begin with blocks of header
+ * lines, in two columns or at the right margin (organisation and number, authors and date). The
+ * centred title follows, sometimes in two blocks, and then "Abstract" or "Status of". The oldest
+ * RFCs vary; some give no title.
+ */
+#include "p2pdi/rfc/metadata/first_page.h"
+
+#include "p2pdi/common/base/minmax.h"
+#include "p2pdi/rfc/text/parse.h"
+
+#include <ctype.h>
+#include <string.h>
+
+#define BLOCK_LINES 8     /* a block with more lines is prose, not a title */
+#define TITLE_BLOCKS 3    /* blocks of lines that are read for a title */
+#define HEADER_BLOCKS 8   /* the most header blocks before the title */
+#define LABEL_REST 8      /* limit for the bytes between a label and its colon: "Obsoletes RFCs:" */
+#define COLUMN_GAP "    " /* between two columns of a header */
+#define RIGHT_FROM 30     /* a right-aligned line begins at this column or later */
+#define RIGHT_TO 60       /* a right-aligned line ends at this column or later */
+#define PAGE_WIDTH 72
+#define OFF_CENTRE_MAX 20 /* columns by which a title's left and right margins may differ */
+#define CENTRED_FROM 6    /* the least indentation of a centred line */
+
+/* Consecutive non-empty lines, with tabs expanded and trailing blanks removed. */
+struct block {
+    struct slice line[BLOCK_LINES]; /* a NUL follows each */
+    size_t count;
+    bool longer; /* the block has more than BLOCK_LINES lines */
+    char text[BLOCK_LINES][RFC_LINE_SIZE];
+};
+
+static size_t indent_of(struct slice line)
+{
+    return strspn(line.p, " ");
+}
+
+/* Is the line an underline or a border, such as "-----" or "====="? */
+static bool is_ruler(struct slice line)
+{
+    return strspn(line.p, "-=_*~+ ") == line.n;
+}
+
+/* The next block of *rest; false at the end. Form feeds separate blocks too. */
+static bool next_block(struct slice *rest, struct block *out)
+{
+    out->count = 0;
+    out->longer = false;
+    while (rest->n > 0) {
+        char spare[RFC_LINE_SIZE], *text = out->count < BLOCK_LINES ? out->text[out->count] : spare;
+        bool page_ends;
+        struct slice line = {text, lines_next(rest, text, &page_ends)};
+        if (line.n == 0 || page_ends) {
+            if (out->count > 0)
+                return true;
+        } else if (out->count < BLOCK_LINES) {
+            out->line[out->count++] = line;
+        } else {
+            out->longer = true;
+        }
+    }
+    return out->count > 0;
+}
+
+/* A label at the left of the header: "Category: Informational", "NIC #7131". */
+static bool is_label(const char *s)
+{
+    const size_t n =
+        scan_word(s, "RFC|NWG/RFC|NIC|Category|Updates|Obsoletes|ISSN|STD|BCP|FYI|IEN");
+    const char *mark = strpbrk(s + n, ":#");
+
+    return scan_word(s, "Network Working Group|Request for Comments") > 0 ||
+           (n > 0 && mark != NULL && mark - (s + n) < LABEL_REST);
+}
+
+static bool is_header_line(struct slice line)
+{
+    size_t indent = indent_of(line);
+    if (indent >= RIGHT_FROM && line.n >= RIGHT_TO)
+        return true;
+    return strstr(line.p + indent, COLUMN_GAP) != NULL ||
+           (indent < CENTRED_FROM && is_label(line.p + indent));
+}
+
+static bool is_header(const struct block *b)
+{
+    for (size_t i = 0; i < b->count; i++)
+        if (is_header_line(b->line[i]))
+            return true;
+    return false;
+}
+
+/*
+ * Is the line a first heading such as "Abstract"? A title that only begins with such a word is not.
+ */
+static bool is_heading(struct slice line)
+{
+    static const char headings[] =
+        "Abstract|Introduction|Overview|Preface|Contents|Table of Contents|Copyright Notice";
+    line = slice_trim(line);
+    return scan_word(line.p, headings) == line.n || scan_word(line.p, "Status of this") > 0;
+}
+
+static bool is_centred(const struct block *b)
+{
+    for (size_t i = 0; i < b->count; i++)
+        if (indent_of(b->line[i]) < CENTRED_FROM)
+            return false;
+    return true;
+}
+
+static size_t off_centre(struct slice line)
+{
+    size_t left = indent_of(line);
+    size_t right = line.n < PAGE_WIDTH ? PAGE_WIDTH - line.n : 0;
+    return left > right ? left - right : right - left;
+}
+
+/* Is it text: many lines, or several of which one is not centred? */
+static bool is_prose(const struct block *b)
+{
+    for (size_t i = 0; b->count > 1 && i < b->count; i++)
+        if (off_centre(b->line[i]) > OFF_CENTRE_MAX)
+            return true;
+    return b->longer;
+}
+
+/* Appends the words of the block's lines from `first` on, up to a heading; returns the new
+ * length. */
+static size_t append_lines(char title[RFC_TITLE_SIZE], size_t len, const struct block *b,
+                           size_t first)
+{
+    for (size_t i = first; i < b->count && !is_heading(b->line[i]); i++) {
+        struct slice line = b->line[i];
+        bool space = len > 0; /* a run of blanks becomes one space */
+        if (is_ruler(line))
+            continue;
+        for (size_t k = 0; k < line.n; k++) {
+            if (line.p[k] == ' ' || iscntrl((unsigned char)line.p[k])) {
+                space = len > 0;
+                continue;
+            }
+            if (len + 2 > RFC_TITLE_SIZE)
+                return len;
+            if (space)
+                title[len++] = ' ';
+            space = false;
+            title[len++] = line.p[k];
+        }
+    }
+    return len;
+}
+
+/*
+ * Returns the index of the first title line at the end of a header block; b->count if there is
+ * none.
+ */
+static size_t below_header(const struct block *b)
+{
+    size_t i = b->count;
+    while (i > 0 && !is_header_line(b->line[i - 1]) && indent_of(b->line[i - 1]) >= CENTRED_FROM)
+        i--;
+    return i;
+}
+
+static size_t find_title(struct slice head, char title[RFC_TITLE_SIZE])
+{
+    struct block b;
+    size_t len = 0;
+    bool more = next_block(&head, &b);
+    for (int n = 0; more && n < HEADER_BLOCKS && (n == 0 || is_header(&b)); n++) {
+        len = append_lines(title, 0, &b, below_header(&b));
+        more = next_block(&head, &b);
+    }
+    if (!more || is_heading(b.line[0]))
+        return len;
+    if (is_prose(&b))
+        return 0;
+    len = append_lines(title, 0, &b, 0);
+    /* Further blocks belong to the title if all blocks before the text are centred. */
+    size_t whole = len;
+    for (int n = 1; n < TITLE_BLOCKS && next_block(&head, &b); n++) {
+        if (scan_word(b.line[0].p, "Abstract|Status of") > 0)
+            return whole;
+        if (b.longer || !is_centred(&b))
+            break;
+        whole = append_lines(title, whole, &b, 0);
+    }
+    return len;
+}
+
+struct slice titles_plain(struct slice text, struct buf *plain)
+{
+    return lines_plain(text, plain);
+}
+
+/* The first page, without a byte-order mark. */
+static struct slice first_page(struct slice text, struct buf *plain)
+{
+    text.n = DI_MIN(text.n, TITLE_HEAD_BYTES);
+    return lines_plain(text, plain);
+}
+
+bool title_from_head(struct slice head, char out[RFC_TITLE_SIZE])
+{
+    char title[RFC_TITLE_SIZE];
+    struct buf plain;
+    head = first_page(head, &plain);
+    size_t len = head.n == 0 ? 0 : find_title(head, title);
+    if (len > 1 && title[len - 1] == '.')
+        len--;
+    buf_fini(&plain);
+    return text_clean(out, RFC_TITLE_SIZE, (struct slice){title, len}) > 0;
+}
+
+/* ---- the number ------------------------------------------------------------------------------ */
+
+static bool names_publisher(struct slice line)
+{
+    return contains_word(line.p, "Working Group|Network Working|Task Force|Architecture Board|"
+                                 "Independent Submission|Editorial Stream|NWG/RFC");
+}
+
+/*
+ * The N of "Request for Comments: N" or "NWG/RFC# N"; 0 if there is none, or more text follows in
+ * the same column.
+ */
+static uint32_t number_in(struct slice line)
+{
+    const char *s = line.p + indent_of(line);
+    const size_t label = scan_word(s, "Request for Comments: RFC|Request for Comments|"
+                                      "Request for Comment|Requests for Comments|NWG/RFC");
+    uint32_t rfc = 0;
+
+    s += label + strspn(s + label, " :#");
+    const size_t n = strspn(s, "0123456789");
+    const bool alone = s[n] == '\0' || strncmp(s + n, "  ", 2) == 0;
+    return label > 0 && alone && text_parse_u32((struct slice){s, n}, UINT32_MAX, &rfc) ? rfc : 0;
+}
+
+bool first_page_is_of_rfc(struct slice head, uint32_t *number)
+{
+    struct block b; /* holds a copy of the lines, so it outlives `plain` */
+    struct buf plain;
+    *number = 0;
+    head = first_page(head, &plain);
+    bool is_rfc = next_block(&head, &b) && names_publisher(b.line[0]);
+    buf_fini(&plain);
+    for (size_t i = 0; is_rfc && i < b.count && *number == 0; i++)
+        *number = number_in(b.line[i]);
+    return is_rfc;
+}

@@ -1,0 +1,179 @@
+/* Compares two texts. The words that stay are the longest subsequence that both have. Pure. */
+#include "p2pdi/rfc/notes/word_diff.h"
+
+#include "p2pdi/common/base/array.h"
+#include "p2pdi/common/base/hash.h"
+#include "p2pdi/common/base/minmax.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define PAIRS_MAX 100000 /* the most word comparisons for one erratum */
+
+struct side {
+    struct slice text;
+    char *marks;
+    struct slice *words;
+    size_t count, cap;
+};
+
+/* Adds a word, unless it is an underline such as "^^^". Returns false if there is no memory. */
+static bool add_word(struct side *s, struct slice word)
+{
+    size_t carets = 0;
+
+    while (carets < word.n && word.p[carets] == '^')
+        carets++;
+    if (carets == word.n)
+        return true;
+    if (!ARRAY_ROOM(s->words, s->count, s->cap))
+        return false;
+    s->words[s->count++] = word;
+    return true;
+}
+
+static bool split(struct side *s)
+{
+    bool is_margin = true, has_room = true;
+
+    for (size_t at = 0, from = 0; at <= s->text.n && has_room; at++) {
+        const int c = at < s->text.n ? (uint8_t)s->text.p[at] : '\0';
+
+        is_margin = is_margin && (c == ' ' || c == '|' || c == '!');
+        if (is_margin || c <= ' ') {
+            has_room = add_word(s, (struct slice){s->text.p + from, at - from});
+            from = at + 1;
+        }
+        is_margin = is_margin || c == '\n' || c == '\0';
+    }
+    return has_room;
+}
+
+/* Marks a word, and a single blank between it and a marked word before it. */
+static void mark(const struct side *s, size_t i)
+{
+    const size_t at = (size_t)(s->words[i].p - s->text.p);
+
+    memset(s->marks + at, RFC_CHANGED, s->words[i].n);
+    if (at >= 2 && s->text.p[at - 1] == ' ' && s->marks[at - 2] == RFC_CHANGED)
+        s->marks[at - 1] = RFC_CHANGED;
+}
+
+uint64_t rfc_changes_key(struct slice word)
+{
+    return hash_sip13((const uint64_t[2]){0}, word.p, word.n);
+}
+
+/*
+ * Computes the longest common subsequence. Sets bit (i, k) of skips if the best path skips a's word
+ * i.
+ */
+static void find_skips(struct rfc_words a, struct rfc_words b, uint32_t *stay, uint8_t *skips)
+{
+    /* stay[k]: the length of the longest common subsequence of a[i..] and b[k..] */
+    for (size_t i = a.count; i-- > 0;)
+        for (size_t k = b.count, diagonal = 0; k-- > 0;) {
+            const uint32_t below = stay[k], beside = stay[k + 1];
+            const size_t bit = i * b.count + k;
+
+            stay[k] = DI_MAX(below, beside);
+            if (a.keys[i] == b.keys[k])
+                stay[k] = (uint32_t)diagonal + 1;
+            skips[bit / 8] |= (uint8_t)((below >= beside) << bit % 8);
+            diagonal = below;
+        }
+}
+
+enum di_err rfc_changes_align(struct rfc_words a, struct rfc_words b, uint64_t *pairs)
+{
+    for (; a.count > 0 && b.count > 0 && *a.keys == *b.keys; a.count--, b.count--) {
+        *a.stays++ = *b.stays++ = true;
+        a.keys++;
+        b.keys++;
+    }
+    while (a.count > 0 && b.count > 0 && a.keys[a.count - 1] == b.keys[b.count - 1])
+        a.stays[--a.count] = b.stays[--b.count] = true;
+
+    const bool is_too_long = (uint64_t)a.count * b.count > *pairs;
+
+    *pairs = is_too_long ? 0 : (uint64_t)a.count * b.count;
+    if (is_too_long)
+        return DI_LIMIT;
+
+    uint32_t *stay = calloc(b.count + 1, sizeof(*stay));
+    uint8_t *skips = calloc(a.count * b.count / 8 + 1, 1);
+    const bool has_room = stay != NULL && skips != NULL;
+
+    if (has_room)
+        find_skips(a, b, stay, skips);
+    for (size_t i = 0, k = 0; has_room && i < a.count && k < b.count;) {
+        const size_t bit = i * b.count + k;
+
+        if (a.keys[i] == b.keys[k])
+            a.stays[i++] = b.stays[k++] = true;
+        else if ((skips[bit / 8] >> bit % 8 & 1) != 0)
+            i++;
+        else
+            k++;
+    }
+    free(stay);
+    free(skips);
+    return has_room ? DI_OK : DI_NOMEM;
+}
+
+static void mark_changed(const struct side *s, const bool *stays)
+{
+    for (size_t i = 0; i < s->count; i++)
+        if (!stays[i])
+            mark(s, i);
+}
+
+/* Fills keys and stays for the words of a, and then those of b. Returns how many words of a stay. */
+static size_t align_sides(const struct side *a, const struct side *b, uint64_t *keys, bool *stays)
+{
+    const struct rfc_words before = {keys, stays, a->count};
+    const struct rfc_words after = {keys + a->count, stays + a->count, b->count};
+    uint64_t pairs = PAIRS_MAX;
+    size_t kept = 0;
+
+    for (size_t i = 0; i < a->count; i++)
+        keys[i] = rfc_changes_key(a->words[i]);
+    for (size_t i = 0; i < b->count; i++)
+        keys[a->count + i] = rfc_changes_key(b->words[i]);
+    if (rfc_changes_align(before, after, &pairs) != DI_OK)
+        return 0;
+    for (size_t i = 0; i < a->count; i++)
+        if (stays[i])
+            kept++;
+    return kept;
+}
+
+/* Marks the changed words, if at least half of the shorter text stays. */
+static void compare(const struct side *a, const struct side *b)
+{
+    const size_t count = a->count + b->count;
+    uint64_t *keys = calloc(count, sizeof(*keys));
+    bool *stays = calloc(count, sizeof(*stays));
+
+    if (keys != NULL && stays != NULL &&
+        2 * align_sides(a, b, keys, stays) >= DI_MIN(a->count, b->count)) {
+        mark_changed(a, stays);
+        mark_changed(b, stays + a->count);
+    }
+    free(keys);
+    free(stays);
+}
+
+void rfc_changes_mark(struct slice before, struct slice after, char *before_marks,
+                      char *after_marks)
+{
+    struct side a = {.text = before, .marks = before_marks};
+    struct side b = {.text = after, .marks = after_marks};
+
+    memset(before_marks, ' ', before.n);
+    memset(after_marks, ' ', after.n);
+    if (split(&a) && split(&b) && a.count > 0 && b.count > 0)
+        compare(&a, &b);
+    free(a.words);
+    free(b.words);
+}
