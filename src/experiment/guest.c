@@ -319,7 +319,7 @@ static enum di_err take_part(struct visit *v)
  */
 static enum di_err hear_last_words(struct visit *v)
 {
-    const int64_t until_us = clock_mono_us() + timeout_of(WAIT_LAB_FAREWELL);
+    const int64_t until_us = clock_mono_us() + timeout_scaled(WAIT_LAB_FAREWELL);
     enum di_err err = DI_CLOSED;
     struct experiment_message m;
 

@@ -24,7 +24,7 @@
 
 static int64_t silence_ends_us(void)
 {
-    return clock_mono_us() + timeout_of(WAIT_LAB_SILENCE);
+    return clock_mono_us() + timeout_scaled(WAIT_LAB_SILENCE);
 }
 
 static enum di_err send_message(struct net_stream *s, const struct experiment_message *m)
@@ -113,7 +113,7 @@ static enum di_err connect_to_leader(struct leader_conn *t, struct net_stream **
                             .events = POLLIN};
 
     for (;;) {
-        const int64_t attempt_us = clock_mono_us() + timeout_of(WAIT_LAB_REACH);
+        const int64_t attempt_us = clock_mono_us() + timeout_scaled(WAIT_LAB_REACH);
         const enum di_err err =
             net_stream_open(&t->leader, DI_MIN(attempt_us, until_us), t->cancel, out);
         const bool may_pass =

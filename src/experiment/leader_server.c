@@ -28,7 +28,7 @@ static bool are_all_silent_locked(const struct leader_server *r, int64_t us)
 
 static void lose_silent_locked(struct leader_server *r)
 {
-    const int64_t silence_us = timeout_of(WAIT_LAB_SILENCE);
+    const int64_t silence_us = timeout_scaled(WAIT_LAB_SILENCE);
     const char *cause = "it may be asleep or offline";
     char how[120];
 
@@ -110,7 +110,7 @@ static bool has_orders(struct leader_server *r)
 
 void leader_server_close(struct leader_server *r, const char *trouble)
 {
-    int64_t until_us = clock_mono_us() + timeout_of(WAIT_LAB_FAREWELL);
+    int64_t until_us = clock_mono_us() + timeout_scaled(WAIT_LAB_FAREWELL);
 
     if (r == NULL)
         return;
@@ -120,9 +120,9 @@ void leader_server_close(struct leader_server *r, const char *trouble)
         /* A guest that is between two long polls gets the `bye` with its next poll. */
         do {
             leader_server_flush(r);
-            clock_nap();
+            clock_retry_sleep();
         } while (has_orders(r) && clock_mono_us() < until_us);
-        server_stop(r->server, timeout_of(WAIT_LAB_FAREWELL));
+        server_stop(r->server, timeout_scaled(WAIT_LAB_FAREWELL));
         server_free(r->server);
     }
     for (size_t i = 0; i < GUESTS_MAX; i++) {

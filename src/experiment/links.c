@@ -42,7 +42,7 @@ static enum di_err on_report(void *arg, size_t computer, const struct experiment
 static enum di_err wait_for_answers(struct probe *p)
 {
     struct experiment_runner *lab = p->lab;
-    int64_t deadline_us = clock_mono_us() + timeout_of(WAIT_LAB_STEP);
+    int64_t deadline_us = clock_mono_us() + timeout_scaled(WAIT_LAB_STEP);
     enum di_err err = DI_OK;
 
     for (size_t c = p->first; c < p->first + p->count; c++) {

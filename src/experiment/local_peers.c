@@ -147,7 +147,7 @@ static enum di_err start_peer(struct local_peers *s, size_t i, uint16_t rs_port,
         err = start_child(s, i, argv, why);
     if (err == DI_OK && share.count > 0)
         buf_printf(&s->child[i].to, "wait rfcs %zu timeout %d\n", share.count,
-                   (int)(timeout_of(WAIT_LAB_STEP) / CLOCK_US_PER_S));
+                   (int)(timeout_scaled(WAIT_LAB_STEP) / CLOCK_US_PER_S));
     return err;
 }
 
@@ -183,7 +183,7 @@ static enum di_err reach(const struct local_peers *s, size_t peer, const char *w
     enum di_err err = DI_UNREACHABLE;
 
     if (parse_peer_addr(s, where, &to))
-        err = net_probe_port(&to, clock_mono_us() + timeout_of(WAIT_LAB_REACH), NULL);
+        err = net_probe_port(&to, clock_mono_us() + timeout_scaled(WAIT_LAB_REACH), NULL);
     return err == DI_OK ? DI_OK : report(s, EXPERIMENT_MSG_UNREACHED, peer, 0, di_err_text(err));
 }
 

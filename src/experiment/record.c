@@ -31,8 +31,8 @@ static bool next_message(struct slice *trace, struct traced *m)
 {
     while (trace->p != NULL) {
         m->remote = slice_split(*trace, '\n', trace);
-        m->is_sent = slice_take(&m->remote, SLICE("-> "));
-        if (!m->is_sent && !slice_take(&m->remote, SLICE("<- ")))
+        m->is_sent = slice_strip_prefix(&m->remote, SLICE("-> "));
+        if (!m->is_sent && !slice_strip_prefix(&m->remote, SLICE("<- ")))
             continue;
         m->text = *trace;
         while (slice_starts_with(*trace, SLICE(MARGIN)) || slice_starts_with(*trace, SLICE("\n")))
@@ -63,7 +63,7 @@ static void append_traced(struct buf *out, struct slice text, bool is_index)
         struct slice line = slice_split(text, '\n', &text);
         size_t count = 0;
 
-        if (!slice_take(&line, SLICE(MARGIN)))
+        if (!slice_strip_prefix(&line, SLICE(MARGIN)))
             continue;
         for (struct slice rest = line; rest.p != NULL; count++)
             (void)next_piece(&rest);
@@ -300,7 +300,7 @@ enum di_err record_messages(struct run *r)
     s->report = on_report;
     s->arg = &rec;
     while (err == DI_OK && !rec.has_ended &&
-           clock_mono_us() - start_us < timeout_of(WAIT_LAB_SILENCE))
+           clock_mono_us() - start_us < timeout_scaled(WAIT_LAB_SILENCE))
         err = experiment_listen(lab, run_on_report, r);
     s->report = run_on_report;
     s->arg = r;

@@ -259,7 +259,7 @@ static enum di_err on_failed(struct run *r, size_t i, const struct experiment_ev
         t->missed |= bit_of(holder);
     if (t->failed_us == 0)
         t->failed_us = clock_mono_us();
-    if (outlasts_failure(r, i) && clock_mono_us() - t->failed_us < timeout_of(WAIT_LAB_RETRY))
+    if (outlasts_failure(r, i) && clock_mono_us() - t->failed_us < timeout_scaled(WAIT_LAB_RETRY))
         return DI_OK;
     if (is_leader_cut_off(r))
         return experiment_blame(r->lab, 0, "(the leader) cannot exchange files with the guests",
@@ -505,7 +505,7 @@ static enum di_err repeat_orders(struct run *r, uint64_t least)
 static enum di_err wait_for(struct run *r, size_t first, size_t count,
                             enum experiment_event_kind kind, uint64_t least, const char *what)
 {
-    int64_t deadline = clock_mono_us() + timeout_of(WAIT_LAB_STEP);
+    int64_t deadline = clock_mono_us() + timeout_scaled(WAIT_LAB_STEP);
     enum di_err err = DI_OK;
 
     /*

@@ -70,7 +70,7 @@ static struct lookup_named name_all(const struct number_set *rfcs)
 {
     struct lookup_named named = {0};
     for (size_t i = 0; i < rfcs->count; i++)
-        lookup_name(&named, rfcs->at[i]);
+        lookup_name(&named, rfcs->numbers[i]);
     return named;
 }
 

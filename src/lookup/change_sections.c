@@ -42,8 +42,8 @@ enum di_err lookup_add_changes(struct lookup *c, struct rfc_info *info)
     const struct number_set *earlier = &info->lists[INFO_OBSOLETES];
     enum di_err err = DI_OK;
     for (size_t i = 0; i < later->count && i < INFO_CHANGES_MAX && err == DI_OK; i++)
-        err = lookup_find_changes(c, info->card.rfc, later->at[i], info);
+        err = lookup_find_changes(c, info->card.rfc, later->numbers[i], info);
     for (size_t i = 0; i < earlier->count && i < RFC_RELATIVES_MAX; i++)
-        add_list(info, earlier->at[i], RFC_CHANGES_FROM_VERSION, &info->changes);
+        add_list(info, earlier->numbers[i], RFC_CHANGES_FROM_VERSION, &info->changes);
     return err;
 }

@@ -200,7 +200,7 @@ static void add_others(const struct search *s, struct rfc_info *info, struct lin
     add_successors(info, lineage);
     bool has_more = count_facts(info) != own_facts;
     for (size_t i = 0; i < own_current.count; i++)
-        has_more |= !number_set_has(&info->lists[INFO_CURRENT], own_current.at[i]);
+        has_more |= !number_set_has(&info->lists[INFO_CURRENT], own_current.numbers[i]);
     info->is_unchecked |= has_more && s->is_trusting;
     number_set_fini(&own_current);
     number_set_fini(&held);

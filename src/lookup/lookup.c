@@ -23,7 +23,7 @@ static bool is_cancelled(void *arg)
 {
     struct lookup *c = arg;
     if (c->step != NULL && c->cfg.waiting != NULL &&
-        clock_mono_us() - c->step_us > timeout_of(WAIT_TELL_STEP)) {
+        clock_mono_us() - c->step_us > timeout_scaled(WAIT_TELL_STEP)) {
         c->cfg.waiting(c->cfg.arg, c->step);
         c->step = NULL;
     }

@@ -40,7 +40,7 @@ static enum di_err ask_cards(struct lookup *c, void *arg)
     cards_hold(cards, true);
     cards_each(cards, 1, RFC_NUMBER_MAX, add_number, &all);
     for (size_t i = 0; i < all.count; i++)
-        if (cards_get(cards, all.at[i], &card))
+        if (cards_get(cards, all.numbers[i], &card))
             (void)add_if_author(q, &card);
     cards_hold(cards, false);
     q->has_index = lookup_has_index(c->at);
@@ -62,9 +62,10 @@ static void ask_peers(void *arg, size_t unused)
         const struct remote_peer *p = &q->others->at[i];
         struct buf file;
         buf_init(&file, (size_t)companion_max_bytes(COMPANION_INDEX));
-        q->has_index = p->state != OTHER_SILENT && p->state != OTHER_UNABLE &&
-                       oneshot_companion(q->round.asker, &p->addr, companion_name(COMPANION_INDEX),
-                                         clock_mono_us() + timeout_of(WAIT_FILE), &file) == DI_OK;
+        q->has_index =
+            p->state != OTHER_SILENT && p->state != OTHER_UNABLE &&
+            oneshot_companion(q->round.asker, &p->addr, companion_name(COMPANION_INDEX),
+                              clock_mono_us() + timeout_scaled(WAIT_FILE), &file) == DI_OK;
         if (q->has_index)
             (void)rfc_index_txt_read(buf_slice(&file), clock_wall_s(), add_if_author, q);
         buf_fini(&file);

@@ -99,7 +99,7 @@ bool lookup_find_title(struct lookup *c, uint32_t rfc, char out[RFC_TITLE_SIZE])
         c->at->from.cards != NULL)
         cards_each(c->at->from.cards, rfc, rfc, copy_title, out);
     if (out[0] == '\0')
-        (void)!lookup_cards(c, &(struct number_set){.at = &rfc, .count = 1}, copy_title, out);
+        (void)!lookup_cards(c, &(struct number_set){.numbers = &rfc, .count = 1}, copy_title, out);
     return out[0] != '\0';
 }
 
@@ -159,7 +159,7 @@ static void add_cards(struct briefs *b, struct cards *cards, const struct briefs
         cards_updated(cards, q->first, q->last, &b->updated);
     } else if (rfcs->count > 0) {
         cards_each_of(cards, rfcs, add_card, b);
-        cards_updated(cards, rfcs->at[0], rfcs->at[rfcs->count - 1], &b->updated);
+        cards_updated(cards, rfcs->numbers[0], rfcs->numbers[rfcs->count - 1], &b->updated);
     }
     b->index_date_s = cards_index_date_s(cards);
     number_set_fini(&parts);
@@ -208,7 +208,7 @@ static void append_briefs_path(struct buf *out, const struct briefs_question *q)
         buf_append_str(out, "rfcs=");
         number_set_format(q->rfcs, out);
     } else {
-        buf_printf(out, "from=%u&to=%u", q->rfcs->at[0], q->rfcs->at[q->rfcs->count - 1]);
+        buf_printf(out, "from=%u&to=%u", q->rfcs->numbers[0], q->rfcs->numbers[q->rfcs->count - 1]);
     }
 }
 
@@ -251,8 +251,8 @@ enum di_err lookup_find_briefs(struct lookup *c, const struct briefs_question *q
         err = lookup_ask(c, CARDS_INDEX | CARDS_TEXTS, ask_briefs, &b);
     briefs_add_all(to, &b.own);
     for (size_t i = 0; q->rfcs != NULL && i < q->rfcs->count; i++)
-        if (is_for_peers || briefs_get(&b.own, q->rfcs->at[i]).rfc == 0)
-            (void)number_set_add(&lacking, q->rfcs->at[i]);
+        if (is_for_peers || briefs_get(&b.own, q->rfcs->numbers[i]).rfc == 0)
+            (void)number_set_add(&lacking, q->rfcs->numbers[i]);
     if (err != DI_CANCELLED && lacking.count > 0)
         lookup_ask_briefs(c, lookup_others(c, LOOKUP_NEEDED),
                           &(struct briefs_question){.rfcs = &lacking}, to);
@@ -283,7 +283,7 @@ void lookup_judge_list(struct lookup *c, const struct number_set *rfcs, struct b
             briefs_add_standings(to, &b.own);
     }
     for (size_t i = 0; i < rfcs->count; i++)
-        lookup_note_standing(c, briefs_standing(to, rfcs->at[i]), to->index_date_s != 0);
+        lookup_note_standing(c, briefs_standing(to, rfcs->numbers[i]), to->index_date_s != 0);
     briefs_fini(&b.own);
 }
 
@@ -374,7 +374,7 @@ enum di_err lookup_find_notes(struct lookup *c, uint32_t rfc, bool is_patient,
         return err;
     (void)snprintf(path, sizeof path, "/notes/%u.json", rfc);
     /* A peer that has just started needs seconds to read errata.json. */
-    remote_peers_ask_all(o, true, slice_of(path), is_patient ? URGENCY_VERDICT : c->cfg.stake);
+    remote_peers_ask_all(o, true, slice_of(path), is_patient ? URGENCY_CORRECTNESS : c->cfg.stake);
     for (struct remote_peer *p = o->at; p < o->at + o->count; p++) {
         if (p->state == OTHER_ANSWERED &&
             !search_json_read_notes(buf_slice(&p->answer), rfc, &heard))

@@ -72,7 +72,7 @@ static bool visit_offers(struct survey *s, const struct offers *o, struct lookup
     for (size_t i = 0; i < o->count && !s->lacks_memory; i++) {
         struct rfc_entry e = {.rfc = o->at[i].rfc,
                               .ttl_s = o->at[i].ttl_s,
-                              .facts = o->at[i].facts,
+                              .attrs = o->at[i].facts,
                               .own = o->holder_count == 0,
                               .title = o->at[i].title};
         char title[RFC_TITLE_SIZE];
@@ -104,7 +104,7 @@ static enum di_err find_years(struct survey *s, struct lookup_holders *h)
     if (rfcs.count > 0)
         err = lookup_find_briefs(s->consult, &(struct briefs_question){.rfcs = &rfcs}, &h->briefs);
     for (size_t i = 0; i < rfcs.count; i++)
-        if (briefs_get(&h->briefs, rfcs.at[i]).year == 0)
+        if (briefs_get(&h->briefs, rfcs.numbers[i]).year == 0)
             s->consult->lacks->undated++;
     s->lacks_memory |= rfcs.failed;
     number_set_fini(&rfcs);

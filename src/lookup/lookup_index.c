@@ -65,7 +65,7 @@ enum di_err lookup_open_index(struct lookup *c, struct lookup_library *l)
         fulltext_pending(from->fulltext, &l->pending);
         from->is_partial = l->pending.count > 0;
         if (l->pending.count < FEW_TEXTS && !fulltext_is_read_only(from->fulltext) &&
-            fulltext_take_over(from->fulltext, from->is_partial ? timeout_of(WAIT_PROMPT) : 0))
+            fulltext_take_over(from->fulltext, from->is_partial ? timeout_scaled(WAIT_PROMPT) : 0))
             err = lookup_build_index(c, l);
     }
     return err;

@@ -89,11 +89,11 @@ static enum di_err ask_cards(struct lookup *c, void *arg)
             cards_texts(both[k], &texts);
         cards_hold(both[k], true);
     }
-    for (size_t i = number_set_place(rfcs, q->next); i < rfcs->count && !q->is_over; i++) {
+    for (size_t i = number_set_lower_bound(rfcs, q->next); i < rfcs->count && !q->is_over; i++) {
         q->has_card = false;
         for (size_t k = 0; k < 2 && !q->has_card; k++)
             if (both[k] != NULL)
-                cards_each(both[k], rfcs->at[i], rfcs->at[i], pass_card, q);
+                cards_each(both[k], rfcs->numbers[i], rfcs->numbers[i], pass_card, q);
     }
     for (size_t k = 0; k < 2; k++)
         cards_hold(both[k], false);
@@ -148,7 +148,7 @@ static enum di_err ask_stock(struct lookup *c, void *arg)
     fulltext_pending(from->fulltext, &pending);
     out->unindexed = 0;
     for (size_t i = 0; i < pending.count; i++) /* `pending` includes deleted texts */
-        if (number_set_has(&out->texts, pending.at[i]))
+        if (number_set_has(&out->texts, pending.numbers[i]))
             out->unindexed++;
     out->is_indexing = fulltext_is_written(from->fulltext);
     number_set_fini(&pending);

@@ -237,13 +237,13 @@ static enum di_err add_changes(struct lookup *c, struct lookup_rfc *doc)
 
 static enum di_err find_replacers(struct lookup *c, uint32_t rfc, struct rfc_relatives *out)
 {
-    const struct number_set one = {.at = &rfc, .count = 1};
+    const struct number_set one = {.numbers = &rfc, .count = 1};
     struct number_set next = {0};
     struct briefs briefs = {0};
     const enum di_err err = lookup_find_briefs(c, &(struct briefs_question){.rfcs = &one}, &briefs);
     lineage_next(&briefs.lineage, rfc, LINEAGE_LATER, &next);
     for (; out->count < next.count && out->count < RFC_RELATIVES_MAX; out->count++)
-        out->rfcs[out->count] = next.at[out->count];
+        out->rfcs[out->count] = next.numbers[out->count];
     number_set_fini(&next);
     briefs_fini(&briefs);
     return err;

@@ -34,8 +34,8 @@ static void get_list(struct oneshot *asker, const struct addr *peer)
 {
     struct buf list;
     buf_init(&list, SUMS_MAX);
-    if (oneshot_companion(asker, peer, SUMS_FILE, clock_mono_us() + timeout_of(WAIT_SIGNED_LIST),
-                          &list) == DI_OK)
+    if (oneshot_companion(asker, peer, SUMS_FILE,
+                          clock_mono_us() + timeout_scaled(WAIT_SIGNED_LIST), &list) == DI_OK)
         (void)trust_receive(buf_slice(&list));
     buf_fini(&list);
 }
@@ -70,7 +70,7 @@ static void ask_for_list(void *arg, size_t i)
         return;
     buf_init(&field, WIRE_HEAD_MAX);
     const enum di_err err = oneshot_companions_field(
-        r->round.asker, &p->addr, clock_mono_us() + timeout_of(WAIT_VERDICT), &field);
+        r->round.asker, &p->addr, clock_mono_us() + timeout_scaled(WAIT_VERDICT), &field);
     if (err == DI_TIMEOUT || err == DI_CANCELLED)
         remote_peers_note_result(r->others, p, err);
     if (err == DI_OK && sums_find_item(buf_slice(&field), &serial, &signer) &&
@@ -119,7 +119,7 @@ static void ask_for_file(void *arg, size_t unused)
         buf_init(&file, (size_t)companion_max_bytes(r->file));
         has_come = is_worth_asking(p) &&
                    oneshot_companion(r->round.asker, &p->addr, companion_name(r->file),
-                                     clock_mono_us() + timeout_of(WAIT_FILE), &file) == DI_OK &&
+                                     clock_mono_us() + timeout_scaled(WAIT_FILE), &file) == DI_OK &&
                    store_if_signed(r, buf_slice(&file));
         buf_fini(&file);
     }

@@ -39,7 +39,7 @@ static bool tries_again(const struct text_request *l, enum di_err err)
     if (err != DI_BUSY || l->is_optional || clock_mono_us() > l->until_us)
         return false;
     for (int i = 0; i < AGAIN_NAPS; i++)
-        clock_nap();
+        clock_retry_sleep();
     return true;
 }
 
@@ -79,11 +79,11 @@ static void ask_for_offer(void *arg, size_t i)
         return;
     do
         l->errs[i] = oneshot_look_up(l->round.asker, peer, &lookup,
-                                     clock_mono_us() + timeout_of(WAIT_LOOK_UP));
+                                     clock_mono_us() + timeout_scaled(WAIT_LOOK_UP));
     while (tries_again(l, l->errs[i]));
     if (l->errs[i] == DI_PROTOCOL) /* a peer may ignore Range */
-        l->errs[i] = oneshot_index(l->round.asker, peer, clock_mono_us() + timeout_of(WAIT_LOOK_UP),
-                                   on_row, &o);
+        l->errs[i] = oneshot_index(l->round.asker, peer,
+                                   clock_mono_us() + timeout_scaled(WAIT_LOOK_UP), on_row, &o);
     /*
      * Only an offer starts the timeout for the other peers: the holder may still be reading its
      * library.
@@ -96,7 +96,7 @@ static void download(void *arg, size_t i)
 {
     struct text_request *l = arg;
     const bool is_for_web_page = l->consult->cfg.is_for_web_page;
-    const int64_t time_us = timeout_of(is_for_web_page ? WAIT_PAGE_TEXT : WAIT_FILE);
+    const int64_t time_us = timeout_scaled(is_for_web_page ? WAIT_PAGE_TEXT : WAIT_FILE);
     (void)i;
     do
         l->text_errs[0] = remote_text_fetch(l->round.asker, l->rows, l->offer_counts[0],
@@ -202,7 +202,7 @@ static void download_share(void *arg, size_t first)
     for (size_t i = first; i < l->count; i += TEXTS_AT_ONCE)
         l->text_errs[i] = remote_text_fetch(
             l->round.asker, l->rows + i * l->consult->peer_count, l->offer_counts[i],
-            clock_mono_us() + timeout_of(WAIT_PAGE_TEXT), &l->text[i]);
+            clock_mono_us() + timeout_scaled(WAIT_PAGE_TEXT), &l->text[i]);
 }
 
 enum di_err lookup_fetch_many(struct lookup *c, const struct rfc_relatives *rfcs, struct buf *out)
@@ -214,8 +214,8 @@ enum di_err lookup_fetch_many(struct lookup *c, const struct rfc_relatives *rfcs
     if (l.count == 0 || !c->cfg.may_borrow || lookup_others(c, LOOKUP_MAY_ADD) == NULL)
         return DI_OK;
     enum di_err err = find_offers(&l);
-    l.round.asking =
-        (struct fanout){.count = TEXTS_AT_ONCE, .ask = download_share, .stake = URGENCY_VERDICT};
+    l.round.asking = (struct fanout){
+        .count = TEXTS_AT_ONCE, .ask = download_share, .stake = URGENCY_CORRECTNESS};
     if (err == DI_OK)
         err = lookup_run_round(c, &l.round);
     for (size_t i = 0; i < l.count; i++)

@@ -39,7 +39,7 @@ static bool await_scan(struct lookup *c, const struct search_place *place, const
 {
     lookup_step(c, "scanning the library's files (the results will be cached)");
     while (!s->is_over && !place->is_cancelled(place->arg))
-        clock_nap();
+        clock_retry_sleep();
     lookup_step(c, NULL);
     return s->is_over;
 }
@@ -56,7 +56,7 @@ static void add_row(struct library *lib, uint32_t rfc,
     (void)visit(
         arg,
         &(struct rfc_entry){
-            .rfc = rfc, .own = true, .ttl_s = RFC_TTL_S, .facts = doc->facts, .title = doc->title});
+            .rfc = rfc, .own = true, .ttl_s = RFC_TTL_S, .attrs = doc->attrs, .title = doc->title});
     library_doc_unref(doc);
 }
 
@@ -81,7 +81,7 @@ enum di_err lookup_list_own(struct lookup *c, const struct lookup_library *l,
     if (err == DI_OK && !await_scan(c, &l->place, &s))
         err = DI_CANCELLED;
     for (size_t i = 0; err == DI_OK && i < s.rfcs.count; i++)
-        add_row(lib, s.rfcs.at[i], visit, arg);
+        add_row(lib, s.rfcs.numbers[i], visit, arg);
     library_close(lib);
     if (s.rfcs.failed)
         err = DI_NOMEM;

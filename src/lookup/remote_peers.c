@@ -73,7 +73,7 @@ bool remote_peers_cover(const struct remote_peers *o, const struct number_set *r
     for (size_t i = 0; i < rfcs->count && covers; i++) {
         covers = false;
         for (size_t k = 0; k < count && !covers; k++)
-            covers = number_set_has(finished[k], rfcs->at[i]);
+            covers = number_set_has(finished[k], rfcs->numbers[i]);
     }
     return covers;
 }
@@ -81,16 +81,16 @@ bool remote_peers_cover(const struct remote_peers *o, const struct number_set *r
 /* Pauses before a peer that is busy or indexes is asked again. false: it is too late for that. */
 static bool tries_again(int64_t began_us)
 {
-    if (clock_mono_us() > began_us + timeout_of(WAIT_GLANCE))
+    if (clock_mono_us() > began_us + timeout_scaled(WAIT_GLANCE))
         return false;
     for (int i = 0; i < AGAIN_NAPS; i++)
-        clock_nap();
+        clock_retry_sleep();
     return true;
 }
 
 static int64_t request_ends_us(void)
 {
-    return clock_mono_us() + timeout_for(NULL, URGENCY_VERDICT);
+    return clock_mono_us() + timeout_for(NULL, URGENCY_CORRECTNESS);
 }
 
 static enum di_err fetch(const struct round *r, struct remote_peer *p, struct slice path,
@@ -110,7 +110,7 @@ static bool is_needed_locked(const struct round *r, const struct remote_peer *pe
     if (peer->holdings.is_indexing && !r->has_answer)
         return true;
     for (size_t i = 0; i < peer->holdings.rfcs.count; i++) {
-        uint32_t rfc = peer->holdings.rfcs.at[i];
+        uint32_t rfc = peer->holdings.rfcs.numbers[i];
         size_t holders = number_set_has(r->held, rfc) ? HOLDERS_ENOUGH : 0;
         for (size_t k = 0; k < r->asked_count && holders < HOLDERS_ENOUGH; k++) {
             const struct remote_peer *p = r->asked[k];
@@ -228,8 +228,8 @@ enum di_err remote_peers_run_round(const struct lookup_config *cfg,
     if (r->others != NULL)
         oneshot_note_accepts(r->asker, r->others->has_accepted, r->others->count);
     r->asking.cancel = cancel_round;
-    if (r->asking.stake == URGENCY_NOTHING)
-        r->asking.stake = URGENCY_ANSWER;
+    if (r->asking.stake == URGENCY_NONE)
+        r->asking.stake = URGENCY_RESULT;
     r->asking.rtt = oneshot_rtt(r->asker);
     r->asking.arg = r;
     r->asking.is_cancelled = place->is_cancelled;

@@ -170,7 +170,7 @@ static void add_card(const struct search *s, const struct lineage *lineage, stru
     lineage_current(lineage, hit->rfc, &current);
     for (; hit->current_count < current.count && hit->current_count < HIT_CURRENT_MAX;
          hit->current_count++)
-        hit->current[hit->current_count] = current.at[hit->current_count];
+        hit->current[hit->current_count] = current.numbers[hit->current_count];
     number_set_fini(&current);
 }
 
@@ -389,7 +389,7 @@ enum di_err search_describe(const struct search *s, const struct search_query *q
         return DI_NOMEM;
     for (; out->count < count; out->count++) {
         hits[out->count] = &out->hits[out->count];
-        hits[out->count]->rfc = rfcs->at[out->count];
+        hits[out->count]->rfc = rfcs->numbers[out->count];
         add_card(s, cards_lineage(s->cards), hits[out->count]);
     }
     /* The candidates' citations show whether the query is the usual name of an RFC. */

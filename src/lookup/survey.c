@@ -84,7 +84,7 @@ bool survey_add(struct survey *s, struct offers *to, const struct rfc_entry *e)
         free(title);
         return false;
     }
-    to->at[to->count] = (struct offer){.rfc = e->rfc, .ttl_s = e->ttl_s, .facts = e->facts};
+    to->at[to->count] = (struct offer){.rfc = e->rfc, .ttl_s = e->ttl_s, .facts = e->attrs};
     to->at[to->count++].title = title;
     return true;
 }
@@ -92,7 +92,7 @@ bool survey_add(struct survey *s, struct offers *to, const struct rfc_entry *e)
 static bool add_row(struct survey *s, struct offers *to, const struct wire_index_row *row)
 {
     const struct rfc_entry e = {
-        .rfc = row->rfc, .ttl_s = row->ttl_s, .facts = row->facts, .title = row->title};
+        .rfc = row->rfc, .ttl_s = row->ttl_s, .attrs = row->attrs, .title = row->title};
     return survey_add(s, to, &e);
 }
 
@@ -246,8 +246,8 @@ static void ask_peer(struct survey_peer *p)
                                         .arg = p};
     enum di_err err = DI_OK;
     if (s->few_count > 0)
-        err =
-            oneshot_look_up(asker, &p->row->addr, &lookup, clock_mono_us() + timeout_of(WAIT_CALL));
+        err = oneshot_look_up(asker, &p->row->addr, &lookup,
+                              clock_mono_us() + timeout_scaled(WAIT_CALL));
     lock_acquire(&s->lock);
     s->looked++;
     check_found_locked(s);
@@ -255,7 +255,7 @@ static void ask_peer(struct survey_peer *p)
     const bool has_looked = s->few_count > 0 && err == DI_OK;
     /* Ask for the index even after a look-up: it also lists documents that are not plain text. */
     if (err == DI_OK || err == DI_PROTOCOL || err == DI_CLOSED)
-        err = oneshot_index_once(asker, &p->row->addr, clock_mono_us() + timeout_of(WAIT_CALL),
+        err = oneshot_index_once(asker, &p->row->addr, clock_mono_us() + timeout_scaled(WAIT_CALL),
                                  &reader);
     lock_acquire(&s->lock);
     p->err = err;
@@ -323,13 +323,13 @@ static void watch_slow_peers(struct survey *s)
     lock_acquire(&s->lock);
     while (s->ended < s->consult->peer_count && !s->has_left_slow) {
         const bool is_due =
-            s->index_us > asked_us && clock_mono_us() >= s->index_us + timeout_of(WAIT_VERDICT);
+            s->index_us > asked_us && clock_mono_us() >= s->index_us + timeout_scaled(WAIT_VERDICT);
         if (is_due) {
             asked_us = s->index_us;
             lock_release(&s->lock);
             for (size_t i = 0; i < h->server_count; i++) /* after a failure the peers are awaited */
                 (void)!oneshot_holds(s->round.asker, &h->servers[i],
-                                     clock_mono_us() + timeout_of(WAIT_VERDICT), on_holds, s);
+                                     clock_mono_us() + timeout_scaled(WAIT_VERDICT), on_holds, s);
             lock_acquire(&s->lock);
         } else {
             (void)timeout_wait(&s->changed, &s->lock, INT64_MAX);
@@ -372,7 +372,7 @@ static void keep_the_rest(struct survey *s, struct survey_peer *p)
 {
     for (struct offer *o = p->singles.at; o != NULL && o < p->singles.at + p->singles.count; o++) {
         const struct rfc_entry e = {
-            .rfc = o->rfc, .ttl_s = o->ttl_s, .facts = o->facts, .title = o->title};
+            .rfc = o->rfc, .ttl_s = o->ttl_s, .attrs = o->facts, .title = o->title};
         if (!has_offer(&p->rows, o->rfc) && (p->index == NULL || !has_offer(p->index, o->rfc)))
             (void)survey_add(s, &p->rows, &e);
     }

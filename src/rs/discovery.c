@@ -89,7 +89,7 @@ static void run(void *arg)
         if (err == DI_OK)
             answer(f, (struct slice){message, got}, &from);
         else if (err != DI_CANCELLED)
-            clock_nap();
+            clock_retry_sleep();
     }
 }
 

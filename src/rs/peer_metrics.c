@@ -67,8 +67,8 @@ static void ask(void *arg, size_t i)
 static void ask_all(struct peer_metrics *c, struct round *r)
 {
     struct registry *g = c->rs->registry;
-    *r =
-        (struct round){.asker = c->asker, .deadline_us = clock_mono_us() + timeout_of(WAIT_PROMPT)};
+    *r = (struct round){.asker = c->asker,
+                        .deadline_us = clock_mono_us() + timeout_scaled(WAIT_PROMPT)};
     lock_acquire(&g->lock);
     struct registry_time t = registry_tick_locked(g);
     peer_index_walk(g->index, PEER_WALK_ACTIVE, t.mono_us, t.wall_s, add_peer, &r->answers);

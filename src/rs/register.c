@@ -25,7 +25,7 @@
  * The rate limit for registrations from one address. Each registration costs a record on the disk,
  * and a probe of the peer's port.
  */
-static const struct quota_rate registration_rate = {.at_once = 1000, .per_s = 50};
+static const struct quota_rate registration_rate = {.burst = 1000, .per_s = 50};
 
 /* A peer to which the RS tries to connect. */
 struct probe {

@@ -243,10 +243,10 @@ static void run(void *arg)
     for (int64_t until_us = 0; !all->stop;) {
         until_us = await_events(all, until_us);
         const int64_t now_us = clock_mono_us();
-        for (size_t n = all->queued; n > 0 && bucket_when(&all->bucket, 0) <= now_us; n--)
+        for (size_t n = all->queued; n > 0 && bucket_ready_time(&all->bucket, 0) <= now_us; n--)
             copy_portion(all, all->queue, now_us);
         if (all->queued > 0)
-            until_us = DI_MIN(until_us, bucket_when(&all->bucket, 0));
+            until_us = DI_MIN(until_us, bucket_ready_time(&all->bucket, 0));
     }
 }
 

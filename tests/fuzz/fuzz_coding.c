@@ -78,7 +78,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     /* In one go it is what was decoded in pieces, unless the frame lies about its length. */
     enum di_err c = coding_decode(data, size, &once);
-    bool lies = coding_length(data, size) != UINT64_MAX && coding_length(data, size) != max;
+    bool lies =
+        coding_decoded_length(data, size) != UINT64_MAX && coding_decoded_length(data, size) != max;
     must(!a_complete || lies || (c == DI_OK && once.len == max));
     if (c == DI_OK)
         there_and_back(d, &once);

@@ -57,7 +57,7 @@ static void has(struct host *h, const char *text)
     if (scene_has(text, "other"))
         bytes[0] = 'S';
     for (size_t i = 0; i < rfcs.count; i++) {
-        (void)snprintf(path, sizeof(path), "/lib/rfc%u.txt", rfcs.at[i]);
+        (void)snprintf(path, sizeof(path), "/lib/rfc%u.txt", rfcs.numbers[i]);
         put_file(h, path, bytes, size);
     }
     free(bytes);
@@ -105,7 +105,7 @@ static void damages(struct host *h, const char *text)
     else
         EXPECT(scene_has(text, "sound"));
     for (size_t i = 0; i < rfcs.count; i++)
-        disk_damage(h->disk, rfcs.at[i], damage);
+        disk_damage(h->disk, rfcs.numbers[i], damage);
 }
 
 static void locks(struct host *h, const char *text)
@@ -140,7 +140,7 @@ static void trust(struct host *h, const char *text)
 
     EXPECT(rfcs.count < RFCS_MAX);
     for (; list.count < rfcs.count; list.count++) {
-        entries[list.count].file = rfcs.at[list.count];
+        entries[list.count].file = rfcs.numbers[list.count];
         sha256_of(scene_text(PLAY_RFC_BYTES), PLAY_RFC_BYTES, &entries[list.count].sha256);
     }
     if (scene_has(text, "index")) {
@@ -284,7 +284,7 @@ static void offers(struct host *h, const char *text)
     (void)snprintf(rows, sizeof(rows),
                    "RFC\tTitle\tHostname\tPort\tTTL\tSize\tSHA-256\n%u\tFish\t10.0.0.%"
                    "u\t4000\t7200\t%d\t%064d\n",
-                   numbers_in(text).at[0], h->at + 1,
+                   numbers_in(text).numbers[0], h->at + 1,
                    scene_has(text, "huge") ? 1 << 30 : PLAY_RFC_BYTES, 1);
     play_peer(h, "200 OK", rows);
 }

@@ -101,13 +101,13 @@ static void add_line(struct buf *out, const struct addr *holder, uint32_t rfc,
 static bool add_known(void *out, const struct rfc_entry *e)
 {
     if (!e->own)
-        add_line(out, &e->holder, e->rfc, &e->facts, e->title);
+        add_line(out, &e->holder, e->rfc, &e->attrs, e->title);
     return true;
 }
 
 static void add_read(void *out, const struct wire_index_row *row)
 {
-    add_line(out, &row->holder, row->rfc, &row->facts, row->title);
+    add_line(out, &row->holder, row->rfc, &row->attrs, row->title);
 }
 
 static void compare_rows(struct peer *p)

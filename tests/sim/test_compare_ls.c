@@ -43,7 +43,7 @@ static void add_line(struct listing *l, const struct wire_index_row *row)
     if (l->question->is_excused[host])
         return;
     buf_printf(&l->lines, "RFC %03u at host %u, %s: ", row->rfc, host, row->title);
-    rfc_attrs_format(&l->lines, &row->facts);
+    rfc_attrs_format(&l->lines, &row->attrs);
     buf_append_char(&l->lines, '\n');
 }
 

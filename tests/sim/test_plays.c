@@ -35,7 +35,7 @@ static char *step;        /* the current one, in memory that the scene's process
 
 __typeof__(fopen) __real_fopen;
 __typeof__(input_sleep) __wrap_input_sleep;
-__typeof__(sshsig_check) __wrap_sshsig_check;
+__typeof__(sshsig_verify) __wrap_sshsig_verify;
 __typeof__(trust_keep) __wrap_trust_keep;
 
 /* The world has no signals. */
@@ -46,8 +46,8 @@ enum input_event __wrap_input_sleep(int64_t us)
 }
 
 /* Each list has the trusted signer. */
-const char *__wrap_sshsig_check(struct slice signature, const char *namespace, struct slice message,
-                                struct sha256 *signer)
+const char *__wrap_sshsig_verify(struct slice signature, const char *namespace,
+                                 struct slice message, struct sha256 *signer)
 {
     (void)signature, (void)namespace, (void)message;
     *signer = (struct sha256){0};

@@ -153,7 +153,7 @@ void times_use_keys(void)
 {
     char why[KEY_WHY_SIZE];
 
-    EXPECT(key_make(&keys.key[0]) == DI_OK && key_make(&keys.key[1]) == DI_OK);
+    EXPECT(key_generate(&keys.key[0]) == DI_OK && key_generate(&keys.key[1]) == DI_OK);
     EXPECT(net_keys_open("/key", why) == DI_OK);
 }
 

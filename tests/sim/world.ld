@@ -17,7 +17,7 @@
 -Wl,--wrap=rename -Wl,--wrap=renameat -Wl,--wrap=unlink -Wl,--wrap=unlinkat
 -Wl,--wrap=mkdir -Wl,--wrap=fdopendir -Wl,--wrap=readdir -Wl,--wrap=closedir -Wl,--wrap=hidden_open
 -Wl,--wrap=inotify_init1 -Wl,--wrap=inotify_add_watch
--Wl,--wrap=clock_gettime -Wl,--wrap=clock_nap -Wl,--wrap=getentropy -Wl,--wrap=getrlimit -Wl,--wrap=sysconf
+-Wl,--wrap=clock_gettime -Wl,--wrap=clock_retry_sleep -Wl,--wrap=getentropy -Wl,--wrap=getrlimit -Wl,--wrap=sysconf
 -Wl,--wrap=sched_getaffinity -Wl,--wrap=gethostname -Wl,--wrap=uname
 -Wl,--wrap=malloc_trim -Wl,--wrap=p2pdi_version
 -Wl,--wrap=explain_short_body -Wl,--wrap=explain_sha256 -Wl,--wrap=explain_answer

@@ -11,7 +11,7 @@
 
 /* The linker calls these in place of the system's functions. */
 int __wrap_clock_gettime(clockid_t clock, struct timespec *out);
-void __wrap_clock_nap(void);
+void __wrap_clock_retry_sleep(void);
 int __wrap_getentropy(void *bytes, size_t len);
 int __wrap_getrlimit(int what, struct rlimit *out);
 long __wrap_sysconf(int what);
@@ -40,7 +40,7 @@ int __wrap_clock_gettime(clockid_t clock, struct timespec *out)
     return 0;
 }
 
-void __wrap_clock_nap(void)
+void __wrap_clock_retry_sleep(void)
 {
     int64_t until_us = w.now_us + 20000;
 

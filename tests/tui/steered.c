@@ -99,7 +99,7 @@ enum di_err steered_library_part_verify(struct library_part *p)
     const int number = ++steering->downloads;
 
     while (number > steering->downloads_max)
-        clock_nap();
+        clock_retry_sleep();
     return real_library_part_verify(p);
 }
 

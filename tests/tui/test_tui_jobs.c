@@ -159,7 +159,7 @@ static void terminate(void)
     assert_int_equal(kill(v.child, SIGTERM), 0);
     while (waitpid(v.child, &v.status, WNOHANG) != v.child) {
         assert_true(clock_mono_us() < until_us);
-        clock_nap();
+        clock_retry_sleep();
     }
     v.ended = true;
     assert_int_equal(tcgetattr(v.slave, &modes), 0);

@@ -29,7 +29,7 @@ static enum di_err replace_when_disk_is_free(int dir_fd, const char *from, const
                                              char kept[HIDDEN_PATH_SIZE])
 {
     while (steering->now_us < steering->disk_busy_us)
-        clock_nap();
+        clock_retry_sleep();
     return hidden_replace(dir_fd, from, name, kept);
 }
 

@@ -267,7 +267,7 @@ void vt_row(struct vt *v, int row, char out[VT_LINE])
         if (cell.chars[0] == 0)
             out[n++] = ' ';
         for (size_t i = 0; i < VTERM_MAX_CHARS_PER_CELL && cell.chars[i] != 0; i++)
-            n += text_put(out + n, cell.chars[i]);
+            n += text_encode_utf8(out + n, cell.chars[i]);
     }
     while (n > 0 && out[n - 1] == ' ')
         n--;
@@ -422,7 +422,7 @@ static bool has_reversed(struct vt *v, void *arg)
             VTermScreenCell cell = vt_cell(v, y, x);
 
             if (cell.attrs.reverse && cell.chars[0] != (uint32_t)-1)
-                n += text_put(text + n, cell.chars[0] == 0 ? ' ' : cell.chars[0]);
+                n += text_encode_utf8(text + n, cell.chars[0] == 0 ? ' ' : cell.chars[0]);
         }
     text[n] = '\0';
     return strstr(text, arg) != NULL;

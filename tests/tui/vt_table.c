@@ -97,7 +97,7 @@ bool vt_table_cell(struct vt *v, int row, const char *heading, char out[VT_LINE]
         const uint32_t c = char_at(v, row, x);
 
         if (c != UINT32_MAX && (c != ' ' || n > 0))
-            n += text_put(out + n, c);
+            n += text_encode_utf8(out + n, c);
     }
     while (n > 0 && out[n - 1] == ' ')
         n--;

@@ -66,7 +66,7 @@ struct lookup_config {
     lookup_walk_fn *walk_peers;        /* lists the peers that may be asked about RFC numbers */
     lookup_walk_fn *walk_search_peers; /* lists the peers that may also get the user's query */
     enum urgency
-        stake; /* decides how long briefs and notes wait for slow peers; 0: URGENCY_ANSWER */
+        stake; /* decides how long briefs and notes wait for slow peers; 0: URGENCY_RESULT */
     peer_trace_fn *trace;
     void *trace_arg;
     bool may_borrow; /* a text that is not here is downloaded into memory */

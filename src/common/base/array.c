@@ -1,4 +1,4 @@
-/* Growing arrays. */
+/* Dynamic arrays. */
 #include "p2pdi/common/base/array.h"
 
 #include <stdint.h>

@@ -5,18 +5,18 @@
 #include "p2pdi/common/base/heap.h"
 #include "p2pdi/common/system/system.h"
 
-#define REST_US (2 * CLOCK_US_PER_S)
+#define DEBOUNCE_US (2 * CLOCK_US_PER_S)
 #define YIELD_US (250 * CLOCK_US_PER_MS)
 #define NICE 19
 #define AT_ONCE 0
 #define NEVER INT64_MAX
 
-static _Atomic(unsigned) served; /* counts the calls of bg_task_on_serving */
+static _Atomic(unsigned) request_count; /* counts the calls of bg_task_on_serving */
 
-static void run(void *arg)
+static void task_thread(void *arg)
 {
     struct bg_task *c = arg;
-    unsigned put_off = 0;
+    unsigned postponed_s = 0;
     host_lower_thread(NICE);
     lock_acquire(&c->lock);
     while (!atomic_load(&c->stop)) {
@@ -24,22 +24,23 @@ static void run(void *arg)
             cond_wait(&c->wake, &c->lock);
         } else if (clock_mono_us() < c->due_us) {
             (void)cond_wait_until(&c->wake, &c->lock, c->due_us);
-        } else if (c->due_us != AT_ONCE && c->served != served && put_off < c->max_wait_s) {
-            put_off++;
-            c->served = served;
+        } else if (c->due_us != AT_ONCE && c->seen_requests != request_count &&
+                   postponed_s < c->max_wait_s) {
+            postponed_s++;
+            c->seen_requests = request_count;
             c->due_us = clock_mono_us() + CLOCK_US_PER_S;
         } else {
-            put_off = 0;
+            postponed_s = 0;
             c->due_us = NEVER;
             c->is_working = true;
-            c->served = served;
+            c->seen_requests = request_count;
             lock_release(&c->lock);
             bool again = c->work(c->arg);
             heap_trim();
             lock_acquire(&c->lock);
             c->is_working = false;
             if (again && c->due_us == NEVER)
-                c->due_us = clock_mono_us() + REST_US;
+                c->due_us = clock_mono_us() + DEBOUNCE_US;
         }
     }
     c->is_running = false;
@@ -49,7 +50,7 @@ static void run(void *arg)
 
 void bg_task_init(struct bg_task *c, bool (*work)(void *arg), void *arg)
 {
-    *c = (struct bg_task){.work = work, .arg = arg, .due_us = clock_mono_us() + REST_US};
+    *c = (struct bg_task){.work = work, .arg = arg, .due_us = clock_mono_us() + DEBOUNCE_US};
     lock_init(&c->lock);
     cond_init(&c->wake);
 }
@@ -57,7 +58,8 @@ void bg_task_init(struct bg_task *c, bool (*work)(void *arg), void *arg)
 enum di_err bg_task_start(struct bg_task *c, const char *name)
 {
     lock_acquire(&c->lock);
-    enum di_err err = atomic_load(&c->stop) ? DI_OK : thread_start(&c->thread, name, run, c);
+    enum di_err err =
+        atomic_load(&c->stop) ? DI_OK : thread_start(&c->thread, name, task_thread, c);
     c->is_running = c->thread.started;
     lock_release(&c->lock);
     return err;
@@ -102,7 +104,7 @@ void bg_task_on_change(struct bg_task *c)
     lock_acquire(&c->lock);
     if (c->due_us == NEVER) /* a thread in a timed wait sees the new due_us when it wakes up */
         cond_signal(&c->wake);
-    c->due_us = clock_mono_us() + REST_US;
+    c->due_us = clock_mono_us() + DEBOUNCE_US;
     lock_release(&c->lock);
 }
 
@@ -124,7 +126,7 @@ bool bg_task_is_due(struct bg_task *c)
     return is_due;
 }
 
-bool bg_task_is_behind(struct bg_task *c)
+bool bg_task_is_pending(struct bg_task *c)
 {
     lock_acquire(&c->lock);
     bool is_behind = c->is_working || c->due_us != NEVER;
@@ -144,13 +146,13 @@ void bg_task_pause(struct bg_task *c, int64_t pause_us)
 
 void bg_task_yield(struct bg_task *c)
 {
-    const unsigned before = c->served;
-    c->served = served;
-    if (c->served != before)
+    const unsigned before = c->seen_requests;
+    c->seen_requests = request_count;
+    if (c->seen_requests != before)
         bg_task_pause(c, YIELD_US);
 }
 
 void bg_task_on_serving(void)
 {
-    served++;
+    request_count++;
 }

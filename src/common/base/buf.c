@@ -1,4 +1,4 @@
-/* The bounded byte buffer. Not locked: one owner at a time. */
+/* A bounded byte buffer. Not thread-safe. */
 #include "p2pdi/common/base/buf.h"
 
 #include <assert.h>
@@ -33,15 +33,16 @@ static size_t next_cap(const struct buf *b, size_t need)
     if (cap < CAP_MIN)
         cap = CAP_MIN;
     /*
-     * The capacity stays within max, unless there are consumed bytes in front: then it may be twice
-     * as large. So the held bytes move to the front only after as many were consumed.
+     * The capacity stays within max, unless there are consumed bytes at the front, in which case it
+     * may be twice as large. The contents then need to move to the front only after as many bytes
+     * were consumed.
      */
     if (b->start == 0 && cap > b->max && need <= b->max)
         cap = b->max;
     return cap;
 }
 
-/* Makes data[start + len .. ] at least want bytes long. */
+/* Ensures that at least `want` bytes are free after the contents. */
 static enum di_err make_room(struct buf *b, size_t want)
 {
     if (want > b->max || b->len > b->max - want)

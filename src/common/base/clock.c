@@ -27,7 +27,7 @@ int64_t clock_wall_s(void)
     return clock_wall_us() / CLOCK_US_PER_S;
 }
 
-void clock_nap(void)
+void clock_retry_sleep(void)
 {
     struct timespec t = {.tv_nsec = 20000000};
     (void)nanosleep(&t, NULL);

@@ -1,10 +1,10 @@
 /*
- * Content codings by libzstd and zlib. Any thread.
+ * Content codings, implemented with libzstd and zlib. Any thread.
  *
- * Contexts and decoders are kept for the next call, in any thread: creating one costs page faults
- * and makes libzstd ask the processor for its features, which in a virtual machine takes longer
- * than decoding a few kilobytes. The one that was used last is taken first. So there are only as
- * many as were in use at the same time.
+ * Contexts and decoders are cached for reuse by any thread: creating one causes page faults and
+ * makes libzstd query the CPU's features, which in a virtual machine takes longer than decoding a
+ * few kilobytes. The most recently used one is reused first, so the cache holds only as many as
+ * were in use at the same time.
  */
 #define ZLIB_CONST
 #include "coding_impl.h"
@@ -17,7 +17,7 @@
 #include <zlib.h>
 #include <zstd_errors.h>
 
-static struct coding_kept contexts = {.lock = LOCK_INITIALIZER};
+static struct coding_cache contexts = {.lock = LOCK_INITIALIZER};
 
 const char *coding_name(enum coding c)
 {
@@ -43,15 +43,15 @@ uint64_t coding_bound(uint64_t len)
 /* ---- encoding -------------------------------------------------------------------------------- */
 
 /*
- * These sizes limit zstd's match tables to 192 KB, in place of 384 KB to 1.3 MB. Compressed RFCs
- * become 0.3% longer. Clearing the tables, and getting memory for them, cost a third of the time in
- * which a new peer compresses its first 50 documents.
+ * These sizes limit zstd's match tables to 192 KB, instead of 384 KB to 1.3 MB, and make compressed
+ * RFCs 0.3% larger. Allocating and clearing the larger tables took a third of the time that a new
+ * peer needed to compress its first 50 documents.
  */
 #define HASH_LOG 15
 #define CHAIN_LOG 14
 
 /* Sets the level and the table sizes. A hash_log or chain_log of 0 means the level's default. */
-static bool set_up(ZSTD_CCtx *context, int level, int hash_log, int chain_log)
+static bool configure_context(ZSTD_CCtx *context, int level, int hash_log, int chain_log)
 {
     return !ZSTD_isError(ZSTD_CCtx_setParameter(context, ZSTD_c_compressionLevel, level)) &&
            !ZSTD_isError(ZSTD_CCtx_setParameter(context, ZSTD_c_hashLog, hash_log)) &&
@@ -61,7 +61,7 @@ static bool set_up(ZSTD_CCtx *context, int level, int hash_log, int chain_log)
 static enum di_err encode_zstd(int level, const void *bytes, size_t len, char *out, size_t cap,
                                size_t *used)
 {
-    ZSTD_CCtx *context = coding_take_kept(&contexts);
+    ZSTD_CCtx *context = coding_cache_pop(&contexts);
     if (context == NULL)
         context = ZSTD_createCCtx();
     if (context == NULL)
@@ -71,11 +71,11 @@ static enum di_err encode_zstd(int level, const void *bytes, size_t len, char *o
     const int chain_log = is_fast ? 0 : CHAIN_LOG;
     size_t n = (size_t)-1; /* libzstd's generic error code */
 
-    if (set_up(context, level, hash_log, chain_log))
+    if (configure_context(context, level, hash_log, chain_log))
         n = ZSTD_compress2(context, out, cap, bytes, len);
-    /* Compressing may have failed half way. */
+    /* Compression may have failed partway through. */
     (void)ZSTD_CCtx_reset(context, ZSTD_reset_session_only);
-    if (!coding_keep(&contexts, context, ZSTD_sizeof_CCtx(context)))
+    if (!coding_cache_push(&contexts, context, ZSTD_sizeof_CCtx(context)))
         ZSTD_freeCCtx(context);
     if (ZSTD_isError(n))
         return ZSTD_getErrorCode(n) == ZSTD_error_dstSize_tooSmall ? DI_LIMIT : DI_NOMEM;
@@ -90,7 +90,7 @@ static enum di_err encode_gzip(int level, const void *bytes, size_t len, char *o
         .next_in = bytes, .avail_in = (uInt)len, .next_out = (Bytef *)out, .avail_out = (uInt)cap};
     if (len > UINT_MAX || cap > UINT_MAX)
         return DI_LIMIT;
-    /* 15 + 16: the largest window, in gzip's wrapping. */
+    /* 15 + 16: the largest window, with a gzip wrapper. */
     if (deflateInit2(&z, level, Z_DEFLATED, 15 + 16, 8, Z_DEFAULT_STRATEGY) != Z_OK)
         return DI_NOMEM;
     int status = deflate(&z, Z_FINISH);
@@ -100,10 +100,10 @@ static enum di_err encode_gzip(int level, const void *bytes, size_t len, char *o
 }
 
 /*
- * Reserves room for len encoded bytes, at most what out may still hold. DI_OK with *cap, or out's
+ * Reserves space to encode len bytes, up to out's limit. Sets *room and *cap, or returns out's
  * error.
  */
-static enum di_err reserve(struct buf *out, size_t len, char **room, size_t *cap)
+static enum di_err reserve_output(struct buf *out, size_t len, char **room, size_t *cap)
 {
     if (buf_status(out) != DI_OK)
         return buf_status(out);
@@ -118,7 +118,7 @@ enum di_err coding_encode(enum coding c, int level, const void *bytes, size_t le
 {
     char *room = NULL;
     size_t cap = 0, used = 0;
-    enum di_err err = reserve(out, len, &room, &cap);
+    enum di_err err = reserve_output(out, len, &room, &cap);
     if (err != DI_OK)
         return err;
     if (c == CODING_ZSTD)
@@ -143,7 +143,7 @@ static const struct strength {
     int level, hash_log, chain_log, search_log, min_match; /* 0: the level's default */
 } strengths[] = {
     [ENCODER_QUICK] = {3, 16, 15, 0, 0},
-    [ENCODER_FAIR] = {6, 18, 18, 2, 6},
+    [ENCODER_MEDIUM] = {6, 18, 18, 2, 6},
     [ENCODER_STRONG] = {9, 19, 19, 5, 5},
     [ENCODER_BEST] = {16, 18, 22, 0, 0},
 };
@@ -152,7 +152,7 @@ struct encoder *encoder_new(struct slice dictionary, enum encoder_strength stren
 {
     const struct strength *s = &strengths[strength];
     ZSTD_CCtx *context = ZSTD_createCCtx();
-    if (context != NULL && set_up(context, s->level, s->hash_log, s->chain_log) &&
+    if (context != NULL && configure_context(context, s->level, s->hash_log, s->chain_log) &&
         !ZSTD_isError(ZSTD_CCtx_setParameter(context, ZSTD_c_searchLog, s->search_log)) &&
         !ZSTD_isError(ZSTD_CCtx_setParameter(context, ZSTD_c_minMatch, s->min_match)) &&
         !ZSTD_isError(ZSTD_CCtx_loadDictionary(context, dictionary.p, dictionary.n)))
@@ -173,7 +173,7 @@ enum di_err encoder_encode(struct encoder *e, struct slice text, const _Atomic(b
     ZSTD_inBuffer in = {.src = text.p};
     ZSTD_outBuffer to = {0};
     char *room = NULL;
-    enum di_err err = reserve(out, text.n, &room, &to.size);
+    enum di_err err = reserve_output(out, text.n, &room, &to.size);
     to.dst = room;
     (void)ZSTD_CCtx_reset(context, ZSTD_reset_session_only);
     (void)ZSTD_CCtx_setPledgedSrcSize(context, text.n); /* cannot fail between frames */
@@ -199,27 +199,27 @@ enum di_err encoder_encode(struct encoder *e, struct slice text, const _Atomic(b
 
 /* ---- decoding -------------------------------------------------------------------------------- */
 
-uint64_t coding_length(const void *frame, size_t len)
+uint64_t coding_decoded_length(const void *frame, size_t len)
 {
     unsigned long long n = ZSTD_getFrameContentSize(frame, len);
     return n == ZSTD_CONTENTSIZE_UNKNOWN || n == ZSTD_CONTENTSIZE_ERROR ? UINT64_MAX : n;
 }
 
-static enum di_err put_into_buf(void *arg, const void *bytes, size_t len)
+static enum di_err append_to_buf(void *arg, const void *bytes, size_t len)
 {
     buf_append(arg, bytes, len);
     return buf_status(arg);
 }
 
-/* Decodes a frame whose header lacks the decoded length. */
-static enum di_err decode_unknown(const void *frame, size_t len, struct buf *out)
+/* Decodes a frame whose header does not contain the decoded length. */
+static enum di_err decode_unknown_length(const void *frame, size_t len, struct buf *out)
 {
     struct decoder *d = NULL;
     enum di_err err = decoder_new(&d);
     if (err == DI_OK)
         err = decoder_begin(d, out->max - out->len);
     if (err == DI_OK)
-        err = decoder_feed(d, frame, len, put_into_buf, out);
+        err = decoder_feed(d, frame, len, append_to_buf, out);
     if (err == DI_OK && !decoder_has_ended(d))
         err = DI_PROTOCOL;
     decoder_free(d);
@@ -228,16 +228,16 @@ static enum di_err decode_unknown(const void *frame, size_t len, struct buf *out
 
 enum di_err coding_decode(const void *frame, size_t len, struct buf *out)
 {
-    uint64_t size = coding_length(frame, len);
+    uint64_t size = coding_decoded_length(frame, len);
     if (size == UINT64_MAX)
-        return decode_unknown(frame, len, out);
+        return decode_unknown_length(frame, len, out);
     if (size > out->max - out->len)
         return DI_PROTOCOL;
     struct decoder *d = NULL;
     char *room = buf_reserve(out, (size_t)size);
     enum di_err err = room == NULL ? buf_status(out) : decoder_new(&d);
     if (err == DI_OK)
-        err = decoder_whole(d, frame, len, room, (size_t)size);
+        err = decoder_decode_frame(d, frame, len, room, (size_t)size);
     if (err == DI_OK)
         buf_commit(out, (size_t)size);
     decoder_free(d);

@@ -1,6 +1,6 @@
 /*
- * Decodes zstd frames while they arrive, with libzstd. Refuses what libzstd would accept but no
- * peer may send. One thread at a time.
+ * Streaming zstd decoder, built on libzstd. Rejects input that libzstd would accept but that the
+ * protocol forbids. One thread at a time.
  */
 #include "coding_impl.h"
 
@@ -14,10 +14,10 @@
 
 struct decoder {
     ZSTD_DCtx *context;
-    uint64_t left;  /* so many decoded bytes are still allowed */
-    size_t checked; /* how many bytes of zstd's magic number were checked */
-    bool begun;     /* libzstd has seen a byte */
-    bool ended;
+    uint64_t remaining_bytes; /* decoded bytes still allowed */
+    size_t magic_checked;     /* how many bytes of zstd's magic number were checked */
+    bool has_begun;           /* libzstd has seen a byte */
+    bool has_ended;
     struct slice dictionary;
     char out[OUT_BYTES];
 };
@@ -25,9 +25,9 @@ struct decoder {
 /*
  * A context that has grown beyond this size is not reused. Compressing 50 KB at level 9 needs less.
  */
-#define KEPT_BYTES ((size_t)1 << 20)
+#define CACHED_BYTES_MAX ((size_t)1 << 20)
 
-void *coding_take_kept(struct coding_kept *k)
+void *coding_cache_pop(struct coding_cache *k)
 {
     lock_acquire(&k->lock);
     void *item = k->count > 0 ? k->item[--k->count] : NULL;
@@ -35,17 +35,17 @@ void *coding_take_kept(struct coding_kept *k)
     return item;
 }
 
-bool coding_keep(struct coding_kept *k, void *item, size_t size)
+bool coding_cache_push(struct coding_cache *k, void *item, size_t size)
 {
     lock_acquire(&k->lock);
-    bool keep = size <= KEPT_BYTES && k->count < CODING_KEPT_MAX;
+    bool keep = size <= CACHED_BYTES_MAX && k->count < CODING_CACHE_MAX;
     if (keep)
         k->item[k->count++] = item;
     lock_release(&k->lock);
     return keep;
 }
 
-static struct coding_kept kept = {.lock = LOCK_INITIALIZER};
+static struct coding_cache idle_decoders = {.lock = LOCK_INITIALIZER};
 
 static void destroy(struct decoder *d)
 {
@@ -55,7 +55,7 @@ static void destroy(struct decoder *d)
 
 enum di_err decoder_new(struct decoder **out)
 {
-    struct decoder *d = coding_take_kept(&kept);
+    struct decoder *d = coding_cache_pop(&idle_decoders);
     *out = d;
     if (d != NULL)
         return decoder_begin(d, 0);
@@ -75,21 +75,22 @@ enum di_err decoder_new(struct decoder **out)
 
 void decoder_free(struct decoder *d)
 {
-    if (d != NULL && !coding_keep(&kept, d, sizeof(*d) + ZSTD_sizeof_DCtx(d->context)))
+    if (d != NULL &&
+        !coding_cache_push(&idle_decoders, d, sizeof(*d) + ZSTD_sizeof_DCtx(d->context)))
         destroy(d);
 }
 
 enum di_err decoder_begin(struct decoder *d, uint64_t max)
 {
-    d->left = max;
-    d->checked = 0;
-    d->begun = d->ended = false;
+    d->remaining_bytes = max;
+    d->magic_checked = 0;
+    d->has_begun = d->has_ended = false;
     if (ZSTD_isError(ZSTD_DCtx_reset(d->context, ZSTD_reset_session_only)))
         return DI_NOMEM;
-    return decoder_use(d, (struct slice){0}); /* a reset keeps the previous dictionary */
+    return decoder_set_dictionary(d, (struct slice){0}); /* a reset keeps the previous dictionary */
 }
 
-enum di_err decoder_use(struct decoder *d, struct slice dictionary)
+enum di_err decoder_set_dictionary(struct decoder *d, struct slice dictionary)
 {
     static const unsigned char empty_frame[] = {0x28, 0xb5, 0x2f, 0xfd, 0x20, 0, 1, 0, 0};
     /*
@@ -104,50 +105,52 @@ enum di_err decoder_use(struct decoder *d, struct slice dictionary)
 }
 
 /*
- * Does the frame begin with zstd's magic number, as far as it has arrived? libzstd would also
- * accept its old formats, whose decoders have no limit for the window, and frames to be skipped.
+ * Do the bytes received so far match zstd's magic number? libzstd would also accept skippable
+ * frames, and its legacy formats, whose decoders do not limit the window.
  */
 static bool check_magic(struct decoder *d, const unsigned char *bytes, size_t len)
 {
     static const unsigned char magic[MAGIC_SIZE] = {0x28, 0xb5, 0x2f, 0xfd};
-    for (size_t i = 0; i < len && d->checked < sizeof(magic); i++, d->checked++)
-        if (bytes[i] != magic[d->checked])
+    for (size_t i = 0; i < len && d->magic_checked < sizeof(magic); i++, d->magic_checked++)
+        if (bytes[i] != magic[d->magic_checked])
             return false;
     return true;
 }
 
-static enum di_err error_of(size_t n)
+static enum di_err map_zstd_error(size_t n)
 {
     return ZSTD_getErrorCode(n) == ZSTD_error_memory_allocation ? DI_NOMEM : DI_PROTOCOL;
 }
 
 enum di_err decoder_feed(struct decoder *d, const void *bytes, size_t len,
-                         enum di_err (*put)(void *arg, const void *bytes, size_t len), void *arg)
+                         enum di_err (*on_data)(void *arg, const void *bytes, size_t len),
+                         void *arg)
 {
     bool full = false; /* the output was full, so libzstd may have more */
     if (!check_magic(d, bytes, len))
         return DI_PROTOCOL;
     /*
-     * libzstd treats a frame that arrives in one piece differently, so the first byte goes alone.
+     * libzstd treats a frame that arrives in one piece differently, so feed the first byte
+     * separately.
      */
     ZSTD_inBuffer in = {.src = bytes, .size = len};
-    if (!d->begun && len > 0)
+    if (!d->has_begun && len > 0)
         in.size = 1;
     while (in.pos < len || full) {
         ZSTD_outBuffer out = {.dst = d->out, .size = OUT_BYTES};
-        if (d->ended)
+        if (d->has_ended)
             return DI_PROTOCOL;
         size_t n = ZSTD_decompressStream(d->context, &out, &in);
         if (ZSTD_isError(n))
-            return error_of(n);
-        if (out.pos > d->left)
+            return map_zstd_error(n);
+        if (out.pos > d->remaining_bytes)
             return DI_PROTOCOL;
-        d->begun = true;
+        d->has_begun = true;
         in.size = len;
-        d->left -= out.pos;
-        d->ended = n == 0;
-        full = out.pos == out.size && !d->ended;
-        enum di_err err = out.pos > 0 ? put(arg, d->out, out.pos) : DI_OK;
+        d->remaining_bytes -= out.pos;
+        d->has_ended = n == 0;
+        full = out.pos == out.size && !d->has_ended;
+        enum di_err err = out.pos > 0 ? on_data(arg, d->out, out.pos) : DI_OK;
         if (err != DI_OK)
             return err;
     }
@@ -156,17 +159,17 @@ enum di_err decoder_feed(struct decoder *d, const void *bytes, size_t len,
 
 bool decoder_is_complete(const struct decoder *d)
 {
-    return d->ended && d->left == 0;
+    return d->has_ended && d->remaining_bytes == 0;
 }
 
 bool decoder_has_ended(const struct decoder *d)
 {
-    return d->ended;
+    return d->has_ended;
 }
 
 /*
- * Is the frame's window within the limit? libzstd checks that only when it streams. Other peers
- * stream, so they would refuse a frame that this peer passes on unchecked. The frame's header must
+ * Is the frame's window within the limit? libzstd checks this only when streaming. Other peers
+ * stream, so they would reject a frame that this peer forwarded unchecked. The frame's header must
  * be complete.
  */
 static bool is_window_allowed(const unsigned char *frame, size_t size)
@@ -181,49 +184,50 @@ static bool is_window_allowed(const unsigned char *frame, size_t size)
  * Decodes a whole frame with libzstd's streaming API, which accepts a little more, such as an empty
  * compressed block. Another peer may have accepted such a frame and passed it on.
  */
-static enum di_err decode_in_pieces(struct decoder *d, const void *frame, size_t len, void *out,
+static enum di_err decode_streaming(struct decoder *d, const void *frame, size_t len, void *out,
                                     size_t text_len)
 {
     const struct slice dictionary = d->dictionary;
     ZSTD_inBuffer in = {.src = frame, .size = 1};
     ZSTD_outBuffer text = {.dst = out, .size = text_len};
-    if (decoder_begin(d, text_len) != DI_OK || decoder_use(d, dictionary) != DI_OK)
+    if (decoder_begin(d, text_len) != DI_OK || decoder_set_dictionary(d, dictionary) != DI_OK)
         return DI_NOMEM;
     size_t n = ZSTD_decompressStream(d->context, &text, &in);
     in.size = len;
     if (!ZSTD_isError(n))
         n = ZSTD_decompressStream(d->context, &text, &in);
     if (ZSTD_isError(n))
-        return error_of(n);
+        return map_zstd_error(n);
     return n == 0 && text.pos == text_len ? DI_OK : DI_PROTOCOL;
 }
 
-enum di_err decoder_whole(struct decoder *d, const void *frame, size_t len, void *out,
-                          size_t text_len)
+enum di_err decoder_decode_frame(struct decoder *d, const void *frame, size_t len, void *out,
+                                 size_t text_len)
 {
-    d->checked = 0;
-    /* Demand exactly one frame: libzstd would accept several. */
+    d->magic_checked = 0;
+    /* Require exactly one frame: libzstd would accept several. */
     if (!check_magic(d, frame, len) || ZSTD_findFrameCompressedSize(frame, len) != len ||
         !is_window_allowed(frame, text_len))
         return DI_PROTOCOL;
     size_t n = ZSTD_decompressDCtx(d->context, out, text_len, frame, len);
     if (ZSTD_isError(n))
-        return error_of(n) == DI_NOMEM ? DI_NOMEM : decode_in_pieces(d, frame, len, out, text_len);
+        return map_zstd_error(n) == DI_NOMEM ? DI_NOMEM
+                                             : decode_streaming(d, frame, len, out, text_len);
     return n == text_len ? DI_OK : DI_PROTOCOL;
 }
 
 enum di_err coding_decode_short(const void *frame, size_t len, size_t size, struct slice dictionary,
-                                enum di_err (*put)(void *arg, const void *bytes, size_t len),
+                                enum di_err (*on_data)(void *arg, const void *bytes, size_t len),
                                 void *arg)
 {
     struct decoder *d = NULL;
     enum di_err err = size > sizeof(d->out) ? DI_LIMIT : decoder_new(&d);
     if (err == DI_OK)
-        err = decoder_use(d, dictionary);
+        err = decoder_set_dictionary(d, dictionary);
     if (err == DI_OK)
-        err = decoder_whole(d, frame, len, d->out, size);
+        err = decoder_decode_frame(d, frame, len, d->out, size);
     if (err == DI_OK)
-        err = put(arg, d->out, size);
+        err = on_data(arg, d->out, size);
     decoder_free(d);
     return err;
 }

@@ -1,4 +1,4 @@
-/* Texts of errors, and errno as di_err. Any thread. */
+/* Error messages, and the mapping from errno to di_err. Any thread. */
 #include "p2pdi/common/base/err.h"
 
 #include <errno.h>

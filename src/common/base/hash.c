@@ -1,4 +1,4 @@
-/* SipHash-1-3 (Aumasson, Bernstein) under a key drawn once for the process. Any thread. */
+/* SipHash-1-3 (Aumasson, Bernstein) with a random per-process key. Any thread. */
 #include "p2pdi/common/base/hash.h"
 
 #include "p2pdi/common/base/random.h"
@@ -9,7 +9,7 @@
 static pthread_once_t key_once = PTHREAD_ONCE_INIT;
 static uint64_t hash_key[2];
 
-static void draw_key(void)
+static void generate_key(void)
 {
     random_secret(hash_key, sizeof(hash_key));
 }
@@ -29,7 +29,7 @@ static inline void sip_round(uint64_t v[4])
 }
 
 /* Reads up to eight bytes as a little-endian number. */
-static uint64_t load(const uint8_t *p, size_t len)
+static uint64_t load_le64(const uint8_t *p, size_t len)
 {
     uint64_t word = 0;
 
@@ -48,14 +48,14 @@ uint64_t hash_sip13(const uint64_t key[2], const void *bytes, size_t len)
     };
 
     for (size_t i = 0; i < len / 8; i++, p += 8) {
-        uint64_t word = load(p, 8);
+        uint64_t word = load_le64(p, 8);
 
         v[3] ^= word;
         sip_round(v);
         v[0] ^= word;
     }
 
-    uint64_t word = load(p, len % 8) | (uint64_t)len << 56;
+    uint64_t word = load_le64(p, len % 8) | (uint64_t)len << 56;
 
     v[3] ^= word;
     sip_round(v);
@@ -68,7 +68,7 @@ uint64_t hash_sip13(const uint64_t key[2], const void *bytes, size_t len)
 
 uint32_t hash_bytes(const void *key, size_t len)
 {
-    pthread_once(&key_once, draw_key);
+    pthread_once(&key_once, generate_key);
 
     uint64_t h = hash_sip13(hash_key, key, len);
 

@@ -1,4 +1,7 @@
-/* The thread "trim", which gives the free memory of all heaps back. No thread waits for it. */
+/*
+ * The "trim" thread, which returns the free memory of all heaps to the system. No thread waits for
+ * it.
+ */
 #include "p2pdi/common/base/heap.h"
 
 #include "p2pdi/common/base/thread.h"
@@ -24,7 +27,7 @@ static void trim_when_due(void *arg)
     }
 }
 
-void heap_split(void)
+void heap_enable_per_thread(void)
 {
     if (!system_split_heap())
         return;

@@ -38,8 +38,8 @@ void json_array_end(struct buf *b)
     buf_append_char(b, ']');
 }
 
-/* How many bytes at the front need no escaping? */
-static size_t plain(struct slice s)
+/* Returns the number of leading bytes that need no escaping. */
+static size_t unescaped_length(struct slice s)
 {
     size_t n = 0;
     while (n < s.n && s.p[n] >= ' ' && s.p[n] < 0x7f && s.p[n] != '"' && s.p[n] != '\\')
@@ -47,14 +47,14 @@ static size_t plain(struct slice s)
     return n;
 }
 
-/* Other bytes than UTF-8 become U+FFFD, so that the JSON can always be parsed. */
+/* Invalid UTF-8 becomes U+FFFD, so that the JSON can always be parsed. */
 void json_slice(struct buf *b, const char *key, struct slice value)
 {
     begin_value(b, key);
     buf_append_char(b, '"');
     for (;;) {
         uint32_t cp;
-        size_t taken = plain(value);
+        size_t taken = unescaped_length(value);
 
         buf_append(b, value.p, taken);
         value = slice_after(value, taken);
@@ -64,7 +64,7 @@ void json_slice(struct buf *b, const char *key, struct slice value)
         if (cp == '"' || cp == '\\') {
             buf_append_char(b, '\\');
             buf_append_char(b, (char)cp);
-        } else if (cp < 0x20 || (cp >= 0x7f && cp <= 0x9f)) { /* terminals obey C1 codes, too */
+        } else if (cp < 0x20 || (cp >= 0x7f && cp <= 0x9f)) { /* terminals interpret C1 codes too */
             buf_printf(b, "\\u%04x", (unsigned)cp);
         } else if (cp == 0xfffd) {
             buf_append_str(b, "\xef\xbf\xbd");

@@ -1,4 +1,4 @@
-/* Makes keys, and writes and reads them as text. Any thread. */
+/* Generates, formats and parses network keys. Any thread. */
 #include "p2pdi/common/base/key.h"
 
 #include "p2pdi/common/base/random.h"
@@ -15,9 +15,9 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#define BITS 128
-#define DIGITS 26 /* base32 digits in a key; the last two bits are 0 */
-#define CHARACTERS (DIGITS + 2)
+#define KEY_BITS 128
+#define KEY_DIGITS 26 /* base32 digits in a key; the last two bits are 0 */
+#define KEY_CHARACTERS (KEY_DIGITS + 2)
 /*
  * The modulus of the checksum: the largest prime that fits two base32 digits. It detects any one
  * wrong digit, and any two swapped digits.
@@ -28,7 +28,7 @@ static const char alphabet[] = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 
 enum di_err key_derive(const struct key *k, struct slice text, struct sha256 *out)
 {
-    /* The system's openssl.cnf has no say in this protocol, and reading it takes time. */
+    /* The system's openssl.cnf must not affect this protocol, and reading it takes time. */
     bool is_done = OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, NULL) == 1 &&
                    HMAC(EVP_sha256(), k->byte, sizeof(k->byte), (const unsigned char *)text.p,
                         text.n, out->byte, NULL) != NULL;
@@ -47,48 +47,48 @@ static enum di_err set_name(struct key *k)
     return err;
 }
 
-enum di_err key_make(struct key *out)
+enum di_err key_generate(struct key *out)
 {
     random_secret(out->byte, sizeof(out->byte));
     return set_name(out);
 }
 
-/* ---- as text --------------------------------------------------------------------------------- */
+/* ---- text form ------------------------------------------------------------------------------- */
 
-static void to_digits(const struct key *k, uint8_t digits[CHARACTERS])
+static void to_digits(const struct key *k, uint8_t digits[KEY_CHARACTERS])
 {
     unsigned check = 0;
 
-    memset(digits, 0, CHARACTERS);
-    for (unsigned bit = 0; bit < BITS; bit++)
+    memset(digits, 0, KEY_CHARACTERS);
+    for (unsigned bit = 0; bit < KEY_BITS; bit++)
         if (k->byte[bit / 8] & 0x80U >> bit % 8)
             digits[bit / 5] |= (uint8_t)(0x10U >> bit % 5);
-    for (size_t i = 0; i < DIGITS; i++)
+    for (size_t i = 0; i < KEY_DIGITS; i++)
         check = (check * 32 + digits[i]) % CHECK_PRIME;
-    digits[DIGITS] = (uint8_t)(check / 32);
-    digits[DIGITS + 1] = (uint8_t)(check % 32);
+    digits[KEY_DIGITS] = (uint8_t)(check / 32);
+    digits[KEY_DIGITS + 1] = (uint8_t)(check % 32);
 }
 
-/* Decodes a key from its base32 digits. false: the checksum is wrong. */
-static bool from_digits(const uint8_t digits[CHARACTERS], struct key *out)
+/* Decodes a key from its base32 digits. Returns false if the checksum is wrong. */
+static bool from_digits(const uint8_t digits[KEY_CHARACTERS], struct key *out)
 {
-    uint8_t again[CHARACTERS];
+    uint8_t again[KEY_CHARACTERS];
 
     *out = (struct key){0};
-    for (unsigned bit = 0; bit < BITS; bit++)
+    for (unsigned bit = 0; bit < KEY_BITS; bit++)
         if (digits[bit / 5] & 0x10U >> bit % 5)
             out->byte[bit / 8] |= (uint8_t)(0x80U >> bit % 8);
     to_digits(out, again);
-    return memcmp(again, digits, CHARACTERS) == 0;
+    return memcmp(again, digits, KEY_CHARACTERS) == 0;
 }
 
 void key_format(const struct key *k, char out[KEY_TEXT_SIZE])
 {
-    uint8_t digits[CHARACTERS];
+    uint8_t digits[KEY_CHARACTERS];
 
     to_digits(k, digits);
     memset(out, '-', KEY_TEXT_SIZE);
-    for (size_t i = 0; i < CHARACTERS; i++)
+    for (size_t i = 0; i < KEY_CHARACTERS; i++)
         out[i + i / 4] = alphabet[digits[i]];
     out[KEY_TEXT_SIZE - 1] = '\0';
 }
@@ -105,10 +105,10 @@ static const char *find_digit(char typed)
     return memchr(alphabet, c, sizeof(alphabet) - 1);
 }
 
-/* Returns what is wrong with the line, or NULL. *is_empty: it has no key. */
+/* Parses one line. Returns an error message, or NULL. Sets *is_empty if the line has no key. */
 static const char *parse_line(struct slice line, struct key *out, bool *is_empty)
 {
-    uint8_t digits[CHARACTERS];
+    uint8_t digits[KEY_CHARACTERS];
     size_t count = 0, len = 0;
 
     for (; line.n > 0 && line.p[0] != '#'; line = (struct slice){line.p + len, line.n - len}) {
@@ -119,12 +119,12 @@ static const char *parse_line(struct slice line, struct key *out, bool *is_empty
             continue;
         if (digit == NULL)
             return "it contains a character that is not valid in a key";
-        if (count == CHARACTERS)
+        if (count == KEY_CHARACTERS)
             return "it is too long (a key has 28 characters)";
         digits[count++] = (uint8_t)(digit - alphabet);
     }
     *is_empty = count == 0;
-    if (count < CHARACTERS)
+    if (count < KEY_CHARACTERS)
         return count == 0 ? NULL : "it is too short (a key has 28 characters)";
     return from_digits(digits, out)
                ? NULL
@@ -132,8 +132,8 @@ static const char *parse_line(struct slice line, struct key *out, bool *is_empty
 }
 
 /*
- * Does the text begin with the groups of key_format? Numbers alone do not count, nor do words in
- * lower case.
+ * Does the text begin in key_format's layout? Text with only digits, or only lower-case letters,
+ * does not count.
  */
 static bool begins_like_key(const char *text)
 {
@@ -152,7 +152,7 @@ static bool begins_like_key(const char *text)
     return has_upper || (has_lower && has_digit);
 }
 
-bool key_is_in(const char *text)
+bool key_appears_in(const char *text)
 {
     struct key key;
     bool is_empty = false;
@@ -163,7 +163,7 @@ bool key_is_in(const char *text)
     return parse_line(slice_of(text), &key, &is_empty) == NULL && !is_empty;
 }
 
-void key_hide(char *text)
+void key_redact(char *text)
 {
     for (char *c = text; *c != '\0'; c++)
         if (begins_like_key(c))
@@ -190,9 +190,9 @@ void key_list_format(const struct key_list *l, struct buf *out)
     }
 }
 
-static enum di_err fail(enum di_err err, const char *words, char why[KEY_WHY_SIZE])
+static enum di_err fail(enum di_err err, const char *message, char why[KEY_WHY_SIZE])
 {
-    snprintf(why, KEY_WHY_SIZE, "%s", words != NULL ? words : di_err_text(err));
+    snprintf(why, KEY_WHY_SIZE, "%s", message != NULL ? message : di_err_text(err));
     return err;
 }
 
@@ -202,14 +202,14 @@ enum di_err key_list_parse(struct slice text, struct key_list *out, char why[KEY
     for (unsigned number = 1; text.n > 0; number++) {
         struct key k;
         bool is_empty = false;
-        const char *wrong = parse_line(slice_split(text, '\n', &text), &k, &is_empty);
+        const char *error = parse_line(slice_split(text, '\n', &text), &k, &is_empty);
 
-        if (wrong != NULL) {
+        if (error != NULL) {
             const bool is_only_line = number == 1 && text.n == 0;
 
             if (is_only_line)
-                return fail(DI_INVALID, wrong, why);
-            snprintf(why, KEY_WHY_SIZE, "line %u: %s", number, wrong);
+                return fail(DI_INVALID, error, why);
+            snprintf(why, KEY_WHY_SIZE, "line %u: %s", number, error);
             return DI_INVALID;
         }
         if (!is_empty && set_name(&k) != DI_OK)

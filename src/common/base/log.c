@@ -1,5 +1,6 @@
 /*
- * Log lines: formatted and cleaned by the calling thread, one write or one call of the sink each.
+ * Logging. The calling thread formats and sanitises each line, and emits it with one write or one
+ * call to the sink.
  */
 #include "p2pdi/common/base/log.h"
 

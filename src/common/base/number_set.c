@@ -9,18 +9,18 @@
 
 void number_set_fini(struct number_set *s)
 {
-    free(s->at);
+    free(s->numbers);
     *s = (struct number_set){0};
 }
 
-size_t number_set_place(const struct number_set *s, uint32_t rfc)
+size_t number_set_lower_bound(const struct number_set *s, uint32_t rfc)
 {
     size_t low = 0, high = s->count;
-    if (high > 0 && s->at[high - 1] < rfc)
+    if (high > 0 && s->numbers[high - 1] < rfc)
         return high;
     while (low < high) {
         size_t middle = low + (high - low) / 2;
-        if (s->at[middle] < rfc)
+        if (s->numbers[middle] < rfc)
             low = middle + 1;
         else
             high = middle;
@@ -30,39 +30,39 @@ size_t number_set_place(const struct number_set *s, uint32_t rfc)
 
 bool number_set_has(const struct number_set *s, uint32_t rfc)
 {
-    size_t i = number_set_place(s, rfc);
-    return i < s->count && s->at[i] == rfc;
+    size_t i = number_set_lower_bound(s, rfc);
+    return i < s->count && s->numbers[i] == rfc;
 }
 
 bool number_set_add(struct number_set *s, uint32_t rfc)
 {
-    size_t i = number_set_place(s, rfc);
-    if (i < s->count && s->at[i] == rfc)
+    size_t i = number_set_lower_bound(s, rfc);
+    if (i < s->count && s->numbers[i] == rfc)
         return false;
-    if (s->count == NUMBER_SET_MAX || !ARRAY_ROOM(s->at, s->count, s->cap)) {
+    if (s->count == NUMBER_SET_MAX || !ARRAY_ROOM(s->numbers, s->count, s->cap)) {
         s->failed = true;
         return false;
     }
     if (i < s->count)
-        memmove(s->at + i + 1, s->at + i, (s->count - i) * sizeof *s->at);
-    s->at[i] = rfc;
+        memmove(s->numbers + i + 1, s->numbers + i, (s->count - i) * sizeof *s->numbers);
+    s->numbers[i] = rfc;
     s->count++;
     return true;
 }
 
 void number_set_remove(struct number_set *s, uint32_t rfc)
 {
-    const size_t i = number_set_place(s, rfc);
-    if (i == s->count || s->at[i] != rfc)
+    const size_t i = number_set_lower_bound(s, rfc);
+    if (i == s->count || s->numbers[i] != rfc)
         return;
     s->count--;
-    memmove(s->at + i, s->at + i + 1, (s->count - i) * sizeof *s->at);
+    memmove(s->numbers + i, s->numbers + i + 1, (s->count - i) * sizeof *s->numbers);
 }
 
 void number_set_add_all(struct number_set *s, const struct number_set *others)
 {
     for (size_t i = 0; i < others->count; i++)
-        (void)number_set_add(s, others->at[i]);
+        (void)number_set_add(s, others->numbers[i]);
     s->failed |= others->failed;
 }
 
@@ -80,20 +80,20 @@ void number_set_format_ranges(const uint32_t *rfcs, size_t count, uint32_t step,
 
 void number_set_format(const struct number_set *s, struct buf *out)
 {
-    number_set_format_ranges(s->at, s->count, 1, out);
+    number_set_format_ranges(s->numbers, s->count, 1, out);
 }
 
 /*
- * Adds rfc to last. It appends without a binary search where it can, since each full-text search
- * parses the ranges of a whole library.
+ * Adds the numbers from rfc to last. Appends without a binary search where possible, since each
+ * full-text search parses the ranges of a whole library.
  */
 static void add_range(struct number_set *s, uint32_t rfc, uint32_t last)
 {
     while (rfc <= last && !s->failed) {
-        if (!number_set_add(s, rfc++) || s->at[s->count - 1] >= rfc)
+        if (!number_set_add(s, rfc++) || s->numbers[s->count - 1] >= rfc)
             continue;
         while (rfc <= last && s->count < s->cap && s->count < NUMBER_SET_MAX)
-            s->at[s->count++] = rfc++;
+            s->numbers[s->count++] = rfc++;
     }
 }
 

@@ -1,4 +1,4 @@
-/* Finds out from Linux's sysfs-class-power whether the machine runs on battery. Any thread. */
+/* Detects battery operation through Linux's sysfs-class-power. Any thread. */
 #include "p2pdi/common/base/power_source.h"
 
 #include <dirent.h>
@@ -7,11 +7,11 @@
 #include <string.h>
 #include <unistd.h>
 
-static bool says(DIR *all, const char *supply, const char *name, const char *line)
+static bool attribute_equals(DIR *dir, const char *supply, const char *name, const char *line)
 {
     char path[300], text[32] = "";
     (void)snprintf(path, sizeof path, "%s/%s", supply, name);
-    const int fd = openat(dirfd(all), path, O_RDONLY | O_CLOEXEC);
+    const int fd = openat(dirfd(dir), path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
         return false;
     const bool is_read = read(fd, text, sizeof text - 1) > 0;
@@ -21,15 +21,15 @@ static bool says(DIR *all, const char *supply, const char *name, const char *lin
 
 bool power_is_on_battery(const char *supplies)
 {
-    DIR *all = opendir(supplies);
+    DIR *dir = opendir(supplies);
     bool is_on_battery = false;
-    if (all == NULL)
+    if (dir == NULL)
         return false;
     /* The battery of a mouse or a pen has the scope "Device". */
-    for (const struct dirent *e; !is_on_battery && (e = readdir(all)) != NULL;)
-        is_on_battery = says(all, e->d_name, "type", "Battery\n") &&
-                        !says(all, e->d_name, "scope", "Device\n") &&
-                        says(all, e->d_name, "status", "Discharging\n");
-    (void)closedir(all);
+    for (const struct dirent *e; !is_on_battery && (e = readdir(dir)) != NULL;)
+        is_on_battery = attribute_equals(dir, e->d_name, "type", "Battery\n") &&
+                        !attribute_equals(dir, e->d_name, "scope", "Device\n") &&
+                        attribute_equals(dir, e->d_name, "status", "Discharging\n");
+    (void)closedir(dir);
     return is_on_battery;
 }

@@ -20,8 +20,8 @@ static bool needs_own_session(const struct program_setup *setup)
 {
     struct sigaction hup;
 
-    return setup->own_session || (setup->output_fd != 0 && sigaction(SIGHUP, NULL, &hup) == 0 &&
-                                  hup.sa_handler == SIG_IGN);
+    return setup->has_own_session || (setup->output_fd != 0 && sigaction(SIGHUP, NULL, &hup) == 0 &&
+                                      hup.sa_handler == SIG_IGN);
 }
 
 int program_start(const char *const argv[], const struct program_setup *setup, pid_t *pid)
@@ -44,7 +44,7 @@ int program_start(const char *const argv[], const struct program_setup *setup, p
         posix_spawn_file_actions_adddup2(&files, setup->input_fd, STDIN_FILENO);
     if (setup->output_fd != 0) {
         posix_spawn_file_actions_adddup2(&files, setup->output_fd, STDOUT_FILENO);
-        if (setup->drops_errors)
+        if (setup->should_discard_stderr)
             posix_spawn_file_actions_addopen(&files, STDERR_FILENO, "/dev/null", O_WRONLY, 0);
         else
             posix_spawn_file_actions_adddup2(&files, setup->output_fd, STDERR_FILENO);
@@ -65,15 +65,15 @@ void program_reap(pid_t pid, int *status)
 
 int program_wait(pid_t pid, bool (*should_stop)(void *arg), void *arg)
 {
-    bool is_told = false; /* SIGTERM was sent; a second one might interrupt the clean-up */
+    bool is_signalled = false; /* SIGTERM was sent; a second one might interrupt the clean-up */
     int status = 0;
 
     while (waitpid(pid, &status, WNOHANG) == 0) {
-        if (should_stop(arg) && !is_told) {
-            is_told = kill(pid, SIGTERM) == 0;
+        if (should_stop(arg) && !is_signalled) {
+            is_signalled = kill(pid, SIGTERM) == 0;
             (void)kill(pid, SIGCONT); /* the program may be suspended */
         }
-        clock_nap();
+        clock_retry_sleep();
     }
     return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }

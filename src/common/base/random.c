@@ -7,13 +7,13 @@
 #include <sys/random.h>
 #include <unistd.h>
 
-#define ENTROPY_MAX 256 /* the most bytes that one call of getentropy gives */
+#define ENTROPY_MAX 256 /* the limit for one getentropy call */
 
 void random_secret(void *bytes, size_t len)
 {
     for (size_t at = 0; at < len; at += ENTROPY_MAX)
         if (getentropy((char *)bytes + at, DI_MIN(len - at, ENTROPY_MAX)) != 0)
-            abort(); /* Without secrets the RS would give out cookies that can be guessed. */
+            abort(); /* Otherwise the RS would issue guessable cookies. */
 }
 
 uint64_t random_cookie(void)
@@ -57,7 +57,7 @@ uint64_t prng_next(struct prng *p)
 
 uint64_t prng_below(struct prng *p, uint64_t n)
 {
-    /* Without skipping the lowest 2^64 mod n values some results would be more likely. */
+    /* Reject the lowest 2^64 mod n values, to avoid modulo bias. */
     uint64_t skip = (UINT64_MAX - n + 1) % n;
     uint64_t x = prng_next(p);
 

@@ -1,4 +1,7 @@
-/* The facts about a document as columns and as JSON. Pure, any thread. */
+/*
+ * Formats and parses a document's attributes as columns, and formats them as JSON. Pure, any
+ * thread.
+ */
 #include "p2pdi/common/base/rfc_facts.h"
 
 #include "p2pdi/common/base/json.h"

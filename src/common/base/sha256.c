@@ -1,8 +1,9 @@
 /*
- * SHA-256 by libcrypto, and digests as text.
+ * SHA-256 via libcrypto, and digests as text.
  *
- * It calls the functions that OpenSSL 3 has deprecated in favour of EVP. They run the same code, but
- * cannot fail and allocate nothing. And the first call of EVP takes a process one or two milliseconds.
+ * This uses the functions that OpenSSL 3 deprecates in favour of EVP. They run the same code, but
+ * cannot fail and allocate nothing. The first EVP call also costs a process one or two
+ * milliseconds.
  */
 #include "p2pdi/common/base/sha256.h"
 

@@ -9,24 +9,26 @@
 #include <string.h>
 
 /* zsh expands a word that begins with "=", and fish expands "%self". */
-#define BARE "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_./:,@+-"
-/* These stand outside the quotes: fish alone reads a backslash between single quotes as an escape. */
-#define ESCAPED "'\\"
+#define SAFE_CHARS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_./:,@+-"
+/*
+ * Escaped outside the quotes, because only fish treats a backslash in single quotes as an escape.
+ */
+#define ESCAPED_CHARS "'\\"
 
-/* Does a message show the whole word as it is, and may it? */
+/* Can the word appear unchanged in a message, without revealing a key? */
 static bool can_be_shown(const char *word)
 {
     char clean[SHELL_WORD_SIZE];
 
     (void)text_clean(clean, sizeof(clean), slice_of(word));
-    return strcmp(clean, word) == 0 && !key_is_in(word);
+    return strcmp(clean, word) == 0 && !key_appears_in(word);
 }
 
 static void append_quoted(struct buf *out, const char *word)
 {
     buf_append_char(out, '\'');
     for (const char *c = word; *c != '\0'; c++) {
-        if (strchr(ESCAPED, *c) != NULL)
+        if (strchr(ESCAPED_CHARS, *c) != NULL)
             buf_printf(out, "'\\%c'", *c);
         else
             buf_append_char(out, *c);
@@ -40,7 +42,7 @@ struct shell_word shell_word(const char *word, const char *placeholder)
     struct buf quoted;
 
     buf_init(&quoted, sizeof(result.text));
-    if (*word != '\0' && word[strspn(word, BARE)] == '\0')
+    if (*word != '\0' && word[strspn(word, SAFE_CHARS)] == '\0')
         buf_append_str(&quoted, word);
     else
         append_quoted(&quoted, word);
@@ -55,7 +57,7 @@ struct shell_word shell_word(const char *word, const char *placeholder)
 
 struct shell_word shell_path(const char *path, const char *placeholder)
 {
-    char dotted[SHELL_WORD_SIZE + 1]; /* a path that is cut here is too long for shell_word, too */
+    char dotted[SHELL_WORD_SIZE + 1]; /* a path truncated here is also too long for shell_word */
 
     if (*path != '-' && *path != '~')
         return shell_word(path, placeholder);

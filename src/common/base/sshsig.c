@@ -1,4 +1,4 @@
-/* OpenSSH's signatures, checked by libcrypto. Pure. */
+/* Verifies OpenSSH signatures with libcrypto. Pure. */
 #include "p2pdi/common/base/sshsig.h"
 
 #include "p2pdi/common/base/buf.h"
@@ -14,10 +14,10 @@
 #define SIGNER_PREFIX "SHA256:"
 #define SIGNER_DIGITS 43
 
-/* ---- the encoding ---------------------------------------------------------------------------- */
+/* ---- encoding -------------------------------------------------------------------------------- */
 
-/* Takes a string of RFC 4251, section 5: four bytes of length, then the bytes. */
-static bool take_string(struct slice *s, struct slice *out)
+/* Parses an RFC 4251 string (section 5): a four-byte length, then the bytes. */
+static bool parse_string(struct slice *s, struct slice *out)
 {
     size_t len = 0;
     if (s->n < 4)
@@ -31,18 +31,18 @@ static bool take_string(struct slice *s, struct slice *out)
     return true;
 }
 
-static void put_string(struct buf *b, struct slice s)
+static void append_string(struct buf *b, struct slice s)
 {
     for (int shift = 24; shift >= 0; shift -= 8)
         buf_append_char(b, (char)(s.n >> shift));
     buf_append(b, s.p, s.n);
 }
 
-/* Takes the bytes of a key or of a signature, which follow the name of their type (RFC 8709). */
-static bool take_ed25519(struct slice s, struct slice *out)
+/* Parses the bytes of a key or signature, which follow its type name (RFC 8709). */
+static bool parse_ed25519(struct slice s, struct slice *out)
 {
     struct slice type;
-    return take_string(&s, &type) && slice_equal(type, SLICE(KEY_TYPE)) && take_string(&s, out) &&
+    return parse_string(&s, &type) && slice_equal(type, SLICE(KEY_TYPE)) && parse_string(&s, out) &&
            s.n == 0;
 }
 
@@ -52,7 +52,7 @@ static bool unarmour(struct slice text, unsigned char blob[SSHSIG_MAX], struct s
     const struct slice end = SLICE(SSHSIG_END);
     unsigned char digits[SSHSIG_MAX];
     int count = 0, padding = 0;
-    if (text.n > SSHSIG_MAX || !slice_take(&text, SLICE(BEGIN)) || text.n < end.n ||
+    if (text.n > SSHSIG_MAX || !slice_strip_prefix(&text, SLICE(BEGIN)) || text.n < end.n ||
         memcmp(text.p + text.n - end.n, end.p, end.n) != 0)
         return false;
     for (size_t i = 0; i < text.n - end.n; i++) {
@@ -66,25 +66,27 @@ static bool unarmour(struct slice text, unsigned char blob[SSHSIG_MAX], struct s
     return len > 0;
 }
 
-/* ---- checking -------------------------------------------------------------------------------- */
+/* ---- verification ---------------------------------------------------------------------------- */
 
-static bool is_signed(struct slice key, struct slice signature, const struct buf *data)
+static bool verify_ed25519(struct slice key, struct slice signature, const struct buf *data)
 {
     EVP_PKEY *pkey =
         EVP_PKEY_new_raw_public_key(EVP_PKEY_ED25519, NULL, (const unsigned char *)key.p, key.n);
     EVP_MD_CTX *ctx = EVP_MD_CTX_new();
-    const bool is_right = pkey != NULL && ctx != NULL &&
+    const bool is_valid = pkey != NULL && ctx != NULL &&
                           EVP_DigestVerifyInit(ctx, NULL, NULL, NULL, pkey) == 1 &&
                           EVP_DigestVerify(ctx, (const unsigned char *)signature.p, signature.n,
                                            (const unsigned char *)buf_bytes(data), data->len) == 1;
     EVP_MD_CTX_free(ctx);
     EVP_PKEY_free(pkey);
-    return is_right;
+    return is_valid;
 }
 
-/* Appends what is signed: section 3 of PROTOCOL.sshsig. As in OpenSSH, `reserved` is always empty. */
-static bool put_signed_data(struct buf *b, struct slice namespace, struct slice hash,
-                            struct slice message)
+/*
+ * Appends the signed data (PROTOCOL.sshsig, section 3). As in OpenSSH, `reserved` is always empty.
+ */
+static bool append_signed_data(struct buf *b, struct slice namespace, struct slice hash,
+                               struct slice message)
 {
     const EVP_MD *md = NULL;
     unsigned char digest[EVP_MAX_MD_SIZE];
@@ -96,34 +98,35 @@ static bool put_signed_data(struct buf *b, struct slice namespace, struct slice 
     if (md == NULL || EVP_Digest(message.p, message.n, digest, &len, md, NULL) != 1)
         return false;
     buf_append_str(b, MAGIC);
-    put_string(b, namespace);
-    put_string(b, SLICE(""));
-    put_string(b, hash);
-    put_string(b, (struct slice){(const char *)digest, len});
+    append_string(b, namespace);
+    append_string(b, SLICE(""));
+    append_string(b, hash);
+    append_string(b, (struct slice){(const char *)digest, len});
     return buf_status(b) == DI_OK;
 }
 
-const char *sshsig_check(struct slice signature, const char *namespace, struct slice message,
-                         struct sha256 *signer)
+const char *sshsig_verify(struct slice signature, const char *namespace, struct slice message,
+                          struct sha256 *signer)
 {
     unsigned char blob[SSHSIG_MAX];
-    struct slice s, public_key, space, reserved, hash, sealed, key, seal;
+    struct slice s, public_key, space, reserved, hash, signature_blob, key, raw_signature;
     struct buf data;
-    if (!unarmour(signature, blob, &s) || !slice_take(&s, SLICE(MAGIC VERSION)) ||
-        !take_string(&s, &public_key) || !take_string(&s, &space) || !take_string(&s, &reserved) ||
-        !take_string(&s, &hash) || !take_string(&s, &sealed) || s.n > 0)
+    if (!unarmour(signature, blob, &s) || !slice_strip_prefix(&s, SLICE(MAGIC VERSION)) ||
+        !parse_string(&s, &public_key) || !parse_string(&s, &space) ||
+        !parse_string(&s, &reserved) || !parse_string(&s, &hash) ||
+        !parse_string(&s, &signature_blob) || s.n > 0)
         return "the signature is damaged or was not created by ssh-keygen";
-    if (!take_ed25519(public_key, &key) || !take_ed25519(sealed, &seal))
+    if (!parse_ed25519(public_key, &key) || !parse_ed25519(signature_blob, &raw_signature))
         return "the signer's key is not an Ed25519 key";
     if (!slice_equal(space, slice_of(namespace)))
         return "the signature was created for a different purpose (wrong namespace)";
     buf_init(&data, SSHSIG_MAX);
-    const bool is_right = OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, NULL) == 1 &&
-                          put_signed_data(&data, space, hash, message) &&
-                          is_signed(key, seal, &data);
+    const bool is_valid = OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, NULL) == 1 &&
+                          append_signed_data(&data, space, hash, message) &&
+                          verify_ed25519(key, raw_signature, &data);
     buf_fini(&data);
     sha256_of(public_key.p, public_key.n, signer);
-    return is_right ? NULL : "it was modified after it was signed";
+    return is_valid ? NULL : "it was modified after it was signed";
 }
 
 /* ---- signers --------------------------------------------------------------------------------- */
@@ -132,7 +135,7 @@ void sshsig_format_signer(const struct sha256 *signer, char out[SSHSIG_SIGNER_SI
 {
     char *digits = stpcpy(out, SIGNER_PREFIX);
     (void)EVP_EncodeBlock((unsigned char *)digits, signer->byte, sizeof signer->byte);
-    digits[SIGNER_DIGITS] = '\0'; /* cuts off base64's padding */
+    digits[SIGNER_DIGITS] = '\0'; /* drop the base64 padding */
 }
 
 bool sshsig_parse_signer(struct slice text, struct sha256 *out)
@@ -140,7 +143,7 @@ bool sshsig_parse_signer(struct slice text, struct sha256 *out)
     unsigned char digits[SIGNER_DIGITS + 1], bytes[sizeof out->byte + 1];
     char again[SSHSIG_SIGNER_SIZE];
     struct slice rest = text;
-    if (!slice_take(&rest, SLICE(SIGNER_PREFIX)) || rest.n != SIGNER_DIGITS)
+    if (!slice_strip_prefix(&rest, SLICE(SIGNER_PREFIX)) || rest.n != SIGNER_DIGITS)
         return false;
     memcpy(digits, rest.p, SIGNER_DIGITS);
     digits[SIGNER_DIGITS] = '=';
@@ -159,7 +162,8 @@ bool sshsig_parse_signers(const char *text, struct sshsig_signers *out)
         return true;
     while (rest.p != NULL)
         if (out->count == SSHSIG_SIGNERS_MAX ||
-            !sshsig_parse_signer(slice_trim(slice_split(rest, ',', &rest)), &out->at[out->count++]))
+            !sshsig_parse_signer(slice_trim(slice_split(rest, ',', &rest)),
+                                 &out->fingerprints[out->count++]))
             return false;
     return true;
 }

@@ -16,16 +16,16 @@ bool slice_equal(struct slice a, struct slice b)
     return a.n == b.n && (a.n == 0 || memcmp(a.p, b.p, a.n) == 0);
 }
 
-bool slice_starts_with(struct slice s, struct slice start)
+bool slice_starts_with(struct slice s, struct slice prefix)
 {
-    return s.n >= start.n && slice_equal((struct slice){s.p, start.n}, start);
+    return s.n >= prefix.n && slice_equal((struct slice){s.p, prefix.n}, prefix);
 }
 
-bool slice_take(struct slice *s, struct slice start)
+bool slice_strip_prefix(struct slice *s, struct slice prefix)
 {
-    if (!slice_starts_with(*s, start))
+    if (!slice_starts_with(*s, prefix))
         return false;
-    *s = slice_after(*s, start.n);
+    *s = slice_after(*s, prefix.n);
     return true;
 }
 
@@ -101,7 +101,7 @@ bool text_parse_u32(struct slice s, uint32_t max, uint32_t *out)
     return true;
 }
 
-/* Parses the unit of a size, such as "B" or "bit/s". Refuses "b", which may mean bits or bytes. */
+/* Parses the unit of a size, such as "B" or "bit/s". Rejects "b", which may mean bits or bytes. */
 static bool parse_unit(struct slice s, unsigned *bits)
 {
     static const struct {
@@ -126,7 +126,7 @@ static bool parse_unit(struct slice s, unsigned *bits)
     return false;
 }
 
-/* Takes the digits at the front of s. */
+/* Consumes the leading digits of s. */
 static struct slice next_digits(struct slice *s)
 {
     struct slice digits = {s->p, 0};
@@ -159,8 +159,8 @@ bool text_next_decimal(struct slice *s, uint64_t *whole, uint64_t *millionths)
     return text_parse_u64(digits, UINT64_MAX, whole);
 }
 
-/* Takes a prefix such as "k" or "Mi" off the front of s. Returns its factor; 1 without a prefix. */
-static uint64_t take_prefix(struct slice *s)
+/* Consumes a prefix such as "k" or "Mi". Returns its factor, or 1 if there is none. */
+static uint64_t parse_unit_prefix(struct slice *s)
 {
     static const char prefixes[] = "kmgt";
     const char *prefix = s->n > 0 ? strchr(prefixes, text_lower(s->p[0])) : NULL;
@@ -191,7 +191,7 @@ bool text_parse_size(struct slice s, uint64_t *out_bytes)
         digit++;
     bool is_zero = digit == s.p;
     s = slice_trim(s);
-    const uint64_t factor = take_prefix(&s);
+    const uint64_t factor = parse_unit_prefix(&s);
     part = part * factor / 1000000;
     if (!parse_unit(s, &bits) || whole > (UINT64_MAX - part) / factor)
         return false;
@@ -199,7 +199,7 @@ bool text_parse_size(struct slice s, uint64_t *out_bytes)
     return *out_bytes > 0 || is_zero; /* 0 means "no limit", so nothing may be rounded to it */
 }
 
-/* Divides by an even number, and rounds a half up. */
+/* Divides by an even number, rounding half up. */
 static uint64_t divide_rounded(uint64_t n, uint64_t divisor)
 {
     uint64_t quotient = n / divisor;
@@ -215,7 +215,7 @@ void text_short_bytes(uint64_t bytes, char out[TEXT_HUMAN_SIZE])
     uint64_t scale = 1;
     size_t unit = 0;
 
-    /* Takes the next unit as soon as rounding would print 1000. */
+    /* Move to the next unit as soon as rounding would print 1000. */
     while (unit < sizeof(units) - 2 && bytes >= 1000 * scale - scale / 2) {
         scale *= 1000;
         unit++;

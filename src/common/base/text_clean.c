@@ -1,4 +1,4 @@
-/* Makes text from outside harmless for terminals, logs and tables. Pure. */
+/* Sanitises untrusted text for terminals, logs and tables. Pure. */
 #include "p2pdi/common/base/text.h"
 
 #include <string.h>
@@ -11,11 +11,11 @@ static bool is_continuation(char c)
 }
 
 /*
- * Unicode, table 3-7: the first byte says how many follow and which second bytes are well formed
- * (no overlong forms, no surrogates, nothing past U+10FFFF). Returns the length, 0 for no first
- * byte.
+ * Returns the length of the sequence that starts with this byte, or 0 if it is not a lead byte.
+ * Also sets the valid range of the second byte, which excludes overlong forms, surrogates and
+ * values past U+10FFFF (Unicode, table 3-7).
  */
-static size_t sequence_of(uint8_t first, uint8_t *second_min, uint8_t *second_max)
+static size_t sequence_length(uint8_t first, uint8_t *second_min, uint8_t *second_max)
 {
     *second_min = 0x80;
     *second_max = 0xbf;
@@ -45,7 +45,7 @@ size_t text_utf8_next(struct slice s, uint32_t *cp)
     static const uint8_t first_bits[] = {0, 0x7f, 0x1f, 0x0f, 0x07};
     uint8_t second_min, second_max;
     uint8_t first = (uint8_t)s.p[0];
-    size_t len = sequence_of(first, &second_min, &second_max);
+    size_t len = sequence_length(first, &second_min, &second_max);
     uint32_t value = first & first_bits[len];
 
     *cp = REPLACEMENT;
@@ -62,7 +62,7 @@ size_t text_utf8_next(struct slice s, uint32_t *cp)
 }
 
 /*
- * Does the character move the cursor, end the line, or change the direction of the text behind it?
+ * Does the character move the cursor, end the line, or change the direction of the following text?
  */
 static bool is_harmful(uint32_t cp)
 {

@@ -1,4 +1,4 @@
-/* RFC 3339 and HTTP's dates in UTC, to the second. Any thread. */
+/* RFC 3339 and HTTP dates, in UTC with one-second resolution. Any thread. */
 #include "p2pdi/common/base/text.h"
 
 #include "p2pdi/common/base/minmax.h"
@@ -9,7 +9,7 @@
 #define YEAR_0000_S INT64_C(-62167219200) /* 0000-01-01T00:00:00Z */
 #define YEAR_9999_S INT64_C(253402300799) /* 9999-12-31T23:59:59Z */
 
-static void put_digits(char *to, int value, size_t width)
+static void write_digits(char *to, int value, size_t width)
 {
     while (width-- > 0) {
         to[width] = (char)('0' + value % 10);
@@ -18,7 +18,7 @@ static void put_digits(char *to, int value, size_t width)
 }
 
 /* Converts a time to a date in UTC, clamped to the years 0 to 9999. */
-static struct tm calendar(int64_t wall_s)
+static struct tm to_utc_date(int64_t wall_s)
 {
     const int64_t capped_s = DI_MIN(wall_s, YEAR_9999_S);
     const time_t at = DI_MAX(capped_s, YEAR_0000_S);
@@ -28,22 +28,22 @@ static struct tm calendar(int64_t wall_s)
     return t;
 }
 
-static void put_time(char *to, const struct tm *t)
+static void write_time(char *to, const struct tm *t)
 {
-    put_digits(to, t->tm_hour, 2);
-    put_digits(to + 3, t->tm_min, 2);
-    put_digits(to + 6, t->tm_sec, 2);
+    write_digits(to, t->tm_hour, 2);
+    write_digits(to + 3, t->tm_min, 2);
+    write_digits(to + 6, t->tm_sec, 2);
 }
 
 void text_format_rfc3339(int64_t wall_s, char out[TEXT_RFC3339_SIZE])
 {
-    struct tm t = calendar(wall_s);
+    struct tm t = to_utc_date(wall_s);
 
     memcpy(out, "0000-00-00T00:00:00Z", TEXT_RFC3339_SIZE);
-    put_digits(out, t.tm_year + 1900, 4);
-    put_digits(out + 5, t.tm_mon + 1, 2);
-    put_digits(out + 8, t.tm_mday, 2);
-    put_time(out + 11, &t);
+    write_digits(out, t.tm_year + 1900, 4);
+    write_digits(out + 5, t.tm_mon + 1, 2);
+    write_digits(out + 8, t.tm_mday, 2);
+    write_time(out + 11, &t);
 }
 
 /* Avoids strftime(), which names days and months in the user's language. */
@@ -52,17 +52,17 @@ void text_format_http_date(int64_t wall_s, char out[TEXT_HTTP_DATE_SIZE])
     static const char days[][4] = {"Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"};
     static const char months[][4] = {"Jan", "Feb", "Mar", "Apr", "May", "Jun",
                                      "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
-    struct tm t = calendar(wall_s);
+    struct tm t = to_utc_date(wall_s);
 
     memcpy(out, "Day, 00 Mon 0000 00:00:00 GMT", TEXT_HTTP_DATE_SIZE);
     memcpy(out, days[t.tm_wday], 3);
-    put_digits(out + 5, t.tm_mday, 2);
+    write_digits(out + 5, t.tm_mday, 2);
     memcpy(out + 8, months[t.tm_mon], 3);
-    put_digits(out + 12, t.tm_year + 1900, 4);
-    put_time(out + 17, &t);
+    write_digits(out + 12, t.tm_year + 1900, 4);
+    write_time(out + 17, &t);
 }
 
-/* Is it what may follow the seconds of a time in UTC: an optional fraction, and the zone? */
+/* Is s a valid ending for a UTC time: an optional fraction of a second, then the zone? */
 static bool is_utc_suffix(struct slice s)
 {
     if (s.n > 1 && s.p[0] == '.' && text_is_digit(s.p[1])) {

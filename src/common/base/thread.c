@@ -1,6 +1,6 @@
 /*
- * Starts and joins threads. Errors that only a bug of ours can cause abort; starting a thread may
- * fail and returns the error.
+ * Starts and joins threads. Errors that can only be caused by a bug abort the program; a failure to
+ * start a thread is returned to the caller.
  */
 #include "p2pdi/common/base/thread.h"
 
@@ -15,9 +15,9 @@
  * A thread's stack size. glibc caches 40 MB of stacks for reuse, so small stacks are reused more.
  */
 #define STACK_BYTES ((size_t)2 << 20)
-#define SPARE_BYTES ((size_t)32 << 10)
+#define ALT_STACK_BYTES ((size_t)32 << 10)
 
-static void must(int rc)
+static void abort_on_error(int rc)
 {
     if (rc != 0)
         abort();
@@ -30,22 +30,22 @@ static void *thread_main(void *arg)
      * A handler of SIGSEGV needs an alternate stack when the thread's stack is full. On the heap
      * its pages stay untouched until they are needed. A sanitizer installs its own alternate stack.
      */
-    stack_t alternate = {.ss_sp = malloc(SPARE_BYTES), .ss_size = SPARE_BYTES}, there;
-    bool ours = alternate.ss_sp != NULL && sigaltstack(NULL, &there) == 0 &&
-                (there.ss_flags & SS_DISABLE) != 0 && sigaltstack(&alternate, NULL) == 0;
+    stack_t alternate = {.ss_sp = malloc(ALT_STACK_BYTES), .ss_size = ALT_STACK_BYTES}, current;
+    bool ours = alternate.ss_sp != NULL && sigaltstack(NULL, &current) == 0 &&
+                (current.ss_flags & SS_DISABLE) != 0 && sigaltstack(&alternate, NULL) == 0;
 
     host_name_thread(t->name);
     t->run(t->arg);
     alternate.ss_flags = SS_DISABLE; /* ss_size stays set: macOS checks it even here */
     if (ours)
-        must(sigaltstack(&alternate, NULL));
+        abort_on_error(sigaltstack(&alternate, NULL));
     free(alternate.ss_sp);
     return NULL;
 }
 
 /*
- * glibc sets up its heap at the first call, without a lock. Where a sanitizer replaces malloc, that
- * call is a malloc_trim, and two threads that make it at once can crash.
+ * glibc initialises its heap on first use, without a lock. When a sanitizer replaces malloc, the
+ * first use is a malloc_trim, and two concurrent calls can crash.
  */
 static void set_up_heap(void)
 {
@@ -54,29 +54,29 @@ static void set_up_heap(void)
 
 enum di_err thread_start(struct thread *t, const char *name, void (*run)(void *arg), void *arg)
 {
-    static const int own[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT, SIGTRAP, SIGSYS};
+    static const int fault_signals[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT, SIGTRAP, SIGSYS};
     static pthread_once_t once = PTHREAD_ONCE_INIT;
     sigset_t all, before;
     pthread_attr_t attr;
 
-    must(pthread_once(&once, set_up_heap));
+    abort_on_error(pthread_once(&once, set_up_heap));
     *t = (struct thread){.run = run, .arg = arg};
     snprintf(t->name, sizeof(t->name), "%s", name);
 
-    /* The thread inherits the mask, so it never takes a signal. */
+    /* The thread inherits the mask, so it never receives a signal. */
     sigfillset(&all);
     /*
-     * Signals for the thread's own faults stay unblocked: blocked, they would kill the program
-     * without calling our handler.
+     * Leave fault signals unblocked; if blocked, they would kill the program without calling our
+     * handler.
      */
-    for (size_t i = 0; i < sizeof(own) / sizeof(own[0]); i++)
-        sigdelset(&all, own[i]);
-    must(pthread_sigmask(SIG_SETMASK, &all, &before));
-    must(pthread_attr_init(&attr));
-    must(pthread_attr_setstacksize(&attr, STACK_BYTES));
+    for (size_t i = 0; i < sizeof(fault_signals) / sizeof(fault_signals[0]); i++)
+        sigdelset(&all, fault_signals[i]);
+    abort_on_error(pthread_sigmask(SIG_SETMASK, &all, &before));
+    abort_on_error(pthread_attr_init(&attr));
+    abort_on_error(pthread_attr_setstacksize(&attr, STACK_BYTES));
     int rc = pthread_create(&t->id, &attr, thread_main, t);
-    must(pthread_attr_destroy(&attr));
-    must(pthread_sigmask(SIG_SETMASK, &before, NULL));
+    abort_on_error(pthread_attr_destroy(&attr));
+    abort_on_error(pthread_sigmask(SIG_SETMASK, &before, NULL));
 
     if (rc != 0)
         return rc == EAGAIN ? DI_LIMIT : di_err_from_errno(rc);
@@ -88,13 +88,13 @@ void thread_join(struct thread *t)
 {
     if (!t->started)
         return;
-    must(pthread_join(t->id, NULL));
+    abort_on_error(pthread_join(t->id, NULL));
     t->started = false;
 }
 
 void thread_detach(struct thread *t)
 {
     if (t->started)
-        must(pthread_detach(t->id));
+        abort_on_error(pthread_detach(t->id));
     t->started = false;
 }

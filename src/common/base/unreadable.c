@@ -1,4 +1,4 @@
-/* Warns once about each document that the disk cannot deliver. Any thread. */
+/* Warns once about each document that cannot be read from disk. Any thread. */
 #include "p2pdi/common/base/unreadable.h"
 
 #include "p2pdi/common/base/log.h"
@@ -6,7 +6,7 @@
 #include <stdatomic.h>
 #include <stddef.h>
 
-#define WARNINGS_MAX 100 /* a disk that fails as a whole must not flood the log */
+#define WARNINGS_MAX 100 /* a completely failed disk must not flood the log */
 
 void unreadable_warn(uint32_t rfc, const char *why)
 {

@@ -1,13 +1,13 @@
-/* Characters and words as people type them. Pure. */
+/* Parses characters and words in user input. Pure. */
 #include "p2pdi/common/base/user_text.h"
 
 #include <string.h>
 
 #define OTHER '\x7f'
-#define BETWEEN USER_TEXT_BLANKS ",;"
+#define SEPARATORS USER_TEXT_SPACES ",;"
 
 /* Returns the ASCII equivalent of a typographic or full-width character, or OTHER. */
-static char ascii_of(uint32_t cp)
+static char to_ascii(uint32_t cp)
 {
     static const struct {
         uint32_t first, last;
@@ -28,12 +28,12 @@ static char ascii_of(uint32_t cp)
     return OTHER;
 }
 
-char user_text_char_of_many(struct slice s, size_t *len)
+char user_text_multibyte_char(struct slice s, size_t *len)
 {
     uint32_t cp = 0;
 
     *len = text_utf8_next(s, &cp);
-    return ascii_of(cp);
+    return to_ascii(cp);
 }
 
 static void advance(struct slice *s, size_t len)
@@ -55,33 +55,33 @@ struct slice user_text_trim(struct slice s)
 {
     size_t len = 0, n = 0;
 
-    user_text_skip(&s, USER_TEXT_BLANKS);
+    user_text_skip(&s, USER_TEXT_SPACES);
     for (size_t at = 0; at < s.n; at += len)
-        if (strchr(USER_TEXT_BLANKS, user_text_char((struct slice){s.p + at, s.n - at}, &len)) ==
+        if (strchr(USER_TEXT_SPACES, user_text_char((struct slice){s.p + at, s.n - at}, &len)) ==
             NULL)
             n = at + len;
     return (struct slice){s.p, n};
 }
 
-struct slice user_text_word(struct slice *rest)
+struct slice user_text_next_word(struct slice *rest)
 {
     size_t len = 0, n = 0;
 
-    user_text_skip(rest, BETWEEN TYPED_QUOTES);
+    user_text_skip(rest, SEPARATORS USER_TEXT_QUOTES);
     struct slice word = {rest->p, 0};
     while (rest->n > 0) {
         char c = user_text_char(*rest, &len);
-        if (strchr(BETWEEN, c) != NULL)
+        if (strchr(SEPARATORS, c) != NULL)
             break;
         n += len;
-        if (strchr(TYPED_QUOTES, c) == NULL) /* trailing quotes do not belong to the word */
+        if (strchr(USER_TEXT_QUOTES, c) == NULL) /* trailing quotes do not belong to the word */
             word.n = n;
         advance(rest, len);
     }
     return word;
 }
 
-bool user_text_take(struct slice *s, const char *text)
+bool user_text_consume(struct slice *s, const char *text)
 {
     struct slice at = *s;
     size_t len = 0;
@@ -100,9 +100,9 @@ bool user_text_take(struct slice *s, const char *text)
     return true;
 }
 
-bool user_text_is(struct slice word, const char *text)
+bool user_text_equals(struct slice word, const char *text)
 {
-    return user_text_take(&word, text) && word.n == 0;
+    return user_text_consume(&word, text) && word.n == 0;
 }
 
 /* ---- accents --------------------------------------------------------------------------------- */
@@ -120,7 +120,10 @@ char user_text_latin_letter(uint32_t cp)
     return latin[cp - 0xC0];
 }
 
-/* Characters that `latin` lacks, or that ASCII spells with two letters. No spelling is longer than its UTF-8. */
+/*
+ * Characters that are missing from `latin`, or that need two ASCII letters. No spelling is longer
+ * than the character's UTF-8.
+ */
 static const struct {
     uint32_t first, last;
     const char *ascii;
@@ -133,13 +136,13 @@ static const struct {
     /* Vietnamese */
     {0x1A0, 0x1A1, "o"}, {0x1AF, 0x1B0, "u"}, {0x1EA0, 0x1EB7, "a"}, {0x1EB8, 0x1EC7, "e"},
     {0x1EC8, 0x1ECB, "i"}, {0x1ECC, 0x1EE3, "o"}, {0x1EE4, 0x1EF1, "u"}, {0x1EF2, 0x1EF9, "y"},
-    /* An accent that follows its letter as a character of its own */
+    /* Combining accents */
     {0x300, 0x36F, ""},
     /* clang-format on */
 };
 
 /* Writes the character c, whose code point is cp, without its accent. Returns the bytes written. */
-static size_t put_unaccented(struct slice c, uint32_t cp, char *out)
+static size_t write_unaccented(struct slice c, uint32_t cp, char *out)
 {
     const char letter = user_text_latin_letter(cp);
     struct slice plain = c;
@@ -153,7 +156,7 @@ static size_t put_unaccented(struct slice c, uint32_t cp, char *out)
     return plain.n;
 }
 
-struct slice user_text_unaccent(struct slice text, char room[USER_TEXT_PLAIN_SIZE])
+struct slice user_text_unaccent(struct slice text, char buffer[USER_TEXT_PLAIN_SIZE])
 {
     size_t ascii = 0, len = 0;
 
@@ -165,9 +168,9 @@ struct slice user_text_unaccent(struct slice text, char room[USER_TEXT_PLAIN_SIZ
         uint32_t cp = 0;
         const size_t taken = text_utf8_next(text, &cp);
 
-        len += put_unaccented((struct slice){text.p, taken}, cp, room + len);
+        len += write_unaccented((struct slice){text.p, taken}, cp, buffer + len);
         text = slice_after(text, taken);
     }
-    room[len] = '\0';
-    return (struct slice){room, len};
+    buffer[len] = '\0';
+    return (struct slice){buffer, len};
 }

@@ -1,11 +1,11 @@
-/* The only object that knows the commit: a new commit compiles no other file again. Any thread. */
+/* Only this file embeds the commit hash, so a new commit recompiles nothing else. Any thread. */
 #include "p2pdi/common/base/version.h"
 
 #ifndef P2PDI_COMMIT /* the Makefile defines this in a git checkout */
 #define P2PDI_COMMIT ""
 #endif
 
-/* `git archive` puts the commit in place of what stands between the dollar signs (.gitattributes). */
+/* `git archive` replaces this placeholder with the commit hash (see .gitattributes). */
 #define ARCHIVED "$Format:%h$"
 
 const char *p2pdi_version(void)

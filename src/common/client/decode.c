@@ -17,7 +17,7 @@ static size_t decompressed_length(const struct reply *r)
     size_t len = r->body.len;
     if (r->head.encoding == WIRE_IDENTITY || len == 0)
         return len;
-    uint64_t says = coding_length(buf_bytes(&r->body), len);
+    uint64_t says = coding_decoded_length(buf_bytes(&r->body), len);
     uint64_t max = DECODED_MIN + DECODED_RATIO_MAX * (uint64_t)len;
     return (size_t)DI_MIN(says, max);
 }
@@ -28,7 +28,7 @@ static enum di_err decompress(struct reply *r, size_t max)
     size_t len = decompressed_length(r);
     if (r->head.encoding == WIRE_IDENTITY || r->body.len == 0)
         return len <= max ? DI_OK : DI_LONG_INDEX;
-    uint64_t says = coding_length(buf_bytes(&r->body), r->body.len);
+    uint64_t says = coding_decoded_length(buf_bytes(&r->body), r->body.len);
     if (r->head.encoding != WIRE_ZSTD)
         return DI_PROTOCOL;
     if (says != UINT64_MAX && says > max)

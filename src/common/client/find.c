@@ -39,7 +39,7 @@ static bool is_member(const struct addr *server, struct net_waker *cancel)
         return true;
 
     enum di_err err =
-        net_stream_open(server, clock_mono_us() + timeout_of(WAIT_PROMPT), cancel, &s);
+        net_stream_open(server, clock_mono_us() + timeout_scaled(WAIT_PROMPT), cancel, &s);
 
     net_stream_close(s);
     return err == DI_OK;

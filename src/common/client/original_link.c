@@ -33,7 +33,7 @@
 /* Returns the deadline for the next bytes. */
 static int64_t next_deadline_us(const struct original_link *l)
 {
-    return DI_MIN(clock_mono_us() + timeout_of(WAIT_CALL), l->pace.deadline_us);
+    return DI_MIN(clock_mono_us() + timeout_scaled(WAIT_CALL), l->pace.deadline_us);
 }
 
 /*
@@ -96,7 +96,7 @@ static enum di_err hear_pickle(struct original_link *l, struct net_stream *s, st
             verdict = wire_pickle_check(buf_slice(in), &len);
         }
         if (verdict == WIRE_MORE)
-            err = hear(l, s, in, timeout_of(WAIT_CALL));
+            err = hear(l, s, in, timeout_scaled(WAIT_CALL));
     }
     if (verdict == WIRE_WHOLE)
         in->len = len;
@@ -201,7 +201,7 @@ struct rs_answer {
 static enum di_err send_until_answered(struct original_link *l, struct net_stream *s,
                                        const struct wire_request *q, int64_t rtt_us, struct buf *in)
 {
-    int64_t wait_us = is_repeated(q->method) ? REPEAT_US + 2 * rtt_us : timeout_of(WAIT_CALL);
+    int64_t wait_us = is_repeated(q->method) ? REPEAT_US + 2 * rtt_us : timeout_scaled(WAIT_CALL);
     for (;;) {
         enum di_err err = say(l, s, *q);
         if (err == DI_OK)
@@ -209,7 +209,7 @@ static enum di_err send_until_answered(struct original_link *l, struct net_strea
         if (err != DI_TIMEOUT)
             return err;
         wait_us *= 2;
-        if (wait_us >= timeout_of(WAIT_CALL) || clock_mono_us() >= next_deadline_us(l))
+        if (wait_us >= timeout_scaled(WAIT_CALL) || clock_mono_us() >= next_deadline_us(l))
             return DI_TIMEOUT;
     }
 }
@@ -228,7 +228,7 @@ static enum di_err talk(struct original_link *l, struct net_stream *s, const str
     while (err == DI_OK && verdict == WIRE_MORE) {
         verdict = wire_line_answer_parse(buf_slice(in), q->method, &a->cookie, &line_len);
         if (verdict == WIRE_MORE)
-            err = hear(l, s, in, timeout_of(WAIT_CALL));
+            err = hear(l, s, in, timeout_scaled(WAIT_CALL));
     }
     if (err == DI_OK && verdict == WIRE_BAD) {
         const bool is_refusal = in->len > version.n && slice_starts_with(buf_slice(in), version);
@@ -364,12 +364,13 @@ static enum di_err read_document(struct original_link *l, uint32_t rfc, struct b
     if (err == DI_OK)
         err = say(l, s, (struct wire_request){.method = WIRE_GET_RFC, .rfc = rfc});
     if (err == DI_OK) {
-        err = hear(l, s, text, timeout_of(WAIT_ORIGINAL_TEXT) + 4 * (clock_mono_us() - begun_us));
+        err =
+            hear(l, s, text, timeout_scaled(WAIT_ORIGINAL_TEXT) + 4 * (clock_mono_us() - begun_us));
         if (err == DI_TIMEOUT && clock_mono_us() < l->pace.deadline_us)
             err = give_up(l, rfc);
     }
     while (err == DI_OK && text->len <= DOCUMENT_MAX)
-        err = hear(l, s, text, timeout_of(WAIT_CALL));
+        err = hear(l, s, text, timeout_scaled(WAIT_CALL));
     net_stream_close(s);
     if (err == DI_OK) {
         *facts = (struct rfc_attrs){.size_bytes = TOO_LARGE};
@@ -402,19 +403,19 @@ static void add_document(void *arg, uint64_t number, struct slice name, struct s
         number > WIRE_RFC_MAX || number == rows->last)
         return;
     rows->last = rfc.rfc;
-    if (!originals_facts(l->all, &l->to, rfc.rfc, &rfc.facts)) {
+    if (!originals_facts(l->all, &l->to, rfc.rfc, &rfc.attrs)) {
         struct buf text;
         /* The time for downloads is over. The remaining documents come with the next index. */
         if (clock_mono_us() >= l->until_us - READING_US)
             return;
-        enum di_err err = read_document(l, rfc.rfc, &text, &rfc.facts);
+        enum di_err err = read_document(l, rfc.rfc, &text, &rfc.attrs);
         buf_fini(&text);
         if (err != DI_OK && err != DI_LIMIT) {
             rows->err = err == DI_PROTOCOL || err == DI_NOT_FOUND ? DI_OK : err;
             return;
         }
     }
-    if (rfc.facts.size_bytes == UNSENT)
+    if (rfc.attrs.size_bytes == UNSENT)
         return;
     (void)text_clean(rfc.title, sizeof(rfc.title), value);
     wire_index_row_format(&rows->text, &rfc);

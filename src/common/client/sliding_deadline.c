@@ -5,7 +5,7 @@
 
 struct sliding_deadline sliding_deadline_begin(int64_t deadline_us)
 {
-    int64_t soon_us = clock_mono_us() + timeout_of(WAIT_CALL);
+    int64_t soon_us = clock_mono_us() + timeout_scaled(WAIT_CALL);
     return (struct sliding_deadline){.deadline_us = DI_MAX(deadline_us, soon_us)};
 }
 

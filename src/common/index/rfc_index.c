@@ -402,7 +402,7 @@ static bool visit_entry(const struct entry *e, enum rfc_scope scope, int64_t now
         .rfc = e->of.document->rfc,
         .own = own,
         .withdrawn = e->withdrawn || (scope == RFC_SCOPE_ALL && !is_text(e)),
-        .facts = e->edition->facts,
+        .attrs = e->edition->attrs,
         .title = e->edition->title,
     };
 
@@ -422,7 +422,7 @@ static bool visit_pack(const struct pack *p, uint32_t rfc, int64_t now_us,
     if (at == p->count || p->rows[at]->rfc != rfc)
         return true;
 
-    struct rfc_entry copy = {.rfc = rfc, .facts = p->rows[at]->facts, .title = p->rows[at]->title};
+    struct rfc_entry copy = {.rfc = rfc, .attrs = p->rows[at]->attrs, .title = p->rows[at]->title};
 
     for (const struct rfc_holder *h = p->holders; h != NULL; h = h->pack_next) {
         copy.holder = h->addr;

@@ -92,7 +92,7 @@ enum di_err rfc_index_put_whole(struct rfc_index *ix, const struct rfc_whole *wh
 static struct rfc_entry row_of(const struct rfc_holder *h, const struct rfc_edition *ed)
 {
     return (struct rfc_entry){
-        .rfc = ed->rfc, .ttl_s = RFC_TTL_S, .facts = ed->facts, .holder = h->addr, .title = ""};
+        .rfc = ed->rfc, .ttl_s = RFC_TTL_S, .attrs = ed->attrs, .holder = h->addr, .title = ""};
 }
 
 static int compare_rows(const void *a, const void *b)

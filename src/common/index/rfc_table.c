@@ -173,7 +173,7 @@ static struct rfc_edition *edition_find(const struct rfc_table *t, const struct 
 static enum di_err edition_get(struct rfc_table *t, const struct rfc_document *d,
                                const struct rfc_entry *row, struct rfc_edition **out)
 {
-    const struct rfc_edition wanted = {.rfc = row->rfc, .facts = row->facts};
+    const struct rfc_edition wanted = {.rfc = row->rfc, .attrs = row->attrs};
     const char *key = (const char *)&wanted + KEY_AT;
 
     *out = edition_find(t, d, key);
@@ -182,7 +182,7 @@ static enum di_err edition_get(struct rfc_table *t, const struct rfc_document *d
     *out = hash_set_make(&t->editions, sizeof(**out), key);
     if (*out == NULL)
         return DI_NOMEM;
-    (*out)->facts = row->facts;
+    (*out)->attrs = row->attrs;
     (*out)->title = strndup(row->title != NULL ? row->title : "", RFC_TITLE_SIZE - 1);
     return (*out)->title != NULL ? DI_OK : DI_NOMEM; /* the caller releases the edition */
 }
@@ -316,7 +316,7 @@ enum di_err rfc_table_put(struct rfc_table *t, const struct rfc_entry *row, stru
     if (edition_retitle(ed, row, is_changed) != DI_OK)
         goto no_memory;
     if (row->own)
-        ed->facts = row->facts;
+        ed->attrs = row->attrs;
     e = entry_there(t, d, h);
     if (e == NULL && (e = entry_new(t, d, h, ed)) == NULL)
         goto no_memory;

@@ -78,7 +78,7 @@ int64_t net_limit_take(struct net_limit *l, bool *joined, uint64_t n)
     }
     /* Charge at most one read's allowance. n is larger only if the limit was just lowered. */
     bucket_spend(&l->bucket, DI_MIN(n, net_limit_portion(l)), now_us);
-    int64_t at_us = bucket_when(&l->bucket, 0);
+    int64_t at_us = bucket_ready_time(&l->bucket, 0);
     lock_release(&l->lock);
     return at_us;
 }
@@ -107,7 +107,7 @@ void net_limit_spend(struct net_limit *l, uint64_t n)
     lock_acquire(&l->lock);
     bucket_spend(&l->bucket, n, now_us);
 
-    int64_t too_much_us = bucket_when(&l->bucket, 0) - now_us - OWED_MAX_US;
+    int64_t too_much_us = bucket_ready_time(&l->bucket, 0) - now_us - OWED_MAX_US;
 
     if (too_much_us > 0)
         bucket_return(&l->bucket, (uint64_t)too_much_us * l->bucket.rate / CLOCK_US_PER_S);

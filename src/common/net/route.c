@@ -102,7 +102,7 @@ static int64_t head_start_us(const struct route *r)
 {
     if (r->is_tunnel)
         return 0; /* a tunnel takes two round trips, so a direct connection can still win */
-    return r->rtt_us + (r->is_reached ? TIMEOUT_TWO_TRIES_US : TIMEOUT_LOOK_US);
+    return r->rtt_us + (r->is_reached ? TIMEOUT_TWO_TRIES_US : TIMEOUT_POLL_US);
 }
 
 /*
@@ -174,7 +174,7 @@ static void begin_direct(struct attempt *a, int64_t now_us)
  */
 static void put_off_direct(struct attempt *a, int64_t now_us)
 {
-    const int64_t late_us = timeout_of(WAIT_PROMPT) + OPEN_TRIPS * a->routes[0].rtt_us;
+    const int64_t late_us = timeout_scaled(WAIT_PROMPT) + OPEN_TRIPS * a->routes[0].rtt_us;
 
     a->puts_off_direct = true;
     a->direct_us = now_us + DI_MIN(late_us, (a->deadline_us - now_us) / 2);
@@ -186,7 +186,7 @@ static void begin_dial(struct attempt *a, struct rtt *d, int64_t now_us)
     const struct route *r = &a->routes[a->begun];
 
     dial_begin(&a->dials[a->begun++], &r->request);
-    rtt_note(d, a->is_hurried ? d->rtt_us : r->rtt_us + r->margin_us);
+    rtt_record(d, a->is_hurried ? d->rtt_us : r->rtt_us + r->margin_us);
     a->next_us = now_us + TIMEOUT_RETRY_US + 3 * r->rtt_us;
 }
 
@@ -444,7 +444,7 @@ enum di_err route_connect(const struct route_target *to, int64_t deadline_us,
     a.next_us = now_us + head_start_us(a.routes);
     a.is_hurried = deadline_us - now_us <= TIMEOUT_RETRY_US;
     if (!a.is_hurried)
-        rtt_note(d, a.routes[0].rtt_us);
+        rtt_record(d, a.routes[0].rtt_us);
     list_addresses(to, &a.addresses);
     if (has_lately_lost(a.routes, now_us) && pause_turn_us() == 0)
         put_off_direct(&a, now_us);

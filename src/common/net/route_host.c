@@ -21,7 +21,7 @@ static bool no_server_runs_here; /* stays false on a system without /proc/net/un
  */
 static void look_for_server(void)
 {
-    FILE *sockets = fopen(text_file_of_system("/proc/net/unix", (char[PATH_MAX]){0}), "re");
+    FILE *sockets = fopen(text_file_system_path("/proc/net/unix", (char[PATH_MAX]){0}), "re");
     char line[256];
     bool is_found = false;
 

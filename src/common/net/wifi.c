@@ -46,7 +46,7 @@ static bool read_wireless_subnet(const struct ifaddrs *i, struct net_subnet *out
 
     if ((i->ifa_flags & IFF_UP) == 0 || !is_ip(i->ifa_addr) || !is_ip(i->ifa_netmask))
         return false;
-    return host_is_wireless(text_file_of_system("", root), i->ifa_name) &&
+    return host_is_wireless(text_file_system_path("", root), i->ifa_name) &&
            to_addr(i->ifa_addr, &out->own) && to_addr(i->ifa_netmask, &out->mask);
 }
 

@@ -22,7 +22,7 @@
 #define REFUSAL_MAX 4096
 
 /* How often one address may connect. A classroom behind one NAT router stays far below this. */
-static const struct quota_rate arrival_rate = {.at_once = 5000, .per_s = 500};
+static const struct quota_rate arrival_rate = {.burst = 5000, .per_s = 500};
 
 struct loop {
     struct server *s;
@@ -328,7 +328,7 @@ static void round_of_events(struct loop *l)
 
     /* If the poller fails, sleep briefly and go on, so that timers run and the server can stop. */
     if (n < 0 && errno != EINTR)
-        clock_nap();
+        clock_retry_sleep();
     l->now_us = clock_mono_us();
     for (int i = 0; i < n; i++) {
         if (events[i].id == EVENT_LISTEN)

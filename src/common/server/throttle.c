@@ -44,7 +44,7 @@ static bool take_portion_locked(struct server_throttle *t, int64_t now_us)
 {
     if (bucket_take(&t->bucket, t->portion, now_us))
         return true;
-    bucket_delays_note(&t->delays, true, now_us);
+    bucket_delays_record(&t->delays, true, now_us);
     return false;
 }
 
@@ -86,7 +86,7 @@ void server_throttle_return(struct server_throttle *t, struct server_conn *c)
     bucket_return(&t->bucket, c->allowance);
     if (--t->sharing == 0) {
         bucket_set_burst(&t->bucket, BUCKET_PAUSE_US, now_us);
-        bucket_delays_note(&t->delays, false, now_us);
+        bucket_delays_record(&t->delays, false, now_us);
     }
     lock_release(&t->lock);
     c->allowance = 0;
@@ -134,7 +134,7 @@ int64_t server_throttle_when(struct server_throttle *t)
         return at_us;
     lock_acquire(&t->lock);
     if (t->waiting.first != NULL)
-        at_us = bucket_when(&t->bucket, t->portion);
+        at_us = bucket_ready_time(&t->bucket, t->portion);
     lock_release(&t->lock);
     return at_us;
 }
@@ -151,7 +151,7 @@ bool server_is_throttled(struct server *s)
     if (!server_has_limit(s))
         return false;
     lock_acquire(&t->lock);
-    const bool is_throttled = bucket_delays_prevail(&t->delays, clock_mono_us());
+    const bool is_throttled = bucket_delays_is_throttled(&t->delays, clock_mono_us());
     lock_release(&t->lock);
     return is_throttled;
 }

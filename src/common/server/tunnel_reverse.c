@@ -66,7 +66,7 @@ static int64_t begin_dials(struct server_pickups *p, struct pollfd fds[DIALS_MAX
             dial_begin(&p->dials[i], &ring);
         fds[i] = dial_pollfd(&p->dials[i]);
         if (fds[i].fd >= 0)
-            until_us = clock_mono_us() + TIMEOUT_LOOK_US;
+            until_us = clock_mono_us() + TIMEOUT_POLL_US;
     }
     return until_us;
 }
@@ -83,7 +83,7 @@ static void run(void *arg)
         fds[DIALS_MAX] = (struct pollfd){.fd = net_waker_fd(p->waker), .events = POLLIN};
         const enum di_err err = poll_until(fds, DIALS_MAX + 1, until_us);
         if (err != DI_OK && err != DI_TIMEOUT)
-            clock_nap();
+            clock_retry_sleep();
         for (size_t i = 0; i < DIALS_MAX; i++)
             if (fds[i].fd >= 0)
                 advance_dial(p->server, &p->dials[i], fds[i].revents != 0);

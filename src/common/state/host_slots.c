@@ -41,7 +41,7 @@ static void read_own_identity(char out[IDENTITY_SIZE])
 {
     char name[STATE_HOST_NAME_SIZE] = "", boot_id[40] = "", path[PATH_MAX];
     const int fd =
-        open(text_file_of_system("/proc/sys/kernel/random/boot_id", path), O_RDONLY | O_CLOEXEC);
+        open(text_file_system_path("/proc/sys/kernel/random/boot_id", path), O_RDONLY | O_CLOEXEC);
 
     if (fd >= 0)
         (void)!read(fd, boot_id, sizeof boot_id - 1);
@@ -110,14 +110,14 @@ static bool is_held_by_others(const char *identity, unsigned slot)
 /* Without this lock, two computers that start together could both pass over slot 1. */
 void state_turn_begin(void)
 {
-    const int64_t until_us = clock_mono_us() + timeout_of(WAIT_CALL);
+    const int64_t until_us = clock_mono_us() + timeout_scaled(WAIT_CALL);
 
     while (hosts_fd >= 0 && !set_lock(TURN_BYTE, can_write ? F_WRLCK : F_RDLCK)) {
         const bool is_busy = errno == EAGAIN || errno == EACCES;
 
         if (!is_busy || clock_mono_us() >= until_us)
             return;
-        clock_nap();
+        clock_retry_sleep();
     }
 }
 

@@ -56,12 +56,12 @@ void queue_file_remove(struct queue_file *q, uint32_t first, uint32_t last)
 {
     for (size_t i = 0; i < q->count; i++) {
         struct number_set *s = &q->lines[i].rfcs;
-        const size_t from = number_set_place(s, first);
-        const size_t to = last < UINT32_MAX ? number_set_place(s, last + 1) : s->count;
+        const size_t from = number_set_lower_bound(s, first);
+        const size_t to = last < UINT32_MAX ? number_set_lower_bound(s, last + 1) : s->count;
 
         if (from >= to)
             continue;
-        memmove(s->at + from, s->at + to, (s->count - to) * sizeof(*s->at));
+        memmove(s->numbers + from, s->numbers + to, (s->count - to) * sizeof(*s->numbers));
         s->count -= to - from;
         q->is_changed = true;
     }

@@ -90,7 +90,7 @@ void wire_index_row_format(struct buf *out, const struct wire_index_row *row)
     append_host(out, &row->holder);
     append_number(out, row->holder.port);
     append_number(out, row->ttl_s);
-    rfc_attrs_format(out, &row->facts);
+    rfc_attrs_format(out, &row->attrs);
     buf_append_char(out, '\n');
 }
 
@@ -105,7 +105,7 @@ void wire_index_row_json(struct buf *out, const struct wire_index_row *row)
     json_text(out, "host", host);
     json_u64(out, "port", row->holder.port);
     json_u64(out, "ttl", row->ttl_s);
-    rfc_attrs_json(out, &row->facts);
+    rfc_attrs_json(out, &row->attrs);
     json_object_end(out);
 }
 
@@ -288,7 +288,7 @@ bool wire_index_rows_next(struct wire_rows *c, struct slice body, struct wire_in
                     "Hostname must be a peer's IP address, and Port must be between 1 and 65535");
     if (!text_parse_u32(col[4], WIRE_TTL_MAX_S, &row->ttl_s))
         return fail(c, "TTL must be a number no greater than 7200");
-    wrong = rfc_attrs_parse(facts, &row->facts);
+    wrong = rfc_attrs_parse(facts, &row->attrs);
     if (wrong != NULL)
         return fail(c, wrong);
     (void)text_clean(row->title, sizeof(row->title), col[1]);

@@ -53,7 +53,7 @@ static struct slice last_word(struct slice s)
     struct slice last = {0};
 
     for (struct slice rest = user_text_trim(s); rest.n > 0;)
-        last = user_text_word(&rest);
+        last = user_text_next_word(&rest);
     return last;
 }
 
@@ -77,7 +77,7 @@ static struct slice cut_comment(struct slice s, struct slice *doubt)
     const bool takes_numbers = takes_set || c.verb == BATCH_INDEX;
 
     batch_command_fini(&c);
-    if (takes_numbers && user_text_is(last_word(head), "rfc"))
+    if (takes_numbers && user_text_equals(last_word(head), "rfc"))
         return with_numbers;
     if (!takes_set || !is_valid)
         return head;
@@ -125,7 +125,7 @@ static int64_t unit_us(struct slice name)
     if (name.n > 3 && text_lower(name.p[name.n - 1]) == 's')
         name.n--;
     for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++)
-        if (user_text_is(name, units[i].name))
+        if (user_text_equals(name, units[i].name))
             return units[i].us;
     return 0;
 }
@@ -133,12 +133,12 @@ static int64_t unit_us(struct slice name)
 /* Takes a time such as "2", "0.5", "500ms" or "2 minutes", at most a hundred days. */
 static bool parse_time(struct slice *rest, int64_t *out_us)
 {
-    struct slice unit = user_text_word(rest), after = *rest;
+    struct slice unit = user_text_next_word(rest), after = *rest;
     uint64_t whole = 0, millionths = 0;
 
     if (!text_next_decimal(&unit, &whole, &millionths) || whole > TIME_MAX_S)
         return false;
-    int64_t us = unit_us(unit.n > 0 ? unit : user_text_word(&after));
+    int64_t us = unit_us(unit.n > 0 ? unit : user_text_next_word(&after));
     if (us > 0)
         *rest = after;
     else if (unit.n == 0)
@@ -170,7 +170,7 @@ static enum di_err wrong(struct parse *p, const char *fmt, ...)
 
 static enum di_err parse_end(struct parse *p)
 {
-    struct slice word = user_text_word(&p->rest);
+    struct slice word = user_text_next_word(&p->rest);
     const struct batch_info *info = &verbs[p->out->verb];
 
     if (word.n > 0)
@@ -182,9 +182,9 @@ static enum di_err parse_end(struct parse *p)
 /* Takes the id or the address of a peer: "7", "peer 7" or "from 7". */
 static struct slice next_peer(struct parse *p)
 {
-    struct slice word = user_text_word(&p->rest);
-    while (user_text_is(word, "peer") || user_text_is(word, "from"))
-        word = user_text_word(&p->rest);
+    struct slice word = user_text_next_word(&p->rest);
+    while (user_text_equals(word, "peer") || user_text_equals(word, "from"))
+        word = user_text_next_word(&p->rest);
     return word;
 }
 
@@ -204,13 +204,13 @@ static bool find_verb(struct slice word, enum batch_verb *out)
                    {"unregister", BATCH_LEAVE}};
 
     for (size_t i = 0; i < sizeof(aliases) / sizeof(aliases[0]); i++) {
-        if (user_text_is(word, aliases[i].word)) {
+        if (user_text_equals(word, aliases[i].word)) {
             *out = aliases[i].verb;
             return true;
         }
     }
     for (*out = 0; *out < BATCH_VERBS; (*out)++)
-        if (user_text_is(word, verbs[*out].word))
+        if (user_text_equals(word, verbs[*out].word))
             return true;
     return false;
 }
@@ -225,11 +225,11 @@ static enum di_err parse_option(struct parse *p, struct slice word)
     bool gets = c->verb == BATCH_GET;
     enum batch_verb next;
 
-    if (gets && user_text_is(word, "serial")) {
+    if (gets && user_text_equals(word, "serial")) {
         c->serial = true;
         return DI_OK;
     }
-    if (gets && user_text_is(word, "from")) {
+    if (gets && user_text_equals(word, "from")) {
         c->from = next_peer(p);
         return c->from.n > 0 ? DI_OK : wrong(p, "'from' requires a peer ID or HOST:PORT");
     }
@@ -282,22 +282,22 @@ static enum di_err parse_documents(struct parse *p)
 static enum di_err parse_wait(struct parse *p)
 {
     struct batch_command *c = p->out;
-    struct slice what = user_text_word(&p->rest), number = user_text_word(&p->rest);
+    struct slice what = user_text_next_word(&p->rest), number = user_text_next_word(&p->rest);
 
     if (number.n > 0 && text_parse_u64(what, UINT32_MAX, &c->number)) {
         struct slice first = what;
         what = number;
         number = first;
     }
-    c->rfcs = user_text_is(what, "rfcs") || user_text_is(what, "rfc");
-    if (!c->rfcs && !user_text_is(what, "peers") && !user_text_is(what, "peer"))
+    c->rfcs = user_text_equals(what, "rfcs") || user_text_equals(what, "rfc");
+    if (!c->rfcs && !user_text_equals(what, "peers") && !user_text_equals(what, "peer"))
         return wrong(p, "'wait' requires 'peers N' or 'rfcs N'; to wait N seconds, use 'sleep N'");
     if (!text_parse_u64(number, UINT32_MAX, &c->number))
         return wrong(p, "'wait %.*s' requires a number", shown(what), what.p);
-    struct slice word = user_text_word(&p->rest);
+    struct slice word = user_text_next_word(&p->rest);
     if (word.n == 0)
         return DI_OK;
-    if (!user_text_is(word, "timeout"))
+    if (!user_text_equals(word, "timeout"))
         return wrong(p, "expected 'timeout', but found '%.*s'", shown(word), word.p);
     if (!parse_time(&p->rest, &c->time_us))
         return wrong(p, "'timeout' requires a number of seconds, such as 2 or 0.5");
@@ -306,7 +306,7 @@ static enum di_err parse_wait(struct parse *p)
 
 static enum di_err parse_switch(struct parse *p)
 {
-    struct slice word = user_text_word(&p->rest);
+    struct slice word = user_text_next_word(&p->rest);
     bool on = true;
 
     if (word.n > 0 && !options_parse_typed_flag(word, &on))
@@ -317,14 +317,14 @@ static enum di_err parse_switch(struct parse *p)
 
 static enum di_err parse_limit(struct parse *p)
 {
-    struct slice way = user_text_word(&p->rest), rate = user_text_trim(p->rest);
+    struct slice way = user_text_next_word(&p->rest), rate = user_text_trim(p->rest);
 
-    p->out->up = user_text_is(way, "up");
-    if ((!p->out->up && !user_text_is(way, "down")) || rate.n == 0)
+    p->out->up = user_text_equals(way, "up");
+    if ((!p->out->up && !user_text_equals(way, "down")) || rate.n == 0)
         return wrong(
             p,
             "'limit' requires 'up' or 'down' followed by a rate or 'off', as in 'limit down 500k'");
-    if (!user_text_is(rate, "off") && !options_parse_rate(rate, &p->out->number))
+    if (!user_text_equals(rate, "off") && !options_parse_rate(rate, &p->out->number))
         return wrong(p,
                      "'%.*s' is not a valid rate; use a value such as 2MB (bytes) or 16Mbit "
                      "(bits), or 'off' for no limit; the minimum is 1k",
@@ -348,7 +348,7 @@ static enum di_err parse_arguments(struct parse *p)
         break;
     case BATCH_RFCQUERY:
         c->from = next_peer(p);
-        if (user_text_is(c->from, "all"))
+        if (user_text_equals(c->from, "all"))
             c->from.n = 0;
         break;
     case BATCH_SYNC:
@@ -368,7 +368,7 @@ static enum di_err parse_arguments(struct parse *p)
 enum batch_verb batch_take_verb(struct slice *text)
 {
     enum batch_verb verb = BATCH_VERBS;
-    return find_verb(user_text_word(text), &verb) ? verb : BATCH_VERBS;
+    return find_verb(user_text_next_word(text), &verb) ? verb : BATCH_VERBS;
 }
 
 enum di_err batch_command_parse(struct slice text, struct batch_command *out,
@@ -384,9 +384,9 @@ enum di_err batch_command_parse(struct slice text, struct batch_command *out,
         p.rest = (struct slice){p.rest.p + len, p.rest.n - len};
     }
     struct slice all = p.rest;
-    struct slice word = user_text_word(&p.rest);
-    if (user_text_is(word, "p2pdi")) /* the user typed it as in a shell: "p2pdi get 1" */
-        word = user_text_word(&p.rest);
+    struct slice word = user_text_next_word(&p.rest);
+    if (user_text_equals(word, "p2pdi")) /* the user typed it as in a shell: "p2pdi get 1" */
+        word = user_text_next_word(&p.rest);
     if (find_verb(word, &out->verb))
         return parse_arguments(&p);
     const char *words[BATCH_VERBS];

@@ -127,8 +127,8 @@ static enum cli_exit run_command(struct events *e, enum command c, command_fn *r
 
     const char *user_file = state_moved_begin(c, path);
     enum di_err err =
-        options_load(&o, c, argc, argv, user_file, text_file_of_system(SYSTEM_CONFIG, system_file),
-                     batch_is_script, &p);
+        options_load(&o, c, argc, argv, user_file,
+                     text_file_system_path(SYSTEM_CONFIG, system_file), batch_is_script, &p);
     events_keep_options(e, append_same_options, &o);
     if (err != DI_OK) {
         if (*p.why == '\0')
@@ -279,7 +279,7 @@ int main(int argc, char **argv)
     state_moved_find_home();
     system_prepare();
     if (argc > 1 && has_background_tasks(find_command(argv[1])))
-        heap_split();
+        heap_enable_per_thread();
     sqlite_tune();
     events_init(&e, start_us);
     e.json = wants_json(argc, argv);

@@ -61,7 +61,7 @@ static enum input_event wait_readable(bool input, int64_t deadline_us)
         if (n < 0 && signals_exit_code() != 0)
             return INPUT_SIGNAL;
         if (n < 0 && errno != EINTR)
-            clock_nap();
+            clock_retry_sleep();
         if (n > 0 && fds[0].revents != 0)
             return INPUT_SIGNAL;
         if (n > 0 && polls_input && fds[1].revents != 0 && !signals_in_background(STDIN_FILENO))
@@ -153,10 +153,10 @@ bool input_agrees(bool by_default)
 
     input_init(&in, true);
     if (input_line(&in, &line) == INPUT_LINE) {
-        const struct slice word = user_text_word(&line);
+        const struct slice word = user_text_next_word(&line);
 
         if (word.n > 0)
-            agrees = user_text_is(word, "y") || user_text_is(word, "yes");
+            agrees = user_text_equals(word, "y") || user_text_equals(word, "yes");
     }
     input_fini(&in);
     return agrees;

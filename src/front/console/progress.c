@@ -177,7 +177,7 @@ static void look_for_silence(struct progress *p, const struct running *running,
     }
     s->silent_us = now_us - p->moved_us;
     bool is_coming = running->holder.port != 0;
-    if (s->silent_us < timeout_of(WAIT_TELL_SILENT) ||
+    if (s->silent_us < timeout_scaled(WAIT_TELL_SILENT) ||
         (!is_coming && peer_silent(p->peer, &silent, 1) == 0))
         return;
     addr_format(&silent.holder, s->awaited);

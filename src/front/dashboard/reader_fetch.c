@@ -115,7 +115,7 @@ static bool see_row(void *arg, const struct wire_index_row *row)
 /* Looks for the RFC in other formats, in this library and at the peers that were asked for the text. */
 static void find_copies(struct fetch *t, struct copies *c)
 {
-    int64_t deadline_us = clock_mono_us() + timeout_of(WAIT_ROUND);
+    int64_t deadline_us = clock_mono_us() + timeout_scaled(WAIT_ROUND);
     enum di_err err = DI_OK; /* a peer that does not answer just adds nothing */
     struct tui_fetch told;
 

@@ -268,7 +268,7 @@ struct tui_line screen_read_line(const char *line)
     }
     rest = slice_of(line); /* starts over, keeping "#" comments: a filter may be "#8609" */
     enum batch_verb verb = batch_take_verb(&rest);
-    bool is_q = user_text_is(user_text_trim(slice_of(line)), "q"); /* ":q" quits, as in vi */
+    bool is_q = user_text_equals(user_text_trim(slice_of(line)), "q"); /* ":q" quits, as in vi */
     bool is_single = strchr(line, ';') == NULL;
     out.arguments = rest;
     if (is_q || (verb == BATCH_QUIT && user_text_trim(rest).n == 0))

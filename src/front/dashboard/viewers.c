@@ -291,7 +291,7 @@ static void wait_and_answer(struct viewers *v)
         fds[i + 2] = (struct pollfd){
             .fd = v->viewer[i].fd, .events = (short)(v->viewer[i].out.len > 0 ? POLLOUT : POLLIN)};
     if (poll(fds, (nfds_t)v->count + 2, timeout_ms) < 0 && errno != EINTR)
-        clock_nap();
+        clock_retry_sleep();
     if (fds[1].revents != 0) {
         wake_fd_clear(v->cfg.wake);
         v->news = true;

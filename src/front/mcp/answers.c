@@ -237,8 +237,8 @@ static void write_info(struct answer *a, const struct rfc_info *info)
     const struct number_set *lists = info->lists;
     if (card->series != RFC_SERIES_NONE)
         buf_printf(a->out, "Part of: %s %u\n", rfc_series_text(card->series), card->series_number);
-    write_rfcs(a, "Obsoletes: RFC ", lists[INFO_OBSOLETES].at, lists[INFO_OBSOLETES].count);
-    write_rfcs(a, "Updates: RFC ", lists[INFO_UPDATES].at, lists[INFO_UPDATES].count);
+    write_rfcs(a, "Obsoletes: RFC ", lists[INFO_OBSOLETES].numbers, lists[INFO_OBSOLETES].count);
+    write_rfcs(a, "Updates: RFC ", lists[INFO_UPDATES].numbers, lists[INFO_UPDATES].count);
     for (const struct rfc_finding *f = info->changes.at; f < info->changes.at + info->changes.count;
          f++)
         buf_printf(a->out, "Changes are listed in: %u#%s %s\n", f->rfc, f->section, f->title);

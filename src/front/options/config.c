@@ -23,7 +23,7 @@ static struct slice without_comment(struct slice s)
         char c = user_text_char((struct slice){s.p + at, s.n - at}, &len);
         if (after_blank && strchr("#;", c) != NULL)
             s.n = at;
-        after_blank = strchr(USER_TEXT_BLANKS, c) != NULL;
+        after_blank = strchr(USER_TEXT_SPACES, c) != NULL;
     }
     return user_text_trim(s);
 }

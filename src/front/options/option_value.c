@@ -163,9 +163,10 @@ unsigned options_choice(enum option_kind kind, const char *text)
 
 bool options_parse_references(const char *text, enum references *out)
 {
-    bool is_all = user_text_is(slice_of(text), "all"), yes = true;
+    bool is_all = user_text_equals(slice_of(text), "all"), yes = true;
 
-    if (!is_all && !user_text_is(slice_of(text), "normative") && !options_parse_flag(text, &yes))
+    if (!is_all && !user_text_equals(slice_of(text), "normative") &&
+        !options_parse_flag(text, &yes))
         return false;
     if (is_all)
         *out = REFERENCES_ALL;

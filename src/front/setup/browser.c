@@ -105,7 +105,7 @@ static bool is_set(const char *variable)
  */
 static bool run(const char *const argv[])
 {
-    const struct program_setup setup = {.own_session =
+    const struct program_setup setup = {.has_own_session =
                                             is_set("DISPLAY") || is_set("WAYLAND_DISPLAY")};
     pid_t pid = 0, ended = 0;
     int status = 0;

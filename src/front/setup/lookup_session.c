@@ -132,7 +132,8 @@ static enum di_err begin(struct lookup_session *q)
                                       .skips_listing = w->needs->skips_texts,
                                       .walk_peers = walk_peers,
                                       .walk_search_peers = w->may_send_words ? walk_peers : NULL,
-                                      .stake = w->needs->judges ? URGENCY_VERDICT : URGENCY_ANSWER,
+                                      .stake =
+                                          w->needs->judges ? URGENCY_CORRECTNESS : URGENCY_RESULT,
                                       .trace = options_flag(o, OPT_TRACE) ? events_trace : NULL,
                                       .trace_arg = q->events,
                                       .may_borrow = true,

@@ -26,9 +26,9 @@
 static bool take_series(struct slice *line, struct slice *before, struct briefs_question *q)
 {
     *before = *line;
-    for (struct slice rest = *line, word = user_text_word(&rest); word.n > 0;
-         word = user_text_word(&rest)) {
-        struct slice after = rest, next = user_text_word(&after);
+    for (struct slice rest = *line, word = user_text_next_word(&rest); word.n > 0;
+         word = user_text_next_word(&rest)) {
+        struct slice after = rest, next = user_text_next_word(&after);
         q->series = rfc_series_parse(word, &q->series_number);
         if (q->series == RFC_SERIES_NONE && next.n > 0) {
             const struct slice two_words = {word.p, (size_t)(next.p - word.p) + next.n};
@@ -71,7 +71,7 @@ static enum di_err expand(struct lookup_session *in, void *arg)
         buf_printf(x->out, "%.*s ", (int)before.n, before.p);
         size_t start = x->out->len;
         for (size_t i = 0; i < parts.count; i++)
-            buf_printf(x->out, "%u%s", parts.at[i], i + 1 < parts.count ? ", " : " ");
+            buf_printf(x->out, "%u%s", parts.numbers[i], i + 1 < parts.count ? ", " : " ");
         if (x->out->len > start)
             events_say(in->events, "%s %u is RFC %.*s", rfc_series_text(q.series), q.series_number,
                        (int)(x->out->len - start - 1), buf_bytes(x->out) + start);
@@ -185,12 +185,12 @@ enum di_err related_references(const struct cmd_context *w, struct peer *peer, s
     *out = (struct batch_command){.verb = BATCH_GET, .serial = asked->serial, .from = asked->from};
     peer_walk_index(peer, see_entry, &citing);
     for (size_t i = 0; i < citing.rfcs.count && err == DI_OK && signals_exit_code() == 0; i++)
-        err = add_cited(c, citing.rfcs.at[i], which, &cited, &is_undivided);
+        err = add_cited(c, citing.rfcs.numbers[i], which, &cited, &is_undivided);
     for (size_t i = 0; i < cited.count && err == DI_OK; i++) {
         if (!ARRAY_ROOM(out->ranges, out->count, out->cap))
             err = DI_NOMEM;
-        else if (!is_asked(asked, cited.at[i]))
-            out->ranges[out->count++] = (struct rfc_range){cited.at[i], cited.at[i]};
+        else if (!is_asked(asked, cited.numbers[i]))
+            out->ranges[out->count++] = (struct rfc_range){cited.numbers[i], cited.numbers[i]};
     }
     if (err == DI_OK && citing.rfcs.count > 0)
         tell_cited(e, out->count, which, is_undivided);
@@ -245,7 +245,7 @@ static void find_successors(void *arg)
                                       .arg = s,
                                       .skips_listing = true,
                                       .walk_peers = walk_peers,
-                                      .stake = URGENCY_MORE,
+                                      .stake = URGENCY_EXTRA_RESULTS,
                                       .is_cancelled = is_stopped};
     struct lookup *c = NULL;
     struct lookup_gaps gaps;
@@ -276,14 +276,14 @@ static void tell_one(struct events *e, uint32_t rfc, const struct number_set *cu
     if (e->json) {
         event_json_begin(&out, "obsolete", events_since_start_us(e));
         json_u64(&out, "rfc", rfc);
-        json_numbers(&out, "current", current->at, current->count);
+        json_numbers(&out, "current", current->numbers, current->count);
         if (is_unchecked)
             json_bool(&out, "unchecked", true);
         event_json_end(&out);
         (void)!events_table(e, &out, true); /* a lost hint does not fail the download */
     } else {
         for (size_t i = 0; i < current->count; i++)
-            buf_printf(&out, " %u", current->at[i]);
+            buf_printf(&out, " %u", current->numbers[i]);
         events_say(e, "RFC %u is obsolete%s; run `p2pdi get%.*s`%s to download its replacement",
                    rfc, is_unchecked ? " (unchecked)" : "", (int)out.len, buf_bytes(&out),
                    events_same_options(e, "p2pdi get").text);
@@ -304,9 +304,9 @@ void successors_tell(struct successors *s, struct peer *peer, struct events *e)
     thread_join(&s->thread);
     for (size_t i = 0; i < s->rfcs.count; i++) {
         struct number_set current = {0};
-        lineage_current(&s->briefs.lineage, s->rfcs.at[i], &current);
+        lineage_current(&s->briefs.lineage, s->rfcs.numbers[i], &current);
         if (current.count > 0)
-            tell_one(e, s->rfcs.at[i], &current, s->briefs.is_unchecked);
+            tell_one(e, s->rfcs.numbers[i], &current, s->briefs.is_unchecked);
         number_set_fini(&current);
     }
 }

@@ -29,7 +29,7 @@
 /* Reads the first line and nothing behind it. false: there is none in time. */
 static bool read_greeting(int fd, char line[VIEWERS_GREETING_MAX])
 {
-    int64_t until_us = clock_mono_us() + timeout_of(WAIT_DAEMON_HELLO);
+    int64_t until_us = clock_mono_us() + timeout_scaled(WAIT_DAEMON_HELLO);
     struct pollfd p = {.fd = fd, .events = POLLIN};
     size_t n = 0;
 
@@ -152,7 +152,7 @@ static enum di_err find_below(struct daemons *s, const char *root)
 /* Opens the system's list of all local sockets (proc(5)), which every user may read. */
 static FILE *open_socket_list(void)
 {
-    return fopen(text_file_of_system("/proc/net/unix", (char[PATH_MAX]){0}), "re");
+    return fopen(text_file_system_path("/proc/net/unix", (char[PATH_MAX]){0}), "re");
 }
 
 static bool is_below(const char *dir, const char *root)
@@ -216,7 +216,7 @@ enum di_err daemons_find(const struct options *o, struct daemons *out)
     enum di_err err = find(out, o);
     /* A daemon that has just been started will have its socket in a moment. */
     for (int i = 0; i < START_TRIES && err == DI_OK && out->count + out->silent == 0; i++) {
-        clock_nap();
+        clock_retry_sleep();
         out->foreign = 0;
         err = find(out, o);
     }

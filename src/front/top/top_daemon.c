@@ -115,7 +115,7 @@ static enum di_err request(struct top_daemon *d, enum viewer_request what, uint3
 {
     struct viewer_message head = {
         .request = what, .number = number, .serial = ++d->serial, .len = len};
-    int64_t until_us = clock_mono_us() + timeout_of(WAIT_DAEMON);
+    int64_t until_us = clock_mono_us() + timeout_scaled(WAIT_DAEMON);
     struct pollfd p = {.fd = d->fd, .events = POLLOUT};
     struct buf out;
 
@@ -144,7 +144,7 @@ static enum di_err request(struct top_daemon *d, enum viewer_request what, uint3
 static enum di_err ask(struct top_daemon *d, enum viewer_request what, uint32_t number,
                        const void *bytes, size_t len, char **answer, size_t *answer_len)
 {
-    int64_t until_us = clock_mono_us() + timeout_of(WAIT_DAEMON);
+    int64_t until_us = clock_mono_us() + timeout_scaled(WAIT_DAEMON);
     enum di_err err = request(d, what, number, bytes, len);
 
     *answer = NULL;

@@ -170,7 +170,7 @@ static void show_next(struct top_far *f)
 static enum di_err look(struct top_far *f)
 {
     int64_t now_us = clock_mono_us();
-    int64_t until_us = now_us + timeout_of(WAIT_CALL) + f->seen.wait_s * CLOCK_US_PER_S;
+    int64_t until_us = now_us + timeout_scaled(WAIT_CALL) + f->seen.wait_s * CLOCK_US_PER_S;
 
     if (now_us - f->whole_us >= (f->is_rs ? WHOLE_US : WHOLE_INDEX_US)) {
         f->seen.version[0] = '\0';
@@ -442,7 +442,7 @@ static enum di_err find(struct top_far *f, struct slice host, uint16_t port)
     if (err != DI_OK || count == 0)
         return err != DI_OK ? err : DI_NOT_FOUND;
     if (count > 1)
-        (void)net_prefer(list, count, clock_mono_us() + timeout_of(WAIT_PROMPT));
+        (void)net_prefer(list, count, clock_mono_us() + timeout_scaled(WAIT_PROMPT));
     f->addr = list[0];
     f->is_rs = true;
     err = look(f);

@@ -140,7 +140,7 @@ const char *sums_new(struct slice body, struct sums **out)
     sha256_of(body.p, body.n, &s->sha256);
     s->text = slice_after(s->body, signature_len);
     const char *why =
-        sshsig_check((struct slice){s->owned, signature_len}, SUMS_NAMESPACE, s->text, &s->signer);
+        sshsig_verify((struct slice){s->owned, signature_len}, SUMS_NAMESPACE, s->text, &s->signer);
     if (why == NULL)
         why = sums_parse(s->text, s);
     if (why == NULL)

@@ -41,7 +41,7 @@ bool trust_is_strict(void)
 bool trust_has_signer(const struct sha256 *signer)
 {
     for (size_t i = 0; i < trust.cfg.signers.count; i++)
-        if (sha256_equal(signer, &trust.cfg.signers.at[i]))
+        if (sha256_equal(signer, &trust.cfg.signers.fingerprints[i]))
             return true;
     return false;
 }
@@ -67,7 +67,7 @@ static void recall_locked(void)
         char name[SHA256_HEX_SIZE], *body = NULL;
         struct sums *list = NULL;
         struct file_id id;
-        sha256_format(&trust.cfg.signers.at[i], name);
+        sha256_format(&trust.cfg.signers.fingerprints[i], name);
         const enum di_err err = beneath_read(trust.memory_fd, name, SUMS_MAX, &body, &id);
         const char *why = err == DI_OK
                               ? sums_new((struct slice){body, (size_t)id.size_bytes}, &list)

@@ -22,7 +22,7 @@
 /* A pause of this length means a new download, and resets the allowance. */
 #define PAUSE_US (2 * CLOCK_US_PER_S)
 
-static const enum encoder_strength strengths[CPU_BUDGET_STEPS] = {ENCODER_QUICK, ENCODER_FAIR,
+static const enum encoder_strength strengths[CPU_BUDGET_STEPS] = {ENCODER_QUICK, ENCODER_MEDIUM,
                                                                   ENCODER_STRONG};
 
 unsigned allowance_step(struct allowance *a, int64_t now_us)

@@ -62,7 +62,7 @@ void file_id_settle(const struct file_id *id)
         int64_t age_us = clock_wall_us() - id->ctime_ns / 1000;
         if (age_us < 0 || age_us >= step_us)
             return;
-        clock_nap();
+        clock_retry_sleep();
     }
 }
 

@@ -101,7 +101,7 @@ static bool is_being_written(int fd, const struct file_id *id, enum library_form
 {
     enum file_writers writers = file_find_writers(fd);
     if (writers == FILE_HAS_WRITER) {
-        clock_nap(); /* inotify announces the end of writing a moment before the file is closed */
+        clock_retry_sleep(); /* inotify announces the end of writing a moment before the file is closed */
         writers = file_find_writers(fd);
     }
     if (writers != FILE_WRITERS_UNKNOWN || arrival == ARRIVED_WHOLE)

@@ -134,7 +134,7 @@ void watch_sleep(struct library *lib, int64_t until_us, bool watching)
                             {.fd = lib->mounts_fd, .events = POLLPRI}};
     int ready = poll(fds, lib->mounts_fd >= 0 ? 3 : 2, timeout_ms);
     if (ready < 0 && errno != EINTR)
-        clock_nap();
+        clock_retry_sleep();
     if (ready > 0 && fds[2].revents != 0) /* poll reports a mount only once */
         lib->mounts_changed = true;
     if (ready > 0 && (fds[0].revents & POLLIN) != 0)

@@ -111,10 +111,10 @@ static void read_field(struct reply_head *h, struct slice name, struct slice val
 bool reply_read(struct curl_reply *r, struct slice line, int64_t now_s)
 {
     struct slice rest = line;
-    if (slice_take(&rest, SLICE("=")))
+    if (slice_strip_prefix(&rest, SLICE("=")))
         return text_parse_u32(slice_split(rest, ' ', &rest), STATUS_MAX, &r->status) &&
                text_parse_u32(rest, STATUS_MAX, &r->proxy_status);
-    if (slice_take(&rest, ERROR_BEGINS)) {
+    if (slice_strip_prefix(&rest, ERROR_BEGINS)) {
         if (text_parse_u32(slice_split(rest, ')', &rest), STATUS_MAX, &r->error))
             (void)text_clean(r->complaint, sizeof r->complaint, line);
     } else if (slice_starts_with(line, SLICE("curl: ")) && r->complaint[0] == '\0') {

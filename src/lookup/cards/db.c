@@ -45,7 +45,7 @@ static enum di_err wait_for_lock(struct db *db, enum db_lock lock)
             return di_err_from_errno(errno);
         if (is_cancelled(&db->place))
             return DI_CANCELLED;
-        clock_nap();
+        clock_retry_sleep();
     }
     return DI_OK;
 }
@@ -77,7 +77,7 @@ bool db_wait_for_writer(struct db *db, int64_t wait_us)
     while (db_is_written(db)) {
         if (clock_mono_us() >= until_us || !db_goes_on(db))
             return false;
-        clock_nap();
+        clock_retry_sleep();
     }
     return true;
 }

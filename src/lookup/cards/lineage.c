@@ -112,8 +112,8 @@ void lineage_current(const struct lineage *l, uint32_t rfc, struct number_set *o
     struct number_set later = {0};
     lineage_follow(l, rfc, LINEAGE_LATER, &later);
     for (size_t i = 0; i < later.count; i++)
-        if (later.at[i] != rfc && !lineage_is_obsolete(l, later.at[i]))
-            (void)number_set_add(out, later.at[i]);
+        if (later.numbers[i] != rfc && !lineage_is_obsolete(l, later.numbers[i]))
+            (void)number_set_add(out, later.numbers[i]);
     out->failed |= later.failed;
     number_set_fini(&later);
 }
@@ -123,6 +123,6 @@ void lineage_list_current(const struct lineage *l, uint32_t rfc, struct rfc_rela
     struct number_set current = {0};
     lineage_current(l, rfc, &current);
     for (out->count = 0; out->count < current.count && out->count < RFC_RELATIVES_MAX; out->count++)
-        out->rfcs[out->count] = current.at[out->count];
+        out->rfcs[out->count] = current.numbers[out->count];
     number_set_fini(&current);
 }

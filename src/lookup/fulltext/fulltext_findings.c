@@ -126,10 +126,10 @@ enum di_err fulltext_keep_findings(struct fulltext *f, const struct fulltext_wor
     cards_texts(f->cards, &texts);
     for (size_t i = 0; i < texts.count && !gives_way && db_goes_on(&f->db); i++) {
         struct sources s;
-        if (find_sources(f->cards, texts.at[i], &s) &&
-            db_run(&f->db, "SELECT stamp FROM compared WHERE rfc = ?", "u", texts.at[i]) !=
+        if (find_sources(f->cards, texts.numbers[i], &s) &&
+            db_run(&f->db, "SELECT stamp FROM compared WHERE rfc = ?", "u", texts.numbers[i]) !=
                 s.stamp) {
-            compare(f, texts.at[i], &s);
+            compare(f, texts.numbers[i], &s);
             gives_way = work->gives_way != NULL && work->gives_way(work->arg);
         }
     }

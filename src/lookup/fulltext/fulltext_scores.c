@@ -58,7 +58,8 @@ struct survey {
  */
 static uint32_t *place_of(const struct survey *s, uint32_t rfc)
 {
-    return &s->places[rfc < CITED_END ? rfc : CITED_END + number_set_place(&s->out->held, rfc)];
+    return &s->places[rfc < CITED_END ? rfc
+                                      : CITED_END + number_set_lower_bound(&s->out->held, rfc)];
 }
 
 /* NULL: that RFC is no candidate. */
@@ -261,8 +262,8 @@ static struct citation_counts inherited(const struct survey *s, const struct can
         return c->called;
     lineage_follow(cards_lineage(s->f->cards), c->rfc, LINEAGE_EARLIER, &replaced);
     for (size_t i = 0; i < replaced.count; i++)
-        if (replaced.at[i] < CITED_END && s->places[replaced.at[i]] != 0)
-            rank_add_called(&sum, &s->at[s->places[replaced.at[i]] - 1].called);
+        if (replaced.numbers[i] < CITED_END && s->places[replaced.numbers[i]] != 0)
+            rank_add_called(&sum, &s->at[s->places[replaced.numbers[i]] - 1].called);
     number_set_fini(&replaced);
     return sum;
 }
@@ -274,7 +275,7 @@ static uint32_t count_cited(struct fulltext *f, uint32_t rfc)
     lineage_follow(cards_lineage(f->cards), rfc, LINEAGE_EARLIER, &replaced);
     for (size_t i = 0; i < replaced.count; i++)
         count += db_run(&f->db, "SELECT count FROM cited WHERE rfc = ? AND section = 0", "u",
-                        replaced.at[i]);
+                        replaced.numbers[i]);
     number_set_fini(&replaced);
     return (uint32_t)count;
 }
@@ -389,11 +390,11 @@ static void choose(struct survey *s, unsigned parts)
     uint32_t cited[3 * LISTED_MAX] = {0};
     /* In ascending order, each database page is read once. */
     for (size_t i = 0; i < told.count; i++)
-        cited[i] = count_cited(s->f, told.at[i]);
+        cited[i] = count_cited(s->f, told.numbers[i]);
     for (size_t i = 0; i < s->out->count; i++) {
         struct score *score = &s->out->at[i];
         const struct citation_counts called = inherited(s, find_candidate(s, score->rfc));
-        score->cited = cited[number_set_place(&told, score->rfc)];
+        score->cited = cited[number_set_lower_bound(&told, score->rfc)];
         score->is_subject = rank_is_usual_name(&called, score->cited);
     }
     s->out->has_passages = (parts & SCORES_SECTIONS) != 0;

@@ -524,7 +524,8 @@ void sections_score(struct fulltext *f, const struct search_query *q, const bool
     if (passes_all)
         (void)db_run(&f->db, JUDGE, "s", expression);
     for (size_t i = 0; i < ps.rfcs.count && !passes_all; i++) {
-        const int64_t row = db_run(&f->db, "SELECT row FROM doc WHERE rfc = ?", "u", ps.rfcs.at[i]);
+        const int64_t row =
+            db_run(&f->db, "SELECT row FROM doc WHERE rfc = ?", "u", ps.rfcs.numbers[i]);
         (void)db_run(&f->db, JUDGE " AND rowid = ?", "si", expression, row);
     }
     number_set_fini(&ps.rfcs);

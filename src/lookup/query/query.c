@@ -39,7 +39,7 @@ static bool is_listed(const char *list, const char *words)
 static struct piece take_piece(struct slice *rest)
 {
     size_t len = 0;
-    (void)user_text_skip(rest, USER_TEXT_BLANKS);
+    (void)user_text_skip(rest, USER_TEXT_SPACES);
     bool is_quoted = rest->n > 0 && user_text_char(*rest, &len) == '"';
     if (is_quoted)
         *rest = (struct slice){rest->p + len, rest->n - len};
@@ -108,7 +108,7 @@ static void take_terms(struct search_query *q, const struct piece *pieces, size_
         words[len - 1] = '\0';
         bool has_star = is_prefix(text, words);
         const bool is_first = p == pieces;
-        const bool follows_how = !is_first && user_text_is(p[-1].text, "how");
+        const bool follows_how = !is_first && user_text_equals(p[-1].text, "how");
         const bool is_how_much = follows_how && is_listed(after_how, words);
         if (is_how_much || is_listed(amounts, words))
             q->asks_amount = true;

@@ -89,7 +89,7 @@ static bool read_list(struct search_query *q)
 static size_t take_rfc(struct search_query *q, const struct piece *p, size_t left)
 {
     struct rfc_location place;
-    size_t taken = left > 1 && !p[1].is_quoted && user_text_is(text_of(p, 1), "rfc") ? 2 : 1;
+    size_t taken = left > 1 && !p[1].is_quoted && user_text_equals(text_of(p, 1), "rfc") ? 2 : 1;
     if (!read_place(text_of(p, taken), &place) ||
         (!says_rfc(text_of(p, taken)) && place.anchor[0] == '\0'))
         return 0;

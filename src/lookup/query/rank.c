@@ -170,7 +170,7 @@ static size_t count_new(const struct scores *libraries, size_t i)
 {
     size_t count = 0, holder = i;
     for (size_t k = 0; k < libraries[i].held.count; k++) {
-        const uint32_t rfc = libraries[i].held.at[k];
+        const uint32_t rfc = libraries[i].held.numbers[k];
         /* Trying the holder of the text before spares most searches through a thousand peers. */
         if (holder == i || !number_set_has(&libraries[holder].held, rfc))
             holder = holder_of(libraries, i, rfc);
@@ -190,8 +190,9 @@ static void add_called(struct tally *t, const struct lineage *lineage, const str
         part.by_term[i] = (uint16_t)lround(share * s->called.by_term[i]);
     lineage_follow(lineage, s->rfc, LINEAGE_LATER, &heirs);
     for (size_t i = 0; i < heirs.count; i++)
-        if (number_set_has(&t->rfcs, heirs.at[i]))
-            rank_add_called(&t->sums[number_set_place(&t->rfcs, heirs.at[i])].called, &part);
+        if (number_set_has(&t->rfcs, heirs.numbers[i]))
+            rank_add_called(&t->sums[number_set_lower_bound(&t->rfcs, heirs.numbers[i])].called,
+                            &part);
     number_set_fini(&heirs);
 }
 
@@ -212,7 +213,7 @@ static void add_up(struct tally *t, const struct ranking *r)
             sum_of_weights += texts * l->weights[k] + UNTOLD_WEIGHT;
         }
         for (const struct score *s = l->at; s != NULL && s < l->at + l->count; s++) {
-            struct sum *sum = &t->sums[number_set_place(&t->rfcs, s->rfc)];
+            struct sum *sum = &t->sums[number_set_lower_bound(&t->rfcs, s->rfc)];
             if (holder_of(t->libraries, i, s->rfc) == i)
                 sum->text = s->text / 1000.0;
             if (sum->defined.rfc == 0 && scores_definition(l, s->rfc) != NULL)
@@ -262,10 +263,10 @@ static double citation_bonus(const struct search_query *q, const struct sum *sum
 static double score_of(const struct tally *t, const struct ranking *r, size_t i)
 {
     const struct sum *sum = &t->sums[i];
-    if (query_is_place(r->query) && query_names(r->query, t->rfcs.at[i]))
-        return NAMED_SCORE - log(t->rfcs.at[i]); /* the lowest number comes first */
+    if (query_is_place(r->query) && query_names(r->query, t->rfcs.numbers[i]))
+        return NAMED_SCORE - log(t->rfcs.numbers[i]); /* the lowest number comes first */
     const double lift = citation_bonus(r->query, sum);
-    const bool is_obsolete = lineage_is_obsolete(r->lineage, t->rfcs.at[i]);
+    const bool is_obsolete = lineage_is_obsolete(r->lineage, t->rfcs.numbers[i]);
     const double score = sum->text + lift + rank_called(r->query, t->weights, &sum->called) +
                          CITED_WEIGHT * log1p(sum->cited) - (is_obsolete ? RANK_OBSOLETE_COST : 0);
     if (!sum->defined.is_sure || is_obsolete)
@@ -290,7 +291,7 @@ static void lift_heirs(struct ranking *r, const struct ranked *old)
 static void choose(const struct tally *t, struct ranking *r)
 {
     for (size_t i = 0; i < t->rfcs.count; i++) {
-        uint32_t rfc = t->rfcs.at[i];
+        uint32_t rfc = t->rfcs.numbers[i];
         const struct sum *sum = &t->sums[i];
         size_t holder = holder_of(t->libraries, t->count, rfc);
         if (holder < t->count && matches(r->query, rfc, sum) &&

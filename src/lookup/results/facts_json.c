@@ -46,7 +46,7 @@ void search_json_info(struct buf *out, const struct rfc_info *info)
 {
     write_card(out, &info->card);
     for (enum info_list l = 0; l < INFO_LIST_COUNT; l++)
-        json_numbers(out, list_keys[l], info->lists[l].at, info->lists[l].count);
+        json_numbers(out, list_keys[l], info->lists[l].numbers, info->lists[l].count);
     json_text(out, "standing", rfc_standing_word(info->standing));
     if (info->is_unchecked)
         json_bool(out, "unchecked", true);

@@ -15,7 +15,7 @@
 
 static bool write_row(void *table, const struct rfc_entry *e)
 {
-    struct wire_index_row row = {.rfc = e->rfc, .ttl_s = e->ttl_s, .facts = e->facts};
+    struct wire_index_row row = {.rfc = e->rfc, .ttl_s = e->ttl_s, .attrs = e->attrs};
 
     memcpy(row.title, e->title, strnlen(e->title, sizeof(row.title) - 1));
     wire_index_row_format(table, &row);

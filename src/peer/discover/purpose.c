@@ -8,12 +8,12 @@
 #define ALL SIZE_MAX
 
 struct row {
-    enum answer_wait whole; /* the timeout for the whole answer */
+    enum timeout_kind whole; /* the timeout for the whole answer */
     /*
      * The timeout for the answer's first bytes. Without has_first, `whole` applies, unless the
      * peer's last answer suggests another time (query.c, query_documents.c).
      */
-    enum answer_wait first;
+    enum timeout_kind first;
     bool has_first;
     bool is_quick_try, hurries_firewalled; /* as in struct call_limits */
     enum urgency stake;                    /* how long further servers get, once one has answered */
@@ -42,7 +42,7 @@ static const struct row rows[] = {
     [ASK_INDEX]             = {WHOLE(CALL), FIRST(PROMPT), WHOM(ALL, MANY)},
     [ASK_INDEX_AGAIN]       = {WHOLE(CALL), WHOM(FAILED, ALL)},
     [ASK_FEW]               = {WHOLE(CALL), WHOM(UNHEARD, MANY)},
-    [LIST_FOR_SEARCH]       = {WHOLE(CALL), FIRST(PROMPT), .stake = URGENCY_VERDICT},
+    [LIST_FOR_SEARCH]       = {WHOLE(CALL), FIRST(PROMPT), .stake = URGENCY_CORRECTNESS},
     /* One peer alone is asked, such as the holder that the user has named. */
     [ASK_NAMED]             = {WHOLE(CALL), WHOM(ALL, 1), .turn = TURN_IF_MISSED},
     [LIST_FOR_NAMED]        = {WHOLE(CALL), FIRST(PROMPT)},
@@ -50,8 +50,8 @@ static const struct row rows[] = {
     /*
      * Waits for a late server, whose peers may have more RFCs, or a whole copy of a truncated text.
      */
-    [LIST_FOR_MORE]         = {WHOLE(CALL), .stake = URGENCY_MORE},
-    [LIST_FOR_VERDICT]      = {WHOLE(CALL), .stake = URGENCY_VERDICT},
+    [LIST_FOR_MORE]         = {WHOLE(CALL), .stake = URGENCY_EXTRA_RESULTS},
+    [LIST_FOR_VERDICT]      = {WHOLE(CALL), .stake = URGENCY_CORRECTNESS},
     /*
      * A get compares our copies with other editions. If none looks truncated, the wait is short,
      * since a missed answer costs only a warning.
@@ -63,8 +63,8 @@ static const struct row rows[] = {
     [ASK_ABOUT_CUT]         = {WHOLE(VERDICT), FIRST(VERDICT), WHOM(UNHEARD_OR_FAILED, MANY)},
 
     /* The retries at the end of a get. A machine that has timed out before gets a short timeout. */
-    [LIST_LAST]             = {WHOLE(VERDICT), .stake = URGENCY_VERDICT, .is_quick_try = true},
-    [LIST_LAST_QUICK]      = {WHOLE(GLANCE), .stake = URGENCY_VERDICT, .is_quick_try = true},
+    [LIST_LAST]             = {WHOLE(VERDICT), .stake = URGENCY_CORRECTNESS, .is_quick_try = true},
+    [LIST_LAST_QUICK]      = {WHOLE(GLANCE), .stake = URGENCY_CORRECTNESS, .is_quick_try = true},
     [ASK_LAST]              = {WHOLE(CALL), FIRST(CALL), WHOM(ALL, 1), .turn = TURN_IF_MISSED},
     [ASK_LAST_QUICK]       = {WHOLE(CALL), FIRST(GLANCE), WHOM(ALL, 1), .turn = TURN_IF_MISSED},
     [ASK_LATECOMER]         = {WHOLE(CALL), FIRST(GLANCE), WHOM(ALL, 1), .turn = TURN_IF_MISSED,
@@ -72,7 +72,7 @@ static const struct row rows[] = {
 
     /* The regular rounds of the thread "seeker". */
     [LIST_FOR_NEWS]         = {WHOLE(CALL)},
-    [LIST_AFTER_FAILURE]    = {WHOLE(CALL), FIRST(PROMPT), .stake = URGENCY_MORE},
+    [LIST_AFTER_FAILURE]    = {WHOLE(CALL), FIRST(PROMPT), .stake = URGENCY_EXTRA_RESULTS},
     [ASK_NEWS]              = {WHOLE(CALL), WHOM(NOT_POLLED, SOME)},
     /* The commands `rfcquery` and `verify` ask all neighbours. */
     [ASK_EVERYONE]          = {WHOLE(CALL), FIRST(PROMPT), WHOM(ALL, ALL), .turn = TURN_ALWAYS},
@@ -92,14 +92,14 @@ struct query purpose_query(enum purpose purpose, int64_t now_us)
     struct query query = {.whom = {.kind = row->whom, .others = row->others},
                           .turn = row->turn,
                           .scope = RFC_SCOPE_OWN,
-                          .limits = {.deadline_us = now_us + timeout_of(row->whole),
+                          .limits = {.deadline_us = now_us + timeout_scaled(row->whole),
                                      .rows_max = row->rows_max,
                                      .is_quick_try = row->is_quick_try,
                                      .hurries_firewalled = row->hurries_firewalled,
                                      .stake = row->stake}};
 
     if (row->has_first)
-        query.limits.first_us = now_us + timeout_of(row->first);
+        query.limits.first_us = now_us + timeout_scaled(row->first);
     return query;
 }
 

@@ -24,7 +24,7 @@ static int64_t prompt_us(const struct call_limits *limits, const struct neighbou
 {
     if (limits->first_us != 0)
         return limits->first_us - claim->asked_us;
-    return timeout_of(claim->was_unreached ? WAIT_CALL : WAIT_PROMPT);
+    return timeout_scaled(claim->was_unreached ? WAIT_CALL : WAIT_PROMPT);
 }
 
 static void on_found(void *arg, struct wire_index_row *row, struct slice head)

@@ -31,9 +31,9 @@ static void begin_locked(struct neighbour *e, struct neighbour_request *out)
     else if (e->was_hurried) /* a second try with too little time would only load the server */
         out->connect_us = 0;
     else if (e->is_tunnelled)
-        out->connect_us = timeout_of(WAIT_GLANCE);
+        out->connect_us = timeout_scaled(WAIT_GLANCE);
     else
-        out->connect_us = timeout_for(NULL, URGENCY_NOTHING);
+        out->connect_us = timeout_for(NULL, URGENCY_NONE);
     out->takes_have = e->listed && wire_may_send_have(e->row.version);
     out->asked_before_us = e->asked_us;
     e->asked_us = out->asked_us = clock_mono_us();
@@ -56,7 +56,7 @@ static void end_locked(struct neighbours *n, struct neighbour *e, enum di_err ou
          * The answer broke off one timeout ago. That counts as a sign of life only once in a row,
          * or a neighbour could keep a get waiting for ever.
          */
-        e->heard_us = now_us - timeout_of(WAIT_CALL);
+        e->heard_us = now_us - timeout_scaled(WAIT_CALL);
     }
     if (outcome == DI_OK) {
         if (neighbour_has_failed(e) || e->first_heard_us == 0 || e->index == INDEX_ASKING)
@@ -116,7 +116,7 @@ static bool await_turn_locked(struct neighbours *n, const struct addr *a, enum t
          * must then be merged, too.
          */
         if (turn == TURN_IF_MISSED && !neighbour_has_responded(e) && n->env->sink.list_bytes > 0)
-            until_us = DI_MAX(until_us, clock_mono_us() + timeout_of(WAIT_WORK));
+            until_us = DI_MAX(until_us, clock_mono_us() + timeout_scaled(WAIT_WORK));
         if (stop_is_requested(&n->env->stop) || !timeout_wait(&n->unclaimed, &n->lock, until_us))
             break;
         e = neighbours_find_locked(n, a);
@@ -398,7 +398,7 @@ bool neighbours_may_answer(struct neighbours *n, const struct addr *only, int64_
             !matches(e, only))
             continue;
         any = true;
-        if (e->is_awaited || now_us - since_us < timeout_of(WAIT_TELL_AWAITED))
+        if (e->is_awaited || now_us - since_us < timeout_scaled(WAIT_TELL_AWAITED))
             continue;
         e->is_awaited = true;
         told = *e;
@@ -439,7 +439,8 @@ static int64_t votes_until_us(struct neighbours *n, const struct addr *holder, i
     if (any)
         until_us = policy_await_others_until_us(first_us, heard_us, start_us);
     if (last_us != 0)
-        until_us = DI_MAX(until_us, last_us + timeout_for(&n->env->sink.rtt, URGENCY_MORE));
+        until_us =
+            DI_MAX(until_us, last_us + timeout_for(&n->env->sink.rtt, URGENCY_EXTRA_RESULTS));
     return until_us;
 }
 
@@ -448,7 +449,7 @@ void neighbours_await_answers(struct neighbours *n, const struct addr *holder, i
     uint64_t news = neighbours_event_count(n);
     while (clock_mono_us() < votes_until_us(n, holder, start_us) &&
            !stop_is_requested(&n->env->stop)) {
-        neighbours_wait_event(n, news, clock_mono_us() + TIMEOUT_LOOK_US);
+        neighbours_wait_event(n, news, clock_mono_us() + TIMEOUT_POLL_US);
         news = neighbours_event_count(n);
     }
 }

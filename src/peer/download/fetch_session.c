@@ -20,8 +20,9 @@ static enum di_err connect_anew(struct session *s)
     s->client = NULL;
     s->may_reconnect = false;
     s->answers = 0;
-    enum di_err err = client_open(&env->sink, &s->holder, CLIENT_BUFFER, env->stop.waker,
-                                  clock_mono_us() + timeout_of(WAIT_CONNECT_HOLDER), &s->client);
+    enum di_err err =
+        client_open(&env->sink, &s->holder, CLIENT_BUFFER, env->stop.waker,
+                    clock_mono_us() + timeout_scaled(WAIT_CONNECT_HOLDER), &s->client);
     if (err == DI_OK)
         client_limit(s->client, env->down);
     return err;

@@ -51,7 +51,7 @@ static int64_t next_check_us(const struct session *s, int64_t deadline_us)
 
 static enum di_err wait_head(struct session *s, struct transfer *t, struct wire_response *head)
 {
-    int64_t deadline_us = clock_mono_us() + timeout_of(WAIT_CALL);
+    int64_t deadline_us = clock_mono_us() + timeout_scaled(WAIT_CALL);
     s->check_us = 0; /* check at once: the old time belonged to the previous request */
     enum di_err err = check_wait(s, t, deadline_us);
     while (err == DI_OK) {
@@ -92,7 +92,7 @@ static enum di_err skip_body(struct session *s, const struct wire_response *head
     if (head->content_length > SKIP_MAX)
         return DI_CLOSED;
     return client_read(s->client, head->content_length, NULL,
-                       clock_mono_us() + timeout_of(WAIT_CALL));
+                       clock_mono_us() + timeout_scaled(WAIT_CALL));
 }
 
 /* Receives and stores a body of `len` bytes. An error of this machine goes into s->body->local. */

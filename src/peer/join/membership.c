@@ -140,7 +140,7 @@ static void act_locked(struct membership *m, const struct addr *source)
 {
     struct registrar *r = m->registrar;
     const int64_t now_us = clock_mono_us();
-    const int64_t deadline_us = DI_MAX(now_us + timeout_of(WAIT_CALL), m->deadline_us);
+    const int64_t deadline_us = DI_MAX(now_us + timeout_scaled(WAIT_CALL), m->deadline_us);
     uint64_t asked = m->requests_made;
     enum target target = m->target;
     const struct addr before = m->source;

@@ -195,7 +195,7 @@ static void request_locked(struct membership *m, enum target target, int64_t dea
     /* REGISTER gets more time, since the server may take a second to probe this peer's port. */
     bool registers = m->registrar->wanted && target != TARGET_RENEWED;
     if (m->requests_done == m->requests_made)
-        m->expected_us = clock_mono_us() + (registers ? timeout_of(WAIT_OTHER_SERVERS) : 0);
+        m->expected_us = clock_mono_us() + (registers ? timeout_scaled(WAIT_OTHER_SERVERS) : 0);
     m->requests_made++;
     m->target = (enum target)DI_MAX(m->target, target);
     m->deadline_us = DI_MAX(m->deadline_us, deadline_us);
@@ -249,7 +249,7 @@ bool registrar_wait_more_locked(struct registrar *r, const struct progress *p,
     if (p->succeeded > 0) {
         if (*first_success_us == 0)
             *first_success_us = clock_mono_us();
-        until_us = DI_MAX(*first_success_us + timeout_for(NULL, URGENCY_NOTHING), p->expected_us);
+        until_us = DI_MAX(*first_success_us + timeout_for(NULL, URGENCY_NONE), p->expected_us);
     }
     return timeout_wait(&r->changed, &r->lock, DI_MIN(until_us, deadline_us + p->extra_us));
 }

@@ -296,8 +296,8 @@ static enum di_err try_all(struct rs_client *c, size_t server, const struct wire
     enum di_err err = DI_UNREACHABLE;
     for (size_t i = 0; i < count; i++) {
         struct call_limits until = *limits;
-        int64_t soon_us =
-            clock_mono_us() + timeout_of(WAIT_SERVER_ADDRESS) + request->wait_s * CLOCK_US_PER_S;
+        int64_t soon_us = clock_mono_us() + timeout_scaled(WAIT_SERVER_ADDRESS) +
+                          request->wait_s * CLOCK_US_PER_S;
         if (i + 1 < count)
             until.deadline_us = DI_MIN(until.deadline_us, soon_us);
         if (limits->first_us != 0)

@@ -78,7 +78,8 @@ static enum di_err call(struct membership *m, struct wire_request *q, int64_t de
      */
     struct call_limits limits = {.deadline_us = deadline_us, .waker = m->waker, .rtt = &m->rtt};
     if (q->method == WIRE_REGISTER)
-        limits.linger_us = timeout_for(NULL, m->registrar->count > 1 ? URGENCY_MORE : URGENCY_HINT);
+        limits.linger_us =
+            timeout_for(NULL, m->registrar->count > 1 ? URGENCY_EXTRA_RESULTS : URGENCY_HINT);
     return rs_call(m->registrar->rs, m->server, q, &limits, out);
 }
 

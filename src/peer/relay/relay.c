@@ -49,7 +49,7 @@ static enum di_err ask_for_rest(const struct receipt *r, struct client *c, size_
             .wait_s = WAIT_S};
         wire_request_format(&out, &q);
     }
-    const enum di_err err = client_send(c, &out, clock_mono_us() + timeout_of(WAIT_CALL));
+    const enum di_err err = client_send(c, &out, clock_mono_us() + timeout_scaled(WAIT_CALL));
     buf_fini(&out);
     return err;
 }
@@ -123,7 +123,7 @@ static void receive_from_previous(struct receipt *r)
     const size_t piece = DI_MAX(r->body->len / PIECES_MAX + 1, PIECE_MIN);
     r->is_from_previous = true;
     r->begun_us = clock_mono_us();
-    (void)receive_rest(r, &r->body->previous, piece, timeout_of(WAIT_SILENCE));
+    (void)receive_rest(r, &r->body->previous, piece, timeout_scaled(WAIT_SILENCE));
     r->is_from_previous = false;
 }
 
@@ -139,7 +139,7 @@ static enum di_err receive(const struct relay *with, const struct relayed *body,
     with->sink->list_bytes += body->len;
     if (uses_previous)
         receive_from_previous(&r);
-    enum di_err err = receive_rest(&r, &body->holder, body->len, timeout_of(WAIT_CALL));
+    enum di_err err = receive_rest(&r, &body->holder, body->len, timeout_scaled(WAIT_CALL));
     with->sink->list_bytes -= body->len;
     with->sink->list_here -= compressed_filled(r.bytes);
     if (err == DI_OK) {

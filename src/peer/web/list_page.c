@@ -62,8 +62,8 @@ static enum di_err shelf_fill(struct shelf *s, const struct page_source *from)
         (all.failed || (s->books = calloc(all.count + 1, sizeof *s->books)) == NULL))
         err = DI_NOMEM;
     for (; err == DI_OK && s->count < all.count; s->count++)
-        s->books[s->count] = (struct book){.rfc = all.at[s->count],
-                                           .is_here = number_set_has(&here, all.at[s->count])};
+        s->books[s->count] = (struct book){.rfc = all.numbers[s->count],
+                                           .is_here = number_set_has(&here, all.numbers[s->count])};
     numbers_fini(&elsewhere);
     number_set_fini(&here);
     number_set_fini(&all);

@@ -17,7 +17,7 @@ static void add(struct tooltips *c, uint32_t rfc)
 static bool set_tip(void *arg, const struct card_brief *card)
 {
     struct tooltips *c = arg;
-    char **tip = &c->tips[number_set_place(&c->rfcs, card->rfc)];
+    char **tip = &c->tips[number_set_lower_bound(&c->rfcs, card->rfc)];
     if (*tip != NULL || card->title[0] == '\0')
         return true;
     const bool has_status = card->status != RFC_STATUS_UNKNOWN;
@@ -38,7 +38,7 @@ void tooltips_init(struct tooltips *c, const struct page_source *from, const str
     *c = (struct tooltips){0};
     for (size_t k = 0; k < sizeof(lists) / sizeof(lists[0]); k++)
         for (size_t i = 0; i < info->lists[lists[k]].count; i++)
-            add(c, info->lists[lists[k]].at[i]);
+            add(c, info->lists[lists[k]].numbers[i]);
     for (size_t i = 0; t != NULL && i < t->link_count; i++)
         add(c, t->links[i].rfc);
     if (c->rfcs.count == 0 || (c->tips = (char **)calloc(c->rfcs.count, sizeof(char *))) == NULL)
@@ -50,9 +50,10 @@ void tooltips_init(struct tooltips *c, const struct page_source *from, const str
 
         if (c->tips[i] != NULL)
             continue;
-        catalog_title(from->catalog, c->rfcs.at[i], title);
-        if (title[0] != '\0' || (t != NULL && rfc_text_reference_title(t, c->rfcs.at[i], title)))
-            set_tip(c, &(struct card_brief){.rfc = c->rfcs.at[i], .title = title});
+        catalog_title(from->catalog, c->rfcs.numbers[i], title);
+        if (title[0] != '\0' ||
+            (t != NULL && rfc_text_reference_title(t, c->rfcs.numbers[i], title)))
+            set_tip(c, &(struct card_brief){.rfc = c->rfcs.numbers[i], .title = title});
     }
 }
 
@@ -68,5 +69,5 @@ const char *tooltips_tip(const struct tooltips *c, uint32_t rfc)
 {
     if (c->tips == NULL || !number_set_has(&c->rfcs, rfc))
         return NULL;
-    return c->tips[number_set_place(&c->rfcs, rfc)];
+    return c->tips[number_set_lower_bound(&c->rfcs, rfc)];
 }

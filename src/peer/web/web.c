@@ -116,7 +116,7 @@ static void answer(struct lane *l, const struct job *job)
     const struct route *route = job->visit.route;
     struct service_page *page = NULL;
     struct written made = {0};
-    int64_t time_us = timeout_of(l->writer.asks_others ? WAIT_CALL : WAIT_PAGE);
+    int64_t time_us = timeout_scaled(l->writer.asks_others ? WAIT_CALL : WAIT_PAGE);
     buf_init(&made.page, PAGE_MAX);
     enum di_err err = writer_write(&l->writer, &job->visit, job->asked_us + time_us, &made);
     /* Only the pages that show a text write their own body for a 404. */

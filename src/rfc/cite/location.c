@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-#define OPENING USER_TEXT_BLANKS "([<"
+#define OPENING USER_TEXT_SPACES "([<"
 #define CLOSING "?!.,;:)]> "
 #define SECTION_MAX 99       /* a higher number behind an RFC is a word, as in "rfc 9110 404" */
 #define SECTION_BYTES_MAX 48 /* the longest "Section 8.3 of" that may precede an RFC */
@@ -37,7 +37,7 @@ static bool take_section_word(struct slice *text)
         return true;
     }
     for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++)
-        if (user_text_take(text, words[i]))
+        if (user_text_consume(text, words[i]))
             return true;
     return false;
 }
@@ -59,7 +59,7 @@ bool rfc_location_section(struct slice text, bool is_bare, char anchor[RFC_ANCHO
     text = rfc_location_trim(text);
     if (!take_section_word(&text) && !(is_bare && is_bare_section(text)))
         return false;
-    (void)user_text_skip(&text, USER_TEXT_BLANKS);
+    (void)user_text_skip(&text, USER_TEXT_SPACES);
     (void)text_clean(typed, sizeof(typed), text);
     if (!rfc_anchor_number(typed, number))
         return false;
@@ -130,10 +130,10 @@ static bool read_section_first(struct slice text, struct rfc_location *out)
     for (size_t i = 1; i < text.n && i < SECTION_BYTES_MAX; i++) {
         struct slice rest = {text.p + i, text.n - i};
 
-        if (user_text_skip(&rest, USER_TEXT_BLANKS) == 0 ||
+        if (user_text_skip(&rest, USER_TEXT_SPACES) == 0 ||
             !rfc_location_section((struct slice){text.p, i}, false, out->anchor))
             continue;
-        (void)(user_text_take(&rest, "of") || user_text_take(&rest, "in"));
+        (void)(user_text_consume(&rest, "of") || user_text_consume(&rest, "in"));
         return read_rfc(rest, out);
     }
     return false;
@@ -159,7 +159,7 @@ enum rfc_location_fit rfc_location_parse(struct slice text, struct rfc_location 
                                                                          read_section_first};
 
     text = rfc_location_trim(text);
-    if (user_text_take(&text, "see"))
+    if (user_text_consume(&text, "see"))
         text = rfc_location_trim(text);
     for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++) {
         *out = (struct rfc_location){0};

@@ -62,12 +62,12 @@ static bool skip_title(struct slice *pattern)
 {
     struct slice rest = *pattern;
 
-    user_text_skip(&rest, USER_TEXT_BLANKS);
-    if (!user_text_take(&rest, "title"))
+    user_text_skip(&rest, USER_TEXT_SPACES);
+    if (!user_text_consume(&rest, "title"))
         return false;
     user_text_skip(&rest, ": ");
     struct slice others = rest;
-    if (user_text_word(&others).n == 0)
+    if (user_text_next_word(&others).n == 0)
         return false;
     *pattern = rest;
     return true;
@@ -88,7 +88,8 @@ bool pattern_fits(struct slice pattern, uint32_t rfc, const char *title)
         return inside;
     pattern = user_text_unaccent(pattern, plain_pattern);
     title = user_text_unaccent(slice_of(title), plain_title).p;
-    for (struct slice word = user_text_word(&pattern); word.n > 0; word = user_text_word(&pattern))
+    for (struct slice word = user_text_next_word(&pattern); word.n > 0;
+         word = user_text_next_word(&pattern))
         if (!has_word(title, word))
             return false;
     return true;
@@ -132,8 +133,8 @@ enum pattern_grade pattern_grade(struct slice pattern, uint32_t rfc, const char 
         return worst;
     pattern = user_text_unaccent(pattern, plain_pattern);
     title = user_text_unaccent(slice_of(title), plain_title).p;
-    for (struct slice word = user_text_word(&pattern); word.n > 0;
-         word = user_text_word(&pattern)) {
+    for (struct slice word = user_text_next_word(&pattern); word.n > 0;
+         word = user_text_next_word(&pattern)) {
         if (memchr(word.p, '*', word.n) != NULL || memchr(word.p, '\0', word.n) != NULL)
             continue;
         const enum pattern_grade grade = grade_word(title, word);
@@ -197,19 +198,20 @@ bool pattern_is_author(struct slice name, const char *authors)
 
 struct slice pattern_of_command(struct slice typed)
 {
-    struct slice rest = typed, word = user_text_word(&rest);
+    struct slice rest = typed, word = user_text_next_word(&rest);
 
-    if (user_text_is(word, "all")) {
-        word = user_text_word(&rest);
-        if (user_text_is(word, "rfcs"))
-            word = user_text_word(&rest);
+    if (user_text_equals(word, "all")) {
+        word = user_text_next_word(&rest);
+        if (user_text_equals(word, "rfcs"))
+            word = user_text_next_word(&rest);
     }
     return word.n == 0 ? SLICE("") : slice_trim(typed);
 }
 
 bool pattern_is_missing(struct slice pattern)
 {
-    return user_text_is(user_text_word(&pattern), "missing") && user_text_word(&pattern).n == 0;
+    return user_text_equals(user_text_next_word(&pattern), "missing") &&
+           user_text_next_word(&pattern).n == 0;
 }
 
 bool pattern_explain(struct slice pattern, char why[RFC_SET_WHY_SIZE])

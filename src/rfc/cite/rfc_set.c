@@ -7,8 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#define BEFORE USER_TEXT_BLANKS TYPED_QUOTES ",;&+/#()[]{}"
-#define AFTER USER_TEXT_BLANKS TYPED_QUOTES ",;&+/)]}"
+#define BEFORE USER_TEXT_SPACES USER_TEXT_QUOTES ",;&+/#()[]{}"
+#define AFTER USER_TEXT_SPACES USER_TEXT_QUOTES ",;&+/)]}"
 #define STOPS ".~:" /* punctuation that may trail an item of a list */
 #define DIGITS "0123456789"
 #define MARKER_ENDS ".:)]}" /* punctuation after the number of a list item */
@@ -28,10 +28,10 @@ static char peek(struct slice s)
 /* Skips the word RFC, and what joins it to a number: "RFC 8609", "rfc-8609", "all RFCs". */
 static bool skip_rfc(struct slice *s)
 {
-    if (!user_text_take(s, "rfcs") && !user_text_take(s, "rfc"))
+    if (!user_text_consume(s, "rfcs") && !user_text_consume(s, "rfc"))
         return false;
     struct slice after = *s;
-    user_text_skip(&after, USER_TEXT_BLANKS "-_:.#");
+    user_text_skip(&after, USER_TEXT_SPACES "-_:.#");
     if (text_is_digit(peek(after)))
         *s = after;
     return true;
@@ -52,7 +52,7 @@ static bool take_number(struct slice *s, uint32_t max, uint32_t *out)
         at = (struct slice){at.p + len, at.n - len};
     }
     if (peek(at) == '.')
-        (void)(user_text_take(&at, ".txt.gz") || user_text_take(&at, ".txt"));
+        (void)(user_text_consume(&at, ".txt.gz") || user_text_consume(&at, ".txt"));
     *out = (uint32_t)value;
     *s = at;
     return true;
@@ -64,17 +64,17 @@ static bool take_number(struct slice *s, uint32_t max, uint32_t *out)
 static bool take_dash(struct slice *s)
 {
     struct slice at = *s;
-    bool blank = user_text_skip(&at, USER_TEXT_BLANKS) > 0;
+    bool blank = user_text_skip(&at, USER_TEXT_SPACES) > 0;
     bool dash = user_text_skip(&at, "-") > 0;
     size_t dots = dash ? 0 : user_text_skip(&at, ".");
 
     /* "to" needs a blank before it, since "6to4" is a word and not a range. */
     bool joins = dash || dots > 0 || user_text_skip(&at, "~") > 0 ||
-                 (blank && (user_text_take(&at, "to") || user_text_take(&at, "through")));
+                 (blank && (user_text_consume(&at, "to") || user_text_consume(&at, "through")));
     if (!joins || dots == 1)
         return false;
     struct slice number = at;
-    user_text_skip(&number, USER_TEXT_BLANKS);
+    user_text_skip(&number, USER_TEXT_SPACES);
     (void)skip_rfc(&number);
     if (!dash && dots != 2 && !text_is_digit(peek(number)))
         return false;
@@ -107,7 +107,7 @@ static bool take_range(struct slice *s, uint32_t max, struct rfc_range *out)
         return has_first && is_end(*s);
     }
     struct slice end = *s;
-    user_text_skip(&end, USER_TEXT_BLANKS);
+    user_text_skip(&end, USER_TEXT_SPACES);
     if (take_number(&end, max, &out->last))
         *s = end;
     else if (!has_first)
@@ -153,7 +153,7 @@ static bool take_link(struct slice word, struct slice *rest, uint32_t max, struc
     struct slice name = is_number_with_anchor ? path : file_name(path);
     uint32_t other = 0;
 
-    if (name.n > 5 && user_text_is((struct slice){name.p + name.n - 5, 5}, ".html"))
+    if (name.n > 5 && user_text_equals((struct slice){name.p + name.n - 5, 5}, ".html"))
         name.n -= 5;
     /* In "8609#8610" the second number is hardly a section. */
     if (name.n == 0 || !take_range(&name, max, out) || name.n > 0 ||
@@ -175,13 +175,14 @@ enum rfc_set_part rfc_set_next(struct slice *rest, uint32_t max, struct rfc_rang
         if (s.n == 0)
             return RFC_SET_END;
         if (!digit &&
-            (user_text_take(&s, "and") || skip_rfc(&s) || user_text_skip(&s, STOPS) > 0) &&
+            (user_text_consume(&s, "and") || skip_rfc(&s) || user_text_skip(&s, STOPS) > 0) &&
             is_end(s)) {
             *rest = s;
             continue;
         }
         s = *rest;
-        if (!digit && (user_text_take(&s, "all") || user_text_take(&s, "missing")) && is_end(s)) {
+        if (!digit && (user_text_consume(&s, "all") || user_text_consume(&s, "missing")) &&
+            is_end(s)) {
             word->n = (size_t)(s.p - word->p);
             *rest = s;
             return RFC_SET_ALL;
@@ -192,7 +193,7 @@ enum rfc_set_part rfc_set_next(struct slice *rest, uint32_t max, struct rfc_rang
             word->n = (size_t)(s.p - word->p);
         } else {
             s = *rest;
-            *word = user_text_word(&s);
+            *word = user_text_next_word(&s);
             found = take_link(*word, &s, max, out);
         }
         *rest = s;
@@ -208,12 +209,12 @@ enum rfc_set_part rfc_set_next(struct slice *rest, uint32_t max, struct rfc_rang
 
 struct slice rfc_set_after_marker(struct slice line)
 {
-    user_text_skip(&line, USER_TEXT_BLANKS);
+    user_text_skip(&line, USER_TEXT_SPACES);
     const size_t digits = user_text_skip(&line, DIGITS);
     const char *ends = digits <= 2 ? MARKER_ENDS SEPARATORS : MARKER_ENDS;
     struct slice range = line;
     if (digits > 0 && !take_dash(&range) && user_text_skip(&line, ends) > 0 &&
-        user_text_skip(&line, USER_TEXT_BLANKS) > 0)
+        user_text_skip(&line, USER_TEXT_SPACES) > 0)
         return line;
     return (struct slice){0};
 }
@@ -227,7 +228,7 @@ bool rfc_set_has_grouped_number(struct slice line)
             break;
         const char c = user_text_char(line, &len);
         struct slice after = slice_after(line, len);
-        if (strchr(TYPED_QUOTES, c) != NULL) {
+        if (strchr(USER_TEXT_QUOTES, c) != NULL) {
             if (has_number)
                 return true;
             is_quoted = !is_quoted;
@@ -254,7 +255,8 @@ bool rfc_set_explain(struct slice word, char why[RFC_SET_WHY_SIZE])
     uint32_t number = 0;
     char more[64];
 
-    if (user_text_take(&s, "bcp") || user_text_take(&s, "std") || user_text_take(&s, "fyi"))
+    if (user_text_consume(&s, "bcp") || user_text_consume(&s, "std") ||
+        user_text_consume(&s, "fyi"))
         snprintf(more, sizeof(more), "a series number; specify the RFC number instead");
     else if (take_range(&s, UINT32_MAX, &r) && r.last > 0 && long_end(&r) > 0)
         snprintf(more, sizeof(more), "ambiguous; write %u-%ju or %u-%u", r.first,

@@ -51,7 +51,8 @@ static bool read_id(const json_t *object, uint32_t *id)
 static uint32_t read_rfc(struct slice doc)
 {
     uint32_t rfc = 0;
-    return slice_take(&doc, SLICE("RFC")) && text_parse_u32(doc, RFC_NUMBER_MAX, &rfc) ? rfc : 0;
+    return slice_strip_prefix(&doc, SLICE("RFC")) && text_parse_u32(doc, RFC_NUMBER_MAX, &rfc) ? rfc
+                                                                                               : 0;
 }
 
 static bool read_erratum(const json_t *object, struct rfc_erratum *e)

@@ -266,7 +266,7 @@ static enum di_err loop(struct app *a)
             return DI_OK;
         on_signals(a);
         if (a->snapshot == NULL) {
-            if (clock_mono_us() - began_us >= timeout_of(WAIT_DAEMON))
+            if (clock_mono_us() - began_us >= timeout_scaled(WAIT_DAEMON))
                 return DI_NOMEM;
             news = true;
         } else if (fds[FROM_KEYS].revents != 0) {

@@ -91,7 +91,7 @@ TEST(late_answers_get_their_time_and_the_call_ends_with_the_last)
     assert_false(run((struct fanout){.count = 8,
                                      .ask = answer_when_all_are_asked,
                                      .cancel = cancel,
-                                     .stake = URGENCY_VERDICT,
+                                     .stake = URGENCY_CORRECTNESS,
                                      .rtt = &far}));
 }
 

@@ -73,7 +73,7 @@ static int64_t delay_s(unsigned patience_s, unsigned busy, bool is_hurried)
     if (is_hurried)
         bg_task_hurry(&c);
     assert_int_equal(bg_task_start(&c, "chore"), DI_OK);
-    WAIT_UNTIL(!bg_task_is_behind(&c));
+    WAIT_UNTIL(!bg_task_is_pending(&c));
     bg_task_fini(&c);
     busy_pauses = 0;
     return (begun_us - start_us) / CLOCK_US_PER_S;

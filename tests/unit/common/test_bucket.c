@@ -42,7 +42,7 @@ TEST(the_rate_holds_however_often_bytes_are_taken)
     }
 }
 
-/* Waiting exactly until bucket_when is enough, and a microsecond less is not. */
+/* Waiting exactly until bucket_ready_time is enough, and a microsecond less is not. */
 TEST(it_says_when)
 {
     struct bucket b;
@@ -54,14 +54,14 @@ TEST(it_says_when)
 
         while (bucket_take(&b, n, now_us))
             ;
-        int64_t at_us = bucket_when(&b, n);
+        int64_t at_us = bucket_ready_time(&b, n);
         assert_true(at_us > now_us);
         assert_false(bucket_take(&b, n, at_us - 1));
         assert_true(bucket_take(&b, n, at_us));
         now_us = at_us;
     }
     /* A thousand such waits have lost nothing to rounding. */
-    assert_true(bucket_when(&b, 0) <= now_us);
+    assert_true(bucket_ready_time(&b, 0) <= now_us);
 }
 
 TEST(a_pause_saves_little)
@@ -97,7 +97,7 @@ TEST(debts_are_paid_first)
 
     bucket_init(&b, 100000, START);
     bucket_spend(&b, 1500 + 100000, START); /* the first portion, and a second's worth */
-    assert_int_equal(bucket_when(&b, 0), START + CLOCK_US_PER_S);
+    assert_int_equal(bucket_ready_time(&b, 0), START + CLOCK_US_PER_S);
     assert_false(bucket_take(&b, 1, START + CLOCK_US_PER_S));
     assert_true(bucket_take(&b, 1, START + CLOCK_US_PER_S + 10));
 }
@@ -136,7 +136,7 @@ TEST(no_rate_is_no_limit)
     for (int i = 0; i < 1000; i++)
         assert_true(bucket_take(&b, UINT64_C(1) << 40, START));
     bucket_spend(&b, UINT64_C(1) << 40, START);
-    assert_int_equal(bucket_when(&b, 1), START);
+    assert_int_equal(bucket_ready_time(&b, 1), START);
 }
 
 TEST(extremes_do_not_overflow)
@@ -146,7 +146,7 @@ TEST(extremes_do_not_overflow)
     bucket_init(&b, UINT64_MAX, 0);
     assert_true(b.rate == BUCKET_RATE_MAX);
     assert_true(bucket_take(&b, 1, INT64_MAX / 2));
-    assert_true(b.level > 0 && b.level <= b.full);
+    assert_true(b.level > 0 && b.level <= b.capacity);
     bucket_spend(&b, BUCKET_RATE_MAX, INT64_MAX / 2);
     assert_true(b.level < 0);
     assert_true(bucket_take(&b, 1, INT64_MAX));
@@ -156,8 +156,8 @@ TEST(extremes_do_not_overflow)
 static int64_t delay_rounds(struct bucket_delays *d, int64_t now_us, int64_t delay_us)
 {
     for (int i = 0; i < 100; i++, now_us += 10000) {
-        bucket_delays_note(d, true, now_us);
-        bucket_delays_note(d, false, now_us + delay_us);
+        bucket_delays_record(d, true, now_us);
+        bucket_delays_record(d, false, now_us + delay_us);
     }
     return now_us;
 }
@@ -167,15 +167,15 @@ TEST(delays_prevail_only_while_they_take_most_of_the_time)
     struct bucket_delays d = {0};
     int64_t now_us = START;
 
-    assert_false(bucket_delays_prevail(&d, now_us));
+    assert_false(bucket_delays_is_throttled(&d, now_us));
     now_us = delay_rounds(&d, now_us, 3000);
-    bucket_delays_note(&d, true, now_us);
-    assert_false(bucket_delays_prevail(&d, now_us + 3000)); /* even at the end of a burst */
+    bucket_delays_record(&d, true, now_us);
+    assert_false(bucket_delays_is_throttled(&d, now_us + 3000)); /* even at the end of a burst */
     now_us = delay_rounds(&d, now_us, 9000);
-    assert_true(bucket_delays_prevail(&d, now_us)); /* even at the end of a gap */
+    assert_true(bucket_delays_is_throttled(&d, now_us)); /* even at the end of a gap */
 
     now_us += 60 * CLOCK_US_PER_S;
-    assert_false(bucket_delays_prevail(&d, now_us));
-    bucket_delays_note(&d, true, now_us);
-    assert_true(bucket_delays_prevail(&d, now_us + 1000)); /* the long rest does not count */
+    assert_false(bucket_delays_is_throttled(&d, now_us));
+    bucket_delays_record(&d, true, now_us);
+    assert_true(bucket_delays_is_throttled(&d, now_us + 1000)); /* the long rest does not count */
 }

@@ -103,7 +103,7 @@ TEST(no_thread_waits_for_the_heap_of_a_background_task)
     page_bytes = (size_t)sysconf(_SC_PAGESIZE);
     assert_int_equal(sigaction(SIGSEGV, &(struct sigaction){.sa_handler = stand_still}, NULL), 0);
     system_prepare();
-    heap_split();
+    heap_enable_per_thread();
     bg_task_init(&task, fault_in_free, NULL);
     bg_task_hurry(&task);
     assert_int_equal(bg_task_start(&task, "task"), DI_OK);

@@ -85,7 +85,7 @@ TEST(four_keys_keep_their_order_and_a_fifth_is_refused)
     struct buf text;
 
     for (size_t i = 0; i < KEYS_MAX; i++)
-        assert_int_equal(key_make(&made.key[i]), DI_OK);
+        assert_int_equal(key_generate(&made.key[i]), DI_OK);
     buf_init(&text, KEY_FILE_MAX);
     key_list_format(&made, &text);
     assert_int_equal(key_list_parse((struct slice){buf_bytes(&text), text.len}, &list, why), DI_OK);

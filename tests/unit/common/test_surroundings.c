@@ -65,7 +65,7 @@ TEST(each_wake_up_is_told_once)
         }
         for (int64_t until_us = clock_mono_us() + 20 * CLOCK_US_PER_S; woken < i;) {
             assert_true(clock_mono_us() < until_us);
-            clock_nap();
+            clock_retry_sleep();
         }
     }
     net_monitor_free(s);

@@ -19,11 +19,11 @@ TEST(a_far_machine_gets_time_to_connect_and_then_to_answer)
     struct rtt d = {0};
     timeout_set_factor(1);
     rtt_begin(&d);
-    assert_true(timeout_for(&d, URGENCY_MORE) > FAR_US);
+    assert_true(timeout_for(&d, URGENCY_EXTRA_RESULTS) > FAR_US);
     (void)rtt_end(&d, FAR_US, DI_OK);
     connect_in(&d, 0, DI_OK);
-    assert_true(timeout_for(&d, URGENCY_MORE) > 3 * FAR_US);
-    assert_int_equal(timeout_for(&d, URGENCY_NOTHING), timeout_for(NULL, URGENCY_NOTHING));
+    assert_true(timeout_for(&d, URGENCY_EXTRA_RESULTS) > 3 * FAR_US);
+    assert_int_equal(timeout_for(&d, URGENCY_NONE), timeout_for(NULL, URGENCY_NONE));
 }
 
 TEST(silence_is_no_round_trip)
@@ -42,11 +42,11 @@ static bool reads_factor(const char *value)
 
 TEST(the_factor_lengthens_a_wait_only_if_something_is_at_stake)
 {
-    for (enum urgency stake = URGENCY_NOTHING; stake <= URGENCY_VERDICT; stake++) {
+    for (enum urgency stake = URGENCY_NONE; stake <= URGENCY_CORRECTNESS; stake++) {
         assert_true(reads_factor("1"));
         const int64_t plain_us = timeout_for(NULL, stake);
         assert_true(reads_factor("100"));
-        assert_int_equal(timeout_for(NULL, stake), (stake == URGENCY_NOTHING ? 1 : 100) * plain_us);
+        assert_int_equal(timeout_for(NULL, stake), (stake == URGENCY_NONE ? 1 : 100) * plain_us);
         assert_true(reads_factor("")); /* like every other variable, an empty one is not set */
         assert_int_equal(timeout_for(NULL, stake), plain_us);
     }

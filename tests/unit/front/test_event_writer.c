@@ -180,7 +180,7 @@ TEST_WITH(a_slow_reader_makes_room_piece_by_piece, start, NULL)
         bytes += (size_t)n;
     }
     while (said < all && clock_mono_us() < deadline_us)
-        clock_nap();
+        clock_retry_sleep();
     bool made_room = said == all;
     assert_int_equal(thread_start(&helper, "reader", read_lines, NULL), DI_OK);
     thread_join(&speaker);

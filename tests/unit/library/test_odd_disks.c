@@ -1,6 +1,6 @@
 /* Disks that lack something: the same calls answer as on vfat, FUSE, NFS, and in old containers. */
 /* ld: -Wl,--wrap=syscall,--wrap=fsync,--wrap=fdatasync,--wrap=syncfs,--wrap=flock,--wrap=fcntl */
-/* ld: -Wl,--wrap=fstat,--wrap=fstatat,--wrap=fstatfs,--wrap=clock_nap */
+/* ld: -Wl,--wrap=fstat,--wrap=fstatat,--wrap=fstatfs,--wrap=clock_retry_sleep */
 #include "../../support/test.h"
 
 #include "../records_help.h"
@@ -317,13 +317,13 @@ DISK_TEST(each_file_is_synced_where_the_whole_disk_cannot_be)
 
 static _Thread_local unsigned naps;
 
-void __real_clock_nap(void);
-void __wrap_clock_nap(void);
+void __real_clock_retry_sleep(void);
+void __wrap_clock_retry_sleep(void);
 
-void __wrap_clock_nap(void)
+void __wrap_clock_retry_sleep(void)
 {
     naps++;
-    __real_clock_nap();
+    __real_clock_retry_sleep();
 }
 
 /* On vfat a second write within two seconds may leave the same times. */

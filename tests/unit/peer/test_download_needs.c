@@ -26,7 +26,7 @@ static void run_late(void *arg)
 {
     void (*run)(void *arg) = atomic_load(&run_downloader);
     while (is_held)
-        clock_nap();
+        clock_retry_sleep();
     run(arg);
 }
 
@@ -86,7 +86,7 @@ TEST_WITH(a_downloader_that_waits_for_an_answer_is_not_idle, start, stop)
     assert_int_equal(peer_sync(node.peer), DI_OK);
     while (downloads_count_idle(peer_modules(node.peer).downloads) != THREADS - 1) {
         assert_true(clock_mono_us() < deadline_us);
-        clock_nap();
+        clock_retry_sleep();
     }
     fake_stop(&fake);
 }

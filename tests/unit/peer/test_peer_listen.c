@@ -72,7 +72,7 @@ static void expect(uint32_t rfc, bool known)
         assert_true(clock_mono_us() < deadline_us);
         is = false;
         catalog_find(peer_modules(poller.peer).catalog, rfc, note_entry, &is);
-        clock_nap();
+        clock_retry_sleep();
     }
 }
 
@@ -82,7 +82,7 @@ static void expect_polled(void)
 
     while (STATS_GET(peer_stats(holder.peer), connections_parked) != 1) {
         assert_true(clock_mono_us() < deadline_us);
-        clock_nap();
+        clock_retry_sleep();
     }
 }
 

@@ -105,7 +105,7 @@ static void expect_waiting(int64_t count)
     int64_t deadline_us = clock_mono_us() + WORLD_WAIT_US;
     while (STATS_GET(peer_stats(node.peer), connections_parked) != count) {
         assert_true(clock_mono_us() < deadline_us);
-        clock_nap();
+        clock_retry_sleep();
     }
 }
 

@@ -55,7 +55,7 @@ struct compressed *__wrap_compressed_begin(struct compressed_cache *c, const str
     struct compressed *body = __real_compressed_begin(c, name, len, first);
     has_cached = true;
     while (stalls_after_caching)
-        clock_nap();
+        clock_retry_sleep();
     return body;
 }
 
@@ -349,7 +349,7 @@ TEST(a_holder_that_sends_a_byte_in_each_answer_gains_no_time)
     const int64_t took_us = skipped_us;
     skipped_us = 0;
     assert_int_equal(err, DI_TIMEOUT);
-    assert_true(took_us > timeout_of(WAIT_CALL));
+    assert_true(took_us > timeout_scaled(WAIT_CALL));
     assert_int_equal(waited_us, 0);
     buf_fini(&got);
     compressed_cache_free(relay.cache);

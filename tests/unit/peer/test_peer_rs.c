@@ -298,7 +298,7 @@ RS_TEST(cancelling_ends_all_waiting)
     for (size_t i = 0; i < 3; i++)
         assert_int_equal(end_call(&calls[i]), DI_CANCELLED);
     node_stop(&a);
-    assert_in_range(waited_us, 0, timeout_of(WAIT_CALL) / 2);
+    assert_in_range(waited_us, 0, timeout_scaled(WAIT_CALL) / 2);
     fake_stop(&stalls);
 }
 
@@ -388,7 +388,7 @@ TEST_WITH(a_server_that_hangs_does_not_keep_a_peer_from_ending, start_by_hand, s
     peer_cancel(a.peer);
     assert_int_not_equal(end_call(&registering), DI_OK);
     node_stop(&a);
-    assert_in_range(waited_us, 0, timeout_of(WAIT_CALL) / 2);
+    assert_in_range(waited_us, 0, timeout_scaled(WAIT_CALL) / 2);
     assert_int_equal(close(fd), 0);
     assert_true(timeout_read_factor());
 }

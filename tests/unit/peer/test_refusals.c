@@ -34,7 +34,7 @@ enum di_err slow_hash(int dir_fd, const char *name, bool is_link, enum library_f
                       enum arrival arrival, struct hashed *out)
 {
     while (is_slow)
-        clock_nap();
+        clock_retry_sleep();
     return real_hash(dir_fd, name, is_link, format, arrival, out);
 }
 

@@ -74,7 +74,7 @@ static size_t await_dead(size_t least, size_t listed)
     do {
         struct wire_rows cursor = {0};
         assert_true(clock_mono_us() < deadline_us);
-        clock_nap();
+        clock_retry_sleep();
         assert_int_equal(count_active(&c), listed);
         for (dead = 0;
              wire_peer_rows_next(&cursor, (struct slice){buf_bytes(&c.body), c.body.len}, &row);)

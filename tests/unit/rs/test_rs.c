@@ -131,9 +131,9 @@ static _Atomic(bool) is_patient; /* the factor also lengthens the server's own c
 
 __typeof__(timeout_unscaled) __real_timeout_unscaled, __wrap_timeout_unscaled;
 
-int64_t __wrap_timeout_unscaled(enum answer_wait wait)
+int64_t __wrap_timeout_unscaled(enum timeout_kind wait)
 {
-    return is_patient ? timeout_of(wait) : __real_timeout_unscaled(wait);
+    return is_patient ? timeout_scaled(wait) : __real_timeout_unscaled(wait);
 }
 
 /* A copied virtual machine, with its memory: both processes believe to be the same one. */

@@ -1,7 +1,7 @@
 /*
- * Runs work in the background: a thread of the lowest priority calls a function after each change,
- * once no further change has come for a moment. In between it does not wake up. Any thread; only
- * the calls that stop, pause or yield may block.
+ * Debounced background work: a lowest-priority thread calls a function shortly after the last of a
+ * series of changes, and sleeps otherwise. Any thread; only the calls that stop, pause or yield may
+ * block.
  */
 #ifndef P2PDI_BASE_BG_TASK_H
 #define P2PDI_BASE_BG_TASK_H
@@ -21,8 +21,10 @@ struct bg_task {
     unsigned max_wait_s;
     struct thread thread;
     _Atomic(bool) stop;
-    /* The count of bg_task_on_serving that the task's thread saw last; only that thread uses it. */
-    unsigned served;
+    /*
+     * The value of the request counter that the task's thread last saw. Used only by that thread.
+     */
+    unsigned seen_requests;
 
     struct lock lock; /* guards what follows */
     struct cond wake;
@@ -37,32 +39,32 @@ enum di_err bg_task_start(struct bg_task *c, const char *name) DI_MUST_CHECK;
 /* Sets stop, and waits for the thread. A later bg_task_start does nothing. */
 void bg_task_stop(struct bg_task *c);
 /*
- * Works like bg_task_stop, but waits only until until_us. Returns whether the work has ended, which
- * may take many seconds on a busy machine.
+ * Like bg_task_stop, but waits only until until_us. Returns whether the work has ended, which may
+ * take many seconds on a busy machine.
  */
 bool bg_task_stop_by(struct bg_task *c, int64_t until_us);
 /* Stops the task, and frees its resources. */
 void bg_task_fini(struct bg_task *c);
 void bg_task_on_change(struct bg_task *c);
-/* The work begins at once, unless it is under way. */
+/* Starts the work immediately, unless it is already running. */
 void bg_task_hurry(struct bg_task *c);
 /*
  * Has there been a change since the work began? Then the work may end early, since it will run
  * again.
  */
 bool bg_task_is_due(struct bg_task *c);
-/* Is the work due or under way? */
-bool bg_task_is_behind(struct bg_task *c);
+/* Is the work scheduled or running? */
+bool bg_task_is_pending(struct bg_task *c);
 
 /* Waits for pause_us, or until the task is stopped or due again. Only work() calls this. */
 void bg_task_pause(struct bg_task *c, int64_t pause_us);
 /*
- * Pauses for a moment if the process has served a request since the last call. work() calls this
- * between its steps. A low priority is not enough, because the work also takes the disk and the
- * caches. The work goes on slowly under any load.
+ * Pauses briefly if the process has served a request since the last call. work() calls this between
+ * its steps. A low priority is not enough, because the work also competes for the disk and the
+ * caches. The work still makes slow progress under any load.
  */
 void bg_task_yield(struct bg_task *c);
-/* Notes that the process serves a request, so that all its background tasks yield. */
+/* Records that the process is serving a request, so that all its background tasks yield. */
 void bg_task_on_serving(void);
 
 #endif

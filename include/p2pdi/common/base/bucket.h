@@ -1,6 +1,6 @@
 /*
- * A token bucket: how many bytes may be sent now, at a limited rate? Pure: time (clock_mono_us) is
- * an argument. Not locked.
+ * A token bucket that limits the rate at which bytes are sent. Pure: the time (clock_mono_us) is an
+ * argument. Not thread-safe.
  */
 #ifndef P2PDI_BASE_BUCKET_H
 #define P2PDI_BASE_BUCKET_H
@@ -13,54 +13,54 @@
 #define BUCKET_RATE_MAX (UINT64_C(1) << 40)
 
 struct bucket {
-    uint64_t rate; /* bytes a second; 0: no limit */
-    int64_t level; /* tokens, in millionths of a byte; below 0: a debt */
-    int64_t full;
-    int64_t at_us; /* when `level` was last refilled */
+    uint64_t rate; /* bytes per second; 0: no limit */
+    int64_t level; /* tokens, in millionths of a byte; negative when in debt */
+    int64_t capacity;
+    int64_t refilled_us; /* when `level` was last refilled */
 };
 
 #define BUCKET_PAUSE_US (20 * CLOCK_US_PER_MS)
 
 /*
- * Starts a bucket with bucket_portion() bytes. Its capacity is what the rate allows in
- * BUCKET_PAUSE_US. rate 0: no limit. The rate is capped at BUCKET_RATE_MAX.
+ * Initialises a bucket with bucket_portion() bytes. Its capacity is what the rate allows in
+ * BUCKET_PAUSE_US. A rate of 0 means no limit. The rate is capped at BUCKET_RATE_MAX.
  */
 void bucket_init(struct bucket *b, uint64_t rate, int64_t now_us);
 /*
- * Sets the capacity to what the rate allows in held_us (at most a second), but at least twice
- * bucket_portion(). A caller that is up to held_us late then loses no tokens.
+ * Sets the capacity to what the rate allows in burst_us (at most a second), but at least twice
+ * bucket_portion(). A caller that is up to burst_us late then loses no tokens.
  */
-void bucket_set_burst(struct bucket *b, int64_t held_us, int64_t now_us);
+void bucket_set_burst(struct bucket *b, int64_t burst_us, int64_t now_us);
 /*
  * Returns how many bytes to take at a time from a shared bucket: what the rate allows in 10 ms, but
  * from 1,500 bytes to 256 KiB.
  */
 uint64_t bucket_portion(const struct bucket *b);
-/* Takes n bytes, at most twice bucket_portion(). false: the bucket has too few. */
+/* Takes n bytes, at most twice bucket_portion(). Returns false if there are too few tokens. */
 bool bucket_take(struct bucket *b, uint64_t n, int64_t now_us);
 /*
- * Takes n bytes (at most BUCKET_RATE_MAX) that were sent already. The bucket may owe some
- * afterwards.
+ * Charges n bytes (at most BUCKET_RATE_MAX) that have already been sent. This may leave the bucket
+ * in debt.
  */
 void bucket_spend(struct bucket *b, uint64_t n, int64_t now_us);
 /* Puts back bytes that were taken and not sent. */
 void bucket_return(struct bucket *b, uint64_t n);
 /* Returns when the bucket will have n bytes if none are taken. That time may have passed. */
-int64_t bucket_when(const struct bucket *b, uint64_t n);
+int64_t bucket_ready_time(const struct bucket *b, uint64_t n);
 
-/* Weighs the time in which a limit has delayed a sender against the other time. Starts zeroed. */
+/* Tracks how long a rate limit has throttled a sender, and how long it has not. Starts zeroed. */
 struct bucket_delays {
     bool is_delaying;
     int64_t since_us;   /* when is_delaying last changed */
-    int64_t balance_us; /* the time with delay minus the time without, until since_us */
+    int64_t balance_us; /* throttled minus unthrottled time, up to since_us */
 };
 
 /* Records whether the limit delays the sender from now on. */
-void bucket_delays_note(struct bucket_delays *d, bool is_delaying, int64_t now_us);
+void bucket_delays_record(struct bucket_delays *d, bool is_delaying, int64_t now_us);
 /*
- * Has the limit lately delayed the sender for most of the time? A limit far above the network's
+ * Has the limit throttled the sender for most of the recent past? A limit far above the network's
  * rate delays only bursts, so it does not count.
  */
-bool bucket_delays_prevail(const struct bucket_delays *d, int64_t now_us);
+bool bucket_delays_is_throttled(const struct bucket_delays *d, int64_t now_us);
 
 #endif

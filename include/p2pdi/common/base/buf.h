@@ -1,10 +1,10 @@
 /*
- * A bounded, growing byte buffer.
+ * A bounded, growable byte buffer.
  *
- *      data          data + start     data + start + len     data + cap
- *       | consumed    | held bytes     | free                 |
+ *       data          data + start     data + start + len     data + cap
+ *        | consumed    | contents       | free                 |
  *
- * Writers do not check each append: the first failure sticks and buf_status() tells at the end.
+ * Writers need not check each append: the first error is sticky, and buf_status() returns it.
  */
 #ifndef P2PDI_BASE_BUF_H
 #define P2PDI_BASE_BUF_H
@@ -21,23 +21,23 @@ struct buf {
     size_t start;
     size_t len;
     size_t cap;
-    size_t max; /* held bytes never exceed this */
+    size_t max; /* upper limit for len */
     enum di_err err;
 };
 
-/* An empty buffer that will hold at most max bytes. Allocates nothing. */
+/* Initialises an empty buffer that will hold at most max bytes. Allocates nothing. */
 void buf_init(struct buf *b, size_t max);
 /* Frees the memory; the buffer is empty and usable again. */
 void buf_fini(struct buf *b);
-/* Forgets contents and error, keeps the memory. */
+/* Clears the contents and the error, but keeps the memory. */
 void buf_clear(struct buf *b);
 
-/* The held bytes, not NUL-terminated; valid until the next call that writes. */
+/* Returns the contents, not NUL-terminated; valid until the next write. */
 static inline const char *buf_bytes(const struct buf *b)
 {
     return b->data == NULL ? "" : b->data + b->start;
 }
-/* Returns the held bytes as a slice, valid until the next call that writes. */
+/* Returns the contents as a slice, valid until the next write. */
 static inline struct slice buf_slice(const struct buf *b)
 {
     return (struct slice){buf_bytes(b), b->len};
@@ -48,7 +48,7 @@ static inline enum di_err buf_status(const struct buf *b)
     return b->err;
 }
 
-/* Append; on failure nothing is added and the error sticks. */
+/* On failure, these functions append nothing and set the sticky error. */
 void buf_append(struct buf *b, const void *bytes, size_t len);
 void buf_append_str(struct buf *b, const char *str);
 void buf_append_char(struct buf *b, char c);
@@ -56,14 +56,14 @@ void buf_append_u64(struct buf *b, uint64_t n);
 void buf_printf(struct buf *b, const char *fmt, ...) DI_PRINTF(2, 3);
 void buf_vprintf(struct buf *b, const char *fmt, va_list ap) DI_PRINTF(2, 0);
 
-/* Room for want more bytes, to be filled and then claimed by buf_commit; NULL on failure. */
+/* Returns space for `want` more bytes, or NULL on failure. Fill it, then call buf_commit. */
 char *buf_reserve(struct buf *b, size_t want);
 void buf_commit(struct buf *b, size_t used);
 /* Drops n bytes (n <= len) from the front. */
 void buf_consume(struct buf *b, size_t n);
 /*
- * Hands the heap block over to the caller (held bytes at *bytes, of *len; free() the returned
- * block).
+ * Transfers the heap block to the caller, which must free() the returned pointer. *bytes and *len
+ * describe the contents within the block.
  */
 char *buf_detach(struct buf *b, char **bytes, size_t *len);
 

@@ -9,17 +9,14 @@
 
 /* Monotonic time in microseconds. Any thread. */
 int64_t clock_mono_us(void);
-/* The processor time that the calling thread has used. */
+/* Returns the CPU time used by the calling thread. */
 int64_t clock_thread_us(void);
 
 /* Time since 1970, UTC. Any thread. */
 int64_t clock_wall_us(void);
 int64_t clock_wall_s(void);
 
-/*
- * Sleeps for 20 ms before another try, so that a failing loop does not use up the processor. Any
- * thread.
- */
-void clock_nap(void);
+/* Sleeps for 20 ms before a retry, so that a failing loop does not spin. Any thread. */
+void clock_retry_sleep(void);
 
 #endif

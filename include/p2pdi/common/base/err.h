@@ -1,11 +1,11 @@
-/* Errors that p2pdi's functions return. One list makes the enum and the words. */
+/* Error codes returned by p2pdi's functions. One list generates both the enum and the messages. */
 #ifndef P2PDI_BASE_ERR_H
 #define P2PDI_BASE_ERR_H
 
 #define DI_MUST_CHECK __attribute__((warn_unused_result))
 #define DI_PRINTF(fmt, args) __attribute__((format(printf, fmt, args)))
 
-/* Buffers for the reason of a failure, in words. A long reason may hold a path or another reason. */
+/* Buffer sizes for error messages. A long message may contain a path or another message. */
 #define DI_WHY_SIZE 256
 #define DI_LONG_WHY_SIZE 512
 
@@ -49,10 +49,10 @@ enum di_err {
 /* A constant sentence fragment for err, such as "timed out". Any thread. */
 const char *di_err_text(enum di_err err);
 
-/* The advice for users if a peer accepts no connection. */
+/* The hint shown to the user when a peer does not accept connections. */
 #define DI_TUNNEL_HINT "a peer behind NAT or a firewall needs --tunnel (see p2pdi doctor)"
 
-/* The error that fits errno best; DI_IO if none does. Any thread. */
+/* Maps an errno value to the closest error code, or to DI_IO. Any thread. */
 enum di_err di_err_from_errno(int errnum);
 
 #endif

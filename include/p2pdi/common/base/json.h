@@ -1,4 +1,4 @@
-/* Writes JSON into a buffer, with its commas. Clean strings from outside first. Pure. */
+/* Writes JSON to a buffer, inserting commas as needed. Sanitise untrusted strings first. Pure. */
 #ifndef P2PDI_BASE_JSON_H
 #define P2PDI_BASE_JSON_H
 

@@ -1,6 +1,6 @@
 /*
- * The key of a network: 128 random bits that all members have (PROTOCOL.md "A network with a key"),
- * and the file that holds up to four of them (FILES.md). Any thread.
+ * A network key: 128 random bits shared by all members (PROTOCOL.md "A network with a key"), and
+ * the file that holds up to four keys (FILES.md). Any thread.
  */
 #ifndef P2PDI_BASE_KEY_H
 #define P2PDI_BASE_KEY_H
@@ -25,31 +25,33 @@ struct key_list {
     size_t count;
 };
 
-/* Makes a random key. DI_NOMEM. */
-enum di_err key_make(struct key *out) DI_MUST_CHECK;
-/* Writes the key for people: Crockford's base32, with two check characters. */
+/* Generates a random key. May fail with DI_NOMEM. */
+enum di_err key_generate(struct key *out) DI_MUST_CHECK;
+/* Formats the key for display: Crockford's base32, with two check characters. */
 void key_format(const struct key *k, char out[KEY_TEXT_SIZE]);
-/* Computes HMAC-SHA-256 of the text under the key. DI_NOMEM. */
+/* Computes the HMAC-SHA-256 of the text under the key. May fail with DI_NOMEM. */
 enum di_err key_derive(const struct key *k, struct slice text, struct sha256 *out) DI_MUST_CHECK;
 
-/* Is the text a key, or does it have a part in the form of key_format, perhaps mistyped? */
-bool key_is_in(const char *text);
-/* Overwrites each part of the text that has the form of key_format. */
-void key_hide(char *text);
+/* Is the text a key, or does it contain something in key_format's layout, even if mistyped? */
+bool key_appears_in(const char *text);
+/* Overwrites every part of the text that is in key_format's layout. */
+void key_redact(char *text);
 
 /* Returns the key of that name, or NULL. */
 const struct key *key_list_find(const struct key_list *l, struct slice name);
 /* Appends a line for each key, with its name as a comment. */
 void key_list_format(const struct key_list *l, struct buf *out);
 /*
- * Reads at least one key, each on a line of its own. Case, dashes and blanks do not matter, and "#"
- * begins a comment. DI_INVALID, DI_NOMEM: why says what is wrong, and shows nothing of a key.
+ * Parses one or more keys, one per line. Case, dashes and spaces are ignored, and "#" starts a
+ * comment. On DI_INVALID or DI_NOMEM, `why` describes the problem without revealing any part of a
+ * key.
  */
 enum di_err key_list_parse(struct slice text, struct key_list *out, char why[KEY_WHY_SIZE])
     DI_MUST_CHECK;
 /*
- * Reads the keys in a file. DI_NOT_FOUND; DI_IN_USE: every user may read or write it; DI_INVALID: it
- * is empty or damaged; other errors of the system. why says it in words.
+ * Loads the keys from a file. Returns DI_NOT_FOUND, DI_IN_USE if the file is world-readable or
+ * world-writable, DI_INVALID if it is empty or damaged, or another system error. `why` receives the
+ * message.
  */
 enum di_err key_list_load(const char *path, struct key_list *out, char why[KEY_WHY_SIZE])
     DI_MUST_CHECK;

@@ -1,4 +1,4 @@
-/* Log lines for people, on standard error or to a sink. Control characters are cleaned away. */
+/* Human-readable logging, to standard error or to a sink. Control characters are removed. */
 #ifndef P2PDI_BASE_LOG_H
 #define P2PDI_BASE_LOG_H
 
@@ -8,10 +8,10 @@
 
 enum log_level { LOG_ERROR, LOG_WARN, LOG_INFO, LOG_DEBUG };
 
-/* Lines above this level are dropped; LOG_WARN at the start. */
+/* Lines above this level are dropped. The default is LOG_WARN. */
 void log_set_level(enum log_level level);
 /*
- * Sends lines to sink instead of standard error; NULL: to standard error again. The sink is called
+ * Sends lines to sink instead of standard error; NULL restores standard error. The sink is called
  * under the log's lock.
  */
 void log_set_sink(void (*sink)(void *arg, enum log_level level, const char *line), void *arg);

@@ -1,4 +1,4 @@
-/* Where the machine's power comes from. Any thread. */
+/* Detects whether the machine is running on battery. Any thread. */
 #ifndef P2PDI_BASE_POWER_SOURCE_H
 #define P2PDI_BASE_POWER_SOURCE_H
 

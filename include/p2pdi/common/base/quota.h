@@ -1,9 +1,9 @@
 /*
- * How often each address may do something (PROTOCOL.md "Per-address limits"). An IPv6 network
- * of 64 bits counts as one address, and loopback has no limit. Any thread.
+ * Per-address rate limits (PROTOCOL.md "Per-address limits"). An IPv6 /64 counts as one address,
+ * and loopback has no limit. Any thread.
  *
- * The table has a fixed size and holds no addresses. Two addresses that hash to the same place
- * share a limit. Nobody can provoke that, since the hash has a secret key.
+ * The table has a fixed size and stores no addresses. Two addresses that hash to the same slot
+ * share a limit. An attacker cannot force such a collision, because the hash key is secret.
  */
 #ifndef P2PDI_BASE_QUOTA_H
 #define P2PDI_BASE_QUOTA_H
@@ -12,24 +12,24 @@
 
 #include <stdatomic.h>
 
-#define QUOTA_PLACES 4096
+#define QUOTA_SLOTS 4096
 
 struct quota_rate {
-    int64_t at_once; /* the burst that is allowed after a pause */
+    int64_t burst; /* actions allowed at once after an idle period */
     int64_t per_s;
 };
 
 /* The state of one rate limit for all addresses. Initialise it with zeros. */
 struct quota {
-    /* By hash of the address: when its full burst is available again. */
-    _Atomic(int64_t) paid_us[QUOTA_PLACES];
+    /* Indexed by address hash: the time at which the full burst is available again. */
+    _Atomic(int64_t) refilled_us[QUOTA_SLOTS];
 };
 
-/* Counts one action of that address. false: the limit is reached, and nothing is counted. */
+/* Charges one action to the address. Returns false, charging nothing, if it is at its limit. */
 bool quota_take(struct quota *q, struct quota_rate rate, const struct addr *from, int64_t now_us);
 /* Undoes a successful quota_take. */
 void quota_return(struct quota *q, struct quota_rate rate, const struct addr *from);
-/* Do the two count as one address? */
+/* Do the two addresses share one quota? */
 bool quota_is_shared(const struct addr *a, const struct addr *b);
 
 #endif

@@ -1,4 +1,4 @@
-/* Randomness: secrets from the kernel, policy from a seed that can be printed and replayed. */
+/* Random numbers: secrets come from the kernel, policy decisions from a reproducible seed. */
 #ifndef P2PDI_BASE_RANDOM_H
 #define P2PDI_BASE_RANDOM_H
 

@@ -15,14 +15,14 @@ struct sha256 {
 
 #define SHA256_HEX_SIZE 65
 
-/* One running hash; used by one thread at a time. */
+/* An incremental hash. One thread at a time. */
 struct sha256_stream {
     uint32_t state[28]; /* room for libcrypto's SHA256_CTX */
 };
 
 void sha256_start(struct sha256_stream *s);
 void sha256_add(struct sha256_stream *s, const void *data, size_t len);
-/* Gives the digest of all bytes since the start. After it, only sha256_start may follow. */
+/* Writes the digest of all bytes added. Call sha256_start before using the stream again. */
 void sha256_finish(struct sha256_stream *s, struct sha256 *out);
 /* Hashes one buffer. */
 void sha256_of(const void *data, size_t len, struct sha256 *out);

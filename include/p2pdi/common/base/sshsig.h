@@ -1,19 +1,19 @@
-/* Checks what `ssh-keygen -Y sign` makes with an Ed25519 key (OpenSSH's PROTOCOL.sshsig). Pure. */
+/* Verifies Ed25519 signatures made by `ssh-keygen -Y sign` (OpenSSH's PROTOCOL.sshsig). Pure. */
 #ifndef P2PDI_BASE_SSHSIG_H
 #define P2PDI_BASE_SSHSIG_H
 
 #include "p2pdi/common/base/sha256.h"
 
-#define SSHSIG_MAX 4096 /* bytes of a signature as text */
+#define SSHSIG_MAX 4096 /* maximum size of a signature as text, in bytes */
 #define SSHSIG_END "\n-----END SSH SIGNATURE-----\n"
 
 /*
- * Verifies a signature of the message in that namespace. Returns NULL if it is valid, else the
- * reason in words. *signer: the SHA-256 of the public key. Anybody can sign, so the caller must
- * compare it.
+ * Verifies a signature of the message in the given namespace. Returns NULL if it is valid,
+ * otherwise an error message. *signer receives the SHA-256 of the public key. Anyone can sign, so
+ * the caller must check the signer.
  */
-const char *sshsig_check(struct slice signature, const char *namespace, struct slice message,
-                         struct sha256 *signer);
+const char *sshsig_verify(struct slice signature, const char *namespace, struct slice message,
+                          struct sha256 *signer);
 
 /* A signer as `ssh-keygen -l` prints it: "SHA256:" and 43 characters. */
 #define SSHSIG_SIGNER_SIZE 52
@@ -24,11 +24,11 @@ bool sshsig_parse_signer(struct slice text, struct sha256 *out);
 #define SSHSIG_NOBODY "none"
 
 struct sshsig_signers {
-    struct sha256 at[SSHSIG_SIGNERS_MAX];
+    struct sha256 fingerprints[SSHSIG_SIGNERS_MAX];
     size_t count;
 };
 
-/* Reads fingerprints between commas, or SSHSIG_NOBODY. False: the text is neither. */
+/* Parses comma-separated fingerprints, or SSHSIG_NOBODY. Returns false for anything else. */
 bool sshsig_parse_signers(const char *text, struct sshsig_signers *out);
 
 #endif

@@ -1,4 +1,6 @@
-/* Text: slices, numbers and times in and out, and the cleaning of strings from outside. Pure. */
+/*
+ * Slices, parsing and formatting of numbers and times, and sanitising of untrusted strings. Pure.
+ */
 #ifndef P2PDI_BASE_TEXT_H
 #define P2PDI_BASE_TEXT_H
 
@@ -28,9 +30,9 @@ static inline const char *text_find_last(const char *p, char c, size_t n)
 struct slice slice_of(const char *str);
 bool slice_equal(struct slice a, struct slice b);
 bool slice_equal_nocase(struct slice a, struct slice b); /* ASCII letters only */
-bool slice_starts_with(struct slice s, struct slice start);
-/* Takes start off the front of *s. false: *s does not begin so, and stays as it is. */
-bool slice_take(struct slice *s, struct slice start);
+bool slice_starts_with(struct slice s, struct slice prefix);
+/* Removes the prefix from *s. Returns false, leaving *s unchanged, if it does not match. */
+bool slice_strip_prefix(struct slice *s, struct slice prefix);
 /* Returns what follows the first n bytes; n <= s.n. */
 static inline struct slice slice_after(struct slice s, size_t n)
 {
@@ -38,12 +40,12 @@ static inline struct slice slice_after(struct slice s, size_t n)
 }
 struct slice slice_trim(struct slice s); /* strips spaces and tabs at both ends */
 /*
- * Splits at the first sep: returns what is before it, *rest what follows (p NULL if there was
- * none).
+ * Splits at the first sep. Returns the part before it, and sets *rest to the part after it; rest->p
+ * is NULL if there is no sep.
  */
 struct slice slice_split(struct slice s, char sep, struct slice *rest);
 
-/* Returns an ASCII letter in lower case, and any other character as it is. */
+/* Converts an ASCII letter to lower case, and leaves other characters unchanged. */
 static inline char text_lower(char c)
 {
     return (char)(c >= 'A' && c <= 'Z' ? c | 0x20 : c);
@@ -52,38 +54,38 @@ static inline bool text_is_digit(char c)
 {
     return c >= '0' && c <= '9';
 }
-/* Parses the whole slice as decimal digits. false: it is no number, or exceeds max. */
+/* Parses the whole slice as a decimal number. Returns false if it is invalid or exceeds max. */
 bool text_parse_u64(struct slice s, uint64_t max, uint64_t *out);
 bool text_parse_u32(struct slice s, uint32_t max, uint32_t *out);
 /*
- * Takes a number such as "12", "0.5" or ".5" at the front of s: its whole part, and the rest in
- * millionths. false: there is none.
+ * Consumes a number such as "12", "0.5" or ".5" from the front of s, and stores its integer part
+ * and its fraction in millionths. Returns false if there is no number.
  */
 bool text_next_decimal(struct slice *s, uint64_t *whole, uint64_t *millionths);
 /*
- * Parses a size or rate as people write it into bytes: "500k", "2.5m", "2 MB/s", "1GiB", "16Mbit",
- * "16Mbps". k, m, g and t are powers of 1000, with an i behind them of 1024. false also for "2mb":
- * that may be bits or bytes; and for "0.5", which would become 0.
+ * Parses a human-readable size or rate into bytes: "500k", "2.5m", "2 MB/s", "1GiB", "16Mbit",
+ * "16Mbps". k, m, g and t are powers of 1000, or of 1024 if followed by i. Rejects "2mb", which
+ * could mean bits or bytes, and "0.5", which would become 0.
  */
 bool text_parse_size(struct slice s, uint64_t *out_bytes);
 
 /*
- * Decodes the character at the front of s (s.n > 0): *cp gets its code point, U+FFFD if the bytes
- * are not UTF-8 (then as many are taken as Unicode recommends to replace by one). Returns the bytes
- * taken.
+ * Decodes the first character of s (s.n > 0) into *cp, and returns its length in bytes. Invalid
+ * UTF-8 yields U+FFFD, and consumes as many bytes as Unicode recommends for one replacement
+ * character.
  */
 size_t text_utf8_next(struct slice s, uint32_t *cp);
 /*
- * Copies src into dst (dst_size bytes, always NUL-terminated) without anything that could harm a
- * terminal, a log or a table. Control characters (C0, DEL, C1) and those that change the direction of
- * text become spaces, several in a row one space. Invalid UTF-8 becomes U+FFFD. A text that is too
- * long is cut between characters. Returns strlen(dst).
+ * Copies src into dst (dst_size bytes, always NUL-terminated), removing anything that could corrupt
+ * a terminal, a log or a table. Each run of control characters (C0, DEL, C1) and bidirectional
+ * controls becomes one space. Invalid UTF-8 becomes U+FFFD. Text that is too long is truncated at a
+ * character boundary. Returns strlen(dst).
  */
 size_t text_clean(char *dst, size_t dst_size, struct slice src);
 
 #define TEXT_RFC3339_SIZE 21 /* "2026-01-02T03:04:05Z" and NUL */
 void text_format_rfc3339(int64_t wall_s, char out[TEXT_RFC3339_SIZE]);
-/* Reads each form that RFC 3339 has for a time in UTC. Drops a fraction of a second. */
+/* Parses any RFC 3339 form of a UTC time. Ignores fractional seconds. */
 bool text_parse_rfc3339(struct slice s, int64_t *out_wall_s);
 #define TEXT_HTTP_DATE_SIZE 30 /* "Sun, 06 Nov 1994 08:49:37 GMT" and NUL */
 
@@ -93,8 +95,8 @@ void text_format_http_date(int64_t wall_s, char out[TEXT_HTTP_DATE_SIZE]);
 /* Writes a size in at most six characters: "83 kB", "3.1 MB". Append "/s" for a rate. */
 void text_human_bytes(uint64_t bytes, char out[TEXT_HUMAN_SIZE]);
 /*
- * Writes a size such as "83K", "3.1M": at most five characters. Only for printed tables, which
- * scripts split at blanks.
+ * Writes a size such as "83K" or "3.1M", in at most five characters. Only for printed tables, which
+ * scripts split at spaces.
  */
 void text_short_bytes(uint64_t bytes, char out[TEXT_HUMAN_SIZE]);
 /* Writes a duration such as "842us", "39.0ms", "1.05s", "2:13", "1:59:48". */

@@ -1,6 +1,4 @@
-/*
- * Threads with names, locks that know whether they are held, condition variables on monotonic time.
- */
+/* Named threads, locks that track their owner, and condition variables that use monotonic time. */
 #ifndef P2PDI_BASE_THREAD_H
 #define P2PDI_BASE_THREAD_H
 
@@ -19,14 +17,14 @@ struct thread {
 };
 
 /*
- * Starts run(arg) in a thread of that name (15 characters). t must outlive it. The thread blocks
- * all signals except those of its own faults.
+ * Starts run(arg) in a thread with the given name (at most 15 characters). t must outlive the
+ * thread, which blocks all signals except those raised by its own faults.
  */
 enum di_err thread_start(struct thread *t, const char *name, void (*run)(void *arg), void *arg)
     DI_MUST_CHECK;
 /* Waits for the thread to end. Does nothing if the thread never started. */
 void thread_join(struct thread *t);
-/* Lets the thread end by itself. A later thread_join does nothing. */
+/* Detaches the thread. A later thread_join does nothing. */
 void thread_detach(struct thread *t);
 
 struct lock {
@@ -53,7 +51,7 @@ void cond_signal(struct cond *c);
 void cond_broadcast(struct cond *c);
 /* The lock is held before and after. Spurious wake-ups happen: wait in a loop. */
 void cond_wait(struct cond *c, struct lock *l);
-/* Waits until that time (clock_mono_us) at the latest. false: the time has come. */
+/* Waits until deadline_us (clock_mono_us) at the latest. Returns false on timeout. */
 bool cond_wait_until(struct cond *c, struct lock *l, int64_t deadline_us);
 
 #endif

@@ -1,4 +1,4 @@
-/* Warns about documents that the disk cannot deliver. Any thread. */
+/* Warns about documents that cannot be read from disk. Any thread. */
 #ifndef P2PDI_BASE_UNREADABLE_H
 #define P2PDI_BASE_UNREADABLE_H
 

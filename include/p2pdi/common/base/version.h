@@ -1,4 +1,4 @@
-/* Tells the version of this program. */
+/* The version of this program. */
 #ifndef P2PDI_BASE_VERSION_H
 #define P2PDI_BASE_VERSION_H
 

@@ -112,10 +112,10 @@ void doctor_check_signers(struct doctor *d)
     char name[ADDR_TEXT_SIZE];
 
     if (!trust_is_on() ||
-        oneshot_peers(d->asker, d->answered, clock_mono_us() + timeout_of(WAIT_DOCTOR_LISTS),
+        oneshot_peers(d->asker, d->answered, clock_mono_us() + timeout_scaled(WAIT_DOCTOR_LISTS),
                       add_peer, &a) != DI_OK)
         return;
-    a.deadline_us = clock_mono_us() + timeout_of(WAIT_DOCTOR_LISTS);
+    a.deadline_us = clock_mono_us() + timeout_scaled(WAIT_DOCTOR_LISTS);
     fanout_run(&(struct fanout){.count = a.count, .ask = ask_peer, .arg = &a});
     for (const struct offer *o = a.offers; o < a.offers + a.count; o++) {
         addr_format(&o->peer, name);

@@ -117,11 +117,12 @@ void doctor_check_peers(struct doctor *d)
     if (d->peer != NULL)
         peer_status(d->peer, &status);
     t.own_id = status.peer_id;
-    if (oneshot_peers(d->asker, d->answered, clock_mono_us() + timeout_of(WAIT_CONNECT_UNREACHED),
-                      choose, &t) != DI_OK ||
+    if (oneshot_peers(d->asker, d->answered,
+                      clock_mono_us() + timeout_scaled(WAIT_CONNECT_UNREACHED), choose,
+                      &t) != DI_OK ||
         t.count == 0)
         return;
-    t.deadline_us = clock_mono_us() + timeout_for(oneshot_rtt(d->asker), URGENCY_ANSWER);
+    t.deadline_us = clock_mono_us() + timeout_for(oneshot_rtt(d->asker), URGENCY_RESULT);
     fanout_run(&(struct fanout){.count = t.count, .ask = try_one, .arg = &t});
     for (enum unreached_cause cause = 0; cause < UNREACHED_CAUSES; cause++)
         failed += report_cause(d, &t, cause);

@@ -58,7 +58,7 @@ static void append_sentence(struct buf *out, const struct finding *f)
                    f->errata.count == 1 ? "a verified technical erratum:"
                                         : "verified technical errata:");
         for (size_t i = 0; i < f->errata.count; i++)
-            buf_printf(out, "%s %u", i > 0 ? "," : "", f->errata.at[i]);
+            buf_printf(out, "%s %u", i > 0 ? "," : "", f->errata.numbers[i]);
     }
     if (f->is_unchecked)
         buf_append_str(out, " (unchecked)");
@@ -83,7 +83,7 @@ void finding_append_event(struct buf *out, const struct finding *f, int64_t sinc
     json_numbers(out, "current", f->notes->current.rfcs, f->notes->current.count);
     if (f->successor != NULL)
         rfc_notes_successors_json(out, f->notes, f->successor->from);
-    json_numbers(out, "errata", f->errata.at, f->errata.count);
+    json_numbers(out, "errata", f->errata.numbers, f->errata.count);
     if (f->is_unchecked)
         json_bool(out, "unchecked", true);
     event_json_end(out);

@@ -88,7 +88,7 @@ static enum di_err list(const char *folder, const char *const what[3], struct so
         return di_err_from_errno(errno);
 
     const int errnum = program_start(
-        argv, &(struct program_setup){.output_fd = ends[1], .drops_errors = true}, &pid);
+        argv, &(struct program_setup){.output_fd = ends[1], .should_discard_stderr = true}, &pid);
 
     close(ends[1]);
     buf_init(&names, LIST_MAX);

@@ -210,7 +210,7 @@ static enum cli_exit put(struct key_command *k, const struct key_list *more)
 static enum cli_exit run_new(struct key_command *k)
 {
     struct key_list made = {.count = 1};
-    enum di_err err = key_make(&made.key[0]);
+    enum di_err err = key_generate(&made.key[0]);
 
     if (err != DI_OK)
         return events_fail(k->events, CLI_EXIT_OPEN, "", di_err_text(err), "cannot generate a key");
