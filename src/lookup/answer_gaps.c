@@ -122,7 +122,7 @@ static void say_peers(const struct lookup *c, struct lookup_gaps *g)
     say_count(g, g->lacks.starting, "peer is still scanning its library",
               "peers are still scanning their libraries");
     if (g->lacks.has_asked_few)
-        lookup_say(g, MISSING "only %d of %zu peers were queried", CROWD_PEERS_MAX, c->peer_count);
+        lookup_say(g, MISSING "only %d of %zu peers were queried", PEER_SAMPLE_MAX, c->peer_count);
 }
 
 static void say_unread(void *gaps, const struct number_set *rfcs, const char *why)

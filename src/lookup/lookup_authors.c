@@ -75,7 +75,7 @@ static void ask_peers(void *arg, size_t unused)
 enum di_err lookup_find_author(struct lookup *c, const char *name, struct number_set *out)
 {
     struct author_question q = {
-        .round.asking = {.count = 1, .ask = ask_peers}, .name = name, .rfcs = out};
+        .round.asking = {.count = 1, .query = ask_peers}, .name = name, .rfcs = out};
     lookup_turn_to_index(c, CARDS_INDEX);
     enum di_err err = lookup_ask(c, CARDS_INDEX | CARDS_TEXTS, ask_cards, &q);
     if (err == DI_OK && !q.has_index && (q.others = lookup_others(c, LOOKUP_NEEDED)) != NULL) {

@@ -48,7 +48,7 @@ static enum di_err ask_info(struct lookup *c, void *arg)
     from.is_trusting = c->is_trusting;
     from.skips_text = !q->reads_text;
     from.second = q->of_text != l && q->of_text->from.cards != NULL ? &q->of_text->from : NULL;
-    c->lacks->has_asked_few |= from.others != NULL && c->peer_count > CROWD_PEERS_MAX;
+    c->lacks->has_asked_few |= from.others != NULL && c->peer_count > PEER_SAMPLE_MAX;
     rfc_info_fini(q->info);
     err = search_info(&from, q->rfc, q->info);
     /* Without an indexer, the step LOOKUP_CITERS may still build the index. */

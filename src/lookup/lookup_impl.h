@@ -45,7 +45,7 @@ struct lookup {
 
     lookup_walk_fn *walked;      /* the callback that has listed the peers; NULL: none has yet */
     bool is_vouched;             /* the result of `walked`: false if it has left out peers */
-    struct wire_peer_row *peers; /* all listed peers; `others` has the first CROWD_PEERS_MAX */
+    struct wire_peer_row *peers; /* all listed peers; `others` has the first PEER_SAMPLE_MAX */
     size_t peer_count, peer_cap;
     struct remote_peers *others;
 

@@ -130,7 +130,7 @@ static enum di_err ask_search(struct lookup *c, void *arg)
     if (err != DI_OK)
         return err;
     c->lacks->has_searched = true;
-    c->lacks->has_asked_few |= s->from.others != NULL && c->peer_count > CROWD_PEERS_MAX;
+    c->lacks->has_asked_few |= s->from.others != NULL && c->peer_count > PEER_SAMPLE_MAX;
     apply_list(c, &s->from, s->results);
     add_standings(c, s->from.others, s->results);
     return s->results->has_searched ? DI_OK : s->own[0]->index_err;

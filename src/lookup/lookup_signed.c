@@ -86,7 +86,7 @@ void lookup_fetch_list(struct lookup *c, enum lookup_need need)
     struct signed_request r = {.others = lookup_others(c, need)};
     if (r.others == NULL)
         return;
-    r.round.asking = (struct fanout){.count = r.others->count, .ask = ask_for_list};
+    r.round.asking = (struct fanout){.count = r.others->count, .query = ask_for_list};
     (void)!lookup_run_round(c, &r.round); /* the answer itself reports a missing signed list */
 }
 
@@ -141,7 +141,7 @@ static void fetch_file(struct lookup *c, enum cards_part part, enum companion fi
     if (c->others == NULL || !is_lacking(c, part, file))
         return;
     lookup_step(c, "downloading the signed titles and errata (they will be cached)");
-    r.round.asking = (struct fanout){.count = 1, .ask = ask_for_file};
+    r.round.asking = (struct fanout){.count = 1, .query = ask_for_file};
     (void)!lookup_run_round(c, &r.round);
     lookup_close_files(&c->libraries[LOOKUP_SIGNED]);
 }

@@ -72,14 +72,14 @@ static void ask_for_offer(void *arg, size_t i)
     const struct addr *peer = &l->consult->peers[i].addr;
     struct offerer o = {l, i};
     const struct doc_probe lookup = {
-        .rfcs = l->rfcs, .count = l->count, .head_bytes = 1, .found = on_found, .arg = &o};
+        .rfcs = l->rfcs, .count = l->count, .head_bytes = 1, .on_found = on_found, .arg = &o};
     if (l->is_optional)
         fanout_enough(&l->round.asking);
-    if (i < CROWD_PEERS_MAX && l->consult->others->at[i].state == OTHER_SILENT)
+    if (i < PEER_SAMPLE_MAX && l->consult->others->at[i].state == OTHER_SILENT)
         return;
     do
-        l->errs[i] = oneshot_look_up(l->round.asker, peer, &lookup,
-                                     clock_mono_us() + timeout_scaled(WAIT_LOOK_UP));
+        l->errs[i] = oneshot_probe(l->round.asker, peer, &lookup,
+                                   clock_mono_us() + timeout_scaled(WAIT_LOOK_UP));
     while (tries_again(l, l->errs[i]));
     if (l->errs[i] == DI_PROTOCOL) /* a peer may ignore Range */
         l->errs[i] = oneshot_index(l->round.asker, peer,
@@ -107,7 +107,7 @@ static void download(void *arg, size_t i)
 static enum di_err run_step(struct text_request *l, size_t count, void (*ask)(void *arg, size_t i))
 {
     l->until_us = clock_mono_us() + BUSY_US;
-    l->round.asking = (struct fanout){.count = count, .ask = ask};
+    l->round.asking = (struct fanout){.count = count, .query = ask};
     return lookup_run_round(l->consult, &l->round);
 }
 
@@ -130,7 +130,7 @@ static enum di_err find_offers(struct text_request *l)
     for (size_t i = 0; i < c->peer_count; i++) {
         if (l->errs[i] == DI_BUSY)
             c->lacks->starting++;
-        if (i < CROWD_PEERS_MAX && has_waited_in_vain(l->errs[i]))
+        if (i < PEER_SAMPLE_MAX && has_waited_in_vain(l->errs[i]))
             remote_peers_note_result(c->others, &c->others->at[i], l->errs[i]);
         for (size_t k = 0; k < l->count; k++) {
             struct wire_index_row *offers = l->rows + k * c->peer_count;
@@ -215,7 +215,7 @@ enum di_err lookup_fetch_many(struct lookup *c, const struct rfc_relatives *rfcs
         return DI_OK;
     enum di_err err = find_offers(&l);
     l.round.asking = (struct fanout){
-        .count = TEXTS_AT_ONCE, .ask = download_share, .stake = URGENCY_CORRECTNESS};
+        .count = TEXTS_AT_ONCE, .query = download_share, .urgency = URGENCY_CORRECTNESS};
     if (err == DI_OK)
         err = lookup_run_round(c, &l.round);
     for (size_t i = 0; i < l.count; i++)

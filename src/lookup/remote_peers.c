@@ -23,7 +23,7 @@ struct round {
     bool is_any_reply_enough; /* even a 404 starts the timeout for the other peers */
     enum urgency stake;
     /* The peers with a finished search index that got the question. others->lock guards them. */
-    const struct remote_peer *asked[CROWD_PEERS_MAX];
+    const struct remote_peer *asked[PEER_SAMPLE_MAX];
     size_t asked_count;
 };
 
@@ -38,7 +38,7 @@ struct remote_peers *remote_peers_new(const struct lookup_config *cfg,
     o->peers = peers;
     o->place = place;
     lock_init(&o->lock);
-    for (; o->count < count && o->count < CROWD_PEERS_MAX; o->count++) {
+    for (; o->count < count && o->count < PEER_SAMPLE_MAX; o->count++) {
         struct remote_peer *p = &o->at[o->count];
         const bool is_classic = strcmp(peers[o->count].version, WIRE_LINE_VERSION) == 0;
         p->addr = peers[o->count].addr;
@@ -64,7 +64,7 @@ void remote_peers_free(struct remote_peers *o)
 
 bool remote_peers_cover(const struct remote_peers *o, const struct number_set *rfcs)
 {
-    const struct number_set *finished[CROWD_PEERS_MAX];
+    const struct number_set *finished[PEER_SAMPLE_MAX];
     size_t count = 0;
     for (const struct remote_peer *p = o->at; p < o->at + o->count; p++)
         if (p->state == OTHER_ANSWERED && !p->holdings.is_indexing)
@@ -224,12 +224,12 @@ enum di_err remote_peers_run_round(const struct lookup_config *cfg,
     const enum di_err err = oneshot_new(cfg->trace, cfg->trace_arg, &r->asker);
     if (err != DI_OK)
         return err;
-    oneshot_know_peers(r->asker, peers, count);
+    oneshot_set_known_peers(r->asker, peers, count);
     if (r->others != NULL)
-        oneshot_note_accepts(r->asker, r->others->has_accepted, r->others->count);
+        oneshot_track_accepts(r->asker, r->others->has_accepted, r->others->count);
     r->asking.cancel = cancel_round;
-    if (r->asking.stake == URGENCY_NONE)
-        r->asking.stake = URGENCY_RESULT;
+    if (r->asking.urgency == URGENCY_NONE)
+        r->asking.urgency = URGENCY_RESULT;
     r->asking.rtt = oneshot_rtt(r->asker);
     r->asking.arg = r;
     r->asking.is_cancelled = place->is_cancelled;
@@ -243,7 +243,7 @@ static void run_round(struct round *r)
 {
     struct remote_peers *o = r->others;
     r->all.others = o;
-    r->all.asking = (struct fanout){.count = o->count, .ask = ask_one, .stake = r->stake};
+    r->all.asking = (struct fanout){.count = o->count, .query = ask_one, .urgency = r->stake};
     if (remote_peers_run_round(o->cfg, o->place, o->peers, o->count, &r->all) != DI_OK)
         for (size_t i = 0; i < o->count; i++)
             o->at[i].state = OTHER_SILENT;
@@ -281,7 +281,7 @@ void remote_peers_ask_again(struct remote_peers *o)
  */
 static bool turn_to_spares(struct remote_peers *o, struct slice path)
 {
-    bool has_answered[CROWD_PEERS_MAX] = {false};
+    bool has_answered[PEER_SAMPLE_MAX] = {false};
     bool has_spares = false;
     for (const struct remote_peer *p = o->at; p < o->at + o->count; p++)
         if (p->state == OTHER_ANSWERED)

@@ -43,9 +43,9 @@ struct remote_peer {
 };
 
 struct remote_peers {
-    struct remote_peer at[CROWD_PEERS_MAX];
+    struct remote_peer at[PEER_SAMPLE_MAX];
     /* The peer has accepted a connection, so it needs no tunnel. */
-    _Atomic(bool) has_accepted[CROWD_PEERS_MAX];
+    _Atomic(bool) has_accepted[PEER_SAMPLE_MAX];
     const struct wire_peer_row *peers;
     size_t count;
     const struct lookup_config *cfg;
@@ -68,7 +68,7 @@ enum di_err remote_peers_run_round(const struct lookup_config *cfg,
                                    const struct wire_peer_row *peers, size_t count,
                                    struct lookup_round *r) DI_MUST_CHECK;
 
-/* Takes the first CROWD_PEERS_MAX peers, and keeps the pointers. Returns NULL if there is no memory. */
+/* Takes the first PEER_SAMPLE_MAX peers, and keeps the pointers. Returns NULL if there is no memory. */
 struct remote_peers *remote_peers_new(const struct lookup_config *cfg,
                                       const struct search_place *place,
                                       const struct wire_peer_row *peers, size_t count);

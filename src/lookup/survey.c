@@ -147,7 +147,7 @@ static bool on_row(void *arg, const struct wire_index_row *row)
 {
     struct survey_peer *p = arg;
     if (++p->row_count % LONG_ROWS == 0)
-        fanout_note_work(&p->survey->round.asking);
+        fanout_mark_busy(&p->survey->round.asking);
     lock_acquire(&p->survey->lock);
     const bool more = add_row(p->survey, &p->rows, row);
     lock_release(&p->survey->lock);
@@ -236,9 +236,9 @@ static void ask_peer(struct survey_peer *p)
     const struct doc_probe lookup = {.rfcs = s->few,
                                      .count = s->few_count,
                                      .head_bytes = TITLE_HEAD_BYTES,
-                                     .found = on_document,
+                                     .on_found = on_document,
                                      .arg = p};
-    const struct index_reader reader = {.has = has_index,
+    const struct index_reader reader = {.has_digest = has_index,
                                         .visit = on_row,
                                         .end = on_index,
                                         .write_base =
@@ -246,8 +246,8 @@ static void ask_peer(struct survey_peer *p)
                                         .arg = p};
     enum di_err err = DI_OK;
     if (s->few_count > 0)
-        err = oneshot_look_up(asker, &p->row->addr, &lookup,
-                              clock_mono_us() + timeout_scaled(WAIT_CALL));
+        err = oneshot_probe(asker, &p->row->addr, &lookup,
+                            clock_mono_us() + timeout_scaled(WAIT_CALL));
     lock_acquire(&s->lock);
     s->looked++;
     check_found_locked(s);
@@ -399,7 +399,7 @@ enum di_err survey_run(struct survey *s)
         return DI_NOMEM;
     for (size_t i = 0; i < c->peer_count; i++)
         s->peers[i] = (struct survey_peer){.survey = s, .row = &c->peers[i]};
-    s->round.asking = (struct fanout){.count = c->peer_count + 1, .ask = ask};
+    s->round.asking = (struct fanout){.count = c->peer_count + 1, .query = ask};
     lock_init(&s->lock);
     cond_init(&s->changed);
     const enum di_err err = lookup_run_round(c, &s->round);

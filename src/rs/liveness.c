@@ -76,7 +76,7 @@ static void run(void *arg)
         const int64_t next_us = tethers_next_check(&g->tethers, &cookie);
         lock_release(&g->lock);
         if (count > 0) {
-            fanout_run(&(struct fanout){.count = count, .ask = check_suspect, .arg = l});
+            fanout_run(&(struct fanout){.count = count, .query = check_suspect, .arg = l});
             server_wake(l->rs->service.server);
             timeout_ms = 0;
         } else if (next_us == INT64_MAX) {

@@ -73,7 +73,7 @@ static void ask_all(struct peer_metrics *c, struct round *r)
     struct registry_time t = registry_tick_locked(g);
     peer_index_walk(g->index, PEER_WALK_ACTIVE, t.mono_us, t.wall_s, add_peer, &r->answers);
     lock_release(&g->lock);
-    fanout_run(&(struct fanout){.count = r->answers.count, .ask = ask, .arg = r});
+    fanout_run(&(struct fanout){.count = r->answers.count, .query = ask, .arg = r});
 }
 
 static void run(void *arg)

@@ -20,7 +20,7 @@
 -Wl,--wrap=clock_gettime -Wl,--wrap=clock_retry_sleep -Wl,--wrap=getentropy -Wl,--wrap=getrlimit -Wl,--wrap=sysconf
 -Wl,--wrap=sched_getaffinity -Wl,--wrap=gethostname -Wl,--wrap=uname
 -Wl,--wrap=malloc_trim -Wl,--wrap=p2pdi_version
--Wl,--wrap=explain_short_body -Wl,--wrap=explain_sha256 -Wl,--wrap=explain_answer
+-Wl,--wrap=warn_short_body -Wl,--wrap=warn_bad_sha256 -Wl,--wrap=warn_bad_response
 -Wl,--wrap=library_part_verify -Wl,--wrap=peer_index_register -Wl,--wrap=peer_index_renew
 -Wl,--wrap=random_cookie -Wl,--wrap=downloads_holder_gone -Wl,--wrap=waits_on_failed
 -Wl,--wrap=net_stream_close -Wl,--wrap=neighbours_filter

@@ -20,9 +20,9 @@ int __wrap_gethostname(char *name, size_t size);
 int __wrap_uname(struct utsname *out);
 int __wrap_malloc_trim(size_t pad);
 const char *__wrap_p2pdi_version(void);
-void __wrap_explain_short_body(const struct addr *from, uint64_t came, uint64_t length);
-void __wrap_explain_sha256(const struct addr *from, uint32_t rfc, bool has_field);
-enum di_err __wrap_explain_answer(const struct addr *from, const char *fmt, ...);
+void __wrap_warn_short_body(const struct addr *from, uint64_t came, uint64_t length);
+void __wrap_warn_bad_sha256(const struct addr *from, uint32_t rfc, bool has_field);
+enum di_err __wrap_warn_bad_response(const struct addr *from, const char *fmt, ...);
 
 int __wrap_clock_gettime(clockid_t clock, struct timespec *out)
 {
@@ -96,17 +96,17 @@ int __wrap_malloc_trim(size_t pad)
 }
 
 /* A process warns once for each address, so a replay would lack the steps of that warning. */
-void __wrap_explain_short_body(const struct addr *from, uint64_t came, uint64_t length)
+void __wrap_warn_short_body(const struct addr *from, uint64_t came, uint64_t length)
 {
     (void)from, (void)came, (void)length;
 }
 
-void __wrap_explain_sha256(const struct addr *from, uint32_t rfc, bool has_field)
+void __wrap_warn_bad_sha256(const struct addr *from, uint32_t rfc, bool has_field)
 {
     (void)from, (void)rfc, (void)has_field;
 }
 
-enum di_err __wrap_explain_answer(const struct addr *from, const char *fmt, ...)
+enum di_err __wrap_warn_bad_response(const struct addr *from, const char *fmt, ...)
 {
     (void)from, (void)fmt;
     return DI_PROTOCOL;

@@ -3,7 +3,7 @@
 
 #include "p2pdi/common/stats/counters.h"
 
-#define TELL_EVERY_US (5 * CLOCK_US_PER_S)
+#define REPORT_INTERVAL_US (5 * CLOCK_US_PER_S)
 
 void client_env_count(struct client_env *s, size_t bytes)
 {
@@ -12,13 +12,13 @@ void client_env_count(struct client_env *s, size_t bytes)
 }
 
 void client_env_report_progress(struct client_env *s, const struct addr *from, uint64_t bytes,
-                                uint64_t here, int64_t *next_us)
+                                uint64_t received, int64_t *next_us)
 {
     int64_t now_us = clock_mono_us();
     if (*next_us == 0)
-        *next_us = now_us + CLIENT_ENV_TELL_FIRST_US;
+        *next_us = now_us + CLIENT_ENV_FIRST_REPORT_US;
     if (now_us < *next_us || s->on_slow_list == NULL)
         return;
-    *next_us = now_us + TELL_EVERY_US;
-    s->on_slow_list(s->arg, from, bytes, here);
+    *next_us = now_us + REPORT_INTERVAL_US;
+    s->on_slow_list(s->arg, from, bytes, received);
 }

@@ -17,9 +17,9 @@ static size_t decompressed_length(const struct reply *r)
     size_t len = r->body.len;
     if (r->head.encoding == WIRE_IDENTITY || len == 0)
         return len;
-    uint64_t says = coding_decoded_length(buf_bytes(&r->body), len);
+    uint64_t declared = coding_decoded_length(buf_bytes(&r->body), len);
     uint64_t max = DECODED_MIN + DECODED_RATIO_MAX * (uint64_t)len;
-    return (size_t)DI_MIN(says, max);
+    return (size_t)DI_MIN(declared, max);
 }
 
 static enum di_err decompress(struct reply *r, size_t max)
@@ -28,10 +28,10 @@ static enum di_err decompress(struct reply *r, size_t max)
     size_t len = decompressed_length(r);
     if (r->head.encoding == WIRE_IDENTITY || r->body.len == 0)
         return len <= max ? DI_OK : DI_LONG_INDEX;
-    uint64_t says = coding_decoded_length(buf_bytes(&r->body), r->body.len);
+    uint64_t declared = coding_decoded_length(buf_bytes(&r->body), r->body.len);
     if (r->head.encoding != WIRE_ZSTD)
         return DI_PROTOCOL;
-    if (says != UINT64_MAX && says > max)
+    if (declared != UINT64_MAX && declared > max)
         return DI_LONG_INDEX;
     buf_init(&text, DI_MIN(len, max));
     /* Reserve all at once, because a buffer that grows needs twice the memory. */

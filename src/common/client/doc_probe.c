@@ -1,23 +1,26 @@
-/* Requests the first bytes of documents: the answers have length and SHA-256. The calling thread. */
+/*
+ * Requests the first bytes of documents, to learn their length and SHA-256. Runs on the calling
+ * thread.
+ */
 #include "p2pdi/common/client/doc_probe.h"
 
 #include <string.h>
 
-#define AT_ONCE 64     /* requests that go out together */
-#define HEAD_BYTES 256 /* the approximate size of an answer's head */
+#define BATCH_SIZE 64  /* requests per pipelined batch */
+#define HEAD_BYTES 256 /* approximate size of a response head */
 
 /*
- * Sends the next requests. They have no field Port, so the holder does not take them for downloads,
- * and does not redirect them.
+ * Sends the next batch of requests. They have no Port field, so the holder does not treat them as
+ * downloads, and does not redirect them.
  */
-static enum di_err ask(struct client *c, const struct doc_probe *l, size_t from,
-                       int64_t deadline_us)
+static enum di_err send_batch(struct client *c, const struct doc_probe *l, size_t from,
+                              int64_t deadline_us)
 {
     char host[ADDR_HOST_SIZE];
     struct buf out;
     addr_format_host(client_remote(c), host);
-    buf_init(&out, (size_t)AT_ONCE * WIRE_HEAD_MAX);
-    for (size_t i = from; i < l->count && i < from + AT_ONCE; i++)
+    buf_init(&out, (size_t)BATCH_SIZE * WIRE_HEAD_MAX);
+    for (size_t i = from; i < l->count && i < from + BATCH_SIZE; i++)
         wire_request_format(&out, &(struct wire_request){.method = WIRE_GET_RFC,
                                                          .rfc = l->rfcs[i],
                                                          .host = slice_of(host),
@@ -31,29 +34,32 @@ static enum di_err ask(struct client *c, const struct doc_probe *l, size_t from,
 static enum di_err read_text(struct client *c, char *text, size_t len,
                              struct sliding_deadline *pace)
 {
-    size_t here = 0;
-    while (here < len) {
+    size_t received = 0;
+    while (received < len) {
         const char *bytes = NULL;
         size_t got = 0;
-        enum di_err err = client_bytes(c, len - here, &bytes, &got, pace->deadline_us);
+        enum di_err err = client_bytes(c, len - received, &bytes, &got, pace->deadline_us);
         if (err != DI_OK)
             return err;
-        memcpy(text + here, bytes, got);
-        here += got;
+        memcpy(text + received, bytes, got);
+        received += got;
     }
     sliding_deadline_on_bytes(pace, HEAD_BYTES + len);
     return DI_OK;
 }
 
-/* Reads one answer. *refusal: why the peer does not say whether it holds the document. */
-static enum di_err hear(struct client *c, const struct doc_probe *l, uint32_t rfc,
-                        struct sliding_deadline *pace, enum di_err *refusal)
+/*
+ * Reads one response. If it does not show whether the peer holds the document, *refusal is set to
+ * the reason.
+ */
+static enum di_err read_response(struct client *c, const struct doc_probe *l, uint32_t rfc,
+                                 struct sliding_deadline *pace, enum di_err *refusal)
 {
     struct wire_response head;
     char text[DOC_PROBE_HEAD_MAX];
     enum di_err err = client_head(c, &head, pace->deadline_us);
     if (err == DI_TIMEOUT)
-        client_give_up_head(c);
+        client_report_partial_head(c);
     if (err != DI_OK)
         return err;
     if (head.content_length > sizeof(text))
@@ -67,7 +73,7 @@ static enum di_err hear(struct client *c, const struct doc_probe *l, uint32_t rf
                                      .holder = *client_remote(c),
                                      .size_bytes = head.range_total,
                                      .sha256 = head.sha256};
-        l->found(l->arg, &row, (struct slice){text, (size_t)head.content_length});
+        l->on_found(l->arg, &row, (struct slice){text, (size_t)head.content_length});
     } else if (head.status == 429 || head.status == 503) {
         *refusal = DI_BUSY;
     } else if (head.status != 404) {
@@ -76,19 +82,19 @@ static enum di_err hear(struct client *c, const struct doc_probe *l, uint32_t rf
     return DI_OK;
 }
 
-enum di_err client_probe_documents(struct client *c, const struct doc_probe *l, int64_t deadline_us,
-                                   size_t *answers)
+enum di_err client_probe_documents(struct client *c, const struct doc_probe *probe,
+                                   int64_t deadline_us, size_t *responses)
 {
     struct sliding_deadline pace = {.deadline_us = client_extend(c, deadline_us)};
     enum di_err err = DI_OK, refusal = DI_OK;
-    *answers = 0;
-    while (*answers < l->count && err == DI_OK) {
-        if (*answers % AT_ONCE == 0)
-            err = ask(c, l, *answers, pace.deadline_us);
+    *responses = 0;
+    while (*responses < probe->count && err == DI_OK) {
+        if (*responses % BATCH_SIZE == 0)
+            err = send_batch(c, probe, *responses, pace.deadline_us);
         if (err == DI_OK)
-            err = hear(c, l, l->rfcs[*answers], &pace, &refusal);
+            err = read_response(c, probe, probe->rfcs[*responses], &pace, &refusal);
         if (err == DI_OK)
-            ++*answers;
+            ++*responses;
     }
     return refusal != DI_OK ? refusal : err;
 }

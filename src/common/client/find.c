@@ -1,4 +1,4 @@
-/* Finds registration servers by multicast. The calling thread waits for the answers. */
+/* Finds registration servers by multicast. Blocks the calling thread. */
 #include "p2pdi/common/client/find.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -14,24 +14,24 @@
 
 #define TRIES 3 /* wireless networks lose multicast messages */
 #define TRY_US (300 * CLOCK_US_PER_MS)
-#define OTHERS_US (50 * CLOCK_US_PER_MS) /* how long to wait for others, once a server answered */
+#define EXTRA_WAIT_US (50 * CLOCK_US_PER_MS) /* wait for more servers after the first */
 
-struct found {
-    struct addr *at;
+struct server_list {
+    struct addr *addrs;
     size_t count, max;
 };
 
-static void add(struct found *f, const struct addr *a)
+static void add_server(struct server_list *f, const struct addr *a)
 {
-    if (f->count < f->max && !addr_is_among(f->at, f->count, a))
-        f->at[f->count++] = *a;
+    if (f->count < f->max && !addr_is_among(f->addrs, f->count, a))
+        f->addrs[f->count++] = *a;
 }
 
 /*
- * Does the server have our key, if we use one? Any machine can answer a multicast, and older
- * servers answer every client.
+ * Does the server have our key, if we use one? Any machine can reply to a multicast, and older
+ * servers reply to every client.
  */
-static bool is_member(const struct addr *server, struct net_waker *cancel)
+static bool shares_key(const struct addr *server, struct net_waker *cancel)
 {
     struct net_stream *s = NULL;
 
@@ -46,11 +46,11 @@ static bool is_member(const struct addr *server, struct net_waker *cancel)
 }
 
 /*
- * Adds the servers that answer in time. The host is the answer's sender, so no answer can name
- * another machine.
+ * Adds the servers that reply in time. The host is taken from the sender's address, so a reply
+ * cannot name another machine.
  */
-static enum di_err collect(struct net_multicast *g, struct net_waker *cancel, uint64_t first,
-                           struct found *out)
+static enum di_err collect_replies(struct net_multicast *g, struct net_waker *cancel,
+                                   uint64_t first, struct server_list *out)
 {
     int64_t deadline_us = clock_mono_us() + TRY_US;
 
@@ -65,16 +65,16 @@ static enum di_err collect(struct net_multicast *g, struct net_waker *cancel, ui
         if (err != DI_OK)
             return err;
         if (!wire_find_is_answered((struct slice){text, got}, &nonce, &from.port) ||
-            nonce - first >= TRIES || !is_member(&from, cancel))
+            nonce - first >= TRIES || !shares_key(&from, cancel))
             continue;
         if (out->count == 0)
-            deadline_us = clock_mono_us() + OTHERS_US;
-        add(out, &from);
+            deadline_us = clock_mono_us() + EXTRA_WAIT_US;
+        add_server(out, &from);
     }
 }
 
-/* Sends the question, once for each key. false: it could not be sent. */
-static bool ask(struct net_multicast *g, uint64_t nonce)
+/* Sends the query, once for each key. Returns false if it could not be sent. */
+static bool send_query(struct net_multicast *g, uint64_t nonce)
 {
     char text[WIRE_FIND_SIZE], names[KEYS_MAX][KEY_NAME_SIZE];
     size_t count = net_keys_names(names), len = wire_find_ask(nonce, text);
@@ -89,7 +89,7 @@ static bool ask(struct net_multicast *g, uint64_t nonce)
 size_t find_servers(struct net_waker *cancel, struct addr *out, size_t max)
 {
     const struct addr any = {0};
-    struct found found = {.at = out, .max = max};
+    struct server_list found = {.addrs = out, .max = max};
     struct net_multicast *g = NULL;
     uint64_t first = random_cookie();
 
@@ -97,7 +97,7 @@ size_t find_servers(struct net_waker *cancel, struct addr *out, size_t max)
         return 0;
     enum di_err err = DI_TIMEOUT;
     for (uint64_t i = 0; i < TRIES && found.count == 0 && err == DI_TIMEOUT; i++)
-        err = ask(g, first + i) ? collect(g, cancel, first, &found) : DI_UNREACHABLE;
+        err = send_query(g, first + i) ? collect_replies(g, cancel, first, &found) : DI_UNREACHABLE;
     net_multicast_close(g);
     return found.count;
 }

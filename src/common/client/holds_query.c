@@ -1,4 +1,4 @@
-/* Makes the PQUERY with "Holds: all", and reads its answer. Any thread. */
+/* Builds the PQUERY with "Holds: all", and parses its response. Any thread. */
 #include "p2pdi/common/client/holds_query.h"
 
 #include "p2pdi/common/client/peer_limits.h"
@@ -7,7 +7,7 @@
 struct wire_request holds_query_request(void)
 {
     return (struct wire_request){
-        .method = WIRE_PQUERY, .limit = CROWD_PEERS_MAX, .holds = SLICE("all")};
+        .method = WIRE_PQUERY, .limit = PEER_SAMPLE_MAX, .holds = SLICE("all")};
 }
 
 enum di_err holds_query_read(const struct reply *reply, const struct addr *server,
@@ -23,6 +23,6 @@ enum di_err holds_query_read(const struct reply *reply, const struct addr *serve
         net_route_place(&row, server);
         visit(arg, &row, cursor.holds.n <= WIRE_HOLDS_MAX ? cursor.holds : SLICE(""));
     }
-    return cursor.fault[0] != '\0' ? explain_answer(server, "invalid table: %s", cursor.fault)
+    return cursor.fault[0] != '\0' ? warn_bad_response(server, "invalid table: %s", cursor.fault)
                                    : DI_OK;
 }

@@ -1,4 +1,4 @@
-/* Sends single requests without a running peer. Run by the calling threads. */
+/* Sends single requests without a running peer. Runs on the calling threads. */
 #include "p2pdi/common/client/oneshot.h"
 
 #include "p2pdi/common/base/sha256.h"
@@ -15,16 +15,16 @@
 #include <string.h>
 
 #define METRICS_MAX ((size_t)256 << 10)
-#define DECODERS 4 /* so many threads may have a decoded index in memory */
+#define DECODERS 4 /* maximum number of decoded indexes in memory at once */
 
 struct oneshot {
-    struct client_env sink;
+    struct client_env env;
     struct net_waker *waker;
     bool is_classic;
     uint64_t peers_limit;
     struct index_race race;
-    struct lock decoders[DECODERS]; /* a thread holds one while it reads an index */
-    _Atomic(unsigned) decoded;      /* counts the indexes, which take the locks in turn */
+    struct lock decoder_locks[DECODERS]; /* a thread holds one while it reads an index */
+    _Atomic(unsigned) decode_count;      /* selects the decoder locks round-robin */
 };
 
 enum di_err oneshot_new(peer_trace_fn *trace, void *trace_arg, struct oneshot **out)
@@ -32,15 +32,15 @@ enum di_err oneshot_new(peer_trace_fn *trace, void *trace_arg, struct oneshot **
     struct oneshot *a = calloc(1, sizeof(*a));
     if (a == NULL)
         return DI_NOMEM;
-    a->sink.tracer.trace = trace;
-    a->sink.tracer.arg = trace_arg;
-    lock_init(&a->sink.tracer.lock);
+    a->env.tracer.trace = trace;
+    a->env.tracer.arg = trace_arg;
+    lock_init(&a->env.tracer.lock);
     index_race_init(&a->race);
     for (size_t i = 0; i < DECODERS; i++)
-        lock_init(&a->decoders[i]);
+        lock_init(&a->decoder_locks[i]);
     enum di_err err = net_waker_new(&a->waker);
     if (err == DI_OK)
-        err = originals_new(false, &a->sink.originals);
+        err = originals_new(false, &a->env.originals);
     if (err != DI_OK) {
         oneshot_free(a);
         return err;
@@ -54,10 +54,10 @@ void oneshot_free(struct oneshot *a)
     if (a == NULL)
         return;
     for (size_t i = 0; i < DECODERS; i++)
-        lock_fini(&a->decoders[i]);
+        lock_fini(&a->decoder_locks[i]);
     index_race_fini(&a->race);
-    lock_fini(&a->sink.tracer.lock);
-    originals_free(a->sink.originals);
+    lock_fini(&a->env.tracer.lock);
+    originals_free(a->env.originals);
     net_waker_free(a->waker);
     free(a);
 }
@@ -72,28 +72,28 @@ void oneshot_limit_peers(struct oneshot *a, uint64_t limit)
     a->peers_limit = limit;
 }
 
-void oneshot_note_peer(struct oneshot *a, const struct wire_peer_row *row)
+void oneshot_record_peer(struct oneshot *a, const struct wire_peer_row *row)
 {
-    originals_note(a->sink.originals, &row->addr, strcmp(row->version, WIRE_LINE_VERSION) == 0);
+    originals_record(a->env.originals, &row->addr, strcmp(row->version, WIRE_LINE_VERSION) == 0);
 }
 
-void oneshot_know_peers(struct oneshot *a, const struct wire_peer_row *rows, size_t count)
+void oneshot_set_known_peers(struct oneshot *a, const struct wire_peer_row *rows, size_t count)
 {
-    a->sink.peers = rows;
-    a->sink.peer_count = count;
+    a->env.peers = rows;
+    a->env.peer_count = count;
     for (size_t i = 0; i < count; i++)
-        oneshot_note_peer(a, &rows[i]);
+        oneshot_record_peer(a, &rows[i]);
 }
 
-void oneshot_note_accepts(struct oneshot *a, _Atomic(bool) *accepted, size_t count)
+void oneshot_track_accepts(struct oneshot *a, _Atomic(bool) *accepted, size_t count)
 {
-    a->sink.accepted = accepted;
-    a->sink.accepted_count = count;
+    a->env.accepted = accepted;
+    a->env.accepted_count = count;
 }
 
 const struct rtt *oneshot_rtt(const struct oneshot *a)
 {
-    return &a->sink.rtt;
+    return &a->env.rtt;
 }
 
 void oneshot_cancel(struct oneshot *a)
@@ -102,15 +102,16 @@ void oneshot_cancel(struct oneshot *a)
 }
 
 /* Sends a request. Every status is an error, except 200, 204, and 304 to a request with Since. */
-static enum di_err ask(struct oneshot *a, const struct addr *to, struct wire_request *request,
-                       int64_t deadline_us, struct reply *reply)
+static enum di_err send_request(struct oneshot *a, const struct addr *to,
+                                struct wire_request *request, int64_t deadline_us,
+                                struct reply *reply)
 {
     char host[ADDR_HOST_SIZE];
     addr_format_host(to, host);
     request->host = slice_of(host);
     request->close = !request->keep_alive;
     struct call_limits limits = {.deadline_us = deadline_us, .waker = a->waker};
-    enum di_err err = client_call(&a->sink, to, request, &limits, NULL, reply);
+    enum di_err err = client_call(&a->env, to, request, &limits, NULL, reply);
     if (err != DI_OK)
         return err;
     int status = reply->head.status;
@@ -122,28 +123,32 @@ static enum di_err ask(struct oneshot *a, const struct addr *to, struct wire_req
         err = DI_NOT_FOUND;
     else
         err = reply_fault(reply);
-    /* No warning for a 405 to PQUERY: callers provoke it to tell a peer from a server. */
+    /* No warning for a 405 to PQUERY: callers provoke it to distinguish a peer from a server. */
     if (err == DI_PROTOCOL && (status != 405 || request->method != WIRE_PQUERY))
         err = reply_unexpected(reply, to, request->method == WIRE_PQUERY ? "PQUERY" : "GET");
     reply_fini(reply);
     return err;
 }
 
-/* Gets a whole list, unless it still has the version in `seen`. With seen NULL, always gets it. */
-static enum di_err ask_list(struct oneshot *a, const struct addr *to, struct wire_request *request,
-                            struct oneshot_seen *seen, int64_t deadline_us, struct reply *reply)
+/*
+ * Fetches a full list, unless it still has the version in `seen`. If seen is NULL, always fetches
+ * it.
+ */
+static enum di_err request_list(struct oneshot *a, const struct addr *to,
+                                struct wire_request *request, struct oneshot_poll_state *seen,
+                                int64_t deadline_us, struct reply *reply)
 {
     if (seen != NULL && seen->version[0] != '\0') {
         request->since = slice_of(seen->version);
         request->wait_s = seen->wait_s;
     }
     request->keep_alive = seen != NULL && seen->kept != NULL;
-    enum di_err err = ask(a, to, request, deadline_us, reply);
-    if (err == DI_OK && reply->head.delta) { /* only the changes came, so ask for the whole list */
+    enum di_err err = send_request(a, to, request, deadline_us, reply);
+    if (err == DI_OK && reply->head.delta) { /* got a delta, so request the full list */
         reply_fini(reply);
         request->since = (struct slice){0};
         request->wait_s = 0;
-        err = ask(a, to, request, deadline_us, reply);
+        err = send_request(a, to, request, deadline_us, reply);
     }
     if (err != DI_OK || seen == NULL)
         return err;
@@ -156,18 +161,17 @@ static enum di_err ask_list(struct oneshot *a, const struct addr *to, struct wir
     return DI_OK;
 }
 
-enum di_err oneshot_peers_again(struct oneshot *a, const struct addr *rs, struct oneshot_seen *seen,
-                                int64_t deadline_us,
-                                bool (*visit)(void *arg, const struct wire_peer_row *row),
-                                void *arg)
+enum di_err oneshot_poll_peers(struct oneshot *a, const struct addr *rs,
+                               struct oneshot_poll_state *seen, int64_t deadline_us,
+                               bool (*visit)(void *arg, const struct wire_peer_row *row), void *arg)
 {
     struct wire_request request = {.method = WIRE_PQUERY, .limit = a->peers_limit};
     struct wire_peer_row row;
     struct wire_rows cursor = {0};
     struct reply reply;
 
-    originals_note(a->sink.originals, rs, a->is_classic);
-    enum di_err err = ask_list(a, rs, &request, seen, deadline_us, &reply);
+    originals_record(a->env.originals, rs, a->is_classic);
+    enum di_err err = request_list(a, rs, &request, seen, deadline_us, &reply);
     if (err != DI_OK)
         return err;
     struct slice body = {buf_bytes(&reply.body), reply.body.len};
@@ -176,18 +180,19 @@ enum di_err oneshot_peers_again(struct oneshot *a, const struct addr *rs, struct
             continue;
         net_route_place(&row, rs);
         net_route_note(&row, rs, reply.rtt_us);
-        oneshot_note_peer(a, &row);
+        oneshot_record_peer(a, &row);
         if (!visit(arg, &row))
             break;
     }
     reply_fini(&reply);
-    return cursor.fault[0] != '\0' ? explain_answer(rs, "invalid table: %s", cursor.fault) : DI_OK;
+    return cursor.fault[0] != '\0' ? warn_bad_response(rs, "invalid table: %s", cursor.fault)
+                                   : DI_OK;
 }
 
 enum di_err oneshot_peers(struct oneshot *a, const struct addr *rs, int64_t deadline_us,
                           bool (*visit)(void *arg, const struct wire_peer_row *row), void *arg)
 {
-    return oneshot_peers_again(a, rs, NULL, deadline_us, visit, arg);
+    return oneshot_poll_peers(a, rs, NULL, deadline_us, visit, arg);
 }
 
 enum di_err oneshot_holds(struct oneshot *a, const struct addr *rs, int64_t deadline_us,
@@ -198,7 +203,7 @@ enum di_err oneshot_holds(struct oneshot *a, const struct addr *rs, int64_t dead
     struct wire_request request = holds_query_request();
     struct reply reply;
 
-    enum di_err err = ask(a, rs, &request, deadline_us, &reply);
+    enum di_err err = send_request(a, rs, &request, deadline_us, &reply);
     if (err != DI_OK)
         return err;
     err = holds_query_read(&reply, rs, visit, arg);
@@ -207,8 +212,8 @@ enum di_err oneshot_holds(struct oneshot *a, const struct addr *rs, int64_t dead
 }
 
 /*
- * Calls visit for each row of the decoded index in a reply, with `holder` as its holder unless that
- * is NULL. DI_CANCELLED: visit has returned false.
+ * Calls visit for each row of the decoded index in a reply. A non-NULL `holder` overrides each
+ * row's holder. DI_CANCELLED: visit returned false.
  */
 static enum di_err visit_rows(const struct reply *reply, const struct addr *from,
                               const struct addr *holder,
@@ -224,19 +229,19 @@ static enum di_err visit_rows(const struct reply *reply, const struct addr *from
         if (!visit(arg, &row))
             return DI_CANCELLED;
     }
-    return cursor.fault[0] != '\0' ? explain_answer(from, "invalid table: %s", cursor.fault)
+    return cursor.fault[0] != '\0' ? warn_bad_response(from, "invalid table: %s", cursor.fault)
                                    : DI_OK;
 }
 
-enum di_err oneshot_index_again(struct oneshot *a, const struct addr *peer,
-                                struct oneshot_seen *seen, int64_t deadline_us,
-                                bool (*visit)(void *arg, const struct wire_index_row *row),
-                                void *arg)
+enum di_err oneshot_poll_index(struct oneshot *a, const struct addr *peer,
+                               struct oneshot_poll_state *seen, int64_t deadline_us,
+                               bool (*visit)(void *arg, const struct wire_index_row *row),
+                               void *arg)
 {
     struct wire_request request = {.method = WIRE_GET_INDEX, .scope_own = seen == NULL};
     struct reply reply;
 
-    enum di_err err = ask_list(a, peer, &request, seen, deadline_us, &reply);
+    enum di_err err = request_list(a, peer, &request, seen, deadline_us, &reply);
     if (err != DI_OK)
         return err;
     err = visit_rows(&reply, peer, request.scope_own ? peer : NULL, visit, arg);
@@ -247,28 +252,28 @@ enum di_err oneshot_index_again(struct oneshot *a, const struct addr *peer,
 enum di_err oneshot_index(struct oneshot *a, const struct addr *peer, int64_t deadline_us,
                           bool (*visit)(void *arg, const struct wire_index_row *row), void *arg)
 {
-    return oneshot_index_again(a, peer, NULL, deadline_us, visit, arg);
+    return oneshot_poll_index(a, peer, NULL, deadline_us, visit, arg);
 }
 
-struct index_question {
-    struct oneshot *asker;
+struct index_query {
+    struct oneshot *client;
     const struct addr *peer;
     const struct index_reader *reader;
 };
 
 static bool has_index(void *arg, const struct sha256 *digest)
 {
-    const struct index_reader *r = ((const struct index_question *)arg)->reader;
-    return r->has(r->arg, digest);
+    const struct index_reader *r = ((const struct index_query *)arg)->reader;
+    return r->has_digest(r->arg, digest);
 }
 
 static void write_base(void *arg, struct buf *table)
 {
-    const struct index_reader *r = ((const struct index_question *)arg)->reader;
+    const struct index_reader *r = ((const struct index_query *)arg)->reader;
     r->write_base(r->arg, table);
 }
 
-static enum di_err read_index(const struct index_question *q, struct reply *reply)
+static enum di_err read_index(const struct index_query *q, struct reply *reply)
 {
     const struct index_reader *r = q->reader;
     struct sha256 digest;
@@ -283,9 +288,9 @@ static enum di_err read_index(const struct index_question *q, struct reply *repl
     return DI_OK;
 }
 
-static enum di_err take_index(void *arg, struct reply *reply)
+static enum di_err on_index_reply(void *arg, struct reply *reply)
 {
-    const struct index_question *q = arg;
+    const struct index_query *q = arg;
     const struct wire_response *head = &reply->head;
 
     if (head->status == 304 && head->has_index_digest && has_index(arg, &head->index_digest)) {
@@ -294,7 +299,7 @@ static enum di_err take_index(void *arg, struct reply *reply)
     }
     if (head->status != 200 && head->status != 204)
         return head->status == 302 ? DI_BUSY : reply_unexpected(reply, q->peer, "GET");
-    struct lock *decoder = &q->asker->decoders[q->asker->decoded++ % DECODERS];
+    struct lock *decoder = &q->client->decoder_locks[q->client->decode_count++ % DECODERS];
     lock_acquire(decoder);
     const enum di_err err = read_index(q, reply);
     buf_fini(&reply->body);
@@ -309,22 +314,25 @@ enum di_err oneshot_index_once(struct oneshot *a, const struct addr *peer, int64
     addr_format_host(peer, host);
     struct wire_request request = {
         .method = WIRE_GET_INDEX, .host = slice_of(host), .scope_own = true};
-    if (a->sink.tracer.trace == NULL) /* a trace shows only rows that are not compressed */
+    if (a->env.tracer.trace == NULL) /* a trace can only show uncompressed rows */
         request.accept = WIRE_ZSTD;
     const struct call_limits limits = {.deadline_us = deadline_us, .waker = a->waker};
-    struct index_question q = {a, peer, reader};
-    const struct index_call call = {.sink = &a->sink,
+    struct index_query q = {a, peer, reader};
+    const struct index_call call = {.env = &a->env,
                                     .to = peer,
                                     .request = &request,
                                     .limits = &limits,
-                                    .has = has_index,
-                                    .take = take_index,
+                                    .has_digest = has_index,
+                                    .on_reply = on_index_reply,
                                     .write_base = reader->write_base != NULL ? write_base : NULL,
                                     .arg = &q};
     return index_race_call(&a->race, &call);
 }
 
-/* Asks for an index of one row. A peer with more documents answers 416, but still sends the field. */
+/*
+ * Requests an index of one row. A peer with more documents responds with 416, but still sends the
+ * field.
+ */
 enum di_err oneshot_companions_field(struct oneshot *a, const struct addr *peer,
                                      int64_t deadline_us, struct buf *out)
 {
@@ -337,9 +345,9 @@ enum di_err oneshot_companions_field(struct oneshot *a, const struct addr *peer,
                                    .limit = 1,
                                    .close = true};
     struct call_limits limits = {.deadline_us = deadline_us, .waker = a->waker};
-    if (originals_has(a->sink.originals, peer))
+    if (originals_has(a->env.originals, peer))
         return DI_OK;
-    enum di_err err = client_call(&a->sink, peer, &request, &limits, NULL, &reply);
+    enum di_err err = client_call(&a->env, peer, &request, &limits, NULL, &reply);
     if (err != DI_OK)
         return err;
     if (reply.head.companions.p != NULL)
@@ -348,16 +356,16 @@ enum di_err oneshot_companions_field(struct oneshot *a, const struct addr *peer,
     return buf_status(out);
 }
 
-enum di_err oneshot_look_up(struct oneshot *a, const struct addr *peer, const struct doc_probe *l,
-                            int64_t deadline_us)
+enum di_err oneshot_probe(struct oneshot *a, const struct addr *peer, const struct doc_probe *probe,
+                          int64_t deadline_us)
 {
     struct client *c = NULL;
-    size_t answers = 0;
-    if (originals_has(a->sink.originals, peer))
+    size_t responses = 0;
+    if (originals_has(a->env.originals, peer))
         return DI_PROTOCOL;
-    enum di_err err = client_open(&a->sink, peer, CALL_BUFFER, a->waker, deadline_us, &c);
+    enum di_err err = client_open(&a->env, peer, CALL_BUFFER, a->waker, deadline_us, &c);
     if (err == DI_OK)
-        err = client_probe_documents(c, l, deadline_us, &answers);
+        err = client_probe_documents(c, probe, deadline_us, &responses);
     client_close(c);
     return err;
 }
@@ -369,7 +377,7 @@ enum di_err oneshot_document(struct oneshot *a, const struct addr *peer, uint32_
     struct sha256 sha256;
     struct reply reply;
 
-    enum di_err err = ask(a, peer, &request, deadline_us, &reply);
+    enum di_err err = send_request(a, peer, &request, deadline_us, &reply);
     if (err != DI_OK)
         return err;
     *len = reply.body.len;
@@ -379,7 +387,7 @@ enum di_err oneshot_document(struct oneshot *a, const struct addr *peer, uint32_
     if (err == DI_OK && (!reply.head.has_sha256 || !sha256_equal(&sha256, &reply.head.sha256)))
         err = DI_MISMATCH;
     if (err == DI_MISMATCH)
-        explain_sha256(peer, rfc, reply.head.has_sha256);
+        warn_bad_sha256(peer, rfc, reply.head.has_sha256);
     if (err == DI_OK)
         memcpy(*bytes, buf_bytes(&reply.body), *len);
     else
@@ -392,24 +400,26 @@ enum di_err oneshot_companion(struct oneshot *a, const struct addr *peer, const 
                               int64_t deadline_us, struct buf *out)
 {
     struct client *c = NULL;
-    enum di_err err = client_open(&a->sink, peer, CLIENT_BUFFER, a->waker, deadline_us, &c);
+    enum di_err err = client_open(&a->env, peer, CLIENT_BUFFER, a->waker, deadline_us, &c);
     if (err == DI_OK)
         err = client_companion(c, name, true, 0, deadline_us, deadline_us, out);
     client_close(c);
     return err;
 }
 
-/* Removes the head from the whole HTTP answer in b, and returns the status. 0: b has no HTTP answer. */
-static uint32_t take_http_head(struct buf *b)
+/*
+ * Strips the head from the complete HTTP response in b. Returns the status, or 0 if b is not HTTP.
+ */
+static uint32_t strip_http_head(struct buf *b)
 {
     static const struct slice version = {"HTTP/1.1 ", 9};
-    const char *answer = buf_bytes(b), *end = memmem(answer, b->len, "\r\n\r\n", 4);
+    const char *response = buf_bytes(b), *end = memmem(response, b->len, "\r\n\r\n", 4);
     uint32_t status = 0;
-    if (end == NULL || (size_t)(end - answer) < version.n + 3 ||
-        memcmp(answer, version.p, version.n - 2) != 0 ||
-        !text_parse_u32((struct slice){answer + version.n, 3}, 999, &status))
+    if (end == NULL || (size_t)(end - response) < version.n + 3 ||
+        memcmp(response, version.p, version.n - 2) != 0 ||
+        !text_parse_u32((struct slice){response + version.n, 3}, 999, &status))
         return 0;
-    buf_consume(b, (size_t)(end - answer) + 4);
+    buf_consume(b, (size_t)(end - response) + 4);
     return status;
 }
 
@@ -421,9 +431,9 @@ enum di_err oneshot_page(struct oneshot *a, const struct addr *peer, struct slic
     struct buf request;
     addr_format(peer, host);
     buf_init(&request, WIRE_HEAD_MAX);
-    /* Version 1.0 has no chunks, and its answer ends with the connection. */
+    /* With HTTP/1.0 the response is not chunked, and ends when the connection closes. */
     buf_printf(&request, "GET %.*s HTTP/1.0\r\nHost: %s\r\n\r\n", (int)path.n, path.p, host);
-    enum di_err err = client_open(&a->sink, peer, CALL_BUFFER, a->waker, deadline_us, &c);
+    enum di_err err = client_open(&a->env, peer, CALL_BUFFER, a->waker, deadline_us, &c);
     if (err == DI_OK)
         err = client_send(c, &request, client_extend(c, deadline_us));
     while (err == DI_OK && (err = buf_status(out)) == DI_OK) {
@@ -437,10 +447,10 @@ enum di_err oneshot_page(struct oneshot *a, const struct addr *peer, struct slic
     buf_fini(&request);
     if (err != DI_CLOSED)
         return err;
-    client_env_trace(&a->sink, true, peer, buf_bytes(out), out->len, NULL, 0);
+    client_env_trace(&a->env, true, peer, buf_bytes(out), out->len, NULL, 0);
     if (slice_starts_with(buf_slice(out), SLICE("P2P-DI/1.0 40")))
         return DI_NOT_FOUND; /* a peer need not speak HTTP */
-    uint32_t status = take_http_head(out);
+    uint32_t status = strip_http_head(out);
     if (status == 200)
         return DI_OK;
     if (status == 404)

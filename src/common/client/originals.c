@@ -13,13 +13,13 @@
 
 struct document {
     uint32_t rfc;
-    struct rfc_attrs facts;
+    struct rfc_attrs attrs;
 };
 
 struct original_server {
     struct addr addr;
-    bool is_original; /* as the RS or the user says */
-    bool is_ours;     /* the server has answered like p2pdi */
+    bool is_original; /* according to the RS or the user */
+    bool is_p2pdi;    /* the server responded like p2pdi */
     struct document *documents;
     size_t count, cap;
 };
@@ -27,7 +27,7 @@ struct original_server {
 struct originals {
     bool reads_documents;
     struct lock lock;
-    struct original_server *servers; /* guarded by lock, as all below */
+    struct original_server *servers; /* guarded by lock, like the fields below */
     size_t count, cap;
 };
 
@@ -62,7 +62,7 @@ static struct original_server *find_locked(struct originals *o, const struct add
     return NULL;
 }
 
-void originals_note(struct originals *o, const struct addr *a, bool is_original)
+void originals_record(struct originals *o, const struct addr *a, bool is_original)
 {
     lock_acquire(&o->lock);
     struct original_server *s = find_locked(o, a);
@@ -80,17 +80,17 @@ bool originals_has(struct originals *o, const struct addr *a)
 {
     lock_acquire(&o->lock);
     const struct original_server *s = find_locked(o, a);
-    bool has = s != NULL && s->is_original && !s->is_ours;
+    bool has = s != NULL && s->is_original && !s->is_p2pdi;
     lock_release(&o->lock);
     return has;
 }
 
-void originals_clear(struct originals *o, const struct addr *a)
+void originals_mark_framed(struct originals *o, const struct addr *a)
 {
     lock_acquire(&o->lock);
     struct original_server *s = find_locked(o, a);
     if (s != NULL)
-        s->is_ours = true;
+        s->is_p2pdi = true;
     lock_release(&o->lock);
 }
 
@@ -102,18 +102,19 @@ static struct document *find_document(const struct original_server *s, uint32_t 
     return NULL;
 }
 
-bool originals_facts(struct originals *o, const struct addr *a, uint32_t rfc, struct rfc_attrs *out)
+bool originals_get_attrs(struct originals *o, const struct addr *a, uint32_t rfc,
+                         struct rfc_attrs *out)
 {
     *out = (struct rfc_attrs){0};
     lock_acquire(&o->lock);
     const struct document *d = find_document(find_locked(o, a), rfc);
     if (d != NULL)
-        *out = d->facts;
+        *out = d->attrs;
     lock_release(&o->lock);
     return d != NULL || !o->reads_documents;
 }
 
-void originals_set_facts(struct originals *o, const struct addr *a, uint32_t rfc,
+void originals_set_attrs(struct originals *o, const struct addr *a, uint32_t rfc,
                          const struct rfc_attrs *f)
 {
     lock_acquire(&o->lock);
@@ -122,6 +123,6 @@ void originals_set_facts(struct originals *o, const struct addr *a, uint32_t rfc
     if (d == NULL && s != NULL && ARRAY_ROOM(s->documents, s->count, s->cap))
         d = &s->documents[s->count++];
     if (d != NULL)
-        *d = (struct document){.rfc = rfc, .facts = *f};
+        *d = (struct document){.rfc = rfc, .attrs = *f};
     lock_release(&o->lock);
 }

@@ -1,4 +1,4 @@
-/* Extends the deadline of an answer as long as its bytes keep arriving. Any thread. */
+/* Extends the deadline of a response as long as its bytes keep arriving. Any thread. */
 #include "p2pdi/common/client/sliding_deadline.h"
 #include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/timeout.h"

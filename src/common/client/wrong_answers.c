@@ -1,6 +1,7 @@
 /*
- * Warns of wrong answers, once for each address and reason. The record of warnings is global to the
- * process, because one command may ask the same program through several sinks. Any thread.
+ * Warns about invalid responses, once per address and reason. The table of warnings is
+ * process-wide, because one command may query the same program through several client_envs. Any
+ * thread.
  */
 #include "p2pdi/common/client/wrong_answers.h"
 
@@ -12,19 +13,19 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#define ADDRESSES_MAX 1024 /* a further address replaces the oldest */
+#define ADDRESSES_MAX 1024 /* when full, the oldest address is evicted */
 #define REASON_SIZE 256
 
 /* The warnings about one address. */
 struct warnings {
     struct addr addr;
     size_t count;
-    uint32_t reasons[WRONG_ANSWER_LINES_MAX]; /* hashes of the reasons that were logged */
+    uint32_t reasons[BAD_RESPONSE_WARNINGS_MAX]; /* hashes of the reasons that were logged */
 };
 
-static struct lock told_lock = LOCK_INITIALIZER;
-static struct warnings told[ADDRESSES_MAX];
-static size_t told_count;
+static struct lock warned_lock = LOCK_INITIALIZER;
+static struct warnings warned[ADDRESSES_MAX];
+static size_t warned_count;
 
 /* Hashes a reason without its digits. Otherwise the same mistake would be logged for each RFC. */
 static uint32_t hash_reason(const char reason[REASON_SIZE])
@@ -40,30 +41,30 @@ static uint32_t hash_reason(const char reason[REASON_SIZE])
 
 static struct warnings *find_or_add_locked(const struct addr *addr)
 {
-    const size_t count = DI_MIN(told_count, (size_t)ADDRESSES_MAX);
+    const size_t count = DI_MIN(warned_count, (size_t)ADDRESSES_MAX);
 
     for (size_t i = 0; i < count; i++)
-        if (addr_equal(&told[i].addr, addr))
-            return &told[i];
-    struct warnings *added = &told[told_count++ % ADDRESSES_MAX];
+        if (addr_equal(&warned[i].addr, addr))
+            return &warned[i];
+    struct warnings *added = &warned[warned_count++ % ADDRESSES_MAX];
 
     *added = (struct warnings){.addr = *addr};
     return added;
 }
 
-/* Returns false if the address has had this reason, or too many others. */
+/* Returns false if this reason, or too many others, has already been logged for the address. */
 static bool add_reason(struct warnings *w, uint32_t reason)
 {
     for (size_t i = 0; i < w->count; i++)
         if (w->reasons[i] == reason)
             return false;
-    if (w->count == WRONG_ANSWER_LINES_MAX)
+    if (w->count == BAD_RESPONSE_WARNINGS_MAX)
         return false;
     w->reasons[w->count++] = reason;
     return true;
 }
 
-enum di_err explain_answer(const struct addr *from, const char *fmt, ...)
+enum di_err warn_bad_response(const struct addr *from, const char *fmt, ...)
 {
     char name[ADDR_TEXT_SIZE], reason[REASON_SIZE];
     va_list ap;
@@ -72,11 +73,11 @@ enum di_err explain_answer(const struct addr *from, const char *fmt, ...)
     (void)vsnprintf(reason, sizeof(reason), fmt, ap);
     va_end(ap);
 
-    lock_acquire(&told_lock);
+    lock_acquire(&warned_lock);
     struct warnings *w = find_or_add_locked(from);
     const bool is_new = add_reason(w, hash_reason(reason));
-    const bool is_last = w->count == WRONG_ANSWER_LINES_MAX;
-    lock_release(&told_lock);
+    const bool is_last = w->count == BAD_RESPONSE_WARNINGS_MAX;
+    lock_release(&warned_lock);
 
     if (is_new) {
         addr_format(from, name);
@@ -89,14 +90,14 @@ enum di_err explain_answer(const struct addr *from, const char *fmt, ...)
     return DI_PROTOCOL;
 }
 
-void explain_short_body(const struct addr *from, uint64_t came_bytes, uint64_t content_length)
+void warn_short_body(const struct addr *from, uint64_t received_bytes, uint64_t content_length)
 {
-    explain_answer(from, "Content-Length is %ju, but only %ju bytes of the body were received",
-                   (uintmax_t)content_length, (uintmax_t)came_bytes);
+    warn_bad_response(from, "Content-Length is %ju, but only %ju bytes of the body were received",
+                      (uintmax_t)content_length, (uintmax_t)received_bytes);
 }
 
-void explain_sha256(const struct addr *from, uint32_t rfc, bool has_field)
+void warn_bad_sha256(const struct addr *from, uint32_t rfc, bool has_field)
 {
-    explain_answer(from, "RFC %u: the SHA-256 field %s", rfc,
-                   has_field ? "does not match the body" : "is missing");
+    warn_bad_response(from, "RFC %u: the SHA-256 field %s", rfc,
+                      has_field ? "does not match the body" : "is missing");
 }

@@ -51,7 +51,7 @@ struct top_far {
     bool is_rs;
     bool stop; /* guarded by the screen's lock */
     /* Once the thread "look" runs, only that thread uses the rest. */
-    struct oneshot_seen seen;
+    struct oneshot_poll_state seen;
     int64_t whole_us;       /* when the last whole list came */
     struct snap_board next; /* collects the list that is being received */
     bool failed;            /* rows are missing for want of memory */
@@ -183,9 +183,9 @@ static enum di_err look(struct top_far *f)
     enum di_err err;
 
     if (f->is_rs)
-        err = oneshot_peers_again(f->asker, &f->addr, &f->seen, until_us, add_record, f);
+        err = oneshot_poll_peers(f->asker, &f->addr, &f->seen, until_us, add_record, f);
     else
-        err = oneshot_index_again(f->asker, &f->addr, &f->seen, until_us, add_document, f);
+        err = oneshot_poll_index(f->asker, &f->addr, &f->seen, until_us, add_document, f);
     if (f->failed)
         return DI_NOMEM;
     if (err != DI_OK)

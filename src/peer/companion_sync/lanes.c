@@ -140,7 +140,7 @@ static enum di_err download(struct lane *l, bool is_hedge, enum di_err last_err)
 {
     struct companion_sync *t = l->sync;
     struct companions *all = library_companions(t->env->library);
-    const struct answer_watch watch = {.on_head = on_head, .goes_on = on_bytes, .arg = l};
+    const struct response_watch watch = {.on_head = on_head, .on_progress = on_bytes, .arg = l};
     const char *name = companion_name(l->companion), *why = NULL;
     const struct fetch request = {t->env, &l->holder, name, is_hedge, t->env->stop.waker, &watch};
     char from[ADDR_TEXT_SIZE], date[TEXT_RFC3339_SIZE];

@@ -27,7 +27,7 @@ struct neighbours {
     struct prng prng;
     uint32_t self_id;  /* this peer's id at the registration server, or 0 */
     size_t active;     /* how many neighbours the servers list as active */
-    uint64_t too_many; /* the number of active peers if it exceeds CROWD_PEERS_MAX, or 0 */
+    uint64_t too_many; /* the number of active peers if it exceeds PEER_SAMPLE_MAX, or 0 */
     bool is_partial;   /* the list is no sample, but one of several servers has not answered yet */
     bool want_all;     /* the next PQUERY asks for all peers, not for a sample */
     uint64_t lists;    /* sequence number of the last list of peers that was applied */

@@ -95,11 +95,11 @@ struct query purpose_query(enum purpose purpose, int64_t now_us)
                           .limits = {.deadline_us = now_us + timeout_scaled(row->whole),
                                      .rows_max = row->rows_max,
                                      .is_quick_try = row->is_quick_try,
-                                     .hurries_firewalled = row->hurries_firewalled,
-                                     .stake = row->stake}};
+                                     .should_hurry_firewalled = row->hurries_firewalled,
+                                     .urgency = row->stake}};
 
     if (row->has_first)
-        query.limits.first_us = now_us + timeout_scaled(row->first);
+        query.limits.first_byte_us = now_us + timeout_scaled(row->first);
     return query;
 }
 

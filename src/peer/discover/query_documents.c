@@ -22,8 +22,8 @@
 /* Returns how long the peer may take to answer. A peer that was not reached last time gets longer. */
 static int64_t prompt_us(const struct call_limits *limits, const struct neighbour_request *claim)
 {
-    if (limits->first_us != 0)
-        return limits->first_us - claim->asked_us;
+    if (limits->first_byte_us != 0)
+        return limits->first_byte_us - claim->asked_us;
     return timeout_scaled(claim->was_unreached ? WAIT_CALL : WAIT_PROMPT);
 }
 
@@ -43,7 +43,7 @@ static enum di_err look_up(struct queries *q, const struct addr *peer, const str
 {
     struct peer_env *env = q->env;
     struct doc_probe rest = {
-        .rfcs = rfcs->n, .count = rfcs->count, .head_bytes = 1, .found = on_found, .arg = q};
+        .rfcs = rfcs->n, .count = rfcs->count, .head_bytes = 1, .on_found = on_found, .arg = q};
     int64_t now_us = clock_mono_us(), connect_us = now_us + claim->connect_us;
     int64_t deadline_us = now_us + prompt_us(limits, claim);
     struct client *c = downloads_take_idle_conn(q->downloads, peer);
@@ -88,7 +88,7 @@ static bool ask_short_index(struct queries *q, const struct addr *peer, const st
                             int64_t first_us)
 {
     struct query query = {.scope = RFC_SCOPE_OWN, .limits = purpose_limits(q->env, ASK_FEW)};
-    query.limits.first_us = clock_mono_us() + first_us;
+    query.limits.first_byte_us = clock_mono_us() + first_us;
     query.limits.rows_max = 2 * rfcs->count;
     const enum di_err err = query_in_turn(q, peer, &query);
     return err != DI_LIMIT && err != DI_IN_USE;
@@ -99,7 +99,7 @@ void ask_for_documents(struct queries *q, const struct addr *peer, const struct 
     const struct numbers *rfcs = query->few;
     const struct call_limits *limits = &query->limits;
     enum di_err err = DI_PROTOCOL;
-    struct neighbour_request claim = {.hurries_firewalled = limits->hurries_firewalled,
+    struct neighbour_request claim = {.hurries_firewalled = limits->should_hurry_firewalled,
                                       .get_us = query->get_us};
     if (!originals_has(q->env->sink.originals, peer)) {
         if (neighbours_lookup_begin(q->neighbours, peer, &claim) != DI_OK)

@@ -28,13 +28,13 @@ static struct call_limits limits_of(const struct answers *a)
     struct call_limits p = a->query->limits;
     p.waker = a->q->env->stop.waker;
     if (a->query->whom.kind == PEER_SELECTOR_FAILED) {
-        p.first_us = p.deadline_us;
+        p.first_byte_us = p.deadline_us;
         return p;
     }
     int64_t late_us = clock_mono_us() - a->start_us;
     p.deadline_us += late_us;
-    if (p.first_us != 0)
-        p.first_us += late_us;
+    if (p.first_byte_us != 0)
+        p.first_byte_us += late_us;
     return p;
 }
 
@@ -82,7 +82,7 @@ enum di_err query_many(struct queries *q, const struct query *query)
     if (err != DI_OK)
         return err;
     fanout_run(&(struct fanout){.count = a.count,
-                                .ask = ask,
+                                .query = ask,
                                 .meanwhile = query->meanwhile != NULL ? follow_answers : NULL,
                                 .arg = &a});
     free(a.peers);

@@ -96,7 +96,7 @@ static int64_t turn_until_us(const struct neighbour *e, enum turn turn,
     if (!neighbour_has_responded(e) && !neighbours_has_cost_time(e->outcome) &&
         !neighbour_is_latecomer(e, get_us))
         return INT64_MAX;
-    return limits->first_us != 0 ? limits->first_us : limits->deadline_us;
+    return limits->first_byte_us != 0 ? limits->first_byte_us : limits->deadline_us;
 }
 
 /* Waits until no other thread asks the neighbour. Returns false if the caller should not ask. */

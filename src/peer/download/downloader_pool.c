@@ -41,7 +41,7 @@ static void rest_locked(struct pool *pool, int64_t retry_us, struct body *body)
     lock_assert_held(&d->lock);
     if (retry_us == INT64_MAX && !report_stuck_locked(pool))
         return;
-    int64_t idle_us = idle_conns_when(&d->idle_conns);
+    int64_t idle_us = idle_conns_next_expiry_us(&d->idle_conns);
     int64_t until_us = DI_MIN(retry_us, idle_us);
     if (until_us == INT64_MAX || sched_pending(pool->sched) == 0)
         body_fini(body); /* frees the buffers, so that an idle peer uses little memory */

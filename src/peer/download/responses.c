@@ -181,10 +181,10 @@ static void fail_body(struct session *s, struct transfer *t, const struct wire_r
                       uint64_t had, enum di_err err)
 {
     if (err == DI_PROTOCOL && s->body->compressed) {
-        explain_answer(&s->holder,
-                       "RFC %u: invalid compressed body: expected a single zstd frame that "
-                       "decompresses to the size given in the index",
-                       t->request.rfc);
+        warn_bad_response(&s->holder,
+                          "RFC %u: invalid compressed body: expected a single zstd frame that "
+                          "decompresses to the size given in the index",
+                          t->request.rfc);
         discard_stored(s, t); /* the bytes that were decoded before the error may be wrong */
     }
     /*
@@ -193,7 +193,7 @@ static void fail_body(struct session *s, struct transfer *t, const struct wire_r
      */
     const bool has_stopped = err == DI_CLOSED || (err == DI_TIMEOUT && !s->late);
     if (has_stopped && had > 0 && t->have == had)
-        explain_short_body(&s->holder, had - head->range_first, head->content_length);
+        warn_short_body(&s->holder, had - head->range_first, head->content_length);
     session_fail(s, t, session_why(s, err), 0);
 }
 
@@ -314,26 +314,26 @@ static enum di_err check_head(const struct session *s, const struct transfer *t,
     const uintmax_t size = t->request.size_bytes, length = head->content_length;
     const uintmax_t first = t->have, end = t->request.offset + t->request.len;
     if (!head->has_sha256 || !head->has_content_length)
-        return explain_answer(&s->holder, "RFC %u: the %s field is missing", rfc,
-                              head->has_sha256 ? "Content-Length" : "SHA-256");
+        return warn_bad_response(&s->holder, "RFC %u: the %s field is missing", rfc,
+                                 head->has_sha256 ? "Content-Length" : "SHA-256");
     if (t->is_range && head->status != 206)
         return DI_PROTOCOL; /* a holder may ignore Range, but is then useless for a range */
     if (head->encoding != WIRE_IDENTITY) {
         if (fits_compressed(s, t, head))
             return DI_OK;
-        return explain_answer(&s->holder, "RFC %u: Content-Encoding does not match the request",
-                              rfc);
+        return warn_bad_response(&s->holder, "RFC %u: Content-Encoding does not match the request",
+                                 rfc);
     }
     if (head->status == 200 && length != size)
-        return explain_answer(&s->holder,
-                              "RFC %u: Content-Length is %ju, but the index gives the size as %ju",
-                              rfc, length, size);
+        return warn_bad_response(
+            &s->holder, "RFC %u: Content-Length is %ju, but the index gives the size as %ju", rfc,
+            length, size);
     if (head->status != 206)
         return DI_OK;
     const bool is_requested_range =
         head->range_first == first && head->range_last == end - 1 && head->range_total == size;
     if (!is_requested_range || length != end - first)
-        return explain_answer(
+        return warn_bad_response(
             &s->holder, "RFC %u: expected Content-Range: bytes %ju-%ju/%ju and Content-Length: %ju",
             rfc, first, end - 1, size, end - first);
     return DI_OK;
@@ -368,13 +368,14 @@ enum di_err responses_receive(struct session *s)
     if (head.status != 200 && head.status != 206) {
         const enum sched_why why = why_of_status(head.status);
         if (why == SCHED_PROTOCOL)
-            explain_answer(&s->holder, "GET RFC returned status %d instead of 200 or 404",
-                           head.status);
+            warn_bad_response(&s->holder, "GET RFC returned status %d instead of 200 or 404",
+                              head.status);
         return receive_denial(s, t, &head, why);
     }
     if (head.has_sha256 && !sha256_equal(&head.sha256, &t->request.edition)) {
-        explain_answer(&s->holder, "RFC %u: the SHA-256 field does not match the hash in the index",
-                       t->request.rfc);
+        warn_bad_response(&s->holder,
+                          "RFC %u: the SHA-256 field does not match the hash in the index",
+                          t->request.rfc);
         return receive_denial(s, t, &head, SCHED_CHANGED);
     }
     if (check_head(s, t, &head) != DI_OK)

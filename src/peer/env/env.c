@@ -37,7 +37,7 @@ enum di_err env_init(struct peer_env *env, const struct peer_config *cfg)
     if (err == DI_OK)
         err = originals_new(true, &env->sink.originals);
     for (size_t i = 0; i < cfg->rs_count && err == DI_OK; i++)
-        originals_note(env->sink.originals, &cfg->rs[i], cfg->classic);
+        originals_record(env->sink.originals, &cfg->rs[i], cfg->classic);
     if (env->library_dir == NULL)
         return DI_NOMEM;
     return err;

@@ -175,7 +175,7 @@ static size_t list_addresses(struct rs_client *c, struct link *l, struct addr ou
     struct addr found[PEER_RS_MAX];
     size_t count = resolver_take(l->lookup, found);
     for (size_t i = 0; i < count; i++)
-        originals_note(c->env->sink.originals, &found[i], c->env->cfg.classic);
+        originals_record(c->env->sink.originals, &found[i], c->env->cfg.classic);
     lock_acquire(&c->lock);
     struct rs_endpoint *s = &l->is;
     if (count > 0) {
@@ -291,7 +291,7 @@ static enum di_err try_all(struct rs_client *c, size_t server, const struct wire
     struct addr rs[PEER_RS_MAX];
     size_t count = list_addresses(c, l, rs);
     /* Each address gets this much time to begin its answer. */
-    int64_t prompt_us = limits->first_us - clock_mono_us();
+    int64_t prompt_us = limits->first_byte_us - clock_mono_us();
 
     enum di_err err = DI_UNREACHABLE;
     for (size_t i = 0; i < count; i++) {
@@ -300,8 +300,8 @@ static enum di_err try_all(struct rs_client *c, size_t server, const struct wire
                           request->wait_s * CLOCK_US_PER_S;
         if (i + 1 < count)
             until.deadline_us = DI_MIN(until.deadline_us, soon_us);
-        if (limits->first_us != 0)
-            until.first_us = clock_mono_us() + prompt_us;
+        if (limits->first_byte_us != 0)
+            until.first_byte_us = clock_mono_us() + prompt_us;
         bool was_kept = false;
         err = call(&env->sink, l, &rs[i], request, &until, out, &was_kept);
         const bool is_back = note_outcome(c, l, err, out);

@@ -160,11 +160,11 @@ static enum di_err accept_registration(struct membership *m, const struct wire_r
     if (head->status != 200)
         return reply_unexpected(reply, from, "REGISTER");
     if (!head->has_cookie || !head->has_peer)
-        return explain_answer(from, "REGISTER: the %s field is missing",
-                              head->has_cookie ? "Peer" : "Cookie");
+        return warn_bad_response(from, "REGISTER: the %s field is missing",
+                                 head->has_cookie ? "Peer" : "Cookie");
     /* A registration that runs out at once would be renewed without a pause. */
     if (!head->has_ttl || head->ttl_s == 0)
-        return explain_answer(from, "REGISTER: the TTL field is missing or 0");
+        return warn_bad_response(from, "REGISTER: the TTL field is missing or 0");
     keep_cookie(m, head->cookie);
     enum wire_reachable reachable = reachable_of(head->reachable);
     const bool serves_by_tunnel = q->tunnel && head->tunnel_tag != 0;
@@ -357,8 +357,8 @@ enum di_err rs_request_keepalive(struct membership *m, int64_t deadline_us)
     uint32_t ttl_s = reply.head.has_ttl ? reply.head.ttl_s : WIRE_TTL_MAX_S;
     bool is_reached = reachable_of(reply.head.reachable) == WIRE_REACHABLE_YES;
     if (status == 200 && ttl_s == 0)
-        err = explain_answer(client_remote(reply.client),
-                             "KEEP-ALIVE: TTL is 0, but must be between 1 and 7200");
+        err = warn_bad_response(client_remote(reply.client),
+                                "KEEP-ALIVE: TTL is 0, but must be between 1 and 7200");
     else if (status != 200 && status != 401 && status != 404)
         err = reply_unexpected(&reply, client_remote(reply.client), "KEEP-ALIVE");
     if (status == 401)

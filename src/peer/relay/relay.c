@@ -25,7 +25,7 @@
 /* One attempt to download a relayed body. */
 struct receipt {
     const struct relay *with;
-    const struct relayed *body;
+    const struct relayed_body *body;
     struct compressed *bytes;
     struct sliding_deadline pace; /* checks the sender's speed, over all its answers together */
     int64_t tell_us;       /* client_env_report_progress uses this time to space its reports */
@@ -91,7 +91,7 @@ static enum di_err receive_piece(struct receipt *r, struct client *c)
         r->with->arrived(r->with->arg);
         at += got.n;
         sliding_deadline_on_bytes(&r->pace, got.n);
-        sink->list_here += got.n;
+        sink->list_received += got.n;
         client_env_report_progress(sink, &r->body->holder, r->body->len, at, &r->tell_us);
     }
     return DI_OK;
@@ -127,8 +127,8 @@ static void receive_from_previous(struct receipt *r)
     r->is_from_previous = false;
 }
 
-static enum di_err receive(const struct relay *with, const struct relayed *body, bool uses_previous,
-                           struct buf *out)
+static enum di_err receive(const struct relay *with, const struct relayed_body *body,
+                           bool uses_previous, struct buf *out)
 {
     struct receipt r = {.with = with,
                         .body = body,
@@ -141,7 +141,7 @@ static enum di_err receive(const struct relay *with, const struct relayed *body,
         receive_from_previous(&r);
     enum di_err err = receive_rest(&r, &body->holder, body->len, timeout_scaled(WAIT_CALL));
     with->sink->list_bytes -= body->len;
-    with->sink->list_here -= compressed_filled(r.bytes);
+    with->sink->list_received -= compressed_filled(r.bytes);
     if (err == DI_OK) {
         sha256_of(compressed_bytes(r.bytes).p, body->len, &digest);
         if (!sha256_equal(&digest, &body->name))
@@ -157,7 +157,7 @@ static enum di_err receive(const struct relay *with, const struct relayed *body,
     return err;
 }
 
-enum di_err relay_get(void *relay, const struct relayed *body, struct buf *out)
+enum di_err relay_get(void *relay, const struct relayed_body *body, struct buf *out)
 {
     const struct relay *with = relay;
     const bool uses_previous =

@@ -80,28 +80,30 @@ static bool run(struct fanout how)
 
 TEST(each_one_is_asked_once)
 {
-    assert_false(run((struct fanout){.count = 0, .ask = answer, .cancel = cancel}));
-    assert_false(run((struct fanout){.count = 1, .ask = answer}));
-    assert_false(run((struct fanout){.count = MANY, .ask = answer}));
+    assert_false(run((struct fanout){.count = 0, .query = answer, .cancel = cancel}));
+    assert_false(run((struct fanout){.count = 1, .query = answer}));
+    assert_false(run((struct fanout){.count = MANY, .query = answer}));
 }
 
 TEST(late_answers_get_their_time_and_the_call_ends_with_the_last)
 {
     struct rtt far = {.rtt_us = NEVER_US};
     assert_false(run((struct fanout){.count = 8,
-                                     .ask = answer_when_all_are_asked,
+                                     .query = answer_when_all_are_asked,
                                      .cancel = cancel,
-                                     .stake = URGENCY_CORRECTNESS,
+                                     .urgency = URGENCY_CORRECTNESS,
                                      .rtt = &far}));
 }
 
 TEST(silent_ones_are_cancelled_once_the_answers_are_enough)
 {
-    assert_true(run((struct fanout){.count = 1, .ask = hang_until_cancelled, .cancel = cancel}));
-    assert_true(run((struct fanout){.count = MANY, .ask = hang_until_cancelled, .cancel = cancel}));
+    assert_true(run((struct fanout){.count = 1, .query = hang_until_cancelled, .cancel = cancel}));
+    assert_true(
+        run((struct fanout){.count = MANY, .query = hang_until_cancelled, .cancel = cancel}));
 }
 
 TEST(the_caller_works_while_others_ask)
 {
-    assert_true(run((struct fanout){.count = 3, .ask = hang_until_cancelled, .meanwhile = cancel}));
+    assert_true(
+        run((struct fanout){.count = 3, .query = hang_until_cancelled, .meanwhile = cancel}));
 }

@@ -23,7 +23,7 @@ static bool warns(uint16_t port, const char *reason)
 
     lines = 0;
     log_set_sink(count_line, NULL);
-    assert_int_equal(explain_answer(&from, "%s", reason), DI_PROTOCOL);
+    assert_int_equal(warn_bad_response(&from, "%s", reason), DI_PROTOCOL);
     log_set_sink(NULL, NULL);
     return lines > 0;
 }
@@ -39,9 +39,9 @@ TEST(each_reason_is_told_once_for_each_address)
 
 TEST(one_address_cannot_fill_the_log)
 {
-    char reason[WRONG_ANSWER_LINES_MAX + 1] = "";
+    char reason[BAD_RESPONSE_WARNINGS_MAX + 1] = "";
 
-    for (size_t i = 0; i < WRONG_ANSWER_LINES_MAX; i++) {
+    for (size_t i = 0; i < BAD_RESPONSE_WARNINGS_MAX; i++) {
         reason[i] = 'x';
         assert_true(warns(2003, reason));
     }

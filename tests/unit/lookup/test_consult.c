@@ -264,17 +264,17 @@ static void offer_updaters(const struct addr *peer, const struct doc_probe *l)
         struct wire_index_row row = {
             .rfc = l->rfcs[i], .holder = *peer, .size_bytes = strlen(text)};
         sha256_of(text, strlen(text), &row.sha256);
-        l->found(l->arg, &row, SLICE(""));
+        l->on_found(l->arg, &row, SLICE(""));
         free(text);
     }
 }
 
-/* ld: -Wl,--wrap=oneshot_look_up,--wrap=oneshot_document,--wrap=oneshot_page,--wrap=cards_are_signed */
+/* ld: -Wl,--wrap=oneshot_probe,--wrap=oneshot_document,--wrap=oneshot_page,--wrap=cards_are_signed */
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
-enum di_err __wrap_oneshot_look_up(struct oneshot *a, const struct addr *peer,
-                                   const struct doc_probe *l, int64_t deadline_us);
-enum di_err __wrap_oneshot_look_up(struct oneshot *a, const struct addr *peer,
-                                   const struct doc_probe *l, int64_t deadline_us)
+enum di_err __wrap_oneshot_probe(struct oneshot *a, const struct addr *peer,
+                                 const struct doc_probe *l, int64_t deadline_us);
+enum di_err __wrap_oneshot_probe(struct oneshot *a, const struct addr *peer,
+                                 const struct doc_probe *l, int64_t deadline_us)
 {
     struct wire_index_row row = {
         .rfc = l->rfcs[0], .holder = *peer, .size_bytes = strlen(TEXT_OF_PEER)};
@@ -286,7 +286,7 @@ enum di_err __wrap_oneshot_look_up(struct oneshot *a, const struct addr *peer,
     if (++other_peer.looks <= 2)
         return DI_BUSY;
     sha256_of(TEXT_OF_PEER, strlen(TEXT_OF_PEER), &row.sha256);
-    l->found(l->arg, &row, SLICE(""));
+    l->on_found(l->arg, &row, SLICE(""));
     return DI_OK;
 }
 

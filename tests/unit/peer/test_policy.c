@@ -120,7 +120,7 @@ TEST(a_step_asks_these_neighbours)
         assert_int_equal(q.whom.kind, rows[i].whom);
         assert_ptr_equal(q.whom.only, s.only);
         assert_ptr_equal(q.few, rows[i].kind & FEW ? &s.few : NULL);
-        assert_int_equal(q.limits.first_us != 0, rows[i].is_brief);
+        assert_int_equal(q.limits.first_byte_us != 0, rows[i].is_brief);
     }
     assert_int_equal(policy_query_news(1, false, NOW).whom.others, 1);
     assert_true(policy_query_news(SIZE_MAX, false, NOW).whom.others < 100);

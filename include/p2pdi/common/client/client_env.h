@@ -1,4 +1,4 @@
-/* What the connections of one program share: where they report, and what they know of servers. */
+/* State shared by a program's connections: callbacks, statistics and known servers. */
 #ifndef P2PDI_CLIENT_CLIENT_ENV_H
 #define P2PDI_CLIENT_CLIENT_ENV_H
 
@@ -11,7 +11,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-struct answer_watch;
+struct response_watch;
 struct net_limit;
 struct net_waker;
 struct originals;
@@ -19,47 +19,47 @@ struct stats_window;
 struct wire_peer_row;
 
 /*
- * Sees the messages on all connections of the peer: heads and lists, but not the bytes of documents. The values of
- * cookies are masked. Never called at the same time as the receiver of events.
+ * Receives the messages on all of the peer's connections: heads and lists, but not document
+ * contents. Cookie values are masked. Never called concurrently with the event callback.
  */
 typedef void peer_trace_fn(void *arg, bool received, const struct addr *remote, const char *bytes,
                            size_t len);
 
-/* A body that did not follow its head (PROTOCOL.md, "Relayed bodies"). */
-struct relayed {
+/* A body that is relayed instead of following its head (PROTOCOL.md, "Relayed bodies"). */
+struct relayed_body {
     struct sha256 name;
     size_t len;
-    struct addr holder, previous; /* previous: the peer that asked before; port 0: none */
+    struct addr holder, previous; /* previous: the previous requester; port 0: none */
     /* Waker, limit and watch belong to the connection to the holder; may be NULL. */
     struct net_waker *waker;
     struct net_limit *limit;
-    const struct answer_watch *watch;
+    const struct response_watch *watch;
     int64_t end_us;
 };
 
 struct client_env {
     /*
-     * Gets a relayed body into the empty buffer out. NULL: this program never asks for relayed
+     * Fetches a relayed body into the empty buffer out. NULL: this program never asks for relayed
      * bodies.
      */
-    enum di_err (*get_relayed)(void *relay, const struct relayed *body, struct buf *out);
+    enum di_err (*get_relayed)(void *relay, const struct relayed_body *body, struct buf *out);
     void *relay;
-    /* Is called when a server has no tunnel left. May be NULL. */
+    /* Called when a server has no free tunnel. May be NULL. */
     void (*close_idle_tunnels)(void *owner);
     void *owner;
-    /* Is called every few seconds while a list arrives slowly. May be NULL. */
-    void (*on_slow_list)(void *arg, const struct addr *from, uint64_t bytes, uint64_t here);
+    /* Called every few seconds while a list is arriving slowly. May be NULL. */
+    void (*on_slow_list)(void *arg, const struct addr *from, uint64_t bytes, uint64_t received);
     void *arg;
     struct service_tracer tracer;
     struct rtt rtt;
     struct originals *originals;       /* servers that speak only the one-line form; may be NULL */
-    const struct wire_peer_row *peers; /* see asker_know_peers */
+    const struct wire_peer_row *peers; /* see oneshot_set_known_peers */
     size_t peer_count;
-    _Atomic(bool) *accepted; /* see asker_note_accepts */
+    _Atomic(bool) *accepted; /* see oneshot_track_accepts */
     size_t accepted_count;
     /* The total size of the lists that are being received, and how many of these bytes have arrived. */
-    _Atomic(uint64_t) list_bytes, list_here;
-    struct stats_window *downloaded; /* sums up the bodies of files and indexes; may be NULL */
+    _Atomic(uint64_t) list_bytes, list_received;
+    struct stats_window *downloaded; /* counts file and index body bytes; may be NULL */
 };
 
 /* Any thread. Counts received bytes of a file or an index. */
@@ -73,12 +73,9 @@ static inline void client_env_trace(struct client_env *s, bool received, const s
     service_trace(&s->tracer, received, remote, head, head_len, body, body_len);
 }
 
-#define CLIENT_ENV_TELL_FIRST_US (2 * CLOCK_US_PER_S) /* a list that takes this long is slow */
-/*
- * Calls on_slow_list if a list has been arriving for long and a report is due. *next_us is 0 for a
- * new list.
- */
+#define CLIENT_ENV_FIRST_REPORT_US (2 * CLOCK_US_PER_S) /* a list that takes this long is slow */
+/* Calls on_slow_list if the list is slow and a report is due. *next_us is 0 for a new list. */
 void client_env_report_progress(struct client_env *s, const struct addr *from, uint64_t bytes,
-                                uint64_t here, int64_t *next_us);
+                                uint64_t received, int64_t *next_us);
 
 #endif

@@ -1,7 +1,7 @@
 /*
- * Asks a peer which of some documents it holds, without its index, which may be long (PROTOCOL.md
- * "GET RFC"). Every release of p2pdi can answer that. A peer of the original experiment would send
- * each whole document.
+ * Asks a peer which of the given documents it holds, without fetching its index, which may be long
+ * (PROTOCOL.md "GET RFC"). Every release of p2pdi supports this. A peer of the original experiment
+ * would send each document in full.
  */
 #ifndef P2PDI_CLIENT_DOC_PROBE_H
 #define P2PDI_CLIENT_DOC_PROBE_H
@@ -17,17 +17,17 @@ struct doc_probe {
     size_t count;
     size_t head_bytes; /* how many leading bytes of each document to get: 1 to DOC_PROBE_HEAD_MAX */
     /* Called for each document that the peer holds. The row has no title. */
-    void (*found)(void *arg, struct wire_index_row *row, struct slice head);
+    void (*on_found)(void *arg, struct wire_index_row *row, struct slice head);
     void *arg;
 };
 #define DOC_PROBE_HEAD_MAX 4096
 
 /*
- * The first answers have to be here by deadline_us; a slow line gets more time for the others
- * (struct sliding_deadline). *answers: how many there were. DI_OK: the peer has said of each document whether it
- * holds it. After that the connection can be used again.
+ * The first responses must arrive by deadline_us; a slow connection gets more time for the rest
+ * (struct sliding_deadline). *responses: the number received. DI_OK: the peer reported for every
+ * document whether it holds it, and the connection can be reused.
  */
-enum di_err client_probe_documents(struct client *c, const struct doc_probe *l, int64_t deadline_us,
-                                   size_t *answers) DI_MUST_CHECK;
+enum di_err client_probe_documents(struct client *c, const struct doc_probe *probe,
+                                   int64_t deadline_us, size_t *responses) DI_MUST_CHECK;
 
 #endif

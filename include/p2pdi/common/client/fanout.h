@@ -1,4 +1,4 @@
-/* Asks several peers or servers at the same time, and goes on when enough of them have answered. */
+/* Queries several peers or servers in parallel, and finishes once enough have responded. */
 #ifndef P2PDI_CLIENT_FANOUT_H
 #define P2PDI_CLIENT_FANOUT_H
 
@@ -10,19 +10,19 @@
 /* The caller sets the fields that it needs, and leaves the others zero. */
 struct fanout {
     size_t count;
-    /* Asks machine i. Several threads run this at a time, so it must lock what they share. */
-    void (*ask)(void *arg, size_t i);
-    /* Makes all calls of ask return soon, also later ones. NULL: every answer is awaited. */
+    /* Queries machine i. Called concurrently from several threads, so it must lock shared data. */
+    void (*query)(void *arg, size_t i);
+    /* Makes current and future calls of `query` return soon. NULL: wait for every response. */
     void (*cancel)(void *arg);
     /*
-     * stake and rtt give the timeout for the answers that are missing after fanout_enough. The
-     * callback ask may change stake.
+     * `urgency` and `rtt` determine the timeout for responses still outstanding after
+     * fanout_enough. The `query` callback may change `urgency`.
      */
-    _Atomic(enum urgency) stake;
+    _Atomic(enum urgency) urgency;
     const struct rtt *rtt;
     /*
-     * Runs once in the caller's thread while the other threads ask. If it is set, no request is
-     * cancelled. May be NULL.
+     * Runs once on the caller's thread while the queries are in progress. If it is set, no request
+     * is cancelled. May be NULL.
      */
     void (*meanwhile)(void *arg);
     void *arg;
@@ -34,8 +34,8 @@ struct fanout {
     void *cancelled_arg;
 
     /* Private. */
-    _Atomic(bool) has_worked; /* see fanout_note_work */
-    struct lock lock;         /* guards all below */
+    _Atomic(bool) was_busy; /* see fanout_mark_busy */
+    struct lock lock;       /* guards all below */
     struct cond changed;
     size_t begun, ended;
     int64_t last_begun_us;
@@ -43,22 +43,22 @@ struct fanout {
 };
 
 /*
- * Calls ask for each number below count, 64 at a time. Returns when all calls have returned. With
- * `cancel` and without `meanwhile`, it adds threads while silent machines hold up the others.
- * If no thread can be started, the caller's thread asks one after another, and calls neither cancel
- * nor meanwhile.
+ * Calls `query` for each index below count, 64 at a time, and waits for all calls to return. With
+ * `cancel` and without `meanwhile`, it adds threads while unresponsive machines hold up the others.
+ * If no thread can be started, the caller's thread runs the queries sequentially, and calls neither
+ * `cancel` nor `meanwhile`.
  */
 void fanout_run(struct fanout *a);
 /*
- * Reports that the answers so far are enough. The first call starts a timeout, after which the
- * remaining requests are cancelled. That timeout starts no sooner than the last request. The
- * callback ask calls this, also in the middle of an answer.
+ * Signals that enough responses have arrived. The first call starts a timeout, after which the
+ * remaining requests are cancelled. That timeout starts no sooner than the last request. Called
+ * from the `query` callback, possibly in the middle of a response.
  */
 void fanout_enough(struct fanout *a);
 /*
- * Reports that the callback ask is busy with a long answer. No threads are added meanwhile, since
- * their answers would only wait in memory.
+ * Signals that the `query` callback is busy with a long response. No threads are added meanwhile,
+ * since their responses would only pile up in memory.
  */
-void fanout_note_work(struct fanout *a);
+void fanout_mark_busy(struct fanout *a);
 
 #endif

@@ -1,7 +1,7 @@
 /*
- * Keeps idle connections for later requests to the same peer. A new connection would cost a round
- * trip and start slowly. The owner's lock guards them. Nothing here waits or closes: connections
- * that must go are returned, so that the caller closes them without the lock.
+ * Caches idle connections for later requests to the same peer, which saves a round trip and TCP
+ * slow start. Guarded by the owner's lock. These functions never block or close a connection:
+ * evicted connections are returned, so that the caller can close them without the lock.
  */
 #ifndef P2PDI_CLIENT_IDLE_CONNS_H
 #define P2PDI_CLIENT_IDLE_CONNS_H
@@ -16,7 +16,7 @@ struct idle_conns {
     struct {
         struct client *client;
         int64_t until_us;
-    } a[IDLE_CONNS_MAX]; /* oldest first */
+    } entries[IDLE_CONNS_MAX]; /* oldest first */
 };
 
 /* Removes and returns a connection to the holder, or NULL. The holder may have closed it meanwhile. */
@@ -24,13 +24,13 @@ struct client *idle_conns_take(struct idle_conns *s, const struct addr *holder);
 /* Removes and returns the oldest connection that is a tunnel, or NULL. */
 struct client *idle_conns_take_tunnel(struct idle_conns *s);
 /*
- * Takes c, which may be NULL. If the list was full, removes and returns the oldest connection; else
- * returns NULL.
+ * Takes ownership of c, which may be NULL. If the cache was full, evicts and returns the oldest
+ * connection; otherwise returns NULL.
  */
 struct client *idle_conns_put(struct idle_conns *s, struct client *c, int64_t now_us) DI_MUST_CHECK;
 /* Removes and returns a connection that has been idle for too long, or NULL. */
 struct client *idle_conns_expire(struct idle_conns *s, int64_t now_us) DI_MUST_CHECK;
 /* Returns when the next connection expires; INT64_MAX if there is none. */
-int64_t idle_conns_when(const struct idle_conns *s);
+int64_t idle_conns_next_expiry_us(const struct idle_conns *s);
 
 #endif

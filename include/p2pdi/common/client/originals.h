@@ -1,7 +1,7 @@
 /*
- * Peers and registration servers of the original experiment, which speak only the one-line form
- * (docs/ORIGINAL.md). Callers send framed requests and get framed answers as usual; original_link.c
- * translates both. Any thread.
+ * Support for peers and registration servers of the original experiment, which speak only the
+ * one-line form (docs/ORIGINAL.md). Callers send framed requests and get framed responses as usual;
+ * original_link.c translates both. Any thread.
  */
 #ifndef P2PDI_CLIENT_ORIGINALS_H
 #define P2PDI_CLIENT_ORIGINALS_H
@@ -20,47 +20,50 @@ struct originals;
 struct client_env;
 
 /*
- * reads_documents: an index has the length and digest of each document, for which all of them are
- * read once. Otherwise both are 0.
+ * reads_documents: download every document once, so that an index has their lengths and digests.
+ * Otherwise both are 0.
  */
 enum di_err originals_new(bool reads_documents, struct originals **out) DI_MUST_CHECK;
 void originals_free(struct originals *o);
-/* Notes whether the server at that address is the original's, as the RS or the user says. */
-void originals_note(struct originals *o, const struct addr *a, bool is_original);
+/*
+ * Records whether the server at this address runs the original program, according to the RS or the
+ * user.
+ */
+void originals_record(struct originals *o, const struct addr *a, bool is_original);
 bool originals_has(struct originals *o, const struct addr *a);
 /*
- * Notes that the server has answered like p2pdi, so it speaks the framed form. Overrides
- * originals_note.
+ * Records that the server responded like p2pdi, so it speaks the framed form. Overrides
+ * originals_record.
  */
-void originals_clear(struct originals *o, const struct addr *a);
+void originals_mark_framed(struct originals *o, const struct addr *a);
 /*
- * Gets the length and digest of a server's document. false: they are unknown, so the caller must
- * download the document.
+ * Looks up the length and digest of a server's document. Returns false if they are unknown; the
+ * caller must then download the document.
  */
-bool originals_facts(struct originals *o, const struct addr *a, uint32_t rfc,
-                     struct rfc_attrs *out);
-void originals_set_facts(struct originals *o, const struct addr *a, uint32_t rfc,
+bool originals_get_attrs(struct originals *o, const struct addr *a, uint32_t rfc,
+                         struct rfc_attrs *out);
+void originals_set_attrs(struct originals *o, const struct addr *a, uint32_t rfc,
                          const struct rfc_attrs *f);
 
-/* ---- the link (original_link.c): one thread at a time ---------------------------------------- */
+/* ---- the protocol adapter (original_link.c): one thread at a time ---------------------------- */
 
 struct original_link {
-    struct originals *all; /* NULL: the connection does not use this link */
-    struct client_env *sink;
+    struct originals *originals; /* NULL: the connection does not use this link */
+    struct client_env *env;
     struct addr to;
     struct net_waker *waker;      /* may be NULL */
     struct net_limit *limit;      /* may be NULL */
-    int64_t until_us;             /* the deadline for the current answer */
-    struct sliding_deadline pace; /* extends the deadline on a slow line */
-    struct buf asked;             /* framed requests without an answer */
-    struct buf given;             /* the unread rest of the last framed answer */
+    int64_t until_us;             /* deadline for the current response */
+    struct sliding_deadline pace; /* extends the deadline on a slow connection */
+    struct buf requests;          /* framed requests awaiting a response */
+    struct buf response;          /* unread part of the last framed response */
 };
 
 /*
- * Receives the next bytes of the answers to l->asked. deadline_us applies only to a registration
- * server: a peer may take two minutes, and be silent for 10 s. If the server turns out to be p2pdi,
- * *stream gets the connection. All requests have then been sent on it, and the link is not needed
- * further.
+ * Receives the next bytes of the responses to l->requests. deadline_us applies only to a
+ * registration server: a peer may take two minutes, and be silent for 10 s. If the server turns out
+ * to be p2pdi, *stream receives the connection. All requests have then been sent on it, and the
+ * adapter is not needed any more.
  */
 enum di_err original_recv(struct original_link *l, void *bytes, size_t cap, size_t *got,
                           int64_t deadline_us, struct net_stream **stream) DI_MUST_CHECK;

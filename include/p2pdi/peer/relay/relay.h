@@ -26,6 +26,6 @@ struct relay {
  * that peer fails to send, or sends wrongly, comes from the holder. So an error is never the
  * previous peer's fault. This is the callback sink.get_relayed, and relay points to a struct relay.
  */
-enum di_err relay_get(void *relay, const struct relayed *body, struct buf *out) DI_MUST_CHECK;
+enum di_err relay_get(void *relay, const struct relayed_body *body, struct buf *out) DI_MUST_CHECK;
 
 #endif

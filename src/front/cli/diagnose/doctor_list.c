@@ -116,7 +116,7 @@ void doctor_check_signers(struct doctor *d)
                       add_peer, &a) != DI_OK)
         return;
     a.deadline_us = clock_mono_us() + timeout_scaled(WAIT_DOCTOR_LISTS);
-    fanout_run(&(struct fanout){.count = a.count, .ask = ask_peer, .arg = &a});
+    fanout_run(&(struct fanout){.count = a.count, .query = ask_peer, .arg = &a});
     for (const struct offer *o = a.offers; o < a.offers + a.count; o++) {
         addr_format(&o->peer, name);
         if (o->what[0] != '\0' && is_first_of_signer(&a, o))
