@@ -1,4 +1,4 @@
-/* Markup with escaped arguments, and the frame of a page. Pure. */
+/* Writes markup with escaped arguments, and the skeleton of a page. Pure. */
 #include "p2pdi/common/html/html.h"
 
 #include <assert.h>
@@ -16,7 +16,7 @@ static bool is_plain(char c)
 }
 
 /* Writes the first character of text, which is not plain, and returns its length. */
-static size_t put_special(struct buf *out, struct slice text)
+static size_t write_special_char(struct buf *out, struct slice text)
 {
     uint32_t cp;
     size_t taken = text_utf8_next(text, &cp);
@@ -41,12 +41,12 @@ void html_text(struct buf *out, struct slice text)
         if (n > 0)
             buf_append(out, text.p, n);
         else
-            n = put_special(out, text);
+            n = write_special_char(out, text);
         text = (struct slice){text.p + n, text.n - n};
     }
 }
 
-/* Is it among the unreserved characters of RFC 3986, section 2.3? */
+/* Is c an unreserved character (RFC 3986, section 2.3)? */
 static bool is_unreserved(char c)
 {
     return (uint8_t)(text_lower(c) - 'a') < 26 || text_is_digit(c) || c == '-' || c == '.' ||
@@ -65,7 +65,7 @@ void html_url_part(struct buf *out, struct slice text)
 }
 
 /* Does *at begin with that conversion, such as "%s"? If so, advances *at past it. */
-static bool takes(const char **at, const char *conversion)
+static bool match_conversion(const char **at, const char *conversion)
 {
     size_t n = strlen(conversion);
 
@@ -87,38 +87,38 @@ void html_put(struct buf *out, const char *markup, ...)
         if (n > 0) {
             buf_append(out, markup, n);
             markup += n;
-        } else if (takes(&markup, "%s")) {
+        } else if (match_conversion(&markup, "%s")) {
             html_text(out, slice_of(va_arg(ap, const char *)));
-        } else if (takes(&markup, "%.*s")) {
-            size_t most = (size_t)va_arg(ap, int);
+        } else if (match_conversion(&markup, "%.*s")) {
+            size_t max_len = (size_t)va_arg(ap, int);
             const char *text = va_arg(ap, const char *);
 
-            html_text(out, (struct slice){text, most == 0 ? 0 : strnlen(text, most)});
-        } else if (takes(&markup, "%d")) {
+            html_text(out, (struct slice){text, max_len == 0 ? 0 : strnlen(text, max_len)});
+        } else if (match_conversion(&markup, "%d")) {
             buf_printf(out, "%d", va_arg(ap, int));
-        } else if (takes(&markup, "%u")) {
+        } else if (match_conversion(&markup, "%u")) {
             buf_append_u64(out, va_arg(ap, unsigned));
-        } else if (takes(&markup, "%zu")) {
+        } else if (match_conversion(&markup, "%zu")) {
             buf_printf(out, "%zu", va_arg(ap, size_t));
-        } else if (takes(&markup, "%lld")) {
+        } else if (match_conversion(&markup, "%lld")) {
             buf_printf(out, "%lld", va_arg(ap, long long));
-        } else if (takes(&markup, "%llu")) {
+        } else if (match_conversion(&markup, "%llu")) {
             buf_printf(out, "%llu", va_arg(ap, unsigned long long));
-        } else if (takes(&markup, "%%")) {
+        } else if (match_conversion(&markup, "%%")) {
             buf_append_char(out, '%');
         } else {
-            assert(false); /* html_put does not know this conversion */
+            assert(false); /* unsupported conversion */
             break;
         }
     }
     va_end(ap);
 }
 
-static const char *policy_of(const struct html_page *page)
+static const char *security_policy(const struct html_page *page)
 {
     if (page->style_href == NULL)
         return FILE_POLICY;
-    return page->has_far_forms ? HTML_POLICY_FORMS : HTML_POLICY;
+    return page->has_external_forms ? HTML_POLICY_FORMS : HTML_POLICY;
 }
 
 void html_page_begin(struct buf *out, const struct html_page *page)
@@ -128,7 +128,7 @@ void html_page_begin(struct buf *out, const struct html_page *page)
              "<meta http-equiv=\"Content-Security-Policy\" content=\"%s\">\n"
              "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n"
              "<meta name=\"color-scheme\" content=\"light dark\">\n<title>%s</title>\n",
-             policy_of(page), page->title);
+             security_policy(page), page->title);
     if (page->style_href != NULL)
         html_put(out, "<link rel=\"stylesheet\" href=\"%s\">\n", page->style_href);
     else

@@ -1,4 +1,4 @@
-/* The frame and the files of served pages. Pure. */
+/* The common layout and static files of served pages. Pure. */
 #include "p2pdi/common/html/site.h"
 
 #include "p2pdi/common/system/host.h"
@@ -18,7 +18,7 @@ static const char icon[] =
     "<rect width=\"16\" height=\"16\" rx=\"3\" fill=\"#1b5e9e\"/>"
     "<path d=\"M4 5h8M4 8h8M4 11h5\" stroke=\"#fff\" stroke-width=\"1.5\"/></svg>\n";
 
-bool site_file(struct slice path, struct slice *text, const char **type)
+bool site_static_file(struct slice path, struct slice *text, const char **type)
 {
     bool is_style = slice_equal(path, SLICE("/style.css"));
 
@@ -31,9 +31,9 @@ bool site_file(struct slice path, struct slice *text, const char **type)
 
 void site_search_box(struct buf *out, const struct site_page *page)
 {
-    const char *action = page->is_of_rs ? "library" : "search";
-    const char *words = page->words != NULL ? page->words : "";
-    const char *placeholder = page->is_front ? "Keywords or RFC number" : "Text or number";
+    const char *action = page->is_rs_page ? "library" : "search";
+    const char *words = page->query != NULL ? page->query : "";
+    const char *placeholder = page->is_front_page ? "Keywords or RFC number" : "Text or number";
 
     html_put(out,
              "<form class=\"search\" role=\"search\" action=\"%s%s\">"
@@ -50,21 +50,21 @@ void site_begin(struct buf *out, const struct site_page *page)
     (void)snprintf(style, sizeof(style), "%sstyle.css", page->root);
     html_page_begin(out, &(struct html_page){.title = page->title,
                                              .style_href = style,
-                                             .has_far_forms = page->is_of_rs});
+                                             .has_external_forms = page->is_rs_page});
     html_put(out, "<link rel=\"icon\" href=\"%sicon.svg\">\n", page->root);
-    if (!page->is_of_rs)
+    if (!page->is_rs_page)
         html_put(out,
                  "<link rel=\"search\" type=\"application/opensearchdescription+xml\" "
                  "title=\"RFCs\" href=\"%sopensearch.xml\">\n",
                  page->root);
-    if (!page->admits_crawlers)
+    if (!page->can_be_crawled)
         html_put(out, "<meta name=\"robots\" content=\"noindex, nofollow\">\n");
     html_page_body(out);
     html_put(out,
              "<header class=\"bar\"><a class=\"skip\" href=\"#main\">Skip to content</a>"
              "<a class=\"brand\" href=\"%s\">%s</a>\n",
-             page->root, page->is_of_rs ? "RFC network" : "RFC library");
-    if (!page->is_front)
+             page->root, page->is_rs_page ? "RFC network" : "RFC library");
+    if (!page->is_front_page)
         site_search_box(out, page);
     html_put(out, "</header>\n");
 }
@@ -72,7 +72,7 @@ void site_begin(struct buf *out, const struct site_page *page)
 void site_end(struct buf *out, const struct site_page *page)
 {
     html_put(out, "<footer><span>Served by p2pdi</span>\n");
-    if (page->is_of_rs)
+    if (page->is_rs_page)
         html_put(out,
                  "<a href=\"%speers.tsv\">peers.tsv</a> <a href=\"%speers.json\">peers.json</a>\n",
                  page->root, page->root);
@@ -96,10 +96,10 @@ void site_root(struct buf *out, struct slice path)
         buf_append_str(out, "./");
 }
 
-void site_unknown(struct buf *out, const char *root, bool is_of_rs)
+void site_not_found(struct buf *out, const char *root, bool is_rs_page)
 {
     const struct site_page page = {
-        .title = "Page not found", .root = root, .is_front = true, .is_of_rs = is_of_rs};
+        .title = "Page not found", .root = root, .is_front_page = true, .is_rs_page = is_rs_page};
 
     site_begin(out, &page);
     html_put(out, "<main id=\"main\"><h1>Page not found</h1>\n<p>There is no page at this address. "

@@ -282,7 +282,7 @@ static enum di_err write_unknown(const struct service_request *q, struct service
     site_root(&root, q->wire->target);
     buf_append_char(&root, '\0');
     if (buf_status(&root) == DI_OK)
-        site_unknown(&text, buf_bytes(&root), is_of_rs);
+        site_not_found(&text, buf_bytes(&root), is_of_rs);
     *out = text.len > 0 && buf_status(&text) == DI_OK ? shared_body_new(&text, NULL) : NULL;
     buf_fini(&text);
     buf_fini(&root);
@@ -368,7 +368,7 @@ void service_send_path(struct service_request *q, const struct service_path *pat
     if (slice_equal(q->wire->target, SLICE("/metrics"))) {
         type = "text/plain; version=0.0.4; charset=utf-8";
         err = write_metrics(q->service, &page);
-    } else if (site_file(q->wire->target, &file, &type)) {
+    } else if (site_static_file(q->wire->target, &file, &type)) {
         err = copy_file(file, &page);
     }
     for (size_t i = 0; i < count && type == NULL; i++) {
@@ -379,7 +379,7 @@ void service_send_path(struct service_request *q, const struct service_path *pat
         }
     }
     if (type == NULL && service_is_browser(q)) {
-        type = SITE_TYPE;
+        type = SITE_CONTENT_TYPE;
         q->status = 404;
         err = write_unknown(q, &page);
     }

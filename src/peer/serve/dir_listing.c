@@ -46,7 +46,7 @@ static void put_companions(struct buf *out, struct library *lib)
 enum di_err dir_listing_write(const struct serve *s, struct buf *out,
                               struct shared_body_meta *about)
 {
-    const struct site_page page = {.title = "All files", .root = "../", .admits_crawlers = true};
+    const struct site_page page = {.title = "All files", .root = "../", .can_be_crawled = true};
     struct library *lib = s->env->library;
     struct numbers own = {0};
     if (lib == NULL)

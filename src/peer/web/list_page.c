@@ -244,7 +244,7 @@ static void put_choices(struct buf *out, const struct shelf *s)
 static void put_front(struct buf *out, const struct page_source *from, const struct shelf *s)
 {
     const struct site_page page = {
-        .title = "RFC library", .root = "./", .is_front = true, .admits_crawlers = true};
+        .title = "RFC library", .root = "./", .is_front_page = true, .can_be_crawled = true};
     site_begin(out, &page);
     html_put(out, "<main id=\"main\"><h1>Search ");
     site_count(out, s->count, "RFC");

@@ -156,12 +156,13 @@ static enum di_err write_results(const struct page_request *v, const struct page
 }
 
 static const struct route routes[] = {
-    {"/", NULL, SITE_TYPE, NEEDS_OTHERS, front_page},
-    {"/list", NULL, SITE_TYPE, NEEDS_OTHERS, list_page},
-    {"/search", NULL, SITE_TYPE, NEEDS_WORDS | NEEDS_OTHERS, write_results},
-    {"/read/", "", SITE_TYPE, NEEDS_TEXT | NEEDS_OTHERS, read_page},
-    {"/read/", "-compared", SITE_TYPE, NEEDS_TEXT | NEEDS_OTHERS | NEEDS_LATER, read_compared},
-    {"/read/", "-diff", SITE_TYPE, NEEDS_TEXT | NEEDS_OTHERS | NEEDS_LATER, diff_page},
+    {"/", NULL, SITE_CONTENT_TYPE, NEEDS_OTHERS, front_page},
+    {"/list", NULL, SITE_CONTENT_TYPE, NEEDS_OTHERS, list_page},
+    {"/search", NULL, SITE_CONTENT_TYPE, NEEDS_WORDS | NEEDS_OTHERS, write_results},
+    {"/read/", "", SITE_CONTENT_TYPE, NEEDS_TEXT | NEEDS_OTHERS, read_page},
+    {"/read/", "-compared", SITE_CONTENT_TYPE, NEEDS_TEXT | NEEDS_OTHERS | NEEDS_LATER,
+     read_compared},
+    {"/read/", "-diff", SITE_CONTENT_TYPE, NEEDS_TEXT | NEEDS_OTHERS | NEEDS_LATER, diff_page},
     {"/read/", ".txt", TEXT, NEEDS_TEXT | NEEDS_OTHERS, read_as_text},
     {"/read/", NULL, TEXT, NEEDS_ONLY_CARDS, write_read_hint},
     {"/search.json", NULL, JSON, NEEDS_WORDS | NEEDS_OTHERS, write_search},

@@ -124,7 +124,7 @@ enum di_err search_page(const struct page_request *v, const struct page_source *
     enum di_err err = lookup_search(from->consult, &v->request, &results, &gaps);
     (void)snprintf(title, sizeof title, "%s - RFC search", q->typed);
     const struct site_page page = {
-        .title = title, .root = "./", .words = q->typed, .is_front = true};
+        .title = title, .root = "./", .query = q->typed, .is_front_page = true};
     site_begin(out, &page);
     html_put(out, "<main id=\"main\"><h1>Results</h1>\n");
     site_search_box(out, &page);

@@ -1,6 +1,6 @@
 /*
- * The writer of HTML, and of SVG. Markup comes only from string literals of the program. Every
- * argument is text and is escaped. All functions append to a buffer, whose error sticks. Pure.
+ * Writes HTML and SVG. Markup comes only from string literals; every argument is treated as text
+ * and escaped. All functions append to a buffer, whose error is sticky. Pure.
  */
 #ifndef P2PDI_HTML_HTML_H
 #define P2PDI_HTML_HTML_H
@@ -9,31 +9,30 @@
 #include "p2pdi/common/base/text.h"
 
 /*
- * Writes markup with its arguments, like printf: html_put(out, "<td title=\"%s\">%u</td>", s, n).
- * It knows %s, %.*s, %d, %u, %zu, %lld, %llu and %%. Strings are written as by html_text. They may
- * stand between tags and in quoted attributes. A part of a link needs html_url_part.
+ * Writes markup and its arguments, like printf: html_put(out, "<td title=\"%s\">%u</td>", s, n).
+ * Supports %s, %.*s, %d, %u, %zu, %lld, %llu and %%. Strings are escaped as by html_text, and are
+ * safe between tags and in quoted attributes. Use html_url_part for a URL component.
  */
 void html_put(struct buf *out, const char *markup, ...) DI_PRINTF(2, 3);
 /*
- * Writes text of any length with & < > " ' escaped. Tabs and newlines stay. Other control
- * characters, and those that change the direction of text, become spaces. What is not UTF-8 becomes
- * U+FFFD.
+ * Writes text of any length with & < > " ' escaped. Tabs and newlines are preserved. Other control
+ * characters and bidirectional controls become spaces. Invalid UTF-8 becomes U+FFFD.
  */
 void html_text(struct buf *out, struct slice text);
-/* Writes a segment of a link's path, a value of its query or its fragment, percent-encoded. */
+/* Writes a percent-encoded URL component: a path segment, a query value or a fragment. */
 void html_url_part(struct buf *out, struct slice text);
 
-/* For the field Content-Security-Policy of a served page: no script, nothing from other hosts. */
+/* The Content-Security-Policy of a served page: no scripts, and nothing from other hosts. */
 #define HTML_POLICY_FORMS "default-src 'none'; style-src 'self'; img-src 'self'; base-uri 'none'"
-/* The Content-Security-Policy of a page whose forms may not lead to another host either. */
+/* The same policy, but forms may not submit to other hosts either. */
 #define HTML_POLICY HTML_POLICY_FORMS "; form-action 'self'"
 
 /* A page has either style_href or style. */
 struct html_page {
     const char *title;
     const char *style_href; /* the style sheet's URL, for a served page with HTML_POLICY */
-    const char *style;  /* inline CSS of the program, for a standalone page that may load nothing */
-    bool has_far_forms; /* forms may lead to other hosts: the page gets HTML_POLICY_FORMS */
+    const char *style; /* the program's inline CSS, for a standalone page that may load nothing */
+    bool has_external_forms; /* forms may submit to other hosts: use HTML_POLICY_FORMS */
 };
 
 /* Begins a page. The caller may add elements to its head, and then calls html_page_body. */
