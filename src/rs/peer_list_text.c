@@ -136,7 +136,8 @@ static void write_json(const struct records *all, struct buf *b)
 
 static size_t count_locked(const struct registry *g, unsigned kind)
 {
-    return kind == RS_LIST_HTML ? peer_index_known(g->index) : peer_index_active(g->index);
+    return kind == RS_LIST_HTML ? peer_index_record_count(g->index)
+                                : peer_index_active_count(g->index);
 }
 
 static enum list_life read_version(void *ctx, const struct list_key *key,

@@ -50,7 +50,7 @@ static void count(struct rs *rs, const struct question *k, struct answer *a)
     lock_acquire(&g->lock);
     struct registry_time t = registry_tick_locked(g);
     peer_index_version(g->index, a->version);
-    a->active = peer_index_active(g->index);
+    a->active = peer_index_active_count(g->index);
     if (k->self != 0 &&
         peer_index_find(g->index, &k->cookie, t.mono_us, t.wall_s, &self) == DI_OK) {
         if (self.active)

@@ -217,8 +217,8 @@ struct registry_time registry_tick_locked(struct registry *g)
     /* An expiry needs no write to the disk, since the store has the expiry times already. */
     peer_index_expire(g->index, t.mono_us, t.wall_s, on_expired, g);
     delete_old_locked(g, t.wall_s);
-    STATS_SET(g->stats, peers_active, (int64_t)peer_index_active(g->index));
-    STATS_SET(g->stats, peers_known, (int64_t)peer_index_known(g->index));
+    STATS_SET(g->stats, peers_active, (int64_t)peer_index_active_count(g->index));
+    STATS_SET(g->stats, peers_known, (int64_t)peer_index_record_count(g->index));
     return t;
 }
 
@@ -271,7 +271,7 @@ static void displaced_locked(struct registry *g, struct peer_record *rival)
 {
     struct sha256 cookie;
     lock_assert_held(&g->lock);
-    bool dropped = peer_index_dropped(g->index, &cookie);
+    bool dropped = peer_index_pop_evicted(g->index, &cookie);
     if (dropped) {
         struct stored_record *gone = &g->unsaved[g->unsaved_count++];
         gone->forgotten = true;

@@ -296,7 +296,7 @@ struct snapshot *rs_snapshot(struct rs *rs)
 
     lock_acquire(&rs->registry->lock);
     (void)registry_tick_locked(rs->registry);
-    size_t known = peer_index_known(rs->registry->index);
+    size_t known = peer_index_record_count(rs->registry->index);
     /*
      * Surplus rows belong to records that the registry has dropped for newer ones. The rows change
      * only under the registry's lock, so counting them needs no other lock.

@@ -48,7 +48,7 @@ void changes_copy_version(char out[CHANGES_VERSION_SIZE], struct slice version)
     out[len] = '\0';
 }
 
-bool changes_since(const struct changes *c, struct slice version, uint64_t *after)
+bool changes_parse_version(const struct changes *c, struct slice version, uint64_t *after)
 {
     char run[17];
     struct slice rest;
@@ -56,7 +56,9 @@ bool changes_since(const struct changes *c, struct slice version, uint64_t *afte
     (void)snprintf(run, sizeof(run), "%016" PRIx64, c->run);
     if (!slice_equal(slice_split(version, '.', &rest), slice_of(run)) || rest.p == NULL)
         return false;
-    /* Each version has one spelling: callers that name the same one share an answer. */
+    /*
+     * Allow only one spelling per version, so that clients with the same version share a response.
+     */
     if (rest.n > 1 && rest.p[0] == '0')
         return false;
     return text_parse_u64(rest, c->sequence, after) && *after >= c->forgotten;

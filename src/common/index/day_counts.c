@@ -5,13 +5,13 @@
 #include <string.h>
 
 #define DAY_S ((uint32_t)(PEER_WINDOW_S / STAMPS_DAYS))
-#define BEFORE (STAMPS_DAYS - 1) /* days in s->before */
+#define EARLIER_DAYS (STAMPS_DAYS - 1) /* length of s->earlier_days */
 
 _Static_assert(STAMPS_DAYS < PEER_STAMPS_MAX, "STAMPS_DAYS must be less than PEER_STAMPS_MAX");
 
 void day_counts_fini(struct day_counts *s)
 {
-    free(s->before);
+    free(s->earlier_days);
 }
 
 /* Clamps a time to 32 bits, since a stored time may have any value. */
@@ -38,18 +38,19 @@ static void begin_day(struct day_counts *s, size_t days)
     uint16_t was = s->count < UINT16_MAX ? (uint16_t)s->count : UINT16_MAX;
 
     s->count = 0;
-    if (s->before == NULL && was > 0 && days <= BEFORE)
-        s->before = calloc(BEFORE, sizeof(*s->before));
-    if (s->before == NULL)
+    if (s->earlier_days == NULL && was > 0 && days <= EARLIER_DAYS)
+        s->earlier_days = calloc(EARLIER_DAYS, sizeof(*s->earlier_days));
+    if (s->earlier_days == NULL)
         return;
-    if (days > BEFORE) {
-        free(s->before);
-        s->before = NULL;
+    if (days > EARLIER_DAYS) {
+        free(s->earlier_days);
+        s->earlier_days = NULL;
         return;
     }
-    memmove(s->before + days, s->before, (BEFORE - days) * sizeof(*s->before));
-    memset(s->before, 0, days * sizeof(*s->before));
-    s->before[days - 1] = was;
+    memmove(s->earlier_days + days, s->earlier_days,
+            (EARLIER_DAYS - days) * sizeof(*s->earlier_days));
+    memset(s->earlier_days, 0, days * sizeof(*s->earlier_days));
+    s->earlier_days[days - 1] = was;
 }
 
 void day_counts_add(struct day_counts *s, int64_t wall_s, uint32_t count)
@@ -63,13 +64,13 @@ void day_counts_add(struct day_counts *s, int64_t wall_s, uint32_t count)
     s->count = count < UINT32_MAX - s->count ? s->count + count : UINT32_MAX;
 }
 
-uint32_t day_counts_count(const struct day_counts *s, int64_t wall_s)
+uint32_t day_counts_total(const struct day_counts *s, int64_t wall_s)
 {
     size_t days = days_since(s, clamp(wall_s));
     uint64_t n = days < STAMPS_DAYS ? s->count : 0;
 
-    for (size_t i = 0; s->before != NULL && i + days < BEFORE; i++)
-        n += s->before[i];
+    for (size_t i = 0; s->earlier_days != NULL && i + days < EARLIER_DAYS; i++)
+        n += s->earlier_days[i];
     return n < UINT32_MAX ? (uint32_t)n : UINT32_MAX;
 }
 
@@ -77,9 +78,10 @@ size_t day_counts_copy(const struct day_counts *s, struct peer_stamp out[PEER_ST
 {
     size_t n = 0;
 
-    for (size_t i = s->before != NULL ? BEFORE : 0; i-- > 0;)
-        if (s->before[i] > 0)
-            out[n++] = (struct peer_stamp){s->last_s - (int64_t)(i + 1) * DAY_S, s->before[i]};
+    for (size_t i = s->earlier_days != NULL ? EARLIER_DAYS : 0; i-- > 0;)
+        if (s->earlier_days[i] > 0)
+            out[n++] =
+                (struct peer_stamp){s->last_s - (int64_t)(i + 1) * DAY_S, s->earlier_days[i]};
     if (s->count > 0)
         out[n++] = (struct peer_stamp){s->last_s, s->count};
     return n;

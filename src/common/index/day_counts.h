@@ -1,4 +1,4 @@
-/* Counts a peer's registrations on each of the last 30 days. Start with all zero. Pure. */
+/* Counts a peer's registrations on each of the last 30 days. Initialise with zeros. Pure. */
 #ifndef P2PDI_INDEX_DAY_COUNTS_H
 #define P2PDI_INDEX_DAY_COUNTS_H
 
@@ -10,16 +10,16 @@
  * Takes only 16 bytes if the peer registered on one day, as most do. There may be a million peers.
  */
 struct day_counts {
-    uint32_t last_s;  /* the last registration, wall clock; 0: none */
-    uint32_t count;   /* registrations on the day of last_s */
-    uint16_t *before; /* saturating counts of the earlier days, latest first; NULL: none */
+    uint32_t last_s;        /* the last registration, wall clock; 0: none */
+    uint32_t count;         /* registrations on the day of last_s */
+    uint16_t *earlier_days; /* saturating counts of the earlier days, latest first; NULL: none */
 };
 
 void day_counts_fini(struct day_counts *s);
 /* Adds registrations at that time. If memory is short, the counts of earlier days are lost. */
 void day_counts_add(struct day_counts *s, int64_t wall_s, uint32_t count);
 /* Counts the registrations in the 30 days (UTC) that end with the day of wall_s. */
-uint32_t day_counts_count(const struct day_counts *s, int64_t wall_s);
+uint32_t day_counts_total(const struct day_counts *s, int64_t wall_s);
 /* Copies the days' counts for the store, oldest first. Returns the number of stamps. */
 size_t day_counts_copy(const struct day_counts *s, struct peer_stamp out[PEER_STAMPS_MAX]);
 

@@ -8,7 +8,7 @@ _Static_assert((EXPIRY_SLOTS & (EXPIRY_SLOTS - 1)) == 0,
 _Static_assert(EXPIRY_SLOTS > EXPIRY_TTL_MAX_S,
                "the timer wheel must have a separate slot for each second");
 
-static struct expiry_node **slot_of(struct expiry *x, int64_t at_s)
+static struct expiry_node **slot_for_time(struct expiry *x, int64_t at_s)
 {
     return &x->slots[(uint64_t)at_s & (EXPIRY_SLOTS - 1)];
 }
@@ -29,11 +29,11 @@ void expiry_set(struct expiry *x, struct expiry_node *n, uint32_t ttl_s, int64_t
     int64_t at_s = now_us / CLOCK_US_PER_S + (ttl_s < EXPIRY_TTL_MAX_S ? ttl_s : EXPIRY_TTL_MAX_S);
 
     expiry_clear(x, n);
-    n->at_s = at_s;
-    if (x->count == 0 || n->at_s < x->soonest_s)
-        x->soonest_s = n->at_s;
+    n->expires_s = at_s;
+    if (x->count == 0 || n->expires_s < x->soonest_s)
+        x->soonest_s = n->expires_s;
 
-    struct expiry_node **slot = slot_of(x, n->at_s);
+    struct expiry_node **slot = slot_for_time(x, n->expires_s);
 
     n->next = *slot;
     n->link = slot;
@@ -48,12 +48,13 @@ struct expiry_node *expiry_pop(struct expiry *x, int64_t now_us)
     int64_t now_s = now_us / CLOCK_US_PER_S;
 
     for (; x->count > 0 && x->soonest_s <= now_s; x->soonest_s++) {
-        struct expiry_node *n = *slot_of(x, x->soonest_s);
+        struct expiry_node *n = *slot_for_time(x, x->soonest_s);
 
         /*
-         * A slot also has nodes of later turns if nothing was popped for a whole turn of the wheel.
+         * If nothing was popped for a full rotation of the wheel, a slot also holds nodes of later
+         * rotations.
          */
-        while (n != NULL && n->at_s > now_s)
+        while (n != NULL && n->expires_s > now_s)
             n = n->next;
         if (n != NULL) {
             expiry_clear(x, n);
@@ -65,7 +66,7 @@ struct expiry_node *expiry_pop(struct expiry *x, int64_t now_us)
 
 uint32_t expiry_left_s(const struct expiry_node *n, int64_t now_us)
 {
-    int64_t left_s = n->at_s - now_us / CLOCK_US_PER_S;
+    int64_t left_s = n->expires_s - now_us / CLOCK_US_PER_S;
 
     if (n->link == NULL || left_s <= 0)
         return 0;

@@ -1,8 +1,7 @@
 /*
- * Expires entries by a timing wheel with a slot for each second, so that setting, renewing and
- * dropping cost the same however many entries there are. Whole seconds of monotonic time: what has
- * ttl_s left at any moment of second t is gone when second t + ttl_s begins. TTLs are at most
- * EXPIRY_TTL_MAX_S.
+ * A timing wheel with one slot per second, so that setting, renewing and clearing a timer take
+ * constant time. It uses whole seconds of monotonic time: an entry with ttl_s left at any point in
+ * second t expires when second t + ttl_s begins. TTLs are at most EXPIRY_TTL_MAX_S.
  */
 #ifndef P2PDI_INDEX_EXPIRY_H
 #define P2PDI_INDEX_EXPIRY_H
@@ -16,7 +15,7 @@
 struct expiry_node {
     struct expiry_node *next;
     struct expiry_node **link; /* the pointer that points to this node; NULL: not on the wheel */
-    int64_t at_s;
+    int64_t expires_s;
 };
 
 struct expiry {
@@ -32,7 +31,7 @@ void expiry_set(struct expiry *x, struct expiry_node *n, uint32_t ttl_s, int64_t
 void expiry_clear(struct expiry *x, struct expiry_node *n);
 /* Removes and returns an expired node; NULL if there is none. */
 struct expiry_node *expiry_pop(struct expiry *x, int64_t now_us);
-/* Returns the node's remaining seconds. 0: it has expired, even if it is not popped yet. */
+/* Returns the node's remaining seconds, or 0 if it has expired, even if it is not yet popped. */
 uint32_t expiry_left_s(const struct expiry_node *n, int64_t now_us);
 
 #endif

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #define TABLE_SIZE_MIN 16
-#define AHEAD 16
+#define PREFETCH_DISTANCE 16
 
 void hash_set_fini(struct hash_set *t)
 {
@@ -19,24 +19,24 @@ void hash_set_fini(struct hash_set *t)
     t->count = 0;
 }
 
-static const unsigned char *key_of(const struct hash_set *t, const void *item)
+static const unsigned char *item_key(const struct hash_set *t, const void *item)
 {
-    return (const unsigned char *)item + t->key_at;
+    return (const unsigned char *)item + t->key_offset;
 }
 
 /* The hash has a secret key, so that nobody on the network can choose keys that collide. */
-static size_t slot_of(const struct hash_set *t, const void *key)
+static size_t slot_for_key(const struct hash_set *t, const void *key)
 {
     return hash_bytes(key, t->key_len) & (t->size - 1);
 }
 
-static size_t home(const struct hash_set *t, const void *item)
+static size_t home_slot(const struct hash_set *t, const void *item)
 {
-    return slot_of(t, key_of(t, item));
+    return slot_for_key(t, item_key(t, item));
 }
 
 /* Compares two keys in constant time, since they may be digests of cookies. */
-static bool is_same(const unsigned char *a, const unsigned char *b, size_t len)
+static bool keys_equal(const unsigned char *a, const unsigned char *b, size_t len)
 {
     uint64_t difference = 0;
 
@@ -54,17 +54,17 @@ static bool is_same(const unsigned char *a, const unsigned char *b, size_t len)
     return difference == 0;
 }
 
-static size_t after(const struct hash_set *t, size_t at)
+static size_t next_slot(const struct hash_set *t, size_t at)
 {
     return (at + 1) & (t->size - 1);
 }
 
-static void put(struct hash_set *t, void *item)
+static void insert_item(struct hash_set *t, void *item)
 {
-    size_t at = home(t, item);
+    size_t at = home_slot(t, item);
 
     while (t->slots[at] != NULL)
-        at = after(t, at);
+        at = next_slot(t, at);
     t->slots[at] = item;
 }
 
@@ -72,7 +72,7 @@ enum di_err hash_set_reserve(struct hash_set *t, size_t more)
 {
     size_t want = t->count + more, size = t->size != 0 ? t->size : TABLE_SIZE_MIN;
 
-    while (want > size / 8 * t->eighths)
+    while (want > size / 8 * t->max_load_eighths)
         size *= 2;
     if (size == t->size)
         return DI_OK;
@@ -88,10 +88,10 @@ enum di_err hash_set_reserve(struct hash_set *t, size_t more)
     t->size = size;
     for (size_t i = 0; i < old.size; i++) {
         /* Prefetch, since hashing reads the item: a million cache misses would stall the caller. */
-        if (i + AHEAD < old.size && old.slots[i + AHEAD] != NULL)
-            __builtin_prefetch(old.slots[i + AHEAD]);
+        if (i + PREFETCH_DISTANCE < old.size && old.slots[i + PREFETCH_DISTANCE] != NULL)
+            __builtin_prefetch(old.slots[i + PREFETCH_DISTANCE]);
         if (old.slots[i] != NULL)
-            put(t, old.slots[i]);
+            insert_item(t, old.slots[i]);
     }
     free(old.slots);
     return DI_OK;
@@ -99,33 +99,33 @@ enum di_err hash_set_reserve(struct hash_set *t, size_t more)
 
 void hash_set_add(struct hash_set *t, void *item)
 {
-    assert(t->count < t->size / 8 * t->eighths);
-    put(t, item);
+    assert(t->count < t->size / 8 * t->max_load_eighths);
+    insert_item(t, item);
     t->count++;
 }
 
-void *hash_set_make(struct hash_set *t, size_t item_size, const void *key)
+void *hash_set_add_new(struct hash_set *t, size_t item_size, const void *key)
 {
     unsigned char *item = hash_set_reserve(t, 1) == DI_OK ? calloc(1, item_size) : NULL;
 
     if (item == NULL)
         return NULL;
-    memcpy(item + t->key_at, key, t->key_len);
+    memcpy(item + t->key_offset, key, t->key_len);
     hash_set_add(t, item);
     return item;
 }
 
 void hash_set_remove(struct hash_set *t, const void *item)
 {
-    size_t hole = home(t, item);
+    size_t hole = home_slot(t, item);
 
     while (t->slots[hole] != item) {
         assert(t->slots[hole] != NULL);
-        hole = after(t, hole);
+        hole = next_slot(t, hole);
     }
     /* Each following item moves into the hole, unless the hole lies before the item's home slot. */
-    for (size_t at = after(t, hole); t->slots[at] != NULL; at = after(t, at)) {
-        size_t distance = (at - home(t, t->slots[at])) & (t->size - 1);
+    for (size_t at = next_slot(t, hole); t->slots[at] != NULL; at = next_slot(t, at)) {
+        size_t distance = (at - home_slot(t, t->slots[at])) & (t->size - 1);
 
         if (distance >= ((at - hole) & (t->size - 1))) {
             t->slots[hole] = t->slots[at];
@@ -140,8 +140,8 @@ void *hash_set_find(const struct hash_set *t, const void *key)
 {
     if (t->size == 0)
         return NULL;
-    for (size_t at = slot_of(t, key); t->slots[at] != NULL; at = after(t, at))
-        if (is_same(key_of(t, t->slots[at]), key, t->key_len))
+    for (size_t at = slot_for_key(t, key); t->slots[at] != NULL; at = next_slot(t, at))
+        if (keys_equal(item_key(t, t->slots[at]), key, t->key_len))
             return t->slots[at];
     return NULL;
 }

@@ -1,6 +1,6 @@
 /*
- * A set of items that are found by a key within them: open addressing with linear probing, 8 bytes
- * a slot. uthash spends 56 bytes an item, twice for each of a million registered peers. Pure.
+ * A hash set of items that embed their keys: open addressing with linear probing, at 8 bytes per
+ * slot. uthash would need 56 bytes per item, twice for each of a million registered peers. Pure.
  */
 #ifndef P2PDI_INDEX_HASH_SET_H
 #define P2PDI_INDEX_HASH_SET_H
@@ -10,32 +10,32 @@
 #include <stddef.h>
 
 struct hash_set {
-    size_t key_at, key_len; /* the key's offset in an item, and its length; it has no padding */
+    size_t key_offset, key_len; /* the key's offset in an item, and its length; it has no padding */
     void **slots;
     size_t size; /* the number of slots: 0 or a power of two */
     size_t count;
-    unsigned eighths; /* the load factor, in eighths, above which the table doubles */
+    unsigned max_load_eighths; /* the load factor, in eighths, above which the table doubles */
 };
 
 /*
- * Initialises a set, for example by HASH_SET_INIT(t, struct holder, addr, 6). Two tables that grow
- * together should have different eighths, so as not to double at the same moment.
+ * Initialises a set, for example HASH_SET_INIT(t, struct holder, addr, 6). Two tables that grow
+ * together should have different load factors, so that they do not double at the same time.
  */
 #define HASH_SET_INIT(t, type, member, full_eighths)                                               \
-    (*(t) = (struct hash_set){.key_at = offsetof(type, member),                                    \
+    (*(t) = (struct hash_set){.key_offset = offsetof(type, member),                                \
                               .key_len = sizeof(((type *)NULL)->member),                           \
-                              .eighths = (full_eighths)})
+                              .max_load_eighths = (full_eighths)})
 /* Frees the slots, not the items. */
 void hash_set_fini(struct hash_set *t);
-/* Makes room for `more` further items. DI_NOMEM. */
+/* Reserves space for `more` additional items. May fail with DI_NOMEM. */
 enum di_err hash_set_reserve(struct hash_set *t, size_t more) DI_MUST_CHECK;
-/* Adds an item whose key is not there; room was reserved. */
+/* Adds an item whose key is not yet in the set. Space must have been reserved. */
 void hash_set_add(struct hash_set *t, void *item);
-/* Adds a zeroed item with a key that is not there. NULL: no memory. The caller frees it. */
-void *hash_set_make(struct hash_set *t, size_t item_size, const void *key);
-/* Takes out an item that is there. Its key must still be what it was. */
+/* Allocates and adds a zeroed item with a new key. The caller frees it. NULL if out of memory. */
+void *hash_set_add_new(struct hash_set *t, size_t item_size, const void *key);
+/* Removes an item, which must be in the set. Its key must not have changed. */
 void hash_set_remove(struct hash_set *t, const void *item);
-/* The item with that key; NULL if there is none. */
+/* Returns the item with this key, or NULL. */
 void *hash_set_find(const struct hash_set *t, const void *key);
 
 #endif

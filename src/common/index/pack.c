@@ -1,4 +1,4 @@
-/* Makes, shares and frees the packs of the RFC index. Pure, under the peer's lock. */
+/* Creates, shares and frees the packs of the RFC index. Pure, under the peer's lock. */
 #include "pack.h"
 
 #include "p2pdi/common/base/array.h"
@@ -12,7 +12,7 @@ enum di_err pack_append(struct packs *all, struct pack *p, const struct rfc_entr
         rfc_table_hold_edition(all->table, row, &p->rows[p->count]) != DI_OK)
         return DI_NOMEM;
     p->count++;
-    all->rows++;
+    all->stored_rows++;
     return DI_OK;
 }
 
@@ -20,14 +20,14 @@ void pack_free(struct packs *all, struct pack *p)
 {
     for (size_t i = 0; i < p->count; i++)
         rfc_table_release_edition(all->table, p->rows[i]);
-    all->rows -= p->count;
+    all->stored_rows -= p->count;
     free(p->rows);
     free(p);
 }
 
 struct pack *pack_find(const struct packs *all, const struct sha256 *digest)
 {
-    for (struct pack *p = all->all; p != NULL; p = p->next)
+    for (struct pack *p = all->list; p != NULL; p = p->next)
         if (p->has_digest && sha256_equal(&p->digest, digest))
             return p;
     return NULL;
@@ -50,9 +50,9 @@ size_t pack_seek(const struct pack *p, uint32_t rfc)
 
 /* ---- the holders of a pack ------------------------------------------------------------------- */
 
-bool pack_keeps(const struct rfc_holder *h, size_t at)
+bool pack_has_row(const struct rfc_holder *h, size_t position)
 {
-    return h->lost == NULL || !h->lost[at];
+    return h->is_row_removed == NULL || !h->is_row_removed[position];
 }
 
 static struct rfc_document *document_at(const struct packs *all, const struct pack *p, size_t at)
@@ -60,26 +60,26 @@ static struct rfc_document *document_at(const struct packs *all, const struct pa
     return hash_set_find(&all->table->documents, &p->rows[at]->rfc);
 }
 
-static void uncount(struct packs *all, struct rfc_holder *h, size_t at)
+static void uncount_row(struct packs *all, struct rfc_holder *h, size_t at)
 {
-    rfc_table_uncount(all->table, document_at(all, h->pack, at));
-    h->packed--;
-    all->live--;
+    rfc_table_decrement_live(all->table, document_at(all, h->pack, at));
+    h->packed_count--;
+    all->live_rows--;
 }
 
-/* Takes the holder out of its pack's list, and returns that pack. */
-static struct pack *leave(struct packs *all, struct rfc_holder *h)
+/* Removes the holder from its pack's list, and returns the pack. */
+static struct pack *unlink_holder(struct packs *all, struct rfc_holder *h)
 {
     struct pack *p = h->pack;
 
     for (size_t i = 0; i < p->count; i++)
-        if (pack_keeps(h, i))
-            uncount(all, h, i);
+        if (pack_has_row(h, i))
+            uncount_row(all, h, i);
     DL_DELETE2(p->holders, h, pack_prev, pack_next);
     if (p->holders == NULL)
-        DL_DELETE(all->all, p);
-    free(h->lost);
-    h->lost = NULL;
+        DL_DELETE(all->list, p);
+    free(h->is_row_removed);
+    h->is_row_removed = NULL;
     h->pack = NULL;
     return p;
 }
@@ -89,24 +89,24 @@ void pack_attach(struct packs *all, struct pack *p, struct rfc_holder *h)
     struct pack *old = NULL;
 
     if (h->pack != NULL)
-        old = leave(all, h);
+        old = unlink_holder(all, h);
     else
         h->refs++;
     if (p->holders == NULL)
-        DL_APPEND(all->all, p);
+        DL_APPEND(all->list, p);
     DL_APPEND2(p->holders, h, pack_prev, pack_next);
     h->pack = p;
-    h->packed = p->count;
-    all->live += p->count;
+    h->packed_count = p->count;
+    all->live_rows += p->count;
     for (size_t i = 0; i < p->count; i++)
-        rfc_table_count(all->table, document_at(all, p, i));
+        rfc_table_increment_live(all->table, document_at(all, p, i));
     if (old != NULL && old->holders == NULL)
         pack_free(all, old);
 }
 
 void pack_detach(struct packs *all, struct rfc_holder *h)
 {
-    struct pack *p = leave(all, h);
+    struct pack *p = unlink_holder(all, h);
 
     rfc_table_release_holder(all->table, h);
     if (p->holders == NULL)
@@ -121,18 +121,18 @@ const struct rfc_edition *pack_edition(const struct rfc_holder *h, uint32_t rfc)
     const struct pack *p = h->pack;
     const size_t at = pack_seek(p, rfc);
 
-    return at < p->count && p->rows[at]->rfc == rfc && pack_keeps(h, at) ? p->rows[at] : NULL;
+    return at < p->count && p->rows[at]->rfc == rfc && pack_has_row(h, at) ? p->rows[at] : NULL;
 }
 
-enum di_err pack_take_out(struct packs *all, struct rfc_holder *h, uint32_t rfc)
+enum di_err pack_remove_row(struct packs *all, struct rfc_holder *h, uint32_t rfc)
 {
     const size_t at = pack_seek(h->pack, rfc);
 
-    if (h->lost == NULL)
-        h->lost = calloc(h->pack->count, sizeof(*h->lost));
-    if (h->lost == NULL)
+    if (h->is_row_removed == NULL)
+        h->is_row_removed = calloc(h->pack->count, sizeof(*h->is_row_removed));
+    if (h->is_row_removed == NULL)
         return DI_NOMEM;
-    h->lost[at] = true;
-    uncount(all, h, at);
+    h->is_row_removed[at] = true;
+    uncount_row(all, h, at);
     return DI_OK;
 }

@@ -1,12 +1,13 @@
 /*
- * Stores the rows of a holder with many documents as one sorted array, a *pack*. Holders with equal
- * indexes share a pack. A row costs one pointer, whereas an entry costs over 150 bytes. Pure.
+ * Stores the rows of a holder with many documents as one sorted array, a *pack*. Holders with
+ * identical indexes share a pack. A row costs one pointer, whereas an entry costs over 150 bytes.
+ * Pure.
  *
- *     pack --- rows: edition of 1, edition of 2, ...
- *         \--- holder 192.0.2.7:40001
- *         \--- holder 192.0.2.9:40001, which has lost row 1, and has an entry for RFC 9900 besides
+ *      pack --- rows: edition of 1, edition of 2, ...
+ *          \--- holder 192.0.2.7:40001
+ *          \--- holder 192.0.2.9:40001, which has lost row 1, and also has an entry for RFC 9900
  *
- * A pack never changes. A holder has a document either in its pack or as an entry, never in both.
+ * A pack is immutable. A holder has a document either in its pack or as an entry, never both.
  */
 #ifndef P2PDI_INDEX_PACK_H
 #define P2PDI_INDEX_PACK_H
@@ -17,16 +18,16 @@ struct pack {
     struct rfc_edition **rows; /* by ascending RFC number */
     size_t count, cap;
     bool has_digest;
-    struct sha256 digest;       /* computed here, from the table that the rows came in */
+    struct sha256 digest;       /* computed locally from the received table */
     struct rfc_holder *holders; /* the list of holders that use the pack */
     struct pack *prev, *next;
 };
 
 struct packs {
     struct rfc_table *table;
-    struct pack *all; /* the list of packs that have a holder */
-    size_t rows;      /* stored rows, of all packs */
-    size_t live;      /* rows that count, once for each holder */
+    struct pack *list;  /* the list of packs that have a holder */
+    size_t stored_rows; /* rows stored in all packs */
+    size_t live_rows;   /* rows in use, counted once per holder */
 };
 
 /* Appends a row to a pack that has no holder yet. The rows must be sorted before it gets one. */
@@ -39,15 +40,17 @@ struct pack *pack_find(const struct packs *all, const struct sha256 *digest);
 /* Returns the position of the first row with this number or a higher one; p->count if none. */
 size_t pack_seek(const struct pack *p, uint32_t rfc);
 
-/* Gives the pack's rows to the holder, in place of its earlier pack. */
+/* Attaches the pack to the holder, replacing its previous pack. */
 void pack_attach(struct packs *all, struct pack *p, struct rfc_holder *h);
-/* Takes the holder's pack away. That may free the pack and the holder. */
+/* Detaches the holder from its pack. This may free the pack and the holder. */
 void pack_detach(struct packs *all, struct rfc_holder *h);
 /* Does the holder still have the row at this position of its pack? */
-bool pack_keeps(const struct rfc_holder *h, size_t at);
+bool pack_has_row(const struct rfc_holder *h, size_t position);
 /* Returns the edition that the holder has in its pack, or NULL. h may be NULL. */
 const struct rfc_edition *pack_edition(const struct rfc_holder *h, uint32_t rfc);
-/* Takes a document, which pack_edition finds, from this holder alone. DI_NOMEM. */
-enum di_err pack_take_out(struct packs *all, struct rfc_holder *h, uint32_t rfc) DI_MUST_CHECK;
+/*
+ * Removes a document, which pack_edition must find, for this holder only. May fail with DI_NOMEM.
+ */
+enum di_err pack_remove_row(struct packs *all, struct rfc_holder *h, uint32_t rfc) DI_MUST_CHECK;
 
 #endif

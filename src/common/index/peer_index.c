@@ -1,4 +1,4 @@
-/* The RS's registry: registering, leaving, renewing, running out. Pure, under the RS's lock. */
+/* The RS's registry: registration, leaving, renewal and expiry. Pure, under the RS's lock. */
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/minmax.h"
@@ -12,13 +12,13 @@
 _Static_assert(PEER_TTL_S <= EXPIRY_TTL_MAX_S, "the timer wheel is too small");
 
 /*
- * Departed peers are kept for deltas until they outnumber the active peers by this much. A delta
- * with more would be longer than a full answer.
+ * Departed peers are retained for deltas until they outnumber the active peers by this much. A
+ * delta with more would be longer than a full response.
  */
 #define DEPARTED_SLACK 1024
 
-/* The most records that one call expires, so that a million at once do not stall the RS. */
-#define EXPIRE_AT_ONCE 10000
+/* The limit of expirations per call, so that a million at once do not stall the RS. */
+#define EXPIRE_BATCH_MAX 10000
 
 #define HOLDS_BYTES_MAX ((size_t)512 << 10) /* for each enum holds_kind: 400 whole libraries */
 
@@ -45,10 +45,10 @@ static void record_free(struct record *r)
     free(r);
 }
 
-static void drop_giver(struct peer_index *ix, struct tunnel_peer *g)
+static void remove_tunnel_peer(struct peer_index *ix, struct tunnel_peer *g)
 {
     if (g != NULL)
-        HASH_DELETE(hh, ix->givers, g);
+        HASH_DELETE(hh, ix->tunnel_peers, g);
     free(g);
 }
 
@@ -57,7 +57,7 @@ void peer_index_free(struct peer_index *ix)
     if (ix == NULL)
         return;
     for (size_t i = 0; i < ix->active_count; i++)
-        drop_giver(ix, peer_index_find_tunnel_peer(ix, ix->active[i]->peer));
+        remove_tunnel_peer(ix, peer_index_find_tunnel_peer(ix, ix->active[i]->peer));
     for (size_t i = 0; i < ix->all_count; i++)
         record_free(ix->all[i]);
     free(ix->all);
@@ -111,7 +111,7 @@ void peer_index_set_holds(struct peer_index *ix, const struct sha256 *cookie, st
 {
     struct record *r = hash_set_find(&ix->by_cookie, cookie);
 
-    if (r == NULL || r->active_at == INACTIVE)
+    if (r == NULL || r->active_index == INACTIVE)
         return;
     if (holds.n > 0 && !r->is_reachable)
         set_holds(ix, r, HOLDS_FIREWALLED, holds);
@@ -126,22 +126,22 @@ void peer_index_set_tunnel(struct peer_index *ix, const struct sha256 *cookie, u
 {
     struct record *r = hash_set_find(&ix->by_cookie, cookie);
 
-    if (r == NULL || r->active_at == INACTIVE)
+    if (r == NULL || r->active_index == INACTIVE)
         return;
     struct tunnel_peer *g = peer_index_find_tunnel_peer(ix, r->peer);
     if (tag != (g != NULL ? g->tag : 0))
         changes_touch(&ix->changes, &r->change);
-    drop_giver(ix, g);
+    remove_tunnel_peer(ix, g);
     g = tag != 0 ? malloc(sizeof(*g)) : NULL;
     if (g == NULL)
         return;
     *g = (struct tunnel_peer){.peer = r->peer, .rtt_us = rtt_us, .tag = tag, .record = r};
-    HASH_ADD(hh, ix->givers, peer, sizeof(g->peer), g);
+    HASH_ADD(hh, ix->tunnel_peers, peer, sizeof(g->peer), g);
     if (!hash_was_added(g))
         free(g);
 }
 
-/* ---- becoming active and inactive ------------------------------------------------------------ */
+/* ---- activation and deactivation ------------------------------------------------------------- */
 
 static void idle_append(struct peer_index *ix, struct record *r, int64_t since_s)
 {
@@ -176,11 +176,11 @@ static void deactivate(struct peer_index *ix, struct record *r, int64_t since_s)
 {
     struct record *last = ix->active[--ix->active_count];
 
-    drop_giver(ix, peer_index_find_tunnel_peer(ix, r->peer));
+    remove_tunnel_peer(ix, peer_index_find_tunnel_peer(ix, r->peer));
     drop_holds(ix, r);
-    ix->active[r->active_at] = last;
-    last->active_at = r->active_at;
-    r->active_at = INACTIVE;
+    ix->active[r->active_index] = last;
+    last->active_index = r->active_index;
+    r->active_index = INACTIVE;
     hash_set_remove(&ix->by_addr, r);
     expiry_clear(&ix->expiry, &r->expiry);
     idle_append(ix, r, since_s);
@@ -194,16 +194,16 @@ static void deactivate(struct peer_index *ix, struct record *r, int64_t since_s)
 /* Makes a record active. The caller has reserved room in ix->active and ix->by_addr. */
 static void activate(struct peer_index *ix, struct record *r, uint32_t ttl_s, int64_t now_us)
 {
-    r->active_at = (uint32_t)ix->active_count;
+    r->active_index = (uint32_t)ix->active_count;
     ix->active[ix->active_count++] = r;
     hash_set_add(&ix->by_addr, r);
     r->expiry = (struct expiry_node){0};
     expiry_set(&ix->expiry, &r->expiry, ttl_s, now_us);
 }
 
-/* ---- making and dropping records ------------------------------------------------------------- */
+/* ---- creating and deleting records ----------------------------------------------------------- */
 
-static void close_holes(struct peer_index *ix)
+static void compact_records(struct peer_index *ix)
 {
     size_t to = 0;
 
@@ -211,30 +211,31 @@ static void close_holes(struct peer_index *ix)
         if (ix->all[i] == NULL)
             continue;
         ix->all[to] = ix->all[i];
-        ix->all[to]->all_at = (uint32_t)to;
+        ix->all[to]->all_index = (uint32_t)to;
         to++;
     }
     ix->all_count = to;
 }
 
-static void drop(struct peer_index *ix, struct record *r)
+static void delete_record(struct peer_index *ix, struct record *r)
 {
     idle_remove(ix, r);
     changes_forget(&ix->changes, &r->change);
     hash_set_remove(&ix->by_cookie, r);
-    ix->all[r->all_at] = NULL;
+    ix->all[r->all_index] = NULL;
     record_free(r);
 }
 
-static void make_room(struct peer_index *ix)
+static void evict_oldest_idle(struct peer_index *ix)
 {
-    ix->has_dropped = true;
-    ix->dropped = ix->idle->cookie;
-    drop(ix, ix->idle);
+    ix->has_evicted = true;
+    ix->evicted_cookie = ix->idle->cookie;
+    delete_record(ix, ix->idle);
 }
 
 size_t peer_index_delete_old(struct peer_index *ix, int64_t wall_s,
-                             bool (*may_go)(void *arg, const struct sha256 *cookie, bool is_newest),
+                             bool (*can_delete)(void *arg, const struct sha256 *cookie,
+                                                bool is_newest),
                              void *arg)
 {
     const size_t before = ix->by_cookie.count;
@@ -242,17 +243,17 @@ size_t peer_index_delete_old(struct peer_index *ix, int64_t wall_s,
     for (size_t i = 0; i < ix->all_count; i++) {
         struct record *r = ix->all[i];
 
-        if (r != NULL && r->active_at == INACTIVE && r->idle.since_s <= wall_s - PEER_WINDOW_S &&
-            may_go(arg, &r->cookie, r->peer == ix->peer_last))
-            drop(ix, r);
+        if (r != NULL && r->active_index == INACTIVE && r->idle.since_s <= wall_s - PEER_WINDOW_S &&
+            can_delete(arg, &r->cookie, r->peer == ix->last_peer_id))
+            delete_record(ix, r);
     }
     return before - ix->by_cookie.count;
 }
 
-static enum di_err reserve(struct peer_index *ix)
+static enum di_err reserve_record(struct peer_index *ix)
 {
     if (ix->all_count == ix->all_cap && ix->by_cookie.count < ix->all_count - ix->all_count / 8)
-        close_holes(ix);
+        compact_records(ix);
 
     if (!ARRAY_ROOM(ix->all, ix->all_count, ix->all_cap) ||
         !ARRAY_ROOM(ix->active, ix->active_count, ix->active_cap) ||
@@ -296,7 +297,7 @@ static enum di_err record_new(const struct sha256 *cookie, uint32_t peer, const 
         return DI_NOMEM;
     r->cookie = *cookie;
     r->peer = peer;
-    r->active_at = INACTIVE;
+    r->active_index = INACTIVE;
     if (set_names(&r->names, name, os) != DI_OK) {
         free(r);
         return DI_NOMEM;
@@ -305,22 +306,22 @@ static enum di_err record_new(const struct sha256 *cookie, uint32_t peer, const 
     return DI_OK;
 }
 
-static void note_id(struct peer_index *ix, uint32_t peer)
+static void reserve_peer_id(struct peer_index *ix, uint32_t peer)
 {
-    if (peer > ix->peer_last)
-        ix->peer_last = peer;
+    if (peer > ix->last_peer_id)
+        ix->last_peer_id = peer;
 }
 
 /*
- * Enters a new record. The caller then activates it or appends it to the idle ones. Room was
- * reserved.
+ * Inserts a new record, for which space has been reserved. The caller then activates it or appends
+ * it to the idle list.
  */
-static void enter(struct peer_index *ix, struct record *r)
+static void insert_record(struct peer_index *ix, struct record *r)
 {
     hash_set_add(&ix->by_cookie, r);
-    r->all_at = (uint32_t)ix->all_count;
+    r->all_index = (uint32_t)ix->all_count;
     ix->all[ix->all_count++] = r;
-    note_id(ix, r->peer);
+    reserve_peer_id(ix, r->peer);
 }
 
 enum di_err peer_index_restore(struct peer_index *ix, const struct peer_record *from,
@@ -334,10 +335,10 @@ enum di_err peer_index_restore(struct peer_index *ix, const struct peer_record *
     bool full = ix->by_cookie.count >= ix->records_max;
 
     if (full && ix->idle == NULL) {
-        note_id(ix, from->peer);
+        reserve_peer_id(ix, from->peer);
         return DI_LIMIT;
     }
-    if (reserve(ix) != DI_OK)
+    if (reserve_record(ix) != DI_OK)
         return DI_NOMEM;
 
     struct record *r = NULL;
@@ -353,8 +354,8 @@ enum di_err peer_index_restore(struct peer_index *ix, const struct peer_record *
     r->was_reached = from->was_reached;
     r->is_dead = from->dead;
     if (full)
-        make_room(ix);
-    enter(ix, r);
+        evict_oldest_idle(ix);
+    insert_record(ix, r);
 
     struct record *other = hash_set_find(&ix->by_addr, &r->addr);
     bool active = from->active && from->ttl_s > 0;
@@ -372,7 +373,7 @@ enum di_err peer_index_restore(struct peer_index *ix, const struct peer_record *
 }
 
 /* Finds or adds the text in ix->versions, and returns its index; 0 if the table is full. */
-static uint8_t version_at(struct peer_index *ix, const char *version)
+static uint8_t intern_version(struct peer_index *ix, const char *version)
 {
     size_t at = 0;
 
@@ -397,7 +398,7 @@ void peer_index_set_version(struct peer_index *ix, const struct sha256 *cookie, 
     if (ix->version_count == 0)
         ix->version_count = 1; /* index 0 is the empty string, for an unknown version */
     if (r != NULL && strcmp(ix->versions[r->version], version) != 0)
-        r->version = version_at(ix, version);
+        r->version = intern_version(ix, version);
 }
 
 void peer_index_set_reachable(struct peer_index *ix, const struct sha256 *cookie,
@@ -405,7 +406,7 @@ void peer_index_set_reachable(struct peer_index *ix, const struct sha256 *cookie
 {
     struct record *r = hash_set_find(&ix->by_cookie, cookie);
 
-    if (r == NULL || r->active_at == INACTIVE || !addr_equal(&r->addr, addr))
+    if (r == NULL || r->active_index == INACTIVE || !addr_equal(&r->addr, addr))
         return;
     r->was_reached = reachable;
     if (r->is_reachable == reachable && r->is_on_all_interfaces == on_all_interfaces)
@@ -420,7 +421,7 @@ void peer_index_set_reachable(struct peer_index *ix, const struct sha256 *cookie
 
 static void set_dead(struct peer_index *ix, struct record *r, bool is_dead)
 {
-    if (r == NULL || r->active_at == INACTIVE || r->is_dead == is_dead)
+    if (r == NULL || r->active_index == INACTIVE || r->is_dead == is_dead)
         return;
     r->is_dead = is_dead;
     changes_touch(&ix->changes, &r->change);
@@ -431,17 +432,18 @@ void peer_index_set_dead(struct peer_index *ix, const struct sha256 *cookie)
     set_dead(ix, hash_set_find(&ix->by_cookie, cookie), true);
 }
 
-/* ---- what peers ask for ---------------------------------------------------------------------- */
+/* ---- requests from peers --------------------------------------------------------------------- */
 
-/* A new record, to be entered by the caller. DI_LIMIT if the registry is full. */
-static enum di_err register_new(struct peer_index *ix, const struct sha256 *cookie, bool has_rival,
-                                const char *name, const char *os, struct record **out)
+/* Creates a record, which the caller must insert. Returns DI_LIMIT if the registry is full. */
+static enum di_err register_new(struct peer_index *ix, const struct sha256 *cookie,
+                                bool is_addr_taken, const char *name, const char *os,
+                                struct record **out)
 {
-    if (ix->by_cookie.count >= ix->records_max && ix->idle == NULL && !has_rival)
+    if (ix->by_cookie.count >= ix->records_max && ix->idle == NULL && !is_addr_taken)
         return DI_LIMIT;
-    if (ix->peer_last == UINT32_MAX)
+    if (ix->last_peer_id == UINT32_MAX)
         return DI_LIMIT;
-    return record_new(cookie, ix->peer_last + 1, name, os, out);
+    return record_new(cookie, ix->last_peer_id + 1, name, os, out);
 }
 
 enum di_err peer_index_register(struct peer_index *ix, const struct sha256 *cookie,
@@ -449,27 +451,27 @@ enum di_err peer_index_register(struct peer_index *ix, const struct sha256 *cook
                                 int64_t now_us, int64_t wall_s, struct peer_record *out)
 {
     struct record *r = hash_set_find(&ix->by_cookie, cookie);
-    struct record *rival = hash_set_find(&ix->by_addr, addr);
+    struct record *occupant = hash_set_find(&ix->by_addr, addr);
     bool is_new = r == NULL;
 
-    if (reserve(ix) != DI_OK)
+    if (reserve_record(ix) != DI_OK)
         return DI_NOMEM;
     if (!is_new)
         drop_holds(ix, r);
 
-    enum di_err err = is_new ? register_new(ix, cookie, rival != NULL, name, os, &r)
+    enum di_err err = is_new ? register_new(ix, cookie, occupant != NULL, name, os, &r)
                              : set_names(&r->names, name, os);
 
     if (err != DI_OK)
         return err;
-    /* From here on nothing fails. */
-    if (rival != NULL && rival != r)
-        deactivate(ix, rival, wall_s);
+    /* Nothing can fail from here on. */
+    if (occupant != NULL && occupant != r)
+        deactivate(ix, occupant, wall_s);
     if (is_new) {
         if (ix->by_cookie.count >= ix->records_max)
-            make_room(ix);
-        enter(ix, r);
-    } else if (r->active_at == INACTIVE) {
+            evict_oldest_idle(ix);
+        insert_record(ix, r);
+    } else if (r->active_index == INACTIVE) {
         idle_remove(ix, r);
     } else {
         hash_set_remove(&ix->by_addr, r);
@@ -478,7 +480,7 @@ enum di_err peer_index_register(struct peer_index *ix, const struct sha256 *cook
     r->was_reached = r->is_reachable;
     r->is_dead = false;
     r->addr = *addr;
-    if (r->active_at == INACTIVE) {
+    if (r->active_index == INACTIVE) {
         activate(ix, r, PEER_TTL_S, now_us);
     } else {
         hash_set_add(&ix->by_addr, r);
@@ -489,13 +491,13 @@ enum di_err peer_index_register(struct peer_index *ix, const struct sha256 *cook
     return peer_record_copy(ix, r, now_us, wall_s, out);
 }
 
-bool peer_index_dropped(struct peer_index *ix, struct sha256 *cookie)
+bool peer_index_pop_evicted(struct peer_index *ix, struct sha256 *cookie)
 {
-    bool dropped = ix->has_dropped;
+    bool dropped = ix->has_evicted;
 
     if (dropped)
-        *cookie = ix->dropped;
-    ix->has_dropped = false;
+        *cookie = ix->evicted_cookie;
+    ix->has_evicted = false;
     return dropped;
 }
 
@@ -504,7 +506,7 @@ enum di_err peer_index_leave(struct peer_index *ix, const struct sha256 *cookie,
 {
     struct record *r = hash_set_find(&ix->by_cookie, cookie);
 
-    if (r != NULL && r->active_at != INACTIVE)
+    if (r != NULL && r->active_index != INACTIVE)
         deactivate(ix, r, wall_s);
     return peer_record_copy(ix, r, now_us, wall_s, out);
 }
@@ -530,11 +532,11 @@ void peer_index_expire(struct peer_index *ix, int64_t now_us, int64_t wall_s,
 {
     struct expiry_node *n;
 
-    for (size_t i = 0; i < EXPIRE_AT_ONCE && (n = expiry_pop(&ix->expiry, now_us)) != NULL; i++) {
+    for (size_t i = 0; i < EXPIRE_BATCH_MAX && (n = expiry_pop(&ix->expiry, now_us)) != NULL; i++) {
         struct record *r = (struct record *)(void *)((char *)n - offsetof(struct record, expiry));
         struct peer_record copy;
 
-        deactivate(ix, r, wall_s - (now_us / CLOCK_US_PER_S - n->at_s));
+        deactivate(ix, r, wall_s - (now_us / CLOCK_US_PER_S - n->expires_s));
         if (expired != NULL && peer_record_copy(ix, r, now_us, wall_s, &copy) == DI_OK)
             expired(arg, &copy);
     }

@@ -1,4 +1,6 @@
-/* The RS's registry as others see it: copies, walks, deltas, samples. Pure; under the RS's lock. */
+/*
+ * Read access to the RS's registry: copies, walks, deltas and samples. Pure, under the RS's lock.
+ */
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/random.h"
 
@@ -8,7 +10,7 @@
 
 bool peer_record_is_active(const struct record *r, int64_t now_us)
 {
-    return r->active_at != INACTIVE && expiry_left_s(&r->expiry, now_us) > 0;
+    return r->active_index != INACTIVE && expiry_left_s(&r->expiry, now_us) > 0;
 }
 
 char *peer_record_holds(const struct record *r)
@@ -21,7 +23,7 @@ struct tunnel_peer *peer_index_find_tunnel_peer(const struct peer_index *ix, uin
 {
     struct tunnel_peer *g = NULL;
 
-    HASH_FIND(hh, ix->givers, &peer, sizeof(peer), g);
+    HASH_FIND(hh, ix->tunnel_peers, &peer, sizeof(peer), g);
     return g;
 }
 
@@ -32,7 +34,7 @@ enum di_err peer_record_copy(const struct peer_index *ix, const struct record *r
         return DI_NOT_FOUND;
 
     bool active = peer_record_is_active(r, now_us);
-    const struct tunnel_peer *giver = peer_index_find_tunnel_peer(ix, r->peer);
+    const struct tunnel_peer *tunnel = peer_index_find_tunnel_peer(ix, r->peer);
     size_t name_size = strlen(r->names) + 1;
 
     *out = (struct peer_record){
@@ -44,20 +46,20 @@ enum di_err peer_record_copy(const struct peer_index *ix, const struct record *r
         .reachable = active && r->is_reachable,
         .was_reached = active && r->was_reached,
         .on_all_interfaces = r->is_reachable && r->is_on_all_interfaces,
-        .registrations = day_counts_count(&r->stamps, wall_s),
+        .registrations = day_counts_total(&r->stamps, wall_s),
         .last_registered_s = r->stamps.last_s,
     };
     if (active) {
         out->ttl_s = expiry_left_s(&r->expiry, now_us);
-        out->expires_us = r->expiry.at_s * CLOCK_US_PER_S;
+        out->expires_us = r->expiry.expires_s * CLOCK_US_PER_S;
     }
     if (r->holds_kind == HOLDS_FIREWALLED)
         out->holds = peer_record_holds(r);
     else if (r->holds_kind == HOLDS_ON_REQUEST)
         out->holds_on_request = peer_record_holds(r);
-    if (giver != NULL) {
-        out->tunnel_tag = giver->tag;
-        out->rtt_us = giver->rtt_us;
+    if (tunnel != NULL) {
+        out->tunnel_tag = tunnel->tag;
+        out->rtt_us = tunnel->rtt_us;
     }
     memcpy(out->name, r->names, name_size);
     memcpy(out->version, ix->versions[r->version], sizeof(out->version));
@@ -85,12 +87,12 @@ enum di_err peer_index_find_addr(struct peer_index *ix, const struct addr *addr,
     return peer_record_copy(ix, hash_set_find(&ix->by_addr, addr), now_us, wall_s, out);
 }
 
-size_t peer_index_active(const struct peer_index *ix)
+size_t peer_index_active_count(const struct peer_index *ix)
 {
     return ix->active_count;
 }
 
-size_t peer_index_known(const struct peer_index *ix)
+size_t peer_index_record_count(const struct peer_index *ix)
 {
     return ix->by_cookie.count;
 }
@@ -108,7 +110,6 @@ size_t peer_index_stamps(struct peer_index *ix, const struct sha256 *cookie,
     return r != NULL ? day_counts_copy(&r->stamps, out) : 0;
 }
 
-/* Calls visit with a copy of the record. */
 static bool visit_copy(const struct peer_index *ix, const struct record *r, int64_t now_us,
                        int64_t wall_s, bool (*visit)(void *arg, const struct peer_record *r),
                        void *arg)
@@ -121,11 +122,11 @@ static bool visit_copy(const struct peer_index *ix, const struct record *r, int6
 void peer_index_walk(struct peer_index *ix, enum peer_walk which, int64_t now_us, int64_t wall_s,
                      bool (*visit)(void *arg, const struct peer_record *r), void *arg)
 {
-    struct record **of = which == PEER_WALK_ACTIVE ? ix->active : ix->all;
+    struct record **records = which == PEER_WALK_ACTIVE ? ix->active : ix->all;
     size_t count = which == PEER_WALK_ACTIVE ? ix->active_count : ix->all_count;
 
     for (size_t i = 0; i < count; i++) {
-        const struct record *r = of[which == PEER_WALK_INACTIVE ? count - 1 - i : i];
+        const struct record *r = records[which == PEER_WALK_INACTIVE ? count - 1 - i : i];
 
         if (r == NULL)
             continue;
@@ -144,7 +145,7 @@ bool peer_index_walk_since(struct peer_index *ix, struct slice version, int64_t 
 {
     uint64_t after = 0;
 
-    if (!changes_since(&ix->changes, version, &after))
+    if (!changes_parse_version(&ix->changes, version, &after))
         return false;
     for (struct change *c = changes_first_after(&ix->changes, after); c != NULL; c = c->next) {
         const struct record *r =
@@ -156,9 +157,9 @@ bool peer_index_walk_since(struct peer_index *ix, struct slice version, int64_t 
     return true;
 }
 
-void peer_index_sample(struct peer_index *ix, size_t n, uint32_t but, uint64_t seed, int64_t now_us,
-                       int64_t wall_s, bool (*visit)(void *arg, const struct peer_record *r),
-                       void *arg)
+void peer_index_sample(struct peer_index *ix, size_t n, uint32_t excluded_peer, uint64_t seed,
+                       int64_t now_us, int64_t wall_s,
+                       bool (*visit)(void *arg, const struct peer_record *r), void *arg)
 {
     struct prng prng;
 
@@ -169,10 +170,10 @@ void peer_index_sample(struct peer_index *ix, size_t n, uint32_t but, uint64_t s
         struct record *r = ix->active[j];
 
         ix->active[j] = ix->active[i];
-        ix->active[j]->active_at = (uint32_t)j;
+        ix->active[j]->active_index = (uint32_t)j;
         ix->active[i] = r;
-        r->active_at = (uint32_t)i;
-        if (r->peer == but || r->is_dead || !peer_record_is_active(r, now_us))
+        r->active_index = (uint32_t)i;
+        if (r->peer == excluded_peer || r->is_dead || !peer_record_is_active(r, now_us))
             continue;
         if (!visit_copy(ix, r, now_us, wall_s, visit, arg))
             return;
@@ -181,7 +182,7 @@ void peer_index_sample(struct peer_index *ix, size_t n, uint32_t but, uint64_t s
     for (size_t i = 0; i < ix->active_count && n > 0; i++) {
         const struct record *r = ix->active[i];
 
-        if (r->peer == but || !r->is_dead || !peer_record_is_active(r, now_us))
+        if (r->peer == excluded_peer || !r->is_dead || !peer_record_is_active(r, now_us))
             continue;
         if (!visit_copy(ix, r, now_us, wall_s, visit, arg))
             return;

@@ -1,6 +1,6 @@
 /*
- * The data structures of the RS's registry, for peer_index.c (writing) and peer_index_read.c
- * (reading). There may be a million records of 136 bytes each, beside strings, tables and arrays.
+ * The data structures of the RS's registry, shared by peer_index.c (writing) and peer_index_read.c
+ * (reading). There may be a million records of 136 bytes each, plus strings, tables and arrays.
  */
 #ifndef P2PDI_INDEX_PEER_RECORD_H
 #define P2PDI_INDEX_PEER_RECORD_H
@@ -15,7 +15,7 @@
 #define INACTIVE UINT32_MAX
 #define VERSIONS_MAX 64
 
-/* Which field of KEEP-ALIVE has told what a peer holds? */
+/* The KEEP-ALIVE field in which the peer reported what it holds. */
 enum holds_kind { HOLDS_NONE, HOLDS_FIREWALLED, HOLDS_ON_REQUEST, HOLDS_KINDS };
 
 struct record {
@@ -29,8 +29,8 @@ struct record {
     bool was_reached : 1;
     unsigned holds_kind : 2; /* enum holds_kind */
     uint32_t peer;
-    uint32_t active_at; /* index in ix->active, or INACTIVE */
-    uint32_t all_at;    /* index in ix->all */
+    uint32_t active_index; /* index in ix->active, or INACTIVE */
+    uint32_t all_index;    /* index in ix->all */
     union {
         struct expiry_node expiry; /* while active */
         struct {
@@ -53,12 +53,12 @@ struct tunnel_peer {
 };
 
 struct peer_index {
-    struct tunnel_peer *givers; /* the peers that serve through tunnels, hashed by peer id */
+    struct tunnel_peer *tunnel_peers; /* the peers that serve through tunnels, hashed by peer id */
     struct hash_set by_cookie;
     struct hash_set by_addr; /* active ones only */
     struct record **active;
     size_t active_count, active_cap;
-    struct record **all; /* ascending by peer; NULL where one was dropped */
+    struct record **all; /* sorted by peer id; NULL where a record was deleted */
     size_t all_count, all_cap;
     struct record *idle;            /* the list of inactive records, the longest inactive first */
     struct record *oldest_departed; /* the oldest inactive record that may appear in a delta */
@@ -67,20 +67,20 @@ struct peer_index {
     struct changes changes;
     size_t records_max;
     size_t holds_bytes[HOLDS_KINDS]; /* the total length of all Holds values, by kind */
-    uint32_t peer_last;
+    uint32_t last_peer_id;
     char versions[VERSIONS_MAX][PEER_VERSION_SIZE]; /* program versions; [0] is "" for unknown */
     size_t version_count;
-    bool has_dropped; /* peer_index_dropped has not yet reported the cookie in `dropped` */
-    struct sha256 dropped;
+    bool has_evicted; /* peer_index_pop_evicted has not yet returned evicted_cookie */
+    struct sha256 evicted_cookie;
 };
 
-/* Finds a peer that serves through tunnels; NULL if that peer does not. */
+/* Returns the tunnel details of the peer with this id, or NULL if it does not use tunnels. */
 struct tunnel_peer *peer_index_find_tunnel_peer(const struct peer_index *ix, uint32_t peer);
 /* Returns where the Holds value begins in r->names, or where it would be appended. */
 char *peer_record_holds(const struct record *r);
 /* Is the record's registration still valid? */
 bool peer_record_is_active(const struct record *r, int64_t now_us);
-/* Copies a record into its public form. DI_NOT_FOUND: r is NULL. */
+/* Copies a record into its public form. Returns DI_NOT_FOUND if r is NULL. */
 enum di_err peer_record_copy(const struct peer_index *ix, const struct record *r, int64_t now_us,
                              int64_t wall_s, struct peer_record *out);
 

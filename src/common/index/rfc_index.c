@@ -1,4 +1,4 @@
-/* A peer's RFC index: merging, ageing, changes. Pure, under the peer's lock. */
+/* A peer's RFC index: merging, expiry and change tracking. Pure, under the peer's lock. */
 #include "p2pdi/common/index/rfc_index.h"
 
 #include "rfc_index_impl.h"
@@ -12,8 +12,8 @@
 _Static_assert(RFC_TTL_S <= EXPIRY_TTL_MAX_S, "the timer wheel is too small");
 
 /*
- * Withdrawn entries are kept for deltas until they outnumber the live entries by this much. A delta
- * with more would be longer than a full answer.
+ * Withdrawn entries are retained for deltas until they outnumber the live entries by this much. A
+ * delta with more would be longer than a full response.
  */
 #define WITHDRAWN_SLACK 1024
 
@@ -33,12 +33,12 @@ enum di_err rfc_index_new(uint64_t run, size_t entries_max, struct rfc_index **o
     return DI_OK;
 }
 
-static struct scope *scope_of(struct rfc_index *ix, const struct entry *e)
+static struct scope *entry_scope(struct rfc_index *ix, const struct entry *e)
 {
-    return e->of.holder != NULL ? &ix->learned : &ix->own;
+    return e->key.holder != NULL ? &ix->learned : &ix->own;
 }
 
-static struct own_entry *own_of(struct entry *e)
+static struct own_entry *as_own_entry(struct entry *e)
 {
     return (struct own_entry *)(void *)e;
 }
@@ -46,76 +46,76 @@ static struct own_entry *own_of(struct entry *e)
 /* Frees an entry that is withdrawn, or was never live. */
 static void entry_free(struct rfc_index *ix, struct entry *e)
 {
-    struct scope *s = scope_of(ix, e);
+    struct scope *s = entry_scope(ix, e);
 
-    if (e->all.sequence != 0) {
+    if (e->change_all.sequence != 0) {
         DL_DELETE(s->withdrawn, e);
         s->withdrawn_count--;
-        changes_forget(&ix->changes_all, &e->all);
-        if (e->of.holder == NULL)
-            changes_forget(&ix->changes_own, &own_of(e)->own);
+        changes_forget(&ix->changes_all, &e->change_all);
+        if (e->key.holder == NULL)
+            changes_forget(&ix->changes_own, &as_own_entry(e)->change_own);
     }
     rfc_table_remove(&ix->table, e);
 }
 
-static void touch(struct rfc_index *ix, struct entry *e)
+static void record_change(struct rfc_index *ix, struct entry *e)
 {
-    changes_touch(&ix->changes_all, &e->all);
-    if (e->of.holder == NULL)
-        changes_touch(&ix->changes_own, &own_of(e)->own);
+    changes_touch(&ix->changes_all, &e->change_all);
+    if (e->key.holder == NULL)
+        changes_touch(&ix->changes_own, &as_own_entry(e)->change_own);
 }
 
-static void enter(struct rfc_index *ix, struct entry *e)
+static void make_live(struct rfc_index *ix, struct entry *e)
 {
-    struct scope *s = scope_of(ix, e);
+    struct scope *s = entry_scope(ix, e);
 
-    if (e->all.sequence != 0) {
+    if (e->change_all.sequence != 0) {
         DL_DELETE(s->withdrawn, e);
         s->withdrawn_count--;
     }
-    e->withdrawn = false;
-    s->live++;
-    if (e->of.holder != NULL) {
-        DL_APPEND(e->of.holder->entries, e);
-        e->of.holder->live++;
+    e->is_withdrawn = false;
+    s->live_count++;
+    if (e->key.holder != NULL) {
+        DL_APPEND(e->key.holder->entries, e);
+        e->key.holder->live_count++;
     }
-    rfc_table_count(&ix->table, e->of.document);
+    rfc_table_increment_live(&ix->table, e->key.document);
 }
 
 static void count_learned(struct rfc_index *ix, const struct entry *e)
 {
-    if (e->first_hand)
-        e->of.holder->first_hand++;
+    if (e->is_first_hand)
+        e->key.holder->first_hand_count++;
     else
-        ix->second_hand++;
+        ix->second_hand_count++;
 }
 
 static void uncount_learned(struct rfc_index *ix, const struct entry *e)
 {
-    if (e->first_hand)
-        e->of.holder->first_hand--;
+    if (e->is_first_hand)
+        e->key.holder->first_hand_count--;
     else
-        ix->second_hand--;
+        ix->second_hand_count--;
 }
 
-/* Takes the entry out, and keeps it for deltas. May free others that were withdrawn long ago. */
+/* Withdraws the entry, but retains it for deltas. May free entries withdrawn long ago. */
 static void withdraw(struct rfc_index *ix, struct entry *e)
 {
-    struct scope *s = scope_of(ix, e);
+    struct scope *s = entry_scope(ix, e);
 
-    if (e->of.holder != NULL) {
+    if (e->key.holder != NULL) {
         uncount_learned(ix, e);
         expiry_clear(&ix->expiry, &e->expiry);
-        DL_DELETE(e->of.holder->entries, e);
-        e->of.holder->live--;
+        DL_DELETE(e->key.holder->entries, e);
+        e->key.holder->live_count--;
     }
-    e->withdrawn = true;
-    s->live--;
-    rfc_table_uncount(&ix->table, e->of.document);
-    touch(ix, e);
+    e->is_withdrawn = true;
+    s->live_count--;
+    rfc_table_decrement_live(&ix->table, e->key.document);
+    record_change(ix, e);
     DL_APPEND(s->withdrawn, e);
     s->withdrawn_count++;
-    while (s->withdrawn_count > s->live + WITHDRAWN_SLACK)
+    while (s->withdrawn_count > s->live_count + WITHDRAWN_SLACK)
         entry_free(ix, s->withdrawn);
 }
 
@@ -123,8 +123,8 @@ void rfc_index_free(struct rfc_index *ix)
 {
     if (ix == NULL)
         return;
-    while (ix->packs.all != NULL)
-        pack_detach(&ix->packs, ix->packs.all->holders);
+    while (ix->packs.list != NULL)
+        pack_detach(&ix->packs, ix->packs.list->holders);
     rfc_table_fini(&ix->table);
     free(ix);
 }
@@ -142,12 +142,12 @@ enum di_err rfc_index_own_put(struct rfc_index *ix, const struct rfc_entry *row)
     own.own = true;
     if (rfc_table_put(&ix->table, &own, &e, &is_changed) != DI_OK)
         return DI_NOMEM;
-    if (e->withdrawn) {
-        enter(ix, e);
+    if (e->is_withdrawn) {
+        make_live(ix, e);
         is_changed = true;
     }
     if (is_changed)
-        touch(ix, e);
+        record_change(ix, e);
     return DI_OK;
 }
 
@@ -155,32 +155,32 @@ void rfc_index_own_drop(struct rfc_index *ix, uint32_t rfc)
 {
     const struct rfc_document *d = hash_set_find(&ix->table.documents, &rfc);
 
-    if (d != NULL && d->own != NULL && !d->own->entry.withdrawn)
+    if (d != NULL && d->own != NULL && !d->own->entry.is_withdrawn)
         withdraw(ix, &d->own->entry);
 }
 
 /* ---- other peers' documents ------------------------------------------------------------------ */
 
-static uint32_t renewed_left_s(const struct rfc_holder *h, int64_t now_us)
+static uint32_t holder_ttl_s(const struct rfc_holder *h, int64_t now_us)
 {
-    const int64_t gone_s = now_us / CLOCK_US_PER_S - h->renewed_s;
+    const int64_t elapsed_s = now_us / CLOCK_US_PER_S - h->renewed_s;
 
-    if (gone_s <= 0)
+    if (elapsed_s <= 0)
         return RFC_TTL_S;
-    if (gone_s >= RFC_TTL_S)
+    if (elapsed_s >= RFC_TTL_S)
         return 0;
-    return (uint32_t)(RFC_TTL_S - gone_s);
+    return (uint32_t)(RFC_TTL_S - elapsed_s);
 }
 
-static uint32_t left_s(const struct entry *e, int64_t now_us)
+static uint32_t entry_ttl_s(const struct entry *e, int64_t now_us)
 {
-    if (!e->first_hand || e->renewals == e->of.holder->renewals)
+    if (!e->is_first_hand || e->renewals == e->key.holder->renewals)
         return expiry_left_s(&e->expiry, now_us);
-    return renewed_left_s(e->of.holder, now_us);
+    return holder_ttl_s(e->key.holder, now_us);
 }
 
-/* Takes the holder's pack away, if it has one. That may free the holder. */
-static void unpack(struct rfc_index *ix, struct rfc_holder *h)
+/* Detaches the holder's pack, if it has one. This may free the holder. */
+static void detach_pack(struct rfc_index *ix, struct rfc_holder *h)
 {
     if (h == NULL || h->pack == NULL)
         return;
@@ -194,10 +194,10 @@ static void expire_packs(struct rfc_index *ix, int64_t now_us)
     struct rfc_holder *h, *next_holder;
 
     ix->packs_due_s = INT64_MAX;
-    DL_FOREACH_SAFE (ix->packs.all, p, next_pack) {
+    DL_FOREACH_SAFE (ix->packs.list, p, next_pack) {
         DL_FOREACH_SAFE2 (p->holders, h, next_holder, pack_next) {
-            if (renewed_left_s(h, now_us) == 0)
-                unpack(ix, h);
+            if (holder_ttl_s(h, now_us) == 0)
+                detach_pack(ix, h);
             else
                 ix->packs_due_s = DI_MIN(ix->packs_due_s, h->renewed_s + RFC_TTL_S);
         }
@@ -212,7 +212,7 @@ void rfc_index_expire(struct rfc_index *ix, int64_t now_us)
         expire_packs(ix, now_us);
     while ((n = expiry_pop(&ix->expiry, now_us)) != NULL) {
         struct entry *e = (struct entry *)(void *)((char *)n - offsetof(struct entry, expiry));
-        const uint32_t ttl_s = left_s(e, now_us);
+        const uint32_t ttl_s = entry_ttl_s(e, now_us);
 
         if (ttl_s > 0)
             expiry_set(&ix->expiry, n, ttl_s, now_us);
@@ -221,20 +221,20 @@ void rfc_index_expire(struct rfc_index *ix, int64_t now_us)
     }
 }
 
-/* The holder's entry for that document; NULL: none, or withdrawn. */
+/* Returns the holder's entry for the document, or NULL if it is missing or withdrawn. */
 static struct entry *find_live(const struct rfc_index *ix, uint32_t rfc, struct rfc_holder *h)
 {
     struct rfc_document *d = hash_set_find(&ix->table.documents, &rfc);
-    struct entry *e = d != NULL && h != NULL ? rfc_table_entry(&ix->table, d, h) : NULL;
+    struct entry *e = d != NULL && h != NULL ? rfc_table_find_entry(&ix->table, d, h) : NULL;
 
-    return e != NULL && !e->withdrawn ? e : NULL;
+    return e != NULL && !e->is_withdrawn ? e : NULL;
 }
 
 static bool is_full(const struct rfc_index *ix, const struct rfc_holder *h, bool first_hand)
 {
-    return ix->learned.live >= ix->entries_max ||
-           (!first_hand && ix->second_hand >= ix->entries_max / 2) ||
-           (h != NULL && h->live + h->packed >= RFC_HOLDER_ENTRIES_MAX);
+    return ix->learned.live_count >= ix->entries_max ||
+           (!first_hand && ix->second_hand_count >= ix->entries_max / 2) ||
+           (h != NULL && h->live_count + h->packed_count >= RFC_HOLDER_ENTRIES_MAX);
 }
 
 enum di_err rfc_index_learn(struct rfc_index *ix, const struct rfc_entry *row, bool first_hand,
@@ -250,10 +250,10 @@ enum di_err rfc_index_learn(struct rfc_index *ix, const struct rfc_entry *row, b
     struct rfc_holder *h = hash_set_find(&ix->table.holders, &row->holder);
     struct entry *e = find_live(ix, row->rfc, h);
 
-    if (!first_hand && h != NULL && (h->first_hand > 0 || h->packed > 0))
+    if (!first_hand && h != NULL && (h->first_hand_count > 0 || h->packed_count > 0))
         return DI_OK;
-    if (pack_edition(h, row->rfc) != NULL) { /* an entry takes the place of the pack's row */
-        if (pack_take_out(&ix->packs, h, row->rfc) != DI_OK)
+    if (pack_edition(h, row->rfc) != NULL) { /* an entry replaces the packed row */
+        if (pack_remove_row(&ix->packs, h, row->rfc) != DI_OK)
             return DI_NOMEM;
         changes_touch_all(&ix->changes_all);
     }
@@ -262,7 +262,7 @@ enum di_err rfc_index_learn(struct rfc_index *ix, const struct rfc_entry *row, b
             withdraw(ix, e);
         return DI_OK;
     }
-    if (e != NULL && !first_hand && left_s(e, now_us) >= ttl_s)
+    if (e != NULL && !first_hand && entry_ttl_s(e, now_us) >= ttl_s)
         return DI_OK;
     if (e == NULL && is_full(ix, h, first_hand))
         return DI_LIMIT;
@@ -272,21 +272,21 @@ enum di_err rfc_index_learn(struct rfc_index *ix, const struct rfc_entry *row, b
     learned.own = false;
     if (rfc_table_put(&ix->table, &learned, &e, &is_changed) != DI_OK)
         return DI_NOMEM;
-    if (e->withdrawn) {
-        enter(ix, e);
+    if (e->is_withdrawn) {
+        make_live(ix, e);
         is_changed = true;
     } else {
         uncount_learned(ix, e);
     }
-    e->first_hand = first_hand;
+    e->is_first_hand = first_hand;
     count_learned(ix, e);
     if (first_hand) {
-        e->round = e->of.holder->round;
-        e->renewals = e->of.holder->renewals;
+        e->generation = e->key.holder->generation;
+        e->renewals = e->key.holder->renewals;
     }
     expiry_set(&ix->expiry, &e->expiry, ttl_s, now_us);
     if (is_changed)
-        touch(ix, e);
+        record_change(ix, e);
     return DI_OK;
 }
 
@@ -295,7 +295,7 @@ void rfc_index_full_begin(struct rfc_index *ix, const struct addr *holder)
     struct rfc_holder *h = hash_set_find(&ix->table.holders, holder);
 
     if (h != NULL)
-        h->round++;
+        h->generation++;
 }
 
 void rfc_index_full_end(struct rfc_index *ix, const struct addr *holder)
@@ -306,9 +306,9 @@ void rfc_index_full_end(struct rfc_index *ix, const struct addr *holder)
     if (h == NULL)
         return;
     DL_FOREACH_SAFE (h->entries, e, next)
-        if (!e->first_hand || e->round != h->round)
+        if (!e->is_first_hand || e->generation != h->generation)
             withdraw(ix, e);
-    unpack(ix, hash_set_find(&ix->table.holders, holder));
+    detach_pack(ix, hash_set_find(&ix->table.holders, holder));
 }
 
 void rfc_index_renew(struct rfc_index *ix, const struct addr *holder, int64_t now_us)
@@ -318,8 +318,8 @@ void rfc_index_renew(struct rfc_index *ix, const struct addr *holder, int64_t no
     struct rfc_holder *h = hash_set_find(&ix->table.holders, holder);
 
     /*
-     * A holder may send deltas many times a second. So only the holder notes the renewal, not each
-     * of its thousands of entries.
+     * A holder may send many deltas per second, so record the renewal once in the holder, not in
+     * each of its thousands of entries.
      */
     if (h == NULL)
         return;
@@ -342,24 +342,24 @@ void rfc_index_drop_holder(struct rfc_index *ix, const struct addr *holder)
     if (h == NULL)
         return;
     rfc_index_drop_entries(ix, h);
-    unpack(ix, hash_set_find(&ix->table.holders, holder));
+    detach_pack(ix, hash_set_find(&ix->table.holders, holder));
 }
 
 /* ---- queries --------------------------------------------------------------------------------- */
 
-size_t rfc_index_documents(const struct rfc_index *ix)
+size_t rfc_index_document_count(const struct rfc_index *ix)
 {
     return ix->table.live_documents;
 }
 
-size_t rfc_index_entries(const struct rfc_index *ix)
+size_t rfc_index_entry_count(const struct rfc_index *ix)
 {
-    return ix->own.live + ix->learned.live + ix->packs.live;
+    return ix->own.live_count + ix->learned.live_count + ix->packs.live_rows;
 }
 
-size_t rfc_index_owned(const struct rfc_index *ix)
+size_t rfc_index_own_count(const struct rfc_index *ix)
 {
-    return ix->own.live;
+    return ix->own.live_count;
 }
 
 static bool is_text(const struct entry *e)
@@ -371,10 +371,10 @@ bool rfc_index_has_own(const struct rfc_index *ix, uint32_t rfc)
 {
     const struct rfc_document *d = hash_set_find(&ix->table.documents, &rfc);
 
-    return d != NULL && d->own != NULL && !d->own->entry.withdrawn && is_text(&d->own->entry);
+    return d != NULL && d->own != NULL && !d->own->entry.is_withdrawn && is_text(&d->own->entry);
 }
 
-bool rfc_index_knows(const struct rfc_index *ix, const struct rfc_entry *row)
+bool rfc_index_has_row(const struct rfc_index *ix, const struct rfc_entry *row)
 {
     struct rfc_holder *h = hash_set_find(&ix->table.holders, &row->holder);
     const struct entry *e = find_live(ix, row->rfc, h);
@@ -397,19 +397,19 @@ void rfc_index_version(const struct rfc_index *ix, enum rfc_scope scope,
 static bool visit_entry(const struct entry *e, enum rfc_scope scope, int64_t now_us,
                         bool (*visit)(void *arg, const struct rfc_entry *e), void *arg)
 {
-    bool own = e->of.holder == NULL;
+    bool own = e->key.holder == NULL;
     struct rfc_entry copy = {
-        .rfc = e->of.document->rfc,
+        .rfc = e->key.document->rfc,
         .own = own,
-        .withdrawn = e->withdrawn || (scope == RFC_SCOPE_ALL && !is_text(e)),
+        .withdrawn = e->is_withdrawn || (scope == RFC_SCOPE_ALL && !is_text(e)),
         .attrs = e->edition->attrs,
         .title = e->edition->title,
     };
 
     if (!own)
-        copy.holder = e->of.holder->addr;
-    if (!e->withdrawn && is_text(e))
-        copy.ttl_s = own ? RFC_TTL_S : left_s(e, now_us);
+        copy.holder = e->key.holder->addr;
+    if (!e->is_withdrawn && is_text(e))
+        copy.ttl_s = own ? RFC_TTL_S : entry_ttl_s(e, now_us);
     return visit(arg, &copy);
 }
 
@@ -426,8 +426,8 @@ static bool visit_pack(const struct pack *p, uint32_t rfc, int64_t now_us,
 
     for (const struct rfc_holder *h = p->holders; h != NULL; h = h->pack_next) {
         copy.holder = h->addr;
-        copy.ttl_s = renewed_left_s(h, now_us);
-        if (pack_keeps(h, at) && !visit(arg, &copy))
+        copy.ttl_s = holder_ttl_s(h, now_us);
+        if (pack_has_row(h, at) && !visit(arg, &copy))
             return false;
     }
     return true;
@@ -437,7 +437,7 @@ static bool visit_document(const struct rfc_index *ix, const struct rfc_document
                            enum rfc_scope scope, int64_t now_us,
                            bool (*visit)(void *arg, const struct rfc_entry *e), void *arg)
 {
-    const bool lists_own = d->own != NULL && !d->own->entry.withdrawn &&
+    const bool lists_own = d->own != NULL && !d->own->entry.is_withdrawn &&
                            (scope != RFC_SCOPE_ALL || is_text(&d->own->entry));
     const struct entry *e;
 
@@ -446,9 +446,9 @@ static bool visit_document(const struct rfc_index *ix, const struct rfc_document
     if (scope == RFC_SCOPE_OWN)
         return true;
     DL_FOREACH2 (d->entries, e, doc_next)
-        if (!e->withdrawn && !visit_entry(e, scope, now_us, visit, arg))
+        if (!e->is_withdrawn && !visit_entry(e, scope, now_us, visit, arg))
             return false;
-    for (const struct pack *p = ix->packs.all; p != NULL && d->packs > 0; p = p->next)
+    for (const struct pack *p = ix->packs.list; p != NULL && d->pack_count > 0; p = p->next)
         if (!visit_pack(p, d->rfc, now_us, visit, arg))
             return false;
     return true;
@@ -475,11 +475,12 @@ void rfc_index_find(struct rfc_index *ix, uint32_t rfc, int64_t now_us,
         (void)visit_document(ix, d, RFC_SCOPE_ALL, now_us, visit, arg);
 }
 
-static const struct entry *entry_of(struct change *c, enum rfc_scope scope)
+static const struct entry *change_to_entry(struct change *c, enum rfc_scope scope)
 {
     if (scope == RFC_SCOPE_OWN)
-        return &((struct own_entry *)(void *)((char *)c - offsetof(struct own_entry, own)))->entry;
-    return (struct entry *)(void *)((char *)c - offsetof(struct entry, all));
+        return &((struct own_entry *)(void *)((char *)c - offsetof(struct own_entry, change_own)))
+                    ->entry;
+    return (struct entry *)(void *)((char *)c - offsetof(struct entry, change_all));
 }
 
 bool rfc_index_walk_since(struct rfc_index *ix, enum rfc_scope scope, struct slice version,
@@ -490,10 +491,10 @@ bool rfc_index_walk_since(struct rfc_index *ix, enum rfc_scope scope, struct sli
     uint64_t after = 0;
 
     rfc_index_expire(ix, now_us);
-    if (!changes_since(changes, version, &after))
+    if (!changes_parse_version(changes, version, &after))
         return false;
     for (struct change *c = changes_first_after(changes, after); c != NULL; c = c->next)
-        if (!visit_entry(entry_of(c, scope), scope, now_us, visit, arg))
+        if (!visit_entry(change_to_entry(c, scope), scope, now_us, visit, arg))
             break;
     return true;
 }

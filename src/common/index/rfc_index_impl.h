@@ -1,4 +1,4 @@
-/* What rfc_index.c, which keeps the entries, shares with rfc_index_packs.c. Pure. */
+/* Internals shared by rfc_index.c, which manages the entries, and rfc_index_packs.c. Pure. */
 #ifndef P2PDI_INDEX_RFC_INDEX_IMPL_H
 #define P2PDI_INDEX_RFC_INDEX_IMPL_H
 
@@ -8,7 +8,7 @@
 
 /* Entries of one scope. Withdrawn ones are kept for deltas. */
 struct scope {
-    size_t live;
+    size_t live_count;
     struct entry *withdrawn; /* oldest first */
     size_t withdrawn_count;
 };
@@ -16,7 +16,7 @@ struct scope {
 struct rfc_index {
     struct rfc_table table;
     struct scope own, learned;
-    size_t second_hand; /* live entries that a peer other than their holder has told */
+    size_t second_hand_count; /* live entries reported by a peer other than their holder */
     size_t entries_max;
     struct changes changes_all, changes_own;
     struct expiry expiry;
@@ -24,7 +24,10 @@ struct rfc_index {
     int64_t packs_due_s; /* no holder's pack expires before this second */
 };
 
-/* Withdraws all entries of the holder, and leaves its pack. That may free a holder that is not held. */
+/*
+ * Withdraws all entries of the holder, but not its pack. This may free the holder if nothing else
+ * references it.
+ */
 void rfc_index_drop_entries(struct rfc_index *ix, struct rfc_holder *h);
 
 #endif

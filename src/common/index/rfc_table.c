@@ -1,4 +1,4 @@
-/* Documents, editions, holders and entries: finding, making, freeing. Pure. */
+/* Finds, creates and frees documents, editions, holders and entries. Pure. */
 #include "rfc_table.h"
 
 #include "p2pdi/common/base/array.h"
@@ -8,17 +8,18 @@
 #include <utlist.h>
 
 /* The hash key of an edition consists of its number, size and SHA-256. */
-#define KEY_AT offsetof(struct rfc_edition, rfc)
+#define KEY_START offsetof(struct rfc_edition, rfc)
 #define KEY_END (offsetof(struct rfc_edition, sha256) + sizeof(struct sha256))
-_Static_assert(KEY_END - KEY_AT == 44, "a key with padding cannot be hashed");
+_Static_assert(KEY_END - KEY_START == 44, "a key with padding cannot be hashed");
 
 void rfc_table_init(struct rfc_table *t)
 {
     *t = (struct rfc_table){.is_ordered = true};
     HASH_SET_INIT(&t->documents, struct rfc_document, rfc, 6);
-    t->editions = (struct hash_set){.key_at = KEY_AT, .key_len = KEY_END - KEY_AT, .eighths = 6};
+    t->editions = (struct hash_set){
+        .key_offset = KEY_START, .key_len = KEY_END - KEY_START, .max_load_eighths = 6};
     HASH_SET_INIT(&t->holders, struct rfc_holder, addr, 6);
-    HASH_SET_INIT(&t->entries, struct entry, of, 6);
+    HASH_SET_INIT(&t->entries, struct entry, key, 6);
 }
 
 /* Frees an entry without removing it from the hash tables, which rfc_table_fini frees next. */
@@ -28,8 +29,8 @@ static void entry_destroy(struct entry *e)
         free(e->edition->title);
         free(e->edition);
     }
-    if (e->of.holder != NULL && --e->of.holder->refs == 0)
-        free(e->of.holder);
+    if (e->key.holder != NULL && --e->key.holder->refs == 0)
+        free(e->key.holder);
     free(e);
 }
 
@@ -55,8 +56,8 @@ void rfc_table_fini(struct rfc_table *t)
     free(t->order);
 }
 
-struct entry *rfc_table_entry(const struct rfc_table *t, struct rfc_document *d,
-                              struct rfc_holder *h)
+struct entry *rfc_table_find_entry(const struct rfc_table *t, struct rfc_document *d,
+                                   struct rfc_holder *h)
 {
     struct entry_key key = {d, h};
 
@@ -86,7 +87,7 @@ void rfc_table_sort(struct rfc_table *t)
     if (!t->is_ordered)
         qsort(t->order, t->order_count, sizeof(struct rfc_document *), compare_numbers);
     for (size_t i = 0; i < t->order_count; i++)
-        t->order[i]->order_at = i;
+        t->order[i]->order_index = i;
     t->is_ordered = true;
 }
 
@@ -96,25 +97,25 @@ static void order_append(struct rfc_table *t, struct rfc_document *d)
 
     if (t->order_count > 0 && (last == NULL || last->rfc > d->rfc))
         t->is_ordered = false;
-    d->order_at = t->order_count;
+    d->order_index = t->order_count;
     t->order[t->order_count++] = d;
 }
 
-static bool order_has_room(struct rfc_table *t)
+static bool order_reserve(struct rfc_table *t)
 {
     if (t->order_count == t->order_cap && t->documents.count < t->order_count / 2)
         rfc_table_sort(t);
     return ARRAY_ROOM(t->order, t->order_count, t->order_cap);
 }
 
-/* ---- parts: made without references, freed when the last one goes ---------------------------- */
+/* ---- shared objects: created unreferenced, freed with their last reference ------------------- */
 
 static void document_release(struct rfc_table *t, struct rfc_document *d)
 {
-    if (d == NULL || d->entries != NULL || d->own != NULL || d->packs > 0)
+    if (d == NULL || d->entries != NULL || d->own != NULL || d->pack_count > 0)
         return;
     hash_set_remove(&t->documents, d);
-    t->order[d->order_at] = NULL;
+    t->order[d->order_index] = NULL;
     free(d);
 }
 
@@ -122,9 +123,9 @@ static struct rfc_document *document_get(struct rfc_table *t, uint32_t rfc)
 {
     struct rfc_document *d = hash_set_find(&t->documents, &rfc);
 
-    if (d != NULL || !order_has_room(t))
+    if (d != NULL || !order_reserve(t))
         return d;
-    d = hash_set_make(&t->documents, sizeof(*d), &rfc);
+    d = hash_set_add_new(&t->documents, sizeof(*d), &rfc);
     if (d != NULL)
         order_append(t, d);
     return d;
@@ -142,7 +143,7 @@ static struct rfc_holder *holder_get(struct rfc_table *t, const struct addr *add
 {
     struct rfc_holder *h = hash_set_find(&t->holders, addr);
 
-    return h != NULL ? h : hash_set_make(&t->holders, sizeof(*h), addr);
+    return h != NULL ? h : hash_set_add_new(&t->holders, sizeof(*h), addr);
 }
 
 static void edition_release(struct rfc_table *t, struct rfc_edition *ed)
@@ -155,17 +156,17 @@ static void edition_release(struct rfc_table *t, struct rfc_edition *ed)
 }
 
 /*
- * Tries the edition of the document's first entry first. That mostly fits, and saves the cache
- * misses of a hash look-up.
+ * Checks the edition of the document's first entry first. It usually matches, which avoids the
+ * cache misses of a hash lookup.
  */
 static struct rfc_edition *edition_find(const struct rfc_table *t, const struct rfc_document *d,
                                         const char *key)
 {
     const struct entry *e = d->own != NULL ? &d->own->entry : d->entries;
 
-    if (e == NULL && d->packs == 0)
+    if (e == NULL && d->pack_count == 0)
         return NULL;
-    if (e != NULL && memcmp((const char *)e->edition + KEY_AT, key, KEY_END - KEY_AT) == 0)
+    if (e != NULL && memcmp((const char *)e->edition + KEY_START, key, KEY_END - KEY_START) == 0)
         return e->edition;
     return hash_set_find(&t->editions, key);
 }
@@ -174,12 +175,12 @@ static enum di_err edition_get(struct rfc_table *t, const struct rfc_document *d
                                const struct rfc_entry *row, struct rfc_edition **out)
 {
     const struct rfc_edition wanted = {.rfc = row->rfc, .attrs = row->attrs};
-    const char *key = (const char *)&wanted + KEY_AT;
+    const char *key = (const char *)&wanted + KEY_START;
 
     *out = edition_find(t, d, key);
     if (*out != NULL)
         return DI_OK;
-    *out = hash_set_make(&t->editions, sizeof(**out), key);
+    *out = hash_set_add_new(&t->editions, sizeof(**out), key);
     if (*out == NULL)
         return DI_NOMEM;
     (*out)->attrs = row->attrs;
@@ -188,8 +189,8 @@ static enum di_err edition_get(struct rfc_table *t, const struct rfc_document *d
 }
 
 /*
- * Our own title replaces the others; a learned one only fills a gap. Sets *changed if the title
- * changed.
+ * Our own title overrides any other; a learned title is used only if there is none. Sets *changed
+ * if the title changed.
  */
 static enum di_err edition_retitle(struct rfc_edition *ed, const struct rfc_entry *row,
                                    bool *changed)
@@ -210,7 +211,7 @@ static enum di_err edition_retitle(struct rfc_edition *ed, const struct rfc_entr
     return DI_OK;
 }
 
-/* ---- parts that packs refer to --------------------------------------------------------------- */
+/* ---- references from packs ------------------------------------------------------------------- */
 
 enum di_err rfc_table_hold_edition(struct rfc_table *t, const struct rfc_entry *row,
                                    struct rfc_edition **out)
@@ -226,7 +227,7 @@ enum di_err rfc_table_hold_edition(struct rfc_table *t, const struct rfc_entry *
         return DI_NOMEM;
     }
     (*out)->refs++;
-    d->packs++;
+    d->pack_count++;
     return DI_OK;
 }
 
@@ -235,7 +236,7 @@ void rfc_table_release_edition(struct rfc_table *t, struct rfc_edition *ed)
     struct rfc_document *d = hash_set_find(&t->documents, &ed->rfc);
 
     ed->refs--;
-    d->packs--;
+    d->pack_count--;
     edition_release(t, ed);
     document_release(t, d);
 }
@@ -255,36 +256,36 @@ void rfc_table_release_holder(struct rfc_table *t, struct rfc_holder *h)
     holder_release(t, h);
 }
 
-void rfc_table_count(struct rfc_table *t, struct rfc_document *d)
+void rfc_table_increment_live(struct rfc_table *t, struct rfc_document *d)
 {
-    if (d->live++ == 0)
+    if (d->live_count++ == 0)
         t->live_documents++;
 }
 
-void rfc_table_uncount(struct rfc_table *t, struct rfc_document *d)
+void rfc_table_decrement_live(struct rfc_table *t, struct rfc_document *d)
 {
-    if (--d->live == 0)
+    if (--d->live_count == 0)
         t->live_documents--;
 }
 
 /* ---- entries --------------------------------------------------------------------------------- */
 
-/* Makes an entry, which starts as withdrawn. NULL: no memory. */
+/* Creates an entry, which starts as withdrawn. Returns NULL if out of memory. */
 static struct entry *entry_new(struct rfc_table *t, struct rfc_document *d, struct rfc_holder *h,
                                struct rfc_edition *ed)
 {
     struct entry *e = NULL;
 
     if (h != NULL)
-        e = hash_set_make(&t->entries, sizeof(*e), &(struct entry_key){d, h});
+        e = hash_set_add_new(&t->entries, sizeof(*e), &(struct entry_key){d, h});
     else if ((d->own = calloc(1, sizeof(*d->own))) != NULL)
         e = &d->own->entry;
     if (e == NULL)
         return NULL;
     ed->refs++;
-    e->of.document = d;
+    e->key.document = d;
     e->edition = ed;
-    e->withdrawn = true;
+    e->is_withdrawn = true;
     if (h != NULL) {
         h->refs++;
         DL_APPEND2(d->entries, e, doc_prev, doc_next);
@@ -292,11 +293,11 @@ static struct entry *entry_new(struct rfc_table *t, struct rfc_document *d, stru
     return e;
 }
 
-static struct entry *entry_there(const struct rfc_table *t, struct rfc_document *d,
-                                 struct rfc_holder *h)
+static struct entry *find_existing_entry(const struct rfc_table *t, struct rfc_document *d,
+                                         struct rfc_holder *h)
 {
     if (h != NULL)
-        return rfc_table_entry(t, d, h);
+        return rfc_table_find_entry(t, d, h);
     return d->own != NULL ? &d->own->entry : NULL;
 }
 
@@ -317,7 +318,7 @@ enum di_err rfc_table_put(struct rfc_table *t, const struct rfc_entry *row, stru
         goto no_memory;
     if (row->own)
         ed->attrs = row->attrs;
-    e = entry_there(t, d, h);
+    e = find_existing_entry(t, d, h);
     if (e == NULL && (e = entry_new(t, d, h, ed)) == NULL)
         goto no_memory;
     if (e->edition != ed) {
@@ -341,8 +342,8 @@ no_memory:
 
 void rfc_table_remove(struct rfc_table *t, struct entry *e)
 {
-    struct rfc_document *d = e->of.document;
-    struct rfc_holder *h = e->of.holder;
+    struct rfc_document *d = e->key.document;
+    struct rfc_holder *h = e->key.holder;
     struct rfc_edition *ed = e->edition;
 
     if (h != NULL) {

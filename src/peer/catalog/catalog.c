@@ -72,7 +72,7 @@ static int64_t lock_and_expire(struct catalog *c)
     int64_t now_us = clock_mono_us();
     lock_acquire(&c->lock);
     rfc_index_expire(c->index, now_us);
-    c->is_large = rfc_index_entries(c->index) >= CATALOG_LARGE;
+    c->is_large = rfc_index_entry_count(c->index) >= CATALOG_LARGE;
     return now_us;
 }
 
@@ -85,9 +85,9 @@ void catalog_count(struct catalog *c, struct catalog_counts *out)
 {
     (void)lock_and_expire(c);
     *out = (struct catalog_counts){
-        .documents = rfc_index_documents(c->index),
-        .entries = rfc_index_entries(c->index),
-        .owned = rfc_index_owned(c->index),
+        .documents = rfc_index_document_count(c->index),
+        .entries = rfc_index_entry_count(c->index),
+        .owned = rfc_index_own_count(c->index),
     };
     lock_release(&c->lock);
 }
@@ -103,7 +103,7 @@ bool catalog_has(struct catalog *c, uint32_t rfc)
 static void own_changed_locked(struct catalog *c)
 {
     lock_assert_held(&c->lock);
-    size_t owned = rfc_index_owned(c->index);
+    size_t owned = rfc_index_own_count(c->index);
     STATS_SET(&c->env->stats, documents_held, (int64_t)owned);
     /* Wake a waiting thread only when its count is reached, not for each document of a scan. */
     if (owned < c->awaited)
@@ -139,12 +139,12 @@ enum di_err catalog_wait_owned(struct catalog *c, size_t n, int64_t deadline_us)
 {
     enum di_err err = DI_OK;
     lock_acquire(&c->lock);
-    while (err == DI_OK && rfc_index_owned(c->index) < n) {
+    while (err == DI_OK && rfc_index_own_count(c->index) < n) {
         c->awaited = DI_MIN(c->awaited, n);
         if (stop_is_requested(&c->env->stop))
             err = DI_CANCELLED;
         else if (!cond_wait_until(&c->owned_changed, &c->lock, deadline_us) &&
-                 rfc_index_owned(c->index) < n)
+                 rfc_index_own_count(c->index) < n)
             err = DI_TIMEOUT;
     }
     lock_release(&c->lock);
@@ -206,7 +206,7 @@ enum di_err catalog_merge_add(struct catalog *c, const struct rfc_entry *rows, s
     for (size_t i = 0; i < count && err == DI_OK; i++) {
         bool own = addr_equal(&rows[i].holder, holder);
         err = rfc_index_learn(c->index, &rows[i], own, now_us);
-        believed[i] = own || rfc_index_knows(c->index, &rows[i]);
+        believed[i] = own || rfc_index_has_row(c->index, &rows[i]);
         if (err == DI_LIMIT) {
             is_full = true;
             lacks_own_row = lacks_own_row || own;
@@ -230,10 +230,10 @@ void catalog_merge_end(struct catalog *c, const struct addr *holder, bool full)
     c->events.changed(c->events.arg);
 }
 
-enum di_err catalog_put_whole(struct catalog *c, const struct rfc_whole *whole)
+enum di_err catalog_put_whole(struct catalog *c, const struct rfc_full_index *whole)
 {
     const int64_t now_us = lock_and_expire(c);
-    const enum di_err err = rfc_index_put_whole(c->index, whole, now_us);
+    const enum di_err err = rfc_index_put_full(c->index, whole, now_us);
     lock_release(&c->lock);
     if (err == DI_LIMIT)
         tell_full(c);
@@ -253,7 +253,7 @@ enum di_err catalog_credit(struct catalog *c, const struct addr *holder,
                            const struct sha256 *digest)
 {
     const int64_t now_us = lock_and_expire(c);
-    const enum di_err err = rfc_index_credit(c->index, holder, digest, now_us);
+    const enum di_err err = rfc_index_put_by_digest(c->index, holder, digest, now_us);
     lock_release(&c->lock);
     c->events.changed(c->events.arg);
     return err;

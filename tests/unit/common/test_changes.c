@@ -12,7 +12,7 @@ static uint64_t since(const struct changes *c, const char *version)
 {
     uint64_t after = UINT64_MAX;
 
-    assert_true(changes_since(c, slice_of(version), &after));
+    assert_true(changes_parse_version(c, slice_of(version), &after));
     return after;
 }
 
@@ -73,11 +73,11 @@ TEST(versions_of_another_process_are_not_known)
 
     changes_init(&c, 7);
     changes_touch(&c, &a);
-    assert_true(changes_since(&c, SLICE("0000000000000007.1"), &after));
+    assert_true(changes_parse_version(&c, SLICE("0000000000000007.1"), &after));
     assert_int_equal(after, 1);
     for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
-        assert_false(changes_since(&c, slice_of(bad[i]), &after));
-    assert_false(changes_since(&c, (struct slice){NULL, 0}, &after));
+        assert_false(changes_parse_version(&c, slice_of(bad[i]), &after));
+    assert_false(changes_parse_version(&c, (struct slice){NULL, 0}, &after));
 }
 
 TEST(the_longest_version_fits)
@@ -90,7 +90,7 @@ TEST(the_longest_version_fits)
     c.sequence = UINT64_MAX;
     changes_version(&c, version);
     assert_true(strlen(version) < CHANGES_VERSION_SIZE - 1);
-    assert_true(changes_since(&c, slice_of(version), &after));
+    assert_true(changes_parse_version(&c, slice_of(version), &after));
     assert_true(after == UINT64_MAX);
 }
 
@@ -108,7 +108,7 @@ TEST(a_client_that_missed_a_forgotten_change_gets_everything)
     changes_touch(&c, &b);
     changes_forget(&c, &a);
     assert_int_equal(a.sequence, 0);
-    assert_false(changes_since(&c, slice_of(before), &after));
+    assert_false(changes_parse_version(&c, slice_of(before), &after));
     assert_ptr_equal(changes_first_after(&c, since(&c, between)), &b);
 
     /* What never changed leaves no gap. */
@@ -146,7 +146,7 @@ TEST(deltas_agree_with_a_naive_model)
 
             as_of.sequence = version;
             changes_version(&as_of, text);
-            assert_int_equal(changes_since(&c, slice_of(text), &after), version >= lost);
+            assert_int_equal(changes_parse_version(&c, slice_of(text), &after), version >= lost);
             if (version < lost)
                 continue;
             for (size_t j = 0; j < ENTRIES; j++)

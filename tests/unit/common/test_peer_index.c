@@ -105,7 +105,7 @@ TEST(a_restored_address_belongs_to_the_latest_registration)
 
         assert_int_equal(peer_index_restore(ix, &r, NULL, 0, 0), DI_OK);
         assert_int_equal(look(ix, n == 3 ? 3 : 1, 0, WALL).ttl_s, 7200);
-        assert_int_equal(peer_index_active(ix), 1);
+        assert_int_equal(peer_index_active_count(ix), 1);
     }
     peer_index_free(ix);
 }
@@ -121,14 +121,14 @@ TEST(a_full_registry_forgets_the_peer_that_left_first)
     assert_int_equal(restore(ix, 7, 100), DI_LIMIT);
     assert_int_equal(leave(ix, 3, 0), DI_OK);
     assert_int_equal(leave(ix, 1, 0), DI_OK);
-    assert_false(peer_index_dropped(ix, &cookie));
+    assert_false(peer_index_pop_evicted(ix, &cookie));
     assert_int_equal(enrol(ix, 4, 0, WALL).peer, 8); /* 7 had no room, but its id is taken */
-    assert_true(peer_index_dropped(ix, &cookie));
+    assert_true(peer_index_pop_evicted(ix, &cookie));
     assert_true(sha256_equal(&cookie, &third));
-    assert_false(peer_index_dropped(ix, &cookie));
+    assert_false(peer_index_pop_evicted(ix, &cookie));
     assert_int_equal(renew(ix, 3, 0), DI_NOT_FOUND);
     assert_int_equal(enrol(ix, 1, 0, WALL).peer, 1);
-    assert_int_equal(peer_index_known(ix), 3);
+    assert_int_equal(peer_index_record_count(ix), 3);
     peer_index_free(ix);
 }
 
@@ -168,7 +168,7 @@ TEST(replaced_records_leave_no_holes)
         assert_int_equal(walk(ix, PEER_WALK_ALL, 0), n < 20 ? n : 20);
         for (size_t i = 1; i < seen.count; i++)
             assert_true(seen.at[i].peer > seen.at[i - 1].peer);
-        if (peer_index_active(ix) > 10)
+        if (peer_index_active_count(ix) > 10)
             for (uint32_t m = 20; m < n; m += 20)
                 (void)leave(ix, m, 0);
     }
@@ -195,7 +195,7 @@ TEST(a_delta_is_never_much_longer_than_a_whole_answer)
     assert_false(walk_since(ix, start, 0));
     assert_true(walk_since(ix, middle, 0));
     assert_int_equal(seen.count, 1000);
-    assert_int_equal(peer_index_known(ix), 4000);
+    assert_int_equal(peer_index_record_count(ix), 4000);
     peer_index_free(ix);
 }
 
@@ -328,7 +328,7 @@ TEST(without_memory_nothing_changes)
             err = n % 3 == 0 ? restore(ix, n + 2000, 100)
                              : peer_index_register(ix, &cookie, &addr, "a", "", 0, WALL, &r);
             assert_int_equal(failing_alloc_off(), err == DI_NOMEM);
-            assert_int_equal(peer_index_known(ix), err == DI_OK ? n + 1 : n);
+            assert_int_equal(peer_index_record_count(ix), err == DI_OK ? n + 1 : n);
             peer_index_version(ix, after);
             assert_true(err == DI_OK || strcmp(before, after) == 0);
         }

@@ -77,8 +77,8 @@ static void check_model(struct peer_index *ix, const struct model m[PEERS], int6
             assert_int_equal(r.peer, m[n].peer);
         }
     }
-    assert_int_equal(peer_index_active(ix), active);
-    assert_int_equal(peer_index_known(ix), known);
+    assert_int_equal(peer_index_active_count(ix), active);
+    assert_int_equal(peer_index_record_count(ix), known);
     assert_int_equal(walk(ix, PEER_WALK_ACTIVE, now_us), active);
     assert_int_equal(walk(ix, PEER_WALK_ALL, now_us), known);
     for (size_t i = 1; i < seen.count; i++)

@@ -30,9 +30,9 @@ TEST(rows_come_in_ascending_order_own_before_learned)
         }
     }
     assert_int_equal(walk(ix, RFC_SCOPE_OWN, 0), 8);
-    assert_int_equal(rfc_index_documents(ix), 8);
-    assert_int_equal(rfc_index_entries(ix), 24);
-    assert_int_equal(rfc_index_owned(ix), 8);
+    assert_int_equal(rfc_index_document_count(ix), 8);
+    assert_int_equal(rfc_index_entry_count(ix), 24);
+    assert_int_equal(rfc_index_own_count(ix), 8);
     rfc_index_own_drop(ix, 5);
     rfc_index_own_drop(ix, 6);
     assert_false(rfc_index_has_own(ix, 5));
@@ -64,7 +64,7 @@ TEST(a_document_without_text_is_in_our_own_list_only)
     assert_false(seen.at[0].withdrawn);
     assert_int_equal(walk(ix, RFC_SCOPE_ALL, 0), 1);
     assert_false(seen.at[0].own);
-    assert_int_equal(walk(ix, RFC_SCOPE_SCREEN, 0), 2);
+    assert_int_equal(walk(ix, RFC_SCOPE_DASHBOARD, 0), 2);
     assert_int_equal(seen.at[0].format, 1);
     assert_false(seen.at[1].own);
     assert_int_equal(find(ix, 1, 0), 1);
@@ -115,7 +115,7 @@ TEST(zero_is_no_document)
     assert_int_equal(rfc_index_learn(ix, &e, true, 0), DI_INVALID);
     assert_int_equal(rfc_index_own_put(ix, &e), DI_INVALID);
     rfc_index_own_drop(ix, 0);
-    assert_int_equal(rfc_index_entries(ix), 0);
+    assert_int_equal(rfc_index_entry_count(ix), 0);
     rfc_index_free(ix);
 }
 
@@ -204,7 +204,7 @@ TEST(withdrawn_rows_are_bounded_for_each_scope)
     assert_true(walk_since(ix, RFC_SCOPE_OWN, own_start, 0));
     assert_int_equal(seen.count, 1);
     assert_true(seen.at[0].withdrawn && seen.at[0].own && seen.at[0].rfc == 9998);
-    assert_int_equal(rfc_index_documents(ix), 1);
+    assert_int_equal(rfc_index_document_count(ix), 1);
     rfc_index_free(ix);
 }
 
@@ -231,7 +231,7 @@ TEST(a_full_index_refuses_and_second_hand_rows_get_half)
     e.withdrawn = true;
     assert_int_equal(rfc_index_learn(ix, &e, true, 0), DI_OK);
     learn(ix, 6, 2, 1, 7200, 0);
-    assert_int_equal(rfc_index_entries(ix), 110);
+    assert_int_equal(rfc_index_entry_count(ix), 110);
     rfc_index_free(ix);
 }
 
@@ -279,7 +279,7 @@ TEST(without_memory_nothing_changes)
         bool is_own = n % 3 == 0;
         struct rfc_entry e = row(1 + n / 2, n % 7, (uint8_t)(1 + n % 4), 7200);
         enum di_err err = DI_NOMEM;
-        size_t entries = rfc_index_entries(ix);
+        size_t entries = rfc_index_entry_count(ix);
         char before[CHANGES_VERSION_SIZE], after[CHANGES_VERSION_SIZE];
 
         if (is_own && n % 2 == 0)
@@ -293,11 +293,11 @@ TEST(without_memory_nothing_changes)
             assert_int_equal(err, DI_NOMEM);
             rfc_index_version(ix, RFC_SCOPE_ALL, after);
             assert_string_equal(before, after);
-            assert_int_equal(rfc_index_entries(ix), entries);
+            assert_int_equal(rfc_index_entry_count(ix), entries);
             assert_int_equal(walk(ix, RFC_SCOPE_ALL, 0), entries);
         }
         assert_int_equal(err, DI_OK);
-        assert_int_equal(rfc_index_entries(ix), entries + 1);
+        assert_int_equal(rfc_index_entry_count(ix), entries + 1);
     }
     rfc_index_free(ix);
 }

@@ -68,9 +68,9 @@ static void check_model(struct rfc_index *ix, const struct model *m, int64_t now
         assert_int_equal(rfc_index_has_own(ix, d), m->live[d][OWN]);
         assert_int_equal(find(ix, d, now_us), here);
     }
-    assert_int_equal(rfc_index_entries(ix), entries);
-    assert_int_equal(rfc_index_documents(ix), documents);
-    assert_int_equal(rfc_index_owned(ix), owned);
+    assert_int_equal(rfc_index_entry_count(ix), entries);
+    assert_int_equal(rfc_index_document_count(ix), documents);
+    assert_int_equal(rfc_index_own_count(ix), owned);
     assert_int_equal(walk(ix, RFC_SCOPE_OWN, now_us), owned);
     assert_int_equal(walk(ix, RFC_SCOPE_ALL, now_us), entries);
     for (size_t i = 0; i < seen.count; i++) {
@@ -86,8 +86,8 @@ static void check_model(struct rfc_index *ix, const struct model *m, int64_t now
         for (unsigned h = 1; h < HOLDERS; h++) {
             struct rfc_entry same = row(d, h, m->edition[d][h], 0), other = row(d, h, 9, 0);
 
-            assert_int_equal(rfc_index_knows(ix, &same), m->live[d][h]);
-            assert_false(rfc_index_knows(ix, &other));
+            assert_int_equal(rfc_index_has_row(ix, &same), m->live[d][h]);
+            assert_false(rfc_index_has_row(ix, &other));
         }
 }
 

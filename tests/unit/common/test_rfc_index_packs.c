@@ -42,9 +42,9 @@ static struct sha256 digest_of(const struct library_rows *l)
 
 static enum di_err put_packed(struct rfc_index *ix, struct library_rows l, int64_t now_us)
 {
-    const struct rfc_whole whole = {addr_of(l.holder), digest_of(&l), next_row, &l};
+    const struct rfc_full_index whole = {addr_of(l.holder), digest_of(&l), next_row, &l};
 
-    return rfc_index_put_whole(ix, &whole, now_us);
+    return rfc_index_put_full(ix, &whole, now_us);
 }
 
 static void put_plain(struct rfc_index *ix, struct library_rows l, int64_t now_us)
@@ -78,11 +78,11 @@ static bool draw(struct rfc_index *ix, int64_t now_us, struct picture *out)
         struct cell *cell = &out->of[e->rfc][e->own ? 0 : e->holder.ip[15]];
         const bool is_in_order = i == 0 || e->rfc > e[-1].rfc || (e->rfc == e[-1].rfc && !e->own);
 
-        if (!is_in_order || cell->ttl_s != 0 || !(e->own || rfc_index_knows(ix, e)))
+        if (!is_in_order || cell->ttl_s != 0 || !(e->own || rfc_index_has_row(ix, e)))
             return seeded_same_number("the RFC of a misplaced, repeated or unknown row", e->rfc, 0);
         *cell = (struct cell){e->ttl_s, e->sha256.byte[0]};
     }
-    return seeded_same_number("the number of entries", (int64_t)rfc_index_entries(ix),
+    return seeded_same_number("the number of entries", (int64_t)rfc_index_entry_count(ix),
                               (int64_t)count);
 }
 
@@ -172,11 +172,12 @@ static bool play_history(void)
         operate(both, now_us);
         rfc_index_expire(both[0], now_us);
         rfc_index_expire(both[1], now_us);
-        is_same = draw(both[0], now_us, &packed) && draw(both[1], now_us, &plain) &&
-                  look_alike("the rows", &packed, &plain, false) &&
-                  seeded_same_number("the number of RFCs", (int64_t)rfc_index_documents(both[0]),
-                                     (int64_t)rfc_index_documents(both[1])) &&
-                  is_delta_right(both[0], version, now_us, &before, &packed);
+        is_same =
+            draw(both[0], now_us, &packed) && draw(both[1], now_us, &plain) &&
+            look_alike("the rows", &packed, &plain, false) &&
+            seeded_same_number("the number of RFCs", (int64_t)rfc_index_document_count(both[0]),
+                               (int64_t)rfc_index_document_count(both[1])) &&
+            is_delta_right(both[0], version, now_us, &before, &packed);
     }
     rfc_index_free(both[0]);
     rfc_index_free(both[1]);
@@ -197,19 +198,19 @@ TEST(equal_indexes_take_the_room_of_one)
     struct rfc_index *ix = make(DOCS + 1);
     const struct addr last = addr_of(250);
 
-    assert_int_equal(rfc_index_credit(ix, &last, &digest, 0), DI_NOT_FOUND);
+    assert_int_equal(rfc_index_put_by_digest(ix, &last, &digest, 0), DI_NOT_FOUND);
     assert_int_equal(put_packed(ix, first, 0), DI_OK);
     const long blocks = leaks_blocks;
 
     for (unsigned h = 2; h <= 250; h++) {
         const struct addr holder = addr_of(h);
 
-        assert_int_equal(rfc_index_credit(ix, &holder, &digest, 0), DI_OK);
+        assert_int_equal(rfc_index_put_by_digest(ix, &holder, &digest, 0), DI_OK);
     }
     assert_in_range(leaks_blocks - blocks, 0, 250);
     assert_int_equal(find(ix, 7, 0), 250);
     learn(ix, DOCS + 1, 251, 0, RFC_TTL_S, 0);
-    assert_int_equal(rfc_index_documents(ix), DOCS + 1);
+    assert_int_equal(rfc_index_document_count(ix), DOCS + 1);
 
     /* The rows outlive the holder that has sent them, and go with the last one. */
     for (unsigned h = 1; h <= 250; h++) {
@@ -219,7 +220,7 @@ TEST(equal_indexes_take_the_room_of_one)
         rfc_index_drop_holder(ix, &holder);
     }
     assert_false(rfc_index_has_digest(ix, &digest));
-    assert_int_equal(rfc_index_entries(ix), 1);
+    assert_int_equal(rfc_index_entry_count(ix), 1);
     rfc_index_free(ix);
 }
 
@@ -236,7 +237,7 @@ TEST(holders_that_grow_by_deltas_do_not_fill_the_index)
             rfc_index_delta_end(ix, &holder, 0);
         }
     }
-    assert_int_equal(rfc_index_entries(ix), EACH * GROWERS);
+    assert_int_equal(rfc_index_entry_count(ix), EACH * GROWERS);
     rfc_index_free(ix);
 }
 

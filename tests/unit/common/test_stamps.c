@@ -28,8 +28,8 @@ TEST(registrations_count_for_30_days)
 
         for (size_t i = 0; i < 500; i++)
             expected += at[i] / DAY > now_s / DAY - 30;
-        assert_int_equal(day_counts_count(&s, now_s), expected);
-        assert_int_equal(day_counts_count(&restored, now_s), expected);
+        assert_int_equal(day_counts_total(&s, now_s), expected);
+        assert_int_equal(day_counts_total(&restored, now_s), expected);
     }
     assert_true(restored.last_s == at[499]);
     day_counts_fini(&s);
@@ -42,8 +42,8 @@ TEST(after_a_clock_is_set_back_registrations_still_run_out)
 
     day_counts_add(&s, WALL + 1000 * DAY, 2);
     day_counts_add(&s, WALL, 1);
-    assert_int_equal(day_counts_count(&s, WALL + 29 * DAY), 3);
-    assert_int_equal(day_counts_count(&s, WALL + 30 * DAY), 0);
+    assert_int_equal(day_counts_total(&s, WALL + 29 * DAY), 3);
+    assert_int_equal(day_counts_total(&s, WALL + 30 * DAY), 0);
     day_counts_fini(&s);
 }
 
@@ -54,7 +54,7 @@ TEST(absurd_stored_registrations_do_no_harm)
 
     day_counts_add(&s, INT64_MAX, UINT32_MAX);
     day_counts_add(&s, INT64_MIN, UINT32_MAX);
-    assert_int_equal(day_counts_count(&s, 0), UINT32_MAX);
+    assert_int_equal(day_counts_total(&s, 0), UINT32_MAX);
     assert_int_equal(day_counts_copy(&s, stored), 1);
     day_counts_fini(&s);
 }

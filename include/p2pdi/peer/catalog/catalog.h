@@ -60,7 +60,7 @@ enum di_err catalog_merge_add(struct catalog *c, const struct rfc_entry *rows, s
                               const struct addr *holder, bool *believed) DI_MUST_CHECK;
 void catalog_merge_end(struct catalog *c, const struct addr *holder, bool full);
 /* These work like the functions of rfc_index.h with the same names. */
-enum di_err catalog_put_whole(struct catalog *c, const struct rfc_whole *whole) DI_MUST_CHECK;
+enum di_err catalog_put_whole(struct catalog *c, const struct rfc_full_index *whole) DI_MUST_CHECK;
 bool catalog_has_digest(struct catalog *c, const struct sha256 *digest);
 enum di_err catalog_credit(struct catalog *c, const struct addr *holder,
                            const struct sha256 *digest) DI_MUST_CHECK;
