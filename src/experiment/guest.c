@@ -265,7 +265,7 @@ static enum di_err settle_in(struct visit *v, const struct experiment_message *w
     s->is_spread = true;
     s->report = pass_on;
     s->arg = v;
-    if (!net_source(&s->leader, &s->own))
+    if (!net_source_address(&s->leader, &s->own))
         return DI_UNREACHABLE;
     s->own.port = 0;
     v->progress.files = (size_t)files;

@@ -139,7 +139,7 @@ static enum di_err find_leader(struct leader_conn *t, struct slice host, uint16_
     if (err != DI_OK)
         return err;
     if (count > 1)
-        (void)net_prefer(list, count, silence_ends_us());
+        (void)net_prefer_reachable(list, count, silence_ends_us());
     t->leader = list[0];
     return connect_to_leader(t, &t->polls);
 }
@@ -218,7 +218,7 @@ enum di_err leader_conn_open(struct leader_conn *t, const char *invitation,
 void leader_conn_close(struct leader_conn *t, const char *why)
 {
     if (why != NULL && t->requests != NULL) {
-        net_stream_cancel_by(t->requests, NULL);
+        net_stream_set_waker(t->requests, NULL);
         /* If the message is lost, the leader still notices that the connections close. */
         (void)!leader_conn_send(t, (struct experiment_message){EXPERIMENT_MSG_LEAVE, .text = why});
     }

@@ -126,7 +126,7 @@ static bool is_needed_locked(const struct round *r, const struct remote_peer *pe
 
 void remote_peers_note_result(const struct remote_peers *o, struct remote_peer *p, enum di_err err)
 {
-    const struct unreached why = unreached_why(&o->peers[p - o->at], err);
+    const struct unreached why = unreached_diagnose(&o->peers[p - o->at], err);
 
     p->needs_tunnel = why.needs_tunnel && !o->has_accepted[p - o->at];
     if (err == DI_OK)

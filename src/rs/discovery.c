@@ -112,7 +112,7 @@ enum di_err discovery_start(const struct addr *listen, struct discovery **out)
     if (err == DI_OK)
         err = net_multicast_open(listen, WIRE_FIND_PORT, &f->group);
     if (err == DI_OK) {
-        if (net_monitor_watch(on_changed, f, &f->monitor) != DI_OK)
+        if (net_monitor_start(on_changed, f, &f->monitor) != DI_OK)
             f->monitor = NULL;
         net_multicast_join(f->group);
         err = thread_start(&f->thread, "rs-find", run, f);

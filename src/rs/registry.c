@@ -335,7 +335,7 @@ static bool is_on_all_interfaces(const struct addr *at)
     struct addr loopback = {.ip[sizeof(at->ip) - 1] = 1, .port = at->port};
     if (addr_is_ipv4(at))
         loopback = addr_ipv4(127, 0, 0, 1, at->port);
-    return !addr_is_loopback(at) && net_is_here(at) &&
+    return !addr_is_loopback(at) && net_is_own_address(at) &&
            net_probe_port(&loopback, clock_mono_us() + LOOPBACK_US, NULL) == DI_OK;
 }
 

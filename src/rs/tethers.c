@@ -179,7 +179,7 @@ bool tethers_add(struct tethers *t, const struct sha256 *cookie, uint32_t run,
 static void ring_if_ready(struct tether *e)
 {
     for (; e->rings == RINGS_READY && e->rings_due > 0; e->rings_due--)
-        net_tunnel_say(e->fd, SLICE("\n"));
+        net_tunnel_send_raw(e->fd, SLICE("\n"));
 }
 
 void tethers_expect(struct tethers *t, const struct sha256 *cookie, size_t rings)

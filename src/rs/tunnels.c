@@ -68,7 +68,7 @@ struct tunnels {
 static void send_answer(struct rs *rs, int fd, const struct addr *to, struct buf *answer)
 {
     service_trace(&rs->tracer, false, to, buf_bytes(answer), answer->len, NULL, 0);
-    net_tunnel_say(fd, buf_slice(answer));
+    net_tunnel_send_raw(fd, buf_slice(answer));
     buf_fini(answer);
 }
 

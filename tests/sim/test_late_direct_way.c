@@ -186,7 +186,7 @@ static int64_t connect_to_second_peer(UNUSED)
 
     second.addr.port++;
     (void)start_team(1);
-    net_route_note(&second, &server, MS);
+    net_route_record(&second, &server, MS);
     net_stream_close(open_to_holder());
     const int64_t won_us = w.now_us;
     scene_sleep(3 * SECOND);

@@ -26,6 +26,6 @@
 -Wl,--wrap=net_stream_close -Wl,--wrap=neighbours_filter
 -Wl,--wrap=catalog_drop_holder
 -Wl,-u,__wrap_write -Wl,-u,__wrap_uname -Wl,-u,__wrap_library_part_verify
--Wl,--wrap=fcntl -Wl,--wrap=pthread_detach -Wl,--wrap=net_resolve -Wl,--wrap=net_source
--Wl,--wrap=net_monitor_watch -Wl,--wrap=net_monitor_free -Wl,--wrap=tethers_find_other
+-Wl,--wrap=fcntl -Wl,--wrap=pthread_detach -Wl,--wrap=net_resolve -Wl,--wrap=net_source_address
+-Wl,--wrap=net_monitor_start -Wl,--wrap=net_monitor_free -Wl,--wrap=tethers_find_other
 -Wl,-u,__wrap_net_source -Wl,-u,__wrap_thread_start

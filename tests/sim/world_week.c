@@ -47,12 +47,12 @@ static struct addr first_rs;
 /* ---- what the program asks the system -------------------------------------------------------- */
 
 /* The linker calls these in place of the program's functions. */
-enum di_err __real_net_monitor_watch(net_changed_fn *changed, void *arg, struct net_monitor **out);
-enum di_err __wrap_net_monitor_watch(net_changed_fn *changed, void *arg, struct net_monitor **out);
+enum di_err __real_net_monitor_start(net_changed_fn *changed, void *arg, struct net_monitor **out);
+enum di_err __wrap_net_monitor_start(net_changed_fn *changed, void *arg, struct net_monitor **out);
 void __real_net_monitor_free(struct net_monitor *s);
 void __wrap_net_monitor_free(struct net_monitor *s);
-bool __real_net_source(const struct addr *to, struct addr *out);
-bool __wrap_net_source(const struct addr *to, struct addr *out);
+bool __real_net_source_address(const struct addr *to, struct addr *out);
+bool __wrap_net_source_address(const struct addr *to, struct addr *out);
 enum di_err __wrap_net_resolve(const char *host, uint16_t port, struct addr *out, size_t max,
                                size_t *count);
 int __wrap_pthread_detach(pthread_t id);
@@ -61,10 +61,10 @@ int __real_tethers_find_other(struct tethers *t, const struct sha256 *cookie, ui
 int __wrap_tethers_find_other(struct tethers *t, const struct sha256 *cookie, uint32_t run,
                               const struct addr *at);
 
-enum di_err __wrap_net_monitor_watch(net_changed_fn *changed, void *arg, struct net_monitor **out)
+enum di_err __wrap_net_monitor_start(net_changed_fn *changed, void *arg, struct net_monitor **out)
 {
     if (!w.cfg->is_week)
-        return __real_net_monitor_watch(changed, arg, out);
+        return __real_net_monitor_start(changed, arg, out);
     task_proc()->changed = changed;
     task_proc()->changed_arg = arg;
     return DI_OK;
@@ -84,10 +84,10 @@ static bool has_network(const struct host *h)
     return !w.cut[h->at][0];
 }
 
-bool __wrap_net_source(const struct addr *to, struct addr *out)
+bool __wrap_net_source_address(const struct addr *to, struct addr *out)
 {
     if (!w.cfg->is_week)
-        return __real_net_source(to, out);
+        return __real_net_source_address(to, out);
     *out = task_proc()->host->ip;
     return has_network(task_proc()->host);
 }

@@ -87,7 +87,7 @@ static void hang_up(int fd)
 {
     struct net_link link = links[fd]; /* another thread may get the descriptor at once */
 
-    net_link_let_go(&link);
+    net_link_release(&link);
 }
 
 static int dial(uint16_t port, int receive_buffer)
@@ -116,9 +116,9 @@ static enum net_io shake(int fd)
 {
     if (keys.count == 0 || links[fd].state == LINK_SECURE)
         return NET_IO_DONE;
-    if (links[fd].state == LINK_PLAIN && !net_link_offer(&links[fd], &keys.key[0]))
+    if (links[fd].state == LINK_PLAIN && !net_link_start_tls(&links[fd], &keys.key[0]))
         die("TLS");
-    return net_link_shake(&links[fd]);
+    return net_link_handshake(&links[fd]);
 }
 
 /* Has something come, if that is what the result asks for? */

@@ -10,16 +10,16 @@
 #include <stddef.h>
 #include <sys/socket.h>
 
-#define LOOK_MS 10
+#define POLL_MS 10
 #define IDLE_S 1 /* the shortest silence after which TCP sends a probe */
 
-/* Has no packet come for IDLE_S seconds? Also sets *is_open to whether fd is still connected. */
+/* Has no packet arrived for IDLE_S seconds? Also sets *is_open to whether fd is still connected. */
 static bool is_silent(int fd, bool *is_open)
 {
-    const struct tcp_status facts = system_tcp_facts(fd);
+    const struct tcp_status status = system_tcp_facts(fd);
 
-    *is_open = facts.is_open;
-    return facts.silent_ms >= IDLE_S * 1000;
+    *is_open = status.is_open;
+    return status.silent_ms >= IDLE_S * 1000;
 }
 
 bool net_is_alive(int fd, int64_t wait_us)
@@ -39,7 +39,7 @@ bool net_is_alive(int fd, int64_t wait_us)
         return false;
     (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof(idle_s));
     while (is_open && silent && clock_mono_us() < until_us) {
-        (void)poll(NULL, 0, LOOK_MS);
+        (void)poll(NULL, 0, POLL_MS);
         silent = is_silent(fd, &is_open);
     }
     (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &usual_s, sizeof(usual_s));

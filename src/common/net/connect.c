@@ -18,7 +18,7 @@
 /* The source address that net_connect_from has set. If it is the wildcard, the kernel chooses. */
 static struct addr own_address;
 /* The interface on which we last reached a link-local address. We try that interface first. */
-static _Atomic(uint16_t) last_link;
+static _Atomic(uint16_t) last_interface;
 
 enum di_err socket_error(int errnum)
 {
@@ -49,7 +49,7 @@ enum di_err poll_until(struct pollfd *fds, size_t count, int64_t deadline_us)
  * After 50 s of silence the connection then ends with an error. If an option fails, the connection
  * only takes longer to end.
  */
-static void notice_silence(int fd)
+static void enable_keepalive(int fd)
 {
     const int on = 1, idle_s = 30, every_s = 5, times = 4;
 
@@ -59,7 +59,7 @@ static void notice_silence(int fd)
     (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &times, sizeof(times));
 }
 
-void connect_keep_mapped(int fd)
+void connect_keep_nat_mapping(int fd)
 {
     const int idle_s = 15;
 
@@ -69,7 +69,7 @@ void connect_keep_mapped(int fd)
 /*
  * Binds fd to own_address. If this machine has lost that address, the kernel chooses another one.
  */
-static void bind_own(int fd)
+static void bind_source(int fd)
 {
     struct sockaddr_storage sa;
     socklen_t len = sockaddr_from_addr(&own_address, &sa);
@@ -82,7 +82,7 @@ static void bind_own(int fd)
  * Creates a socket and begins to connect it. Sets *is_open if it has connected at once. After an
  * error, *fd is -1.
  */
-static enum di_err begin(const struct addr *to, bool from_own, int *fd, bool *is_open)
+static enum di_err start_connect(const struct addr *to, bool from_own, int *fd, bool *is_open)
 {
     struct sockaddr_storage sa;
     socklen_t len = sockaddr_from_addr(to, &sa);
@@ -91,12 +91,12 @@ static enum di_err begin(const struct addr *to, bool from_own, int *fd, bool *is
     *fd = system_socket(sa.ss_family, SOCK_STREAM);
     if (*fd < 0)
         return errno == EAFNOSUPPORT ? DI_UNREACHABLE : di_err_from_errno(errno);
-    notice_silence(*fd);
+    enable_keepalive(*fd);
     if (from_own)
-        bind_own(*fd);
+        bind_source(*fd);
     *is_open = setsockopt(*fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on)) == 0 &&
                connect(*fd, (struct sockaddr *)&sa, len) == 0;
-    /* A connect() that a signal interrupts also goes on in the background. */
+    /* A connect() interrupted by a signal also continues in the background. */
     if (*is_open || errno == EINPROGRESS || errno == EINTR)
         return DI_OK;
 
@@ -136,7 +136,7 @@ static void end_attempt(struct race *r, size_t i, enum di_err err)
         r->took_us = clock_mono_us() - r->began_us[i];
     if (err == DI_OK) {
         r->is_won = true;
-        r->won = i;
+        r->winner = i;
         return;
     }
     const size_t first = i - i % 2;
@@ -163,7 +163,7 @@ static void begin_attempt(struct race *r, struct race_lane *lane)
     if (is_second && r->fds[i - 1].fd < 0)
         return;
     r->began_us[i] = clock_mono_us();
-    const enum di_err err = begin(to, from_own, &r->fds[i].fd, &is_open);
+    const enum di_err err = start_connect(to, from_own, &r->fds[i].fd, &is_open);
     if (!is_second)
         lane->next_us = r->began_us[i] + NET_STAGGER_US;
     if (is_open || (err != DI_OK && !is_second))
@@ -193,7 +193,7 @@ static bool has_open_attempt(const struct race *r, size_t lane)
  * Works like poll_until, but polls once more at the deadline. On a busy machine the deadline may
  * pass although a socket is ready.
  */
-static enum di_err poll_with_last_look(struct pollfd *fds, size_t count, int64_t deadline_us)
+static enum di_err poll_with_final_check(struct pollfd *fds, size_t count, int64_t deadline_us)
 {
     const enum di_err err = poll_until(fds, count, deadline_us);
 
@@ -209,7 +209,7 @@ static void end_ready_attempts(struct race *r)
             end_attempt(r, i, connect_outcome(r->fds[i].fd));
 }
 
-enum di_err race_step(struct race *r, int64_t deadline_us, struct pollfd *beside, size_t count)
+enum di_err race_step(struct race *r, int64_t deadline_us, struct pollfd *extra_fds, size_t count)
 {
     struct race_lane *next = next_lane(r);
     const bool has_attempt_ahead = next != NULL && next->next_us < deadline_us;
@@ -221,8 +221,8 @@ enum di_err race_step(struct race *r, int64_t deadline_us, struct pollfd *beside
         return DI_OK;
     }
     for (size_t i = 0; i < count; i++)
-        r->fds[own + i] = beside[i];
-    const enum di_err err = poll_with_last_look(r->fds, own + count, until_us);
+        r->fds[own + i] = extra_fds[i];
+    const enum di_err err = poll_with_final_check(r->fds, own + count, until_us);
     if (err == DI_TIMEOUT && has_attempt_ahead) {
         begin_attempt(r, next);
         return DI_OK;
@@ -232,7 +232,7 @@ enum di_err race_step(struct race *r, int64_t deadline_us, struct pollfd *beside
     if (r->fds[r->count].revents != 0)
         return DI_CANCELLED;
     for (size_t i = 0; i < count; i++)
-        beside[i] = r->fds[own + i];
+        extra_fds[i] = r->fds[own + i];
     end_ready_attempts(r);
     return DI_OK;
 }
@@ -253,8 +253,8 @@ static void add_lane(struct race *r, const struct addr *to, size_t count)
     lane->end = r->count;
 }
 
-/* Initializes the race's descriptors and result. Call it after the last add_lane. */
-static void prepare(struct race *r, const struct net_waker *cancel)
+/* Initialises the race's descriptors and result. Call it after the last add_lane. */
+static void prepare_race(struct race *r, const struct net_waker *cancel)
 {
     for (size_t i = 0; i < r->count; i++)
         r->fds[i] = (struct pollfd){.fd = -1, .events = POLLOUT};
@@ -290,14 +290,14 @@ bool race_is_over(const struct race *r)
 
 size_t race_winner(const struct race *r)
 {
-    return lane_of(r, r->won);
+    return lane_of(r, r->winner);
 }
 
 enum di_err race_end(struct race *r, enum di_err err, int *fd, int64_t *took_us)
 {
     *fd = -1;
     for (size_t i = 0; i < r->count; i++) {
-        if (r->is_won && i == r->won)
+        if (r->is_won && i == r->winner)
             *fd = r->fds[i].fd;
         else
             close_if_open(r->fds[i].fd);
@@ -305,8 +305,8 @@ enum di_err race_end(struct race *r, enum di_err err, int *fd, int64_t *took_us)
     *took_us = r->took_us;
     if (*fd < 0)
         return err != DI_OK ? err : r->err;
-    if (addr_is_link_local(&r->to[r->won / 2]))
-        atomic_store(&last_link, addr_zone(&r->to[r->won / 2]));
+    if (addr_is_link_local(&r->to[r->winner / 2]))
+        atomic_store(&last_interface, addr_zone(&r->to[r->winner / 2]));
     return DI_OK;
 }
 
@@ -319,18 +319,18 @@ enum di_err race_run(struct race *r, int64_t deadline_us, int *fd, int64_t *took
     return race_end(r, err, fd, took_us);
 }
 
-bool net_prefer(struct addr *list, size_t count, int64_t deadline_us)
+bool net_prefer_reachable(struct addr *list, size_t count, int64_t deadline_us)
 {
     struct race r = {0};
     int fd = -1;
 
     add_lane(&r, list, count);
-    prepare(&r, NULL);
+    prepare_race(&r, NULL);
     if (race_run(&r, deadline_us, &fd, &(int64_t){0}) != DI_OK)
         return false;
     close(fd);
 
-    size_t won = r.won / 2;
+    size_t won = r.winner / 2;
     struct addr first = list[won];
 
     for (; won > 0; won--)
@@ -341,9 +341,9 @@ bool net_prefer(struct addr *list, size_t count, int64_t deadline_us)
 
 /* ---- one address ----------------------------------------------------------------------------- */
 
-size_t on_each_link(const struct addr *a, struct addr out[CONNECT_MAX])
+size_t connect_expand_zones(const struct addr *a, struct addr out[CONNECT_MAX])
 {
-    uint16_t last = atomic_load(&last_link);
+    uint16_t last = atomic_load(&last_interface);
     size_t count = 0;
 
     out[0] = *a;
@@ -375,7 +375,7 @@ void net_connect_from(const struct addr *own)
     own_address.port = 0;
 }
 
-static bool has_own_for(const struct addr *to)
+static bool has_source_for(const struct addr *to)
 {
     return !addr_is_any(&own_address) && addr_is_ipv4(&own_address) == addr_is_ipv4(to);
 }
@@ -385,17 +385,17 @@ void race_begin(struct race *r, const struct addr *to, size_t count, const struc
     *r = (struct race){0};
     for (size_t i = 0; i < count; i++) {
         struct addr all[CONNECT_MAX];
-        size_t ways = on_each_link(&to[i], all);
+        size_t ways = connect_expand_zones(&to[i], all);
 
         /*
          * Try from own_address first, and then from any source address, because the other machine
          * may have no route back to own_address.
          */
-        if (ways == 1 && has_own_for(&to[i]))
+        if (ways == 1 && has_source_for(&to[i]))
             all[ways++] = all[0];
         add_lane(r, all, ways);
     }
-    prepare(r, cancel);
+    prepare_race(r, cancel);
 }
 
 enum di_err connect_one(const struct addr *to, int64_t deadline_us, const struct net_waker *cancel,
@@ -411,6 +411,6 @@ enum di_err connect_begin(const struct addr *to, bool from_own, int *fd)
 {
     struct addr all[CONNECT_MAX];
 
-    (void)on_each_link(to, all);
-    return begin(all, from_own && has_own_for(to), fd, &(bool){false});
+    (void)connect_expand_zones(to, all);
+    return start_connect(all, from_own && has_source_for(to), fd, &(bool){false});
 }

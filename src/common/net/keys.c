@@ -16,14 +16,14 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#define LOOK_US CLOCK_US_PER_S
+#define POLL_INTERVAL_US CLOCK_US_PER_S
 /*
  * How long a client prefers an older key that a server accepted. Afterwards it tries the newest key
  * first again, since the server may have got that key meanwhile.
  */
 #define PREFER_US (10 * CLOCK_US_PER_S)
 
-struct name {
+struct key_name {
     char text[KEY_NAME_SIZE]; /* the name of a key, or empty for no key */
 };
 
@@ -33,17 +33,17 @@ static struct {
     struct lock lock;
     /* The lock guards the fields from here on. */
     struct cond wake;
-    bool stop;
+    bool should_stop;
     struct key_list list;
-    uint64_t accepted[KEYS_MAX]; /* how many connections came with each key, in the order of list */
-    struct name preferred;
+    uint64_t accepted[KEYS_MAX]; /* connections accepted per key, parallel to `list` */
+    struct key_name preferred;
     int64_t preferred_until_us;
-    struct name *bound; /* the key of each socket, by its descriptor */
+    struct key_name *bound; /* each socket's key, indexed by descriptor */
     size_t bound_count, bound_cap;
 } keys = {.lock = LOCK_INITIALIZER};
 
 /* Returns the index of the named key in keys.list, or KEYS_MAX if there is no such key. */
-static size_t place_locked(struct slice name)
+static size_t key_index_locked(struct slice name)
 {
     const struct key *k = key_list_find(&keys.list, name);
 
@@ -53,7 +53,7 @@ static size_t place_locked(struct slice name)
 static bool find_key(struct slice name, struct key *out)
 {
     lock_acquire(&keys.lock);
-    size_t at = place_locked(name);
+    size_t at = key_index_locked(name);
 
     if (at < KEYS_MAX)
         *out = keys.list.key[at];
@@ -61,7 +61,7 @@ static bool find_key(struct slice name, struct key *out)
     return at < KEYS_MAX;
 }
 
-/* ---- following the file ---------------------------------------------------------------------- */
+/* ---- watching the key file ------------------------------------------------------------------- */
 
 /*
  * Replaces the keys, and shuts down the sockets whose key is gone. That wakes the thread which
@@ -72,7 +72,7 @@ static void replace_locked(const struct key_list *list)
     uint64_t accepted[KEYS_MAX] = {0};
 
     for (size_t i = 0; i < list->count; i++) {
-        size_t at = place_locked(slice_of(list->key[i].name));
+        size_t at = key_index_locked(slice_of(list->key[i].name));
 
         accepted[i] = at < KEYS_MAX ? keys.accepted[at] : 0;
     }
@@ -81,12 +81,12 @@ static void replace_locked(const struct key_list *list)
     for (size_t fd = 0; fd < keys.bound_count; fd++) {
         struct slice name = slice_of(keys.bound[fd].text);
 
-        if (name.n > 0 && place_locked(name) == KEYS_MAX)
+        if (name.n > 0 && key_index_locked(name) == KEYS_MAX)
             (void)shutdown((int)fd, SHUT_RDWR);
     }
 }
 
-static void take(const struct key_list *list)
+static void update_keys(const struct key_list *list)
 {
     char names[KEYS_MAX * KEY_NAME_SIZE + 1];
 
@@ -105,31 +105,31 @@ static void take(const struct key_list *list)
 }
 
 /* Waits until it is time to read the key file again. Returns false if the thread must end. */
-static bool rest(void)
+static bool wait_for_next_poll(void)
 {
-    const int64_t until_us = clock_mono_us() + LOOK_US;
+    const int64_t until_us = clock_mono_us() + POLL_INTERVAL_US;
 
     lock_acquire(&keys.lock);
-    while (!keys.stop && cond_wait_until(&keys.wake, &keys.lock, until_us))
+    while (!keys.should_stop && cond_wait_until(&keys.wake, &keys.lock, until_us))
         ;
-    bool goes_on = !keys.stop;
+    bool should_continue = !keys.should_stop;
 
     lock_release(&keys.lock);
-    return goes_on;
+    return should_continue;
 }
 
-static void follow(void *arg)
+static void watch_key_file(void *arg)
 {
     enum di_err before = DI_OK;
 
     (void)arg;
-    while (rest()) {
+    while (wait_for_next_poll()) {
         struct key_list list;
         char why[KEY_WHY_SIZE];
         enum di_err err = key_list_load(keys.path, &list, why);
 
         if (err == DI_OK)
-            take(&list);
+            update_keys(&list);
         else if (err != before)
             log_write(LOG_WARN, "cannot use %s: %s; keeping the current keys", keys.path, why);
         before = err;
@@ -150,7 +150,7 @@ enum di_err net_keys_open(const char *path, char why[KEY_WHY_SIZE])
         err = tls_start(find_key);
     }
     if (err == DI_OK)
-        err = thread_start(&keys.thread, "keys", follow, NULL);
+        err = thread_start(&keys.thread, "keys", watch_key_file, NULL);
     if (err != DI_OK) {
         snprintf(why, KEY_WHY_SIZE, "cannot set up TLS: %s", di_err_text(err));
         net_keys_close();
@@ -163,7 +163,7 @@ void net_keys_close(void)
     if (keys.path == NULL)
         return;
     lock_acquire(&keys.lock);
-    keys.stop = true;
+    keys.should_stop = true;
     cond_signal(&keys.wake);
     lock_release(&keys.lock);
     thread_join(&keys.thread);
@@ -181,7 +181,7 @@ void net_keys_close(void)
 void net_keys_to_try(struct key_list *out)
 {
     lock_acquire(&keys.lock);
-    size_t at = place_locked(slice_of(keys.preferred.text));
+    size_t at = key_index_locked(slice_of(keys.preferred.text));
 
     *out = keys.list;
     if (at < KEYS_MAX && clock_mono_us() < keys.preferred_until_us) {
@@ -202,7 +202,7 @@ void net_keys_prefer(const char *name)
 void net_keys_count(const char *name)
 {
     lock_acquire(&keys.lock);
-    size_t at = place_locked(slice_of(name));
+    size_t at = key_index_locked(slice_of(name));
 
     if (at < KEYS_MAX)
         keys.accepted[at]++;
@@ -216,7 +216,7 @@ bool net_keys_bind(int fd, const char *name)
            ARRAY_ROOM(keys.bound, keys.bound_count, keys.bound_cap))
         keys.bound[keys.bound_count++].text[0] = '\0';
 
-    bool is_bound = (size_t)fd < keys.bound_count && place_locked(slice_of(name)) < KEYS_MAX;
+    bool is_bound = (size_t)fd < keys.bound_count && key_index_locked(slice_of(name)) < KEYS_MAX;
 
     if (is_bound)
         memcpy(keys.bound[fd].text, name, KEY_NAME_SIZE);

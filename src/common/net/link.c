@@ -1,6 +1,6 @@
 /*
- * Sends and receives on a non-blocking socket, with or without TLS. The thread that owns the
- * connection runs it.
+ * Sends and receives on a non-blocking socket, with or without TLS. Runs on the thread that owns
+ * the connection.
  */
 #include "p2pdi/common/net/link.h"
 
@@ -15,9 +15,9 @@
 #include <string.h>
 #include <sys/socket.h>
 
-/* ---- the bare socket ------------------------------------------------------------------------- */
+/* ---- the raw socket -------------------------------------------------------------------------- */
 
-static enum net_io receive_with(int fd, int flags, void *bytes, size_t cap, size_t *got)
+static enum net_io receive_with_flags(int fd, int flags, void *bytes, size_t cap, size_t *got)
 {
     ssize_t n;
 
@@ -34,34 +34,34 @@ static enum net_io peek(int fd, uint8_t *byte)
 {
     size_t got;
 
-    return receive_with(fd, MSG_PEEK | MSG_DONTWAIT, byte, 1, &got);
+    return receive_with_flags(fd, MSG_PEEK | MSG_DONTWAIT, byte, 1, &got);
 }
 
-static enum net_io wire_receive(struct net_link *l, void *bytes, size_t cap, size_t *got)
+static enum net_io raw_receive(struct net_link *l, void *bytes, size_t cap, size_t *got)
 {
-    enum net_io result = receive_with(l->fd, 0, bytes, cap, got);
+    enum net_io result = receive_with_flags(l->fd, 0, bytes, cap, got);
 
     l->is_drained = *got < cap;
     return result;
 }
 
-static enum net_io wire_send(struct net_link *l, struct iovec *v, size_t count, bool is_more,
-                             size_t *taken)
+static enum net_io raw_send(struct net_link *l, struct iovec *v, size_t count, bool has_more,
+                            size_t *taken)
 {
     struct msghdr m = {.msg_iov = v};
-    size_t asked = 0;
+    size_t total = 0;
     ssize_t n;
 
     for (size_t i = 0; i < count; i++, m.msg_iovlen++)
-        asked += v[i].iov_len;
+        total += v[i].iov_len;
     do
-        n = sendmsg(l->fd, &m, MSG_NOSIGNAL | (is_more ? system_send_more : 0));
+        n = sendmsg(l->fd, &m, MSG_NOSIGNAL | (has_more ? system_send_more : 0));
     while (n < 0 && errno == EINTR);
     *taken = (size_t)DI_MAX(n, 0);
-    l->sent += *taken;
+    l->sent_bytes += *taken;
     if (n < 0 && errno != EAGAIN)
         return NET_IO_BROKEN;
-    return *taken < asked ? NET_IO_WANTS_WRITE : NET_IO_DONE;
+    return *taken < total ? NET_IO_WANTS_WRITE : NET_IO_DONE;
 }
 
 struct iovec net_link_vector(const void *bytes, size_t len)
@@ -79,7 +79,7 @@ bool net_link_is_flushed(const struct net_link *l)
     return l->tls == NULL || tls_output(l->tls)->len == 0;
 }
 
-static enum net_io flush(struct net_link *l, bool is_more)
+static enum net_io flush(struct net_link *l, bool has_more)
 {
     if (net_link_is_flushed(l))
         return NET_IO_DONE;
@@ -87,7 +87,7 @@ static enum net_io flush(struct net_link *l, bool is_more)
     struct buf *output = tls_output(l->tls);
     struct iovec v = net_link_vector(buf_bytes(output), output->len);
     size_t taken;
-    enum net_io result = wire_send(l, &v, 1, is_more, &taken);
+    enum net_io result = raw_send(l, &v, 1, has_more, &taken);
 
     buf_consume(output, taken);
     if (output->len == 0)
@@ -102,7 +102,7 @@ enum net_io net_link_flush(struct net_link *l)
 
 /* Encrypts and sends TLS_BATCH_BYTES at a time, so a slow reader costs only that much memory. */
 static enum net_io secure_send(struct net_link *l, const struct iovec *v, size_t count,
-                               bool is_more, size_t *taken)
+                               bool has_more, size_t *taken)
 {
     enum net_io result = flush(l, false);
     size_t room = TLS_BATCH_BYTES;
@@ -121,7 +121,7 @@ static enum net_io secure_send(struct net_link *l, const struct iovec *v, size_t
             at = 0;
         }
         if (room == 0 || i == count) {
-            result = flush(l, is_more || i < count);
+            result = flush(l, has_more || i < count);
             room = TLS_BATCH_BYTES;
         }
     }
@@ -154,15 +154,15 @@ static enum net_io secure_receive(struct net_link *l, char *bytes, size_t cap, s
 
 /* ---- opening --------------------------------------------------------------------------------- */
 
-bool net_link_offer(struct net_link *l, const struct key *key)
+bool net_link_start_tls(struct net_link *l, const struct key *key)
 {
-    l->tls = tls_new(key, wire_receive, l);
+    l->tls = tls_new(key, raw_receive, l);
     if (l->tls != NULL)
         l->state = LINK_HANDSHAKE;
     return l->tls != NULL;
 }
 
-enum net_io net_link_look(struct net_link *l)
+enum net_io net_link_detect_tls(struct net_link *l)
 {
     uint8_t byte = 0;
     enum net_io result = peek(l->fd, &byte);
@@ -171,14 +171,14 @@ enum net_io net_link_look(struct net_link *l)
         return result;
     if (byte != TLS_HANDSHAKE_BYTE)
         l->state = LINK_PLAIN;
-    else if (!net_link_offer(l, NULL))
+    else if (!net_link_start_tls(l, NULL))
         return NET_IO_BROKEN;
     return NET_IO_DONE;
 }
 
-enum net_io net_link_shake(struct net_link *l)
+enum net_io net_link_handshake(struct net_link *l)
 {
-    enum net_io result = tls_shake(l->tls);
+    enum net_io result = tls_handshake(l->tls);
     enum net_io sent = flush(l, false); /* after a failed handshake, this sends the TLS alert */
 
     if (result != NET_IO_DONE && result != NET_IO_WANTS_READ)
@@ -199,22 +199,22 @@ enum net_io net_link_receive(struct net_link *l, void *bytes, size_t cap, size_t
 {
     assert(l->state == LINK_PLAIN || l->state == LINK_SECURE);
     if (l->tls == NULL)
-        return wire_receive(l, bytes, cap, got);
+        return raw_receive(l, bytes, cap, got);
     return secure_receive(l, bytes, cap, got);
 }
 
 enum net_io net_link_peek(const struct net_link *l, void *bytes, size_t cap, size_t *got)
 {
-    return receive_with(l->fd, MSG_PEEK, bytes, cap, got);
+    return receive_with_flags(l->fd, MSG_PEEK, bytes, cap, got);
 }
 
-enum net_io net_link_send(struct net_link *l, struct iovec *v, size_t count, bool is_more,
+enum net_io net_link_send(struct net_link *l, struct iovec *v, size_t count, bool has_more,
                           size_t *taken)
 {
     assert(l->state == LINK_PLAIN || l->state == LINK_SECURE);
     if (l->tls == NULL)
-        return wire_send(l, v, count, is_more, taken);
-    return secure_send(l, v, count, is_more, taken);
+        return raw_send(l, v, count, has_more, taken);
+    return secure_send(l, v, count, has_more, taken);
 }
 
 /*
@@ -228,17 +228,17 @@ bool net_link_is_quiet(const struct net_link *l)
     return (l->tls == NULL || !tls_has_pending(l->tls)) && peek(l->fd, &byte) == NET_IO_WANTS_READ;
 }
 
-uint64_t net_link_taken(const struct net_link *l)
+uint64_t net_link_acked_bytes(const struct net_link *l)
 {
     const uint64_t queued = host_socket_queued(l->fd);
 
-    return l->sent - DI_MIN(queued, l->sent);
+    return l->sent_bytes - DI_MIN(queued, l->sent_bytes);
 }
 
 /* ---- closing --------------------------------------------------------------------------------- */
 
 /* Sends TLS's close_notify if the socket has room, in one packet with the FIN that follows. */
-static void say_end(struct net_link *l)
+static void send_close_notify(struct net_link *l)
 {
     if (l->state != LINK_SECURE || !net_link_is_flushed(l))
         return;
@@ -246,16 +246,16 @@ static void say_end(struct net_link *l)
     (void)flush(l, true);
 }
 
-void net_link_end(struct net_link *l)
+void net_link_shutdown(struct net_link *l)
 {
-    say_end(l);
+    send_close_notify(l);
     (void)shutdown(l->fd, SHUT_WR);
 }
 
 void net_link_close(struct net_link *l)
 {
-    say_end(l);
-    net_link_let_go(l);
+    send_close_notify(l);
+    net_link_release(l);
 }
 
 int net_link_duplicate(const struct net_link *l)
@@ -274,7 +274,7 @@ void net_link_drop_tls(struct net_link *l)
     *l = (struct net_link){.fd = l->fd};
 }
 
-void net_link_let_go(struct net_link *l)
+void net_link_release(struct net_link *l)
 {
     tls_free(l->tls);
     if (l->fd >= 0)

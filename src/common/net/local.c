@@ -17,12 +17,11 @@
 #define BACKLOG 8
 
 /*
- * Calls use, which is bind or connect, for dir/name. A socket's path has room for about 100 bytes,
- * so a longer one goes through /proc/self/fd and the opened directory. Without /proc a long path
- * fails.
+ * Calls `op` (bind or connect) on dir/name. A socket path holds only about 100 bytes, so a longer
+ * one is reached through /proc/self/fd and the opened directory. Without /proc a long path fails.
  */
-static int use_name(int (*use)(int fd, const struct sockaddr *to, socklen_t len), int fd,
-                    const char *dir, const char *name)
+static int call_with_path(int (*op)(int fd, const struct sockaddr *to, socklen_t len), int fd,
+                          const char *dir, const char *name)
 {
     struct sockaddr_un to = {.sun_family = AF_UNIX};
     int opened = -1, result = -1;
@@ -35,14 +34,14 @@ static int use_name(int (*use)(int fd, const struct sockaddr *to, socklen_t len)
         n = snprintf(to.sun_path, sizeof(to.sun_path), "/proc/self/fd/%d/%s", opened, name);
     }
     if (n < (int)sizeof(to.sun_path))
-        result = use(fd, (const struct sockaddr *)&to, (socklen_t)sizeof(to));
+        result = op(fd, (const struct sockaddr *)&to, (socklen_t)sizeof(to));
     else
         errno = ENAMETOOLONG;
     close_if_open(opened);
     return result;
 }
 
-static enum di_err fail(int fd)
+static enum di_err close_with_error(int fd)
 {
     const int errnum = errno;
 
@@ -54,7 +53,7 @@ static enum di_err fail(int fd)
     return di_err_from_errno(errnum);
 }
 
-static bool remove_old(const char *dir, const char *name)
+static bool remove_socket_file(const char *dir, const char *name)
 {
     int at = open(dir, HOST_O_SEARCH | O_CLOEXEC);
     bool gone = at >= 0 && (unlinkat(at, name, 0) == 0 || errno == ENOENT);
@@ -68,8 +67,8 @@ enum di_err net_local_listen(const char *dir, const char *name, int *out_fd)
     int fd = system_socket(AF_UNIX, SOCK_STREAM);
     char path[PATH_MAX];
 
-    if (fd < 0 || !remove_old(dir, name) || use_name(bind, fd, dir, name) != 0)
-        return fail(fd);
+    if (fd < 0 || !remove_socket_file(dir, name) || call_with_path(bind, fd, dir, name) != 0)
+        return close_with_error(fd);
     /*
      * Setting the mode after bind is safe, because no client can connect before listen. On a file
      * system without modes, net_local_accept keeps other users out.
@@ -78,14 +77,14 @@ enum di_err net_local_listen(const char *dir, const char *name, int *out_fd)
         (void)chmod(path, 0600);
     if (fcntl(fd, F_SETOWN, getpid()) != 0 || fcntl(fd, F_SETFL, O_NONBLOCK | O_ASYNC) != 0 ||
         listen(fd, BACKLOG) != 0)
-        return fail(fd);
+        return close_with_error(fd);
     *out_fd = fd;
     return DI_OK;
 }
 
 void net_local_close(int fd, const char *dir, const char *name)
 {
-    (void)remove_old(dir, name);
+    (void)remove_socket_file(dir, name);
     close(fd);
 }
 
@@ -95,7 +94,7 @@ void net_local_hang_up(int fd)
 }
 
 /* Does the other end belong to this user or to root? */
-static bool is_own(int fd)
+static bool is_trusted_user(int fd)
 {
     uid_t user = 0;
 
@@ -105,14 +104,14 @@ static bool is_own(int fd)
 int net_local_accept(int fd)
 {
     for (;;) {
-        int taken = system_accept(fd, NULL, NULL);
+        int accepted = system_accept(fd, NULL, NULL);
 
-        if (taken < 0 && errno != ECONNABORTED && errno != EINTR)
+        if (accepted < 0 && errno != ECONNABORTED && errno != EINTR)
             return -1;
-        if (taken >= 0 && is_own(taken))
-            return taken;
-        if (taken >= 0)
-            close(taken);
+        if (accepted >= 0 && is_trusted_user(accepted))
+            return accepted;
+        if (accepted >= 0)
+            close(accepted);
     }
 }
 
@@ -120,10 +119,10 @@ enum di_err net_local_connect(const char *dir, const char *name, int *out_fd)
 {
     int fd = system_socket(AF_UNIX, SOCK_STREAM);
 
-    if (fd < 0 || use_name(connect, fd, dir, name) != 0)
-        return fail(fd);
+    if (fd < 0 || call_with_path(connect, fd, dir, name) != 0)
+        return close_with_error(fd);
     /* Another user's program may be listening there to pose as ours. */
-    if (geteuid() != 0 && !is_own(fd)) {
+    if (geteuid() != 0 && !is_trusted_user(fd)) {
         close(fd);
         return DI_ACCESS;
     }

@@ -1,6 +1,4 @@
-/*
- * Reports changes of the machine's network and clock to a callback, on the thread "surroundings".
- */
+/* Reports changes to the machine's network and clock to a callback, on the "net-monitor" thread. */
 #include "p2pdi/common/net/monitor.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -14,38 +12,38 @@
 #include <unistd.h>
 
 struct net_monitor {
-    net_changed_fn *changed;
+    net_changed_fn *on_change;
     void *arg;
     struct machine_watch watch;
-    struct net_waker *end;
+    struct net_waker *stop_waker;
     struct thread thread;
 };
 
-static void run(void *arg)
+static void run_monitor(void *arg)
 {
     struct net_monitor *s = arg;
     bool woke = false;
 
-    while (machine_watch_wait(&s->watch, net_waker_fd(s->end), &woke))
-        s->changed(s->arg, woke);
+    while (machine_watch_wait(&s->watch, net_waker_fd(s->stop_waker), &woke))
+        s->on_change(s->arg, woke);
 }
 
-enum di_err net_monitor_watch(net_changed_fn *changed, void *arg, struct net_monitor **out)
+enum di_err net_monitor_start(net_changed_fn *changed, void *arg, struct net_monitor **out)
 {
     struct net_monitor *s = malloc(sizeof(*s));
 
     if (s == NULL)
         return DI_NOMEM;
-    *s = (struct net_monitor){.changed = changed, .arg = arg};
+    *s = (struct net_monitor){.on_change = changed, .arg = arg};
 
     enum di_err err;
 
     if (machine_watch_start(&s->watch) == 0)
-        err = net_waker_new(&s->end);
+        err = net_waker_new(&s->stop_waker);
     else
         err = di_err_from_errno(errno);
     if (err == DI_OK)
-        err = thread_start(&s->thread, "surroundings", run, s);
+        err = thread_start(&s->thread, "surroundings", run_monitor, s);
     if (err != DI_OK) {
         net_monitor_free(s);
         return err;
@@ -58,16 +56,16 @@ void net_monitor_free(struct net_monitor *s)
 {
     if (s == NULL)
         return;
-    if (s->end != NULL)
-        net_waker_wake(s->end);
+    if (s->stop_waker != NULL)
+        net_waker_wake(s->stop_waker);
     thread_join(&s->thread);
-    net_waker_free(s->end);
+    net_waker_free(s->stop_waker);
     close_if_open(s->watch.routes_fd);
     close_if_open(s->watch.clock_fd);
     free(s);
 }
 
-bool net_source(const struct addr *to, struct addr *out)
+bool net_source_address(const struct addr *to, struct addr *out)
 {
     struct sockaddr_storage sa;
     socklen_t len = sockaddr_from_addr(to, &sa);

@@ -1,6 +1,6 @@
 /*
  * Sends and receives UDP multicast on the local network, with one socket for IPv4 and one for IPv6.
- * In this file a "link" is a network interface. The caller's thread runs it.
+ * In this file a "link" is a network interface. Runs on the caller's thread.
  */
 #include "p2pdi/common/net/multicast.h"
 
@@ -32,23 +32,23 @@ static const struct addr groups6[] = {{{0xff, 0x12, [12] = 0xfd, 0x32, 0x50, 0x4
 
 #define LINKS_MAX 256
 /* How many interfaces one socket joins the group on. Linux allows 20 (igmp_max_memberships). */
-#define LINKS_EACH 16
+#define LINKS_PER_SOCKET 16
 
 /*
  * Extra sockets that only hold group memberships. They are used where a socket also receives for
  * the groups that other sockets have joined (system_shares_groups).
  */
-struct members {
-    int fds[2 * LINKS_MAX / LINKS_EACH];
+struct membership_sockets {
+    int fds[2 * LINKS_MAX / LINKS_PER_SOCKET];
     size_t count;
 };
 
 struct net_multicast {
     struct addr own;
-    bool listens;
+    bool is_listening;
     int fd4, fd6; /* the sockets for IPv4 and IPv6; -1 if that family is not used */
     struct lock lock;
-    struct members members; /* guarded by lock */
+    struct membership_sockets members; /* guarded by lock */
 };
 
 /* ---- links ----------------------------------------------------------------------------------- */
@@ -117,10 +117,10 @@ static size_t find_links(const struct net_multicast *g, bool ipv4, unsigned out[
 }
 
 /*
- * Does the adapter have a default route or a gateway, even one that a VPN overrides? Always false
+ * Does the interface have a default route or a gateway, even one that a VPN overrides? Always false
  * on systems other than Linux.
  */
-static bool leads_outside(const char *adapter)
+static bool has_gateway_route(const char *interface)
 {
     FILE *routes = fopen("/proc/net/route", "re");
     char name[32], gateway[9], mask[9];
@@ -133,30 +133,30 @@ static bool leads_outside(const char *adapter)
         const bool is_default = strcmp(mask, "00000000") == 0;
         const bool has_gateway = strcmp(gateway, "00000000") != 0;
 
-        is_found = strcmp(name, adapter) == 0 && (is_default || has_gateway);
+        is_found = strcmp(name, interface) == 0 && (is_default || has_gateway);
     }
     (void)fclose(routes);
     return is_found;
 }
 
 /*
- * Rates how likely others reach this machine at the address a of the interface i; at least 1.
- * source is the address that the default route uses.
+ * Scores how likely it is that others can reach this machine at address a of interface i; at least
+ * 1. `source` is the address that the default route uses.
  */
-static int address_worth(const struct ifaddrs *i, const struct addr *a, const struct addr *source)
+static int score_address(const struct ifaddrs *i, const struct addr *a, const struct addr *source)
 {
     const bool is_vpn = (i->ifa_flags & IFF_POINTOPOINT) != 0;
-    int worth = 2;
+    int score = 2;
 
     if (is_vpn)
         return 1;
     if (addr_is_ipv4(a))
-        worth += 1;
+        score += 1;
     if (addr_same_host(a, source))
-        worth += 2;
-    if (leads_outside(i->ifa_name))
-        worth += 2;
-    return worth;
+        score += 2;
+    if (has_gateway_route(i->ifa_name))
+        score += 2;
+    return score;
 }
 
 bool net_own_address(struct addr *out)
@@ -167,7 +167,7 @@ bool net_own_address(struct addr *out)
     struct addr a, source = {0};
     int best = 0;
 
-    bool has_route = net_source(&far, &source);
+    bool has_route = net_source_address(&far, &source);
     if (getifaddrs(&all) != 0) {
         *out = source;
         out->port = 0;
@@ -176,9 +176,9 @@ bool net_own_address(struct addr *out)
     for (const struct ifaddrs *i = all; i != NULL; i = i->ifa_next) {
         if (!address_of(i, &a) || addr_is_link_local(&a))
             continue;
-        const int worth = address_worth(i, &a, &source);
-        if (worth > best) {
-            best = worth;
+        const int score = score_address(i, &a, &source);
+        if (score > best) {
+            best = score;
             *out = a;
         }
     }
@@ -188,7 +188,7 @@ bool net_own_address(struct addr *out)
 
 /* ---- sockets --------------------------------------------------------------------------------- */
 
-static bool set(int fd, int level, int option, int value)
+static bool set_int_option(int fd, int level, int option, int value)
 {
     return setsockopt(fd, level, option, &value, sizeof(value)) == 0;
 }
@@ -196,14 +196,16 @@ static bool set(int fd, int level, int option, int value)
 static bool set_options(const struct net_multicast *g, int fd, bool ipv4)
 {
     /* Share the port, so that several servers on one machine all receive the group's messages. */
-    if (g->listens && !set(fd, SOL_SOCKET, HOST_SO_SHARE_PORT, 1))
+    if (g->is_listening && !set_int_option(fd, SOL_SOCKET, HOST_SO_SHARE_PORT, 1))
         return false;
     if (ipv4)
-        return set(fd, IPPROTO_IP, IP_PKTINFO, 1) && set(fd, IPPROTO_IP, IP_TTL, 1) &&
-               set(fd, IPPROTO_IP, IP_MULTICAST_TTL, 1);
-    return set(fd, IPPROTO_IPV6, IPV6_V6ONLY, 1) && set(fd, IPPROTO_IPV6, IPV6_RECVPKTINFO, 1) &&
-           set(fd, IPPROTO_IPV6, IPV6_UNICAST_HOPS, 1) &&
-           set(fd, IPPROTO_IPV6, IPV6_MULTICAST_HOPS, 1);
+        return set_int_option(fd, IPPROTO_IP, IP_PKTINFO, 1) &&
+               set_int_option(fd, IPPROTO_IP, IP_TTL, 1) &&
+               set_int_option(fd, IPPROTO_IP, IP_MULTICAST_TTL, 1);
+    return set_int_option(fd, IPPROTO_IPV6, IPV6_V6ONLY, 1) &&
+           set_int_option(fd, IPPROTO_IPV6, IPV6_RECVPKTINFO, 1) &&
+           set_int_option(fd, IPPROTO_IPV6, IPV6_UNICAST_HOPS, 1) &&
+           set_int_option(fd, IPPROTO_IPV6, IPV6_MULTICAST_HOPS, 1);
 }
 
 /* Returns a UDP socket that is bound to port, or -1 with errno set. */
@@ -231,7 +233,7 @@ enum di_err net_multicast_open(const struct addr *own, uint16_t port, struct net
 
     if (g == NULL)
         return DI_NOMEM;
-    *g = (struct net_multicast){.own = *own, .listens = port != 0, .fd4 = -1, .fd6 = -1};
+    *g = (struct net_multicast){.own = *own, .is_listening = port != 0, .fd4 = -1, .fd6 = -1};
     /* The IPv6 wildcard address "::" includes IPv4. */
     if (addr_is_ipv4(own) || addr_is_any(own))
         g->fd4 = open_socket(g, AF_INET, port);
@@ -247,7 +249,7 @@ enum di_err net_multicast_open(const struct addr *own, uint16_t port, struct net
     return DI_OK;
 }
 
-static void close_members(const struct members *m)
+static void close_members(const struct membership_sockets *m)
 {
     for (size_t i = 0; i < m->count; i++)
         close_if_open(m->fds[i]);
@@ -283,14 +285,14 @@ static void join_link(int fd, bool ipv4, unsigned link)
     }
 }
 
-static void join_links(const struct net_multicast *g, bool ipv4, struct members *m)
+static void join_links(const struct net_multicast *g, bool ipv4, struct membership_sockets *m)
 {
     unsigned links[LINKS_MAX];
     int fd = ipv4 ? g->fd4 : g->fd6;
     const size_t count = find_links(g, ipv4, links);
 
     for (size_t i = 0; i < count; i++) {
-        if (system_shares_groups && i % LINKS_EACH == 0) {
+        if (system_shares_groups && i % LINKS_PER_SOCKET == 0) {
             fd = system_socket(ipv4 ? AF_INET : AF_INET6, SOCK_DGRAM);
             m->fds[m->count++] = fd;
         }
@@ -304,7 +306,7 @@ static void join_links(const struct net_multicast *g, bool ipv4, struct members 
 void net_multicast_join(struct net_multicast *g)
 {
     lock_acquire(&g->lock);
-    const struct members old = g->members;
+    const struct membership_sockets old = g->members;
     g->members.count = 0;
     join_links(g, true, &g->members);
     join_links(g, false, &g->members);
@@ -420,7 +422,7 @@ static bool is_on_link(const struct addr *a)
         return addr_is_link_local(a);
     int fd = system_socket(AF_INET, SOCK_DGRAM);
     /* Connecting a datagram socket only looks up the route. SO_DONTROUTE excludes routers. */
-    bool found = fd >= 0 && set(fd, SOL_SOCKET, SO_DONTROUTE, 1) &&
+    bool found = fd >= 0 && set_int_option(fd, SOL_SOCKET, SO_DONTROUTE, 1) &&
                  connect(fd, (struct sockaddr *)&sa, len) == 0;
     close_if_open(fd);
     return found;
@@ -449,9 +451,11 @@ static bool is_for_group(struct msghdr *m)
     return false;
 }
 
-/* Receives one datagram into part. Returns false if none waits, or if it is not meant for us. */
-static bool take(const struct net_multicast *g, int fd, struct iovec part, size_t *got,
-                 struct addr *from)
+/*
+ * Receives one datagram into part. Returns false if none is pending, or if it is not meant for us.
+ */
+static bool receive_datagram(const struct net_multicast *g, int fd, struct iovec part, size_t *got,
+                             struct addr *from)
 {
     struct sockaddr_storage sa = {0};
     union control control;
@@ -463,7 +467,7 @@ static bool take(const struct net_multicast *g, int fd, struct iovec part, size_
                        .msg_controllen = sizeof(control)};
     ssize_t n = recvmsg(fd, &m, 0);
 
-    if (n < 0 || !sockaddr_to_addr(&sa, from) || (g->listens && !is_for_group(&m)))
+    if (n < 0 || !sockaddr_to_addr(&sa, from) || (g->is_listening && !is_for_group(&m)))
         return false;
     addr_set_zone(from, sockaddr_zone(&sa));
     *got = (size_t)n;
@@ -486,7 +490,8 @@ enum di_err net_multicast_receive(struct net_multicast *g, struct net_waker *can
         if (fds[0].revents != 0)
             return DI_CANCELLED;
         for (size_t i = 1; i < 3; i++)
-            if (fds[i].revents != 0 && take(g, fds[i].fd, (struct iovec){bytes, cap}, got, from))
+            if (fds[i].revents != 0 &&
+                receive_datagram(g, fds[i].fd, (struct iovec){bytes, cap}, got, from))
                 return DI_OK;
     }
 }

@@ -15,16 +15,16 @@
  * A busy machine may let a stream wait too long. Streams that have input may then catch up on at
  * most this much lost time.
  */
-#define STRAGGLER_US (250 * CLOCK_US_PER_MS)
-#define OWED_MAX_US (5 * CLOCK_US_PER_S)
+#define CATCH_UP_US (250 * CLOCK_US_PER_MS)
+#define DEBT_MAX_US (5 * CLOCK_US_PER_S)
 
 struct net_limit {
     /* The most bytes that a stream receives at a time; UINT64_MAX: no limit. Written under lock. */
-    _Atomic(uint64_t) portion;
+    _Atomic(uint64_t) read_max;
     struct lock lock;
     /* The lock guards the fields from here on. */
     struct bucket bucket;
-    unsigned joined; /* how many streams have something to receive */
+    unsigned active_streams; /* how many streams have something to receive */
 };
 
 void net_limit_set(struct net_limit *l, uint64_t rate)
@@ -33,9 +33,9 @@ void net_limit_set(struct net_limit *l, uint64_t rate)
 
     lock_acquire(&l->lock);
     bucket_init(&l->bucket, rate, now_us);
-    if (l->joined > 0)
-        bucket_set_burst(&l->bucket, STRAGGLER_US, now_us);
-    l->portion = rate == 0 ? UINT64_MAX : bucket_portion(&l->bucket);
+    if (l->active_streams > 0)
+        bucket_set_burst(&l->bucket, CATCH_UP_US, now_us);
+    l->read_max = rate == 0 ? UINT64_MAX : bucket_portion(&l->bucket);
     lock_release(&l->lock);
 }
 
@@ -57,27 +57,27 @@ void net_limit_free(struct net_limit *l)
     free(l);
 }
 
-uint64_t net_limit_portion(const struct net_limit *l)
+uint64_t net_limit_read_max(const struct net_limit *l)
 {
-    return l->portion;
+    return l->read_max;
 }
 
-int64_t net_limit_take(struct net_limit *l, bool *joined, uint64_t n)
+int64_t net_limit_charge(struct net_limit *l, bool *joined, uint64_t n)
 {
-    if (l->portion == UINT64_MAX)
+    if (l->read_max == UINT64_MAX)
         return 0;
 
     int64_t now_us = clock_mono_us();
 
     lock_acquire(&l->lock);
     if (!*joined) {
-        if (l->joined == 0)
-            bucket_set_burst(&l->bucket, STRAGGLER_US, now_us);
-        l->joined++;
+        if (l->active_streams == 0)
+            bucket_set_burst(&l->bucket, CATCH_UP_US, now_us);
+        l->active_streams++;
         *joined = true;
     }
     /* Charge at most one read's allowance. n is larger only if the limit was just lowered. */
-    bucket_spend(&l->bucket, DI_MIN(n, net_limit_portion(l)), now_us);
+    bucket_spend(&l->bucket, DI_MIN(n, net_limit_read_max(l)), now_us);
     int64_t at_us = bucket_ready_time(&l->bucket, 0);
     lock_release(&l->lock);
     return at_us;
@@ -91,7 +91,7 @@ void net_limit_leave(struct net_limit *l, bool *joined)
     int64_t now_us = clock_mono_us();
 
     lock_acquire(&l->lock);
-    if (--l->joined == 0)
+    if (--l->active_streams == 0)
         bucket_set_burst(&l->bucket, BUCKET_PAUSE_US, now_us);
     lock_release(&l->lock);
     *joined = false;
@@ -107,7 +107,7 @@ void net_limit_spend(struct net_limit *l, uint64_t n)
     lock_acquire(&l->lock);
     bucket_spend(&l->bucket, n, now_us);
 
-    int64_t too_much_us = bucket_ready_time(&l->bucket, 0) - now_us - OWED_MAX_US;
+    int64_t too_much_us = bucket_ready_time(&l->bucket, 0) - now_us - DEBT_MAX_US;
 
     if (too_much_us > 0)
         bucket_return(&l->bucket, (uint64_t)too_much_us * l->bucket.rate / CLOCK_US_PER_S);

@@ -11,13 +11,13 @@
 #include <string.h>
 #include <strings.h>
 
-static enum di_err error_of(int rc)
+static enum di_err map_gai_error(int rc)
 {
     switch (rc) {
     case EAI_MEMORY:
         return DI_NOMEM;
     case EAI_AGAIN:
-        return DI_UNREACHABLE; /* no name server answers */
+        return DI_UNREACHABLE; /* no name server responded */
     case EAI_SYSTEM:
         return di_err_from_errno(errno);
     default:
@@ -29,7 +29,7 @@ static enum di_err error_of(int rc)
  * Reorders the list so that IPv6 and IPv4 addresses alternate. Then a broken IP version does not
  * delay all addresses of the other (RFC 8305, section 4).
  */
-static void take_turns(struct addr *list, size_t count)
+static void interleave_families(struct addr *list, size_t count)
 {
     for (size_t i = 1; i < count; i++) {
         size_t next = i;
@@ -87,18 +87,19 @@ enum di_err net_resolve(const char *host, uint16_t port, struct addr *out, size_
 
     int rc = getaddrinfo(host, NULL, &hints, &found);
 
-    /* "localhost" means this machine even if /etc/hosts lacks the name (RFC 6761, section 6.3). */
+    /* "localhost" means this machine even if it is not in /etc/hosts (RFC 6761, section 6.3). */
     if (rc != 0 && strcasecmp(host, "localhost") == 0) {
         out[(*count)++] = addr_ipv4(127, 0, 0, 1, port);
         return DI_OK;
     }
     if (rc != 0)
-        return error_of(rc);
+        return map_gai_error(rc);
     *count = collect_addresses(found, port, all);
     freeaddrinfo(found);
-    take_turns(all, *count);
+    interleave_families(all, *count);
     if (*count > max) {
-        (void)net_prefer(all, *count, clock_mono_us() + (int64_t)(*count + 1) * NET_STAGGER_US);
+        (void)net_prefer_reachable(all, *count,
+                                   clock_mono_us() + (int64_t)(*count + 1) * NET_STAGGER_US);
         *count = max;
     }
     memcpy(out, all, *count * sizeof(all[0]));

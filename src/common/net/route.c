@@ -1,9 +1,9 @@
 /*
- * Connects to a peer by racing connections, as in Happy Eyeballs (RFC 8305). The direct way gets a
- * head start, and its attempts stay open while the peer's servers are asked for a tunnel, one after
- * the other. The direct way leads to the address that the caller names, and to each further address
- * at which a server has reached the peer. If a tunnel wins, the direct attempt goes on. Tunnels then get
- * the head start for a while, unless that attempt connects. Any thread.
+ * Connects to a peer by racing connections, as in Happy Eyeballs (RFC 8305). Direct attempts get a
+ * head start, and stay open while the peer's servers are asked for a tunnel, one at a time. They go
+ * to the caller's address, and to every other address at which a server has reached the peer. If a
+ * tunnel wins, the direct attempt continues in the background. Tunnels then get the head start for
+ * a while, unless that attempt connects. Any thread.
  */
 #include "route_impl.h"
 #include "route_pending.h"
@@ -16,20 +16,20 @@
 
 /* Round trips that opening a tunnel may take: three with a key, and two more if the peer is just
  * renewing its registration. */
-#define OPEN_TRIPS 5
+#define OPEN_ROUND_TRIPS 5
 /* How long tunnels count as scarce after a server has refused one with 503. */
 #define SCARCE_US (30 * CLOCK_US_PER_S)
 /*
- * For this long after a tunnel has opened first, new connections try tunnels before the direct way.
- * The NAT of a virtual machine keeps a socket for each unanswered attempt. This time must be below
+ * For this long after a tunnel wins, new connections try tunnels before connecting directly,
+ * because a virtual machine's NAT keeps a socket for each unanswered attempt. Must be less than
  * TUNNEL_LIFE_US in stream.c.
  */
 #define DIRECT_PAUSE_US (40 * CLOCK_US_PER_S)
 
-_Static_assert(ROUTE_SERVERS_MAX <= RACE_BESIDE_MAX,
+_Static_assert(ROUTE_SERVERS_MAX <= RACE_EXTRA_FDS_MAX,
                "a connection race must be able to poll every server");
 
-/* ---- the pause after a server had no tunnel left --------------------------------------------- */
+/* ---- backoff after a server runs out of tunnels ---------------------------------------------- */
 
 /*
  * After a 503 no thread asks for a tunnel until this time. Then one thread at a time asks, until one
@@ -55,13 +55,13 @@ static void pause_end(void)
 }
 
 /* Returns the time at which the next thread may ask for a tunnel after a 503; 0: at once. */
-static int64_t pause_turn_us(void)
+static int64_t pause_next_slot_us(void)
 {
     return net_tunnels_are_scarce() ? paused_until_us : 0;
 }
 
 /* May this thread ask for a tunnel? Of all threads that have waited for turn_us, only one may. */
-static bool pause_take_turn(int64_t turn_us, int64_t now_us)
+static bool pause_claim_slot(int64_t turn_us, int64_t now_us)
 {
     if (turn_us == 0)
         return true;
@@ -70,28 +70,28 @@ static bool pause_take_turn(int64_t turn_us, int64_t now_us)
 
 /* ---- one connection -------------------------------------------------------------------------- */
 
-/* The race between the direct way to one peer and the tunnels through its servers. */
-struct attempt {
+/* The race between a direct connection to one peer and the tunnels through its servers. */
+struct route_attempt {
     struct route_addresses addresses;
     const struct net_waker *cancel;
     struct race direct; /* the direct connection attempts; empty while they are postponed */
-    /* No direct connection is being tried yet, because a tunnel has lately opened first. */
-    bool puts_off_direct;
-    /* With puts_off_direct: when to try a direct connection, even if a tunnel may still open. */
-    int64_t direct_us;
+    /* No direct connection is being tried yet, because a tunnel won recently. */
+    bool is_direct_deferred;
+    /* With is_direct_deferred: when to try a direct connection, even if a tunnel may still open. */
+    int64_t direct_start_us;
     struct route routes[ROUTE_SERVERS_MAX];
     struct dial dials[ROUTE_SERVERS_MAX]; /* dials[i] opens the tunnel of routes[i] */
-    size_t count;                         /* number of routes */
-    size_t begun;                         /* number of servers that have been asked for a tunnel */
+    size_t route_count;                   /* number of routes */
+    size_t dials_begun;                   /* number of servers that have been asked for a tunnel */
     /* When to ask the next server for a tunnel, even if earlier attempts are still running. */
     int64_t next_us;
     int64_t deadline_us; /* when the direct connection attempts time out */
     /*
      * Once the peer's main address and all tunnels have failed, the attempts to its other addresses
-     * may go on until this time.
+     * may continue until this time.
      */
-    int64_t further_us;
-    bool is_hurried; /* the caller's deadline is short, and is not extended for a tunnel */
+    int64_t other_addrs_until_us;
+    bool has_short_deadline; /* the caller's deadline is short, and is not extended for a tunnel */
 };
 
 /*
@@ -109,127 +109,131 @@ static int64_t head_start_us(const struct route *r)
  * Returns the round-trip time through tunnel i: the routing table's value, plus any extra delay
  * that was seen while connecting to the server.
  */
-static int64_t rtt_of(const struct attempt *a, size_t i)
+static int64_t tunnel_rtt_us(const struct route_attempt *a, size_t i)
 {
     const int64_t more_us = a->dials[i].connect_us - a->routes[i].request.rtt_us;
 
     return a->routes[i].rtt_us + DI_MAX(more_us, 0);
 }
 
-static bool has_pending_dial(const struct attempt *a)
+static bool has_pending_dial(const struct route_attempt *a)
 {
-    for (size_t i = 0; i < a->begun; i++)
+    for (size_t i = 0; i < a->dials_begun; i++)
         if (a->dials[i].state != DIAL_OVER)
             return true;
     return false;
 }
 
 /* Has some request for a tunnel ended with this result? */
-static bool has_dial_result(const struct attempt *a, enum di_err result)
+static bool has_dial_result(const struct route_attempt *a, enum di_err result)
 {
-    for (size_t i = 0; i < a->begun; i++)
+    for (size_t i = 0; i < a->dials_begun; i++)
         if (a->dials[i].state == DIAL_OVER && a->dials[i].err == result)
             return true;
     return false;
 }
 
-static bool is_connected(const struct attempt *a)
+static bool is_connected(const struct route_attempt *a)
 {
     return race_is_won(&a->direct) || has_dial_result(a, DI_OK);
 }
 
-/* Returns when the attempt times out. A tunnel gets extra time for its later start and longer way. */
-static int64_t times_out_us(const struct attempt *a)
+/*
+ * Returns when the attempt times out. A tunnel gets extra time for its later start and longer path.
+ */
+static int64_t attempt_deadline_us(const struct route_attempt *a)
 {
     int64_t open_us = 0;
 
-    if (a->is_hurried || (a->begun > 0 && !has_pending_dial(a)))
+    if (a->has_short_deadline || (a->dials_begun > 0 && !has_pending_dial(a)))
         return a->deadline_us;
-    for (size_t i = 0; i < a->begun; i++)
+    for (size_t i = 0; i < a->dials_begun; i++)
         if (a->dials[i].state != DIAL_OVER)
-            open_us = DI_MAX(open_us, OPEN_TRIPS * (rtt_of(a, i) + a->routes[i].margin_us));
+            open_us =
+                DI_MAX(open_us, OPEN_ROUND_TRIPS * (tunnel_rtt_us(a, i) + a->routes[i].margin_us));
     return a->deadline_us + head_start_us(a->routes) + open_us;
 }
 
 /* Returns when to ask the next server for a tunnel: at once if the previous attempt has failed. */
-static int64_t next_dial_us(const struct attempt *a)
+static int64_t next_dial_us(const struct route_attempt *a)
 {
-    if (a->begun == a->count)
+    if (a->dials_begun == a->route_count)
         return INT64_MAX;
-    if (a->begun == 0)
+    if (a->dials_begun == 0)
         return race_is_over(&a->direct) ? 0 : a->next_us;
     return has_pending_dial(a) ? a->next_us : 0;
 }
 
-static void begin_direct(struct attempt *a, int64_t now_us)
+static void begin_direct(struct route_attempt *a, int64_t now_us)
 {
-    a->puts_off_direct = false;
-    a->further_us = now_us + a->routes[0].rtt_us + TIMEOUT_TWO_TRIES_US;
-    race_begin(&a->direct, a->addresses.at, a->addresses.count, a->cancel);
+    a->is_direct_deferred = false;
+    a->other_addrs_until_us = now_us + a->routes[0].rtt_us + TIMEOUT_TWO_TRIES_US;
+    race_begin(&a->direct, a->addresses.addrs, a->addresses.count, a->cancel);
 }
 
 /*
  * Postpones the direct connection, so that tunnels are tried first. At least half of the time
  * remains for the direct connection, in case the server hangs.
  */
-static void put_off_direct(struct attempt *a, int64_t now_us)
+static void defer_direct(struct route_attempt *a, int64_t now_us)
 {
-    const int64_t late_us = timeout_scaled(WAIT_PROMPT) + OPEN_TRIPS * a->routes[0].rtt_us;
+    const int64_t late_us = timeout_scaled(WAIT_PROMPT) + OPEN_ROUND_TRIPS * a->routes[0].rtt_us;
 
-    a->puts_off_direct = true;
-    a->direct_us = now_us + DI_MIN(late_us, (a->deadline_us - now_us) / 2);
+    a->is_direct_deferred = true;
+    a->direct_start_us = now_us + DI_MIN(late_us, (a->deadline_us - now_us) / 2);
     race_begin(&a->direct, NULL, 0, a->cancel);
 }
 
-static void begin_dial(struct attempt *a, struct rtt *d, int64_t now_us)
+static void begin_dial(struct route_attempt *a, struct rtt *rtt, int64_t now_us)
 {
-    const struct route *r = &a->routes[a->begun];
+    const struct route *r = &a->routes[a->dials_begun];
 
-    dial_begin(&a->dials[a->begun++], &r->request);
-    rtt_record(d, a->is_hurried ? d->rtt_us : r->rtt_us + r->margin_us);
+    dial_begin(&a->dials[a->dials_begun++], &r->request);
+    rtt_record(rtt, a->has_short_deadline ? rtt->rtt_us : r->rtt_us + r->margin_us);
     a->next_us = now_us + TIMEOUT_RETRY_US + 3 * r->rtt_us;
 }
 
-/* Waits for any socket of the attempt, and takes that socket's next step. A timeout is no error. */
-static enum di_err await_any(struct attempt *a, int64_t until_us)
+/* Waits for any socket of the attempt, and advances its state. A timeout is not an error. */
+static enum di_err await_any(struct route_attempt *a, int64_t until_us)
 {
     struct pollfd fds[ROUTE_SERVERS_MAX];
 
-    if (a->puts_off_direct)
-        until_us = DI_MIN(until_us, a->direct_us);
-    for (size_t i = 0; i < a->begun; i++) {
+    if (a->is_direct_deferred)
+        until_us = DI_MIN(until_us, a->direct_start_us);
+    for (size_t i = 0; i < a->dials_begun; i++) {
         fds[i] = dial_pollfd(&a->dials[i]);
-        until_us = DI_MIN(until_us, a->dials[i].again_us);
+        until_us = DI_MIN(until_us, a->dials[i].next_step_us);
     }
-    const enum di_err err = race_step(&a->direct, until_us, fds, a->begun);
-    for (size_t i = 0; i < a->begun; i++)
+    const enum di_err err = race_step(&a->direct, until_us, fds, a->dials_begun);
+    for (size_t i = 0; i < a->dials_begun; i++)
         dial_step(&a->dials[i], fds[i].revents != 0);
     return err == DI_TIMEOUT ? DI_OK : err;
 }
 
 /* Takes one step of the race: times out, waits for the sockets, or asks the next server. */
-static enum di_err advance(struct attempt *a, struct rtt *d, int64_t now_us)
+static enum di_err advance(struct route_attempt *a, struct rtt *rtt, int64_t now_us)
 {
-    const int64_t turn_us = a->begun == 0 ? pause_turn_us() : 0;
+    const int64_t turn_us = a->dials_begun == 0 ? pause_next_slot_us() : 0;
     const int64_t dial_us = DI_MAX(next_dial_us(a), turn_us);
-    const int64_t until_us = times_out_us(a);
+    const int64_t until_us = attempt_deadline_us(a);
 
     if (now_us >= until_us)
         return net_tunnels_are_scarce() ? DI_NO_TUNNEL : DI_TIMEOUT;
     if (now_us < dial_us)
         return await_any(a, DI_MIN(dial_us, until_us));
-    if (pause_take_turn(turn_us, now_us))
-        begin_dial(a, d, now_us);
+    if (pause_claim_slot(turn_us, now_us))
+        begin_dial(a, rtt, now_us);
     return DI_OK;
 }
 
 /*
- * Waits a short time for the peer's further addresses, after all other ways have failed. An address
- * in another network is often silent, and a timeout there must not hide that the peer has ended.
+ * Waits briefly for the peer's other addresses, after everything else has failed. An address in
+ * another network often does not respond, and a timeout there must not hide that the peer has
+ * exited.
  */
-static enum di_err await_further_addresses(struct attempt *a, int64_t now_us)
+static enum di_err await_other_addresses(struct route_attempt *a, int64_t now_us)
 {
-    const int64_t until_us = DI_MIN(a->further_us, a->deadline_us);
+    const int64_t until_us = DI_MIN(a->other_addrs_until_us, a->deadline_us);
     enum di_err err = DI_OK;
 
     while (err == DI_OK && !race_is_over(&a->direct) && now_us < until_us) {
@@ -243,13 +247,13 @@ static enum di_err await_further_addresses(struct attempt *a, int64_t now_us)
  * Ends the attempt after a server has refused a tunnel because of its limit. If the direct
  * connection was postponed, it is still tried for a short time.
  */
-static enum di_err end_at_full_server(struct attempt *a, int64_t now_us)
+static enum di_err end_at_full_server(struct route_attempt *a, int64_t now_us)
 {
     pause_begin(now_us);
-    if (!a->puts_off_direct)
+    if (!a->is_direct_deferred)
         return DI_NO_TUNNEL;
     begin_direct(a, now_us);
-    const enum di_err err = await_further_addresses(a, now_us);
+    const enum di_err err = await_other_addresses(a, now_us);
 
     if (err == DI_OK && !is_connected(a))
         return DI_NO_TUNNEL;
@@ -260,7 +264,7 @@ static enum di_err end_at_full_server(struct attempt *a, int64_t now_us)
  * Races the direct connection against the tunnels. DI_OK means that one of them has connected, or
  * that all have failed and a->direct holds the error.
  */
-static enum di_err run(struct attempt *a, struct rtt *d)
+static enum di_err run_race(struct route_attempt *a, struct rtt *rtt)
 {
     enum di_err err = DI_OK;
 
@@ -268,102 +272,103 @@ static enum di_err run(struct attempt *a, struct rtt *d)
         err = race_step(&a->direct, a->deadline_us, NULL, 0);
     while (err == DI_OK && !is_connected(a)) {
         const int64_t now_us = clock_mono_us();
-        const bool all_tunnels_failed = a->begun == a->count && !has_pending_dial(a);
+        const bool all_tunnels_failed = a->dials_begun == a->route_count && !has_pending_dial(a);
 
         if (all_tunnels_failed && has_dial_result(a, DI_NO_TUNNEL))
             return end_at_full_server(a, now_us);
-        if (a->puts_off_direct && (all_tunnels_failed || now_us >= a->direct_us))
+        if (a->is_direct_deferred && (all_tunnels_failed || now_us >= a->direct_start_us))
             begin_direct(a, now_us);
         if (all_tunnels_failed && race_lane_has_failed(&a->direct, 0))
-            return await_further_addresses(a, now_us);
-        err = advance(a, d, now_us);
+            return await_other_addresses(a, now_us);
+        err = advance(a, rtt, now_us);
     }
     return err;
 }
 
 static void list_addresses(const struct route_target *to, struct route_addresses *out)
 {
-    route_table_addresses(&to->name, out);
-    if (to->has_stranger) {
+    route_table_addresses(&to->addr, out);
+    if (to->has_wrong_peer) {
         out->count--;
-        out->at[0] = out->at[out->count];
+        out->addrs[0] = out->addrs[out->count];
     }
 }
 
-static void note_winner(const struct race *r, const struct addr *name,
-                        const struct route_addresses *all, struct connected *out)
+static void record_winner(const struct race *r, const struct addr *addr,
+                          const struct route_addresses *all, struct route_conn *out)
 {
     if (!race_is_won(r))
         return;
-    out->at = all->at[race_winner(r)];
+    out->remote = all->addrs[race_winner(r)];
     out->tag = all->tag;
-    out->needs_probe = !addr_equal(&out->at, name) || route_table_doubts(name);
+    out->needs_probe = !addr_equal(&out->remote, addr) || route_table_needs_probe(addr);
 }
 
 /*
- * Connects without a tunnel. With yields, the attempt times out as soon as a server
- * offers a tunnel: the owner of a silent peer may allow tunnels while the attempt waits.
+ * Connects without a tunnel. With yield_to_tunnel, the attempt times out as soon as a server offers
+ * a tunnel: the owner of an unreachable peer may enable tunnels while the attempt waits.
  */
-static enum di_err connect_directly(const struct route_target *to, int64_t deadline_us, bool yields,
-                                    const struct net_waker *cancel, struct connected *out)
+static enum di_err connect_directly(const struct route_target *to, int64_t deadline_us,
+                                    bool yield_to_tunnel, const struct net_waker *cancel,
+                                    struct route_conn *out)
 {
     struct route_addresses all;
     enum di_err err = DI_OK;
     struct race r;
 
-    *out = (struct connected){.fd = -1};
+    *out = (struct route_conn){.fd = -1};
     list_addresses(to, &all);
-    race_begin(&r, all.at, all.count, cancel);
+    race_begin(&r, all.addrs, all.count, cancel);
     while (err == DI_OK && !race_is_over(&r)) {
-        const int64_t look_us = DI_MIN(deadline_us, clock_mono_us() + TIMEOUT_TWO_TRIES_US);
+        const int64_t check_us = DI_MIN(deadline_us, clock_mono_us() + TIMEOUT_TWO_TRIES_US);
 
-        err = race_step(&r, look_us, NULL, 0);
-        if (err != DI_TIMEOUT || look_us == deadline_us)
+        err = race_step(&r, check_us, NULL, 0);
+        if (err != DI_TIMEOUT || check_us == deadline_us)
             continue;
-        if (!yields || !net_route_has_tunnel(&to->name))
+        if (!yield_to_tunnel || !net_route_has_tunnel(&to->addr))
             err = DI_OK;
     }
     err = race_end(&r, err, &out->fd, &out->took_us);
-    note_winner(&r, &to->name, &all, out);
+    record_winner(&r, &to->addr, &all, out);
     return err;
 }
 
 enum di_err route_connect_directly(const struct route_target *to, int64_t deadline_us,
-                                   const struct net_waker *cancel, struct connected *out)
+                                   const struct net_waker *cancel, struct route_conn *out)
 {
     const enum di_err err = connect_directly(to, deadline_us, false, cancel, out);
 
     if (err == DI_OK)
-        route_table_note_loss(&to->name, 0);
+        route_table_record_loss(&to->addr, 0);
     return err;
 }
 
 /*
- * Puts the connection that opened first into *out, and closes the other sockets. If a tunnel has
- * won, an unfinished direct attempt goes on in the background.
+ * Stores the connection that opened first in *out, and closes the other sockets. If a tunnel won,
+ * an unfinished direct attempt continues in the background.
  */
-static enum di_err finish(struct attempt *a, enum di_err err, struct connected *out)
+static enum di_err finish_race(struct route_attempt *a, enum di_err err, struct route_conn *out)
 {
     if (has_dial_result(a, DI_OK) && !race_is_over(&a->direct))
-        route_pending_keep(&a->routes[0].name, &a->direct, &a->addresses);
+        route_pending_add(&a->routes[0].addr, &a->direct, &a->addresses);
     else
         err = race_end(&a->direct, err, &out->fd, &out->took_us);
-    note_winner(&a->direct, &a->routes[0].name, &a->addresses, out);
-    for (size_t i = 0; i < a->begun; i++) {
+    record_winner(&a->direct, &a->routes[0].addr, &a->addresses, out);
+    for (size_t i = 0; i < a->dials_begun; i++) {
         dial_cancel(&a->dials[i]);
         if (a->dials[i].err == DI_OK && out->fd < 0) {
-            *out = (struct connected){
-                .fd = a->dials[i].link.fd, .took_us = rtt_of(a, i), .is_tunnel = true};
+            *out = (struct route_conn){
+                .fd = a->dials[i].link.fd, .took_us = tunnel_rtt_us(a, i), .is_tunnel = true};
             pause_end();
             err = DI_OK;
         } else {
-            net_link_let_go(&a->dials[i].link);
+            net_link_release(&a->dials[i].link);
         }
     }
     return err;
 }
 
-static bool has_lately_lost(const struct route *r, int64_t now_us)
+static bool has_direct_lost_recently(const struct route *r, int64_t now_us)
 {
     if (r->direct_lost_us == 0 || r->direct_opened_us > r->direct_lost_us)
         return false;
@@ -374,12 +379,12 @@ static bool has_lately_lost(const struct route *r, int64_t now_us)
  * Copies the routes to a peer, and returns their number. First updates them if a direct attempt has
  * connected in the background.
  */
-static size_t current_routes(const struct addr *name, struct route out[ROUTE_SERVERS_MAX])
+static size_t current_routes(const struct addr *addr, struct route out[ROUTE_SERVERS_MAX])
 {
-    if (!net_route_has_tunnel(name))
+    if (!net_route_has_tunnel(addr))
         return 0;
-    route_pending_look(name);
-    return route_table_copy(name, out);
+    route_pending_poll(addr);
+    return route_table_copy(addr, out);
 }
 
 bool net_route_is_tunnel(const struct addr *peer)
@@ -389,24 +394,24 @@ bool net_route_is_tunnel(const struct addr *peer)
     return current_routes(peer, routes) > 0 && routes[0].is_tunnel;
 }
 
-bool route_is_direct_since(const struct addr *name, int64_t since_us)
+bool route_is_direct_since(const struct addr *addr, int64_t since_us)
 {
     struct route routes[ROUTE_SERVERS_MAX];
 
-    return current_routes(name, routes) > 0 && routes[0].direct_opened_us > since_us;
+    return current_routes(addr, routes) > 0 && routes[0].direct_opened_us > since_us;
 }
 
 /*
  * Takes a direct connection to the peer that has opened in the background, if there is one. A new
  * direct attempt might again be slower than a tunnel.
  */
-static bool take_pending(const struct route *r, struct connected *out)
+static bool take_pending(const struct route *r, struct route_conn *out)
 {
     struct route_addresses addresses;
     struct race race;
     struct net_link link = {.fd = -1};
 
-    if (!route_pending_take(&r->name, &race, &addresses))
+    if (!route_pending_take(&r->addr, &race, &addresses))
         return false;
     if (race_end(&race, DI_OK, &link.fd, &(int64_t){0}) != DI_OK || !net_link_is_quiet(&link)) {
         close_if_open(link.fd);
@@ -416,62 +421,62 @@ static bool take_pending(const struct route *r, struct connected *out)
      * Report the route's round-trip time. The time that this slow connection took to open would
      * make the timeouts too long.
      */
-    *out = (struct connected){.fd = link.fd, .took_us = r->rtt_us};
-    note_winner(&race, &r->name, &addresses, out);
-    route_table_note_way(&r->name, false);
+    *out = (struct route_conn){.fd = link.fd, .took_us = r->rtt_us};
+    record_winner(&race, &r->addr, &addresses, out);
+    route_table_record_connect(&r->addr, false);
     return true;
 }
 
 enum di_err route_connect(const struct route_target *to, int64_t deadline_us,
-                          const struct net_waker *cancel, struct rtt *d, struct connected *out)
+                          const struct net_waker *cancel, struct rtt *rtt, struct route_conn *out)
 {
-    struct attempt a = {.cancel = cancel, .deadline_us = DI_MIN(deadline_us, INT64_MAX / 2)};
+    struct route_attempt a = {.cancel = cancel, .deadline_us = DI_MIN(deadline_us, INT64_MAX / 2)};
 
-    *out = (struct connected){.fd = -1};
-    a.count = current_routes(&to->name, a.routes);
-    if (a.count > 0 && take_pending(a.routes, out))
+    *out = (struct route_conn){.fd = -1};
+    a.route_count = current_routes(&to->addr, a.routes);
+    if (a.route_count > 0 && take_pending(a.routes, out))
         return DI_OK;
-    if (a.count == 0) {
+    if (a.route_count == 0) {
         const enum di_err direct_err = connect_directly(to, deadline_us, true, cancel, out);
 
         if (direct_err == DI_OK || direct_err == DI_CANCELLED)
             return direct_err;
-        a.count = route_table_copy(&to->name, a.routes);
-        if (a.count == 0)
+        a.route_count = route_table_copy(&to->addr, a.routes);
+        if (a.route_count == 0)
             return direct_err;
     }
     const int64_t now_us = clock_mono_us();
     a.next_us = now_us + head_start_us(a.routes);
-    a.is_hurried = deadline_us - now_us <= TIMEOUT_RETRY_US;
-    if (!a.is_hurried)
-        rtt_record(d, a.routes[0].rtt_us);
+    a.has_short_deadline = deadline_us - now_us <= TIMEOUT_RETRY_US;
+    if (!a.has_short_deadline)
+        rtt_record(rtt, a.routes[0].rtt_us);
     list_addresses(to, &a.addresses);
-    if (has_lately_lost(a.routes, now_us) && pause_turn_us() == 0)
-        put_off_direct(&a, now_us);
+    if (has_direct_lost_recently(a.routes, now_us) && pause_next_slot_us() == 0)
+        defer_direct(&a, now_us);
     else
         begin_direct(&a, now_us);
 
-    const enum di_err err = finish(&a, run(&a, d), out);
+    const enum di_err err = finish_race(&a, run_race(&a, rtt), out);
 
     if (out->is_tunnel)
-        out->direct_lost_us = a.puts_off_direct ? a.routes[0].direct_lost_us : now_us;
-    if (!a.puts_off_direct)
-        route_table_note_loss(&to->name, out->direct_lost_us);
+        out->direct_lost_us = a.is_direct_deferred ? a.routes[0].direct_lost_us : now_us;
+    if (!a.is_direct_deferred)
+        route_table_record_loss(&to->addr, out->direct_lost_us);
     if (err == DI_OK && !out->needs_probe)
-        route_table_note_way(&to->name, out->is_tunnel);
+        route_table_record_connect(&to->addr, out->is_tunnel);
     return err;
 }
 
-bool route_judge_probe(struct route_target *to, const struct connected *c, const uint64_t *tag)
+bool route_check_probe(struct route_target *to, const struct route_conn *c, const uint64_t *tag)
 {
-    if (addr_equal(&c->at, &to->name)) {
-        to->has_stranger = tag == NULL || !route_table_confirm(&to->name, *tag);
-        if (to->has_stranger)
+    if (addr_equal(&c->remote, &to->addr)) {
+        to->has_wrong_peer = tag == NULL || !route_table_confirm(&to->addr, *tag);
+        if (to->has_wrong_peer)
             return false;
     } else if (tag == NULL || *tag != c->tag) {
-        route_table_rest(&c->at, c->tag);
+        route_table_suspend(&c->remote, c->tag);
         return false;
     }
-    route_table_note_way(&to->name, false);
+    route_table_record_connect(&to->addr, false);
     return true;
 }

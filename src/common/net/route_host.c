@@ -1,6 +1,6 @@
 /*
- * Finds out on which machine a listed peer runs. A loopback address in a row means the server's
- * machine, and behind a port forward such as `ssh -L` that is not this machine. Any thread.
+ * Determines which machine a listed peer runs on. A loopback address in a row means the server's
+ * machine, which behind a port forward such as `ssh -L` is not this machine. Any thread.
  */
 #include "p2pdi/common/net/route.h"
 
@@ -16,8 +16,8 @@
 static bool no_server_runs_here; /* stays false on a system without /proc/net/unix */
 
 /*
- * Looks for a server's socket for `p2pdi top` in the system's list of local sockets. That list hides
- * paths of more than 107 bytes, so a server with so long a state path is missed.
+ * Looks for a server's `p2pdi top` socket in the system's list of Unix sockets. That list hides
+ * paths longer than 107 bytes, so a server with such a long state path is missed.
  */
 static void look_for_server(void)
 {
@@ -33,13 +33,13 @@ static void look_for_server(void)
     no_server_runs_here = !is_found;
 }
 
-static enum wire_place place_of(const struct wire_peer_row *row, const struct addr *server)
+static enum wire_place locate_peer(const struct wire_peer_row *row, const struct addr *server)
 {
     static pthread_once_t once = PTHREAD_ONCE_INIT;
 
     if (!addr_is_loopback(&row->addr) && !addr_same_host(&row->addr, server))
         return WIRE_PLACE_ELSEWHERE;
-    if (!net_is_here(server))
+    if (!net_is_own_address(server))
         return WIRE_PLACE_AT_SERVER;
     /*
      * look_for_server finds only p2pdi's own server, so another P2P-DI server would look like a port
@@ -52,9 +52,9 @@ static enum wire_place place_of(const struct wire_peer_row *row, const struct ad
     return no_server_runs_here ? WIRE_PLACE_FORWARDED : WIRE_PLACE_HERE;
 }
 
-void net_route_place(struct wire_peer_row *row, const struct addr *server)
+void net_route_locate(struct wire_peer_row *row, const struct addr *server)
 {
-    row->place = place_of(row, server);
+    row->place = locate_peer(row, server);
     if (row->place == WIRE_PLACE_AT_SERVER && addr_is_loopback(&row->addr))
         memcpy(row->addr.ip, server->ip, sizeof(server->ip));
 }

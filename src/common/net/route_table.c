@@ -1,5 +1,5 @@
 /*
- * Keeps the routing table of this process: which servers offer a tunnel to which peer, and at which
+ * The process-wide routing table: which servers offer a tunnel to which peer, and at which
  * addresses they have reached that peer. Any thread.
  */
 #include "route_table.h"
@@ -10,14 +10,14 @@
 
 #include <pthread.h>
 
-#define ROUTES_MAX 1024 /* a full table drops the route that was updated longest ago */
-#define ALIAS_MIN 61000 /* made-up ports lie above the ports that Linux gives to a peer */
+#define ROUTES_MAX 1024      /* when full, evicts the least recently updated route */
+#define ALIAS_PORT_MIN 61000 /* synthetic ports lie above Linux's ephemeral range */
 /* Added to a tunnel's round trip, since a packet may be lost on any of three connections. */
 #define MARGIN_US (30 * CLOCK_US_PER_MS)
-/* The margin if a server does not tell its round trip to the peer. Only Linux measures that. */
+/* The margin if a server does not report its round trip to the peer. Only Linux measures that. */
 #define UNKNOWN_RTT_US (300 * CLOCK_US_PER_MS)
-/* How long a further address of a peer is left out after PROBE has failed there. */
-#define REST_US (60 * CLOCK_US_PER_S)
+/* How long an alternative address of a peer is skipped after PROBE has failed there. */
+#define SUSPEND_US (60 * CLOCK_US_PER_S)
 /*
  * How long a route stays after its server has stopped listing a tunnel to the peer. A restarted
  * server learns only later who allows tunnels.
@@ -28,7 +28,7 @@ static struct {
     pthread_mutex_t lock; /* no other lock is taken while this one is held */
     struct route at[ROUTES_MAX];
     size_t count;
-    uint64_t notes; /* counts the updates of routes */
+    uint64_t update_count;
     /* One bit for each loopback port at which a server has reached a peer that has no tag. */
     uint8_t untagged_ports[(UINT16_MAX + 1) / 8];
     /*
@@ -38,71 +38,69 @@ static struct {
     uint64_t displaced_tag;
 } routes = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
-/*
- * Returns the route to the peer address `name` through this server. Adds an empty route if there is
- * none.
- */
-static struct route *place_locked(const struct addr *name, const struct addr *server)
+/* Returns the route to `addr` through this server, adding an empty one if there is none. */
+static struct route *find_or_add_locked(const struct addr *addr, const struct addr *server)
 {
     struct route *oldest = routes.at;
 
     for (struct route *r = routes.at; r < routes.at + routes.count; r++) {
-        if (addr_equal(&r->name, name) && addr_equal(&r->request.server, server))
+        if (addr_equal(&r->addr, addr) && addr_equal(&r->request.server, server))
             return r;
-        if (r->noted < oldest->noted)
+        if (r->update_seq < oldest->update_seq)
             oldest = r;
     }
     struct route *r = oldest;
     if (routes.count < ROUTES_MAX)
         r = &routes.at[routes.count++];
-    *r = (struct route){.name = *name};
+    *r = (struct route){.addr = *addr};
     return r;
 }
 
 /*
- * Lets the server's routes expire that the row contradicts. A server that has lost its records gives
- * the old ids to other peers.
+ * Expires the server's routes that the row contradicts. A server that has lost its records
+ * reassigns the old ids to other peers.
  */
-static void end_outdated_locked(const struct wire_peer_row *row, const struct addr *server,
-                                int64_t now_us)
+static void expire_outdated_locked(const struct wire_peer_row *row, const struct addr *server,
+                                   int64_t now_us)
 {
     for (struct route *r = routes.at; r < routes.at + routes.count; r++) {
         const bool has_id = r->request.peer == row->peer;
-        const bool has_name = addr_equal(&r->name, &row->addr);
+        const bool has_addr = addr_equal(&r->addr, &row->addr);
 
         if (!addr_equal(&r->request.server, server))
             continue;
         if (r->tag == row->tunnel.tag) {
-            if (!has_name)
+            if (!has_addr)
                 r->is_reached = false; /* the peer has moved to another address */
-        } else if (has_id && has_name) {
-            r->ends_us = DI_MIN(r->ends_us, now_us + GRACE_US);
-        } else if (has_id || has_name) {
-            r->ends_us = 0;
+        } else if (has_id && has_addr) {
+            r->expires_us = DI_MIN(r->expires_us, now_us + GRACE_US);
+        } else if (has_id || has_addr) {
+            r->expires_us = 0;
         }
     }
 }
 
-static void note_locked(const struct wire_peer_row *row, const struct addr *server, int64_t rtt_us)
+static void update_route_locked(const struct wire_peer_row *row, const struct addr *server,
+                                int64_t rtt_us)
 {
-    struct route *r = place_locked(&row->addr, server);
+    struct route *r = find_or_add_locked(&row->addr, server);
     const bool is_reached = row->reachable == WIRE_REACHABLE_YES;
 
     if (r->tag != row->tunnel.tag || r->is_reached != is_reached)
         r->direct_lost_us = 0;
     if (r->tag != row->tunnel.tag)
-        r->is_proven = false;
+        r->is_verified = false;
     r->tag = row->tunnel.tag;
     r->request = (struct dial_request){
         .server = *server, .rtt_us = rtt_us, .peer = row->peer, .port = row->addr.port};
     r->rtt_us = rtt_us + (row->tunnel.rtt_us != 0 ? row->tunnel.rtt_us : rtt_us);
     r->margin_us = row->tunnel.rtt_us != 0 ? MARGIN_US : UNKNOWN_RTT_US;
     r->is_reached = is_reached;
-    r->noted = ++routes.notes;
-    r->ends_us = INT64_MAX;
+    r->update_seq = ++routes.update_count;
+    r->expires_us = INT64_MAX;
 }
 
-static void note_port_locked(const struct wire_peer_row *row)
+static void record_port_locked(const struct wire_peer_row *row)
 {
     uint8_t *byte = &routes.untagged_ports[row->addr.port / 8];
     const unsigned bit = 1U << row->addr.port % 8;
@@ -113,17 +111,17 @@ static void note_port_locked(const struct wire_peer_row *row)
         *byte &= (uint8_t)~bit;
 }
 
-void net_route_note(const struct wire_peer_row *row, const struct addr *server, int64_t rtt_us)
+void net_route_record(const struct wire_peer_row *row, const struct addr *server, int64_t rtt_us)
 {
     if (!row->active)
         return;
     (void)pthread_mutex_lock(&routes.lock);
     if (addr_is_loopback(&row->addr))
-        note_port_locked(row);
+        record_port_locked(row);
     if (routes.count > 0)
-        end_outdated_locked(row, server, clock_mono_us());
+        expire_outdated_locked(row, server, clock_mono_us());
     if (row->tunnel.tag != 0)
-        note_locked(row, server, rtt_us);
+        update_route_locked(row, server, rtt_us);
     (void)pthread_mutex_unlock(&routes.lock);
 }
 
@@ -133,14 +131,14 @@ bool net_route_alias(struct wire_peer_row *row)
 
     (void)pthread_mutex_lock(&routes.lock);
     for (const struct route *r = routes.at; r < routes.at + routes.count; r++)
-        if (r->tag == row->tunnel.tag && addr_equal(&r->name, &row->addr))
+        if (r->tag == row->tunnel.tag && addr_equal(&r->addr, &row->addr))
             copy = *r;
     if (copy.tag != 0) {
-        copy.name.port = row->addr.port = net_route_alias_port(copy.tag);
+        copy.addr.port = row->addr.port = net_route_alias_port(copy.tag);
         copy.is_tunnel = true;
         copy.is_reached = false; /* the port is only an alias, so no program listens on it */
-        copy.noted = ++routes.notes;
-        *place_locked(&copy.name, &copy.request.server) = copy;
+        copy.update_seq = ++routes.update_count;
+        *find_or_add_locked(&copy.addr, &copy.request.server) = copy;
     }
     (void)pthread_mutex_unlock(&routes.lock);
     return copy.tag != 0;
@@ -148,14 +146,14 @@ bool net_route_alias(struct wire_peer_row *row)
 
 uint16_t net_route_alias_port(uint64_t random)
 {
-    return (uint16_t)(ALIAS_MIN + random % (UINT16_MAX - ALIAS_MIN));
+    return (uint16_t)(ALIAS_PORT_MIN + random % (UINT16_MAX - ALIAS_PORT_MIN));
 }
 
 void net_route_choose(const struct wire_peer_row *row)
 {
     (void)pthread_mutex_lock(&routes.lock);
     for (struct route *r = routes.at; r < routes.at + routes.count; r++)
-        if (addr_equal(&r->name, &row->addr))
+        if (addr_equal(&r->addr, &row->addr))
             r->is_chosen = r->tag == row->tunnel.tag;
         else if (r->tag == row->tunnel.tag)
             r->is_chosen = false;
@@ -166,15 +164,15 @@ static bool is_preferred(const struct route *r, const struct route *other)
 {
     if (r->is_chosen != other->is_chosen)
         return r->is_chosen;
-    return r->noted > other->noted;
+    return r->update_seq > other->update_seq;
 }
 
-static struct route *find_locked(const struct addr *name)
+static struct route *find_locked(const struct addr *addr)
 {
     struct route *best = NULL;
 
     for (struct route *r = routes.at; r < routes.at + routes.count; r++)
-        if (addr_equal(&r->name, name) && clock_mono_us() < r->ends_us &&
+        if (addr_equal(&r->addr, addr) && clock_mono_us() < r->expires_us &&
             (best == NULL || is_preferred(r, best)))
             best = r;
     return best;
@@ -189,81 +187,83 @@ bool net_route_is_chosen(const struct wire_peer_row *row)
     return is_chosen;
 }
 
-struct addr net_route_chosen_name(const struct addr *at)
+struct addr net_route_chosen_addr(const struct addr *at)
 {
-    struct addr name = *at;
+    struct addr addr = *at;
 
     (void)pthread_mutex_lock(&routes.lock);
     const struct route *there = find_locked(at);
     for (const struct route *r = routes.at; there != NULL && r < routes.at + routes.count; r++)
         if (there->is_reached && r->tag == there->tag && r->is_chosen)
-            name = r->name;
+            addr = r->addr;
     (void)pthread_mutex_unlock(&routes.lock);
-    return name;
+    return addr;
 }
 
-size_t route_table_copy(const struct addr *name, struct route out[ROUTE_SERVERS_MAX])
+size_t route_table_copy(const struct addr *addr, struct route out[ROUTE_SERVERS_MAX])
 {
     size_t count = 0;
 
     (void)pthread_mutex_lock(&routes.lock);
-    const struct route *first = find_locked(name);
+    const struct route *first = find_locked(addr);
     if (first != NULL)
         out[count++] = *first;
     for (const struct route *r = routes.at; first != NULL && r < routes.at + routes.count; r++)
-        if (r != first && r->tag == first->tag && clock_mono_us() < r->ends_us &&
+        if (r != first && r->tag == first->tag && clock_mono_us() < r->expires_us &&
             count < ROUTE_SERVERS_MAX)
             out[count++] = *r;
     (void)pthread_mutex_unlock(&routes.lock);
     return count;
 }
 
-void route_table_addresses(const struct addr *name, struct route_addresses *out)
+void route_table_addresses(const struct addr *addr, struct route_addresses *out)
 {
-    *out = (struct route_addresses){.at = {*name}, .count = 1};
+    *out = (struct route_addresses){.addrs = {*addr}, .count = 1};
     (void)pthread_mutex_lock(&routes.lock);
-    const struct route *first = find_locked(name);
+    const struct route *first = find_locked(addr);
     for (const struct route *r = routes.at; first != NULL && r < routes.at + routes.count; r++) {
-        if (r->tag != first->tag || !r->is_reached || addr_is_among(out->at, out->count, &r->name))
+        if (r->tag != first->tag || !r->is_reached ||
+            addr_is_among(out->addrs, out->count, &r->addr))
             continue;
         const int64_t now_us = clock_mono_us();
-        if (now_us >= r->rests_until_us && now_us < r->ends_us && out->count < RACE_LANES_MAX)
-            out->at[out->count++] = r->name;
+        if (now_us >= r->suspended_until_us && now_us < r->expires_us &&
+            out->count < RACE_LANES_MAX)
+            out->addrs[out->count++] = r->addr;
         out->tag = r->tag;
     }
     (void)pthread_mutex_unlock(&routes.lock);
 }
 
-void route_table_note_way(const struct addr *name, bool is_tunnel)
+void route_table_record_connect(const struct addr *addr, bool is_tunnel)
 {
     (void)pthread_mutex_lock(&routes.lock);
     for (struct route *r = routes.at; r < routes.at + routes.count; r++) {
-        if (!addr_equal(&r->name, name))
+        if (!addr_equal(&r->addr, addr))
             continue;
         r->is_tunnel = is_tunnel;
         if (!is_tunnel)
             r->direct_opened_us = clock_mono_us();
-        else if (clock_mono_us() < r->ends_us)
-            r->ends_us = INT64_MAX;
+        else if (clock_mono_us() < r->expires_us)
+            r->expires_us = INT64_MAX;
     }
     (void)pthread_mutex_unlock(&routes.lock);
 }
 
-void route_table_note_loss(const struct addr *name, int64_t direct_lost_us)
+void route_table_record_loss(const struct addr *addr, int64_t direct_lost_us)
 {
     (void)pthread_mutex_lock(&routes.lock);
     for (struct route *r = routes.at; r < routes.at + routes.count; r++)
-        if (addr_equal(&r->name, name))
+        if (addr_equal(&r->addr, addr))
             r->direct_lost_us = direct_lost_us;
     (void)pthread_mutex_unlock(&routes.lock);
 }
 
-void route_table_rest(const struct addr *at, uint64_t tag)
+void route_table_suspend(const struct addr *at, uint64_t tag)
 {
     (void)pthread_mutex_lock(&routes.lock);
     for (struct route *r = routes.at; r < routes.at + routes.count; r++)
-        if (r->tag == tag && addr_equal(&r->name, at))
-            r->rests_until_us = clock_mono_us() + REST_US;
+        if (r->tag == tag && addr_equal(&r->addr, at))
+            r->suspended_until_us = clock_mono_us() + SUSPEND_US;
     (void)pthread_mutex_unlock(&routes.lock);
 }
 
@@ -286,32 +286,32 @@ bool net_route_is_at_server(const struct addr *peer)
     return is_there;
 }
 
-/* ---- who answers at a loopback address ------------------------------------------------------- */
+/* ---- identifying the peer at a loopback address ---------------------------------------------- */
 
-void net_route_note_displaced(uint64_t own_tag)
+void net_route_record_displaced(uint64_t own_tag)
 {
     (void)pthread_mutex_lock(&routes.lock);
     routes.displaced_tag = own_tag;
     (void)pthread_mutex_unlock(&routes.lock);
 }
 
-/* Is the peer listed at loopback under a made-up port, since another peer has its real one? */
+/* Is the peer listed at loopback under a synthetic port, since another peer has its real one? */
 static bool is_displaced(const struct route *r)
 {
-    return addr_is_loopback(&r->name) && r->name.port >= ALIAS_MIN && !r->is_reached;
+    return addr_is_loopback(&r->addr) && r->addr.port >= ALIAS_PORT_MIN && !r->is_reached;
 }
 
-static bool doubts_locked(const struct addr *name)
+static bool needs_probe_locked(const struct addr *addr)
 {
-    const struct route *listed = find_locked(name);
+    const struct route *listed = find_locked(addr);
 
-    if (listed != NULL && listed->ends_us == INT64_MAX)
-        return !listed->is_proven;
+    if (listed != NULL && listed->expires_us == INT64_MAX)
+        return !listed->is_verified;
     /*
      * The server lists no tag to identify the peer at this address. So PROBE can only reveal a
      * wrong peer whose tag is known to belong elsewhere.
      */
-    if ((routes.untagged_ports[name->port / 8] >> name->port % 8 & 1) == 0)
+    if ((routes.untagged_ports[addr->port / 8] >> addr->port % 8 & 1) == 0)
         return false;
     for (size_t i = 0; i < routes.count; i++)
         if (is_displaced(&routes.at[i]))
@@ -319,45 +319,45 @@ static bool doubts_locked(const struct addr *name)
     return routes.displaced_tag != 0;
 }
 
-bool route_table_doubts(const struct addr *name)
+bool route_table_needs_probe(const struct addr *addr)
 {
-    if (!addr_is_loopback(name))
+    if (!addr_is_loopback(addr))
         return false;
     (void)pthread_mutex_lock(&routes.lock);
-    const bool doubts = doubts_locked(name);
+    const bool needs_probe = needs_probe_locked(addr);
     (void)pthread_mutex_unlock(&routes.lock);
-    return doubts;
+    return needs_probe;
 }
 
-static bool confirm_locked(const struct addr *name, uint64_t tag)
+static bool confirm_locked(const struct addr *addr, uint64_t tag)
 {
-    struct route *listed = find_locked(name);
+    struct route *listed = find_locked(addr);
     /*
-     * Does any server list this tag at the address `name`? One server is enough, since the others
-     * may still list the tag that the peer had before a restart.
+     * Does any server list this tag at `addr`? One server is enough, since the others may still
+     * list the tag that the peer had before a restart.
      */
-    bool has_this_name = false;
+    bool has_this_addr = false;
 
     if (tag != 0 && tag == routes.displaced_tag)
         return false;
     for (const struct route *r = routes.at; r < routes.at + routes.count; r++) {
         if (r->tag != tag)
             continue;
-        if (addr_equal(&r->name, name))
-            has_this_name = true;
+        if (addr_equal(&r->addr, addr))
+            has_this_addr = true;
         else if (is_displaced(r) && (listed == NULL || listed->tag != tag))
             return false;
     }
     if (listed == NULL)
         return true;
-    listed->is_proven = has_this_name;
-    return has_this_name;
+    listed->is_verified = has_this_addr;
+    return has_this_addr;
 }
 
-bool route_table_confirm(const struct addr *name, uint64_t tag)
+bool route_table_confirm(const struct addr *addr, uint64_t tag)
 {
     (void)pthread_mutex_lock(&routes.lock);
-    const bool is_listed_peer = confirm_locked(name, tag);
+    const bool is_listed_peer = confirm_locked(addr, tag);
     (void)pthread_mutex_unlock(&routes.lock);
     return is_listed_peer;
 }

@@ -1,9 +1,9 @@
 /*
- * Speaks TLS 1.3 with an external pre-shared key. Only this file calls libssl, of OpenSSL 1.1.1 or 3.
- * The thread that owns a connection runs it.
+ * TLS 1.3 with an external pre-shared key. Only this file calls libssl (OpenSSL 1.1.1 or 3). Runs
+ * on the thread that owns the connection.
  *
- * A client's identity is "p2pdi1.<name of the key>.<number of its process>". The pre-shared key is the
- * HMAC of that identity under the network's key.
+ * A client's identity is "p2pdi1.<key name>.<process's random id>". The pre-shared key is the HMAC
+ * of that identity under the network's key.
  */
 #include "p2pdi/common/net/tls.h"
 
@@ -17,58 +17,58 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PREFIX "p2pdi1."
-#define NUMBER_DIGITS 16
-#define NAME_AT (sizeof(PREFIX) - 1)
-#define NUMBER_AT (NAME_AT + KEY_NAME_SIZE)
-#define IDENTITY_LEN (NUMBER_AT + NUMBER_DIGITS)
+#define IDENTITY_PREFIX "p2pdi1."
+#define PROCESS_ID_DIGITS 16
+#define NAME_OFFSET (sizeof(IDENTITY_PREFIX) - 1)
+#define PROCESS_ID_OFFSET (NAME_OFFSET + KEY_NAME_SIZE)
+#define IDENTITY_LEN (PROCESS_ID_OFFSET + PROCESS_ID_DIGITS)
 #define ALERT_BYTE 21
 #define OUTPUT_MAX (2 * TLS_BATCH_BYTES)
 /*
- * The largest TLS record that we send. A client sees nothing of a record until it is whole, and
- * gives up after 10 s without a byte. With the usual 16 KB, a line of 10 kbit/s would look dead.
+ * The largest TLS record that we send. A client sees nothing of a record until it is complete, and
+ * gives up after 10 s without a byte. With the usual 16 KB, a 10 kbit/s connection would look dead.
  */
 #define RECORD_BYTES 4096
 
 struct tls {
     SSL *ssl;
-    tls_wire_fn *wire;
+    tls_recv_fn *recv_raw;
     struct net_link *link;
     struct buf output;
     struct key key;
     char identity[IDENTITY_LEN + 1]; /* the PSK identity that a client sends; empty in a server */
-    char first[16]; /* the first received bytes as a string, to explain a failed handshake */
+    char first_bytes[16]; /* the first received bytes as a string, to explain a failed handshake */
     size_t first_len;
-    enum net_io over; /* how the connection ended or broke; NET_IO_DONE while it works */
-    int errnum;       /* the errno with which the connection broke */
-    bool has_failed;  /* OpenSSL had a fatal error, and allows no more I/O on this session */
+    enum net_io end_status; /* how the connection ended or broke; NET_IO_DONE while it works */
+    int errnum;             /* the errno with which the connection broke */
+    bool has_failed;        /* OpenSSL had a fatal error, and allows no more I/O on this session */
     bool saw_certificate;
 };
 
-/* What all TLS sessions share. It is constant between tls_start and tls_stop. */
+/* State shared by all TLS sessions. Constant between tls_start and tls_stop. */
 static struct {
     SSL_CTX *ctx;
     BIO_METHOD *method;
     tls_find_fn *find;
-    char number[NUMBER_DIGITS + 1]; /* a random id of this process, in hexadecimal */
-} all;
+    char number[PROCESS_ID_DIGITS + 1]; /* a random id of this process, in hexadecimal */
+} shared;
 
 /* ---- the bytes on the wire ------------------------------------------------------------------- */
 
 static int bio_read(BIO *b, char *bytes, size_t cap, size_t *got)
 {
     struct tls *t = BIO_get_data(b);
-    enum net_io result = t->wire(t->link, bytes, cap, got);
+    enum net_io result = t->recv_raw(t->link, bytes, cap, got);
 
     BIO_clear_retry_flags(b);
     if (result == NET_IO_WANTS_READ) {
         BIO_set_retry_read(b);
     } else if (result != NET_IO_DONE) {
-        t->over = result;
+        t->end_status = result;
         t->errnum = errno;
     }
-    for (size_t i = 0; i < *got && t->first_len + 1 < sizeof(t->first); i++)
-        t->first[t->first_len++] = bytes[i];
+    for (size_t i = 0; i < *got && t->first_len + 1 < sizeof(t->first_bytes); i++)
+        t->first_bytes[t->first_len++] = bytes[i];
     return result == NET_IO_DONE;
 }
 
@@ -92,7 +92,7 @@ static long bio_control(BIO *b, int command, long number, void *pointer)
 
 /* ---- the pre-shared key ---------------------------------------------------------------------- */
 
-/* Wraps a pre-shared key in a session, as OpenSSL demands. Returns NULL if memory is short. */
+/* Wraps a pre-shared key in a session, as OpenSSL requires. Returns NULL if out of memory. */
 static SSL_SESSION *session_new(SSL *ssl, const struct key *key, struct slice identity)
 {
     static const unsigned char aes_128_gcm_sha256[] = {0x13, 0x01};
@@ -132,20 +132,21 @@ static int on_server_key(SSL *ssl, const unsigned char *bytes, size_t len, SSL_S
     const char *identity = (const char *)bytes;
 
     *out = NULL;
-    if (len != IDENTITY_LEN || memcmp(identity, PREFIX, NAME_AT) != 0)
+    if (len != IDENTITY_LEN || memcmp(identity, IDENTITY_PREFIX, NAME_OFFSET) != 0)
         return 1;
 
-    const bool is_reflected = memcmp(identity + NUMBER_AT, all.number, NUMBER_DIGITS) == 0;
-    const struct slice key_name = {identity + NAME_AT, KEY_NAME_SIZE - 1};
+    const bool is_reflected =
+        memcmp(identity + PROCESS_ID_OFFSET, shared.number, PROCESS_ID_DIGITS) == 0;
+    const struct slice key_name = {identity + NAME_OFFSET, KEY_NAME_SIZE - 1};
 
-    if (!is_reflected && all.find(key_name, &t->key))
+    if (!is_reflected && shared.find(key_name, &t->key))
         *out = session_new(ssl, &t->key, (struct slice){identity, len});
     return 1;
 }
 
 /*
- * Rejects every certificate. By default a client would accept any server that shows a certificate
- * in place of the key.
+ * Rejects every certificate. By default a client would accept any server that presents a
+ * certificate instead of the key.
  */
 static int on_certificate(X509_STORE_CTX *store, void *arg)
 {
@@ -157,59 +158,59 @@ static int on_certificate(X509_STORE_CTX *store, void *arg)
     return 0;
 }
 
-/* ---- start and end --------------------------------------------------------------------------- */
+/* ---- setup and teardown ---------------------------------------------------------------------- */
 
 enum di_err tls_start(tls_find_fn *find)
 {
-    snprintf(all.number, sizeof(all.number), "%016" PRIx64, random_cookie());
-    all.find = find;
+    snprintf(shared.number, sizeof(shared.number), "%016" PRIx64, random_cookie());
+    shared.find = find;
     if (OPENSSL_init_ssl(OPENSSL_INIT_NO_LOAD_CONFIG | OPENSSL_INIT_NO_LOAD_SSL_STRINGS |
                              OPENSSL_INIT_NO_LOAD_CRYPTO_STRINGS,
                          NULL) != 1)
         return DI_NOMEM;
-    all.method = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "link");
-    all.ctx = SSL_CTX_new(TLS_method());
-    if (all.method == NULL || all.ctx == NULL)
+    shared.method = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "link");
+    shared.ctx = SSL_CTX_new(TLS_method());
+    if (shared.method == NULL || shared.ctx == NULL)
         return DI_NOMEM;
-    /* Send no session tickets: an unexpected byte makes an idle connection count as ended. */
-    if (BIO_meth_set_read_ex(all.method, bio_read) != 1 ||
-        BIO_meth_set_write_ex(all.method, bio_write) != 1 ||
-        BIO_meth_set_ctrl(all.method, bio_control) != 1 ||
-        SSL_CTX_set_min_proto_version(all.ctx, TLS1_3_VERSION) != 1 ||
-        SSL_CTX_set_ciphersuites(all.ctx, "TLS_AES_128_GCM_SHA256") != 1 ||
-        SSL_CTX_set1_groups(all.ctx, (int[]){NID_X25519}, 1) != 1 ||
-        SSL_CTX_set_max_send_fragment(all.ctx, RECORD_BYTES) != 1 ||
-        SSL_CTX_set_num_tickets(all.ctx, 0) != 1)
+    /* Send no session tickets: an unexpected byte makes an idle connection look closed. */
+    if (BIO_meth_set_read_ex(shared.method, bio_read) != 1 ||
+        BIO_meth_set_write_ex(shared.method, bio_write) != 1 ||
+        BIO_meth_set_ctrl(shared.method, bio_control) != 1 ||
+        SSL_CTX_set_min_proto_version(shared.ctx, TLS1_3_VERSION) != 1 ||
+        SSL_CTX_set_ciphersuites(shared.ctx, "TLS_AES_128_GCM_SHA256") != 1 ||
+        SSL_CTX_set1_groups(shared.ctx, (int[]){NID_X25519}, 1) != 1 ||
+        SSL_CTX_set_max_send_fragment(shared.ctx, RECORD_BYTES) != 1 ||
+        SSL_CTX_set_num_tickets(shared.ctx, 0) != 1)
         return DI_INVALID;
-    SSL_CTX_set_session_cache_mode(all.ctx, SSL_SESS_CACHE_OFF);
-    SSL_CTX_set_mode(all.ctx, SSL_MODE_RELEASE_BUFFERS);
-    SSL_CTX_set_read_ahead(all.ctx, 1); /* without read-ahead, a record takes two system calls */
-    SSL_CTX_set_psk_use_session_callback(all.ctx, on_client_key);
-    SSL_CTX_set_psk_find_session_callback(all.ctx, on_server_key);
-    SSL_CTX_set_cert_verify_callback(all.ctx, on_certificate, NULL);
+    SSL_CTX_set_session_cache_mode(shared.ctx, SSL_SESS_CACHE_OFF);
+    SSL_CTX_set_mode(shared.ctx, SSL_MODE_RELEASE_BUFFERS);
+    SSL_CTX_set_read_ahead(shared.ctx, 1); /* without read-ahead, a record takes two system calls */
+    SSL_CTX_set_psk_use_session_callback(shared.ctx, on_client_key);
+    SSL_CTX_set_psk_find_session_callback(shared.ctx, on_server_key);
+    SSL_CTX_set_cert_verify_callback(shared.ctx, on_certificate, NULL);
     return DI_OK;
 }
 
 void tls_stop(void)
 {
-    SSL_CTX_free(all.ctx);
-    BIO_meth_free(all.method);
-    memset(&all, 0, sizeof(all));
+    SSL_CTX_free(shared.ctx);
+    BIO_meth_free(shared.method);
+    memset(&shared, 0, sizeof(shared));
 }
 
-struct tls *tls_new(const struct key *key, tls_wire_fn *wire, struct net_link *l)
+struct tls *tls_new(const struct key *key, tls_recv_fn *wire, struct net_link *l)
 {
     struct tls *t = malloc(sizeof(*t));
 
     if (t == NULL)
         return NULL;
-    *t = (struct tls){.ssl = SSL_new(all.ctx), .wire = wire, .link = l};
+    *t = (struct tls){.ssl = SSL_new(shared.ctx), .recv_raw = wire, .link = l};
     buf_init(&t->output, OUTPUT_MAX);
 
     BIO *b = NULL;
 
     if (t->ssl != NULL && SSL_set_app_data(t->ssl, t) == 1)
-        b = BIO_new(all.method);
+        b = BIO_new(shared.method);
     if (b == NULL) {
         tls_free(t);
         return NULL;
@@ -222,7 +223,7 @@ struct tls *tls_new(const struct key *key, tls_wire_fn *wire, struct net_link *l
         return t;
     }
     t->key = *key;
-    snprintf(t->identity, sizeof(t->identity), PREFIX "%s.%s", key->name, all.number);
+    snprintf(t->identity, sizeof(t->identity), IDENTITY_PREFIX "%s.%s", key->name, shared.number);
     SSL_set_verify(t->ssl, SSL_VERIFY_PEER, NULL);
     SSL_set_connect_state(t->ssl);
     return t;
@@ -244,19 +245,19 @@ struct buf *tls_output(struct tls *t)
     return &t->output;
 }
 
-static enum net_io give_up(struct tls *t)
+static enum net_io fail_session(struct tls *t)
 {
     t->has_failed = true;
-    if (t->over == NET_IO_DONE) {
-        t->over = NET_IO_BROKEN;
+    if (t->end_status == NET_IO_DONE) {
+        t->end_status = NET_IO_BROKEN;
         t->errnum = ECONNRESET;
     }
     errno = t->errnum;
-    return t->over;
+    return t->end_status;
 }
 
 /* Translates what an OpenSSL call has returned, and leaves the thread's error queue empty. */
-static enum net_io result_of(struct tls *t, int returned)
+static enum net_io map_ssl_result(struct tls *t, int returned)
 {
     if (returned == 1)
         return NET_IO_DONE;
@@ -268,20 +269,20 @@ static enum net_io result_of(struct tls *t, int returned)
     ERR_clear_error();
     if (error == SSL_ERROR_ZERO_RETURN)
         return NET_IO_ENDED;
-    return give_up(t);
+    return fail_session(t);
 }
 
-enum net_io tls_shake(struct tls *t)
+enum net_io tls_handshake(struct tls *t)
 {
     ERR_clear_error();
 
-    enum net_io result = result_of(t, SSL_do_handshake(t->ssl));
+    enum net_io result = map_ssl_result(t, SSL_do_handshake(t->ssl));
 
     /*
      * Insist that the handshake used the pre-shared key, which OpenSSL reports as a reused session.
      */
     if (result == NET_IO_DONE && SSL_session_reused(t->ssl) != 1)
-        return give_up(t);
+        return fail_session(t);
     return result;
 }
 
@@ -290,18 +291,18 @@ const char *tls_key_name(const struct tls *t)
     return t->key.name;
 }
 
-enum di_err tls_refusal(const struct tls *t)
+enum di_err tls_handshake_error(const struct tls *t)
 {
     if (t->saw_certificate)
         return DI_KEY_NONE;
-    if (t->first[0] == ALERT_BYTE)
+    if (t->first_bytes[0] == ALERT_BYTE)
         return DI_KEY_UNKNOWN;
-    if (t->first_len == 0 || t->first[0] == TLS_HANDSHAKE_BYTE)
+    if (t->first_len == 0 || t->first_bytes[0] == TLS_HANDSHAKE_BYTE)
         return DI_CLOSED;
-    if (strncmp(t->first, "P2P-D", strlen("P2P-D")) != 0)
+    if (strncmp(t->first_bytes, "P2P-D", strlen("P2P-D")) != 0)
         return DI_PROTOCOL;
     /* An overloaded server refuses in plain text, even if it has a key. */
-    if (strstr(t->first, " 429") != NULL || strstr(t->first, " 503") != NULL)
+    if (strstr(t->first_bytes, " 429") != NULL || strstr(t->first_bytes, " 503") != NULL)
         return DI_BUSY;
     return DI_KEY_NONE;
 }
@@ -310,8 +311,8 @@ enum net_io tls_read(struct tls *t, void *bytes, size_t cap, size_t *got)
 {
     *got = 0;
     if (t->has_failed)
-        return give_up(t);
-    return result_of(t, SSL_read_ex(t->ssl, bytes, cap, got));
+        return fail_session(t);
+    return map_ssl_result(t, SSL_read_ex(t->ssl, bytes, cap, got));
 }
 
 bool tls_has_pending(const struct tls *t)
@@ -323,7 +324,8 @@ bool tls_write(struct tls *t, const void *bytes, size_t len)
 {
     size_t taken = 0;
 
-    if (!t->has_failed && result_of(t, SSL_write_ex(t->ssl, bytes, len, &taken)) == NET_IO_DONE)
+    if (!t->has_failed &&
+        map_ssl_result(t, SSL_write_ex(t->ssl, bytes, len, &taken)) == NET_IO_DONE)
         return true;
     errno = ECONNRESET;
     return false;

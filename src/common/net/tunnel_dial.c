@@ -12,68 +12,71 @@
 
 #include <string.h>
 
-static void end(struct dial *d, enum di_err err)
+static void finish_dial(struct dial *d, enum di_err err)
 {
     d->state = DIAL_OVER;
-    d->again_us = INT64_MAX;
+    d->next_step_us = INT64_MAX;
     d->err = err == DI_BUSY ? DI_NO_TUNNEL : err;
     if (err != DI_OK)
-        net_link_let_go(&d->link);
+        net_link_release(&d->link);
 }
 
 /*
- * Begins a new connection to the server. Unless is_second is set, also schedules a second attempt,
+ * Starts a new connection to the server. Unless is_second is set, also schedules a second attempt,
  * because TCP would resend a lost SYN only after a second.
  */
-static void connect_anew(struct dial *d, bool is_second)
+static void start_connect(struct dial *d, bool is_second)
 {
-    net_link_let_go(&d->link);
-    d->state = DIAL_CONNECTS;
+    net_link_release(&d->link);
+    d->state = DIAL_CONNECTING;
     d->events = POLLOUT;
     d->began_us = clock_mono_us();
-    d->again_us = is_second ? INT64_MAX : d->began_us + TIMEOUT_RETRY_US + 2 * d->to.rtt_us;
-    const enum di_err err = connect_begin(&d->to.server, !is_second, &d->link.fd);
+    d->next_step_us =
+        is_second ? INT64_MAX : d->began_us + TIMEOUT_RETRY_US + 2 * d->request.rtt_us;
+    const enum di_err err = connect_begin(&d->request.server, !is_second, &d->link.fd);
     if (err != DI_OK)
-        end(d, err);
+        finish_dial(d, err);
 }
 
-/* Sends TUNNEL in one call, since a new socket has room for it. The answer comes without TLS. */
+/*
+ * Sends TUNNEL in one call, since a new socket has room for it. The response arrives without TLS.
+ */
 static void send_request(struct dial *d)
 {
     const struct wire_request request = {.method = WIRE_TUNNEL,
-                                         .peer = d->to.peer,
-                                         .has_port = d->to.peer != 0,
-                                         .port = d->to.port,
-                                         .has_cookie = d->to.peer == 0,
-                                         .cookie = d->to.cookie};
+                                         .peer = d->request.peer,
+                                         .has_port = d->request.peer != 0,
+                                         .port = d->request.port,
+                                         .has_cookie = d->request.peer == 0,
+                                         .cookie = d->request.cookie};
     struct buf text;
 
     buf_init(&text, WIRE_HEAD_MAX);
     wire_request_format(&text, &request);
     struct iovec v = net_link_vector(buf_bytes(&text), text.len);
-    d->state = DIAL_READS;
+    d->state = DIAL_READING;
     d->events = POLLIN;
     if (buf_status(&text) != DI_OK ||
         net_link_send(&d->link, &v, 1, false, &(size_t){0}) != NET_IO_DONE)
-        end(d, DI_CLOSED);
+        finish_dial(d, DI_CLOSED);
     net_link_drop_tls(&d->link);
     buf_fini(&text);
 }
 
-static void shake(struct dial *d)
+static void continue_handshake(struct dial *d)
 {
-    const enum net_io result = net_link_shake(&d->link);
+    const enum net_io result = net_link_handshake(&d->link);
 
-    d->state = DIAL_SHAKES;
+    d->state = DIAL_HANDSHAKING;
     if (result == NET_IO_DONE) {
         send_request(d);
     } else if (result == NET_IO_WANTS_READ || result == NET_IO_WANTS_WRITE) {
         d->events = result == NET_IO_WANTS_READ ? POLLIN : POLLOUT;
-    } else if (tls_refusal(d->link.tls) == DI_KEY_UNKNOWN) {
-        d->key++;
-        connect_anew(d, false);
+    } else if (tls_handshake_error(d->link.tls) == DI_KEY_UNKNOWN) {
+        d->key_index++;
+        start_connect(d, false);
     } else {
-        end(d, tls_refusal(d->link.tls));
+        finish_dial(d, tls_handshake_error(d->link.tls));
     }
 }
 
@@ -82,62 +85,63 @@ static void on_connected(struct dial *d)
     struct key_list keys;
 
     d->connect_us = clock_mono_us() - d->began_us + 1;
-    d->again_us = INT64_MAX;
-    connect_keep_mapped(d->link.fd);
+    d->next_step_us = INT64_MAX;
+    connect_keep_nat_mapping(d->link.fd);
     if (!net_keys_are_used()) {
         send_request(d);
         return;
     }
     net_keys_to_try(&keys);
-    if (d->key < keys.count && net_link_offer(&d->link, &keys.key[d->key]))
-        shake(d);
+    if (d->key_index < keys.count && net_link_start_tls(&d->link, &keys.key[d->key_index]))
+        continue_handshake(d);
     else
-        end(d, DI_KEY_UNKNOWN);
+        finish_dial(d, DI_KEY_UNKNOWN);
 }
 
-static enum di_err parse_answer(struct dial *d)
+static enum di_err parse_response(struct dial *d)
 {
     struct wire_response head;
 
-    if (wire_response_parse(d->answer, d->len, &head, &(struct wire_fault){0}) != DI_OK)
+    if (wire_response_parse(d->response, d->response_len, &head, &(struct wire_fault){0}) != DI_OK)
         return DI_PROTOCOL;
     if (head.status == 503 || head.status == 429)
         return DI_BUSY;
     if (head.status != 200)
         return DI_NOT_FOUND;
-    if (head.location.p == NULL || !addr_parse(head.location, &d->other))
+    if (head.location.p == NULL || !addr_parse(head.location, &d->other_end))
         return DI_PROTOCOL;
     return DI_OK;
 }
 
 /*
- * Reads the server's answer up to the end of its head. Later bytes come from the tunnel's other
+ * Reads the server's response up to the end of its head. Later bytes come from the tunnel's other
  * end, so they must stay in the socket.
  */
-static void read_answer(struct dial *d)
+static void read_response(struct dial *d)
 {
-    char *room = d->answer + d->len;
+    char *room = d->response + d->response_len;
     size_t got = 0;
-    const enum net_io result = net_link_peek(&d->link, room, sizeof(d->answer) - d->len, &got);
-    const char *last = memmem(d->answer, d->len + got, "\r\n\r\n", 4);
+    const enum net_io result =
+        net_link_peek(&d->link, room, sizeof(d->response) - d->response_len, &got);
+    const char *last = memmem(d->response, d->response_len + got, "\r\n\r\n", 4);
 
     if (result == NET_IO_WANTS_READ)
         return;
     if (last != NULL)
         got = (size_t)(last + 4 - room);
-    d->len += got;
+    d->response_len += got;
     if (result != NET_IO_DONE || net_link_receive(&d->link, room, got, &got) != NET_IO_DONE)
-        end(d, DI_CLOSED);
+        finish_dial(d, DI_CLOSED);
     else if (last != NULL)
-        end(d, parse_answer(d));
-    else if (d->len == sizeof(d->answer))
-        end(d, DI_PROTOCOL);
+        finish_dial(d, parse_response(d));
+    else if (d->response_len == sizeof(d->response))
+        finish_dial(d, DI_PROTOCOL);
 }
 
 void dial_begin(struct dial *d, const struct dial_request *to)
 {
-    *d = (struct dial){.to = *to, .link.fd = -1};
-    connect_anew(d, false);
+    *d = (struct dial){.request = *to, .link.fd = -1};
+    start_connect(d, false);
 }
 
 struct pollfd dial_pollfd(const struct dial *d)
@@ -148,21 +152,21 @@ struct pollfd dial_pollfd(const struct dial *d)
 void dial_step(struct dial *d, bool is_ready)
 {
     if (!is_ready) {
-        if (d->state == DIAL_CONNECTS && clock_mono_us() >= d->again_us)
-            connect_anew(d, true);
-    } else if (d->state == DIAL_SHAKES) {
-        shake(d);
-    } else if (d->state == DIAL_READS) {
-        read_answer(d);
+        if (d->state == DIAL_CONNECTING && clock_mono_us() >= d->next_step_us)
+            start_connect(d, true);
+    } else if (d->state == DIAL_HANDSHAKING) {
+        continue_handshake(d);
+    } else if (d->state == DIAL_READING) {
+        read_response(d);
     } else if (connect_outcome(d->link.fd) == DI_OK) {
         on_connected(d);
     } else {
-        end(d, DI_UNREACHABLE);
+        finish_dial(d, DI_UNREACHABLE);
     }
 }
 
 void dial_cancel(struct dial *d)
 {
     if (d->state != DIAL_OVER)
-        end(d, DI_CANCELLED);
+        finish_dial(d, DI_CANCELLED);
 }

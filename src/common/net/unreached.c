@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-static enum unreached_cause cause_of(const struct wire_peer_row *row, enum di_err err)
+static enum unreached_cause infer_cause(const struct wire_peer_row *row, enum di_err err)
 {
     const bool is_silent = err == DI_TIMEOUT || err == DI_CANCELLED || err == DI_UNREACHABLE;
     const bool refuses = err == DI_REFUSED;
@@ -36,9 +36,9 @@ static enum unreached_cause cause_of(const struct wire_peer_row *row, enum di_er
     return is_reached ? UNREACHED_ISOLATED : UNREACHED_BEHIND_NAT;
 }
 
-struct unreached unreached_why(const struct wire_peer_row *row, enum di_err err)
+struct unreached unreached_diagnose(const struct wire_peer_row *row, enum di_err err)
 {
-    const enum unreached_cause cause = cause_of(row, err);
+    const enum unreached_cause cause = infer_cause(row, err);
     const bool is_blocked = cause == UNREACHED_BEHIND_NAT || cause == UNREACHED_ISOLATED ||
                             cause == UNREACHED_AT_SERVER;
     const bool is_original = strcmp(row->version, WIRE_LINE_VERSION) == 0;

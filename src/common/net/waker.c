@@ -1,6 +1,6 @@
 /*
- * Lets one thread end another's wait, by the self-pipe trick (an eventfd on Linux). A flag beside
- * the descriptor serves threads that check without waiting. Any thread.
+ * Lets one thread interrupt another's wait, using the self-pipe trick (an eventfd on Linux). An
+ * additional flag lets threads check without waiting. Any thread.
  */
 #include "p2pdi/common/net/waker.h"
 

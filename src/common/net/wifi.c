@@ -18,12 +18,12 @@ static bool is_ip(const struct sockaddr *sa)
 
 static bool to_addr(const struct sockaddr *sa, struct addr *out)
 {
-    struct sockaddr_storage whole = {0};
+    struct sockaddr_storage storage = {0};
 
-    memcpy(&whole, sa,
+    memcpy(&storage, sa,
            sa->sa_family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6));
     /* An address with a zone is link-local, and every interface has that same subnet. */
-    return sockaddr_zone(&whole) == 0 && sockaddr_to_addr(&whole, out);
+    return sockaddr_zone(&storage) == 0 && sockaddr_to_addr(&storage, out);
 }
 
 /* Would this machine use another of its addresses to reach a host in the subnet? */
@@ -37,7 +37,7 @@ static bool is_bypassed(const struct net_subnet *subnet)
      */
     for (size_t i = addr_is_ipv4(&other) ? 12 : 0; i < sizeof(other.ip); i++)
         other.ip[i] ^= (uint8_t)~subnet->mask.ip[i];
-    return net_source(&other, &source) && !addr_same_host(&source, &subnet->own);
+    return net_source_address(&other, &source) && !addr_same_host(&source, &subnet->own);
 }
 
 static bool read_wireless_subnet(const struct ifaddrs *i, struct net_subnet *out)
@@ -68,7 +68,7 @@ struct net_wifi net_wifi_read(void)
     return wifi;
 }
 
-static bool is_in(const struct net_subnet *subnet, const struct addr *a)
+static bool is_in_subnet(const struct net_subnet *subnet, const struct addr *a)
 {
     for (size_t i = 0; i < sizeof(a->ip); i++)
         if (((a->ip[i] ^ subnet->own.ip[i]) & subnet->mask.ip[i]) != 0)
@@ -79,7 +79,7 @@ static bool is_in(const struct net_subnet *subnet, const struct addr *a)
 const struct net_subnet *net_wifi_find(const struct net_wifi *wifi, const struct addr *a)
 {
     for (size_t i = 0; i < wifi->count; i++)
-        if (is_in(&wifi->subnets[i], a))
+        if (is_in_subnet(&wifi->subnets[i], a))
             return &wifi->subnets[i];
     return NULL;
 }

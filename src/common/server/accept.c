@@ -82,7 +82,7 @@ enum di_err server_acceptor_open(struct server_acceptor *a, const struct addr *l
     socklen_t len = sizeof(sa);
     enum di_err err;
     struct addr links[CONNECT_MAX];
-    size_t count = on_each_link(listen, links);
+    size_t count = connect_expand_zones(listen, links);
     const bool is_dual_stack = addr_is_any(listen) && !addr_is_ipv4(listen);
 
     *a = (struct server_acceptor){.fd = -1, .spare_fd = -1};

@@ -62,9 +62,9 @@ static enum step open_link(struct server_conn *c, const struct work *w)
     enum net_io result;
 
     if (is_shaking)
-        result = net_link_shake(&c->link);
+        result = net_link_handshake(&c->link);
     else
-        result = net_link_look(&c->link);
+        result = net_link_detect_tls(&c->link);
     if (result == NET_IO_ENDED || result == NET_IO_BROKEN) {
         if (is_shaking)
             STATS_ADD(c->server->stats, handshakes_failed_total, 1);
@@ -238,7 +238,7 @@ static enum step finish(struct server_conn *c)
         if (discard(c) != STEP_ON)
             return STEP_CLOSE;
     }
-    net_link_end(&c->link);
+    net_link_shutdown(&c->link);
     buf_fini(&c->in);
     c->lingering = true;
     c->readable = true;

@@ -64,7 +64,7 @@ static void turn_away(struct server *s, int fd, enum server_refusal why)
     if (answer.len > 0)
         (void)net_link_send(&link, &v, 1, false, &n);
     buf_fini(&answer);
-    net_link_end(&link);
+    net_link_shutdown(&link);
     /* Discard unread input, or closing would send a TCP reset. */
     for (int i = 0; i < 16; i++)
         if (net_link_receive(&link, bytes, sizeof(bytes), &n) != NET_IO_DONE)
@@ -219,7 +219,7 @@ static bool reads_fast_enough(const struct server_conn *c)
     const struct server_config *cfg = &c->server->cfg;
     uint64_t least = cfg->send_rate_min * (uint64_t)cfg->send_us / CLOCK_US_PER_S;
 
-    return net_link_taken(&c->link) >= c->taken_at_start + DI_MAX(least, UINT64_C(1));
+    return net_link_acked_bytes(&c->link) >= c->taken_at_start + DI_MAX(least, UINT64_C(1));
 }
 
 /* Continues, refuses or closes c, whose deadline has passed. The listener must own c. */

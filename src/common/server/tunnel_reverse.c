@@ -47,7 +47,7 @@ static void advance_dial(struct server *s, struct dial *d, bool is_ready)
      * The registration server sees a client on its own machine at a loopback address. Use the
      * server's address then, or we would trust that client as a local one.
      */
-    const struct addr *asker = addr_is_loopback(&d->other) ? &d->to.server : &d->other;
+    const struct addr *asker = addr_is_loopback(&d->other_end) ? &d->request.server : &d->other_end;
     server_limit_unsent(d->link.fd);
     server_adopt(s, d->link.fd, asker, NULL);
 }

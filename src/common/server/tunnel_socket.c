@@ -80,6 +80,6 @@ enum server_copy server_tunnel_copy(int from, int to, size_t max, size_t *moved)
         return SERVER_COPY_WANTS_INPUT;
     if (result == NET_IO_WANTS_WRITE)
         return SERVER_COPY_WANTS_ROOM;
-    net_link_end(&out);
+    net_link_shutdown(&out);
     return SERVER_COPY_OVER;
 }

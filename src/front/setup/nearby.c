@@ -75,7 +75,7 @@ static bool one_runs_here(const struct cmd_context *w)
     struct addr here;
 
     return addr_parse(slice_of(w->servers), &here) &&
-           net_prefer(&here, 1, clock_mono_us() + timeout_scaled(WAIT_PROMPT));
+           net_prefer_reachable(&here, 1, clock_mono_us() + timeout_scaled(WAIT_PROMPT));
 }
 
 bool nearby_is_alone(const struct cmd_context *w)

@@ -442,7 +442,7 @@ static enum di_err find(struct top_far *f, struct slice host, uint16_t port)
     if (err != DI_OK || count == 0)
         return err != DI_OK ? err : DI_NOT_FOUND;
     if (count > 1)
-        (void)net_prefer(list, count, clock_mono_us() + timeout_scaled(WAIT_PROMPT));
+        (void)net_prefer_reachable(list, count, clock_mono_us() + timeout_scaled(WAIT_PROMPT));
     f->addr = list[0];
     f->is_rs = true;
     err = look(f);

@@ -70,7 +70,7 @@ static enum di_err wait_bytes(struct session *s, struct transfer *t, uint64_t ma
         return DI_TIMEOUT;
     /* Leave a tunnel once the holder is directly reachable. The next connection gets the rest. */
     if (client_is_tunnel(s->client) &&
-        net_stream_finds_direct_way(client_stream(s->client), &s->holder))
+        net_stream_probe_direct(client_stream(s->client), &s->holder))
         return DI_CLOSED;
     enum di_err err = check_wait(s, t, deadline_us);
     while (err == DI_OK) {

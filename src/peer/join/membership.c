@@ -31,7 +31,7 @@ static struct addr find_source(const struct membership *m)
 {
     bool silent = false;
     struct addr source, rs = rs_client_address(m->registrar->rs, m->server, &silent);
-    if (!net_source(&rs, &source))
+    if (!net_source_address(&rs, &source))
         return (struct addr){0};
     return source;
 }

@@ -111,7 +111,7 @@ static void place_rows(struct placed_row *rows, size_t count)
     for (size_t i = 0; i < count; i++) {
         struct addr *at = &rows[i].place;
         const bool has_loopback_row = (ports[at->port / 8] >> at->port % 8 & 1) != 0;
-        if (has_loopback_row && net_is_here(at))
+        if (has_loopback_row && net_is_own_address(at))
             memcpy(at->ip, here.ip, sizeof(here.ip));
     }
 }

@@ -463,7 +463,7 @@ static void on_network_changed(void *arg, bool woke)
 enum di_err registrar_start(struct registrar *r)
 {
     (void)registrar_allow_tunnels(r, r->env->cfg.tunnels);
-    enum di_err err = net_monitor_watch(on_network_changed, r, &r->monitor);
+    enum di_err err = net_monitor_start(on_network_changed, r, &r->monitor);
     if (err != DI_OK)
         log_write(LOG_DEBUG, "cannot monitor network changes: %s", di_err_text(err));
     err = DI_OK;

@@ -20,5 +20,5 @@ TEST(a_link_local_address_without_a_zone_gets_no_interface)
     const struct addr to = {.ip = {0xfe, 0x80, [15] = 1}, .port = 9};
     struct addr each[CONNECT_MAX];
 
-    assert_int_equal(on_each_link(&to, each), 0);
+    assert_int_equal(connect_expand_zones(&to, each), 0);
 }

@@ -315,7 +315,7 @@ TEST(an_address_that_accepts_is_preferred_to_dead_ones)
     want[2] = list[1];
     want[3] = list[3];
     waited_us = 0;
-    assert_true(net_prefer(list, 4, LATE));
+    assert_true(net_prefer_reachable(list, 4, LATE));
     assert_true(clock_mono_us() - from_us >= NET_STAGGER_US);
     assert_in_range(waited_us, 0, NET_STAGGER_US);
     for (size_t i = 0; i < 4; i++)
@@ -332,7 +332,7 @@ TEST(the_order_stays_if_no_address_accepts)
 
     close(listen_somewhere(&gone, 1));
     list[1] = gone;
-    assert_false(net_prefer(list, 2, clock_mono_us() + 300 * CLOCK_US_PER_MS));
+    assert_false(net_prefer_reachable(list, 2, clock_mono_us() + 300 * CLOCK_US_PER_MS));
     assert_true(addr_equal(&list[0], &dead.addr) && addr_equal(&list[1], &gone));
     silent_close(&dead);
 }

@@ -64,7 +64,7 @@ static void list(struct addr at, enum wire_reachable reachable)
         .addr = at, .peer = 1, .active = true, .reachable = reachable, .tunnel.tag = tag};
 
     server = open_port(REFUSES);
-    net_route_note(&row, &server, 1000);
+    net_route_record(&row, &server, 1000);
 }
 
 /* Lists the peer at a port of that kind, which is returned, and at the further address. */
@@ -144,7 +144,7 @@ TEST_PEER(the_look_for_a_direct_way_tries_the_further_address)
 
     assert_int_equal(net_stream_open(&tunnel, NEVER, NULL, &s), DI_OK);
     skipped_s += 61;
-    assert_true(net_stream_finds_direct_way(s, &name));
+    assert_true(net_stream_probe_direct(s, &name));
     net_stream_close(s);
 }
 
@@ -161,7 +161,7 @@ TEST_PEER(an_address_is_not_tried_unless_a_server_reaches_the_peer_there)
     const struct addr name = list_both(REFUSES, peer.addr);
     const struct wire_peer_row moved = {.addr = name, .peer = 1, .active = true, .tunnel.tag = tag};
 
-    net_route_note(&moved, &server, 1000);
+    net_route_record(&moved, &server, 1000);
     list(peer.addr, WIRE_REACHABLE_NO);
     assert_int_equal(reach(name), DI_REFUSED);
     assert_int_equal(peer.asked[WIRE_PROBE], 0);
@@ -173,7 +173,7 @@ TEST_PEER(each_address_leads_to_the_name_that_was_chosen_last)
 
     net_route_choose(&(struct wire_peer_row){.addr = further, .tunnel.tag = tag});
     net_route_choose(&(struct wire_peer_row){.addr = name, .tunnel.tag = tag});
-    assert_int_equal(net_route_chosen_name(&further).port, name.port);
-    assert_int_equal(net_route_chosen_name(&name).port, name.port);
-    assert_int_equal(net_route_chosen_name(&deaf).port, deaf.port);
+    assert_int_equal(net_route_chosen_addr(&further).port, name.port);
+    assert_int_equal(net_route_chosen_addr(&name).port, name.port);
+    assert_int_equal(net_route_chosen_addr(&deaf).port, deaf.port);
 }

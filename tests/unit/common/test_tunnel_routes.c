@@ -21,7 +21,7 @@ static void list(uint8_t server, uint16_t port, uint64_t tag)
     const struct wire_peer_row row = {
         .addr = addr_ipv4(198, 51, 100, 1, port), .peer = 1, .active = true, .tunnel.tag = tag};
 
-    net_route_note(&row, &rs, 1000);
+    net_route_record(&row, &rs, 1000);
 }
 
 static bool has_tunnel(uint16_t port)
@@ -97,7 +97,7 @@ static int keep_attempts(int fds[ATTEMPTS])
         struct race race = {.count = 1, .is_won = true, .fds = {{.fd = fd}}};
 
         assert_true(fd >= 0);
-        route_pending_keep(&name, &race, &(struct route_addresses){.tag = (uint64_t)i});
+        route_pending_add(&name, &race, &(struct route_addresses){.tag = (uint64_t)i});
         if (is_open(fd))
             fds[kept++] = fd;
         skipped_s--;
@@ -123,7 +123,7 @@ TEST(attempts_beyond_the_limit_are_closed_and_the_others_stay_with_their_peers)
         if (!is_taken)
             continue;
         assert_int_equal(addresses.tag, i);
-        assert_int_equal(race.fds[race.won].fd, fds[i]);
+        assert_int_equal(race.fds[race.winner].fd, fds[i]);
         assert_int_equal(close(fds[i]), 0);
     }
     assert_in_range(kept, 1, ATTEMPTS - 1);
@@ -132,7 +132,7 @@ TEST(attempts_beyond_the_limit_are_closed_and_the_others_stay_with_their_peers)
     const struct addr first = attempt_name(0);
     assert_int_equal(keep_attempts(fds), kept);
     skipped_s += 2000;
-    route_pending_look(&first);
+    route_pending_poll(&first);
     for (int i = 0; i < kept; i++)
         if (is_open(fds[i]))
             fail_msg("route_pending_look left expired attempt %d of %d open", i + 1, kept);

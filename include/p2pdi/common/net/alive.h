@@ -1,4 +1,4 @@
-/* Checks by a TCP keep-alive probe whether a connection's other end is still there. */
+/* Uses a TCP keep-alive probe to check whether the other end of a connection is still alive. */
 #ifndef P2PDI_NET_ALIVE_H
 #define P2PDI_NET_ALIVE_H
 

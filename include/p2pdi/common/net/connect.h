@@ -8,17 +8,17 @@
 
 #include <poll.h>
 
-#define CONNECT_MAX 32 /* the most addresses that one race of connections can try */
+#define CONNECT_MAX 32 /* maximum number of addresses in one race */
 
 /*
- * Connects to `to`, with a second attempt if the first gets no answer. A link-local address without
- * a zone is tried on every interface. Sets *took_us to the duration of the attempt that ended last.
- * cancel may be NULL.
+ * Connects to `to`, with a second attempt if the first gets no response. A link-local address
+ * without a zone is tried on every interface. Sets *took_us to the duration of the attempt that
+ * ended last. cancel may be NULL.
  */
 enum di_err connect_one(const struct addr *to, int64_t deadline_us, const struct net_waker *cancel,
                         int *fd, int64_t *took_us) DI_MUST_CHECK;
 
-#define RACE_BESIDE_MAX 4 /* the most descriptors of the caller that race_step can also poll */
+#define RACE_EXTRA_FDS_MAX 4 /* maximum number of caller descriptors for race_step */
 #define RACE_LANES_MAX 8
 
 /*
@@ -31,20 +31,20 @@ struct race_lane {
 };
 
 /*
- * Connection attempts that compete; the first that connects wins. Attempts 2 * i and 2 * i + 1 go
- * to address i. The second of them begins only if the first gets no answer.
+ * Competing connection attempts; the first to connect wins. Attempts 2 * i and 2 * i + 1 go to
+ * address i. The second of them begins only if the first gets no response.
  */
 struct race {
     struct addr to[CONNECT_MAX];
     /*
      * One socket for each attempt, then the waker, then the descriptors that race_step was given.
      */
-    struct pollfd fds[2 * CONNECT_MAX + 1 + RACE_BESIDE_MAX];
+    struct pollfd fds[2 * CONNECT_MAX + 1 + RACE_EXTRA_FDS_MAX];
     int64_t began_us[2 * CONNECT_MAX];
     struct race_lane lanes[RACE_LANES_MAX];
     size_t count, lane_count;
-    bool is_won; /* an attempt has connected */
-    size_t won;  /* the index of the attempt that has connected; valid if is_won */
+    bool is_won;
+    size_t winner; /* index of the winning attempt; valid if is_won */
     /* Duration of the winning connection attempt, or else of the last failed one in lanes[0]. */
     int64_t took_us;
     /*
@@ -62,10 +62,10 @@ struct race {
 void race_begin(struct race *r, const struct addr *to, size_t count,
                 const struct net_waker *cancel);
 /*
- * Begins the next attempt if it is due, or else waits for the running attempts. It also polls the
- * caller's count descriptors in beside, and sets their revents.
+ * Begins the next attempt if it is due, or else waits for the running attempts. Also polls the
+ * caller's `count` descriptors in extra_fds, and sets their revents.
  */
-enum di_err race_step(struct race *r, int64_t deadline_us, struct pollfd *beside, size_t count)
+enum di_err race_step(struct race *r, int64_t deadline_us, struct pollfd *extra_fds, size_t count)
     DI_MUST_CHECK;
 /* Stops watching the waker that can cancel the race, so that the waker may be freed first. */
 void race_forget_waker(struct race *r);
@@ -84,21 +84,19 @@ enum di_err race_end(struct race *r, enum di_err err, int *fd, int64_t *took_us)
 enum di_err race_run(struct race *r, int64_t deadline_us, int *fd, int64_t *took_us) DI_MUST_CHECK;
 
 /*
- * Begins a single non-blocking connect. With from_own, it uses the source address that
- * net_connect_from has set. Once *fd is writable, connect_outcome tells the result.
+ * Begins a single non-blocking connect. With from_own, it uses the source address set by
+ * net_connect_from. Once *fd is writable, connect_outcome returns the result.
  */
 enum di_err connect_begin(const struct addr *to, bool from_own, int *fd) DI_MUST_CHECK;
 enum di_err connect_outcome(int fd);
-/*
- * Has TCP send keep-alive probes often enough for NAT routers that soon forget an idle connection.
- */
-void connect_keep_mapped(int fd);
+/* Makes TCP send keep-alive probes often enough for NAT routers that drop idle mappings quickly. */
+void connect_keep_nat_mapping(int fd);
 
 /*
  * Expands a link-local address without a zone into one address for each interface, the likeliest
  * first. Any other address is just copied. Returns the number of addresses in out.
  */
-size_t on_each_link(const struct addr *a, struct addr out[CONNECT_MAX]);
+size_t connect_expand_zones(const struct addr *a, struct addr out[CONNECT_MAX]);
 
 /* Waits until one of fds is ready. Returns DI_TIMEOUT at the deadline. */
 enum di_err poll_until(struct pollfd *fds, size_t count, int64_t deadline_us) DI_MUST_CHECK;

@@ -8,15 +8,15 @@
 void net_keys_to_try(struct key_list *out);
 /*
  * Puts the named key first in net_keys_to_try for a while. Call it when a server has accepted that
- * key after it refused others.
+ * key after refusing others.
  */
 void net_keys_prefer(const char *name);
 /* Counts, for /metrics, a connection that a client made with the named key. */
 void net_keys_count(const char *name);
 
 /*
- * Registers the socket fd to be shut down when the named key leaves the key file. Returns false if
- * the key is gone already, or if memory is short.
+ * Registers the socket fd to be shut down when the named key is removed from the key file. Returns
+ * false if the key is already gone, or if out of memory.
  */
 bool net_keys_bind(int fd, const char *name) DI_MUST_CHECK;
 /* Undoes net_keys_bind for fd, if fd was bound. Call it before the socket is closed. */

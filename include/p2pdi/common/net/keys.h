@@ -1,7 +1,7 @@
 /*
  * Holds the pre-shared TLS keys of this process. Once the process has keys, every stream that it
- * opens uses TLS, and its servers can tell members from outsiders. No caller has to ask for TLS,
- * and none can opt out (PROTOCOL.md "A network with a key").
+ * opens uses TLS, and its servers can distinguish members from outsiders. No caller has to ask for
+ * TLS, and none can opt out (PROTOCOL.md "A network with a key").
  */
 #ifndef P2PDI_NET_KEYS_H
 #define P2PDI_NET_KEYS_H
@@ -9,9 +9,9 @@
 #include "p2pdi/common/base/key.h"
 
 /*
- * Loads the keys from the file at path, with the errors of key_list_load. From then on the thread
- * "keys" reads the file once a second, and ends the connections whose key has left the file. If the
- * file goes missing or is damaged, the keys stay. Call it on the main thread, before the first
+ * Loads the keys from the file at path; errors as for key_list_load. The "keys" thread then rereads
+ * the file once a second, and shuts down connections whose key has been removed. If the file goes
+ * missing or is corrupt, the current keys are kept. Call it on the main thread, before the first
  * connection.
  */
 enum di_err net_keys_open(const char *path, char why[KEY_WHY_SIZE]) DI_MUST_CHECK;
@@ -27,11 +27,11 @@ size_t net_keys_names(char out[KEYS_MAX][KEY_NAME_SIZE]);
 void net_keys_newest(char out[KEY_NAME_SIZE]);
 /* Does this process have a key of this name? */
 bool net_keys_have(struct slice name);
-/* Appends to the text of /metrics how many connections came with each key. */
+/* Appends the number of connections accepted with each key to the /metrics text. */
 void net_keys_format_prometheus(struct buf *out, const char *role);
 /*
- * Says what the user can do about one of the errors DI_KEY_...; NULL for any other. The text is valid
- * until this thread calls again, and may begin with HINT_VERBATIM.
+ * Returns advice for one of the errors DI_KEY_..., or NULL for any other. The text is valid until
+ * this thread calls again, and may begin with HINT_VERBATIM.
  */
 const char *net_keys_hint(enum di_err err);
 

@@ -1,6 +1,6 @@
 /*
- * Connects programs of one user on one machine by Unix domain sockets. The descriptors do not
- * block; the caller uses them with poll(), read() and write().
+ * Unix domain sockets between one user's programs on one machine. The descriptors are non-blocking;
+ * the caller uses them with poll(), read() and write().
  */
 #ifndef P2PDI_NET_LOCAL_H
 #define P2PDI_NET_LOCAL_H
@@ -10,18 +10,21 @@
 #define NET_LOCAL_TOP "top" /* the name of the socket for `p2pdi top`, in a state directory */
 
 /*
- * Makes the socket dir/name (mode 0600) and listens there. Replaces a socket that an earlier
- * process has left. This process gets SIGIO when a client connects. The errors include DI_ACCESS,
+ * Creates the socket dir/name (mode 0600) and listens on it, replacing any socket left by an
+ * earlier process. This process gets SIGIO when a client connects. The errors include DI_ACCESS,
  * DI_READ_ONLY, DI_NO_SPACE and DI_NOT_FOUND.
  */
 enum di_err net_local_listen(const char *dir, const char *name, int *out_fd) DI_MUST_CHECK;
 /* Closes the listening socket fd, and removes its file dir/name. */
 void net_local_close(int fd, const char *dir, const char *name);
-/* Ends a connection for both sides. The descriptor stays open, so another thread may be using it. */
+/*
+ * Shuts down both directions. The descriptor stays open, so this is safe while another thread uses
+ * it.
+ */
 void net_local_hang_up(int fd);
 /*
  * Accepts the next connection from this user or root, and closes those from other users. Returns -1
- * if no connection waits.
+ * if none is pending.
  */
 int net_local_accept(int fd);
 /*

@@ -1,7 +1,7 @@
 /*
- * Notices what happens around a running program: the machine gets another address or route, wakes
- * up, or its clock is set. On Linux a thread blocks until the system reports such a change. Elsewhere it
- * looks every two seconds, and does not see routes.
+ * Detects address and route changes, resume from sleep, and clock changes. On Linux a thread blocks
+ * until the system reports such a change. Elsewhere it polls every two seconds, and does not see
+ * route changes.
  */
 #ifndef P2PDI_NET_MONITOR_H
 #define P2PDI_NET_MONITOR_H
@@ -23,21 +23,21 @@ typedef void net_changed_fn(void *arg, bool woke);
  * Starts a thread that calls changed(arg, ...) after each change of the network or the clock. Fails
  * if the system cannot report changes: DI_UNREACHABLE, DI_LIMIT, DI_NOMEM and others.
  */
-enum di_err net_monitor_watch(net_changed_fn *changed, void *arg, struct net_monitor **out)
+enum di_err net_monitor_start(net_changed_fn *changed, void *arg, struct net_monitor **out)
     DI_MUST_CHECK;
-/* Ends the monitor's thread and frees the monitor. NULL is fine. */
+/* Stops the monitor's thread and frees the monitor, which may be NULL. */
 void net_monitor_free(struct net_monitor *s);
 
 /*
  * Finds the source address that this machine would use to reach `to`. Returns false if there is no
  * route. Sends nothing.
  */
-bool net_source(const struct addr *to, struct addr *out);
+bool net_source_address(const struct addr *to, struct addr *out);
 /* Does the address belong to this machine? */
-static inline bool net_is_here(const struct addr *a)
+static inline bool net_is_own_address(const struct addr *a)
 {
     struct addr self;
-    return addr_is_loopback(a) || (net_source(a, &self) && addr_same_host(a, &self));
+    return addr_is_loopback(a) || (net_source_address(a, &self) && addr_same_host(a, &self));
 }
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * Sends and receives small messages by multicast that no router forwards, in IPv4 and IPv6
- * (PROTOCOL.md "Finding a server"). One thread at a time, unless a function says otherwise.
+ * Sends and receives small multicast messages on the local link, over IPv4 and IPv6 (PROTOCOL.md
+ * "Finding a server"). One thread at a time, unless noted otherwise.
  */
 #ifndef P2PDI_NET_MULTICAST_H
 #define P2PDI_NET_MULTICAST_H
@@ -22,7 +22,7 @@ struct net_waker;
  */
 enum di_err net_multicast_open(const struct addr *own, uint16_t port, struct net_multicast **out)
     DI_MUST_CHECK;
-/* Closes the sockets and frees g. NULL is fine. */
+/* Closes the sockets and frees g, which may be NULL. */
 void net_multicast_close(struct net_multicast *g);
 /* Joins the group on every network interface. Call it again when interfaces change. Any thread. */
 void net_multicast_join(struct net_multicast *g);
@@ -32,8 +32,8 @@ bool net_multicast_send(struct net_multicast *g, uint16_t port, const void *byte
 bool net_multicast_reply(struct net_multicast *g, const struct addr *to, const void *bytes,
                          size_t len);
 /*
- * Waits for the next message from a directly attached network, and cuts it to cap bytes. A
- * link-local *from gets its zone. Returns DI_TIMEOUT at the deadline, DI_CANCELLED if cancel is
+ * Waits for the next message from a directly attached network, and truncates it to cap bytes. A
+ * link-local *from includes its zone. Returns DI_TIMEOUT at the deadline, DI_CANCELLED if cancel is
  * woken, or another error. cancel may be NULL.
  */
 enum di_err net_multicast_receive(struct net_multicast *g, struct net_waker *cancel,

@@ -1,6 +1,7 @@
 /*
- * Records through which servers this process can reach peers (PROTOCOL.md, "Tunnels"). Code that reads
- * a list of peers notes the rows here. From then on net_stream_open also tries a tunnel. Any thread.
+ * Records through which servers this process can reach peers (PROTOCOL.md, "Tunnels"). Code that
+ * reads a peer list records the rows here, after which net_stream_open also tries a tunnel. Any
+ * thread.
  */
 #ifndef P2PDI_NET_ROUTE_H
 #define P2PDI_NET_ROUTE_H
@@ -10,18 +11,19 @@
 struct wire_peer_row;
 
 /*
- * Sets row->place, which tells on which machine the listed peer runs. If the server is on another
- * machine, a loopback address in the row is replaced by the server's address (PROTOCOL.md, "Older
- * versions"). Call this before net_route_note.
+ * Sets row->place, which identifies the machine that the listed peer runs on. If the server is on
+ * another machine, a loopback address in the row is replaced by the server's address (PROTOCOL.md,
+ * "Older versions"). Call this before net_route_record.
  */
-void net_route_place(struct wire_peer_row *row, const struct addr *server);
-/* Notes that a server has listed the row. rtt_us is the round trip to that server. */
-void net_route_note(const struct wire_peer_row *row, const struct addr *server, int64_t rtt_us);
+void net_route_locate(struct wire_peer_row *row, const struct addr *server);
+/* Records that a server has listed the row. rtt_us is the round-trip time to that server. */
+void net_route_record(const struct wire_peer_row *row, const struct addr *server, int64_t rtt_us);
 /*
- * Notes that a server lists another peer at this process's own loopback port, which happens behind
- * `ssh -L`. own_tag identifies this process, so that it does not mistake itself for that peer.
+ * Records that a server lists another peer at this process's own loopback port, which happens
+ * behind `ssh -L`. own_tag identifies this process, so that it does not mistake itself for that
+ * peer.
  */
-void net_route_note_displaced(uint64_t own_tag);
+void net_route_record_displaced(uint64_t own_tag);
 /*
  * Makes connections to the row's address go to the row's peer, even if other servers list other
  * peers at that address.
@@ -36,22 +38,22 @@ bool net_route_is_chosen(const struct wire_peer_row *row);
  * Maps any address at which a server has reached a peer to the address that net_route_choose has
  * picked for that peer. Returns other addresses unchanged.
  */
-struct addr net_route_chosen_name(const struct addr *at);
+struct addr net_route_chosen_addr(const struct addr *at);
 /*
- * Gives the row a made-up port, which tells its peer from another peer with the same address and port.
- * Only this process knows the new port. Returns false if no tunnel leads to the row's peer.
+ * Gives the row a synthetic port, to distinguish its peer from another with the same address and
+ * port. Only this process knows the new port. Returns false if no tunnel leads to the row's peer.
  */
 bool net_route_alias(struct wire_peer_row *row);
-/* Turns a random number into a made-up port. Such a port names a peer, but nobody listens on it. */
+/* Turns a random number into a synthetic port, which identifies a peer but has no listener. */
 uint16_t net_route_alias_port(uint64_t random);
 
 /* Does a server offer a tunnel to the peer? */
 bool net_route_has_tunnel(const struct addr *peer);
 /* Was the last connection to that peer a tunnel? */
 bool net_route_is_tunnel(const struct addr *peer);
-/* Does that peer run on the machine of a server that makes tunnels? */
+/* Does the peer run on the same machine as a server that provides tunnels? */
 bool net_route_is_at_server(const struct addr *peer);
-/* Has a server lately been at its limit of tunnels? Then callers should close their idle ones. */
+/* Has a server recently hit its tunnel limit? If so, callers should close their idle tunnels. */
 bool net_tunnels_are_scarce(void);
 
 #endif

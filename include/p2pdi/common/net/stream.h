@@ -1,6 +1,6 @@
 /*
- * Gives clients blocking TCP connections, called streams. Each wait ends at a deadline
- * (clock_mono_us), or when another thread cancels it through a waker.
+ * Blocking TCP client connections, called streams. Each wait ends at a deadline (clock_mono_us), or
+ * when another thread cancels it through a waker.
  */
 #ifndef P2PDI_NET_STREAM_H
 #define P2PDI_NET_STREAM_H
@@ -25,10 +25,10 @@ void net_waker_reset(struct net_waker *w);
 
 /*
  * Resolves host, a name or a numeric address, into at most max addresses with the given port. They
- * come in the order to try them, with IPv6 and IPv4 in turns. If there are more than max, an
- * address that accepts a connection comes first. The call blocks, and cannot be cancelled. Returns
- * DI_NOT_FOUND for an unknown name, and DI_UNREACHABLE if no name server answers. "localhost" works
- * without a resolver.
+ * are returned in the order to try, alternating IPv6 and IPv4. If there are more than max, an
+ * address that accepts a connection is put first. The call blocks, and cannot be cancelled. Returns
+ * DI_NOT_FOUND for an unknown name, and DI_UNREACHABLE if no name server responds. "localhost"
+ * works without a resolver.
  */
 enum di_err net_resolve(const char *host, uint16_t port, struct addr *out, size_t max,
                         size_t *count) DI_MUST_CHECK;
@@ -37,7 +37,7 @@ enum di_err net_resolve(const char *host, uint16_t port, struct addr *out, size_
  * Races connections to the addresses, and moves the winner to the front of list (RFC 8305). Returns
  * false, and keeps the order, if no address accepts by the deadline.
  */
-bool net_prefer(struct addr *list, size_t count, int64_t deadline_us);
+bool net_prefer_reachable(struct addr *list, size_t count, int64_t deadline_us);
 /*
  * The delay between connection attempts to successive addresses. RFC 8305 recommends 250 ms, and
  * allows 100 ms to 2 s.
@@ -52,15 +52,14 @@ bool net_prefer(struct addr *list, size_t count, int64_t deadline_us);
 void net_connect_from(const struct addr *own);
 
 /*
- * A limit on the bytes that several streams together receive in a second. Each stream receives 10
- * ms worth at a time. The rest stays in the kernel's buffers, so TCP's flow control slows the
- * senders down. Any thread.
+ * A receive rate limit shared by several streams. Each stream reads 10 ms worth of bytes at a time.
+ * The rest stays in the kernel's buffers, so TCP flow control slows the senders down. Any thread.
  */
 struct net_limit;
-/* Creates a limit of rate bytes a second. A rate of 0 limits nothing. */
+/* Creates a limit of `rate` bytes per second; 0 means unlimited. */
 enum di_err net_limit_new(uint64_t rate, struct net_limit **out) DI_MUST_CHECK;
 void net_limit_set(struct net_limit *l, uint64_t rate);
-/* Frees the limit. Close all streams that share it first. NULL is fine. */
+/* Frees the limit, which may be NULL. Close all streams that share it first. */
 void net_limit_free(struct net_limit *l);
 /*
  * Charges the limit for n bytes that were too urgent to wait for it. The streams that share the
@@ -79,11 +78,11 @@ struct net_stream;
 enum di_err net_stream_open(const struct addr *to, int64_t deadline_us, struct net_waker *cancel,
                             struct net_stream **out) DI_MUST_CHECK;
 /*
- * Works like net_stream_open, and records the round-trip time in d. The other machine must accept
- * the TCP connection by accept_by_us.
+ * Like net_stream_open, but also records the round-trip time in `rtt`. The other machine must
+ * accept the TCP connection by accept_deadline_us.
  */
-enum di_err net_stream_open_measured(const struct addr *to, int64_t accept_by_us,
-                                     int64_t deadline_us, struct net_waker *cancel, struct rtt *d,
+enum di_err net_stream_open_measured(const struct addr *to, int64_t accept_deadline_us,
+                                     int64_t deadline_us, struct net_waker *cancel, struct rtt *rtt,
                                      struct net_stream **out) DI_MUST_CHECK;
 /* Returns deadline_us plus an allowance for this stream's round trips and slow connecting. */
 int64_t net_stream_extend(const struct net_stream *s, int64_t deadline_us);
@@ -94,25 +93,25 @@ int64_t net_stream_extend(const struct net_stream *s, int64_t deadline_us);
 enum di_err net_probe_port(const struct addr *to, int64_t deadline_us, struct net_waker *cancel)
     DI_MUST_CHECK;
 /*
- * Checks whether a peer can be reached without a tunnel. That is so if `to` accepts a connection,
- * or if the peer answers at another of its addresses (PROTOCOL.md, "Several addresses").
+ * Checks whether a peer can be reached without a tunnel: either `to` accepts a connection, or the
+ * peer responds at another of its addresses (PROTOCOL.md, "Several addresses").
  */
 enum di_err net_probe_peer(const struct addr *to, int64_t deadline_us, struct net_waker *cancel)
     DI_MUST_CHECK;
 /*
- * Asks by PROBE for the other end's tag, the number that identifies a peer. Returns DI_REFUSED if
- * that differs from tag. Applies net_stream_extend to the deadline.
+ * Sends PROBE to get the other end's tag, the number that identifies a peer. Returns DI_REFUSED if
+ * it differs from `tag`. Applies net_stream_extend to the deadline.
  */
 enum di_err net_stream_check_tag(struct net_stream *s, uint64_t tag, int64_t deadline_us)
     DI_MUST_CHECK;
 void net_stream_close(struct net_stream *s);
 /*
- * Puts the stream under the rate limit l, in place of any earlier limit; NULL means no limit. Time
+ * Applies the rate limit l to the stream, replacing any earlier limit; NULL means no limit. Time
  * spent waiting for the limit does not count against the stream's deadlines.
  */
 void net_stream_limit(struct net_stream *s, struct net_limit *l);
 /* Replaces the waker that cancels the stream's waits. With NULL, only deadlines end them. */
-void net_stream_cancel_by(struct net_stream *s, struct net_waker *cancel);
+void net_stream_set_waker(struct net_stream *s, struct net_waker *cancel);
 /* Returns the round-trip time that was measured while connecting; at least 1. */
 int64_t net_stream_rtt_us(const struct net_stream *s);
 /* Sends all len bytes. The errors are DI_CLOSED, DI_TIMEOUT, DI_CANCELLED and DI_IO. */
@@ -128,16 +127,16 @@ bool net_stream_is_tunnel(const struct net_stream *s);
  */
 bool net_stream_is_stale(const struct net_stream *s);
 /*
- * Can the peer `to`, which s reaches through a tunnel, be reached directly by now? Unless another
- * attempt has shown that, it tries once a minute, which blocks for a moment.
+ * Has the peer `to`, which s reaches through a tunnel, become directly reachable? Unless another
+ * attempt has shown this, it probes once a minute, which blocks briefly.
  */
-bool net_stream_finds_direct_way(struct net_stream *s, const struct addr *to);
-/* Can the idle stream be reused: is it open, without input, and no stale tunnel? Does not wait. */
+bool net_stream_probe_direct(struct net_stream *s, const struct addr *to);
+/* Can the idle stream be reused (open, no pending input, not a stale tunnel)? Does not block. */
 bool net_stream_is_idle_alive(struct net_stream *s);
 
 /*
- * Tells the registration server that it may announce tunnels ("ring") on the idle stream s.
- * is_vital says that only tunnels reach this peer; s then gets more keep-alive probes.
+ * Notifies the registration server that it may announce tunnels ("ring") on the idle stream s.
+ * is_vital means that this peer is reachable only by tunnel; s then gets more keep-alive probes.
  */
 void net_stream_expect_rings(struct net_stream *s, bool is_vital);
 /*
@@ -145,9 +144,9 @@ void net_stream_expect_rings(struct net_stream *s, bool is_vital);
  */
 enum di_err net_stream_await_ring(struct net_stream *s, int64_t deadline_us) DI_MUST_CHECK;
 /*
- * Sends a few bytes on the bare socket, without TLS: a signal on an idle connection, or the answer
- * that opens a tunnel. Does not wait.
+ * Sends a few bytes on the raw socket, without TLS: a signal on an idle connection, or the response
+ * that opens a tunnel. Does not block.
  */
-void net_tunnel_say(int fd, struct slice bytes);
+void net_tunnel_send_raw(int fd, struct slice bytes);
 
 #endif

@@ -1,7 +1,7 @@
 /*
- * Opens one end of a tunnel step by step, without waiting. Such a "dial" connects to the
- * registration server, does the TLS handshake if there is a key, sends TUNNEL, and reads the
- * answer. One thread at a time.
+ * Non-blocking state machine that opens one end of a tunnel. A dial connects to the registration
+ * server, does the TLS handshake if there is a key, sends TUNNEL, and reads the response. One
+ * thread at a time.
  */
 #ifndef P2PDI_NET_TUNNEL_DIAL_H
 #define P2PDI_NET_TUNNEL_DIAL_H
@@ -29,31 +29,29 @@ struct dial_request {
  * struct must not move in memory.
  */
 struct dial {
-    enum { DIAL_OVER, DIAL_CONNECTS, DIAL_SHAKES, DIAL_READS } state;
-    struct dial_request to;
+    enum { DIAL_OVER, DIAL_CONNECTING, DIAL_HANDSHAKING, DIAL_READING } state;
+    struct dial_request request;
     struct net_link link;
     short events;
-    size_t key; /* the index of the key in use, in the order of net_keys_to_try */
+    size_t key_index; /* the index of the key in use, in the order of net_keys_to_try */
     int64_t began_us;
-    int64_t again_us;   /* when to call dial_step even if the socket has no event */
-    int64_t connect_us; /* how long connecting to the server took; 0 until connected */
-    char answer[256];
-    size_t len;
+    int64_t next_step_us; /* when to call dial_step even if the socket has no event */
+    int64_t connect_us;   /* how long connecting to the server took; 0 until connected */
+    char response[256];
+    size_t response_len;
 
     /*
      * The result, in the state DIAL_OVER. With DI_OK, link.fd belongs to the caller. DI_NO_TUNNEL
      * means that the server has reached a limit.
      */
     enum di_err err;
-    struct addr other; /* the address of the tunnel's other end, as the server sees it */
+    struct addr other_end; /* the address of the tunnel's other end, as the server sees it */
 };
 
 void dial_begin(struct dial *d, const struct dial_request *to);
 /* Returns what to poll for before the next dial_step. Its fd is -1 if d has ended. */
 struct pollfd dial_pollfd(const struct dial *d);
-/*
- * Takes the next step of opening the tunnel. is_ready says that dial_pollfd's event has occurred.
- */
+/* Advances the state machine. is_ready: the event from dial_pollfd has occurred. */
 void dial_step(struct dial *d, bool is_ready);
 /* Gives up opening the tunnel, with DI_CANCELLED. Does nothing if d has ended already. */
 void dial_cancel(struct dial *d);

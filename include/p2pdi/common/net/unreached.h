@@ -1,4 +1,4 @@
-/* Says why a listed peer cannot be reached. All commands and dashboards ask here. Any thread. */
+/* Diagnoses why a listed peer cannot be reached, for all commands and dashboards. Any thread. */
 #ifndef P2PDI_NET_UNREACHED_H
 #define P2PDI_NET_UNREACHED_H
 
@@ -23,9 +23,9 @@ struct unreached {
 };
 
 /*
- * Explains why a request to the peer of this row has failed with err. DI_CANCELLED counts as a
- * timeout. The row has passed net_route_place, unless no server lists the peer at present.
+ * Diagnoses why a request to this row's peer failed with err. DI_CANCELLED counts as a timeout. The
+ * row must have been through net_route_locate, unless no server currently lists the peer.
  */
-struct unreached unreached_why(const struct wire_peer_row *row, enum di_err err);
+struct unreached unreached_diagnose(const struct wire_peer_row *row, enum di_err err);
 
 #endif

@@ -1,4 +1,7 @@
-/* Lets a thread watch a waker, by which other threads end its waits. stream.h creates wakers. */
+/*
+ * Lets a thread poll a waker, through which other threads cancel its waits. See stream.h to create
+ * one.
+ */
 #ifndef P2PDI_NET_WAKER_H
 #define P2PDI_NET_WAKER_H
 

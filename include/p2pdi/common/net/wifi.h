@@ -1,4 +1,4 @@
-/* Tells which addresses this machine reaches over Wi-Fi, without a router. Any thread. */
+/* Determines which addresses this machine reaches over Wi-Fi, without a router. Any thread. */
 #ifndef P2PDI_NET_WIFI_H
 #define P2PDI_NET_WIFI_H
 
@@ -17,8 +17,8 @@ struct net_wifi {
 };
 
 /*
- * Asks the system for the subnets of its wireless interfaces. Leaves out a subnet whose route takes
- * another interface, as in a docked laptop. Finds none if the system does not tell, as in a virtual
+ * Reads the subnets of the wireless interfaces. Omits a subnet that is routed through another
+ * interface, as on a docked laptop. Finds none if the system does not report them, as in a virtual
  * machine.
  */
 struct net_wifi net_wifi_read(void);

@@ -45,7 +45,7 @@ struct wire_peer_row {
     /* Not from the wire: when the server's whole list last lacked this new peer; 0: not known. */
     int64_t absent_us;
     enum wire_reachable reachable;
-    enum wire_place place;           /* not from the wire: net_route_place sets it */
+    enum wire_place place;           /* not from the wire: net_route_locate sets it */
     char version[WIRE_VERSION_SIZE]; /* the peer's program version; empty: unknown */
     char name[WIRE_NAME_SIZE];       /* the peer's machine, in clean UTF-8; empty: unknown */
 };

@@ -54,7 +54,7 @@ static bool choose(void *arg, const struct wire_peer_row *row)
         return true;
     if (t->count < TRIED_MAX) {
         if (is_beside_server(row) ||
-            (row->reachable == WIRE_REACHABLE_YES && !net_is_here(&row->addr)))
+            (row->reachable == WIRE_REACHABLE_YES && !net_is_own_address(&row->addr)))
             t->rows[t->count++] = *row;
     } else if (is_beside_server(row)) {
         t->rows[TRIED_MAX - 1] = *row;
@@ -78,7 +78,7 @@ static size_t report_cause(struct doctor *d, const struct trial *t, enum unreach
     size_t failed = 0;
 
     for (size_t i = 0; i < t->count; i++) {
-        const struct unreached why = unreached_why(&t->rows[i], t->err[i]);
+        const struct unreached why = unreached_diagnose(&t->rows[i], t->err[i]);
 
         if (t->err[i] == DI_OK || why.cause != cause)
             continue;

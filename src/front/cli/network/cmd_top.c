@@ -118,7 +118,7 @@ static bool names_this_machine(struct slice host, uint16_t port, struct addr *ou
     size_t count = 0;
 
     (void)snprintf(name, sizeof(name), "%.*s", (int)host.n, host.p);
-    return net_resolve(name, port, out, 1, &count) == DI_OK && count > 0 && net_is_here(out);
+    return net_resolve(name, port, out, 1, &count) == DI_OK && count > 0 && net_is_own_address(out);
 }
 
 /*
