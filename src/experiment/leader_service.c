@@ -311,4 +311,4 @@ static void tick(void *ctx, int64_t now_us)
 }
 
 const struct server_callbacks leader_service = {
-    .frame = frame, .serve = serve, .refuse = refuse, .dropped = dropped, .tick = tick};
+    .frame = frame, .serve = serve, .refuse = refuse, .on_dropped = dropped, .tick = tick};

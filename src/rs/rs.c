@@ -114,7 +114,7 @@ enum di_err rs_start(const struct rs_config *cfg, struct rs **out, char why[DI_W
                             (struct server_config){.listen = cfg->listen,
                                                    .listen_failed = cfg->listen_failed,
                                                    .workers = cfg->workers,
-                                                   .idle_us = IDLE_US},
+                                                   .idle_timeout_us = IDLE_US},
                             why);
     if (err != DI_OK) {
         rs_stop(rs);
@@ -153,6 +153,6 @@ const struct addr *rs_addr(const struct rs *rs)
 void rs_adopt(struct rs *rs, struct server_conn *c)
 {
     /* The connection counts in our limit for its address, not the other server's. */
-    server_conn_exempt(c);
-    server_conn_pass(c, rs->service.server);
+    server_conn_exempt_from_quota(c);
+    server_conn_hand_over(c, rs->service.server);
 }

@@ -44,7 +44,7 @@ void tethers_free(struct tethers *t)
     HASH_CLEAR(hh, t->by_cookie);
     while (e != NULL) {
         struct tether *next = e->hh.next;
-        server_tether_cut(e->fd);
+        server_tether_close(e->fd);
         free(e);
         e = next;
     }
@@ -73,7 +73,7 @@ static void disconnect(struct tethers *t, struct tether *e, int64_t check_us)
     if (e->fd < 0)
         return;
     poller_forget(t->poller, e->fd);
-    server_tether_cut(e->fd);
+    server_tether_close(e->fd);
     e->fd = -1;
     t->open--;
 }

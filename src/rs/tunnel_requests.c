@@ -95,7 +95,7 @@ static int pick_up(struct service_request *q, int fd, struct wire_fault *fault)
 
 void rs_on_tunnel(struct service_request *q)
 {
-    const int fd = server_tunnel_take(q->conn, !q->wire->has_cookie);
+    const int fd = server_tunnel_detach(q->conn, !q->wire->has_cookie);
     struct wire_fault fault;
     int status;
 
@@ -108,7 +108,7 @@ void rs_on_tunnel(struct service_request *q)
      * address. Otherwise they could keep a classroom behind one NAT router from registering.
      */
     if (status == 0 || status == 503 || q->peer != 0)
-        server_conn_exempt(q->conn);
+        server_conn_exempt_from_quota(q->conn);
     if (status != 0) {
         q->status = status;
         STATS_ADD(q->service->stats, request_errors_total, 1);

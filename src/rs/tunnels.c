@@ -148,15 +148,15 @@ static bool watch(struct tunnels *all, struct tunnel *t)
 {
     for (int i = ASKER; i <= PEER; i++) {
         unsigned wants = 0;
-        if (t->from[i] == SERVER_COPY_WANTS_INPUT)
+        if (t->from[i] == SERVER_COPY_WANTS_READ)
             wants |= POLLER_INPUT;
-        if (t->from[other_end(i)] == SERVER_COPY_WANTS_ROOM)
+        if (t->from[other_end(i)] == SERVER_COPY_WANTS_WRITE)
             wants |= POLLER_ROOM;
         if (wants != 0 && poller_watch(all->poller, t->fd[i], (uint64_t)(t - all->at), wants,
                                        &t->watched[i]) != 0)
             return false;
     }
-    return t->from[ASKER] != SERVER_COPY_OVER || t->from[PEER] != SERVER_COPY_OVER;
+    return t->from[ASKER] != SERVER_COPY_DONE || t->from[PEER] != SERVER_COPY_DONE;
 }
 
 /*
@@ -172,7 +172,7 @@ static void copy_portion(struct tunnels *all, struct tunnel *t, int64_t now_us)
         portion = PORTION_MIN + (size_t)bucket_portion(&all->bucket) / all->queued;
     dequeue(all, t);
     for (int i = ASKER; i <= PEER; i++)
-        if (t->from[i] != SERVER_COPY_OVER)
+        if (t->from[i] != SERVER_COPY_DONE)
             t->from[i] = server_tunnel_copy(t->fd[i], t->fd[other_end(i)], portion, &moved);
     bucket_spend(&all->bucket, moved, now_us);
     STATS_ADD(&all->rs->stats, tunnel_bytes_total, (int64_t)moved);
@@ -312,7 +312,7 @@ int tunnels_add(struct tunnels *all, uint32_t peer, int fd, const struct addr *a
                              .asker = *asker,
                              .fd = {fd, -1},
                              .until_us = clock_mono_us() + SERVER_PICK_UP_US,
-                             .from = {SERVER_COPY_WANTS_INPUT, SERVER_COPY_WANTS_INPUT}};
+                             .from = {SERVER_COPY_WANTS_READ, SERVER_COPY_WANTS_READ}};
         if (t == all->at + all->used)
             all->used++;
         all->open++;

@@ -105,7 +105,7 @@ static void park(struct line_service *ls, struct server_conn *c)
 static void answer(struct line_service *ls, struct server_token token, const char *text,
                    const char *shared)
 {
-    struct server_shared piece = {.bytes = shared, .release = give_back, .arg = ls};
+    struct server_shared_bytes piece = {.bytes = shared, .release = give_back, .arg = ls};
     struct buf b;
 
     buf_init(&b, 1000);
@@ -250,7 +250,7 @@ struct line_service *line_service_start(const struct server_config *cfg)
         .frame = frame,
         .serve = serve,
         .refuse = refuse,
-        .dropped = on_dropped,
+        .on_dropped = on_dropped,
         .tick = on_tick,
     };
     struct line_service *ls = calloc(1, sizeof(*ls));

@@ -162,7 +162,7 @@ static int accept_one(struct server_acceptor *a, struct addr *remote)
     return -1;
 }
 
-enum server_accepted server_acceptor_take(struct server_acceptor *a, int *fd, struct addr *remote)
+enum server_accepted server_acceptor_accept(struct server_acceptor *a, int *fd, struct addr *remote)
 {
     *fd = accept_one(a, remote);
     if (*fd >= 0)
@@ -193,12 +193,12 @@ void server_acceptor_pause(struct server_acceptor *a, struct poller *p, int64_t 
     else
         a->pause_us = DI_MIN(2 * a->pause_us, PAUSE_MAX_US);
     a->resume_us = now_us + a->pause_us;
-    a->paused = poller_watch(p, a->fd, EVENT_LISTEN, POLLER_STEADY, &a->watched) == 0;
+    a->is_paused = poller_watch(p, a->fd, EVENT_LISTEN, POLLER_STEADY, &a->watched_events) == 0;
 }
 
 void server_acceptor_resume(struct server_acceptor *a, struct poller *p)
 {
-    if (a->paused &&
-        poller_watch(p, a->fd, EVENT_LISTEN, POLLER_STEADY | POLLER_INPUT, &a->watched) == 0)
-        a->paused = false;
+    if (a->is_paused &&
+        poller_watch(p, a->fd, EVENT_LISTEN, POLLER_STEADY | POLLER_INPUT, &a->watched_events) == 0)
+        a->is_paused = false;
 }

@@ -25,8 +25,8 @@ struct server_acceptor {
      * client.
      */
     int spare_fd;
-    uint32_t watched; /* poller_watch notes here which events it has registered */
-    bool paused;
+    uint32_t watched_events; /* the events that poller_watch has registered */
+    bool is_paused;
     int64_t resume_us;
     int64_t pause_us; /* length of the last pause; 0: none since accepting last succeeded */
 };
@@ -39,7 +39,7 @@ enum server_accepted {
     ACCEPTED_FAILED /* descriptors or memory have run out: pause accepting */
 };
 
-/* Binds, listens, and stores the real address in *bound. On failure, why gets a sentence. */
+/* Binds, listens, and stores the actual address in *bound. On failure, writes a message to why. */
 enum di_err server_acceptor_open(struct server_acceptor *a, const struct addr *listen,
                                  struct addr *bound, char why[SERVER_WHY_SIZE]) DI_MUST_CHECK;
 void server_acceptor_close(struct server_acceptor *a);
@@ -47,8 +47,9 @@ void server_acceptor_close(struct server_acceptor *a);
 /* Limits the unsent bytes that the kernel keeps for fd. Accepted sockets inherit that limit. */
 void server_limit_unsent(int fd);
 
-enum server_accepted server_acceptor_take(struct server_acceptor *a, int *fd, struct addr *remote);
-/* Opens the reserve descriptor again, if server_acceptor_take has used it up. */
+enum server_accepted server_acceptor_accept(struct server_acceptor *a, int *fd,
+                                            struct addr *remote);
+/* Opens the reserve descriptor again, if server_acceptor_accept has used it up. */
 void server_acceptor_restore(struct server_acceptor *a);
 
 /*

@@ -1,7 +1,7 @@
 /*
- * Runs a connection's state machine: it sends, serves pipelined requests and reads until the socket
- * would block, as edge-triggered epoll demands. A connection has one owner at a time, and that
- * thread runs this file: the listener until a message is whole, and then a worker.
+ * A connection's state machine: it sends, serves pipelined requests and reads until the socket
+ * would block, as edge-triggered epoll requires. Runs on the connection's current owner: the
+ * listener until a message is complete, and then a worker.
  */
 #include "server_impl.h"
 
@@ -13,20 +13,20 @@
 #include <assert.h>
 
 /* Once a worker has served one connection for this long, the next message waits for a new turn. */
-#define WORK_US (5 * CLOCK_US_PER_MS)
+#define TURN_US (5 * CLOCK_US_PER_MS)
 /* Once a connection has sent this much, the other connections get their turn. */
-#define SEND_BYTES (UINT64_C(256) << 10)
-/* Answers to pipelined requests are collected up to this size, and then sent together. */
+#define TURN_SEND_BYTES (UINT64_C(256) << 10)
+/* Responses to pipelined requests are batched up to this size before they are sent. */
 #define BATCH_BYTES (UINT64_C(64) << 10)
 /* The most input that a closing connection discards while it waits for the client to close. */
 #define LINGER_BYTES (UINT64_C(16) << 20)
 #define READ_BYTES 16384
-#define READS 32 /* the most reads from one connection before the others get their turn */
+#define TURN_READS 32 /* maximum reads per turn, for fairness between connections */
 #define REFUSAL_MAX 4096
 
 /* What the owner of a connection does after a step of the state machine. */
 enum step {
-    STEP_ON,       /* take the next step at once */
+    STEP_CONTINUE, /* take the next step at once */
     STEP_WAIT,     /* release the connection until an event or its deadline */
     STEP_QUEUE,    /* put the connection into the workers' queue */
     STEP_THROTTLE, /* queue the connection until the rate limit lets it send */
@@ -34,73 +34,73 @@ enum step {
 };
 
 /* The budget of one thread's turn with one connection. */
-struct work {
+struct turn_budget {
     bool is_listener;
-    unsigned reads;   /* how many more reads this turn may make */
-    uint64_t bytes;   /* how many more bytes this turn may send */
-    bool has_served;  /* this turn has begun to serve messages */
-    int64_t until_us; /* when this turn stops serving; valid if has_served */
+    unsigned reads_left; /* how many more reads this turn may make */
+    uint64_t bytes_left; /* how many more bytes this turn may send */
+    bool has_served;     /* this turn has begun to serve messages */
+    int64_t until_us;    /* when this turn stops serving; valid if has_served */
 };
 
 /* ---- the TLS handshake, if the process has keys ---- */
 
 /*
- * Finds out whether the client begins a TLS handshake, and takes the handshake's next step. The
- * listener leaves the handshake to a worker, since it costs processor time.
+ * Detects whether the client begins a TLS handshake, and advances the handshake. The listener
+ * leaves the handshake to a worker, since it is CPU-intensive.
  */
-static enum step open_link(struct server_conn *c, const struct work *w)
+static enum step open_link(struct server_conn *c, const struct turn_budget *w)
 {
-    const bool is_shaking = c->link.state == LINK_HANDSHAKE;
+    const bool is_handshaking = c->link.state == LINK_HANDSHAKE;
 
-    if (atomic_load_explicit(&c->server->stopping, memory_order_relaxed))
+    if (atomic_load_explicit(&c->server->is_stopping, memory_order_relaxed))
         return STEP_CLOSE;
-    if (c->blocked || !c->readable)
+    if (c->is_write_blocked || !c->is_readable)
         return STEP_WAIT;
-    if (is_shaking && w->is_listener)
+    if (is_handshaking && w->is_listener)
         return STEP_QUEUE;
 
     enum net_io result;
 
-    if (is_shaking)
+    if (is_handshaking)
         result = net_link_handshake(&c->link);
     else
         result = net_link_detect_tls(&c->link);
     if (result == NET_IO_ENDED || result == NET_IO_BROKEN) {
-        if (is_shaking)
+        if (is_handshaking)
             STATS_ADD(c->server->stats, handshakes_failed_total, 1);
         return STEP_CLOSE;
     }
     if (c->link.state == LINK_SECURE)
         net_keys_count(tls_key_name(c->link.tls));
-    c->readable = result != NET_IO_WANTS_READ;
-    c->blocked = result == NET_IO_WANTS_WRITE;
-    return STEP_ON;
+    c->is_readable = result != NET_IO_WANTS_READ;
+    c->is_write_blocked = result == NET_IO_WANTS_WRITE;
+    return STEP_CONTINUE;
 }
 
 /* ---- sending ---- */
 
 /* Returns how many bytes c may send now; 0 if c has to wait for the server's rate limit. */
-static uint64_t allowed(struct server_conn *c, const struct work *w)
+static uint64_t send_allowance(struct server_conn *c, const struct turn_budget *w)
 {
     struct server_throttle *t = &c->server->throttle;
 
-    if (t->portion == 0 || c->refused)
-        return w->bytes;
-    if (c->allowance == 0 && !server_throttle_take(t, c))
+    if (t->quantum == 0 || c->is_refused)
+        return w->bytes_left;
+    if (c->allowance == 0 && !server_throttle_acquire(t, c))
         return 0;
-    return DI_MIN(c->allowance, w->bytes);
+    return DI_MIN(c->allowance, w->bytes_left);
 }
 
-static void count_sent(struct server_conn *c, struct work *w, uint64_t n)
+static void count_sent(struct server_conn *c, struct turn_budget *w, uint64_t n)
 {
     struct server_throttle *t = &c->server->throttle;
 
     STATS_ADD(c->server->stats, bytes_sent_total, (int64_t)n);
     stats_window_add(&c->server->stats->sent, n);
-    if (c->count != NULL)
-        atomic_fetch_add_explicit(c->count, n, memory_order_relaxed);
-    w->bytes -= n;
-    if (t->portion > 0 && c->refused) {
+    if (c->sent_counter != NULL)
+        atomic_fetch_add_explicit(c->sent_counter, n, memory_order_relaxed);
+    w->bytes_left -= n;
+    if (t->quantum > 0 && c->is_refused) {
         server_throttle_spend(t, n);
     } else {
         /* n may exceed the allowance if there was no rate limit when the bytes were sent. */
@@ -111,21 +111,21 @@ static void count_sent(struct server_conn *c, struct work *w, uint64_t n)
 /* Will the TCP connection close right after a send of at most max bytes? */
 static bool is_last_send(const struct server_conn *c, uint64_t max)
 {
-    const bool more_follows = c->parked || c->later.len > 0 || c->out.size > max;
+    const bool more_follows = c->is_parked || c->delayed.len > 0 || c->out.size > max;
 
     return c->ending == ENDING_CLOSE && !more_follows && !c->is_tether;
 }
 
-static enum step send_output(struct server_conn *c, struct work *w)
+static enum step send_output(struct server_conn *c, struct turn_budget *w)
 {
     uint64_t sent = 0;
 
-    if (c->blocked)
+    if (c->is_write_blocked)
         return STEP_WAIT;
-    if ((w->is_listener && !c->refused) || w->bytes == 0)
+    if ((w->is_listener && !c->is_refused) || w->bytes_left == 0)
         return STEP_QUEUE;
 
-    uint64_t max = allowed(c, w);
+    uint64_t max = send_allowance(c, w);
 
     if (max == 0)
         return STEP_THROTTLE;
@@ -138,8 +138,8 @@ static enum step send_output(struct server_conn *c, struct work *w)
     enum net_io result = server_output_send(&c->out, &c->link, max, &sent);
 
     count_sent(c, w, sent);
-    c->blocked = result == NET_IO_WANTS_WRITE;
-    return result == NET_IO_BROKEN ? STEP_CLOSE : STEP_ON;
+    c->is_write_blocked = result == NET_IO_WANTS_WRITE;
+    return result == NET_IO_BROKEN ? STEP_CLOSE : STEP_CONTINUE;
 }
 
 /* ---- reading ---- */
@@ -150,7 +150,7 @@ static enum step receive(struct server_conn *c, char *bytes, size_t *got)
     enum net_io result = net_link_receive(&c->link, bytes, READ_BYTES, got);
 
     if (result == NET_IO_WANTS_READ) {
-        c->readable = false;
+        c->is_readable = false;
         return STEP_WAIT;
     }
     if (result != NET_IO_DONE)
@@ -159,47 +159,47 @@ static enum step receive(struct server_conn *c, char *bytes, size_t *got)
      * Once the socket is empty, the poller will report new input. But a half-closed socket gets no
      * further event, so keep reading until its end.
      */
-    if (c->link.is_drained && !c->half_closed)
-        c->readable = false;
+    if (c->link.is_drained && !c->is_half_closed)
+        c->is_readable = false;
     STATS_ADD(c->server->stats, bytes_received_total, (int64_t)*got);
-    return STEP_ON;
+    return STEP_CONTINUE;
 }
 
-/* Returns STEP_ON if c has input and this turn's budget allows another read. Counts that read. */
-static enum step may_read(const struct server_conn *c, struct work *w)
+/* Returns STEP_CONTINUE if c has input and this turn's budget allows another read. Counts that read. */
+static enum step charge_read(const struct server_conn *c, struct turn_budget *w)
 {
-    if (!c->readable)
+    if (!c->is_readable)
         return STEP_WAIT;
-    if (w->reads == 0)
+    if (w->reads_left == 0)
         return STEP_QUEUE;
-    w->reads--;
-    return STEP_ON;
+    w->reads_left--;
+    return STEP_CONTINUE;
 }
 
-static enum step read_more(struct server_conn *c, struct work *w)
+static enum step read_more(struct server_conn *c, struct turn_budget *w)
 {
     char bytes[READ_BYTES];
     size_t got;
 
-    if (atomic_load_explicit(&c->server->stopping, memory_order_relaxed))
+    if (atomic_load_explicit(&c->server->is_stopping, memory_order_relaxed))
         return STEP_CLOSE;
 
-    enum step next = may_read(c, w);
+    enum step next = charge_read(c, w);
 
-    if (next == STEP_ON)
+    if (next == STEP_CONTINUE)
         next = receive(c, bytes, &got);
     if (next == STEP_CLOSE && c->frame.ends_by_pause) {
         c->frame.message_len = c->in.len;
-        return STEP_ON;
+        return STEP_CONTINUE;
     }
-    if (next != STEP_ON)
+    if (next != STEP_CONTINUE)
         return next;
     buf_append(&c->in, bytes, got);
-    return buf_status(&c->in) == DI_OK ? STEP_ON : STEP_CLOSE;
+    return buf_status(&c->in) == DI_OK ? STEP_CONTINUE : STEP_CLOSE;
 }
 
 /* Reads once from c, and throws the bytes away. */
-static enum step discard(struct server_conn *c)
+static enum step discard_input(struct server_conn *c)
 {
     char bytes[READ_BYTES];
     size_t got;
@@ -211,23 +211,24 @@ static enum step discard(struct server_conn *c)
 
 /* ---- closing ---- */
 
-static enum step linger(struct server_conn *c, struct work *w)
+static enum step linger(struct server_conn *c, struct turn_budget *w)
 {
     if (c->skip_left == 0)
         return STEP_CLOSE;
 
-    const enum step next = may_read(c, w);
+    const enum step next = charge_read(c, w);
 
-    if (next != STEP_ON)
+    if (next != STEP_CONTINUE)
         return next;
-    return discard(c);
+    return discard_input(c);
 }
 
 /*
- * Ends a connection whose output is sent. Closing a socket with unread input sends a TCP reset,
- * which may destroy the answer. So if more input may come, this begins a lingering close.
+ * Ends a connection whose output has been sent. Closing a socket with unread input sends a TCP
+ * reset, which may destroy the response. So if more input may arrive, this begins a lingering
+ * close.
  */
-static enum step finish(struct server_conn *c)
+static enum step begin_close(struct server_conn *c)
 {
     const bool is_input_used_up = c->skip_left == 0 && c->in.len == 0;
 
@@ -235,38 +236,36 @@ static enum step finish(struct server_conn *c)
         /* A duplicate of the socket keeps this connection open. Leave the input for its owner. */
         if (c->is_tether)
             return STEP_CLOSE;
-        if (discard(c) != STEP_ON)
+        if (discard_input(c) != STEP_CONTINUE)
             return STEP_CLOSE;
     }
     net_link_shutdown(&c->link);
     buf_fini(&c->in);
-    c->lingering = true;
-    c->readable = true;
+    c->is_lingering = true;
+    c->is_readable = true;
     c->skip_left = LINGER_BYTES;
-    return STEP_ON;
+    return STEP_CONTINUE;
 }
 
 void server_conn_refuse(struct server_conn *c, enum server_refusal why)
 {
     const struct server *s = c->server;
-    struct buf answer;
+    struct buf response;
 
-    buf_init(&answer, REFUSAL_MAX);
-    s->service.refuse(s->ctx, why, buf_bytes(&c->in), c->in.len, &answer);
-    if (s->service.refused != NULL)
-        s->service.refused(s->ctx, c, &c->in, &answer);
-    server_output_take(&c->out, &answer);
+    buf_init(&response, REFUSAL_MAX);
+    s->service.refuse(s->ctx, why, buf_bytes(&c->in), c->in.len, &response);
+    if (s->service.on_refused != NULL)
+        s->service.on_refused(s->ctx, c, &c->in, &response);
+    server_output_add_buf(&c->out, &response);
     buf_fini(&c->in);
     c->frame = (struct server_frame){0};
     c->ending = ENDING_LINGER;
-    c->refused = true;
+    c->is_refused = true;
 }
 
 /* ---- messages ---- */
 
-/*
- * Skips the body of the previous message, and tells whether a whole message is next in c's input.
- */
+/* Skips the body of the previous message, and checks whether c's input has a complete message. */
 static enum frame_status find_message(struct server_conn *c)
 {
     const struct server *s = c->server;
@@ -286,15 +285,15 @@ static enum frame_status find_message(struct server_conn *c)
 
     c->frame.ends_by_pause = false;
 
-    enum frame_status verdict = s->service.frame(s->ctx, &c->frame, buf_bytes(&c->in), c->in.len);
+    enum frame_status status = s->service.frame(s->ctx, &c->frame, buf_bytes(&c->in), c->in.len);
 
-    if (verdict == FRAME_COMPLETE) {
+    if (status == FRAME_COMPLETE) {
         assert(c->frame.message_len > 0 && c->frame.message_len <= c->in.len);
         c->phase = PHASE_NEW;
     }
-    if (verdict == FRAME_INCOMPLETE && c->in.len >= s->cfg.message_max)
+    if (status == FRAME_INCOMPLETE && c->in.len >= s->cfg.message_max)
         return FRAME_MALFORMED;
-    return verdict;
+    return status;
 }
 
 static void serve_one(struct server_conn *c)
@@ -309,43 +308,43 @@ static void serve_one(struct server_conn *c)
     buf_consume(&c->in, len);
 }
 
-/* Has this turn time left for another message? The first call starts the turn's clock. */
-static bool is_in_time(struct work *w)
+/* Is there time left in this turn for another message? The first call starts the turn's clock. */
+static bool has_time_left(struct turn_budget *w)
 {
     int64_t now_us = clock_mono_us();
 
     if (!w->has_served) {
         w->has_served = true;
-        w->until_us = now_us + WORK_US;
+        w->until_us = now_us + TURN_US;
     }
     return now_us < w->until_us;
 }
 
-/* May the answer to the next pipelined request join c's output before that output is sent? */
+/* Can the response to the next pipelined request be batched with c's pending output? */
 static bool may_batch_more(const struct server_conn *c)
 {
-    const bool is_answer_complete = !c->parked && c->later.len == 0 && !c->out.failed;
+    const bool is_response_complete = !c->is_parked && c->delayed.len == 0 && !c->out.has_failed;
 
-    return is_answer_complete && c->ending == ENDING_NONE && c->out.size < BATCH_BYTES;
+    return is_response_complete && c->ending == ENDING_NONE && c->out.size < BATCH_BYTES;
 }
 
-static enum step serve(struct server_conn *c, struct work *w)
+static enum step serve(struct server_conn *c, struct turn_budget *w)
 {
-    if (w->is_listener || !is_in_time(w))
+    if (w->is_listener || !has_time_left(w))
         return STEP_QUEUE;
     do
         serve_one(c);
-    while (may_batch_more(c) && is_in_time(w) && find_message(c) == FRAME_COMPLETE);
-    return STEP_ON;
+    while (may_batch_more(c) && has_time_left(w) && find_message(c) == FRAME_COMPLETE);
+    return STEP_CONTINUE;
 }
 
 bool server_conn_continue(struct server_conn *c, int64_t now_us)
 {
     const bool pause_ends_message = c->phase == PHASE_HEAD && c->frame.ends_by_pause &&
-                                    now_us < c->since_us + c->server->cfg.head_us;
+                                    now_us < c->phase_start_us + c->server->cfg.head_timeout_us;
 
     if (c->phase == PHASE_LATER)
-        server_output_take(&c->out, &c->later);
+        server_output_add_buf(&c->out, &c->delayed);
     else if (pause_ends_message)
         c->frame.message_len = c->in.len;
     else
@@ -356,9 +355,9 @@ bool server_conn_continue(struct server_conn *c, int64_t now_us)
 
 /* ---- the state machine ---- */
 
-static enum step step(struct server_conn *c, struct work *w)
+static enum step step(struct server_conn *c, struct turn_budget *w)
 {
-    if (c->gone)
+    if (c->is_gone)
         return STEP_CLOSE;
     if (c->link.state == LINK_UNKNOWN || c->link.state == LINK_HANDSHAKE)
         return open_link(c, w);
@@ -374,7 +373,7 @@ static enum step step(struct server_conn *c, struct work *w)
         break;
     }
     if (c->ending != ENDING_NONE)
-        return finish(c);
+        return begin_close(c);
     switch (find_message(c)) {
     case FRAME_COMPLETE:
         return serve(c, w);
@@ -384,18 +383,19 @@ static enum step step(struct server_conn *c, struct work *w)
         break;
     }
     server_conn_refuse(c, SERVER_REFUSE_BAD);
-    return STEP_ON;
+    return STEP_CONTINUE;
 }
 
 /*
- * Handles c's new events, and takes steps until one does not return STEP_ON. Returns that result.
+ * Handles c's new events, and runs steps until one returns something other than STEP_CONTINUE,
+ * which it returns.
  */
-static enum step run_steps(struct server_conn *c, struct work *w)
+static enum step run_steps(struct server_conn *c, struct turn_budget *w)
 {
-    enum step next = STEP_ON;
+    enum step next = STEP_CONTINUE;
 
     server_conn_apply_posted(c);
-    while (next == STEP_ON)
+    while (next == STEP_CONTINUE)
         next = step(c, w);
     return next;
 }
@@ -403,29 +403,30 @@ static enum step run_steps(struct server_conn *c, struct work *w)
 bool server_conn_work(struct server_conn *c, bool is_listener)
 {
     struct server *s = c->server;
-    struct work w = {.is_listener = is_listener, .reads = READS, .bytes = SEND_BYTES};
+    struct turn_budget w = {
+        .is_listener = is_listener, .reads_left = TURN_READS, .bytes_left = TURN_SEND_BYTES};
 
     do {
         switch (run_steps(c, &w)) {
         case STEP_QUEUE:
             return true;
         case STEP_THROTTLE:
-            if (server_throttle_wait(&s->throttle, c))
+            if (server_throttle_enqueue(&s->throttle, c))
                 net_waker_wake(s->waker);
             return false;
         case STEP_CLOSE:
-            if (is_listener || !c->parked) {
+            if (is_listener || !c->is_parked) {
                 server_conn_close(c);
                 return false;
             }
             /*
              * Leave a parked connection for the listener to close, because only the listener may
-             * call the service's dropped().
+             * call the service's on_dropped().
              */
-            c->gone = true;
+            c->is_gone = true;
             break;
         case STEP_WAIT:
-        case STEP_ON:
+        case STEP_CONTINUE:
             break;
         }
     } while (!server_conn_release(c));

@@ -1,20 +1,20 @@
-/* Keeps connections in a first-in, first-out queue, as an intrusive list. The caller locks. */
+/* A FIFO queue of connections, as an intrusive list. The caller is responsible for locking. */
 #include "server_impl.h"
 
 void conn_queue_init(struct conn_queue *q)
 {
     q->first = NULL;
-    q->end = &q->first;
+    q->tail = &q->first;
 }
 
 void conn_queue_add(struct conn_queue *q, struct server_conn *c)
 {
     c->next = NULL;
-    *q->end = c;
-    q->end = &c->next;
+    *q->tail = c;
+    q->tail = &c->next;
 }
 
-struct server_conn *conn_queue_take(struct conn_queue *q)
+struct server_conn *conn_queue_pop(struct conn_queue *q)
 {
     struct server_conn *c = q->first;
 
@@ -22,6 +22,6 @@ struct server_conn *conn_queue_take(struct conn_queue *q)
         return NULL;
     q->first = c->next;
     if (q->first == NULL)
-        q->end = &q->first;
+        q->tail = &q->first;
     return c;
 }

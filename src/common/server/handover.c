@@ -11,7 +11,7 @@ int server_conn_detach(struct server_conn *c)
     poller_remove(c->server->poller, fd);
     net_link_drop_tls(&c->link);
     c->link.fd = -1;
-    c->gone = true;
+    c->is_gone = true;
     c->ending = ENDING_CLOSE;
     return fd;
 }
@@ -34,12 +34,12 @@ void server_adopt(struct server *s, int fd, const struct addr *remote, const str
     net_waker_wake(s->waker);
 }
 
-void server_conn_pass(struct server_conn *c, struct server *to)
+void server_conn_hand_over(struct server_conn *c, struct server *to)
 {
     server_adopt(to, server_conn_detach(c), &c->remote, &c->in);
 }
 
-bool server_take_adopted(struct server *s, struct server_adopted *out)
+bool server_pop_adopted(struct server *s, struct server_adopted *out)
 {
     lock_acquire(&s->lock);
     struct server_adopted *a = s->adopted;

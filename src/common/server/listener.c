@@ -1,9 +1,9 @@
 /*
- * Runs the server's event loop, with edge-triggered epoll on Linux and one owner for each
- * connection. The listener thread accepts connections, reads what arrives, queues whole messages
- * for the workers and checks the deadlines.
+ * The server's event loop, with edge-triggered epoll on Linux and one owner per connection. The
+ * listener thread accepts connections, reads input, queues complete messages for the workers and
+ * checks the deadlines.
  *
- * It blocks only in the poller, and for a moment in worker_pool_wait_drained. While no connection is
+ * It blocks only in the poller, and briefly in worker_pool_wait_drained. While no connection is
  * open, it sleeps without a timeout.
  */
 #include "server_impl.h"
@@ -15,27 +15,27 @@
 #include <errno.h>
 #include <string.h>
 
-#define ACCEPT_ROUND 128
+#define ACCEPT_BATCH 128
 #define TICK_US CLOCK_US_PER_S
 #define SWEEP_MIN_US (5 * CLOCK_US_PER_MS)
-#define STOP_LOOK_US (10 * CLOCK_US_PER_MS)
+#define STOP_POLL_US (10 * CLOCK_US_PER_MS)
 #define REFUSAL_MAX 4096
 
 /* How often one address may connect. A classroom behind one NAT router stays far below this. */
 static const struct quota_rate arrival_rate = {.burst = 5000, .per_s = 500};
 
-struct loop {
-    struct server *s;
+struct event_loop {
+    struct server *server;
     struct conn_queue
-        jobs;         /* connections for the workers, collected during one round of the loop */
-    int64_t now_us;   /* when the poller last returned */
-    int64_t sweep_us; /* the usual time between two checks of all deadlines */
-    int64_t swept_us; /* when all deadlines were last checked */
+        jobs;       /* connections for the workers, collected during one round of the loop */
+    int64_t now_us; /* when the poller last returned */
+    int64_t sweep_period_us; /* the usual time between two checks of all deadlines */
+    int64_t last_sweep_us;   /* when all deadlines were last checked */
     int64_t next_tick_us;
 };
 
 /* Does the listener's share of the work on c, which it must own. Queues the rest for a worker. */
-static void work_on(struct loop *l, struct server_conn *c)
+static void process_conn(struct event_loop *l, struct server_conn *c)
 {
     if (server_conn_work(c, true))
         conn_queue_add(&l->jobs, c);
@@ -47,23 +47,23 @@ static void work_on(struct loop *l, struct server_conn *c)
  * Sends a refusal to a client that gets no slot, without waiting, and closes fd. The refusal is
  * plain text even with keys, since a TLS handshake would add to the overload.
  */
-static void turn_away(struct server *s, int fd, enum server_refusal why)
+static void reject_client(struct server *s, int fd, enum server_refusal why)
 {
     struct net_link link = {.fd = fd};
     char bytes[4096];
-    struct buf answer;
+    struct buf response;
     size_t n;
 
     /* Read the request if it has arrived, so that the refusal can use the client's protocol. */
     (void)net_link_receive(&link, bytes, sizeof(bytes), &n);
-    buf_init(&answer, REFUSAL_MAX);
-    s->service.refuse(s->ctx, why, bytes, n, &answer);
+    buf_init(&response, REFUSAL_MAX);
+    s->service.refuse(s->ctx, why, bytes, n, &response);
 
-    struct iovec v = net_link_vector(buf_bytes(&answer), answer.len);
+    struct iovec v = net_link_vector(buf_bytes(&response), response.len);
 
-    if (answer.len > 0)
+    if (response.len > 0)
         (void)net_link_send(&link, &v, 1, false, &n);
-    buf_fini(&answer);
+    buf_fini(&response);
     net_link_shutdown(&link);
     /* Discard unread input, or closing would send a TCP reset. */
     for (int i = 0; i < 16; i++)
@@ -75,21 +75,21 @@ static void turn_away(struct server *s, int fd, enum server_refusal why)
 static void refuse_as_busy(struct server *s, int fd)
 {
     STATS_ADD(s->stats, connections_refused_total, 1);
-    turn_away(s, fd, SERVER_REFUSE_BUSY);
+    reject_client(s, fd, SERVER_REFUSE_BUSY);
 }
 
 /*
- * Makes a connection of fd, or refuses the client and closes fd. Returns DI_LIMIT if the client's
- * address connects too often, and DI_BUSY if all slots are in use.
+ * Creates a connection for fd, or refuses the client and closes fd. Returns DI_LIMIT if the
+ * client's address connects too often, and DI_BUSY if all slots are in use.
  */
-static enum di_err admit(const struct loop *l, int fd, const struct addr *remote,
-                         struct server_conn **out)
+static enum di_err admit_client(const struct event_loop *l, int fd, const struct addr *remote,
+                                struct server_conn **out)
 {
-    struct server *s = l->s;
+    struct server *s = l->server;
 
-    if (!quota_take(&s->arrivals, arrival_rate, remote, l->now_us)) {
+    if (!quota_take(&s->connect_quota, arrival_rate, remote, l->now_us)) {
         STATS_ADD(s->stats, connections_limited_total, 1);
-        turn_away(s, fd, SERVER_REFUSE_LIMIT);
+        reject_client(s, fd, SERVER_REFUSE_LIMIT);
         return DI_LIMIT;
     }
     *out = server_conn_open(s, fd, remote);
@@ -101,18 +101,18 @@ static enum di_err admit(const struct loop *l, int fd, const struct addr *remote
 }
 
 /*
- * Accepts up to ACCEPT_ROUND clients, and adds their connections to fresh. Once slots or
+ * Accepts up to ACCEPT_BATCH clients, and adds their connections to fresh. Once slots or
  * descriptors run out, refuses the remaining clients and returns false.
  */
-static bool accept_clients(const struct loop *l, struct conn_queue *fresh)
+static bool accept_clients(const struct event_loop *l, struct conn_queue *fresh)
 {
-    struct server *s = l->s;
+    struct server *s = l->server;
     bool has_room = true;
 
-    for (int i = 0; i < ACCEPT_ROUND; i++) {
+    for (int i = 0; i < ACCEPT_BATCH; i++) {
         struct addr remote;
         int fd = -1;
-        const enum server_accepted result = server_acceptor_take(&s->acceptor, &fd, &remote);
+        const enum server_accepted result = server_acceptor_accept(&s->acceptor, &fd, &remote);
 
         if (result == ACCEPTED_SPARE || result == ACCEPTED_FAILED) {
             STATS_ADD(s->stats, accept_paused_total, 1);
@@ -126,7 +126,7 @@ static bool accept_clients(const struct loop *l, struct conn_queue *fresh)
         }
 
         struct server_conn *c = NULL;
-        const enum di_err err = admit(l, fd, &remote, &c);
+        const enum di_err err = admit_client(l, fd, &remote, &c);
 
         if (err == DI_OK)
             conn_queue_add(fresh, c);
@@ -136,9 +136,9 @@ static bool accept_clients(const struct loop *l, struct conn_queue *fresh)
     return has_room;
 }
 
-static void accept_round(struct loop *l)
+static void accept_round(struct event_loop *l)
 {
-    struct server *s = l->s;
+    struct server *s = l->server;
     struct conn_queue fresh;
     struct server_conn *c;
 
@@ -154,62 +154,62 @@ static void accept_round(struct loop *l)
     else
         s->acceptor.pause_us = 0;
     /* Read from the new connections last, because more of their requests have arrived by then. */
-    while ((c = conn_queue_take(&fresh)) != NULL)
-        work_on(l, c);
+    while ((c = conn_queue_pop(&fresh)) != NULL)
+        process_conn(l, c);
 }
 
-void server_conn_exempt(struct server_conn *c)
+void server_conn_exempt_from_quota(struct server_conn *c)
 {
-    quota_return(&c->server->arrivals, arrival_rate, &c->remote);
+    quota_return(&c->server->connect_quota, arrival_rate, &c->remote);
 }
 
-static void adopt(struct loop *l, struct server_adopted *a)
+static void adopt(struct event_loop *l, struct server_adopted *a)
 {
     struct server_conn *c = NULL;
 
-    if (a->is_tunnel && !l->s->allows_tunnels) {
+    if (a->is_tunnel && !l->server->allows_tunnels) {
         net_link_close(&(struct net_link){.fd = a->fd});
         return;
     }
-    if (admit(l, a->fd, &a->remote, &c) != DI_OK) {
+    if (admit_client(l, a->fd, &a->remote, &c) != DI_OK) {
         buf_fini(&a->in);
         return;
     }
     c->is_tunnel = a->is_tunnel;
     c->in = a->in;
-    work_on(l, c);
+    process_conn(l, c);
 }
 
 /* ---- events ---- */
 
-static void close_tunnels(struct loop *l)
+static void close_tunnels(struct event_loop *l)
 {
-    for (uint32_t i = 0; i < l->s->used; i++) {
-        struct server_conn *c = &l->s->conns[i];
+    for (uint32_t i = 0; i < l->server->slots_used; i++) {
+        struct server_conn *c = &l->server->conns[i];
 
         if (c->is_tunnel && server_conn_claim(c, c->generation, POLLER_GONE, NULL))
-            work_on(l, c);
+            process_conn(l, c);
     }
 }
 
-static void on_woken(struct loop *l)
+static void on_woken(struct event_loop *l)
 {
-    struct server *s = l->s;
+    struct server *s = l->server;
     struct server_adopted adopted;
 
     net_waker_reset(s->waker);
-    if (atomic_exchange(&s->cuts_tunnels, false))
+    if (atomic_exchange(&s->should_close_tunnels, false))
         close_tunnels(l);
-    while (server_take_adopted(s, &adopted))
+    while (server_pop_adopted(s, &adopted))
         adopt(l, &adopted);
 }
 
-static void on_event(struct loop *l, const struct poller_event *ev)
+static void on_event(struct event_loop *l, const struct poller_event *ev)
 {
-    struct server_conn *c = &l->s->conns[(uint32_t)ev->id];
+    struct server_conn *c = &l->server->conns[(uint32_t)ev->id];
 
     if (server_conn_claim(c, (uint32_t)(ev->id >> 32), ev->news, NULL))
-        work_on(l, c);
+        process_conn(l, c);
 }
 
 /* ---- deadlines; enum server_phase in server_impl.h lists them ---- */
@@ -217,79 +217,80 @@ static void on_event(struct loop *l, const struct poller_event *ev)
 static bool reads_fast_enough(const struct server_conn *c)
 {
     const struct server_config *cfg = &c->server->cfg;
-    uint64_t least = cfg->send_rate_min * (uint64_t)cfg->send_us / CLOCK_US_PER_S;
+    uint64_t least = cfg->send_rate_min * (uint64_t)cfg->send_check_us / CLOCK_US_PER_S;
 
-    return net_link_acked_bytes(&c->link) >= c->taken_at_start + DI_MAX(least, UINT64_C(1));
+    return net_link_acked_bytes(&c->link) >= c->acked_at_start + DI_MAX(least, UINT64_C(1));
 }
 
 /* Continues, refuses or closes c, whose deadline has passed. The listener must own c. */
-static void on_deadline(struct loop *l, struct server_conn *c)
+static void on_deadline(struct event_loop *l, struct server_conn *c)
 {
-    const bool is_finished = c->gone || c->phase == PHASE_PARKED || c->phase == PHASE_LINGER;
+    const bool is_finished = c->is_gone || c->phase == PHASE_PARKED || c->phase == PHASE_LINGER;
 
     if (is_finished) {
         server_conn_close(c);
         return;
     }
     if (server_conn_continue(c, l->now_us)) {
-        work_on(l, c);
+        process_conn(l, c);
         return;
     }
     if (c->phase == PHASE_SEND && reads_fast_enough(c)) {
         c->phase = PHASE_NEW;
-        work_on(l, c);
+        process_conn(l, c);
         return;
     }
-    STATS_ADD(l->s->stats, connections_timed_out_total, 1);
+    STATS_ADD(l->server->stats, connections_timed_out_total, 1);
     if (c->phase == PHASE_HEAD) {
         server_conn_refuse(c, SERVER_REFUSE_TIMEOUT);
-        work_on(l, c);
+        process_conn(l, c);
         return;
     }
     server_conn_close(c);
 }
 
 /* Checks the deadlines of all connections, and handles those that have passed. */
-static void sweep(struct loop *l)
+static void sweep(struct event_loop *l)
 {
-    l->swept_us = l->now_us;
-    for (uint32_t i = 0; i < l->s->used; i++)
-        if (server_conn_claim_late(&l->s->conns[i], l->now_us))
-            on_deadline(l, &l->s->conns[i]);
+    l->last_sweep_us = l->now_us;
+    for (uint32_t i = 0; i < l->server->slots_used; i++)
+        if (server_conn_claim_expired(&l->server->conns[i], l->now_us))
+            on_deadline(l, &l->server->conns[i]);
 }
 
 /* Returns when the listener has to check the connections' deadlines again. */
-static int64_t next_sweep_us(const struct loop *l)
+static int64_t next_sweep_us(const struct event_loop *l)
 {
-    const bool has_short_timeout = atomic_load(&l->s->look_until_us) > l->swept_us;
+    const bool has_short_timeout = atomic_load(&l->server->fast_check_until_us) > l->last_sweep_us;
 
     if (has_short_timeout)
-        return l->swept_us + DI_MIN(l->sweep_us, SERVER_LOOK_US);
-    return l->swept_us + l->sweep_us;
+        return l->last_sweep_us + DI_MIN(l->sweep_period_us, SERVER_FAST_CHECK_US);
+    return l->last_sweep_us + l->sweep_period_us;
 }
 
 static int64_t sweep_interval_us(const struct server_config *cfg)
 {
-    const int64_t receive_us = DI_MIN(cfg->idle_us, cfg->head_us);
-    const int64_t shortest_us = DI_MIN(receive_us, cfg->send_us);
+    const int64_t receive_us = DI_MIN(cfg->idle_timeout_us, cfg->head_timeout_us);
+    const int64_t shortest_us = DI_MIN(receive_us, cfg->send_check_us);
     const int64_t interval_us = DI_MIN(shortest_us / 4, TICK_US);
 
     return DI_MAX(interval_us, SWEEP_MIN_US);
 }
 
-static void on_time(struct loop *l)
+static void run_timers(struct event_loop *l)
 {
-    struct server *s = l->s;
-    bool any_open = atomic_load_explicit(&s->open, memory_order_relaxed) > 0;
+    struct server *s = l->server;
+    bool any_open = atomic_load_explicit(&s->open_count, memory_order_relaxed) > 0;
 
     if (any_open && l->now_us >= next_sweep_us(l))
         sweep(l);
-    if (atomic_exchange(&s->tick, false) || (any_open && l->now_us >= l->next_tick_us)) {
+    if (atomic_exchange(&s->is_tick_requested, false) ||
+        (any_open && l->now_us >= l->next_tick_us)) {
         l->next_tick_us = l->now_us + TICK_US;
         if (s->service.tick != NULL)
             s->service.tick(s->ctx, l->now_us);
     }
-    if (s->acceptor.paused && l->now_us >= s->acceptor.resume_us)
+    if (s->acceptor.is_paused && l->now_us >= s->acceptor.resume_us)
         server_acceptor_resume(&s->acceptor, s->poller);
     server_throttle_grant(&s->throttle, l->now_us, &l->jobs);
 }
@@ -297,17 +298,17 @@ static void on_time(struct loop *l)
 /* ---- the loop ---- */
 
 /* Returns how long the poller may wait for the next timer or latest_us; -1 means for ever. */
-static int timeout_ms(const struct loop *l, int64_t latest_us)
+static int timeout_ms(const struct event_loop *l, int64_t latest_us)
 {
-    struct server *s = l->s;
-    int64_t wake_us = DI_MIN(server_throttle_when(&s->throttle), latest_us);
+    struct server *s = l->server;
+    int64_t wake_us = DI_MIN(server_throttle_next_grant_us(&s->throttle), latest_us);
 
-    if (atomic_load_explicit(&s->open, memory_order_relaxed) > 0)
+    if (atomic_load_explicit(&s->open_count, memory_order_relaxed) > 0)
         wake_us = DI_MIN(wake_us, next_sweep_us(l));
-    if (s->acceptor.paused)
+    if (s->acceptor.is_paused)
         wake_us = DI_MIN(wake_us, s->acceptor.resume_us);
-    if (atomic_load_explicit(&s->stopping, memory_order_relaxed))
-        wake_us = l->now_us + STOP_LOOK_US;
+    if (atomic_load_explicit(&s->is_stopping, memory_order_relaxed))
+        wake_us = l->now_us + STOP_POLL_US;
     if (wake_us == INT64_MAX)
         return -1;
 
@@ -316,17 +317,19 @@ static int timeout_ms(const struct loop *l, int64_t latest_us)
     return (int)((left_us + CLOCK_US_PER_MS - 1) / CLOCK_US_PER_MS);
 }
 
-static void round_of_events(struct loop *l)
+static void run_loop_once(struct event_loop *l)
 {
-    struct server *s = l->s;
+    struct server *s = l->server;
     struct poller_event events[POLLER_EVENTS];
     bool accepting = false;
 
     const bool is_worker_waking = worker_pool_wait_drained(&s->pool);
-    const int64_t latest_us = is_worker_waking ? l->now_us + SERVER_LOOK_US : INT64_MAX;
+    const int64_t latest_us = is_worker_waking ? l->now_us + SERVER_FAST_CHECK_US : INT64_MAX;
     int n = poller_wait(s->poller, events, timeout_ms(l, latest_us));
 
-    /* If the poller fails, sleep briefly and go on, so that timers run and the server can stop. */
+    /*
+     * If the poller fails, sleep briefly and continue, so that timers run and the server can stop.
+     */
     if (n < 0 && errno != EINTR)
         clock_retry_sleep();
     l->now_us = clock_mono_us();
@@ -341,7 +344,7 @@ static void round_of_events(struct loop *l)
     if (accepting && s->acceptor.fd >= 0)
         accept_round(l);
     worker_pool_push(&s->pool, &l->jobs);
-    on_time(l);
+    run_timers(l);
     worker_pool_push(&s->pool, &l->jobs);
 }
 
@@ -351,39 +354,39 @@ static void round_of_events(struct loop *l)
  * Closes the connections that only wait for a request. Returns true if all remaining connections
  * are parked, so that a stopping server need not wait any longer.
  */
-static bool close_idle(struct loop *l)
+static bool close_idle(struct event_loop *l)
 {
-    struct server *s = l->s;
+    struct server *s = l->server;
     unsigned parked = 0;
 
-    for (uint32_t i = 0; i < s->used; i++) {
+    for (uint32_t i = 0; i < s->slots_used; i++) {
         struct server_conn *c = &s->conns[i];
 
-        if (!server_conn_claim_late(c, INT64_MAX))
+        if (!server_conn_claim_expired(c, INT64_MAX))
             continue;
         if (c->phase == PHASE_PARKED)
             parked++;
-        /* In a stopping server, work_on closes a connection instead of reading a request. */
-        work_on(l, c);
+        /* In a stopping server, process_conn closes a connection instead of reading a request. */
+        process_conn(l, c);
     }
-    return atomic_load(&s->open) <= parked;
+    return atomic_load(&s->open_count) <= parked;
 }
 
-static void close_all(struct loop *l)
+static void close_all(struct event_loop *l)
 {
-    struct server *s = l->s;
+    struct server *s = l->server;
     struct server_conn *c;
 
     worker_pool_push(&s->pool, &l->jobs);
     worker_pool_stop(&s->pool);
     /* Repeat until all are closed, since server_respond may queue a connection meanwhile. */
-    while (atomic_load(&s->open) > 0) {
+    while (atomic_load(&s->open_count) > 0) {
         while ((c = worker_pool_drop(&s->pool)) != NULL)
             server_conn_close(c);
         while ((c = server_throttle_drop(&s->throttle)) != NULL)
             server_conn_close(c);
-        for (uint32_t i = 0; i < s->used; i++)
-            if (server_conn_claim_late(&s->conns[i], INT64_MAX))
+        for (uint32_t i = 0; i < s->slots_used; i++)
+            if (server_conn_claim_expired(&s->conns[i], INT64_MAX))
                 server_conn_close(&s->conns[i]);
     }
 }
@@ -391,16 +394,16 @@ static void close_all(struct loop *l)
 void listener_run(void *arg)
 {
     struct server *s = arg;
-    struct loop l = {.s = s, .sweep_us = sweep_interval_us(&s->cfg)};
+    struct event_loop l = {.server = s, .sweep_period_us = sweep_interval_us(&s->cfg)};
 
     conn_queue_init(&l.jobs);
-    while (!atomic_load_explicit(&s->stopping, memory_order_acquire))
-        round_of_events(&l);
+    while (!atomic_load_explicit(&s->is_stopping, memory_order_acquire))
+        run_loop_once(&l);
 
     poller_forget(s->poller, s->acceptor.fd);
     server_acceptor_close(&s->acceptor);
-    s->acceptor.paused = false;
-    while (!close_idle(&l) && l.now_us < s->stop_us)
-        round_of_events(&l);
+    s->acceptor.is_paused = false;
+    while (!close_idle(&l) && l.now_us < s->stop_deadline_us)
+        run_loop_once(&l);
     close_all(&l);
 }

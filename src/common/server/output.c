@@ -1,6 +1,6 @@
 /*
- * Queues a connection's output as pieces, and sends them by scatter-gather I/O. The thread that
- * owns the connection runs it.
+ * Queues a connection's output as pieces, and sends them with scatter-gather I/O. Runs on the
+ * thread that owns the connection.
  */
 #include "output.h"
 
@@ -9,7 +9,7 @@
 
 #include <stdlib.h>
 
-#define VECTORS 64
+#define IOVECS_MAX 64
 #define READ_BYTES ((size_t)128 << 10)
 
 static void release(const struct server_piece *p)
@@ -34,21 +34,21 @@ void server_output_add(struct server_output *o, const struct server_piece *p)
         return;
     }
     if (p->len > 0)
-        o->failed = true;
+        o->has_failed = true;
     release(p);
 }
 
-void server_output_share(struct server_output *o, const struct server_shared *s)
+void server_output_add_shared(struct server_output *o, const struct server_shared_bytes *s)
 {
     server_output_add(o,
                       &(struct server_piece){
                           .bytes = s->bytes, .len = s->len, .release = s->release, .arg = s->arg});
 }
 
-void server_output_take(struct server_output *o, struct buf *b)
+void server_output_add_buf(struct server_output *o, struct buf *b)
 {
     if (buf_status(b) != DI_OK) {
-        o->failed = true;
+        o->has_failed = true;
         buf_fini(b);
         return;
     }
@@ -62,7 +62,7 @@ void server_output_take(struct server_output *o, struct buf *b)
 }
 
 /* Removes n sent bytes from the front of the output, and releases the pieces that are finished. */
-static void drop(struct server_output *o, uint64_t n)
+static void consume_sent(struct server_output *o, uint64_t n)
 {
     o->size -= n;
     while (n > 0) {
@@ -91,13 +91,13 @@ static void drop(struct server_output *o, uint64_t n)
 static enum net_io send_pieces(const struct server_output *o, struct net_link *l, uint64_t max,
                                char *chunk, size_t *taken)
 {
-    struct iovec v[VECTORS];
-    size_t count = 0, asked = 0;
+    struct iovec v[IOVECS_MAX];
+    size_t count = 0, total = 0;
     bool has_read = false;
 
-    for (size_t i = o->first; i < o->count && count < VECTORS && asked < max && !has_read; i++) {
+    for (size_t i = o->first; i < o->count && count < IOVECS_MAX && total < max && !has_read; i++) {
         const struct server_piece *p = &o->pieces[i];
-        size_t len = (size_t)DI_MIN(p->len, max - asked);
+        size_t len = (size_t)DI_MIN(p->len, max - total);
         const char *bytes = p->bytes;
 
         if (bytes == NULL) {
@@ -109,19 +109,19 @@ static enum net_io send_pieces(const struct server_output *o, struct net_link *l
             bytes = chunk;
         }
         v[count++] = net_link_vector(bytes, len);
-        asked += len;
+        total += len;
     }
     if (count == 0)
-        return NET_IO_BROKEN; /* a read has failed, so the answer cannot be completed */
+        return NET_IO_BROKEN; /* a read failed, so the response cannot be completed */
 
     /* The kernel may delay a small packet for more bytes, but only if max lets them follow. */
-    const bool more_follows = asked < o->size && asked < max;
+    const bool more_follows = total < o->size && total < max;
 
     return net_link_send(l, v, count, more_follows, taken);
 }
 
-static enum net_io send_reading(const struct server_output *o, struct net_link *l, uint64_t max,
-                                size_t *taken)
+static enum net_io send_with_read_buffer(const struct server_output *o, struct net_link *l,
+                                         uint64_t max, size_t *taken)
 {
     char chunk[READ_BYTES];
 
@@ -129,15 +129,15 @@ static enum net_io send_reading(const struct server_output *o, struct net_link *
 }
 
 /*
- * Sends the next bytes. Only output that has to be read gets the large buffer on the stack, because
- * touching its pages costs time, and most answers are in memory.
+ * Sends the next bytes. The large stack buffer is used only for output that has to be read, because
+ * touching its pages costs time, and most responses are in memory.
  */
 static enum net_io send_some(const struct server_output *o, struct net_link *l, uint64_t max,
                              size_t *taken)
 {
     for (size_t i = o->first; i < o->count; i++)
         if (o->pieces[i].bytes == NULL)
-            return send_reading(o, l, max, taken);
+            return send_with_read_buffer(o, l, max, taken);
     return send_pieces(o, l, max, NULL, taken);
 }
 
@@ -146,13 +146,13 @@ enum net_io server_output_send(struct server_output *o, struct net_link *l, uint
 {
     enum net_io result = net_link_flush(l);
 
-    while (result == NET_IO_DONE && !o->failed && o->size > 0 && max > 0) {
+    while (result == NET_IO_DONE && !o->has_failed && o->size > 0 && max > 0) {
         size_t taken = 0;
 
         result = send_some(o, l, max, &taken);
         *sent += taken;
         max -= taken;
-        drop(o, taken);
+        consume_sent(o, taken);
     }
-    return o->failed ? NET_IO_BROKEN : result;
+    return o->has_failed ? NET_IO_BROKEN : result;
 }

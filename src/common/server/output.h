@@ -8,7 +8,9 @@
 #include "p2pdi/common/net/link.h"
 #include "p2pdi/common/server/server.h"
 
-/* A part of an answer, len bytes long. If `bytes` is NULL, read() fetches them from offset on. */
+/*
+ * A part of a response, len bytes long. If `bytes` is NULL, read() fetches them starting at offset.
+ */
 struct server_piece {
     const char *bytes;
     server_read_fn *read;
@@ -21,28 +23,28 @@ struct server_piece {
 struct server_output {
     struct server_piece *pieces; /* pieces[first] to pieces[count - 1] are still to be sent */
     size_t first, count, cap;
-    uint64_t size; /* how many bytes are still to be sent */
-    bool failed;   /* a piece was lost for lack of memory, so the output is invalid */
+    uint64_t size;   /* how many bytes are still to be sent */
+    bool has_failed; /* out of memory: a piece was lost, so the output is invalid */
 };
 
 /* Releases what was not sent. The output is empty and usable again. */
 void server_output_fini(struct server_output *o);
 
-/* Appends the piece and takes it: its release() will be called, even if memory is short. */
+/* Appends the piece and takes ownership: its release() will be called, even if out of memory. */
 void server_output_add(struct server_output *o, const struct server_piece *p);
-void server_output_share(struct server_output *o, const struct server_shared *s);
+void server_output_add_shared(struct server_output *o, const struct server_shared_bytes *s);
 /* Appends b, takes its memory and leaves it empty. A buffer in error makes the output fail. */
-void server_output_take(struct server_output *o, struct buf *b);
+void server_output_add_buf(struct server_output *o, struct buf *b);
 
 static inline bool server_output_is_empty(const struct server_output *o)
 {
-    return o->size == 0 && !o->failed;
+    return o->size == 0 && !o->has_failed;
 }
 
 /*
  * Sends at most max bytes, and adds their number to *sent. max must not be 0. Returns NET_IO_DONE
- * once the whole output, or max bytes, are sent. NET_IO_BROKEN also means that a piece could not be
- * read, or that memory was short.
+ * once all output, or max bytes, have been sent. NET_IO_BROKEN also means that a piece could not be
+ * read, or that memory ran out.
  */
 enum net_io server_output_send(struct server_output *o, struct net_link *l, uint64_t max,
                                uint64_t *sent);

@@ -1,4 +1,6 @@
-/* Lets the service inspect a connection and queue its answer. A worker runs this inside serve(). */
+/*
+ * Lets the service inspect a connection and queue its response. Runs on a worker, inside serve().
+ */
 #include "server_impl.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -16,9 +18,9 @@ bool server_conn_has_key(const struct server_conn *c)
     return c->link.state == LINK_SECURE;
 }
 
-void server_conn_count(struct server_conn *c, _Atomic(uint64_t) *sent)
+void server_conn_count_sent(struct server_conn *c, _Atomic(uint64_t) *sent)
 {
-    c->count = sent;
+    c->sent_counter = sent;
 }
 
 const struct addr *server_conn_local(struct server_conn *c)
@@ -38,16 +40,16 @@ int64_t server_conn_rtt_us(const struct server_conn *c)
 
 void server_conn_send_buf(struct server_conn *c, struct buf *b)
 {
-    server_output_take(&c->out, b);
+    server_output_add_buf(&c->out, b);
 }
 
 void server_conn_send_later(struct server_conn *c, struct buf *b)
 {
-    assert(c->later.len == 0);
+    assert(c->delayed.len == 0);
     /* Close the connection if b is incomplete, or the client would wait for the missing bytes. */
     if (buf_status(b) != DI_OK)
-        c->out.failed = true;
-    c->later = *b;
+        c->out.has_failed = true;
+    c->delayed = *b;
     buf_init(b, b->max);
 }
 
@@ -74,8 +76,8 @@ void server_conn_close_after(struct server_conn *c)
 
 struct server_token server_conn_park(struct server_conn *c)
 {
-    assert(!c->parked);
-    c->parked = true;
+    assert(!c->is_parked);
+    c->is_parked = true;
     STATS_ADD(c->server->stats, connections_parked, 1);
     return server_conn_token(c);
 }

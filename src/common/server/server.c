@@ -1,6 +1,6 @@
 /*
- * Starts and stops a worker-pool server, and takes the answers to parked requests. The caller's
- * thread runs it.
+ * Starts and stops a worker-pool server, and delivers responses to parked requests. Runs on the
+ * caller's thread.
  */
 #include "server_impl.h"
 
@@ -15,7 +15,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#define CONNECTIONS_MOST 16384U
+#define CONNECTIONS_CAP 16384U
 
 /* A quarter of the file descriptors, but at most this many, is reserved for open documents. */
 #define DOCUMENT_FDS ((rlim_t)16384)
@@ -30,36 +30,36 @@
 #define SEND_US (10 * CLOCK_US_PER_S)
 #define SEND_RATE_MIN 100 /* bytes/s; our clients demand the same of a server: 1 KB in 10 s */
 
-static unsigned connections_by_limit(void)
+static unsigned connections_max_by_rlimit(void)
 {
     struct rlimit limit;
 
     if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur == RLIM_INFINITY)
-        return CONNECTIONS_MOST;
+        return CONNECTIONS_CAP;
 
     const rlim_t documents = DI_MIN(limit.rlim_cur / 4, DOCUMENT_FDS);
     const rlim_t other = DI_MIN(limit.rlim_cur / 8 * 3, OTHER_FDS);
     const rlim_t left = DI_MAX(limit.rlim_cur - documents - other, 1U);
 
-    return (unsigned)DI_MIN(left, CONNECTIONS_MOST);
+    return (unsigned)DI_MIN(left, CONNECTIONS_CAP);
 }
 
-static void fill_in(struct server_config *cfg)
+static void apply_defaults(struct server_config *cfg)
 {
     if (cfg->workers == 0)
         cfg->workers = 1;
     if (cfg->connections_max == 0)
-        cfg->connections_max = CONNECTIONS_MOST;
+        cfg->connections_max = CONNECTIONS_CAP;
     /*
      * More connections than the descriptor limit allows would leave no descriptors for documents.
      */
-    cfg->connections_max = DI_MIN(cfg->connections_max, connections_by_limit());
-    if (cfg->idle_us == 0)
-        cfg->idle_us = IDLE_US;
-    if (cfg->head_us == 0)
-        cfg->head_us = HEAD_US;
-    if (cfg->send_us == 0)
-        cfg->send_us = SEND_US;
+    cfg->connections_max = DI_MIN(cfg->connections_max, connections_max_by_rlimit());
+    if (cfg->idle_timeout_us == 0)
+        cfg->idle_timeout_us = IDLE_US;
+    if (cfg->head_timeout_us == 0)
+        cfg->head_timeout_us = HEAD_US;
+    if (cfg->send_check_us == 0)
+        cfg->send_check_us = SEND_US;
     if (cfg->send_rate_min == 0)
         cfg->send_rate_min = SEND_RATE_MIN;
     if (cfg->name == NULL)
@@ -73,14 +73,15 @@ static enum di_err open_poller(struct server *s)
     errno = ENOMEM;
     s->poller = poller_new();
     if (s->poller == NULL ||
-        poller_watch(s->poller, s->acceptor.fd, EVENT_LISTEN, wants, &s->acceptor.watched) != 0 ||
+        poller_watch(s->poller, s->acceptor.fd, EVENT_LISTEN, wants, &s->acceptor.watched_events) !=
+            0 ||
         poller_watch(s->poller, net_waker_fd(s->waker), EVENT_WAKER, wants, &(uint32_t){0}) != 0)
         return di_err_from_errno(errno);
     return DI_OK;
 }
 
 /* Creates the server's slots, waker, listening socket and poller, but starts no thread. */
-static enum di_err prepare(struct server *s, char why[SERVER_WHY_SIZE])
+static enum di_err create_resources(struct server *s, char why[SERVER_WHY_SIZE])
 {
     enum di_err err;
 
@@ -121,7 +122,7 @@ static void free_server(struct server *s)
 {
     struct server_adopted adopted;
 
-    while (server_take_adopted(s, &adopted)) {
+    while (server_pop_adopted(s, &adopted)) {
         net_link_close(&(struct net_link){.fd = adopted.fd});
         buf_fini(&adopted.in);
     }
@@ -129,7 +130,7 @@ static void free_server(struct server *s)
     server_acceptor_close(&s->acceptor);
     net_waker_free(s->waker);
     server_throttle_fini(&s->throttle);
-    for (uint32_t i = 0; i < s->used; i++)
+    for (uint32_t i = 0; i < s->slots_used; i++)
         lock_fini(&s->conns[i].lock);
     lock_fini(&s->lock);
     free(s->conns);
@@ -148,22 +149,22 @@ enum di_err server_start(const struct server_config *cfg, const struct server_ca
     if (s == NULL)
         goto fail;
     s->cfg = *cfg;
-    fill_in(&s->cfg);
+    apply_defaults(&s->cfg);
     s->service = *service;
     s->ctx = ctx;
     s->stats = stats;
     s->acceptor.fd = s->acceptor.spare_fd = -1;
     lock_init(&s->lock);
-    conn_queue_init(&s->free);
+    conn_queue_init(&s->free_slots);
     server_throttle_init(&s->throttle, cfg->send_rate_max);
-    err = prepare(s, why);
+    err = create_resources(s, why);
     if (err != DI_OK)
         goto fail;
 
     /* Set the caller's results before the threads start, since the first callback may need them. */
     *out = s;
-    if (cfg->addr != NULL)
-        *cfg->addr = s->addr;
+    if (cfg->bound_addr != NULL)
+        *cfg->bound_addr = s->addr;
     err = start_threads(s);
     if (err != DI_OK)
         goto fail;
@@ -185,11 +186,11 @@ const struct addr *server_addr(const struct server *s)
 
 void server_stop(struct server *s, int64_t grace_us)
 {
-    s->stop_us = clock_mono_us() + grace_us;
-    atomic_store_explicit(&s->stopping, true, memory_order_release);
+    s->stop_deadline_us = clock_mono_us() + grace_us;
+    atomic_store_explicit(&s->is_stopping, true, memory_order_release);
     net_waker_wake(s->waker);
-    server_pickups_free(s->pickups);
-    s->pickups = NULL;
+    tunnel_dialer_free(s->dialer);
+    s->dialer = NULL;
     thread_join(&s->listener);
 }
 
@@ -201,48 +202,49 @@ void server_free(struct server *s)
     free_server(s);
 }
 
-static void give(struct server *s, struct server_token token, struct server_answer *answer)
+static void post_response(struct server *s, struct server_token token,
+                          struct server_response *response)
 {
     struct server_conn *c = &s->conns[token.slot];
 
-    if (server_conn_claim(c, token.generation, 0, answer)) {
+    if (server_conn_claim(c, token.generation, 0, response)) {
         const bool woke_worker = worker_pool_add(&s->pool, c);
 
         /* The running workers may be blocked. The listener wakes more if the job stays queued. */
         if (!woke_worker)
             net_waker_wake(s->waker);
     }
-    server_answer_free(answer); /* does nothing if the connection has taken the answer */
+    server_response_free(response); /* no-op if the connection took ownership */
 }
 
 void server_respond(struct server *s, struct server_token token, struct buf *head,
-                    const struct server_shared *pieces, size_t count)
+                    const struct server_shared_bytes *pieces, size_t count)
 {
-    struct server_answer answer = {.head = *head, .count = count};
+    struct server_response response = {.head = *head, .piece_count = count};
 
     assert(count <= SERVER_SHARED_MAX);
     buf_init(head, head->max);
     for (size_t i = 0; i < count; i++)
-        answer.pieces[i] = pieces[i];
-    give(s, token, &answer);
+        response.pieces[i] = pieces[i];
+    post_response(s, token, &response);
 }
 
 void server_serve_again(struct server *s, struct server_token token, struct slice request)
 {
-    struct server_answer answer = {.is_request = true};
+    struct server_response response = {.is_request = true};
 
-    buf_init(&answer.head, SIZE_MAX);
-    buf_append(&answer.head, request.p, request.n);
-    give(s, token, &answer);
+    buf_init(&response.head, SIZE_MAX);
+    buf_append(&response.head, request.p, request.n);
+    post_response(s, token, &response);
 }
 
 void server_wake(struct server *s)
 {
-    if (!atomic_exchange(&s->tick, true))
+    if (!atomic_exchange(&s->is_tick_requested, true))
         net_waker_wake(s->waker);
 }
 
-void server_limit(struct server *s, uint64_t rate)
+void server_set_rate_limit(struct server *s, uint64_t rate)
 {
     server_throttle_set(&s->throttle, rate);
     net_waker_wake(s->waker);

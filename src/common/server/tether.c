@@ -1,5 +1,5 @@
 /*
- * Keeps a connection open after its last answer, as a tether that TCP keep-alive watches. Any
+ * Keeps a connection open after its last response, as a tether monitored by TCP keep-alive. Any
  * thread.
  */
 #include "p2pdi/common/server/tether.h"
@@ -13,16 +13,16 @@
 #include <sys/resource.h>
 #include <sys/socket.h>
 
-#define MOST 100000
+#define TETHERS_MAX 100000
 /* The most descriptors that a server is assumed to need for itself. */
 #define SERVER_FDS ((rlim_t)24576)
 /*
  * Seconds of silence before the kernel sends a TCP keep-alive probe. The probes also keep NAT
  * routers from forgetting the connection.
  */
-#define ASK_S 60
-#define ASK_AGAIN_S 10
-#define ASK_TIMES 3
+#define KEEPALIVE_IDLE_S 60
+#define KEEPALIVE_INTERVAL_S 10
+#define KEEPALIVE_PROBES 3
 
 size_t server_tethers_max(void)
 {
@@ -32,19 +32,20 @@ size_t server_tethers_max(void)
         return 0;
     if (limit.rlim_cur <= 2 * SERVER_FDS)
         return (size_t)(limit.rlim_cur / 8);
-    return (size_t)DI_MIN(limit.rlim_cur - SERVER_FDS, (rlim_t)MOST);
+    return (size_t)DI_MIN(limit.rlim_cur - SERVER_FDS, (rlim_t)TETHERS_MAX);
 }
 
 int server_tether_new(struct server_conn *c)
 {
-    const int on = 1, ask_s = ASK_S, again_s = ASK_AGAIN_S, times = ASK_TIMES;
+    const int on = 1, idle_s = KEEPALIVE_IDLE_S, interval_s = KEEPALIVE_INTERVAL_S,
+              times = KEEPALIVE_PROBES;
     int fd = net_link_duplicate(&c->link);
 
     if (fd < 0)
         return -1;
     /* If a keep-alive option fails, it only takes longer to notice that the client has vanished. */
-    (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &ask_s, sizeof(ask_s));
-    (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &again_s, sizeof(again_s));
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof(idle_s));
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &interval_s, sizeof(interval_s));
     (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &times, sizeof(times));
     (void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on));
     c->is_tether = true;
@@ -57,7 +58,7 @@ bool server_tether_is_open(int fd)
     return net_link_is_quiet(&(struct net_link){.fd = fd});
 }
 
-void server_tether_cut(int fd)
+void server_tether_close(int fd)
 {
     net_link_close(&(struct net_link){.fd = fd});
 }

@@ -1,5 +1,5 @@
 /*
- * Limits what a server sends by a token bucket, which the connections share round robin. Any
+ * Limits a server's send rate with a token bucket, which the connections share round-robin. Any
  * thread; the lock is held for a few instructions.
  */
 #include "server_impl.h"
@@ -10,7 +10,7 @@
  * A busy machine may let connections send later than the rate allows. They may then catch up on at
  * most this much lost time. Time in which there was nothing to send does not count.
  */
-#define STRAGGLER_US (500 * CLOCK_US_PER_MS)
+#define CATCH_UP_US (500 * CLOCK_US_PER_MS)
 
 void server_throttle_set(struct server_throttle *t, uint64_t rate)
 {
@@ -19,11 +19,11 @@ void server_throttle_set(struct server_throttle *t, uint64_t rate)
     lock_acquire(&t->lock);
     bucket_init(&t->bucket, rate, now_us);
     t->delays = (struct bucket_delays){0};
-    if (t->sharing > 0)
-        bucket_set_burst(&t->bucket, STRAGGLER_US, now_us);
+    if (t->senders > 0)
+        bucket_set_burst(&t->bucket, CATCH_UP_US, now_us);
     if (rate != 0)
         t->was_limited = true;
-    t->portion = rate == 0 ? 0 : bucket_portion(&t->bucket);
+    t->quantum = rate == 0 ? 0 : bucket_portion(&t->bucket);
     lock_release(&t->lock);
 }
 
@@ -40,57 +40,57 @@ void server_throttle_fini(struct server_throttle *t)
     lock_fini(&t->lock);
 }
 
-static bool take_portion_locked(struct server_throttle *t, int64_t now_us)
+static bool take_quantum_locked(struct server_throttle *t, int64_t now_us)
 {
-    if (bucket_take(&t->bucket, t->portion, now_us))
+    if (bucket_take(&t->bucket, t->quantum, now_us))
         return true;
     bucket_delays_record(&t->delays, true, now_us);
     return false;
 }
 
-bool server_throttle_take(struct server_throttle *t, struct server_conn *c)
+bool server_throttle_acquire(struct server_throttle *t, struct server_conn *c)
 {
     int64_t now_us = clock_mono_us();
 
     lock_acquire(&t->lock);
-    bool is_new = !c->sharing;
+    bool is_new = !c->is_sender;
 
     if (is_new) {
-        if (t->sharing == 0)
-            bucket_set_burst(&t->bucket, STRAGGLER_US, now_us);
-        t->sharing++;
-        c->sharing = true;
+        if (t->senders == 0)
+            bucket_set_burst(&t->bucket, CATCH_UP_US, now_us);
+        t->senders++;
+        c->is_sender = true;
     }
     /*
      * Even if the bucket is full, a connection does not overtake the waiting ones. Nor does it get
      * two turns in a row while other connections are sending, since those may be waiting for a
      * worker.
      */
-    const bool is_next = t->waiting.first == NULL && (is_new || t->sharing == 1);
-    const bool taken = is_next && take_portion_locked(t, now_us);
+    const bool is_next = t->waiting.first == NULL && (is_new || t->senders == 1);
+    const bool taken = is_next && take_quantum_locked(t, now_us);
 
     if (taken)
-        c->allowance = t->portion;
+        c->allowance = t->quantum;
     lock_release(&t->lock);
     return taken;
 }
 
 void server_throttle_return(struct server_throttle *t, struct server_conn *c)
 {
-    if (!c->sharing)
+    if (!c->is_sender)
         return;
 
     int64_t now_us = clock_mono_us();
 
     lock_acquire(&t->lock);
     bucket_return(&t->bucket, c->allowance);
-    if (--t->sharing == 0) {
+    if (--t->senders == 0) {
         bucket_set_burst(&t->bucket, BUCKET_PAUSE_US, now_us);
         bucket_delays_record(&t->delays, false, now_us);
     }
     lock_release(&t->lock);
     c->allowance = 0;
-    c->sharing = false;
+    c->is_sender = false;
 }
 
 void server_throttle_spend(struct server_throttle *t, uint64_t n)
@@ -102,7 +102,7 @@ void server_throttle_spend(struct server_throttle *t, uint64_t n)
     lock_release(&t->lock);
 }
 
-bool server_throttle_wait(struct server_throttle *t, struct server_conn *c)
+bool server_throttle_enqueue(struct server_throttle *t, struct server_conn *c)
 {
     lock_acquire(&t->lock);
     bool first = t->waiting.first == NULL;
@@ -117,16 +117,16 @@ void server_throttle_grant(struct server_throttle *t, int64_t now_us, struct con
     if (!t->was_limited)
         return;
     lock_acquire(&t->lock);
-    while (t->waiting.first != NULL && take_portion_locked(t, now_us)) {
-        struct server_conn *c = conn_queue_take(&t->waiting);
+    while (t->waiting.first != NULL && take_quantum_locked(t, now_us)) {
+        struct server_conn *c = conn_queue_pop(&t->waiting);
 
-        c->allowance = t->portion;
+        c->allowance = t->quantum;
         conn_queue_add(jobs, c);
     }
     lock_release(&t->lock);
 }
 
-int64_t server_throttle_when(struct server_throttle *t)
+int64_t server_throttle_next_grant_us(struct server_throttle *t)
 {
     int64_t at_us = INT64_MAX;
 
@@ -134,14 +134,14 @@ int64_t server_throttle_when(struct server_throttle *t)
         return at_us;
     lock_acquire(&t->lock);
     if (t->waiting.first != NULL)
-        at_us = bucket_ready_time(&t->bucket, t->portion);
+        at_us = bucket_ready_time(&t->bucket, t->quantum);
     lock_release(&t->lock);
     return at_us;
 }
 
 bool server_has_limit(const struct server *s)
 {
-    return s->throttle.portion != 0;
+    return s->throttle.quantum != 0;
 }
 
 bool server_is_throttled(struct server *s)
@@ -159,7 +159,7 @@ bool server_is_throttled(struct server *s)
 struct server_conn *server_throttle_drop(struct server_throttle *t)
 {
     lock_acquire(&t->lock);
-    struct server_conn *c = conn_queue_take(&t->waiting);
+    struct server_conn *c = conn_queue_pop(&t->waiting);
     lock_release(&t->lock);
     return c;
 }

@@ -1,7 +1,7 @@
 /*
- * Opens a peer's end of tunnels, by reverse connections. The registration server "rings" when a
- * client waits there for this peer. For each ring, the thread "tunnels" connects to that server and
- * hands the connection to the listener. The thread starts with the first ring.
+ * Opens a peer's end of tunnels, using reverse connections. The registration server "rings" when a
+ * client is waiting there for this peer. For each ring, the "tunnels" thread connects to that
+ * server and hands the connection to the listener. The thread starts with the first ring.
  */
 #include "server_impl.h"
 
@@ -11,26 +11,26 @@
 
 #include <stdlib.h>
 
-/* The most tunnels that wait to be opened. A registration server asks one peer for no more. */
+/* Maximum number of pending tunnels. A registration server never asks one peer for more. */
 #define RINGS_MAX 256
 #define DIALS_MAX 64
 
-struct server_pickups {
+struct tunnel_dialer {
     struct server *server;
     struct thread thread;
     struct net_waker *waker;
     struct dial dials[DIALS_MAX];
     /* The server's lock guards the fields from here on. */
     struct dial_request rings[RINGS_MAX];
-    size_t count;
+    size_t ring_count;
 };
 
-static bool take_ring(struct server_pickups *p, struct dial_request *out)
+static bool pop_ring(struct tunnel_dialer *p, struct dial_request *out)
 {
     lock_acquire(&p->server->lock);
-    const bool has_one = p->count > 0;
+    const bool has_one = p->ring_count > 0;
     if (has_one)
-        *out = p->rings[--p->count];
+        *out = p->rings[--p->ring_count];
     lock_release(&p->server->lock);
     return has_one;
 }
@@ -47,22 +47,23 @@ static void advance_dial(struct server *s, struct dial *d, bool is_ready)
      * The registration server sees a client on its own machine at a loopback address. Use the
      * server's address then, or we would trust that client as a local one.
      */
-    const struct addr *asker = addr_is_loopback(&d->other_end) ? &d->request.server : &d->other_end;
+    const struct addr *client =
+        addr_is_loopback(&d->other_end) ? &d->request.server : &d->other_end;
     server_limit_unsent(d->link.fd);
-    server_adopt(s, d->link.fd, asker, NULL);
+    server_adopt(s, d->link.fd, client, NULL);
 }
 
 /*
  * Begins to open the waiting tunnels in the free dials, and fills fds with what each dial waits
  * for. Returns when the dials need their next step, even without an event.
  */
-static int64_t begin_dials(struct server_pickups *p, struct pollfd fds[DIALS_MAX])
+static int64_t begin_dials(struct tunnel_dialer *p, struct pollfd fds[DIALS_MAX])
 {
     int64_t until_us = INT64_MAX;
     struct dial_request ring;
 
     for (size_t i = 0; i < DIALS_MAX; i++) {
-        while (p->dials[i].state == DIAL_OVER && take_ring(p, &ring))
+        while (p->dials[i].state == DIAL_OVER && pop_ring(p, &ring))
             dial_begin(&p->dials[i], &ring);
         fds[i] = dial_pollfd(&p->dials[i]);
         if (fds[i].fd >= 0)
@@ -71,13 +72,13 @@ static int64_t begin_dials(struct server_pickups *p, struct pollfd fds[DIALS_MAX
     return until_us;
 }
 
-static void run(void *arg)
+static void run_dialer(void *arg)
 {
-    struct server_pickups *p = arg;
+    struct tunnel_dialer *p = arg;
     struct pollfd fds[DIALS_MAX + 1];
 
     net_waker_reset(p->waker);
-    while (!p->server->stopping) {
+    while (!p->server->is_stopping) {
         const int64_t until_us = begin_dials(p, fds);
 
         fds[DIALS_MAX] = (struct pollfd){.fd = net_waker_fd(p->waker), .events = POLLIN};
@@ -93,7 +94,7 @@ static void run(void *arg)
         dial_cancel(&p->dials[i]);
 }
 
-void server_pickups_free(struct server_pickups *p)
+void tunnel_dialer_free(struct tunnel_dialer *p)
 {
     if (p == NULL)
         return;
@@ -104,16 +105,17 @@ void server_pickups_free(struct server_pickups *p)
     free(p);
 }
 
-static struct server_pickups *start(struct server *s)
+static struct tunnel_dialer *start_dialer(struct server *s)
 {
-    struct server_pickups *p = calloc(1, sizeof(*p));
+    struct tunnel_dialer *p = calloc(1, sizeof(*p));
 
     if (p == NULL)
         return NULL;
     p->server = s;
-    if (net_waker_new(&p->waker) == DI_OK && thread_start(&p->thread, "tunnels", run, p) == DI_OK)
+    if (net_waker_new(&p->waker) == DI_OK &&
+        thread_start(&p->thread, "tunnels", run_dialer, p) == DI_OK)
         return p;
-    server_pickups_free(p);
+    tunnel_dialer_free(p);
     return NULL;
 }
 
@@ -122,13 +124,13 @@ void server_connect_tunnel(struct server *s, const struct addr *rs, int64_t rtt_
     if (!s->allows_tunnels)
         return;
     lock_acquire(&s->lock);
-    if (s->pickups == NULL)
-        s->pickups = start(s);
+    if (s->dialer == NULL)
+        s->dialer = start_dialer(s);
 
-    struct server_pickups *p = s->pickups;
+    struct tunnel_dialer *p = s->dialer;
 
-    if (p != NULL && p->count < RINGS_MAX) {
-        p->rings[p->count++] =
+    if (p != NULL && p->ring_count < RINGS_MAX) {
+        p->rings[p->ring_count++] =
             (struct dial_request){.server = *rs, .rtt_us = rtt_us, .cookie = cookie};
         net_waker_wake(p->waker);
     }
@@ -138,7 +140,7 @@ void server_connect_tunnel(struct server *s, const struct addr *rs, int64_t rtt_
 void server_allow_tunnels(struct server *s, bool allows)
 {
     if (atomic_exchange(&s->allows_tunnels, allows) && !allows) {
-        s->cuts_tunnels = true;
+        s->should_close_tunnels = true;
         net_waker_wake(s->waker);
     }
 }

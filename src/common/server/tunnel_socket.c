@@ -1,6 +1,6 @@
 /*
  * Relays bytes between the two sockets of a tunnel, at the registration server. Any thread; no call
- * waits.
+ * blocks.
  */
 #include "p2pdi/common/server/tunnel.h"
 
@@ -18,8 +18,8 @@
  * The kernel's buffers for a tunnel's sockets; Linux doubles these sizes. Without the limits, a
  * reader that pauses would cost megabytes.
  */
-#define ANSWERS_BUFFER (128 << 10)
-#define REQUESTS_BUFFER (16 << 10)
+#define RESPONSE_BUFFER (128 << 10)
+#define REQUEST_BUFFER (16 << 10)
 #define UNSENT_BYTES (32 << 10)
 
 /*
@@ -34,12 +34,12 @@ size_t server_tunnels_max(void)
     return (size_t)DI_MIN(limit.rlim_cur / 8, (rlim_t)TUNNELS_MAX);
 }
 
-int server_tunnel_take(struct server_conn *c, bool is_asker)
+int server_tunnel_detach(struct server_conn *c, bool is_client)
 {
-    const int fd = server_conn_detach(c), large = ANSWERS_BUFFER, small = REQUESTS_BUFFER;
+    const int fd = server_conn_detach(c), large = RESPONSE_BUFFER, small = REQUEST_BUFFER;
 
-    (void)setsockopt(fd, SOL_SOCKET, SO_RCVBUF, is_asker ? &small : &large, sizeof(int));
-    (void)setsockopt(fd, SOL_SOCKET, SO_SNDBUF, is_asker ? &large : &small, sizeof(int));
+    (void)setsockopt(fd, SOL_SOCKET, SO_RCVBUF, is_client ? &small : &large, sizeof(int));
+    (void)setsockopt(fd, SOL_SOCKET, SO_SNDBUF, is_client ? &large : &small, sizeof(int));
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &(int){UNSENT_BYTES}, sizeof(int));
     return fd;
 }
@@ -77,9 +77,9 @@ enum server_copy server_tunnel_copy(int from, int to, size_t max, size_t *moved)
     if (result == NET_IO_DONE)
         return SERVER_COPY_MORE;
     if (result == NET_IO_WANTS_READ)
-        return SERVER_COPY_WANTS_INPUT;
+        return SERVER_COPY_WANTS_READ;
     if (result == NET_IO_WANTS_WRITE)
-        return SERVER_COPY_WANTS_ROOM;
+        return SERVER_COPY_WANTS_WRITE;
     net_link_shutdown(&out);
-    return SERVER_COPY_OVER;
+    return SERVER_COPY_DONE;
 }

@@ -1,6 +1,6 @@
 /*
- * Counts a server's uploads. An upload lasts until its connection closes. What TCP has acknowledged
- * proves nothing: it may still lie in a tunnel, in a proxy or in the client's buffers. Any thread.
+ * Counts a server's uploads. An upload lasts until its connection closes. TCP acknowledgements
+ * prove nothing: the data may still be in a tunnel, a proxy or the client's buffers. Any thread.
  */
 #include "p2pdi/common/server/uploads.h"
 
@@ -8,7 +8,7 @@
 
 #include "p2pdi/common/base/clock.h"
 
-#define AFTER_ANSWER_US (15 * CLOCK_US_PER_S)
+#define AFTER_RESPONSE_US (15 * CLOCK_US_PER_S)
 
 void server_conn_begin_upload(struct server_conn *c, enum server_upload_end end)
 {
@@ -23,7 +23,7 @@ void server_conn_expire_upload_locked(struct server_conn *c)
 {
     lock_assert_held(&c->lock);
     if (c->upload_until_us == INT64_MAX)
-        c->upload_until_us = clock_mono_us() + AFTER_ANSWER_US;
+        c->upload_until_us = clock_mono_us() + AFTER_RESPONSE_US;
 }
 
 void server_conn_expire_upload(struct server_conn *c)
@@ -33,14 +33,16 @@ void server_conn_expire_upload(struct server_conn *c)
     lock_release(&c->lock);
 }
 
-/* Does c have an upload? Then its idle timeout begins anew, since the client may still be reading. */
-static bool keep_upload(struct server_conn *c, int64_t now_us)
+/*
+ * Does c have an upload? If so, restarts its idle timeout, since the client may still be reading.
+ */
+static bool refresh_upload(struct server_conn *c, int64_t now_us)
 {
     lock_acquire(&c->lock);
     const bool is_running = now_us < c->upload_until_us;
 
     if (is_running && c->state == CONN_IDLE && c->phase == PHASE_IDLE)
-        c->deadline_us = now_us + c->server->cfg.idle_us;
+        c->deadline_us = now_us + c->server->cfg.idle_timeout_us;
     lock_release(&c->lock);
     return is_running;
 }
@@ -50,8 +52,8 @@ struct server_uploads server_uploads(struct server *s)
     const int64_t now_us = clock_mono_us();
     struct server_uploads uploads = {.begun = s->uploads_begun};
 
-    for (uint32_t i = 0; i < s->used; i++)
-        if (keep_upload(&s->conns[i], now_us))
+    for (uint32_t i = 0; i < s->slots_used; i++)
+        if (refresh_upload(&s->conns[i], now_us))
             uploads.running++;
     return uploads;
 }

@@ -1,10 +1,10 @@
 /*
- * Runs a fixed pool of worker threads, which take connections from one job queue.
+ * A fixed pool of worker threads, which take connections from one job queue.
  *
- * A thread that adds jobs wakes one worker, and a worker that leaves jobs behind wakes the next.
- * That stops when as many workers are busy as there are processors, since more would only take
- * turns. But a busy worker may be waiting for the disk. So the listener wakes all workers when jobs
- * have waited for a millisecond.
+ * A thread that adds jobs wakes one worker, and a worker that leaves jobs in the queue wakes the
+ * next. This stops when there are as many busy workers as processors, since more would only compete
+ * for them. But a busy worker may be blocked on the disk, so the listener wakes all workers when
+ * jobs have waited for a millisecond.
  */
 #include "server_impl.h"
 
@@ -21,14 +21,14 @@ static bool has_jobs(const struct worker_pool *p)
 }
 
 /* Should one more worker wake up? If so, the caller must signal p->wake after it has unlocked. */
-static bool wants_waking_locked(struct worker_pool *p)
+static bool claim_wakeup_locked(struct worker_pool *p)
 {
-    const unsigned busy = p->count - p->idle;
-    const bool can_run_another = p->idle > 0 && busy < p->at_once;
+    const unsigned busy = p->worker_count - p->idle_count;
+    const bool can_run_another = p->idle_count > 0 && busy < p->concurrency;
 
-    if (!has_jobs(p) || p->waking || !can_run_another)
+    if (!has_jobs(p) || p->is_waking || !can_run_another)
         return false;
-    p->waking = true;
+    p->is_waking = true;
     p->waking_us = clock_mono_us();
     return true;
 }
@@ -40,10 +40,10 @@ bool worker_pool_push(struct worker_pool *p, struct conn_queue *jobs)
     if (jobs->first == NULL)
         return false;
     lock_acquire(&p->lock);
-    while ((c = conn_queue_take(jobs)) != NULL)
+    while ((c = conn_queue_pop(jobs)) != NULL)
         conn_queue_add(&p->jobs, c);
 
-    bool wake = wants_waking_locked(p);
+    bool wake = claim_wakeup_locked(p);
 
     lock_release(&p->lock);
     if (wake)
@@ -63,7 +63,7 @@ bool worker_pool_add(struct worker_pool *p, struct server_conn *c)
 struct server_conn *worker_pool_drop(struct worker_pool *p)
 {
     lock_acquire(&p->lock);
-    struct server_conn *c = conn_queue_take(&p->jobs);
+    struct server_conn *c = conn_queue_pop(&p->jobs);
     lock_release(&p->lock);
     return c;
 }
@@ -71,7 +71,8 @@ struct server_conn *worker_pool_drop(struct worker_pool *p)
 /* Is there only one job, for which a worker has just been woken? */
 static bool is_handed_over_locked(const struct worker_pool *p)
 {
-    return p->waking && p->jobs.first->next == NULL && clock_mono_us() < p->waking_us + MAX_WAIT_US;
+    return p->is_waking && p->jobs.first->next == NULL &&
+           clock_mono_us() < p->waking_us + MAX_WAIT_US;
 }
 
 bool worker_pool_wait_drained(struct worker_pool *p)
@@ -85,15 +86,15 @@ bool worker_pool_wait_drained(struct worker_pool *p)
         int64_t deadline_us = clock_mono_us() + MAX_WAIT_US;
 
         while (has_jobs(p) && in_time) {
-            p->listener_waits = true;
+            p->is_listener_waiting = true;
             in_time = cond_wait_until(&p->drained, &p->lock, deadline_us);
         }
-        p->listener_waits = false;
+        p->is_listener_waiting = false;
         /*
          * If jobs still wait, the busy workers may be blocked, so wake all idle ones. That also
          * makes up for a signal that glibc has lost (its bug 25847).
          */
-        if (has_jobs(p) && p->idle > 0)
+        if (has_jobs(p) && p->idle_count > 0)
             cond_broadcast(&p->wake);
     }
     lock_release(&p->lock);
@@ -101,22 +102,22 @@ bool worker_pool_wait_drained(struct worker_pool *p)
 }
 
 /* Makes the calling worker wait until there is a job, or until the pool stops. */
-static void idle_locked(struct worker_pool *p)
+static void wait_idle_locked(struct worker_pool *p)
 {
-    p->idle++;
-    if (p->listener_waits) {
-        p->listener_waits = false;
+    p->idle_count++;
+    if (p->is_listener_waiting) {
+        p->is_listener_waiting = false;
         /* Signal without the lock, or the listener would wake up only to wait for the lock. */
         lock_release(&p->lock);
         cond_signal(&p->drained);
         lock_acquire(&p->lock);
     }
-    while (!p->stop && !has_jobs(p)) {
-        p->waking = false; /* the queue is empty, so the next job needs a new signal */
+    while (!p->should_stop && !has_jobs(p)) {
+        p->is_waking = false; /* the queue is empty, so the next job needs a new signal */
         cond_wait(&p->wake, &p->lock);
     }
-    p->waking = false;
-    p->idle--;
+    p->is_waking = false;
+    p->idle_count--;
 }
 
 /* Waits for the next job and returns it. Returns NULL when the pool stops. */
@@ -125,13 +126,13 @@ static struct server_conn *wait_for_job(struct worker_pool *p)
     struct server_conn *c = NULL;
 
     lock_acquire(&p->lock);
-    if (!p->stop && !has_jobs(p))
-        idle_locked(p);
-    if (!p->stop)
-        c = conn_queue_take(&p->jobs);
+    if (!p->should_stop && !has_jobs(p))
+        wait_idle_locked(p);
+    if (!p->should_stop)
+        c = conn_queue_pop(&p->jobs);
 
-    const bool wake_next = wants_waking_locked(p);
-    const unsigned busy = p->count - p->idle;
+    const bool wake_next = claim_wakeup_locked(p);
+    const unsigned busy = p->worker_count - p->idle_count;
 
     lock_release(&p->lock);
     if (wake_next)
@@ -156,7 +157,7 @@ enum di_err worker_pool_start(struct worker_pool *p, unsigned workers, const cha
 {
     enum di_err err = DI_OK;
 
-    *p = (struct worker_pool){.at_once = system_processors()};
+    *p = (struct worker_pool){.concurrency = system_processors()};
     conn_queue_init(&p->jobs);
     lock_init(&p->lock);
     cond_init(&p->wake);
@@ -164,11 +165,11 @@ enum di_err worker_pool_start(struct worker_pool *p, unsigned workers, const cha
     p->workers = calloc(workers, sizeof(*p->workers));
     if (p->workers == NULL)
         err = DI_NOMEM;
-    while (err == DI_OK && p->count < workers) {
-        struct thread *t = &p->workers[p->count++];
+    while (err == DI_OK && p->worker_count < workers) {
+        struct thread *t = &p->workers[p->worker_count++];
         char thread_name[16];
 
-        snprintf(thread_name, sizeof(thread_name), "%.8s-w%u", name, p->count % 1000);
+        snprintf(thread_name, sizeof(thread_name), "%.8s-w%u", name, p->worker_count % 1000);
         err = thread_start(t, thread_name, run_worker, p);
     }
     if (err != DI_OK) {
@@ -181,10 +182,10 @@ enum di_err worker_pool_start(struct worker_pool *p, unsigned workers, const cha
 void worker_pool_stop(struct worker_pool *p)
 {
     lock_acquire(&p->lock);
-    p->stop = true;
+    p->should_stop = true;
     cond_broadcast(&p->wake);
     lock_release(&p->lock);
-    for (unsigned i = 0; i < p->count; i++)
+    for (unsigned i = 0; i < p->worker_count; i++)
         thread_join(&p->workers[i]);
 }
 

@@ -159,7 +159,7 @@ struct service_body service_encode(const struct service *s, struct service_page 
  */
 static size_t trace_and_split(struct service *s, const struct addr *remote, const struct buf *head,
                               const struct service_body *body,
-                              struct server_shared pieces[SERVER_SHARED_MAX])
+                              struct server_shared_bytes pieces[SERVER_SHARED_MAX])
 {
     static const struct service_body nothing;
     size_t count = 0;
@@ -178,15 +178,15 @@ static size_t trace_and_split(struct service *s, const struct addr *remote, cons
             continue;
         if (i > 0)
             service_trace(s->tracer, false, remote, "", 0, part.p, part.n);
-        pieces[count++] =
-            (struct server_shared){part.p, part.n, shared_body_unref, shared_body_ref(body->page)};
+        pieces[count++] = (struct server_shared_bytes){part.p, part.n, shared_body_unref,
+                                                       shared_body_ref(body->page)};
     }
     return count;
 }
 
 void service_send(struct service_request *q, struct buf *head, const struct service_body *body)
 {
-    struct server_shared pieces[SERVER_SHARED_MAX];
+    struct server_shared_bytes pieces[SERVER_SHARED_MAX];
     if (buf_status(head) != DI_OK) {
         buf_fini(head);
         service_send_error(q, 500, di_err_text(DI_NOMEM));
@@ -397,7 +397,7 @@ void service_send_path(struct service_request *q, const struct service_path *pat
 void service_answer(struct service *s, struct server_token token, const struct addr *remote,
                     struct buf *head, const struct service_body *body)
 {
-    struct server_shared pieces[SERVER_SHARED_MAX];
+    struct server_shared_bytes pieces[SERVER_SHARED_MAX];
     size_t count = trace_and_split(s, remote, head, body, pieces);
     server_respond(s->server, token, head, pieces, count);
 }

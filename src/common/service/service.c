@@ -155,8 +155,8 @@ enum di_err service_start(struct service *s, struct server_config cfg, char why[
         .frame = service_frame,
         .serve = on_message,
         .refuse = service_refuse,
-        .refused = on_refused,
-        .dropped = on_dropped,
+        .on_refused = on_refused,
+        .on_dropped = on_dropped,
         .tick = on_tick,
     };
     cfg.message_max = WIRE_HTTP_HEAD_MAX;

@@ -47,7 +47,7 @@ static struct client_place *begin_request_locked(struct serve_clients *c, struct
     client.port = q->wire->has_port ? q->wire->port : 0;
     struct client_place *p = find_place_locked(c, &client, is_unnamed ? from_port : 0);
     p->asked = ++c->asked;
-    server_conn_count(q->conn, &p->sent);
+    server_conn_count_sent(q->conn, &p->sent);
     return p;
 }
 

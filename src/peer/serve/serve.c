@@ -95,9 +95,10 @@ enum di_err serve_start(struct serve *s, char why[DI_WHY_SIZE])
         .listen = s->env->cfg.listen,
         .listen_failed = s->env->cfg.listen_failed,
         .workers = s->env->cfg.workers,
-        .idle_us = IDLE_US,
+        .idle_timeout_us = IDLE_US,
         .send_rate_max = s->env->cfg.up_rate,
-        .addr = &s->env->addr, /* workers need the bound address from their first request on */
+        .bound_addr =
+            &s->env->addr, /* workers need the bound address from their first request on */
     };
     enum di_err err = service_start(&s->service, cfg, why);
     if (err == DI_OK)
@@ -108,7 +109,7 @@ enum di_err serve_start(struct serve *s, char why[DI_WHY_SIZE])
 
 void serve_limit(struct serve *s, uint64_t rate)
 {
-    server_limit(s->service.server, rate);
+    server_set_rate_limit(s->service.server, rate);
 }
 
 void serve_stop(struct serve *s, int64_t grace_us)

@@ -163,7 +163,7 @@ TEST(the_server_goes_on_after_each_failure)
     for (n = 1; failed; n++) {
         struct server_config cfg = line_config();
 
-        cfg.idle_us = 200 * CLOCK_US_PER_MS; /* and so it sweeps often */
+        cfg.idle_timeout_us = 200 * CLOCK_US_PER_MS; /* and so it sweeps often */
 
         struct line_service *ls = line_service_start(&cfg);
 

@@ -74,13 +74,13 @@ static void fill(struct server_output *o)
     buf_init(&b, 100);
     buf_append_str(&b, "-taken, ");
     buf_consume(&b, 1);
-    server_output_take(o, &b);
-    server_output_share(o, &(struct server_shared){shared, 8, release, shared});
-    server_output_share(o, &(struct server_shared){empty, 0, release, empty});
+    server_output_add_buf(o, &b);
+    server_output_add_shared(o, &(struct server_shared_bytes){shared, 8, release, shared});
+    server_output_add_shared(o, &(struct server_shared_bytes){empty, 0, release, empty});
     server_output_add(
         o, &(struct server_piece){
                .read = read_text, .offset = 2, .len = 6, .release = release, .arg = to_read});
-    server_output_share(o, &(struct server_shared){"end", 3, NULL, NULL});
+    server_output_add_shared(o, &(struct server_shared_bytes){"end", 3, NULL, NULL});
     assert_int_equal(o->size, strlen(all));
 }
 
@@ -168,7 +168,7 @@ TEST(a_broken_connection_or_buffer_ends_the_output)
 
     buf_init(&b, 3);
     buf_append_str(&b, "four");
-    server_output_take(&o, &b);
+    server_output_add_buf(&o, &b);
     assert_false(server_output_is_empty(&o));
     assert_int_equal(server_output_send(&o, &door, UINT64_MAX, &sent), NET_IO_BROKEN);
     assert_int_equal(sink.calls, 1);

@@ -207,7 +207,7 @@ TEST(a_client_that_waits_for_the_limit_is_not_slow)
 
     cfg.send_rate_max = 9000;
     cfg.send_rate_min = 30000;
-    cfg.send_us = 20 * CLOCK_US_PER_MS;
+    cfg.send_check_us = 20 * CLOCK_US_PER_MS;
 
     struct line_service *ls = line_service_start(&cfg);
 

@@ -82,7 +82,7 @@ ON_A_SERVER(the_answer_on_a_tether_is_not_held_back)
     line_expect(fd, "a\n");
     assert_int_equal(corks, 0);
     assert_true(server_tether_is_open(ls->tether));
-    server_tether_cut(ls->tether);
+    server_tether_close(ls->tether);
     line_expect_end(fd, false);
     close(fd);
     line_talk(addr_of(state), "close bye\n", "bye\n", true);
@@ -344,7 +344,7 @@ TEST(one_port_serves_ipv4_and_ipv6)
     }
     close(probe);
     memset(cfg.listen.ip, 0, sizeof(cfg.listen.ip));
-    cfg.addr = &at;
+    cfg.bound_addr = &at;
 
     struct line_service *ls = line_service_start(&cfg);
     struct addr v4 = addr_ipv4(127, 0, 0, 1, at.port);

@@ -61,7 +61,7 @@ TEST(stopping_waits_no_longer_than_it_may)
 {
     struct server_config cfg = line_config();
 
-    cfg.send_us = 3600 * CLOCK_US_PER_S; /* so nothing else ends the wait for this reader */
+    cfg.send_check_us = 3600 * CLOCK_US_PER_S; /* so nothing else ends the wait for this reader */
 
     struct line_service *ls = line_service_start(&cfg);
     int fd = line_connect_narrow(server_addr(ls->server));

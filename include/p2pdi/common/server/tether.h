@@ -14,13 +14,13 @@ struct server_conn;
 /* Returns how many tethers (idle connections) the descriptor limit leaves room for. */
 size_t server_tethers_max(void);
 /*
- * Keeps c open as a tether once its answer is sent. The server closes its own descriptor, and the
+ * Keeps c open as a tether once its response is sent. The server closes its own descriptor, and the
  * returned duplicate belongs to the caller. Returns -1 if the socket cannot be duplicated. Only
  * serve() may call this.
  */
 int server_tether_new(struct server_conn *c);
 /* Is the client at the other end of the tether fd still connected? Does not wait. */
 bool server_tether_is_open(int fd);
-void server_tether_cut(int fd);
+void server_tether_close(int fd);
 
 #endif

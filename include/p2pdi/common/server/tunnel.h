@@ -1,7 +1,7 @@
 /*
- * Serves connections that come through tunnels. A tunnel is a connection to a peer that its
- * registration server relays (PROTOCOL.md, "Tunnels"). These calls are for that peer and that
- * server. net/route.h has the calls for the "asker", the client that wants to reach the peer.
+ * The server side of tunnels. A tunnel is a connection to a peer that its registration server
+ * relays (PROTOCOL.md, "Tunnels"). These calls are for that peer and that server. See net/route.h
+ * for the client that wants to reach the peer.
  */
 #ifndef P2PDI_SERVER_TUNNEL_H
 #define P2PDI_SERVER_TUNNEL_H
@@ -36,25 +36,25 @@ bool server_conn_is_tunnel(const struct server_conn *c);
 /* Returns how many tunnels the descriptor limit lets a registration server relay at a time. */
 size_t server_tunnels_max(void);
 /*
- * Takes c's socket out of the server to be one end of a tunnel. Returns the socket, without TLS and
- * with small buffers. is_asker is true for the client's end, and false for the peer's. serve()
- * calls this in place of answering.
+ * Detaches c's socket from the server to become one end of a tunnel. Returns the socket, without
+ * TLS and with small buffers. is_client is true for the client's end, and false for the peer's.
+ * serve() calls this instead of responding.
  */
-int server_tunnel_take(struct server_conn *c, bool is_asker);
+int server_tunnel_detach(struct server_conn *c, bool is_client);
 /* Exempts c from the limit on how often one address may connect. Only serve() may call this. */
-void server_conn_exempt(struct server_conn *c);
+void server_conn_exempt_from_quota(struct server_conn *c);
 /*
- * Has the peer sent the LF which says that it is ready for tunnels (net_stream_expect_rings)?
- * Consumes that byte from fd, the peer's tether.
+ * Has the peer sent the LF that signals it is ready for tunnels (net_stream_expect_rings)? Consumes
+ * that byte from fd, the peer's tether.
  */
 bool server_tunnel_is_ready(int fd);
 void server_tunnel_close(int fd);
 
 enum server_copy {
     SERVER_COPY_MORE,
-    SERVER_COPY_WANTS_INPUT,
-    SERVER_COPY_WANTS_ROOM,
-    SERVER_COPY_OVER
+    SERVER_COPY_WANTS_READ,
+    SERVER_COPY_WANTS_WRITE,
+    SERVER_COPY_DONE
 };
 /*
  * Copies at most max bytes between two sockets without waiting, and adds their number to *moved.

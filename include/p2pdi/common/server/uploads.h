@@ -1,4 +1,4 @@
-/* Tells whether a server is still sending files. Its service says which answers are uploads. */
+/* Tracks whether a server is still sending files. The service marks which responses are uploads. */
 #ifndef P2PDI_SERVER_UPLOADS_H
 #define P2PDI_SERVER_UPLOADS_H
 
@@ -13,21 +13,21 @@ struct server_uploads {
 enum server_upload_end {
     UPLOAD_UNTIL_CLOSE, /* when the connection closes */
     /*
-     * When the connection closes, or at the latest 15 s after the answer was sent, since browsers
+     * When the connection closes, or at the latest 15 s after the response was sent, since browsers
      * keep idle connections open.
      */
     UPLOAD_EXPIRES
 };
 
-/* Counts the answer to the current request as an upload. Call it from serve(). */
+/* Counts the response to the current request as an upload. Call it from serve(). */
 void server_conn_begin_upload(struct server_conn *c, enum server_upload_end end);
 /*
- * Lets the connection's upload end within 15 s. Call it from serve() for requests that could keep
+ * Makes the connection's upload end within 15 s. Call it from serve() for requests that could keep
  * the connection open for ever.
  */
 void server_conn_expire_upload(struct server_conn *c);
 /*
- * Counts the uploads, and restarts the idle timeouts of their connections. It looks at every
+ * Counts the uploads, and restarts the idle timeouts of their connections. It scans every
  * connection, so do not call it for each request. Any thread.
  */
 struct server_uploads server_uploads(struct server *s);
