@@ -140,8 +140,8 @@ static size_t count_locked(const struct registry *g, unsigned kind)
                                 : peer_index_active_count(g->index);
 }
 
-static enum list_life read_version(void *ctx, const struct list_key *key,
-                                   char version[PAGE_VERSION_SIZE])
+static enum list_lifetime read_version(void *ctx, const struct list_key *key,
+                                       char version[PAGE_VERSION_SIZE])
 {
     struct registry *g = ((const struct rs *)ctx)->registry;
     _Static_assert(PAGE_VERSION_SIZE == CHANGES_VERSION_SIZE, "the version sizes must match");
@@ -150,7 +150,7 @@ static enum list_life read_version(void *ctx, const struct list_key *key,
     peer_index_version(g->index, version);
     bool is_long = key->since[0] == '\0' && count_locked(g, key->kind) >= LONG_ROWS;
     lock_release(&g->lock);
-    return is_long ? LIST_LONG : LIST_AGES;
+    return is_long ? LIST_LONG : LIST_WITH_TTLS;
 }
 
 static int by_peer(const void *a, const void *b)
@@ -195,7 +195,7 @@ static enum di_err write_records(const struct rs *rs, const struct list_key *key
                                  struct records *all, struct buf *text,
                                  struct shared_body_meta *about)
 {
-    about->count = all->count;
+    about->row_count = all->count;
     if (key->kind == RS_LIST_HTML) {
         rs_page_write(text, about, rs, &key->local, all->at);
         return DI_OK;
@@ -217,7 +217,7 @@ static enum di_err write_list(void *ctx, const struct list_key *key, struct buf 
     enum di_err err = copy_locked(g, key, &all);
     peer_index_version(g->index, about->version);
     lock_release(&g->lock);
-    about->count = 0;
+    about->row_count = 0;
     if (err == DI_OK)
         err = write_records(ctx, key, &all, text, about);
     else if (err == DI_NOT_FOUND)
@@ -270,17 +270,17 @@ enum di_err rs_list_sample(struct registry *g, size_t n, uint32_t but, const str
 
 size_t rs_list_without(struct service_page *page, uint32_t but, struct service_body *out)
 {
-    const struct shared_body_meta *about = shared_body_about(page);
+    const struct shared_body_meta *about = shared_body_get_meta(page);
     const struct row_at *rows = about->index;
     const struct buf *text = shared_body_text(page);
     const char *bytes = buf_bytes(text);
     *out = (struct service_body){.page = page, .part = {{bytes, text->len}}};
-    for (size_t i = 0; but != 0 && i < about->count; i++) {
+    for (size_t i = 0; but != 0 && i < about->row_count; i++) {
         if (rows[i].peer != but)
             continue;
         out->part[0].n = rows[i].at;
         out->part[1] = (struct slice){bytes + rows[i + 1].at, text->len - rows[i + 1].at};
-        return about->count - 1;
+        return about->row_count - 1;
     }
-    return about->count;
+    return about->row_count;
 }

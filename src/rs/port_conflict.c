@@ -50,7 +50,7 @@ static void on_probed(void *arg, enum wire_reachable reachable)
     } else {
         buf_init(&answer, WIRE_HEAD_MAX);
         wire_error_format(&answer, WIRE_FRAMED, &taken);
-        service_answer(&c->rs->service, c->token, &c->remote, &answer, NULL);
+        service_respond(&c->rs->service, c->token, &c->remote, &answer, NULL);
     }
     free(c);
 }
@@ -70,7 +70,7 @@ bool rs_conflict_makes_wait(struct service_request *q, const struct addr *at)
         service_send_failure(q, DI_NOMEM);
         return true;
     }
-    service_close_if_asked(q->conn, q->wire);
+    service_close_if_requested(q->conn, q->wire);
     *c = (struct conflict){rs, server_conn_park(q->conn), *server_conn_remote(q->conn), tag,
                            q->message.n};
     memcpy(c->request, q->message.p, c->len);

@@ -129,7 +129,7 @@ static enum di_err answer_make(struct rs *rs, const struct question *k, int64_t 
         a->active = a->rows;
         a->status = a->active == 0 ? 204 : 200;
     }
-    memcpy(a->version, shared_body_about(a->body.page)->version, sizeof(a->version));
+    memcpy(a->version, shared_body_get_meta(a->body.page)->version, sizeof(a->version));
     if (a->status != 200)
         drop_rows(a);
     return DI_OK;
@@ -160,7 +160,7 @@ static bool wait_for_news(struct service_request *q, const struct question *k, c
                           unsigned wait_s)
 {
     struct answer now;
-    if (!service_wait(q, wait_s * CLOCK_US_PER_S, k, sizeof(*k)))
+    if (!service_park(q, wait_s * CLOCK_US_PER_S, k, sizeof(*k)))
         return false;
     /*
      * The list may have changed just before we parked the connection. Wake the listener only in
@@ -259,10 +259,10 @@ bool rs_answer_poll(struct service *s, struct server_token token, const void *re
     enum di_err err = answer_make(s->owner, k, round_us, &a);
     bool is_ready = expired || err != DI_OK || a.status != 304;
     if (err != DI_OK) {
-        service_answer_failure(s, token, &k->remote, err);
+        service_respond_failure(s, token, &k->remote, err);
     } else if (is_ready) {
         head_make(k, &a, &head);
-        service_answer(s, token, &k->remote, &head, &a.body);
+        service_respond(s, token, &k->remote, &head, &a.body);
     }
     shared_body_unref(a.body.page);
     return is_ready;

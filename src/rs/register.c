@@ -80,7 +80,7 @@ static void settle(struct pending_answer *o)
         wire_head_field(&o->answer, "Reachable", wire_reachable_word(o->reachable));
         answer_end(&o->answer, o->close);
     }
-    service_answer(&o->rs->service, o->token, &o->remote, &o->answer, NULL);
+    service_respond(&o->rs->service, o->token, &o->remote, &o->answer, NULL);
     free(o);
 }
 
@@ -187,7 +187,7 @@ static enum di_err change(struct service_request *q, uint64_t cookie, bool must_
         o->probe = (struct probe){g, r->cookie, r->addr};
         o->waits++;
     }
-    service_close_if_asked(q->conn, q->wire);
+    service_close_if_requested(q->conn, q->wire);
     o->token = server_conn_park(q->conn);
     const enum di_err stored = registry_save_locked(g, on_durable, o);
     lock_release(&g->lock);

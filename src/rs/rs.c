@@ -61,7 +61,7 @@ static void on_tick(struct service *s, int64_t now_us)
     lock_acquire(&rs->registry->lock);
     (void)registry_tick_locked(rs->registry);
     lock_release(&rs->registry->lock);
-    list_cache_forget_old(s->lists, now_us);
+    list_cache_evict_stale(s->lists, now_us);
 }
 
 static const struct service_role role = {
@@ -73,11 +73,11 @@ static const struct service_role role = {
                 [WIRE_TUNNEL] = rs_on_tunnel,
                 [WIRE_HTTP_GET] = on_http,
                 [WIRE_HTTP_HEAD] = on_http},
-    .elsewhere = "this is a registration server; send this request to a peer",
-    .fault = add_fault,
-    .served = rs_view_note,
+    .wrong_role_text = "this is a registration server; send this request to a peer",
+    .customise_fault = add_fault,
+    .on_served = rs_view_note,
     .tick = on_tick,
-    .answer_poll = rs_answer_poll,
+    .complete_poll = rs_answer_poll,
     .list_level = CODING_LEVEL_FAST,
 };
 

@@ -278,7 +278,7 @@ static void status_locked(struct rs *rs, struct rs_view *v, uint64_t store_bytes
     read_counters(rs, s);
     s->refused = STATS_GET(&rs->stats, connections_refused_total);
     s->load = stats_load(&rs->stats);
-    s->polls = rs->tracer.polls;
+    s->polls = rs->tracer.poll_count;
     s->addr = *server_addr(rs->service.server);
     net_keys_newest(s->key);
     s->active = (size_t)STATS_GET(&rs->stats, peers_active);

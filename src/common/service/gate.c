@@ -1,24 +1,24 @@
-/* Decides whether a request is answered. Worker threads. */
+/* Decides whether a request is allowed. Worker threads. */
 #include "p2pdi/common/service/gate.h"
 
 #include "p2pdi/common/net/keys.h"
 #include "p2pdi/common/server/tunnel.h"
 
-static enum gate_web who_browses;
+static enum gate_web web_access;
 
 void gate_set_web(enum gate_web web)
 {
-    who_browses = web;
+    web_access = web;
 }
 
 enum gate_web gate_web(void)
 {
-    return who_browses;
+    return web_access;
 }
 
 /*
- * A foreign site can let its name lead to 127.0.0.1, and then read our pages in a browser of this
- * machine (DNS rebinding). But its requests have its name in Host.
+ * A malicious site can point its name at 127.0.0.1, and then read our pages through a browser on
+ * this machine (DNS rebinding). Such requests still have the site's name in Host.
  */
 bool gate_is_local(const struct server_conn *c, const struct wire_request *r)
 {
@@ -44,9 +44,9 @@ const char *gate_refusal(const struct server_conn *c, const struct wire_request 
         return "tunnels do not accept one-line requests";
     if (r->form != WIRE_HTTP || (has_keys && server_conn_is_tunnel(c)))
         return has_keys ? "this network requires a key" : NULL;
-    if (who_browses == GATE_WEB_ALL || (who_browses == GATE_WEB_LOCAL && gate_is_local(c, r)))
+    if (web_access == GATE_WEB_ALL || (web_access == GATE_WEB_LOCAL && gate_is_local(c, r)))
         return NULL;
-    if (who_browses == GATE_WEB_OFF)
+    if (web_access == GATE_WEB_OFF)
         return has_keys ? "this network requires a key, and web access is disabled"
                         : "web access is disabled";
     return has_keys
@@ -54,13 +54,13 @@ const char *gate_refusal(const struct server_conn *c, const struct wire_request 
                : "these web pages are only accessible via localhost";
 }
 
-void gate_format_prometheus(struct buf *out, const char *role, const struct addr *listens)
+void gate_format_prometheus(struct buf *out, const char *role, const struct addr *listen_addr)
 {
-    bool is_hidden = who_browses == GATE_WEB_ALL && addr_is_loopback(listens);
+    bool is_hidden = web_access == GATE_WEB_ALL && addr_is_loopback(listen_addr);
 
     buf_printf(out,
                "# HELP p2pdi_pages_for Who may view the web pages: "
                "0 anyone, 1 this machine only, 2 nobody\n"
                "# TYPE p2pdi_pages_for gauge\np2pdi_pages_for{role=\"%s\"} %d\n",
-               role, (int)(is_hidden ? GATE_WEB_LOCAL : who_browses));
+               role, (int)(is_hidden ? GATE_WEB_LOCAL : web_access));
 }

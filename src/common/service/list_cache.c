@@ -1,8 +1,8 @@
 /*
  * Caches the lists that a server sends to many clients. Any thread.
  *
- * Whole lists and deltas of each kind have their own group of cache slots, called a shelf, so that
- * a short delta does not wait until a long list is written.
+ * The full lists and the deltas of each kind have separate groups of cache slots, so that a short
+ * delta need not wait while a long list is written.
  */
 #include "p2pdi/common/service/list_cache.h"
 
@@ -13,27 +13,27 @@
 #include <string.h>
 
 /*
- * Few cache slots suffice: nearly all long polls name the same version, and a server has few
+ * A few slots suffice: nearly all long polls request the same version, and a server has few
  * addresses.
  */
-#define SHELF_PLACES 8
-#define SHELVES ((size_t)2 * LIST_KINDS_MAX)
+#define GROUP_SLOTS 8
+#define GROUP_COUNT ((size_t)2 * LIST_KINDS_MAX)
 #define TEXT_MAX ((size_t)256 << 20)
-#define LIFE_US CLOCK_US_PER_S
+#define LIFETIME_US CLOCK_US_PER_S
 #define HUGE_FACTOR 10
 
-struct list_place {
+struct cache_slot {
     struct list_key key;
     struct service_page *page; /* NULL: this cache slot is free */
     int64_t begun_us;          /* when writing the list began; 0 in a free slot */
-    int64_t until_us;
+    int64_t expires_us;
 };
 
-struct shelf {
+struct cache_group {
     bool is_writing;
-    struct list_place place[SHELF_PLACES];
-    /* Uncompressed bytes of all whole lists that are cached or still being read. */
-    _Atomic(uint64_t) alive;
+    struct cache_slot slots[GROUP_SLOTS];
+    /* Uncompressed bytes of all full lists that are cached or still being read. */
+    _Atomic(uint64_t) live_bytes;
 };
 
 struct list_cache {
@@ -43,8 +43,8 @@ struct list_cache {
 
     struct lock lock;
     struct cond written;
-    /* `lock` guards what follows, except each shelf's atomic `alive`. */
-    struct shelf shelf[SHELVES];
+    /* `lock` guards what follows, except each group's atomic live_bytes. */
+    struct cache_group groups[GROUP_COUNT];
     bool is_writing_huge;
 };
 
@@ -53,85 +53,84 @@ static bool is_delta(const struct list_key *key)
     return key->since[0] != '\0';
 }
 
-static struct shelf *shelf_of(struct list_cache *c, const struct list_key *key)
+static struct cache_group *find_group(struct list_cache *c, const struct list_key *key)
 {
-    const unsigned whole = 2 * key->kind;
+    const unsigned full_index = 2 * key->kind;
 
-    return &c->shelf[is_delta(key) ? whole + 1 : whole];
+    return &c->groups[is_delta(key) ? full_index + 1 : full_index];
 }
 
-static struct list_place *find_locked(struct list_cache *c, const struct list_key *key)
+static struct cache_slot *find_locked(struct list_cache *c, const struct list_key *key)
 {
-    struct shelf *s = shelf_of(c, key);
+    struct cache_group *s = find_group(c, key);
     lock_assert_held(&c->lock);
-    for (struct list_place *p = s->place; p < s->place + SHELF_PLACES; p++)
+    for (struct cache_slot *p = s->slots; p < s->slots + GROUP_SLOTS; p++)
         if (p->page != NULL && addr_equal(&p->key.local, &key->local) &&
             strcmp(p->key.since, key->since) == 0)
             return p;
     return NULL;
 }
 
-/* Are clients still reading so much of older lists that no further one may be written? */
-static bool is_full_locked(struct list_cache *c, struct shelf *s)
+/* Are clients still reading so many bytes of stale lists that no new list may be written? */
+static bool is_full_locked(struct list_cache *c, struct cache_group *s)
 {
-    uint64_t kept = 0;
+    uint64_t cached_bytes = 0;
     lock_assert_held(&c->lock);
-    for (size_t i = 0; i < SHELF_PLACES; i++)
-        if (s->place[i].page != NULL)
-            kept += shared_body_text(s->place[i].page)->len;
-    return atomic_load(&s->alive) >= kept + c->held_max;
+    for (size_t i = 0; i < GROUP_SLOTS; i++)
+        if (s->slots[i].page != NULL)
+            cached_bytes += shared_body_text(s->slots[i].page)->len;
+    return atomic_load(&s->live_bytes) >= cached_bytes + c->held_max;
 }
 
-static bool is_fresh(const struct list_place *p, enum list_life life, const char *version,
-                     int64_t asked_us)
+static bool is_fresh(const struct cache_slot *p, enum list_lifetime life, const char *version,
+                     int64_t requested_us)
 {
-    if (p->begun_us > asked_us)
+    if (p->begun_us > requested_us)
         return true;
-    return clock_mono_us() < p->until_us &&
-           (life >= LIST_LONG || strcmp(shared_body_about(p->page)->version, version) == 0);
+    return clock_mono_us() < p->expires_us &&
+           (life >= LIST_LONG || strcmp(shared_body_get_meta(p->page)->version, version) == 0);
 }
 
 static enum di_err write_page(struct list_cache *c, const struct list_key *key,
                               struct service_page **out)
 {
-    struct shared_body_meta about = {.delta = is_delta(key)};
+    struct shared_body_meta meta = {.is_delta = is_delta(key)};
     struct buf text;
     buf_init(&text, TEXT_MAX);
-    enum di_err err = c->source->write(c->ctx, key, &text, &about);
+    enum di_err err = c->source->write(c->ctx, key, &text, &meta);
     if (err == DI_OK)
         err = buf_status(&text);
     if (err == DI_OK) {
-        *out = shared_body_new(&text, about.delta ? NULL : &shelf_of(c, key)->alive);
+        *out = shared_body_new(&text, meta.is_delta ? NULL : &find_group(c, key)->live_bytes);
         err = *out != NULL ? DI_OK : DI_NOMEM;
     }
     if (err == DI_OK)
-        *shared_body_about(*out) = about;
+        *shared_body_get_meta(*out) = meta;
     else
-        free(about.index);
+        free(meta.index);
     buf_fini(&text);
     return err;
 }
 
-static int64_t life_us(enum list_life life, int64_t took_us)
+static int64_t lifetime_us(enum list_lifetime life, int64_t elapsed_us)
 {
-    if (life == LIST_EXACT)
+    if (life == LIST_UNTIL_CHANGE)
         return INT64_MAX / 2;
-    if (life == LIST_HUGE && HUGE_FACTOR * took_us > LIFE_US)
-        return took_us + HUGE_FACTOR * took_us;
-    return LIFE_US;
+    if (life == LIST_HUGE && HUGE_FACTOR * elapsed_us > LIFETIME_US)
+        return elapsed_us + HUGE_FACTOR * elapsed_us;
+    return LIFETIME_US;
 }
 
 /*
- * Caches a list in place of the one with the same key, or else of the oldest. Returns the displaced
- * page.
+ * Caches a list, replacing the one with the same key, or else the oldest. Returns the evicted page.
  */
-static struct service_page *put_locked(struct list_cache *c, const struct list_place *new)
+static struct service_page *put_locked(struct list_cache *c, const struct cache_slot *new)
 {
-    struct list_place *to = find_locked(c, &new->key);
-    struct shelf *s = shelf_of(c, &new->key);
+    struct cache_slot *to = find_locked(c, &new->key);
+    struct cache_group *s = find_group(c, &new->key);
     if (to == NULL) {
-        to = s->place;
-        for (struct list_place *p = s->place; p < s->place + SHELF_PLACES; p++)
+        to = s->slots;
+        for (struct cache_slot *p = s->slots; p < s->slots + GROUP_SLOTS; p++)
             if (p->begun_us < to->begun_us)
                 to = p;
     }
@@ -141,13 +140,14 @@ static struct service_page *put_locked(struct list_cache *c, const struct list_p
     return old;
 }
 
-static enum di_err write_and_keep(struct list_cache *c, const struct list_key *key,
-                                  enum list_life life, bool *is_writing, struct service_page **out)
+static enum di_err write_and_cache(struct list_cache *c, const struct list_key *key,
+                                   enum list_lifetime life, bool *is_writing,
+                                   struct service_page **out)
 {
-    struct list_place new = {.key = *key, .begun_us = clock_mono_us()};
+    struct cache_slot new = {.key = *key, .begun_us = clock_mono_us()};
     struct service_page *old = NULL;
     enum di_err err = write_page(c, key, &new.page);
-    new.until_us = new.begun_us + life_us(life, clock_mono_us() - new.begun_us);
+    new.expires_us = new.begun_us + lifetime_us(life, clock_mono_us() - new.begun_us);
     lock_acquire(&c->lock);
     if (err == DI_OK)
         old = put_locked(c, &new);
@@ -159,24 +159,24 @@ static enum di_err write_and_keep(struct list_cache *c, const struct list_key *k
     return err;
 }
 
-enum di_err list_cache_get(struct list_cache *c, const struct list_key *key, int64_t asked_us,
+enum di_err list_cache_get(struct list_cache *c, const struct list_key *key, int64_t requested_us,
                            struct service_page **out)
 {
     for (;;) {
         char version[PAGE_VERSION_SIZE];
-        enum list_life life = c->source->read_version(c->ctx, key, version);
+        enum list_lifetime life = c->source->read_version(c->ctx, key, version);
         lock_acquire(&c->lock);
-        struct shelf *s = shelf_of(c, key);
-        struct list_place *p = find_locked(c, key);
+        struct cache_group *s = find_group(c, key);
+        struct cache_slot *p = find_locked(c, key);
         bool *is_writing = life == LIST_HUGE ? &c->is_writing_huge : &s->is_writing;
         /* If no list may be written, the cached one is served even if it is stale. */
-        bool is_barred = is_full_locked(c, s) || (*is_writing && life == LIST_HUGE);
-        if (p != NULL && (is_barred || is_fresh(p, life, version, asked_us))) {
+        bool is_blocked = is_full_locked(c, s) || (*is_writing && life == LIST_HUGE);
+        if (p != NULL && (is_blocked || is_fresh(p, life, version, requested_us))) {
             *out = shared_body_ref(p->page);
             lock_release(&c->lock);
             return DI_OK;
         }
-        if (is_barred) {
+        if (is_blocked) {
             *out = NULL;
             lock_release(&c->lock);
             return DI_BUSY;
@@ -184,22 +184,22 @@ enum di_err list_cache_get(struct list_cache *c, const struct list_key *key, int
         if (!*is_writing) {
             *is_writing = true;
             lock_release(&c->lock);
-            return write_and_keep(c, key, life, is_writing, out);
+            return write_and_cache(c, key, life, is_writing, out);
         }
         cond_wait(&c->written, &c->lock);
         lock_release(&c->lock);
     }
 }
 
-void list_cache_forget_old(struct list_cache *c, int64_t now_us)
+void list_cache_evict_stale(struct list_cache *c, int64_t now_us)
 {
-    for (struct shelf *s = c->shelf; s < c->shelf + SHELVES; s++) {
-        for (struct list_place *p = s->place; p < s->place + SHELF_PLACES; p++) {
+    for (struct cache_group *s = c->groups; s < c->groups + GROUP_COUNT; s++) {
+        for (struct cache_slot *p = s->slots; p < s->slots + GROUP_SLOTS; p++) {
             struct service_page *old = NULL;
             lock_acquire(&c->lock);
-            if (p->page != NULL && now_us >= p->until_us && !is_full_locked(c, s)) {
+            if (p->page != NULL && now_us >= p->expires_us && !is_full_locked(c, s)) {
                 old = p->page;
-                *p = (struct list_place){0};
+                *p = (struct cache_slot){0};
             }
             lock_release(&c->lock);
             shared_body_unref(old);
@@ -226,9 +226,9 @@ void list_cache_free(struct list_cache *c)
 {
     if (c == NULL)
         return;
-    for (size_t i = 0; i < SHELVES; i++)
-        for (size_t k = 0; k < SHELF_PLACES; k++)
-            shared_body_unref(c->shelf[i].place[k].page);
+    for (size_t i = 0; i < GROUP_COUNT; i++)
+        for (size_t k = 0; k < GROUP_SLOTS; k++)
+            shared_body_unref(c->groups[i].slots[k].page);
     cond_fini(&c->written);
     lock_fini(&c->lock);
     free(c);

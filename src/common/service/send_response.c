@@ -1,4 +1,4 @@
-/* Sends answers and traces them. Worker threads; any thread may answer a parked connection. */
+/* Sends and traces responses. Worker threads; any thread may respond on a parked connection. */
 #include "p2pdi/common/service/service.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -54,7 +54,8 @@ void service_trace(struct service_tracer *t, bool received, const struct addr *r
     buf_fini(&shown);
 }
 
-void service_trace_broken(struct service_tracer *t, const struct addr *remote, struct slice bytes)
+void service_trace_malformed(struct service_tracer *t, const struct addr *remote,
+                             struct slice bytes)
 {
     const size_t len = bytes.n < WIRE_HEAD_MAX ? bytes.n : WIRE_HEAD_MAX;
     struct slice rest = {bytes.p, len};
@@ -71,16 +72,16 @@ void service_trace_broken(struct service_tracer *t, const struct addr *remote, s
 
 void service_trace_exchange(struct service_tracer *t, struct service_exchange x)
 {
-    void (*watch)(void *, const struct service_exchange *) = t->watch;
+    void (*watch)(void *, const struct service_exchange *) = t->on_exchange;
     if (x.request->since.p != NULL)
-        t->polls++;
+        t->poll_count++;
     else if (watch != NULL && x.err != DI_CANCELLED)
-        watch(t->watcher, &x);
+        watch(t->exchange_arg, &x);
 }
 
-/* ---- answers --------------------------------------------------------------------------------- */
+/* ---- responses ------------------------------------------------------------------------------- */
 
-/* Appends the field Date. Each thread formats the date only once a second. */
+/* Appends the Date field. Each thread formats the date only once a second. */
 static void append_date(struct buf *head)
 {
     static _Thread_local char date[TEXT_HTTP_DATE_SIZE];
@@ -102,7 +103,7 @@ void service_head_begin(struct buf *head, const struct wire_request *r, int stat
         wire_head_field(head, "Connection", "close");
     else if (r->form == WIRE_HTTP && r->http_minor == 0)
         wire_head_field(head, "Connection", "keep-alive");
-    if (r->varies) /* one Vary names both, since some clients ignore a second Vary */
+    if (r->varies) /* list both in one Vary, since some clients ignore a second */
         wire_head_field(head, "Vary", "Accept, Accept-Encoding");
 }
 
@@ -119,13 +120,13 @@ void service_head_end(struct buf *head, bool close)
     wire_head_end(head);
 }
 
-void service_close_if_asked(struct server_conn *c, const struct wire_request *r)
+void service_close_if_requested(struct server_conn *c, const struct wire_request *r)
 {
     if (r->close)
         server_conn_close_after(c);
 }
 
-enum coding service_coding(const struct wire_request *r)
+enum coding service_choose_coding(const struct wire_request *r)
 {
     if (r->accept & WIRE_ZSTD)
         return CODING_ZSTD;
@@ -146,16 +147,16 @@ void service_coding_fields(struct buf *head, enum wire_form form, enum coding c)
 struct service_body service_encode(const struct service *s, struct service_page *page,
                                    enum coding *c)
 {
-    bool is_long_lived = *c == CODING_ZSTD && !shared_body_about(page)->delta;
+    bool is_long_lived = *c == CODING_ZSTD && !shared_body_get_meta(page)->is_delta;
     const struct buf *b =
-        shared_body_coded(page, c, is_long_lived ? s->role->list_level : CODING_LEVEL_FAST);
+        shared_body_encoded(page, c, is_long_lived ? s->role->list_level : CODING_LEVEL_FAST);
     return (struct service_body){
-        .page = page, .part = {{buf_bytes(b), b->len}}, .is_coded = *c != CODING_IDENTITY};
+        .page = page, .part = {{buf_bytes(b), b->len}}, .is_compressed = *c != CODING_IDENTITY};
 }
 
 /*
- * Traces the answer, and makes pieces of its body, each with a reference to the page. Returns how
- * many.
+ * Traces the response, and splits its body into pieces that each reference the page. Returns the
+ * number of pieces.
  */
 static size_t trace_and_split(struct service *s, const struct addr *remote, const struct buf *head,
                               const struct service_body *body,
@@ -166,7 +167,7 @@ static size_t trace_and_split(struct service *s, const struct addr *remote, cons
     if (body == NULL)
         body = &nothing;
     struct slice shown = body->part[0];
-    if (body->is_coded) {
+    if (body->is_compressed) {
         const struct buf *text = shared_body_text(body->page);
         shown = buf_slice(text);
         STATS_ADD(s->stats, encoded_total, 1);
@@ -198,7 +199,7 @@ void service_send(struct service_request *q, struct buf *head, const struct serv
     for (size_t i = 0; i < count; i++)
         server_conn_send_shared(q->conn, pieces[i].bytes, pieces[i].len, pieces[i].release,
                                 pieces[i].arg);
-    service_close_if_asked(q->conn, q->wire);
+    service_close_if_requested(q->conn, q->wire);
 }
 
 void service_error_format(struct buf *out, const struct wire_request *r,
@@ -228,21 +229,23 @@ void service_send_error(struct service_request *q, int status, const char *text)
         server_conn_close_after(q->conn);
 }
 
-/* Chooses the answer to an error: 503 if it is temporary, else 500. role->fault may change it. */
-static void find_fault(const struct service *s, enum di_err err, struct wire_fault *fault)
+/*
+ * Maps an error to a response: 503 if it is temporary, otherwise 500. The role may override this.
+ */
+static void error_to_fault(const struct service *s, enum di_err err, struct wire_fault *fault)
 {
     if (err == DI_BUSY || err == DI_LIMIT)
         wire_fault_set(fault, 503, "the server is busy; try again in a second");
     else
         wire_fault_set(fault, 500, "%s", di_err_text(err));
-    if (s->role->fault != NULL)
-        s->role->fault(fault, err);
+    if (s->role->customise_fault != NULL)
+        s->role->customise_fault(fault, err);
 }
 
 void service_send_failure(struct service_request *q, enum di_err err)
 {
     struct wire_fault fault;
-    find_fault(q->service, err, &fault);
+    error_to_fault(q->service, err, &fault);
     service_send_error(q, fault.status, fault.text);
 }
 
@@ -260,7 +263,7 @@ static enum di_err write_metrics(const struct service *s, struct service_page **
     return *out != NULL ? DI_OK : DI_NOMEM;
 }
 
-static enum di_err copy_file(struct slice bytes, struct service_page **out)
+static enum di_err copy_static_file(struct slice bytes, struct service_page **out)
 {
     struct buf text;
     buf_init(&text, bytes.n);
@@ -269,48 +272,48 @@ static enum di_err copy_file(struct slice bytes, struct service_page **out)
     buf_fini(&text);
     if (*out == NULL)
         return DI_NOMEM;
-    shared_body_describe(shared_body_about(*out), shared_body_text(*out), NULL);
+    shared_body_set_headers(shared_body_get_meta(*out), shared_body_text(*out), NULL);
     return DI_OK;
 }
 
-static enum di_err write_unknown(const struct service_request *q, struct service_page **out)
+static enum di_err write_not_found_page(const struct service_request *q, struct service_page **out)
 {
-    const bool is_of_rs = strcmp(q->service->role->name, "rs") == 0;
+    const bool is_rs_page = strcmp(q->service->role->name, "rs") == 0;
     struct buf root, text;
     buf_init(&root, PAGE_MAX);
     buf_init(&text, PAGE_MAX);
     site_root(&root, q->wire->target);
     buf_append_char(&root, '\0');
     if (buf_status(&root) == DI_OK)
-        site_not_found(&text, buf_bytes(&root), is_of_rs);
+        site_not_found(&text, buf_bytes(&root), is_rs_page);
     *out = text.len > 0 && buf_status(&text) == DI_OK ? shared_body_new(&text, NULL) : NULL;
     buf_fini(&text);
     buf_fini(&root);
     if (*out == NULL)
         return DI_NOMEM;
-    shared_body_about(*out)->policy = is_of_rs ? HTML_POLICY_FORMS : HTML_POLICY;
-    shared_body_about(*out)->is_not_found = true;
+    shared_body_get_meta(*out)->security_policy = is_rs_page ? HTML_POLICY_FORMS : HTML_POLICY;
+    shared_body_get_meta(*out)->is_not_found = true;
     return DI_OK;
 }
 
-/* Evaluates the request's conditions. No page has a date. */
-static int page_status(struct wire_request r, const struct shared_body_meta *about)
+/* Evaluates the request's preconditions. Pages have no modification date. */
+static int page_status(struct wire_request r, const struct shared_body_meta *meta)
 {
-    const struct wire_validators now = {.sha256 = &about->tag};
-    if (about->is_not_found)
+    const struct wire_validators now = {.sha256 = &meta->etag};
+    if (meta->is_not_found)
         return 404;
     r.if_modified_since = r.if_unmodified_since = (struct slice){0};
-    return wire_check_conditions(&r, about->has_tag ? &now : NULL);
+    return wire_check_conditions(&r, meta->has_etag ? &now : NULL);
 }
 
-/* Writes the head of the answer with that page, and returns its body. */
-static struct service_body page_answer(const struct service *s, const struct wire_request *r,
-                                       const char *type, struct service_page *page,
-                                       struct buf *head)
+/* Writes the response head for the page, and returns the body. */
+static struct service_body build_page_response(const struct service *s,
+                                               const struct wire_request *r, const char *type,
+                                               struct service_page *page, struct buf *head)
 {
-    const struct shared_body_meta *about = shared_body_about(page);
-    const int status = page_status(*r, about);
-    enum coding c = service_coding(r);
+    const struct shared_body_meta *meta = shared_body_get_meta(page);
+    const int status = page_status(*r, meta);
+    enum coding c = service_choose_coding(r);
     struct service_body body = {0};
     buf_init(head, HEAD_MAX);
     if (status == 412) {
@@ -320,9 +323,9 @@ static struct service_body page_answer(const struct service *s, const struct wir
         return body;
     }
     service_head_begin(head, r, status);
-    if (about->has_tag) {
+    if (meta->has_etag) {
         char hex[SHA256_HEX_SIZE];
-        sha256_format(&about->tag, hex);
+        sha256_format(&meta->etag, hex);
         buf_printf(head, "ETag: %s\"%s\"\r\n", c != CODING_IDENTITY ? "W/" : "", hex);
     }
     if (status != 304) {
@@ -333,8 +336,8 @@ static struct service_body page_answer(const struct service *s, const struct wir
     service_coding_fields(head, WIRE_HTTP, status != 304 ? c : CODING_IDENTITY);
     wire_head_field(head, "Cache-Control", "no-cache");
     wire_head_field(head, "X-Content-Type-Options", "nosniff");
-    if (about->policy != NULL)
-        wire_head_field(head, "Content-Security-Policy", about->policy);
+    if (meta->security_policy != NULL)
+        wire_head_field(head, "Content-Security-Policy", meta->security_policy);
     wire_head_end(head);
     return body;
 }
@@ -342,7 +345,7 @@ static struct service_body page_answer(const struct service *s, const struct wir
 void service_send_page(struct service_request *q, const char *type, struct service_page *page)
 {
     struct buf head;
-    struct service_body body = page_answer(q->service, q->wire, type, page, &head);
+    struct service_body body = build_page_response(q->service, q->wire, type, page, &head);
     service_send(q, &head, &body);
 }
 
@@ -369,19 +372,19 @@ void service_send_path(struct service_request *q, const struct service_path *pat
         type = "text/plain; version=0.0.4; charset=utf-8";
         err = write_metrics(q->service, &page);
     } else if (site_static_file(q->wire->target, &file, &type)) {
-        err = copy_file(file, &page);
+        err = copy_static_file(file, &page);
     }
     for (size_t i = 0; i < count && type == NULL; i++) {
         if (slice_equal(q->wire->target, slice_of(paths[i].path))) {
             const struct list_key key = {.kind = paths[i].kind, .local = *local};
-            type = paths[i].type;
+            type = paths[i].content_type;
             err = list_cache_get(q->service->lists, &key, q->now_us, &page);
         }
     }
     if (type == NULL && service_is_browser(q)) {
         type = SITE_CONTENT_TYPE;
         q->status = 404;
-        err = write_unknown(q, &page);
+        err = write_not_found_page(q, &page);
     }
     if (type == NULL)
         service_send_error(q, 404, "page not found; see / for the home page");
@@ -394,47 +397,47 @@ void service_send_path(struct service_request *q, const struct service_path *pat
 
 /* ---- parked connections ---------------------------------------------------------------------- */
 
-void service_answer(struct service *s, struct server_token token, const struct addr *remote,
-                    struct buf *head, const struct service_body *body)
+void service_respond(struct service *s, struct server_token token, const struct addr *remote,
+                     struct buf *head, const struct service_body *body)
 {
     struct server_shared_bytes pieces[SERVER_SHARED_MAX];
     size_t count = trace_and_split(s, remote, head, body, pieces);
     server_respond(s->server, token, head, pieces, count);
 }
 
-void service_answer_page(struct service *s, struct server_token token, const struct addr *remote,
-                         const struct wire_request *r, const char *type, struct service_page *page)
+void service_respond_page(struct service *s, struct server_token token, const struct addr *remote,
+                          const struct wire_request *r, const char *type, struct service_page *page)
 {
     struct buf head;
-    struct service_body body = page_answer(s, r, type, page, &head);
-    service_answer(s, token, remote, &head, r->method == WIRE_HTTP_HEAD ? NULL : &body);
+    struct service_body body = build_page_response(s, r, type, page, &head);
+    service_respond(s, token, remote, &head, r->method == WIRE_HTTP_HEAD ? NULL : &body);
 }
 
-void service_answer_failure(struct service *s, struct server_token token, const struct addr *remote,
-                            enum di_err err)
+void service_respond_failure(struct service *s, struct server_token token,
+                             const struct addr *remote, enum di_err err)
 {
     struct wire_fault fault;
-    struct buf answer;
-    find_fault(s, err, &fault);
-    buf_init(&answer, HEAD_MAX);
-    wire_error_format(&answer, WIRE_FRAMED, &fault);
-    service_answer(s, token, remote, &answer, NULL);
+    struct buf response;
+    error_to_fault(s, err, &fault);
+    buf_init(&response, HEAD_MAX);
+    wire_error_format(&response, WIRE_FRAMED, &fault);
+    service_respond(s, token, remote, &response, NULL);
 }
 
-bool service_wait(struct service_request *q, int64_t wait_us, const void *request, size_t size)
+bool service_park(struct service_request *q, int64_t wait_us, const void *request, size_t size)
 {
-    void *kept = malloc(size);
-    if (kept == NULL)
+    void *copy = malloc(size);
+    if (copy == NULL)
         return false;
-    memcpy(kept, request, size);
-    q->waits = true;
-    service_close_if_asked(q->conn, q->wire);
+    memcpy(copy, request, size);
+    q->is_parked = true;
+    service_close_if_requested(q->conn, q->wire);
     struct server_token token = server_conn_park(q->conn);
-    if (waiters_add(q->service->waiters, token, q->now_us + wait_us, kept) == DI_OK)
+    if (waiters_add(q->service->waiters, token, q->now_us + wait_us, copy) == DI_OK)
         return true;
-    /* A parked connection can be answered only by its token. */
-    free(kept);
+    /* A parked connection accepts a response only through its token. */
+    free(copy);
     server_conn_close_after(q->conn);
-    service_answer_failure(q->service, token, server_conn_remote(q->conn), DI_BUSY);
+    service_respond_failure(q->service, token, server_conn_remote(q->conn), DI_BUSY);
     return true;
 }

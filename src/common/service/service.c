@@ -16,16 +16,16 @@ enum frame_status service_frame(void *ctx, struct server_frame *f, const char *d
 {
     (void)ctx;
     struct wire_frame frame = {.scanned = f->scanned};
-    enum wire_verdict verdict = wire_any_frame(&frame, data, len);
+    enum wire_verdict result = wire_any_frame(&frame, data, len);
     *f = (struct server_frame){
         .scanned = frame.scanned,
-        .message_len = verdict == WIRE_WHOLE ? frame.head_len : 0,
+        .message_len = result == WIRE_WHOLE ? frame.head_len : 0,
         .skip_len = frame.body_len,
-        .ends_by_pause = verdict == WIRE_MORE && frame.form == WIRE_LINE,
+        .ends_by_pause = result == WIRE_MORE && frame.form == WIRE_LINE,
     };
-    if (verdict == WIRE_WHOLE)
+    if (result == WIRE_WHOLE)
         return FRAME_COMPLETE;
-    return verdict == WIRE_MORE ? FRAME_INCOMPLETE : FRAME_MALFORMED;
+    return result == WIRE_MORE ? FRAME_INCOMPLETE : FRAME_MALFORMED;
 }
 
 void service_refuse(void *ctx, enum server_refusal why, const char *data, size_t len,
@@ -39,10 +39,10 @@ void service_refuse(void *ctx, enum server_refusal why, const char *data, size_t
                                  "too many connections from your address; try again in a second"},
     };
     (void)ctx;
-    /* Looking at the same bytes once more tells the form to answer in, and what was wrong. */
+    /* Frame the same bytes again, to determine the form of the response and what was wrong. */
     struct wire_frame frame = {0};
-    enum wire_verdict verdict = wire_any_frame(&frame, data, len);
-    if (why != SERVER_REFUSE_BAD || verdict != WIRE_BAD)
+    enum wire_verdict result = wire_any_frame(&frame, data, len);
+    if (why != SERVER_REFUSE_BAD || result != WIRE_BAD)
         frame.fault = faults[why];
     const struct wire_request request = {
         .form = frame.form,
@@ -53,14 +53,15 @@ void service_refuse(void *ctx, enum server_refusal why, const char *data, size_t
 }
 
 static void on_refused(void *ctx, struct server_conn *c, const struct buf *data,
-                       const struct buf *answer)
+                       const struct buf *response)
 {
     const struct service *s = ctx;
-    service_trace_broken(s->tracer, server_conn_remote(c), buf_slice(data));
-    service_trace(s->tracer, false, server_conn_remote(c), buf_bytes(answer), answer->len, NULL, 0);
+    service_trace_malformed(s->tracer, server_conn_remote(c), buf_slice(data));
+    service_trace(s->tracer, false, server_conn_remote(c), buf_bytes(response), response->len, NULL,
+                  0);
 }
 
-static void tell_screens(const struct service_request *q, bool understood)
+static void notify_dashboards(const struct service_request *q, bool understood)
 {
     const struct service *s = q->service;
     const bool is_poll = q->wire->since.p != NULL;
@@ -68,13 +69,13 @@ static void tell_screens(const struct service_request *q, bool understood)
 
     remote.port = q->wire->has_port ? q->wire->port : 0;
     /* A parked request other than a long poll is served again later, and reported then. */
-    if (understood && s->tracer != NULL && (is_poll || !q->waits))
-        service_trace_exchange(s->tracer, (struct service_exchange){.is_received = true,
+    if (understood && s->tracer != NULL && (is_poll || !q->is_parked))
+        service_trace_exchange(s->tracer, (struct service_exchange){.is_incoming = true,
                                                                     .remote = remote,
                                                                     .request = q->wire,
                                                                     .status = q->status});
-    if (s->role->served != NULL && (!is_poll || q->status >= 400))
-        s->role->served(q, understood);
+    if (s->role->on_served != NULL && (!is_poll || q->status >= 400))
+        s->role->on_served(q, understood);
 }
 
 static void on_message(void *ctx, struct server_conn *c, const char *message, size_t len)
@@ -96,23 +97,23 @@ static void on_message(void *ctx, struct server_conn *c, const char *message, si
         server_conn_close_after(c);
         return;
     }
-    if (s->is_plain)
+    if (s->is_compression_off)
         wire.accept = 0;
     const char *refusal = gate_refusal(c, &wire);
     if (refusal != NULL) {
         STATS_ADD(s->stats, outsiders_refused_total, 1);
         service_send_error(&q, 403, refusal);
-        if (s->role->served != NULL)
-            s->role->served(&q, status == 0);
+        if (s->role->on_served != NULL)
+            s->role->on_served(&q, status == 0);
         return;
     }
     if (status != 0)
         service_send_error(&q, status, fault.text);
     else if (s->role->handler[wire.method] == NULL)
-        service_send_error(&q, 405, s->role->elsewhere);
+        service_send_error(&q, 405, s->role->wrong_role_text);
     else
         s->role->handler[wire.method](&q);
-    tell_screens(&q, status == 0);
+    notify_dashboards(&q, status == 0);
 }
 
 static void on_dropped(void *ctx, struct server_token token)
@@ -126,10 +127,10 @@ struct poll_round {
     int64_t begun_us;
 };
 
-static bool answer_poll(void *arg, struct server_token token, void *request, bool expired)
+static bool complete_poll(void *arg, struct server_token token, void *request, bool expired)
 {
     const struct poll_round *r = arg;
-    return r->service->role->answer_poll(r->service, token, request, expired, r->begun_us);
+    return r->service->role->complete_poll(r->service, token, request, expired, r->begun_us);
 }
 
 static void on_tick(void *ctx, int64_t now_us)
@@ -138,7 +139,7 @@ static void on_tick(void *ctx, int64_t now_us)
     if (s->role->tick != NULL)
         s->role->tick(s, now_us);
     struct poll_round r = {.service = s, .begun_us = clock_mono_us()};
-    waiters_walk(s->waiters, now_us, answer_poll, &r);
+    waiters_walk(s->waiters, now_us, complete_poll, &r);
 }
 
 /* ---- start and stop -------------------------------------------------------------------------- */
@@ -175,5 +176,5 @@ void service_fini(struct service *s)
 {
     server_free(s->server);
     waiters_free(s->waiters);
-    list_cache_free(s->lists); /* last, since queued answers refer to the cache's pages */
+    list_cache_free(s->lists); /* last, since queued responses refer to the cache's pages */
 }

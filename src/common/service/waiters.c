@@ -1,6 +1,6 @@
 /*
- * Long polls: which parked connections wait for changes, and until when. Workers add; only the
- * listener thread visits and drops.
+ * Tracks which parked connections wait for changes, and until when. Workers add long polls; only
+ * the listener thread visits and drops them.
  */
 #include "p2pdi/common/service/waiters.h"
 
@@ -19,7 +19,7 @@ struct waiter {
 struct waiters {
     _Atomic(size_t) count; /* waiting requests, including the one that is being visited */
     struct lock lock;      /* guards all below */
-    struct waiter *at;     /* indexed by the connection's slot; grows on demand */
+    struct waiter *slots;  /* indexed by the connection's slot; grows on demand */
     size_t used, cap;
 };
 
@@ -38,8 +38,8 @@ void waiters_free(struct waiters *w)
     if (w == NULL)
         return;
     for (size_t i = 0; i < w->used; i++)
-        free(w->at[i].request);
-    free(w->at);
+        free(w->slots[i].request);
+    free(w->slots);
     lock_fini(&w->lock);
     free(w);
 }
@@ -49,13 +49,13 @@ bool waiters_is_empty(const struct waiters *w)
     return atomic_load(&w->count) == 0;
 }
 
-static enum di_err make_room_locked(struct waiters *w, size_t slot)
+static enum di_err grow_locked(struct waiters *w, size_t slot)
 {
     lock_assert_held(&w->lock);
     while (w->used <= slot) {
-        if (!ARRAY_ROOM(w->at, w->used, w->cap))
+        if (!ARRAY_ROOM(w->slots, w->used, w->cap))
             return DI_NOMEM;
-        w->at[w->used++] = (struct waiter){0};
+        w->slots[w->used++] = (struct waiter){0};
     }
     return DI_OK;
 }
@@ -64,11 +64,11 @@ enum di_err waiters_add(struct waiters *w, struct server_token token, int64_t de
                         void *request)
 {
     lock_acquire(&w->lock);
-    enum di_err err = make_room_locked(w, token.slot);
-    if (err == DI_OK && w->at[token.slot].request != NULL)
+    enum di_err err = grow_locked(w, token.slot);
+    if (err == DI_OK && w->slots[token.slot].request != NULL)
         err = DI_LIMIT;
     if (err == DI_OK) {
-        w->at[token.slot] = (struct waiter){request, deadline_us, token.generation};
+        w->slots[token.slot] = (struct waiter){request, deadline_us, token.generation};
         atomic_fetch_add(&w->count, 1);
     }
     lock_release(&w->lock);
@@ -78,7 +78,7 @@ enum di_err waiters_add(struct waiters *w, struct server_token token, int64_t de
 void waiters_drop(struct waiters *w, struct server_token token)
 {
     lock_acquire(&w->lock);
-    struct waiter *e = token.slot < w->used ? &w->at[token.slot] : NULL;
+    struct waiter *e = token.slot < w->used ? &w->slots[token.slot] : NULL;
     if (e != NULL && e->request != NULL && e->generation == token.generation) {
         free(e->request);
         e->request = NULL;
@@ -93,22 +93,24 @@ void waiters_walk(struct waiters *w, int64_t now_us,
 {
     lock_acquire(&w->lock);
     for (size_t i = 0; i < w->used && !waiters_is_empty(w); i++) {
-        struct waiter e = w->at[i];
+        struct waiter e = w->slots[i];
         if (e.request == NULL)
             continue;
-        /* visit() runs without the lock and with the slot free: once answered, the connection's
-         * next request may wait there. */
-        w->at[i].request = NULL;
+        /*
+         * Call visit() without the lock and with the slot free: once it has responded, the
+         * connection's next request may need the slot.
+         */
+        w->slots[i].request = NULL;
         lock_release(&w->lock);
         struct server_token token = {.slot = (uint32_t)i, .generation = e.generation};
-        bool is_answered = visit(arg, token, e.request, now_us >= e.deadline_us);
-        if (is_answered)
+        bool has_responded = visit(arg, token, e.request, now_us >= e.deadline_us);
+        if (has_responded)
             free(e.request);
         lock_acquire(&w->lock);
-        if (is_answered)
+        if (has_responded)
             atomic_fetch_sub(&w->count, 1);
         else
-            w->at[i] = e;
+            w->slots[i] = e;
     }
     lock_release(&w->lock);
 }

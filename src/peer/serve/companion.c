@@ -110,7 +110,7 @@ static void send_list(struct service_request *q, struct sums *list)
         server_conn_send_shared(q->conn, list->body.p, list->body.n, sums_unref, list);
     else
         sums_unref(list);
-    service_close_if_asked(q->conn, q->wire);
+    service_close_if_requested(q->conn, q->wire);
 }
 
 static struct compressed *find_dictionary(const struct service_request *q,
@@ -149,7 +149,7 @@ static bool send_dictionary(struct service_request *q)
         server_conn_send_shared(q->conn, bytes.p, bytes.n, compressed_unref, d);
     }
     buf_fini(&coded);
-    service_close_if_asked(q->conn, q->wire);
+    service_close_if_requested(q->conn, q->wire);
     return true;
 }
 
@@ -179,7 +179,7 @@ static void send_companion_file(struct service_request *q)
         close_file(s);
     }
     buf_fini(&coded);
-    service_close_if_asked(q->conn, q->wire);
+    service_close_if_requested(q->conn, q->wire);
 }
 
 void serve_companion(struct service_request *q)
@@ -269,7 +269,7 @@ void serve_public_companion(struct service_request *q, const char *name)
     } else {
         close_file(s);
     }
-    service_close_if_asked(q->conn, q->wire);
+    service_close_if_requested(q->conn, q->wire);
 }
 
 void serve_tell_companions(const struct serve *s, struct buf *head)

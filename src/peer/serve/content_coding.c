@@ -40,7 +40,7 @@ enum coding content_coding_list(const struct service_request *q)
 {
     if (!always_compresses(q) && is_local(q))
         return CODING_IDENTITY;
-    return service_coding(q->wire);
+    return service_choose_coding(q->wire);
 }
 
 /* ---- documents ------------------------------------------------------------------------------- */
@@ -52,7 +52,7 @@ bool content_coding_may_vary(enum library_format f)
 
 bool content_coding_may_be(const struct service_request *q, enum library_format f)
 {
-    return service_coding(q->wire) != CODING_IDENTITY && content_coding_may_vary(f) &&
+    return service_choose_coding(q->wire) != CODING_IDENTITY && content_coding_may_vary(f) &&
            (always_compresses(q) || !is_local(q));
 }
 
@@ -71,7 +71,7 @@ enum coding content_coding_kept(const struct service_request *q, const struct li
         if (*out != NULL)
             return CODING_DICTIONARY;
     }
-    enum coding c = service_coding(q->wire);
+    enum coding c = service_choose_coding(q->wire);
     *out = compressed_get(s->compressed, &doc->sha256, c);
     return c;
 }

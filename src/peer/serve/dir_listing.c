@@ -62,7 +62,7 @@ enum di_err dir_listing_write(const struct serve *s, struct buf *out,
         put_files(out, lib, own.n[i]);
     html_put(out, "</table></main>\n");
     site_end(out, &page);
-    shared_body_describe(about, out, HTML_POLICY);
+    shared_body_set_headers(about, out, HTML_POLICY);
     enum di_err err = own.err;
     if (err == DI_OK)
         err = buf_status(out);

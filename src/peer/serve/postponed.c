@@ -30,7 +30,7 @@ static bool park(struct service_request *q, const struct postponed *until, int64
     if (k.len > sizeof(k.message))
         return false;
     memcpy(k.message, q->message.p, k.len);
-    if (!service_wait(q, wait_us, &k, offsetof(struct parked, message) + k.len))
+    if (!service_park(q, wait_us, &k, offsetof(struct parked, message) + k.len))
         return false;
     /* The data may have come just before the request was parked, so have the listener check. */
     server_wake(q->service->server);
@@ -52,7 +52,7 @@ bool serve_answer_postponed(struct service *s, struct server_token token, const 
     wire_fault_set(&fault, k->until.status, "%s", k->until.why);
     buf_init(&answer, HEAD_MAX);
     service_error_format(&answer, &k->form, &fault);
-    service_answer(s, token, &k->remote, &answer, NULL);
+    service_respond(s, token, &k->remote, &answer, NULL);
     return true;
 }
 

@@ -51,8 +51,8 @@ static const struct service_role role = {
                 [WIRE_PROBE] = serve_probe,
                 [WIRE_HTTP_GET] = serve_http,
                 [WIRE_HTTP_HEAD] = serve_http},
-    .elsewhere = "this is a peer; send this request to a registration server",
-    .answer_poll = answer_waiting,
+    .wrong_role_text = "this is a peer; send this request to a registration server",
+    .complete_poll = answer_waiting,
     .list_level = LEVEL_LISTS,
 };
 
@@ -69,7 +69,7 @@ enum di_err serve_new(struct peer_env *env, struct catalog *catalog,
                                   .owner = s,
                                   .stats = &env->stats,
                                   .tracer = &env->sink.tracer,
-                                  .is_plain = env->cfg.compress == PEER_COMPRESS_NEVER};
+                                  .is_compression_off = env->cfg.compress == PEER_COMPRESS_NEVER};
     s->env = env;
     s->catalog = catalog;
     s->compressed = compressed;

@@ -20,8 +20,8 @@ static void log_exchange(void *view, const struct service_exchange *x)
     if (messages[method].name == NULL)
         return;
     snap_format_host(NULL, &x->remote, remote);
-    const char *arrow = x->is_received ? "<-" : "->";
-    const bool goes_to_rs = messages[method].is_for_rs && !x->is_received;
+    const char *arrow = x->is_incoming ? "<-" : "->";
+    const bool goes_to_rs = messages[method].is_for_rs && !x->is_incoming;
     const bool has_status = x->status != 0;
     const char *outcome = has_status ? wire_status_phrase(x->status) : di_err_text(x->err);
     /* The precision ".0" prints nothing for an RFC number or a status of 0. */
@@ -34,6 +34,6 @@ static void log_exchange(void *view, const struct service_exchange *x)
 void peer_view_log_messages(struct peer_view *v, struct peer *p, bool on)
 {
     struct service_tracer *t = serve_tracer(peer_modules(p).serve);
-    t->watcher = v;
-    t->watch = on ? log_exchange : NULL;
+    t->exchange_arg = v;
+    t->on_exchange = on ? log_exchange : NULL;
 }

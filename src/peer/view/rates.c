@@ -66,7 +66,7 @@ static void sample_locked(struct peer_view *v, struct peer *p, int64_t now_us)
     const uint64_t ms = (uint64_t)((now_us - v->second_us) / CLOCK_US_PER_MS);
     measure_locked(v, down - v->down_before, up - v->up_before, ms);
     push_samples_locked(v, (now_us - v->second_us) / CLOCK_US_PER_S, ms);
-    s->polls = serve_tracer(peer_modules(p).serve)->polls;
+    s->polls = serve_tracer(peer_modules(p).serve)->poll_count;
     /* Much traffic may be just the index. It counts as an upload once a file is requested. */
     if (up - v->up_before < SENDING)
         s->sending = v->is_uploading;

@@ -108,7 +108,7 @@ static void answer_failure(const struct job *job, enum di_err err)
                        di_err_text(err));
     buf_init(&answer, WIRE_HEAD_MAX);
     service_error_format(&answer, &job->wire, &fault);
-    service_answer(job->service, job->token, &job->remote, &answer, NULL);
+    service_respond(job->service, job->token, &job->remote, &answer, NULL);
 }
 
 static void answer(struct lane *l, const struct job *job)
@@ -128,12 +128,12 @@ static void answer(struct lane *l, const struct job *job)
             err = DI_NOMEM;
     }
     if (page != NULL) {
-        struct shared_body_meta *about = shared_body_about(page);
-        shared_body_describe(about, shared_body_text(page), HTML_POLICY);
+        struct shared_body_meta *about = shared_body_get_meta(page);
+        shared_body_set_headers(about, shared_body_text(page), HTML_POLICY);
         about->is_not_found = err == DI_NOT_FOUND;
         if (is_cacheable(&job->visit) && made.is_of_own_text)
             page_cache_put(&l->web->kept, job->visit.rfc, &made.text, page);
-        service_answer_page(job->service, job->token, &job->remote, &job->wire, route->type, page);
+        service_respond_page(job->service, job->token, &job->remote, &job->wire, route->type, page);
     } else {
         answer_failure(job, err);
     }
@@ -213,7 +213,7 @@ static void queue_job(struct lane *l, struct service_request *q, struct page_req
         wire_fault_set(fault, 503, "cannot generate the page right now; try again in a second");
     } else {
         *full_us += COST_US;
-        service_close_if_asked(q->conn, q->wire);
+        service_close_if_requested(q->conn, q->wire);
         job->token = server_conn_park(q->conn);
         l->queue[(l->first + l->count++) % QUEUE_MAX] = job;
         job = NULL;

@@ -24,7 +24,7 @@ int64_t __wrap_clock_mono_us(void)
 
 /* A source whose lists are LENGTH bytes; each takes took_us to write. */
 struct source {
-    enum list_life life;
+    enum list_lifetime life;
     _Atomic(int) version, written;
     int64_t took_us;
     struct lock lock;
@@ -42,7 +42,8 @@ static void write_when_open(struct source *s)
     lock_release(&s->lock);
 }
 
-static enum list_life look(void *ctx, const struct list_key *key, char version[PAGE_VERSION_SIZE])
+static enum list_lifetime look(void *ctx, const struct list_key *key,
+                               char version[PAGE_VERSION_SIZE])
 {
     struct source *s = ctx;
     (void)key;
@@ -110,15 +111,15 @@ static int written_after(int64_t later_us, int changes)
 TEST_CACHE(a_list_is_written_anew_when_its_life_is_over)
 {
     static const struct {
-        enum list_life life;
+        enum list_lifetime life;
         int64_t took_us, later_us;
         int changes, written;
     } cases[] = {
-        {LIST_EXACT, 0, 60 * CLOCK_US_PER_S, 0, 0},
-        {LIST_EXACT, 0, 1, 1, 1},
-        {LIST_AGES, 0, CLOCK_US_PER_S - 1, 0, 0},
-        {LIST_AGES, 0, CLOCK_US_PER_S, 0, 1},
-        {LIST_AGES, 0, 1, 1, 1},
+        {LIST_UNTIL_CHANGE, 0, 60 * CLOCK_US_PER_S, 0, 0},
+        {LIST_UNTIL_CHANGE, 0, 1, 1, 1},
+        {LIST_WITH_TTLS, 0, CLOCK_US_PER_S - 1, 0, 0},
+        {LIST_WITH_TTLS, 0, CLOCK_US_PER_S, 0, 1},
+        {LIST_WITH_TTLS, 0, 1, 1, 1},
         {LIST_LONG, 0, CLOCK_US_PER_S - 1, 1, 0},
         {LIST_LONG, 0, CLOCK_US_PER_S, 0, 1},
         {LIST_HUGE, 0, CLOCK_US_PER_S - 1, 1, 0},
@@ -146,7 +147,7 @@ TEST_CACHE(a_list_begun_after_the_question_is_new_enough)
         atomic_fetch_add(&from.version, 1);
         assert_int_equal(list_cache_get(cache, &key, asked_us, &page[i]), DI_OK);
         assert_ptr_equal(page[i], page[0]);
-        assert_true(shared_body_about(page[i])->delta);
+        assert_true(shared_body_get_meta(page[i])->is_delta);
     }
     for (size_t i = 0; i < 3; i++)
         shared_body_unref(page[i]);
@@ -165,7 +166,7 @@ TEST_CACHE(slow_readers_hold_a_bounded_amount_of_lists)
     assert_ptr_equal(held[READERS - 1], held[5]);
     shared_body_unref(get(&other, DI_OK));
     shared_body_unref(get(&delta, DI_OK));
-    list_cache_forget_old(cache, INT64_MAX); /* the newest is needed */
+    list_cache_evict_stale(cache, INT64_MAX); /* the newest is needed */
     shared_body_unref(get(&key, DI_OK));
     assert_int_equal(atomic_load(&from.written), 8);
     for (size_t i = 0; i < READERS; i++)
@@ -247,7 +248,7 @@ enum di_err __wrap_coding_encode(enum coding c, int level, const void *bytes, si
 static enum coding compress(struct service_page *page)
 {
     enum coding c = CODING_GZIP;
-    (void)shared_body_coded(page, &c, 1);
+    (void)shared_body_encoded(page, &c, 1);
     return c;
 }
 

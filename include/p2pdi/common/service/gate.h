@@ -1,6 +1,7 @@
 /*
- * Decides which clients the servers of this process answer (PROTOCOL.md "A network with a key").
- * Members get every answer. With a key others get only web pages, and only as --web says.
+ * Access control for the servers of this process (PROTOCOL.md "A network with a key"). Members have
+ * full access. If the network has a key, other clients get only web pages, and only as --web
+ * allows.
  */
 #ifndef P2PDI_SERVICE_GATE_H
 #define P2PDI_SERVICE_GATE_H
@@ -8,7 +9,7 @@
 #include "p2pdi/common/server/server.h"
 #include "p2pdi/common/wire/message.h"
 
-/* Which clients get answers over plain HTTP. /metrics shows the setting as these numbers. */
+/* Which clients are served over plain HTTP. /metrics exports these values. */
 enum gate_web { GATE_WEB_ALL, GATE_WEB_LOCAL, GATE_WEB_OFF };
 
 /*
@@ -18,13 +19,13 @@ void gate_set_web(enum gate_web web);
 /* Returns which clients get web pages. Any thread. */
 enum gate_web gate_web(void);
 
-/* Returns the text of the 403 for this request, or NULL if it is allowed. Worker thread. */
+/* Returns the text of the 403 response, or NULL if the request is allowed. Worker thread. */
 const char *gate_refusal(const struct server_conn *c, const struct wire_request *r);
 /*
- * Does the request come from a browser of this machine, as GATE_WEB_LOCAL demands? Worker thread.
+ * Does the request come from a browser on this machine, as GATE_WEB_LOCAL requires? Worker thread.
  */
 bool gate_is_local(const struct server_conn *c, const struct wire_request *r);
-/* Appends the gauge that tells who gets pages from a server that listens at that address. */
-void gate_format_prometheus(struct buf *out, const char *role, const struct addr *listens);
+/* Appends the gauge that shows who can view the pages of a server listening on this address. */
+void gate_format_prometheus(struct buf *out, const char *role, const struct addr *listen_addr);
 
 #endif

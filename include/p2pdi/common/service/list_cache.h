@@ -1,10 +1,9 @@
 /*
- * Caches the lists that many clients ask for. Each is written once and then shared by all of them,
- * however slowly they read, until what it lists has changed.
+ * Caches the lists that many clients request. Each list is written once and shared by all clients,
+ * however slowly they read, until its contents change.
  *
- * The server says in a struct list_source what there is to list. Clients that wait for changes
- * (long polls) get their answer from here, too: what changed since a version is written once for
- * all of them.
+ * The server supplies the lists through a struct list_source. Long polls are also served from this
+ * cache: the delta since a version is written once for all of them.
  */
 #ifndef P2PDI_SERVICE_LIST_CACHE_H
 #define P2PDI_SERVICE_LIST_CACHE_H
@@ -21,50 +20,51 @@ struct list_key {
 };
 
 /* How long a list may be served. */
-enum list_life {
-    LIST_EXACT, /* until the next change */
-    LIST_AGES,  /* until the next change, but at most a second: it has TTLs, which run down */
-    LIST_LONG,  /* for a second, whatever changes */
+enum list_lifetime {
+    LIST_UNTIL_CHANGE, /* until the next change */
+    LIST_WITH_TTLS,    /* until the next change, but at most a second, since its TTLs count down */
+    LIST_LONG,         /* for a second, regardless of changes */
     /*
-     * The list takes seconds to write. One such list is written at a time. A caller that asks
-     * meanwhile gets the previous list, or DI_BUSY. Served for ten times as long as writing took,
-     * and at least for a second.
+     * The list takes seconds to write. Only one such list is written at a time; other callers get
+     * the previous list or DI_BUSY meanwhile. It is served for ten times as long as it took to
+     * write, and for at least a second.
      */
     LIST_HUGE
 };
 
-/* Called by any thread that asks for a list. The cache holds no lock then. */
+/* Callbacks that run on the requesting thread, without the cache's lock. */
 struct list_source {
-    /* Tells the version of what is listed at this moment. */
-    enum list_life (*read_version)(void *ctx, const struct list_key *key,
-                                   char version[PAGE_VERSION_SIZE]);
+    /* Writes the current version of the listed data, and returns the list's lifetime. */
+    enum list_lifetime (*read_version)(void *ctx, const struct list_key *key,
+                                       char version[PAGE_VERSION_SIZE]);
     /*
-     * Appends the list to text, and fills in version, count and index. An empty text is kept like
-     * any other: with it a source says that a delta is not possible.
+     * Appends the list to text, and fills in version, row_count and index. An empty text is cached
+     * like any other; a source uses it to indicate that no delta is possible.
      */
     enum di_err (*write)(void *ctx, const struct list_key *key, struct buf *text,
-                         struct shared_body_meta *about);
+                         struct shared_body_meta *meta);
 };
 
 struct list_cache;
 
 /*
- * Makes a cache. While clients still read held_max bytes of outdated lists of one kind, no new list
- * of that kind is written. source and ctx must outlive the cache.
+ * Creates a cache. While clients are still reading held_max bytes of stale lists of one kind, no
+ * new list of that kind is written. source and ctx must outlive the cache.
  */
 enum di_err list_cache_new(const struct list_source *source, void *ctx, uint64_t held_max,
                            struct list_cache **out) DI_MUST_CHECK;
-/* Frees the cache, after callers have released all its pages. NULL is fine. */
+/* Frees the cache, after callers have released all its pages. Accepts NULL. */
 void list_cache_free(struct list_cache *c);
 /*
- * Returns a reference to the list. A list whose writing began after asked_us (clock_mono_us) always
- * counts as fresh, so that all long polls answered in one round share a list. Waits while another
- * thread writes a list of that kind, unless it is LIST_HUGE. DI_BUSY: none can be written at the
- * moment, and there is no older one. DI_NOMEM, or what the source's write returns.
+ * Returns a reference to the list. A list whose writing began after requested_us (clock_mono_us)
+ * always counts as fresh, so that all long polls completed in one round share a list. Waits while
+ * another thread writes a list of that kind, unless it is LIST_HUGE. Returns DI_BUSY if no list can
+ * be written at the moment and there is no older one. Other errors are DI_NOMEM and those of the
+ * source's write callback.
  */
-enum di_err list_cache_get(struct list_cache *c, const struct list_key *key, int64_t asked_us,
+enum di_err list_cache_get(struct list_cache *c, const struct list_key *key, int64_t requested_us,
                            struct service_page **out) DI_MUST_CHECK;
 /* Frees lists too old to be served. Not for sources with LIST_HUGE, which need old lists. */
-void list_cache_forget_old(struct list_cache *c, int64_t now_us);
+void list_cache_evict_stale(struct list_cache *c, int64_t now_us);
 
 #endif

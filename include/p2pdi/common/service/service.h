@@ -1,6 +1,6 @@
 /*
- * What the RS and a peer have in common as servers: they take requests, give each to its handler,
- * send answers and traces, and keep long polls.
+ * The server code shared by the RS and peers: it receives requests, dispatches them to handlers,
+ * sends responses and traces, and manages long polls.
  */
 #ifndef P2PDI_SERVICE_SERVICE_H
 #define P2PDI_SERVICE_SERVICE_H
@@ -21,38 +21,35 @@ struct service_request {
     struct wire_request *wire;
     struct slice message; /* the request's raw bytes */
     int64_t now_us;
-    /* For the dashboards: the id of the sending peer (0: unknown), and the answer's status. */
+    /* For the dashboards: the id of the sending peer (0: unknown), and the response status. */
     uint32_t peer;
     int status;
-    bool waits; /* service_wait has parked the request */
+    bool is_parked; /* service_park has parked the request */
 };
 
-/* What differs between the server of a peer and that of the RS. */
+/* The parts that differ between a peer's server and the RS. */
 struct service_role {
     const char *name; /* "peer" or "rs": names the threads, and labels the metrics */
-    /* The handler of each method. NULL: the client gets 405, with the text `elsewhere`. */
+    /* The handler for each method. If NULL, the client gets 405 with wrong_role_text. */
     void (*handler[WIRE_METHOD_COUNT])(struct service_request *q);
-    const char *elsewhere;
+    const char *wrong_role_text;
+    /* Customises an error response (503 or 500) if the role has more detail. May be NULL. */
+    void (*customise_fault)(struct wire_fault *fault, enum di_err err);
     /*
-     * Replaces what a client is told about an error (503 or 500) where there is more to say. May be
-     * NULL.
+     * A worker calls this after each request, except a successful long poll. `understood` is false
+     * for a malformed request. May be NULL.
      */
-    void (*fault)(struct wire_fault *fault, enum di_err err);
-    /*
-     * A worker calls this after each request, except a successful long poll. understood: the
-     * request could be parsed. May be NULL.
-     */
-    void (*served)(const struct service_request *q, bool understood);
+    void (*on_served)(const struct service_request *q, bool understood);
     /* The listener calls this once a second and after server_wake. May be NULL. */
     void (*tick)(struct service *s, int64_t now_us);
     /*
-     * The listener calls this after `tick`, for each waiting long poll. It answers if something has
-     * changed or the poll has expired. false: the poll keeps waiting. All polls of this round may
-     * share a list whose writing began after round_us.
+     * The listener calls this after `tick`, for each pending long poll. It responds if something
+     * has changed or the poll has expired, and returns false to keep the poll waiting. All polls of
+     * this round may share a list whose writing began after round_us.
      */
-    bool (*answer_poll)(struct service *s, struct server_token token, const void *request,
-                        bool expired, int64_t round_us);
-    int list_level; /* the zstd level for whole lists */
+    bool (*complete_poll)(struct service *s, struct server_token token, const void *request,
+                          bool expired, int64_t round_us);
+    int list_level; /* the zstd level for full lists */
 };
 
 struct service {
@@ -60,21 +57,23 @@ struct service {
     void *owner; /* points to a struct rs or a struct serve */
     struct stats_counters *stats;
     struct service_tracer *tracer;
-    bool is_plain; /* nothing is sent compressed */
+    bool is_compression_off; /* never compress responses */
     struct list_cache *lists;
     struct waiters *waiters;
-    struct server *server; /* set before the first request comes */
+    struct server *server; /* set before the first request arrives */
 };
 
 /*
- * Makes s->lists and s->waiters; the caller has set the fields before these. Afterwards call
- * service_fini, also after an error.
+ * Creates s->lists and s->waiters; the caller must have set the preceding fields. Call service_fini
+ * afterwards, even after an error.
  */
 enum di_err service_init(struct service *s, const struct list_source *lists) DI_MUST_CHECK;
-/* Starts listening. Sets cfg.name and cfg.message_max itself. why gets a sentence on failure. */
+/*
+ * Starts listening. Overrides cfg.name and cfg.message_max. On failure, `why` receives a message.
+ */
 enum di_err service_start(struct service *s, struct server_config cfg, char why[DI_WHY_SIZE])
     DI_MUST_CHECK;
-/* Accepts no more connections. Answers that are being sent get grace_us to finish. */
+/* Stops accepting connections. Responses in progress get grace_us to finish. */
 void service_stop(struct service *s, int64_t grace_us);
 void service_fini(struct service *s);
 
@@ -87,119 +86,124 @@ void service_refuse(void *ctx, enum server_refusal why, const char *data, size_t
 
 /* A request and its outcome. */
 struct service_exchange {
-    bool is_received;
-    struct addr remote; /* where the other side listens; port 0: it did not say */
+    bool is_incoming;
+    struct addr remote; /* the remote side's listening address; port 0 if unknown */
     const struct wire_request *request;
-    int status; /* 0: no answer came, and err says why */
+    int status; /* 0 if no response arrived; see err */
     enum di_err err;
 };
 
-/* Shows each message that is received or sent, with the values of Cookie fields masked. */
+/* Traces each message that is received or sent, with the values of Cookie fields masked. */
 struct service_tracer {
     /* NULL: messages are not traced, and nothing is copied. */
     void (*trace)(void *arg, bool received, const struct addr *remote, const char *bytes,
                   size_t len);
     void *arg;
-    struct lock lock; /* held during the callback, so that it is called once at a time */
+    struct lock lock; /* serialises calls to `trace` */
     /*
      * Reports each exchange to a dashboard's log; may be NULL. Several threads may call it at once.
      */
-    _Atomic(void (*)(void *watcher, const struct service_exchange *x)) watch;
-    _Atomic(void *) watcher;
-    _Atomic(uint64_t) polls; /* automatic requests for changes, sent or received */
+    _Atomic(void (*)(void *watcher, const struct service_exchange *x)) on_exchange;
+    _Atomic(void *) exchange_arg;
+    _Atomic(uint64_t) poll_count; /* automatic requests for changes, sent or received */
 };
-/* Reports the exchange to t->watch. A long poll is only counted. Any thread. */
+/* Reports the exchange to t->on_exchange. A long poll is only counted. Any thread. */
 void service_trace_exchange(struct service_tracer *t, struct service_exchange x);
 /* Traces a received head that cannot be framed, up to its empty line. t may be NULL. */
-void service_trace_broken(struct service_tracer *t, const struct addr *remote, struct slice bytes);
+void service_trace_malformed(struct service_tracer *t, const struct addr *remote,
+                             struct slice bytes);
 /* Traces a message's head and body. body and t may be NULL. Any thread. */
 void service_trace(struct service_tracer *t, bool received, const struct addr *remote,
                    const char *head, size_t head_len, const char *body, size_t body_len);
 
-/* ---- answers --------------------------------------------------------------------------------- */
+/* ---- responses ------------------------------------------------------------------------------- */
 
-/* What follows the head of an answer. */
+/* The body of a response. */
 struct service_body {
-    struct service_page *page; /* NULL: the answer has no body */
+    struct service_page *page; /* NULL if the response has no body */
     /* The bytes to send, within the page's text or its compressed form. */
     struct slice part[SERVER_SHARED_MAX];
-    bool is_coded; /* the parts are compressed, so traces show the page's text instead */
+    bool is_compressed; /* the parts are compressed, so traces show the page's text instead */
 };
-/* Chooses the content coding for a page or list, by what the request accepts. */
-enum coding service_coding(const struct wire_request *r);
+/* Chooses the content coding for a page or list, from those that the request accepts. */
+enum coding service_choose_coding(const struct wire_request *r);
 /*
  * Returns the whole page as a body in coding *c. If the page stays uncompressed
- * (shared_body_coded), sets *c to CODING_IDENTITY.
+ * (shared_body_encoded), sets *c to CODING_IDENTITY.
  */
 struct service_body service_encode(const struct service *s, struct service_page *page,
                                    enum coding *c);
 
 /*
- * Begins the head of an answer to r, unless r is a parked framed request: the status line, Date
- * over HTTP, and Connection. End it with wire_head_end.
+ * Begins the head of a response to r: the status line, Date (HTTP only) and Connection. Not for
+ * parked framed requests. End it with wire_head_end.
  */
 void service_head_begin(struct buf *head, const struct wire_request *r, int status);
 /* Appends Content-Encoding and, over HTTP, Vary. */
 void service_coding_fields(struct buf *head, enum wire_form form, enum coding c);
-/* Formats a whole error answer to r. */
+/* Formats a complete error response to r. */
 void service_error_format(struct buf *out, const struct wire_request *r,
                           const struct wire_fault *fault);
 
 /* Only worker threads call the following functions. */
 
-/* Answers with head, whose memory it takes, and body (may be NULL). */
+/* Sends head and body (may be NULL). Takes ownership of head's memory. */
 void service_send(struct service_request *q, struct buf *head, const struct service_body *body);
-/* Sends an error in the request's form; closes where PROTOCOL.md "Statuses" says so. */
+/*
+ * Sends an error in the request's form, and closes the connection if PROTOCOL.md "Statuses"
+ * requires it.
+ */
 void service_send_error(struct service_request *q, int status, const char *text);
-/* Sends an error that says why the server failed. */
+/* Sends an error response for a failure of the server. */
 void service_send_failure(struct service_request *q, enum di_err err);
 /*
- * Closes the connection after the answer if the request says `Connection: close`. Call it once the
- * answer is queued.
+ * Closes the connection after the response if the request has `Connection: close`. Call it once the
+ * response is queued.
  */
-void service_close_if_asked(struct server_conn *c, const struct wire_request *r);
+void service_close_if_requested(struct server_conn *c, const struct wire_request *r);
 /*
- * Ends a head that wire_head_begin began, with `Connection: close` if the request asked for it: for
- * answers in the framed form that may have to wait.
+ * Ends a head started by wire_head_begin, adding `Connection: close` if `close` is set. For framed
+ * responses that may be deferred.
  */
 void service_head_end(struct buf *head, bool close);
 
-/* Answers an HTTP request with a page, as its conditions and codings ask. */
+/* Responds to an HTTP request with a page, honouring its conditions and accepted codings. */
 void service_send_page(struct service_request *q, const char *type, struct service_page *page);
-/* Is the client a browser? From this call on, the Vary of the answer names Accept. */
+/* Is the client a browser? As a side effect, the response's Vary field will include Accept. */
 bool service_is_browser(struct service_request *q);
-/* Answers an HTTP request with 302. The location has no control character. */
+/* Responds to an HTTP request with 302. The location must not contain control characters. */
 void service_send_redirect(struct service_request *q, const char *location);
 
-/* A list that HTTP clients find at a path. */
+/* Maps an HTTP path to a list. */
 struct service_path {
     const char *path;
     unsigned kind; /* the list's `kind` in struct list_key */
-    const char *type;
+    const char *content_type;
 };
 /*
- * Answers an HTTP GET or HEAD of a list in `paths`, of /metrics, or of a file that pages use.
- * local: our own address, for lists that contain it.
+ * Handles an HTTP GET or HEAD for a list in `paths`, for /metrics, or for a static file. `local` is
+ * our own address, for lists that contain it.
  */
 void service_send_path(struct service_request *q, const struct service_path *paths, size_t count,
                        const struct addr *local);
 
 /* Any thread. Like service_send, for a parked connection. */
-void service_answer(struct service *s, struct server_token token, const struct addr *remote,
-                    struct buf *head, const struct service_body *body);
-/* Answers a parked HTTP request like service_send_page. */
-void service_answer_page(struct service *s, struct server_token token, const struct addr *remote,
-                         const struct wire_request *r, const char *type, struct service_page *page);
+void service_respond(struct service *s, struct server_token token, const struct addr *remote,
+                     struct buf *head, const struct service_body *body);
+/* Like service_send_page, for a parked HTTP request. */
+void service_respond_page(struct service *s, struct server_token token, const struct addr *remote,
+                          const struct wire_request *r, const char *type,
+                          struct service_page *page);
 /* Like service_send_failure, for a parked connection of a peer. */
-void service_answer_failure(struct service *s, struct server_token token, const struct addr *remote,
-                            enum di_err err);
+void service_respond_failure(struct service *s, struct server_token token,
+                             const struct addr *remote, enum di_err err);
 
 /*
- * Worker thread. Parks the connection for at most wait_us, until role->answer_poll answers the
- * request, of which it keeps a copy. Answers with 503 if too many wait. False: no memory, and
- * nothing is done. Check for changes again afterwards, and call server_wake if there are any:
- * they may have come before the request was added.
+ * Parks the connection for at most wait_us, until role->complete_poll responds. The request is
+ * copied. Responds with 503 if too many requests are waiting. Returns false, having done nothing,
+ * if out of memory. Afterwards, check for changes again and call server_wake if there are any: they
+ * may have happened before the request was added. Worker thread.
  */
-bool service_wait(struct service_request *q, int64_t wait_us, const void *request, size_t size);
+bool service_park(struct service_request *q, int64_t wait_us, const void *request, size_t size);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * Keeps the long polls: requests on parked connections that wait for a change or their deadline. A
+ * Pending long polls: requests on parked connections that wait for a change or their deadline. A
  * connection has at most one.
  */
 #ifndef P2PDI_SERVICE_WAITERS_H
@@ -14,24 +14,22 @@
 
 struct waiters;
 enum di_err waiters_new(struct waiters **out) DI_MUST_CHECK;
-/* Frees the requests that still wait, too. */
+/* Also frees any pending requests. */
 void waiters_free(struct waiters *w);
-/* Any thread. Does no request wait? */
+/* Are there no pending requests? Any thread. */
 bool waiters_is_empty(const struct waiters *w);
 /*
- * Adds a long poll. A worker calls this right after server_conn_park. On success it takes `request`,
- * which is heap memory. DI_LIMIT, DI_NOMEM.
+ * Adds a long poll. A worker calls this right after server_conn_park. On success it takes ownership
+ * of `request`, which must be on the heap. Fails with DI_LIMIT or DI_NOMEM.
  */
 enum di_err waiters_add(struct waiters *w, struct server_token token, int64_t deadline_us,
                         void *request) DI_MUST_CHECK;
-/*
- * Forgets the request of a closed connection. The listener calls this from the callback `dropped`.
- */
+/* Drops the request of a closed connection. The listener calls this from its `dropped` callback. */
 void waiters_drop(struct waiters *w, struct server_token token);
 /*
- * Calls visit for each waiting request; expired: its deadline has come. visit returns true if it
- * has answered by server_respond; else the request keeps waiting. The listener calls this from
- * the callback `tick`.
+ * Calls visit for each pending request, with `expired` set if its deadline has passed. visit
+ * returns true if it has responded through server_respond; otherwise the request keeps waiting. The
+ * listener calls this from its `tick` callback.
  */
 void waiters_walk(struct waiters *w, int64_t now_us,
                   bool (*visit)(void *arg, struct server_token token, void *request, bool expired),
