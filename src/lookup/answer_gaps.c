@@ -169,7 +169,7 @@ static void say_cards(const struct lookup_library *l, struct lookup_gaps *g)
 
 static const char *why_not_kept(const struct lookup_library *l, enum di_err err)
 {
-    return l->place.state == NULL ? "the directory is not available" : state_why_not_kept(err);
+    return l->place.state == NULL ? "the directory is not available" : state_db_error_text(err);
 }
 
 static void say_library(const struct lookup_library *l, struct lookup_gaps *g)

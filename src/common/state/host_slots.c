@@ -1,10 +1,11 @@
 /*
- * Gives each computer a slot of the state directory, by byte-range locks on the file "hosts". Each
- * slot is a range of that file. Within a range, each computer has one byte, which a hash of its
- * identity chooses. A process holds a shared lock on that byte. Shared locks need no right to write,
- * so they also work from a read-only home, and the file server drops them after a crash.
+ * Gives each computer a slot in the state directory, using byte-range locks on the file "hosts".
+ * Each slot is a range of that file. Within a range, each computer has one byte, chosen by a hash
+ * of its identity. A process holds a shared lock on that byte. Shared locks need no write
+ * permission, so they also work in a read-only home directory, and the file server releases them
+ * after a crash.
  *
- * The main thread takes the slot. Afterwards nothing changes.
+ * The main thread acquires the slot, after which nothing changes.
  */
 #include "p2pdi/common/state/host_slots.h"
 
@@ -25,14 +26,14 @@
 
 #define SLOT_BYTES ((off_t)1 << 48)
 #define HASH_BYTES 5 /* bytes of hash in a lock's offset; few enough to stay within SLOT_BYTES */
-/* For host name and boot id; the file "hosts" has those of the computer in slot 1. */
+/* Fits a host name and boot id. The file "hosts" stores those of the computer in slot 1. */
 #define IDENTITY_SIZE 320
-#define TURN_BYTE 4096 /* a process locks this byte while it chooses a slot or a directory */
+#define SELECTION_BYTE 4096 /* a process locks this byte while it chooses a slot or a directory */
 
 static int hosts_fd = -1; /* stays open, since closing it would drop the lock */
 static bool can_write;    /* hosts_fd is open for writing */
 static unsigned own_slot = 1;
-static const char *unfit_disk;
+static const char *unsupported_disk;
 
 /* ---- computers ------------------------------------------------------------------------------- */
 
@@ -50,13 +51,13 @@ static void read_own_identity(char out[IDENTITY_SIZE])
     (void)snprintf(out, IDENTITY_SIZE, "%s\n%s", name, boot_id);
 }
 
-static off_t start_of(unsigned slot)
+static off_t slot_offset(unsigned slot)
 {
     return slot * SLOT_BYTES;
 }
 
 /* Returns the byte that a computer locks in a slot. It is neither the slot's first nor its last. */
-static off_t byte_of(const char *identity, unsigned slot)
+static off_t host_offset(const char *identity, unsigned slot)
 {
     struct sha256 digest;
     off_t hash = 0;
@@ -64,15 +65,15 @@ static off_t byte_of(const char *identity, unsigned slot)
     sha256_of(identity, strlen(identity), &digest);
     for (size_t i = 0; i < HASH_BYTES; i++)
         hash = hash * 256 + digest.byte[i];
-    return start_of(slot) + 1 + hash;
+    return slot_offset(slot) + 1 + hash;
 }
 
-off_t state_host_byte(void)
+off_t state_host_lock_offset(void)
 {
     char identity[IDENTITY_SIZE];
 
     read_own_identity(identity);
-    return byte_of(identity, 0);
+    return host_offset(identity, 0);
 }
 
 /* ---- locks ----------------------------------------------------------------------------------- */
@@ -95,24 +96,24 @@ static bool is_locked(off_t start, off_t end)
 
 static bool is_held_by(const char *identity, unsigned slot)
 {
-    const off_t byte = byte_of(identity, slot);
+    const off_t byte = host_offset(identity, slot);
 
     return is_locked(byte, byte + 1);
 }
 
 static bool is_held_by_others(const char *identity, unsigned slot)
 {
-    const off_t byte = byte_of(identity, slot);
+    const off_t byte = host_offset(identity, slot);
 
-    return is_locked(start_of(slot), byte) || is_locked(byte + 1, start_of(slot + 1));
+    return is_locked(slot_offset(slot), byte) || is_locked(byte + 1, slot_offset(slot + 1));
 }
 
-/* Without this lock, two computers that start together could both pass over slot 1. */
-void state_turn_begin(void)
+/* Without this lock, two computers that start together could both skip slot 1. */
+void state_selection_lock(void)
 {
     const int64_t until_us = clock_mono_us() + timeout_scaled(WAIT_CALL);
 
-    while (hosts_fd >= 0 && !set_lock(TURN_BYTE, can_write ? F_WRLCK : F_RDLCK)) {
+    while (hosts_fd >= 0 && !set_lock(SELECTION_BYTE, can_write ? F_WRLCK : F_RDLCK)) {
         const bool is_busy = errno == EAGAIN || errno == EACCES;
 
         if (!is_busy || clock_mono_us() >= until_us)
@@ -121,18 +122,21 @@ void state_turn_begin(void)
     }
 }
 
-void state_turn_end(void)
+void state_selection_unlock(void)
 {
     if (hosts_fd >= 0)
-        (void)set_lock(TURN_BYTE, F_UNLCK);
+        (void)set_lock(SELECTION_BYTE, F_UNLCK);
 }
 
-/* Does the disk refuse to turn a read lock into a write lock? SQLite does that, with this kind of lock. */
+/*
+ * Does the disk refuse to upgrade a read lock to a write lock? SQLite upgrades locks of this kind.
+ */
 static bool refuses_upgrade(void)
 {
     struct flock lock = {.l_type = F_RDLCK, .l_whence = SEEK_SET, .l_len = 1};
 
-    lock.l_start = TURN_BYTE + state_host_byte() + getpid(); /* no other process locks this byte */
+    lock.l_start =
+        SELECTION_BYTE + state_host_lock_offset() + getpid(); /* no other process locks this byte */
     if (fcntl(hosts_fd, F_SETLK, &lock) != 0)
         return false;
     lock.l_type = F_WRLCK;
@@ -144,29 +148,31 @@ static bool refuses_upgrade(void)
     return refuses;
 }
 
-const char *state_unfit_disk(void)
+const char *state_unsupported_disk(void)
 {
-    return unfit_disk;
+    return unsupported_disk;
 }
 
-const char *state_why_not_kept(enum di_err err)
+const char *state_db_error_text(enum di_err err)
 {
-    if (unfit_disk != NULL && (err == DI_READ_ONLY || err == DI_IN_USE))
+    if (unsupported_disk != NULL && (err == DI_READ_ONLY || err == DI_IN_USE))
         return "a local disk is required";
     return di_err_text(err);
 }
 
-/* ---- taking a slot --------------------------------------------------------------------------- */
+/* ---- acquiring a slot ------------------------------------------------------------------------ */
 
-/* Tries to take a slot. It checks again after locking, so two computers can never both succeed. */
+/*
+ * Tries to acquire a slot. Checks again after locking, so that two computers cannot both succeed.
+ */
 static bool try_slot(const char *identity, unsigned slot)
 {
     if (is_held_by_others(identity, slot))
         return false;
     /* On a disk without locks this fails, and every computer takes slot 1. */
-    (void)set_lock(byte_of(identity, slot), F_RDLCK);
+    (void)set_lock(host_offset(identity, slot), F_RDLCK);
     if (is_held_by_others(identity, slot)) {
-        (void)set_lock(byte_of(identity, slot), F_UNLCK);
+        (void)set_lock(host_offset(identity, slot), F_UNLCK);
         return false;
     }
     own_slot = slot;
@@ -175,15 +181,15 @@ static bool try_slot(const char *identity, unsigned slot)
 
 static bool join_own_slot(const char *identity)
 {
-    const off_t end = start_of(STATE_SLOTS_MAX + 1);
+    const off_t end = slot_offset(STATE_SLOTS_MAX + 1);
 
-    for (unsigned slot = 1; slot <= STATE_SLOTS_MAX && is_locked(start_of(slot), end); slot++)
+    for (unsigned slot = 1; slot <= STATE_SLOTS_MAX && is_locked(slot_offset(slot), end); slot++)
         if (is_held_by(identity, slot))
             return try_slot(identity, slot);
     return false;
 }
 
-static bool take_free_slot(const char *identity)
+static bool acquire_free_slot(const char *identity)
 {
     for (unsigned slot = 1; slot <= STATE_SLOTS_MAX; slot++)
         if (try_slot(identity, slot))
@@ -195,7 +201,7 @@ static bool take_free_slot(const char *identity)
  * Finds the name of the computer in slot 1. It checks the file's content against the lock, since a
  * computer that cannot write leaves an earlier holder's identity there.
  */
-static void name_first_holder(char out[STATE_HOST_NAME_SIZE])
+static void read_first_holder_name(char out[STATE_HOST_NAME_SIZE])
 {
     char identity[IDENTITY_SIZE] = "";
 
@@ -205,7 +211,7 @@ static void name_first_holder(char out[STATE_HOST_NAME_SIZE])
                          (struct slice){identity, strcspn(identity, "\n")});
 }
 
-/* Does a directory lie on a network disk, or would it once it is made? */
+/* Is the directory on a network disk, or would it be once it is created? */
 static bool is_remote(const char *directory)
 {
     char path[STATE_PATH_SIZE];
@@ -225,8 +231,8 @@ static bool is_remote(const char *directory)
 }
 
 /*
- * Has a computer written its identity into that file? An identity ends with a null byte, which tells
- * it from a user's text file of the same name.
+ * Has a computer written its identity to this file? An identity ends with a NUL, which
+ * distinguishes it from a user's text file of the same name.
  */
 static bool has_identity(const char *path)
 {
@@ -253,12 +259,12 @@ static bool open_hosts(const char *root, const char *path)
     return false;
 }
 
-enum di_err state_slot_take(const char *root, enum slot_group group, bool may_step_aside,
-                            char holder[STATE_HOST_NAME_SIZE])
+enum di_err state_slot_acquire(const char *root, enum slot_group group, bool can_use_other_slot,
+                               char holder[STATE_HOST_NAME_SIZE])
 {
     char identity[IDENTITY_SIZE];
     char path[STATE_PATH_SIZE];
-    const char *name = group == SLOTS_OF_SERVERS ? STATE_HOSTS_FILE "-rs" : STATE_HOSTS_FILE;
+    const char *name = group == SLOT_GROUP_SERVERS ? STATE_HOSTS_FILE "-rs" : STATE_HOSTS_FILE;
     bool has_slot = false;
 
     if (snprintf(path, sizeof path, "%s/%s", root, name) >= (int)sizeof path)
@@ -273,16 +279,16 @@ enum di_err state_slot_take(const char *root, enum slot_group group, bool may_st
     if (hosts_fd < 0)
         return DI_OK; /* a command that needs the directory reports what is wrong with it */
     read_own_identity(identity);
-    state_turn_begin();
+    state_selection_lock();
     if (can_write && refuses_upgrade())
-        (void)disk_kind(hosts_fd, &unfit_disk);
-    if (may_step_aside || !is_held_by_others(identity, 1))
-        has_slot = join_own_slot(identity) || take_free_slot(identity);
+        (void)disk_kind(hosts_fd, &unsupported_disk);
+    if (can_use_other_slot || !is_held_by_others(identity, 1))
+        has_slot = join_own_slot(identity) || acquire_free_slot(identity);
     if (!has_slot)
-        name_first_holder(holder);
+        read_first_holder_name(holder);
     else if (own_slot == 1 && can_write)
         (void)!pwrite(hosts_fd, identity, strlen(identity) + 1, 0);
-    state_turn_end(); /* on NFS this also sends the identity to the server */
+    state_selection_unlock(); /* on NFS this also flushes the identity to the server */
     return has_slot ? DI_OK : DI_IN_USE;
 }
 
@@ -292,7 +298,7 @@ const char *state_slot_path(const char *root, unsigned slot, char buffer[STATE_P
 {
     if (slot == 1)
         return root;
-    /* A path that is cut off here leaves no room for a file's name, so every use of it fails. */
+    /* A path truncated here leaves no room for a file name, so every use of it fails. */
     (void)snprintf(buffer, STATE_PATH_SIZE, "%s/" STATE_SLOT_PREFIX "%u", root, slot);
     return buffer;
 }
@@ -317,15 +323,15 @@ static bool parse_slot(const char *name, uint32_t *slot)
 
 unsigned state_slot_last(const char *root)
 {
-    DIR *all = opendir(root);
+    DIR *dir = opendir(root);
     uint32_t last = 1, slot = 0;
 
-    if (all == NULL)
+    if (dir == NULL)
         return last;
-    for (const struct dirent *e; (e = readdir(all)) != NULL;)
+    for (const struct dirent *e; (e = readdir(dir)) != NULL;)
         if (parse_slot(e->d_name, &slot) && slot > last)
             last = slot;
-    (void)closedir(all);
+    (void)closedir(dir);
     return last;
 }
 
@@ -335,5 +341,5 @@ bool state_slot_is_vacant(const char *name)
 
     if (hosts_fd < 0 || !parse_slot(name, &slot))
         return false;
-    return slot != own_slot && !is_locked(start_of(slot), start_of(slot + 1));
+    return slot != own_slot && !is_locked(slot_offset(slot), slot_offset(slot + 1));
 }

@@ -1,6 +1,6 @@
 /*
- * Records the mount of each library that has its own, in the state's directory "mounts". Any
- * thread.
+ * Records, in the state's "mounts" directory, the mount of each library that is on a separate one.
+ * Any thread.
  */
 #include "p2pdi/common/state/mounts.h"
 
@@ -16,11 +16,11 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#define STEPS_MAX 64 /* limits the resolving of a path, since links may form a loop */
+#define STEPS_MAX 64 /* bounds path resolution, since symlinks may form a loop */
 #define ID_SIZE 40
 
-/* Works like realpath, but the end of the path may be missing, or a dangling link. */
-static void resolve(const char *path, char out[PATH_MAX])
+/* Like realpath, but the end of the path may be missing, or a dangling symlink. */
+static void resolve_path(const char *path, char out[PATH_MAX])
 {
     char head[2 * PATH_MAX], tail[PATH_MAX] = "", part[PATH_MAX];
 
@@ -52,13 +52,13 @@ void state_path_digest(const char *path, char out[STATE_DIGEST_SIZE])
     char real[PATH_MAX], hex[SHA256_HEX_SIZE];
     struct sha256 digest;
 
-    resolve(path, real);
+    resolve_path(path, real);
     sha256_of(real, strlen(real), &digest);
     sha256_format(&digest, hex);
     (void)snprintf(out, STATE_DIGEST_SIZE, "%.32s", hex);
 }
 
-/* Is that directory mounted onto itself? Its parent lists the inode that the mount covers. */
+/* Is the directory bind-mounted onto itself? Its parent lists the inode that the mount covers. */
 static bool is_bound_to_itself(const char *point)
 {
     char above[PATH_MAX + 4];
@@ -75,30 +75,33 @@ static bool is_bound_to_itself(const char *point)
         return false;
     while ((e = readdir(list)) != NULL && strcmp(e->d_name, strrchr(point, '/') + 1) != 0)
         continue;
-    const bool is = e != NULL && e->d_ino == own.st_ino;
+    const bool is_bound = e != NULL && e->d_ino == own.st_ino;
 
     (void)closedir(list);
-    return is;
+    return is_bound;
 }
 
 /*
- * Finds the mount on which a path lies. Skips a directory that a sandbox has mounted onto itself,
- * unless its path is `kept`.
+ * Finds the mount that contains a path. Skips a directory that a sandbox has mounted onto itself,
+ * unless it is accepted_point.
  */
-static void find_mount(const char *path, const char *kept, char out[PATH_MAX])
+static void find_mount(const char *path, const char *accepted_point, char out[PATH_MAX])
 {
     char real[PATH_MAX];
 
-    resolve(path, real);
+    resolve_path(path, real);
     host_mount_point(real, out);
-    while (strcmp(out, kept) != 0 && is_bound_to_itself(out)) {
+    while (strcmp(out, accepted_point) != 0 && is_bound_to_itself(out)) {
         real[strrchr(out, '/') - out + 1] = '\0';
         host_mount_point(real, out);
     }
 }
 
-/* Names a directory by its file system and inode. Most such ids outlast a reboot, unlike st_dev. */
-static void identify(const char *path, char out[ID_SIZE])
+/*
+ * Identifies a directory by its file system and inode. Unlike st_dev, most such ids survive a
+ * reboot.
+ */
+static void format_directory_id(const char *path, char out[ID_SIZE])
 {
     struct statvfs fs;
     struct stat st;
@@ -111,59 +114,60 @@ static void identify(const char *path, char out[ID_SIZE])
 }
 
 /*
- * May the present mount replace the recorded one? A container may have mounted the empty mount
- * point of an absent disk, or a folder below it. Then the record has to stay.
+ * May the current mount replace the recorded one? A container may have mounted the empty mount
+ * point of an absent disk, or a directory below it. In that case the record must be kept.
  */
-static bool may_replace(const char *noted, const char *noted_id, const char *present,
-                        const char *id)
+static bool can_replace_record(const char *recorded, const char *recorded_id, const char *current,
+                               const char *id)
 {
-    const char *noted_inode = strchr(noted_id, ' '), *inode = strchr(id, ' ');
+    const char *recorded_inode = strchr(recorded_id, ' '), *inode = strchr(id, ' ');
     char point[PATH_MAX];
 
-    if (strcmp(noted, present) == 0) /* a reboot may change the id of a file system */
-        return noted_inode != NULL && inode != NULL && strcmp(noted_inode, inode) == 0 &&
-               strcmp(noted_id, id) != 0;
-    host_mount_point(noted, point);
-    return noted[0] == '\0' || strcmp(point, noted) == 0;
+    if (strcmp(recorded, current) == 0) /* a reboot may change the id of a file system */
+        return recorded_inode != NULL && inode != NULL && strcmp(recorded_inode, inode) == 0 &&
+               strcmp(recorded_id, id) != 0;
+    host_mount_point(recorded, point);
+    return recorded[0] == '\0' || strcmp(point, recorded) == 0;
 }
 
 bool state_mount_is_absent(const char *root, const char *library, struct absent_mount *out)
 {
-    char dir[STATE_PATH_SIZE], name[STATE_DIGEST_SIZE], present[PATH_MAX], of_state[PATH_MAX];
-    char id_name[STATE_DIGEST_SIZE + 3], noted_id[ID_SIZE], id[ID_SIZE], slot[STATE_PATH_SIZE];
+    char dir[STATE_PATH_SIZE], name[STATE_DIGEST_SIZE], current[PATH_MAX], state_mount[PATH_MAX];
+    char id_name[STATE_DIGEST_SIZE + 3], recorded_id[ID_SIZE], id[ID_SIZE], slot[STATE_PATH_SIZE];
 
     (void)snprintf(dir, sizeof(dir), "%s/mounts", state_slot_directory(root, slot));
     state_path_digest(library, name);
     (void)snprintf(id_name, sizeof(id_name), "%s.id", name);
-    (void)snprintf(out->note, sizeof(out->note), "%s/%s", dir, name);
-    if (!state_note_load(dir, name, out->point, sizeof(out->point)) || out->point[0] != '/')
-        out->point[0] = '\0';
+    (void)snprintf(out->record_path, sizeof(out->record_path), "%s/%s", dir, name);
+    if (!state_file_load(dir, name, out->mount_point, sizeof(out->mount_point)) ||
+        out->mount_point[0] != '/')
+        out->mount_point[0] = '\0';
     /*
      * A mount that was recorded without an id may be a disk or a sandbox's bind mount. Inside a
      * sandbox that record stays unchanged.
      */
-    const bool has_id = state_note_load(dir, id_name, noted_id, sizeof(noted_id));
+    const bool has_id = state_file_load(dir, id_name, recorded_id, sizeof(recorded_id));
 
-    find_mount(library, has_id ? "" : out->point, present);
-    if (present[0] == '\0' || is_bound_to_itself(present))
+    find_mount(library, has_id ? "" : out->mount_point, current);
+    if (current[0] == '\0' || is_bound_to_itself(current))
         return false;
     /*
      * Both mount points are prefixes of the library's path, so the longer one is the inner mount.
      */
-    if (strlen(present) < strlen(out->point)) {
-        identify(out->point, id);
-        if (!has_id || strcmp(id, noted_id) != 0)
+    if (strlen(current) < strlen(out->mount_point)) {
+        format_directory_id(out->mount_point, id);
+        if (!has_id || strcmp(id, recorded_id) != 0)
             return true;
-        state_note_forget(dir, name); /* the recorded mount was only a container's bind mount */
-        state_note_forget(dir, id_name);
-        out->point[0] = '\0';
+        state_file_delete(dir, name); /* the recorded mount was only a container's bind mount */
+        state_file_delete(dir, id_name);
+        out->mount_point[0] = '\0';
     }
-    find_mount(root, "", of_state);
-    identify(present, id);
-    if (strcmp(present, "/") != 0 && strcmp(present, of_state) != 0 &&
-        may_replace(out->point, noted_id, present, id)) {
-        (void)!state_note_save(dir, name, present);
-        (void)!state_note_save(dir, id_name, id);
+    find_mount(root, "", state_mount);
+    format_directory_id(current, id);
+    if (strcmp(current, "/") != 0 && strcmp(current, state_mount) != 0 &&
+        can_replace_record(out->mount_point, recorded_id, current, id)) {
+        (void)!state_file_save(dir, name, current);
+        (void)!state_file_save(dir, id_name, id);
     }
     return false;
 }

@@ -1,6 +1,6 @@
 /*
- * Gives what root makes to the owner of the directory. That user may replace names meanwhile, so all
- * steps go through one descriptor of the directory, and follow no link. Any thread.
+ * Transfers files that root creates to the owner of the directory. That user may replace names at
+ * any time, so all steps use one descriptor of the directory, and follow no symlinks. Any thread.
  */
 #include "p2pdi/common/state/owner.h"
 
@@ -13,10 +13,10 @@
 
 struct parent_directory {
     int fd;
-    const char *entry; /* the last name of the path */
+    const char *entry; /* the last component of the path */
 };
 
-/* Does root run this, and does path lie in another user's directory? Then this opens the directory. */
+/* Opens the parent directory of path, but only when running as root and another user owns it. */
 static bool open_foreign_parent(const char *path, struct parent_directory *out)
 {
     const char *slash = strrchr(path, '/');
@@ -33,14 +33,14 @@ static bool open_foreign_parent(const char *path, struct parent_directory *out)
     return out->fd >= 0;
 }
 
-void state_give_away(int fd, int dir_fd)
+void state_chown_to_dir_owner(int fd, int dir_fd)
 {
     struct stat dir;
 
     if (geteuid() != 0 || fstat(dir_fd, &dir) != 0 || dir.st_uid == 0)
         return;
     if (system_root_can_use_any_file((dir.st_mode & S_ISVTX) != 0))
-        (void)!fchown(fd, dir.st_uid, dir.st_gid); /* some disks keep no owners */
+        (void)!fchown(fd, dir.st_uid, dir.st_gid); /* some file systems have no owners */
 }
 
 int state_open_file(const char *path, int flags)
@@ -54,7 +54,7 @@ int state_open_file(const char *path, int flags)
     int fd = openat(parent.fd, parent.entry, flags | O_EXCL, 0600);
 
     if (fd >= 0)
-        state_give_away(fd, parent.fd);
+        state_chown_to_dir_owner(fd, parent.fd);
     else if (errno == EEXIST && (flags & O_EXCL) == 0)
         fd = openat(parent.fd, parent.entry, flags & ~O_CREAT);
     close_if_open(parent.fd);
@@ -73,7 +73,7 @@ int state_mkdir(const char *path)
     if (rc == 0)
         fd = openat(parent.fd, parent.entry, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
     if (fd >= 0)
-        state_give_away(fd, parent.fd);
+        state_chown_to_dir_owner(fd, parent.fd);
     close_if_open(fd);
     close_if_open(parent.fd);
     return rc;

@@ -9,31 +9,32 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#define HEAD "p2pdi queue "
+#define HEADER_PREFIX "p2pdi queue "
 #define BYTES_MAX (1 << 22)
 
 void queue_file_fini(struct queue_file *q)
 {
     for (size_t i = 0; i < q->count; i++)
         number_set_fini(&q->lines[i].rfcs);
-    number_set_fini(&q->compared);
+    number_set_fini(&q->to_compare);
     free(q->lines);
     *q = (struct queue_file){0};
 }
 
 bool queue_file_has_steps(const struct queue_file *q)
 {
-    return q->wants_companions || q->compares_all || q->compared.count > 0;
+    return q->wants_companions || q->should_compare_all || q->to_compare.count > 0;
 }
 
-/* Returns the numbers of that holder. NULL: there is no room for another one. */
-static struct number_set *rfcs_of(struct queue_file *q, const struct addr *holder, uint32_t id)
+/* Finds or adds the holder's set of RFCs. Returns NULL if there is no room for another holder. */
+static struct number_set *find_or_add_holder(struct queue_file *q, const struct addr *holder,
+                                             uint32_t id)
 {
     for (size_t i = 0; i < q->count; i++) {
-        const size_t at = (q->last + i) % q->count;
+        const size_t at = (q->last_line + i) % q->count;
 
         if (addr_equal(&q->lines[at].holder, holder) && q->lines[at].holder_id == id) {
-            q->last = at;
+            q->last_line = at;
             return &q->lines[at].rfcs;
         }
     }
@@ -46,7 +47,7 @@ static struct number_set *rfcs_of(struct queue_file *q, const struct addr *holde
 void queue_file_add(struct queue_file *q, uint32_t rfc, const struct addr *holder,
                     uint32_t holder_id)
 {
-    struct number_set *rfcs = rfcs_of(q, holder, holder_id);
+    struct number_set *rfcs = find_or_add_holder(q, holder, holder_id);
 
     if (rfcs != NULL && number_set_add(rfcs, rfc))
         q->is_changed = true;
@@ -78,8 +79,8 @@ static bool parse_line(struct queue_file *q, struct slice line)
         return line.p == NULL;
     }
     if (slice_equal(first, SLICE("compare")) && line.p != NULL) {
-        q->compares_all = slice_equal(line, SLICE("all"));
-        return q->compares_all || number_set_parse(&q->compared, line);
+        q->should_compare_all = slice_equal(line, SLICE("all"));
+        return q->should_compare_all || number_set_parse(&q->to_compare, line);
     }
     if (line.p != NULL) {
         const struct slice address = slice_split(line, ' ', &line);
@@ -89,23 +90,23 @@ static bool parse_line(struct queue_file *q, struct slice line)
             return false;
     }
 
-    struct number_set *rfcs = rfcs_of(q, &holder, id);
+    struct number_set *rfcs = find_or_add_holder(q, &holder, id);
 
     return rfcs != NULL && number_set_parse(rfcs, first);
 }
 
-static bool parse(struct queue_file *q, struct slice text)
+static bool parse_queue(struct queue_file *q, struct slice text)
 {
     const struct slice head = slice_split(text, '\n', &text);
 
-    q->is_version_2 = slice_equal(head, SLICE(HEAD "2"));
-    bool is_good = (q->is_version_2 || slice_equal(head, SLICE(HEAD "1"))) && text.n > 0;
+    q->is_version_2 = slice_equal(head, SLICE(HEADER_PREFIX "2"));
+    bool is_valid = (q->is_version_2 || slice_equal(head, SLICE(HEADER_PREFIX "1"))) && text.n > 0;
 
-    if (is_good)
-        (void)text_clean(q->key, sizeof(q->key), slice_split(text, '\n', &text));
-    while (is_good && text.n > 0)
-        is_good = parse_line(q, slice_split(text, '\n', &text));
-    return is_good;
+    if (is_valid)
+        (void)text_clean(q->key_name, sizeof(q->key_name), slice_split(text, '\n', &text));
+    while (is_valid && text.n > 0)
+        is_valid = parse_line(q, slice_split(text, '\n', &text));
+    return is_valid;
 }
 
 enum di_err queue_file_load(const char *dir, const char *name, struct queue_file *out)
@@ -124,12 +125,12 @@ enum di_err queue_file_load(const char *dir, const char *name, struct queue_file
     if (text == NULL)
         return DI_NOMEM;
 
-    /* Refuse a file with an early NUL, which may have cut a number or an address short. */
-    const bool is_good = state_note_load(dir, name, text, size) && strlen(text) + 2 == size &&
-                         parse(out, slice_of(text));
+    /* Reject a file with an early NUL, which may have truncated a number or an address. */
+    const bool is_valid = state_file_load(dir, name, text, size) && strlen(text) + 2 == size &&
+                          parse_queue(out, slice_of(text));
 
     free(text);
-    if (is_good)
+    if (is_valid)
         return DI_OK;
     queue_file_fini(out);
     out->is_changed = true;
@@ -155,14 +156,14 @@ enum di_err queue_file_save(const char *dir, const char *name, struct queue_file
     if (!q->is_changed)
         return DI_OK;
     buf_init(&text, BYTES_MAX - 1);
-    buf_printf(&text, HEAD "%d\n%s\n", q->is_version_2 ? 2 : 1, q->key);
+    buf_printf(&text, HEADER_PREFIX "%d\n%s\n", q->is_version_2 ? 2 : 1, q->key_name);
     if (q->wants_companions)
         buf_append_str(&text, "companions\n");
-    if (q->compares_all) {
+    if (q->should_compare_all) {
         buf_append_str(&text, "compare all\n");
-    } else if (q->compared.count > 0) {
+    } else if (q->to_compare.count > 0) {
         buf_append_str(&text, "compare ");
-        number_set_format(&q->compared, &text);
+        number_set_format(&q->to_compare, &text);
         buf_append_char(&text, '\n');
     }
     for (size_t i = 0; i < q->count; i++) {
@@ -176,9 +177,9 @@ enum di_err queue_file_save(const char *dir, const char *name, struct queue_file
     enum di_err err = buf_status(&text);
 
     if (is_empty)
-        state_note_forget(dir, name);
+        state_file_delete(dir, name);
     else if (err == DI_OK)
-        err = state_note_save(dir, name, buf_bytes(&text));
+        err = state_file_save(dir, name, buf_bytes(&text));
     buf_fini(&text);
     q->is_changed = err != DI_OK;
     return err;

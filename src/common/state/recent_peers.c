@@ -1,4 +1,4 @@
-/* Saves and loads the peers that a registration server last named. Main thread. */
+/* Saves and loads the peers that a registration server last listed. Main thread. */
 #include "p2pdi/common/state/recent_peers.h"
 
 #include "sync.h"
@@ -18,23 +18,24 @@
 
 #define DIRECTORY "peers"
 #define FIRST_LINE "p2pdi peers 1\n"
-#define DIGITS 32
+#define NAME_DIGITS 32
 #define PATH_SIZE (STATE_PATH_SIZE + 64)
 #define BYTES_MAX ((size_t)RECENT_PEERS_MAX * 1024)
 #define DAY_S (INT64_C(24) * 60 * 60)
 
-static void path_of(const struct recent_peers *which, char out[PATH_SIZE])
+static void list_path(const struct recent_peers *cache, char out[PATH_SIZE])
 {
     char name[512], hex[SHA256_HEX_SIZE];
     struct sha256 digest;
-    (void)snprintf(name, sizeof name, "%s %s", which->key, which->server);
+    (void)snprintf(name, sizeof name, "%s %s", cache->key_name, cache->server);
     sha256_of(name, strlen(name), &digest);
     sha256_format(&digest, hex);
-    (void)snprintf(out, PATH_SIZE, "%s/" DIRECTORY "/%.*s", which->root, DIGITS, hex);
+    (void)snprintf(out, PATH_SIZE, "%s/" DIRECTORY "/%.*s", cache->root, NAME_DIGITS, hex);
 }
 
 /*
- * Is the file less than a day old? Its time may lie ahead, since the disk can have another clock.
+ * Is the file less than a day old? Its time may be in the future, since a file server has its own
+ * clock.
  */
 static bool is_recent(int dir_fd, const char *path)
 {
@@ -43,43 +44,43 @@ static bool is_recent(int dir_fd, const char *path)
            llabs(clock_wall_s() - st.st_mtime) < DAY_S;
 }
 
-static void remove_old(const char *directory)
+static void remove_expired(const char *directory)
 {
     DIR *dir = opendir(directory);
     if (dir == NULL)
         return;
     for (const struct dirent *e = readdir(dir); e != NULL; e = readdir(dir))
-        if (strlen(e->d_name) == DIGITS && !is_recent(dirfd(dir), e->d_name))
+        if (strlen(e->d_name) == NAME_DIGITS && !is_recent(dirfd(dir), e->d_name))
             (void)unlinkat(dirfd(dir), e->d_name, 0);
     (void)closedir(dir);
 }
 
-void recent_peers_save(const struct recent_peers *which, struct slice rows)
+void recent_peers_save(const struct recent_peers *cache, struct slice rows)
 {
-    char path[PATH_SIZE], fresh[PATH_SIZE], why[DI_WHY_SIZE], *text = NULL;
+    char path[PATH_SIZE], temp_path[PATH_SIZE], why[DI_WHY_SIZE], *text = NULL;
     struct state_dir dir;
-    if (which->root == NULL)
+    if (cache->root == NULL)
         return;
-    path_of(which, path);
+    list_path(cache, path);
     if (rows.n == 0)
         (void)unlink(path);
-    if (rows.n == 0 || state_dir_open(which->root, DIRECTORY, &dir, why) != DI_OK)
+    if (rows.n == 0 || state_dir_open(cache->root, DIRECTORY, &dir, why) != DI_OK)
         return; /* perhaps another command is saving a list */
-    (void)snprintf(fresh, sizeof fresh, "%s/new", dir.path);
+    (void)snprintf(temp_path, sizeof temp_path, "%s/new", dir.path);
     if (asprintf(&text, FIRST_LINE "%.*s", (int)rows.n, rows.p) >= 0) {
-        (void)!sync_replace(path, fresh, slice_of(text), false);
+        (void)!sync_replace(path, temp_path, slice_of(text), false);
         free(text);
     }
-    remove_old(dir.path);
+    remove_expired(dir.path);
     state_dir_close(&dir);
 }
 
-char *recent_peers_load(const struct recent_peers *which)
+char *recent_peers_load(const struct recent_peers *cache)
 {
     char path[PATH_SIZE], *text = NULL, *rows = NULL;
-    if (which->root == NULL)
+    if (cache->root == NULL)
         return NULL;
-    path_of(which, path);
+    list_path(cache, path);
     if (!is_recent(AT_FDCWD, path) || text_file_read(path, BYTES_MAX, &text) != DI_OK)
         return NULL;
     if (strncmp(text, FIRST_LINE, strlen(FIRST_LINE)) == 0)

@@ -1,7 +1,7 @@
 /*
- * Lets commands find a running peer by its file "running". The file has the peer's library, servers
- * and web address, each with a NUL. It is valid only while it is locked. The lock is of a kind that
- * others can test without taking it. Main thread.
+ * Lets commands find a running peer through its file "running". The file holds the peer's library,
+ * servers and web address, each NUL-terminated. It is valid only while it is locked. Other
+ * processes can test the lock without acquiring it. Main thread.
  */
 #include "p2pdi/common/state/state.h"
 
@@ -17,14 +17,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define NAME STATE_RUNNING_FILE
-#define LOCKED_BYTE (1 << 30) /* far behind the text, since SMB lets nobody read locked bytes */
+#define RUNNING_FILE STATE_RUNNING_FILE
+#define LOCKED_BYTE (1 << 30) /* far beyond the text, since SMB forbids reading locked bytes */
 
 int state_running_publish(const struct state_dir *d, const char *library, const char *rs)
 {
-    char path[STATE_PATH_SIZE + sizeof NAME], *real = realpath(library, NULL);
+    char path[STATE_PATH_SIZE + sizeof RUNNING_FILE], *real = realpath(library, NULL);
     struct flock lock = {.l_type = F_WRLCK, .l_start = LOCKED_BYTE, .l_len = 1};
-    (void)snprintf(path, sizeof path, "%s/" NAME, d->path);
+    (void)snprintf(path, sizeof path, "%s/" RUNNING_FILE, d->path);
     int fd = state_open_file(path, O_WRONLY | O_CREAT | O_TRUNC);
     if (fd >= 0 && (real == NULL || dprintf(fd, "%s%c%s%c", real, '\0', rs, '\0') < 0 ||
                     fcntl(fd, F_OFD_SETLK, &lock) != 0)) {
@@ -41,13 +41,13 @@ void state_running_publish_site(int fd, const char *site)
         (void)dprintf(fd, "%s%c", site, '\0');
 }
 
-/* Returns when that peer was started; 0 if it does not run. */
+/* Returns the peer's start time, or 0 if it is not running. */
 static time_t read_running(int root_fd, const char *peer, struct state_running *out)
 {
     char path[300], text[sizeof *out + 3] = "";
     struct flock lock = {.l_type = F_RDLCK};
     struct stat st;
-    (void)snprintf(path, sizeof path, "%s/" NAME, peer);
+    (void)snprintf(path, sizeof path, "%s/" RUNNING_FILE, peer);
     int fd = openat(root_fd, path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
     if (fd < 0)
         return 0;
@@ -56,11 +56,11 @@ static time_t read_running(int root_fd, const char *peer, struct state_running *
     (void)close(fd);
     const char *rs = text + strlen(text) + 1, *site = rs + strlen(rs) + 1;
     if (!runs || strlen(text) >= sizeof out->library || strlen(rs) >= sizeof out->rs ||
-        strlen(site) >= sizeof out->site)
+        strlen(site) >= sizeof out->site_url)
         return 0;
     memcpy(out->library, text, strlen(text) + 1);
     memcpy(out->rs, rs, strlen(rs) + 1);
-    memcpy(out->site, site, strlen(site) + 1);
+    memcpy(out->site_url, site, strlen(site) + 1);
     return st.st_mtime;
 }
 
@@ -68,17 +68,17 @@ struct peer_search {
     char library[PATH_MAX]; /* the real path of the preferred library, or "" */
     bool needs_site;
     int rank; /* the rank of the best peer so far; 0: none was found */
-    time_t started;
+    time_t started_s;
     struct state_running *best;
 };
 
 /* Ranks a running peer: higher is better, and 0 is unusable. */
-static int rank_of(const struct peer_search *s, const struct state_running *peer)
+static int rank_peer(const struct peer_search *s, const struct state_running *peer)
 {
     const bool has_library = strcmp(peer->library, s->library) == 0;
-    if (s->needs_site && (peer->is_elsewhere || !has_library || peer->site[0] == '\0'))
+    if (s->needs_site && (peer->is_remote || !has_library || peer->site_url[0] == '\0'))
         return 0;
-    if (!peer->is_elsewhere)
+    if (!peer->is_remote)
         return has_library ? 4 : 3;
     if (access(peer->library, F_OK) != 0)
         return 0;
@@ -93,23 +93,25 @@ static void search_slot(struct peer_search *s, const char *root, unsigned slot)
     if (dir == NULL)
         return;
     for (const struct dirent *entry = readdir(dir); entry != NULL; entry = readdir(dir)) {
-        struct state_running one = {0};
-        const time_t started = read_running(dirfd(dir), entry->d_name, &one);
+        struct state_running candidate = {0};
+        const time_t started = read_running(dirfd(dir), entry->d_name, &candidate);
         if (started == 0)
             continue;
-        (void)snprintf(one.directory, sizeof one.directory, "%s/%s", path, entry->d_name);
-        one.is_elsewhere = state_occupant_is_elsewhere(one.directory, slot);
-        const int rank = rank_of(s, &one);
-        if (rank == 0 || rank < s->rank || (rank == s->rank && started <= s->started))
+        (void)snprintf(candidate.directory, sizeof candidate.directory, "%s/%s", path,
+                       entry->d_name);
+        candidate.is_remote = state_occupant_is_remote(candidate.directory, slot);
+        const int rank = rank_peer(s, &candidate);
+        if (rank == 0 || rank < s->rank || (rank == s->rank && started <= s->started_s))
             continue;
         s->rank = rank;
-        s->started = started;
-        *s->best = one;
+        s->started_s = started;
+        *s->best = candidate;
     }
     (void)closedir(dir);
 }
 
-static bool find(const char *root, const char *library, bool needs_site, struct state_running *out)
+static bool find_running_peer(const char *root, const char *library, bool needs_site,
+                              struct state_running *out)
 {
     struct peer_search s = {.needs_site = needs_site, .best = out};
     const unsigned last = state_slot_last(root);
@@ -122,22 +124,22 @@ static bool find(const char *root, const char *library, bool needs_site, struct 
 
 bool state_running_find(const char *root, const char *library, struct state_running *out)
 {
-    return find(root, library, false, out);
+    return find_running_peer(root, library, false, out);
 }
 
 bool state_running_find_site(const char *root, const char *library, struct state_running *out)
 {
-    return find(root, library, true, out);
+    return find_running_peer(root, library, true, out);
 }
 
 /* ---- the peers of one library ---------------------------------------------------------------- */
 
-/* Does or did that peer serve this library? real: the library's real path. */
+/* Does or did the peer serve this library? `real` is the library's real path. */
 static bool has_library(const char *peer, const char *real, bool *is_running)
 {
-    char path[STATE_PATH_SIZE + NAME_MAX + sizeof NAME + 1], text[STATE_PATH_SIZE] = "";
+    char path[STATE_PATH_SIZE + NAME_MAX + sizeof RUNNING_FILE + 1], text[STATE_PATH_SIZE] = "";
     struct flock lock = {.l_type = F_RDLCK};
-    (void)snprintf(path, sizeof path, "%s/" NAME, peer);
+    (void)snprintf(path, sizeof path, "%s/" RUNNING_FILE, peer);
     const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
     if (fd < 0)
         return false;
@@ -162,17 +164,17 @@ void state_walk_peers(const char *root, const char *rs, const char *library,
             continue;
         for (const struct dirent *entry = readdir(dir); entry != NULL; entry = readdir(dir)) {
             const char *found = strstr(entry->d_name, name);
-            struct state_peer peer = {.is_beside = found != NULL && found != entry->d_name};
+            struct state_peer peer = {.is_secondary = found != NULL && found != entry->d_name};
             (void)snprintf(peer.directory, sizeof peer.directory, "%s/%s", path, entry->d_name);
             if ((has_library(peer.directory, real, &peer.is_running) || found != NULL) &&
-                !state_occupant_is_elsewhere(peer.directory, slot))
+                !state_occupant_is_remote(peer.directory, slot))
                 visit(arg, &peer);
         }
         (void)closedir(dir);
     }
 }
 
-static void keep_larger(const char *peer, const char *name, const char *to)
+static void keep_larger_cache(const char *peer, const char *name, const char *to)
 {
     char from[STATE_PATH_SIZE + 2 * NAME_MAX + 2];
     struct stat theirs, ours;
@@ -185,12 +187,12 @@ static void keep_larger(const char *peer, const char *name, const char *to)
         (void)rename(from, to);
 }
 
-void state_take_over(const char *root, const char *library, const struct state_dir *own,
-                     const char *name, const char *to)
+void state_migrate_cache(const char *root, const char *library, const struct state_dir *own,
+                         const char *name, const char *to)
 {
     char peer[STATE_PATH_SIZE + NAME_MAX + 1], real[PATH_MAX], buffer[STATE_PATH_SIZE];
     const char *slot = state_slot_directory(root, buffer);
-    keep_larger(own->path, name, to);
+    keep_larger_cache(own->path, name, to);
     DIR *dir = realpath(library, real) != NULL ? opendir(slot) : NULL;
     if (dir == NULL)
         return;
@@ -198,7 +200,7 @@ void state_take_over(const char *root, const char *library, const struct state_d
         (void)snprintf(peer, sizeof peer, "%s/%s", slot, entry->d_name);
         bool is_running = false;
         if (has_library(peer, real, &is_running) && !is_running)
-            keep_larger(peer, name, to);
+            keep_larger_cache(peer, name, to);
     }
     (void)closedir(dir);
 }

@@ -1,6 +1,6 @@
 /*
- * Reads and writes the dashboards' settings. The file is replaced as a whole, so that no reader
- * sees half of it. Any thread.
+ * Reads and writes the dashboards' settings. The file is replaced atomically, so that no reader
+ * sees a partial file. Any thread.
  */
 #include "p2pdi/common/state/screen_file.h"
 
@@ -14,7 +14,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define SIZE_MAX_BYTES ((size_t)64 << 10)
+#define FILE_BYTES_MAX ((size_t)64 << 10)
 #define FIRST_LINE "# p2pdi dashboard settings. This file is written automatically.\n"
 
 static bool parse_line(struct slice line, struct slice *name, struct slice *value)
@@ -43,8 +43,8 @@ bool screen_file_next(struct slice *text, struct slice *name, struct slice *valu
     return false;
 }
 
-/* Is the text complete and well formed? A power cut may have shortened the file. */
-static bool is_whole(struct slice text)
+/* Is the text complete and well formed? A power cut may have truncated the file. */
+static bool is_complete(struct slice text)
 {
     struct slice name, value;
 
@@ -55,7 +55,7 @@ static bool is_whole(struct slice text)
     return text.n == 0;
 }
 
-static enum di_err path_of(const char *root, char out[STATE_PATH_SIZE])
+static enum di_err settings_path(const char *root, char out[STATE_PATH_SIZE])
 {
     int n = snprintf(out, STATE_PATH_SIZE, "%s/screen", root);
 
@@ -65,12 +65,12 @@ static enum di_err path_of(const char *root, char out[STATE_PATH_SIZE])
 enum di_err screen_file_read(const char *root, char **text)
 {
     char path[STATE_PATH_SIZE];
-    enum di_err err = path_of(root, path);
+    enum di_err err = settings_path(root, path);
 
     *text = NULL;
     if (err == DI_OK)
-        err = text_file_read(path, SIZE_MAX_BYTES, text);
-    if (err == DI_INVALID || err == DI_LIMIT || (err == DI_OK && !is_whole(slice_of(*text))))
+        err = text_file_read(path, FILE_BYTES_MAX, text);
+    if (err == DI_INVALID || err == DI_LIMIT || (err == DI_OK && !is_complete(slice_of(*text))))
         err = DI_CORRUPT;
     if (err != DI_OK) {
         free(*text);
@@ -81,16 +81,16 @@ enum di_err screen_file_read(const char *root, char **text)
 
 enum di_err screen_file_set(const char *root, const char *name, const char *value)
 {
-    char path[STATE_PATH_SIZE], fresh[STATE_PATH_SIZE + 32], *old = NULL;
+    char path[STATE_PATH_SIZE], temp_path[STATE_PATH_SIZE + 32], *old = NULL;
     struct slice rest, key, set;
     struct buf text;
-    enum di_err err = path_of(root, path);
+    enum di_err err = settings_path(root, path);
 
     if (err != DI_OK)
         return err;
     err = screen_file_read(root, &old); /* an unreadable file is replaced */
     rest = slice_of(err == DI_OK ? old : "");
-    buf_init(&text, SIZE_MAX_BYTES);
+    buf_init(&text, FILE_BYTES_MAX);
     buf_append_str(&text, FIRST_LINE);
     while (screen_file_next(&rest, &key, &set))
         if (!slice_equal(key, slice_of(name)))
@@ -99,9 +99,9 @@ enum di_err screen_file_set(const char *root, const char *name, const char *valu
         buf_printf(&text, "%s = %s\n", name, value);
     err = buf_status(&text);
     /* Each process has its own temporary file. */
-    snprintf(fresh, sizeof(fresh), "%s.%ld", path, (long)getpid());
-    if (err == DI_OK) /* these settings are not worth waiting for the disk */
-        err = sync_replace(path, fresh, buf_slice(&text), false);
+    snprintf(temp_path, sizeof(temp_path), "%s.%ld", path, (long)getpid());
+    if (err == DI_OK) /* these settings are not worth an fsync */
+        err = sync_replace(path, temp_path, buf_slice(&text), false);
     buf_fini(&text);
     free(old);
     return err;

@@ -1,4 +1,7 @@
-/* SQLite: checks when opening, and fixed statements. Run by the thread that owns the connection. */
+/*
+ * SQLite helpers: checks on opening, and fixed statements. Run on the thread that owns the
+ * connection.
+ */
 #include "p2pdi/common/state/sqlite_util.h"
 
 #include "sync.h"
@@ -46,12 +49,12 @@ enum di_err sqlite_to_err(sqlite3 *db, int rc)
     case SQLITE_BUSY:
     case SQLITE_LOCKED:
         return DI_IN_USE;
-    case SQLITE_ERROR: /* our statements are right, so tables or format are not ours */
+    case SQLITE_ERROR: /* our SQL is valid, so the tables or format are not ours */
     case SQLITE_CORRUPT:
     case SQLITE_NOTADB:
     case SQLITE_FORMAT:
         return DI_CORRUPT;
-    case SQLITE_IOERR: /* also if the disk has no room for SQLite's shared memory file */
+    case SQLITE_IOERR: /* includes a full disk when creating the shared memory file */
         return sqlite3_system_errno(db) == ENOSPC ? DI_NO_SPACE : DI_IO;
     default:
         return DI_IO;
@@ -68,7 +71,7 @@ enum di_err sqlite_prepare(sqlite3 *db, const char *sql, sqlite3_stmt **out)
     return sqlite_to_err(db, sqlite3_prepare_v3(db, sql, -1, SQLITE_PREPARE_PERSISTENT, out, NULL));
 }
 
-enum di_err sqlite_end(sqlite3 *db, enum di_err so_far)
+enum di_err sqlite_end_transaction(sqlite3 *db, enum di_err so_far)
 {
     enum di_err err = so_far == DI_OK ? sqlite_run(db, "COMMIT") : so_far;
     if (err != DI_OK && sqlite3_get_autocommit(db) == 0)
@@ -110,7 +113,7 @@ static enum di_err check_schema(sqlite3 *db, const struct sqlite_schema *schema)
     return err;
 }
 
-static bool has_log(const char *path)
+static bool has_wal(const char *path)
 {
     struct stat st;
     char name[PATH_SIZE + 8];
@@ -118,7 +121,7 @@ static bool has_log(const char *path)
     return stat(name, &st) == 0 && st.st_size > 0;
 }
 
-/* ---- making a new database ------------------------------------------------------------------- */
+/* ---- creating a database --------------------------------------------------------------------- */
 
 static enum di_err write_schema(sqlite3 *db, const struct sqlite_schema *schema)
 {
@@ -127,7 +130,7 @@ static enum di_err write_schema(sqlite3 *db, const struct sqlite_schema *schema)
                    schema->application_id, schema->version);
     enum di_err err = sqlite_run(db, "BEGIN IMMEDIATE");
     if (err == DI_OK)
-        err = sqlite_run(db, schema->create);
+        err = sqlite_run(db, schema->create_sql);
     if (err == DI_OK)
         err = sqlite_run(db, pragmas);
     if (err == DI_OK)
@@ -135,8 +138,8 @@ static enum di_err write_schema(sqlite3 *db, const struct sqlite_schema *schema)
     return err;
 }
 
-/* We make the file before SQLite does, so that nobody else can ever read it. */
-static enum di_err make_file(const char *path, const struct sqlite_schema *schema)
+/* Creates the file before SQLite does, so that no other user can ever read it. */
+static enum di_err create_file(const char *path, const struct sqlite_schema *schema)
 {
     sqlite3 *db = NULL;
     (void)unlink(path);
@@ -146,7 +149,7 @@ static enum di_err make_file(const char *path, const struct sqlite_schema *schem
     (void)close(fd);
     int rc = sqlite3_open_v2(path, &db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, NULL);
     enum di_err err = sqlite_to_err(db, rc);
-    /* An unfinished file is deleted, so it needs no journal on the disk, and no other process. */
+    /* An unfinished file is deleted, so it needs neither an on-disk journal nor shared access. */
     if (err == DI_OK)
         err = sqlite_run(db, "PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = MEMORY");
     if (err == DI_OK)
@@ -164,24 +167,24 @@ static enum di_err make_file(const char *path, const struct sqlite_schema *schem
 }
 
 /*
- * Makes a new file. It appears with its tables, or not at all. So an empty file, or a log without
- * its file, means damage, not a new database.
+ * Creates a database atomically: it appears with its tables, or not at all. An empty file, or a log
+ * without its file, therefore means corruption, not a new database.
  */
-static enum di_err make_new(const char *path, const struct sqlite_schema *schema)
+static enum di_err create_database(const char *path, const struct sqlite_schema *schema)
 {
     char name[PATH_SIZE + 8];
-    if (has_log(path))
+    if (has_wal(path))
         return DI_CORRUPT;
     (void)snprintf(name, sizeof name, "%s.new", path);
-    enum di_err err = make_file(name, schema);
+    enum di_err err = create_file(name, schema);
     if (err == DI_OK && rename(name, path) != 0)
         err = di_err_from_errno(errno);
-    return err == DI_OK && !schema->is_cache ? sync_above(path, 0) : err;
+    return err == DI_OK && !schema->is_cache ? sync_ancestors(path, 0) : err;
 }
 
 /*
- * Checks that the last page is complete. SQLite would read its missing end, of a digest say, as
- * zeros. Not to be called while there is a log, which may have that page.
+ * Checks that the last page is complete. SQLite would read the missing bytes, such as the end of a
+ * digest, as zeros. Do not call this while a WAL exists, since it may contain that page.
  */
 static enum di_err check_size(sqlite3 *db, const char *path)
 {
@@ -198,22 +201,22 @@ static enum di_err check_size(sqlite3 *db, const char *path)
 }
 
 /*
- * Does the header say that this SQLite may not write? Then a later version wrote the file, or the
- * file is damaged. check_writable has made sure that it is not a matter of permissions.
+ * Does the header forbid this SQLite version to write? If so, a later version wrote the file, or it
+ * is damaged. check_writable has already ruled out a permission problem.
  */
-static bool may_only_be_read(sqlite3 *db)
+static bool is_read_only(sqlite3 *db)
 {
     return sqlite3_db_readonly(db, "main") == 1;
 }
 
 /*
- * Can the file be opened for writing? DI_NOT_FOUND: it must be made. DI_CORRUPT: it is empty, which
- * SQLite would take for a new one.
+ * Checks that the file can be opened for writing. Returns DI_NOT_FOUND if it must be created, or
+ * DI_CORRUPT if it is empty, which SQLite would mistake for a new database.
  */
 static enum di_err check_writable(const char *path, const struct sqlite_schema *schema)
 {
     struct stat st;
-    /* Closing a descriptor would take away the locks of this process's other connections. */
+    /* Closing a descriptor would release the locks of this process's other connections. */
     if (schema->is_shared) {
         if (lstat(path, &st) != 0 || access(path, W_OK) != 0)
             return di_err_from_errno(errno);
@@ -228,24 +231,24 @@ static enum di_err check_writable(const char *path, const struct sqlite_schema *
 }
 
 /*
- * Opens the file with a write-ahead log, and reads from it. That needs shared memory, which some
- * disks do not have (9p, some of FUSE). With `alone` it needs none, but no other process can open
+ * Opens the file in WAL mode, and reads from it. This needs shared memory, which some file systems
+ * do not support (9p, some FUSE). With is_exclusive it needs none, but no other process can open
  * the file.
  */
-static enum di_err open_with_log(const char *path, const struct sqlite_schema *schema, bool alone,
-                                 sqlite3 **out)
+static enum di_err open_with_wal(const char *path, const struct sqlite_schema *schema,
+                                 bool is_exclusive, sqlite3 **out)
 {
     int rc = sqlite3_open_v2(path, out, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, NULL);
     enum di_err err = sqlite_to_err(*out, rc);
     if (err == DI_OK && schema->is_shared)
         (void)sqlite3_busy_timeout(*out, SHARED_WAIT_MS);
-    if (err == DI_OK && alone)
+    if (err == DI_OK && is_exclusive)
         err = sqlite_run(*out, "PRAGMA locking_mode = EXCLUSIVE");
     if (err == DI_OK)
         err = sqlite_run(*out, "PRAGMA fullfsync = ON; PRAGMA journal_mode = WAL");
-    if (err == DI_OK && schema->is_cache && !alone) {
+    if (err == DI_OK && schema->is_cache && !is_exclusive) {
         /*
-         * Keep the WAL files for sqlite_open_reading. With any size limit, the last connection
+         * Keep the WAL files for sqlite_open_read_only. With any size limit, the last connection
          * empties the WAL.
          */
         (void)sqlite3_file_control(*out, "main", SQLITE_FCNTL_PERSIST_WAL, &(int){1});
@@ -259,21 +262,21 @@ enum di_err sqlite_open_checked(const char *path, const struct sqlite_schema *sc
     sqlite3 *db = NULL;
     if (strlen(path) >= PATH_SIZE)
         return DI_LIMIT;
-    bool logged = has_log(path);
+    bool had_wal = has_wal(path);
     enum di_err err = check_writable(path, schema);
     if (err == DI_NOT_FOUND)
-        err = make_new(path, schema);
+        err = create_database(path, schema);
     if (err != DI_OK)
         return err;
-    err = open_with_log(path, schema, false, &db);
+    err = open_with_wal(path, schema, false, &db);
     if (err == DI_IO || err == DI_ACCESS) {
         (void)sqlite3_close_v2(db);
-        err = open_with_log(path, schema, true, &db);
+        err = open_with_wal(path, schema, true, &db);
     }
-    if (err == DI_OK && may_only_be_read(db))
+    if (err == DI_OK && is_read_only(db))
         err = DI_CORRUPT;
     /* Another connection to a shared file may have begun a WAL. */
-    if (err == DI_OK && !logged && !schema->is_shared)
+    if (err == DI_OK && !had_wal && !schema->is_shared)
         err = check_size(db, path);
     if (err != DI_OK) {
         (void)sqlite3_close_v2(db);
@@ -284,18 +287,18 @@ enum di_err sqlite_open_checked(const char *path, const struct sqlite_schema *sc
 }
 
 /* SQLite would have to create a missing WAL, unless the URI says that the file is immutable. */
-enum di_err sqlite_open_reading(const char *path, const struct sqlite_schema *schema,
-                                bool is_frozen, sqlite3 **out)
+enum di_err sqlite_open_read_only(const char *path, const struct sqlite_schema *schema,
+                                  bool is_frozen, sqlite3 **out)
 {
-    char memory[PATH_SIZE + 8];
+    char shm_path[PATH_SIZE + 8];
     struct buf uri;
     sqlite3 *db = NULL;
-    (void)snprintf(memory, sizeof memory, "%s-shm", path);
-    /* Else SQLite might create a -shm file that nobody can write. */
-    if (!is_frozen && access(memory, F_OK) != 0)
+    (void)snprintf(shm_path, sizeof shm_path, "%s-shm", path);
+    /* Otherwise SQLite might create a -shm file that nobody can write. */
+    if (!is_frozen && access(shm_path, F_OK) != 0)
         return DI_NOT_FOUND;
-    const bool is_immutable = is_frozen && !has_log(path);
-    if (!is_immutable && state_unfit_disk() != NULL) /* SQLite would wait for its locks in vain */
+    const bool is_immutable = is_frozen && !has_wal(path);
+    if (!is_immutable && state_unsupported_disk() != NULL) /* SQLite could never get its locks */
         return DI_READ_ONLY;
     buf_init(&uri, (size_t)4 * PATH_SIZE);
     buf_append_str(&uri, "file:");
@@ -330,8 +333,8 @@ enum di_err sqlite_copy(sqlite3 *db, sqlite3 **out)
 
     if (sqlite3_open(":memory:", &copy) == SQLITE_OK)
         backup = sqlite3_backup_init(copy, "main", db, "main");
-    const bool is_whole = backup != NULL && sqlite3_backup_step(backup, -1) == SQLITE_DONE;
-    if (sqlite3_backup_finish(backup) == SQLITE_OK && is_whole) {
+    const bool is_complete = backup != NULL && sqlite3_backup_step(backup, -1) == SQLITE_DONE;
+    if (sqlite3_backup_finish(backup) == SQLITE_OK && is_complete) {
         *out = copy;
         return DI_OK;
     }

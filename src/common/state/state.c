@@ -1,6 +1,6 @@
 /*
- * The state directory and the cookies in it. Main thread; the cookie functions: one thread at a time
- * for each server.
+ * The state directory and its cookies. Main thread; the cookie functions allow one thread at a time
+ * per server.
  */
 #include "p2pdi/common/state/state.h"
 
@@ -22,9 +22,9 @@
 
 #define LOCK_NAME "lock"
 #define COOKIE_MAX ((uint64_t)INT64_MAX)
-#define NUMBER_SIZE 32 /* decimal text, a newline, and room to notice a longer text */
+#define NUMBER_SIZE 32 /* decimal text, a newline, and room to detect longer input */
 
-static enum di_err join(char out[STATE_PATH_SIZE], const char *dir, const char *name)
+static enum di_err join_path(char out[STATE_PATH_SIZE], const char *dir, const char *name)
 {
     int n = snprintf(out, STATE_PATH_SIZE, "%s/%s", dir, name);
     return n < 0 || n >= STATE_PATH_SIZE ? DI_LIMIT : DI_OK;
@@ -35,10 +35,10 @@ enum di_err state_default_root(char out[STATE_PATH_SIZE])
     const char *xdg = getenv("XDG_STATE_HOME");
     const char *home = getenv("HOME");
     if (xdg != NULL && xdg[0] == '/') /* the XDG specification says to ignore relative paths */
-        return join(out, xdg, "p2pdi");
+        return join_path(out, xdg, "p2pdi");
     if (home == NULL || home[0] == '\0')
         return DI_NOT_FOUND;
-    return join(out, home, ".local/state/p2pdi");
+    return join_path(out, home, ".local/state/p2pdi");
 }
 
 enum di_err state_make_directory(const char *path, unsigned mode)
@@ -46,14 +46,14 @@ enum di_err state_make_directory(const char *path, unsigned mode)
     if (mkdir(path, (mode_t)mode) != 0)
         return di_err_from_errno(errno);
     enum di_err err = sync_parent(path);
-    return err == DI_ACCESS ? DI_OK : err; /* a parent that is not readable cannot be synced */
+    return err == DI_ACCESS ? DI_OK : err; /* an unreadable parent cannot be synced */
 }
 
 /*
- * Makes path and its missing parents. Syncing them is slow, so that is left until a cookie is
+ * Creates path and its missing parents. Syncing them is slow, so it is deferred until a cookie is
  * saved.
  */
-static enum di_err make_directories(const char *path, size_t *there)
+static enum di_err make_directories(const char *path, size_t *existing_len)
 {
     char part[STATE_PATH_SIZE];
     size_t len = strlen(path);
@@ -65,12 +65,12 @@ static enum di_err make_directories(const char *path, size_t *there)
         memcpy(part, path, i);
         part[i] = '\0';
         struct stat st;
-        /* Some systems answer EROFS or EACCES for a directory that exists. */
+        /* Some systems return EROFS or EACCES for a directory that exists. */
         if (state_mkdir(part) != 0) {
             enum di_err err = di_err_from_errno(errno);
             if (err != DI_EXISTS && stat(part, &st) != 0)
                 return err;
-            *there = i;
+            *existing_len = i;
         }
     }
     return DI_OK;
@@ -78,13 +78,13 @@ static enum di_err make_directories(const char *path, size_t *there)
 
 enum di_err state_make_path(const char *path)
 {
-    size_t there = 0;
+    size_t existing_len = 0;
     if (access(path, F_OK) == 0)
         return DI_OK;
-    return make_directories(path, &there);
+    return make_directories(path, &existing_len);
 }
 
-const char *state_why_unusable(const char *dir, enum di_err err)
+const char *state_dir_error_text(const char *dir, enum di_err err)
 {
     struct stat st;
 
@@ -98,7 +98,7 @@ const char *state_why_unusable(const char *dir, enum di_err err)
 static enum di_err lock_directory(const char *path, int *out_fd, char why[DI_WHY_SIZE])
 {
     char name[STATE_PATH_SIZE];
-    enum di_err err = join(name, path, LOCK_NAME);
+    enum di_err err = join_path(name, path, LOCK_NAME);
     if (err != DI_OK)
         return err;
     int fd = state_open_file(name, O_RDWR | O_CREAT);
@@ -108,7 +108,7 @@ static enum di_err lock_directory(const char *path, int *out_fd, char why[DI_WHY
         return err;
     }
     if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
-        /* SMB answers EACCES for a lock that is taken. */
+        /* SMB returns EACCES if the lock is held. */
         err = errno == EWOULDBLOCK || errno == EACCES ? DI_IN_USE : di_err_from_errno(errno);
         if (err == DI_IN_USE)
             (void)snprintf(why, DI_WHY_SIZE, "another p2pdi process is using it");
@@ -128,14 +128,14 @@ enum di_err state_dir_open(const char *root, const char *name, struct state_dir 
 {
     out->lock_fd = -1;
     out->process_fd = -1;
-    out->there = 0;
+    out->existing_len = 0;
     why[0] = '\0';
-    enum di_err err = join(out->path, root, name);
+    enum di_err err = join_path(out->path, root, name);
     if (err == DI_OK)
-        err = make_directories(out->path, &out->there);
+        err = make_directories(out->path, &out->existing_len);
     if (err != DI_OK) {
         (void)snprintf(why, DI_WHY_SIZE, "%s",
-                       err == DI_LIMIT ? "its name is too long" : state_why_unusable(root, err));
+                       err == DI_LIMIT ? "its name is too long" : state_dir_error_text(root, err));
         return err;
     }
     return lock_directory(out->path, &out->lock_fd, why);
@@ -168,7 +168,7 @@ enum di_err state_peer_name(const char *rs, const char *library, char out[40])
     return DI_OK;
 }
 
-/* Reads a file that has one line, with a number from 1 to max. DI_NOT_FOUND, DI_CORRUPT. */
+/* Reads a one-line file with a number from 1 to max. Errors include DI_NOT_FOUND and DI_CORRUPT. */
 static enum di_err read_number(const char *path, uint64_t max, uint64_t *number)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
@@ -185,18 +185,18 @@ static enum di_err read_number(const char *path, uint64_t max, uint64_t *number)
     return DI_OK;
 }
 
-/* ---- notes ---------------------------------------------------------------------------------- */
+/* ---- state files ----------------------------------------------------------------------------- */
 
 static int open_for_reading(const char *dir, const char *name)
 {
     char path[STATE_PATH_SIZE];
 
-    if (join(path, dir, name) != DI_OK)
+    if (join_path(path, dir, name) != DI_OK)
         return -1;
     return open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
 }
 
-bool state_note_load(const char *dir, const char *name, char *out, size_t size)
+bool state_file_load(const char *dir, const char *name, char *out, size_t size)
 {
     const int fd = open_for_reading(dir, name);
     const ssize_t n = fd >= 0 ? read(fd, out, size) : -1;
@@ -206,22 +206,22 @@ bool state_note_load(const char *dir, const char *name, char *out, size_t size)
     return out[0] != '\0';
 }
 
-enum di_err state_note_save(const char *dir, const char *name, const char *text)
+enum di_err state_file_save(const char *dir, const char *name, const char *text)
 {
-    char path[STATE_PATH_SIZE], fresh[STATE_PATH_SIZE + 4];
-    enum di_err err = join(path, dir, name);
+    char path[STATE_PATH_SIZE], temp_path[STATE_PATH_SIZE + 4];
+    enum di_err err = join_path(path, dir, name);
     if (err == DI_OK)
         err = state_make_path(dir);
     if (err != DI_OK)
         return err;
-    (void)snprintf(fresh, sizeof fresh, "%s.new", path);
-    return sync_replace(path, fresh, (struct slice){text, strlen(text) + 1}, false);
+    (void)snprintf(temp_path, sizeof temp_path, "%s.new", path);
+    return sync_replace(path, temp_path, (struct slice){text, strlen(text) + 1}, false);
 }
 
-void state_note_forget(const char *dir, const char *name)
+void state_file_delete(const char *dir, const char *name)
 {
     char path[STATE_PATH_SIZE];
-    if (join(path, dir, name) == DI_OK)
+    if (join_path(path, dir, name) == DI_OK)
         (void)unlink(path);
 }
 
@@ -232,7 +232,7 @@ bool state_is_locked(const char *dir, const char *name)
     if (fd < 0)
         return false;
     bool is_locked = fcntl(fd, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
-    /* Where fcntl also sees flock's locks, skip flock: it could lock the file's owner out. */
+    /* Where fcntl also sees flock locks, skip flock: it could lock out the file's owner. */
     if (!is_locked && !HOST_LOCKS_MEET)
         is_locked = flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
     (void)close(fd);
@@ -241,14 +241,14 @@ bool state_is_locked(const char *dir, const char *name)
 
 /* ---- the cookies ---------------------------------------------------------------------------- */
 
-static enum di_err cookie_path(const struct state_dir *d, unsigned server, const char *end,
+static enum di_err cookie_path(const struct state_dir *d, unsigned server, const char *suffix,
                                char out[STATE_PATH_SIZE])
 {
     char name[40] = "cookie";
     if (server > 0)
         (void)snprintf(name, sizeof name, "cookie-%u", server);
-    (void)snprintf(name + strlen(name), sizeof name - strlen(name), "%s", end);
-    return join(out, d->path, name);
+    (void)snprintf(name + strlen(name), sizeof name - strlen(name), "%s", suffix);
+    return join_path(out, d->path, name);
 }
 
 enum di_err state_cookie_load(const struct state_dir *d, unsigned server, uint64_t *cookie)
@@ -262,20 +262,20 @@ enum di_err state_cookie_load(const struct state_dir *d, unsigned server, uint64
 
 enum di_err state_cookie_save(const struct state_dir *d, unsigned server, uint64_t cookie)
 {
-    char path[STATE_PATH_SIZE], fresh[STATE_PATH_SIZE], text[NUMBER_SIZE];
+    char path[STATE_PATH_SIZE], temp_path[STATE_PATH_SIZE], text[NUMBER_SIZE];
     if (cookie == 0 || cookie > COOKIE_MAX)
         return DI_INVALID;
     enum di_err err = cookie_path(d, server, "", path);
     if (err == DI_OK)
-        err = cookie_path(d, server, ".new", fresh);
+        err = cookie_path(d, server, ".new", temp_path);
     if (err != DI_OK)
         return err;
     int len = snprintf(text, sizeof text, "%llu\n", (unsigned long long)cookie);
-    err = sync_replace(path, fresh, (struct slice){text, (size_t)len}, true);
-    return err == DI_OK ? sync_above(d->path, d->there) : err;
+    err = sync_replace(path, temp_path, (struct slice){text, (size_t)len}, true);
+    return err == DI_OK ? sync_ancestors(d->path, d->existing_len) : err;
 }
 
-enum di_err state_cookie_forget(const struct state_dir *d, unsigned server)
+enum di_err state_cookie_delete(const struct state_dir *d, unsigned server)
 {
     char path[STATE_PATH_SIZE];
     enum di_err err = cookie_path(d, server, "", path);
@@ -292,17 +292,17 @@ uint16_t state_port_load(const struct state_dir *d)
 {
     char path[STATE_PATH_SIZE];
     uint64_t port = 0;
-    if (join(path, d->path, "port") != DI_OK || read_number(path, UINT16_MAX, &port) != DI_OK)
+    if (join_path(path, d->path, "port") != DI_OK || read_number(path, UINT16_MAX, &port) != DI_OK)
         return 0;
     return (uint16_t)port;
 }
 
 enum di_err state_port_save(const struct state_dir *d, uint16_t port)
 {
-    char path[STATE_PATH_SIZE], fresh[STATE_PATH_SIZE], text[NUMBER_SIZE];
-    enum di_err err = join(path, d->path, "port");
+    char path[STATE_PATH_SIZE], temp_path[STATE_PATH_SIZE], text[NUMBER_SIZE];
+    enum di_err err = join_path(path, d->path, "port");
     if (err == DI_OK)
-        err = join(fresh, d->path, "port.new");
+        err = join_path(temp_path, d->path, "port.new");
     (void)snprintf(text, sizeof text, "%u\n", port);
-    return err == DI_OK ? sync_replace(path, fresh, slice_of(text), false) : err;
+    return err == DI_OK ? sync_replace(path, temp_path, slice_of(text), false) : err;
 }

@@ -12,8 +12,8 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Cuts the last name off a path. Apple's dirname has one buffer for all threads. */
-static const char *cut_name(char *path)
+/* Removes the last component of a path. Apple's dirname shares one buffer between all threads. */
+static const char *strip_last_component(char *path)
 {
     size_t n = strlen(path);
     while (n > 1 && path[n - 1] == '/')
@@ -29,18 +29,18 @@ static const char *cut_name(char *path)
 enum di_err sync_parent(const char *path)
 {
     char *copy = strdup(path);
-    enum di_err err = copy == NULL ? DI_NOMEM : sync_directory(cut_name(copy));
+    enum di_err err = copy == NULL ? DI_NOMEM : sync_directory(strip_last_component(copy));
     free(copy);
     return err;
 }
 
-enum di_err sync_above(const char *path, size_t there)
+enum di_err sync_ancestors(const char *path, size_t existing_len)
 {
     char *copy = strdup(path);
     enum di_err err = copy == NULL ? DI_NOMEM : DI_OK;
-    while (err == DI_OK && strlen(copy) > there && strcmp(copy, "/") != 0 &&
+    while (err == DI_OK && strlen(copy) > existing_len && strcmp(copy, "/") != 0 &&
            strcmp(copy, ".") != 0) {
-        err = sync_directory(cut_name(copy));
+        err = sync_directory(strip_last_component(copy));
         if (err == DI_ACCESS || err == DI_NOT_FOUND || err == DI_READ_ONLY)
             err = DI_OK;
     }
@@ -58,9 +58,10 @@ enum di_err sync_directory(const char *path)
     return err;
 }
 
-enum di_err sync_replace(const char *path, const char *fresh, struct slice text, bool lasts)
+enum di_err sync_replace(const char *path, const char *temp_path, struct slice text,
+                         bool is_durable)
 {
-    int fd = state_open_file(fresh, O_WRONLY | O_CREAT | O_TRUNC);
+    int fd = state_open_file(temp_path, O_WRONLY | O_CREAT | O_TRUNC);
     if (fd < 0)
         return di_err_from_errno(errno);
     ssize_t n = write(fd, text.p, text.n);
@@ -68,15 +69,15 @@ enum di_err sync_replace(const char *path, const char *fresh, struct slice text,
 
     if (n < 0)
         err = di_err_from_errno(errno);
-    else if (lasts)
+    else if (is_durable)
         err = disk_sync(fd, fsync, NULL);
     if (err == DI_OK && (size_t)n < text.n)
         err = DI_NO_SPACE;
     if (close(fd) != 0 && err == DI_OK)
         err = di_err_from_errno(errno);
-    if (err == DI_OK && rename(fresh, path) != 0)
+    if (err == DI_OK && rename(temp_path, path) != 0)
         err = di_err_from_errno(errno);
     if (err != DI_OK)
-        (void)unlink(fresh);
-    return err == DI_OK && lasts ? sync_parent(path) : err;
+        (void)unlink(temp_path);
+    return err == DI_OK && is_durable ? sync_parent(path) : err;
 }

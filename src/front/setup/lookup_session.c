@@ -172,7 +172,7 @@ static enum cli_exit report(const struct lookup_session *q, enum di_err err)
                     "no directory is available for the search index");
         problem_hint(&p, "p2pdi %s --state DIR", command_info(o->command)->name);
     } else {
-        problem_set(&p, "", state_why_not_kept(err), "cannot store the search index in %.150s",
+        problem_set(&p, "", state_db_error_text(err), "cannot store the search index in %.150s",
                     state);
         setup_hint_directory(o, OPT_STATE, err, state, &p);
     }

@@ -106,7 +106,7 @@ static void load(struct note *n)
 {
     char dir[STATE_PATH_SIZE], *rest = n->text;
 
-    if (!find_note_directory(dir) || !state_note_load(dir, NOTE, n->text, sizeof(n->text)))
+    if (!find_note_directory(dir) || !state_file_load(dir, NOTE, n->text, sizeof(n->text)))
         n->text[0] = '\0';
     for (size_t i = 0; i <= PLACE_COUNT; i++)
         n->lines[i] = rest != NULL ? strsep(&rest, "\n") : "";
@@ -305,7 +305,7 @@ void state_moved_note(enum command c)
         !is_in_use(PLACE_CONFIG, now[PLACE_CONFIG]))
         return; /* no moved files exist that a later command would need to find */
     if (strcmp(text, "\n\n") == 0)
-        state_note_forget(dir, NOTE);
-    else if (!state_note_load(dir, NOTE, old, sizeof(old)) || strcmp(old, text) != 0)
-        (void)!state_note_save(dir, NOTE, text);
+        state_file_delete(dir, NOTE);
+    else if (!state_file_load(dir, NOTE, old, sizeof(old)) || strcmp(old, text) != 0)
+        (void)!state_file_save(dir, NOTE, text);
 }

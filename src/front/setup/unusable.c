@@ -35,7 +35,7 @@ void unusable_tell(struct events *e, const char *dir)
     const enum di_err err = library_review(dir, NULL, note_left_out, &r, &offer);
 
     if (err != DI_OK && err != DI_NOT_FOUND)
-        events_say(e, "p2pdi: cannot read %s: %s", dir, state_why_unusable(dir, err));
+        events_say(e, "p2pdi: cannot read %s: %s", dir, state_dir_error_text(dir, err));
     if (err != DI_OK || offer.texts > 0)
         return;
     if (offer.documents > 0 && !library_is_updating(dir))

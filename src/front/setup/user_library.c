@@ -74,7 +74,7 @@ bool user_library_find_remembered(const char *state, char out[STATE_PATH_SIZE])
     if (!state_home_load(state, out))
         return false;
     if (access(out, F_OK) == 0)
-        state_user_home_note(state, out);
+        state_user_home_record(state, out);
     else if (!library_disk_is_away(state, out, &disk))
         state_user_home_follow(state, out);
     return true;
@@ -84,7 +84,7 @@ bool user_library_is_partial(const char *state)
 {
     char home[STATE_PATH_SIZE], partial[STATE_PATH_SIZE];
     /* An older release may have remembered another library since the note was written. */
-    return state_note_load(state, PARTIAL_NOTE, partial, sizeof partial) &&
+    return state_file_load(state, PARTIAL_NOTE, partial, sizeof partial) &&
            state_home_load(state, home) && strcmp(home, partial) == 0;
 }
 
@@ -101,9 +101,9 @@ static bool remember(const struct cmd_context *w, bool is_whole, bool is_partial
     if (!user_library_has_rfcs(library) || state_home_save(state, library) != DI_OK)
         return false;
     if (is_partial && state_home_load(state, home))
-        (void)!state_note_save(state, PARTIAL_NOTE, home);
+        (void)!state_file_save(state, PARTIAL_NOTE, home);
     else
-        state_note_forget(state, PARTIAL_NOTE);
+        state_file_delete(state, PARTIAL_NOTE);
     return true;
 }
 
@@ -121,9 +121,10 @@ bool user_library_remember_partial(const struct cmd_context *w, bool was_empty)
 
 static void warn_of_unfit_disk(struct events *e)
 {
-    if (state_unfit_disk() != NULL)
-        events_say(e, "p2pdi: warning: " STATE_UNFIT_FORMAT "\n  try: " STATE_UNFIT_HINT,
-                   state_unfit_disk());
+    if (state_unsupported_disk() != NULL)
+        events_say(e,
+                   "p2pdi: warning: " STATE_UNSUPPORTED_FORMAT "\n  try: " STATE_UNSUPPORTED_HINT,
+                   state_unsupported_disk());
 }
 
 enum cli_exit user_library_take_slot(const struct cmd_needs *n, const struct options *o,
@@ -133,13 +134,13 @@ enum cli_exit user_library_take_slot(const struct cmd_needs *n, const struct opt
     const enum setting_source source = o->set[OPT_STATE].source;
     /* Computers that share a home read the same configuration, so `state` in it counts as a default. */
     const bool is_named = source == SOURCE_LINE || source == SOURCE_ENVIRONMENT;
-    const enum slot_group group = n->is_server ? SLOTS_OF_SERVERS : SLOTS_OF_PEERS;
+    const enum slot_group group = n->is_server ? SLOT_GROUP_SERVERS : SLOT_GROUP_PEERS;
     char holder[STATE_HOST_NAME_SIZE];
     struct problem p;
 
     if (state == NULL || (n->library == LIBRARY_UNUSED && !n->is_server))
         return CLI_EXIT_OK;
-    if (state_slot_take(state, group, !is_named, holder) == DI_OK) {
+    if (state_slot_acquire(state, group, !is_named, holder) == DI_OK) {
         warn_of_unfit_disk(e);
         return CLI_EXIT_OK;
     }
@@ -235,7 +236,7 @@ struct cmd_context user_library_choose(const struct cmd_needs *n, const struct o
     struct cmd_context w = cmd_context_resolve(n, o, f);
     remark(&w, user_file, e);
     if (state != NULL)
-        state_remove_left_behind(state, w.library);
+        state_remove_orphans(state, w.library);
     return w;
 }
 
@@ -252,8 +253,8 @@ enum cli_exit user_library_await_disk(const struct cmd_context *w, struct events
         events_say(e,
                    "The library %s was on a disk at %s, which is not mounted.\n"
                    "Treat the disk as permanently removed and create a new library here? [y/N]",
-                   w->library, disk.point);
-        if (input_agrees(false) && unlink(disk.note) == 0)
+                   w->library, disk.mount_point);
+        if (input_agrees(false) && unlink(disk.record_path) == 0)
             return CLI_EXIT_OK;
     }
     if (w->needs->peer.mirrors || options_flag(w->options, OPT_MIRROR)) {
@@ -271,8 +272,8 @@ void user_library_describe_left(const struct orphaned_state *l,
 {
     char size[TEXT_HUMAN_SIZE], date[TEXT_RFC3339_SIZE];
     const bool is_known = l->library[0] != '\0';
-    text_human_bytes(disk_bytes(l->directory, NULL), size);
-    text_format_rfc3339(l->used_s + ORPHANED_STATE_DAYS * INT64_C(86400), date);
+    text_human_bytes(disk_usage_bytes(l->directory, NULL), size);
+    text_format_rfc3339(l->last_used_s + ORPHANED_STATE_DAYS * INT64_C(86400), date);
     (void)snprintf(out, USER_LIBRARY_SENTENCE_SIZE,
                    "%s used by the search index for %.200s%s; the index will be kept until %.10s",
                    size, is_known ? l->library : "an unknown library",

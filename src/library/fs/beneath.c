@@ -401,7 +401,7 @@ enum di_err beneath_store(int work_fd, int dir_fd, const char *name, struct slic
     enum di_err err = beneath_open_write(work_fd, unfinished, &fd, id);
     if (err != DI_OK)
         return err;
-    state_give_away(fd, dir_fd);
+    state_chown_to_dir_owner(fd, dir_fd);
     err = ftruncate(fd, 0) == 0 ? file_write(fd, 0, bytes.p, bytes.n) : di_err_from_errno(errno);
     if (err == DI_OK)
         err = disk_sync(fd, fdatasync, NULL);

@@ -105,7 +105,7 @@ bool bit_rot_check_text(struct rot_check *r, const struct surveyed *text, struct
         if (sha256_equal(&row->sha256, &text->sha256)) {
             if (c->peer.is_running)
                 out->offers_of_new++;
-        } else if (c->peer.is_beside) {
+        } else if (c->peer.is_secondary) {
             correct(c, row, &text->sha256); /* nobody is offered that hash */
         } else {
             has_rotted = true;

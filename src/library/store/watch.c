@@ -78,7 +78,7 @@ void watch_directory(struct library *lib, const char *path)
     int fd =
         openat(lib->dir_fd, path[0] == '\0' ? "." : path, HOST_O_SEARCH | O_NOFOLLOW | O_CLOEXEC);
     if (fd >= 0) {
-        lib->scans_often = lib->scans_often || !disk_announces_changes(fd);
+        lib->scans_often = lib->scans_often || !disk_reports_changes(fd);
         (void)close(fd);
     }
     int wd = add_watch(lib, path);
@@ -96,7 +96,7 @@ void watch_directory(struct library *lib, const char *path)
 
 void watch_start(struct library *lib)
 {
-    lib->scans_often = !disk_announces_changes(lib->dir_fd);
+    lib->scans_often = !disk_reports_changes(lib->dir_fd);
     lib->watch_fd = system_watch_open();
     if (lib->watch_fd >= 0 || !system_watches_files) {
         watch_directory(lib, "");
@@ -150,9 +150,9 @@ bool library_disk_is_away(const char *state_root, const char *dir, struct absent
 void library_tell_disk_is_away(const char *dir, const struct absent_mount *disk)
 {
     log_write(LOG_ERROR, "waiting for the disk that holds the library %s: nothing is mounted at %s",
-              dir, disk->point);
+              dir, disk->mount_point);
     log_write(LOG_ERROR, "if that disk has been removed permanently, delete the file %s",
-              disk->note);
+              disk->record_path);
 }
 
 static void set_gone(struct library *lib)

@@ -393,7 +393,7 @@ static enum di_err sync_due(const struct update *u, size_t due)
         if (!item->is_due ||
             (err = beneath_open(u->incoming_fd, path_in_incoming(u, item), &fd, NULL)) != DI_OK)
             continue;
-        err = disk_hand_over(fd, fdatasync, NULL);
+        err = disk_submit(fd, fdatasync, NULL);
         (void)close(fd);
     }
     return err == DI_OK ? disk_flush(u->incoming_fd, NULL) : err;

@@ -124,7 +124,7 @@ static enum di_err open_locks(struct db *db, const char *name)
     if (snprintf(db->path, sizeof db->path, "%s/%s", dir, name) >= (int)sizeof db->path)
         return DI_LIMIT;
     (void)snprintf(locks, sizeof locks, "%s.lock", db->path);
-    if (state_unfit_disk() != NULL) {
+    if (state_unsupported_disk() != NULL) {
         err = DI_READ_ONLY;
     } else {
         db->lock_fd = state_open_file(locks, O_RDWR | O_CREAT);
@@ -140,7 +140,7 @@ static enum di_err open_memory(struct db *db, const struct sqlite_schema *schema
 {
     if (sqlite3_open(":memory:", &db->sql) != SQLITE_OK)
         return DI_NOMEM;
-    return sqlite_run(db->sql, schema->create);
+    return sqlite_run(db->sql, schema->create_sql);
 }
 
 /*
@@ -149,7 +149,7 @@ static enum di_err open_memory(struct db *db, const struct sqlite_schema *schema
  */
 static enum di_err open_snapshot(struct db *db, const struct sqlite_schema *schema, bool is_frozen)
 {
-    db->err = sqlite_open_reading(db->path, schema, is_frozen, &db->sql);
+    db->err = sqlite_open_read_only(db->path, schema, is_frozen, &db->sql);
     if (db_next(db, db_ask(db, "SELECT 1 FROM sqlite_master", "")))
         return DI_OK;
     (void)sqlite3_finalize(db->prepared[0].stmt);
@@ -351,6 +351,6 @@ void db_begin(struct db *db)
 void db_end(struct db *db)
 {
     if (db->sql != NULL)
-        db_fail(db, sqlite_end(db->sql, db->err));
+        db_fail(db, sqlite_end_transaction(db->sql, db->err));
     (void)set_lock(db, DB_LOCK_WRITE, F_UNLCK);
 }

@@ -65,7 +65,7 @@ void registrar_forget_cookie(struct membership *m, uint64_t cookie, const struct
     if (why->len > 0)
         (void)text_clean(text, sizeof(text), buf_slice(why));
     log_write(LOG_WARN, "registering as a new peer; the registration server reported: %s", text);
-    if (state_cookie_forget(r->env->cfg.state, rs_client_place(r->rs, m->server)) != DI_OK)
+    if (state_cookie_delete(r->env->cfg.state, rs_client_place(r->rs, m->server)) != DI_OK)
         log_write(LOG_WARN, "cannot remove the old registration cookie");
 }
 
@@ -129,7 +129,7 @@ static void keep_cookie(struct membership *m, uint64_t cookie)
         state_cookie_save(state, rs_client_place(m->registrar->rs, m->server), cookie);
     /* The cookie that old releases kept for all servers is this server's, so drop the shared copy. */
     if (err == DI_OK && is_cookie_shared)
-        err = state_cookie_forget(state, 0);
+        err = state_cookie_delete(state, 0);
     if (err != DI_OK)
         log_write(LOG_WARN, "cannot save the registration cookie: %s", di_err_text(err));
 }

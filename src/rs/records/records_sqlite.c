@@ -47,7 +47,7 @@
 static const struct sqlite_schema schema = {
     .application_id = 0x50325052, /* "P2PR" */
     .version = 1,
-    .create = RECORDS_CREATE,
+    .create_sql = RECORDS_CREATE,
 };
 
 struct waiting_renewal {
@@ -241,7 +241,7 @@ static enum di_err write_batch(struct record_store *s, const struct batch *b)
     }
     for (const struct waiting_renewal *w = b->renewals; w != NULL && err == DI_OK; w = w->hh.next)
         err = write_renewal(s, w);
-    return sqlite_end(s->db, err);
+    return sqlite_end_transaction(s->db, err);
 }
 
 static void finish_batch(struct batch *b, enum di_err err)
@@ -370,7 +370,7 @@ enum di_err record_store_load(struct record_store *s, int64_t wall_s, size_t kee
         err = tidy(s, wall_s, keep_max);
     if (err == DI_OK)
         err = read_all(s, wall_s, visit, arg);
-    err = sqlite_end(s->db, err);
+    err = sqlite_end_transaction(s->db, err);
     /*
      * A killed server may have left unsynced changes in the write-ahead log. We have just read
      * those changes, so they must outlast a power cut. A checkpoint begins by syncing the log, and

@@ -88,9 +88,9 @@ TEST_WITH(a_cookie_is_read_as_it_was_saved, make_root, NULL)
     assert_int_equal(stat(path, &st), 0);
     assert_int_equal(st.st_mode & 0777, 0600);
     assert_false(help_exists(d.path, "cookie.new"));
-    assert_int_equal(state_cookie_forget(&d, 0), DI_OK);
+    assert_int_equal(state_cookie_delete(&d, 0), DI_OK);
     assert_int_equal(state_cookie_load(&d, 0, &cookie), DI_NOT_FOUND);
-    assert_int_equal(state_cookie_forget(&d, 0), DI_OK);
+    assert_int_equal(state_cookie_delete(&d, 0), DI_OK);
     state_dir_close(&d);
 }
 
@@ -130,7 +130,7 @@ TEST(names_are_synced_up_to_the_root)
 {
     static const char *const paths[] = {"//nowhere/file", "/nowhere", "//", "here"};
     for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++)
-        assert_int_equal(sync_above(paths[i], 0), DI_OK);
+        assert_int_equal(sync_ancestors(paths[i], 0), DI_OK);
 }
 
 /* fsync fails on the directories of /proc, as on those of a root that can only be read. */

@@ -355,7 +355,7 @@ DISK_TEST(only_disks_that_others_cannot_change_announce_all_changes)
         disk.type = disks[i].type;
         (void)disk_kind(fd, &name);
         assert_string_equal(name, disks[i].name);
-        assert_int_equal(disk_announces_changes(fd), disks[i].announces && system_watches_files);
+        assert_int_equal(disk_reports_changes(fd), disks[i].announces && system_watches_files);
     }
     assert_int_equal(close(fd), 0);
 }

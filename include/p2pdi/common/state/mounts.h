@@ -1,4 +1,4 @@
-/* Remembers which libraries lie on a mount of their own, such as a USB disk. Any thread. */
+/* Remembers which libraries are on a separate mount, such as a USB disk. Any thread. */
 #ifndef P2PDI_STATE_MOUNTS_H
 #define P2PDI_STATE_MOUNTS_H
 
@@ -13,13 +13,13 @@
 void state_path_digest(const char *path, char out[STATE_DIGEST_SIZE]);
 
 struct absent_mount {
-    char point[STATE_PATH_SIZE];
+    char mount_point[STATE_PATH_SIZE];
     /* The file that records the mount; deleting it forgets the mount. */
-    char note[STATE_PATH_SIZE + STATE_DIGEST_SIZE];
+    char record_path[STATE_PATH_SIZE + STATE_DIGEST_SIZE];
 };
 /*
- * Is the library's recorded mount missing? If not, this records its present mount. root is what
- * --state names.
+ * Is the library's recorded mount missing? If not, this records its current mount. root is the
+ * --state directory.
  */
 bool state_mount_is_absent(const char *root, const char *library, struct absent_mount *out);
 

@@ -1,7 +1,7 @@
 /*
- * Makes the files and directories of the state, which only their owner may use. What root makes in
- * another user's directory belongs to that user, who could not open it otherwise. SQLite does the same
- * for the files beside a database. Any thread.
+ * Creates state files and directories that only their owner can access. Anything that root creates
+ * in another user's directory is given to that user, who could not open it otherwise. SQLite does
+ * the same for a database's auxiliary files. Any thread.
  */
 #ifndef P2PDI_STATE_OWNER_H
 #define P2PDI_STATE_OWNER_H
@@ -11,9 +11,9 @@ int state_open_file(const char *path, int flags);
 /* Works like mkdir(2) with the mode 0700. */
 int state_mkdir(const char *path);
 /*
- * If root runs this, it gives a file that it has just made to the owner of that directory. Root keeps
- * the file if it could not use it afterwards.
+ * When running as root, transfers a newly created file to the owner of the directory, unless root
+ * would then lose access to it.
  */
-void state_give_away(int fd, int dir_fd);
+void state_chown_to_dir_owner(int fd, int dir_fd);
 
 #endif

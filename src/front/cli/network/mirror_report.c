@@ -133,7 +133,7 @@ static void note(const struct mirror_report *r, const char *sentence,
                  char noted[MIRROR_SENTENCE_SIZE])
 {
     if (strcmp(sentence, noted) != 0)
-        (void)!state_note_save(r->own->state.path, r->mirrors ? MIRROR_NOTE : QUEUE_NOTE, sentence);
+        (void)!state_file_save(r->own->state.path, r->mirrors ? MIRROR_NOTE : QUEUE_NOTE, sentence);
     (void)snprintf(noted, MIRROR_SENTENCE_SIZE, "%s", sentence);
 }
 
